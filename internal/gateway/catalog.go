@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"crypto/x509"
 	"fmt"
 	"sync"
@@ -69,7 +70,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		k.placed, k.pinMismatches = append(k.placed, before.placed...), before.pinMismatches
 	}
 	for _, mc := range cfg.Models {
-		m := newModel(mc, k.endpoints[mc.Upstream])
+		m := newModel(mc, cmp.Or(k.endpoints[mc.Upstream], noUpstream))
 		m.host, m.root, m.catalog = k.hosts[mc.Upstream], m, k
 		g.inherit(m, before)
 		g.trackFailovers(m)

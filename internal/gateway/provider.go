@@ -26,6 +26,9 @@ type endpoint struct {
 	wrong      atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
 }
 
+// noUpstream is the endpoint of models that only another gateway can reach. Such a model has no host.
+var noUpstream = &endpoint{Upstream: settings.Upstream{Wire: "all"}}
+
 func newEndpoint(u settings.Upstream) (*endpoint, error) {
 	base, err := url.Parse(u.BaseURL)
 	if err != nil {
@@ -131,7 +134,7 @@ func (p *providerStage) Attach(body upstream.Body, waited bool) error {
 // jobs have a timeout of their own, beginTime.
 func (p *providerStage) startResponseTimer(c *call) {
 	p.stopResponseTimer()
-	if within := c.model.host.AnswerWithin; within > 0 && !c.model.account {
+	if within := c.model.from.AnswerWithin; within > 0 && !c.model.account {
 		p.timer = time.AfterFunc(within, func() {
 			if w, ok := c.mark(cut, &answerLate); ok {
 				w.wake()

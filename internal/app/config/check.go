@@ -156,7 +156,7 @@ func (k *checker) common() {
 
 // served checks that at least one provider and one model are configured.
 func (k *checker) served() {
-	if len(k.c.Gateway.Upstreams) == 0 {
+	if len(k.c.Gateway.Upstreams) == 0 && !k.c.Gateway.AdvisesOthers() {
 		next := "andon config init"
 		if k.alone == "gateway" {
 			name := k.c.Gateway.Name

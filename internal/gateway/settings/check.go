@@ -54,6 +54,7 @@ func (g *Gateway) Check() []correction.FieldError {
 	}
 	k.link("notice_url", g.NoticeURL)
 	k.link("appeal_url", g.AppealURL)
+	k.checkMode()
 	k.checkConnections()
 	k.identity()
 	k.checkIdentityHeaders()
@@ -63,6 +64,24 @@ func (g *Gateway) Check() []correction.FieldError {
 	k.models()
 	k.detectors()
 	return k.faults
+}
+
+// checkMode checks observe mode and the guardrail.
+func (k *checker) checkMode() {
+	if !slices.Contains([]string{"", Enforce, Observe}, k.Mode) {
+		k.fail("mode", fmt.Sprintf("unknown mode %q", k.Mode), Enforce, Observe)
+	}
+	if k.Passthrough != "" && k.upstream(k.Passthrough) == nil {
+		k.fail("passthrough", fmt.Sprintf("unknown upstream %q", k.Passthrough), slicesx.Map(k.Upstreams, func(u Upstream) string { return u.Name })...)
+	}
+	switch guard := k.Guardrail; {
+	case guard.Key != "" && strings.TrimSpace(guard.Key) == "":
+		k.fail("guardrail.key", "the key is blank. Set it to the secret that LiteLLM sends as its guardrail's api_key")
+	case guard.Precheck && guard.Key == "":
+		k.fail("guardrail.key", "is required for guardrail.precheck. Set it to the secret that LiteLLM sends as its guardrail's api_key")
+	case guard.Precheck && len(k.Upstreams) == 0:
+		k.fail("guardrail.precheck", "a precheck leaves enforcement to this gateway's proxy, which has no upstreams. Add the upstreams, or remove this setting")
+	}
 }
 
 // checkConnections checks the settings of callers' connections.
@@ -127,7 +146,7 @@ func (k *checker) upstreams() {
 			k.fail(at+".name", fmt.Sprintf("another upstream is already named %q. Give each upstream a unique name", u.Name))
 		}
 		seen[u.Name] = true
-		if apis := append(wires.Names(), "all"); !slices.Contains(apis, u.Wire) {
+		if apis := append(wires.Names(), "all", wires.Bedrock, wires.Vertex); !slices.Contains(apis, u.Wire) {
 			k.fail(at+".wire", fmt.Sprintf("unknown provider API %q", u.Wire), apis...)
 		}
 		if u.Server != "" && wire.ServerNamed(u.Server) == 0 {
@@ -142,6 +161,8 @@ func (k *checker) upstreams() {
 		if err := upstream.CheckKeyHeader(u.KeyHeader); err != nil {
 			k.fail(at+".key_header", err.Error())
 		}
+		k.checkAuth(at, &u)
+		k.checkProject(at, &u)
 		k.headerPatterns(at+".drop_headers", u.DropHeaders, false)
 		k.headerPatterns(at+".pass_headers", u.PassHeaders, true)
 		if u.AnswerWithin != 0 {
@@ -209,7 +230,7 @@ func (k *checker) models() {
 			take(fmt.Sprintf("%s.versions[%d].version", at, j), v.Version, m)
 			k.checkVersionUpstream(fmt.Sprintf("%s.versions[%d].upstream", at, j), m, v.Upstream)
 		}
-		if !slices.Contains(ups, m.Upstream) {
+		if !slices.Contains(ups, m.Upstream) && (m.Upstream != "" || !k.AdvisesOthers()) {
 			k.fail(at+".upstream", fmt.Sprintf("unknown upstream %q", m.Upstream), ups...)
 		}
 		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") || !in && m.Price.CachedPerM+m.Price.CacheWritePerM != "" {
@@ -219,6 +240,7 @@ func (k *checker) models() {
 			k.fail(at+".fallback_capacity", "must not be negative. Use 0 for no limit")
 		}
 		k.relatives(m, at)
+		k.checkSameAs(m, at)
 		k.checkFailover(at+".on_withdrawn", m.OnWithdrawn, m)
 		k.checkFailover(at+".on_failing", m.OnFailing, m)
 	}

@@ -14,6 +14,12 @@ type Gateway struct {
 	// The gateway's name. It must be unique among the gateways of one control plane: 1 to 64
 	// characters without spaces, dots, slashes, `*` or `>`.
 	Name string `yaml:"name"`
+	// `enforce` applies corrections. `observe` only records what they would have done, and changes no request
+	// or response. A change needs a restart.
+	Mode string `yaml:"mode"`
+	// In observe mode: the name of the upstream that gets requests with an unknown model, an unknown route or an
+	// unreadable body. By default, they are refused.
+	Passthrough string `yaml:"passthrough"`
 	// The host and port on which the gateway accepts requests from callers.
 	Listen string `yaml:"listen"`
 	// The host and port for health checks, Prometheus metrics and emergency orders.
@@ -22,6 +28,10 @@ type Gateway struct {
 	TLS TLS `yaml:"tls"`
 	// The TLS settings for the `admin` address.
 	AdminTLS TLS `yaml:"admin_tls"`
+	// The endpoint for LiteLLM's generic guardrail.
+	Guardrail Guardrail `yaml:"guardrail"`
+	// The server for Envoy's ext_proc filter.
+	ExtProc ExtProc `yaml:"ext_proc"`
 	// The networks of load balancers that send the PROXY protocol, version 1 or 2, to `listen`. Requests from
 	// these networks must come with it, and requests from others must not.
 	ProxyProtocol []string `yaml:"proxy_protocol"`
@@ -162,6 +172,7 @@ type Upstream struct {
 	// The name by which models refer to this upstream.
 	Name string `yaml:"name"`
 	// The upstream's API: `openai`, `anthropic`, `gemini`, or `all` for a server that supports all three.
+	// Use `bedrock` for Amazon Bedrock, and `vertex` for Google Vertex AI.
 	Wire string `yaml:"wire"`
 	// The program behind a self-hosted upstream: `llama.cpp`, `ollama`, `vllm` or `sglang`. Callers
 	// can then use that server's own routes, such as `/v1/rerank` or Ollama's `/api/chat`. By default,
@@ -177,6 +188,13 @@ type Upstream struct {
 	// The header in which `key` is sent. `authorization` gets `Bearer KEY`, and any other header gets
 	// the bare key. The default is the header that the provider's own SDKs use.
 	KeyHeader string `yaml:"key_header"`
+	// Cloud credentials that the gateway fetches and refreshes by itself, instead of a `key`.
+	Auth Auth `yaml:"auth"`
+	// With wire `vertex`: the Google Cloud project that is billed. It replaces the project in a caller's path.
+	Project string `yaml:"project"`
+	// With wire `vertex`: the location that serves requests, such as `europe-west4` or `global`. A request
+	// for another location is refused.
+	Location string `yaml:"location"`
 	// A file with the CA certificates to trust for this upstream. By default, the gateway trusts the
 	// system's CAs and those in `ANDON_EXTRA_CA_CERTS`.
 	CA string `yaml:"ca"`
@@ -207,7 +225,8 @@ const Simulated = "sim:"
 type Model struct {
 	// The model name that callers send in their requests.
 	Name string `yaml:"name"`
-	// The name of the upstream that serves this model.
+	// The name of the upstream that serves this model. With `guardrail` or `ext_proc` you can omit it, and the
+	// model is then available only through the other gateway.
 	Upstream string `yaml:"upstream"`
 	// The version that `name` stands for now, such as `gpt-x-2026-10-01`.
 	Version string `yaml:"version"`
@@ -232,6 +251,10 @@ type Model struct {
 	// The model from which this one was made, such as the base of a fine-tune. Corrections of
 	// the base model also apply to this model.
 	Base string `yaml:"base"`
+	// The model that this entry serves, if you buy it from several sellers. Corrections of that model also apply
+	// to this entry, and its name needs no entry of its own. On Bedrock and Vertex AI, the default is the
+	// name within the model ID.
+	SameAs string `yaml:"same_as"`
 	// Additional versions that callers can request, or that you can roll back to with `andon pin`.
 	Versions []Version `yaml:"versions"`
 	// The maximum number of concurrent requests that this model serves as a fallback. 0 means no limit.
@@ -305,7 +328,7 @@ type Detector struct {
 // Default returns the section as it is when the file says nothing.
 func Default() Gateway {
 	return Gateway{
-		Name: "gw-1", Listen: "127.0.0.1:8080", Admin: "127.0.0.1:8081", Surface: "api",
+		Name: "gw-1", Mode: Enforce, Listen: "127.0.0.1:8080", Admin: "127.0.0.1:8081", Surface: "api",
 		Identity: Identity{Mode: "keys"}, Lease: 15 * time.Second, MaxBody: 32 << 20,
 		CORS:        CORS{Origins: []string{AutoOrigins}},
 		IdleTimeout: 620 * time.Second, KeepAlive: 15 * time.Second, ShutdownDelay: 10 * time.Second, DrainTimeout: 15 * time.Second,
@@ -319,8 +342,11 @@ func (g *Gateway) Model(name string) *Model {
 	return slicesx.FindPointer(g.Models, func(m *Model) bool { return m.Name == name })
 }
 
-// Speaks returns the API by which callers reach a model: its upstream's wire.
+// Speaks returns the API by which callers reach a model: its upstream's wire, or "all" if it has no upstream.
 func (g *Gateway) Speaks(m *Model) string {
+	if m.Upstream == "" && g.AdvisesOthers() {
+		return "all"
+	}
 	for i := range g.Upstreams {
 		if g.Upstreams[i].Name == m.Upstream {
 			return g.Upstreams[i].Wire
@@ -331,6 +357,13 @@ func (g *Gateway) Speaks(m *Model) string {
 
 // RequestMark stands for the id of a request in Gateway.AppealURL.
 const RequestMark = "{request}"
+
+// Observes reports whether the gateway is in observe mode.
+func (g *Gateway) Observes() bool { return g.Mode == Observe }
+
+// AdvisesOthers reports whether another gateway asks this one about its requests. That gateway reaches the providers,
+// so this one needs no upstreams.
+func (g *Gateway) AdvisesOthers() bool { return g.Guardrail.Key != "" || g.ExtProc.Listen != "" }
 
 // Ephemeral reports whether the gateway joins with the join secret, and leaves when it shuts down.
 func (g *Gateway) Ephemeral() bool { return g.JoinURL != "" }

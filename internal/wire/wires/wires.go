@@ -18,6 +18,12 @@ import (
 // API is not among them, because it is served by upstreams with OpenAI's wire.
 var All = []wire.Wire{openai.Wire, anthropic.Wire, gemini.Wire}
 
+// The wires of the clouds, as the configuration names them. An upstream with the wire "all" does not serve them.
+const (
+	Bedrock = "bedrock"
+	Vertex  = "vertex"
+)
+
 // Names returns the names of all wires, as used in the configuration.
 func Names() (names []string) {
 	for _, w := range All {

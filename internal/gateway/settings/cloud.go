@@ -1,0 +1,107 @@
+package settings
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"andon/internal/wire/wires"
+)
+
+// The types of cloud credentials.
+const (
+	AuthAWS    = "aws"
+	AuthGoogle = "google"
+	AuthAzure  = "azure"
+)
+
+// Auth says which cloud credentials an upstream uses. The cloud's official library finds them, for example in
+// environment variables or in the identity of the machine.
+type Auth struct {
+	// `aws`, `google` or `azure`. By default, the gateway never looks for cloud credentials.
+	Type string `yaml:"type"`
+	// With type `aws`: the region for which requests are signed, such as `eu-central-1`. The default is the
+	// region in `base_url`, or else that of your AWS configuration.
+	Region string `yaml:"region"`
+	// With type `aws`: the ARN of an IAM role to assume.
+	Role string `yaml:"role"`
+	// With type `aws`: the service for which requests are signed. The default is `bedrock`.
+	Service string `yaml:"service"`
+	// With type `google`: a JSON file with credentials. By default, Application Default Credentials are used.
+	CredentialsFile string `yaml:"credentials_file"`
+	// With type `azure`: the token's scope. The default is `https://cognitiveservices.azure.com/.default`.
+	Scope string `yaml:"scope"`
+}
+
+var (
+	// cloudName matches a region, a location or an AWS service.
+	cloudName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,62}$`)
+	// projectName matches a Google Cloud project's ID or number. Old IDs start with a domain and a colon.
+	projectName = regexp.MustCompile(`^[a-z0-9][a-z0-9.:-]{0,99}$`)
+)
+
+// checkAuth checks an upstream's cloud credentials.
+func (k *checker) checkAuth(at string, u *Upstream) {
+	a, types := &u.Auth, []string{AuthAWS, AuthGoogle, AuthAzure}
+	switch {
+	case *a == Auth{}:
+		return
+	case a.Type == "":
+		k.fail(at+".auth.type", "this setting is required", types...)
+		return
+	case !slices.Contains(types, a.Type):
+		k.fail(at+".auth.type", fmt.Sprintf("unknown type %q", a.Type), types...)
+		return
+	case u.Key != "" || u.KeyHeader != "":
+		k.fail(at+".auth", "cannot be combined with key or key_header, because a request carries only one credential. Remove one of them")
+	case u.Wire == wires.Bedrock && a.Type != AuthAWS:
+		k.fail(at+".auth.type", "Bedrock accepts only AWS credentials", AuthAWS)
+	case u.Wire == wires.Vertex && a.Type != AuthGoogle:
+		k.fail(at+".auth.type", "Vertex AI accepts only Google credentials", AuthGoogle)
+	}
+	for _, s := range []struct{ name, value, of string }{
+		{"region", a.Region, AuthAWS}, {"role", a.Role, AuthAWS}, {"service", a.Service, AuthAWS},
+		{"credentials_file", a.CredentialsFile, AuthGoogle}, {"scope", a.Scope, AuthAzure},
+	} {
+		if s.value != "" && s.of != a.Type {
+			k.fail(at+".auth."+s.name, fmt.Sprintf("applies only to the type %s. Remove this setting", s.of))
+		}
+	}
+	if a.Region != "" && !cloudName.MatchString(a.Region) {
+		k.fail(at+".auth.region", fmt.Sprintf("%q is not an AWS region. Use a name such as eu-central-1", a.Region))
+	}
+	if a.Service != "" && !cloudName.MatchString(a.Service) {
+		k.fail(at+".auth.service", fmt.Sprintf("%q is not an AWS service. Use a name such as bedrock", a.Service))
+	}
+	if a.Role != "" && !strings.HasPrefix(a.Role, "arn:") {
+		k.fail(at+".auth.role", "must be the ARN of a role, such as arn:aws:iam::123456789012:role/andon")
+	}
+}
+
+// checkProject checks the project and the location of an upstream.
+func (k *checker) checkProject(at string, u *Upstream) {
+	if u.Wire != wires.Vertex {
+		if u.Project != "" || u.Location != "" {
+			k.fail(at+".wire", "the settings project and location apply only to Vertex AI. Remove them, or set wire: vertex")
+		}
+		return
+	}
+	if !projectName.MatchString(u.Project) {
+		k.fail(at+".project", "must be the ID or the number of a Google Cloud project, such as acme-prod")
+	}
+	if !cloudName.MatchString(u.Location) {
+		k.fail(at+".location", "must be a location of Vertex AI, such as europe-west4 or global")
+	}
+}
+
+// checkSameAs checks which model an entry is said to serve.
+func (k *checker) checkSameAs(m *Model, at string) {
+	switch other := k.Model(m.SameAs); {
+	case m.SameAs == "" || m.SameAs == m.Name:
+	case m.Base != "":
+		k.fail(at+".same_as", "cannot be combined with base, because a fine-tune is not the same as another model. Remove one of them")
+	case other != nil && other.SameAs != "" && other.SameAs != other.Name:
+		k.fail(at+".same_as", fmt.Sprintf("the model %s is itself the same as %s. Use %[2]s instead", other.Name, other.SameAs))
+	}
+}
