@@ -16,7 +16,7 @@ type HTTP struct{}
 
 // Capabilities implements Transport. HTTP has all capabilities.
 func (HTTP) Capabilities() Capabilities {
-	return Capabilities{Reroute: true, Resend: true, EndStreams: true, Upgrade: true}
+	return Capabilities{Inspect: true, Rewrite: true, Reroute: true, Resend: true, EndStreams: true, Upgrade: true}
 }
 
 // RoundTrip implements Transport. It uses an idle connection if there is one. If that connection turns out
