@@ -59,3 +59,43 @@ func (e Endpoint) Lacks(c Capability) bool {
 func (e Endpoint) Equal(other Endpoint) bool {
 	return e.Type == other.Type && e.Precheck == other.Precheck && slices.Equal(e.Capabilities, other.Capabilities)
 }
+
+// Limited reports whether one of a gateway's endpoints lacks a capability that has no substitute.
+func Limited(endpoints []Endpoint) bool {
+	return slices.ContainsFunc(endpoints, func(e Endpoint) bool {
+		return e.Lacks(CanRefuse) || e.Lacks(CanInspect) || e.Lacks(CanEndStreams)
+	})
+}
+
+// An older control plane ignores modes and endpoints, and would count every gateway that has its revision as
+// enforcing. A limited gateway therefore reports its revision where such a control plane does not look: in
+// Beat.Withheld, and with PhaseLimited. This needs no negotiation, so it also holds after a downgrade.
+
+// Withheld holds the fields of a Beat that an older control plane must not see.
+type Withheld struct {
+	Revision uint64 `json:"revision"`
+	Head     Hash   `json:"head"`
+	Error    string `json:"error,omitempty"`
+}
+
+// Withhold returns the heartbeat as a gateway sends it. To an older control plane, a limited gateway then has no
+// policy, and an error that says why.
+func (b Beat) Withhold() Beat {
+	if !Limited(b.Endpoints) {
+		return b
+	}
+	b.Withheld = &Withheld{Revision: b.Revision, Head: b.Head, Error: b.Error}
+	b.Revision, b.Head = 0, Hash{}
+	b.Error = "the gateway cannot enforce every correction, and this control plane is too old to tell which. Upgrade the control plane"
+	if b.Mode == ModeObserve {
+		b.Error = "the gateway is in observe mode and enforces nothing, which this control plane is too old to support. Upgrade the control plane"
+	}
+	return b
+}
+
+// Reveal undoes Withhold.
+func (b *Beat) Reveal() {
+	if w := b.Withheld; w != nil {
+		b.Revision, b.Head, b.Error, b.Withheld = w.Revision, w.Head, w.Error, nil
+	}
+}

@@ -34,6 +34,7 @@ type Beat struct {
 	// Older gateways send neither of these. They enforce, and have one proxy with all capabilities.
 	Mode      string     `json:"mode,omitempty"`      // ModeEnforce or ModeObserve
 	Endpoints []Endpoint `json:"endpoints,omitempty"` // at most MaxEndpoints
+	Withheld  *Withheld  `json:"withheld,omitempty"`  // see Beat.Withhold
 
 	Trusts []string `json:"trusts,omitempty"` // ids of the control plane's keys that it trusts now
 
@@ -129,6 +130,7 @@ type ModelNames struct {
 const (
 	PhaseAccepted  = "accepted"  // verified and stored on disk
 	PhaseEnforcing = "enforcing" // in force, and everything that it forbids has ended
+	PhaseLimited   = "limited"   // like PhaseEnforcing, from a gateway that lacks capabilities; older control planes ignore it
 	PhaseRefused   = "refused"   // not enforced; Error says why
 )
 

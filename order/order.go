@@ -143,6 +143,10 @@ type Lease struct {
 	// that number changes. Only gateways with Knows.Failover get it.
 	Retries map[string]uint64 `json:"retries,omitempty"`
 
+	// Mode repeats ModeObserve, so that an observing gateway can tell that the control plane knows its mode. Other
+	// gateways never get it.
+	Mode string `json:"mode,omitempty"`
+
 	// Control planes that share a database send these, and only to gateways with FeatureTerms.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
 	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys

@@ -5,7 +5,50 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/gateway/settings"
+	"andon/internal/gateway/upstream"
+	"andon/order"
 )
+
+// Endpoints implements follow.Enforcer.
+func (e enforcer) Endpoints() (mode string, endpoints []order.Endpoint) {
+	cfg := &e.g.cfg.Gateway
+	endpoints = listEndpoints(cfg, len(e.g.catalog().settings.Upstreams) > 0, e.g.agent.EnvoyObserves())
+	if cfg.Mode == settings.Observe {
+		return order.ModeObserve, endpoints
+	}
+	return order.ModeEnforce, endpoints
+}
+
+// listEndpoints returns the ways in which requests reach a gateway, with the capabilities of each. A reload can
+// add or remove upstreams, whereas the other settings need a restart.
+func listEndpoints(cfg *settings.Gateway, hasUpstreams, envoyObserves bool) (endpoints []order.Endpoint) {
+	add := func(kind string, can upstream.Capabilities, ignored bool) {
+		e := order.Endpoint{Type: kind, Capabilities: []order.Capability{}, Precheck: kind == order.EndpointGuardrail && cfg.Guardrail.Precheck}
+		if !ignored && cfg.Mode != settings.Observe {
+			e.Capabilities = nameCapabilities(can)
+		}
+		endpoints = append(endpoints, e)
+	}
+	hasExtProc, hasGuardrail := cfg.ExtProc.Listen != "", cfg.Guardrail.Key != ""
+	if hasUpstreams || !hasExtProc && !hasGuardrail {
+		add(order.EndpointProxy, upstream.HTTP{}.Capabilities(), false)
+	}
+	if hasExtProc {
+		add(order.EndpointExtProc, upstream.ExtProcCapabilities, envoyObserves)
+	}
+	if hasGuardrail {
+		add(order.EndpointGuardrail, upstream.GuardrailCapabilities, false)
+	}
+	return endpoints
+}
+
+// nameCapabilities returns a transport's capabilities as heartbeats report them. Every transport can refuse.
+func nameCapabilities(can upstream.Capabilities) []order.Capability {
+	has := map[order.Capability]bool{order.CanRefuse: true, order.CanInspect: can.Inspect, order.CanEndStreams: can.EndStreams,
+		order.CanRewrite: can.Rewrite, order.CanReroute: can.Reroute}
+	return slices.DeleteFunc(order.AllCapabilities(), func(c order.Capability) bool { return !has[c] })
+}
 
 // A transport may lack capabilities (upstream.Capabilities). A correction is then enforced by refusing the
 // request, and never by serving it unchanged.

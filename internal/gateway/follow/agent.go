@@ -49,6 +49,7 @@ type Agent struct {
 	undone   bool           // a job has panicked: what is in force may be incomplete until enforce has succeeded
 	cuts     map[uint64]int // for order.Beat.Cuts; replaced, never changed
 
+	envoy      envoyMode
 	failedOver atomic.Bool   // the last heartbeat has reported a failover
 	unkept     int           // calls ended by an order in force that is not on disk yet; -1: the order is on disk
 	resync     chan struct{} // requests the full state
@@ -277,7 +278,11 @@ func (a *Agent) keep(received time.Time, took time.Duration) {
 	cut := a.unkept
 	a.trouble, a.unkept = "", -1
 	a.acknowledge(order.Ack{Revision: s.Revision, Phase: order.PhaseAccepted, TookMicros: time.Since(received).Microseconds()})
-	a.acknowledge(order.Ack{Revision: s.Revision, Phase: order.PhaseEnforcing, Cut: cut, TookMicros: took.Microseconds()})
+	phase := order.PhaseEnforcing
+	if _, endpoints := a.gateway.Endpoints(); order.Limited(endpoints) {
+		phase = order.PhaseLimited
+	}
+	a.acknowledge(order.Ack{Revision: s.Revision, Phase: phase, Cut: cut, TookMicros: took.Microseconds()})
 }
 
 func (a *Agent) refuse(err error) {

@@ -30,11 +30,12 @@ func (f *fake) Enforce(o *Ordered) (int, error) {
 	return 0, nil
 }
 
-func (f *fake) InForce() *InForce              { return f.at.Load() }
-func (f *fake) Recheck()                       {}
-func (f *fake) NextChange(time.Time) time.Time { return time.Time{} }
-func (f *fake) Retry(map[string]uint64)        {}
-func (f *fake) Describe(*order.Beat)           {}
+func (f *fake) InForce() *InForce                     { return f.at.Load() }
+func (f *fake) Recheck()                              {}
+func (f *fake) NextChange(time.Time) time.Time        { return time.Time{} }
+func (f *fake) Endpoints() (string, []order.Endpoint) { return "", nil }
+func (f *fake) Retry(map[string]uint64)               {}
+func (f *fake) Describe(*order.Beat)                  {}
 
 // generous is how long a test waits for an expected event.
 const generous = 30 * time.Second

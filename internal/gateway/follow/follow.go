@@ -49,6 +49,9 @@ type Enforcer interface {
 	// calls.
 	Describe(b *order.Beat)
 
+	// Endpoints returns the gateway's mode, and what it can enforce at each of its endpoints.
+	Endpoints() (mode string, endpoints []order.Endpoint)
+
 	// Retry passes on order.Lease.Retries of each lease.
 	Retry(retries map[string]uint64)
 }

@@ -115,6 +115,8 @@ func (a *Agent) fetch(ctx context.Context, b Bus, within time.Duration) bool {
 	return a.Do(ctx, func() { ok = a.takeState(signed, descent, received) == nil }) == nil && ok
 }
 
+var errModeUnknown = errors.New("the control plane is too old to support observe mode. Upgrade it, or set gateway.mode to enforce")
+
 // sendHeartbeat sends a heartbeat with this gateway's revision. If the control plane has the same
 // one, its answer renews the lease. An error says why there was no valid answer.
 func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) error {
@@ -134,7 +136,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	for _, e := range emergencies {
 		b.Publish(order.SubjectEmergency, e)
 	}
-	data, err := Encode(beat)
+	data, err := Encode(beat.Withhold())
 	if err != nil {
 		return err
 	}
@@ -154,6 +156,9 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	}
 	if l.Gateway != beat.Gateway || l.Nonce != beat.Nonce {
 		return fmt.Errorf("the control plane's reply belongs to a different heartbeat (from gateway %q)", l.Gateway)
+	}
+	if beat.Mode == order.ModeObserve && l.Mode != beat.Mode {
+		return errModeUnknown
 	}
 	term := a.cfg.Cluster.term()
 	if err := a.cfg.Cluster.acceptLease(&l, sent, a.Clock.Mono()); err != nil {
@@ -244,6 +249,7 @@ func (a *Agent) report() (order.Beat, [][]byte, int64) {
 	beat := order.Beat{Gateway: a.cfg.Name, Boot: a.cfg.Boot, Nonce: hex.EncodeToString(nonce[:]),
 		Stale: a.Lease.Over(mono), Features: a.cfg.Features, Error: a.trouble}
 	a.gateway.Describe(&beat)
+	beat.Mode, beat.Endpoints = a.gateway.Endpoints()
 	if now := a.gateway.InForce(); now != nil {
 		beat.Revision, beat.Head, beat.Lists = now.Revision, now.Head, a.lists.report(now.Lists)
 	}

@@ -74,6 +74,8 @@ func (g *simulated) InForce() *follow.InForce       { return g.inForce.Load() }
 func (g *simulated) Recheck()                       {}
 func (g *simulated) NextChange(time.Time) time.Time { return time.Time{} }
 
+func (*simulated) Endpoints() (string, []order.Endpoint) { return "", nil }
+
 func (*simulated) Retry(map[string]uint64) {}
 
 func (g *simulated) Describe(b *order.Beat) {

@@ -87,6 +87,7 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 		c.Log.Warn("ignored a gateway heartbeat that cannot be parsed", "error", err)
 		return
 	}
+	b.Reveal()
 	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists {
 		c.Log.Warn("ignored a gateway heartbeat that exceeds the size limits", "name_bytes", len(b.Gateway))
 		return

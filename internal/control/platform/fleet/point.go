@@ -163,6 +163,9 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 		Gateway: b.Gateway, Nonce: b.Nonce, Revision: c.State.Revision, Head: c.State.Head,
 		At: now.UTC().Round(0), TTL: correction.Duration(c.Cfg.Lease),
 	}
+	if b.Mode == order.ModeObserve {
+		lease.Mode = b.Mode
+	}
 	p := c.Points[b.Gateway]
 	if p == nil {
 		if len(c.Points) >= core.MaxPoints {
@@ -254,7 +257,7 @@ func (c *Service) ack(a order.Ack) {
 	switch a.Phase {
 	case order.PhaseAccepted:
 		c.accepted(p, a.Revision, now)
-	case order.PhaseEnforcing:
+	case order.PhaseEnforcing, order.PhaseLimited:
 		p.Revision = max(p.Revision, a.Revision)
 		if p.Revision >= p.Refused && !p.Diverged {
 			p.Refused, p.Err = 0, ""
