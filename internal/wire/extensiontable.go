@@ -34,21 +34,22 @@ type extension struct {
 	step     int                 // its position in geminiBudgetPath, counted from 1; 0 if it is not in that path
 }
 
-// extensions has the fields that llama.cpp, vLLM, SGLang, Ollama and Gemini's compatible API accept in addition to the
-// standard ones. It also has standard fields, because these servers accept the fields of one route on the others, and
+// extensions has the fields that llama.cpp, vLLM, SGLang, Ollama, Gemini's compatible API and the models on Bedrock
+// accept in addition to the standard ones.
+// It also has standard fields, because these servers accept the fields of one route on the others, and
 // because gateways such as LiteLLM move the content of extra_body to the top level.
 var extensions = indexExtensions(map[extension]string{
-	{kind: outputLimit}:     "n_predict max_new_tokens num_predict max_tokens max_completion_tokens max_output_tokens",
+	{kind: outputLimit}:     "n_predict max_new_tokens num_predict max_tokens max_completion_tokens max_output_tokens max_gen_len maxtokens maxtokencount",
 	{kind: outputMinimum}:   "min_tokens min_new_tokens",
 	{kind: choiceCount}:     "n_cmpl best_of n",
 	{kind: temperature}:     "temperature",
 	{kind: randomness}:      "dynatemp_range xtc_probability",
 	{kind: samplerList}:     "samplers",
 	{kind: reasoningBudget}: "reasoning_budget_tokens thinking_budget_tokens thinking_token_budget",
-	{kind: reasoningSwitch}: "think thinking enable_thinking reasoning reasoning_effort thinking_level thinkinglevel",
+	{kind: reasoningSwitch}: "think thinking enable_thinking reasoning reasoning_effort thinking_level thinkinglevel reasoning_config reasoningconfig",
 	{kind: logprobCount}:    "prompt_logprobs logprobs",
 	{kind: responseFormat}:  "response_format",
-	{kind: fieldGroup}:      "options chat_template_kwargs custom_params sampling_params",
+	{kind: fieldGroup}:      "options chat_template_kwargs custom_params sampling_params inferenceconfig textgenerationconfig",
 
 	{kind: featureSwitch, features: correction.StructuredOutput}: `grammar json_schema format regex ebnf structured_outputs
 		structural_tag guided_json guided_regex guided_choice guided_grammar`,
@@ -72,7 +73,9 @@ var extensions = indexExtensions(map[extension]string{
 		guided_decoding_backend guided_whitespace_pattern ignore_eos include_reasoning include_stop_str_in_output
 		include_thoughts includethoughts keep_alive length_penalty min_p n_keep no_stop_trim num_ctx priority
 		reasoning_format repeat_last_n repeat_penalty repetition_penalty request_id return_progress separate_reasoning
-		skip_special_tokens stop_token_ids stream_reasoning timings_per_token typical_p xtc_threshold`,
+		skip_special_tokens stop_token_ids stream_reasoning timings_per_token typical_p xtc_threshold
+
+		amazon-bedrock-guardrailconfig anthropic_beta anthropic_version stopsequences topk topp`,
 })
 
 func indexExtensions(rows map[extension]string) map[string]extension {

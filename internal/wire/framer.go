@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 
+	"andon/internal/wire/eventstream"
 	"andon/internal/wire/sse"
 )
 
@@ -10,15 +11,19 @@ import (
 // how the stream can be ended at its current position. It is not safe for concurrent use, and
 // does not allocate.
 type Framer struct {
-	json  bool
-	lines bool
-	begun bool
-	sse   sse.Framer
-	array array
+	json   bool
+	lines  bool
+	binary bool
+	begun  bool
+	sse    sse.Framer
+	array  array
+	frames eventstream.Framer
 }
 
 // NewFramer returns a Framer for a stream of this route.
-func NewFramer(rt Route) Framer { return Framer{json: !rt.SSE && !rt.Lines, lines: rt.Lines} }
+func NewFramer(rt Route) Framer {
+	return Framer{json: !rt.SSE && !rt.Lines && !rt.Frames, lines: rt.Lines, binary: rt.Frames}
+}
 
 // Frame takes the next bytes of the stream and returns how many of them complete the current
 // event, or 0 if the event continues after b. After n > 0, call it again with b[n:]; after 0,
@@ -30,6 +35,8 @@ func (f *Framer) Frame(b []byte) (n int) {
 		n = f.array.frame(b)
 	case f.lines:
 		n = bytes.IndexByte(b, '\n') + 1
+	case f.binary:
+		n = f.frames.Frame(b)
 	default:
 		n = f.sse.Frame(b)
 	}
@@ -41,7 +48,7 @@ func (f *Framer) Frame(b []byte) (n int) {
 func (f *Framer) Begun() bool { return f.begun }
 
 // Data returns the data of an event, usually JSON. It is part of event, or built in dst if the
-// event has several data lines. ok is false for an event without data, such as a comment that
+// event has several data lines or is in Base64. ok is false for an event without data, such as a comment that
 // keeps a connection alive.
 func (f *Framer) Data(event, dst []byte) (data []byte, ok bool) {
 	if f.json {
@@ -50,6 +57,9 @@ func (f *Framer) Data(event, dst []byte) (data []byte, ok bool) {
 	if f.lines {
 		data = bytes.TrimSpace(event)
 		return data, len(data) > 0
+	}
+	if f.binary {
+		return readFrameData(event, dst)
 	}
 	return sse.Data(event, dst)
 }

@@ -46,10 +46,11 @@ type inputs struct {
 // Replacements for data that a provider has signed, if a signed text changes. The
 // documentation of each provider says that it accepts these instead.
 const (
-	Unthought   = `{"type":"text","text":"[removed]"}` // for the reasoning of Anthropic's models
-	uncompacted = `{"type":"compaction","content":null}`
-	unsigned    = `""`
-	unverified  = `"skip_thought_signature_validator"` // Gemini refuses a function call without a signature
+	Unthought      = `{"type":"text","text":"[removed]"}` // for the reasoning of Anthropic's models
+	UnthoughtBlock = `{"text":"[removed]"}`               // the same in Bedrock's Converse API
+	uncompacted    = `{"type":"compaction","content":null}`
+	unsigned       = `""`
+	unverified     = `"skip_thought_signature_validator"` // Gemini refuses a function call without a signature
 )
 
 // sign records that the provider has signed the texts since from, in an object of type typ at
@@ -399,6 +400,9 @@ func (r *PieceReader) encoded(ch Channel, text string) {
 		r.plain(ch, string(b))
 	}
 }
+
+// DecodeText reads a string in Base64, and adds its content as a piece if that is a text.
+func (r *PieceReader) DecodeText(ch Channel) { r.encoded(ch, r.Token()) }
 
 func decoded(text string) ([]byte, bool) {
 	text = strings.TrimRight(standard.Replace(text), "=")

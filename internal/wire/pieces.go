@@ -305,7 +305,8 @@ func schemaWord(text []byte) bool {
 		"additionalProperties", "format", "json_schema", "json_object", "schema", "input_schema", "inputSchema", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern",
 		"const", "$defs", "$ref", "$schema", "definitions", "nullable", "cache_control", "ephemeral", "ttl", "functionDeclarations", "function_declarations",
 		"responseSchema", "response_schema", "responseJsonSchema", "responseMimeType", "response_mime_type", "application/json", "propertyOrdering",
-		"object", "string", "number", "integer", "boolean", "null", "array", "custom", "text", "OBJECT", "STRING", "NUMBER", "INTEGER", "BOOLEAN", "ARRAY", "verbosity", "low", "medium", "high":
+		"object", "string", "number", "integer", "boolean", "null", "array", "custom", "text", "OBJECT", "STRING", "NUMBER", "INTEGER", "BOOLEAN", "ARRAY", "verbosity", "low", "medium", "high",
+		"toolSpec", "systemTool", "cachePoint", "json", "textFormat", "structure", "jsonSchema":
 		return true
 	}
 	return false

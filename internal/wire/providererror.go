@@ -145,5 +145,6 @@ func EndsEarly(last []byte) bool {
 	if Unusual(last, `_reason"`, "null", `""`) || Unusual(last, `"usage"`, "null") || has(`Reason"`) {
 		return false
 	}
-	return has(`"delta"`) || has(`"finish_reason"`) || has(`"candidates"`) || has(`"content_block_`) || has(`"done":false`)
+	return has(`"delta"`) || has(`"finish_reason"`) || has(`"candidates"`) || has(`"content_block_`) || has(`"done":false`) ||
+		has(`"contentBlockIndex"`)
 }

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"strings"
 
 	"andon/internal/wire/scan"
 )
@@ -12,7 +13,7 @@ const MaxResponseID = 512
 // AppendResponseID appends the provider's ID from a response, or from the data of one of its
 // events. It reads no further than the ID, which is normally the first member.
 func AppendResponseID(to []byte, rt Route, data []byte) []byte {
-	last := rt.ModelPath != Region{} // Gemini puts it at the end, so data may be only the end.
+	last := rt.ModelPath != Region{} && !rt.Frames && !strings.Contains(rt.API, "anthropic") // Gemini puts it at the end, so data may be only the end.
 	if last {
 		const name = `"responseId":`
 		at := bytes.LastIndex(data, []byte(name))

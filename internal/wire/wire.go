@@ -104,7 +104,7 @@ type Route struct {
 
 // Wire is one family of provider APIs.
 type Wire interface {
-	// Name is "openai", "anthropic" or "gemini".
+	// Name is the value of an upstream's setting "wire", such as "openai".
 	Name() string
 
 	// Traits returns the differences from the other wires outside of bodies.
@@ -188,6 +188,7 @@ type Envelope struct {
 	System    []Region // positions of the first MaxSystem system texts: whole messages with role system or developer, or the value of the system member
 
 	OwnTemplate bool // the body replaces or skips the chat template, so the server may ignore a system prompt
+	Unreadable  bool // the body has a format that Andon does not know, so it may use anything
 
 	// For bodies that are not generation bodies.
 	Form      bool   // the body is a form: ModelAt has no quotes
@@ -227,7 +228,7 @@ func (e *Envelope) Reset() {
 	e.Agent, e.Runs, e.Thread, e.ParentThread = "", false, "", ""
 	e.Model, e.Purpose, e.InputFile, e.Endpoint, e.InsertKey = "", "", "", "", ""
 	e.Stream, e.HasTools, e.Boundless, e.Continues, e.Stored, e.Prior, e.Form, e.Misnamed = false, false, false, false, false, false, false, false
-	e.Effort, e.Background, e.SingleTools, e.OwnTemplate = false, false, false, false
+	e.Effort, e.Background, e.SingleTools, e.OwnTemplate, e.Unreadable = false, false, false, false, false
 	e.Features, e.Optional = 0, 0
 	e.MaxTokens, e.Messages, e.Reasoning, e.Prompts = 0, 0, 0, 0
 	e.Choices, e.Temperature = 1, -1

@@ -34,6 +34,7 @@ type reader struct {
 
 	model    bool
 	bound    bool   // max_tokens is given at the top level
+	own      int64  // its value; -1 if there is none
 	lastType string // type of the last tool, so that each type is only listed once in a row
 	nullAt   scan.Span
 	serial   bool // parallel tool calls are forbidden
@@ -60,7 +61,9 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 	if err := s.End(); err != nil {
 		return wire.BadBody(err)
 	}
-	if !r.model {
+	if rt.ModelIn == wire.ModelInPath { // Bedrock and Vertex AI
+		e.Deploy(rt)
+	} else if !r.model {
 		return missingModel()
 	}
 	if rt.Op == wire.OpGenerate {
@@ -107,62 +110,68 @@ func (r *reader) named() {
 }
 
 func (r *reader) body() {
-	s, e, own := r.s, r.e, int64(-1)
-	defer func() { e.Within(0, own) }()
+	s, e := r.s, r.e
+	r.own = -1
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		index := e.Into.Count
 		e.Into.Count++
-		switch string(name) {
-		case "model":
-			r.named()
-		case "stream":
-			e.Stream = s.Flag()
-		case "messages":
-			e.ReadTurns(s, messageNames, "assistant", r.message)
-		case "system":
-			r.system()
-		case "tools":
-			r.tools(index)
-		case "tool_choice":
-			r.choice(index)
-		case "mcp_servers":
-			r.servers(index)
-		case "max_tokens":
-			if v, at, ok := s.Count(); ok {
-				r.bound, own = true, cmp.Or(v, own)
-				r.limit(v, at)
-			} else {
-				r.nullAt = at
-			}
-		case "temperature":
-			e.ReadTemperature(s)
-		case "top_p":
-			from := s.NameAt()
-			if !s.Null() {
-				e.Rival(scan.Span{Start: from, End: s.Skip().End})
-			}
-		case "thinking":
-			r.thinking(index, true)
-		case "context_management":
-			r.management()
-		case "output_config":
-			r.output()
-		case "output_format":
-			r.form()
-		case "metadata":
-			r.metadata()
-		case "user_profile_id":
-			e.ReadUser(s)
-		case "container":
-			r.container()
-		case "thread":
-			r.thread()
-		case "fallbacks":
-			r.fallbacks()
-		default:
-			if !e.ReadRouterMember(s, name) {
-				e.ReadExtension(s, name, bodyNames)
-			}
+		r.member(name, e.Into.Count-1)
+	}
+	e.Within(0, r.own)
+}
+
+// member reads the value of member number index of the body.
+func (r *reader) member(name []byte, index int) {
+	s, e := r.s, r.e
+	switch string(name) {
+	case "model":
+		r.named()
+	case "stream":
+		e.Stream = s.Flag()
+	case "messages":
+		e.ReadTurns(s, messageNames, "assistant", r.message)
+	case "system":
+		r.system()
+	case "tools":
+		r.tools(index)
+	case "tool_choice":
+		r.choice(index)
+	case "mcp_servers":
+		r.servers(index)
+	case "max_tokens":
+		if v, at, ok := s.Count(); ok {
+			r.bound, r.own = true, cmp.Or(v, r.own)
+			r.limit(v, at)
+		} else {
+			r.nullAt = at
+		}
+	case "temperature":
+		e.ReadTemperature(s)
+	case "top_p":
+		from := s.NameAt()
+		if !s.Null() {
+			e.Rival(scan.Span{Start: from, End: s.Skip().End})
+		}
+	case "thinking":
+		r.thinking(index, true)
+	case "context_management":
+		r.management()
+	case "output_config":
+		r.output()
+	case "output_format":
+		r.form()
+	case "metadata":
+		r.metadata()
+	case "user_profile_id":
+		e.ReadUser(s)
+	case "container":
+		r.container()
+	case "thread":
+		r.thread()
+	case "fallbacks":
+		r.fallbacks()
+	default:
+		if !e.ReadRouterMember(s, name) {
+			e.ReadExtension(s, name, bodyNames)
 		}
 	}
 }

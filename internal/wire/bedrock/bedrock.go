@@ -63,6 +63,7 @@ func (api) Match(method, path, rawQuery string, _ func(string) string) (rt wire.
 	}
 	rt.Frames, rt.Body, rt.ModelIn = true, wire.BodyJSON, wire.ModelInPath
 	rt.ModelPath = wire.Region{Start: len(root), End: last}
+	SetVendor(&rt, rt.Model)
 	return rt, true
 }
 

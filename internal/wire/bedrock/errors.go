@@ -1,10 +1,13 @@
 package bedrock
 
 import (
+	"encoding/base64"
 	"strconv"
 	"time"
 
 	"andon/internal/wire"
+	"andon/internal/wire/anthropic"
+	"andon/internal/wire/eventstream"
 )
 
 // The exceptions of the runtime API that Andon sends.
@@ -77,6 +80,19 @@ func appendErrorObject(dst []byte, p *wire.Problem) []byte {
 		dst = wire.AppendBounded(append(dst, `,"param":`...), p.Param, 256)
 	}
 	return append(p.AppendMembers(dst, "code", true), '}')
+}
+
+// AppendStreamEnd writes an exception frame. Anthropic's clients for Bedrock only raise their own error event, so
+// Claude's own stream gets that first.
+func (api) AppendStreamEnd(dst []byte, rt wire.Route, p *wire.Problem) []byte {
+	if FormatOf(rt) == anthropic.Messages {
+		chunk := base64.StdEncoding.AppendEncode([]byte(`{"bytes":"`), anthropic.Wire.AppendError(nil, p))
+		dst = eventstream.AppendEvent(dst, wire.ChunkEvent, append(chunk, `"}`...))
+	}
+	payload := wire.AppendString([]byte(`{"message":`), p.Message())
+	payload = strconv.AppendInt(append(payload, `,"originalStatusCode":`...), int64(p.Status), 10)
+	payload = wire.AppendString(append(payload, `,"originalMessage":`...), string(appendErrorObject(nil, p)))
+	return eventstream.AppendException(dst, "modelStreamErrorException", append(payload, '}'))
 }
 
 func (api) AppendAfterEnd(dst []byte, _ wire.Route, _ *wire.Problem) []byte { return dst }

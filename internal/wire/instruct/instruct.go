@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/gemini"
 	"andon/internal/wire/gemini/interactions"
 	"andon/internal/wire/ollama"
@@ -24,6 +25,7 @@ type layout struct {
 	member   string // holds the system prompt
 	messages string // holds messages, which can have the role system or developer
 	parts    bool   // member is an object with parts, and has a second spelling
+	blocks   bool   // member is a list of blocks without a type
 }
 
 func findLayout(api string) layout {
@@ -34,6 +36,8 @@ func findLayout(api string) layout {
 		return layout{member: "instructions", messages: "input"}
 	case anthropic.Messages:
 		return layout{member: "system", messages: "messages"}
+	case bedrock.Converse:
+		return layout{member: "system", messages: "messages", blocks: true}
 	case gemini.Generate, gemini.Stream:
 		return layout{member: "systemInstruction", parts: true}
 	case interactions.API:
@@ -48,7 +52,7 @@ func findLayout(api string) layout {
 func FindAccess(rt *wire.Route, e *wire.Envelope) correction.PromptAccess {
 	switch rt.Op {
 	case wire.OpGenerate:
-		if e.Stored || e.OwnTemplate || e.Features&wire.StoredPrompt == wire.StoredPrompt || findLayout(rt.API) == (layout{}) {
+		if e.Stored || e.OwnTemplate || e.Features&wire.StoredPrompt == wire.StoredPrompt || findLayout(bedrock.FormatOf(*rt)) == (layout{}) {
 			return correction.PromptUnseen
 		}
 		return correction.PromptEditable
@@ -62,7 +66,8 @@ func FindAccess(rt *wire.Route, e *wire.Envelope) correction.PromptAccess {
 }
 
 // Apply returns a body that its wire has accepted, with the instructions applied. Replacements never see
-// added or replaced text. ok is false if the system prompt has an unknown form or would grow too much.
+// added or replaced text. api is the result of [bedrock.FormatOf].
+// ok is false if the system prompt has an unknown form or would grow too much.
 func Apply(api string, body []byte, all ...*correction.Instruction) (changed []byte, ok bool) {
 	var ed editor
 	var added []string
@@ -85,6 +90,8 @@ func Apply(api string, body []byte, all ...*correction.Instruction) (changed []b
 	case ed.added == "":
 	case at.parts:
 		body = editMember(body, at.member, ed.addPart)
+	case at.blocks:
+		body = editMember(body, at.member, ed.addBlock)
 	case at.member != "":
 		body = editMember(body, at.member, ed.addToContent)
 	default:
@@ -139,7 +146,7 @@ func (ed *editor) replaceInContent(value []byte) []byte {
 			return next
 		})
 	case kind == '{':
-		for _, name := range [...]string{"content", "parts", "text"} {
+		for _, name := range [...]string{"content", "parts", "text", "guardContent"} {
 			value = editMember(value, name, func(old []byte) []byte {
 				next := ed.replaceInContent(old)
 				switch {
@@ -220,6 +227,17 @@ func (ed *editor) addPart(content []byte) []byte {
 		}
 		return appendItem(parts, ed.wrapAdded(`{"text":`, "}"))
 	})
+}
+
+// addBlock adds the text to the system prompt of Bedrock's Converse API.
+func (ed *editor) addBlock(list []byte) []byte {
+	if kind := readKind(list); kind == 'n' {
+		list = []byte("[]")
+	} else if kind != '[' {
+		ed.failed = true
+		return list
+	}
+	return appendItem(list, ed.wrapAdded(`{"text":`, "}"))
 }
 
 // addToMessages adds the text to the last leading system message, or else as a new first message.

@@ -94,6 +94,10 @@ func (r *Reader) walk(v jsontext.Value, group string, depth int) {
 		return
 	}
 	o := decode[object](v)
+	if block := o.text("contentBlockIndex"); block != "" {
+		r.readConverseEvent(o, block)
+		return
+	}
 	if index := o.text("index", "output_index"); index != "" {
 		group = o.text("response_id") + strings.TrimPrefix(index, "0") // Gemini may omit index 0.
 	}
@@ -113,6 +117,10 @@ func (r *Reader) walk(v jsontext.Value, group string, depth int) {
 		case "function_call", "functionCall":
 			if call := o.child(name); call != nil {
 				r.readFunction(call, group)
+			}
+		case "toolUse":
+			if call, remote := readToolUse(o.child(name)); !remote {
+				r.complete(call)
 			}
 		default:
 			r.walk(o[name], group, depth+1)
@@ -154,6 +162,26 @@ func (r *Reader) readTyped(o object, group string) bool {
 		r.complete(call)
 	}
 	return ok
+}
+
+// readConverseEvent reads the start, a part or the end of a block in a stream of Bedrock's Converse API.
+func (r *Reader) readConverseEvent(o object, block string) {
+	start, delta := o.child("start"), o.child("delta")
+	if use := start.child("toolUse"); use != nil {
+		p := r.extend(block, "", "")
+		p.Call, p.remote = readToolUse(use)
+	}
+	if part := delta.child("toolUse").text("input"); part != "" {
+		r.extend(block, "", part)
+	}
+	if start == nil && delta == nil {
+		r.closeGroup(block)
+	}
+}
+
+// readToolUse reads a call of the Converse API. remote means that AWS runs the tool.
+func readToolUse(o object) (call Call, remote bool) {
+	return Call{ID: o.text("toolUseId"), Name: o.text("name"), Arguments: []byte(o.text("input"))}, o.text("type") == "server_tool_use"
 }
 
 // readItem reads an item, a block or a step. An unknown type of call counts as the client's.

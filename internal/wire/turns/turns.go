@@ -81,9 +81,9 @@ func (c *Conversation) object(s *scan.Scanner, depth int, call bool) {
 	s.Object()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
 		switch string(name) {
-		case "content", "parts", "text":
+		case "content", "parts", "text", "guardContent":
 			c.value(s, depth+1, false)
-		case "tool_calls", "function", "custom", "function_call", "functionCall":
+		case "tool_calls", "function", "custom", "function_call", "functionCall", "toolUse":
 			c.value(s, depth+1, true)
 		case "input":
 			if depth == 0 { // Deeper, it holds the arguments of a tool call.

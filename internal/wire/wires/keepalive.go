@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/gemini"
 )
 
@@ -15,10 +16,15 @@ const JSONKeepAlive = " "
 // KeepAlive returns bytes that clients ignore before or between the events of a stream. events are the first ones of
 // the stream, or nil before those. A new format of streams gets its case here.
 //
+// Bedrock's streams get none, because their format has no comments, and clients differ in what they do with a frame
+// of an unknown type.
+//
 // Google's SDKs for Go and Python fail on comments, so Gemini's streams get empty lines. The one for Go also fails if
 // these end differently from the stream's own lines.
 func KeepAlive(w wire.Wire, rt wire.Route, events []byte) string {
 	switch {
+	case rt.Frames:
+		return ""
 	case !rt.SSE:
 		return JSONKeepAlive
 	case w.Name() != gemini.Wire.Name():
@@ -30,7 +36,9 @@ func KeepAlive(w wire.Wire, rt wire.Route, events []byte) string {
 }
 
 // TakesHoldKeepAlives reports whether streams get keep-alives while a tool call waits for an operator.
-func TakesHoldKeepAlives(w wire.Wire) bool { return w.Name() != gemini.Wire.Name() }
+func TakesHoldKeepAlives(w wire.Wire) bool {
+	return w.Name() != gemini.Wire.Name() && w.Name() != bedrock.Wire.Name()
+}
 
 // HoldKeepAlive returns the keep-alive for that wait. It is an event where the API has one, because some agents
 // time out on a stream that has only comments.
