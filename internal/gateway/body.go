@@ -10,11 +10,15 @@ import (
 
 	"andon/internal/gateway/encoded"
 	"andon/internal/wire"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/wires"
 )
 
 // read reads the whole body into x.body, decompressed.
 func (x *exchange) read() *wire.Problem {
+	if x.rt.Frames {
+		x.chooseVendor()
+	}
 	if p := x.readable(x.r.Header["Content-Type"]); p != nil {
 		return p
 	}
@@ -74,7 +78,7 @@ func (x *exchange) readable(given []string) *wire.Problem {
 	if len(given) == 1 && given[0] == "application/json" && (x.rt.Body == wire.BodyJSON || x.rt.Body == wire.BodyEither) {
 		return nil
 	}
-	if x.rt.Body == wire.BodyAny && len(given) <= 1 || x.isCurlForOllama(given) {
+	if (x.rt.Body == wire.BodyAny || bedrock.IsUnreadable(x.rt)) && len(given) <= 1 || x.isCurlForOllama(given) {
 		return nil
 	}
 	allowed := "application/json in UTF-8"
@@ -118,7 +122,7 @@ func (x *exchange) understand() *wire.Problem {
 		if s := strings.TrimSpace(string(x.body[:min(len(x.body), 64)])); s != "" && s != "{}" {
 			return &wire.Problem{Status: http.StatusBadRequest, Code: "unexpected_body", Title: "Unexpected body", Detail: "This endpoint does not accept a request body. Send the request without one."}
 		}
-	case wire.IsForm(kind):
+	case wire.IsForm(kind) && !x.rt.Frames:
 		err = wire.ReadForm(x.rt, kind, x.body, &x.env)
 	default:
 		err = x.wr.Read(x.rt, x.body, &x.env)

@@ -209,7 +209,7 @@ func (rw *rewriteStage) unfit(rl *ruleset, err error) *reason {
 // clampedWords are the names that providers use for clamped values when they refuse them.
 var clampedWords = struct{ temperature, bound, reasoning [][]byte }{
 	temperature: [][]byte{[]byte("temperature")},
-	bound:       [][]byte{[]byte("max_tokens"), []byte("max_completion_tokens"), []byte("max_output_tokens"), []byte("maxOutputTokens"), []byte("max_output")},
+	bound:       [][]byte{[]byte("max_tokens"), []byte("max_completion_tokens"), []byte("max_output_tokens"), []byte("maxOutputTokens"), []byte("max_output"), []byte("maxTokens")},
 	reasoning:   [][]byte{[]byte("budget"), []byte("thinking")},
 }
 

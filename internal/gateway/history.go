@@ -59,7 +59,7 @@ func (ps *promptStage) dropRedactedThinking() {
 	var scratch, out []byte
 	from := 0
 	for _, p := range x.wr.AppendInputs(nil, x.rt, x.body, &scratch) {
-		if p.Instead == wire.Unthought && p.Signed.Start >= from && bytes.Contains(p.Text, []byte(filter.Marker)) {
+		if (p.Instead == wire.Unthought || p.Instead == wire.UnthoughtBlock) && p.Signed.Start >= from && bytes.Contains(p.Text, []byte(filter.Marker)) {
 			out = append(append(out, x.body[from:p.Signed.Start]...), p.Instead...)
 			from = p.Signed.End
 		}

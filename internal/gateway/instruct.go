@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/instruct"
 	"andon/order"
 )
@@ -21,7 +22,7 @@ func (x *exchange) dropUnmatchedReplacements(c *call) {
 		if in == nil || in.Add != "" || c.req.Prompt != correction.PromptEditable {
 			return false
 		}
-		body, ok := instruct.Apply(x.rt.API, x.body, in)
+		body, ok := instruct.Apply(bedrock.FormatOf(x.rt), x.body, in)
 		return ok && bytes.Equal(body, x.body)
 	}
 	x.verdict.Instructions = slices.DeleteFunc(x.verdict.Instructions, isUnmatched)
@@ -32,7 +33,7 @@ func (x *exchange) dropUnmatchedReplacements(c *call) {
 // filters never see an instruction, and a second attempt does not repeat it.
 func (x *exchange) applyInstructions(body []byte) ([]byte, error) {
 	all := slicesx.Map(x.verdict.Instructions, func(r *correction.Rule) *correction.Instruction { return r.Correction.Params.Instruct })
-	if body, ok := instruct.Apply(x.rt.API, body, all...); ok {
+	if body, ok := instruct.Apply(bedrock.FormatOf(x.rt), body, all...); ok {
 		return body, nil
 	}
 	return nil, errCannotInstruct

@@ -87,7 +87,7 @@ func (x *exchange) chooseKeepAlive(c *call, resp *http.Response, stream bool) {
 	case stream:
 		x.keepAlive.text = wires.KeepAlive(x.wr, x.rt, nil)
 	case resp.StatusCode != http.StatusOK || !x.runsModel() || resp.Header["Content-Encoding"] != nil:
-	case x.generates() || strings.HasPrefix(resp.Header.Get("Content-Type"), "application/json"):
+	case x.generates() && !x.env.Unreadable || strings.HasPrefix(resp.Header.Get("Content-Type"), "application/json"):
 		x.keepAlive.text = wires.JSONKeepAlive
 	}
 }

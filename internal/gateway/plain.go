@@ -9,6 +9,7 @@ import (
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
+	"andon/internal/wire/bedrock"
 	"andon/order"
 )
 
@@ -201,7 +202,12 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 
 // count takes the usage from a whole answer, or estimates it.
 func (a *plainAnswer) count() {
-	if x := a.x; !x.wr.Usage(x.rt, a.body, &x.tally.usage) {
+	x := a.x
+	reported := x.wr.Usage(x.rt, a.body, &x.tally.usage)
+	if !reported && x.rt.API == bedrock.Invoke {
+		reported = bedrock.ReadUsageHeaders(a.resp.Header, &x.tally.usage)
+	}
+	if !reported {
 		x.estimated(len(a.body))
 	} else if x.generates() && answerCount(&x.env, x.verdict.Choices) > 1 {
 		x.correctUsage(x.rewrite.length.CountWords(x.wr, x.rt, a.body))

@@ -12,6 +12,7 @@ import (
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/wire"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -64,7 +65,11 @@ func (x *exchange) fail(p *wire.Problem) {
 	if len(p.Unnamed) > 0 {
 		x.hideQuietHeaders(p)
 	}
-	x.beginResponse(p.Status)
+	status := p.Status
+	if x.wr == bedrock.Wire {
+		status = x.setException(p)
+	}
+	x.beginResponse(status)
 	h := x.w.Header()
 	p.RequestID, p.API = x.id, x.rt.API
 	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 && p.Code != codeQuiet {
@@ -103,7 +108,7 @@ func (x *exchange) fail(p *wire.Problem) {
 	if p.Status == http.StatusUnauthorized {
 		h["Www-Authenticate"] = []string{`Bearer realm="andon"`}
 	}
-	x.w.WriteHeader(p.Status)
+	x.w.WriteHeader(status)
 	x.w.Write(x.head)
 }
 

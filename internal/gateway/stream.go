@@ -22,6 +22,9 @@ func (x *exchange) streams(resp *http.Response) bool {
 	if !answered(resp) {
 		return false
 	}
+	if x.rt.Frames {
+		return hasFrames(resp)
+	}
 	const events = "text/event-stream"
 	kind := resp.Header.Get("Content-Type")
 	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) ||
@@ -107,17 +110,24 @@ func (r *relay) run() bool {
 				return r.refuse(why, "")
 			}
 		}
+		var corrupt error
 		if n > 0 {
 			before := r.framer
-			ready, end, why := r.frame(r.held + n)
+			ready, end, why, bad := r.frame(r.held + n)
 			if why != nil {
 				return r.refuse(why, "")
 			}
-			if err == io.EOF && r.sent && !r.filtered {
+			if corrupt = bad; err == io.EOF && r.sent && !r.filtered && !x.rt.Frames {
 				ready, r.stands = 0, before // the last events go out in one write with the end of the answer
 			}
 			r.send(x.buf[:ready], &before)
 			err = r.hold(ready, end, err)
+		}
+		if corrupt == nil && err == io.EOF {
+			corrupt = r.framer.CheckEnd()
+		}
+		if corrupt != nil && x.answer.hit == nil {
+			return r.endCorrupt(corrupt)
 		}
 		if err == io.EOF && r.filtered {
 			r.finishFilters()
@@ -160,8 +170,8 @@ func (r *relay) read() (int, error) {
 
 // frame looks at each event that is complete in the first size bytes of x.buf, and removes those
 // that are not for the caller. Then x.buf[:ready] has whole events, and x.buf[ready:end] the start
-// of the next. If why is set, the stream must not go on.
-func (r *relay) frame(size int) (ready, end int, why *reason) {
+// of the next. If why is set, the stream must not go on. If corrupt is set, it has to end after x.buf[:ready].
+func (r *relay) frame(size int) (ready, end int, why *reason, corrupt error) {
 	x, buf := r.x, r.x.buf
 	end = size
 	for at := r.held; at < end; {
@@ -171,12 +181,16 @@ func (r *relay) frame(size int) (ready, end int, why *reason) {
 		}
 		at += k
 		event := buf[ready:at]
-		if !r.observe(event) {
+		if err := r.framer.Check(event); err != nil {
+			return ready, ready, nil, err
+		}
+		text := r.searchable(event)
+		if !r.observe(event, text) {
 			end, at = ready+copy(buf[ready:], buf[at:end]), ready
 			continue
 		}
-		if why := r.check(event); why != nil {
-			return 0, 0, why
+		if why := r.check(event, text); why != nil {
+			return 0, 0, why, nil
 		}
 		if !r.filtered && x.answer.filtered() {
 			r.filtered = true
@@ -187,27 +201,31 @@ func (r *relay) frame(size int) (ready, end int, why *reason) {
 		}
 		ready = at
 	}
-	return ready, end, nil
+	return ready, end, nil, nil
 }
 
 // observe shows an event to monitors, signals and limits. It reports false for an event with the
-// usage that only the gateway has asked for.
-func (r *relay) observe(event []byte) bool {
+// usage that only the gateway has asked for. text is the result of searchable.
+func (r *relay) observe(event, text []byte) bool {
 	x := r.x
 	if x.signals.readsAnswer() {
 		x.signals.tapEvent(r.c, &r.framer, event)
 	}
 	r.checkPinnedEvent(event)
 	r.noteProviderID(event)
-	x.rememberEvent(event)
-	notable := x.sieve.Notable(x.wr, event)
-	x.signals.observeEvent(&r.framer, event, notable)
+	x.rememberEvent(text)
+	notable := x.sieve.Notable(x.wr, text)
+	if x.rt.Frames {
+		x.signals.observeFrame(event, text, notable)
+	} else {
+		x.signals.observeEvent(&r.framer, event, notable)
+	}
 	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.change.Tally)
 }
 
 // check notes the tool calls and jobs that an event begins. It returns why the caller must not get
 // the event; nil if it may.
-func (r *relay) check(event []byte) (why *reason) {
+func (r *relay) check(event, text []byte) (why *reason) {
 	x, c := r.x, r.c
 	if r.limit.rule != nil && x.rewrite.eventExceeds(r.limit, &r.framer, event) {
 		if x.rt.API == openai.Chat && x.rewrite.change.OutputTokens > 0 {
@@ -215,7 +233,7 @@ func (r *relay) check(event []byte) (why *reason) {
 		}
 		return r.limit.refusal(x.under)
 	}
-	if x.answer.called != nil && filter.MayCall(event) {
+	if x.answer.called != nil && filter.MayCall(text) {
 		x.answer.recordCalls(c, &r.framer, event)
 	}
 	if x.job.kind != "" && x.job.work == nil {
@@ -316,7 +334,7 @@ func (r *relay) pass(events []byte) bool {
 	}
 	r.flusher.Flush()
 	r.sent, c.silentChecks = true, 0
-	if first && (x.rt.SSE || x.rt.Lines) && c.can.EndStreams {
+	if first && (x.rt.SSE || x.rt.Lines) && c.can.EndStreams { // A sweep's shared template would not fit a frame's checksum.
 		c.sink, _ = x.w.(ender)
 	}
 	return true
@@ -336,7 +354,7 @@ func (x *exchange) keepOnly(c *call, resp *http.Response) {
 // meter counts the tokens of one event and, if calls is set, the tool calls that begin in it.
 // It reports whether the event holds only the usage. Only a notable event can have usage.
 func (x *exchange) meter(framer *wire.Framer, event []byte, notable, calls bool) (alone bool) {
-	if !calls && (!notable || !x.rt.Lines && !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
+	if !calls && (!notable || !x.rt.Lines && !x.rt.Frames && !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
 		x.tally.estimated++
 		return false
 	}

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"math"
 	"slices"
 	"strconv"
 
@@ -15,6 +16,9 @@ const fieldFeatures = wire.StoredPrompt | correction.Logprobs | correction.Store
 // is an unknown field under the setting unknown_fields, or a fallback with settings of its own. Such a field could do
 // anything, so the request is refused if a correction would change or refuse the most demanding form of it.
 func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*model, e *wire.Envelope, q *correction.Request) *reason {
+	if e.Unreadable {
+		return refuseUnreadable(rl, now, q)
+	}
 	unknown := e.HasUnknownField && m.from.UnknownFields == "refuse"
 	if !unknown && !e.HasFallbackSettings {
 		return nil
@@ -43,4 +47,26 @@ func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*mo
 		}
 	}
 	return nil
+}
+
+// unreadableBody explains the refusal of a body in a format that Andon does not know.
+const unreadableBody = "Requests to this model are temporarily restricted, and the gateway cannot read this vendor's own " +
+	"request format to apply the restriction. Use the Converse API instead."
+
+// refuseUnreadable returns why such a body is refused, or nil if no correction that applies depends on its content.
+func refuseUnreadable(rl *ruleset, now correction.Span, q *correction.Request) *reason {
+	demanding := *q
+	if q.Generates {
+		demanding.Messages, demanding.Reasoning = math.MaxInt64, math.MaxInt64
+	}
+	var v correction.Verdict
+	rl.policy.Decide(&demanding, now, &v)
+	rules := slices.Concat(v.Refused, v.Filters, v.Guards, v.Clamps)
+	if !q.Generates { // Only filters on the request can matter.
+		rules = slices.DeleteFunc(v.Filters, func(r *correction.Rule) bool { return r.Filter().Direction == "output" })
+	}
+	if len(rules) == 0 {
+		return nil
+	}
+	return &reason{ruleset: rl, refused: rules[:1], code: "andon_unreadable_body", detail: unreadableBody}
 }

@@ -29,6 +29,9 @@ func without(v *correction.Verdict) wire.Change {
 // needed explains why a request is refused instead of changed: it needs what is switched off.
 // It returns "" if there is nothing to explain.
 func needed(e *wire.Envelope, rules []*correction.Rule) string {
+	if e.Unreadable && len(rules) > 0 && (rules[0].DisabledFeatures()&e.Features != 0 || rules[0].Correction.Params.Instruct != nil) {
+		return unreadableBody
+	}
 	var v correction.Verdict
 	for _, r := range rules {
 		if f := r.DisabledFeatures(); f != 0 || len(r.DisabledTools()) > 0 {

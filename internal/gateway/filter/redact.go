@@ -84,7 +84,9 @@ func (s *Stream) rewrite(e *waiting, event []byte) (rule int, kind wire.PieceKin
 		fresh = wire.AppendString(fresh, string(text))
 	}
 	fresh = append(fresh, data[from:]...)
-	if at, ok := place(data, event); ok {
+	if s.rt.Frames && !s.whole {
+		s.out = wire.AppendFrameWith(s.out, event, fresh)
+	} else if at, ok := place(data, event); ok {
 		s.out = append(append(append(s.out, event[:at]...), fresh...), event[at+len(data):]...)
 	} else {
 		s.out = appendLines(s.out, event, fresh)
