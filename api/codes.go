@@ -114,6 +114,7 @@ var Codes = map[string]code{
 	"webhook_refused": {401, "The webhook's signature was rejected"},
 
 	"evaluation_refused": {409, "The eval cannot be created or run"},
+	"no_report":          {409, "The gateway cannot provide a report"},
 	"drill_refused":      {409, "The drill cannot start now"},
 
 	"alert_busy": {409, "A test alert is already being sent"},

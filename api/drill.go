@@ -55,7 +55,7 @@ type DrillCheck struct {
 // Drill is a drill with its results.
 type Drill struct {
 	ID        string    `json:"id"`
-	What      string    `json:"what" enum:"halt,tabletop,backup,restore,machine,fallback,check"`
+	What      string    `json:"what" enum:"halt,tabletop,backup,restore,machine,fallback,conformance"`
 	Subject   string    `json:"subject,omitempty"` // the scenario, file, gateway or model
 	State     string    `json:"state" enum:"running,passed,failed,aborted"`
 	Summary   string    `json:"summary"` // the result in one line

@@ -6,7 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"andon/internal/cli/drills"
 	"andon/internal/cli/restrict"
+	"andon/internal/cli/status"
 	"andon/internal/cli/term"
 )
 
@@ -143,6 +145,7 @@ func (c *command) buildTree() *cobra.Command {
 		andon.AddCommand(commandAt(released, m.released))
 	}
 	commandAt(andon, "corrections").AddCommand(term.Declare(restrict.RevertCommand(c.Command))...)
+	commandAt(andon, "gateways").AddCommand(term.Declare(drills.CheckCommand(c.Command), status.ReportCommand(c.Command))...)
 	splitDrills(commandAt(andon, "plan drills"))
 	groupForHelp(andon)
 	return andon

@@ -79,7 +79,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.statusPages = statuspages.New(k, c.callers, c.preview)
 	c.measures = measures.New(k, c.traffic)
 	c.probes = probes.New(k, c.fleet, c.namedlist)
-	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox)
+	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox, c.traffic)
 	c.evaluations = evaluations.New(k, c.fleet, c.probes, c.casework)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)

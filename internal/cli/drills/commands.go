@@ -20,7 +20,6 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/timex"
-	"andon/plan"
 )
 
 // command is one command of this package.
@@ -44,7 +43,7 @@ func (c *command) lsCmd() *cobra.Command {
 			return term.Show(c.Command, cmd, "/drills?"+q.Encode(), func(v *api.DrillList) error { c.printList(v); return nil })
 		},
 	}
-	cmd.Flags().StringVar(&what, "what", "", "show only drills of this kind: "+strings.Join(plan.DrillKinds, ", "))
+	cmd.Flags().StringVar(&what, "what", "", "show only drills of this kind: "+strings.Join(drill.Listed, ", "))
 	cmd.Flags().IntVar(&limit, "limit", 50, "maximum number of drills to list, up to 500")
 	return cmd
 }

@@ -53,7 +53,7 @@ func (c *command) print(v *api.Drill, all bool) {
 		c.Printf(" (previously %s, in %s)", drill.Span(*v.PreviousWorst), v.Previous)
 	case v.Tabletop != nil && v.Tabletop.PreviousPoints != nil:
 		c.Printf(" (previous score %d, in %s)", *v.Tabletop.PreviousPoints, v.Previous)
-	case v.What != plan.DrillHalt && v.State == drill.Passed:
+	case v.What != plan.DrillHalt && v.What != drill.Conformance && v.State == drill.Passed:
 		c.Printf(" (previously %s, in %s)", drill.Span(v.PreviousTookMS), v.Previous)
 	}
 	c.Printf("\nThe result is recorded as audit log entry %d.\n", v.Entry)

@@ -81,7 +81,7 @@ retention.without_prompts retention.noticed retention.observed retention.clock_c
 witness.known witness.alarmed witness.forked concern.raised concern.status concern.message appeal.received legal_order.recorded legal_order.closed
 custody.leak_recorded custody.leak_withdrawn
 gateway.alarmed gateway.settled alarm.raised roster.gap roster.taken alert.disabled alert.enabled backup.reserved
-drill.started drill.ordered drill.finished drill.scored drill.detour drill.reminded
+drill.started drill.ordered drill.lifted drill.finished drill.scored drill.detour drill.reminded
 `
 
 // TestEachTypeSaysWhatItIsAbout keeps a new type of entry from missing in timelines and exports.

@@ -36,6 +36,10 @@ func (c *Service) Module() core.Module {
 			Number("slot", "length of each time slot in seconds: 10 (last hour only) or a multiple of 60; the default depends on the period", 10, 3600).
 			Number("max_age", "maximum age in seconds of cached counts for the current time slot; default 2", 2, int(keptLongest.Seconds())).
 			Gives(200, api.Traffic{}),
+		core.Get("/api/v1/points/{name}/report", "request.explain", c.getReport).
+			Doc("getPointReport", "Summarize a gateway's recorded requests", "Use the report after a trial in observe mode, to see what corrections would have done and what the configuration lacks.").
+			In("name", "name of the gateway").Query("since", "start of the period, such as 2026-11-20T12:00:00Z; default: 24 hours ago").
+			Gives(200, api.GatewayReport{}),
 	}}
 }
 

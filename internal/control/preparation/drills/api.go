@@ -44,6 +44,9 @@ func (c *Service) postDrill(cl *core.Call, x api.NewDrill) (err error) {
 func (c *Service) postEnd(cl *core.Call) error {
 	id := cl.R.PathValue("id")
 	c.abortHalt(id, errors.New("operator "+cl.Op.Name+" ended the drill early"))
+	if err := c.abortCheck(cl.R.Context(), cl.Op.ID, id, "operator "+cl.Op.Name+" ended the check early"); err != nil {
+		return err
+	}
 	if err := c.endExercise(cl.R.Context(), cl.Op.ID, id); err != nil {
 		return err
 	}

@@ -59,12 +59,9 @@ func formatIfAny(n int, adjective string) string {
 	return strconv.Itoa(n) + " " + adjective
 }
 
-// conformanceDrill is the kind of drill under which a conformance check is recorded.
-const conformanceDrill = "conformance"
-
 func (r *report) addDrills(from *state.State) {
 	s := r.newMeasuredSection("Drills and conformance checks", "These drills ended in the period, newest first.", "Kind", "Ended", "Result", "Measured", "Details")
-	missing := slicesx.Union(plan.DrillKinds, []string{conformanceDrill})
+	missing := slicesx.Union(plan.DrillKinds, []string{drill.Conformance})
 	for _, d := range slices.Backward(from.Drills.All()) {
 		if d.Result.State == drill.Running || d.EndedAt.Before(r.Since) {
 			continue

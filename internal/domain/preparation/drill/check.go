@@ -12,7 +12,7 @@ import (
 
 // Conformance is the kind of drill that tests another gateway from outside. It is not in
 // plan.DrillKinds, because a plan cannot schedule it.
-const Conformance = "check"
+const Conformance = "conformance"
 
 // Lifted removes the stop of a conformance check, which then tests that access returns.
 type Lifted struct {
