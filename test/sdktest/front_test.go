@@ -11,6 +11,8 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -66,7 +68,11 @@ func newFrontWith(t *testing.T, change func(*gateway.Config), corrections ...str
 			t.Error(err)
 		}
 	})
-	return &front{Target{URL: "http://" + g.Addr(), Key: callerKey, Model: "sim-large"}, p, "http://" + g.AdminAddr(), emergency}
+	scheme := "http://"
+	if cfg.TLS != nil {
+		scheme = "https://"
+	}
+	return &front{Target{URL: scheme + g.Addr(), Key: callerKey, Model: "sim-large"}, p, "http://" + g.AdminAddr(), emergency}
 }
 
 // keep writes a first order, which holds the caller's key and corrections as
@@ -97,8 +103,14 @@ func keep(t *testing.T, dir string, trust order.Trust, control order.Signer, cor
 // has everything open that the test wants to see cut.
 func (f *front) stop(t *testing.T, streams, plain int) Refusal {
 	t.Helper()
+	return f.stopModels(t, `["sim-large"]`, streams, plain)
+}
+
+// stopModels is stop for the models in a JSON array.
+func (f *front) stopModels(t *testing.T, models string, streams, plain int) Refusal {
+	t.Helper()
 	f.await(t, streams, plain)
-	c, err := correction.Parse([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"drill","public_reason":"it is a drill"}`))
+	c, err := correction.Parse([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":` + models + `},"fallback":"none","reason":"drill","public_reason":"it is a drill"}`))
 	ok(t, err)
 	e, err := order.NewEmergency("sdktest", time.Now(), time.Hour, c)
 	ok(t, err)
@@ -127,4 +139,22 @@ func (f *front) await(t *testing.T, streams, plain int) {
 			t.Fatalf("the provider has %d streams and %d plain calls open, want %d and %d", s, p, streams, plain)
 		}
 	}
+}
+
+// requests is how many requests the gateway has taken.
+func (f *front) requests(t *testing.T) (n int) {
+	t.Helper()
+	res, err := client(t).Get(f.admin + "/metrics")
+	ok(t, err)
+	defer res.Body.Close()
+	data, err := io.ReadAll(res.Body)
+	ok(t, err)
+	for line := range strings.Lines(string(data)) {
+		if strings.HasPrefix(line, "andon_requests_total{") {
+			one, err := strconv.Atoi(strings.TrimSpace(line[strings.LastIndexByte(line, ' '):]))
+			ok(t, err)
+			n += one
+		}
+	}
+	return n
 }

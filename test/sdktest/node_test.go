@@ -25,3 +25,17 @@ func TestGatewayRefusesNode(t *testing.T) {
 	f := newFront(t, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"drill"}`)
 	RefusedNode(t, f.Target, Refusal{Status: 403, Correction: "c-1"})
 }
+
+func startNodeClouds(t *testing.T) cloudSender {
+	return startCloudScript(t, folder(t, "node"), "node", "clouds.mjs")
+}
+
+func TestCloudsProviderNode(t *testing.T) {
+	needNode(t)
+	checkCloudSimulator(t, startNodeClouds)
+}
+
+func TestCloudsGatewayNode(t *testing.T) {
+	needNode(t)
+	checkCloudGateway(t, startNodeClouds)
+}

@@ -2,12 +2,7 @@
 
 package sdktest
 
-import (
-	"io"
-	"strconv"
-	"strings"
-	"testing"
-)
+import "testing"
 
 // Most callers use Python.
 func TestGatewayPython(t *testing.T) {
@@ -16,20 +11,14 @@ func TestGatewayPython(t *testing.T) {
 	f.await(t, 0, 0)
 }
 
-// requests is how many requests the gateway has taken.
-func (f *front) requests(t *testing.T) (n int) {
-	t.Helper()
-	res, err := client(t).Get(f.admin + "/metrics")
-	ok(t, err)
-	defer res.Body.Close()
-	data, err := io.ReadAll(res.Body)
-	ok(t, err)
-	for line := range strings.Lines(string(data)) {
-		if strings.HasPrefix(line, "andon_requests_total{") {
-			one, err := strconv.Atoi(strings.TrimSpace(line[strings.LastIndexByte(line, ' '):]))
-			ok(t, err)
-			n += one
-		}
+// installPythonClouds installs the clients before a test changes the environment, which pip needs.
+func installPythonClouds(t *testing.T) cloudLanguage {
+	interpreter := python(t)
+	return func(t *testing.T) cloudSender {
+		return startCloudScript(t, folder(t, "python"), interpreter, "clouds.py")
 	}
-	return n
 }
+
+func TestCloudsProviderPython(t *testing.T) { checkCloudSimulator(t, installPythonClouds(t)) }
+
+func TestCloudsGatewayPython(t *testing.T) { checkCloudGateway(t, installPythonClouds(t)) }
