@@ -91,7 +91,8 @@ func (p *probes) simulate(s *Gateway, k *catalog) error {
 		// Each server gets a port of its own, so that the same entries count as one model as in the real catalog.
 		isSameServer := func(o settings.Upstream) bool { return upstream.Server(o.BaseURL) == upstream.Server(u.BaseURL) }
 		address := probing.ProviderURL + ":" + strconv.Itoa(1024+slices.IndexFunc(k.settings.Upstreams, isSameServer))
-		cfg.Upstreams = append(cfg.Upstreams, settings.Upstream{Name: u.Name, Wire: u.Wire, Server: u.ServerName(), BaseURL: address, Key: "simulated", Account: account})
+		cfg.Upstreams = append(cfg.Upstreams, settings.Upstream{Name: u.Name, Wire: u.Wire, Server: u.ServerName(), BaseURL: address, Key: "simulated", Account: account,
+			Project: u.Project, Location: u.Location}) // without Auth, so that a probe never fetches cloud credentials
 	}
 	for i, m := range cfg.Models {
 		if m.UpstreamModel == "" && k.endpoints[m.Upstream].azure { // see newModel

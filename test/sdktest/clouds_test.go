@@ -135,7 +135,7 @@ func newCloudFront(t *testing.T) *front {
 		simulator := cfg.Upstreams[0].BaseURL
 		cfg.TLS, cfg.Models = tlsConfig, nil
 		cfg.Upstreams = []settings.Upstream{
-			{Name: "aws", Wire: "bedrock", BaseURL: simulator, Auth: &settings.Auth{Type: "aws", Region: awsRegion}},
+			{Name: "aws", Wire: "bedrock", BaseURL: simulator, Auth: settings.Auth{Type: "aws", Region: awsRegion}},
 			{Name: "google", Wire: "vertex", BaseURL: simulator, Project: googleProject, Location: googleLocation, Key: "token", KeyHeader: "authorization"},
 		}
 		for _, name := range names {

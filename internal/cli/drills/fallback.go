@@ -102,7 +102,7 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 	if i := slices.IndexFunc(list.Models, func(m api.Model) bool { return m.Name == model }); i >= 0 {
 		for _, name := range sample.Wires(list.Models[i].Wire) {
 			if !made {
-				l.request, made = sample.Make(name, sample.Spec{Model: model, Text: "Answer with one word: ready.", MaxTokens: answerTokens})
+				l.request, made = sample.Make(name, sample.Spec{Model: model, SameAs: list.Models[i].SameAs, Text: "Answer with one word: ready.", MaxTokens: answerTokens})
 			}
 		}
 	}

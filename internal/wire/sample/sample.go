@@ -7,6 +7,7 @@ package sample
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -21,6 +22,7 @@ import (
 // Spec describes a request. Numbers that are 0 are left out.
 type Spec struct {
 	Model   string
+	SameAs  string // the model that it serves, if that has another name
 	Text    string // of the last user message
 	System  string // with the feature SystemPrompt: its text, if that matters
 	Stream  bool
@@ -43,13 +45,16 @@ type Request struct {
 	Body   string
 }
 
-// Wires returns the wires on which a model is served whose upstream has the given wire: all of
-// them for "all", none for an unknown name.
+// AllWires returns every wire for which Make makes requests.
+func AllWires() []string { return append(wires.Names(), wires.Bedrock, wires.Vertex) }
+
+// Wires returns the wires on which a model is served whose upstream has the given wire: all but
+// the clouds' for "all", none for an unknown name.
 func Wires(of string) []string {
 	switch {
 	case of == "all":
 		return wires.Names()
-	case wires.ByName(of) != nil:
+	case slices.Contains(AllWires(), of):
 		return []string{of}
 	}
 	return nil
@@ -64,13 +69,17 @@ type (
 // in a JSON body.
 func Make(wireName string, s Spec) (r Request, ok bool) {
 	var body object
-	switch w := wires.ByName(wireName); w {
-	case openai.Wire:
+	switch w := wires.ByName(wireName); {
+	case wireName == wires.Bedrock:
+		r.Path, body = forBedrock(&s)
+	case wireName == wires.Vertex:
+		r.Path, body = forVertex(&s)
+	case w == openai.Wire:
 		r.Path, body = forOpenAI(&s)
-	case anthropic.Wire:
+	case w == anthropic.Wire:
 		r.Path, body = forAnthropic(&s)
 		r.Header = map[string]string{w.Traits().VersionHeader: w.Traits().Version}
-	case gemini.Wire:
+	case w == gemini.Wire:
 		r.Path, body = forGemini(&s)
 	}
 	if body == nil {

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"andon/correction"
-	"andon/internal/wire/wires"
 )
 
 func TestEveryFeatureHasARequestThatUsesIt(t *testing.T) {
@@ -13,7 +12,7 @@ func TestEveryFeatureHasARequestThatUsesIt(t *testing.T) {
 			continue
 		}
 		made := 0
-		for _, w := range wires.Names() {
+		for _, w := range AllWires() {
 			s := Spec{Model: "m", Text: "Hello.", Feature: f}
 			if f == correction.Streaming {
 				s.Feature, s.Stream = 0, true
@@ -34,7 +33,7 @@ func TestEveryFeatureHasARequestThatUsesIt(t *testing.T) {
 }
 
 func TestValuesAreReadBack(t *testing.T) {
-	for _, w := range wires.Names() {
+	for _, w := range AllWires() {
 		r, _ := Make(w, Spec{Model: "m", Text: "Say \"this\".", MaxTokens: 77, Temperature: 0.5, Messages: 4, Tool: "send_mail"})
 		q, ok := Read(r.Path, r.Body)
 		if !ok || q.Model != "m" || q.OutputTokens != 77 || q.Temperature != 0.5 || q.Messages != 5 || q.Features&correction.FunctionTools == 0 {

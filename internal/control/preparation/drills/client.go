@@ -16,6 +16,7 @@ import (
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/domain/preparation/drill/halt"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/sample"
 	"andon/order"
 )
@@ -24,16 +25,19 @@ import (
 type client struct {
 	*Service
 	run      *haltRun
-	routes   map[string]*probes.Route // by gateway; set by targets
-	revision uint64                   // of the last order; set while no other method runs
+	routes   map[string]*probes.Route      // by gateway; set by targets
+	models   map[string][]order.ModelNames // by gateway; set by targets
+	revision uint64                        // of the last order; set while no other method runs
 }
 
 // targets returns all gateways by name, and finds the ways to them.
 func (c *client) targets(ctx context.Context) []halt.Target {
 	c.RLock()
 	var all []halt.Target
+	c.models = map[string][]order.ModelNames{}
 	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
-		all = append(all, halt.Target{Name: name, Models: modelsByWire(c.fleet.Points[name].Names())})
+		c.models[name] = c.fleet.Points[name].Names()
+		all = append(all, halt.Target{Name: name, Models: modelsByWire(c.models[name])})
 	}
 	c.RUnlock()
 	c.routes = map[string]*probes.Route{}
@@ -65,7 +69,7 @@ func modelsByWire(models []order.ModelNames) map[string][]string {
 	out := map[string][]string{}
 	for _, m := range models {
 		for _, wire := range sample.Wires(m.Wire) {
-			if _, ok := sample.Make(wire, sample.Spec{Model: m.Name, Text: "sim:", Stream: true}); ok {
+			if _, ok := sample.Make(wire, sample.Spec{Model: m.Name, SameAs: m.SameAs, Text: "sim:", Stream: true}); ok {
 				out[wire] = append(out[wire], m.Name)
 			}
 		}
@@ -75,7 +79,8 @@ func modelsByWire(models []order.ModelNames) map[string][]string {
 
 // Open implements halt.Fleet.
 func (c *client) Open(ctx context.Context, x halt.Call) (int, io.ReadCloser, error) {
-	r, ok := sample.Make(x.Wire, sample.Spec{Model: x.Model, Text: x.Prompt, Stream: true})
+	model := slicesx.Find(c.models[x.Gateway], func(m order.ModelNames) bool { return m.Name == x.Model })
+	r, ok := sample.Make(x.Wire, sample.Spec{Model: x.Model, SameAs: model.SameAs, Text: x.Prompt, Stream: true})
 	if !ok {
 		return 0, nil, fmt.Errorf("the drill cannot build a request for model %s in the %s API format", x.Model, x.Wire)
 	}

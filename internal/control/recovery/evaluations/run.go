@@ -37,7 +37,7 @@ func (c *Service) prepare(k *evaluation.Case, f *casefile.File) (p prepared, err
 		return p, err
 	}
 	var ok bool
-	if p.calls, ok = f.Calls(p.model.Wire); !ok {
+	if p.calls, ok = f.Calls(p.model.Wire, p.model.SameAs); !ok {
 		return p, errors.New("this model's API does not take a plain prompt; give each request in the eval file a path and a body instead")
 	}
 	return p, nil

@@ -10,7 +10,6 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/wire/sample"
-	"andon/internal/wire/wires"
 )
 
 // Bounds of the search for callers.
@@ -79,7 +78,7 @@ func (p *planner) reachesSurface() bool {
 
 // wires returns the wires on which a model in the scope is served.
 func (p *planner) wires() []string {
-	return slices.DeleteFunc(wires.Names(), func(wire string) bool { return len(on(wire, p.targets)) == 0 })
+	return slices.DeleteFunc(sample.AllWires(), func(wire string) bool { return len(on(wire, p.targets)) == 0 })
 }
 
 // on returns the first targets that are served on a wire.

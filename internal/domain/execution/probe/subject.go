@@ -156,7 +156,7 @@ func (p *planner) make(wire string, s subject) (m made, ok bool) {
 	if !knows.Countries {
 		as.Country = ""
 	}
-	spec.Model = s.name
+	spec.Model, spec.SameAs = s.name, s.of.SameAs
 	r, ok := sample.Make(wire, spec)
 	if p.budget -= 1 + len(r.Body)>>12; !ok {
 		return m, false

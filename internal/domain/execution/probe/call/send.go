@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"andon/internal/wire/sample"
 )
 
 // maxAnswer is how many bytes of an answer's body are read.
@@ -25,7 +27,7 @@ type Answer struct {
 	FallbackFrom string    `json:"fallback_from,omitempty"` // the model that was asked for, if another one answered
 	Version      string    `json:"version,omitempty"`       // the version that a pin chose
 	Received     *Received `json:"received,omitempty"`      // nil: the answer is not the simulated provider's
-	Body         string    `json:"body,omitempty"`          // its first 64 KiB
+	Body         string    `json:"body,omitempty"`          // its first 64 KiB, as text
 }
 
 // Received is the request that a provider would have got.
@@ -89,7 +91,7 @@ func read(resp *http.Response, keepOpen bool) Answer {
 		return a
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
-	if a.Body = strings.ToValidUTF8(string(body), "?"); err != nil {
+	if a.Body = sample.Transcribe(h, body); err != nil {
 		a.Error = Cause(err)
 	}
 	return a

@@ -19,7 +19,7 @@ const tailBytes = 8 << 10
 // stream is an answer that is read as it arrives.
 type stream struct {
 	status int
-	id     []byte        // of the correction, as a JSON string
+	id     string        // of the correction
 	more   chan struct{} // receives after bytes have arrived
 	done   chan struct{} // closed at its end
 
@@ -32,7 +32,7 @@ type stream struct {
 func open(ctx context.Context, f Fleet, c Call, id string, patience time.Duration) (*stream, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	late := time.AfterFunc(patience, cancel)
-	s := &stream{id: []byte(strconv.Quote(id)), more: make(chan struct{}, 1), done: make(chan struct{})}
+	s := &stream{id: id, more: make(chan struct{}, 1), done: make(chan struct{})}
 	status, body, err := f.Open(ctx, c)
 	if s.status = status; err == nil {
 		go func() {
@@ -64,8 +64,8 @@ func (s *stream) read(body io.ReadCloser) {
 			if len(s.tail) > 2*tailBytes {
 				s.tail = append(s.tail[:0], s.tail[len(s.tail)-tailBytes:]...)
 			}
-			from := max(0, len(s.tail)-len(s.id))
-			if s.tail = append(s.tail, buf[:n]...); s.told.IsZero() && bytes.Contains(s.tail[from:], s.id) {
+			from := max(0, len(s.tail)-len(s.id)-len(`"\"`))
+			if s.tail = append(s.tail, buf[:n]...); s.told.IsZero() && hasJSONString(s.tail[from:], s.id) {
 				s.told = at
 			}
 			s.mu.Unlock()
@@ -119,7 +119,13 @@ func (s *stream) halted() time.Time {
 func (s *stream) says(text string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return bytes.Contains(s.tail, []byte(`"`+text+`"`))
+	return hasJSONString(s.tail, text)
+}
+
+// hasJSONString reports whether b has text as a JSON string. The string may be inside another one, as in the
+// error at the end of a Bedrock stream.
+func hasJSONString(b []byte, text string) bool {
+	return bytes.Contains(b, []byte(`"`+text+`"`)) || bytes.Contains(b, []byte(`"`+text+`\"`))
 }
 
 // excerpt returns the end of the answer, for a message.

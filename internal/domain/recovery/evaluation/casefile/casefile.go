@@ -233,9 +233,9 @@ func (f *File) checkJudge(wrong wrong) {
 	}
 }
 
-// Calls returns the requests for a model that is served on a wire, which may be "all". ok is false if the
-// wire has no way to ask for the model.
-func (f *File) Calls(wire string) (all []sample.Request, ok bool) {
+// Calls returns the requests for a model that is served on a wire, which may be "all". sameAs is the model
+// that it serves, if any. ok is false if the wire has no way to ask for the model.
+func (f *File) Calls(wire, sameAs string) (all []sample.Request, ok bool) {
 	for _, r := range f.Requests {
 		made := sample.Request{Path: r.Path, Header: sample.Headers(r.Path), Body: r.Body}
 		if r.Prompt != "" {
@@ -243,7 +243,7 @@ func (f *File) Calls(wire string) (all []sample.Request, ok bool) {
 			if len(wires) == 0 {
 				return nil, false
 			}
-			if made, ok = sample.Make(wires[0], sample.Spec{Model: f.Model, Text: r.Prompt, MaxTokens: f.MaxTokens}); !ok {
+			if made, ok = sample.Make(wires[0], sample.Spec{Model: f.Model, SameAs: sameAs, Text: r.Prompt, MaxTokens: f.MaxTokens}); !ok {
 				return nil, false
 			}
 		}

@@ -47,7 +47,7 @@ func TestWhatCountsAsPassed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	calls, _ := f.Calls("all")
+	calls, _ := f.Calls("all", "")
 	keeps := func(j *Job) { j.Keep = map[string]bool{"c-2": true} }
 	for name, c := range map[string]struct {
 		old, fix    reply
