@@ -87,6 +87,7 @@ func TestClouds_Routes(t *testing.T) {
 		{bedrockClaude + "invoke-with-bidirectional-stream", "{}", 404, []string{"ResourceNotFoundException"}},
 		{vertexRoot + "publishers/google/models/gemini-x:generateContent", generate, 200, []string{"Hello there", `"modelVersion":"gemini-x"`}},
 		{"/v1beta1/publishers/google/models/gemini-x:streamGenerateContent?alt=sse", generate, 200, []string{"data: ", `" there"`}},
+		{vertexRoot + "publishers/google/models/text-embedding-x:predict", `{"instances":[{"content":"a"},{"content":"b"}],"parameters":{"outputDimensionality":1}}`, 200, []string{`"values":[`, `]}},{"embeddings"`}},
 		{vertexRoot + "endpoints/123:countTokens", generate, 200, []string{"totalTokens"}},
 		{vertexRoot + "endpoints/openapi/chat/completions", chat, 200, []string{`"model":"google/gemini-x"`, "Hello there"}},
 		{vertexRoot + "publishers/anthropic/models/claude-x%4020260101:rawPredict", claudeBody(sayHello, ""), 200, []string{`"model":"claude-x-20260101"`, "Hello there"}},

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 )
@@ -51,6 +52,8 @@ func (c *call) routeVertex(resource string) bool {
 		c.refuse(http.StatusUnauthorized, "Request had invalid authentication credentials. The access token has expired.")
 	case resource == vertexChat:
 		c.chat()
+	case collection == vertexGoogle && verb == "predict":
+		c.predictEmbeddings(model)
 	case collection == vertexGoogle, collection == vertexEndpoints:
 		return c.geminiVerb(model, verb)
 	case collection != vertexAnthropic, verb != "rawPredict" && verb != "streamRawPredict":
@@ -73,4 +76,35 @@ func (c *call) rawPredict(model string) {
 		a.model = claudeName(model)
 		c.speak(a, &messageVoice{a}, q.Stream.Kind() == 't')
 	}
+}
+
+// predictEmbeddings answers the method predict, as an embedding model does.
+func (c *call) predictEmbeddings(model string) {
+	var q struct {
+		Instances []struct {
+			Content string `json:"content"`
+		} `json:"instances"`
+		Parameters struct {
+			Length *int `json:"outputDimensionality"`
+		} `json:"parameters"`
+	}
+	if !c.read(&q) {
+		return
+	}
+	n, err := vectorLength("outputDimensionality", q.Parameters.Length, geminiLength)
+	if len(q.Instances) == 0 {
+		err = errors.New("instances: must not be empty")
+	}
+	if c.bad(err) || !c.behave(q.Instances[len(q.Instances)-1].Content) {
+		return
+	}
+	b := []byte(`{"predictions":[`)
+	for i, one := range q.Instances {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = add(b, `{"embeddings":{"statistics":{"token_count":`, tokensIn(one.Content), `,"truncated":false},"values":`)
+		b = append(appendVector(b, vector(model, one.Content, n)), "}}"...)
+	}
+	c.complete(append(b, "]}"...))
 }
