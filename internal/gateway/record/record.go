@@ -85,6 +85,7 @@ type Call struct {
 
 	At            time.Time
 	Took          time.Duration
+	Added         time.Duration // from the end of its body until it was sent; 0: it was not sent
 	Outcome       Outcome
 	Input, Output int64 // tokens as reported by the provider or counted by the gateway; both 0: unknown
 	Cached        int64 // the part of Input that the provider had cached

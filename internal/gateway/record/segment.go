@@ -45,7 +45,9 @@ type row struct {
 
 	// Its details; see appendDetails.
 	cached, cacheWrite uint32 // the exact parts of usedIn
-	idAt, idLen        uint32 // of the provider's ID in its segment's ids
+	idAt               uint32 // of the provider's ID in its segment's ids
+	idLen              uint16
+	added              uint16 // latency in addedTick; 0: it was not sent
 }
 
 // The flags of a row.
@@ -103,7 +105,8 @@ func (r *Recorder) rowLocked(c *Call, profile uint32) row {
 	x := row{at: c.At.UnixNano(), profile: profile, in: small(q.InputTokens), asked: small(q.OutputTokens), reasoning: min(small(q.Reasoning), inWords-1),
 		usedIn: small(c.Input), usedOut: min(small(c.Output), 1<<usedBits-1), took: small(int64(c.Took / tick)),
 		messages: uint16(min(small(q.Messages), math.MaxUint16)), calls: uint16(min(small(c.ToolCalls), math.MaxUint16)),
-		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome, trace: c.TraceID, cached: small(c.Cached), cacheWrite: small(c.CacheWrite)}
+		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome, trace: c.TraceID, cached: small(c.Cached), cacheWrite: small(c.CacheWrite),
+		added: ticksOf(c.Added)}
 	if n := number(c.ID, r.cfg.Boot); n != 0 {
 		x.call = n<<16 | uint64(uint16(c.Status))
 	}
