@@ -17,7 +17,7 @@ import (
 // ended describes for the caller why its answer was ended.
 func (g *Gateway) ended(c *call, why *reason) *wire.Problem {
 	now, mono := g.clock.Span()
-	return g.ending(c, why, g.serves(c, why, now, g.lease.Over(mono), new(effect.Trial)))
+	return g.ending(c, why, g.serves(c, why, now, g.isStale(mono), new(effect.Trial)))
 }
 
 // ending is ended where it is already known whether the same call would be served now.

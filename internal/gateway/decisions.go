@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/internal/gateway/record"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -140,6 +141,12 @@ func ownCause(code string) string {
 		return "The provider's response contained an error."
 	case "upstream_" + failureIncomplete:
 		return "The provider's response was empty, was not JSON, or ended early."
+	case record.UnknownModel:
+		return "The model is not in the gateway's configuration."
+	case record.UnknownRoute:
+		return "The gateway does not know the route of this request."
+	case record.Unreadable:
+		return "The gateway could not read the body of this request."
 	case "provider_refused":
 		return "The provider refused the request for safety reasons."
 	case shuttingDown.code:

@@ -51,7 +51,11 @@ func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 
 // ruleBy compiles an order. It takes over what has not changed from before, which may be nil.
 func (g *Gateway) ruleBy(o *follow.Ordered, before *ruleset) (*ruleset, error) {
-	rl, err := compile(g.catalog().withWidenedStops(o.State), g.named(o.Emergencies), before, o.Lists)
+	mode := correction.Enforce
+	if g.cfg.Observes() {
+		mode = correction.Shadow
+	}
+	rl, err := compile(g.catalog().withWidenedStops(o.State), g.named(o.Emergencies), before, o.Lists, mode)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +76,7 @@ func (g *Gateway) resume(o *follow.Ordered) error {
 
 func (e enforcer) InForce() *follow.InForce {
 	rl := e.g.current.Load()
-	if rl == nil {
+	if rl == nil || rl.provisional {
 		return nil
 	}
 	return &follow.InForce{Revision: rl.revision, Head: rl.head, Corrections: rl.policy.Len(), Lists: rl.lists}

@@ -47,6 +47,9 @@ type exchange struct {
 	secret  string       // the Andon key that the caller sent; it is not forwarded
 	trace   requestTrace
 
+	guardrail *guardrailStage // nil: it is no check from LiteLLM
+	unknown   *unknownRequest // nil: the configuration covers it, or the gateway does not observe
+
 	// The request, as it was read.
 	wr   wire.Wire
 	rt   wire.Route
@@ -74,9 +77,10 @@ type exchange struct {
 	signals     signalStage
 
 	// What became of the request.
-	tally   tally
-	timing  genai.Timing
-	outcome outcome
+	tally    tally
+	timing   genai.Timing
+	received time.Duration // from the start of the request until the end of its body
+	outcome  outcome
 
 	providerID []byte // of the response; empty until it is known
 

@@ -34,10 +34,18 @@ func (s *slots) free() {
 	}
 }
 
+// api returns the API that the caller uses, or "" if the endpoint does not see it.
+func (c *call) api() string {
+	if !c.can.Inspect {
+		return ""
+	}
+	return c.wire.Name()
+}
+
 // newRoute starts the call's route at the model that it asked for.
 func (c *call) newRoute() effect.Route {
 	return effect.NewRoute(c.asked.facts(), effect.Constraints{
-		API:          c.wire.Name(),
+		API:          c.api(),
 		KeepModel:    !c.canReroute(),
 		KeepVersion:  c.route.Op == wire.OpEmbed,
 		KeepUpstream: len(c.others) > 0,
@@ -56,7 +64,7 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 		return ""
 	}
 	world := effect.World{Policy: why.ruleset.policy, Models: c.model.catalog.evaluated, Now: now}
-	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.wire.Name(), Servers: c.route.Servers})
+	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.api(), Servers: c.route.Servers})
 	if t == nil {
 		t = new(effect.Trial)
 	}

@@ -13,6 +13,7 @@
 //     else is down. Without a valid order it serves nothing.
 //   - A probe is decided like any call, reaches no provider and leaves no trace (probe.go).
 //   - When its lease runs out, each model follows its on_stale setting.
+//   - In observe mode (observing.go), none of these restrictions applies. They are only recorded.
 //
 // The comment of type exchange (exchange.go) lists the steps of a request in their order.
 //
@@ -42,6 +43,7 @@ import (
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/geo"
+	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/hits"
 	"andon/internal/gateway/hold"
 	"andon/internal/gateway/job"
@@ -115,6 +117,9 @@ type Gateway struct {
 	promptChanges *sysprompt.Detector
 	versions      *served.Sampler // nil in the sandbox of a probe
 	captures      captures
+	checked       guardrail.Table[*checkedRequest]
+	unknownModels nameSet
+	unknownRoutes nameSet
 	uploads       [32]byte // encrypts upload URLs where there is no provider's key to do it with
 
 	data, admin net.Listener
@@ -185,7 +190,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.observed.Register(g.metrics.registry)
 	g.probes = newProbes(g)
 	a.Resume(g.resume)
-	return g, nil
+	return g, g.observeWithoutPolicy()
 }
 
 // Start opens the listeners and, if there is a bus, follows the control plane.
@@ -250,7 +255,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
 	g.keep(ctx, "changes of prompts", func() { g.promptChanges.Run(ctx, g.agent.Announce) })
 	g.keep(ctx, "background jobs at providers", func() { g.runJobs(ctx) })
-	if g.cfg.KeepAlive > 0 {
+	if g.cfg.KeepAlive > 0 && !g.cfg.Observes() {
 		g.keep(ctx, "keep-alives", func() { g.sendKeepAlives(ctx) })
 	}
 	g.keep(ctx, "failovers", func() { g.failovers.Run(ctx, g.agent.Announce) })
@@ -364,7 +369,7 @@ func (g *Gateway) Ready() (bool, string) {
 	if g.current.Load() == nil {
 		return false, "no valid policy received from the control plane yet"
 	}
-	if g.cfg.Ephemeral() && !g.agent.CaughtUp.Load() {
+	if g.cfg.Ephemeral() && !g.cfg.Observes() && !g.agent.CaughtUp.Load() {
 		return false, "waiting for the current policy and its caller lists"
 	}
 	return true, ""

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/front"
+	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
@@ -31,6 +33,10 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.probes.ServeHTTP(w, r)
 		return
 	}
+	if r.URL.Path == guardrail.Path {
+		g.serveGuardrail(w, r)
+		return
+	}
 	if r.Header["Origin"] != nil && g.serveCORS(w, r) {
 		return
 	}
@@ -40,35 +46,45 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // handle serves a call, and reaches its provider through transport. probe is nil, except in the sandbox
 // of a probe and for an evaluation.
 func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, transport upstream.Transport, probe *order.Probe) {
-	x := exchanges.Get().(*exchange)
-	x.g, x.w, x.r, x.catalog, x.probe = g, w, clean(r), g.catalog(), probe
-	x.id = g.boot + strconv.FormatUint(g.requests.Add(1), 36)
-	w.Header()["Andon-Request-Id"] = []string{x.id}
-	c := &call{id: x.id, began: time.Now(), can: transport.Capabilities()}
-	x.provider.transport = transport
-	x.call = c
-	x.beginTrace(c)
-	defer func() {
-		if p := recover(); p != nil {
-			// The exchange is not reused: after a panic its state is unknown.
-			abort := x.gaveUp(c, p)
-			g.live.remove(c)
-			g.guard.Do("end of a request", x.finish)
-			if abort != nil {
-				panic(abort)
-			}
-			return
-		}
-		g.live.remove(c)
-		x.finish()
-		if s := x.signals.sample; s != nil {
-			s.End()
-		}
-		x.free()
-	}()
-	if p := x.serve(c); p != nil {
+	x := g.beginExchange(w, clean(r), transport.Capabilities())
+	x.probe, x.provider.transport = probe, transport
+	defer x.end()
+	if p := x.serve(x.call); p != nil {
 		x.fail(p)
 	}
+}
+
+// beginExchange starts a call at an endpoint with these capabilities. The caller must defer its method end.
+func (g *Gateway) beginExchange(w http.ResponseWriter, r *http.Request, can upstream.Capabilities) *exchange {
+	x := exchanges.Get().(*exchange)
+	x.g, x.w, x.r, x.catalog = g, w, r, g.catalog()
+	x.id = g.boot + strconv.FormatUint(g.requests.Add(1), 36)
+	w.Header()["Andon-Request-Id"] = []string{x.id}
+	can.Reroute = can.Reroute && !g.cfg.Observes()
+	x.call = &call{id: x.id, began: time.Now(), can: can}
+	x.beginTrace(x.call)
+	return x
+}
+
+// end finishes the call, also after a panic.
+func (x *exchange) end() {
+	g, c := x.g, x.call
+	if p := recover(); p != nil {
+		// The exchange is not reused: after a panic its state is unknown.
+		abort := x.gaveUp(c, p)
+		g.live.remove(c)
+		g.guard.Do("end of a request", x.finish)
+		if abort != nil {
+			panic(abort)
+		}
+		return
+	}
+	g.live.remove(c)
+	x.finish()
+	if s := x.signals.sample; s != nil {
+		s.End()
+	}
+	x.free()
 }
 
 // clean returns the request with each run of slashes in its path replaced by one, so that the
@@ -119,18 +135,12 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	if path == ownPath {
 		return x.own(c, rl, path)
 	}
-	var ok bool
-	if x.wr, x.rt, ok = wires.Match(r.Method, path, r.URL.RawQuery, header); !ok || strings.Contains(r.URL.RawQuery, " ") ||
-		path == "/" && !x.servesOllamaRoot() {
-		x.wr, x.rt = wires.Guess(path, header), wire.Route{}
-		return x.unknownRoute(path, header)
-	}
-	if p := x.missingServer(); p != nil {
-		return p
+	unserved := x.findRoute(path, header)
+	if unserved != nil && !g.cfg.Observes() {
+		return unserved
 	}
 	if rl == nil {
-		return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready",
-			Detail: "This gateway is not ready, because it has not received its access policy yet. Send the request again shortly.", Retry: true}
+		return noPolicy()
 	}
 	now, _ := g.clock.Span()
 	var p *wire.Problem
@@ -150,7 +160,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	if x.rt.Op == wire.OpListModels || x.rt.Op == wire.OpGetModel {
 		return x.list(c, rl)
 	}
-	m, p := x.receive(c)
+	m, p := x.receive(c, unserved)
 	g.describe(&c.req, x, c.caller)
 	x.sessions.noteSessions(c, m)
 	x.sayUnknownUses()
@@ -158,6 +168,14 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 		m.prompts.Note(x.rt.API, x.body, x.env.System)
 		x.samplePrompt(c, m)
 		p = x.job.begins(c, m)
+	}
+	if g.cfg.Observes() {
+		x.env.Tally = wire.Fix{} // The stream would get an event that the caller has not asked for.
+		if p != nil {
+			if m = x.passThrough(c, p); m != nil {
+				p = nil
+			}
+		}
 	}
 	if p != nil {
 		if why := x.shutOut(c, rl); why != nil {
@@ -170,11 +188,34 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	return nil
 }
 
-// receive reads the request and finds the model that it asks for.
-func (x *exchange) receive(c *call) (*model, *wire.Problem) {
-	if p := x.read(); p != nil {
+// findRoute sets the request's API and route. If the gateway does not serve the route, it returns the error for
+// that. In observe mode, such a route takes any body and has no name.
+func (x *exchange) findRoute(path string, header func(string) string) (p *wire.Problem) {
+	var ok bool
+	if x.wr, x.rt, ok = wires.Match(x.r.Method, path, x.r.URL.RawQuery, header); !ok || strings.Contains(x.r.URL.RawQuery, " ") ||
+		path == "/" && !x.servesOllamaRoot() {
+		x.wr, x.rt = wires.Guess(path, header), wire.Route{}
+		p = x.unknownRoute(path, header)
+	} else {
+		p = x.missingServer()
+	}
+	if p != nil && x.g.cfg.Observes() {
+		x.rt = wire.Route{Op: wire.OpAccount, Body: wire.BodyAny}
+	}
+	return p
+}
+
+func noPolicy() *wire.Problem {
+	return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready",
+		Detail: "This gateway is not ready, because it has not received its access policy yet. Send the request again shortly.", Retry: true}
+}
+
+// receive reads the request and finds the model that it asks for. unserved is the result of findRoute.
+func (x *exchange) receive(c *call, unserved *wire.Problem) (*model, *wire.Problem) {
+	if p := cmp.Or(x.read(), unserved); p != nil {
 		return nil, p
 	}
+	x.received = time.Since(c.began)
 	if p := x.understand(); p != nil {
 		return nil, p
 	}

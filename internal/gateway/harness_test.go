@@ -78,10 +78,11 @@ func newPlane(t testing.TB) *plane {
 		if err := json.Unmarshal(m.Data, &b); err != nil {
 			t.Error(err)
 		}
+		b.Reveal()
 		p.beats++
 		p.known = b.Models
 		l := order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, Revision: p.state.Revision, Head: p.state.Head,
-			At: time.Now(), TTL: correction.Duration(time.Minute)}
+			At: time.Now(), TTL: correction.Duration(time.Minute), Mode: b.Mode}
 		if p.onBeat != nil {
 			p.onBeat(b, &l)
 		}
@@ -207,7 +208,7 @@ func (p *plane) enforced(n int) {
 	p.await("enforcing", func() bool {
 		seen := map[string]bool{}
 		for _, a := range p.acks {
-			if a.Phase == order.PhaseEnforcing && a.Revision == p.state.Revision {
+			if (a.Phase == order.PhaseEnforcing || a.Phase == order.PhaseLimited) && a.Revision == p.state.Revision {
 				seen[a.Gateway] = true
 			}
 		}

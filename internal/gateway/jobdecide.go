@@ -141,7 +141,7 @@ func (j *jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *corr
 			}
 		}
 		return one(v.Clamps[0])
-	case m.OnStale != settings.Hold && j.x.g.lease.Over(j.x.g.clock.Mono()):
+	case m.OnStale != settings.Hold && j.x.g.isStale(j.x.g.clock.Mono()):
 		return staleReason(rl)
 	}
 	return nil

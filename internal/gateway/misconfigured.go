@@ -36,6 +36,9 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 	default:
 		return nil
 	}
+	if x.g.cfg.Observes() {
+		return nil
+	}
 	x.tally.unused = true
 	return &wire.Problem{Status: http.StatusBadGateway, Code: code, Title: "Upstream failed", Detail: detail}
 }

@@ -62,6 +62,7 @@ type outcome struct {
 	class   record.Outcome // set once, by classify
 	status  int            // HTTP status of the response; 0: the response has not begun
 	code    string         // of the gateway's own error
+	problem *wire.Problem  // that error, if it replaced the response
 	kind    string         // of the correction that refused the request; "" if none did
 	failure string         // how the provider failed, as the signal upstream.failing names it; "": it did not
 	invalid bool           // the provider has reported a mistake in the request
@@ -171,7 +172,7 @@ func (x *exchange) beginResponse(status int) {
 // endWithError notes that the caller gets p instead of a response of the provider.
 func (o *outcome) endWithError(p *wire.Problem) {
 	o.end(resultRejected)
-	o.code = p.Code
+	o.code, o.problem = p.Code, p
 	if len(p.Corrections) > 0 {
 		o.headers.corrections = p.Corrections
 	}
@@ -181,6 +182,9 @@ func (o *outcome) endWithError(p *wire.Problem) {
 func (x *exchange) finish() {
 	c := x.call
 	x.outcome.classify(c)
+	if !x.guardrail.isRecorded() {
+		return
+	}
 	x.g.metrics.countRequest(x.wr.Name(), &x.outcome)
 	x.job.uncount()
 	x.settle()

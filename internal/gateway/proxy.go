@@ -22,14 +22,14 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	}
 	x.under = rl
 	rl.policy.Decide(&c.req, now, &x.verdict)
-	world := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now, Stale: x.g.lease.Over(mono)}
+	world := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now, Stale: x.g.isStale(mono)}
 	step := world.Next(route, &x.verdict)
 	if step.Kind == effect.Refuse {
 		return &reason{ruleset: rl, refused: slices.Clone(step.Refused), detail: needed(&x.env, step.Refused)}, step.Fallback
 	}
 	if step.Pin != nil {
 		if p := c.model.pinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
-			if !x.reaches(p) { // That version has an upstream without this route.
+			if !x.reaches(p) || !c.can.Rewrite && p.Version != c.model.Version { // The request cannot be sent to that version.
 				return &reason{ruleset: rl, refused: []*correction.Rule{step.Pin}}, ""
 			}
 			x.pinned = p
@@ -41,6 +41,9 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 		if refused := c.decideOthers(rl, now, false, &x.verdict); refused != nil {
 			return &reason{ruleset: rl, refused: refused, detail: needed(&x.env, refused)}, ""
 		}
+	}
+	if !c.can.Inspect {
+		skipUninspected(&x.verdict)
 	}
 	if why := x.inside(rl); why != nil {
 		return why, ""
@@ -65,7 +68,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	if len(x.verdict.Instructions)+len(x.verdict.Shadow) > 0 {
 		x.dropUnmatchedReplacements(c)
 	}
-	if len(x.verdict.Shadow) > 0 {
+	if len(x.verdict.Shadow) > 0 && x.guardrail.counts() {
 		x.limits.shadow(c, rl)
 	}
 	x.signals.observeRequest(c, rl)
@@ -137,8 +140,10 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		return x.deny(c, x.rewrite.unfit(rl, err), "")
 	}
 	x.rewrite.noteSent(c)
-	x.timing.Sent = time.Since(c.began)
-	x.provider.startResponseTimer(c)
+	x.noteSent(c)
+	if !x.g.cfg.Observes() {
+		x.provider.startResponseTimer(c)
+	}
 	defer x.provider.stopResponseTimer()
 	if w, ok := x.w.(interface{ OnDepart(func()) }); ok {
 		w.OnDepart(c.depart)
@@ -152,6 +157,9 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 			return false
 		}
 		return x.answerUnreachable(c, err, "The provider may have received the request, but the gateway got no valid response.")
+	}
+	if x.unknown.isUnread() {
+		return x.relayUnread(c, conn, resp)
 	}
 	if x.redirects(resp) {
 		conn.Close()
@@ -172,6 +180,9 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 	}
 	return x.plain(c, conn, resp)
 }
+
+// noteSent notes the time at which the gateway lets the request go to its provider.
+func (x *exchange) noteSent(c *call) { x.timing.Sent = time.Since(c.began) }
 
 // deadline moves the write deadline on: a client that reads nothing for writeTimeout counts as
 // disconnected. To save system calls it does so only every few seconds.

@@ -118,9 +118,9 @@ func (r *relay) noteProviderID(event []byte) {
 	}
 }
 
-// reportRequest records a request that has ended, if it was decided, and passes it to telemetry in any case.
+// reportRequest records a request that has ended, if it was decided or is part of the report, and passes it to telemetry in any case.
 func (x *exchange) reportRequest(c *call) {
-	recorded, exported := c.asked != nil && x.g.recorder != nil, x.g.cfg.Telemetry.On()
+	recorded, exported := (c.asked != nil || x.unknown != nil) && x.g.recorder != nil, x.g.cfg.Telemetry.On()
 	if !recorded && !exported {
 		return
 	}
@@ -145,10 +145,16 @@ func (x *exchange) summarize(c *call) record.Call {
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code {
 		r.Code = x.cause()
 	}
+	if x.timing.Sent > 0 {
+		r.Added = x.timing.Sent - x.received
+	}
+	if u := x.unknown; u != nil {
+		r.Code, r.Name = u.code, u.name
+	}
 	if c.asked == nil {
 		return r
 	}
-	r.Name = c.asked.Name
+	r.Name = cmp.Or(r.Name, c.asked.Name)
 	c.asked.describe(&r.Request)
 	if m := c.model; m != nil && (!m.same(c.asked) || m.Version != c.asked.Version) {
 		r.Served, r.ServedVersion, r.ServedDerivative = m.as, m.Version, m.derivative

@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"cmp"
+
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/lib/bus"
@@ -11,7 +13,9 @@ import (
 func (g *Gateway) listenRecorded(b Bus) error {
 	if err := answers(b, order.SubjectRequests, func(q *order.RequestsAsk) any {
 		a := &order.Requests{} // for an export that is done with this gateway
-		if at, asked := q.Export[g.cfg.Name]; asked {
+		if q.Report != nil {
+			a = g.report(q.Report)
+		} else if at, asked := q.Export[g.cfg.Name]; asked {
 			a = g.recorder.Export(q, at)
 		} else if q.Export == nil {
 			a = g.recorder.Requests(q)
@@ -29,6 +33,18 @@ func (g *Gateway) listenRecorded(b Bus) error {
 		a.Gateway, a.Baseline = g.cfg.Name, g.recorder.Baseline(q.Baseline)
 		return a
 	})
+}
+
+// report summarizes the recorded requests, unless another gateway is asked.
+func (g *Gateway) report(q *order.ReportAsk) *order.Requests {
+	if q.Gateway != g.cfg.Name {
+		return &order.Requests{}
+	}
+	a := g.recorder.Report(q.Since)
+	if a.Report != nil {
+		a.Report.Mode = cmp.Or(g.cfg.Mode, order.ModeEnforce)
+	}
+	return a
 }
 
 // answers answers questions of type Q on a subject. It does not answer those that it cannot read.

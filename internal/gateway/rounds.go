@@ -72,17 +72,27 @@ func (r *rounds) next() bool {
 		x.limits.forgetShadows()
 		return true
 	}
-	if why == nil && c.state.Load() == running && !x.skipFailedModel(c) {
-		x.annotate(c, rl, r.from)
-		x.signals.tapPrompt(c)
-		if x.forward(c, rl) {
-			g.live.remove(c)
-			x.settle()
-			return false
-		}
+	if why == nil && c.state.Load() == running && r.send(rl) {
+		g.live.remove(c)
+		x.settle()
+		return false
 	}
 	g.live.remove(c)
 	return r.unserved(why, fallback)
+}
+
+// send lets an admitted call go to its provider. It returns what forward returns.
+func (r *rounds) send(rl *ruleset) bool {
+	x, c := r.x, r.c
+	if x.guardrail != nil {
+		return x.guardrail.allow(c, rl)
+	}
+	if x.skipFailedModel(c) {
+		return false
+	}
+	x.annotate(c, rl, r.from)
+	x.signals.tapPrompt(c)
+	return x.forward(c, rl)
 }
 
 // overtaken returns why a call may not go on to its fallback: an order has come into force since the
@@ -123,7 +133,13 @@ func (r *rounds) register() {
 // admit passes an allowed call through filters and limits, both of which may wait.
 func (r *rounds) admit(rl *ruleset) (why *reason, fallback string) {
 	x, c := r.x, r.c
-	if why, fallback = x.prompt.screen(c, rl); c.state.Load() != running {
+	if !x.guardrail.counts() {
+		return x.guardrail.admitUncounted(c, rl)
+	}
+	if why, fallback = x.prompt.screen(c, rl); why == nil && !c.can.Rewrite {
+		why = x.refuseRewrite(rl)
+	}
+	if c.state.Load() != running {
 		why = nil // ended while filters ran: it is decided again
 	}
 	if why == nil && x.under != nil && c.state.Load() == running {

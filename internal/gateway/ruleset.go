@@ -28,6 +28,8 @@ type ruleset struct {
 	extra    int // emergency corrections that are not part of an order yet
 	screens  *screens
 	over     chan struct{} // closed when another ruleset has replaced this one
+
+	provisional bool // it is empty, and lets an observing gateway serve until an order arrives
 }
 
 // caller is the verified identity of a caller.
@@ -45,8 +47,9 @@ type caller struct {
 }
 
 // compile builds a ruleset from the state of an order, the stored emergency orders and the named
-// lists. It takes over what has not changed from the ruleset before, which may be nil.
-func compile(s *order.State, emergencies []order.Emergency, before *ruleset, held follow.Lists) (*ruleset, error) {
+// lists. It takes over what has not changed from the ruleset before, which may be nil. If mode is Shadow,
+// it replaces the mode of every correction.
+func compile(s *order.State, emergencies []order.Emergency, before *ruleset, held follow.Lists, mode correction.Mode) (*ruleset, error) {
 	if before == nil {
 		before = &ruleset{}
 	}
@@ -63,6 +66,9 @@ func compile(s *order.State, emergencies []order.Emergency, before *ruleset, hel
 			all = append(all, &e.Corrections[i])
 		}
 		extra += len(e.Corrections)
+	}
+	if mode == correction.Shadow {
+		all = inShadowMode(all)
 	}
 	p, err := before.policy.Next(all, held.Policy())
 	if err != nil {

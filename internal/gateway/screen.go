@@ -83,7 +83,7 @@ func (s *screens) broken() *screens {
 func (g *Gateway) newScreen(r *correction.Rule) *screen {
 	id := r.Correction.ID
 	sc := &screen{filter: r.Filter()}
-	if f := sc.filter; f != nil && f.Action == "redact" && f.Direction != "input" {
+	if f := sc.filter; f != nil && f.Action == "redact" && f.Direction != "input" && r.Correction.Mode != correction.Shadow {
 		g.redacts.Store(true)
 	}
 	if sc.filter == nil {

@@ -14,9 +14,9 @@ import (
 // Self-hosted servers have routes that hosted providers lack (wire.Route.Servers). Only a model whose upstream may be
 // such a server takes a request on one of them, also as a fallback or as a pinned version.
 
-// reaches reports whether the request's API and route lead to a model.
+// reaches reports whether the request's API and route lead to a model. LiteLLM translates between all APIs.
 func (x *exchange) reaches(m *model) bool {
-	return m.serves(x.wr.Name()) && m.servers().Offers(x.rt.Servers)
+	return x.guardrail != nil || m.serves(x.wr.Name()) && m.servers().Offers(x.rt.Servers)
 }
 
 // servers returns the self-hosted servers that the model's upstream may be.

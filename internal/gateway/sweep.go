@@ -40,7 +40,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	}
 	start := time.Now()
 	now, mono := g.clock.Span()
-	stale := g.lease.Over(mono)
+	stale := g.isStale(mono)
 	workers := make([]sweeper, min(runtime.GOMAXPROCS(0), len(g.live.shards)))
 	places := g.flightSize()
 	woken := make(chan struct{})

@@ -79,7 +79,7 @@ func (m *memoryGateway) awaitOpen(n int64) {
 
 func TestTransport_NoCapabilitiesNeeded(t *testing.T) {
 	t.Parallel()
-	m := startInMemory(t, upstream.Capabilities{}, nil)
+	m := startInMemory(t, upstream.Capabilities{Inspect: true, Rewrite: true}, nil)
 	sent := int64(0)
 	for _, w := range spoken {
 		for _, request := range [][2]string{{w.plainPath, w.plain}, {w.path, w.stream}} {
@@ -100,7 +100,7 @@ func TestTransport_NoCapabilitiesNeeded(t *testing.T) {
 
 func TestTransport_ClientDisconnects(t *testing.T) {
 	t.Parallel()
-	m := startInMemory(t, upstream.Capabilities{}, nil)
+	m := startInMemory(t, upstream.Capabilities{Inspect: true, Rewrite: true}, nil)
 	s := openStream(t, m.listener, chatPath, chat("sim-large", longStream, withStream))
 	s.next(t)
 	s.resp.Body.Close()

@@ -1,0 +1,236 @@
+package gateway
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/guardrail"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/openai"
+	"andon/order"
+)
+
+// A check from LiteLLM's guardrail goes through the same rounds as a chat request, but no provider is called.
+// The first check of a request is counted and recorded. The checks of its response are decided like a request
+// that is already running.
+
+// guardrailStage is the state of one check.
+type guardrailStage struct {
+	x       *exchange
+	check   *guardrail.Check
+	earlier *checkedRequest // nil: this is the first check of its request
+	refusal *wire.Problem   // set when the check ends; nil: LiteLLM may continue
+}
+
+// checkedRequest is what the checks of a response need from earlier checks. It is never changed.
+type checkedRequest struct {
+	id      string
+	model   string // as the caller named it; empty if it is not known
+	req     correction.Request
+	matched []string       // the filters in shadow mode that have reported a match
+	allowed filter.Allowed // the matches that an operator has let pass
+}
+
+var chatURL = &url.URL{Path: "/v1/chat/completions"}
+
+// serveGuardrail answers one check.
+func (g *Gateway) serveGuardrail(w http.ResponseWriter, r *http.Request) {
+	w.Header()["Content-Type"] = contentJSON
+	check, p := g.readCheck(w, r)
+	if p != nil {
+		w.WriteHeader(p.Status)
+		w.Write(openai.Wire.AppendError(nil, p))
+		return
+	}
+	s := &guardrailStage{check: check}
+	if check.IsResponse() { // A request check always counts, because a client can repeat its call ID.
+		s.earlier, _ = g.checked.Get(check, time.Now())
+	}
+	if s.earlier == nil || !g.cfg.Guardrail.Precheck { // Otherwise the proxy checks the response.
+		// The check's own address and headers are LiteLLM's, and say nothing about the caller.
+		chat := (&http.Request{Method: http.MethodPost, URL: chatURL, Header: http.Header{}}).WithContext(r.Context())
+		unsent := unsentResponse{}
+		s.decide(g, unsent, chat)
+		w.Header()["Andon-Request-Id"] = unsent["Andon-Request-Id"]
+	}
+	if s.refusal != nil {
+		w.Write(guardrail.Block(s.refusal.Message()))
+	} else {
+		w.Write(guardrail.Allow())
+	}
+}
+
+// readCheck authenticates LiteLLM and reads its check.
+func (g *Gateway) readCheck(w http.ResponseWriter, r *http.Request) (*guardrail.Check, *wire.Problem) {
+	given, wanted := sha256.Sum256([]byte(r.Header.Get("X-Api-Key"))), sha256.Sum256([]byte(g.cfg.Guardrail.Key))
+	switch {
+	case g.cfg.Guardrail.Key == "":
+		return nil, &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Guardrail turned off",
+			Detail: "This gateway does not answer guardrail checks. Set gateway.guardrail.key, and restart the gateway."}
+	case subtle.ConstantTimeCompare(given[:], wanted[:]) != 1:
+		return nil, badKey("The x-api-key header does not match gateway.guardrail.key. Set the guardrail's api_key in LiteLLM to that key.")
+	case r.Method != http.MethodPost:
+		w.Header().Set("Allow", http.MethodPost)
+		return nil, &wire.Problem{Status: http.StatusMethodNotAllowed, Code: "unknown_route", Title: "Wrong method", Detail: "Send guardrail checks with POST."}
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(g.cfg.MaxBody)))
+	if limit, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return nil, tooLarge("exceeds " + strconv.FormatInt(limit.Limit, 10) + " bytes. Raise gateway.max_body, because a check has each text twice.")
+	} else if err != nil {
+		return nil, brokenBody()
+	}
+	check, err := guardrail.Read(body)
+	if err != nil {
+		return nil, &wire.Problem{Status: http.StatusBadRequest, Code: "invalid_request", Title: "Invalid guardrail check",
+			Detail: "The check cannot be read, because " + err.Error() + ". Use the guardrail generic_guardrail_api in LiteLLM."}
+	}
+	return check, nil
+}
+
+// unsentResponse takes the error that the stages write for a caller, and keeps only its headers.
+type unsentResponse http.Header
+
+func (u unsentResponse) Header() http.Header       { return http.Header(u) }
+func (unsentResponse) Write(p []byte) (int, error) { return len(p), nil }
+func (unsentResponse) WriteHeader(int)             {}
+
+// decide runs the check, and sets s.refusal unless it is allowed.
+func (s *guardrailStage) decide(g *Gateway, w http.ResponseWriter, r *http.Request) {
+	can := upstream.GuardrailCapabilities
+	if g.cfg.Guardrail.Precheck {
+		can.Rewrite, can.Reroute = true, true // The proxy does both.
+	}
+	x := g.beginExchange(w, r, can)
+	s.x, x.guardrail = x, s
+	s.refusal = &wire.Problem{Detail: undecided.detail} // unless the check gets as far as a decision
+	defer x.end()
+	if p := s.prepare(x.call); p != nil {
+		x.fail(p)
+	} else {
+		x.run(x.call, x.call.asked)
+	}
+	if x.outcome.result == resultOK || x.outcome.problem != nil {
+		s.refusal = x.outcome.problem
+	}
+}
+
+// prepare describes the call, as exchange.prepare does for a request to the proxy.
+func (s *guardrailStage) prepare(c *call) *wire.Problem {
+	x, from := s.x, &s.check.Caller
+	x.wr = openai.Wire
+	x.rt, _ = x.wr.Match(http.MethodPost, chatURL.Path, "", x.r.Header.Get)
+	c.wire, c.route, c.client = x.wr, x.rt, *http.NewResponseController(x.w)
+	c.caller = &caller{org: from.Org(), key: from.Key(), user: from.User, signed: true}
+	if x.g.current.Load() == nil {
+		return noPolicy()
+	}
+	if order.ReservedOrg(from.Org()) {
+		return &wire.Problem{Status: http.StatusForbidden, Code: "reserved_org", Title: "Reserved organization",
+			Detail: "The organization name " + from.Org() + " is reserved for the gateway's own test requests. Use another ID in LiteLLM."}
+	}
+	x.body = s.check.ChatRequest()
+	if p := x.understand(); p != nil {
+		return p
+	}
+	x.g.describe(&c.req, x, c.caller)
+	c.req.InputTokens, c.req.Messages = 0, 0 // Those of the real request are not known.
+	if e := s.earlier; e != nil {
+		x.id, c.id, c.req, x.signals.matched = e.id, e.id, e.req, e.matched
+		c.req.Live, x.w.Header()["Andon-Request-Id"] = true, []string{e.id}
+	}
+	p := s.findModels(c)
+	if p == nil && s.earlier == nil {
+		x.sessions.noteSessions(c, c.asked)
+	}
+	return p
+}
+
+// findModels sets the models whose corrections apply to the check.
+func (s *guardrailStage) findModels(c *call) *wire.Problem {
+	x, k, name := s.x, s.x.catalog, s.check.Model
+	if s.earlier != nil {
+		name = s.earlier.model
+	}
+	switch c.asked = k.resolve(name); {
+	case c.asked != nil:
+	case s.check.IsResponse() || name == "":
+		if c.asked = k.unconfiguredModel("", nil); !x.g.cfg.Guardrail.Precheck && !k.knows(s.check.Model) {
+			c.others = slices.Clip(k.order) // Any of them may have answered.
+		}
+	case x.g.cfg.Observes():
+		c.asked = k.unconfiguredModel(x.noteUnknown(record.UnknownModel, name), nil)
+	default:
+		p := unknownModel(name)
+		p.Detail = "The model " + strconv.Quote(printable(name)) + " is not in Andon's configuration. Ask the gateway's operator to add it as a model or an alias."
+		return p
+	}
+	if name != s.check.Model && k.knows(s.check.Model) { // LiteLLM may have used a fallback of its own.
+		c.others = append(c.others, k.resolve(s.check.Model))
+	}
+	return nil
+}
+
+// counts reports whether the call is counted against limits, also those in shadow mode. s is nil for a request
+// that is no check.
+func (s *guardrailStage) counts() bool {
+	return s == nil || s.earlier == nil && !s.x.g.cfg.Guardrail.Precheck
+}
+
+// isRecorded reports whether the call goes into the record, the metrics and the signals of traffic.
+func (s *guardrailStage) isRecorded() bool {
+	return s.counts() || s.earlier == nil && s.refusal != nil
+}
+
+// admitUncounted replaces filters and limits for a check that does not count. A precheck runs only the filters
+// that would make the proxy refuse the request.
+func (s *guardrailStage) admitUncounted(c *call, rl *ruleset) (*reason, string) {
+	if s.check.IsResponse() {
+		return nil, ""
+	}
+	v := &s.x.verdict
+	v.Filters = slices.DeleteFunc(v.Filters, func(r *correction.Rule) bool { return r.Filter().Action != "block" && r.Filter().Action != "cut" })
+	return s.x.prompt.screen(c, rl)
+}
+
+// allow takes the place of the provider. It runs the output filters on a response, and remembers the request.
+// It returns what forward returns.
+func (s *guardrailStage) allow(c *call, rl *ruleset) bool {
+	x, remembered := s.x, checkedRequest{id: s.x.id, model: s.check.Model, req: c.req}
+	if e := s.earlier; e != nil {
+		remembered.model, x.answer.allowed = e.model, filter.Allowed{Text: e.allowed.Text, Calls: slices.Clip(e.allowed.Calls)}
+	}
+	if s.check.IsResponse() && !x.g.cfg.Guardrail.Precheck {
+		response := s.check.ChatResponse()
+		x.signals.observeAnswer(http.StatusOK, response)
+		_, why, _ := x.answer.screenPlain(c, response)
+		if why == nil {
+			why = x.refuseRedaction(x.answer.again(c))
+		}
+		if why != nil {
+			return x.deny(c, why, "")
+		}
+	}
+	if !c.state.CompareAndSwap(running, done) {
+		return false
+	}
+	if s.counts() {
+		x.signals.tapPrompt(c)
+	}
+	remembered.matched, remembered.allowed = slices.Clip(x.signals.matched), x.answer.allowed
+	x.g.checked.Put(s.check, &remembered, time.Now())
+	x.noteSent(c)
+	x.beginResponse(http.StatusOK)
+	x.outcome.end(resultOK)
+	return true
+}

@@ -1,0 +1,135 @@
+package gateway
+
+import (
+	"io"
+	"maps"
+	"net/http"
+	"strings"
+	"sync/atomic"
+
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/settings"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+// In observe mode, a request that the configuration does not cover is recorded for the gateway's report, and goes to
+// the upstream gateway.passthrough.
+
+// unknownRequest says what the gateway does not know about a request.
+type unknownRequest struct {
+	code string // record.UnknownModel, record.UnknownRoute or record.Unreadable
+	name string // of the model or the route
+}
+
+// isUnread reports whether neither the request nor its response is parsed. u may be nil.
+func (u *unknownRequest) isUnread() bool { return u != nil && u.code != record.UnknownModel }
+
+// nameSet bounds the names that callers can bring into records and metrics. The zero value is empty.
+type nameSet struct {
+	names atomic.Pointer[map[string]bool] // a map is never changed
+}
+
+// otherNames replaces the names that do not fit into a nameSet.
+const otherNames = "(other)"
+
+// admit returns the name if it is in the set or could be added, and otherwise otherNames.
+func (s *nameSet) admit(name string) string {
+	for {
+		old, next := s.names.Load(), map[string]bool{}
+		switch {
+		case old == nil:
+		case (*old)[name]:
+			return name
+		case len(*old) >= order.MaxUnknownNames-1:
+			return otherNames
+		default:
+			maps.Copy(next, *old)
+		}
+		if next[name] = true; s.names.CompareAndSwap(old, &next) {
+			return name
+		}
+	}
+}
+
+// noteUnknown marks the request for the report, and returns the name under which it is recorded.
+func (x *exchange) noteUnknown(code, name string) string {
+	names := &x.g.unknownRoutes
+	if code == record.UnknownModel {
+		names = &x.g.unknownModels
+	}
+	x.unknown = &unknownRequest{code, names.admit(strings.Clone(printable(name)))}
+	return x.unknown.name
+}
+
+// unconfiguredModel returns a model that is not in the configuration. from is nil if no provider is called.
+func (k *catalog) unconfiguredModel(name string, from *endpoint) *model {
+	if from == nil {
+		from = &endpoint{Upstream: settings.Upstream{Wire: "all"}}
+	}
+	m := newModel(settings.Model{Name: name, Upstream: from.Name}, from)
+	m.host, m.catalog, m.UpstreamModel = k.hosts[from.Name], k, ""
+	return m
+}
+
+// passThrough returns the model that takes a request which an enforcing gateway would answer with p. It returns
+// nil if the request is refused all the same.
+func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
+	name, needsAccount := "", false
+	switch known := x.catalog.resolve(x.env.Model); {
+	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == "account_route":
+		return nil
+	case x.rt.API == "":
+		needsAccount = true
+		x.noteUnknown(record.UnknownRoute, x.r.Method+" "+x.r.URL.EscapedPath())
+	case p.Code == "model_not_found" && x.env.Model != "" && (known == nil || !x.reaches(known)):
+		name = x.noteUnknown(record.UnknownModel, x.env.Model)
+	default:
+		needsAccount = x.rt.ID != "" || x.rt.Upgrade || !substitutes(x.rt) && x.rt.Op != wire.OpEmbed
+		x.unknown = &unknownRequest{record.Unreadable, "(unreadable)"}
+	}
+	to := x.catalog.endpoints[x.g.cfg.Passthrough]
+	if to == nil || needsAccount && !to.passesAccount(x.g.cfg.Identity.Mode) {
+		return nil
+	}
+	m := x.catalog.unconfiguredModel(name, to)
+	c.others, x.job = nil, jobStage{x: x}
+	if w := wires.ByName(to.Wire); w != nil && x.rt.API == "" {
+		x.wr, c.wire = w, w // It decides how the provider's key is sent.
+	}
+	if !m.serves(x.wr.Name()) {
+		return nil
+	}
+	if m.UpstreamModel = strings.Clone(x.env.Model); x.unknown.isUnread() {
+		x.env.Reset()
+		m.UpstreamModel, m.account, x.rt.Body, x.rt.Servers = "", true, wire.BodyAny, 0
+		if p.Code == "content_type" && x.read() != nil { // The body was not read yet.
+			return nil
+		}
+	}
+	return m
+}
+
+// relayUnread passes on each part of a response as soon as it arrives. It returns what forward returns.
+func (x *exchange) relayUnread(c *call, conn upstream.Body, resp *http.Response) bool {
+	defer conn.Close()
+	x.sendHead(c, resp, resp.ContentLength)
+	x.grow(bufferSize)
+	for buf := x.buf[:cap(x.buf)]; ; {
+		n, err := conn.Read(buf)
+		x.deadline(c)
+		if _, err := x.w.Write(buf[:n]); err != nil || c.client.Flush() != nil {
+			c.depart()
+		}
+		switch {
+		case err == io.EOF && c.state.CompareAndSwap(running, done):
+			x.outcome.end(resultOK)
+			return true
+		case err != nil || c.state.Load() != running:
+			(&plainAnswer{x: x, c: c}).broken()
+			panic(http.ErrAbortHandler)
+		}
+	}
+}
