@@ -14,7 +14,7 @@ import (
 // chooseVendor sets the vendor whose reader gets the body. The model's entry decides, because the path may hold an
 // alias, and a caller must not be able to choose how its body is read.
 func (x *exchange) chooseVendor() {
-	if m := x.catalog.resolve(x.rt.Model); m != nil {
+	if m := x.findModel(x.rt.Model); m != nil {
 		m.setVendor(&x.rt)
 		x.call.route = x.rt
 	}

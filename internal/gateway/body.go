@@ -159,11 +159,14 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 			return nil, p
 		}
 	} else if x.env.Model != "" {
-		if m = x.catalog.resolve(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
+		if m = x.findModel(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
 			m = x.evaluatedModel()
 		}
 		if m == nil || !x.reaches(m) {
 			return nil, x.unreachedModel(x.env.Model, m)
+		}
+		if p := x.checkDestination(c, m); p != nil {
+			return nil, p
 		}
 	} else {
 		if m = x.catalog.agentNamed(x.env.Agent, w); m == nil {
@@ -188,7 +191,7 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 	}
 	x.env.Others = append(x.env.Others, x.r.Header[wires.ImageModelHeader]...)
 	for _, name := range x.env.Others {
-		o := x.catalog.resolve(name)
+		o := x.findModel(name)
 		if o == nil || !o.serves(w) || o.Upstream != m.Upstream || o.UpstreamModel != name {
 			return nil, x.notBeside(m, name) // these names are sent unchanged: each must be the one that the provider knows
 		}

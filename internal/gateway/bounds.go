@@ -22,6 +22,9 @@ func (g *Gateway) usesOldBound(m *model) bool {
 	if old, ok := g.bounds.Load(m); ok {
 		return old.(bool)
 	}
+	if m.host == nil {
+		return true
+	}
 	host := m.host.Name
 	if h, _, err := net.SplitHostPort(host); err == nil {
 		host = h

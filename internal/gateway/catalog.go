@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -36,6 +37,7 @@ type catalog struct {
 	pools     map[string]*x509.CertPool
 	digests   map[string]string // see digestSettings
 
+	sellers     sellers
 	ollamaNames map[string]*model // the models that Ollama serves, by ollama.ShortName of each of their names
 
 	pinMismatches *sync.Map // pinnedVersion → pinMismatch; shared with later catalogs
@@ -62,6 +64,9 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		if err := k.addUpstream(configured, mode, before); err != nil {
 			return nil, fmt.Errorf("cannot set up upstream %s: %w", configured.Name, err)
 		}
+		if k.endpoints[configured.Name].credentials = cfg.Credentials[configured.Name]; configured.Auth.Type != "" && cfg.Credentials[configured.Name] == nil {
+			return nil, fmt.Errorf("cannot set up upstream %s: its cloud credentials were not provided", configured.Name)
+		}
 		if configured.BaseURL == g.cfg.Simulator && configured.Server == "" {
 			k.endpoints[configured.Name].servers = 0
 		}
@@ -69,7 +74,11 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	if before != nil {
 		k.placed, k.pinMismatches = append(k.placed, before.placed...), before.pinMismatches
 	}
-	for _, mc := range cfg.Models {
+	k.settings.Models = slices.Clone(cfg.Models)
+	for i := range k.settings.Models {
+		k.settings.Models[i].SameAs = cfg.SameAs(&cfg.Models[i]) // A probe's sandbox copies it from here.
+	}
+	for _, mc := range k.settings.Models {
 		m := newModel(mc, cmp.Or(k.endpoints[mc.Upstream], noUpstream))
 		m.host, m.root, m.catalog = k.hosts[mc.Upstream], m, k
 		g.inherit(m, before)
@@ -80,9 +89,11 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 			k.names[n] = m
 		}
 	}
+	k.relateSellers()
 	k.relate()
 	k.describeModels()
 	k.addVersions()
+	k.indexSellers()
 	k.addOllamaNames()
 	k.digests = g.digestSettings(cfg)
 	return k, nil
@@ -111,7 +122,7 @@ func (k *catalog) addUpstream(configured settings.Upstream, mode string, before 
 	if err != nil {
 		return err
 	}
-	azure := u.KeyHeader == "Api-Key" || u.Key == "" && mode != "keys" // or callers send their own credentials, which may be Azure's
+	azure := u.KeyHeader == "Api-Key" || u.Auth.Type == settings.AuthAzure || !u.HasCredentials() && mode != "keys" // or callers send their own credentials, which may be Azure's
 	h := before.host(u, azure, k.pools[u.Name])
 	if h == nil {
 		if h, err = upstream.New(u.BaseURL); err != nil {
@@ -184,6 +195,9 @@ func (k *catalog) relate() {
 		}
 		if b := k.models[m.Base]; b != nil {
 			m.as, m.derivative, m.tuned, m.madeOf = b.Name, m.Name, true, ""
+			if b.isResold() { // Corrections on that entry and on its model both apply.
+				m.as, m.madeOf = b.as, b.Name
+			}
 			if m.Version == "" {
 				m.Version = m.Name
 			}
@@ -203,13 +217,19 @@ func (k *catalog) addVersions() {
 		k.hosted = append(k.hosted, m)
 		for _, v := range m.Versions {
 			at := m.atListed(v)
-			k.know(v.Version, at)
 			if at.Upstream != m.Upstream {
 				k.hosted = append(k.hosted, at)
 			}
+			if m.isResold() {
+				continue
+			}
+			k.know(v.Version, at)
 			if v.UpstreamModel != m.UpstreamModel { // Two servers can use one name for different versions.
 				k.know(v.UpstreamModel, at)
 			}
+		}
+		if m.isResold() { // Other sellers use the same names, so they are in k.sellers.
+			continue
 		}
 		if m.Version != "" {
 			k.know(m.Version, m.exact())

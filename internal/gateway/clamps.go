@@ -173,8 +173,8 @@ func (rw *rewriteStage) changedBody(c *call) ([]byte, error) {
 		_, refuses := x.g.silent.Load(c.model.host)
 		rw.change.Tally = !refuses
 	}
-	if (x.env.ModelAt.End > 0 || len(x.env.ModelToo) > 0) && (x.env.Model != c.model.UpstreamModel || x.env.Misnamed) {
-		rw.change.Model = c.model.UpstreamModel
+	if name := x.providersName(c); (x.env.ModelAt.End > 0 || len(x.env.ModelToo) > 0) && (x.env.Model != name || x.env.Misnamed) {
+		rw.change.Model = name
 	}
 	if rw.change.Model == "" && unchanged(&rw.change) {
 		return x.body, nil

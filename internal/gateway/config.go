@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
+	"andon/internal/gateway/upstream"
 	"andon/order"
 )
 
@@ -29,9 +30,10 @@ type Config struct {
 
 	Simulator string // The address of the simulated provider, which has no routes of self-hosted servers. It may be empty.
 
-	Authorities  map[string]*x509.CertPool // by upstream: the CAs trusted there; without an entry, those of the system
-	SharedSecret string                    // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret
-	Pseudonyms   *record.Pseudonyms        // as the control plane handed them to a gateway that joined; nil: they are made from a secret
+	Authorities  map[string]*x509.CertPool       // by upstream: the CAs trusted there; without an entry, those of the system
+	Credentials  map[string]upstream.Credentials // by upstream, for each one that has the auth setting
+	SharedSecret string                          // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret
+	Pseudonyms   *record.Pseudonyms              // as the control plane handed them to a gateway that joined; nil: they are made from a secret
 
 	Trust   order.Trust     // keys that may sign orders and emergency orders
 	Bus     Bus             // nil: no control plane; the last stored order and emergency orders apply

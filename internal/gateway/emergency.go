@@ -66,7 +66,7 @@ func (g *Gateway) appendInstead(to []instead, c *correction.Correction) []instea
 	world := effect.World{Policy: g.current.Load().policy, Models: k.evaluated, Now: correction.At(time.Now())}
 	for _, m := range k.order {
 		versions := c.Scope.Versions
-		if m.derivative != "" || len(versions) == 0 {
+		if m.Base != "" || len(versions) == 0 {
 			versions = []string{m.Version}
 		}
 		for _, version := range versions {

@@ -113,7 +113,7 @@ func (e enforcer) Describe(b *order.Beat) {
 	for _, m := range k.order {
 		b.Models = append(b.Models, m.Name)
 		for _, v := range append([]settings.Version{{Version: m.Version}}, m.Versions...) {
-			if v.Version != "" && m.derivative == "" {
+			if v.Version != "" && m.Base == "" {
 				b.Versions[m.Name] = append(b.Versions[m.Name], v.Version)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
+	"andon/internal/wire/vertex"
 	"andon/internal/wire/wires"
 )
 
@@ -18,19 +19,22 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	m, r := c.model, x.r
 	req := upstream.NewOutbound()
 	req.Host, req.Method, req.Body, req.Upgrade = m.host, r.Method, body, x.rt.Upgrade
-	name := m.UpstreamModel // empty: the request has it already
+	req.Credentials = m.from.credentials
+	name := x.providersName(c) // empty: the request has it already
 	if x.env.Model == name {
 		name = ""
 	}
 	if path := r.URL.EscapedPath(); x.rt.Servers != 0 {
 		req.Path = m.host.AppendServerPath(req.Path, path, m.servers())
+	} else if x.wr.Name() == wires.Vertex && m.from.Project != "" {
+		req.Path = m.host.AppendPath(req.Path, vertex.Path(x.rt, path, m.from.Project, m.from.Location, name))
 	} else {
 		req.Path = m.host.AppendPath(req.Path, x.rt.Path(path, name))
 	}
 	if q := r.URL.RawQuery; q != "" {
 		req.Query = m.host.Query(r.URL.Path, x.rt.Query(wires.WithoutKey(q, x.secret), name))
 	}
-	named := r.Header["Connection"]
+	named, own := r.Header["Connection"], m.hasCredentials()
 	rules := upstream.HeaderRules{Pass: m.from.PassHeaders, Drop: m.from.DropHeaders}
 	x.trace.addHeaders(req, rules)
 	for k, vs := range r.Header {
@@ -38,7 +42,7 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 			continue
 		}
 		if !rules.Forwards(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
-			m.key != "" && (slices.Contains(wires.AccountHeaders[:], k) || k == m.from.KeyHeader) || len(named) > 0 && listed(named, k) {
+			own && (slices.Contains(wires.AccountHeaders[:], k) || wires.IsSigningHeader(k) || k == m.from.KeyHeader) || len(named) > 0 && listed(named, k) {
 			continue
 		}
 		for _, v := range vs {
@@ -52,7 +56,7 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	}
 	if m.key != "" {
 		m.from.addKey(req, x.wr, r.URL.Path)
-	} else if x.g.cfg.Identity.Mode != "keys" {
+	} else if !own && x.g.cfg.Identity.Mode != "keys" {
 		addCallerKeys(req, r)
 	}
 	return req

@@ -40,6 +40,9 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 		}
 		return c, p
 	}
+	if wires.IsSigV4(first(r.Header["Authorization"])) {
+		return nil, signedRequest()
+	}
 	secret, ok := credential(r)
 	if !ok {
 		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "ambiguous_key", Title: "Ambiguous API key",

@@ -68,7 +68,7 @@ func (j *jobStage) begun(c *call, data []byte) {
 	case job.File, job.Response, job.Cache:
 	default:
 		w.State = w.StateOf(w.Status)
-		w.Own = c.model.key != "" || g.cfg.Identity.Mode == "keys" // or no credentials are needed
+		w.Own = c.model.hasCredentials() || g.cfg.Identity.Mode == "keys" // or no credentials are needed
 		w.Beta = strings.Join(x.r.Header[x.wr.Traits().BetaHeader], ",")
 		if !x.wr.Traits().QueryIsForm {
 			w.Query = wires.WithoutKey(x.r.URL.RawQuery, x.secret)

@@ -177,7 +177,7 @@ func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path stri
 	if api.BetaHeader != "" && w.Beta != "" {
 		req.AddHeader(api.BetaHeader, w.Beta)
 	}
-	if u.Key != "" {
+	if req.Credentials = u.credentials; u.Key != "" {
 		u.addKey(req, wr, path)
 	}
 	status, data, err := upstream.Fetch(ctx, upstream.HTTP{}, req, answerLimit)

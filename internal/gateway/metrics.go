@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -38,7 +39,7 @@ func newMetrics(g *Gateway) *metrics {
 	m := &metrics{registry: reg, genai: genai.New(), requests: map[string]*[resultCount]prometheus.Counter{}, refusals: map[string]prometheus.Counter{}}
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_requests_total", Help: "Requests that the gateway has handled, by provider API (wire) and outcome: ok, failed, broken, key_refused, refused, cut or client_gone."}, []string{"wire", "outcome"})
 	refusals := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_refusals_total", Help: "Requests that the gateway refused, by the kind of correction that refused them."}, []string{"kind"})
-	for _, w := range wires.All {
+	for _, w := range slices.Concat(wires.All, wires.Clouds) {
 		m.requests[w.Name()] = new([resultCount]prometheus.Counter)
 		for r := resultOK; r < resultCount; r++ {
 			m.requests[w.Name()][r] = requests.WithLabelValues(w.Name(), results[r].label)

@@ -64,7 +64,7 @@ func (x *exchange) scheme() string {
 // notBeside explains why a request to m cannot name this model: names in the body are sent to
 // the provider unchanged.
 func (x *exchange) notBeside(m *model, name string) *wire.Problem {
-	p, o := unknownModel(name), x.catalog.resolve(name)
+	p, o := unknownModel(name), x.findModel(name)
 	if o == nil || !o.serves(x.wr.Name()) {
 		return p
 	}

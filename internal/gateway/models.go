@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
+	"andon/internal/wire/wires"
 	"andon/order"
 )
 
@@ -26,6 +27,7 @@ type model struct {
 	from           *endpoint
 	as             string           // the model whose corrections apply: itself, or its base
 	derivative     string           // its own name, if corrections on its base apply
+	resells        string           // as, if this entry is one seller of that model; else empty
 	madeOf         string           // of a fine-tune: what it was made from, if its name says so; else another name of the version
 	tuned          bool             // whether it is a fine-tune
 	root           *model           // the configured model that this is a version of; nil for a fine-tune that is not configured
@@ -40,12 +42,21 @@ type model struct {
 }
 
 // serves reports whether the model can be called with this API.
-func (m *model) serves(wire string) bool { return m.wire == "all" || m.wire == wire }
+func (m *model) serves(wire string) bool { return wires.Serves(m.wire, wire) || m.from == noUpstream }
+
+// hasCredentials reports whether the gateway sends its own credentials to the model's provider.
+func (m *model) hasCredentials() bool {
+	return m.key != "" || m.from != nil && m.from.credentials != nil
+}
 
 // facts describes the model to the evaluator, which finds its other versions in catalog.evaluated.
 func (m *model) facts() effect.Model {
+	api := m.wire
+	if m.from == noUpstream {
+		api = "" // Callers of any API can reach it.
+	}
 	return effect.Model{Name: m.Name, Version: m.Version, Base: m.as, Derivative: m.derivative, BaseVersion: m.madeOf, Tuned: m.tuned,
-		Fallback: m.Fallback, API: m.wire, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
+		Fallback: m.Fallback, API: api, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
 }
 
 // fallbackFor returns the name of the model that may serve a request which these rules refuse; "" if there is none.
@@ -162,7 +173,9 @@ func (k *catalog) resolve(name string) *model {
 	}
 	if m := k.unknown; m != nil && name != "" {
 		v := m.at(strings.Clone(name), strings.Clone(name))
-		v.derivative, v.known = v.Version, correction.KnownVersions{}
+		if v.known = (correction.KnownVersions{}); !m.isResold() { // Otherwise corrections on that entry would miss it.
+			v.derivative = v.Version
+		}
 		return v
 	}
 	return nil

@@ -19,13 +19,19 @@ func (k *catalog) modelNames() []order.ModelNames {
 	at := map[string]int{}
 	for i, m := range k.order {
 		out[i] = order.ModelNames{Name: m.Name, Base: m.Base, Fallback: m.Fallback, Wire: m.wire, OnStale: m.OnStale, Others: m == k.unknown}
-		out[i].Sources, out[i].Price = m.sources, m.price
+		out[i].Sources, out[i].Price, out[i].SameAs = m.sources, m.price, m.resells
+		if m.isResold() && len(m.Versions) > 0 {
+			out[i].Versions = map[string]string{}
+		}
 		for _, v := range m.Versions {
+			if m.isResold() {
+				out[i].Versions[v.Version] = v.Version
+			}
 			if v.Upstream != "" && v.Upstream != m.Upstream {
 				out[i].OwnUpstream = append(out[i].OwnUpstream, v.Version)
 			}
 		}
-		if at[m.Name] = i; m.derivative == "" {
+		if at[m.Name] = i; m.Base == "" {
 			out[i].Current = m.Version
 		}
 	}
@@ -63,6 +69,9 @@ func (k *catalog) means(name string, m *model) correction.ModelName {
 // modelNamed returns what a name stands for in a correction, in the same way as for a call;
 // nil if it is no model of this gateway.
 func (k *catalog) modelNamed(name string) []correction.ModelName {
+	if sold, ok := k.findSold(name); ok && k.names[name] == nil {
+		return k.sellers.sold[sold.Model].Means(sold)
+	}
 	m := k.resolve(name)
 	if m == nil {
 		return nil
@@ -83,7 +92,7 @@ func (k *catalog) nameVersions(s *correction.Scope) {
 			names = append(names, m+"-"+text)
 		}
 		for _, name := range names {
-			if !k.knows(name) {
+			if _, isSold := k.findSold(name); !isSold && !k.knows(name) {
 				continue
 			}
 			for _, m := range k.modelNamed(name) {

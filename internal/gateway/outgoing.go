@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"andon/internal/gateway/upstream"
 	"andon/internal/lib/netproxy"
 	"andon/internal/wire"
 )
@@ -33,6 +34,13 @@ func (g *Gateway) newCatalogWithProxies(cfg *Config, before *catalog) (*catalog,
 // answerUnreachable answers a call whose provider sent no valid response. detail describes that, if the provider may
 // have received the request. It returns what forward returns.
 func (x *exchange) answerUnreachable(c *call, err error, detail string) bool {
+	if errors.Is(err, upstream.ErrNoHost) {
+		x.tally.unused = true
+		return x.answerFailure(c, missingUpstream(c.model))
+	}
+	if _, isMissing := errors.AsType[*upstream.CredentialsError](err); isMissing {
+		return x.answerWithoutCredentials(c, err)
+	}
 	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", netproxy.ExplainAuthority(err))
 	failure, byProxy := errors.AsType[*netproxy.Error](err)
 	if !byProxy {
@@ -43,6 +51,18 @@ func (x *exchange) answerUnreachable(c *call, err error, detail string) bool {
 	}
 	x.tally.unused = true
 	return x.answerFailure(c, proxyProblem(failure))
+}
+
+// answerWithoutCredentials answers a call for whose provider the gateway could not get cloud credentials.
+func (x *exchange) answerWithoutCredentials(c *call, err error) bool {
+	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
+	text := "upstream " + c.model.Upstream + " has no valid cloud credentials (the gateway's log has the cause)"
+	if was := c.model.from.wrong.Swap(&text); was == nil || *was != text {
+		x.g.agent.Announce()
+	}
+	x.tally.unused = true
+	return x.answerFailure(c, retryableFailure("upstream_credentials_unavailable",
+		"The gateway could not get its cloud credentials for the provider, so the request was not sent. If this continues, contact the gateway's operator."))
 }
 
 func proxyProblem(failure *netproxy.Error) *wire.Problem {

@@ -19,11 +19,12 @@ import (
 // endpoint is a configured upstream, with its key in the form that is sent.
 type endpoint struct {
 	settings.Upstream
-	bearer     string                 // the key as the value of an Authorization header
-	azure      bool                   // its address is one of Azure's
-	mayBeAzure bool                   // or calls to it may be Azure's
-	servers    wire.ServerSet         // the self-hosted servers that it may be
-	wrong      atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
+	bearer      string                 // the key as the value of an Authorization header
+	credentials upstream.Credentials   // nil: it has no auth setting
+	azure       bool                   // its address is one of Azure's
+	mayBeAzure  bool                   // or calls to it may be Azure's
+	servers     wire.ServerSet         // the self-hosted servers that it may be
+	wrong       atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
 }
 
 // noUpstream is the endpoint of models that only another gateway can reach. Such a model has no host.
@@ -42,7 +43,7 @@ func newEndpoint(u settings.Upstream) (*endpoint, error) {
 // passesAccount reports whether callers may use routes that go to the provider's account and
 // not to a model. mode is how callers are identified.
 func (u *endpoint) passesAccount(mode string) bool {
-	return u.Account == "pass" || u.Account == "" && u.Key == "" && mode != "keys"
+	return u.Account == "pass" || u.Account == "" && !u.HasCredentials() && mode != "keys"
 }
 
 // Reasons that are the provider's fault, not a correction's.

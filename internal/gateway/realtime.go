@@ -263,8 +263,8 @@ func (x *exchange) protocols(m *model) (on []string) {
 			p = strings.TrimSpace(p)
 			switch {
 			case p == "" || x.secret != "" && strings.Contains(p, x.secret):
-			case strings.HasPrefix(p, keyProtocol) && (m.key != "" || x.g.cfg.Identity.Mode == "keys"):
-			case m.key != "" && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
+			case strings.HasPrefix(p, keyProtocol) && (m.hasCredentials() || x.g.cfg.Identity.Mode == "keys"):
+			case m.hasCredentials() && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
 			default:
 				on = append(on, p)
 			}

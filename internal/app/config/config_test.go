@@ -146,7 +146,7 @@ func TestRedactHidesCredentialsInAddresses(t *testing.T) {
 func TestLoadRefusesWithPlaceAndWhatIsAllowed(t *testing.T) {
 	for _, tc := range []struct{ name, text, want string }{
 		{"unknown section", "dat: x\n", "andon.yaml:1:1: dat: unknown field \"dat\"; did you mean \"data\"? Allowed: data, control, gateway, sim"},
-		{"unknown field", "gateway:\n  nmae: x\n", "andon.yaml:2:3: gateway.nmae: unknown field \"nmae\"; did you mean \"name\"? Allowed: name, listen"},
+		{"unknown field", "gateway:\n  nmae: x\n", "andon.yaml:2:3: gateway.nmae: unknown field \"nmae\"; did you mean \"name\"? Allowed: name, mode"},
 		{"unknown field of a model", "gateway:\n  models:\n    - {name: a, upstrem: b}\n", "andon.yaml:3:17: gateway.models[0].upstrem: unknown field \"upstrem\"; did you mean \"upstream\"? Allowed: name, upstream"},
 		{"given twice", "data: a\ndata: b\n", "andon.yaml:2:1: data: this field occurs twice; it is already set on line 1"},
 		{"bad syntax", "data: [\n", "andon.yaml:1:7"},
@@ -167,7 +167,7 @@ func TestLoadRefusesWithPlaceAndWhatIsAllowed(t *testing.T) {
 			}
 		})
 	}
-	if _, err := Load(Options{Flags: map[string]string{"gateway.nope": "x"}}); err == nil || !strings.Contains(err.Error(), "no such setting; did you mean \"gateway.name\"? Allowed: control.advertise, control.bus") {
+	if _, err := Load(Options{Flags: map[string]string{"gateway.nane": "x"}}); err == nil || !strings.Contains(err.Error(), "no such setting; did you mean \"gateway.name\"? Allowed: control.advertise, control.bus") {
 		t.Errorf("unknown --set: %v", err)
 	}
 	if _, err := Load(Options{Lookup: env("ANDON_GATEWAY_LEASE", "x")}); err == nil || !strings.Contains(err.Error(), "ANDON_GATEWAY_LEASE: gateway.lease") {

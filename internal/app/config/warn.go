@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/yamlfile"
+	"andon/internal/wire/wires"
 )
 
 // Warnings returns probable mistakes that do not keep the configuration from working.
@@ -44,8 +45,8 @@ func (k *checker) speaks(m *settings.Model, at string) {
 		return
 	}
 	switch own, its := g.Speaks(m), g.Speaks(f); {
-	case own == its || own == "" || its == "" || its == "all":
-	case own == "all":
+	case own == its || own == "" || its == "" || m.Upstream == "" || f.Upstream == "" || wires.Serves(its, own):
+	case wires.Serves(own, its):
 		k.fail(path, fmt.Sprintf("the fallback %s supports only the %s API, so requests in other APIs will be refused while %s is stopped", f.Name, its, m.Name))
 	default:
 		k.fail(path, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API, so requests will be refused while %[3]s is stopped. Choose a fallback with the same API", f.Name, its, m.Name, own))

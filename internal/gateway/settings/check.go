@@ -227,7 +227,12 @@ func (k *checker) models() {
 			take(fmt.Sprintf("%s.aliases[%d]", at, j), n, m)
 		}
 		for j, v := range m.Versions {
-			take(fmt.Sprintf("%s.versions[%d].version", at, j), v.Version, m)
+			isRepeated := slices.ContainsFunc(m.Versions[:j], func(o Version) bool { return o.Version == v.Version })
+			if field := fmt.Sprintf("%s.versions[%d].version", at, j); k.SameAs(m) == "" || v.Version == "" {
+				take(field, v.Version, m)
+			} else if isRepeated { // Each seller of a model can list the same version.
+				k.fail(field, fmt.Sprintf("the name %q is already used for model %s", v.Version, m.Name))
+			}
 			k.checkVersionUpstream(fmt.Sprintf("%s.versions[%d].upstream", at, j), m, v.Upstream)
 		}
 		if !slices.Contains(ups, m.Upstream) && (m.Upstream != "" || !k.AdvisesOthers()) {
@@ -287,7 +292,7 @@ func (k *checker) checkFailover(at, value string, m *Model) {
 	case k.IsOwnFallback(m):
 		k.fail(at, fmt.Sprintf("the fallback %s is the same model on the same server as %s. Choose a different model", f.Name, m.Name))
 	default:
-		if own, its := k.Speaks(m), k.Speaks(f); own != its && slices.Contains(wires.Names(), own) && slices.Contains(wires.Names(), its) {
+		if own, its := k.Speaks(m), k.Speaks(f); f.Upstream != "" && m.Upstream != "" && own != "" && its != "" && !wires.Serves(own, its) && !wires.Serves(its, own) {
 			k.fail(at, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API. Choose a fallback with the same API", f.Name, its, m.Name, own))
 		}
 	}

@@ -1,11 +1,13 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/wires"
 )
 
@@ -32,6 +34,27 @@ type Auth struct {
 	CredentialsFile string `yaml:"credentials_file"`
 	// With type `azure`: the token's scope. The default is `https://cognitiveservices.azure.com/.default`.
 	Scope string `yaml:"scope"`
+}
+
+// HasCredentials reports whether the gateway sends its own credentials to the upstream.
+func (u *Upstream) HasCredentials() bool { return u.Key != "" || u.Auth.Type != "" }
+
+// UsesCloudIDs reports whether the upstream names models as Bedrock or Vertex AI do. Both also offer other APIs.
+func (u *Upstream) UsesCloudIDs() bool {
+	return wires.IsCloud(u.Wire) || u.Auth.Type == AuthAWS || u.Auth.Type == AuthGoogle
+}
+
+// IsIn reports whether the upstream may serve a request that names a location of Vertex AI, or that names none.
+func (u *Upstream) IsIn(location string) bool {
+	return location == "" || u.Location == "" || u.Location == location
+}
+
+// SameAs returns a model's setting same_as with its default, which may end in a date.
+func (g *Gateway) SameAs(m *Model) string {
+	if u := g.upstream(m.Upstream); m.SameAs == "" && m.Base == "" && u != nil && u.UsesCloudIDs() {
+		return wires.NormalizeID(cmp.Or(m.UpstreamModel, m.Name))
+	}
+	return m.SameAs
 }
 
 var (
@@ -97,11 +120,14 @@ func (k *checker) checkProject(at string, u *Upstream) {
 
 // checkSameAs checks which model an entry is said to serve.
 func (k *checker) checkSameAs(m *Model, at string) {
+	if bedrock.IsChosenByAWS(cmp.Or(m.UpstreamModel, m.Name)) {
+		k.fail(at+".upstream_model", "AWS chooses the model of a prompt router or a stored prompt, so corrections could not apply to it. Use the ID of a model")
+	}
 	switch other := k.Model(m.SameAs); {
 	case m.SameAs == "" || m.SameAs == m.Name:
 	case m.Base != "":
 		k.fail(at+".same_as", "cannot be combined with base, because a fine-tune is not the same as another model. Remove one of them")
-	case other != nil && other.SameAs != "" && other.SameAs != other.Name:
-		k.fail(at+".same_as", fmt.Sprintf("the model %s is itself the same as %s. Use %[2]s instead", other.Name, other.SameAs))
+	case other != nil && k.SameAs(other) != "" && !strings.HasPrefix(k.SameAs(other), other.Name):
+		k.fail(at+".same_as", fmt.Sprintf("the model %s is itself the same as %s. Use %[2]s instead", other.Name, k.SameAs(other)))
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
+	"andon/internal/wire/wires"
 	"andon/order"
 )
 
@@ -25,6 +26,9 @@ func SourceID(baseURL, model string) string {
 func (g *Gateway) Sources(m *Model) (sources []order.ModelSource) {
 	add := func(version, upstreamName, model string) {
 		if u := g.upstream(cmp.Or(upstreamName, m.Upstream)); u != nil {
+			if wires.IsCloud(u.Wire) { // A cloud is another seller, even behind the same address.
+				model = u.Wire + "/" + u.Location + "/" + model
+			}
 			sources = slicesx.AppendUnique(sources, order.ModelSource{Version: version, ID: SourceID(u.BaseURL, model)})
 		}
 	}
@@ -57,7 +61,7 @@ func (k *checker) checkVersionUpstream(field string, m *Model, name string) {
 	case name == "":
 	case u == nil:
 		k.fail(field, fmt.Sprintf("unknown upstream %q", name), slicesx.Map(k.Upstreams, func(u Upstream) string { return u.Name })...)
-	case wire != "" && u.Wire != wire && u.Wire != "all":
+	case wire != "" && !wires.Serves(u.Wire, wire):
 		k.fail(field, fmt.Sprintf("upstream %s has wire %s, but the upstream of model %s has wire %s. Choose an upstream with the same API, so that this version can serve all callers of the model", name, u.Wire, m.Name, wire))
 	}
 }

@@ -27,7 +27,7 @@ var (
 )
 
 // called lists the versions in callers' paths, the longer ones first.
-var called = [...]string{"/openai/v1", "/v1beta/openai", "/v1beta", "/v1alpha", "/v1"}
+var called = [...]string{"/openai/v1", "/v1beta/openai", "/v1beta1", "/v1beta", "/v1alpha", "/v1"}
 
 // Check returns an error if no request could succeed with this base URL and API, or "all". The
 // error says what to write instead.
@@ -41,8 +41,12 @@ func Check(base, wireName string) error {
 	if before, _, found := strings.Cut(path, "/openai/deployments"); found {
 		return fmt.Errorf("the URL must not name a deployment. Use %s, and put the deployment in the model's upstream_model", at+before+"/openai/v1")
 	}
-	if strings.Contains(path, "/publishers/") {
-		return errors.New("the native Vertex AI API is not supported. Use its OpenAI-compatible URL, which ends in /endpoints/openapi, with wire openai")
+	if strings.Contains(path, "/publishers/") || wireName == wires.Vertex && strings.Contains(path, "/projects/") {
+		return fmt.Errorf("the URL must not name a project or a publisher. Use %s with the settings wire: vertex, project and location, "+
+			"or use a URL that ends in /endpoints/openapi with wire: openai", at)
+	}
+	if wireName == wires.Bedrock && (strings.Contains(path+"/", "/model/") || apiSuffix.MatchString(path)) {
+		return fmt.Errorf("the URL must not name a model or another API. Use %s, and put the model's ID in its upstream_model", at)
 	}
 	if m := operation.FindStringSubmatch(path); m != nil {
 		return fmt.Errorf("the URL must not include the operation, because the gateway appends it from each request. Use %s", at+m[1]+m[2])
@@ -112,8 +116,10 @@ func plainPath(path string) string {
 }
 
 // Translates reports whether a caller's path is one of Azure's and has to be replaced by
-// OpenAI's, since the provider is not Azure.
-func (h *Host) Translates(path string) bool { return !h.Azure && strings.HasPrefix(path, azurePaths) }
+// OpenAI's, since the provider is not Azure. h may be nil.
+func (h *Host) Translates(path string) bool {
+	return h != nil && !h.Azure && strings.HasPrefix(path, azurePaths)
+}
 
 // Query returns the provider's raw query for a caller's path and raw query.
 func (h *Host) Query(path, raw string) string {
@@ -138,8 +144,11 @@ func (h *Host) Query(path, raw string) string {
 // it: then Azure's paths are not translated. It has no effect if the base URL has a version.
 func (h *Host) MayBeAzure() { h.Azure = h.Azure || h.version == "" }
 
-// AppendPath appends the provider's path for a caller's path. Both are escaped.
+// AppendPath appends the provider's path for a caller's path. Both are escaped. If h is nil, they are equal.
 func (h *Host) AppendPath(b []byte, path string) []byte {
+	if h == nil {
+		return append(b, path...)
+	}
 	b = append(b, h.root...)
 	if h.Translates(path) {
 		return append(append(b, cmp.Or(h.version, "/v1")...), plainPath(path)...)
@@ -171,6 +180,9 @@ func (h *Host) Path(path string) string { return string(h.AppendPath(nil, path))
 // caller's request, which shows its version. ok is false if the path is not below the base
 // URL.
 func (h *Host) Called(path, as string) (_ string, ok bool) {
+	if h == nil {
+		return "", false
+	}
 	path, ok = strings.CutPrefix(path, h.root)
 	if !ok || !strings.HasPrefix(path, "/") || strings.HasPrefix(path, "//") {
 		return "", false

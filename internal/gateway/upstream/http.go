@@ -19,9 +19,23 @@ func (HTTP) Capabilities() Capabilities {
 	return Capabilities{Inspect: true, Rewrite: true, Reroute: true, Resend: true, EndStreams: true, Upgrade: true}
 }
 
-// RoundTrip implements Transport. It uses an idle connection if there is one. If that connection turns out
-// to be closed, RoundTrip retries once on a new one, provided that mayRepeat allows it.
-func (HTTP) RoundTrip(ctx context.Context, req *Outbound) (Body, *http.Response, error) {
+// ErrNoHost reports that a request cannot be sent, because its model has no upstream.
+var ErrNoHost = errors.New("the model has no upstream")
+
+// RoundTrip implements Transport.
+func (t HTTP) RoundTrip(ctx context.Context, req *Outbound) (Body, *http.Response, error) {
+	switch {
+	case req.Host == nil:
+		return nil, nil, ErrNoHost
+	case req.Credentials != nil:
+		return t.roundTripAuthorized(ctx, req)
+	}
+	return t.send(ctx, req)
+}
+
+// send uses an idle connection if there is one. If that connection turns out to be closed, send
+// retries once on a new one, provided that mayRepeat allows it.
+func (HTTP) send(ctx context.Context, req *Outbound) (Body, *http.Response, error) {
 	head := req.appendHead(req.buffer[:0])
 	if !req.Upgrade {
 		if c := req.Host.Kept(); c != nil {
@@ -42,7 +56,7 @@ func (HTTP) RoundTrip(ctx context.Context, req *Outbound) (Body, *http.Response,
 // roundTrip sends a request on this connection, and closes the connection if that fails.
 func (c *Conn) roundTrip(req *Outbound, head []byte) (Body, *http.Response, error) {
 	var resp *http.Response
-	err := req.Owner.Attach(c, !c.Reused)
+	err := req.Owner.Attach(c, !c.Reused || req.waited)
 	if err == nil {
 		resp, err = c.exchange(req, head)
 	}

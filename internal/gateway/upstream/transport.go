@@ -93,13 +93,16 @@ type Owner interface {
 
 // Outbound is a request to a provider, after all corrections. It does not depend on a version of HTTP.
 type Outbound struct {
-	Host    *Host
+	Host    *Host // nil: the model has no upstream, and another gateway sends the request
 	Method  string
 	Path    []byte  // escaped, as the provider expects it
 	Query   string  // escaped, without "?"
 	Header  []Field // without Host and Content-Length, which the transport adds
 	Body    []byte
 	Upgrade bool // the request asks for another protocol, and has no body
+
+	Credentials Credentials // nil: Header has all that the provider needs
+	waited      bool        // time has passed since the owner decided to send the request
 
 	Owner    Owner
 	Response *head.Response // memory that the transport may use for the response; required
@@ -120,6 +123,7 @@ func (o *Outbound) Free() {
 	clear(o.Header)
 	o.Host, o.Method, o.Path, o.Query, o.Header = nil, "", o.Path[:0], "", o.Header[:0]
 	o.Body, o.Upgrade, o.Owner, o.Response = nil, false, nil, nil
+	o.Credentials, o.waited = nil, false
 	outbounds.Put(o)
 }
 

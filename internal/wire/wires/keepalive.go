@@ -8,6 +8,7 @@ import (
 	"andon/internal/wire/anthropic"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/gemini"
+	"andon/internal/wire/vertex"
 )
 
 // JSONKeepAlive may precede any JSON value. It is no line break, because some clients parse every line as JSON.
@@ -27,7 +28,7 @@ func KeepAlive(w wire.Wire, rt wire.Route, events []byte) string {
 		return ""
 	case !rt.SSE:
 		return JSONKeepAlive
-	case w.Name() != gemini.Wire.Name():
+	case vertex.Format(w) != gemini.Wire:
 		return ": keep-alive\n\n"
 	case bytes.HasSuffix(events, []byte("\n\n")):
 		return "\n\n"
@@ -37,7 +38,7 @@ func KeepAlive(w wire.Wire, rt wire.Route, events []byte) string {
 
 // TakesHoldKeepAlives reports whether streams get keep-alives while a tool call waits for an operator.
 func TakesHoldKeepAlives(w wire.Wire) bool {
-	return w.Name() != gemini.Wire.Name() && w.Name() != bedrock.Wire.Name()
+	return vertex.Format(w) != gemini.Wire && w != bedrock.Wire
 }
 
 // HoldKeepAlive returns the keep-alive for that wait. It is an event where the API has one, because some agents
@@ -48,7 +49,7 @@ func HoldKeepAlive(w wire.Wire, rt wire.Route, at wire.Position) string {
 		return ""
 	case !rt.SSE:
 		return JSONKeepAlive
-	case w.Name() == anthropic.Wire.Name():
+	case vertex.Format(w) == anthropic.Wire:
 		return "event: ping\ndata: {\"type\":\"ping\"}\n\n"
 	case at.Next > 0:
 		return fmt.Sprintf("event: keepalive\ndata: {\"type\":\"keepalive\",\"sequence_number\":%d}\n\n", at.Next-1)

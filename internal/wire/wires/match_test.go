@@ -114,7 +114,7 @@ func TestUnknownRoutes(t *testing.T) {
 		"POST /v1beta/models/m:streamGenerateContent?alt=SSE", "POST /v1beta/models/m:streamGenerateContent?Alt=sse", "POST /v1beta/models/m:streamGenerateContent?alt=sse&alt=json", "POST /v1beta/models/m:streamGenerateContent?$alt=sse",
 		"POST /v1beta/models/m:streamGenerateContent?alt=sse&%24alt=json", "POST /v1beta/models/m:streamGenerateContent?alt=proto", "POST /v1beta/models/m:streamGenerateContent?alt=", "POST /v1beta/models/m:streamGenerateContent?alt", "POST /v1beta/models/m:streamGenerateContent?a=1;alt=sse",
 		"POST /v1beta/models/m:generateContent?alt=sse", "POST /v1beta/models/m:generateContent?$httpMethod=DELETE", "POST /v1beta/models/m:generateContent?callback=f", "POST /v1beta/models/m:generateContent?fields=candidates", "POST /v1beta/models/m:generateContent?a=%zz",
-		"GET /v1beta/modelsx", "GET /v1beta/models/", "POST /v1/projects/p/locations/l/publishers/google/models/m:generateContent",
+		"GET /v1beta/modelsx", "GET /v1beta/models/", "POST /v1/projects/p/locations/l/publishers/google/models/m:predictLongRunning",
 	} {
 		method, target, _ := strings.Cut(target, " ")
 		path, query, _ := strings.Cut(target, "?")

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/internal/wire"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/route"
 )
 
@@ -27,9 +28,10 @@ var unserved = []struct{ paths, reason string }{
 			"that text. Keep such data in your application, or ask the gateway's operator",
 	},
 	{
-		"/projects/*/locations /publishers /batchPredictionJobs /tuningJobs /models/*:computeTokens " +
+		"/projects/*/locations /publishers /endpoints /batchPredictionJobs /tuningJobs /models/*:computeTokens " +
 			"/models/*:fetchPredictOperation",
-		"it belongs to Vertex AI. Set up the client for the Gemini API instead",
+		"on Vertex AI the gateway serves only requests that it can read and end. Use generateContent, countTokens, " +
+			"embedContent or predict for Google's models, rawPredict for Anthropic's, or endpoints/openapi/chat/completions",
 	},
 	{
 		"/ws/*.BidiGenerateMusic",
@@ -64,6 +66,9 @@ var unserved = []struct{ paths, reason string }{
 
 // WhyUnserved explains why a gateway refuses a path that no wire matches. It returns "" if the path is unknown.
 func WhyUnserved(escapedPath string) string {
+	if why := bedrock.WhyUnserved(escapedPath); why != "" {
+		return why
+	}
 	for _, root := range [...]string{"/openai/v1/", "/v1/", "/v1beta/", "/v1beta1/", "/v1alpha/"} {
 		if rest, ok := strings.CutPrefix(escapedPath, root); ok {
 			escapedPath = "/" + rest

@@ -5,6 +5,7 @@
 package wires
 
 import (
+	"slices"
 	"strings"
 
 	"andon/internal/wire"
@@ -14,17 +15,11 @@ import (
 	"andon/internal/wire/openai"
 )
 
-// All has every wire that an upstream can be configured with. Each route belongs to at most one of them. Ollama's own
+// All has the wires that an upstream with the wire "all" serves. Each route belongs to at most one of them. Ollama's own
 // API is not among them, because it is served by upstreams with OpenAI's wire.
 var All = []wire.Wire{openai.Wire, anthropic.Wire, gemini.Wire}
 
-// The wires of the clouds, as the configuration names them. An upstream with the wire "all" does not serve them.
-const (
-	Bedrock = "bedrock"
-	Vertex  = "vertex"
-)
-
-// Names returns the names of all wires, as used in the configuration.
+// Names returns the names of the wires in All, as used in the configuration.
 func Names() (names []string) {
 	for _, w := range All {
 		names = append(names, w.Name())
@@ -34,7 +29,7 @@ func Names() (names []string) {
 
 // ByName returns the wire with that name, or nil.
 func ByName(name string) wire.Wire {
-	for _, w := range All {
+	for _, w := range slices.Concat(All, Clouds) {
 		if w.Name() == name {
 			return w
 		}
@@ -50,6 +45,9 @@ func Match(method, escapedPath, rawQuery string, header func(string) string) (w 
 			return w, rt, true
 		}
 	}
+	if w, rt, ok = matchCloud(method, escapedPath, rawQuery); ok {
+		return w, rt, true
+	}
 	if rt, ok = openai.MatchServerRoute(method, escapedPath); ok {
 		return openai.Wire, rt, true
 	}
@@ -64,6 +62,9 @@ func Match(method, escapedPath, rawQuery string, header func(string) string) (w 
 // nil.
 func Guess(escapedPath string, header func(string) string) wire.Wire {
 	has := func(name string) bool { return header != nil && header(name) != "" }
+	if w := guessCloud(escapedPath, header); w != nil {
+		return w
+	}
 	path := strings.ToLower(escapedPath)
 	switch {
 	case strings.HasPrefix(path, "/api/") && !strings.HasPrefix(path, "/api/v"):

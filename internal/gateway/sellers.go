@@ -1,0 +1,288 @@
+package gateway
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/wire"
+	"andon/internal/wire/vertex"
+	"andon/internal/wire/wires"
+)
+
+// One model can have an entry for each of its sellers. To corrections, such an entry is a deployment of the model
+// that its same_as names: a correction on the model covers all sellers, and one on the entry covers only that entry.
+
+// sellers finds the entries that have a same_as or are on a cloud. Several of them can use one name, such as
+// claude-x-20260101, so catalog.names cannot hold these. The lists are in the order of the configuration.
+type sellers struct {
+	byName   map[string][]*model                  // by name, alias, version and what the provider calls them
+	byFamily map[string][]offer                   // by normalized ID without its date
+	sold     map[string]*correction.KnownVersions // the models that are named in same_as and have no entry
+}
+
+// offer is one version of an entry whose provider uses a cloud's model IDs.
+type offer struct {
+	*model
+	date string // in its ID; empty if that has none
+}
+
+// isResold reports whether the entry is the same as a model with another name.
+func (m *model) isResold() bool { return m.resells != "" }
+
+// splitDate splits a model's name into the name without its date, and the date.
+func splitDate(name string) (family, date string) {
+	n, ok := correction.FindModel(name, func(part string) (bool, bool) { return !strings.HasSuffix(name, part), false })
+	if !ok || n.Tuned {
+		return name, ""
+	}
+	return n.Model, strings.TrimPrefix(n.Version[len(n.Model)+1:], "latest")
+}
+
+// joinDate reverses splitDate, with a dash before the date.
+func joinDate(family, date string) string {
+	if date == "" {
+		return family
+	}
+	return family + "-" + date
+}
+
+// relateSellers makes each entry with a same_as a deployment of the model that it serves.
+func (k *catalog) relateSellers() {
+	for _, m := range k.order {
+		if m.SameAs == "" {
+			continue
+		}
+		family, date := splitDate(m.SameAs)
+		if inID, dateInID := splitDate(wires.NormalizeID(m.UpstreamModel)); date == "" && inID == family {
+			date = dateInID
+		}
+		original := k.findOriginal(m, family, date)
+		if original != m {
+			m.as, m.derivative, m.madeOf = family, m.Name, ""
+			if original != nil {
+				m.as, m.tuned = cmp.Or(original.Base, original.Name), original.Base != ""
+			}
+			m.resells = m.as
+		}
+		if dated := joinDate(family, date); date != "" {
+			if m.Version == "" {
+				m.Version = dated
+				if original != nil { // A pin has to find one spelling at all sellers.
+					m.Version = original.known.Means(correction.ModelName{Model: family, Version: dated})[0].Version
+				}
+			}
+			m.madeOf = dated
+		} else if m.Version == "" {
+			m.madeOf = correction.Latest(m.as)
+		}
+		if m.tuned {
+			m.madeOf = original.Name // Corrections on that fine-tune apply too.
+		}
+		m.known.Current[0] = cmp.Or(m.Version, m.madeOf)
+		m.known.All[0] = m.known.Current[0]
+	}
+}
+
+// findOriginal returns the entry that stands for the model which m serves. That may be m itself. It returns nil if
+// the model has no entry.
+func (k *catalog) findOriginal(m *model, family, date string) *model {
+	if named := cmp.Or(k.names[family], k.names[m.SameAs], k.names[joinDate(family, date)]); named != nil {
+		if named == m && k.names[family] == nil {
+			named = nil // An entry that is named after one version still belongs to the whole model.
+		} else if other := k.names[named.SameAs]; other != nil && other.SameAs == "" {
+			return other
+		}
+		if named != nil {
+			return named
+		}
+	}
+	var sameFamily *model
+	for _, o := range k.order {
+		if o.SameAs != "" || o.Base != "" {
+			continue
+		}
+		for _, name := range [...]string{o.UpstreamModel, o.Version} {
+			if f, d := splitDate(name); f == family && d == date {
+				return o
+			} else if f == family && sameFamily == nil {
+				sameFamily = o
+			}
+		}
+	}
+	return sameFamily
+}
+
+// indexSellers fills k.sellers. It runs after all other entries have taken their names.
+func (k *catalog) indexSellers() {
+	s := sellers{map[string][]*model{}, map[string][]offer{}, map[string]*correction.KnownVersions{}}
+	for _, m := range k.order {
+		if m.SameAs == "" && !m.from.UsesCloudIDs() {
+			continue
+		}
+		for _, name := range append([]string{m.Name}, m.Aliases...) {
+			s.byName[name] = append(s.byName[name], m)
+		}
+		for _, v := range m.each() {
+			s.byName[v.UpstreamModel], s.byName[v.Version] = append(s.byName[v.UpstreamModel], v), append(s.byName[v.Version], v)
+			if id := wires.NormalizeID(v.UpstreamModel); id != "" && v.from.UsesCloudIDs() {
+				family, date := splitDate(id)
+				s.byFamily[family] = append(s.byFamily[family], offer{v, date})
+			}
+		}
+		if m.isResold() && k.models[m.as] == nil {
+			known := cmp.Or(s.sold[m.as], new(correction.KnownVersions))
+			known.Current, known.All = append(known.Current, m.known.Current...), append(known.All, m.known.All...)
+			s.sold[m.as] = known
+		}
+	}
+	delete(s.byName, "")
+	k.sellers = s
+	for _, m := range k.order { // Corrections can name an entry by its ID, unless that also means the model itself.
+		if _, isSold := k.findSold(m.UpstreamModel); m.isResold() && !isSold && !k.knows(m.UpstreamModel) {
+			k.know(m.UpstreamModel, m)
+		}
+	}
+}
+
+// findSold returns what a name means if it is that of a model without an entry, or of one of its versions.
+func (k *catalog) findSold(name string) (correction.ModelName, bool) {
+	return correction.FindModel(name, func(name string) (bool, bool) { return k.sellers.sold[name] != nil, false })
+}
+
+// findModel returns the model that a name means for callers of an API. On Vertex AI, it prefers the entries in the
+// caller's location, unless that is empty. Like resolve, it may return a model that the API does not reach, or nil.
+func (k *catalog) findModel(api, location, name string) *model {
+	serves := func(m *model) bool { return m != nil && m.serves(api) }
+	isLocal := func(m *model) bool { return serves(m) && m.from.IsIn(location) }
+	if m := k.names[name]; isLocal(m) {
+		return m
+	}
+	if len(k.sellers.byName) == 0 && !wires.IsCloud(api) {
+		return k.resolve(name)
+	}
+	if m := cmp.Or(k.findOffered(api, name, isLocal), k.findOffered(api, name, serves)); m != nil {
+		return m
+	}
+	m := k.resolve(name)
+	if m != nil && !k.knows(name) { // It counts as the model in unknown_models, but its ID may show a known model.
+		family, date := splitDate(wires.NormalizeID(name))
+		if original := k.names[family]; original != nil || k.sellers.sold[family] != nil {
+			m.as, m.derivative, m.madeOf = family, k.unknown.Name, joinDate(family, date)
+			if original != nil {
+				m.as = original.as
+			}
+		}
+	}
+	return m
+}
+
+// findOffered returns the accepted entry that has a name, or else the one with the same normalized ID, or nil.
+func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *model {
+	for _, known := range [...]string{name, vertex.Unqualified(name)} {
+		if i := slices.IndexFunc(k.sellers.byName[known], accepts); i >= 0 {
+			m := k.sellers.byName[known][i]
+			if known != name && wires.NormalizeID(m.UpstreamModel) == known {
+				return m.calledAs(name)
+			}
+			return m
+		}
+	}
+	if m := k.derived(name); accepts(m) && !m.from.UsesCloudIDs() {
+		return m
+	}
+	id := wires.NormalizeID(name)
+	family, date := splitDate(id)
+	var best *model
+	bestScore := 0
+	for _, o := range k.sellers.byFamily[family] {
+		score := 1
+		if wires.WithoutARN(o.UpstreamModel) == wires.WithoutARN(name) {
+			score = 3
+		} else if o.date == date {
+			score = 2
+		}
+		if score > bestScore && accepts(o.model) {
+			best, bestScore = o.model, score
+		}
+	}
+	switch {
+	case best == nil:
+		if m := cmp.Or(k.names[id], k.derived(id)); accepts(m) && m.from == noUpstream {
+			return m.calledAs(name)
+		}
+		return nil
+	case !wires.IsProviderID(api, name) && (bestScore > 1 || date == ""):
+		return best
+	case bestScore > 1:
+		return best.calledAs(name)
+	}
+	other := best.at("", strings.Clone(name)) // The caller asks for a version that is not configured.
+	if other.madeOf = correction.Latest(best.as); date != "" {
+		other.Version, other.madeOf = strings.Clone(joinDate(family, date)), ""
+	}
+	return other
+}
+
+// calledAs returns the model under another of the provider's names for the same version.
+func (m *model) calledAs(name string) *model {
+	v := *m
+	v.UpstreamModel = strings.Clone(name) // The copy does not keep the request's body in memory.
+	return &v
+}
+
+// findModel returns the model that a name in this request means.
+func (x *exchange) findModel(name string) *model {
+	return x.catalog.findModel(x.wr.Name(), x.callersLocation(), name)
+}
+
+// callersLocation returns the location of Vertex AI that the request names, or "".
+func (x *exchange) callersLocation() string {
+	if x.wr.Name() != wires.Vertex {
+		return ""
+	}
+	return vertex.Location(x.r.URL.EscapedPath())
+}
+
+// providersName returns the name by which the request to the provider names the model of this round.
+func (x *exchange) providersName(c *call) string {
+	if c.model.from == noUpstream && c.model == c.asked {
+		return x.env.Model // The other gateway routes by this name.
+	}
+	if x.rt.ModelIn == wire.ModelInBody {
+		return vertex.ModelInBody(x.wr, c.model.UpstreamModel)
+	}
+	return c.model.UpstreamModel
+}
+
+// checkDestination returns why the gateway cannot send this request to m's provider, or nil if it can.
+func (x *exchange) checkDestination(c *call, m *model) *wire.Problem {
+	switch location := x.callersLocation(); {
+	case !m.from.IsIn(location):
+		return &wire.Problem{Status: http.StatusBadRequest, Code: "wrong_location", Title: "Wrong location", Param: "location",
+			Detail: "The request names the location " + strconv.Quote(printable(location)) + ", but this gateway serves the model only in " +
+				m.from.Location + ". It does not move data between regions, so set the client's location to " + m.from.Location + "."}
+	case !c.can.Reroute: // Another gateway sends the request.
+		return nil
+	case m.from == noUpstream:
+		return missingUpstream(m)
+	case x.wr.Name() == wires.Bedrock && wires.IsSigV4(first(x.r.Header["Authorization"])):
+		return signedRequest()
+	}
+	return nil
+}
+
+func missingUpstream(m *model) *wire.Problem {
+	return &wire.Problem{Status: http.StatusNotFound, Code: "model_not_found", Title: "Unknown model", Param: "model",
+		Detail: "This gateway has no upstream for the model " + strconv.Quote(m.Name) + ", and only checks its requests for another gateway. " +
+			"Send the request to that gateway, or ask the operator to add an upstream."}
+}
+
+func signedRequest() *wire.Problem {
+	return &wire.Problem{Status: http.StatusUnauthorized, Code: "signed_request", Title: "AWS signature not accepted",
+		Detail: "The request has an AWS signature, which only AWS can verify and which is not valid for another host. Put your API key for this " +
+			"gateway in AWS_BEARER_TOKEN_BEDROCK. Most AWS SDKs send that token only to an https:// address."}
+}
