@@ -223,10 +223,10 @@ func (r *rounds) startOver() bool {
 // fallBack turns to the named model, and reports whether that can take the call.
 func (r *rounds) fallBack(name string, why *reason) bool {
 	x := r.x
-	if !r.route.FallBack(x.catalog.evaluated, name) {
+	next := x.catalog.models[name]
+	if next != nil && !x.takesBody(next) || !r.route.FallBack(x.catalog.evaluated, name) {
 		return false
 	}
-	next := x.catalog.models[name]
 	r.slot.free()
 	if r.slot = nil; !next.slots.take() {
 		x.g.metrics.full.Inc() // the refusal is the same as without a fallback
