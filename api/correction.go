@@ -168,11 +168,11 @@ type Standing struct {
 // an acknowledgement was lost, or the gateway connected later.
 type PointEffect struct {
 	Name        string    `json:"name"`
-	State       string    `json:"state,omitempty" enum:"synced,sent,stale,refused"` // state of the gateway with respect to this correction
-	Revision    uint64    `json:"revision,omitempty"`                               // the revision that it enforces
-	AcceptedAt  time.Time `json:"accepted_at,omitzero"`                             // verified and kept on disk; missing: not seen
-	EnforcingAt time.Time `json:"enforcing_at,omitzero"`                            // in force there; missing: not seen
-	Cut         int       `json:"cut,omitempty"`                                    // running requests that it ended
+	State       string    `json:"state,omitempty" enum:"synced,limited,sent,stale,refused"` // state of the gateway with respect to this correction; limited: it has the correction, but cannot enforce all of it
+	Revision    uint64    `json:"revision,omitempty"`                                       // the revision that it enforces
+	AcceptedAt  time.Time `json:"accepted_at,omitzero"`                                     // verified and kept on disk; missing: not seen
+	EnforcingAt time.Time `json:"enforcing_at,omitzero"`                                    // in force there; missing: not seen
+	Cut         int       `json:"cut,omitempty"`                                            // running requests that it ended
 	Error       string    `json:"error,omitempty"`
 
 	Missing []order.Capability `json:"missing,omitempty"` // capabilities that the correction needs and the gateway lacks: refuse, inspect, end_streams

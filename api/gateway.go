@@ -58,6 +58,7 @@ type Point struct {
 
 	Mode      string           `json:"mode" enum:"enforce,observe"` // observe: it records what corrections would do, and enforces none
 	Endpoints []order.Endpoint `json:"endpoints"`                   // how requests reach it, and what it can enforce there, taking its last check into account
+	Limits    string           `json:"limits,omitempty"`            // a sentence about what it cannot enforce; missing: it can enforce every correction
 	Check     *GatewayCheck    `json:"check,omitempty"`             // missing: no conformance check has passed through it
 
 	Vouched   uint64 `json:"vouched_entries,omitempty"` // number of ledger entries up to which it has cosigned the ledger

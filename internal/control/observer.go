@@ -14,6 +14,7 @@ var (
 	descEntries  = prometheus.NewDesc("andon_control_ledger_entries", "Number of entries in the audit log.", nil, nil)
 	descActive   = prometheus.NewDesc("andon_control_corrections", "Number of corrections, by state.", []string{"state"}, nil)
 	descPoints   = prometheus.NewDesc("andon_control_points", "Number of gateways, by state.", []string{"state"}, nil)
+	descLimited  = prometheus.NewDesc("andon_control_points_limited", "Number of gateways that cannot enforce every correction, including those in observe mode.", nil, nil)
 	descTerm     = prometheus.NewDesc("andon_control_term", "Number of the leader's term, which increases with each election. It is 0 with SQLite.", nil, nil)
 	descStandbys = prometheus.NewDesc("andon_control_standbys", "Number of standby control planes.", nil, nil)
 	descWatchers = prometheus.NewDesc("andon_control_watchers", "Number of open event streams.", nil, nil)
@@ -26,7 +27,7 @@ var (
 // Describe lists the metrics.
 func (o observer) Describe(ch chan<- *prometheus.Desc) {
 	o.c.signals.Describe(ch)
-	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descTerm, descStandbys, descWatchers, descWritable, descFree, descAlerts, descNotices} {
+	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descLimited, descTerm, descStandbys, descWatchers, descWritable, descFree, descAlerts, descNotices} {
 		ch <- d
 	}
 }
@@ -46,13 +47,17 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	for _, r := range c.State.Unended {
 		corrections[r.StateAt(early)]++
 	}
-	now := c.Cfg.Now()
+	now, limited := c.Cfg.Now(), 0
 	for _, p := range c.fleet.Points {
 		points[p.State(now, revision)]++
+		if new(c.fleet.Abilities(p)).Limited() {
+			limited++
+		}
 	}
 	c.RUnlock()
 	gauge(descRevision, float64(revision))
 	gauge(descEntries, float64(entries))
+	gauge(descLimited, float64(limited))
 	gauge(descTerm, float64(c.Cfg.Term))
 	gauge(descStandbys, float64(max(len(c.Cfg.Nodes())-1, 0)))
 	gauge(descWatchers, float64(c.Hub.Count()))

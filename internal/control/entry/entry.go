@@ -132,7 +132,7 @@ type RemovedOperatorBody struct {
 type MeasuredBody struct {
 	Revision     uint64            `json:"revision"`
 	Corrections  []string          `json:"corrections"`
-	TimeToEffect *float64          `json:"time_to_effect_ms,omitempty"` // missing: no gateway was live until it enforced the revision
+	TimeToEffect *float64          `json:"time_to_effect_ms,omitempty"` // missing: no gateway was live until it enforced the revision, or one was limited
 	AtMost       bool              `json:"at_most,omitempty"`           // upper bound: seen only after the control plane restarted
 	Points       []api.PointEffect `json:"points"`
 }
@@ -144,6 +144,7 @@ type PointBody struct {
 	Features []string `json:"features,omitempty"`
 	Models   []string `json:"models,omitempty"`
 	change.Setup
+	Abilities
 }
 
 // RemovedBody names a gateway that an operator removed from the list.

@@ -13,10 +13,12 @@ import (
 
 // Text describes the measurement.
 func (b MeasuredBody) Text() string {
-	var on, not []string
+	var on, limited, not []string
 	cut := 0
 	for _, p := range b.Points {
-		if cut += p.Cut; p.EnforcingAt.IsZero() {
+		if cut += p.Cut; len(p.Missing) > 0 {
+			limited = append(limited, strings.TrimSuffix(p.Gap, "."))
+		} else if p.EnforcingAt.IsZero() {
 			not = append(not, p.Name)
 		} else {
 			on = append(on, p.Name)
@@ -31,6 +33,9 @@ func (b MeasuredBody) Text() string {
 	}
 	if len(not) > 0 {
 		text += "; it was NOT enforced on " + strings.Join(not, ", ") + ", which lost contact with the control plane"
+	}
+	if len(limited) > 0 {
+		text += "; " + strings.Join(limited, "; ")
 	}
 	return text
 }

@@ -158,6 +158,10 @@ var pointEvents = []declared{
 	Event[entry.PointBody]{Type: entry.TypeDescribed, Fold: foldPoint, Text: func(b entry.PointBody) string {
 		return "gateway " + b.Name + " runs version " + cmp.Or(b.Version, "unknown") + " and serves " + cmp.Or(strings.Join(b.Models, ", "), "no model")
 	}},
+	Event[entry.ModeBody]{Type: entry.TypeModeChanged, Text: entry.ModeBody.Text,
+		Alert: func(_ *State, _ ledger.Entry, b entry.ModeBody) []Alert {
+			return []Alert{{Event: AlertGateway, Key: b.Mode + " " + b.Name, Text: makeSentence(b.Text())}}
+		}},
 	Event[entry.RemovedBody]{Type: entry.TypeRemoved, Fold: foldPointRemoved, Text: func(b entry.RemovedBody) string {
 		return "gateway " + b.Name + " was deleted from the list of gateways" + because(b.Reason)
 	}},

@@ -24,6 +24,7 @@ import (
 // Errors of Route.
 var (
 	ErrTooOld      = errors.New("the gateway's version of Andon is too old for test requests")
+	ErrObserves    = errors.New("the gateway is in observe mode, so it enforces nothing")
 	ErrUnreachable = errors.New("the gateway is not connected to the control plane")
 )
 
@@ -107,6 +108,8 @@ func (c *Service) probeable(p *fleet.Point) error {
 	switch {
 	case p == nil || p.Seen.IsZero() || !c.Cfg.Now().Before(p.Lease) || c.Cfg.Bus == nil:
 		return ErrUnreachable
+	case p.Observes:
+		return ErrObserves
 	case p.Probing == nil:
 		return ErrTooOld
 	}

@@ -134,6 +134,9 @@ func (s *schedule) watchFleet() {
 		if h.WriteString(p.Gateway + "\n"); s.probeable(p) == nil {
 			h.WriteString(p.Boot())
 		}
+		if can := s.fleet.Abilities(p); can.Limited() {
+			h.WriteString(can.DescribeLimits())
+		}
 	}
 	if sum := h.Sum64(); sum != s.fleetDigest || s.fleetNow == 0 {
 		s.fleetDigest = sum

@@ -10,8 +10,8 @@ import (
 
 // Fit says whether probes show that corrections act as their current revisions say: callers whom a stage has
 // given back are served, and the others in scope are restricted. It is "no" if a verdict has failed, "yes" if
-// all are effective, and else "unknown". Gateways that do not know stages restrict everybody, and count only if
-// a verdict fails there. The caller holds the core's lock.
+// all are effective, and else "unknown". Gateways that do not know stages restrict everybody, and those that
+// observe restrict nobody, so both count only if a verdict fails there. The caller holds the core's lock.
 func (c *Service) Fit(ids ...string) (holds, why string) {
 	if c.Cfg.Probes.Every == 0 {
 		return "unknown", "test requests are turned off (control.probes.every is 0)"
@@ -25,7 +25,8 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 		if r != nil && r.Status(c.EarliestNow()).Active() {
 			points, _ := c.points(r, c.known[id])
 			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {
-				return !verdict.Failed(p.State) && !c.fleet.Points[p.Name].KnowsStages()
+				gateway := c.fleet.Points[p.Name]
+				return !verdict.Failed(p.State) && (!gateway.KnowsStages() || gateway.Observes)
 			})
 			for i := range points {
 				if p := &points[i]; p.State == verdict.Unknown && slices.Contains(ids, p.HiddenBy) {

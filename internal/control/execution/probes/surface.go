@@ -185,6 +185,8 @@ func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
 	defer c.RUnlock()
 	var other *call.Foreign
 	switch p := c.fleet.Points[here.Gateway]; {
+	case err == nil && p != nil && p.Observes:
+		return silent, "gateway " + p.Gateway + " responds at this address, but " + ErrObserves.Error()
 	case err == nil && p != nil && p.Probing != nil && here.SignedBy(p.Probing.Key):
 		return ours, "gateway " + p.Gateway + " responds at this address"
 	case err != nil && !errors.As(err, &other):

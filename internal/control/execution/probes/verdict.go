@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -105,6 +106,22 @@ func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint,
 	return all, pending
 }
 
+// doubtLimited replaces the results of each gateway that cannot fully enforce a correction by "unknown", unless they
+// have failed. Probes go to a gateway's proxy, so they say nothing about its other endpoints.
+func (c *Service) doubtLimited(r *state.Record, points []api.VerifiedPoint) []api.VerifiedPoint {
+	for _, p := range c.fleet.Ordered() {
+		can := c.fleet.Abilities(p)
+		gap := can.FindGap(&r.Correction)
+		if gap.Missing == nil || slices.ContainsFunc(points, func(v api.VerifiedPoint) bool { return v.Name == p.Gateway && verdict.Failed(v.State) }) {
+			continue
+		}
+		points = slices.DeleteFunc(points, func(v api.VerifiedPoint) bool { return v.Name == p.Gateway })
+		why := "the gateway" + strings.TrimSuffix(strings.TrimPrefix(gap.Text, p.Gateway), ".")
+		points = append(points, api.VerifiedPoint{Name: p.Gateway, State: verdict.Unknown, Why: why})
+	}
+	return points
+}
+
 // Verified returns the verdict about a correction, with at most this many points; nil for one that is not in force
 // and has none. For one that has ended it is the last verdict before that. incident is the correction's, if the
 // reader may see it. The caller holds the core's lock.
@@ -130,6 +147,9 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 		v = *k.summary
 	default:
 		points, _ := c.points(r, k)
+		if inForce {
+			points = c.doubtLimited(r, points)
+		}
 		if v = probe.Whole(append(points, surfaces...)); len(c.fleet.Points) == 0 && v.State == verdict.Unknown {
 			v.Why = "no gateway is connected"
 		}
@@ -160,7 +180,7 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	points, pending := c.points(r, c.known[id])
-	v := probe.Whole(points)
+	v := probe.Whole(c.doubtLimited(r, points))
 	c.doubt(s, r, &v)
 	forTheRecord := was == "" && v.State == verdict.Effective && (r.LegalOrder != "" || s.Book().IncidentOf(id) != "")
 	switch {

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/preparation/drill"
 	"andon/order"
 )
@@ -23,7 +24,8 @@ type tracker struct {
 	expected    map[string]bool             // gateways that were live then; nil if recalled
 	seen        map[string]*api.PointEffect // by gateway
 	enforcing   int                         // gateways in seen that enforce it
-	done        *entry.MeasuredBody         // the complete measurement, to be written to the ledger
+	limited     map[string]*effect.Gateway  // those of them that lacked capabilities then
+	done        []entry.MeasuredBody        // the complete measurement, to be written to the ledger
 }
 
 // TrackOrder starts to measure a new order. The caller holds mu, and the order is not
@@ -103,6 +105,12 @@ func (c *Service) enforced(p *Point, revision uint64, now time.Time, cuts map[ui
 			continue
 		}
 		e.EnforcingAt, e.After = now.UTC().Round(0), max(0, now.Sub(t.accepted))
+		if g := c.Abilities(p); g.Limited() {
+			if t.limited == nil {
+				t.limited = map[string]*effect.Gateway{}
+			}
+			t.limited[p.Gateway] = &g
+		}
 		// Each round of the background work visits all gateways, so only the last one wakes it. If a
 		// gateway never answers, a regular round completes the measurement.
 		if t.enforcing++; t.enforcing >= len(t.expected) && (!t.recalled || t.enforcing >= len(c.Points)) {
@@ -148,8 +156,8 @@ func (c *Service) complete(t *tracker, now time.Time) {
 		body.TimeToEffect = new(float64(last.Microseconds()) / 1000)
 	}
 	slices.SortFunc(body.Points, func(a, b api.PointEffect) int { return strings.Compare(a.Name, b.Name) })
-	t.done = body
-	if enforcing && !t.recalled {
+	t.done = c.splitByGaps(t, body)
+	if !t.recalled && slices.ContainsFunc(t.done, func(b entry.MeasuredBody) bool { return b.TimeToEffect != nil }) {
 		c.Metrics.Effect.Observe(last.Seconds())
 	}
 }
@@ -195,6 +203,8 @@ func (c *Service) EffectOf(revision uint64, now time.Time, of func(*Point, *api.
 			v.Refused++
 		case PointSynced:
 			v.Enforcing++
+		case PointLimited:
+			v.Limited++
 		}
 		v.Points = append(v.Points, e)
 	}
@@ -215,6 +225,9 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 		seen := recorded[p.Gateway]
 		if t != nil && t.seen[p.Gateway] != nil {
 			seen = *t.seen[p.Gateway]
+			if gap := t.findGap(p.Gateway, r); gap.Missing != nil {
+				markLimited(&seen, gap)
+			}
 		}
 		e.AcceptedAt, e.EnforcingAt, e.Cut, e.After = seen.AcceptedAt, seen.EnforcingAt, seen.Cut, seen.After
 		if e.AfterMS = inMS(seen.After); e.AfterMS == 0 {
@@ -225,20 +238,31 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 				e.State, e.Error = PointSent, why
 			}
 		}
+		switch gap := findGap(new(c.Abilities(p)), r); {
+		case gap.Missing == nil:
+		case e.State == PointSynced:
+			markLimited(e, gap)
+		default:
+			e.Missing, e.Gap = gap.Missing, gap.Text
+		}
 	})
-	return v, c.timeToEffect(r, now)
+	return v, c.timeToEffect(r, &v, now)
 }
 
 // timeToEffect returns how long the last change took to the gateways, in ms. A measurement leaves out
 // stale gateways, so it no longer counts once one of them has come back: that one took longer.
-func (c *Service) timeToEffect(r *state.Record, now time.Time) *float64 {
+// There is none while a gateway is limited.
+func (c *Service) timeToEffect(r *state.Record, v *api.Effect, now time.Time) *float64 {
 	m := r.Measured
 	if t := c.trackers[r.Revision]; t != nil {
-		if c.complete(t, now); t.done != nil && t.done.TimeToEffect != nil {
-			m = t.done
+		c.complete(t, now)
+		for i := range t.done {
+			if part := &t.done[i]; part.TimeToEffect != nil && slices.Contains(part.Corrections, r.ID) {
+				m = part
+			}
 		}
 	}
-	if m == nil {
+	if m == nil || v.Limited > 0 {
 		return nil
 	}
 	for i := range m.Points {
@@ -255,24 +279,28 @@ func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64
 	type standing struct {
 		*Point
 		state string
+		can   effect.Gateway
 	}
 	all := make([]standing, 0, len(c.Points))
 	for _, p := range c.Points {
-		all = append(all, standing{p, p.State(now, c.State.Revision)})
+		all = append(all, standing{p, p.State(now, c.State.Revision), c.Abilities(p)})
 	}
 	return func(r *state.Record) (api.Effect, *float64) {
 		v := api.Effect{Desired: len(all)}
 		waits := !r.EndRecorded() && mayWait(r)
-		for _, p := range all {
-			switch {
+		for i := range all {
+			switch p := &all[i]; {
 			case p.state == PointStale:
 				v.Stale++
 			case p.state == PointRefused:
 				v.Refused++
-			case (p.state == PointSynced || p.Revision >= r.Revision) && !(waits && c.Awaits(p.Point, &r.Correction) != ""):
+			case p.state != PointSynced && p.Revision < r.Revision, waits && c.Awaits(p.Point, &r.Correction) != "":
+			case findGap(&p.can, r).Missing != nil:
+				v.Limited++
+			default:
 				v.Enforcing++
 			}
 		}
-		return v, c.timeToEffect(r, now)
+		return v, c.timeToEffect(r, &v, now)
 	}
 }

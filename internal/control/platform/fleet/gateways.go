@@ -38,15 +38,18 @@ func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
 		if p.Known {
 			continue
 		}
-		kind := entry.TypeJoined
-		if s.Points[p.Gateway] != nil {
+		kind, before := entry.TypeJoined, s.Points[p.Gateway]
+		if before != nil {
 			kind = entry.TypeDescribed
+		}
+		if observed := before != nil && before.Observes; observed != p.Observes {
+			out = append(out, core.Draft{Kind: entry.TypeModeChanged, Body: entry.ModeBody{Name: p.Gateway, Mode: p.Mode()}})
 		}
 		out = append(out, core.Draft{Kind: kind, Body: p.PointBody})
 	}
 	for _, t := range c.trackers {
-		if t.done != nil {
-			out = append(out, core.Draft{Kind: entry.TypeMeasured, Body: *t.done})
+		for _, part := range t.done {
+			out = append(out, core.Draft{Kind: entry.TypeMeasured, Body: part})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
@@ -88,7 +91,7 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 		return
 	}
 	b.Reveal()
-	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists {
+	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists || !areValidEndpoints(b.Endpoints) {
 		c.Log.Warn("ignored a gateway heartbeat that exceeds the size limits", "name_bytes", len(b.Gateway))
 		return
 	}

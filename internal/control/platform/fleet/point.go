@@ -45,6 +45,9 @@ const (
 	PointSent    = "sent"    // has a valid lease and an older revision
 	PointStale   = "stale"   // its lease has run out: its models follow their on_stale setting
 	PointRefused = "refused" // it could not apply an order, or is ahead of this control plane
+
+	// PointLimited replaces PointSynced in the effect of a correction that the gateway cannot fully enforce.
+	PointLimited = "limited"
 )
 
 // Bounds of what gateways can make the control plane store.
@@ -184,7 +187,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 		}
 		p.former, p.Revision = p.boot, 0
 	}
-	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models, Setup: change.ReadSetup(&b)}
+	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models, Setup: change.ReadSetup(&b), Abilities: readAbilities(&b)}
 	if !p.same(d) {
 		p.PointBody, p.Known = d, false
 		c.names.Store(nil)
@@ -242,7 +245,8 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 }
 
 func (p *Point) same(d entry.PointBody) bool {
-	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models) && p.Setup.Equal(d.Setup)
+	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models) && p.Setup.Equal(d.Setup) &&
+		p.Abilities.Same(d.Abilities)
 }
 
 // ack applies what a gateway reports about a revision.
@@ -258,6 +262,9 @@ func (c *Service) ack(a order.Ack) {
 	case order.PhaseAccepted:
 		c.accepted(p, a.Revision, now)
 	case order.PhaseEnforcing, order.PhaseLimited:
+		if a.Phase == order.PhaseLimited && !order.Limited(p.Endpoints) {
+			return // It has just lost capabilities, and the heartbeat that says which is on its way.
+		}
 		p.Revision = max(p.Revision, a.Revision)
 		if p.Revision >= p.Refused && !p.Diverged {
 			p.Refused, p.Err = 0, ""
@@ -319,6 +326,7 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 		v.Error = v.SplitView // must be visible in every list of gateways
 	}
 	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p))
+	c.describeAbilities(p, &v)
 	v.StandIns = standIns(c.State, p)
 	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !c.State.Adopted[id] })
 	return v

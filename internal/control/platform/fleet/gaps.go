@@ -1,0 +1,116 @@
+package fleet
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+// maxCapabilityName limits the type of an endpoint and the name of a capability, in bytes.
+const maxCapabilityName = 32
+
+// areValidEndpoints reports whether a heartbeat's endpoints are small enough to store and safe to print.
+func areValidEndpoints(endpoints []order.Endpoint) bool {
+	isInvalid := func(name order.Capability) bool {
+		return api.CheckLine("endpoints", string(name), maxCapabilityName) != nil
+	}
+	return len(endpoints) <= order.MaxEndpoints && !slices.ContainsFunc(endpoints, func(e order.Endpoint) bool {
+		return len(e.Capabilities) > order.MaxCapabilities || isInvalid(order.Capability(e.Type)) || slices.ContainsFunc(e.Capabilities, isInvalid)
+	})
+}
+
+// readAbilities returns a heartbeat's mode and endpoints as the ledger stores them, which is not at all for a gateway
+// that enforces with one full proxy. An unknown mode counts as observing, because it may not enforce either.
+func readAbilities(b *order.Beat) (a entry.Abilities) {
+	a.Observes = b.Mode != "" && b.Mode != order.ModeEnforce
+	if !slices.EqualFunc(b.Endpoints, new(effect.Gateway).WorkingEndpoints(), order.Endpoint.Equal) {
+		a.Endpoints = b.Endpoints
+	}
+	return a
+}
+
+// Abilities returns what decides how much a gateway can enforce now. The caller holds mu.
+func (c *Service) Abilities(p *Point) effect.Gateway {
+	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.names}
+	if check := c.State.Drills.LastCheck(p.Gateway); check != nil {
+		g.Disproved = effect.Disprove(check.Level)
+	}
+	return g
+}
+
+// findGap returns what a gateway cannot enforce of a correction. Every gateway can enforce its end.
+func findGap(g *effect.Gateway, r *state.Record) effect.Gap {
+	if r == nil || r.EndRecorded() {
+		return effect.Gap{}
+	}
+	return g.FindGap(&r.Correction)
+}
+
+// markLimited makes an effect say that the gateway has a correction but cannot enforce all of it.
+func markLimited(e *api.PointEffect, gap effect.Gap) {
+	*e = api.PointEffect{Name: e.Name, State: PointLimited, Revision: e.Revision, AcceptedAt: e.AcceptedAt, Cut: e.Cut, Error: e.Error,
+		Missing: gap.Missing, Gap: gap.Text}
+}
+
+// Gaps returns a sentence about each gateway that could not enforce all of a correction. The caller holds mu.
+func (c *Service) Gaps(cor *correction.Correction) (texts []string) {
+	for _, p := range c.ordered {
+		if gap := new(c.Abilities(p)).FindGap(cor); gap.Missing != nil {
+			texts = append(texts, gap.Text)
+		}
+	}
+	return texts
+}
+
+// describeAbilities adds a gateway's mode, endpoints and last conformance check to its view. The caller holds mu.
+func (c *Service) describeAbilities(p *Point, v *api.Point) {
+	g := c.Abilities(p)
+	v.Mode, v.Endpoints, v.Limits = p.Mode(), g.WorkingEndpoints(), g.DescribeLimits()
+	if check := c.State.Drills.LastCheck(p.Gateway); check != nil {
+		v.Check = &api.GatewayCheck{Level: check.Level, URL: check.URL, At: core.UTC(check.At)}
+	}
+}
+
+// splitByGaps returns a measurement as the ledger gets it. Each gateway counts with the capabilities that it had when
+// it acknowledged the revision. One order can have corrections with different gaps, which then need separate entries.
+func (c *Service) splitByGaps(t *tracker, whole *entry.MeasuredBody) (parts []entry.MeasuredBody) {
+	if len(t.limited) == 0 {
+		return []entry.MeasuredBody{*whole}
+	}
+	for _, id := range whole.Corrections {
+		part := *whole
+		part.Corrections, part.Points = []string{id}, slicesx.Map(whole.Points, func(e api.PointEffect) api.PointEffect {
+			if gap := t.findGap(e.Name, c.State.Correction(id)); gap.Missing != nil {
+				markLimited(&e, gap)
+			}
+			return e
+		})
+		if slices.ContainsFunc(part.Points, func(e api.PointEffect) bool { return e.State == PointLimited }) {
+			part.TimeToEffect = nil
+		}
+		same := slicesx.FindPointer(parts, func(other *entry.MeasuredBody) bool {
+			return slices.EqualFunc(other.Points, part.Points, func(a, b api.PointEffect) bool { return a.Gap == b.Gap && slices.Equal(a.Missing, b.Missing) })
+		})
+		if same == nil {
+			parts = append(parts, part)
+		} else {
+			same.Corrections = append(same.Corrections, id)
+		}
+	}
+	return parts
+}
+
+// findGap returns the gap that a gateway had when it acknowledged the tracker's revision.
+func (t *tracker) findGap(gateway string, r *state.Record) effect.Gap {
+	if g := t.limited[gateway]; g != nil {
+		return findGap(g, r)
+	}
+	return effect.Gap{}
+}

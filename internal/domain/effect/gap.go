@@ -1,0 +1,178 @@
+package effect
+
+import (
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+// Gateway is what decides how much of a correction a gateway can enforce. The zero value of every field but Name
+// describes an older gateway, which has a proxy with all capabilities.
+type Gateway struct {
+	Name      string
+	Observes  bool
+	Endpoints []order.Endpoint   // As the gateway reports them.
+	Models    []order.ModelNames // Empty if they are not known, in which case it may serve any model.
+
+	// Disproved is the capability that the gateway's last conformance check has found not to work. See Disprove.
+	Disproved order.Capability
+}
+
+// Disprove returns the capability that a conformance check of this level removes, or "" if it removes none.
+func Disprove(level int) order.Capability {
+	switch level {
+	case 0:
+		return order.CanRefuse
+	case 1:
+		return order.CanEndStreams
+	}
+	return ""
+}
+
+// Gap is the part of a correction that a gateway cannot enforce. The zero value means that it enforces all of it.
+type Gap struct {
+	Missing []order.Capability
+	Text    string // A sentence for people that begins with the gateway's name.
+}
+
+// essential lists the capabilities without a substitute.
+var essential = []order.Capability{order.CanRefuse, order.CanInspect, order.CanEndStreams}
+
+// Limited reports whether some corrections would have a gap at the gateway. It does not allocate.
+func (g *Gateway) Limited() bool {
+	return g.Observes || g.Disproved != "" || order.Limited(g.Endpoints)
+}
+
+// WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
+func (g *Gateway) WorkingEndpoints() []order.Endpoint {
+	endpoints := slices.Clone(g.Endpoints)
+	if len(endpoints) == 0 {
+		endpoints = []order.Endpoint{{Type: order.EndpointProxy, Capabilities: order.AllCapabilities()}}
+	}
+	for i := range endpoints {
+		e := &endpoints[i]
+		e.Capabilities = slices.DeleteFunc(append([]order.Capability{}, e.Capabilities...), func(c order.Capability) bool { return g.Observes || c == g.Disproved })
+	}
+	return endpoints
+}
+
+// FindGap returns what the gateway cannot enforce of a correction. A gateway that serves no model in the scope has
+// no gap, unless it observes, because it then passes on requests for models that it does not know.
+func (g *Gateway) FindGap(c *correction.Correction) Gap {
+	if !g.Limited() || !g.Observes && !g.servesAny(c.Scope.Models) {
+		return Gap{}
+	}
+	lead := "has the correction"
+	if c.Action().Refuses() {
+		lead = "refuses new requests"
+	}
+	return g.findMissing(ListNeeds(c), lead)
+}
+
+// DescribeLimits returns a sentence about what the gateway cannot do for any correction, or "" if it is not limited.
+func (g *Gateway) DescribeLimits() string {
+	return g.findMissing(essential, "refuses new requests").Text
+}
+
+func (g *Gateway) servesAny(models []string) bool {
+	return len(models) == 0 || len(g.Models) == 0 || slices.ContainsFunc(g.Models, func(m order.ModelNames) bool {
+		return m.Others || slicesx.Overlap(models, []string{m.Name, m.Base, m.SameAs}) || slicesx.Overlap(models, m.Aliases)
+	})
+}
+
+// findMissing returns the gap for a list of needs. lead says what the gateway does if it can at least refuse.
+func (g *Gateway) findMissing(needs []order.Capability, lead string) Gap {
+	if g.Observes {
+		return Gap{Missing: needs, Text: g.Name + " is in observe mode, so it enforces nothing."}
+	}
+	var causes []string
+	var missing []order.Capability
+	for _, e := range g.Endpoints {
+		if lacks := slicesx.Filter(needs, e.Lacks); len(lacks) > 0 {
+			missing, causes = append(missing, lacks...), append(causes, describeLack(e, lacks))
+		}
+	}
+	if slices.Contains(needs, g.Disproved) {
+		cause := "running streams did not end in its last conformance check"
+		if g.Disproved == order.CanRefuse {
+			cause = "its last conformance check found that refusals do not reach the callers"
+		}
+		missing, causes = append(missing, g.Disproved), append(causes, cause)
+	}
+	if missing == nil {
+		return Gap{}
+	}
+	if slices.Contains(missing, order.CanRefuse) {
+		lead = "is connected"
+	}
+	return Gap{Missing: slicesx.Filter(needs, func(c order.Capability) bool { return slices.Contains(missing, c) }),
+		Text: g.Name + " " + lead + ", but " + strings.Join(causes, ", and ") + "."}
+}
+
+func describeLack(e order.Endpoint, lacks []order.Capability) string {
+	if e.Type == order.EndpointExtProc && len(e.Capabilities) == 0 {
+		return "its Envoy runs in observability mode and ignores Andon's decisions"
+	}
+	name := "its " + e.Type + " endpoint"
+	if e.Type == order.EndpointGuardrail {
+		name = "its LiteLLM guardrail"
+	}
+	cannot := map[order.Capability]string{order.CanRefuse: "refuse requests", order.CanEndStreams: "end running streams",
+		order.CanInspect: "see details such as parameters and token usage"}
+	return name + " cannot " + strings.Join(slicesx.Map(lacks, func(c order.Capability) string { return cannot[c] }), ", or ")
+}
+
+// ListNeeds returns the capabilities without which a correction is not fully enforced.
+func ListNeeds(c *correction.Correction) []order.Capability {
+	needs := []order.Capability{order.CanRefuse}
+	if needsInspection(c) {
+		needs = append(needs, order.CanInspect)
+	}
+	if c.Mode != correction.Shadow && affectsRunning(c) {
+		needs = append(needs, order.CanEndStreams)
+	}
+	return needs
+}
+
+// inspectedDims are the conditions that only a request's own connection, headers and API key reveal.
+const inspectedDims = correction.DimTiers | correction.DimIPs | correction.DimCountries | correction.DimAttributes |
+	correction.DimUseCases | correction.DimSessions
+
+// needsInspection reports whether a correction depends on more than a request's model, caller, text and tools.
+func needsInspection(c *correction.Correction) bool {
+	if c.Scope.Has(inspectedDims) || correction.WhenAsks(c.Scope.When, "requests") {
+		return true
+	}
+	for d := range inspectedDims.Each() {
+		if correction.WhenAsks(c.Scope.When, d.Name()) {
+			return true
+		}
+	}
+	switch p := &c.Params; {
+	case c.Kind == correction.Rate:
+		return p.Metric != "requests" && p.Metric != "distinct_users" || p.Per == "ip"
+	case c.Kind == correction.Use:
+		return p.Basis != "inferred" // Callers declare a use in a header or with their key.
+	default:
+		isNoTool := func(feature string) bool { return feature != "tools" && !strings.HasPrefix(feature, "tool:") }
+		return c.Level() == 0 || len(p.Clamp) > 0 || slices.ContainsFunc(p.Disable, isNoTool)
+	}
+}
+
+// affectsRunning reports whether a correction ends or filters responses that have begun.
+func affectsRunning(c *correction.Correction) bool {
+	switch p := &c.Params; {
+	case c.Kind == correction.Stop:
+		return c.Level() > 1 || c.Level() < 0
+	case c.Kind == correction.Rate, p.Instruct != nil:
+		return false
+	case p.Filter != nil:
+		return p.Filter.Direction != "input"
+	case len(p.Clamp) > 0: // The other clamps apply only to new requests.
+		return p.Clamp["context_tokens"] > 0 || p.Clamp["messages"] > 0 || p.Clamp["session_seconds"] > 0
+	}
+	return true
+}
