@@ -422,6 +422,9 @@ func (l *limitStage) shadow(c *call, rl *ruleset) {
 		if autonomy.OnlySessions(r) {
 			continue // see enter
 		}
+		if x.signals.countsMatches() && x.signals.findTrial(rl, r) != nil {
+			continue // see reportMatch
+		}
 		if r.Correction.Kind == correction.Rate && l.checkSpend(rl, r) == nil {
 			if l.spares(r) {
 				continue

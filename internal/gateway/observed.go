@@ -79,6 +79,9 @@ func (ss *signalStage) reportMatch(r *correction.Rule, hit *filter.Hit) {
 		return
 	}
 	ss.matched, ss.last = merged(ss.matched, []string{id}), hit
+	if r.Correction.Mode == correction.Shadow && ss.countsMatches() {
+		x.limits.recordShadows(x.call, []string{id})
+	}
 	data := map[string]string{"mode": string(cmp.Or(r.Correction.Mode, correction.Enforce)), "direction": "output", "action": r.Filter().Action}
 	if hit.Input {
 		data["direction"] = "input"
@@ -114,8 +117,8 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset) {
 	}
 	ss.trials = nil
 	for _, r := range x.verdict.Shadow {
-		sc := rl.screens.rules[r.Correction]
-		if x.rt.Upgrade || sc == nil || sc.err != nil || !sc.rule.IsLocal() {
+		sc := ss.findTrial(rl, r)
+		if sc == nil {
 			continue
 		}
 		guard := rl.screens.guard([]*screen{sc})
@@ -126,6 +129,18 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset) {
 		}
 	}
 }
+
+// findTrial returns the filter of a correction in shadow mode, or nil if it has none that can be tried on this call.
+func (ss *signalStage) findTrial(rl *ruleset, r *correction.Rule) *screen {
+	if sc := rl.screens.rules[r.Correction]; !ss.x.rt.Upgrade && sc != nil && sc.err == nil && sc.rule.IsLocal() {
+		return sc
+	}
+	return nil
+}
+
+// countsMatches reports whether filters in shadow mode count only the calls that they match. Otherwise they count
+// every call in their scope, like a filter that cannot be tried.
+func (ss *signalStage) countsMatches() bool { return ss.x.g.observed != nil && ss.x.probe == nil }
 
 // observeAnswer looks at a whole answer or error, or at an event of a realtime session.
 func (ss *signalStage) observeAnswer(status int, data []byte) {
@@ -196,7 +211,6 @@ func (ss *signalStage) observeEnd(c *call) {
 	if x.g.observed == nil || c.asked == nil {
 		return
 	}
-	ss.tryEvent(nil)
 	if cause := x.outcome.failure; cause != "" && c.model != nil {
 		ss.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": cause}})
 	}

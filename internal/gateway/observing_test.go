@@ -64,6 +64,7 @@ func TestObserve_ChangesNothingAndReportsIt(t *testing.T) {
 		want = append(want, order.CorrectionRequests{ID: p.apply(1, text), Requests: 3})
 	}
 	p.apply(1, `{"kind":"capability","params":{"clamp":{"session_steps":100}},"scope":{"all":true},"reason":"test"}`)
+	p.apply(1, strings.Replace(phraseFilter("both", "block"), "forbidden", "absent", 1))
 	limit := p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"1h"},"scope":{"all":true},"reason":"test"}`)
 	want = slices.Insert(want, 0, order.CorrectionRequests{ID: limit, Requests: 2})
 

@@ -189,6 +189,7 @@ func (x *exchange) finish() {
 	x.job.uncount()
 	x.settle()
 	x.limits.settleShadows()
+	x.signals.tryEvent(nil) // A match can end with the stream.
 	x.reportRequest(c)
 	x.observeGenAI(c)
 	x.signals.observeEnd(c)
