@@ -68,7 +68,6 @@ func (r liteLLMRoute) request(prompt, fields string) string {
 }
 
 func startLiteLLM(t *testing.T) *liteLLMSetup {
-	bin := pythonEnvironment(t, "litellm", "litellm[proxy]==1.108.22")
 	s := &liteLLMSetup{andon: startAndon(t, pageBlock(t, "litellm.md", "andon"))}
 	gateway, _ := url.Parse(s.andon.gateway)
 	forward := httputil.NewSingleHostReverseProxy(gateway)
@@ -91,25 +90,30 @@ func startLiteLLM(t *testing.T) *liteLLMSetup {
 	}))
 	t.Cleanup(direct.Close)
 
-	dir, address := t.TempDir(), freeAddress(t)
 	config := pageBlock(t, "litellm.md", "config", "http://127.0.0.1:8080", relay.URL,
 		"model_list:\n", fmt.Sprintf(riskyDeployments, relay.URL, direct.URL),
 		`/v1", api_key: unused}`, `/v1", api_key: unused, order: 1}`,
 		"router_settings:\n", "router_settings:\n  fallbacks: [{sim-large: [direct]}, {sim-large-anthropic: [direct]}]\n",
 		"litellm_settings:\n", "litellm_settings:\n  telemetry: false\n  cache: true\n  cache_params: {type: local}\n")
+	s.url = runLiteLLM(t, config)
+	return s
+}
+
+// runLiteLLM starts LiteLLM with a configuration, the page's hook and liteLLMAuth, and returns its URL.
+func runLiteLLM(t *testing.T, config string, env ...string) string {
+	bin := pythonEnvironment(t, "litellm", "litellm[proxy]==1.108.22")
+	dir, address := t.TempDir(), freeAddress(t)
 	config += "general_settings: {master_key: sk-master-of-this-test, custom_auth: auth.authenticate, forward_client_headers_to_llm_api: true}\n"
 	writeFile(t, filepath.Join(dir, "config.yaml"), config)
 	writeFile(t, filepath.Join(dir, "andon_hook.py"), pageBlock(t, "litellm.md", "hook"))
 	writeFile(t, filepath.Join(dir, "auth.py"), liteLLMAuth)
-	host, port, _ := net.SplitHostPort(address)
-	s.url = "http://" + address
-	var env []string // LiteLLM would otherwise download these lists.
 	for _, list := range []string{"ANTHROPIC_BETA_HEADERS", "AUTOROUTER_PRESETS", "BLOG_POSTS", "POLICY_TEMPLATES"} {
-		env = append(env, "LITELLM_LOCAL_"+list+"=True")
+		env = append(env, "LITELLM_LOCAL_"+list+"=True") // LiteLLM would otherwise download these lists.
 	}
+	host, port, _ := net.SplitHostPort(address)
 	startProcess(t, dir, env, filepath.Join(bin, "litellm"), "--config", "config.yaml", "--host", host, "--port", port).
-		awaitReady(t, s.url+"/health/liveliness")
-	return s
+		awaitReady(t, "http://"+address+"/health/liveliness")
+	return "http://" + address
 }
 
 // call sends a request to LiteLLM, and returns the response and the headers of the requests that it caused at Andon.
