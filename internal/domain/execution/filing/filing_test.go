@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/redact"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
@@ -200,5 +202,29 @@ func TestDocument_RedactsBeforeItEscapes(t *testing.T) {
 	}
 	if err := fmt.Sprint(d.CheckLimits(c)); !strings.Contains(err, "at most 5") || !strings.Contains(err, "at least 80") {
 		t.Error(err)
+	}
+}
+
+func TestFill_SaysWhatActuatorsAndOperatorsDid(t *testing.T) {
+	t.Parallel()
+	var facts draft.Facts
+	for i, e := range []api.TimelineEntry{
+		{Type: "incident.severity", Text: "severity (death suspected)"},
+		{Type: actuator.TypeCommanded, Text: "actuator lab is to be disabled"},
+		{Type: actuator.TypeConfirmed, Text: "a check confirmed that actuator lab is disabled"},
+		{Type: actuator.TypeDrifted, Text: "actuator lab was disabled, but its state is now enabled"},
+	} {
+		e.Seq, e.At = uint64(i), parseTime("2026-12-01").Add(time.Duration(i)*time.Minute)
+		facts.Timeline = append(facts.Timeline, draft.Entry{TimelineEntry: e, By: "lead-1"})
+	}
+	got := FillFromPostmortem(&facts, nil)
+	for name, want := range (Fills{
+		"summary": "2026-12-01 00:00 UTC: lead-1 recorded the severity (death suspected).",
+		"response": "2026-12-01 00:02 UTC: A check confirmed that actuator lab is disabled.\n" +
+			"2026-12-01 00:03 UTC: Actuator lab was disabled, but its state is now enabled.",
+	}) {
+		if got[name] != want {
+			t.Errorf("%s is %q, want %q", name, got[name], want)
+		}
 	}
 }

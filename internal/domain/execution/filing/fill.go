@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -93,7 +94,7 @@ func FillFromPostmortem(f *draft.Facts, surfaces []string) Fills {
 	v := draft.Make(f)
 	x := Fills{"models": strings.Join(v.Models, ", "), "timeline": joinSentences(v.Timeline),
 		"summary":  joinSentences(slicesx.Filter(v.Summary, func(s api.Sentence) bool { return len(s.Entries) > 0 })),
-		"response": joinSentences(slices.Concat(v.Restrictions, v.Restoration))}
+		"response": joinSentences(slices.Concat(v.Restrictions, describeActuators(f.Timeline), v.Restoration))}
 	if v.Truncated {
 		x.Add(Fills{"timeline": "The record has further events, which are not listed."})
 	}
@@ -120,6 +121,17 @@ func FillFromPostmortem(f *draft.Facts, surfaces []string) Fills {
 		x.Add(Fills{"patterns": "Monitoring recorded at least " + words.Plural(signals[kind], "signal") + " of type " + kind + "."})
 	}
 	return x
+}
+
+// describeActuators says what checks found after an actuator's commands. A command alone proves nothing, so it is left out.
+func describeActuators(timeline []draft.Entry) (out []api.Sentence) {
+	for _, e := range timeline {
+		switch e.Type {
+		case actuator.TypeConfirmed, actuator.TypeDrifted, actuator.TypeOverdue:
+			out = append(out, api.Sentence{At: e.At, Text: words.Capital(e.Text) + "."})
+		}
+	}
+	return out
 }
 
 func joinSentences(all []api.Sentence) string {

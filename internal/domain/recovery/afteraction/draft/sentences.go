@@ -37,6 +37,8 @@ func (e *Entry) sentence() string {
 		text = cmp.Or(e.By, "An operator") + " wrote a note that was erased"
 	case e.Type == "incident.note":
 		text = cmp.Or(e.By, "Andon") + " noted: " + text
+	case e.Type == "incident.severity":
+		text = cmp.Or(e.By, "Andon") + " recorded the " + text
 	case e.StartsWithVerb || slices.Contains(startWithVerb, e.Type):
 		text = cmp.Or(e.By, "Andon") + " " + text
 	case e.By != "":
