@@ -52,6 +52,11 @@ var eventStyles = map[string]eventStyle{
 
 	"notice.released": {Icon: "mail"}, "notice.withdrawn": {Icon: "mail"}, "notice.bounced": failureStyle, "evidence.missed": failureStyle,
 
+	"actuator": {Icon: "power", Tone: "info"}, "actuator.saved": auditStyle, "actuator.drifted": failureStyle, "actuator.overdue": failureStyle,
+
+	"filing.decided": {Icon: "bank"}, "filing.approved": {Icon: "bank"}, "filing.sent": {Icon: "bank", Tone: "ok"},
+	"peer.sent": {Icon: "users"}, "peer.revoked": {Icon: "users"},
+
 	"evaluation": {Icon: "flask"}, "evaluation.requested": auditStyle, "evaluation.started": auditStyle,
 
 	"restoration": {Icon: "undo", Tone: "info"}, "restoration.baseline": auditStyle, "restoration.soaked": auditStyle, "restoration.agreed": auditStyle,
