@@ -119,12 +119,13 @@ func routes() map[string]func(*visit) error {
 		"POST /actuators/{name}/enable":  (*visit).enableActuator,
 
 		// Overview, models and gateways
-		"GET /{$}":             (*visit).overview,
-		"GET /gateways":        (*visit).gateways,
-		"GET /gateways/{name}": (*visit).gateway,
-		"GET /traffic":         (*visit).overview,
-		"GET /models":          (*visit).models,
-		"GET /models/{name}":   (*visit).model,
+		"GET /{$}":                    (*visit).overview,
+		"GET /gateways":               (*visit).gateways,
+		"GET /gateways/{name}":        (*visit).gateway,
+		"GET /gateways/{name}/report": (*visit).showGatewayReport,
+		"GET /traffic":                (*visit).overview,
+		"GET /models":                 (*visit).models,
+		"GET /models/{name}":          (*visit).model,
 
 		"POST /models/{name}/retry": (*visit).retryModel,
 

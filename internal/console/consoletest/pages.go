@@ -106,6 +106,7 @@ var Pages = []Page{
 	{"model", "/models/{model}"},
 	{"gateways", "/gateways"},
 	{"gateway", "/gateways/{gateway}"},
+	{"gateway-report", "/gateways/{gateway}/report"},
 
 	// Settings, plan and audit log
 	{"setup", "/setup"},
