@@ -24,6 +24,7 @@ import (
 	"andon/internal/app/running"
 	"andon/internal/control"
 	"andon/internal/gateway"
+	"andon/internal/gateway/cloudauth"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/bus"
@@ -64,6 +65,8 @@ type App struct {
 
 	dev           bool         // it is that of `make run`
 	beforeGateway func() error // runs after the control plane has started and before the gateway starts
+
+	clouds cloudauth.Set // the gateway's credentials for upstreams with the setting auth
 
 	stops   []stop                          // in the order of starting
 	ca      *credential.Authorities         // the installation's certificate authorities; nil: not needed yet

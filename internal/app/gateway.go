@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/gateway"
+	"andon/internal/gateway/cloudauth"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/credential"
@@ -36,6 +37,9 @@ func (a *App) startGateway(ctx context.Context) error {
 	if gc.Telemetry, err = a.startTelemetry(ctx); err != nil {
 		return err
 	}
+	a.clouds = cloudauth.Open(gc.Upstreams, nil, a.log)
+	a.onStop("cloud credentials", func(context.Context) error { a.clouds.Close(nil); return nil })
+	gc.Credentials = a.clouds
 	g, err := gateway.New(*gc)
 	if err != nil {
 		return err
@@ -126,6 +130,11 @@ func (a *App) providers(c *config.Config) ([]settings.Upstream, map[string]*x509
 				return nil, nil, c.Fault(at+".base_url", settings.Simulated+" refers to the built-in simulated provider, which is not running. Set sim.listen and restart Andon")
 			}
 			u.BaseURL = a.sim.URL()
+		}
+		if file := u.Auth.CredentialsFile; file != "" {
+			if _, err := os.Stat(file); err != nil {
+				return nil, nil, c.Fault(at+".auth.credentials_file", "cannot read the file: "+err.Error())
+			}
 		}
 		switch {
 		case u.CA != "":

@@ -15,6 +15,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/running"
 	"andon/internal/gateway"
+	"andon/internal/gateway/cloudauth"
 	"andon/internal/lib/credential"
 )
 
@@ -146,7 +147,13 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 		if gc.Upstreams, gc.Authorities, err = a.providers(next); err != nil {
 			return out, err
 		}
+		gc.Credentials = cloudauth.Open(gc.Upstreams, a.clouds, a.log)
 		err := a.gateway.Reload(ctx, gc)
+		unused := cloudauth.Set(gc.Credentials)
+		if err == nil {
+			a.clouds, unused = unused, a.clouds
+		}
+		unused.Close(a.clouds)
 		var faults gateway.Faults
 		if errors.As(err, &faults) {
 			errs := make([]error, len(faults))

@@ -39,6 +39,11 @@ func hasFrames(resp *http.Response) bool {
 	return resp.StatusCode == http.StatusOK && strings.EqualFold(strings.TrimSpace(kind), eventstream.ContentType)
 }
 
+// isWithdrawnAtAWS reports whether Bedrock says that it does not have the model. Only a header has the error's type.
+func isWithdrawnAtAWS(resp *http.Response) bool {
+	return resp.StatusCode == http.StatusNotFound && strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "ResourceNotFoundException")
+}
+
 // searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,
 // or the data of a binary frame, which may be in Base64 there.
 func (r *relay) searchable(event []byte) []byte {

@@ -200,7 +200,7 @@ func (a *plainAnswer) failOver(out []byte, withheld *reason) bool {
 	switch {
 	case status >= http.StatusInternalServerError:
 		cause = order.CauseFailing
-	case wire.IsWithdrawal(status, a.body):
+	case wire.IsWithdrawal(status, a.body) || isWithdrawnAtAWS(a.resp):
 		cause = order.CauseWithdrawn
 	case !wire.IsFailureStatus(status) && status != http.StatusUnauthorized:
 		return false

@@ -21,6 +21,16 @@ const codeKeyRefused = "upstream_key_refused"
 func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
+	case c.model.from.credentials != nil && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
+		code = codeKeyRefused
+		wrong := "rejects this gateway's cloud credentials"
+		detail = "The provider rejected this gateway's own cloud credentials (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to check them and their permissions."
+		if saysExpired(resp, body) {
+			wrong += " as expired"
+			detail = "This gateway's own cloud credentials for the provider have expired. If this continues, ask the gateway's operator to renew them."
+		}
+		body, _, _ = bytes.Cut(body, []byte("The Canonical String")) // AWS goes on to quote the session token.
+		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
 	case x.ownKey(c) && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		detail = "The provider rejected this gateway's own API key (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to correct that key."
@@ -66,7 +76,7 @@ func (x *exchange) clearMisconfigured(c *call, resp *http.Response) {
 // ownKey reports whether the provider got this gateway's credential, or none, and not one of the
 // caller.
 func (x *exchange) ownKey(c *call) bool {
-	return c.model.key != "" || x.g.cfg.Identity.Mode == "keys"
+	return c.model.hasCredentials() || x.g.cfg.Identity.Mode == "keys"
 }
 
 // isSafetyBlock reports whether an error says that the provider has blocked the request for safety. Several
@@ -93,6 +103,12 @@ func keyRefused(status int, body []byte) bool {
 		return bytes.Contains(body, []byte(`"API_KEY_INVALID"`)) // Google's
 	}
 	return false
+}
+
+// saysExpired reports whether a cloud has rejected credentials because they have expired.
+func saysExpired(resp *http.Response, body []byte) bool {
+	return strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "ExpiredToken") ||
+		bytes.Contains(body, []byte("ACCESS_TOKEN_EXPIRED")) || bytes.Contains(body, []byte("token has expired"))
 }
 
 // webPage reports whether an answer is a web page where the API has none.

@@ -78,8 +78,9 @@ func (k *catalog) unconfiguredModel(name string, from *endpoint) *model {
 // nil if the request is refused all the same.
 func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 	name, needsAccount := "", false
-	switch known := x.catalog.resolve(x.env.Model); {
-	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == "account_route":
+	switch known := x.findModel(x.env.Model); {
+	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == "account_route",
+		p.Code == signedRequest().Code:
 		return nil
 	case x.rt.API == "":
 		needsAccount = true
@@ -99,7 +100,7 @@ func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 	if w := wires.ByName(to.Wire); w != nil && x.rt.API == "" {
 		x.wr, c.wire = w, w // It decides how the provider's key is sent.
 	}
-	if !m.serves(x.wr.Name()) {
+	if !m.serves(x.wr.Name()) || !to.IsIn(x.callersLocation()) {
 		return nil
 	}
 	if m.UpstreamModel = strings.Clone(x.env.Model); x.unknown.isUnread() {

@@ -182,7 +182,11 @@ func (k *catalog) findModel(api, location, name string) *model {
 
 // findOffered returns the accepted entry that has a name, or else the one with the same normalized ID, or nil.
 func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *model {
-	for _, known := range [...]string{name, vertex.Unqualified(name)} {
+	unqualified := name
+	if api != wires.Bedrock { // There, what comes before a slash says which kind of resource is meant.
+		unqualified = vertex.Unqualified(name)
+	}
+	for _, known := range [...]string{name, unqualified} {
 		if i := slices.IndexFunc(k.sellers.byName[known], accepts); i >= 0 {
 			m := k.sellers.byName[known][i]
 			if known != name && wires.NormalizeID(m.UpstreamModel) == known {
@@ -217,6 +221,8 @@ func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *mode
 		return nil
 	case !wires.IsProviderID(api, name) && (bestScore > 1 || date == ""):
 		return best
+	case !wires.IsProviderID(api, name):
+		return nil
 	case bestScore > 1:
 		return best.calledAs(name)
 	}

@@ -14,8 +14,8 @@ type Credentials interface {
 	// Await blocks until there are valid credentials, until fetching them has failed, or until ctx ends.
 	Await(ctx context.Context) error
 
-	// Rejected notes a response with status 401 or 403. It reports whether authorizing the request again may help.
-	Rejected(resp *http.Response) (retry bool)
+	// Rejected notes that req was answered with status 401 or 403. It reports whether authorizing it again may help.
+	Rejected(req *Outbound, resp *http.Response) (retry bool)
 }
 
 // CredentialsError reports that a request was not sent, because there are no valid credentials for it.
@@ -38,7 +38,7 @@ func (t HTTP) roundTripAuthorized(ctx context.Context, req *Outbound) (Body, *ht
 		}
 		body, resp, err := t.send(ctx, req)
 		rejected := err == nil && (resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden)
-		if !rejected || !req.Credentials.Rejected(resp) || repeated {
+		if !rejected || !req.Credentials.Rejected(req, resp) || repeated {
 			return body, resp, err
 		}
 		body.Close()

@@ -61,10 +61,13 @@ func Location(escapedPath string) string {
 	return t.location
 }
 
-// Path returns the path that goes to Vertex AI for a caller's path of the route rt. It always has the given project
-// and location. model replaces the model in the path, unless it is empty.
+// Path returns the path that goes to Vertex AI for a caller's path of the route rt. It has the given project and
+// location, unless it names neither a model nor a location. model replaces the model in the path, unless it is empty.
 func Path(rt wire.Route, escapedPath, project, location, model string) string {
-	t, _ := parse(escapedPath)
+	t, ok := parse(escapedPath)
+	if !ok && t.location == "" {
+		return escapedPath
+	}
 	resource := escapedPath[t.start:]
 	if model != "" && rt.ModelPath.End > 0 {
 		collection := t.collection
