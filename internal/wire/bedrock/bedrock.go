@@ -37,11 +37,14 @@ func (api) AppendModels(dst []byte, _ wire.Route, _ []string) []byte { return ds
 // root begins the path of every route.
 const root = "/model/"
 
+// betaQuery is the only query that a route takes. Anthropic's Go client leaves it on the requests of its beta API.
+const betaQuery = "beta=true"
+
 // Match finds the route of POST /model/{id}/{action}. Clients disagree on whether to escape the slash in an ARN, so
 // the ID is everything up to the last segment.
 func (api) Match(method, path, rawQuery string, _ func(string) string) (rt wire.Route, ok bool) {
 	last := strings.LastIndexByte(path, '/')
-	if method != "POST" || !strings.HasPrefix(path, root) || last < len(root) || rawQuery != "" {
+	if method != "POST" || !strings.HasPrefix(path, root) || last < len(root) || rawQuery != "" && rawQuery != betaQuery {
 		return rt, false
 	}
 	switch path[last+1:] {

@@ -74,7 +74,7 @@ func (f *Framer) InFrame() bool { return f.seen > 0 }
 
 func checkPrelude(b []byte) error {
 	switch total := bigEndian.Uint32(b); {
-	case crc32.ChecksumIEEE(b[:8]) != bigEndian.Uint32(b[8:]):
+	case sumLengths(b[:8]) != bigEndian.Uint32(b[8:]):
 		return ErrChecksum
 	case total < MinFrame || total > MaxFrame:
 		return ErrLength
@@ -82,6 +82,15 @@ func checkPrelude(b []byte) error {
 		return ErrHeaders
 	}
 	return nil
+}
+
+// sumLengths is crc32.ChecksumIEEE for a few bytes. That function would move every Framer to the heap.
+func sumLengths(b []byte) uint32 {
+	sum := ^uint32(0)
+	for _, c := range b {
+		sum = crc32.IEEETable[byte(sum)^c] ^ sum>>8
+	}
+	return ^sum
 }
 
 // Check returns why a frame is corrupt, or nil.
