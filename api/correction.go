@@ -192,6 +192,16 @@ type Effect struct {
 	Points    []PointEffect `json:"points"`
 }
 
+// Gaps returns a sentence about each listed gateway that cannot fully enforce the correction.
+func (e Effect) Gaps() (gaps []string) {
+	for _, p := range e.Points {
+		if p.Gap != "" {
+			gaps = append(gaps, p.Gap)
+		}
+	}
+	return gaps
+}
+
 // Change is one step in the history of a correction.
 type Change struct {
 	At     time.Time `json:"at"`                                                                                                                        // when it happened

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 
 	"andon/internal/lib/slicesx"
 )
@@ -24,6 +25,7 @@ func (g *gate) routes() {
 			g.ask(ruleUnknownGateway, subject, at, w == nil, "Surface %s lists gateway %s, which has never connected to the control plane", s.Name, name)
 			if w != nil {
 				g.ask(ruleStaleGateway, subject, at, w.State == "stale" || w.State == "refused", "Gateway %s of surface %s is in the state %q, so it may not enforce new corrections", name, s.Name, w.State)
+				g.ask(ruleLimitedGateway, subject, at, w.Limits != "", "Surface %s is not fully protected: %s", s.Name, strings.TrimSuffix(w.Limits, "."))
 			}
 		}
 	}

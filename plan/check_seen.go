@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"andon/authority"
+	"andon/correction"
 	"andon/playbook"
 )
 
@@ -69,6 +70,18 @@ type Gateway struct {
 	Models    []string            `json:"models"`
 	Detectors []string            `json:"detectors"`
 	Versions  map[string][]string `json:"versions,omitempty"`
+
+	// Limits is a sentence about what the gateway cannot enforce, or empty if it can enforce every correction.
+	// FindGap returns the same for one correction. If it is nil, Limits applies to all corrections.
+	Limits  string                              `json:"limits,omitempty"`
+	FindGap func(*correction.Correction) string `json:"-"`
+}
+
+func (w *Gateway) describeGap(c *correction.Correction) string {
+	if w.FindGap == nil {
+		return w.Limits
+	}
+	return w.FindGap(c)
 }
 
 // Served is a model that gateways serve.

@@ -262,6 +262,9 @@ func (g *gate) enforced(c *correction.Correction, models []string) (can string, 
 			for _, name := range surface.Gateways {
 				if w := g.points[name]; w != nil && !slices.ContainsFunc(points, func(p playbook.Point) bool { return p.Name == name }) {
 					points = append(points, w.point())
+					if gap := w.describeGap(c); gap != "" {
+						lacks = append(lacks, strings.TrimSuffix(gap, "."))
+					}
 				}
 			}
 		}

@@ -53,7 +53,7 @@ func (d *correctionData) LaterEnd() string { return laterEnd }
 func asApplied(c *api.Correction) (points []api.PointEffect) {
 	first := cmp.Or(c.First, &api.FirstEffect{})
 	switch {
-	case c.First != nil && !c.Revised():
+	case c.First != nil && !c.Revised() && len(c.Effect.Gaps())+len(api.Effect{Points: first.Points}.Gaps()) == 0: // Gaps can open and close later.
 		return first.Points
 	case !c.Revised():
 		return c.Effect.Points

@@ -44,6 +44,11 @@ func (s *site) more() template.FuncMap {
 		"impactOf": newImpactView,
 		"first":    first,
 		"follows":  func(p api.Point) bool { return follows(&p) },
+
+		"limitsOf":             listLimits,
+		"nameEndpoint":         nameEndpoint,
+		"describeCapabilities": describeCapabilities,
+
 		"alarming": func(i api.IncidentRow) bool {
 			return urgent(i.Severity) && i.Kind != incident.Exercise && i.ClosedAt.IsZero()
 		},

@@ -126,7 +126,9 @@ func (c *command) printStatement(s *legalorder.Statement) {
 			if !p.EnforcingAt.IsZero() {
 				text += ", confirmed at " + stamp(p.EnforcingAt)
 			}
-			c.row("Gateway", text)
+			if c.row("Gateway", text); p.Gap != "" {
+				c.row("", p.Gap)
+			}
 		}
 		v := m.Verdicts()
 		c.row("Probes", v.State)

@@ -182,24 +182,27 @@ func (c *command) sendRestoration(ctx context.Context, path string, body any, wa
 		return err
 	}
 	id, waits := v.ID, err
-	pending, hope, err := term.Await(ctx, cl, restorationPath(id), sent.Add(limit), func() (any, func() *api.Effect) {
+	pending, _, err := term.Await(ctx, cl, restorationPath(id), sent.Add(limit), func() (any, func() *api.Effect) {
 		v = api.Restoration{}
 		return &v, func() *api.Effect { return v.Effect }
 	})
 	if err != nil {
 		return term.Uncertain(fmt.Errorf("the change to restoration %s was accepted, but Andon cannot tell which gateways enforce it: %w", id, err), "")
 	}
-	if follow && waits == nil && (len(pending) == 0 || limit == 0) {
+	if follow && waits == nil && (len(pending) == 0 || limit == 0 || term.OnlyLimited(v.Effect)) {
 		return c.followRestoration(ctx, &v)
 	}
 	if c.Output == "json" {
 		err = c.JSON(&v)
 	} else if c.printRestoration(ctx, &v, false); len(pending) > 0 {
-		c.Missing(pending, hope, limit)
+		c.PrintGaps(v.Effect)
+		c.PrintUnconfirmed(v.Effect, limit)
 	}
 	switch {
 	case err == nil && waits != nil:
 		return term.Exits(term.ExitRefused, waits.Error())
+	case err == nil && term.OnlyLimited(v.Effect) && limit > 0:
+		return term.NotEnforced(v.Effect)
 	case err == nil && len(pending) > 0 && limit > 0:
 		return term.Exits(term.ExitPending, "some gateways do not enforce the change yet")
 	}

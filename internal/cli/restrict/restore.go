@@ -219,7 +219,7 @@ func (c *command) restoreState(ctx context.Context, ask map[string]any, wait str
 		if preview || len(moved) == 0 {
 			return c.JSON(v)
 		}
-		return c.restoredJSON(ctx, cl, &v, moved[0].ID, sent, limit)
+		return c.restoredJSON(ctx, cl, &v, chooseAwaited(ctx, cl, &v), sent, limit)
 	}
 	c.printRestored(&v, !preview)
 	if preview {
@@ -231,9 +231,26 @@ func (c *command) restoreState(ctx context.Context, ask map[string]any, wait str
 	if len(moved) == 0 {
 		return nil
 	}
-	err = c.Settle(ctx, cl, moved[0].ID, sent, limit, term.Outcome{Told: true, Undo: undoRestore(&v)}) // one revision: where one is in effect, all are
+	err = c.Settle(ctx, cl, chooseAwaited(ctx, cl, &v), sent, limit, term.Outcome{Told: true, Undo: undoRestore(&v)})
 	c.Next(ctx, v.Incidents...)
 	return err
+}
+
+// chooseAwaited returns the correction whose effect stands for a whole revert. A gateway gets all of them in one
+// revision, so any will do, unless a gateway cannot fully enforce one of them.
+func chooseAwaited(ctx context.Context, cl *term.Client, v *api.Restored) string {
+	applied := slices.Concat(v.Reinstate, v.Change)
+	var gateways api.PointList
+	if len(applied) > 0 && (cl.Do(ctx, http.MethodGet, "/points", nil, nil, &gateways) != nil ||
+		slices.ContainsFunc(gateways.Points, func(p api.Point) bool { return p.Limits != "" })) {
+		for _, moved := range applied {
+			var now api.Correction
+			if cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(moved.ID), nil, nil, &now) == nil && len(now.Effect.Gaps()) > 0 {
+				return moved.ID
+			}
+		}
+	}
+	return slices.Concat(v.Lift, applied)[0].ID
 }
 
 // restoredJSON waits as settle does, and prints the restoration with its effect.

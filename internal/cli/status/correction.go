@@ -241,6 +241,9 @@ func (p correctionPage) effect() {
 	}
 	for _, g := range v.Effect.Points {
 		p.row("gateway", strings.TrimSpace(g.Name+" "+g.State+" "+g.Error))
+		if g.Gap != "" {
+			p.row("Limitation", g.Gap)
+		}
 	}
 }
 

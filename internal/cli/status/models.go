@@ -45,6 +45,9 @@ func (c *command) modelsCmd() *cobra.Command {
 					if f := m.Failover; f != nil {
 						c.Printf("Model %s has failed over to %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
 					}
+					if m.SameAs != "" {
+						c.Printf("%s is the same model as %s, so corrections on %[2]s apply to it too.\n", term.Tidy(m.Name), term.Tidy(m.SameAs))
+					}
 					if len(m.StoppedWith) > 0 {
 						c.Printf("Stopping %s also stops %s, because they are the same model on the same server.\n", term.Tidy(m.Name), term.Tidy(strings.Join(m.StoppedWith, ", ")))
 					}

@@ -17,6 +17,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // overview is desired against observed, and what is in force.
@@ -117,11 +118,14 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 	default:
 		fmt.Fprintf(cw, "%d of %d gateways are up to date.\n", synced, synced)
 	}
+	if limited := slicesx.Count(o.Points, func(p api.Point) bool { return p.Limits != "" }); limited > 0 {
+		fmt.Fprintf(cw, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
+	}
 }
 
 // hasProblem reports whether the table of gateways says something about this one that an operator should see.
 func hasProblem(p api.Point) bool {
-	return p.State != "synced" || p.Error != "" || len(p.StandIns)+len(p.Emergencies) > 0 || term.Older(p)
+	return p.State != "synced" || p.Error != "" || p.Limits != "" || len(p.StandIns)+len(p.Emergencies) > 0 || term.Older(p)
 }
 
 // noneInForce says that the control plane has no corrections in force. A gateway may all the
@@ -147,6 +151,7 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 		if note == "" && len(p.StandIns) > 0 {
 			note = "This gateway runs an older release, so it enforces a possibly stricter substitute for " + strings.Join(p.StandIns, ", ") + ". Upgrade the gateway."
 		}
+		note = words.Join(" ", p.Limits, note)
 		version := c.Cut(term.Dash(p.Version), 40)
 		if term.Older(p) { // builds from source all have the same version
 			version += " (older)"
@@ -206,6 +211,9 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		if v.Effect.Points != nil {
 			enforced = fmt.Sprintf("%d/%d", v.Effect.Enforcing, v.Effect.Desired)
 		}
+		if v.Effect.Limited > 0 {
+			enforced += fmt.Sprintf(", %d limited", v.Effect.Limited)
+		}
 		switch {
 		case !v.LiftedAt.IsZero():
 			ends = term.Until(v.LiftedAt, now)
@@ -246,7 +254,7 @@ func (c *command) pointsCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.Done(cmd, http.MethodDelete, "/points/"+url.PathEscape(args[0]), nil, map[string]any{"name": args[0], "removed": true}, "Deleted gateway "+args[0]+".")
 		},
-	}, c.revokeCmd(), c.credentialsCmd())
+	}, c.showGatewayCmd(), c.revokeCmd(), c.credentialsCmd())
 	return cmd
 }
 

@@ -211,8 +211,9 @@ func (c *Command) printExecuted(a *Act) {
 		c.Printf("  The change is in policy revision %d.\n", a.Revision) // of a list, for example
 	}
 	c.Points(a.Effect)
-	switch pending, _ := Pending(a.Effect); {
-	case a.Effect == nil:
+	c.PrintGaps(a.Effect)
+	switch pending, _ := Pending(WithoutLimited(a.Effect)); {
+	case a.Effect == nil, OnlyLimited(a.Effect):
 	case len(pending) > 0:
 		c.Printf("  These gateways do not enforce the change yet: %s\n", strings.Join(pending, ", "))
 	case a.TimeToEffect != nil:

@@ -47,7 +47,7 @@ func (c *Command) AwaitCorrections(ctx context.Context, cl *Client, ids []string
 	var late, unknown error
 	for _, id := range ids {
 		var v api.Correction
-		pending, hope, err := Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
+		pending, _, err := Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
 			v = api.Correction{}
 			return &v, func() *api.Effect { return &v.Effect }
 		})
@@ -56,14 +56,14 @@ func (c *Command) AwaitCorrections(ctx context.Context, cl *Client, ids []string
 			continue
 		}
 		if len(pending) > 0 && wait > 0 {
-			late = Exits(ExitPending, "not every gateway enforces the change yet")
+			late = NotEnforced(&v.Effect)
 		}
 		if c.Output == "json" {
 			continue
 		}
-		if c.Printf("%s: %s\n", id, c.Took(&v, "")); len(pending) > 0 {
-			c.Missing(pending, hope, wait)
-		}
+		c.Printf("%s: %s\n", id, c.Took(&v, ""))
+		c.PrintGaps(&v.Effect)
+		c.PrintUnconfirmed(&v.Effect, wait)
 	}
 	if unknown != nil {
 		return Uncertain(unknown, "")

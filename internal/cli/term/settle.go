@@ -31,7 +31,7 @@ type Outcome struct {
 // that takes longer than wait, it returns an error with exit code 4; the change stays valid.
 func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.Time, wait time.Duration, o Outcome) error {
 	var v api.Correction
-	pending, hope, err := Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
+	pending, _, err := Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
 		v = api.Correction{}
 		return &v, func() *api.Effect { return &v.Effect }
 	})
@@ -45,7 +45,7 @@ func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.T
 		o.Warn = slices.Concat(o.Warn, slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return !StandIn(w) }))
 	}
 	v.Warnings, v.Named, v.Instead = o.Warn, o.Named, o.Instead
-	return c.settled(&v, pending, hope, wait, o)
+	return c.settled(&v, pending, wait, o)
 }
 
 // StandIn reports whether a warning says that a gateway enforces a stricter form.
@@ -97,7 +97,8 @@ func (c *Command) Everywhere(ctx context.Context, cl *Client, what string, sent 
 
 // Pending returns the gateways that do not enforce a change yet, with their state, and whether
 // waiting can help. It does not help for a gateway whose lease has run out: it follows its on_stale
-// setting, which may be to keep its last order, and it is unknown when it will be back.
+// setting, which may be to keep its last order, and it is unknown when it will be back. Nor does it
+// help for a limited gateway, which already enforces as much as it can.
 func Pending(e *api.Effect) (points []string, hope bool) {
 	if e == nil {
 		return []string{"no effect is reported"}, true
@@ -111,7 +112,7 @@ func Pending(e *api.Effect) (points []string, hope bool) {
 			text += ": " + p.Error
 		}
 		points = append(points, text+")")
-		hope = hope || p.State != "stale"
+		hope = hope || p.State != "stale" && !isLimited(p)
 	}
 	if len(e.Points) == 0 {
 		return []string{"no gateway is connected"}, true
@@ -119,11 +120,11 @@ func Pending(e *api.Effect) (points []string, hope bool) {
 	return points, hope
 }
 
-func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait time.Duration, o Outcome) error {
+func (c *Command) settled(v *api.Correction, pending []string, wait time.Duration, o Outcome) error {
 	late := len(pending) > 0 && wait > 0
 	var result error
 	if late {
-		result = Exits(ExitPending, "not every gateway enforces the change yet")
+		result = NotEnforced(&v.Effect)
 	}
 	if c.Output == "json" {
 		if err := c.JSON(struct {
@@ -153,11 +154,11 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 	if v.Level() >= 3 && v.CurrentStatus.Active() && o.Undo != "" {
 		c.Printf("%s\n", authority.GoodFaith)
 	}
-	if len(pending) > 0 {
-		c.Missing(pending, hope, wait)
-	}
+	c.PrintUnconfirmed(&v.Effect, wait)
 	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w.Detail)
+		if !slices.Contains(v.Effect.Gaps(), w.Detail) {
+			c.Printf("warning: %s\n", w.Detail)
+		}
 	}
 	if o.Undo != "" {
 		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), o.Undo)
@@ -189,7 +190,8 @@ func (c *Command) printEnforcement(v *api.Correction, everywhere, countedElsewhe
 		text += " No requests were running."
 	}
 	c.Printf("%s\n", text)
-	c.Points(&api.Effect{Points: slices.DeleteFunc(slices.Clone(v.Effect.Points), func(p api.PointEffect) bool { return p.State == "synced" && p.Error == "" })})
+	c.PrintGaps(&v.Effect)
+	c.Points(&api.Effect{Points: slices.DeleteFunc(slices.Clone(v.Effect.Points), func(p api.PointEffect) bool { return (p.State == "synced" || isLimited(p)) && p.Error == "" })})
 }
 
 // liftNeeds says what it takes to lift a correction, such as " (needs the role commander)"; "" if the user can do it alone.

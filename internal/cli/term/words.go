@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -36,17 +37,13 @@ func (d *Draft) DescribeEffect(list correction.ListSize) correction.Wording {
 // Took says how many gateways have an accepted change. The text makes clear
 // if it is only a shadow, or has not begun yet.
 func (c *Command) Took(v *api.Correction, latency string) string {
-	synced := 0
-	for _, p := range v.Effect.Points {
-		if p.State == "synced" {
-			synced++
-		}
-	}
-	gateways := fmt.Sprintf("%d of %d gateways%s", synced, len(v.Effect.Points), latency)
+	synced := slicesx.Count(v.Effect.Points, func(p api.PointEffect) bool { return p.State == "synced" })
+	limited := slicesx.Count(v.Effect.Points, isLimited)
+	gateways := fmt.Sprintf("%d of %d gateways%s", synced+limited, len(v.Effect.Points), latency)
 	switch {
 	case v.CurrentStatus.Scheduled():
 		return "Sent to " + gateways + ". The correction starts " + Until(v.StartsAt, c.Now()) + "."
-	case synced == 0:
+	case synced+limited == 0:
 		return "No gateway has confirmed the change yet."
 	case v.CurrentStatus.Ended():
 		return "Removed from " + gateways + "."
@@ -54,6 +51,8 @@ func (c *Command) Took(v *api.Correction, latency string) string {
 		return "Started counting on " + gateways + ". Shadow mode does not refuse or change any request."
 	case v.CurrentStatus.Phase == api.PhaseSuspended:
 		return "Updated on " + gateways + ". The correction is suspended while access is being restored."
+	case limited > 0:
+		return fmt.Sprintf("Fully enforced on %d of %d gateways.", synced, len(v.Effect.Points))
 	case slices.ContainsFunc(v.Warnings, StandIn) && !v.Quiet:
 		return "Enforced on " + gateways + ". Gateways that run an older release enforce a stricter substitute."
 	}

@@ -211,7 +211,7 @@ func UTC(t time.Time) time.Time {
 // ModelDecidedAs returns the name that corrections match for m: its base model's, if it has
 // one.
 func ModelDecidedAs(m *api.Model) string {
-	return cmp.Or(m.Base, m.Name)
+	return cmp.Or(m.Base, m.SameAs, m.Name)
 }
 
 // OIDC configures an identity provider whose users may log in.

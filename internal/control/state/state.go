@@ -90,6 +90,7 @@ type State struct {
 
 	Summary     Summary
 	Revocations []Revocation
+	Limited     []LimitedPeriod // oldest first
 
 	Open OpenItems
 	Past past.Versions
@@ -165,12 +166,18 @@ func (s *State) prepare(e ledger.Entry, o *order.Order) (apply func(), about Sub
 	return d.fold(s, e, o)
 }
 
-func foldPoint(s *State, _ ledger.Entry, b entry.PointBody, _ *order.Order) (func(), error) {
-	return func() { s.Points[b.Name] = &b }, nil
+func foldPoint(s *State, e ledger.Entry, b entry.PointBody, _ *order.Order) (func(), error) {
+	return func() {
+		s.Points[b.Name] = &b
+		s.noteAbilities(b.Name, b.Abilities, e.At.UTC())
+	}, nil
 }
 
-func foldPointRemoved(s *State, _ ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
-	return func() { delete(s.Points, b.Name) }, nil
+func foldPointRemoved(s *State, e ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
+	return func() {
+		delete(s.Points, b.Name)
+		s.noteAbilities(b.Name, entry.Abilities{}, e.At.UTC())
+	}, nil
 }
 
 // Number returns n of an id such as "c-n"; 0 if the id has another form.

@@ -38,6 +38,12 @@ type Gap struct {
 	Text    string // A sentence for people that begins with the gateway's name.
 }
 
+// PastGap is a gap that a correction had for some time. Until is zero if it is not known when the gap ended.
+type PastGap struct {
+	Period
+	Text string `json:"text"`
+}
+
 // essential lists the capabilities without a substitute.
 var essential = []order.Capability{order.CanRefuse, order.CanInspect, order.CanEndStreams}
 

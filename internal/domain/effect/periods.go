@@ -3,12 +3,20 @@ package effect
 import (
 	"slices"
 	"time"
+
+	"andon/internal/lib/timex"
 )
 
 // Period is a time during which a correction applied. Until is zero if the period has not ended.
 type Period struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until,omitzero"`
+}
+
+// Intersect returns the time that belongs to both periods. ok is false if there is none.
+func (p Period) Intersect(other Period) (both Period, ok bool) {
+	both = Period{From: timex.Later(p.From, other.From), Until: timex.EarlierNonZero(p.Until, other.Until)}
+	return both, both.Until.IsZero() || both.From.Before(both.Until)
 }
 
 // Applied says when a correction applied. The control plane computes it in core.Periods.

@@ -26,10 +26,14 @@ func (c *Service) outcome(p *state.PendingAct, v *api.PendingAct) {
 	now := c.Cfg.Now()
 	for _, id := range p.Corrections {
 		if r := c.State.Correction(id); r != nil && r.Revision == p.Revision { // not changed since
-			e, ms := c.fleet.Effect(r, now)
-			v.Effect, v.TimeToEffect = &e, ms
-			return
+			// Gateways get all of them at once, so any will do, unless one has more gaps.
+			if e, ms := c.fleet.Effect(r, now); v.Effect == nil || e.Limited > v.Effect.Limited {
+				v.Effect, v.TimeToEffect = &e, ms
+			}
 		}
+	}
+	if v.Effect != nil {
+		return
 	}
 	e := c.fleet.EffectOf(p.Revision, now, func(*fleet.Point, *api.PointEffect) {})
 	v.Effect = &e

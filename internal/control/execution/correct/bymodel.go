@@ -32,7 +32,7 @@ func (c *Service) getByModel(cl *core.Call) error {
 		if q.Has("model") && q.Get("model") != name {
 			continue
 		}
-		m, base := api.RestrictedModel{Model: name}, models[name].Base
+		m, base := api.RestrictedModel{Model: name}, cmp.Or(models[name].Base, models[name].SameAs)
 		for i, r := range enforced {
 			if named := scopes[i]; len(named) > 0 && !slices.Contains(named, name) && (base == "" || !slices.Contains(named, base)) {
 				continue

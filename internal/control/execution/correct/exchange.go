@@ -118,6 +118,8 @@ func (x *exported) measured(b *entry.MeasuredBody) {
 			case !p.EnforcingAt.IsZero():
 				result := map[string]any{openc2.Namespace: map[string]any{"revision": b.Revision, "cut": p.Cut}}
 				x.messages = append(x.messages, openc2.Acknowledge(id, http.StatusOK, "enforcing", p.EnforcingAt, p.Name, result))
+			case p.Gap != "":
+				x.messages = append(x.messages, openc2.Acknowledge(id, http.StatusNotImplemented, p.Gap, x.entry.At, p.Name, nil))
 			case p.Error != "":
 				x.messages = append(x.messages, openc2.Acknowledge(id, http.StatusInternalServerError, p.Error, x.entry.At, p.Name, nil))
 			}

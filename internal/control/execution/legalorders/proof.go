@@ -63,6 +63,9 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 		if err != nil {
 			return b, err
 		}
+		c.RLock()
+		m.PastGaps = c.fleet.PastGaps(c.State.Correction(id), m.Periods)
+		c.RUnlock()
 		m.Fallbacks = c.fleet.Catalog().FallbacksOf(&v.Correction)
 		if b.Measures = append(b.Measures, m); v.Reason == own && v.History[0].Action == "created" {
 			b.Entries = append(b.Entries, v.History[0].Entry)

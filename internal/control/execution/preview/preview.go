@@ -179,7 +179,7 @@ func (m *Merged) substitute(v *api.Preview, cor *correction.Correction, models m
 	answered := map[string]bool{}
 	for _, i := range v.Instead {
 		name := i.Model
-		if base := models[name].Base; base != "" {
+		if base := cmp.Or(models[name].Base, models[name].SameAs); base != "" {
 			name = base
 		}
 		all, again := answered[name]

@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,6 +25,32 @@ func otherNameWarnings(models effect.Catalog, cor *correction.Correction) (out [
 			"Restrict %[1]s too, or make it an alias in the configuration.", name, o.Of.Name)
 		if !slices.ContainsFunc(out, func(have api.Warning) bool { return have.Detail == w.Detail }) {
 			out = append(out, w)
+		}
+	}
+	return out
+}
+
+// otherSellerWarnings lists the entries of a model that are still served if a correction names only some of its
+// sellers. The caller must not hold mu.
+func (c *Service) otherSellerWarnings(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
+	others := models.OtherSellers(cor)
+	if len(others) == 0 {
+		return nil
+	}
+	c.RLock()
+	snapshot := Snapshot(models, c.State, c.EarliestNow())
+	forecast := snapshot.Forecast(models.Requests(correction.Scope{}), nil)
+	c.RUnlock()
+	for _, model := range slices.Sorted(maps.Keys(others)) {
+		var served []string
+		for _, m := range others[model] {
+			if slices.Contains(forecast.Impact(*m).ServedBy, m.Name) {
+				served = append(served, m.Name)
+			}
+		}
+		if len(served) > 0 && len(out) < maxInstead {
+			out = append(out, warn("same_model", "scope.models", "The same model is still served as %s, which this correction does not affect. "+
+				"To cover all of its sellers, use the name %s.", strings.Join(served, ", "), model))
 		}
 	}
 	return out

@@ -36,6 +36,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, whenWarnings(names, cor)...)
 	out = append(out, ExceptWarnings(names.Catalog, cor)...)
 	out = append(out, otherNameWarnings(names.Catalog, cor)...)
+	out = append(out, c.otherSellerWarnings(names.Catalog, cor)...)
 	out = append(out, c.stoppedPinWarnings(cor)...)
 	out = append(out, verifiedUserWarnings(cor)...)
 	needing := *cor
@@ -54,6 +55,9 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
 			out = append(out, w)
 		}
+	}
+	for _, gap := range c.fleet.Gaps(cor) {
+		out = append(out, api.Warning{Code: "not_enforced", Detail: gap})
 	}
 	live := c.fleet.Live()
 	if len(live) == 0 {

@@ -51,6 +51,8 @@ func whenWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Wa
 				warn("model", v, fmt.Sprintf("That name is a version of %s, so write version == %q", m.Model, m.Version))
 			case n.Models[m.Model].Base != "":
 				warn("model", v, fmt.Sprintf("That model is derived from %s, so write derivative == %q", n.Models[m.Model].Base, m.Model))
+			case n.Models[m.Model].SameAs != "":
+				warn("model", v, fmt.Sprintf("That name is one seller of %s, so write derivative == %q", n.Models[m.Model].SameAs, m.Model))
 			case m.Model != v:
 				warn("model", v, fmt.Sprintf("That name is an alias, so write %q instead", m.Model))
 			}

@@ -69,6 +69,40 @@ func (c *Service) Gaps(cor *correction.Correction) (texts []string) {
 	return texts
 }
 
+// PastGaps returns the gaps that a correction has had during the periods in which it applied: those that gateways
+// reported, and those that were measured when it was applied. It leaves out the present gaps of a correction that
+// has not ended, because its effect has these. The caller holds mu.
+func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []effect.PastGap) {
+	var known []string
+	if !r.Status(c.EarliestNow()).Ended() {
+		known = c.Gaps(&r.Correction)
+	}
+	present := len(known)
+	for _, limited := range c.State.Limited {
+		g := effect.Gateway{Name: limited.Gateway, Observes: limited.Observes, Endpoints: limited.Endpoints}
+		if p := c.Points[g.Name]; p != nil {
+			g.Models = p.names // The ledger does not say how its models were related then.
+		}
+		gap := g.FindGap(&r.Correction)
+		if gap.Missing == nil || limited.Until.IsZero() && slices.Contains(known[:present], gap.Text) {
+			continue
+		}
+		for _, period := range applied {
+			if both, ok := period.Intersect(limited.Period); ok {
+				gaps, known = append(gaps, effect.PastGap{Period: both, Text: gap.Text}), append(known, gap.Text)
+			}
+		}
+	}
+	if r.First != nil && len(applied) > 0 {
+		for _, text := range (api.Effect{Points: r.First.Points}).Gaps() {
+			if !slices.Contains(known, text) { // A conformance check had caused it.
+				gaps = append(gaps, effect.PastGap{Period: effect.Period{From: applied[0].From}, Text: text})
+			}
+		}
+	}
+	return gaps
+}
+
 // describeAbilities adds a gateway's mode, endpoints and last conformance check to its view. The caller holds mu.
 func (c *Service) describeAbilities(p *Point, v *api.Point) {
 	g := c.Abilities(p)

@@ -30,6 +30,7 @@ type ModelNames struct {
 	known   map[string]*correction.KnownVersions // by model
 	others  []string                             // models for which a gateway accepts names that it does not know
 	sources map[string][]order.ModelSource       // by model, from all gateways
+	sold    map[string]bool                      // models that have no entry, but are named in the same_as of one
 }
 
 // meaning is what a name refers to at one gateway, or in the configuration.
@@ -61,7 +62,7 @@ func (c *Service) ModelNames() *ModelNames {
 	c.RLock()
 	defer c.RUnlock() // those who reset c.names hold it for writing
 	n := &ModelNames{Models: map[string]api.Model{}, Catalog: effect.Catalog{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
-		sources: map[string][]order.ModelSource{}}
+		sources: map[string][]order.ModelSource{}, sold: map[string]bool{}}
 	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
 		p := c.Points[name]
 		for _, m := range p.Models {
@@ -79,6 +80,9 @@ func (c *Service) ModelNames() *ModelNames {
 	for _, m := range c.Cfg.Models {
 		names := order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, Fallback: m.Fallback, Wire: m.Wire, Aliases: m.Aliases, Versions: m.Versions}
 		told := n.Models[m.Name]
+		if m.SameAs = told.SameAs; m.SameAs != "" && m.Version == "" { // Gateways find a seller's version in its model ID.
+			names.Current = n.known[m.Name].Current[0]
+		}
 		n.add(&names, "")
 		m.Aliases, m.Versions, m.Wire = told.Aliases, told.Versions, cmp.Or(told.Wire, m.Wire)
 		if m.Aliases == nil && m.Versions == nil {
@@ -86,6 +90,7 @@ func (c *Service) ModelNames() *ModelNames {
 		}
 		n.Models[m.Name] = m
 	}
+	n.addSoldModels()
 	onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
 	for name, m := range n.Models {
 		if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name { // gateways inherit it in the same way
@@ -113,6 +118,11 @@ func (n *ModelNames) forEvaluator(m *api.Model) *effect.Model {
 			e.BaseVersion = latest
 		} else if len(known.Current) == 1 {
 			e.Version = known.Current[0]
+		}
+	}
+	if m.SameAs != "" {
+		if e.Base, e.Derivative = m.SameAs, m.Name; e.BaseVersion != "" {
+			e.BaseVersion = correction.Latest(m.SameAs)
 		}
 	}
 	e.Versions = slicesx.SortUnique(e.Versions)
@@ -144,7 +154,7 @@ func staleSettings(points map[string]*Point) map[string]string {
 // sameNames reports whether a gateway's names for its models are unchanged.
 func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
-		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
+		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.SameAs == b.SameAs && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
 			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price)
 	})
 }
@@ -156,6 +166,9 @@ func (n *ModelNames) add(m *order.ModelNames, by string) {
 	info.Name = m.Name
 	info.Fallback = cmp.Or(info.Fallback, m.Fallback)
 	info.Base = cmp.Or(info.Base, m.Base)
+	if info.SameAs = cmp.Or(info.SameAs, m.SameAs); info.Base != "" || info.SameAs == m.Name {
+		info.SameAs = ""
+	}
 	info.Wire = cmp.Or(info.Wire, m.Wire)
 	n.sources[m.Name] = slicesx.AppendUnique(n.sources[m.Name], m.Sources...)
 	mean := func(name string, what correction.ModelName) {
@@ -230,7 +243,7 @@ func (n *ModelNames) listed(name string) (listed, derivative bool) {
 	}
 	all := n.means[name]
 	if len(all) == 0 {
-		return false, false
+		return n.sold[name], false
 	}
 	return true, n.Models[all[0].Model].Base != ""
 }
@@ -255,6 +268,9 @@ func (n *ModelNames) find(name string) (m correction.ModelName, ok bool, err err
 		if m.Version != "" {
 			m.Model = core.ModelDecidedAs(&own)
 		}
+		return m, true, nil
+	}
+	if n.sold[m.Model] {
 		return m, true, nil
 	}
 	all := n.means[m.Model]
@@ -370,7 +386,11 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 		return nil, api.BadField("fallback", strconv.Quote(cor.Fallback)+" cannot be the fallback, because this correction restricts it too. Choose another model.")
 	}
 	if base := names.fallsWith(cor); base != "" {
-		return nil, api.BadField("fallback", fmt.Sprintf("%s cannot be the fallback, because it is derived from %s and this correction restricts it too. Choose another model.", strconv.Quote(cor.Fallback), base))
+		relation := "derived from"
+		if names.Models[cor.Fallback].SameAs != "" {
+			relation = "the same model as"
+		}
+		return nil, api.BadField("fallback", fmt.Sprintf("%s cannot be the fallback, because it is %s %s and this correction restricts it too. Choose another model.", strconv.Quote(cor.Fallback), relation, base))
 	}
 	return took, nil
 }
@@ -379,7 +399,7 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 // so that the correction also affects the fallback. It returns "" if there is none, or if
 // the fallback is excepted.
 func (n *ModelNames) fallsWith(cor *correction.Correction) string {
-	base := n.Models[cor.Fallback].Base
+	base := cmp.Or(n.Models[cor.Fallback].Base, n.Models[cor.Fallback].SameAs)
 	if base == "" || len(cor.Scope.Versions) > 0 || !slices.Contains(cor.Scope.Models, base) || cor.Params.Pin != "" {
 		return "" // a derived model is not a version of its base
 	}

@@ -2,11 +2,33 @@ package fleet
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
+
+// addSoldModels makes each model that only a same_as names known to corrections, with the versions of its sellers.
+func (n *ModelNames) addSoldModels() {
+	for _, name := range slices.Sorted(maps.Keys(n.Models)) {
+		model := n.Models[name].SameAs
+		if _, hasEntry := n.Models[model]; model == "" || hasEntry {
+			continue
+		}
+		n.sold[model] = true
+		rename := func(version string) string {
+			if version == correction.Latest(name) {
+				return correction.Latest(model)
+			}
+			return version
+		}
+		for _, current := range n.known[name].Current {
+			n.know(model, rename(current), slicesx.Map(n.known[name].All, rename)...)
+		}
+	}
+}
 
 // linkSameModels links the entries that are the same model, and shows the result in the list of models.
 func (n *ModelNames) linkSameModels() {

@@ -43,7 +43,7 @@ func (r *report) listAvailableKinds(m *plan.Model) (kinds []string) {
 	gateways := slicesx.Filter(r.seen.Gateways, func(g plan.Gateway) bool { return slices.ContainsFunc(g.Models, m.Called) })
 	for _, info := range correction.Catalogue() {
 		lacks := func(g plan.Gateway) bool {
-			return !slices.ContainsFunc(g.Features, func(feature string) bool { return strings.HasPrefix(feature+".", string(info.Kind)+".") })
+			return g.Limits != "" || !slices.ContainsFunc(g.Features, func(feature string) bool { return strings.HasPrefix(feature+".", string(info.Kind)+".") })
 		}
 		if len(gateways) > 0 && !slices.ContainsFunc(gateways, lacks) {
 			kinds = append(kinds, nameKind(string(info.Kind)))
@@ -58,6 +58,11 @@ func (r *report) addModels() {
 	for i := range r.plan.Models {
 		m := &r.plan.Models[i]
 		s.addRow(m.Name, m.Owner, formatList(m.Surfaces), cmp.Or(m.Fallback, "None"), formatList(r.listAvailableKinds(m)))
+	}
+	for _, g := range r.seen.Gateways {
+		if g.Limits != "" {
+			s.Text = append(s.Text, "Gateway "+g.Limits+" No kind of correction counts as available for its models.")
+		}
 	}
 	r.add(s, "No model is covered by a plan.")
 }

@@ -57,8 +57,12 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	o.Waivers = activeWaivers(c.State, o.At)
 	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
 		p := c.fleet.Points[name]
-		o.Gateways = append(o.Gateways, plan.Gateway{Name: name, State: p.State(now, c.State.Revision), Revision: p.Revision,
-			Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)})
+		g := plan.Gateway{Name: name, State: p.State(now, c.State.Revision), Revision: p.Revision,
+			Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
+		if can := c.fleet.Abilities(p); can.Limited() {
+			g.Limits, g.FindGap = can.DescribeLimits(), func(cor *correction.Correction) string { return can.FindGap(cor).Text }
+		}
+		o.Gateways = append(o.Gateways, g)
 	}
 	for _, class := range slices.Sorted(maps.Keys(c.State.Effects)) {
 		if v := fleet.ViewMeasured(c.State.Effects[class]); v != nil && strings.Contains(class, ".") {

@@ -115,7 +115,7 @@ func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 			for _, p := range b.Points {
 				x.Cut += p.Cut
 			}
-			x.Corrections = b.Corrections
+			x.Corrections, x.Gaps = b.Corrections, api.Effect{Points: b.Points}.Gaps()
 			return err
 		}
 		var b struct {

@@ -159,7 +159,7 @@ func (c *Service) versions(r *recovery.Record, models []string) string {
 	served := map[string]bool{}
 	for _, p := range c.fleet.Ordered() {
 		for _, m := range p.Names() {
-			if m.Current != "" && p.KnowsStages() && overlap(models, []string{m.Name, m.Base}) {
+			if m.Current != "" && p.KnowsStages() && overlap(models, []string{m.Name, m.Base, m.SameAs}) {
 				served[m.Current] = true
 			}
 		}

@@ -55,6 +55,8 @@ type Measure struct {
 	Verified jsontext.Value       `json:"verified,omitempty"` // the verdicts of probes, as the API has them
 
 	Fallbacks []string `json:"fallbacks,omitempty"` // models that may answer the calls which it refuses
+
+	PastGaps []effect.PastGap `json:"past_gaps,omitempty"` // what gateways could not enforce earlier; Effect has the present gaps
 }
 
 // Change is one step in the history of a correction. It leaves out the operator and the reason, because a

@@ -27,6 +27,7 @@ func (s *Statement) shortfalls() []string {
 		if m.stands() {
 			out = append(out, m.unproven()...)
 		}
+		out = append(out, m.listPastGaps(&s.Order)...)
 		out = append(out, m.differences(&s.Order)...)
 	}
 	return append(out, s.Feasibility.Gaps...)
@@ -101,7 +102,9 @@ func (m *Measure) unproven() (out []string) {
 		out = append(out, "no known gateway enforces correction "+m.ID)
 	}
 	for _, p := range m.Effect.Points {
-		if p.State != "synced" {
+		if p.State == "limited" {
+			out = append(out, "correction "+m.ID+" is not fully enforced: "+strings.TrimSuffix(p.Gap, "."))
+		} else if p.State != "synced" {
 			out = append(out, fmt.Sprintf("gateway %s has not confirmed that it enforces correction %s (%s)", p.Name, m.ID, p.State))
 		}
 	}
@@ -111,6 +114,21 @@ func (m *Measure) unproven() (out []string) {
 		out = append(out, "no probe (test request) has verified correction "+m.ID)
 	default:
 		out = append(out, "the result of the probes (test requests) for correction "+m.ID+" is "+v.State)
+	}
+	return out
+}
+
+// listPastGaps lists the times since the order's deadline at which a gateway could not fully enforce a correction.
+func (m *Measure) listPastGaps(o *Recorded) (out []string) {
+	for _, gap := range m.PastGaps {
+		if _, matters := gap.Intersect(effect.Period{From: o.Deadline, Until: o.Until}); !matters {
+			continue
+		}
+		when := "at " + stamp(gap.From)
+		if !gap.Until.IsZero() {
+			when = "from " + stamp(gap.From) + " to " + stamp(gap.Until)
+		}
+		out = append(out, "correction "+m.ID+" was not fully enforced "+when+", when the following applied: "+strings.TrimSuffix(gap.Text, "."))
 	}
 	return out
 }

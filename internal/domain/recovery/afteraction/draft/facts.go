@@ -61,6 +61,7 @@ type Entry struct {
 	Verdict     string                 // of probes, if it is one
 	Corrections []string               // that the verdict or the effect is about
 	Cut         int                    // running requests that the effect ended
+	Gaps        []string               // what gateways could not enforce, if it is an effect
 	Applied     *correction.Correction // that it created
 	Graded      *incident.Graded       // if it opened an incident, or set its severity or harm
 	Restoration string                 // the id, if it is about one

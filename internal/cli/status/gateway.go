@@ -1,0 +1,129 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+func (c *command) showGatewayCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "show NAME", Short: "Show a gateway and what it can enforce", Args: term.Exactly(1),
+		Long:    "Show a gateway's mode, the capabilities of each of its endpoints, and its last conformance check, probe\nand halt drill.",
+		Example: "  andon gateways gw-1",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			var list api.PointList
+			if err := cl.Do(cmd.Context(), http.MethodGet, "/points", nil, nil, &list); err != nil {
+				return err
+			}
+			p := slicesx.FindPointer(list.Points, func(p *api.Point) bool { return p.Name == args[0] })
+			if p == nil {
+				return &term.Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the gateways has the ID or name %q.", args[0]), Hint: "andon gateways list"}
+			}
+			if c.Output == "json" {
+				return c.JSON(p)
+			}
+			c.printGateway(cmd.Context(), cl, p, list.Revision)
+			return nil
+		},
+	}
+}
+
+func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Point, latest uint64) {
+	var rows [][]string
+	add := func(label, value string) {
+		if value != "" {
+			rows = append(rows, []string{label, term.Tidy(value)})
+		}
+	}
+	add("Name", p.Name)
+	add("State", fmt.Sprintf("%s, policy revision %d of %d", p.State, p.Revision, latest))
+	add("Error", p.Error)
+	add("Mode", cmp.Or(p.Mode, order.ModeEnforce))
+	for _, e := range p.Endpoints {
+		can := strings.Join(slicesx.Map(e.Capabilities, func(c order.Capability) string { return string(c) }), ", ")
+		if e.Precheck {
+			e.Type += " (precheck)"
+		}
+		add("Endpoint", e.Type+": "+cmp.Or(can, "no capabilities"))
+	}
+	add("Limitation", p.Limits)
+	check := "None"
+	if p.Check != nil {
+		check = fmt.Sprintf("Level %d of 3 through %s, %s", p.Check.Level, p.Check.URL, term.Until(p.Check.At, c.Now()))
+	}
+	add("Last check", check)
+	add("Last probe", c.describeLastProbe(ctx, cl, p.Name))
+	add("Last halt drill", c.describeLastHaltDrill(ctx, cl, p.Name))
+	add("Models", strings.Join(p.Models, ", "))
+	add("Substitutes", strings.Join(p.StandIns, ", "))
+	add("Emergency orders", strings.Join(p.Emergencies, ", "))
+	add("Running requests", words.Number(p.Live))
+	if !p.LastSeen.IsZero() {
+		add("Last seen", term.Until(p.LastSeen, c.Now()))
+		add("Lease ends", term.Until(p.Lease, c.Now()))
+	}
+	add("Credential", p.Credential)
+	add("Version", p.Version)
+	term.Table(c.Stdout, rows)
+}
+
+// describeLastProbe returns the result of the newest probe of an active correction at a gateway.
+func (c *command) describeLastProbe(ctx context.Context, cl *term.Client, gateway string) string {
+	list, err := cl.Corrections(ctx, false, "")
+	if err != nil {
+		return "Unknown: " + err.Error()
+	}
+	text, newest := "None for the active corrections", time.Time{}
+	for i := range list.Corrections {
+		v := &list.Corrections[i]
+		for _, p := range cmp.Or(v.Verified, &api.Verified{}).Points {
+			if p.Name == gateway && !p.At.Before(newest) {
+				if text, newest = v.ID+" "+term.Verdict(p.State), p.At; !p.At.IsZero() {
+					text += ", " + term.Until(p.At, c.Now())
+				}
+			}
+		}
+	}
+	return text
+}
+
+// describeLastHaltDrill returns how a gateway did in the newest halt drill.
+func (c *command) describeLastHaltDrill(ctx context.Context, cl *term.Client, gateway string) string {
+	var list api.DrillList
+	var d api.Drill
+	err := cl.Do(ctx, http.MethodGet, "/drills?what=halt&limit=1", nil, nil, &list)
+	if err == nil && len(list.Drills) > 0 {
+		err = cl.Do(ctx, http.MethodGet, "/drills/"+url.PathEscape(list.Drills[0].ID), nil, nil, &d)
+	}
+	switch at := slices.IndexFunc(d.Gateways, func(g api.DrillGateway) bool { return g.Name == gateway }); {
+	case err != nil:
+		return "Unknown: " + err.Error()
+	case d.ID == "":
+		return "None"
+	case at < 0:
+		return d.ID + " has no result for this gateway"
+	case d.Gateways[at].HaltMS == nil:
+		return words.Join(": ", d.ID+" did not halt all test traffic", d.Gateways[at].Problem)
+	default:
+		took := time.Duration(*d.Gateways[at].HaltMS * float64(time.Millisecond))
+		return d.ID + " halted the test traffic within " + term.Span(took) + ", " + term.Until(d.StartedAt, c.Now())
+	}
+}

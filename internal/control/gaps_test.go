@@ -1,0 +1,167 @@
+package control
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/ledger"
+	"andon/order"
+)
+
+const (
+	stopBigAtOnce = `{"kind":"stop","scope":{"models":["big"]},"params":{"level":3},"fallback":"none","reason":"r"}`
+	guardrailGap  = "gw-2 refuses new requests, but its LiteLLM guardrail cannot end running streams."
+)
+
+var onlyGuardrail = order.Endpoint{Type: order.EndpointGuardrail, Capabilities: []order.Capability{order.CanRefuse}}
+
+func newLongLeaseWorld(t *testing.T) *world {
+	return newWorld(t, func(c *core.Config) { c.Lease, c.Models = time.Minute, nil })
+}
+
+// beatAs sends the heartbeat of a gateway that serves the model big in a mode and with these endpoints.
+func (g *gate) beatAs(mode string, endpoints ...order.Endpoint) {
+	g.w.t.Helper()
+	g.mu.Lock()
+	b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head,
+		Models: []string{"big"}, Names: []order.ModelNames{{Name: "big"}}, Mode: mode, Endpoints: endpoints}
+	g.mu.Unlock()
+	g.beatWith(b.Withhold())
+}
+
+// awaitMeasured returns a correction once the ledger has the measurement of its last change.
+func (w *world) awaitMeasured(id string) (v api.Correction) {
+	w.t.Helper()
+	w.eventually(func() bool {
+		w.c.RLock()
+		defer w.c.RUnlock()
+		return w.c.State.Correction(id).Measured != nil
+	})
+	w.ok(200, "GET", "/corrections/"+id, "", &v)
+	return v
+}
+
+func TestGaps_AGuardrailIsLimitedForAHardStop(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	w.gate("gw-1", true).beatAs("") // An older gateway reports neither.
+	w.gate("gw-2", true).beatAs(order.ModeEnforce, onlyGuardrail)
+
+	var created api.Correction
+	w.ok(201, "POST", "/corrections", stopBigAtOnce, &created)
+	if !slices.ContainsFunc(created.Warnings, func(w api.Warning) bool { return w.Code == "not_enforced" && w.Detail == guardrailGap }) {
+		t.Errorf("warnings: %+v", created.Warnings)
+	}
+	v := w.awaitMeasured("c-1")
+	if p := v.Effect.Points[1]; v.Effect.Enforcing != 1 || v.Effect.Limited != 1 || v.TimeToFirstEffect() != nil || v.TimeToEffect != nil ||
+		p.State != "limited" || !p.EnforcingAt.IsZero() || p.Gap != guardrailGap || !slices.Equal(p.Missing, []order.Capability{order.CanEndStreams}) {
+		t.Errorf("%+v", v.Effect)
+	}
+	var list api.CorrectionList
+	if w.ok(200, "GET", "/corrections?brief=true", "", &list); list.Corrections[0].Effect.Limited != 1 || list.Corrections[0].Effect.Enforcing != 1 {
+		t.Errorf("in the list: %+v", list.Corrections[0].Effect)
+	}
+	var gateways api.PointList
+	w.ok(200, "GET", "/points", "", &gateways)
+	if old := gateways.Points[0]; old.Mode != order.ModeEnforce || old.Limits != "" || len(old.Endpoints[0].Capabilities) != 5 || gateways.Points[1].Limits == "" {
+		t.Errorf("%+v", gateways.Points)
+	}
+
+	w.restart() // The gap is known before the next heartbeat.
+	if w.ok(200, "GET", "/corrections/c-1", "", &v); !slices.Equal(v.Effect.Gaps(), []string{guardrailGap}) || v.TimeToEffect != nil {
+		t.Errorf("after a restart: %+v", v.Effect)
+	}
+}
+
+func TestGaps_AGuardrailFullyEnforcesWhatItCan(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	w.gate("gw-2", true).beatAs(order.ModeEnforce, onlyGuardrail)
+	w.ok(201, "POST", "/corrections", strings.Replace(stopBigAtOnce, `"level":3`, `"level":1`, 1), nil)
+	if v := w.awaitMeasured("c-1"); v.Effect.Enforcing != 1 || v.Effect.Limited != 0 || v.TimeToEffect == nil {
+		t.Errorf("%+v", v.Effect)
+	}
+}
+
+func TestGaps_ObserveModeIsRecordedAndStaysInTheHistory(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	g := w.gate("gw-1", true)
+	awaitModeChanges := func(n int) {
+		w.eventually(func() bool { return len(w.entriesOf("point.mode_changed")) == n })
+	}
+	g.beatAs(order.ModeObserve, order.Endpoint{Type: order.EndpointProxy})
+	awaitModeChanges(1)
+	w.ok(201, "POST", "/corrections", stopBigAtOnce, nil)
+	v := w.awaitMeasured("c-1")
+	if v.Effect.Enforcing != 0 || v.Effect.Limited != 1 || v.Verified != nil && v.Verified.State != "unknown" {
+		t.Errorf("%+v, %+v", v.Effect, v.Verified)
+	}
+
+	g.beatAs(order.ModeEnforce)
+	awaitModeChanges(2)
+	if w.ok(200, "GET", "/corrections/c-1", "", &v); v.Effect.Enforcing != 1 || v.Effect.Limited != 0 {
+		t.Errorf("%+v", v.Effect)
+	}
+	w.restart()
+	var changes []ledger.Entry
+	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
+		if e.Type == "point.mode_changed" {
+			changes = append(changes, e)
+		}
+		return nil
+	}))
+	w.c.RLock()
+	defer w.c.RUnlock()
+	for _, e := range changes {
+		if alerts := w.c.State.Alerts(e); len(alerts) != 1 || alerts[0].Event != state.AlertGateway {
+			t.Errorf("alerts for %s: %+v", e.Body, alerts)
+		}
+	}
+	r := w.c.State.Correction("c-1")
+	if past := w.c.fleet.PastGaps(r, core.Periods(w.c.State, r)("").Periods); len(past) != 1 || past[0].Until.IsZero() || !strings.Contains(past[0].Text, "observe mode") {
+		t.Errorf("%+v", past)
+	}
+}
+
+func TestSameAs_CorrectionsCoverTheSellersOfAModel(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	w.gate("gw-1", true).beatNames(order.ModelNames{Name: "big"}, order.ModelNames{Name: "big-aws", SameAs: "big", Current: "big-20260101"},
+		order.ModelNames{Name: "big-vertex", SameAs: "big"}, order.ModelNames{Name: "helpdesk", SameAs: "other"})
+	stop := func(model string) (refused []string, warnings string) {
+		var v api.Correction
+		w.ok(201, "POST", "/corrections", strings.Replace(stopBigAtOnce, "big", model, 1), &v)
+		for _, i := range v.Instead {
+			refused = append(refused, i.Model)
+		}
+		for _, warning := range v.Warnings {
+			if warning.Code == "same_model" {
+				warnings += warning.Detail
+			}
+		}
+		return refused, warnings
+	}
+	var models api.ModelList
+	if w.ok(200, "GET", "/models", "", &models); len(models.Models) != 4 || models.Models[1].SameAs != "big" {
+		t.Errorf("%+v", models.Models)
+	}
+	w.bad(422, "invalid_field", "POST", "/corrections", strings.Replace(stopBigAtOnce, "none", "big-aws", 1))
+	if refused, warning := stop("big-aws"); !slices.Equal(refused, []string{"big-aws"}) || !strings.Contains(warning, "served as big, big-vertex,") {
+		t.Errorf("one seller: %v, %q", refused, warning)
+	}
+	if _, warning := stop("big-vertex"); !strings.Contains(warning, "served as big, which") {
+		t.Errorf("a stopped seller is not served: %q", warning)
+	}
+	if refused, warning := stop("big"); !slices.Equal(refused, []string{"big", "big-aws", "big-vertex"}) || warning != "" {
+		t.Errorf("the model: %v, %q", refused, warning)
+	}
+	if refused, _ := stop("other"); !slices.Equal(refused, []string{"helpdesk"}) {
+		t.Errorf("a model without an entry: %v", refused)
+	}
+}

@@ -1,0 +1,29 @@
+package legalorder
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/internal/domain/effect"
+)
+
+func TestShortfalls_ListGapsSinceTheDeadline(t *testing.T) {
+	t.Parallel()
+	at := func(hour int) time.Time { return time.Date(2026, 1, 1, hour, 0, 0, 0, time.UTC) }
+	s := Statement{At: at(9), Measures: []Measure{{ID: "c-1", Status: api.CorrectionStatus{Phase: api.PhaseEnforced},
+		Effect: api.Effect{Desired: 1, Limited: 1, Points: []api.PointEffect{{Name: "gw-1", State: "limited", Gap: "present gap."}}},
+		PastGaps: []effect.PastGap{
+			{Period: effect.Period{From: at(1), Until: at(2)}, Text: "early gap."},
+			{Period: effect.Period{From: at(3), Until: at(5)}, Text: "late gap."},
+		}}}}
+	s.Order.Deadline = at(4)
+	all := s.shortfalls()
+	for gap, want := range map[string]bool{"present gap": true, "early gap": false, "late gap": true} {
+		if slices.ContainsFunc(all, func(text string) bool { return strings.Contains(text, gap) }) != want {
+			t.Errorf("%s: %q", gap, all)
+		}
+	}
+}
