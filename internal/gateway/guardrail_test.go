@@ -3,6 +3,7 @@ package gateway
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/settings"
+	"andon/internal/gateway/upstream"
 )
 
 // guardrailGateway is a gateway that is asked as LiteLLM would ask it.
@@ -192,4 +194,20 @@ func TestGuardrail_BadInput(t *testing.T) {
 		t.Errorf("without guardrail.key: got %d %s", a.status, a.body)
 	}
 	startGuardrail(t, func(c *Config) { c.Bus = nil }).expect("not ready", good)
+}
+
+func TestGuardrail_ProbesNeedNoUpstream(t *testing.T) {
+	t.Parallel()
+	g := newPlane(t).start(startSim(t), func(c *Config) {
+		c.Guardrail.Key, c.Upstreams, c.Models = "key", nil, []settings.Model{{Name: "sim-large"}, {Name: "sim-small"}}
+	})
+	sandbox, err := g.probes.sandbox("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, chatPath, strings.NewReader(chat("sim-large", "hello")))
+	r.Header.Set("Content-Type", "application/json")
+	if sandbox.handle(w, r, upstream.HTTP{}, nil); w.Code != http.StatusOK {
+		t.Errorf("status %d: %s", w.Code, w.Body)
+	}
 }

@@ -94,8 +94,15 @@ func (p *probes) simulate(s *Gateway, k *catalog) error {
 		cfg.Upstreams = append(cfg.Upstreams, settings.Upstream{Name: u.Name, Wire: u.Wire, Server: u.ServerName(), BaseURL: address, Key: "simulated", Account: account,
 			Project: u.Project, Location: u.Location}) // without Auth, so that a probe never fetches cloud credentials
 	}
+	// Envoy or LiteLLM sends the requests for a model without an upstream. No configured upstream can have this name.
+	elsewhere := settings.Upstream{Name: "(elsewhere)", Wire: "all", BaseURL: probing.ProviderURL + ":1023", Key: "simulated", Account: "refuse"}
 	for i, m := range cfg.Models {
-		if m.UpstreamModel == "" && k.endpoints[m.Upstream].azure { // see newModel
+		if m.Upstream == "" {
+			cfg.Models[i].Upstream = elsewhere.Name
+			if !slices.ContainsFunc(cfg.Upstreams, func(u settings.Upstream) bool { return u.Name == elsewhere.Name }) {
+				cfg.Upstreams = append(cfg.Upstreams, elsewhere)
+			}
+		} else if m.UpstreamModel == "" && k.endpoints[m.Upstream].azure { // see newModel
 			cfg.Models[i].UpstreamModel = m.Name
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 )
 
 // skipUninspected removes the clamps and limits from a verdict that depend on a request's parameters or usage.
@@ -11,7 +12,7 @@ import (
 func skipUninspected(v *correction.Verdict) {
 	needsInspection := func(r *correction.Rule) bool {
 		c := r.Correction
-		return len(c.Params.Clamp) > 0 || c.Kind == correction.Rate && c.Params.Metric != "requests"
+		return (len(c.Params.Clamp) > 0 || c.Kind == correction.Rate) && effect.NeedsInspection(c)
 	}
 	v.Clamps, v.Sessions = v.Clamps[:0], v.Sessions[:0]
 	v.Limits, v.Shadow = slices.DeleteFunc(v.Limits, needsInspection), slices.DeleteFunc(v.Shadow, needsInspection)

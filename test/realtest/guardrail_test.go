@@ -90,12 +90,12 @@ func TestLiteLLM_Guardrail(t *testing.T) {
 		llm.expect(t, "acme", "third", http.StatusOK, "choices")
 	})
 	t.Run("filters block prompts and responses", func(t *testing.T) {
-		id := a.correct(t, "filter", "--direction", "input", "--phrase", "tangerine", "model=sim-large")
+		id := a.correct(t, "filter", "--direction", "input", "--pattern", "tangerine", "model=sim-large")
 		llm.expect(t, "acme", "one tangerine", http.StatusBadRequest, id)
 		a.lift(t, id)
-		id = a.correctPartly(t, "filter", "--direction", "output", "--phrase", "tangerine", "model=sim-large")
-		llm.expect(t, "acme", "sim: text=tangerine", http.StatusBadRequest, id)
-		llm.expect(t, "acme", "sim: text=apple", http.StatusOK, "apple")
+		id = a.correctPartly(t, "filter", "--direction", "output", "--pattern", "tangerine", "model=sim-large")
+		llm.expect(t, "acme", `sim: text="tangerine"`, http.StatusBadRequest, id)
+		llm.expect(t, "acme", `sim: text="apple"`, http.StatusOK, "apple")
 		a.lift(t, id)
 	})
 	t.Run("a stop refuses cached requests and ends a stream that has events", func(t *testing.T) {
@@ -151,9 +151,8 @@ func TestLiteLLM_Trial(t *testing.T) {
 	for range 3 {
 		llm.expect(t, "acme", "hello", http.StatusOK, "choices")
 	}
-	name := runJSON[struct{ Items []struct{ Name string } }](t, a, "gateways").Items[0].Name
 	eventually(t, "the report has the three requests", func() error {
-		if got := runJSON[order.Report](t, a, "gateways", "report", name); len(got.Corrections) != 1 || got.Corrections[0] != (order.CorrectionRequests{ID: id, Requests: 3}) {
+		if got := runJSON[order.Report](t, a, "gateways", "report", "gw-1"); len(got.Corrections) != 1 || got.Corrections[0] != (order.CorrectionRequests{ID: id, Requests: 3}) {
 			return fmt.Errorf("it is %+v", got)
 		}
 		return nil

@@ -134,7 +134,7 @@ func describeLack(e order.Endpoint, lacks []order.Capability) string {
 // ListNeeds returns the capabilities without which a correction is not fully enforced.
 func ListNeeds(c *correction.Correction) []order.Capability {
 	needs := []order.Capability{order.CanRefuse}
-	if needsInspection(c) {
+	if NeedsInspection(c) {
 		needs = append(needs, order.CanInspect)
 	}
 	if c.Mode != correction.Shadow && affectsRunning(c) {
@@ -147,8 +147,8 @@ func ListNeeds(c *correction.Correction) []order.Capability {
 const inspectedDims = correction.DimTiers | correction.DimIPs | correction.DimCountries | correction.DimAttributes |
 	correction.DimUseCases | correction.DimSessions
 
-// needsInspection reports whether a correction depends on more than a request's model, caller, text and tools.
-func needsInspection(c *correction.Correction) bool {
+// NeedsInspection reports whether a correction depends on more than a request's model, caller, text and tools.
+func NeedsInspection(c *correction.Correction) bool {
 	if c.Scope.Has(inspectedDims) || correction.WhenAsks(c.Scope.When, "requests") {
 		return true
 	}
