@@ -35,9 +35,10 @@ var elsewhere = map[string]string{
 	"auth step-up": "a login",
 	"gateways signing-keys rotate --to agent": "an SSH agent",
 	"gateways signing-keys rotate --to pkcs1": "a PKCS#11 module",
-	"plan drills restore --config /etc/":      "the package",
-	"serve control --config andon.yaml":       "an address for the bus",
-	"serve gateway --config andon.yaml":       "a provider, and a join token",
+	"gateways check":                     "another gateway",
+	"plan drills restore --config /etc/": "the package",
+	"serve control --config andon.yaml":  "an address for the bus",
+	"serve gateway --config andon.yaml":  "a provider, and a join token",
 }
 
 // needsSetup matches the errors of commands that need recorded requests or a plan, which this installation lacks.
