@@ -21,6 +21,7 @@ func TestProbes_CoverBothClouds(t *testing.T) {
 			{Name: "claude-x-aws", Upstream: "aws", UpstreamModel: "eu.anthropic.claude-x-20260101-v1:0",
 				Versions: []settings.Version{{Version: "claude-x-20250101", UpstreamModel: "eu.anthropic.claude-x-20250101-v1:0"}}},
 			{Name: "helpdesk", Upstream: "google", UpstreamModel: "claude-x@20260101"},
+			{Name: "tuned", Upstream: "aws", Base: "claude-x-aws", UpstreamModel: "arn:aws:bedrock:eu-central-1:123456789012:provisioned-model/abc"},
 			{Name: "gemini-x", Upstream: "google"},
 			{Name: "nova-x", Upstream: "aws", UpstreamModel: "amazon.nova-x-v1:0"},
 		}
@@ -33,6 +34,10 @@ func TestProbes_CoverBothClouds(t *testing.T) {
 	for _, tc := range []struct{ action, scope, wires string }{
 		{stop, claude, "bedrock vertex"},
 		{stop, `{"models":["claude-x-aws"]}`, "bedrock"},
+		{stop, `{"models":["helpdesk"]}`, "vertex"},
+		{stop, `{"models":["tuned"]}`, "bedrock"},
+		{stop, `{"models":["claude-x"],"versions":["claude-x-20250101"]}`, "bedrock"},
+		{can + `{"disable":["streaming"]}`, claude, "bedrock vertex"},
 		{stop, `{"models":["gemini-x"]}`, "vertex"},
 		{stop, `{"models":["nova-x"]}`, "bedrock"},
 		{`"kind":"rate","params":{"metric":"output_tokens","limit":50,"window":"1h"}`, claude, "bedrock vertex"},

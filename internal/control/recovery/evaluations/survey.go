@@ -83,17 +83,16 @@ func (c *Service) policyNow() (*correction.Policy, error) {
 type survey struct {
 	setup  api.EvaluationSetup
 	model  order.ModelNames
-	keep   map[string]bool // the fix's corrections that are in force, and whether each is a filter
+	base   order.ModelNames // of a fine-tune
+	keep   map[string]bool  // the fix's corrections that are in force, and whether each is a filter
 	policy *correction.Policy
 	now    correction.Span
 }
 
 // decide decides a request of order.EvalOrg for a version of the case's model.
 func (w *survey) decide(q correction.Request, version, surface string) (v correction.Verdict) {
-	q.Org, q.Surface, q.Model, q.Version = order.EvalOrg, surface, cmp.Or(w.model.Base, w.model.Name), version
-	if w.model.Base != "" {
-		q.Derivative = w.model.Name
-	}
+	q.Org, q.Surface = order.EvalOrg, surface
+	probe.DescribeModel(&q, []order.ModelNames{w.base}, &w.model, version)
 	w.policy.Decide(&q, w.now, &v)
 	return v
 }
@@ -104,6 +103,7 @@ func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
 	if w.model, err = c.served(k.Model); err != nil {
 		return nil, err
 	}
+	w.base, _ = c.served(w.model.Base) // Only its same_as matters, and other models have no base.
 	if w.policy, err = c.policyNow(); err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 		case p.models.Applies(&q) == effect.None:
 			p.others = append(p.others, t)
 		case c.IsSpendLimit() && t.of.Price.IsFree(): // It is always served.
-		case c.Params.Pin == "" || t.derivative == "": // a fine-tune keeps its own version
+		case c.Params.Pin == "" || !t.tuned: // a fine-tune keeps its own version
 			p.targets = append(p.targets, t)
 		}
 	}
@@ -143,7 +143,7 @@ func (p *planner) candidates(wire string) iter.Seq[subject] {
 		when += " " + except.When
 	}
 	targets := on(wire, p.targets)
-	namesVersion := func(t target) bool { return t.name != t.model }
+	namesVersion := func(t target) bool { return t.name != t.of.Name }
 	if own := slices.DeleteFunc(slices.Clone(targets), namesVersion); p.c.Params.Pin != "" && len(own) > 0 && p.isRefusedByOther(own[0]) {
 		targets = own // A request for the pinned version would be served, and prove nothing about the model's callers.
 	}

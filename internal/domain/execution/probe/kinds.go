@@ -166,8 +166,7 @@ func (s *subject) uses(f correction.Features) {
 	case f != correction.FineTuneServe:
 		s.spec.Feature = f
 	case s.derivative == "":
-		name := "ft:" + s.model + ":" + madeUp + "::0"
-		s.target = target{name, s.model, name, name, s.of}
+		s.target = newFineTune(s.of, "ft:"+s.model+":"+madeUp+"::0")
 	}
 }
 
@@ -180,8 +179,8 @@ func (p *planner) disable() (all []trial) {
 	p.alone.Each(func(r *correction.Rule) bool { rule = r; return false })
 	without := spared{says: "without the feature", change: func(s *subject) {
 		s.spec.Feature, s.spec.Tool, s.spec.Stream = 0, "", false
-		if s.derivative != "" && s.of.Base == "" {
-			s.target = target{s.of.Name, s.of.Name, "", s.of.Current, s.of}
+		if s.tuned && s.of.Base == "" {
+			s.target = newTarget(p.g.Models, s.of, s.of.Name, s.of.Current)
 		}
 	}, fits: func(m *made) bool { return m.q.Features&rule.DisabledFeatures() == 0 }}
 	for _, name := range p.c.Params.Disable[:min(len(p.c.Params.Disable), mostValues)] {

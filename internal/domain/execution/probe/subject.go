@@ -22,7 +22,33 @@ const plainText = "sim: text=ok"
 // target is a name by which a gateway's callers reach a model, and what it stands for.
 type target struct {
 	name, model, derivative, version string
+	madeOf                           string // the seller's entry from which a fine-tune was made
+	tuned                            bool
 	of                               *order.ModelNames
+}
+
+// newTarget returns a version of the entry m, which is one of models. To corrections, a fine-tune is a
+// derivative of its base, and a seller's entry is a derivative of the model that it serves.
+func newTarget(models []order.ModelNames, m *order.ModelNames, name, version string) target {
+	t := target{name: name, model: cmp.Or(m.Base, m.SameAs, m.Name), version: version, tuned: m.Base != "", of: m}
+	if t.model != m.Name {
+		t.derivative = m.Name
+	}
+	if i := slices.IndexFunc(models, func(o order.ModelNames) bool { return o.Name == m.Base && o.SameAs != "" }); i >= 0 {
+		t.model, t.madeOf = models[i].SameAs, m.Base
+	}
+	return t
+}
+
+// newFineTune returns a fine-tune of m that has no entry.
+func newFineTune(m *order.ModelNames, name string) target {
+	return target{name: name, model: m.Name, derivative: name, version: name, tuned: true, of: m}
+}
+
+// DescribeModel sets the fields of q that say which model it asks for: a version of m, which is one of models.
+func DescribeModel(q *correction.Request, models []order.ModelNames, m *order.ModelNames, version string) {
+	t := newTarget(models, m, m.Name, version)
+	t.describe(q)
 }
 
 // targets returns the models of a gateway, then their other versions, then the fine-tunes and dated
@@ -32,21 +58,24 @@ func targets(g *Gateway, s *correction.Scope) (all []target) {
 	for i := range g.Models {
 		m := &g.Models[i]
 		if m.Base != "" {
-			versions = append(versions, target{m.Name, m.Base, m.Name, m.Name, m})
+			versions = append(versions, newTarget(g.Models, m, m.Name, m.Name))
 			continue
 		}
-		all = append(all, target{m.Name, m.Name, "", m.Current, m})
+		all = append(all, newTarget(g.Models, m, m.Name, m.Current))
 		for _, name := range slices.Sorted(maps.Keys(m.Versions)) {
 			if v := m.Versions[name]; v != m.Current {
-				versions = append(versions, target{name, m.Name, "", v, m})
+				versions = append(versions, newTarget(g.Models, m, name, v))
 			}
+		}
+		if m.SameAs != "" { // Its provider has other names for snapshots and fine-tunes.
+			continue
 		}
 		for _, name := range slices.Concat(s.Models, s.Versions) {
 			n, ok := correction.FindModel(name, func(listed string) (bool, bool) { return listed == m.Name, false })
 			if ok && n.Tuned {
-				unlisted = append(unlisted, target{name, m.Name, name, name, m})
+				unlisted = append(unlisted, newFineTune(m, name))
 			} else if ok && n.Version == name && m.Versions[name] == "" && name != correction.Latest(m.Name) {
-				unlisted = append(unlisted, target{name, m.Name, "", name, m})
+				unlisted = append(unlisted, newTarget(g.Models, m, name, name))
 			}
 		}
 	}
@@ -54,8 +83,8 @@ func targets(g *Gateway, s *correction.Scope) (all []target) {
 }
 
 func (t *target) describe(q *correction.Request) {
-	q.Model, q.Derivative, q.Version = t.model, t.derivative, t.version
-	if t.derivative != "" {
+	q.Model, q.Derivative, q.Version, q.BaseVersion = t.model, t.derivative, t.version, t.madeOf
+	if t.tuned {
 		q.Features |= correction.FineTuneServe
 	} else if t.version == "" {
 		q.BaseVersion = correction.Latest(t.model)
