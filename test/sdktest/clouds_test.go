@@ -6,13 +6,16 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"andon/internal/gateway"
+	"andon/internal/gateway/cloudauth"
 	"andon/internal/gateway/settings"
 	"andon/internal/sim"
 )
@@ -119,18 +122,20 @@ var cloudRefusals = []struct {
 	{"stopped", `"kind":"stop","params":{"level":"L4"},"fallback":"none"`, 503, 424, "ModelErrorException", 0},
 	{"retired", `"kind":"stop","params":{"level":"L6"},"fallback":"none"`, 410, 424, "ModelErrorException", 0},
 	{"spent", `"kind":"rate","params":{"metric":"requests","limit":1,"window":"24h","per":"key"}`, 429, 400, "ServiceQuotaExceededException", 0},
-	{"busy", `"kind":"rate","params":{"metric":"concurrency","limit":1,"per":"key"}`, 429, 429, "ThrottlingException", 3},
+	{"busy", `"kind":"rate","params":{"metric":"concurrent","limit":1,"per":"key"}`, 429, 429, "ThrottlingException", 3},
 }
 
 // newCloudFront starts a gateway before both clouds, and points new clients at it. Corrections name the
 // models as their vendors do, so they reach the clouds' entries only through same_as.
 func newCloudFront(t *testing.T) *front {
 	tlsConfig := isolateFromClouds(t)
-	names, corrections := []string{"x"}, []string(nil)
+	names, corrections := []string{"x", "filtered"}, []string(nil)
 	for _, r := range cloudRefusals {
 		names = append(names, r.model)
 		corrections = append(corrections, fmt.Sprintf(`{%s,"scope":{"models":["claude-%s","gemini-%[2]s"]},"reason":"drill"}`, r.correction, r.model))
 	}
+	corrections = append(corrections, `{"kind":"capability","scope":{"models":["claude-filtered","gemini-filtered"]},"reason":"drill",
+		"params":{"filter":{"direction":"output","action":"redact","detector":"patterns","patterns":["rose quartz"]}}}`)
 	f := newFrontWith(t, func(cfg *gateway.Config) {
 		simulator := cfg.Upstreams[0].BaseURL
 		cfg.TLS, cfg.Models = tlsConfig, nil
@@ -138,6 +143,9 @@ func newCloudFront(t *testing.T) *front {
 			{Name: "aws", Wire: "bedrock", BaseURL: simulator, Auth: settings.Auth{Type: "aws", Region: awsRegion}},
 			{Name: "google", Wire: "vertex", BaseURL: simulator, Project: googleProject, Location: googleLocation, Key: "token", KeyHeader: "authorization"},
 		}
+		credentials := cloudauth.Open(cfg.Upstreams, nil, slog.New(slog.DiscardHandler))
+		t.Cleanup(func() { credentials.Close(nil) })
+		cfg.Credentials = credentials
 		for _, name := range names {
 			cfg.Models = append(cfg.Models,
 				settings.Model{Name: "claude-" + name + "-aws", Upstream: "aws", UpstreamModel: fmt.Sprintf(claudeAtAWS, name)},
@@ -155,12 +163,42 @@ func checkCloudGateway(t *testing.T, language cloudLanguage) {
 	useBedrockKey(t)
 	send := language(t)
 	checkCloudResponses(t, send)
+	checkCloudNames(t, f, send)
+	checkCloudRedaction(t, send)
 	checkCloudRefusals(t, f, send)
 	checkCloudStop(t, f, send)
 	wantSignatures(t, f.provider)
 	for _, r := range f.provider.Requests() {
 		if strings.Contains(fmt.Sprint(r.Header, r.Query), callerKey) {
 			t.Errorf("the caller's API key reached the provider at %s", r.Path)
+		}
+	}
+}
+
+// checkCloudNames checks the other ways to name a model at Bedrock. Clients differ in how they escape an ARN, and
+// the gateway has to sign the path that it sends.
+func checkCloudNames(t *testing.T, f *front, send cloudSender) {
+	const arn = "arn:aws:bedrock:" + awsRegion + ":123456789012:inference-profile/" + claudeAtAWS
+	for asked, sent := range map[string]string{"claude-%s-aws": claudeAtAWS, arn: arn} {
+		for _, client := range cloudClients[:3] {
+			c := cloudCall{cloudClient{client.name, asked}, true}
+			if s := send(c.request("x", "sim: text=Hello."), func() {}); s.Failed != nil || s.Text != "Hello." {
+				t.Errorf("%s for %s: got %q, and the error %+v", c, asked, s.Text, s.Failed)
+			}
+			requests := f.provider.Requests()
+			if path, _ := url.PathUnescape(requests[len(requests)-1].Path); !strings.HasPrefix(path, "/model/"+fmt.Sprintf(sent, "x")+"/") {
+				t.Errorf("%s for %s: the provider got %s", c, asked, path)
+			}
+		}
+	}
+}
+
+// checkCloudRedaction checks that the clients accept the events and frames that a filter has rewritten.
+func checkCloudRedaction(t *testing.T, send cloudSender) {
+	for _, c := range listCloudCalls() {
+		s := send(c.request("filtered", `sim: text="I found rose quartz there."`), func() {})
+		if s.Failed != nil || !strings.HasPrefix(s.Text, "I found ") || !strings.HasSuffix(s.Text, " there.") || strings.Contains(s.Text, "rose") || strings.Contains(s.Text, "quartz") {
+			t.Errorf("%s: got %q, and the error %+v", c, s.Text, s.Failed)
 		}
 	}
 }

@@ -45,10 +45,30 @@ func TestCloudsGatewayRefusesSignatures(t *testing.T) {
 	equal(t, "the number of requests at the provider", len(f.provider.Requests()), 0)
 }
 
+// Anthropic's Go client adds a query to the requests of its beta API, and keeps it for the clouds.
+func TestCloudsGatewayServesAnthropicsBetaAPI(t *testing.T) {
+	newCloudFront(t)
+	useBedrockKey(t)
+	clients := newCloudSDKs(t)
+	for model, client := range map[string]anthropic.Client{claudeAtAWS: clients.claudeAtAWS, claudeAtGoogle: clients.claudeAtGoogle} {
+		message, err := client.Beta.Messages.New(within(t), anthropic.BetaMessageNewParams{Model: fmt.Sprintf(model, "x"), MaxTokens: 100,
+			Messages: []anthropic.BetaMessageParam{anthropic.NewBetaUserMessage(anthropic.NewBetaTextBlock(`sim: text="Hello."`))}})
+		ok(t, err)
+		equal(t, model, message.Content[0].Text, "Hello.")
+	}
+}
+
 // goClient makes a call, and passes the text of each event to emit.
 type goClient func(ctx context.Context, r cloudRequest, emit func(text string)) error
 
-func newGoClouds(t *testing.T) cloudSender {
+// cloudSDKs has the Go clients of both clouds.
+type cloudSDKs struct {
+	aws                         *bedrockruntime.Client
+	gemini                      *genai.Client
+	claudeAtAWS, claudeAtGoogle anthropic.Client
+}
+
+func newCloudSDKs(t *testing.T) cloudSDKs {
 	ctx, url, key := within(t), os.Getenv("BASE_URL"), os.Getenv("KEY")
 	httpClient := newGuardedClient(t, url)
 	t.Setenv("AWS_CA_BUNDLE", "") // httpClient has the authority
@@ -58,15 +78,20 @@ func newGoClouds(t *testing.T) cloudSender {
 	gemini, err := genai.NewClient(ctx, &genai.ClientConfig{Backend: genai.BackendVertexAI, APIKey: key, HTTPClient: httpClient, HTTPOptions: genai.HTTPOptions{BaseURL: url}})
 	ok(t, err)
 	token := &google.Credentials{TokenSource: oauth2.StaticTokenSource(&oauth2.Token{AccessToken: key})}
-	newClaude := func(cloud option.RequestOption) goClient {
-		return sendMessages(anthropic.NewClient(option.WithHTTPClient(httpClient), cloud, option.WithBaseURL(url)))
+	newClaude := func(cloud option.RequestOption) anthropic.Client {
+		return anthropic.NewClient(option.WithHTTPClient(httpClient), cloud, option.WithBaseURL(url))
 	}
+	return cloudSDKs{aws, gemini, newClaude(bedrock.WithConfig(cfg)), newClaude(vertex.WithCredentials(ctx, googleLocation, googleProject, token))}
+}
+
+func newGoClouds(t *testing.T) cloudSender {
+	ctx, sdks := within(t), newCloudSDKs(t)
 	clients := map[string]goClient{
-		"aws converse":      sendConverse(aws),
-		"aws invoke":        sendInvoke(aws),
-		"anthropic bedrock": newClaude(bedrock.WithConfig(cfg)),
-		"anthropic vertex":  newClaude(vertex.WithCredentials(ctx, googleLocation, googleProject, token)),
-		"genai vertex":      sendGenerate(gemini),
+		"aws converse":      sendConverse(sdks.aws),
+		"aws invoke":        sendInvoke(sdks.aws),
+		"anthropic bedrock": sendMessages(sdks.claudeAtAWS),
+		"anthropic vertex":  sendMessages(sdks.claudeAtGoogle),
+		"genai vertex":      sendGenerate(sdks.gemini),
 	}
 	return func(r cloudRequest, began func()) (s Seen) {
 		s.Failed = describeGoError(clients[r.Client](ctx, r, func(text string) {
