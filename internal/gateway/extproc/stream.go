@@ -1,0 +1,265 @@
+package extproc
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
+
+	"andon/internal/gateway/upstream"
+)
+
+// Stream is one request that Envoy asks about. It is the http.ResponseWriter for the caller's response, and the
+// upstream.Transport to the provider.
+type Stream struct {
+	cfg   *Config
+	rpc   grpc.ServerStream
+	abort context.CancelFunc // makes reads and writes of rpc fail
+
+	observes      bool
+	misconfigured error
+
+	request *http.Request
+	target  string // the request's path and query, as Envoy has them
+	waiting phase  // the message about the request that Envoy waits to have answered; 0: none
+	content []byte // the request's body; in observability mode, its latest part
+	unread  []byte // the part of content that the handler has not read
+	whole   bool   // no more of the request's body will arrive
+
+	messages chan message  // nil until watch; closed when Envoy has closed the stream
+	released chan struct{} // closed when the handler has returned
+	cancel   context.CancelFunc
+	onDepart func()
+
+	response
+}
+
+var (
+	errClosed = errors.New("Envoy closed the stream")
+	errOrder  = errors.New("Envoy left out a message; the filter must send the headers and the bodies of requests and responses")
+)
+
+func newStream(cfg *Config, rpc grpc.ServerStream) *Stream {
+	s := &Stream{cfg: cfg, rpc: rpc, abort: rpc.Context().Value(abortKey{}).(context.CancelFunc), released: make(chan struct{})}
+	s.header = http.Header{}
+	return s
+}
+
+// Observes reports whether Envoy is in observability mode, in which it ignores the handler's decisions.
+func (s *Stream) Observes() bool { return s.observes }
+
+// Misconfigured returns what is wrong with Envoy's filter, or nil. The handler then has to refuse the request.
+func (s *Stream) Misconfigured() error { return s.misconfigured }
+
+// Capabilities implements upstream.Transport.
+func (s *Stream) Capabilities() upstream.Capabilities { return upstream.ExtProcCapabilities }
+
+// OnDepart sets the function that a read of the response calls if Envoy has given up the request. Envoy does not say
+// whether the caller or the provider has disconnected.
+func (s *Stream) OnDepart(f func()) { s.onDepart = f }
+
+// checkFilter returns what the first message of a stream shows to be wrong with the filter's settings.
+func checkFilter(first *message) error {
+	requestMode, responseMode := buffered, fullDuplex
+	if first.observes {
+		requestMode, responseMode = streamed, streamed
+	}
+	switch {
+	case first.phase != requestHeaders:
+		return errors.New("it does not send the request's headers. Set request_header_mode: SEND")
+	case !first.hasModes && !first.observes:
+		return errors.New("it does not report its body modes in protocol_config. Use a newer release of Envoy")
+	case first.hasModes && (first.requestMode != requestMode || first.responseMode != responseMode):
+		return fmt.Errorf("its body modes are %v for requests and %v for responses. Set request_body_mode: %v and response_body_mode: %v",
+			first.requestMode, first.responseMode, requestMode, responseMode)
+	}
+	return nil
+}
+
+// readRequest receives the request's headers.
+func (s *Stream) readRequest() (*http.Request, error) {
+	var first message
+	if err := s.rpc.RecvMsg(&first); err != nil {
+		return nil, errClosed
+	}
+	s.observes, s.misconfigured = first.observes, checkFilter(&first)
+	if first.phase != requestHeaders {
+		first.data = nil
+	}
+	header, pseudo, err := decodeHeaders(first.data)
+	if err != nil {
+		return nil, err
+	}
+	r := http.Request{Method: pseudo.method, Host: pseudo.authority, RequestURI: pseudo.path, Header: header,
+		Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Body: requestReader{s}}
+	if r.URL, err = url.ParseRequestURI(pseudo.path); err != nil {
+		r.URL = &url.URL{Path: pseudo.path} // The handler refuses it, unless it is a valid route after escaping.
+	}
+	if !first.last {
+		r.ContentLength = contentLength(header)
+	}
+	ctx := s.rpc.Context()
+	if from, ok := peer.FromContext(ctx); ok {
+		r.RemoteAddr = from.Addr.String()
+	}
+	if s.observes {
+		ctx = context.WithoutCancel(ctx) // The request may be over before the handler has read its messages.
+	}
+	ctx, s.cancel = context.WithCancel(ctx)
+	s.request, s.target, s.waiting, s.whole = r.WithContext(ctx), pseudo.path, requestHeaders, first.last
+	return s.request, nil
+}
+
+// contentLength returns the announced length of a body, or -1.
+func contentLength(h http.Header) int64 {
+	n, err := strconv.ParseUint(cmp.Or(h.Get("Content-Length"), "-"), 10, 63)
+	if err != nil {
+		return -1
+	}
+	return int64(n)
+}
+
+// requestReader reads the request's body. A request that is refused by its headers is never uploaded.
+type requestReader struct{ s *Stream }
+
+func (requestReader) Close() error { return nil }
+
+func (r requestReader) Read(p []byte) (int, error) {
+	s := r.s
+	for len(s.unread) == 0 {
+		if s.whole {
+			return 0, io.EOF
+		}
+		if err := s.receiveContent(); err != nil {
+			return 0, err
+		}
+	}
+	n := copy(p, s.unread)
+	s.unread = s.unread[n:]
+	return n, nil
+}
+
+// receiveContent answers the request's headers, and receives its body or, in observability mode, the next part of it.
+func (s *Stream) receiveContent() error {
+	if s.waiting == requestHeaders {
+		s.waiting = 0
+		if err := s.send(encodeAnswer(requestHeaders, s.removePrivateHeaders(), nil)); err != nil {
+			return err
+		}
+	}
+	var m message
+	switch err := s.rpc.RecvMsg(&m); {
+	case err != nil:
+		return errClosed
+	case m.phase == requestBody: // A buffered body is whole even without end_of_stream, because trailers may follow.
+		s.content, s.unread, s.whole, s.waiting = m.data, m.data, m.last || !s.observes, requestBody
+	case m.phase == requestTrailers && s.observes:
+		s.whole = true
+	case m.phase != 0:
+		return errOrder
+	}
+	if s.whole {
+		s.watch() // The handler may now wait, for example for a rate limit, and has to learn if the caller leaves.
+	}
+	return nil
+}
+
+func (s *Stream) removePrivateHeaders() (m mutation) {
+	for _, name := range s.cfg.PrivateHeaders(s.request) {
+		m.remove(name)
+	}
+	return m
+}
+
+// watch starts the goroutine that receives all further messages.
+func (s *Stream) watch() {
+	if s.messages != nil {
+		return
+	}
+	s.messages = make(chan message)
+	go func() {
+		defer close(s.messages)
+		for m := new(message); s.rpc.RecvMsg(m) == nil; *m = (message{}) {
+			select {
+			case s.messages <- *m:
+			case <-s.released:
+				return
+			}
+		}
+		if !s.observes {
+			s.cancel()
+		}
+	}()
+}
+
+// release frees what the stream uses. The goroutine of watch ends when gRPC closes the stream.
+func (s *Stream) release() {
+	close(s.released)
+	s.stopWriteTimer()
+	if s.cancel != nil {
+		s.cancel()
+	}
+}
+
+// RoundTrip implements upstream.Transport. It lets Envoy send the request, and can do so only once. Envoy chooses the
+// host and keeps the caller's headers, so req.Header has only the headers to set.
+func (s *Stream) RoundTrip(_ context.Context, req *upstream.Outbound) (upstream.Body, *http.Response, error) {
+	if s.misconfigured != nil || !s.whole || s.waiting == 0 {
+		return nil, nil, errors.New("Envoy is not waiting for a decision on the whole request")
+	}
+	body := &providerBody{s: s, interrupted: make(chan struct{})}
+	if err := req.Owner.Attach(body, false); err != nil {
+		return nil, nil, err
+	}
+	s.watch()
+	answer := s.encodeChanges(req)
+	s.waiting, s.content, s.unread = 0, nil, nil
+	if s.send(answer) != nil {
+		return nil, nil, s.depart()
+	}
+	resp, err := body.receiveHeaders()
+	if err != nil {
+		return nil, nil, err
+	}
+	return body, resp, nil
+}
+
+// encodeChanges returns the answer that makes Envoy send req.
+func (s *Stream) encodeChanges(req *upstream.Outbound) []byte {
+	var headers mutation
+	if s.waiting == requestHeaders { // The request has no body.
+		headers = s.removePrivateHeaders()
+	}
+	target := string(req.Path)
+	if req.Query != "" {
+		target += "?" + req.Query
+	}
+	if target != s.target {
+		headers.set(":path", target)
+	}
+	for _, f := range req.Header {
+		headers.set(f.Name, f.Value)
+	}
+	if s.waiting == requestHeaders || bytes.Equal(req.Body, s.content) {
+		return encodeAnswer(s.waiting, headers, nil)
+	}
+	headers.set("content-length", strconv.Itoa(len(req.Body)))
+	headers.remove("content-encoding") // The handler has decompressed the body.
+	return encodeAnswer(requestBody, headers, appendField(nil, 1, req.Body))
+}
+
+// depart tells the handler that Envoy has given up the request.
+func (s *Stream) depart() error {
+	if s.onDepart != nil {
+		s.onDepart()
+	}
+	return errClosed
+}
