@@ -222,7 +222,7 @@ func (a *App) explain(err error) error {
 	}
 	for _, p := range []struct{ path, addr string }{
 		{"control.listen", a.cfg.Control.Listen}, {"control.bus_listen", a.cfg.Control.BusListen}, {"control.reports.listen", a.cfg.Control.Reports.Listen},
-		{"gateway.listen", a.cfg.Gateway.Listen},
+		{"gateway.listen", a.cfg.Gateway.Listen}, {"gateway.ext_proc.listen", a.cfg.Gateway.ExtProc.Listen},
 		{"gateway.admin", a.cfg.Gateway.Admin}, {"sim.listen", a.cfg.Sim.Listen},
 	} {
 		if p.addr != "" && sameAddress(p.addr, op.Addr.String()) {

@@ -97,6 +97,14 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	if gc.AdminTLS, err = a.serverTLS("gateway.admin_tls", &c.AdminTLS, c.Admin, a.own()); err != nil {
 		return nil, err
 	}
+	if c.ExtProc.Listen != "" {
+		if gc.ExtProcTLS, err = a.serverTLS("gateway.ext_proc.tls", &c.ExtProc.TLS, c.ExtProc.Listen, a.own()); err != nil {
+			return nil, err
+		}
+	}
+	if gc.ExtProcTLS != nil {
+		credential.Older(gc.ExtProcTLS) // By default, Envoy connects with TLS 1.2.
+	}
 	if a.sim != nil {
 		gc.Simulator = a.sim.URL()
 	}

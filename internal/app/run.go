@@ -176,6 +176,9 @@ func (a *App) printControl(out io.Writer) {
 func (a *App) printGateway(out io.Writer) {
 	printRow(out, "Gateway", a.GatewayURL())
 	printRow(out, "Gateway admin", a.AdminURL())
+	if addr := a.gateway.ExtProcAddr(); addr != "" {
+		printRow(out, "Envoy ext_proc", addr)
+	}
 }
 
 // printRow prints one labeled line of the start-up banner.

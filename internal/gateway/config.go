@@ -23,10 +23,11 @@ import (
 type Config struct {
 	settings.Gateway
 
-	Data     string      // folder for everything that the gateway stores; required
-	TLS      *tls.Config // of the callers' listener; nil: plaintext
-	AdminTLS *tls.Config // of the admin listener; nil: plaintext
-	Balanced bool        // Drain assumes a load balancer, even if none has checked /readyz
+	Data       string      // folder for everything that the gateway stores; required
+	TLS        *tls.Config // of the callers' listener; nil: plaintext
+	AdminTLS   *tls.Config // of the admin listener; nil: plaintext
+	ExtProcTLS *tls.Config // of the listener for Envoy; nil: plaintext
+	Balanced   bool        // Drain assumes a load balancer, even if none has checked /readyz
 
 	Simulator string // The address of the simulated provider, which has no routes of self-hosted servers. It may be empty.
 

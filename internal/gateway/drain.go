@@ -42,6 +42,9 @@ func (g *Gateway) Drain(ctx context.Context) {
 	quiet := func() bool { return g.callers.Quiet() && g.live.len() == 0 }
 	waitUntil(ctx, delay, func() bool { return !balanced && quiet() })
 	g.callers.StopAccepting()
+	if g.envoy.server != nil {
+		g.envoy.server.StopAccepting()
+	}
 	waitUntil(ctx, total, quiet)
 
 	g.endRunningCalls()
@@ -49,6 +52,9 @@ func (g *Gateway) Drain(ctx context.Context) {
 	defer cancel()
 	waitUntil(ctx, lastWords, quiet)
 	g.callers.Shutdown(ctx) // Its only error is that ctx has ended.
+	if g.envoy.server != nil {
+		g.envoy.server.Shutdown(ctx)
+	}
 }
 
 // waitUntil returns when done reports true, the limit has passed or ctx ends.

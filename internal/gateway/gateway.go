@@ -124,6 +124,7 @@ type Gateway struct {
 
 	data, admin net.Listener
 	callers     *front.Server // serves data
+	envoy       envoyEndpoint
 	servers     []server
 	readiness   readinessChecks
 	draining    atomic.Bool // Drain has begun
@@ -203,10 +204,18 @@ func (g *Gateway) Start(ctx context.Context) error {
 		g.data.Close()
 		return fmt.Errorf("cannot start the gateway's admin listener: %w", err)
 	}
+	if err = g.listenForEnvoy(); err != nil {
+		g.data.Close()
+		g.admin.Close()
+		return err
+	}
 	g.probes.listening(g.data)
 	if err := g.background(ctx); err != nil {
 		g.data.Close()
 		g.admin.Close()
+		if g.envoy.listener != nil {
+			g.envoy.listener.Close()
+		}
 		return fmt.Errorf("cannot start the gateway: %w", err)
 	}
 	g.callers = &front.Server{Handler: g, Log: g.log, TLS: g.cfg.TLS, IdleTimeout: g.cfg.IdleTimeout,
@@ -218,6 +227,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx) // the servers end by Shutdown in Stop, not with ctx
 	g.keep(ctx, "callers' listener", func() { g.serve(g.callers, g.data) })
 	g.keep(ctx, "admin listener", func() { g.serve(admin, g.admin) }) // health, metrics, emergency orders
+	g.startEnvoyServer(ctx)
 	return nil
 }
 

@@ -157,7 +157,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	if p = x.upgrade(c); p != nil {
 		return p
 	}
-	if x.rt.Op == wire.OpListModels || x.rt.Op == wire.OpGetModel {
+	if (x.rt.Op == wire.OpListModels || x.rt.Op == wire.OpGetModel) && !(g.cfg.Observes() && x.isBehindEnvoy()) {
 		return x.list(c, rl)
 	}
 	m, p := x.receive(c, unserved)

@@ -86,10 +86,11 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 		case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Te", "Trailer", "Transfer-Encoding", "Upgrade", "Content-Length":
 			continue
 		}
-		if strings.HasPrefix(k, "Andon-") || dropped(k) || len(named) > 0 && listed(named, k) {
+		routes := !x.isBehindEnvoy() // Otherwise Envoy decides where callers may be sent, and may have added the header.
+		if strings.HasPrefix(k, "Andon-") || routes && dropped(k) || len(named) > 0 && listed(named, k) {
 			continue
 		}
-		if is, absolute := addressed(k); is {
+		if is, absolute := addressed(k); is && routes {
 			if at, ok := x.localAddress(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {
 					at = x.sealUpload(c, at)

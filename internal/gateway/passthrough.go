@@ -79,10 +79,10 @@ func (k *catalog) unconfiguredModel(name string, from *endpoint) *model {
 func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 	name, needsAccount := "", false
 	switch known := x.findModel(x.env.Model); {
-	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == "account_route",
-		p.Code == signedRequest().Code:
+	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == signedRequest().Code,
+		p.Code == "account_route" && !x.isBehindEnvoy():
 		return nil
-	case x.rt.API == "":
+	case x.rt.API == "", p.Code == "account_route":
 		needsAccount = true
 		x.noteUnknown(record.UnknownRoute, x.r.Method+" "+x.r.URL.EscapedPath())
 	case p.Code == "model_not_found" && x.env.Model != "" && (known == nil || !x.reaches(known)):
@@ -92,7 +92,9 @@ func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 		x.unknown = &unknownRequest{record.Unreadable, "(unreadable)"}
 	}
 	to := x.catalog.endpoints[x.g.cfg.Passthrough]
-	if to == nil || needsAccount && !to.passesAccount(x.g.cfg.Identity.Mode) {
+	if x.isBehindEnvoy() { // Envoy chooses the provider, and decides who may use its account.
+		to = noUpstream
+	} else if to == nil || needsAccount && !to.passesAccount(x.g.cfg.Identity.Mode) {
 		return nil
 	}
 	m := x.catalog.unconfiguredModel(name, to)

@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 )
 
@@ -29,7 +30,8 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	}
 	if step.Pin != nil {
 		if p := c.model.pinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
-			if !x.reaches(p) || !c.can.Rewrite && p.Version != c.model.Version { // The request cannot be sent to that version.
+			// The request may be unable to reach that version.
+			if !x.reaches(p) || !c.can.Rewrite && p.Version != c.model.Version || x.isBehindEnvoy() && p.Upstream != c.model.Upstream {
 				return &reason{ruleset: rl, refused: []*correction.Rule{step.Pin}}, ""
 			}
 			x.pinned = p
@@ -151,7 +153,13 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 	} else {
 		defer context.AfterFunc(x.r.Context(), c.depart)()
 	}
-	conn, resp, err := x.provider.roundTrip(x.r.Context(), rl, x.newOutbound(c, body))
+	var req *upstream.Outbound
+	if x.isBehindEnvoy() {
+		req = x.newOutboundForEnvoy(c, body)
+	} else {
+		req = x.newOutbound(c, body)
+	}
+	conn, resp, err := x.provider.roundTrip(x.r.Context(), rl, req)
 	if err != nil {
 		if errors.Is(err, errMoved) || c.state.Load() != running {
 			return false

@@ -114,11 +114,14 @@ func (r *relay) cut() bool {
 		x.head = r.stands.AppendEnd(x.head[:0], x.wr, x.rt, p)
 		x.deadline(c)
 		x.w.Write(x.head)
-		r.flusher.Flush()
+		if !x.isBehindEnvoy() { // Envoy gets the event in one message with the end of the response.
+			r.flusher.Flush()
+		}
 	}
 	conn.Close()
 	c.state.Store(done)
 	if x.head = x.wr.AppendAfterEnd(x.head[:0], x.rt, p); len(x.head) > 0 && c.can.EndStreams {
+		r.flusher.Flush()
 		time.Sleep(afterEnd)
 		x.deadline(c)
 		x.w.Write(x.head) // sent together with the end when the handler returns

@@ -48,8 +48,8 @@ func (c *Config) Check() error {
 	k := &checker{c: c}
 	k.common()
 	k.distinct("control.listen", "control.bus_listen", "control.reports.listen")
-	k.distinct("gateway.listen", "gateway.admin")
-	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls")
+	k.distinct("gateway.listen", "gateway.admin", "gateway.ext_proc.listen")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "gateway.ext_proc.tls")
 	return errors.Join(k.errs...)
 }
 
@@ -58,8 +58,8 @@ func (c *Config) CheckServe() error {
 	k := &checker{c: c}
 	k.common()
 	k.served()
-	k.distinct("control.listen", "gateway.listen", "gateway.admin", "sim.listen", "control.bus_listen", "control.reports.listen")
-	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "sim.tls")
+	k.distinct("control.listen", "gateway.listen", "gateway.admin", "gateway.ext_proc.listen", "sim.listen", "control.bus_listen", "control.reports.listen")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "gateway.ext_proc.tls", "sim.tls")
 	if c.Control.UsesPostgres() && !credential.NameValid(c.Gateway.Name) {
 		k.fail("gateway.name", "with PostgreSQL, the gateway needs a simple name that differs on each machine, such as gw-2")
 	}
@@ -96,8 +96,8 @@ func (c *Config) CheckGateway() error {
 	if len(c.Gateway.Trust) == 0 && !joins {
 		k.fail("gateway.trust", "the control plane's public key is missing. Copy the key that the control plane prints at startup, or set gateway.join to a token from andon gateways join-tokens create")
 	}
-	k.distinct("gateway.listen", "gateway.admin")
-	k.protected("gateway.tls", "gateway.admin_tls")
+	k.distinct("gateway.listen", "gateway.admin", "gateway.ext_proc.listen")
+	k.protected("gateway.tls", "gateway.admin_tls", "gateway.ext_proc.tls")
 	return errors.Join(k.errs...)
 }
 
@@ -111,6 +111,7 @@ func (k *checker) common() {
 	k.address("control.bus_listen", c.Control.BusListen, false)
 	k.address("gateway.listen", c.Gateway.Listen, true)
 	k.address("gateway.admin", c.Gateway.Admin, true)
+	k.address("gateway.ext_proc.listen", c.Gateway.ExtProc.Listen, false)
 	k.address("sim.listen", c.Sim.Listen, false)
 	k.checkStore()
 	if c.Control.Origin == "" || strings.ContainsAny(c.Control.Origin, "+ \t\r\n") {
@@ -210,6 +211,7 @@ func (k *checker) distinct(paths ...string) {
 	all := map[string]string{
 		"control.listen": k.c.Control.Listen, "control.bus_listen": k.c.Control.BusListen, "control.reports.listen": k.c.Control.Reports.Listen,
 		"gateway.listen": k.c.Gateway.Listen, "gateway.admin": k.c.Gateway.Admin, "sim.listen": k.c.Sim.Listen,
+		"gateway.ext_proc.listen": k.c.Gateway.ExtProc.Listen,
 	}
 	used := map[string]string{}
 	for _, p := range paths {

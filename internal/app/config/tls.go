@@ -23,6 +23,8 @@ func (c *Config) listener(path string) (*settings.TLS, string, string) {
 		return &c.Gateway.TLS, "gateway.listen", c.Gateway.Listen
 	case "gateway.admin_tls":
 		return &c.Gateway.AdminTLS, "gateway.admin", c.Gateway.Admin
+	case "gateway.ext_proc.tls":
+		return &c.Gateway.ExtProc.TLS, "gateway.ext_proc.listen", c.Gateway.ExtProc.Listen
 	}
 	return &c.Sim.TLS, "sim.listen", c.Sim.Listen
 }

@@ -15,6 +15,7 @@ func TestNothingIsServedInPlaintextUnlessThatIsMeant(t *testing.T) {
 		{"every interface", "control: {listen: \":7070\"}\ngateway:" + served, "control.tls: control.listen is :7070, which other machines can reach"},
 		{"a name", "gateway:\n  listen: gw.example.com:8080" + served, "gateway.tls: gateway.listen is gw.example.com:8080, which other machines can reach"},
 		{"IPv6", "gateway:\n  admin: \"[::]:8081\"" + served, "gateway.admin_tls: gateway.admin is [::]:8081, which other machines can reach"},
+		{"Envoy", "gateway:\n  ext_proc: {listen: \"0.0.0.0:8083\"}" + served, "gateway.ext_proc.tls: gateway.ext_proc.listen is 0.0.0.0:8083, which other machines can reach"},
 		{"IPv6 loopback", "gateway:\n  admin: \"[::1]:8081\"" + served, ""},
 		{"bus", "control: {bus_listen: \"0.0.0.0:4222\"}\ngateway:" + served, "control.bus_tls: control.bus_listen is 0.0.0.0:4222, which other machines can reach"},
 		{"sim", "sim: {listen: \"0.0.0.0:8082\"}\ngateway:" + served, "sim.tls: sim.listen is 0.0.0.0:8082, which other machines can reach"},

@@ -55,7 +55,7 @@ type HeaderRules struct {
 // Forwards reports whether a header of a caller's request, in canonical form, is sent to the provider.
 func (r *HeaderRules) Forwards(name string) bool {
 	switch {
-	case stays(name):
+	case IsNeverForwarded(name):
 		return false
 	case name == "Content-Type" || matchAny(r.Pass, name):
 		return true
@@ -70,7 +70,7 @@ func CheckHeaderPattern(pattern string, pass bool) error {
 	switch {
 	case !httpguts.ValidHeaderFieldName(pattern) || strings.Contains(strings.TrimSuffix(pattern, "*"), "*"):
 		return errors.New("must be the name of a header, or the beginning of a name followed by *")
-	case pass && stays(http.CanonicalHeaderKey(pattern)):
+	case pass && IsNeverForwarded(http.CanonicalHeaderKey(pattern)):
 		return errors.New(pattern + " cannot be passed on, because the gateway uses or sets this header itself")
 	}
 	return nil

@@ -29,9 +29,9 @@ func init() {
 	}
 }
 
-// stays reports whether a header of a caller's request, in canonical form, is never forwarded to
+// IsNeverForwarded reports whether a header of a caller's request, in canonical form, is kept from
 // the provider, whatever its HeaderRules say.
-func stays(name string) bool {
+func IsNeverForwarded(name string) bool {
 	return ownHeaders[name] || strings.HasPrefix(name, "Andon-") || strings.HasPrefix(name, "Sec-Websocket-")
 }
 
@@ -43,7 +43,7 @@ func CheckKeyHeader(name string) error {
 		return nil
 	case !httpguts.ValidHeaderFieldName(name):
 		return errors.New("must be the name of a header, such as api-key")
-	case stays(k) || k == "Content-Type" || k == "Cookie":
+	case IsNeverForwarded(k) || k == "Content-Type" || k == "Cookie":
 		return errors.New("must be a header that can carry an API key, such as api-key; " + strings.ToLower(name) + " is not allowed")
 	}
 	return nil

@@ -1,0 +1,123 @@
+package gateway
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/gateway/extproc"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+// envoyEndpoint answers Envoy's ext_proc filter. Envoy chooses the provider and adds its credentials, so the
+// settings of an upstream do not apply.
+type envoyEndpoint struct {
+	listener    net.Listener // nil: gateway.ext_proc is off
+	server      *extproc.Server
+	lastWarning atomic.Int64 // the Unix minute of the last warning about a wrong filter
+}
+
+// listenForEnvoy opens the address gateway.ext_proc.listen, if there is one.
+func (g *Gateway) listenForEnvoy() (err error) {
+	if g.cfg.ExtProc.Listen == "" {
+		return nil
+	}
+	if g.envoy.listener, err = net.Listen("tcp", g.cfg.ExtProc.Listen); err != nil {
+		return fmt.Errorf("cannot start the gateway's listener for Envoy: %w", err)
+	}
+	return nil
+}
+
+// startEnvoyServer serves that address until Stop.
+func (g *Gateway) startEnvoyServer(ctx context.Context) {
+	e := &g.envoy
+	if e.listener == nil {
+		return
+	}
+	e.server = extproc.NewServer(extproc.Config{Serve: g.serveEnvoy, PrivateHeaders: g.findPrivateHeaders,
+		MaxBody: int(g.cfg.MaxBody), TLS: g.cfg.ExtProcTLS, Log: g.log})
+	g.servers = append(g.servers, e.server)
+	g.keep(ctx, "listener for Envoy", func() { g.serve(e.server, e.listener) })
+}
+
+// ExtProcAddr is the address of the listener for Envoy, once started. It is empty if there is none.
+func (g *Gateway) ExtProcAddr() string {
+	if g.envoy.listener == nil {
+		return ""
+	}
+	return g.envoy.listener.Addr().String()
+}
+
+// serveEnvoy serves one request that Envoy asks about.
+func (g *Gateway) serveEnvoy(s *extproc.Stream, r *http.Request) {
+	g.agent.NoteEnvoyMode(s.Observes())
+	if err := s.Misconfigured(); err != nil {
+		g.refuseFilter(s, r, err)
+	} else if r.Header["Origin"] == nil || g.cfg.Observes() || !g.serveCORS(s, r) {
+		g.handle(s, r, s, nil)
+	}
+}
+
+// refuseFilter refuses a request from a filter with which the gateway could not enforce corrections.
+func (g *Gateway) refuseFilter(s *extproc.Stream, r *http.Request, wrong error) {
+	detail := "Envoy's ext_proc filter is configured wrongly for Andon, because " + wrong.Error() + "."
+	if minute := time.Now().Unix() / 60; g.envoy.lastWarning.Swap(minute) != minute {
+		g.log.Warn(detail, "envoy", peer(r).String())
+	}
+	x := g.beginExchange(s, r, s.Capabilities())
+	defer x.end()
+	x.wr = wires.Guess(r.URL.EscapedPath(), r.Header.Get)
+	x.fail(&wire.Problem{Status: http.StatusInternalServerError, Code: "envoy_misconfigured", Title: "Envoy misconfigured", Detail: detail})
+}
+
+// findPrivateHeaders returns the headers of a request that Envoy must not send to the provider: the caller's Andon
+// key and identity, and those that would keep the gateway from reading the response.
+func (g *Gateway) findPrivateHeaders(r *http.Request) (names []string) {
+	issuesKeys, secret := g.cfg.Identity.Mode == "keys", ""
+	if issuesKeys {
+		secret, _ = credential(r)
+	}
+	hasSecret := func(value string) bool { return secret != "" && strings.Contains(value, secret) }
+	for name, values := range r.Header {
+		describesBody := name == "Content-Length" || name == "Content-Encoding"
+		if upstream.IsNeverForwarded(name) && !describesBody && (issuesKeys || !wires.IsKeyHeader(name)) ||
+			name == g.countryHeader || slices.Contains(g.identityHeaders.configured, name) || slices.ContainsFunc(values, hasSecret) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// isBehindEnvoy reports whether Envoy carries the request to the provider.
+func (x *exchange) isBehindEnvoy() bool {
+	_, is := x.w.(*extproc.Stream)
+	return is
+}
+
+// newOutboundForEnvoy returns the caller's request with only the changes that its corrections and its model require.
+func (x *exchange) newOutboundForEnvoy(c *call, body []byte) *upstream.Outbound {
+	req, url := upstream.NewOutbound(), x.r.URL
+	name := x.providersName(c) // empty: the request has it already
+	if x.env.Model == name {
+		name = ""
+	}
+	req.Method, req.Body = x.r.Method, body
+	req.Path = append(req.Path, x.rt.Path(url.EscapedPath(), name)...)
+	if url.RawQuery != "" {
+		req.Query = x.rt.Query(url.RawQuery, name)
+	}
+	if x.secret != "" { // Otherwise a key in the query is the provider's.
+		req.Query = wires.WithoutKey(req.Query, x.secret)
+	}
+	if x.r.Header["Content-Type"] == nil && len(body) > 0 && x.rt.Body != wire.BodyAny {
+		req.AddHeader("Content-Type", "application/json")
+	}
+	return req
+}
