@@ -9,7 +9,7 @@ const (
 	guardrailGap   = "gw-2 refuses new requests, but its LiteLLM guardrail cannot end running streams."
 	limitedGateway = `{"revision":2,"points":[{"name":"gw-2","state":"synced","revision":2,"mode":"enforce","limits":"` + guardrailGap + `",
 		"endpoints":[{"type":"guardrail","capabilities":["refuse"]}],"check":{"level":1,"url":"http://localhost:4000/v1","at":"2026-01-01T00:00:00Z"}}]}`
-	limitedStop = `{"id":"c-3","state":"active","kind":"stop","scope":{"models":["gpt-x"]},"params":{"level":3},"status":{"phase":"enforced"},
+	limitedStop = `{"id":"c-3","state":"active","kind":"stop","scope":{"models":["gpt-x"]},"params":{"level":"L3"},"status":{"phase":"enforced"},
 		"warnings":[{"code":"not_enforced","detail":"` + guardrailGap + `"}],
 		"effect":{"desired":2,"enforcing":1,"limited":1,"points":[{"name":"gw-1","state":"synced"},
 		{"name":"gw-2","state":"limited","missing":["end_streams"],"gap":"` + guardrailGap + `"}]}}`

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	stopBigAtOnce = `{"kind":"stop","scope":{"models":["big"]},"params":{"level":3},"fallback":"none","reason":"r"}`
+	stopBigAtOnce = `{"kind":"stop","scope":{"models":["big"]},"params":{"level":"L3"},"fallback":"none","reason":"r"}`
 	guardrailGap  = "gw-2 refuses new requests, but its LiteLLM guardrail cannot end running streams."
 )
 
@@ -82,7 +82,7 @@ func TestGaps_AGuardrailFullyEnforcesWhatItCan(t *testing.T) {
 	t.Parallel()
 	w := newLongLeaseWorld(t)
 	w.gate("gw-2", true).beatAs(order.ModeEnforce, onlyGuardrail)
-	w.ok(201, "POST", "/corrections", strings.Replace(stopBigAtOnce, `"level":3`, `"level":1`, 1), nil)
+	w.ok(201, "POST", "/corrections", strings.Replace(stopBigAtOnce, `"level":"L3"`, `"level":"L1"`, 1), nil)
 	if v := w.awaitMeasured("c-1"); v.Effect.Enforcing != 1 || v.Effect.Limited != 0 || v.TimeToEffect == nil {
 		t.Errorf("%+v", v.Effect)
 	}

@@ -13,8 +13,8 @@ import (
 func TestFindGap(t *testing.T) {
 	t.Parallel()
 	const (
-		stop    = `{"kind":"stop","scope":{"models":["big"]},"params":{"level":3}}`
-		gentle  = `{"kind":"stop","scope":{"models":["big"]},"params":{"level":1}}`
+		stop    = `{"kind":"stop","scope":{"models":["big"]},"params":{"level":"L3"}}`
+		gentle  = `{"kind":"stop","scope":{"models":["big"]},"params":{"level":"L1"}}`
 		clamp   = `{"kind":"capability","params":{"clamp":{"output_tokens":10}}}`
 		perCall = `{"kind":"rate","params":{"metric":"requests"}}`
 	)
