@@ -7,6 +7,7 @@ import (
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/eventstream"
+	"andon/internal/wire/vertex"
 )
 
 // This file has what Bedrock's routes need beyond their wire: the vendor of a body, binary frames and AWS's errors.
@@ -25,6 +26,9 @@ func (m *model) setVendor(rt *wire.Route) { bedrock.SetVendor(rt, m.UpstreamMode
 // takesBody reports whether another model understands the body of the request. Andon does not translate one vendor's
 // own format into another's.
 func (x *exchange) takesBody(m *model) bool {
+	if x.wr == vertex.Gemini || x.wr == vertex.Anthropic {
+		return vertex.IsClaude(m.UpstreamModel) == vertex.IsClaude(x.call.asked.UpstreamModel)
+	}
 	if x.rt.API != bedrock.Invoke {
 		return true
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 )
 
@@ -29,7 +30,9 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 			wrong += " as expired"
 			detail = "This gateway's own cloud credentials for the provider have expired. If this continues, ask the gateway's operator to renew them."
 		}
-		body, _, _ = bytes.Cut(body, []byte("The Canonical String")) // AWS goes on to quote the session token.
+		if name := resp.Header.Get("X-Amzn-Errortype"); c.model.from.Auth.Type == settings.AuthAWS && !strings.HasPrefix(name, "AccessDenied") {
+			body = []byte(name) // A message about a signature can quote the session token.
+		}
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
 	case x.ownKey(c) && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
@@ -107,8 +110,7 @@ func keyRefused(status int, body []byte) bool {
 
 // saysExpired reports whether a cloud has rejected credentials because they have expired.
 func saysExpired(resp *http.Response, body []byte) bool {
-	return strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "ExpiredToken") ||
-		bytes.Contains(body, []byte("ACCESS_TOKEN_EXPIRED")) || bytes.Contains(body, []byte("token has expired"))
+	return strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "ExpiredToken") || bytes.Contains(body, []byte(`"ACCESS_TOKEN_EXPIRED"`))
 }
 
 // webPage reports whether an answer is a web page where the API has none.

@@ -106,3 +106,6 @@ func IsEndpoint(model string) bool {
 	_, ok := endpointID(model)
 	return ok
 }
+
+// IsClaude reports whether a model is one of Anthropic's, which have other paths and bodies than Google's.
+func IsClaude(model string) bool { return strings.HasPrefix(Unqualified(model), "claude") }

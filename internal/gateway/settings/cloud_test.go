@@ -1,0 +1,36 @@
+package settings
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestCheck_Clouds(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(g *Gateway){
+		"":                            func(*Gateway) {},
+		"cannot be combined with key": func(g *Gateway) { g.Upstreams[0].Key = "k" },
+		"only AWS credentials":        func(g *Gateway) { g.Upstreams[0].Auth.Type = AuthAzure },
+		"only to the type aws":        func(g *Gateway) { g.Upstreams[1].Auth.Role = "arn:aws:iam::1:role/r" },
+		"is not an AWS region":        func(g *Gateway) { g.Upstreams[0].Auth.Region = "EU Central" },
+		"must not name a model":       func(g *Gateway) { g.Upstreams[0].BaseURL += "/model/m" },
+		"must not name a project":     func(g *Gateway) { g.Upstreams[1].BaseURL += "/v1/projects/acme-prod" },
+		"Google Cloud project":        func(g *Gateway) { g.Upstreams[1].Project = "acme/prod" },
+		"must be a location":          func(g *Gateway) { g.Upstreams[1].Location = "" },
+		"prompt router":               func(g *Gateway) { g.Models[0].UpstreamModel = "arn:aws:bedrock:r:1:prompt-router/p" },
+		"Use claude-x instead":        func(g *Gateway) { g.Models[1].SameAs = "a" },
+		"models[1].upstream":          func(g *Gateway) { g.Models[1].Upstream = "" },
+	} {
+		g := Default()
+		g.Upstreams = []Upstream{{Name: "aws", Wire: "bedrock", BaseURL: "https://aws.example", Auth: Auth{Type: AuthAWS}},
+			{Name: "google", Wire: "vertex", BaseURL: "https://google.example", Project: "acme-prod", Location: "global", Auth: Auth{Type: AuthGoogle}}}
+		versions := []Version{{Version: "claude-x-20250101"}} // Each seller may list the same version.
+		g.Models = []Model{{Name: "a", Upstream: "aws", UpstreamModel: "anthropic.claude-x-v1:0", Versions: versions},
+			{Name: "b", Upstream: "google", UpstreamModel: "claude-x@20260101", Versions: versions}}
+		change(&g)
+		if faults := g.Check(); !strings.Contains(fmt.Sprint(faults), want) || want == "" && len(faults) > 0 {
+			t.Errorf("got %v, want %q", faults, want)
+		}
+	}
+}
