@@ -66,6 +66,9 @@ var allowedSearches = map[string][]string{
 		"internal/control/state/event.go Tell",
 		"internal/domain/execution/statuspage/render.go withoutPromise",
 	},
+	"it hides a secret, whatever words surround it": {
+		"internal/domain/preparation/drill/conformance/outside/request.go describeResponse",
+	},
 	"it decides only the color or the label of a line, and never what the line says": {
 		"internal/cli/term/color.go highlights",
 	},
