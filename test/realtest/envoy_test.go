@@ -202,6 +202,45 @@ func TestEnvoy(t *testing.T) {
 		})
 	}
 
+	t.Run("ends the streams of other APIs", func(t *testing.T) {
+		const prompt = `"sim: stall=1"`
+		var streams []io.ReadCloser
+		for path, body := range map[string]string{
+			"/v1/responses": `{"model":"sim-large","stream":true,"input":` + prompt + `}`,
+			"/v1/messages":  `{"model":"sim-large","stream":true,"max_tokens":9,"messages":[{"role":"user","content":` + prompt + `}]}`,
+			"/v1beta/models/sim-large:streamGenerateContent?alt=sse": `{"contents":[{"role":"user","parts":[{"text":` + prompt + `}]}]}`,
+			"/v1beta/models/sim-large:streamGenerateContent":         `{"contents":[{"role":"user","parts":[{"text":` + prompt + `}]}]}`,
+			"/model/sim-large/converse-stream":                       `{"messages":[{"role":"user","content":[{"text":` + prompt + `}]}]}`,
+		} {
+			resp, err := openRequest(http.MethodPost, url+path, body, map[string]string{"X-Api-Key": p.key, "Anthropic-Version": "2023-06-01"})
+			if err != nil || resp.StatusCode != http.StatusOK {
+				t.Fatal(path, resp, err)
+			}
+			defer resp.Body.Close()
+			streams = append(streams, resp.Body)
+		}
+		id := p.correct(t, "stop", "sim-large")
+		defer p.lift(t, id)
+		for _, s := range streams {
+			if text, err := io.ReadAll(s); !strings.Contains(string(text), id) { // Some APIs break off after the error.
+				t.Errorf("A stream ended with %q and %v", text, err)
+			}
+		}
+		p.awaitActive(t, 0)
+	})
+
+	t.Run("caller does not read", func(t *testing.T) {
+		s, err := p.openStream(client, url, "sim: tokens=1000000")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		time.Sleep(3 * time.Second) // The buffers fill up.
+		p.awaitActive(t, 1)
+		defer p.lift(t, p.correct(t, "stop", "sim-large"))
+		p.awaitActive(t, 0)
+	})
+
 	t.Run("caller leaves", func(t *testing.T) {
 		s, err := p.openStream(client, url, "sim: stall=1")
 		if err != nil {
@@ -240,9 +279,36 @@ func TestEnvoy(t *testing.T) {
 		})
 	})
 
+	t.Run("requests with trailers", func(t *testing.T) {
+		protocols := new(http.Protocols)
+		protocols.SetUnencryptedHTTP2(true)
+		caller := &http.Client{Transport: &http.Transport{Protocols: protocols}, Timeout: patience}
+		defer caller.CloseIdleConnections()
+		for _, c := range [][3]string{{chatPath, envoyChat("hello", false), `"usage"`}, {"/v1/batches/batch_1/cancel", "", "account_route"}} {
+			req, _ := http.NewRequest(http.MethodPost, url+c[0], io.MultiReader(strings.NewReader(c[1])))
+			req.Header.Set("X-Api-Key", p.key)
+			req.Trailer = http.Header{"X-Sum": {"1"}}
+			resp, err := caller.Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer resp.Body.Close()
+			if text, _ := io.ReadAll(resp.Body); !strings.Contains(string(text), c[2]) {
+				t.Errorf("%s got status %d and %s", c[0], resp.StatusCode, text)
+			}
+		}
+		if got := send(t, http.MethodGet, "http://"+p.sim+"/_sim/requests", "", nil).body; strings.Contains(got, "batch_1") {
+			t.Error("A request without a body reached the provider unchecked.")
+		}
+	})
+
 	t.Run("wrong filter", func(t *testing.T) {
 		for old, wrong := range map[string]string{"BUFFERED": "NONE", "FULL_DUPLEX_STREAMED": "STREAMED", "{request_body_mode": "{request_header_mode: SKIP, request_body_mode"} {
 			p.expect(t, startEnvoy(t, p.address, p.sim, old, wrong), envoyChat("hello", false), 500, "envoy_misconfigured")
+		}
+		ignoring := startEnvoy(t, p.address, p.sim, "message_timeout: 5s", "disable_immediate_response: true")
+		if r, err := trySend(http.MethodPost, ignoring+chatPath, envoyChat("hello", false), bearer("wrong")); err == nil && r.status == 200 {
+			t.Errorf("A filter that ignores refusals let a request pass: %v", r)
 		}
 		skipping := startEnvoy(t, p.address, p.sim, "{request_body_mode", "{response_header_mode: SKIP, request_body_mode")
 		if r, err := trySend(http.MethodPost, skipping+chatPath, envoyChat("hello", false), bearer(p.key)); err == nil && r.status == 200 {
@@ -253,6 +319,10 @@ func TestEnvoy(t *testing.T) {
 	t.Run("conformance check", func(t *testing.T) {
 		provider := freeAddress(t)
 		p.run(t, "gateways", "check", startEnvoy(t, p.address, provider)+"/v1", "--api-key", p.key, "--provider-listen", provider, "--min-level", "3")
+	})
+
+	t.Run("provider down", func(t *testing.T) {
+		p.expect(t, startEnvoy(t, p.address, freeAddress(t)), envoyChat("hello", false), 503, "upstream connect error")
 	})
 
 	t.Run("own provider", func(t *testing.T) { testEnvoyWithOwnProvider(t, p) })
@@ -293,6 +363,10 @@ func testEnvoyWithOwnProvider(t *testing.T, p *processor) {
 			w.(http.Flusher).Flush()
 			headersSent <- struct{}{}
 			<-r.Context().Done()
+		case "trailers":
+			w.Header().Set("Trailer", "X-Sum")
+			io.WriteString(w, "{}")
+			w.Header().Set("X-Sum", "1")
 		case "empty":
 			w.WriteHeader(http.StatusNoContent)
 		default:
@@ -301,7 +375,8 @@ func testEnvoyWithOwnProvider(t *testing.T, p *processor) {
 		}
 	}))
 	defer provider.Close()
-	url := startEnvoy(t, p.address, provider.Listener.Addr().String(), "message_timeout: 5s", "message_timeout: 2s")
+	url := startEnvoy(t, p.address, provider.Listener.Addr().String(), "message_timeout: 5s", "message_timeout: 2s",
+		"- name: provider", "- name: provider\n      http_protocol_options: {enable_trailers: true}")
 
 	large := envoyChat(strings.Repeat("word ", 1<<20), false)
 	r := p.expect(t, url, large, 200, fmt.Sprintf("%x", sha256.Sum256([]byte(large))))
@@ -311,6 +386,10 @@ func testEnvoyWithOwnProvider(t *testing.T, p *processor) {
 	}
 	if r := send(t, http.MethodPost, url+chatPath+"?empty", envoyChat("hello", false), bearer(p.key)); r.status != http.StatusNoContent {
 		t.Errorf("An empty response became %v", r)
+	}
+
+	if r := send(t, http.MethodPost, url+chatPath+"?trailers", envoyChat("hello", false), bearer(p.key)); r.body != "{}" {
+		t.Errorf("A response with trailers became %v", r)
 	}
 
 	ended := make(chan response)
@@ -325,6 +404,18 @@ func testEnvoyWithOwnProvider(t *testing.T, p *processor) {
 	if r := <-ended; r.status != 503 || !strings.Contains(r.body, typedError(id)) {
 		t.Errorf("A stream that was stopped before its first byte got %v", r)
 	}
+}
+
+func TestEnvoy_TLS(t *testing.T) {
+	p := startProcessor(t, "mode: off", "mode: auto")
+	url := startEnvoy(t, p.address, p.sim, "circuit_breakers:", `transport_socket:
+        name: tls
+        typed_config:
+          "@type": type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext
+          common_tls_context: {alpn_protocols: [h2], validation_context: {trusted_ca: {filename: "`+filepath.Join(p.dir, "data", "ca.crt")+`"}}}
+      circuit_breakers:`)
+	p.expect(t, url, envoyChat("hello", false), 200, `"usage"`)
+	p.expect(t, startEnvoy(t, p.address, p.sim), envoyChat("hello", false), 503, "")
 }
 
 func TestEnvoy_ObservabilityMode(t *testing.T) {

@@ -90,6 +90,9 @@ func TestResponse_EndsInEachOfEnvoysWays(t *testing.T) {
 	}
 	s.Expect("response_trailers", "OK")
 
+	s = envoy.Open(t, address, post+envoy.Enforcing, envoy.RequestTrailers)
+	s.Expect("request_headers", "request_trailers")
+
 	s = envoy.Open(t, address, envoy.RequestHeaders(true, ":method", "GET", ":path", "/v1/x")+envoy.Enforcing)
 	if a := s.Expect("request_headers"); len(a.Removed) != 1 {
 		t.Errorf("a request without a body got %+v", a)

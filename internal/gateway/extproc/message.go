@@ -27,7 +27,7 @@ const (
 )
 
 // bodyMode is ProcessingMode.BodySendMode.
-type bodyMode uint64
+type bodyMode uint32
 
 const (
 	streamed   bodyMode = 1
@@ -39,13 +39,13 @@ func (m bodyMode) String() string {
 	if names := [...]string{"NONE", "STREAMED", "BUFFERED", "BUFFERED_PARTIAL", "FULL_DUPLEX_STREAMED", "GRPC"}; m < bodyMode(len(names)) {
 		return names[m]
 	}
-	return strconv.FormatUint(uint64(m), 10)
+	return strconv.Itoa(int(m))
 }
 
 // message is a ProcessingRequest.
 type message struct {
-	phase phase  // 0: the message has only fields that this package does not know
 	data  []byte // a part of a body, or an encoded HeaderMap
+	phase phase  // 0: the message has only fields that this package does not know
 	last  bool   // end_of_stream
 
 	observes                  bool // observability_mode

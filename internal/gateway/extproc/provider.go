@@ -18,29 +18,30 @@ type providerBody struct {
 	interrupted chan struct{} // closed when stopped is set
 }
 
-// receive waits for the next message about the response.
+// receive waits for the next message. Its phase is 0 if it says nothing about the response.
 func (b *providerBody) receive() (message, error) {
-	for s := b.s; ; {
-		select {
-		case <-b.interrupted:
-			return message{}, upstream.ErrInterrupted
-		case m, open := <-s.messages:
-			switch {
-			case !open:
-				return m, s.depart()
-			case m.phase == requestTrailers:
-				s.send(encodeAnswer(requestTrailers, nil, nil)) // If this fails, the channel closes.
-			case m.phase == 0, m.phase == requestBody && len(m.data) == 0: // Envoy can repeat the end of a request.
-			default:
-				return m, nil
-			}
+	select {
+	case <-b.interrupted:
+		return message{}, upstream.ErrInterrupted
+	case m, open := <-b.s.messages:
+		switch {
+		case !open:
+			return m, b.s.depart()
+		case m.phase == requestTrailers:
+			return message{}, b.s.send(encodeAnswer(requestTrailers, nil, nil))
+		case m.phase == requestBody && len(m.data) == 0: // Envoy can repeat the end of a request.
+			return message{}, nil
 		}
+		return m, nil
 	}
 }
 
 // receiveHeaders waits for the response's headers. They stay unanswered until the handler writes.
 func (b *providerBody) receiveHeaders() (*http.Response, error) {
 	m, err := b.receive()
+	for err == nil && m.phase == 0 {
+		m, err = b.receive()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -60,23 +61,27 @@ func (b *providerBody) receiveHeaders() (*http.Response, error) {
 	return &http.Response{StatusCode: status, Header: header, ContentLength: contentLength(header), Body: b}, nil
 }
 
+// receivePart waits for the next message about the body, and sets unread or err from it.
+func (b *providerBody) receivePart() {
+	switch m, err := b.receive(); {
+	case err != nil:
+		b.err = err
+	case m.phase == responseBody:
+		b.s.bodyBegan.Store(true)
+		if b.unread = m.data; m.last {
+			b.s.endedBy, b.err = responseBody, io.EOF
+		}
+	case m.phase == responseTrailers:
+		b.s.endedBy, b.err = responseTrailers, io.EOF
+	case m.phase != 0:
+		b.err = errOrder
+	}
+}
+
 // Wait implements upstream.Body.
 func (b *providerBody) Wait() error {
 	for len(b.unread) == 0 && b.err == nil {
-		m, err := b.receive()
-		switch {
-		case err != nil:
-			b.err = err
-		case m.phase == responseBody:
-			b.s.bodyBegan.Store(true)
-			if b.unread = m.data; m.last {
-				b.s.endedBy, b.err = responseBody, io.EOF
-			}
-		case m.phase == responseTrailers:
-			b.s.endedBy, b.err = responseTrailers, io.EOF
-		default:
-			b.err = errOrder
-		}
+		b.receivePart()
 	}
 	if b.stopped.Load() {
 		return upstream.ErrInterrupted
@@ -88,16 +93,19 @@ func (b *providerBody) Read(p []byte) (int, error) {
 	if err := b.Wait(); err != nil {
 		return 0, err
 	}
-	n := copy(p, b.unread)
-	if b.unread = b.unread[n:]; len(b.unread) > 0 {
-		return n, nil
+	for n := 0; ; b.receivePart() {
+		copied := copy(p[n:], b.unread)
+		if n, b.unread = n+copied, b.unread[copied:]; len(b.unread) > 0 {
+			return n, nil
+		}
+		if b.unread = nil; b.err != nil || len(b.s.messages) == 0 { // An idle stream keeps no message in memory.
+			return n, b.err
+		}
 	}
-	b.unread = nil // An idle stream keeps no message in memory.
-	return n, b.err
 }
 
 // Buffered implements upstream.Body.
-func (b *providerBody) Buffered() bool { return len(b.unread) > 0 }
+func (b *providerBody) Buffered() bool { return len(b.unread) > 0 || len(b.s.messages) > 0 }
 
 // Interrupt implements upstream.Body.
 func (b *providerBody) Interrupt() {

@@ -47,6 +47,9 @@ var (
 	errOrder  = errors.New("Envoy left out a message; the filter must send the headers and the bodies of requests and responses")
 )
 
+// readAhead is how many messages can wait for the handler. It then passes their events on in one message.
+const readAhead = 16
+
 func newStream(cfg *Config, rpc grpc.ServerStream) *Stream {
 	s := &Stream{cfg: cfg, rpc: rpc, abort: rpc.Context().Value(abortKey{}).(context.CancelFunc), released: make(chan struct{})}
 	s.header = http.Header{}
@@ -161,9 +164,12 @@ func (s *Stream) receiveContent() error {
 		return errClosed
 	case m.phase == requestBody: // A buffered body is whole even without end_of_stream, because trailers may follow.
 		s.content, s.unread, s.whole, s.waiting = m.data, m.data, m.last || !s.observes, requestBody
-	case m.phase == requestTrailers && s.observes:
-		s.whole = true
+	case m.phase == requestTrailers: // Outside observability mode, this means that the body is empty.
+		s.whole, s.waiting = true, requestTrailers
 	case m.phase != 0:
+		if !s.observes {
+			s.cfg.Log.Warn("Envoy sent a request to its provider without waiting for a decision. Set request_trailer_mode: SEND in its ext_proc filter")
+		}
 		return errOrder
 	}
 	if s.whole {
@@ -184,7 +190,7 @@ func (s *Stream) watch() {
 	if s.messages != nil {
 		return
 	}
-	s.messages = make(chan message)
+	s.messages = make(chan message, readAhead)
 	go func() {
 		defer close(s.messages)
 		for m := new(message); s.rpc.RecvMsg(m) == nil; *m = (message{}) {
@@ -215,12 +221,15 @@ func (s *Stream) RoundTrip(_ context.Context, req *upstream.Outbound) (upstream.
 	if s.misconfigured != nil || !s.whole || s.waiting == 0 {
 		return nil, nil, errors.New("Envoy is not waiting for a decision on the whole request")
 	}
+	answer, err := s.encodeChanges(req)
+	if err != nil {
+		return nil, nil, err
+	}
 	body := &providerBody{s: s, interrupted: make(chan struct{})}
 	if err := req.Owner.Attach(body, false); err != nil {
 		return nil, nil, err
 	}
 	s.watch()
-	answer := s.encodeChanges(req)
 	s.waiting, s.content, s.unread = 0, nil, nil
 	if s.send(answer) != nil {
 		return nil, nil, s.depart()
@@ -233,7 +242,7 @@ func (s *Stream) RoundTrip(_ context.Context, req *upstream.Outbound) (upstream.
 }
 
 // encodeChanges returns the answer that makes Envoy send req.
-func (s *Stream) encodeChanges(req *upstream.Outbound) []byte {
+func (s *Stream) encodeChanges(req *upstream.Outbound) ([]byte, error) {
 	var headers mutation
 	if s.waiting == requestHeaders { // The request has no body.
 		headers = s.removePrivateHeaders()
@@ -248,12 +257,18 @@ func (s *Stream) encodeChanges(req *upstream.Outbound) []byte {
 	for _, f := range req.Header {
 		headers.set(f.Name, f.Value)
 	}
-	if s.waiting == requestHeaders || bytes.Equal(req.Body, s.content) {
-		return encodeAnswer(s.waiting, headers, nil)
+	sameBody := bytes.Equal(req.Body, s.content)
+	switch {
+	case s.observes:
+		return nil, nil
+	case s.waiting == requestTrailers && len(headers) > 0, s.waiting != requestBody && !sameBody:
+		return nil, errors.New("the request has to be changed, which Envoy cannot do for a request without a body")
+	case sameBody:
+		return encodeAnswer(s.waiting, headers, nil), nil
 	}
 	headers.set("content-length", strconv.Itoa(len(req.Body)))
 	headers.remove("content-encoding") // The handler has decompressed the body.
-	return encodeAnswer(requestBody, headers, appendField(nil, 1, req.Body))
+	return encodeAnswer(requestBody, headers, appendField(nil, 1, req.Body)), nil
 }
 
 // depart tells the handler that Envoy has given up the request.
