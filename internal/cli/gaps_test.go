@@ -27,6 +27,17 @@ func TestGaps_AStopDoesNotWaitForALimitedGateway(t *testing.T) {
 	f.run(t, append(stop, "-o", "json")...).want(t, 4, "end_streams", "pending")
 }
 
+func TestGaps_NoStatusIsPromisedIfAGatewayCannotRefuse(t *testing.T) {
+	t.Parallel()
+	for missing, promised := range map[string]bool{"end_streams": true, "refuse": false} {
+		stop := strings.Replace(limitedStop, `["end_streams"]`, `["`+missing+`"]`, 1)
+		r := newFake(t).on("POST /corrections", 201, stop).on("GET /corrections/c-3", 200, stop).run(t, "stop", "gpt-x", "--reason", "r")
+		if strings.Contains(r.out, "get status") != promised {
+			t.Error(missing, r.out)
+		}
+	}
+}
+
 func TestGaps_AGatewayShowsItsCapabilities(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /points", 200, limitedGateway).on("GET /corrections", 200, `{"corrections":[]}`).

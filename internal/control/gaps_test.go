@@ -2,6 +2,7 @@ package control
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/preparation/drill/conformance"
 	"andon/ledger"
 	"andon/order"
 )
@@ -126,6 +128,31 @@ func TestGaps_ObserveModeIsRecordedAndStaysInTheHistory(t *testing.T) {
 	r := w.c.State.Correction("c-1")
 	if past := w.c.fleet.PastGaps(r, core.Periods(w.c.State, r)("").Periods); len(past) != 1 || past[0].Until.IsZero() || !strings.Contains(past[0].Text, "observe mode") {
 		t.Errorf("%+v", past)
+	}
+}
+
+func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	g := w.gate("gw-1", true)
+	g.recorder(func(*order.RequestsAsk) *order.Requests { return &order.Requests{Gateway: "gw-1", Total: 9} }, noTraffic)
+	g.beatNames(order.ModelNames{Name: "big"}, order.ModelNames{Name: conformance.Model})
+	w.ok(201, "POST", "/corrections", stopBigAtOnce, nil)
+	for level, missing := range [][]order.Capability{{order.CanRefuse}, {order.CanEndStreams}, nil} {
+		outcome := api.ConformanceOutcome{Tests: conformance.Tests()}
+		for i := range outcome.Tests {
+			outcome.Tests[i].Passed = outcome.Tests[i].Level <= level
+		}
+		check := "/conformance-checks/dr-" + strconv.Itoa(level+1)
+		w.ok(201, "POST", "/conformance-checks", startCheck, nil)
+		w.ok(200, "POST", check+"/lift", "", nil)
+		w.ok(200, "POST", check+"/result", string(core.Body(outcome)), nil)
+		var gateways api.PointList
+		w.ok(200, "GET", "/points", "", &gateways)
+		if v, p := w.awaitMeasured("c-1"), gateways.Points[0]; !slices.Equal(v.Effect.Points[0].Missing, missing) || v.Effect.Limited != len(missing) ||
+			p.Check == nil || p.Check.Level != level || len(p.Endpoints[0].Capabilities) != 5-len(missing) {
+			t.Errorf("level %d: %+v, %+v", level, v.Effect, p)
+		}
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/order"
 )
 
 // options are the flags that every correction verb has.
@@ -273,7 +274,7 @@ func (c *command) settleApplied(ctx context.Context, cl *term.Client, v *api.Cor
 }
 
 // describeApplied returns the result line of a new correction. It names the status of refusals only if no fallback
-// model serves the requests.
+// model serves the requests, and every gateway can refuse them.
 func describeApplied(v *api.Correction, hasFallback bool) string {
 	wording := v.DescribeEffect(v.ListSize)
 	if v.CurrentStatus.Scheduled() {
@@ -282,6 +283,8 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 	text, requests := fmt.Sprintf("%s (%s).", wording.Result, v.ID), "Affected requests"
 	switch {
 	case v.Mode == correction.Shadow, hasFallback, len(v.Held) > 0, v.Fallback != "" && v.Fallback != correction.NoFallback:
+		return text
+	case slices.ContainsFunc(v.Effect.Points, func(p api.PointEffect) bool { return slices.Contains(p.Missing, order.CanRefuse) }):
 		return text
 	case v.Action() == correction.ActionLimit && v.Params.OnExceed != "queue":
 		requests = "Requests over the limit"

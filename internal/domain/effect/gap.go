@@ -36,6 +36,12 @@ func Disprove(level int) order.Capability {
 type Gap struct {
 	Missing []order.Capability
 	Text    string // A sentence for people that begins with the gateway's name.
+	Why     string // The same as a clause that begins with "the gateway".
+}
+
+// newGap returns a gap whose texts say that the gateway is, or does, what follows.
+func (g *Gateway) newGap(missing []order.Capability, follows string) Gap {
+	return Gap{Missing: missing, Text: g.Name + " " + follows + ".", Why: "the gateway " + follows}
 }
 
 // PastGap is a gap that a correction had for some time. Until is zero if it is not known when the gap ended.
@@ -92,7 +98,7 @@ func (g *Gateway) servesAny(models []string) bool {
 // findMissing returns the gap for a list of needs. lead says what the gateway does if it can at least refuse.
 func (g *Gateway) findMissing(needs []order.Capability, lead string) Gap {
 	if g.Observes {
-		return Gap{Missing: needs, Text: g.Name + " is in observe mode, so it enforces nothing."}
+		return g.newGap(needs, "is in observe mode, so it enforces nothing")
 	}
 	var causes []string
 	var missing []order.Capability
@@ -114,8 +120,7 @@ func (g *Gateway) findMissing(needs []order.Capability, lead string) Gap {
 	if slices.Contains(missing, order.CanRefuse) {
 		lead = "is connected"
 	}
-	return Gap{Missing: slicesx.Filter(needs, func(c order.Capability) bool { return slices.Contains(missing, c) }),
-		Text: g.Name + " " + lead + ", but " + strings.Join(causes, ", and ") + "."}
+	return g.newGap(slicesx.Filter(needs, func(c order.Capability) bool { return slices.Contains(missing, c) }), lead+", but "+strings.Join(causes, ", and "))
 }
 
 func describeLack(e order.Endpoint, lacks []order.Capability) string {

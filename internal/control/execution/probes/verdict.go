@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -116,8 +115,7 @@ func (c *Service) doubtLimited(r *state.Record, points []api.VerifiedPoint) []ap
 			continue
 		}
 		points = slices.DeleteFunc(points, func(v api.VerifiedPoint) bool { return v.Name == p.Gateway })
-		why := "the gateway" + strings.TrimSuffix(strings.TrimPrefix(gap.Text, p.Gateway), ".")
-		points = append(points, api.VerifiedPoint{Name: p.Gateway, State: verdict.Unknown, Why: why})
+		points = append(points, api.VerifiedPoint{Name: p.Gateway, State: verdict.Unknown, Why: gap.Why})
 	}
 	return points
 }
