@@ -58,7 +58,7 @@ func TestEvals_CoverBothClouds(t *testing.T) {
 	in.command(op, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["claude-x","gemini-x"]},"fallback":"none","reason":"r","incident":"i-1"}`, nil)
 	for _, tc := range []struct{ model, family, oldID string }{
 		{"claude-x-aws", "claude-x", "eu.anthropic.claude-x-20250101-v1:0"},
-		{"helpdesk", "claude-x", "claude-x-20250101"},
+		{"helpdesk", "claude-x", "claude-x@20250101"},
 		{"gemini-x", "gemini-x", "gemini-x-20250101"},
 	} {
 		source := fmt.Sprintf("name: %s\nmodel: %[1]s\nincident_version: %s-20250101\nruns: 2\nrequests: [{prompt: 'sim: only=%s text=cheese'}]\njudge: {filter: {patterns: [cheese]}}",
