@@ -136,7 +136,8 @@ func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) 
 	w := newLongLeaseWorld(t)
 	g := w.gate("gw-1", true)
 	g.recorder(func(*order.RequestsAsk) *order.Requests { return &order.Requests{Gateway: "gw-1", Total: 9} }, noTraffic)
-	g.beatNames(order.ModelNames{Name: "big"}, order.ModelNames{Name: conformance.Model})
+	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head,
+		Models: []string{"big", conformance.Model}, Knows: &order.Knows{Requests: true}})
 	w.ok(201, "POST", "/corrections", stopBigAtOnce, nil)
 	for level, missing := range [][]order.Capability{{order.CanRefuse}, {order.CanEndStreams}, nil} {
 		outcome := api.ConformanceOutcome{Tests: conformance.Tests()}

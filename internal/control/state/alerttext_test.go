@@ -50,6 +50,7 @@ func laterEntries() []string {
 	out := []string{
 		`failover.began {"model":"a","fallback":"b","cause":"failing"}`,
 		`failover.ended {"model":"a","fallback":"b","cause":"failing"}`,
+		`point.mode_changed {"name":"gw-1","mode":"observe"}`,
 		`alarm.raised {"text":"a fault","detail":"d"}`,
 		`probe.verdict {"correction":"c-1","state":"ineffective","why":"w"}`,
 		`actuator.confirmed {"name":"lab","state":"disabled","incident":"MARKER","resolves":true}`,

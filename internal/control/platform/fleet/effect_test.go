@@ -6,11 +6,12 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 )
 
 func TestEnforced_OnlyTheLastGatewayWakesTheBackground(t *testing.T) {
 	t.Parallel()
-	c := New(&core.Core{Wake: make(chan struct{}, 1)}, nil)
+	c := New(&core.Core{State: state.New(), Wake: make(chan struct{}, 1)}, nil)
 	c.trackers[1] = &tracker{revision: 1, expected: map[string]bool{"gw-1": true, "gw-2": true}, seen: map[string]*api.PointEffect{}}
 	for _, name := range []string{"gw-1", "gw-1", "gw-2"} {
 		c.enforced(&Point{Gateway: name}, 1, time.Now(), nil)
