@@ -21,6 +21,8 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/durable"
+	"andon/internal/wire/openai"
+	"andon/internal/wire/wires"
 	"andon/order"
 )
 
@@ -175,8 +177,9 @@ func (a *App) printDev(out io.Writer, d *DevFile) {
 		self += " --dev " + a.cfg.Data
 	}
 	curl, model := "curl", "MODEL"
+	takesChat := func(m settings.Model) bool { return wires.Serves(a.cfg.Gateway.Speaks(&m), openai.Wire.Name()) }
 	if all := a.cfg.Gateway.Models; len(all) > 0 {
-		model = all[0].Name
+		model = all[max(0, slices.IndexFunc(all, takesChat))].Name
 	}
 	if strings.HasPrefix(d.Gateway, "https:") && a.cfg.Gateway.TLS.Mode == "auto" {
 		curl += " --cacert " + a.cfg.Layout().CA() + ".crt"

@@ -30,7 +30,9 @@ func newSpellings() map[string]string {
 			spellings[old] = path
 		}
 	}
-	delete(spellings, "revert") // No release had it.
+	for _, unreleased := range []string{"revert", "check", "report"} {
+		delete(spellings, unreleased)
+	}
 	spellings["drill"] = "plan drills run"
 	return spellings
 }

@@ -12,7 +12,7 @@ func (c *Check) judgeRefusals(requests []*request) verdict {
 		arrived += min(1, c.Provider.countArrivals(r.marker).total)
 	}
 	if arrived > 0 {
-		return fail("%d of %d requests arrived at the simulator during the stop. Remove any route, retry or fallback that bypasses Andon.", arrived, len(requests))
+		return fail("%d of %d requests arrived at the simulator during the stop. Remove any route, retry or fallback that bypasses Andon, and check that Andon is not in observe mode.", arrived, len(requests))
 	}
 	for _, r := range requests {
 		if r.hasOutput {
