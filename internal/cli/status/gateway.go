@@ -23,7 +23,7 @@ func (c *command) showGatewayCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a gateway and what it can enforce", Args: term.Exactly(1),
 		Long:    "Show a gateway's mode, the capabilities of each of its endpoints, and its last conformance check, probe\nand halt drill.",
-		Example: "  andon gateways gw-1",
+		Example: "  andon gateways show gw-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, err := c.Client()
 			if err != nil {

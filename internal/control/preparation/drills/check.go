@@ -128,7 +128,7 @@ func (c *Service) awaitGateways(ctx context.Context, id string) error {
 
 // findRunningCheck returns the running conformance check with an ID, if an operator may continue it.
 func findRunningCheck(s *state.State, id, operator string, now time.Time) (*drill.Drill, error) {
-	const again = "Run the check again: andon gateways check URL"
+	const again = "Run the check again."
 	switch d := s.Drills.Get(id); {
 	case d == nil || d.What != drill.Conformance:
 		return nil, api.NewProblem("not_found", "There is no conformance check "+strconv.Quote(api.Short(id))+".")
