@@ -67,7 +67,7 @@ func TestEnvoy_RemovesPrivateHeadersAndRewrites(t *testing.T) {
 	if a := s.Expect("response_headers"); a.Set["andon-corrections"] != clamp || !slices.Equal(a.Removed, []string{"andon-model"}) {
 		t.Errorf("the response's headers got %+v", a)
 	}
-	s.Expect("response_body", "OK")
+	s.Expect("response_body")
 
 	p.lift(1, clamp)
 	p.apply(1, pinToVersionZero)

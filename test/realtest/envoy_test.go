@@ -5,6 +5,7 @@ package realtest
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -99,6 +100,18 @@ func (p *processor) awaitActive(t *testing.T, n int) {
 		body := send(t, http.MethodGet, "http://"+p.sim+"/_sim/active", "", nil).body
 		if decode[struct{ Active int }](t, body).Active != n {
 			return fmt.Errorf("it reports %s", body)
+		}
+		return nil
+	})
+}
+
+// awaitRunning waits until Andon handles n requests.
+func (p *processor) awaitRunning(t *testing.T, n int) {
+	t.Helper()
+	eventually(t, fmt.Sprint("Andon handles ", n, " requests"), func() error {
+		_, value, _ := strings.Cut(send(t, http.MethodGet, p.admin+"/metrics", "", nil).body, "\nandon_live_requests ")
+		if value, _, _ = strings.Cut(value, "\n"); value != fmt.Sprint(n) {
+			return fmt.Errorf("it handles %s", value)
 		}
 		return nil
 	})
@@ -250,6 +263,18 @@ func TestEnvoy(t *testing.T) {
 		p.awaitActive(t, 0)
 	})
 
+	t.Run("caller leaves a held request", func(t *testing.T) {
+		defer p.lift(t, p.correct(t, "filter", "sim-large", "--pattern", "blue parrot", "--direction", "input", "--action", "hold"))
+		patient := startEnvoy(t, p.address, p.sim, "message_timeout: 5s", "message_timeout: 600s")
+		ctx, leave := context.WithCancel(t.Context())
+		req, _ := http.NewRequestWithContext(ctx, http.MethodPost, patient+chatPath, strings.NewReader(envoyChat("a blue parrot", false)))
+		req.Header.Set("X-Api-Key", p.key)
+		go client.Do(req)
+		p.awaitRunning(t, 1)
+		leave()
+		p.awaitRunning(t, 0)
+	})
+
 	t.Run("caller half-closes", func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {
 			if stopped {
@@ -271,12 +296,7 @@ func TestEnvoy(t *testing.T) {
 			}
 			p.awaitActive(t, 0)
 		}
-		eventually(t, "Andon has no running request", func() error {
-			if metrics := send(t, http.MethodGet, p.admin+"/metrics", "", nil).body; !strings.Contains(metrics, "\nandon_live_requests 0\n") {
-				return fmt.Errorf("its metrics are %s", metrics)
-			}
-			return nil
-		})
+		p.awaitRunning(t, 0)
 	})
 
 	t.Run("requests with trailers", func(t *testing.T) {

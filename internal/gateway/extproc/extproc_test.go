@@ -82,13 +82,14 @@ func TestResponse_EndsInEachOfEnvoysWays(t *testing.T) {
 	if a := s.Expect("response_body"); a.Body != "ab" || !a.Last {
 		t.Errorf("the body got %+v", a)
 	}
+	s.CloseSend()
 	s.Expect("OK")
 
 	s = openForwarded(t, address, envoy.RequestTrailers, statusOK, envoy.ResponseBody("ab", false), envoy.ResponseTrailers)
 	if a := s.Expect("request_trailers", "response_headers", "response_body"); a.Body != "ab" || a.Last {
 		t.Errorf("the body before trailers got %+v", a)
 	}
-	s.Expect("response_trailers", "OK")
+	s.Expect("response_trailers")
 
 	s = envoy.Open(t, address, post+envoy.Enforcing, envoy.RequestTrailers)
 	s.Expect("request_headers", "request_trailers")
@@ -98,7 +99,7 @@ func TestResponse_EndsInEachOfEnvoysWays(t *testing.T) {
 		t.Errorf("a request without a body got %+v", a)
 	}
 	s.Send(envoy.ResponseHeaders(true, ":status", "204"))
-	s.Expect("response_headers", "OK")
+	s.Expect("response_headers")
 }
 
 func TestResponse_IsSplitIntoChunks(t *testing.T) {

@@ -220,11 +220,19 @@ func encodeAnswer(to phase, headers mutation, body []byte) []byte {
 
 // encodeChunk returns a ProcessingResponse with a StreamedBodyResponse.
 func encodeChunk(data []byte, last bool) []byte {
-	var end []byte
-	if last {
-		end = appendNumber(nil, 2, 1)
+	// The chunk is the last field at every level, so that the message can be written in one pass.
+	path := [...]protowire.Number{protowire.Number(responseBody - 1), 1, 3, 3} // response_body.response.body_mutation.streamed_response
+	var sizes [len(path)]int
+	size := 2 + 1 + protowire.SizeBytes(len(data))
+	for i := len(path) - 1; i >= 0; i-- {
+		sizes[i], size = size, 1+protowire.SizeBytes(size)
 	}
-	return encodeAnswer(responseBody, nil, appendField(nil, 3, appendField(nil, 1, data), end))
+	b := make([]byte, 0, size)
+	for i, number := range path {
+		b = protowire.AppendVarint(protowire.AppendTag(b, number, protowire.BytesType), uint64(sizes[i]))
+	}
+	b = appendNumber(b, 2, protowire.EncodeBool(last))
+	return protowire.AppendBytes(protowire.AppendTag(b, 1, protowire.BytesType), data)
 }
 
 // encodeImmediate returns a ProcessingResponse with an ImmediateResponse, which replaces the provider's response.

@@ -127,6 +127,9 @@ func (s *Stream) finish() error {
 	if err == nil && s.endedBy == responseTrailers {
 		err = s.send(encodeAnswer(responseTrailers, nil, nil))
 	}
+	if err == nil {
+		s.awaitClose(nil) // Envoy would otherwise handle the end of the stream before it sends the response.
+	}
 	return err
 }
 

@@ -36,7 +36,6 @@ type Stream struct {
 
 	messages chan message  // nil until watch; closed when Envoy has closed the stream
 	released chan struct{} // closed when the handler has returned
-	cancel   context.CancelFunc
 	onDepart func()
 
 	response
@@ -109,14 +108,13 @@ func (s *Stream) readRequest() (*http.Request, error) {
 	if !first.last {
 		r.ContentLength = contentLength(header)
 	}
-	ctx := s.rpc.Context()
+	ctx := s.rpc.Context() // It ends when Envoy resets the stream, for example because the caller has left.
 	if from, ok := peer.FromContext(ctx); ok {
 		r.RemoteAddr = from.Addr.String()
 	}
 	if s.observes {
 		ctx = context.WithoutCancel(ctx) // The request may be over before the handler has read its messages.
 	}
-	ctx, s.cancel = context.WithCancel(ctx)
 	s.request, s.target, s.waiting, s.whole = r.WithContext(ctx), pseudo.path, requestHeaders, first.last
 	return s.request, nil
 }
@@ -172,9 +170,6 @@ func (s *Stream) receiveContent() error {
 		}
 		return errOrder
 	}
-	if s.whole {
-		s.watch() // The handler may now wait, for example for a rate limit, and has to learn if the caller leaves.
-	}
 	return nil
 }
 
@@ -200,9 +195,6 @@ func (s *Stream) watch() {
 				return
 			}
 		}
-		if !s.observes {
-			s.cancel()
-		}
 	}()
 }
 
@@ -210,9 +202,6 @@ func (s *Stream) watch() {
 func (s *Stream) release() {
 	close(s.released)
 	s.stopWriteTimer()
-	if s.cancel != nil {
-		s.cancel()
-	}
 }
 
 // RoundTrip implements upstream.Transport. It lets Envoy send the request, and can do so only once. Envoy chooses the
@@ -229,11 +218,11 @@ func (s *Stream) RoundTrip(_ context.Context, req *upstream.Outbound) (upstream.
 	if err := req.Owner.Attach(body, false); err != nil {
 		return nil, nil, err
 	}
-	s.watch()
 	s.waiting, s.content, s.unread = 0, nil, nil
 	if s.send(answer) != nil {
 		return nil, nil, s.depart()
 	}
+	s.watch()
 	resp, err := body.receiveHeaders()
 	if err != nil {
 		return nil, nil, err
