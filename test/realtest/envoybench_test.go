@@ -52,10 +52,13 @@ func serveIdleProcessor(address string) error {
 }
 
 // BenchmarkEnvoy sends one request at a time, in turns through Envoy without the filter, with a processor that does
-// nothing, and with Andon. The ratio of the median latencies that the two processors add should be at most 1.2.
+// nothing, and with Andon. As in test/bench, a figure is the median over short rounds.
+// The ratio of the median latencies that the two processors add should be at most 1.2.
 //
-//	go test -tags real -run '^$' -bench Envoy -benchtime 3000x ./test/realtest
+//	go test -tags real -run '^$' -bench Envoy -benchtime 30x ./test/realtest
 func BenchmarkEnvoy(b *testing.B) {
+	const warmUp, perTurn = 20, 150 // requests
+	median := func(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
 	p, idle := startProcessor(b), freeAddress(b)
 	startProcess(b, "", []string{idleProcessorVariable + "=" + idle}, os.Args[0])
 	urls := [...]string{
@@ -78,22 +81,23 @@ func BenchmarkEnvoy(b *testing.B) {
 				}
 				return time.Since(began)
 			}
-			for i := range 600 {
-				measure(urls[i%len(urls)])
-			}
-			var times [len(urls)][]time.Duration
+			var without, idle, andon []float64 // of each round
 			for round := 0; b.Loop(); round++ {
+				var p50 [len(urls)]float64
 				for turn := range urls {
-					i := [...][3]int{{0, 1, 2}, {0, 2, 1}}[round%2][turn] // Each follows the other two equally often.
-					times[i] = append(times[i], measure(urls[i]))
+					i, times := (round+turn)%len(urls), make([]float64, warmUp+perTurn)
+					for k := range times {
+						times[k] = measure(urls[i]).Seconds() * 1e6
+					}
+					p50[i] = median(times[warmUp:])
 				}
+				without, idle, andon = append(without, p50[0]), append(idle, p50[1]-p50[0]), append(andon, p50[2]-p50[0])
 			}
-			median := func(i int) float64 { return slices.Sorted(slices.Values(times[i]))[len(times[i])/2].Seconds() * 1e6 }
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(median(0), "µs-without")
-			b.ReportMetric(median(1)-median(0), "µs-added-by-idle")
-			b.ReportMetric(median(2)-median(0), "µs-added-by-andon")
-			b.ReportMetric((median(2)-median(0))/(median(1)-median(0)), "ratio")
+			b.ReportMetric(median(without), "µs-without")
+			b.ReportMetric(median(idle), "µs-added-by-idle")
+			b.ReportMetric(median(andon), "µs-added-by-andon")
+			b.ReportMetric(median(andon)/median(idle), "ratio")
 		})
 	}
 }
