@@ -1,13 +1,16 @@
 package gateway
 
 import (
+	"bytes"
 	"net/http"
+	"slices"
 	"strings"
 
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/eventstream"
 	"andon/internal/wire/vertex"
+	"andon/internal/wire/wires"
 )
 
 // This file has what Bedrock's routes need beyond their wire: the vendor of a body, binary frames and AWS's errors.
@@ -46,6 +49,21 @@ func hasFrames(resp *http.Response) bool {
 // isWithdrawnAtAWS reports whether Bedrock says that it does not have the model. Only a header has the error's type.
 func isWithdrawnAtAWS(resp *http.Response) bool {
 	return resp.StatusCode == http.StatusNotFound && strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "ResourceNotFoundException")
+}
+
+// isDeniedToCaller reports whether Bedrock denies access to a model ID that the caller chose, which says nothing about
+// the gateway's credentials. AWS has other exceptions for bad signatures, but uses this one for a bad API key too.
+func (m *model) isDeniedToCaller(resp *http.Response, body []byte) bool {
+	if m.wire != wires.Bedrock || !strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "AccessDenied") {
+		return false
+	}
+	text := bytes.ToLower(body)
+	return !m.isConfiguredID(m.UpstreamModel) && !bytes.Contains(text, []byte("api key")) && !bytes.Contains(text, []byte("bearer token"))
+}
+
+// isConfiguredID reports whether the configuration has an ID for one of the versions of m's entry.
+func (m *model) isConfiguredID(id string) bool {
+	return m.root != nil && slices.ContainsFunc(m.root.each(), func(v *model) bool { return v.UpstreamModel == id })
 }
 
 // searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,

@@ -274,7 +274,7 @@ func TestBedrock_PassesOnErrorsAndFailsOver(t *testing.T) {
 	for _, tc := range []struct {
 		exception, id string
 		failsOver     bool
-	}{{"", awsID, false}, {"ResourceNotFoundException", "us.anthropic.claude-x-20260101-v1:0", false}, {"", awsID, false}, {"ResourceNotFoundException", awsID, true}} {
+	}{{"", awsID, false}, {"ResourceNotFoundException", "eu.anthropic.claude-x-20260101-v2:0", false}, {"", awsID, false}, {"ResourceNotFoundException", awsID, true}} {
 		exception.Store(&tc.exception)
 		if a := send(t, k.g, "/model/"+tc.id+"/converse", converseHello); (a.header.Get("Andon-Fallback-From") != "") != tc.failsOver {
 			t.Errorf("%+v: %d %v", tc, a.status, a.header)

@@ -41,6 +41,7 @@ type catalog struct {
 	ollamaNames map[string]*model // the models that Ollama serves, by ollama.ShortName of each of their names
 
 	pinMismatches *sync.Map // pinnedVersion → pinMismatch; shared with later catalogs
+	lastRun       *lastRun  // shared with later catalogs
 }
 
 // catalog returns what new calls are offered. A call has its own: exchange.catalog.
@@ -50,7 +51,7 @@ func (g *Gateway) catalog() *catalog { return g.offer.Load() }
 // of the same name remember from the catalog before, which may be nil.
 func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	k := &catalog{models: map[string]*model{}, names: map[string]*model{}, accounts: map[string]*model{}, hosts: map[string]*upstream.Host{},
-		endpoints: map[string]*endpoint{}, settings: cfg.Gateway, pools: cfg.Authorities, pinMismatches: new(sync.Map)}
+		endpoints: map[string]*endpoint{}, settings: cfg.Gateway, pools: cfg.Authorities, pinMismatches: new(sync.Map), lastRun: new(lastRun)}
 	var err error
 	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
 		return nil, err
@@ -72,7 +73,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		}
 	}
 	if before != nil {
-		k.placed, k.pinMismatches = append(k.placed, before.placed...), before.pinMismatches
+		k.placed, k.pinMismatches, k.lastRun = append(k.placed, before.placed...), before.pinMismatches, before.lastRun
 	}
 	k.settings.Models = slices.Clone(cfg.Models)
 	for i := range k.settings.Models {

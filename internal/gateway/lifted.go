@@ -19,13 +19,11 @@ type successor struct{ was, is *model }
 // lifted returns an error for each model on which a correction would no longer apply.
 func lifted(policy *correction.Policy, before, next *catalog) (faults Faults) {
 	pairs := successors(before, next)
-	var was, is []correction.Correction
 	policy.Each(func(r *correction.Rule) bool {
 		c := r.Correction
-		if c.Mode == correction.Shadow || !asksForModels(c) {
+		if c.Mode == correction.Shadow {
 			return true
 		}
-		was, is = append(was, ofModels(c, true)), append(is, ofModels(c, false))
 		for _, name := range c.Scope.Models {
 			to, from := next.resolve(name), before.resolve(name)
 			if to != nil && to.as != name && to.derivative != name && (from == nil || !from.same(to)) {
@@ -34,14 +32,10 @@ func lifted(policy *correction.Policy, before, next *catalog) (faults Faults) {
 		}
 		return true
 	})
-	if len(pairs) == 0 || len(was) == 0 {
+	if len(pairs) == 0 {
 		return nil
 	}
-	then, err := correction.Compile(was)
-	if err != nil {
-		return Faults{{Field: "models", Detail: err.Error()}}
-	}
-	now, err := correction.Compile(is)
+	then, now, err := compileByModel(policy)
 	if err != nil {
 		return Faults{{Field: "models", Detail: err.Error()}}
 	}
@@ -54,12 +48,33 @@ func lifted(policy *correction.Policy, before, next *catalog) (faults Faults) {
 			at := slices.IndexFunc(next.order, func(m *model) bool { return m.Name == p.is.Name })
 			f := correction.FieldError{Field: fmt.Sprintf("models[%d]", at), Detail: fmt.Sprintf(
 				"correction %s restricts %s, and would no longer apply if the model became %s. Keep the existing names and add the new name to aliases, or lift %[1]s first", id, p.was.called(), p.is.called())}
+			if p.was.called() == p.is.called() && p.was.as != p.is.as {
+				f.Detail = fmt.Sprintf("correction %s restricts %s as the model %s, and would no longer apply if it counted as the model %s. "+
+					"Keep its same_as and base settings, or lift %[1]s first", id, p.was.Name, p.was.as, p.is.as)
+			}
 			if !slices.ContainsFunc(faults, func(o correction.FieldError) bool { return o.Field == f.Field && o.Detail == f.Detail }) {
 				faults = append(faults, f)
 			}
 		}
 	}
 	return faults
+}
+
+// compileByModel returns two policies that stop the models which a policy's corrections restrict: one for those that
+// they may restrict, and one for those that they certainly do.
+func compileByModel(policy *correction.Policy) (may, sure *correction.Policy, err error) {
+	var wide, narrow []correction.Correction
+	policy.Each(func(r *correction.Rule) bool {
+		if c := r.Correction; c.Mode != correction.Shadow && asksForModels(c) {
+			wide, narrow = append(wide, ofModels(c, true)), append(narrow, ofModels(c, false))
+		}
+		return true
+	})
+	if may, err = correction.Compile(wide); err != nil {
+		return nil, nil, err
+	}
+	sure, err = correction.Compile(narrow)
+	return may, sure, err
 }
 
 // called is the name of a model for messages, with its version.
@@ -73,7 +88,7 @@ func (m *model) called() string {
 // successors returns the models that are the same at their provider, but that corrections see
 // differently.
 func successors(before, next *catalog) (pairs []successor) {
-	at := func(m *model) string { return settings.SourceID(m.from.BaseURL, m.UpstreamModel) }
+	at := (*model).sourceID
 	offered, olds := map[string][]*model{}, map[string][]*model{}
 	for _, m := range before.placed {
 		for _, v := range m.each() {
@@ -105,6 +120,9 @@ func successors(before, next *catalog) (pairs []successor) {
 	}
 	return pairs
 }
+
+// sourceID identifies the model at its provider.
+func (m *model) sourceID() string { return settings.SourceID(m.from.BaseURL, m.UpstreamModel) }
 
 // each returns the model with each of its versions.
 func (m *model) each() []*model {

@@ -22,6 +22,8 @@ const codeKeyRefused = "upstream_key_refused"
 func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
+	case c.model.isDeniedToCaller(resp, body):
+		return nil
 	case c.model.from.credentials != nil && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		wrong := "rejects this gateway's cloud credentials"
@@ -125,14 +127,18 @@ func (x *exchange) webPage(resp *http.Response) bool {
 
 // misconfigured returns what the operator has been told about providers; "" if they work.
 func (k *catalog) misconfigured() string {
-	var all []string
+	var names, all []string
 	for _, u := range k.settings.Upstreams {
 		if text := k.endpoints[u.Name].wrong.Load(); text != nil {
-			all = append(all, *text)
+			names, all = append(names, u.Name), append(all, *text)
 		}
 	}
 	if len(all) == 0 {
 		return ""
 	}
-	return strings.Join(all, "; ") + ". Correct the configuration, then run: andon config reload"
+	lead := ""
+	if len(all) > 1 { // The names come first, because andon status shortens long texts.
+		lead = "the upstreams " + strings.Join(names, ", ") + " do not work: "
+	}
+	return lead + strings.Join(all, "; ") + ". Correct the configuration, then run: andon config reload"
 }

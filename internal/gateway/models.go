@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -39,10 +40,12 @@ type model struct {
 
 	sources  []order.ModelSource // what it asks of which server, for each version
 	failover *modelFailover      // nil: it does not fail over
+
+	wrongRegion *wire.Problem // why UpstreamModel must not be sent, if the caller chose an ID of another region
 }
 
 // serves reports whether the model can be called with this API.
-func (m *model) serves(wire string) bool { return wires.Serves(m.wire, wire) || m.from == noUpstream }
+func (m *model) serves(api string) bool { return wires.Serves(m.wire, api) || m.from == noUpstream }
 
 // hasCredentials reports whether the gateway sends its own credentials to the model's provider.
 func (m *model) hasCredentials() bool {

@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -121,7 +122,7 @@ func (k *catalog) namedHere(e order.Emergency) order.Emergency {
 	e.Corrections = slices.Clone(correction.WithoutOlder(e.Corrections))
 	for i := range e.Corrections {
 		c := &e.Corrections[i]
-		c.NameModels(k.modelNamed, k.aliases)
+		k.sellers.names.NameModels(c, k.modelNamed, k.aliases)
 		k.nameVersions(&c.Scope)
 		*c = *k.evaluated.WidenStop(c)
 	}
@@ -175,7 +176,7 @@ const littleRoom = 64 << 20
 // notice describes a problem that does not keep the gateway from enforcing orders; "" if there
 // is none.
 func (g *Gateway) notice() string {
-	if wrong := g.catalog().misconfigured(); wrong != "" {
+	if wrong := words.Join(". ", g.describeEscapes(), g.catalog().misconfigured()); wrong != "" {
 		return wrong
 	}
 	if mismatch := describeMismatch(g.mismatchedPins()); mismatch != "" {

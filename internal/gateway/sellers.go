@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/wire"
 	"andon/internal/wire/vertex"
 	"andon/internal/wire/wires"
@@ -22,6 +23,7 @@ type sellers struct {
 	byName   map[string][]*model                  // by name, alias, version and what the provider calls them
 	byFamily map[string][]offer                   // by normalized ID without its date
 	sold     map[string]*correction.KnownVersions // the models that are named in same_as and have no entry
+	names    effect.SellerNames
 }
 
 // offer is one version of an entry whose provider uses a cloud's model IDs.
@@ -33,16 +35,7 @@ type offer struct {
 // isResold reports whether the entry is the same as a model with another name.
 func (m *model) isResold() bool { return m.resells != "" }
 
-// splitDate splits a model's name into the name without its date, and the date.
-func splitDate(name string) (family, date string) {
-	n, ok := correction.FindModel(name, func(part string) (bool, bool) { return !strings.HasSuffix(name, part), false })
-	if !ok || n.Tuned {
-		return name, ""
-	}
-	return n.Model, strings.TrimPrefix(n.Version[len(n.Model)+1:], "latest")
-}
-
-// joinDate reverses splitDate, with a dash before the date.
+// joinDate reverses effect.SplitDate, with a dash before the date.
 func joinDate(family, date string) string {
 	if date == "" {
 		return family
@@ -50,21 +43,22 @@ func joinDate(family, date string) string {
 	return family + "-" + date
 }
 
-// relateSellers makes each entry with a same_as a deployment of the model that it serves.
+// relateSellers makes each entry with a same_as a deployment of the model that it serves. The name of that model
+// comes from the entry alone, so that adding or removing another entry cannot take it out of a correction's scope.
 func (k *catalog) relateSellers() {
 	for _, m := range k.order {
 		if m.SameAs == "" {
 			continue
 		}
-		family, date := splitDate(m.SameAs)
-		if inID, dateInID := splitDate(wires.NormalizeID(m.UpstreamModel)); date == "" && inID == family {
+		family, date := effect.SplitDate(m.SameAs)
+		if inID, dateInID := effect.SplitDate(wires.NormalizeID(m.UpstreamModel)); date == "" && inID == family {
 			date = dateInID
 		}
-		original := k.findOriginal(m, family, date)
+		original := k.models[family]
 		if original != m {
 			m.as, m.derivative, m.madeOf = family, m.Name, ""
-			if original != nil {
-				m.as, m.tuned = cmp.Or(original.Base, original.Name), original.Base != ""
+			if original != nil && original.Base != "" {
+				m.as, m.tuned = original.Base, true
 			}
 			m.resells = m.as
 		}
@@ -87,38 +81,9 @@ func (k *catalog) relateSellers() {
 	}
 }
 
-// findOriginal returns the entry that stands for the model which m serves. That may be m itself. It returns nil if
-// the model has no entry.
-func (k *catalog) findOriginal(m *model, family, date string) *model {
-	if named := cmp.Or(k.names[family], k.names[m.SameAs], k.names[joinDate(family, date)]); named != nil {
-		if named == m && k.names[family] == nil {
-			named = nil // An entry that is named after one version still belongs to the whole model.
-		} else if other := k.names[named.SameAs]; other != nil && other.SameAs == "" {
-			return other
-		}
-		if named != nil {
-			return named
-		}
-	}
-	var sameFamily *model
-	for _, o := range k.order {
-		if o.SameAs != "" || o.Base != "" {
-			continue
-		}
-		for _, name := range [...]string{o.UpstreamModel, o.Version} {
-			if f, d := splitDate(name); f == family && d == date {
-				return o
-			} else if f == family && sameFamily == nil {
-				sameFamily = o
-			}
-		}
-	}
-	return sameFamily
-}
-
 // indexSellers fills k.sellers. It runs after all other entries have taken their names.
 func (k *catalog) indexSellers() {
-	s := sellers{map[string][]*model{}, map[string][]offer{}, map[string]*correction.KnownVersions{}}
+	s := sellers{byName: map[string][]*model{}, byFamily: map[string][]offer{}, sold: map[string]*correction.KnownVersions{}}
 	for _, m := range k.order {
 		if m.SameAs == "" && !m.from.UsesCloudIDs() {
 			continue
@@ -129,7 +94,7 @@ func (k *catalog) indexSellers() {
 		for _, v := range m.each() {
 			s.byName[v.UpstreamModel], s.byName[v.Version] = append(s.byName[v.UpstreamModel], v), append(s.byName[v.Version], v)
 			if id := wires.NormalizeID(v.UpstreamModel); id != "" && v.from.UsesCloudIDs() {
-				family, date := splitDate(id)
+				family, date := effect.SplitDate(id)
 				s.byFamily[family] = append(s.byFamily[family], offer{v, date})
 			}
 		}
@@ -146,6 +111,7 @@ func (k *catalog) indexSellers() {
 			k.know(m.UpstreamModel, m)
 		}
 	}
+	k.sellers.names = effect.NewSellerNames(k.modelNames())
 }
 
 // findSold returns what a name means if it is that of a model without an entry, or of one of its versions.
@@ -157,25 +123,31 @@ func (k *catalog) findSold(name string) (correction.ModelName, bool) {
 // caller's location, unless that is empty. Like resolve, it may return a model that the API does not reach, or nil.
 func (k *catalog) findModel(api, location, name string) *model {
 	serves := func(m *model) bool { return m != nil && m.serves(api) }
-	isLocal := func(m *model) bool { return serves(m) && m.from.IsIn(location) }
+	isLocal := func(m *model) bool {
+		return serves(m) && m.from.IsIn(location) && (api != wires.Bedrock || m.checkRegion(name) == nil)
+	}
 	if m := k.names[name]; isLocal(m) {
 		return m
 	}
 	if len(k.sellers.byName) == 0 && !wires.IsCloud(api) {
 		return k.resolve(name)
 	}
-	if m := cmp.Or(k.findOffered(api, name, isLocal), k.findOffered(api, name, serves)); m != nil {
+	if m := k.findOffered(api, name, isLocal); m != nil {
 		return m
+	}
+	if m := k.findOffered(api, name, serves); m != nil {
+		return m.withRegionChecked(api, name)
 	}
 	m := k.resolve(name)
 	if m != nil && !k.knows(name) { // It counts as the model in unknown_models, but its ID may show a known model.
-		family, date := splitDate(wires.NormalizeID(name))
+		family, date := effect.SplitDate(wires.NormalizeID(name))
 		if original := k.names[family]; original != nil || k.sellers.sold[family] != nil {
 			m.as, m.derivative, m.madeOf = family, k.unknown.Name, joinDate(family, date)
-			if original != nil {
+			if original != nil && !k.sellers.names.IsSold(family) {
 				m.as = original.as
 			}
 		}
+		return m.withRegionChecked(api, name)
 	}
 	return m
 }
@@ -199,7 +171,7 @@ func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *mode
 		return m
 	}
 	id := wires.NormalizeID(name)
-	family, date := splitDate(id)
+	family, date := effect.SplitDate(id)
 	var best *model
 	bestScore := 0
 	for _, o := range k.sellers.byFamily[family] {

@@ -94,8 +94,8 @@ func (k *clouds) during(action, model string, f func(id string)) {
 const hardStop = `"kind":"stop","params":{"level":"L3"}`
 
 // claudeIDs are the ways in which clients name claude-x on Bedrock, escaped as they do it.
-var claudeIDs = []string{awsID, "eu.anthropic.claude-x-20260101-v1%3A0", "us.anthropic.claude-x-20260101-v1:0", "anthropic.claude-x-20260101-v1:0:48k",
-	"global.anthropic.claude-x-20270101-v2:0", "eu.anthropic.claude-x-20250101-v1:0", "arn:aws:bedrock:eu-central-1:1:inference-profile/" + awsID,
+var claudeIDs = []string{awsID, "eu.anthropic.claude-x-20260101-v1%3A0", "anthropic.claude-x-20260101-v1:0:48k",
+	"eu.anthropic.claude-x-20270101-v2:0", "eu.anthropic.claude-x-20250101-v1:0", "arn:aws:bedrock:eu-central-1:1:inference-profile/" + awsID,
 	"arn%3Aaws%3Abedrock%3Aeu-central-1%3A%3Afoundation-model%2Fanthropic.claude-x-20260101-v1%3A0", awsProfile}
 
 func TestSellers_BedrockGetsIDsAsWritten(t *testing.T) {
@@ -126,7 +126,7 @@ func TestSellers_StopCoversEveryName(t *testing.T) {
 			t.Parallel()
 			k := startClouds(t, change)
 			k.during(hardStop, "claude-x", func(id string) {
-				for _, model := range append(slices.Clip(claudeIDs), "claude-x-aws", "helpdesk") {
+				for _, model := range append(slices.Clip(claudeIDs), "us.anthropic.claude-x-20260101-v1:0", "claude-x-aws", "helpdesk") {
 					k.expect(424, id, "/model/"+model+"/converse", converseHello)
 					k.expect(424, id, "/model/"+model+"/invoke-with-response-stream", claudeHello)
 				}
@@ -170,7 +170,7 @@ func TestSellers_HeartbeatAndReload(t *testing.T) {
 	}
 	k.during(hardStop, "claude-x", func(id string) {
 		unlinked := k.reconfigured(func(c *Config) { sellEverywhere(c); withoutDirectEntry(c); c.Models[2].SameAs = "" }, k.sim.URL())
-		if err := k.g.Reload(t.Context(), unlinked); err == nil || !strings.Contains(err.Error(), id) {
+		if err := k.g.Reload(t.Context(), unlinked); err == nil || !strings.Contains(err.Error(), id+" restricts helpdesk as the model claude-x") {
 			t.Errorf("removing same_as during a stop: %v", err)
 		}
 		k.expect(424, id, "/model/helpdesk/converse", converseHello)
@@ -361,33 +361,6 @@ func TestCloudCredentials_AStopDuringTheWaitApplies(t *testing.T) {
 		f.token.Store(new("Bearer valid"))
 	}
 	k.expect(424, "c-2", "/model/"+awsID+"/converse", converseHello)
-}
-
-func TestSellers_FindTheMakersEntry(t *testing.T) {
-	t.Parallel()
-	for name, direct := range map[string]settings.Model{
-		"under another name": {Name: "claude", UpstreamModel: "claude-x-20260101"},
-		"by its alias":       {Name: "claude", Aliases: []string{"claude-x"}},
-		"named after a date": {Name: "claude-x-20260101"},
-		"with a version":     {Name: "claude-x", Version: "claude-x-20260101"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			direct.Upstream = "direct"
-			k := startClouds(t, withoutDirectEntry, func(c *Config) { c.Models = append(c.Models, direct) })
-			for _, scope := range []string{`"models":["` + direct.Name + `"]`, `"versions":["claude-x-20260101"]`} {
-				id := k.apply(1, `{`+hardStop+`,"scope":{`+scope+`},"reason":"test"}`)
-				k.expect(424, id, "/model/us.anthropic.claude-x-20260101-v1:0/converse", converseHello)
-				k.expect(503, id, vertexClaude+"claude-x@20260101:rawPredict", claudeHello)
-				if strings.Contains(scope, "models") {
-					k.expect(424, id, "/model/helpdesk/converse", converseHello)
-				} else {
-					k.expect(200, "", "/model/eu.anthropic.claude-x-20250101-v1:0/converse", converseHello)
-				}
-				k.lift(1, id)
-			}
-		})
-	}
 }
 
 func TestSellers_AzureDeploymentIsLinkedByHand(t *testing.T) {

@@ -94,3 +94,26 @@ func TestCheckFindsWhatStartingRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestWarnings_UnlinkedEntryAndUnusedPassthrough(t *testing.T) {
+	t.Parallel()
+	const file = `gateway:
+  passthrough: direct
+  upstreams:
+    - {name: aws, wire: bedrock, base_url: "https://aws.example", key: k}
+    - {name: direct, wire: anthropic, base_url: "https://direct.example", key: k}
+  models:
+    - {name: claude-x-aws, upstream: aws, upstream_model: "eu.anthropic.claude-x-20260101-v1:0"}
+    - {name: claude-x, upstream: direct}
+    - {name: claude-x-20250101, upstream: direct, same_as: claude-x}
+    - {name: direct, upstream: direct, upstream_model: claude-x-20260101}
+`
+	c, err := Load(Options{File: write(t, file), Lookup: env()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := c.Warnings(); len(got) != 2 || !wordstest.Contains(got[0].Error(), "models[3]: direct seems...Add same_as: claude-x") ||
+		!wordstest.Contains(got[1].Error(), "passthrough: ...only in observe mode") {
+		t.Errorf("%v", errors.Join(got...))
+	}
+}

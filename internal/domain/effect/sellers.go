@@ -2,8 +2,10 @@ package effect
 
 import (
 	"slices"
+	"strings"
 
 	"andon/correction"
+	"andon/order"
 )
 
 // One model can have an entry for each of its sellers. Such an entry is a derivative of the model that its same_as
@@ -29,4 +31,80 @@ func (c Catalog) OtherSellers(cor *correction.Correction) map[string][]*Model {
 		}
 	}
 	return others
+}
+
+// SplitDate splits a model's name into the name without its date, and the date.
+func SplitDate(name string) (family, date string) {
+	n, ok := correction.FindModel(name, func(part string) (bool, bool) { return !strings.HasSuffix(name, part), false })
+	if !ok || n.Tuned {
+		return name, ""
+	}
+	return n.Model, strings.TrimPrefix(n.Version[len(n.Model)+1:], "latest")
+}
+
+// SellerNames keeps the names of a model that has sellers from being hidden by other entries. An entry without a
+// same_as can have claude-x as an alias, or claude-x-20260101 as its name. The zero value is for no sellers.
+type SellerNames struct {
+	sameAs   map[string]string   // By entry.
+	unlinked map[string][]string // For each model with a seller: the entries that have one of its names, but no same_as.
+}
+
+// NewSellerNames returns the names of the sellers among some entries.
+func NewSellerNames(entries []order.ModelNames) SellerNames {
+	s := SellerNames{map[string]string{}, map[string][]string{}}
+	for _, m := range entries {
+		if m.SameAs != "" {
+			s.sameAs[m.Name], s.unlinked[m.SameAs] = m.SameAs, nil
+		}
+	}
+	for _, m := range entries {
+		if m.SameAs != "" || m.Base != "" || s.IsSold(m.Name) {
+			continue
+		}
+		for _, name := range append([]string{m.Name, m.Current}, m.Aliases...) {
+			if sold, ok := s.findSold(name); ok && !slices.Contains(s.unlinked[sold.Model], m.Name) {
+				s.unlinked[sold.Model] = append(s.unlinked[sold.Model], m.Name)
+			}
+		}
+	}
+	return s
+}
+
+// IsSold reports whether an entry is the same as the model with this name.
+func (s SellerNames) IsSold(model string) bool {
+	_, ok := s.unlinked[model]
+	return ok
+}
+
+// Unlinked returns the entries that seem to serve a model with sellers, although they have no same_as.
+func (s SellerNames) Unlinked(model string) []string { return s.unlinked[model] }
+
+// findSold returns the model with sellers, or the version of it, that a name means.
+func (s SellerNames) findSold(name string) (correction.ModelName, bool) {
+	m, ok := correction.FindModel(name, func(name string) (bool, bool) { return s.IsSold(name), false })
+	return m, ok && !m.Tuned
+}
+
+// NameModels is Correction.NameModels, except that a name in the scope always covers the sellers of the model that it
+// names, and that a stop of a whole model also covers its unlinked entries.
+func (s SellerNames) NameModels(cor *correction.Correction, find func(string) []correction.ModelName, aliases func(string) []string) {
+	wide := correction.Correction{Scope: cor.Scope}
+	wide.NameModels(func(name string) []correction.ModelName {
+		means := slices.Clip(find(name))
+		sold, ok := s.findSold(name)
+		if !ok || s.sameAs[name] != "" { // The name of a seller's entry means only that entry.
+			return means
+		}
+		if !slices.ContainsFunc(means, func(m correction.ModelName) bool { return m.Model == sold.Model }) {
+			means = append(means, sold)
+		}
+		if cor.Kind == correction.Stop && sold.Version == "" {
+			for _, entry := range s.unlinked[sold.Model] {
+				means = append(means, correction.ModelName{Model: entry})
+			}
+		}
+		return means
+	}, aliases)
+	cor.NameModels(find, aliases)
+	cor.Scope = wide.Scope
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,17 +27,6 @@ import (
 
 // maxClockSkew is the difference between two clocks from which it explains a rejected signature. AWS allows five minutes.
 const maxClockSkew = 4 * time.Minute
-
-// regionInHost matches the region in a URL such as https://bedrock-runtime.eu-central-1.amazonaws.com.
-var regionInHost = regexp.MustCompile(`^https?://[^/]*\.([a-z]{2,4}(?:-[a-z]+)+-[0-9]+)\.`)
-
-// findRegion returns the region that a base URL names, or "".
-func findRegion(baseURL string) string {
-	if match := regionInHost.FindStringSubmatch(baseURL); match != nil {
-		return match[1]
-	}
-	return ""
-}
 
 // awsCloud signs requests with SigV4.
 type awsCloud struct {

@@ -29,7 +29,7 @@ func Open(upstreams []settings.Upstream, before Set, log *slog.Logger) Set {
 			continue
 		}
 		if u.Auth.Type == settings.AuthAWS && u.Auth.Region == "" {
-			u.Auth.Region = findRegion(u.BaseURL)
+			u.Auth.Region = u.AWSRegion()
 		}
 		c, _ := before[u.Name].(*cache)
 		if c != nil && c.auth == u.Auth {

@@ -235,7 +235,9 @@ func (k *checker) models() {
 			}
 			k.checkVersionUpstream(fmt.Sprintf("%s.versions[%d].upstream", at, j), m, v.Upstream)
 		}
-		if !slices.Contains(ups, m.Upstream) && (m.Upstream != "" || !k.AdvisesOthers()) {
+		if m.Upstream == "" && !k.AdvisesOthers() {
+			k.fail(at+".upstream", "this setting is required, unless the gateway has a guardrail or ext_proc. Set it to the name of an entry in gateway.upstreams", ups...)
+		} else if m.Upstream != "" && !slices.Contains(ups, m.Upstream) {
 			k.fail(at+".upstream", fmt.Sprintf("unknown upstream %q", m.Upstream), ups...)
 		}
 		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") || !in && m.Price.CachedPerM+m.Price.CacheWritePerM != "" {

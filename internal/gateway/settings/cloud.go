@@ -49,6 +49,20 @@ func (u *Upstream) IsIn(location string) bool {
 	return location == "" || u.Location == "" || u.Location == location
 }
 
+// regionInHost matches the region in a URL such as https://bedrock-runtime.eu-central-1.amazonaws.com.
+var regionInHost = regexp.MustCompile(`^https?://[^/]*\.([a-z]{2,4}(?:-[a-z]+)+-[0-9]+)\.`)
+
+// AWSRegion returns the region that auth.region or else base_url names, or "".
+func (u *Upstream) AWSRegion() string {
+	if u.Auth.Region != "" {
+		return u.Auth.Region
+	}
+	if match := regionInHost.FindStringSubmatch(u.BaseURL); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
 // SameAs returns a model's setting same_as with its default, which may end in a date.
 func (g *Gateway) SameAs(m *Model) string {
 	if u := g.upstream(m.Upstream); m.SameAs == "" && m.Base == "" && u != nil && u.UsesCloudIDs() {
@@ -123,10 +137,13 @@ func (k *checker) checkSameAs(m *Model, at string) {
 	if bedrock.IsChosenByAWS(cmp.Or(m.UpstreamModel, m.Name)) {
 		k.fail(at+".upstream_model", "AWS chooses the model of a prompt router or a stored prompt, so corrections could not apply to it. Use the ID of a model")
 	}
+	aliased := slices.IndexFunc(k.Models, func(o Model) bool { return slices.Contains(o.Aliases, m.SameAs) && k.SameAs(&o) == "" })
 	switch other := k.Model(m.SameAs); {
 	case m.SameAs == "" || m.SameAs == m.Name:
 	case m.Base != "":
 		k.fail(at+".same_as", "cannot be combined with base, because a fine-tune is not the same as another model. Remove one of them")
+	case aliased >= 0:
+		k.fail(at+".same_as", fmt.Sprintf("%s is only an alias of the model %s. Use %[2]s instead, or add same_as: %[1]s to that model too", m.SameAs, k.Models[aliased].Name))
 	case other != nil && k.SameAs(other) != "" && !strings.HasPrefix(k.SameAs(other), other.Name):
 		k.fail(at+".same_as", fmt.Sprintf("the model %s is itself the same as %s. Use %[2]s instead", other.Name, k.SameAs(other)))
 	}

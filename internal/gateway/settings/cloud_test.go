@@ -20,7 +20,11 @@ func TestCheck_Clouds(t *testing.T) {
 		"must be a location":          func(g *Gateway) { g.Upstreams[1].Location = "" },
 		"prompt router":               func(g *Gateway) { g.Models[0].UpstreamModel = "arn:aws:bedrock:r:1:prompt-router/p" },
 		"Use claude-x instead":        func(g *Gateway) { g.Models[1].SameAs = "a" },
-		"models[1].upstream":          func(g *Gateway) { g.Models[1].Upstream = "" },
+		"only an alias": func(g *Gateway) {
+			g.Models = []Model{{Name: "a", SameAs: "best"}, {Name: "b", Aliases: []string{"best"}}}
+		},
+		"entry in gateway.upstreams": func(g *Gateway) { g.Models[1].Upstream = "" },
+		"models[1].upstream":         func(g *Gateway) { g.Models[1].Upstream = "" },
 	} {
 		g := Default()
 		g.Upstreams = []Upstream{{Name: "aws", Wire: "bedrock", BaseURL: "https://aws.example", Auth: Auth{Type: AuthAWS}},

@@ -52,11 +52,14 @@ func IsSigningHeader(name string) bool {
 	return name == "X-Amz-Date" || name == "X-Amz-Security-Token" || name == "X-Amz-Content-Sha256" || name == "X-Amz-Region-Set"
 }
 
+// geographies are the prefixes by which a Bedrock ID says where AWS may process a request.
+const geographies = "us|us-gov|eu|apac|jp|au|ca|global"
+
 var (
 	// bedrockARN matches the ARN of a model, or of one of AWS's own inference profiles, up to the ID.
 	bedrockARN = regexp.MustCompile(`^arn:[^:/]*:bedrock:[^:/]*:[^:/]*:(?:foundation-model|inference-profile)/`)
 	// bedrockID splits an ID into the vendor and the model. It drops the region in front and the revision at the end.
-	bedrockID = regexp.MustCompile(`^(?:(?:us|us-gov|eu|apac|jp|au|ca|global)\.)?([a-z][a-z0-9]*)\.([a-z][^:/]*?)(?:-v[0-9]+)?(:[0-9a-z:]+)?$`)
+	bedrockID = regexp.MustCompile(`^(?:(?:` + geographies + `)\.)?([a-z][a-z0-9]*)\.([a-z][^:/]*?)(?:-v[0-9]+)?(:[0-9a-z:]+)?$`)
 )
 
 // WithoutARN returns the ID within the ARN of a foundation model or an inference profile, and any other ID unchanged.
@@ -65,6 +68,22 @@ func WithoutARN(id string) string {
 		return id[len(bedrockARN.FindString(id)):]
 	}
 	return id
+}
+
+// LocateID returns the region of a Bedrock ID that is an ARN, and its geographic prefix, such as eu. Each may be empty.
+func LocateID(id string) (region, geography string) {
+	if strings.HasPrefix(id, "arn:") {
+		if parts := strings.SplitN(id, ":", 5); len(parts) == 5 {
+			region = parts[3]
+		}
+	}
+	prefix, _, _ := strings.Cut(WithoutARN(id), ".")
+	for known := range strings.SplitSeq(geographies, "|") {
+		if prefix == known {
+			return region, known
+		}
+	}
+	return region, ""
 }
 
 // NormalizeID returns the name under which a model's maker knows a decoded model ID of Bedrock or Vertex AI. It keeps

@@ -31,6 +31,7 @@ type ModelNames struct {
 	others  []string                             // models for which a gateway accepts names that it does not know
 	sources map[string][]order.ModelSource       // by model, from all gateways
 	sold    map[string]bool                      // models that have no entry, but are named in the same_as of one
+	sellers effect.SellerNames
 }
 
 // meaning is what a name refers to at one gateway, or in the configuration.
@@ -101,6 +102,7 @@ func (c *Service) ModelNames() *ModelNames {
 		n.Catalog[name] = n.forEvaluator(&m)
 	}
 	n.linkSameModels()
+	n.indexSellers()
 	c.names.Store(n)
 	return n
 }
@@ -371,7 +373,7 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 			return nil, api.BadField("fallback", fmt.Sprintf("%s is a version of %s, but a fallback must be a model. Use the model's name.", strconv.Quote(api.Short(f)), m.Model), m.Model)
 		}
 	}
-	cor.NameModels(func(name string) []correction.ModelName { return found[name] }, names.aliases)
+	names.sellers.NameModels(cor, func(name string) []correction.ModelName { return found[name] }, names.aliases)
 	took = append(took, names.nameVersions(cor)...)
 	if m, err := c.namePin(names, cor); err != nil {
 		return nil, err
@@ -420,7 +422,7 @@ func (c *Service) ModelsHeld(cor *correction.Correction) (sure bool) {
 	all := c.allSeen() || !c.Cfg.Now().Before(c.Started.Add(c.Cfg.Lease+LeaseSlack))
 	c.RUnlock()
 	sure = true
-	cor.NameModels(func(name string) (out []correction.ModelName) {
+	names.sellers.NameModels(cor, func(name string) (out []correction.ModelName) {
 		m, ok, err := names.Find(name)
 		switch {
 		case err != nil:

@@ -7,7 +7,9 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
+	"andon/order"
 )
 
 // addSoldModels makes each model that only a same_as names known to corrections, with the versions of its sellers.
@@ -28,6 +30,14 @@ func (n *ModelNames) addSoldModels() {
 			n.know(model, rename(current), slicesx.Map(n.known[name].All, rename)...)
 		}
 	}
+}
+
+// indexSellers fills n.sellers from the finished catalog.
+func (n *ModelNames) indexSellers() {
+	n.sellers = effect.NewSellerNames(slicesx.Map(n.Catalog.Sorted(), func(e *effect.Model) order.ModelNames {
+		m := n.Models[e.Name]
+		return order.ModelNames{Name: m.Name, Current: e.Version, Base: m.Base, SameAs: m.SameAs, Aliases: m.Aliases}
+	}))
 }
 
 // linkSameModels links the entries that are the same model, and shows the result in the list of models.
