@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -44,6 +45,9 @@ type Correction struct {
 	Exercise      bool             `json:"exercise,omitempty"`          // it belongs to an exercise
 	Recovered     bool             `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
 
+	Unenforced   bool `json:"unenforced,omitzero"`    // no gateway can enforce any of it, for example because they are in observe mode
+	StatusVaries bool `json:"status_varies,omitzero"` // only of a single one: some refused callers get another HTTP status than usual, because of their API or a LiteLLM guardrail
+
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds, or held when the correction ended; missing unless the scope has exactly one list
 }
 
@@ -84,6 +88,8 @@ type Hits struct {
 	Last    time.Time `json:"last,omitzero"`    // when the newest of these calls was decided
 	Since   time.Time `json:"since"`            // all gateways have counted since then
 	Partial bool      `json:"partial,omitzero"` // a gateway has started, or there was a restore, since the correction was made, so earlier calls may be missing
+
+	Observed int64 `json:"observed,omitzero"` // requests that it matched on gateways in observe mode, which served them. The other fields leave them out
 
 	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the minute before each gateway's last heartbeat; missing: no gateway has said it lately
 	Unheard    int    `json:"unheard,omitzero"`      // gateways that last_minute lacks: they have not reported for 30 seconds, or run an earlier release
@@ -200,6 +206,16 @@ func (e Effect) Gaps() (gaps []string) {
 		}
 	}
 	return gaps
+}
+
+// ListServing returns the names of the listed gateways that may serve requests which the correction refuses.
+func (e Effect) ListServing() (names []string) {
+	for _, p := range e.Points {
+		if slices.Contains(p.Missing, order.CanRefuse) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 // Change is one step in the history of a correction.

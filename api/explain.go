@@ -36,6 +36,8 @@ type ExplainedModel struct {
 	Change        []string `json:"change,omitempty"`                                  // ids of corrections that limit, filter or change requests
 
 	Failover string `json:"failover,omitempty" enum:"withdrawn,failing"` // why the provider's errors send requests to the fallback
+
+	Unenforced bool `json:"unenforced,omitzero"` // no gateway enforces these corrections, so requests are served whatever the outcome says
 }
 
 // Depending is a correction that reaches the caller if values that are not known fit.

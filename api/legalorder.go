@@ -48,6 +48,8 @@ type LegalOrder struct {
 	Differences []string `json:"differences,omitempty"` // where its corrections differ or have differed from it, as a proof lists them; those that hold now come first
 	Differing   []string `json:"differing,omitempty"`   // those of standing whose terms are not what the order demands
 
+	Gaps []string `json:"gaps,omitempty"` // while it is in force or scheduled: a sentence about each gateway that cannot fully enforce it
+
 	Text        string       `json:"text,omitempty"`     // this and the following are left out in lists
 	Personal    string       `json:"personal,omitempty"` // commitment of the text, for POST /personal/{commitment}/erase; missing: it was erased
 	Feasibility *Feasibility `json:"feasibility,omitempty"`

@@ -52,6 +52,8 @@ type Preview struct {
 	Others     bool                `json:"-"` // it is in force, and Already counts what other corrections refuse now
 	Unrecorded bool                `json:"-"` // a gateway records nothing, so it is unknown what it served
 	Tools      []order.ToolOffered `json:"-"` // tools that the correction names; nil if a gateway does not report them
+
+	StatusVaries bool `json:"status_varies,omitzero"` // as in Correction
 }
 
 // Partial reports whether the counts of recorded requests and their callers are only lower bounds:

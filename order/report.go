@@ -23,7 +23,7 @@ type Report struct {
 	Unreadable int64        `json:"unreadable"`                  // requests whose body Andon could not read
 	AddedMS    AddedLatency `json:"added_ms"`                    // latency that Andon added to a request
 
-	Corrections   []CorrectionRequests `json:"corrections"`    // corrections that affected requests or would have, including lifted ones
+	Corrections   []CorrectionRequests `json:"corrections"`    // corrections that matched requests in observe or shadow mode, including lifted ones
 	UnknownModels []NamedRequests      `json:"unknown_models"` // requested models that are not in the gateway's configuration; at most 100
 	UnknownRoutes []NamedRequests      `json:"unknown_routes"` // requested routes that Andon does not know, such as POST /v1/summaries; at most 100
 }

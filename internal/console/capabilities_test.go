@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/correction"
 	"andon/order"
 )
 
@@ -14,4 +15,16 @@ func TestGateways_SayWhatTheyCannotEnforce(t *testing.T) {
 		Endpoints: []order.Endpoint{{Type: order.EndpointGuardrail}}}}}
 	a := answers{"/overview": api.Overview{}, "/points": list, "/corrections": api.CorrectionList{}}
 	says(t, a.page(t, "/gateways"), "Observing", limits, "LiteLLM guardrail", "1 of 1 gateways cannot fully enforce every correction.")
+}
+
+func TestUnenforcedStop_IsNotShownAsRefusing(t *testing.T) {
+	t.Parallel()
+	stop := api.Correction{State: "active", Unenforced: true, Hits: &api.Hits{Observed: 3}, Effect: api.Effect{Desired: 1, Limited: 1},
+		Correction: correction.Correction{ID: "c-1", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Fallback: correction.NoFallback,
+			Scope: correction.Scope{Models: []string{"sim-large"}}}}
+	a := traffic()
+	a["/corrections/c-1"], a["/approvals"] = stop, `{}`
+	a["/models/corrections"] = api.RestrictedModels{Models: []api.RestrictedModel{{Model: "sim-large", Total: 1, Corrections: []api.Correction{stop}}}}
+	says(t, a.page(t, "/models"), "Stop not enforced")
+	says(t, a.page(t, "/corrections/c-1"), "Requests affected 0", "3 requests served in observe mode", "Callers get Normal responses")
 }

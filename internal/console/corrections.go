@@ -106,6 +106,18 @@ func (*correctionData) ButRefused(c api.Correction) string {
 
 // callersGet says what the callers get whom a correction refuses; "" if there is nothing to say.
 func (d *correctionData) callersGet(c api.Correction) string {
+	switch text, serving := d.describeEnforcedResponse(c), c.Effect.ListServing(); {
+	case c.Unenforced:
+		return "Normal responses, because no gateway enforces this correction"
+	case text != "" && len(serving) > 0:
+		return text + ", but " + plural(len(serving), "gateway") + " may still serve them as usual"
+	default:
+		return text
+	}
+}
+
+// describeEnforcedResponse says what callers get from a gateway that enforces the correction.
+func (d *correctionData) describeEnforcedResponse(c api.Correction) string {
 	var served []string
 	for _, x := range c.Instead {
 		if x.By != "" && x.By == c.Fallback {

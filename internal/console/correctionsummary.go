@@ -107,7 +107,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(i.By == "" && c.Action() == correction.ActionStop, "Callers of "+i.Model+" get no fallback.")
 	}
 	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
-	add(c.Action().Refuses() || p.Maximum() > 0, "Refused requests get status "+strconv.Itoa(c.Status())+".")
+	add((c.Action().Refuses() || p.Maximum() > 0) && !s.Preview.StatusVaries, "Refused requests get status "+strconv.Itoa(c.Status())+".")
 	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(len(p.Disable)+len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
 	add(c.Action() == correction.ActionStop, "Nobody is blamed for a stop made in good faith.")

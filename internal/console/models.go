@@ -31,13 +31,17 @@ func (r modelRow) IfDisconnected() string {
 }
 
 // describeStop returns "Stopped" if a listed correction stops all new requests to the model, and
-// "Stop active" if one stops some of them.
+// "Stop active" if one stops some of them. The label also says if gateways cannot enforce the stop.
 func describeStop(m api.RestrictedModel) (label string) {
 	for i := range m.Corrections {
 		switch c := &m.Corrections[i]; {
 		case c.Level() < 1 || c.CurrentStatus.Phase == api.PhaseSuspended:
 		case c.Level() > 1 && c.CoversWholeModels() && c.Effect.Enforcing >= c.Effect.Desired:
 			return "Stopped"
+		case c.Unenforced:
+			label = cmp.Or(label, "Stop not enforced")
+		case c.Effect.Limited > 0:
+			label = "Stop partly enforced"
 		default:
 			label = "Stop active"
 		}

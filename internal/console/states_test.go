@@ -160,6 +160,7 @@ func TestRefusalsAMinute(t *testing.T) {
 		"1,940 594/min":                   {Calls: 1940, LastMinute: new(int64(594))},
 		"at least 1,940 at least 594/min": {Calls: 1940, LastMinute: new(int64(594)), Unheard: 1},
 		"at least 1,940 Rate unknown":     {Calls: 1940, Unheard: 2},
+		"None reported Rate unknown":      {LastMinute: new(int64), Unheard: 1},
 	} {
 		list := api.CorrectionList{Corrections: silentFleet().Corrections}
 		list.Corrections[0].Hits = &hits

@@ -155,6 +155,14 @@ func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) 
 			t.Errorf("level %d: %+v, %+v", level, v.Effect, p)
 		}
 	}
+	w.restart()
+	w.c.RLock()
+	defer w.c.RUnlock()
+	r := w.c.State.Correction("c-1")
+	past := w.c.fleet.PastGaps(r, core.Periods(w.c.State, r)("").Periods)
+	if len(past) != 2 || !strings.Contains(past[0].Text, "refusals do not reach") || !past[0].Until.Equal(past[1].From) || past[1].Until.IsZero() {
+		t.Errorf("the replaced checks: %+v", past)
+	}
 }
 
 func TestSameAs_CorrectionsCoverTheSellersOfAModel(t *testing.T) {
@@ -191,5 +199,70 @@ func TestSameAs_CorrectionsCoverTheSellersOfAModel(t *testing.T) {
 	}
 	if refused, _ := stop("other"); !slices.Equal(refused, []string{"helpdesk"}) {
 		t.Errorf("a model without an entry: %v", refused)
+	}
+}
+
+const legalStop = `{"issuer":"Example Authority","basis":"Act","deadline":"2020-01-15T12:00:00Z","kind":"stop","params":{"level":"L3"},"scope":{"models":["big"]},"text":"x"}`
+
+func TestGaps_ServedRequestsAreNotHits(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	g := w.gate("gw-1", true)
+	g.beatAs(order.ModeObserve)
+	w.ok(201, "POST", "/corrections", stopBigAtOnce, nil)
+	w.ok(201, "POST", "/corrections", strings.Replace(stopBigAtOnce, `{"kind"`, `{"mode":"shadow","kind"`, 1), nil)
+	report := func(mode string, hits map[string]order.Hits) {
+		g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Mode: mode, Started: time.Now().Add(-time.Hour), Hits: hits}.Withhold())
+	}
+	report(order.ModeObserve, map[string]order.Hits{"c-1": {Calls: 3, Users: 1, LastMinute: new(int64(3))}, "c-2": {Calls: 2}})
+	if h := w.get("c-1").Hits; h.Calls != 0 || h.Users != 0 || *h.LastMinute != 0 || h.Observed != 3 {
+		t.Errorf("%+v", h)
+	}
+	if h := w.get("c-2").Hits; h.Calls != 2 || h.Observed != 0 {
+		t.Errorf("in shadow mode: %+v", h)
+	}
+	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)
+	report(order.ModeEnforce, nil)
+	if h := w.get("c-1").Hits; h.Calls != 0 || h.Observed != 3 {
+		t.Errorf("after a lift and a change of mode: %+v", h)
+	}
+}
+
+func TestGaps_AnUnenforcedLegalOrderStaysListed(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	g := w.gate("gw-1", true)
+	g.beatAs(order.ModeObserve)
+	var created api.LegalOrder
+	if w.ok(201, "POST", "/legal-orders", legalStop, &created); created.Feasibility.Enforceable != "not" {
+		t.Errorf("%+v", created.Feasibility)
+	}
+	w.ok(200, "POST", "/legal-orders/lo-1/comply", `{}`, nil)
+	for _, mode := range []string{order.ModeObserve, order.ModeEnforce} {
+		g.beatAs(mode)
+		var o api.Overview
+		var e api.Explanation
+		w.ok(200, "GET", "/overview", "", &o)
+		w.ok(200, "GET", "/explain?org=acme", "", &e)
+		listed := slices.ContainsFunc(o.Waiting, func(x api.WaitingItem) bool {
+			return x.ID == "lo-1" && x.Late && strings.Contains(x.Says, "observe mode")
+		})
+		noted := strings.Contains(strings.Join(e.Notes, " "), "observe mode")
+		if want := mode == order.ModeObserve; listed != want || noted != want || e.Models[0].Unenforced != want || w.get("c-1").Unenforced != want {
+			t.Errorf("%s: %+v, %+v", mode, o.Waiting, e)
+		}
+	}
+}
+
+func TestGaps_TheStatusVariesOnlyForTheModelsInScope(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	w.gate("gw-1", true).beatNames(order.ModelNames{Name: "plain", Wire: "openai"}, order.ModelNames{Name: "cloud", Wire: "bedrock"})
+	w.gate("gw-2", true).beatAs(order.ModeEnforce, onlyGuardrail)
+	for model, varies := range map[string]bool{"plain": false, "cloud": true, "big": true} {
+		var v api.Correction
+		if w.ok(201, "POST", "/corrections", strings.Replace(stopBigAtOnce, "big", model, 1), &v); v.StatusVaries != varies {
+			t.Errorf("%s: %v", model, v.StatusVaries)
+		}
 	}
 }

@@ -184,3 +184,27 @@ func TestObserve_BoundsUnknownNames(t *testing.T) {
 		t.Errorf("%d unknown models, the first is %v", len(got), got[0])
 	}
 }
+
+func TestObserve_ItsOwnRefusalOfARouteIsNoProviderError(t *testing.T) {
+	t.Parallel()
+	p, g := startObserving(t, func(*Config) {})
+	if got := send(t, g, "/v1/summaries", "{}"); got.status != http.StatusNotFound {
+		t.Fatalf("%+v", got)
+	}
+	awaitReport(p, g, 1)
+	if got := g.recorder.Requests(&order.RequestsAsk{Limit: 1}).Requests[0]; got.Outcome != order.OutcomeRefused {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestReport_LeavesOutRealRefusals(t *testing.T) {
+	t.Parallel()
+	p, g := startObserving(t, func(c *Config) { c.Mode, c.Passthrough = order.ModeEnforce, "" })
+	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"test"}`)
+	if got := send(t, g, chatPath, chat("sim-large", "hello")); got.status != http.StatusServiceUnavailable {
+		t.Fatalf("%+v", got)
+	}
+	if got := awaitReport(p, g, 1).Corrections; len(got) != 0 {
+		t.Errorf("%+v", got)
+	}
+}

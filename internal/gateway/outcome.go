@@ -182,6 +182,9 @@ func (o *outcome) endWithError(p *wire.Problem) {
 func (x *exchange) finish() {
 	c := x.call
 	x.outcome.classify(c)
+	if x.unknown != nil && x.outcome.result == resultRejected && x.outcome.status < http.StatusInternalServerError {
+		x.outcome.class = record.Refused // The gateway could not pass the request on, so no provider has failed.
+	}
 	if !x.guardrail.isRecorded() {
 		return
 	}

@@ -45,7 +45,7 @@ func (c *command) sendAnswer(ctx context.Context, id, verb, reason, wait string)
 		return term.Uncertain(fmt.Errorf("approval request %s was applied, but Andon cannot tell which gateways enforce the change: %w", id, unknown), "")
 	case a.State == "failed":
 		return term.Exits(term.ExitFailed, "the request was approved, but its change can no longer be applied")
-	case term.OnlyLimited(a.Effect) && limit > 0:
+	case term.HasGaps(a.Effect):
 		return term.NotEnforced(a.Effect)
 	case a.Effect != nil && len(pending) > 0 && limit > 0:
 		return term.Exits(term.ExitPending, "the change is not yet enforced on every gateway")

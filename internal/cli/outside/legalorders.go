@@ -38,6 +38,9 @@ func stateOf(v *api.LegalOrder) string {
 	if differs(v) {
 		state += ", differs"
 	}
+	if len(v.Gaps) > 0 {
+		state += ", not fully enforced"
+	}
 	return state
 }
 
@@ -194,7 +197,7 @@ correction and the legal order.`,
 				return err
 			}
 			id, does := done.Order.ID, "enforces"
-			if done.Order.Differs || slices.Contains(done.Order.Differing, done.Correction) {
+			if done.Order.Differs || len(done.Order.Gaps) > 0 || slices.Contains(done.Order.Differing, done.Correction) {
 				does = "is applied for"
 			}
 			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s legal order %s from %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction, Warn: done.Warnings})

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -126,13 +127,14 @@ func (c *command) printStatement(s *legalorder.Statement) {
 			if !p.EnforcingAt.IsZero() {
 				text += ", confirmed at " + stamp(p.EnforcingAt)
 			}
-			if c.row("Gateway", text); p.Gap != "" {
-				c.row("", p.Gap)
-			}
+			c.row("Gateway", text)
 		}
 		v := m.Verdicts()
 		c.row("Probes", v.State)
 		for _, p := range v.Points {
+			if slices.ContainsFunc(m.Effect.Points, func(e api.PointEffect) bool { return e.Name == p.Name && e.State == "limited" }) && p.State == "unknown" {
+				p.Why = "the gateway is limited" // The shortfalls explain how.
+			}
 			c.row("", p.String())
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
-	"andon/order"
 )
 
 // options are the flags that every correction verb has.
@@ -274,7 +273,7 @@ func (c *command) settleApplied(ctx context.Context, cl *term.Client, v *api.Cor
 }
 
 // describeApplied returns the result line of a new correction. It names the status of refusals only if no fallback
-// model serves the requests, and every gateway can refuse them.
+// model serves the requests, every gateway can refuse them, and all callers get the same status.
 func describeApplied(v *api.Correction, hasFallback bool) string {
 	wording := v.DescribeEffect(v.ListSize)
 	if v.CurrentStatus.Scheduled() {
@@ -284,7 +283,7 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 	switch {
 	case v.Mode == correction.Shadow, hasFallback, len(v.Held) > 0, v.Fallback != "" && v.Fallback != correction.NoFallback:
 		return text
-	case slices.ContainsFunc(v.Effect.Points, func(p api.PointEffect) bool { return slices.Contains(p.Missing, order.CanRefuse) }):
+	case len(v.Effect.ListServing()) > 0:
 		return text
 	case v.Action() == correction.ActionLimit && v.Params.OnExceed != "queue":
 		requests = "Requests over the limit"
@@ -292,6 +291,9 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 		return text
 	case v.Level() >= 2 && v.CoversWholeModels():
 		requests = "New requests"
+	}
+	if v.StatusVaries {
+		return fmt.Sprintf("%s %s are refused.", text, requests)
 	}
 	return fmt.Sprintf("%s %s get status %d.", text, requests, v.Status())
 }

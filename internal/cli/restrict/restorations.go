@@ -201,7 +201,7 @@ func (c *command) sendRestoration(ctx context.Context, path string, body any, wa
 	switch {
 	case err == nil && waits != nil:
 		return term.Exits(term.ExitRefused, waits.Error())
-	case err == nil && term.OnlyLimited(v.Effect) && limit > 0:
+	case err == nil && term.HasGaps(v.Effect):
 		return term.NotEnforced(v.Effect)
 	case err == nil && len(pending) > 0 && limit > 0:
 		return term.Exits(term.ExitPending, "some gateways do not enforce the change yet")

@@ -271,8 +271,8 @@ func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Rest
 	}{v, now.TimeToEffect, pending, undoRestore(v)}); err != nil {
 		return err
 	}
-	if len(pending) > 0 && wait > 0 {
-		return term.Exits(term.ExitPending, "some gateways do not enforce the change yet")
+	if term.FallsShort(&now.Effect, pending, wait) {
+		return term.NotEnforced(&now.Effect)
 	}
 	return nil
 }

@@ -195,6 +195,9 @@ func (p correctionPage) hits() {
 		text += ", counted " + h.Period()
 	}
 	p.row("Impact", text)
+	if h.Observed > 0 {
+		p.row("Observed", term.Plural(h.Observed, "request")+" matched, but served in observe mode")
+	}
 	if h.LastMinute != nil && h.Calls > 0 {
 		text = term.Plural(*h.LastMinute, "request")
 		if h.Unheard > 0 {

@@ -112,6 +112,9 @@ func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []str
 	if len(ids) == 0 {
 		ids = slices.Clone(m.Change)
 	}
+	if m.Unenforced {
+		return "served, because no gateway enforces the corrections", ids
+	}
 	if m.Outcome == "refused" {
 		return now, ids
 	}

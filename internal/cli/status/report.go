@@ -57,11 +57,11 @@ func (c *command) printReport(gateway string, r *api.GatewayReport) {
 		return order.NamedRequests{Name: x.ID, Requests: x.Requests}
 	})
 	if len(corrections) == 0 {
-		c.Printf("\nNo correction matched a request.\n")
+		c.Printf("\nNo correction matched a request in observe or shadow mode.\n")
 	}
-	c.printRequestCounts("These corrections matched requests. In observe mode, they changed nothing.", "CORRECTION", corrections)
+	c.printRequestCounts("These corrections matched requests in observe or shadow mode, and changed nothing.", "CORRECTION", corrections)
 	c.printRequestCounts("These models are missing from gateway.models. Add them, or enforce mode will refuse them.", "MODEL", r.UnknownModels)
-	c.printRequestCounts("Andon does not know these routes, so enforce mode refuses them.", "ROUTE", r.UnknownRoutes)
+	c.printRequestCounts("Enforce mode refuses these routes, because Andon does not know them or they need account: pass.", "ROUTE", r.UnknownRoutes)
 	c.Printf("\nIf LiteLLM is in front of Andon, remove its second deployment, its fallbacks and its cache before\n" +
 		"you enforce, because they can serve a request that Andon refuses. Then run the conformance check.\n")
 	c.PrintNext("andon gateways check --help")

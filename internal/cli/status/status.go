@@ -145,7 +145,7 @@ func noneInForce(ps []api.Point) string {
 
 func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 	now := c.Now()
-	rows := [][]string{{"GATEWAY", "STATE", "LATEST", "ENFORCED", "LEASE", "REQUESTS", "CREDENTIAL", "VERSION", "NOTE"}}
+	rows := [][]string{{"GATEWAY", "STATE", "LATEST", "RECEIVED", "LEASE", "REQUESTS", "CREDENTIAL", "VERSION", "NOTE"}}
 	for _, p := range ps {
 		note := p.Error
 		if note == "" && len(p.StandIns) > 0 {
@@ -186,6 +186,8 @@ func hits(v *api.Correction, now time.Time) string {
 		return term.Number(*v.Counted)
 	case h == nil:
 		return "-"
+	case h.Observed > 0:
+		return term.Number(h.Calls) + " (" + term.Number(h.Observed) + " served in observe mode)"
 	case h.Calls == 0 && h.Partial:
 		return "0 in " + term.Span(now.Sub(h.Since))
 	case h.Calls == 0:
@@ -240,7 +242,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 func (c *command) pointsCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "gateways", Short: "List and manage the gateways that enforce corrections", Args: term.NoneBelow,
-		Long: "List the gateways and check that they are up to date. LATEST is the newest revision of the policy,\nand ENFORCED is the revision that the gateway enforces. REQUESTS counts its running requests.",
+		Long: "List the gateways and check that they are up to date. LATEST is the newest revision of the policy,\nand RECEIVED is the revision that the gateway has. REQUESTS counts its running requests.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/points", func(ps *api.PointList) error {
 				c.printPoints(c.Stdout, ps.Points, ps.Revision)

@@ -55,7 +55,7 @@ func (c *Command) AwaitCorrections(ctx context.Context, cl *Client, ids []string
 			unknown = errors.Join(unknown, fmt.Errorf("the command for correction %s was accepted, but Andon cannot check which gateways enforce it: %w", id, err))
 			continue
 		}
-		if len(pending) > 0 && wait > 0 {
+		if FallsShort(&v.Effect, pending, wait) {
 			late = NotEnforced(&v.Effect)
 		}
 		if c.Output == "json" {

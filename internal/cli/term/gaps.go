@@ -26,9 +26,12 @@ func OnlyLimited(e *api.Effect) bool {
 		!slices.ContainsFunc(e.Points, func(p api.PointEffect) bool { return p.State != "synced" && !isLimited(p) })
 }
 
+// HasGaps reports whether a gateway cannot enforce all of a correction, whether or not it has the correction yet.
+func HasGaps(e *api.Effect) bool { return e != nil && len(e.Gaps()) > 0 }
+
 // NotEnforced returns the error, with exit code 4, for a change that some gateways do not fully enforce.
 func NotEnforced(e *api.Effect) error {
-	if OnlyLimited(e) {
+	if HasGaps(e) {
 		return Exits(ExitPending, "not every gateway can fully enforce the correction")
 	}
 	return Exits(ExitPending, "not every gateway enforces the change yet")
@@ -49,4 +52,10 @@ func (c *Command) PrintUnconfirmed(e *api.Effect, wait time.Duration) {
 	if pending, hope := Pending(WithoutLimited(e)); len(pending) > 0 && !OnlyLimited(e) {
 		c.Missing(pending, hope, wait)
 	}
+}
+
+// FallsShort reports whether a command exits with code 4: gateways are pending although it has waited, or a gateway
+// cannot fully enforce the change, which is known without waiting.
+func FallsShort(e *api.Effect, pending []string, wait time.Duration) bool {
+	return len(pending) > 0 && wait > 0 || HasGaps(e)
 }

@@ -121,9 +121,8 @@ func Pending(e *api.Effect) (points []string, hope bool) {
 }
 
 func (c *Command) settled(v *api.Correction, pending []string, wait time.Duration, o Outcome) error {
-	late := len(pending) > 0 && wait > 0
 	var result error
-	if late {
+	if FallsShort(&v.Effect, pending, wait) {
 		result = NotEnforced(&v.Effect)
 	}
 	if c.Output == "json" {

@@ -35,6 +35,9 @@ func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 				t.Says += ": " + o.Differences[0]
 				setEffect(&t, t.Says, "; ", strings.Join(o.Differences[1:], "; "))
 			}
+		case len(o.Gaps) > 0:
+			t.Says, t.Due, t.Action = name+" is not fully enforced: "+strings.TrimSuffix(o.Gaps[0], "."), o.Deadline, words.ShowLegalOrder.On(o.ID)
+			t.Late = m.now.After(o.Deadline)
 		case (o.State == "closed" || o.State == "ended") && len(o.Standing) > 0:
 			t.Says = name + " no longer applies, but callers are still restricted by " + strings.Join(o.Standing, ", ")
 			t.Action = words.Lift.On(strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")

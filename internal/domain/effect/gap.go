@@ -74,7 +74,7 @@ func (g *Gateway) WorkingEndpoints() []order.Endpoint {
 // FindGap returns what the gateway cannot enforce of a correction. A gateway that serves no model in the scope has
 // no gap, unless it observes, because it then passes on requests for models that it does not know.
 func (g *Gateway) FindGap(c *correction.Correction) Gap {
-	if !g.Limited() || !g.Observes && !g.servesAny(c.Scope.Models) {
+	if !g.Limited() || !g.Serves(c) {
 		return Gap{}
 	}
 	lead := "has the correction"
@@ -89,10 +89,26 @@ func (g *Gateway) DescribeLimits() string {
 	return g.findMissing(essential, "refuses new requests").Text
 }
 
-func (g *Gateway) servesAny(models []string) bool {
-	return len(models) == 0 || len(g.Models) == 0 || slices.ContainsFunc(g.Models, func(m order.ModelNames) bool {
-		return m.Others || slicesx.Overlap(models, []string{m.Name, m.Base, m.SameAs}) || slicesx.Overlap(models, m.Aliases)
-	})
+// Serves reports whether the gateway may get requests for a model in a correction's scope.
+func (g *Gateway) Serves(c *correction.Correction) bool {
+	return g.Observes || len(c.Scope.Models) == 0 || len(g.Models) == 0 ||
+		slices.ContainsFunc(g.Models, func(m order.ModelNames) bool { return IncludesModel(c, &m) })
+}
+
+// IncludesModel reports whether a correction's scope may include a gateway's model.
+func IncludesModel(c *correction.Correction, m *order.ModelNames) bool {
+	models := c.Scope.Models
+	return len(models) == 0 || m.Others || slicesx.Overlap(models, []string{m.Name, m.Base, m.SameAs}) || slicesx.Overlap(models, m.Aliases)
+}
+
+// CanRefuse reports whether the gateway can refuse requests on at least one endpoint.
+func (g *Gateway) CanRefuse() bool {
+	return !g.Observes && g.Disproved != order.CanRefuse && g.claims(order.CanRefuse)
+}
+
+// claims reports whether the gateway says that at least one of its endpoints has a capability.
+func (g *Gateway) claims(c order.Capability) bool {
+	return len(g.Endpoints) == 0 || slices.ContainsFunc(g.Endpoints, func(e order.Endpoint) bool { return !e.Lacks(c) })
 }
 
 // findMissing returns the gap for a list of needs. lead says what the gateway does if it can at least refuse.
@@ -107,7 +123,7 @@ func (g *Gateway) findMissing(needs []order.Capability, lead string) Gap {
 			missing, causes = append(missing, lacks...), append(causes, describeLack(e, lacks))
 		}
 	}
-	if slices.Contains(needs, g.Disproved) {
+	if slices.Contains(needs, g.Disproved) && g.claims(g.Disproved) {
 		cause := "running streams did not end in its last conformance check"
 		if g.Disproved == order.CanRefuse {
 			cause = "its last conformance check found that refusals do not reach the callers"

@@ -55,7 +55,7 @@ func (r *Recorder) Report(since time.Time) *order.Requests {
 		if report.Requests += n; p.req.Org != "" {
 			report.WithOrg += n
 		}
-		for _, id := range slices.Concat(p.corrections, p.shadows) {
+		for _, id := range p.shadows {
 			corrections[id] += n
 		}
 		if p.code == Unreadable {

@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/gemini"
 	"andon/internal/wire/ollama"
 	"andon/internal/wire/openai"
@@ -35,6 +36,14 @@ func ByName(name string) wire.Wire {
 		}
 	}
 	return nil
+}
+
+// RefusalStatus returns the HTTP status that callers of the wire with that name get for a correction's refusal.
+func RefusalStatus(name string, status int) int {
+	if name == bedrock.Wire.Name() {
+		status, _ = bedrock.Exception(&wire.Problem{Status: status})
+	}
+	return status
 }
 
 // Match returns the wire and route of a request, by its method, its escaped path exactly as

@@ -56,8 +56,10 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 	return v
 }
 
-// compared is view with the differences between an order and its corrections.
-func compared(s *state.State, o *legalorder.Order, models effect.Catalog, now time.Time) api.LegalOrder {
+// compared is view with the differences between an order and its corrections, and what gateways cannot enforce of
+// it. The caller holds mu.
+func (c *Service) compared(o *legalorder.Order, models effect.Catalog) api.LegalOrder {
+	s, now := c.State, c.EarliestNow()
 	var measures, together []legalorder.Measure // together: each stop with those of its dependent systems
 	v := view(s, o, now)
 	for _, id := range o.Corrections {
@@ -72,6 +74,9 @@ func compared(s *state.State, o *legalorder.Order, models effect.Catalog, now ti
 	}
 	v.Differences, _ = legalorder.Compare(&o.Recorded, measures)
 	_, v.Differs = legalorder.Compare(&o.Recorded, together)
+	if v.State == inForce || v.State == scheduled {
+		v.Gaps = c.fleet.Gaps(new(o.Correction(api.Comply{}, now)))
+	}
 	return v
 }
 
@@ -81,7 +86,7 @@ func (c *Service) list() []api.LegalOrder {
 	defer c.RUnlock()
 	out := []api.LegalOrder{}
 	for _, o := range slices.Backward(c.State.LegalOrders.All()) {
-		out = append(out, compared(c.State, o, models, c.EarliestNow()))
+		out = append(out, c.compared(o, models))
 	}
 	return out
 }
@@ -112,7 +117,7 @@ func (c *Service) lookAt(id string) (legalorder.Recorded, api.LegalOrder, error)
 		return legalorder.Recorded{}, api.LegalOrder{}, err
 	}
 	recorded, err := api.Read[legalorder.Recorded](core.Body(o.Recorded)) // checks of corrections change their slices
-	return recorded, compared(c.State, o, models, c.EarliestNow()), err
+	return recorded, c.compared(o, models), err
 }
 
 // show returns an order with its text, and asks the gateways what of it they can enforce.
@@ -145,5 +150,11 @@ func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing [
 	if err != nil {
 		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"the correction for the legal order cannot be previewed: " + api.AsProblem(err).Detail}}
 	}
-	return legalorder.Assess(&o.LegalOrderTerms, p.Impact)
+	f := legalorder.Assess(&o.LegalOrderTerms, p.Impact)
+	c.RLock()
+	defer c.RUnlock()
+	if c.fleet.IsUnenforceable(&cor) {
+		f.Enforceable = legalorder.Not
+	}
+	return f
 }

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 )
 
 // explained is the caller of an explanation, while the API keys that fit add to what the operator has given.
@@ -114,7 +115,29 @@ func (c *Service) getExplanation(cl *core.Call) error {
 		}
 	}
 	c.Unlock()
+	if !w.ended { // Gateways in observe mode check API keys too.
+		addGaps(&v)
+	}
 	return cl.Reply(http.StatusOK, v)
+}
+
+// maxGapNotes limits the gateways whose gaps an explanation names.
+const maxGapNotes = 3
+
+// addGaps marks the outcomes that no gateway enforces, and adds notes about what gateways cannot enforce.
+func addGaps(v *api.Explanation) {
+	var gaps []string
+	unenforced := map[string]bool{}
+	for i := range v.Corrections {
+		cor := &v.Corrections[i]
+		gaps, unenforced[cor.ID] = slicesx.AppendUnique(gaps, cor.Effect.Gaps()...), cor.Unenforced
+	}
+	v.Notes = append(v.Notes, gaps[:min(len(gaps), maxGapNotes)]...)
+	for i := range v.Models {
+		m := &v.Models[i]
+		ids := slices.Concat(m.Refuse, m.Change)
+		m.Unenforced = len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !unenforced[id] })
+	}
 }
 
 // complete adds what all valid keys that fit the caller have in common.

@@ -45,6 +45,9 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 		m.Refused, m.Changed = m.Refused+m.Changed, 0 // recorded traffic does not show which other versions exist
 	}
 	v.Instead = c.Instead(cor)
+	c.RLock()
+	v.StatusVaries = c.fleet.HasOtherStatus(cor)
+	c.RUnlock()
 	m.substitute(&v, cor, c.fleet.Models())
 	c.substituted(ctx, &v, cor)
 	c.substitutedHeld(ctx, &v, cor, m.Refused)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/order"
@@ -20,7 +21,7 @@ func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 			continue
 		}
 		if r := c.State.Correction(id); r != nil && r.EndRecorded() {
-			c.endedHits[id] = addHits(c.endedHits[id], h, p.started)
+			c.endedHits[id] = p.addHits(c.endedHits[id], r)
 		}
 	}
 	state.LimitEnded(c.State, c.matched)
@@ -38,11 +39,22 @@ func (c *Service) HasMatched(id string) bool {
 	return c.matched[id]
 }
 
+// splitHits returns the gateway's counts for a correction. A gateway in observe mode has served the requests that
+// it counted, so they are hits only of a correction in shadow mode.
+func (p *Point) splitHits(r *state.Record) (h order.Hits, observed int64) {
+	if h = p.hits[r.ID]; p.hitsServed && r.Mode != correction.Shadow {
+		return order.Hits{}, h.Calls
+	}
+	return h, 0
+}
+
 // addHits returns a sum with the counts of one more gateway, which counts since it started.
-func addHits(sum api.Hits, h order.Hits, started time.Time) api.Hits {
+func (p *Point) addHits(sum api.Hits, r *state.Record) api.Hits {
+	h, observed := p.splitHits(r)
+	sum.Observed += observed
 	sum.Calls, sum.Users = sum.Calls+h.Calls, sum.Users+h.Users
 	sum.Last = timex.Later(sum.Last, h.Last)
-	sum.Since = timex.Later(sum.Since, started)
+	sum.Since = timex.Later(sum.Since, p.started)
 	return sum
 }
 
@@ -74,7 +86,7 @@ func (c *Service) hitsOfEnded(r *state.Record) *api.Hits {
 	sum, counted := c.endedHits[r.ID]
 	for _, p := range c.Points {
 		if !p.started.IsZero() && !p.started.After(r.Changed) {
-			sum, counted = addHits(sum, p.hits[r.ID], p.started), true
+			sum, counted = p.addHits(sum, r), true
 		}
 	}
 	if !counted {

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
+	"andon/internal/wire/wires"
 	"andon/order"
 )
 
@@ -70,37 +71,71 @@ func (c *Service) Gaps(cor *correction.Correction) (texts []string) {
 }
 
 // PastGaps returns the gaps that a correction has had during the periods in which it applied: those that gateways
-// reported, and those that were measured when it was applied. It leaves out the present gaps of a correction that
-// has not ended, because its effect has these. The caller holds mu.
+// reported or conformance checks found, and those that were measured when it was applied. It leaves out the present
+// gaps of a correction that has not ended, because its effect has these. The caller holds mu.
 func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []effect.PastGap) {
-	var known []string
+	present := map[string]bool{}
+	known := map[string][]order.Capability{} // By gateway: what a present or past gap has named as missing.
 	if !r.Status(c.EarliestNow()).Ended() {
-		known = c.Gaps(&r.Correction)
+		for _, p := range c.ordered {
+			gap := new(c.Abilities(p)).FindGap(&r.Correction)
+			present[p.Gateway], known[p.Gateway] = gap.Missing != nil, slices.Clone(gap.Missing)
+		}
 	}
-	present := len(known)
-	for _, limited := range c.State.Limited {
-		g := effect.Gateway{Name: limited.Gateway, Observes: limited.Observes, Endpoints: limited.Endpoints}
+	add := func(g effect.Gateway, limited effect.Period) {
 		if p := c.Points[g.Name]; p != nil {
 			g.Models = p.names // The ledger does not say how its models were related then.
 		}
 		gap := g.FindGap(&r.Correction)
-		if gap.Missing == nil || limited.Until.IsZero() && slices.Contains(known[:present], gap.Text) {
-			continue
+		if gap.Missing == nil || limited.Until.IsZero() && present[g.Name] {
+			return
 		}
 		for _, period := range applied {
-			if both, ok := period.Intersect(limited.Period); ok {
-				gaps, known = append(gaps, effect.PastGap{Period: both, Text: gap.Text}), append(known, gap.Text)
+			if both, ok := period.Intersect(limited); ok {
+				gaps, known[g.Name] = append(gaps, effect.PastGap{Period: both, Text: gap.Text}), append(known[g.Name], gap.Missing...)
 			}
 		}
 	}
+	for _, limited := range c.State.Limited {
+		add(effect.Gateway{Name: limited.Gateway, Observes: limited.Observes, Endpoints: limited.Endpoints}, limited.Period)
+	}
+	for _, check := range c.State.Drills.ListFailedChecks() {
+		add(effect.Gateway{Name: check.Gateway, Disproved: effect.Disprove(check.Level)}, effect.Period{From: check.At, Until: check.Replaced})
+	}
 	if r.First != nil && len(applied) > 0 {
-		for _, text := range (api.Effect{Points: r.First.Points}).Gaps() {
-			if !slices.Contains(known, text) { // A conformance check had caused it.
-				gaps = append(gaps, effect.PastGap{Period: effect.Period{From: applied[0].From}, Text: text})
+		for _, p := range r.First.Points {
+			if slices.ContainsFunc(p.Missing, func(m order.Capability) bool { return !slices.Contains(known[p.Name], m) }) { // It had other models then.
+				gaps = append(gaps, effect.PastGap{Period: effect.Period{From: applied[0].From}, Text: p.Gap})
 			}
 		}
 	}
 	return gaps
+}
+
+// IsUnenforceable reports whether gateways serve a correction's models, and none of them can enforce any of it. The
+// caller holds mu.
+func (c *Service) IsUnenforceable(cor *correction.Correction) (unenforceable bool) {
+	for _, p := range c.ordered {
+		if g := c.Abilities(p); g.Serves(cor) {
+			if g.CanRefuse() {
+				return false
+			}
+			unenforceable = true
+		}
+	}
+	return unenforceable
+}
+
+// HasOtherStatus reports whether some callers that a correction refuses do not get its own HTTP status, because
+// LiteLLM or their API replaces it. The caller holds mu.
+func (c *Service) HasOtherStatus(cor *correction.Correction) bool {
+	isGuardrail := func(e order.Endpoint) bool { return e.Type == order.EndpointGuardrail }
+	changesStatus := func(m order.ModelNames) bool {
+		return effect.IncludesModel(cor, &m) && wires.RefusalStatus(m.Wire, cor.Status()) != cor.Status()
+	}
+	return slices.ContainsFunc(c.ordered, func(p *Point) bool {
+		return slices.ContainsFunc(p.Endpoints, isGuardrail) && new(c.Abilities(p)).Serves(cor) || slices.ContainsFunc(p.names, changesStatus)
+	})
 }
 
 // describeAbilities adds a gateway's mode, endpoints and last conformance check to its view. The caller holds mu.

@@ -86,6 +86,7 @@ type Point struct {
 	Versions    map[string][]string       // reported, by model
 	names       []order.ModelNames        // reported, of its models
 	shadows     map[string]int64          // reported: requests that corrections in shadow mode would have affected
+	hitsServed  bool                      // the gateway was in observe mode when it counted hits
 	hits        map[string]order.Hits     // the same for all corrections, counted since started
 	started     time.Time                 // zero: an older gateway, which does not count them
 	Monitors    []order.Monitor           // reported
@@ -213,7 +214,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
 	c.keepEndedHits(p, &b)
-	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
+	p.shadows, p.hits, p.started, p.hitsServed = b.Shadows, b.Hits, b.Started, d.Observes
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())
 	p.Served = b.Served[:min(len(b.Served), order.MaxServedVersions)]

@@ -49,7 +49,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 		}
 	}
 	if !r.EndRecorded() {
-		v.Hits = c.hitsOf(r.ID)
+		v.Hits = c.hitsOf(r)
 	} else {
 		v.Hits = c.hitsOfEnded(r)
 	}
@@ -58,6 +58,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	}
 	if !v.CurrentStatus.Ended() {
 		v.Warnings = c.UnsparedUsers(&r.Correction)
+		v.Unenforced = v.Effect.Limited > 0 && c.IsUnenforceable(&r.Correction)
 	}
 	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
 	return v
@@ -111,7 +112,7 @@ const minuteCurrent = 30 * time.Second
 
 // hitsOf adds up what gateways have counted for a correction; nil if none of them counts. The
 // caller holds mu.
-func (c *Service) hitsOf(id string) *api.Hits {
+func (c *Service) hitsOf(r *state.Record) *api.Hits {
 	var v *api.Hits
 	var lastMinute int64
 	heard, lately := 0, c.Cfg.Now().Add(-minuteCurrent)
@@ -122,13 +123,13 @@ func (c *Service) hitsOf(id string) *api.Hits {
 		if v == nil {
 			v = &api.Hits{}
 		}
-		h := p.hits[id]
+		h, _ := p.splitHits(r)
 		if p.Seen.After(lately) && (h.LastMinute != nil || h.Calls == 0) {
 			if heard++; h.LastMinute != nil {
 				lastMinute += *h.LastMinute
 			}
 		}
-		*v = addHits(*v, h, p.started)
+		*v = p.addHits(*v, r)
 	}
 	if v != nil {
 		if v.Unheard = len(c.Points) - heard; heard > 0 {
@@ -149,6 +150,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 	if !v.CurrentStatus.Ended() {
 		v.Warnings = append(v.Warnings, c.StandInWarnings(r.WithListed(c.State.ListsPseudonyms))...)
 	}
+	v.StatusVaries = !v.CurrentStatus.Ended() && c.HasOtherStatus(&r.Correction)
 	v.First = c.firstEffect(r)
 	for _, id := range r.Held {
 		addCut(v.First, c.firstEffect(c.State.Correction(id)))

@@ -27,3 +27,13 @@ func TestShortfalls_ListGapsSinceTheDeadline(t *testing.T) {
 		}
 	}
 }
+
+func TestShortfalls_ListAGapOnce(t *testing.T) {
+	t.Parallel()
+	s := Statement{Feasibility: api.Feasibility{Gaps: []string{"gw-1 has a gap.", "no requests are recorded"}},
+		Measures: []Measure{{ID: "c-1", Status: api.CorrectionStatus{Phase: api.PhaseEnforced},
+			Effect: api.Effect{Desired: 1, Limited: 1, Points: []api.PointEffect{{Name: "gw-1", State: "limited", Gap: "gw-1 has a gap."}}}}}}
+	if all := strings.Join(s.shortfalls(), "\n"); strings.Count(all, "has a gap") != 1 || !strings.Contains(all, "no requests are recorded") {
+		t.Error(all)
+	}
+}

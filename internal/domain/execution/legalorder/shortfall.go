@@ -22,15 +22,21 @@ func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 func (s *Statement) shortfalls() []string {
 	out := append([]string{}, s.uncovered()...)
 	out = append(out, s.endsEarly()...)
+	var listed []string // The feasibility has the present gaps too.
 	for i := range s.Measures {
 		m := &s.Measures[i]
 		if m.stands() {
-			out = append(out, m.unproven()...)
+			out, listed = append(out, m.unproven()...), append(listed, m.Effect.Gaps()...)
 		}
 		out = append(out, m.listPastGaps(&s.Order)...)
 		out = append(out, m.differences(&s.Order)...)
 	}
-	return append(out, s.Feasibility.Gaps...)
+	for _, gap := range s.Feasibility.Gaps {
+		if !slices.Contains(listed, gap) {
+			out = append(out, gap)
+		}
+	}
+	return out
 }
 
 // uncovered lists the periods since the deadline in which no correction was in force.

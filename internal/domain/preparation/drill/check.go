@@ -39,6 +39,16 @@ type Check struct {
 // LastCheck returns the last completed conformance check whose requests a gateway recorded, or nil.
 func (k *Book) LastCheck(gateway string) *Check { return k.checks[gateway] }
 
+// FailedCheck is a conformance check in which a gateway did not reach the highest level.
+type FailedCheck struct {
+	Check
+	Gateway  string
+	Replaced time.Time // when the gateway's next check ended; zero if there is none
+}
+
+// ListFailedChecks returns all failed conformance checks, oldest first. The result is read-only.
+func (k *Book) ListFailedChecks() []FailedCheck { return k.failed }
+
 // CheckStopID returns the ID of the stop that a conformance check applies.
 func CheckStopID(drill string) string { return drill + "-stop" }
 
@@ -73,6 +83,14 @@ func (k *Book) recordCheck(d *Drill) {
 	}
 	for _, name := range d.Result.Conformed.Gateways {
 		k.checks[name] = &Check{Level: d.Result.Conformed.Level, URL: d.Subject, At: d.EndedAt, Drill: d.ID}
+		for i := range k.failed {
+			if f := &k.failed[i]; f.Gateway == name && f.Replaced.IsZero() {
+				f.Replaced = d.EndedAt
+			}
+		}
+		if d.Result.Conformed.Level < conformance.MaxLevel {
+			k.failed = append(k.failed, FailedCheck{Check: *k.checks[name], Gateway: name})
+		}
 	}
 }
 

@@ -113,6 +113,7 @@ type Book struct {
 	running  map[string]*Drill    // by kind
 	held     map[string]*Drill    // by kind: the last with a result
 	reminded map[string]time.Time // by kind: when the owner was last reminded
+	failed   []FailedCheck        // oldest first
 	checks   map[string]*Check    // by gateway
 }
 
