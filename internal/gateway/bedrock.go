@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"bytes"
 	"net/http"
 	"slices"
 	"strings"
@@ -52,13 +51,10 @@ func isWithdrawnAtAWS(resp *http.Response) bool {
 }
 
 // isDeniedToCaller reports whether Bedrock denies access to a model ID that the caller chose, which says nothing about
-// the gateway's credentials. AWS has other exceptions for bad signatures, but uses this one for a bad API key too.
-func (m *model) isDeniedToCaller(resp *http.Response, body []byte) bool {
-	if m.wire != wires.Bedrock || !strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "AccessDenied") {
-		return false
-	}
-	text := bytes.ToLower(body)
-	return !m.isConfiguredID(m.UpstreamModel) && !bytes.Contains(text, []byte("api key")) && !bytes.Contains(text, []byte("bearer token"))
+// the gateway's credentials. That can be told only for signed requests, because a bad API key gets the same exception.
+func (m *model) isDeniedToCaller(resp *http.Response) bool {
+	return m.wire == wires.Bedrock && m.from.credentials != nil &&
+		strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "AccessDenied") && !m.isConfiguredID(m.UpstreamModel)
 }
 
 // isConfiguredID reports whether the configuration has an ID for one of the versions of m's entry.

@@ -22,7 +22,7 @@ const codeKeyRefused = "upstream_key_refused"
 func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
-	case c.model.isDeniedToCaller(resp, body):
+	case c.model.isDeniedToCaller(resp):
 		return nil
 	case c.model.from.credentials != nil && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused

@@ -36,20 +36,27 @@ func TestBedrock_OnlyCredentialErrorsCountAsRejections(t *testing.T) {
 	t.Parallel()
 	const chosen = "eu.anthropic.claude-x-20270101-v1:0"
 	for _, tc := range []struct {
-		id, exception, message string
-		status                 int
+		id, exception string
+		signs         bool
+		status        int
 	}{
-		{chosen, "AccessDeniedException", "You have no access to the model.", 403},
-		{chosen, "AccessDeniedException", "Please make sure your API Key is valid.", 502},
-		{chosen, "UnrecognizedClientException", "The token is invalid.", 502},
-		{awsID, "AccessDeniedException", "You have no access to the model.", 502},
+		{chosen, "AccessDeniedException", true, 403},
+		{chosen, "AccessDeniedException", false, 502},
+		{chosen, "UnrecognizedClientException", true, 502},
+		{awsID, "AccessDeniedException", true, 502},
 	} {
 		pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("X-Amzn-Errortype", tc.exception)
 			w.WriteHeader(http.StatusForbidden)
-			io.WriteString(w, `{"message":"`+tc.message+`"}`)
+			io.WriteString(w, `{"message":"Denied."}`)
 		})
-		k := startClouds(t, func(c *Config) { c.Upstreams[0].BaseURL, c.Upstreams[1].BaseURL = pr.URL, pr.URL })
+		k := startClouds(t, func(c *Config) {
+			if c.Upstreams[0].BaseURL, c.Upstreams[1].BaseURL = pr.URL, pr.URL; tc.signs {
+				f := new(fakeCredentials)
+				f.token.Store(new("signature"))
+				f.configure(c)
+			}
+		})
 		k.expect(tc.status, "", "/model/"+tc.id+"/converse", converseHello)
 		if notice := k.g.notice(); (notice != "") != (tc.status == 502) {
 			t.Errorf("%+v: the operator is told %q", tc, notice)
