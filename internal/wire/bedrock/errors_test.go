@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	aws "github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream"
+	aws "github.com/aws/smithy-go/eventstream"
 
 	"andon/internal/wire"
 	"andon/internal/wire/eventstream"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	aws "github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream"
+	aws "github.com/aws/smithy-go/eventstream"
 )
 
 // everyHeader has a header of each type, and then a second one with the name of the first.
