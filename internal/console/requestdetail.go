@@ -162,12 +162,12 @@ func restrict(model string, callers []order.RequestCaller) string {
 // why says what caused the outcome of a request; "" if it was served as asked.
 func why(r *order.RecordedRequest, known []api.Correction) string {
 	for _, id := range r.Corrections {
-		if c := findCorrectionByID(known, id); c != nil {
+		if c := findCorrectionByID(known, id); c != nil && r.Code == "" {
 			return c.Title()
 		}
 	}
 	switch {
-	case len(r.Corrections) > 0:
+	case len(r.Corrections) > 0 && r.Code == "":
 		return r.Corrections[0]
 	case causes[r.Code] != "":
 		return causes[r.Code]

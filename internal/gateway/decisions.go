@@ -100,6 +100,9 @@ func (x *exchange) recordProblem(c *call, action string, status int, ids []strin
 	if action == order.ActionClamped {
 		d.Corrections = merged(slices.Clone(x.outcome.corrections), d.Corrections) // an answer can be redacted after its request was changed
 	}
+	if action == order.ActionShadow {
+		d.Corrections = merged(slices.Clone(x.outcome.shadows), d.Corrections) // A filter's match is found after the others.
+	}
 	x.countHits(d)
 	if action == "fallback" { // else the corrections that refused the first model were observed before
 		ids = d.Corrections

@@ -75,8 +75,9 @@ type Gateway struct {
 	proxies     []netip.Prefix // trusted to state callers' identity and addresses
 	geo         *geo.DB        // nil: no database
 
-	identityHeaders identityHeaders
-	lastAnonymous   atomic.Pointer[time.Time] // when a trusted proxy last sent a request without an identity
+	identityHeaders   identityHeaders
+	anonymous         recentWarning // about a trusted proxy that sends no identity
+	wrongGuardrailKey recentWarning
 
 	countryHeader string // canonical; empty: no such header is trusted
 	clock         *follow.Clock

@@ -79,6 +79,11 @@ func (g *Gateway) readCheck(w http.ResponseWriter, r *http.Request) (*guardrail.
 		return nil, &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Guardrail turned off",
 			Detail: "This gateway does not answer guardrail checks. Set gateway.guardrail.key, and restart the gateway."}
 	case subtle.ConstantTimeCompare(given[:], wanted[:]) != 1:
+		if r.Header["X-Api-Key"] != nil {
+			g.warn(&g.wrongGuardrailKey, r, func() string {
+				return "guardrail checks arrive with a wrong key. If they come from LiteLLM, its requests fail until its api_key matches gateway.guardrail.key"
+			})
+		}
 		return nil, badKey("The x-api-key header does not match gateway.guardrail.key. Set the guardrail's api_key in LiteLLM to that key.")
 	case r.Method != http.MethodPost:
 		w.Header().Set("Allow", http.MethodPost)

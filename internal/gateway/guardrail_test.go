@@ -190,6 +190,9 @@ func TestGuardrail_BadInput(t *testing.T) {
 			t.Errorf("%+v: got %d %s", c, a.status, a.body)
 		}
 	}
+	if notice := s.g.notice(); !strings.Contains(notice, "wrong key") {
+		t.Errorf("after a wrong key, the gateway reports %q", notice)
+	}
 	if a := send(t, startGuardrail(t, func(c *Config) { c.Guardrail.Key = "" }).g, guardrail.Path, good); a.status != http.StatusNotFound {
 		t.Errorf("without guardrail.key: got %d %s", a.status, a.body)
 	}

@@ -36,7 +36,7 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 		c, p := g.identityHeaders.readCaller(r.Header)
 		anonymous := p == nil && c.org == "" && c.user == "" && c.key == "" && c.tier == "" && len(c.attributes) == 0
 		if anonymous && r.Method == http.MethodPost { // Proxies such as LiteLLM list the models for themselves.
-			g.noteAnonymous(r)
+			g.warn(&g.anonymous, r, g.describeAnonymous)
 		}
 		return c, p
 	}

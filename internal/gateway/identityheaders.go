@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/correction"
 	"andon/internal/gateway/settings"
@@ -144,27 +143,8 @@ func (x *exchange) useCaseHeaders() []string {
 	return values
 }
 
-// anonymousWarningTime is how long operators see the warning about a request without an identity.
-const anonymousWarningTime = 15 * time.Minute
-
-// noteAnonymous warns operators that a trusted proxy has sent a request without an identity. Only the first such
-// request of each minute writes to shared memory.
-func (g *Gateway) noteAnonymous(r *http.Request) {
-	now, last := time.Now(), g.lastAnonymous.Load()
-	if last != nil && now.Sub(*last) < time.Minute {
-		return
-	}
-	if g.lastAnonymous.CompareAndSwap(last, new(now)) {
-		g.log.Warn(g.anonymousWarning(now), "proxy", peer(r).String())
-		g.agent.Announce()
-	}
-}
-
-// anonymousWarning returns the warning about recent requests without an identity, or "" if there were none.
-func (g *Gateway) anonymousWarning(now time.Time) string {
-	if last := g.lastAnonymous.Load(); last == nil || now.Sub(*last) > anonymousWarningTime {
-		return ""
-	}
+// describeAnonymous returns the warning for a trusted proxy that sends requests without an identity.
+func (g *Gateway) describeAnonymous() string {
 	return "requests arrive without an identity, so corrections for an organization, key or user miss them. " +
 		"Make the proxy set the headers of gateway.identity.headers, such as " + cmp.Or(g.identityHeaders.org, g.identityHeaders.user, "Andon-Org")
 }

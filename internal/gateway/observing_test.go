@@ -85,6 +85,9 @@ func TestObserve_ChangesNothingAndReportsIt(t *testing.T) {
 	if a := send(t, g, chatPath+"?unauthorized", body); a.status != http.StatusUnauthorized || a.body != body {
 		t.Errorf("the provider's error was changed: %d %s", a.status, a.body)
 	}
+	if d := g.decisions.find(send(t, g, chatPath, body).header.Get("Andon-Request-Id")); d == nil || len(d.Corrections) != len(want)-1 {
+		t.Errorf("the decision lacks some of the corrections: %+v", d)
+	}
 	if a := send(t, g, chatPath, body, "Authorization", "Bearer wrong"); a.status != http.StatusUnauthorized || a.body == body {
 		t.Errorf("a wrong API key got %d %s", a.status, a.body)
 	}
@@ -157,6 +160,19 @@ func TestObserve_PassesOnWhatItDoesNotKnow(t *testing.T) {
 		if fmt.Sprint(got.Unreadable, got.UnknownModels, got.UnknownRoutes) != "3 [{gpt-new 1}] [{POST /v1/summaries 1}]" {
 			t.Errorf("%+v: report %+v", setup, got)
 		}
+	}
+}
+
+func TestObserve_ExplainsAndReportsRoutesToTheAccount(t *testing.T) {
+	t.Parallel()
+	p, g := startObserving(t, func(*Config) {})
+	for _, path := range []string{"/v1/summaries", "/v1/vector_stores"} {
+		if a := send(t, g, path, "{}"); !strings.Contains(a.body, "account: pass") {
+			t.Errorf("%s: %d %s", path, a.status, a.body)
+		}
+	}
+	if got := awaitReport(p, g, 2); len(got.UnknownRoutes) != 2 {
+		t.Errorf("report %+v", got)
 	}
 }
 

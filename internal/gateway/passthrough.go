@@ -79,8 +79,7 @@ func (k *catalog) unconfiguredModel(name string, from *endpoint) *model {
 func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 	name, needsAccount := "", false
 	switch known := x.findModel(x.env.Model); {
-	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == signedRequest().Code,
-		p.Code == "account_route" && !x.isBehindEnvoy():
+	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == signedRequest().Code:
 		return nil
 	case x.rt.API == "", p.Code == "account_route":
 		needsAccount = true
@@ -95,6 +94,9 @@ func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 	if x.isBehindEnvoy() { // Envoy chooses the provider, and decides who may use its account.
 		to = noUpstream
 	} else if to == nil || needsAccount && !to.passesAccount(x.g.cfg.Identity.Mode) {
+		if to != nil && p.Code == "unknown_route" {
+			p.Detail = "This gateway does not know " + printable(x.r.Method+" "+x.r.URL.EscapedPath()) + ", which may go to the provider's account. " + accountAdvice
+		}
 		return nil
 	}
 	m := x.catalog.unconfiguredModel(name, to)

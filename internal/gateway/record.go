@@ -142,7 +142,7 @@ func (x *exchange) summarize(c *call) record.Call {
 		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached, CacheWrite: x.tally.usage.CacheWrite,
 		Basis: x.tariff(nil).Basis, ProviderID: record.NewProviderID(x.providerID),
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens}
-	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code {
+	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.isProviderFailure() {
 		r.Code = x.cause()
 	}
 	if x.timing.Sent > 0 {

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -199,7 +198,7 @@ func ended(r *order.RecordedRequest) string {
 
 // why names what caused the outcome of a request.
 func why(r *order.RecordedRequest) string {
-	text := cmp.Or(strings.Join(r.Corrections, " "), r.Code)
+	text := strings.TrimSpace(r.Code + " " + strings.Join(r.Corrections, " "))
 	if len(r.Shadows) > 0 {
 		text = strings.TrimSpace(text + " (shadow: " + strings.Join(r.Shadows, " ") + ")")
 	}
