@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync/atomic"
-	"time"
 
 	"andon/internal/gateway/extproc"
 	"andon/internal/gateway/upstream"
@@ -19,9 +17,9 @@ import (
 // envoyEndpoint answers Envoy's ext_proc filter. Envoy chooses the provider and adds its credentials, so the
 // settings of an upstream do not apply.
 type envoyEndpoint struct {
-	listener    net.Listener // nil: gateway.ext_proc is off
-	server      *extproc.Server
-	lastWarning atomic.Int64 // the Unix minute of the last warning about a wrong filter
+	listener net.Listener // nil: gateway.ext_proc is off
+	server   *extproc.Server
+	warning  recentWarning // about the settings of the filter
 }
 
 // listenForEnvoy opens the address gateway.ext_proc.listen, if there is one.
@@ -58,23 +56,43 @@ func (g *Gateway) ExtProcAddr() string {
 // serveEnvoy serves one request that Envoy asks about.
 func (g *Gateway) serveEnvoy(s *extproc.Stream, r *http.Request) {
 	g.agent.NoteEnvoyMode(s.Observes())
-	if err := s.Misconfigured(); err != nil {
-		g.refuseFilter(s, r, err)
-	} else if r.Header["Origin"] == nil || g.cfg.Observes() || !g.serveCORS(s, r) {
+	defer func() {
+		if wrong := s.Misconfigured(); wrong != nil {
+			g.warn(&g.envoy.warning, r, func() string { return wrongFilter + wrong.Error() })
+		}
+	}()
+	switch {
+	case s.Observes() && !g.cfg.Observes(): // The records would show refusals that never happened.
+		g.warn(&g.envoy.warning, r, func() string {
+			return "Envoy is in observability mode, so its requests are neither checked nor recorded. Remove observability_mode from its filter, or set gateway.mode: observe"
+		})
+	case s.Misconfigured() != nil:
+		if !s.Observes() {
+			g.refuseFilter(s, r)
+		}
+	case r.Header["Origin"] == nil || g.cfg.Observes() || !g.serveCORS(s, r):
 		g.handle(s, r, s, nil)
 	}
 }
 
+const wrongFilter = "Envoy's ext_proc filter is configured wrongly for Andon, because "
+
 // refuseFilter refuses a request from a filter with which the gateway could not enforce corrections.
-func (g *Gateway) refuseFilter(s *extproc.Stream, r *http.Request, wrong error) {
-	detail := "Envoy's ext_proc filter is configured wrongly for Andon, because " + wrong.Error() + "."
-	if minute := time.Now().Unix() / 60; g.envoy.lastWarning.Swap(minute) != minute {
-		g.log.Warn(detail, "envoy", peer(r).String())
-	}
+func (g *Gateway) refuseFilter(s *extproc.Stream, r *http.Request) {
 	x := g.beginExchange(s, r, s.Capabilities())
 	defer x.end()
 	x.wr = wires.Guess(r.URL.EscapedPath(), r.Header.Get)
-	x.fail(&wire.Problem{Status: http.StatusInternalServerError, Code: "envoy_misconfigured", Title: "Envoy misconfigured", Detail: detail})
+	x.fail(x.filterProblem())
+}
+
+// filterProblem returns the error for a request that has shown a mistake in Envoy's filter, or nil.
+func (x *exchange) filterProblem() *wire.Problem {
+	s, ok := x.w.(*extproc.Stream)
+	if !ok || s.Misconfigured() == nil {
+		return nil
+	}
+	return &wire.Problem{Status: http.StatusInternalServerError, Code: "envoy_misconfigured", Title: "Envoy misconfigured",
+		Detail: wrongFilter + s.Misconfigured().Error() + "."}
 }
 
 // findPrivateHeaders returns the headers of a request that Envoy must not send to the provider: the caller's Andon

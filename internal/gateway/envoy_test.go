@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
@@ -166,4 +167,66 @@ func TestEnvoy_ObserveModePassesEverything(t *testing.T) {
 		t.Errorf("the report is %+v", r)
 	}
 	envoy.Open(t, g.ExtProcAddr(), envoy.RequestHeaders(true, ":method", "GET", ":path", "/v1/models", "x-api-key", secret)+envoy.Enforcing).Expect("request_headers")
+}
+
+func TestEnvoy_EndOfTheBodyInAMessageOfItsOwn(t *testing.T) {
+	p, g := startForEnvoy(t, func(c *Config) { c.Mode = settings.Observe })
+	body := chat("sim-large", "hi")
+	s := envoy.Open(t, g.ExtProcAddr(), envoyHeaders(envoyChat, "content-length", strconv.Itoa(len(body)))+envoy.Observing, envoy.RequestBody(body, false),
+		envoy.RequestBody("", true), envoy.ResponseHeaders(false, ":status", "200"), envoy.ResponseBody(`{"choices":[]}`, true))
+	s.Expect("OK")
+	awaitReport(p, g, 1)
+	if metrics := scrapeForEnvoy(g); !strings.Contains(metrics, `outcome="ok",wire="openai"} 1`) {
+		t.Errorf("the request was not counted as served:\n%s", metrics)
+	}
+	s = envoy.Open(t, g.ExtProcAddr(), envoyHeaders("/v1/summaries", "content-length", "0")+envoy.Enforcing, envoy.RequestBody("", true))
+	s.Expect("request_headers", "request_body")
+}
+
+// scrapeForEnvoy returns the counts of requests that are not zero.
+func scrapeForEnvoy(g *Gateway) (counts string) {
+	w := httptest.NewRecorder()
+	g.adminHandler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
+	for line := range strings.Lines(w.Body.String()) {
+		if strings.HasPrefix(line, "andon_requests_total") && !strings.HasSuffix(line, " 0\n") {
+			counts += line
+		}
+	}
+	return counts
+}
+
+func TestEnvoy_ObservabilityModeSurvivesARestart(t *testing.T) {
+	t.Parallel()
+	p, sim, data := newPlane(t), startSim(t), t.TempDir()
+	configure := func(c *Config) { c.ExtProc.Listen, c.Data = "127.0.0.1:0", data }
+	g, stop := p.launch(sim, configure)
+	p.apply(1, stopToFallback)
+	envoy.Open(t, g.ExtProcAddr(), envoyHeaders(envoyChat)+envoy.Observing, envoy.RequestBody(chat("sim-large", "hi"), true)).Expect("OK")
+	if counts, notice := scrapeForEnvoy(g), g.notice(); counts != "" || !strings.Contains(notice, "observability mode") {
+		t.Errorf("an ignored decision was counted as %q, with the notice %q", counts, notice)
+	}
+	stop()
+
+	g, stop = p.launch(sim, configure)
+	if !g.agent.EnvoyObserves() {
+		t.Error("the gateway forgot that Envoy ignores it")
+	}
+	askAsEnvoy(t, g, envoyChat, chat("sim-large", "hi"))
+	stop()
+	if p.start(sim, configure).agent.EnvoyObserves() {
+		t.Error("the gateway forgot that Envoy obeys it")
+	}
+}
+
+func TestEnvoy_SkippedResponseHeadersAreReported(t *testing.T) {
+	_, g := startForEnvoy(t, nil)
+	s := askAsEnvoy(t, g, envoyChat, chat("sim-large", "hi"))
+	s.Send(envoy.ResponseBody("unchecked", true))
+	if a := s.Expect("request_body", "response_body"); a.Last || !strings.Contains(a.Body, "envoy_misconfigured") {
+		t.Errorf("got %+v", a)
+	}
+	s.Expect("Unavailable")
+	if notice := g.notice(); !strings.Contains(notice, "response_header_mode: SEND") {
+		t.Errorf("the gateway reports %q", notice)
+	}
 }

@@ -185,5 +185,5 @@ func (g *Gateway) notice() string {
 	if free, known := durable.Free(g.cfg.Data); known && free < littleRoom {
 		return fmt.Sprintf("the gateway's disk is nearly full (%d MB free). Free up space, or policy updates may be lost when the gateway restarts", free>>20)
 	}
-	return cmp.Or(g.geo.Trouble(), g.anonymous.current(time.Now()), g.wrongGuardrailKey.current(time.Now()))
+	return cmp.Or(g.geo.Trouble(), g.anonymous.current(time.Now()), g.wrongGuardrailKey.current(time.Now()), g.envoy.warning.current(time.Now()))
 }

@@ -34,6 +34,13 @@ func (g *Gateway) newCatalogWithProxies(cfg *Config, before *catalog) (*catalog,
 // answerUnreachable answers a call whose provider sent no valid response. detail describes that, if the provider may
 // have received the request. It returns what forward returns.
 func (x *exchange) answerUnreachable(c *call, err error, detail string) bool {
+	if p := x.filterProblem(); p != nil {
+		if !c.state.CompareAndSwap(running, done) {
+			return false
+		}
+		x.fail(p) // The provider is not at fault.
+		return true
+	}
 	if errors.Is(err, upstream.ErrNoHost) {
 		x.tally.unused = true
 		return x.answerFailure(c, missingUpstream(c.model))

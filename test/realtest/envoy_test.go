@@ -17,6 +17,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"andon/test/envoy"
@@ -331,9 +332,15 @@ func TestEnvoy(t *testing.T) {
 			t.Errorf("A filter that ignores refusals let a request pass: %v", r)
 		}
 		skipping := startEnvoy(t, p.address, p.sim, "{request_body_mode", "{response_header_mode: SKIP, request_body_mode")
-		if r, err := trySend(http.MethodPost, skipping+chatPath, envoyChat("hello", false), bearer(p.key)); err == nil && r.status == 200 {
-			t.Errorf("A response passed without its headers: %v", r)
+		if r, err := trySend(http.MethodPost, skipping+chatPath, envoyChat("hello", false), bearer(p.key)); err == nil || !strings.Contains(r.body, "envoy_misconfigured") {
+			t.Errorf("Without the response's headers, the caller got %v and %v", r, err)
 		}
+		eventually(t, "the status shows the mistake", func() error {
+			if out, err := p.tryRun("status"); !strings.Contains(out, "configured wrongly") {
+				return fmt.Errorf("it is %s%v", out, err)
+			}
+			return nil
+		})
 	})
 
 	t.Run("conformance check", func(t *testing.T) {
@@ -459,17 +466,27 @@ func TestEnvoy_ObservabilityMode(t *testing.T) {
 			if mode == "observe" {
 				send(t, http.MethodPost, url+"/v1/summaries", "{}", nil)
 				send(t, http.MethodPost, url+chatPath, `{"model":"other","messages":[]}`, nil)
+				// Many clients send the body after the headers, so Envoy reports its end separately.
+				req, _ := http.NewRequest(http.MethodPost, url+chatPath, iotest.OneByteReader(strings.NewReader(envoyChat("hello", false))))
+				req.ContentLength = int64(len(envoyChat("hello", false)))
+				if resp, err := client.Do(req); err == nil {
+					io.Copy(io.Discard, resp.Body)
+					resp.Body.Close()
+				}
 				eventually(t, "the report has the requests", func() error {
 					out := p.run(t, "gateways", "report", "gw-1", "-o", "json")
 					if r := decode[struct {
 						Requests    int
 						Corrections []any
-					}](t, out); r.Requests != 4 || len(r.Corrections) != 1 ||
+					}](t, out); r.Requests != 5 || len(r.Corrections) != 1 ||
 						!strings.Contains(out, "POST /v1/summaries") || !strings.Contains(out, `"other"`) {
 						return fmt.Errorf("it is %s", out)
 					}
 					return nil
 				})
+				if out := p.run(t, "requests", "-o", "json"); strings.Contains(out, "upstream_unreachable") {
+					t.Errorf("Served requests are recorded as failed: %s", out)
+				}
 			}
 			s, err := p.openStream(client, url, "sim: tokens=20 interval=50ms")
 			if err != nil {

@@ -1,6 +1,7 @@
 package extproc
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"strconv"
@@ -44,6 +45,10 @@ func (b *providerBody) receiveHeaders() (*http.Response, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if m.phase == responseBody {
+		b.s.misconfigured = errors.New("it does not send the response's headers. Set response_header_mode: SEND")
+		b.s.headersSkipped, b.s.answered = true, true
 	}
 	if m.phase != responseHeaders {
 		return nil, errOrder

@@ -14,6 +14,8 @@ import (
 const (
 	maxChunk  = 64 << 10        // the bytes of a response in one message, as Envoy recommends
 	closeWait = 5 * time.Second // how long Envoy has to close a stream whose response was ended early
+
+	abortDelay = 50 * time.Millisecond // lets Envoy pass on an error, because it drops unsent bytes when it aborts a response
 )
 
 // response is the state of the provider's response and of the caller's.
@@ -27,6 +29,8 @@ type response struct {
 	header   http.Header
 	unsent   []byte
 	answered bool // Envoy has been told to send the response's headers
+
+	headersSkipped bool // Envoy has sent the provider's headers without asking
 
 	sending    atomic.Bool
 	timerLock  sync.Mutex
@@ -118,6 +122,10 @@ func (s *Stream) finish() error {
 	switch {
 	case s.observes:
 		return nil
+	case s.headersSkipped: // The status cannot change, so the error is followed by a broken connection.
+		s.sendUnsent(false)
+		time.Sleep(abortDelay)
+		return errOrder
 	case !s.answered && !isProviders:
 		return s.awaitClose(s.send(encodeImmediate(s.status, s.header, s.unsent)))
 	case s.endedBy == 0:
@@ -148,7 +156,7 @@ func (s *Stream) awaitClose(err error) error {
 				return nil
 			}
 		case <-timeout.C:
-			return errors.New("Envoy did not end the response when it was told to")
+			return errors.New("the response was not ended by Envoy when it was told to")
 		}
 	}
 }

@@ -42,8 +42,8 @@ type Stream struct {
 }
 
 var (
-	errClosed = errors.New("Envoy closed the stream")
-	errOrder  = errors.New("Envoy left out a message; the filter must send the headers and the bodies of requests and responses")
+	errClosed = errors.New("the stream was closed by Envoy")
+	errOrder  = errors.New("a message from Envoy is missing or out of order")
 )
 
 // readAhead is how many messages can wait for the handler. It then passes their events on in one message.
@@ -59,6 +59,7 @@ func newStream(cfg *Config, rpc grpc.ServerStream) *Stream {
 func (s *Stream) Observes() bool { return s.observes }
 
 // Misconfigured returns what is wrong with Envoy's filter, or nil. The handler then has to refuse the request.
+// Some mistakes show only when a read of the request or RoundTrip fails.
 func (s *Stream) Misconfigured() error { return s.misconfigured }
 
 // Capabilities implements upstream.Transport.
@@ -166,7 +167,7 @@ func (s *Stream) receiveContent() error {
 		s.whole, s.waiting = true, requestTrailers
 	case m.phase != 0:
 		if !s.observes {
-			s.cfg.Log.Warn("Envoy sent a request to its provider without waiting for a decision. Set request_trailer_mode: SEND in its ext_proc filter")
+			s.misconfigured = errors.New("it sent a request to the provider without waiting for a decision. Set request_trailer_mode: SEND")
 		}
 		return errOrder
 	}
@@ -207,8 +208,9 @@ func (s *Stream) release() {
 // RoundTrip implements upstream.Transport. It lets Envoy send the request, and can do so only once. Envoy chooses the
 // host and keeps the caller's headers, so req.Header has only the headers to set.
 func (s *Stream) RoundTrip(_ context.Context, req *upstream.Outbound) (upstream.Body, *http.Response, error) {
-	if s.misconfigured != nil || !s.whole || s.waiting == 0 {
-		return nil, nil, errors.New("Envoy is not waiting for a decision on the whole request")
+	// The handler stops reading at the announced length, but the end of the body can be a message of its own.
+	if n, err := (requestReader{s}).Read(make([]byte, 1)); n > 0 || err != io.EOF || s.misconfigured != nil || s.waiting == 0 {
+		return nil, nil, errors.New("the whole request has not been decided, or was sent before")
 	}
 	answer, err := s.encodeChanges(req)
 	if err != nil {

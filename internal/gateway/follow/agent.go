@@ -102,6 +102,7 @@ func Open(cfg Config) (*Agent, error) {
 		}
 	}
 	a.openWitness()
+	a.restoreEnvoyMode()
 	return a, nil
 }
 
