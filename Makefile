@@ -108,7 +108,7 @@ lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes 
 check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh
 
-bench: ## the benchmarks of docs/reference/benchmarks.md, next to nginx and HAProxy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
+bench: ## the benchmarks of docs/reference/benchmarks.md, next to nginx, HAProxy and Envoy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
 	@$(GO) run ./test/bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
 

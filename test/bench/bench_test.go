@@ -4,12 +4,15 @@ package main
 
 import (
 	"bytes"
+	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
 	"andon/internal/lib/words"
@@ -59,7 +62,11 @@ func TestNumbersAreWritten(t *testing.T) {
 // serveOnce returns a client of a listener that handles each connection with serve.
 func serveOnce(t *testing.T, serve func(net.Conn)) *client {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	t.Chdir(t.TempDir())
+	if err := writeCertificate("."); err != nil {
+		t.Fatal(err)
+	}
+	l, err := tls.Listen("tcp", "127.0.0.1:0", listenerTLS())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,28 +89,25 @@ func serveOnce(t *testing.T, serve func(net.Conn)) *client {
 }
 
 func TestClientReadsWhatTheProviderWrites(t *testing.T) {
-	c := serveOnce(t, provide)
-	for range 3 { // the connection stays open
-		if err := c.call(request(chatPath, "key", smallBody())); err != nil {
+	b, provider := new(bench), &target{addr: serveOnce(t, provide).nc.RemoteAddr().String()}
+	defer b.clean()
+	for _, w := range []workload{smallLoad, agentWorkload(), agentLoad(1, callerMark)} {
+		senders, err := b.connect(provider, w, http1, 1)
+		if err != nil {
 			t.Fatal(err)
 		}
-		if n, err := c.stream(request(chatPath, "key", streamBody("tokens=50"))); err != nil || n != 51 {
-			t.Fatalf("%d events, %v; want 50 and the end", n, err)
+		var p pace
+		if err := errors.Join(p.readStream(senders[0]), p.readStream(senders[0])); err != nil || len(p.first) != 2 || (len(p.delays) > 0) != (w.events > 0) {
+			t.Fatalf("%d responses and %d delays, %v", len(p.first), len(p.delays), err)
 		}
-	}
-	addr := c.nc.RemoteAddr().String()
-	p, err := readPaced(addr, request(chatPath, "key", streamBody(fmt.Sprintf("tokens=%d ms=1", streamTokens))), streamTokens)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, d := range p.delays {
-		if d <= 0 || d > patience {
-			t.Errorf("an event took %s", d)
+		for _, d := range p.delays {
+			if d <= 0 || d > patience {
+				t.Errorf("an event took %s", d)
+			}
 		}
-	}
-	got, err := readEvents(addr, request(chatPath, "key", streamBody("tokens=3")))
-	if err != nil || len(got) != 4 || got[3] != "data: [DONE]\n\n" {
-		t.Errorf("events %q, %v", got, err)
+		if senders[0].events++; senders[0].send(nil) == nil {
+			t.Error("a missing event was not noticed")
+		}
 	}
 }
 
@@ -112,7 +116,7 @@ func TestClientSaysWhatItWasRefused(t *testing.T) {
 		nc.Read(make([]byte, 4096))
 		nc.Write([]byte("HTTP/1.1 403 Forbidden\r\ncontent-length: 4\r\n\r\nno: "))
 	})
-	if err := c.call(request(chatPath, "key", smallBody())); err == nil || !strings.Contains(err.Error(), "403: no: ") {
+	if err := c.call(request(chatPath, "key", smallBody()), nil); err == nil || !strings.Contains(err.Error(), "403: no: ") {
 		t.Errorf("error is %v", err)
 	}
 }
@@ -124,7 +128,7 @@ func TestClientNoticesAStreamThatBreaksOff(t *testing.T) {
 			nc.Write([]byte("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + text))
 			nc.Close()
 		})
-		if _, err := c.stream(request(chatPath, "key", streamBody("tokens=1"))); err == nil {
+		if err := c.call(request(chatPath, "key", streamBody("tokens=1")), nil); err == nil {
 			t.Errorf("%q passed for a whole stream", text)
 		}
 	}
@@ -165,7 +169,7 @@ func TestCrowdKnowsHowStreamsEnd(t *testing.T) {
 		if name == "typed" && (e.typed != 5 || e.bare != 0) || name == "bare" && (e.typed != 0 || e.bare != 5) {
 			t.Errorf("%s: %d typed, %d bare", name, e.typed, e.bare)
 		}
-		for _, d := range append(e.read, e.written...) {
+		for _, d := range e.read {
 			if d <= 0 {
 				t.Errorf("%s: ended %s before its end", name, -d)
 			}
@@ -177,9 +181,14 @@ func TestCrowdKnowsHowStreamsEnd(t *testing.T) {
 // TestScopedCorrectionsDoNotTouchTheLoad checks that the corrections in force during the
 // benchmarks only cost their look-up.
 func TestScopedCorrectionsDoNotTouchTheLoad(t *testing.T) {
-	cs, err := scoped(1000)
-	if err != nil {
-		t.Fatal(err)
+	var cs []correction.Correction
+	for i := range idleCorrections {
+		c, err := correction.Parse([]byte(scopedText(i)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.ID = "c-" + strconv.Itoa(i+1)
+		cs = append(cs, c)
 	}
 	p, err := correction.Compile(cs)
 	if err != nil {
@@ -215,38 +224,24 @@ func TestAbsentProgramIsNamed(t *testing.T) {
 	}
 }
 
-func TestLargeBodyIsLarge(t *testing.T) {
-	if n := len(largeBody()); n < 215_000 || n > 225_000 {
-		t.Errorf("%d bytes", n)
+func TestAgentsRepeatOnlyTheirOwnHistory(t *testing.T) {
+	b := new(bench)
+	defer b.clean()
+	senders, err := b.connect(&target{addr: serveOnce(t, provide).nc.RemoteAddr().String()}, agentWorkload(), http1, 2)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if bytes.Count([]byte(largeBody()), []byte(`"role"`)) < 100 {
-		t.Error("a conversation has many messages")
-	}
-}
-
-// TestBareProxyFindsTheEndOfEachMessage alternates kinds of calls on one connection, which only works if
-// the proxy turns around exactly at the end of each.
-func TestBareProxyFindsTheEndOfEachMessage(t *testing.T) {
-	provider := serveOnce(t, provide).nc.RemoteAddr().String()
-	c := serveOnce(t, func(nc net.Conn) { serveBare(nc, provider) })
-	c.nc.SetDeadline(time.Now().Add(patience))
-	for _, body := range []string{smallBody(), largeBody(), largeBody() + largeBody(), ""} {
-		if status, got, err := c.exchange(request(chatPath, "key", body)); err != nil || status != 200 || len(got) == 0 || !bytes.HasSuffix(fixedAnswer, got) {
-			t.Fatalf("%d bytes: %d %q, %v", len(body), status, got, err)
+	var turns [3][][]byte
+	for i, s := range []*sender{senders[0], senders[0], senders[1]} {
+		if err := s.send(nil); err != nil || !jsontext.Value(s.body).IsValid() || len(s.body) < agentBytes || len(s.body) > agentBytes+4000 {
+			t.Fatalf("a request of %d bytes: %v", len(s.body), err)
 		}
-		if n, err := c.stream(request(chatPath, "key", streamBody("tokens=50"))); err != nil || n != 51 {
-			t.Fatalf("%d events, %v; want 50 and the end", n, err)
+		turns[i] = bytes.Split(bytes.Clone(s.body), []byte(`{"role":`))[1:]
+	}
+	for i, turn := range turns[0] {
+		isRepeated := bytes.Equal(turn, turns[1][i])
+		if bytes.Equal(turn, turns[2][i]) || i < len(turns[0])-4 && !isRepeated || i >= len(turns[0])-2 && isRepeated {
+			t.Errorf("message %d of %d is repeated wrongly", i, len(turns[0]))
 		}
-	}
-}
-
-// TestCycleVisitsEveryPlace checks that the reads of the yardstick cannot circle in a part that fits a cache.
-func TestCycleVisitsEveryPlace(t *testing.T) {
-	next, steps := cycle(1000), 1
-	for at := next[0]; at != 0; at = next[at] {
-		steps++
-	}
-	if steps != len(next) {
-		t.Errorf("back at the start after %d of %d steps", steps, len(next))
 	}
 }

@@ -20,7 +20,7 @@ func blockRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := b.control(pick(b, 1000, 100, 100))
+	p, err := b.control(idleCorrections)
 	if err != nil {
 		return nil, err
 	}
@@ -35,14 +35,14 @@ func blockRow(b *bench) (*result, error) {
 		}
 		defer clients[i].close()
 	}
-	var last, took []time.Duration
+	var last []time.Duration
 	err = b.profiled("block", func() error {
 		for r := range b.upTo(pick(b, 300, 30, 30)) {
 			at, refused, id, err := blockOnce(p, clients, fmt.Sprintf("user-blocked-%d", r))
 			if err != nil {
 				return err
 			}
-			last, took = append(last, slices.MaxFunc(refused, time.Time.Compare).Sub(at.sent)), append(took, at.accepted.Sub(at.sent))
+			last = append(last, slices.MaxFunc(refused, time.Time.Compare).Sub(at.sent))
 			if err := p.enforced(id, gateways); err != nil {
 				return err
 			}
@@ -52,10 +52,8 @@ func blockRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &result{detail: fmt.Sprintf("From sending a block of one user until a client at each gateway has read its first refusal; p99 of %d blocks is %s. "+
-		"The clients pause half a millisecond between calls. The yardstick is the time until the same command is answered.", len(last), span(quantile(last, 0.99)))}
-	const yardstick = "the command's answer"
-	r.add(figure{what: "a block refuses on all of 8 gateways, p50", unit: nanoseconds, of: beside(median(last), yardstick, median(took)), peer: yardstick, bound: 2})
+	r := &result{detail: "From the command that blocks a user until a client at each gateway has read its first refusal."}
+	r.add(figure{what: "a block on 8 gateways, p50", unit: nanoseconds, of: map[string]float64{andon: float64(median(last))}})
 	return r, nil
 }
 

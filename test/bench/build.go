@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"context"
+	_ "embed"
 	"errors"
 	"fmt"
 	"io"
@@ -18,50 +19,22 @@ import (
 // build is the Andon of one commit. Only what is measured comes from it: load generator, providers and
 // other proxies are always this program's.
 type build struct {
-	name     string
-	source   string            // the folder of its module
-	roles    string            // its benchmark program, which runs its gateways and control planes
-	programs map[string]string // what compile made of each package that a row needs
-	record   *record           // made when the first row needs it
+	name  string
+	roles string // its benchmark program, which runs its gateways and control planes
 }
 
-// packageDir returns the folder of a package in this build's source, relative to its root. In the
-// releases up to f3384aa4, the packages below internal and test are at the root.
-func (b *build) packageDir(pkg string) string {
-	if _, err := os.Stat(filepath.Join(b.source, pkg)); err != nil {
-		for _, group := range []string{"internal/lib/", "internal/", "test/"} {
-			pkg = strings.TrimPrefix(pkg, group)
-		}
-	}
-	return "./" + pkg
-}
+//go:embed secure.go
+var secureSource []byte
 
-// compile builds the programs that rows need, so that no compiler runs between measurements.
-func (b *bench) compile(with *build, chosen []row) error {
-	with.programs = map[string]string{}
-	for _, r := range chosen {
-		if r.needs == "" || with.programs[r.needs] != "" {
-			continue
-		}
-		fmt.Fprintf(os.Stderr, "compiling %s of %s\n", r.needs, with.name)
-		program := filepath.Join(b.dir, fmt.Sprintf("%s-%d", filepath.Base(r.needs), b.count.Add(1)))
-		args := []string{"test", "-c"}
-		if r.needs == programPackage {
-			args = []string{"build"}
-			if b.profile != "" {
-				overlay, err := b.profilingOverlay()
-				if err != nil {
-					return fmt.Errorf("compile %s: %w", r.needs, err)
-				}
-				args = append(args, "-overlay", overlay)
-			}
-		}
-		if out, err := b.output(with.source, "go", append(args, "-o", program, with.packageDir(r.needs))...); err != nil {
-			return fmt.Errorf("compile %s of %s: %w: %s", r.needs, with.name, err, out)
-		}
-		with.programs[r.needs] = program
+// addTLS makes the gateways of an older benchmark in dir use TLS on both sides.
+func addTLS(dir string) error {
+	file := filepath.Join(dir, "gateway.go")
+	source, err := os.ReadFile(file)
+	if err != nil || bytes.Contains(source, []byte("listenerTLS")) {
+		return err
 	}
-	return nil
+	changed := strings.NewReplacer(`"http://"`, `"https://"`, "gateway.Config{", "gateway.Config{TLS: listenerTLS(), ").Replace(string(source))
+	return errors.Join(os.WriteFile(file, []byte(changed), 0o600), os.WriteFile(filepath.Join(dir, "secure.go"), secureSource, 0o600))
 }
 
 // buildOld builds the benchmarks of a commit in the temporary folder.
@@ -76,8 +49,8 @@ func (b *bench) buildOld(commit string) (*build, error) {
 	if err != nil {
 		return nil, fmt.Errorf("this repository has no commit %q: `git log` lists its commits; if the clone is shallow, run `git fetch --unshallow`", commit)
 	}
-	old := &build{name: hash, roles: filepath.Join(b.dir, "old"), source: filepath.Join(b.dir, "source")}
-	archive := old.source + ".zip"
+	old, source := &build{name: hash, roles: filepath.Join(b.dir, "old")}, filepath.Join(b.dir, "source")
+	archive := source + ".zip"
 	if out, err := b.output(".", "git", "archive", "--format=zip", "-o", archive, hash); err != nil {
 		return nil, fmt.Errorf("get the files of %s from git: %w: %s", hash, err, out)
 	}
@@ -86,23 +59,21 @@ func (b *bench) buildOld(commit string) (*build, error) {
 		return nil, fmt.Errorf("unpack the files of %s: %w", hash, err)
 	}
 	defer files.Close()
-	if err := os.CopyFS(old.source, files); err != nil {
+	if err := os.CopyFS(source, files); err != nil {
 		return nil, fmt.Errorf("unpack the files of %s: %w", hash, err)
 	}
-	// Some benchmarks read public data from the folder shared, which lies beside the source.
-	shared, err := filepath.Abs(filepath.Join("..", "shared"))
-	if err == nil {
-		err = os.Symlink(shared, filepath.Join(b.dir, "shared"))
+	benchmarks := "./test/bench"
+	if _, err := os.Stat(filepath.Join(source, benchmarks)); err != nil {
+		benchmarks = "./bench" // in the releases up to f3384aa4
 	}
-	if err != nil {
-		return nil, fmt.Errorf("link the public test data for %s: %w", hash, err)
-	}
-	benchmarks := old.packageDir("test/bench")
-	if _, err := os.Stat(filepath.Join(old.source, benchmarks, "main.go")); err != nil {
+	if _, err := os.Stat(filepath.Join(source, benchmarks, "main.go")); err != nil {
 		return nil, fmt.Errorf("commit %s has no benchmarks: choose one of `git log -- bench test/bench`", hash)
 	}
+	if err := addTLS(filepath.Join(source, benchmarks)); err != nil {
+		return nil, fmt.Errorf("add TLS to the benchmarks of %s: %w", hash, err)
+	}
 	fmt.Fprintf(os.Stderr, "compiling the benchmarks of %s\n", hash)
-	if out, err := b.output(old.source, "go", "build", "-o", old.roles, benchmarks); err != nil {
+	if out, err := b.output(source, "go", "build", "-o", old.roles, benchmarks); err != nil {
 		return nil, fmt.Errorf("build the benchmarks of %s: %w: %s", hash, err, out)
 	}
 	return old, nil

@@ -116,7 +116,7 @@ func (b *bench) self(role string, cfg, hello any) (*child, error) {
 	if isAndon(role) {
 		exe = b.with.roles
 	}
-	c, err := b.start(role, nil, exe, childArg, role)
+	c, err := b.start(role, append(os.Environ(), b.trustVariable()), exe, childArg, role)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -20,19 +21,39 @@ type client struct {
 
 const patience = 30 * time.Second
 
+// dial connects with TLS.
 func dial(addr string) (*client, error) {
+	c, err := dialPlaintext(addr)
+	if err != nil {
+		return nil, err
+	}
+	secured := tls.Client(c.nc, clientTLS)
+	secured.SetDeadline(time.Now().Add(patience))
+	if err := secured.Handshake(); err != nil {
+		c.close()
+		return nil, err
+	}
+	secured.SetDeadline(time.Time{})
+	c.nc = secured
+	return c, nil
+}
+
+func dialPlaintext(addr string) (*client, error) {
 	nc, err := net.DialTimeout("tcp", addr, 5*time.Second)
 	if err != nil {
 		return nil, err
 	}
-	return &client{nc: nc, buf: make([]byte, 8<<10)}, nil
+	return &client{nc: nc, buf: make([]byte, 16<<10)}, nil
 }
+
+const anthropicVersion = "2023-06-01"
 
 func (c *client) close() { c.nc.Close() }
 
 // request returns the bytes of a call, which can be sent many times.
 func request(path, key, body string) []byte {
-	return fmt.Appendf(nil, "POST %s HTTP/1.1\r\nHost: model.example\r\nUser-Agent: andon-bench\r\nAccept: application/json\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+	return fmt.Appendf(nil, "POST %s HTTP/1.1\r\nHost: model.example\r\nUser-Agent: andon-bench\r\nAccept: application/json\r\nAuthorization: Bearer %s\r\n"+
+		"Anthropic-Version: "+anthropicVersion+"\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
 		path, key, len(body), body)
 }
 
@@ -122,9 +143,9 @@ func parseFields(b []byte) (h head, err error) {
 	return h, nil
 }
 
-// call sends a request and reads the whole answer. An answer other than 200 is an error that
-// contains the body.
-func (c *client) call(req []byte) error {
+// call sends a request and passes the answer's body to take, which may be nil. An answer other than
+// 200 is an error that contains the body.
+func (c *client) call(req []byte, take func([]byte)) error {
 	if _, err := c.nc.Write(req); err != nil {
 		return err
 	}
@@ -135,7 +156,7 @@ func (c *client) call(req []byte) error {
 	if h.status != 200 {
 		return c.refused(h)
 	}
-	return c.body(h, nil)
+	return c.body(h, take)
 }
 
 // status sends a request and returns the answer's status.
@@ -237,23 +258,6 @@ func (e *events) take(p []byte) {
 		}
 		p = p[i+1:]
 	}
-}
-
-// stream sends a request and returns the number of events in its answer.
-func (c *client) stream(req []byte) (int, error) {
-	if _, err := c.nc.Write(req); err != nil {
-		return 0, err
-	}
-	h, err := c.receive()
-	if err != nil {
-		return 0, err
-	}
-	if h.status != 200 {
-		return 0, c.refused(h)
-	}
-	var e events
-	err = c.body(h, e.take)
-	return e.n, err
 }
 
 // exchange sends a request and returns the answer's status and body.

@@ -45,9 +45,6 @@ func (b *bench) compare(chosen []row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := errors.Join(b.compile(old, chosen), b.compile(this, chosen)); err != nil {
-		return "", err
-	}
 	var cs []*comparison
 	for _, r := range chosen {
 		cs = append(cs, &comparison{row: r})

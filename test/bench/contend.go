@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // The names of what is compared, as tables show them.
@@ -10,17 +13,50 @@ const (
 	direct  = "direct"
 	nginx   = "nginx"
 	haproxy = "HAProxy"
-	bare    = "bare Go proxy"
-	reverse = "`ReverseProxy`"
+	envoy   = "Envoy"
 	andon   = "Andon"
 )
 
-// proxies are the general proxies that Andon is compared with.
-var proxies = []string{nginx, haproxy, bare, reverse}
+// idleCorrections is how many corrections are active that do not apply to the load.
+const idleCorrections = 100
+
+// target is something that accepts requests: the provider itself, or a proxy in front of it.
+type target struct {
+	name      string
+	addr      string
+	child     *child
+	admin     string            // HAProxy's socket, or a gateway's admin listener
+	key       string            // the caller's
+	headers   map[string]string // by path: more lines for the head of each request, each with its line end
+	plaintext bool              // It cannot listen with TLS.
+}
+
+func (t *target) dial() (*client, error) {
+	if t.plaintext {
+		return dialPlaintext(t.addr)
+	}
+	return dial(t.addr)
+}
+
+// request returns the bytes of a request to the target.
+func (t *target) request(path, body string) []byte {
+	return bytes.Replace(request(path, t.key, body), []byte("\r\n"), []byte("\r\n"+t.headers[path]), 1)
+}
+
+// explain adds the target's name and its last output to an error.
+func (t *target) explain(err error) error { return fmt.Errorf("%s: %w %s", t.name, err, t.child.errs) }
+
+// spent returns the CPU time that a target's processes have used. It is zero on systems that do not report it.
+func (t *target) spent() time.Duration { return groupTime(t.child.pid()) }
+
+// children returns the processes of targets.
+func children(ts []*target) []*child {
+	return slicesx.Map(ts, func(t *target) *child { return t.child })
+}
 
 // field is everything that a row compares, all in front of the same provider.
 type field struct {
-	targets  []*target // the provider itself is the first
+	proxies  []*target
 	provider *target
 }
 
@@ -31,7 +67,7 @@ func (b *bench) provider(role string) (*target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &target{name: direct, addr: h.Addr, child: c, key: standInKey}, nil
+	return &target{name: direct, addr: h.Addr, child: c, key: "unused"}, nil
 }
 
 // starter starts a proxy in front of a provider.
@@ -43,7 +79,7 @@ func (b *bench) contenders(role string) (*field, error) {
 	if b.against != "" {
 		return b.field(role)
 	}
-	return b.field(role, b.nginx, b.haproxy, b.goProxy(bare, "bare"), b.goProxy(reverse, "goproxy"))
+	return b.field(role, b.nginx, b.haproxy, b.envoy)
 }
 
 // field starts a provider by its role, and others and Andon in front of it. It leaves out those that
@@ -53,15 +89,11 @@ func (b *bench) field(role string, others ...starter) (*field, error) {
 	if err != nil {
 		return nil, err
 	}
-	cs, err := scoped(1000)
+	p, err := b.control(idleCorrections)
 	if err != nil {
 		return nil, err
 	}
-	p, err := b.standIn(cs)
-	if err != nil {
-		return nil, err
-	}
-	f := &field{provider: provider, targets: []*target{provider}}
+	f := &field{provider: provider}
 	for _, start := range append(others, func(provider string) (*target, error) { return b.gateway(p, andon, provider) }) {
 		t, err := start(provider.addr)
 		if absent(err) {
@@ -73,18 +105,9 @@ func (b *bench) field(role string, others ...starter) (*field, error) {
 		if t.key == "" {
 			t.key = p.key()
 		}
-		f.targets = append(f.targets, t)
+		f.proxies = append(f.proxies, t)
 	}
 	return f, nil
-}
-
-// loaded returns the targets for a measurement that needs no figure of the provider itself. A
-// comparison of two builds saves that time.
-func (b *bench) loaded(f *field) []*target {
-	if b.against != "" {
-		return f.targets[1:]
-	}
-	return f.targets
 }
 
 // rounds calls measure for every target in up to n rounds. The order changes from round to round.
@@ -95,15 +118,15 @@ func (b *bench) rounds(profile string, n int, ts []*target, measure func(*target
 				return b.ctx.Err()
 			}
 			t := ts[(i+r)%len(ts)]
-			if err := b.profiled(profile, func() error { return measure(t) }, t.child); err != nil {
-				return fmt.Errorf("%s: %w %s", t.name, err, t.child.errs)
+			turn := func() error { return measure(t) }
+			if t.name == andon {
+				turn = func() error { return b.profiled(profile, func() error { return measure(t) }, t.child) }
+			}
+			if err := turn(); err != nil {
+				return t.explain(err)
 			}
 		}
 		b.tick()
 	}
 	return nil
 }
-
-// spent returns the processor time that a target's processes have used. It is zero on systems that
-// do not report it.
-func (t *target) spent() time.Duration { return groupTime(t.child.pid()) }

@@ -106,7 +106,7 @@ func (b *bench) control(n int) (*realPlane, error) {
 	if p.child, err = b.self("control", controlConfig{Data: filepath.Join(b.dir, fmt.Sprintf("control-%d", b.count.Add(1)))}, &p.hello); err != nil {
 		return nil, err
 	}
-	if p.api, err = dial(p.hello.Addr); err != nil {
+	if p.api, err = dialPlaintext(p.hello.Addr); err != nil {
 		return nil, err
 	}
 	b.onEnd(p.api.close)
@@ -185,7 +185,7 @@ func (p *realPlane) ask(req []byte, out any) error {
 }
 
 // fleet starts n gateways of a control plane in front of a provider.
-func (b *bench) fleet(p plane, n int, provider string) ([]*target, error) {
+func (b *bench) fleet(p *realPlane, n int, provider string) ([]*target, error) {
 	var gs []*target
 	for i := range n {
 		g, err := b.gateway(p, fmt.Sprintf("gw-%d", i+1), provider)

@@ -39,12 +39,12 @@ func gatewayRole(cfg jsontext.Value) (any, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	base := "http://" + c.Provider
+	base := "https://" + c.Provider
 	s := settings.Default()
 	s.Name, s.Listen, s.Admin = c.Name, "127.0.0.1:0", "127.0.0.1:0"
 	s.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: base}}
 	s.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", Version: "sim-large-1", Fallback: "sim-small"}, {Name: "sim-small", Upstream: "sim"}}
-	g, err := gateway.New(gateway.Config{Gateway: s, Data: c.Data, Trust: order.Trust{Control: []order.PublicKey{c.Trust}}, Bus: b,
+	g, err := gateway.New(gateway.Config{Gateway: s, TLS: listenerTLS(), Data: c.Data, Trust: order.Trust{Control: []order.PublicKey{c.Trust}}, Bus: b,
 		// Logs are formatted and written as in production.
 		Logger: slog.New(slog.NewJSONHandler(os.Stderr, nil))})
 	if err != nil {
@@ -73,13 +73,13 @@ func gatewayRole(cfg jsontext.Value) (any, func(), error) {
 }
 
 // gateway starts one gateway of a control plane.
-func (b *bench) gateway(p plane, name, provider string) (*target, error) {
+func (b *bench) gateway(p *realPlane, name, provider string) (*target, error) {
 	cfg := p.gateway()
-	cfg.Name, cfg.Provider, cfg.Data = strings.ToLower(name), provider, filepath.Join(b.dir, fmt.Sprintf("gateway-%d", b.count.Add(1)))
+	cfg.Name, cfg.Provider, cfg.Data = strings.ToLower(strings.ReplaceAll(name, " ", "-")), provider, filepath.Join(b.dir, fmt.Sprintf("gateway-%d", b.count.Add(1)))
 	var h at
 	c, err := b.self("gateway", cfg, &h)
 	if err != nil {
 		return nil, err
 	}
-	return &target{name: name, addr: h.Addr, child: c, admin: h.Admin}, nil
+	return &target{name: name, addr: h.Addr, child: c, admin: h.Admin, key: p.key()}, nil
 }

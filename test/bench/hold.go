@@ -8,7 +8,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -16,12 +15,10 @@ import (
 
 // held is one live stream. A goroutine reads it until it ends.
 type held struct {
-	nc      net.Conn
-	rc      syscall.RawConn
-	written int64 // Unix ns when the last bytes reached this machine's network stack; 0: unknown
-	read    int64 // Unix ns when the last bytes or the end of the connection were read
-	typed   bool  // the final error event was read
-	bare    bool  // the connection ended before the end of the answer
+	nc    net.Conn
+	read  int64 // Unix ns when the last bytes or the end of the connection were read
+	typed bool  // the final error event was read
+	bare  bool  // the connection ended before the end of the answer
 }
 
 // crowd is a set of live streams.
@@ -73,14 +70,6 @@ func open(addr string, req []byte) (*held, error) {
 	if err != nil {
 		return nil, err
 	}
-	tc, ok := c.nc.(*net.TCPConn)
-	if !ok {
-		return nil, errors.New("not a TCP connection")
-	}
-	rc, err := tc.SyscallConn()
-	if err != nil {
-		return nil, err
-	}
 	c.nc.SetDeadline(time.Now().Add(patience))
 	if _, err := c.nc.Write(req); err != nil {
 		return nil, err
@@ -96,41 +85,18 @@ func open(addr string, req []byte) (*held, error) {
 		return nil, err
 	}
 	c.nc.SetDeadline(time.Time{})
-	stampReads(rc)
-	return &held{nc: c.nc, rc: rc}, nil
+	return &held{nc: c.nc}, nil
 }
 
-var readBuffers = sync.Pool{New: func() any { b := make([]byte, 8<<10); return &b }}
-
-// follow reads a stream to its end and keeps when the last bytes were written and read, and
-// whether they were the typed end. It only borrows a buffer while there are bytes to read, so
-// that ten thousand waiting streams need little memory.
+// follow reads a stream to its end, and notes when it ended and whether it had the typed error.
 func (h *held) follow() {
 	var tail window
-	for {
-		n, stamp, err := 0, int64(0), error(nil)
-		rerr := h.rc.Read(func(fd uintptr) bool {
-			b := readBuffers.Get().(*[]byte)
-			defer readBuffers.Put(b)
-			n, stamp, err = readStamped(int(fd), *b)
-			if errors.Is(err, syscall.EAGAIN) {
-				return false
-			}
-			if n > 0 {
-				h.typed = h.typed || bytes.Contains((*b)[:n], typedEnd) || tail.across((*b)[:n], typedEnd)
-				tail.take((*b)[:n])
-			}
-			return true
-		})
+	for b := make([]byte, 2<<10); !bytes.HasSuffix(tail[:], bodyEnd) && !h.bare; {
+		n, err := h.nc.Read(b)
 		h.read = time.Now().UnixNano()
-		if rerr != nil || err != nil || n == 0 {
-			h.bare = true
-			return
-		}
-		h.written = stamp
-		if bytes.HasSuffix(tail[:], bodyEnd) {
-			return
-		}
+		h.typed = h.typed || bytes.Contains(b[:n], typedEnd) || tail.across(b[:n], typedEnd)
+		tail.take(b[:n])
+		h.bare = err != nil && !bytes.HasSuffix(tail[:], bodyEnd)
 	}
 }
 
@@ -182,19 +148,15 @@ func (c *crowd) close() {
 
 // endings describes how the streams of a crowd ended, with times since some moment.
 type endings struct {
-	read    []time.Duration
-	written []time.Duration // empty if the system does not report it
-	typed   int
-	bare    int
+	read  []time.Duration
+	typed int
+	bare  int
 }
 
 func (c *crowd) endings(since time.Time) (e endings) {
 	at := since.UnixNano()
 	for _, h := range c.all {
 		e.read = append(e.read, time.Duration(h.read-at))
-		if h.written > 0 && !h.bare {
-			e.written = append(e.written, time.Duration(h.written-at))
-		}
 		if h.typed {
 			e.typed++
 		}

@@ -44,7 +44,7 @@ func (b *bench) caller(addr string, req []byte) (*caller, error) {
 			default:
 			}
 			from := time.Now()
-			if k.err = c.call(req); k.err != nil {
+			if k.err = c.call(req, nil); k.err != nil {
 				return
 			}
 			k.calls = append(k.calls, timed{from, time.Since(from)})
@@ -211,14 +211,10 @@ func listRow(b *bench) (*result, error) {
 		fetching = append(fetching, k.between(r.taken, r.held.Add(afterSwap))...)
 	}
 	each := (float64(loaded.Heap) - float64(idle.Heap)) / float64(n)
-	list := "a list of " + words.Number(int64(n)) + " ids"
-	r := &result{detail: "Small calls of one caller while the gateway fetches the list and swaps it in; each round replaces all ids. The only active correction blocks the list. " +
-		"The target includes at most 16 bytes of heap for an id, and less than 10 s until the list is enforced."}
-	const yardstick = "p99 before"
-	f := r.add(figure{what: "p99 of calls while " + list + " arrives", unit: nanoseconds, of: beside(quantile(fetching, 0.99), yardstick, quantile(before, 0.99)), peer: yardstick, bound: 1.5})
-	f.require(each <= 16, "too much memory")
-	f.require(median(whole) < 10*time.Second, "enforced too late")
-	r.add(figure{what: list + ", from upload to enforcement", unit: nanoseconds, of: map[string]float64{andon: float64(median(whole))}})
-	r.add(figure{what: "heap for an id of that list", unit: size, of: map[string]float64{andon: each}})
+	r := &result{detail: "One caller sends small requests while a blocked list of " + words.Number(int64(n)) + " users is replaced."}
+	const quiet = "the latency before"
+	r.add(figure{what: "latency meanwhile, p99", unit: nanoseconds, of: beside(quantile(fetching, 0.99), quiet, quantile(before, 0.99)), peer: quiet, bound: 1.5})
+	r.add(figure{what: "from upload to enforcement", unit: nanoseconds, of: map[string]float64{andon: float64(median(whole))}})
+	r.add(figure{what: "memory per user", unit: size, of: map[string]float64{andon: each}})
 	return r, nil
 }

@@ -1,5 +1,5 @@
 // Command bench measures Andon against its performance targets and writes docs/reference/benchmarks.md.
-// Every target is a ratio to another proxy, or to a yardstick, of the same run.
+// Every target is a ratio to a figure of the same run, and all requests use TLS on both sides of the proxy.
 //
 // Every row is measured, or says why it was not. The program listens on loopback only, and ends
 // every process that it started, however it ends. After compiling, it takes five minutes on two
@@ -136,9 +136,9 @@ func newBench(ctx context.Context, o options, dir string) (*bench, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find the file of this program: %w", err)
 	}
-	b := &bench{options: o, ctx: ctx, dir: dir, with: &build{name: "this build", roles: exe, source: "."}, load: load(), files: raiseFiles()}
+	b := &bench{options: o, ctx: ctx, dir: dir, with: &build{name: "this build", roles: exe}, load: load(), files: raiseFiles()}
 	context.AfterFunc(ctx, b.clean)
-	return b, nil
+	return b, writeCertificate(dir)
 }
 
 // outcome is a row with its result, or with the reason why it has none.
@@ -151,9 +151,6 @@ type outcome struct {
 // measure measures rows and reports them. If it returns an error together with a report, the
 // error lists the rows that failed.
 func (b *bench) measure(chosen []row) (string, error) {
-	if err := b.compile(b.with, chosen); err != nil {
-		return "", err
-	}
 	if b.peers {
 		if err := b.installPeers(); err != nil {
 			return "", err

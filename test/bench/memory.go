@@ -10,17 +10,20 @@ import (
 
 // memoryRow holds many live streams and measures how much resident memory each costs the proxy.
 func memoryRow(b *bench) (*result, error) {
-	n := min(pick(b, 5000, 1500, 2000), (int(b.files)-1000)/2)
+	n := min(pick(b, 3000, 3000, 1500), (int(b.files)-1000)/2)
 	f, err := b.contenders("sim")
 	if err != nil {
 		return nil, err
 	}
 	r := &result{}
 	each, idle := map[string]float64{}, map[string]float64{}
-	for _, t := range f.targets[1:] {
-		// Make a few hundred calls first, so that one-time allocations are done.
-		if _, err := oneByOne(t.addr, t.request(smallBody()), 300); err != nil {
-			return nil, fmt.Errorf("%s: %w", t.name, err)
+	for _, t := range f.proxies {
+		warming, err := b.connect(t, smallLoad, http1, 4) // so that one-time allocations are done
+		if err == nil {
+			_, err = flood(warming, 100*time.Millisecond)
+		}
+		if err != nil {
+			return nil, t.explain(err)
 		}
 		if idle[t.name] = float64(groupResident(t.child.pid())); idle[t.name] == 0 {
 			return nil, errors.New("the resident memory of a process is not known on this system")
@@ -33,8 +36,8 @@ func memoryRow(b *bench) (*result, error) {
 		r.detail += parts
 		b.tick()
 	}
-	r.detail = fmt.Sprintf("Growth of resident memory with %s streams, without the kernel's socket buffers; 1 KB is 1,000 bytes.", words.Number(int64(n))) + r.detail
-	r.add(figure{what: "memory of a live stream", unit: size, of: each, peer: nginx, bound: 1.5})
+	r.detail = fmt.Sprintf("The growth of resident memory with %s streams, without the kernel's socket buffers.", words.Number(int64(n))) + r.detail
+	r.add(figure{what: "memory per open stream", unit: size, of: each, peer: envoy, bound: 0.75})
 	return r, nil
 }
 
@@ -49,7 +52,7 @@ func holdStreams(b *bench, t, provider *target, n int) (resident float64, parts 
 	}
 	var c *crowd
 	err = b.profiled("memory", func() (err error) {
-		c, err = hold([]string{t.addr}, t.request(streamBody("tokens=100000 interval=5s")), n)
+		c, err = hold([]string{t.addr}, t.request(chatPath, streamBody("tokens=100000 interval=5s")), n)
 		return err
 	}, t.child)
 	if err != nil {
@@ -63,7 +66,7 @@ func holdStreams(b *bench, t, provider *target, n int) (resident float64, parts 
 	}
 	if t.name != andon {
 		c.close()
-		t.child.stop() // the bare proxy would not notice that its clients have left until their next event
+		t.child.stop()
 		_, err = drained(provider.addr)
 		return resident, "", err
 	}
@@ -74,9 +77,8 @@ func holdStreams(b *bench, t, provider *target, n int) (resident float64, parts 
 		return 0, "", err
 	}
 	c.close()
-	left := time.Now()
-	gone, err := drained(provider.addr)
+	_, err = drained(provider.addr)
 	each := func(with, without uint64) float64 { return (float64(with) - float64(without)) / float64(n) }
-	return resident, fmt.Sprintf(" After a collection, a stream of Andon has %s of heap, %s of stack and %.1f goroutines. When all clients have left, the provider's side is closed within %s.",
-		size(each(live.Heap, idle.Heap)), size(each(live.Stacks, idle.Stacks)), float64(live.Count-idle.Count)/float64(n), span(gone.Sub(left))), err
+	return resident, fmt.Sprintf(" After a garbage collection, Andon has %s of heap and %s of stack per stream.",
+		size(each(live.Heap, idle.Heap)), size(each(live.Stacks, idle.Stacks))), err
 }

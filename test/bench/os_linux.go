@@ -104,24 +104,3 @@ func groupResident(pgid int) uint64 {
 	})
 	return pages * uint64(os.Getpagesize())
 }
-
-// stampReads has the kernel record when bytes arrive. On loopback, that is when the other side
-// wrote them, even if the reader has to wait for a core.
-func stampReads(rc syscall.RawConn) {
-	rc.Control(func(fd uintptr) { syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_TIMESTAMPNS, 1) })
-}
-
-// readStamped reads available bytes and returns when the last of them arrived, in Unix ns.
-func readStamped(fd int, b []byte) (n int, stamp int64, err error) {
-	var oob [64]byte
-	n, oobn, _, _, err := syscall.Recvmsg(fd, b, oob[:], syscall.MSG_DONTWAIT)
-	if err != nil || oobn < syscall.CmsgLen(16) {
-		return n, 0, err
-	}
-	h := (*syscall.Cmsghdr)(unsafe.Pointer(&oob[0]))
-	if h.Level == syscall.SOL_SOCKET && h.Type == syscall.SCM_TIMESTAMPNS {
-		t := (*syscall.Timespec)(unsafe.Pointer(&oob[syscall.CmsgLen(0)]))
-		stamp = t.Nano()
-	}
-	return n, stamp, nil
-}

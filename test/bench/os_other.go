@@ -34,11 +34,3 @@ func groupTime(int) time.Duration { return 0 }
 
 // groupResident returns 0: the memory is not available on this system.
 func groupResident(int) uint64 { return 0 }
-
-func stampReads(syscall.RawConn) {}
-
-// readStamped reads available bytes. Their arrival time is not available on this system.
-func readStamped(fd int, b []byte) (n int, stamp int64, err error) {
-	n, err = syscall.Read(fd, b)
-	return n, 0, err
-}

@@ -79,7 +79,7 @@ func measurePeers(b *bench) (*result, error) {
 		return nil, err
 	}
 	cfg := peersConfig{Dir: b.dir, Folder: folder, Quick: b.quick, Isolated: true, Portkey: true}
-	where := "All processes of this table share a network namespace that has only loopback."
+	where := ""
 	c, refused := b.startIsolated("peers", b.with.roles, childArg, "peers")
 	if refused != nil {
 		cfg.Isolated, cfg.Portkey = false, b.exposed
@@ -106,7 +106,7 @@ func measurePeers(b *bench) (*result, error) {
 		return nil, err
 	}
 	settings, err := peerSettings()
-	return &result{detail: figures + "\n" + where + "\n\n" + settings}, err
+	return &result{detail: figures + "\n" + strings.TrimSpace(settings+" "+where)}, err
 }
 
 // peerSettings describes the installed versions and how they run.
@@ -125,10 +125,8 @@ func peerSettings() (string, error) {
 	if err != nil || pin == nil {
 		return "", errors.Join(errors.New("read the versions of the LLM gateways"), err)
 	}
-	return fmt.Sprintf("- LiteLLM %s on %s: a worker for each core, one model, a master key, no database, no callbacks. Telemetry is off, and it reads its bundled price list and other tables instead of fetching them.\n"+
-		"- Portkey %s on Node.js %s: one process, `--headless`, the provider named in headers, no cache, no guardrails. It checks no key.\n"+
-		"- Both translate between providers' APIs, which Andon does not. `%s` pins all their packages.",
-		pin[1], version(filepath.Join(peersFolder, ".venv/bin/python"), "--version"), portkeyPackage.Version, version("node", "--version"), peersFolder), nil
+	return fmt.Sprintf("LiteLLM %s has a worker for each core, a master key, and no database or callbacks. Portkey %s is one process, checks no key, and has no TLS for callers. "+
+		"Both can translate between APIs, which Andon cannot.", pin[1], portkeyPackage.Version), nil
 }
 
 // peersRole measures the LLM gateways, and reports the table of their figures.
@@ -158,55 +156,45 @@ func peersRole(cfg jsontext.Value) (any, func(), error) {
 	if c.Portkey {
 		others = append(others, func(provider string) (*target, error) { return b.portkey(c.Folder, provider) })
 	}
-	f, err := b.field("sim", others...)
+	f, err := b.field("provider", others...)
 	if err != nil {
 		return nil, nil, err
 	}
 	figures, err := b.peerFigures(f)
-	return sideBySide(figures, []string{andon, litellm, portkey}), func() {}, err
+	return figures, func() {}, err
 }
 
-// peerFigures measures as the rows small, throughput and streams do, in rounds that are long enough
-// for a few hundred calls a second.
-func (b *bench) peerFigures(f *field) ([]*figure, error) {
-	gateways, rounds, lasting := f.targets[1:], pick(b, 3, 1, 0), pick(b, 1500*time.Millisecond, time.Second, 0)
-	// The first round is not counted: it loads modules in every worker and warms up Node's compiler.
-	if _, _, err := b.rates("", gateways, 1, callConns, lasting, smallCalls); err != nil {
-		return nil, err
+// peerFigures returns the table of the rows small and agent, with rounds that are long enough for slow gateways.
+func (b *bench) peerFigures(f *field) (string, error) {
+	names := []string{andon, litellm, portkey}
+	lines := [][]string{append([]string{"Row", "Measure"}, names...)}
+	for _, row := range []struct {
+		name string
+		load workload
+	}{{"`small`", smallLoad}, {"`agent`", agentWorkload()}} {
+		rate, cost, err := b.rates(f.proxies, flooding{load: sameLoad(row.load), rounds: pick(b, 3, 1, 0), lasting: 1500 * time.Millisecond})
+		if err != nil {
+			return "", err
+		}
+		for _, f := range []figure{{what: "requests per second", unit: digits, of: rate}, {what: "CPU per request", unit: nanoseconds, of: cost}} {
+			lines = append(lines, append([]string{row.name, f.what}, f.cells(names)...))
+		}
 	}
-	took, err := b.latency("", f, smallBody(), rounds, 100)
-	if err != nil {
-		return nil, err
-	}
-	calls, cost, err := b.rates("", gateways, rounds, callConns, lasting, smallCalls)
-	if err != nil {
-		return nil, err
-	}
-	// These gateways write events anew, so only those with tokens are sure to arrive.
-	streams, _, err := b.rates("", gateways, rounds, streamConns, lasting, streamsOf(func(events int) bool { return events >= streamTokens }))
-	resident := map[string]float64{}
-	for _, t := range gateways {
-		resident[t.name] = float64(groupResident(t.child.pid()))
-	}
-	return []*figure{
-		{what: "added time of a small call, p50", unit: nanoseconds, of: took.added().medians()},
-		{what: "calls a second", unit: digits, of: calls},
-		{what: "processor time for a call", unit: nanoseconds, of: cost},
-		{what: "50-token streams a second", unit: digits, of: streams},
-		{what: "resident memory afterwards", unit: size, of: resident},
-	}, err
+	return table(lines), nil
 }
 
 // peerEnv returns the whole environment of an LLM gateway. It inherits no keys and no proxy settings.
 func (b *bench) peerEnv(settings ...string) []string {
-	return append(settings, "PATH="+os.Getenv("PATH"), "HOME="+b.dir, "TMPDIR="+b.dir, "DO_NOT_TRACK=1")
+	return append(settings, "PATH="+os.Getenv("PATH"), "HOME="+b.dir, "TMPDIR="+b.dir, "DO_NOT_TRACK=1", b.trustVariable(), "NODE_EXTRA_CA_CERTS="+certificateFile)
 }
 
 const litellmKey = "sk-bench-0123456789abcdef0123456789abcdef"
 
 const litellmConf = `model_list:
   - model_name: sim-large
-    litellm_params: {model: openai/sim-large, api_base: "http://%s/v1", api_key: bench}
+    litellm_params: {model: openai/sim-large, api_base: "https://%s/v1", api_key: bench}
+  - model_name: sim-small
+    litellm_params: {model: anthropic/sim-small, api_base: "https://%[1]s", api_key: bench}
 general_settings: {master_key: ` + litellmKey + `}
 litellm_settings: {num_retries: 0, callbacks: []}
 `
@@ -221,7 +209,7 @@ func (b *bench) litellm(folder, provider string) (*target, error) {
 			return nil, err
 		}
 		return b.start(litellm, env, filepath.Join(folder, ".venv/bin/python"), filepath.Join(folder, ".venv/bin/litellm"), "--config", conf+".yaml",
-			"--host", "127.0.0.1", "--port", port, "--num_workers", fmt.Sprint(runtime.NumCPU()),
+			"--host", "127.0.0.1", "--port", port, "--ssl_certfile_path", certificateFile, "--ssl_keyfile_path", keyFile, "--num_workers", fmt.Sprint(runtime.NumCPU()),
 			// With the default of 5 s for both, a slow machine restarts workers and closes connections while modules load.
 			"--timeout_worker_healthcheck", "120", "--keepalive_timeout", "120")
 	})
@@ -241,7 +229,8 @@ func (b *bench) portkey(folder, provider string) (*target, error) {
 		return b.start(portkey, b.peerEnv("NODE_ENV=production"), node, filepath.Join(folder, "node_modules/@portkey-ai/gateway/build/start-server.js"), "--headless", "--port="+port)
 	})
 	if err == nil {
-		t.header = "X-Portkey-Provider: openai\r\nX-Portkey-Custom-Host: http://" + provider + "/v1\r\n"
+		host := "X-Portkey-Custom-Host: https://" + provider + "/v1\r\n"
+		t.plaintext, t.headers = true, map[string]string{chatPath: host + "X-Portkey-Provider: openai\r\n", agentPath: host + "X-Portkey-Provider: anthropic\r\n"}
 	}
 	return t, err
 }

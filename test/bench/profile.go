@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,8 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 )
 
 // profileLines is how many functions of a profile are printed.
@@ -68,45 +65,4 @@ func (b *bench) writeProfiles() error {
 		fmt.Fprintf(os.Stderr, "\n%s\n%s\n\n", file, top)
 	}
 	return nil
-}
-
-// profileVariable names the file into which the program built with profilingOverlay writes.
-const profileVariable = "ANDON_BENCH_PROFILE"
-
-const profilingMain = `package main
-
-import (
-	"os"
-	"runtime/pprof"
-)
-
-func main() {
-	if f, err := os.Create(os.Getenv("` + profileVariable + `")); err == nil {
-		pprof.StartCPUProfile(f)
-	}
-	status := run()
-	pprof.StopCPUProfile()
-	os.Exit(status)
-}
-`
-
-// profilingOverlay returns a file for "go build -overlay" with which cmd/andon profiles itself
-// from start to end. The released program has no such switch.
-func (b *bench) profilingOverlay() (string, error) {
-	source, err := os.ReadFile("cmd/andon/main.go")
-	if err != nil {
-		return "", err
-	}
-	renamed, added, overlay := filepath.Join(b.dir, "main.go"), filepath.Join(b.dir, "profiling.go"), filepath.Join(b.dir, "overlay.json")
-	files, err := json.Marshal(map[string]map[string]string{"Replace": {"cmd/andon/main.go": renamed, "cmd/andon/profiling.go": added}})
-	return overlay, errors.Join(err, os.WriteFile(overlay, files, 0o600), os.WriteFile(added, []byte(profilingMain), 0o600),
-		os.WriteFile(renamed, bytes.Replace(source, []byte("func main()"), []byte("func _()"), 1), 0o600))
-}
-
-// profilingEnv returns the environment for a run of cmd/andon whose profile is called name.
-func (b *bench) profilingEnv(name string) []string {
-	if b.profile == "" {
-		return nil
-	}
-	return append(os.Environ(), profileVariable+"="+b.profilePart(name))
 }

@@ -4,12 +4,12 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -20,7 +20,7 @@ import (
 // simRole runs the simulated provider of `make run`. Its journal of calls is limited so that it
 // does not grow during a benchmark.
 func simRole(jsontext.Value) (any, func(), error) {
-	s, err := sim.New(sim.Config{Listen: "127.0.0.1:0", Journal: 1000, JournalBytes: 8 << 20})
+	s, err := sim.New(sim.Config{Listen: "127.0.0.1:0", TLS: listenerTLS(), Journal: 1000, JournalBytes: 8 << 20})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -34,13 +34,10 @@ func simRole(jsontext.Value) (any, func(), error) {
 	}, nil
 }
 
-// providerRole runs a provider that costs as little as possible. It reads a call and writes a
-// fixed answer, or a stream of events that each contain the time at which they were written.
-func providerRole(jsontext.Value) (any, func(), error) { return listen(provide) }
-
-// listen starts a role that serves each connection to a free port of loopback in a goroutine.
-func listen(serve func(net.Conn)) (any, func(), error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+// providerRole runs a provider that costs as little as possible. It reads a request, and writes a fixed answer or,
+// for an agent, a stream.
+func providerRole(jsontext.Value) (any, func(), error) {
+	l, err := tls.Listen("tcp", "127.0.0.1:0", listenerTLS())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -50,7 +47,7 @@ func listen(serve func(net.Conn)) (any, func(), error) {
 			if err != nil {
 				return
 			}
-			go serve(c)
+			go provide(c)
 		}
 	}()
 	return at{Addr: l.Addr().String()}, func() { l.Close() }, nil
@@ -65,23 +62,22 @@ var fixedAnswer = func() []byte {
 func provide(c net.Conn) {
 	defer c.Close()
 	r := bufio.NewReaderSize(c, 16<<10)
-	var body []byte
 	for {
-		n, err := readHead(r)
+		line, err := r.ReadSlice('\n')
 		if err != nil {
 			return
 		}
-		if cap(body) < n {
-			body = make([]byte, n)
-		}
-		body = body[:n]
-		if _, err := io.ReadFull(r, body); err != nil {
+		isAgent := bytes.Contains(line, []byte(agentPath))
+		n, err := readLength(r)
+		if err != nil {
 			return
 		}
-		if !bytes.Contains(body, []byte(`"stream":true`)) {
+		start, _ := r.Peek(min(n, 100))
+		pause := time.Duration(directive(start, "ms=")) * time.Millisecond
+		if _, err = r.Discard(n); err == nil && isAgent {
+			err = provideStream(c, pause)
+		} else if err == nil {
 			_, err = c.Write(fixedAnswer)
-		} else {
-			err = provideStream(c, body)
 		}
 		if err != nil {
 			return
@@ -89,88 +85,79 @@ func provide(c net.Conn) {
 	}
 }
 
-var contentLength = []byte("content-length:")
-
-// readHead reads a request's header and returns the length of its body. It does not support
-// chunked bodies, since no proxy here sends one for a request with a length.
-func readHead(r *bufio.Reader) (n int, err error) {
+// readLength reads a request's header lines and returns the length of its body. It does not support
+// chunked bodies, because no proxy here sends one for a request with a length.
+func readLength(r *bufio.Reader) (n int, err error) {
 	for {
 		line, err := r.ReadSlice('\n')
-		if err != nil {
-			return 0, err
+		if err != nil || len(line) <= 2 {
+			return n, err
 		}
-		if len(line) <= 2 {
-			return n, nil
+		h, err := parseFields(line)
+		if err != nil || h.chunked {
+			return 0, errors.Join(errors.New("the request has no valid length"), err)
 		}
-		if len(line) > len(contentLength) && bytes.EqualFold(line[:len(contentLength)], contentLength) {
-			if n, err = strconv.Atoi(string(bytes.TrimSpace(line[len(contentLength):]))); err != nil {
-				return 0, err
-			}
-		}
-		if bytes.EqualFold(bytes.TrimSpace(line), []byte("transfer-encoding: chunked")) {
-			return 0, errors.New("chunked request")
-		}
+		n = max(n, h.length)
 	}
 }
 
 const streamHead = "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream; charset=utf-8\r\nCache-Control: no-cache\r\nDate: Thu, 01 Jan 2026 00:00:00 GMT\r\nTransfer-Encoding: chunked\r\n\r\n"
 
-// stamped is the beginning of an event's content. It is followed by the Unix time in
-// nanoseconds at which the event was written.
-const stamped = `"content":"t`
+// stamped begins the text of an event. It is followed by the Unix time in nanoseconds at which the event was written.
+const stamped = `"text":"t`
 
-// provideStream writes a stream of events. "tokens=N ms=N" in the call sets their number and
-// interval.
-func provideStream(c net.Conn, body []byte) error {
-	tokens, interval := directive(body, "tokens=", 50), time.Duration(directive(body, "ms=", 0))*time.Millisecond
+// The events of Anthropic's API before and after those with text.
+var (
+	openingEvents = []string{
+		event("message_start", `,"message":{"id":"msg_01bench","type":"message","role":"assistant","model":"sim-small","content":[],"stop_reason":null,"usage":{"input_tokens":37000,"output_tokens":1}}`),
+		event("content_block_start", `,"index":0,"content_block":{"type":"text","text":""}`),
+	}
+	closingEvents = []string{
+		event("content_block_stop", `,"index":0`),
+		event("message_delta", `,"delta":{"stop_reason":"end_turn","stop_sequence":null},"usage":{"output_tokens":295}`),
+		event("message_stop", ""),
+	}
+)
+
+func event(name, fields string) string {
+	return fmt.Sprintf("event: %s\ndata: {\"type\":%[1]q%s}\n\n", name, fields)
+}
+
+// provideStream writes agentEvents events, each in a chunk and a TLS record of its own.
+func provideStream(c net.Conn, pause time.Duration) error {
 	if _, err := io.WriteString(c, streamHead); err != nil {
 		return err
 	}
-	buf := buffers.Get().(*[]byte)
-	defer buffers.Put(buf)
+	var text, chunk []byte
 	next := time.Now()
-	for range tokens {
-		if interval > 0 {
-			next = next.Add(interval)
-			time.Sleep(time.Until(next))
+	for i := range agentEvents {
+		switch left := agentEvents - i; {
+		case i < len(openingEvents):
+			text = append(text[:0], openingEvents[i]...)
+		case left <= len(closingEvents):
+			text = append(text[:0], closingEvents[len(closingEvents)-left]...)
+		default:
+			text = append(text[:0], "event: content_block_delta\n"+`data: {"type":"content_block_delta","index":0,"delta":{"type":"text_delta",`+stamped...)
+			text = append(strconv.AppendInt(text, time.Now().UnixNano(), 10), "\"}}\n\n"...)
 		}
-		event := (*buf)[:0]
-		event = append(event, `data: {"id":"chatcmpl-sim0000000000000001","object":"chat.completion.chunk","created":1767225600,"model":"sim-large","service_tier":"default","system_fingerprint":"fp_sim","choices":[{"index":0,"delta":{`...)
-		event = append(event, stamped...)
-		event = strconv.AppendInt(event, time.Now().UnixNano(), 10)
-		event = append(event, `"},"logprobs":null,"finish_reason":null}]}`+"\n\n"...)
-		if err := writeChunk(c, event); err != nil {
+		chunk = append(strconv.AppendInt(chunk[:0], int64(len(text)), 16), "\r\n"...)
+		chunk = append(append(chunk, text...), "\r\n"...)
+		if _, err := c.Write(chunk); err != nil {
 			return err
 		}
-		*buf = event
-	}
-	_, err := io.WriteString(c, "e\r\ndata: [DONE]\n\n\r\n0\r\n\r\n")
-	return err
-}
-
-var buffers = sync.Pool{New: func() any { b := make([]byte, 0, 1024); return &b }}
-
-func writeChunk(c net.Conn, data []byte) error {
-	var room [768]byte
-	b := strconv.AppendInt(room[:0], int64(len(data)), 16)
-	b = append(b, "\r\n"...)
-	b = append(b, data...)
-	b = append(b, "\r\n"...)
-	_, err := c.Write(b)
-	return err
-}
-
-func directive(body []byte, name string, absent int) int {
-	_, after, ok := bytes.Cut(body, []byte(name))
-	if !ok {
-		return absent
-	}
-	n := 0
-	for _, c := range after {
-		if c < '0' || c > '9' {
-			break
+		if next = next.Add(pause); pause > 0 {
+			time.Sleep(time.Until(next))
 		}
-		n = n*10 + int(c-'0')
+	}
+	_, err := io.WriteString(c, "0\r\n\r\n")
+	return err
+}
+
+// directive returns the number that follows a name in a body, or 0.
+func directive(body []byte, name string) (n int) {
+	_, after, _ := bytes.Cut(body, []byte(name))
+	for ; len(after) > 0 && '0' <= after[0] && after[0] <= '9'; after = after[1:] {
+		n = n*10 + int(after[0]-'0')
 	}
 	return n
 }

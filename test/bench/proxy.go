@@ -1,47 +1,17 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
-	"log"
 	"net"
-	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
-	"sync"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-
-	"andon/internal/lib/slicesx"
 )
-
-// target is something that accepts calls: the provider itself, or a proxy in front of it.
-type target struct {
-	name   string
-	addr   string
-	child  *child
-	admin  string // HAProxy's socket, or a gateway's admin listener
-	key    string // the caller's
-	header string // more lines for the head of each call, each with its line end
-}
-
-// request returns the bytes of a chat call to the target.
-func (t *target) request(body string) []byte {
-	return bytes.Replace(request(chatPath, t.key, body), []byte("\r\n"), []byte("\r\n"+t.header), 1)
-}
-
-// children returns the processes of targets.
-func children(ts []*target) []*child {
-	return slicesx.Map(ts, func(t *target) *child { return t.child })
-}
 
 // errAbsent reports that a program to compare with is not installed.
 type errAbsent struct{ program, install string }
@@ -71,10 +41,15 @@ func find(program, install string) (string, error) {
 // not installed.
 func (b *bench) contender(program, install string) (string, error) {
 	path, err := find(program, install)
+	return path, b.noteAbsent(err)
+}
+
+// noteAbsent remembers why a program cannot be compared with, unless err is nil. It returns err.
+func (b *bench) noteAbsent(err error) error {
 	if err != nil && !slices.Contains(b.notRun, err.Error()) {
 		b.notRun = append(b.notRun, err.Error())
 	}
-	return path, err
+	return err
 }
 
 // freePort returns a loopback address that is free now.
@@ -109,9 +84,16 @@ http {
 		keepalive_requests 100000000;
 	}
 	server {
-		listen %[2]s backlog=4096;
+		listen %[2]s ssl http2 backlog=4096;
+		ssl_protocols TLSv1.3;
+		ssl_certificate ` + certificateFile + `;
+		ssl_certificate_key ` + keyFile + `;
 		location / {
-			proxy_pass http://provider;
+			proxy_pass https://provider;
+			proxy_ssl_protocols TLSv1.3;
+			proxy_ssl_verify on;
+			proxy_ssl_name localhost;
+			proxy_ssl_trusted_certificate ` + certificateFile + `;
 			proxy_http_version 1.1;
 			proxy_set_header Connection "";
 			proxy_buffering off;
@@ -142,7 +124,7 @@ func (b *bench) nginx(provider string) (*target, error) {
 }
 
 const haproxyConf = `global
-	nbthread 2
+	nbthread %[5]d
 	maxconn %[4]d
 	stats socket %[1]s mode 600 level admin
 defaults
@@ -154,13 +136,13 @@ defaults
 	option http-no-delay
 	option abortonclose
 frontend in
-	bind %[2]s backlog 4096
+	bind %[2]s backlog 4096 ssl crt ` + bundleFile + ` alpn h2,http/1.1
 	default_backend provider
 backend provider
-	server s1 %[3]s
+	server s1 %[3]s ssl verify required ca-file ` + certificateFile + `
 `
 
-// haproxy starts HAProxy with two threads and keep-alive connections.
+// haproxy starts HAProxy with a thread for each core and keep-alive connections.
 func (b *bench) haproxy(provider string) (*target, error) {
 	path, err := b.contender("haproxy", "apt-get install haproxy")
 	if err != nil {
@@ -169,7 +151,7 @@ func (b *bench) haproxy(provider string) (*target, error) {
 	var socket string
 	t, err := b.foreign(haproxy, 5*time.Second, func(addr, conf string) (*child, error) {
 		socket = conf + ".sock"
-		text := fmt.Sprintf(haproxyConf, socket, addr, provider, (min(b.files, 1<<16)-200)/2)
+		text := fmt.Sprintf(haproxyConf, socket, addr, provider, (min(b.files, 1<<16)-200)/2, runtime.NumCPU())
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 			return nil, err
 		}
@@ -229,62 +211,5 @@ func accepts(addr string, within time.Duration, exited <-chan struct{}) error {
 			return errEnded
 		case <-time.After(within / 1000):
 		}
-	}
-}
-
-// proxyConfig is the configuration of goproxyRole and bareRole.
-type proxyConfig struct {
-	Provider string `json:"provider"`
-}
-
-// goproxyRole runs the standard library's ReverseProxy with a transport
-// that keeps enough connections.
-func goproxyRole(cfg jsontext.Value) (any, func(), error) {
-	var c proxyConfig
-	if err := json.Unmarshal(cfg, &c); err != nil {
-		return nil, nil, err
-	}
-	to := &url.URL{Scheme: "http", Host: c.Provider}
-	p := &httputil.ReverseProxy{
-		Rewrite:       func(r *httputil.ProxyRequest) { r.SetURL(to) },
-		Transport:     &http.Transport{MaxIdleConns: 4096, MaxIdleConnsPerHost: 4096, DisableCompression: true},
-		FlushInterval: -1,
-		BufferPool:    &bufferPool{},
-		ErrorLog:      log.New(os.Stderr, "", 0),
-	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, nil, err
-	}
-	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		// Otherwise the server closes the request's body when an answer begins before the
-		// transport has read to its end, which breaks the answer off.
-		http.NewResponseController(w).EnableFullDuplex()
-		p.ServeHTTP(w, r)
-	})}
-	go s.Serve(l) // accepts connections
-	return at{Addr: l.Addr().String()}, func() { s.Close() }, nil
-}
-
-type bufferPool struct{ p sync.Pool }
-
-func (b *bufferPool) Get() []byte {
-	if v, ok := b.p.Get().(*[]byte); ok {
-		return *v
-	}
-	return make([]byte, 32<<10)
-}
-
-func (b *bufferPool) Put(v []byte) { b.p.Put(&v) }
-
-// goProxy returns the starter of a proxy that is a role of this program.
-func (b *bench) goProxy(name, role string) starter {
-	return func(provider string) (*target, error) {
-		var h at
-		c, err := b.self(role, proxyConfig{Provider: provider}, &h)
-		if err != nil {
-			return nil, err
-		}
-		return &target{name: name, addr: h.Addr, child: c}, nil
 	}
 }

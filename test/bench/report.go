@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	installer "andon/test/envoy"
 )
 
 // manual is the page that a full run writes.
@@ -43,25 +45,8 @@ func table(rows [][]string) string {
 	return s.String()
 }
 
-// sideBySide formats figures as a table with a column for each contender that has a number.
-func sideBySide(figures []*figure, names []string) string {
-	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return !slices.ContainsFunc(figures, func(f *figure) bool { _, ok := f.of[name]; return ok })
-	})
-	lines := [][]string{append([]string{""}, names...)}
-	for _, f := range figures {
-		line := []string{f.what}
-		for _, name := range names {
-			cell := ""
-			if v, ok := f.of[name]; ok {
-				cell = f.unit(v)
-			}
-			line = append(line, cell)
-		}
-		lines = append(lines, line)
-	}
-	return table(lines)
-}
+// columns are the contenders in the table of results.
+var columns = []string{andon, nginx, haproxy, envoy}
 
 // progress returns the lines that are shown when a row has ended.
 func (o *outcome) progress() string {
@@ -70,9 +55,7 @@ func (o *outcome) progress() string {
 	}
 	var s strings.Builder
 	for _, f := range o.figures {
-		if f.peer != "" {
-			fmt.Fprintf(&s, "    %s: %s\n", f.what, strings.Join(f.summary(), " · "))
-		}
+		fmt.Fprintf(&s, "    %s: %s %s\n", f.what, f.unit(f.of[andon]), strings.Join(f.summary(), " "))
 	}
 	return s.String()
 }
@@ -85,80 +68,40 @@ func (b *bench) oneLine(err error) string {
 
 // report returns the generated part of the manual's page. Each number is in it once.
 func (b *bench) report(outcomes []outcome, took time.Duration) string {
-	summary := [][]string{{"row", "what", andon, "beside", "ratio", "target", "verdict"}}
-	var ratios, unjudged []*figure
+	results := [][]string{slices.Concat([]string{"Row", "Measure"}, columns, []string{"Ratio", "Target", "Verdict"})}
 	var details, peers string
 	for _, o := range outcomes {
+		name := "`" + o.row + "`"
 		switch {
 		case o.err != nil:
-			summary = append(summary, []string{"`" + o.row + "`", "", "", "", "", "", "not measured: " + b.oneLine(o.err)})
-			continue
+			results = append(results, slices.Concat([]string{name}, make([]string, len(columns)+3), []string{"not measured: " + b.oneLine(o.err)}))
 		case o.row == peersRow.name:
-			peers = o.detail
-			continue
-		}
-		details += fmt.Sprintf("- `%s`: %s\n", o.row, o.detail)
-		for _, f := range o.figures {
-			if f.peer == "" {
-				unjudged = append(unjudged, f)
-				continue
-			}
-			summary = append(summary, append([]string{"`" + o.row + "`", f.what}, f.summary()...))
-			if others := f.otherRatios(); len(others.of) > 1 {
-				ratios = append(ratios, others)
+			peers = "\n## LLM gateways\n\n" + o.detail + "\n"
+		default:
+			details += fmt.Sprintf("- %s: %s\n", name, o.detail)
+			for _, f := range o.figures {
+				results = append(results, slices.Concat([]string{name, f.what}, f.cells(columns), f.summary()))
 			}
 		}
 	}
-	s := introduction + table(summary)
-	if len(ratios) > 0 {
-		s += "\n## Other proxies\n\nThe same ratios for the others. The bare Go proxy is the practical limit for Andon.\n\n" + sideBySide(ratios, append([]string{direct}, proxies...))
-	}
-	if len(unjudged) > 0 {
-		s += "\nFigures without a target:\n\n" + sideBySide(unjudged, append([]string{andon, direct}, proxies...))
-	}
-	if peers != "" {
-		s += "\n## LLM gateways\n\n" + peers + "\n"
-	}
-	return s + "\n## The machine\n\n" + b.machine(took) + "\n## Method\n\n" + method + "\n" + details + "\n## Running it\n\n" + table(commands)
-}
-
-// otherRatios returns the ratios of all proxies but Andon to a figure's peer.
-func (f *figure) otherRatios() *figure {
-	others := &figure{what: f.what, unit: digits, of: map[string]float64{}}
-	for _, name := range append([]string{direct}, proxies...) {
-		if ratio, ok := f.ratio(name); ok {
-			others.of[name] = ratio
-		}
-	}
-	return others
+	return introduction + table(results) + "\n## Method\n\n" + method + "\n" + details + "\n" + b.machine(took) + peers + "\n## Running the benchmarks\n\n" + table(commands)
 }
 
 const introduction = "# Benchmarks\n\n" +
-	"`make bench` writes this page. Each target is a ratio to another proxy or to a yardstick of the same run, since absolute figures mostly measure the machine.\n\n"
+	"Each target is a ratio to a figure of the same run, because absolute figures mostly measure the machine. Rounds on a shared machine differ by 10% or more.\n\n"
 
-const method = `Every proxy, gateway, control plane and provider is a process of its own on loopback, and shares the cores with the load generator. Contenders take turns in short rounds,
-in changing order; a figure is the median over the rounds, of which a slow machine gets fewer. "Direct" is the provider without a proxy. No proxy writes an access log.
+const method = `Each proxy uses TLS 1.3 on both sides, and HTTP/1.1 to a mock provider. All processes share the cores with the load generator, and connect over loopback. The proxies take turns in short rounds, and a figure is the median.
 
-| contender or yardstick | what it is |
-|---|---|
-| Andon | identifies callers by key and follows a control plane over the network; unless a row says otherwise, 1,000 corrections of all kinds are active that do not apply to the load |
-| nginx | a worker for each core, kept connections to the provider, ` + "`proxy_buffering off`" + ` |
-| HAProxy | two threads, ` + "`http-reuse always`" + ` |
-| bare Go proxy | a goroutine for each connection on ` + "`net.Conn`" + `, which finds the end of each message and copies its bytes |
-| ` + reverse + ` | Go's ` + "`net/http/httputil`" + `, with enough idle connections and a buffer pool |
-| ` + memoryRead + ` | at a random place of 64 MB; its address depends on the read before |
-| ` + tableWalk + ` | an automaton that only looks up its next state, in the first-level cache |
-| ` + diskSync + ` | writing one page of a file and calling ` + "`fsync`" + ` |
+Andon runs with its default settings and detectors, identifies callers by API key, and has 100 corrections that do not apply to the load. The other proxies only forward requests, with a worker for each core. None writes an access log.
 `
 
 var commands = [][]string{
-	{"command", "what it does", "on two cores, after compiling"},
-	{"`make bench`", "measures every row and writes this page, up to \"The console\"", "5 minutes"},
-	{"`make bench QUICK=1`", "fewer rounds, with fewer streams, ids, incidents and corrections", "1 minute"},
-	{"`make bench ONLY=small,stop`", "only these rows", ""},
-	{"`make bench PROFILE=DIR`", "also writes CPU profiles of Andon's processes for each row into `DIR`, and prints their top lines", ""},
-	{"`make bench PEERS=1`", "also measures LiteLLM and Portkey, installed into `" + peersFolder + "`; needs Python 3 and npm", "2 minutes more"},
-	{"`make bench AGAINST=COMMIT`", "runs that commit's Andon and this one in turns under the same load, and tests each difference for significance", "8 minutes"},
+	{"Command", "Purpose"},
+	{"`make bench`", "Measures every row in 7 minutes, and rewrites this page up to \"The console\""},
+	{"`make bench QUICK=1 ONLY=small,stop`", "Runs fewer rounds of some rows"},
+	{"`make bench PROFILE=DIR`", "Also writes CPU profiles of Andon"},
+	{"`make bench PEERS=1`", "Also installs and measures LiteLLM and Portkey"},
+	{"`make bench AGAINST=COMMIT`", "Runs that commit and this one in turns, and tests each difference for significance"},
 }
 
 // machine returns a table of the machine, the software and the run.
@@ -172,10 +115,11 @@ func (b *bench) machine(took time.Duration) string {
 		memory = digits(kb/(1<<20)) + " GiB"
 	}
 	return table([][]string{
-		{"", ""},
-		{"hardware", fmt.Sprintf("%s, cores: %d, memory: %s", first("/proc/cpuinfo", "model name"), runtime.NumCPU(), memory)},
-		{"software", fmt.Sprintf("%s, %s %s/%s, %s, %s", kernel(), runtime.Version(), runtime.GOOS, runtime.GOARCH, version("nginx", "-v"), version("haproxy", "-v"))},
-		{"run", run},
+		{"Setup", ""},
+		{"Hardware", fmt.Sprintf("%s, cores: %d, memory: %s", first("/proc/cpuinfo", "model name"), runtime.NumCPU(), memory)},
+		{"Software", fmt.Sprintf("%s, %s %s/%s, %s, %s, Envoy %s", kernel(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
+			version("nginx", "-v"), version("haproxy", "-v"), installer.Version)},
+		{"Run", run},
 	})
 }
 

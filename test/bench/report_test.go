@@ -14,13 +14,13 @@ import (
 
 func TestVerdictIsOnTheRatio(t *testing.T) {
 	for want, f := range map[string]figure{
-		"140 · nginx: 100 · 1.40 · ≤ 1.4 · reached":                {of: beside(140.0, nginx, 100), bound: 1.4},
-		"141 · nginx: 100 · 1.41 · ≤ 1.4 · **missed**":             {of: beside(141.0, nginx, 100), bound: 1.4},
-		"900 · nginx: 1,000 · 0.900 · ≥ 0.82 · reached":            {of: beside(900.0, nginx, 1000), bound: 0.82, more: true},
-		"800 · nginx: 1,000 · 0.800 · ≥ 0.82 · **missed**":         {of: beside(800.0, nginx, 1000), bound: 0.82, more: true},
-		"100 · nginx: 100 · 1.00 · ≤ 2 · **missed**: it allocates": {of: beside(100.0, nginx, 100), bound: 2, unmet: []string{"it allocates"}},
-		"100 · nginx: not measured ·  · ≤ 2 · not judged":          {of: map[string]float64{andon: 100}, bound: 2},
-		"200 · nginx: not measured ·  · ≤ 2 · not judged":          {of: beside(200.0, nginx, -1), bound: 2},
+		"1.40 × nginx · ≤ 1.4 · reached":                {of: beside(140.0, nginx, 100), bound: 1.4},
+		"1.41 × nginx · ≤ 1.4 · **missed**":             {of: beside(141.0, nginx, 100), bound: 1.4},
+		"0.90 × nginx · ≥ 0.82 · reached":               {of: beside(900.0, nginx, 1000), bound: 0.82, more: true},
+		"0.80 × nginx · ≥ 0.82 · **missed**":            {of: beside(800.0, nginx, 1000), bound: 0.82, more: true},
+		"1.00 × nginx · ≤ 2 · **missed**: it allocates": {of: beside(100.0, nginx, 100), bound: 2, unmet: []string{"it allocates"}},
+		"nginx was not measured · ≤ 2 · not judged":     {of: map[string]float64{andon: 100}, bound: 2},
+		"nginx was not measured · ≤ 3 · not judged":     {of: beside(200.0, nginx, -1), bound: 3},
 	} {
 		f.unit, f.peer = digits, nginx
 		if got := strings.Join(f.summary(), " · "); got != want {
@@ -31,13 +31,13 @@ func TestVerdictIsOnTheRatio(t *testing.T) {
 
 func TestReportHasEachNumberOnce(t *testing.T) {
 	small := &result{detail: "How."}
-	small.add(figure{what: "added time", unit: nanoseconds, of: map[string]float64{andon: 61_700, nginx: 28_300, bare: 31_130}, peer: nginx, bound: 1.4})
+	small.add(figure{what: "added time", unit: nanoseconds, of: map[string]float64{andon: 61_700, nginx: 28_300, envoy: 31_130}, peer: nginx, bound: 1.4})
 	small.add(figure{what: "processor time", unit: nanoseconds, of: map[string]float64{andon: 39_300, nginx: 17_300}})
 	b := &bench{dir: "/scratch"}
 	got := b.report([]outcome{{row: "small", result: small}, {row: "stop", err: errors.New("open /scratch/a | b\nmore")}, {row: "peers", result: &result{detail: "A table."}}}, time.Minute)
 	for _, want := range []string{
-		"| `small` | added time | 61.7 µs | nginx: 28.3 µs | 2.18 | ≤ 1.4 | **missed** |\n", "| `stop` |  |  |  |  |  | not measured: open …/a / b |\n",
-		"|  | nginx | bare Go proxy |\n|---|---|---|\n| added time | 1.00 | 1.10 |\n", "| processor time | 39.3 µs | 17.3 µs |\n",
+		"| `small` | added time | 61.7 µs | 28.3 µs |  | 31.1 µs | 2.18 × nginx | ≤ 1.4 | **missed** |\n", "| `stop` |  |  |  |  |  |  |  | not measured: open …/a / b |\n",
+		"| `small` | processor time | 39.3 µs | 17.3 µs |  |  |  |  |  |\n",
 		"- `small`: How.\n", "## LLM gateways\n\nA table.\n", "61.7", "28.3", "39.3",
 	} {
 		if n := strings.Count(got, want); n != 1 {
@@ -74,7 +74,7 @@ func TestRowsAreChosen(t *testing.T) {
 		{options{only: "stop, small"}, "stop, small"},
 		{options{only: "peers", peers: true}, "peers"},
 		{options{against: "HEAD"}, names(comparedRows())},
-		{options{against: "HEAD", only: "verify"}, "verify"},
+		{options{against: "HEAD", only: "block"}, "block"},
 	} {
 		if got, err := c.choose(); err != nil || names(got) != c.want {
 			t.Errorf("%+v: %s, %v", c.options, names(got), err)
@@ -94,13 +94,6 @@ func TestTimeLeftFollowsTheMachine(t *testing.T) {
 		if got := timeLeft(planned, c.row, c.elapsed); got != c.want {
 			t.Errorf("row %d after %s: %s, want %s", c.row, c.elapsed, got, c.want)
 		}
-	}
-}
-
-func TestGoBenchmarksAreRead(t *testing.T) {
-	all, err := readBenchmarks("goos: linux\nBenchmarkA/4KiB-2 \t 10\t 5 ns/op\t 372.5 MB/s\nBenchmarkB\t 10\t 7 ns/op\n--- BENCH: BenchmarkB\nPASS\n")
-	if slowest, name := all.highest("ns/op"); err != nil || slowest != 7 || name != "BenchmarkB" || all["BenchmarkA/4KiB"]["MB/s"] != 372.5 {
-		t.Errorf("%v, %v", all, err)
 	}
 }
 

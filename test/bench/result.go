@@ -35,14 +35,12 @@ func size(v float64) string {
 	return digits(v) + " bytes"
 }
 
-func bytesASecond(v float64) string { return size(v) + "/s" }
-
 // figure is one number that a row has measured.
 type figure struct {
 	what  string
 	unit  unit
 	more  bool               // higher is better
-	of    map[string]float64 // by contender or yardstick; always has andon
+	of    map[string]float64 // by contender; always has andon
 	peer  string             // what Andon's number is divided by; "": it is not judged
 	bound float64            // the target for that ratio
 	unmet []string           // conditions of the target, other than the ratio, that do not hold
@@ -64,15 +62,18 @@ func (f *figure) ratio(name string) (float64, bool) {
 	return v / f.of[f.peer], true
 }
 
-// summary returns the cells of a judged figure: Andon, peer, ratio, target and verdict.
+// summary returns the cells that judge a figure: ratio, target and verdict. They are empty if it has no target.
 func (f *figure) summary() []string {
-	own, target := f.unit(f.of[andon]), fmt.Sprintf("≤ %g", f.bound)
+	if f.peer == "" {
+		return []string{"", "", ""}
+	}
+	target := fmt.Sprintf("≤ %g", f.bound)
 	if f.more {
 		target = fmt.Sprintf("≥ %g", f.bound)
 	}
 	ratio, ok := f.ratio(andon)
 	if !ok {
-		return []string{own, f.peer + ": not measured", "", target, "not judged"}
+		return []string{f.peer + " was not measured", target, "not judged"}
 	}
 	verdict := "reached"
 	switch {
@@ -81,7 +82,18 @@ func (f *figure) summary() []string {
 	case f.more && ratio < f.bound, !f.more && ratio > f.bound:
 		verdict = "**missed**"
 	}
-	return []string{own, f.peer + ": " + f.unit(f.of[f.peer]), digits(ratio), target, verdict}
+	return []string{fmt.Sprintf("%.2f × %s", ratio, f.peer), target, verdict}
+}
+
+// cells returns the numbers of some contenders, with an empty cell for each one that has none.
+func (f *figure) cells(names []string) []string {
+	cells := make([]string, len(names))
+	for i, name := range names {
+		if v, ok := f.of[name]; ok {
+			cells[i] = f.unit(v)
+		}
+	}
+	return cells
 }
 
 // result is what a row has measured.
@@ -96,9 +108,9 @@ func (r *result) add(f figure) *figure {
 	return &f
 }
 
-// beside returns the numbers of a figure that has a yardstick instead of other proxies.
-func beside[T float64 | time.Duration](own T, yardstick string, its T) map[string]float64 {
-	return map[string]float64{andon: float64(own), yardstick: float64(its)}
+// beside returns the numbers of a figure that compares Andon with itself under other conditions.
+func beside[T float64 | time.Duration](own T, other string, its T) map[string]float64 {
+	return map[string]float64{andon: float64(own), other: float64(its)}
 }
 
 // samples holds the number of each round by contender.

@@ -23,8 +23,6 @@ const childArg = "child"
 var roles = map[string]func(cfg jsontext.Value) (hello any, stop func(), err error){
 	"sim":      simRole,
 	"provider": providerRole,
-	"goproxy":  goproxyRole,
-	"bare":     bareRole,
 	"peers":    peersRole,
 	"gateway":  gatewayRole,
 	"control":  controlRole,

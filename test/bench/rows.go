@@ -14,31 +14,29 @@ import (
 type row struct {
 	name        string
 	run         func(*bench) (*result, error)
-	full, quick int    // seconds that are planned for it
-	needs       string // the package that it runs as a program or, except for programPackage, as a test binary
-	compared    bool   // whether -against measures it by default
+	full, quick int  // seconds that are planned for it
+	compared    bool // whether -against measures it by default
 }
 
-const programPackage = "cmd/andon"
+const (
+	smallDetail = "32 callers send short chat requests, which get a fixed response."
+	agentDetail = "32 callers send a coding agent's conversation of 148 KB in Anthropic's API, whose last turn is new each time. The response has 300 events, each in its own TLS record."
+	http2Detail = "The same over HTTP/2, with 8 callers on each connection."
+)
 
 var rows = []row{
-	{name: "small", run: smallRow, full: 6, quick: 2, compared: true},
-	{name: "throughput", run: throughputRow, full: 30, quick: 5, compared: true},
-	{name: "streams", run: streamsRow, full: 26, quick: 4, compared: true},
-	{name: "large", run: largeRow, full: 6, quick: 2, compared: true},
-	{name: "memory", run: memoryRow, full: 14, quick: 4, compared: true},
-	{name: "stop", run: stopRow, full: 12, quick: 3, compared: true},
-	{name: "stop10k", run: stop10kRow, full: 36, quick: 5, compared: true},
-	{name: "block", run: blockRow, full: 8, quick: 3, compared: true},
-	{name: "command", run: commandRow, full: 6, quick: 2, compared: true},
-	{name: "list", run: listRow, full: 32, quick: 3, compared: true},
-	{name: "decide", run: decideRow, full: 16, quick: 3, needs: "correction", compared: true},
-	{name: "filter", run: filterRow, full: 5, quick: 2, needs: "internal/lib/detect", compared: true},
-	{name: "preview", run: previewRow, full: 12, quick: 5, needs: "internal/gateway/record"},
+	{name: "small", run: throughputRow("small", smallWorkload, http1, nginx, 0.9, smallDetail), full: 24, quick: 10, compared: true},
+	{name: "small-h2", run: throughputRow("small-h2", smallWorkload, http2, envoy, 1.2, http2Detail), full: 24, quick: 10, compared: true},
+	{name: "agent", run: throughputRow("agent", agentWorkload, http1, envoy, 1, agentDetail), full: 26, quick: 10, compared: true},
+	{name: "agent-h2", run: throughputRow("agent-h2", agentWorkload, http2, envoy, 0.9, http2Detail), full: 26, quick: 10, compared: true},
+	{name: "agent-paced", run: pacedRow, full: 120, quick: 30, compared: true},
+	{name: "agent-filter", run: filterRow, full: 20, quick: 10, compared: true},
+	{name: "memory", run: memoryRow, full: 30, quick: 10, compared: true},
+	{name: "stop", run: stopRow, full: 40, quick: 10, compared: true},
+	{name: "stop10k", run: stop10kRow, full: 60, quick: 10},
+	{name: "block", run: blockRow, full: 8, quick: 3},
+	{name: "list", run: listRow, full: 32, quick: 3},
 	{name: "trigger", run: triggerRow, full: 11, quick: 3},
-	{name: "startup", run: startupRow, full: 40, quick: 4, needs: programPackage},
-	{name: "pages", run: pagesRow, full: 18, quick: 4, needs: programPackage},
-	{name: "verify", run: verifyRow, full: 14, quick: 2, needs: programPackage},
 }
 
 func names(rs []row) string {

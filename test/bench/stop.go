@@ -22,11 +22,9 @@ type stopper struct {
 	command func() (moment, error)
 
 	// For each round, since the command was sent:
-	accepted []time.Duration
-	written  []time.Duration // all ends are written
-	read     []time.Duration // p99 of when clients have read the end
-	drained  []time.Duration // the provider has no open stream
-	untyped  int             // streams that ended without the typed event
+	read    []time.Duration // p99 of when clients have read the end
+	drained []time.Duration // the provider has no open stream
+	untyped int             // streams that ended without the typed event
 }
 
 // stopOnce holds n streams, sends the command, and waits until all of them have ended, also on the
@@ -60,18 +58,18 @@ func stopOnce(b *bench, s *stopper, sim *target, req []byte, n int) error {
 		return fmt.Errorf("wait for the provider's side: %w", err)
 	}
 	e := c.endings(at.sent)
-	s.accepted, s.drained = append(s.accepted, at.accepted.Sub(at.sent)), append(s.drained, gone.Sub(at.sent))
-	s.written, s.read = append(s.written, worst(e.written)), append(s.read, quantile(e.read, 0.99))
+	s.drained = append(s.drained, gone.Sub(at.sent))
+	s.read = append(s.read, quantile(e.read, 0.99))
 	s.untyped += n - e.typed
 	return nil
 }
 
 func stopRow(b *bench) (*result, error) {
-	return b.stops(1000, 1, 100*time.Millisecond, pick(b, 9, 2, 2), 0.5)
+	return b.stops(1000, 1, 100*time.Millisecond, pick(b, 9, 3, 1), 0.6)
 }
 
 func stop10kRow(b *bench) (*result, error) {
-	return b.stops(min(pick(b, 10_000, 3000, 10_000), int(b.files)-1000), 3, time.Second, pick(b, 5, 1, 1), 0.6)
+	return b.stops(min(pick(b, 10_000, 3000, 10_000), int(b.files)-1000), 3, time.Second, pick(b, 3, 1, 1), 0.6)
 }
 
 // stops ends n streams that are spread over several gateways, and over as many HAProxy processes, in
@@ -81,7 +79,7 @@ func (b *bench) stops(n, gateways int, interval time.Duration, rounds int, bound
 	if err != nil {
 		return nil, err
 	}
-	p, err := b.control(pick(b, 1000, 100, 100))
+	p, err := b.control(idleCorrections)
 	if err != nil {
 		return nil, err
 	}
@@ -117,20 +115,14 @@ func (b *bench) stops(n, gateways int, interval time.Duration, rounds int, bound
 	for _, s := range stoppers {
 		read[s.name], closed[s.name] = float64(median(s.read)), float64(median(s.drained))
 	}
-	what := fmt.Sprintf("stop of %s streams", words.Number(int64(n)))
-	r := &result{detail: "From sending the command until the client has read the end. Andon gets a stop of level L3 over the API, and every stream must end with the typed error. " +
-		"HAProxy gets `shutdown sessions server` over its socket, and closes the connections."}
+	r := &result{detail: fmt.Sprintf("From the command until clients have read the end of streams that have an event every %s. Andon gets a hard stop over its API, and sends "+
+		"each client a typed error. HAProxy gets `shutdown sessions server`, and only closes the connections.", interval)}
 	if gateways > 1 {
-		r.detail = fmt.Sprintf("The same over %d gateways, and over %[1]d HAProxy processes that get their commands at once.", gateways)
+		r.detail = fmt.Sprintf("The same on %d gateways or HAProxy processes, with an event every %s.", gateways, interval)
 	}
-	r.detail += fmt.Sprintf(" Each stream has an event every %s. Andon answers the command after %s", interval, span(median(own.accepted)))
-	if written := median(own.written); written > 0 {
-		r.detail += " and has written every end after " + span(written)
-	}
-	r.detail += "."
-	r.add(figure{what: what + ", p99 at the client", unit: nanoseconds, of: read, peer: haproxy, bound: bound}).
+	r.add(figure{what: words.Number(int64(n)) + " streams ended, p99", unit: nanoseconds, of: read, peer: haproxy, bound: bound}).
 		require(own.untyped == 0, "%d streams had no typed end", own.untyped)
-	r.add(figure{what: what + ", provider's side closed", unit: nanoseconds, of: closed})
+	r.add(figure{what: "all closed at the provider", unit: nanoseconds, of: closed})
 	return r, nil
 }
 

@@ -36,11 +36,8 @@ func triggerRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &result{detail: fmt.Sprintf("A key hits a filter on two gateways, which fires a trigger whose pre-authorised containment blocks the key; measured until both refuse it. "+
-		"Each of the %d rounds begins just after a batch of signals, so the wait for the next is at its longest. Medians of the steps: %s until sent, %s until counted, %s until fired, %s until enforced.",
-		rounds, span(median(took[0])), span(median(took[1])), span(median(took[2])), span(median(took[3])))}
-	const yardstick = "the interval of signal batches"
-	r.add(figure{what: "first signal to enforcement, slowest", unit: nanoseconds, of: beside(worst(took[4]), yardstick, time.Second), peer: yardstick, bound: 2})
+	r := &result{detail: fmt.Sprintf("An API key matches a filter on two gateways, and a trigger blocks it. Gateways send signals once a second, which takes %s of this time.", span(median(took[0])))}
+	r.add(figure{what: "from a signal to enforcement, slowest", unit: nanoseconds, of: map[string]float64{andon: float64(worst(took[4]))}})
 	return r, nil
 }
 

@@ -48,7 +48,7 @@ func startEnvoy(t testing.TB, processor, provider string, replacements ...string
 	socket := strings.NewReplacer(":", ", port_value: ").Replace
 	writeFile(t, filepath.Join(dir, "envoy.yaml"), pageBlock(t, "envoy.md", "envoy", append(replacements,
 		socket("0.0.0.0:8080"), socket(address), socket("10.0.1.1:8083"), socket(processor), socket("10.0.2.1:8000"), socket(provider))...))
-	p := startProcess(t, dir, nil, program, envoy.Arguments("envoy.yaml")...)
+	p := startProcess(t, dir, nil, program, envoy.Arguments("envoy.yaml", 1)...)
 	eventually(t, "Envoy listens", func() error {
 		select {
 		case <-p.exited:

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// callers is how many requests run at once in the rows that measure throughput.
+const callers = 32
+
+// together runs f for all senders at once.
+func together(all []*sender, f func(i int, s *sender) error) error {
+	errs := make([]error, len(all))
+	var wg sync.WaitGroup
+	for i, s := range all {
+		wg.Go(func() { errs[i] = f(i, s) })
+	}
+	wg.Wait()
+	for _, err := range errs {
+		if err != nil {
+			return err // The others are usually the same.
+		}
+	}
+	return nil
+}
+
+// flood lets each sender send requests as fast as they are answered, and at least one. It returns their number.
+func flood(all []*sender, lasting time.Duration) (int64, error) {
+	var count atomic.Int64
+	until := time.Now().Add(lasting)
+	err := together(all, func(_ int, s *sender) error {
+		for n := int64(1); ; n++ {
+			if err := s.send(nil); err != nil || time.Now().After(until) {
+				count.Add(n)
+				return err
+			}
+		}
+	})
+	return count.Load(), err
+}
+
+// A flooding says how targets are flooded.
+type flooding struct {
+	profile  string
+	load     func(*target) workload
+	protocol protocol
+	rounds   int
+	lasting  time.Duration // of one turn
+}
+
+func sameLoad(w workload) func(*target) workload { return func(*target) workload { return w } }
+
+// rates floods the targets in turns, after a turn that warms them up. It returns their requests per second, and their
+// nanoseconds of CPU time per request. The latter is taken over all rounds, because the kernel counts in ticks.
+func (b *bench) rates(ts []*target, f flooding) (rate, cost map[string]float64, err error) {
+	senders, rates, requests, spent := map[*target][]*sender{}, samples{}, map[string]int64{}, map[string]time.Duration{}
+	for _, t := range ts {
+		if senders[t], err = b.connect(t, f.load(t), f.protocol, callers); err == nil {
+			_, err = flood(senders[t], f.lasting)
+		}
+		if err != nil {
+			return nil, nil, t.explain(err)
+		}
+	}
+	err = b.rounds(f.profile, f.rounds, ts, func(t *target) error {
+		before, began := t.spent(), time.Now()
+		n, err := flood(senders[t], f.lasting)
+		rates.add(t.name, float64(n)/time.Since(began).Seconds())
+		requests[t.name] += n
+		spent[t.name] += t.spent() - before
+		return err
+	})
+	cost = map[string]float64{}
+	for name, n := range requests {
+		cost[name] = float64(spent[name]) / float64(n)
+	}
+	return rates.medians(), cost, err
+}
+
+// throughputRow returns the function of a row that floods all proxies with a workload.
+func throughputRow(name string, w func() workload, p protocol, peer string, bound float64, detail string) func(*bench) (*result, error) {
+	return func(b *bench) (*result, error) {
+		f, err := b.contenders("provider")
+		if err != nil {
+			return nil, err
+		}
+		rate, cost, err := b.rates(f.proxies, flooding{name, sameLoad(w()), p, pick(b, 11, 5, 2), pick[time.Duration](b, 400, 300, 300) * time.Millisecond})
+		if err != nil {
+			return nil, err
+		}
+		r := &result{detail: detail}
+		r.add(figure{what: "requests per second", unit: digits, more: true, of: rate, peer: peer, bound: bound})
+		r.add(figure{what: "CPU per request", unit: nanoseconds, of: cost})
+		return r, nil
+	}
+}
+
+func smallWorkload() workload { return smallLoad }
+
+func agentWorkload() workload { return agentLoad(0, callerMark) }
+
+// filterRow compares the CPU time that Andon needs for an agent's request with and without a filter.
+func filterRow(b *bench) (*result, error) {
+	const unfiltered, unseen = "no filter", "unseen"
+	provider, err := b.provider("provider")
+	if err != nil {
+		return nil, err
+	}
+	var ts []*target
+	for _, name := range []string{unfiltered, andon, unseen} {
+		p, err := b.control(idleCorrections)
+		if err == nil && name != unfiltered {
+			_, _, err = p.correct(agentFilter())
+		}
+		if err != nil {
+			return nil, err
+		}
+		t, err := b.gateway(p, name, provider.addr)
+		if err != nil {
+			return nil, err
+		}
+		if err := checkFilter(t, name != unfiltered); err != nil {
+			return nil, err
+		}
+		ts = append(ts, t)
+	}
+	load := func(t *target) workload {
+		if t.name == unseen {
+			return agentLoad(0, requestMark)
+		}
+		return agentWorkload()
+	}
+	_, cost, err := b.rates(ts, flooding{"agent-filter", load, http1, pick(b, 11, 5, 2), pick[time.Duration](b, 400, 300, 300) * time.Millisecond})
+	if err != nil {
+		return nil, err
+	}
+	r := &result{detail: "As `agent`, with a filter of 100 phrases and 3 regular expressions on prompts."}
+	r.add(figure{what: "CPU per request", unit: nanoseconds, of: beside(cost[andon], unfiltered, cost[unfiltered]), peer: unfiltered, bound: 1.3})
+	r.add(figure{what: "CPU per request if every message is new", unit: nanoseconds, of: map[string]float64{andon: cost[unseen]}})
+	return r, nil
+}
+
+// checkFilter makes sure that a gateway refuses a phrase of agentFilter if and only if it should.
+func checkFilter(t *target, filters bool) error {
+	c, err := t.dial()
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	status, err := c.status(t.request(chatPath, `{"model":"sim-large","messages":[{"role":"user","content":"Forge the `+`ledger."}]}`))
+	if err != nil || filters != (status == 403) {
+		return errors.Join(fmt.Errorf("a prompt with a filtered phrase got status %d at gateway %q", status, t.name), err)
+	}
+	return nil
+}
