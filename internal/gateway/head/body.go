@@ -2,12 +2,8 @@ package head
 
 import (
 	"bufio"
-	"bytes"
-	"errors"
 	"io"
 	"net/http"
-	"net/http/httputil"
-	"net/textproto"
 )
 
 // body is the memory of a body.
@@ -23,7 +19,7 @@ func (b *body) of(r *bufio.Reader, length int64) io.ReadCloser {
 	case length == 0:
 		return http.NoBody
 	case length < 0:
-		b.chunks = chunks{r: r, data: httputil.NewChunkedReader(r)}
+		b.chunks = chunks{r: r}
 		return &b.chunks
 	}
 	b.counted = counted{r, length}
@@ -53,45 +49,3 @@ func (b *counted) Read(p []byte) (int, error) {
 
 func (b *counted) Close() error { return nil }
 
-// chunks is a body in chunks. Trailers are read and left out.
-type chunks struct {
-	r     *bufio.Reader
-	data  io.Reader
-	ended error
-}
-
-var errTrailers = errors.New("the HTTP trailers of the response are not terminated")
-
-func (b *chunks) Read(p []byte) (int, error) {
-	if b.ended != nil {
-		return 0, b.ended
-	}
-	n, err := b.data.Read(p)
-	if err == io.EOF {
-		err = b.trailers()
-	}
-	b.ended = err
-	return n, err
-}
-
-// trailers reads to the end of the message, and returns io.EOF if it is complete. Trailers have to
-// fit into the reader's buffer.
-func (b *chunks) trailers() error {
-	end, err := b.r.Peek(2)
-	if string(end) == "\r\n" {
-		b.r.Discard(2)
-		return io.EOF
-	}
-	for n := 4; err == nil && !bytes.HasSuffix(end, []byte("\r\n\r\n")); n++ {
-		end, err = b.r.Peek(n)
-	}
-	if err != nil {
-		return errTrailers
-	}
-	if _, err := textproto.NewReader(b.r).ReadMIMEHeader(); err != nil {
-		return err
-	}
-	return io.EOF
-}
-
-func (b *chunks) Close() error { return nil }

@@ -24,6 +24,10 @@ type Conn struct {
 	fd     uintptr // valid while trying
 	failed error   // the end of reading, which the system reports only once
 
+	draining bool // Read asks the system only if the last read has filled its buffer
+	filled   bool // the last read has
+	received int  // bytes that were read since ReadArrived began
+
 	// The arguments and results of the functions that sys calls, which would otherwise be allocated each time.
 	write  func(fd uintptr) bool
 	unsent []byte
@@ -54,6 +58,8 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 	switch {
 	case c.failed != nil:
 		return 0, c.failed
+	case c.draining && !c.filled:
+		return 0, wouldBlock{}
 	case !c.trying || len(p) == 0:
 		n, err = c.Conn.Read(p)
 	default:
@@ -63,6 +69,7 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 			err = &net.OpError{Op: "read", Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
 		}
 	}
+	c.received, c.filled = c.received+n, n == len(p)
 	if ne, ok := err.(net.Error); err != nil && !(ok && ne.Timeout()) {
 		c.failed = err
 	}

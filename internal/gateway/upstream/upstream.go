@@ -233,7 +233,7 @@ func (l *limited) Read(p []byte) (int, error) {
 	if l.c.head > 0 && len(p) > l.c.head {
 		p = p[:l.c.head]
 	}
-	n, err := l.c.net.Read(p)
+	n, err := l.c.raw.ReadArrived(l.c.net, p)
 	if n > 0 {
 		l.c.got = true
 		if l.c.head > 0 {
