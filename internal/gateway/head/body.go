@@ -48,4 +48,3 @@ func (b *counted) Read(p []byte) (int, error) {
 }
 
 func (b *counted) Close() error { return nil }
-

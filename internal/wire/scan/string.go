@@ -3,6 +3,7 @@ package scan
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -10,6 +11,8 @@ import (
 const (
 	ones  = 0x0101010101010101
 	highs = 0x8080808080808080
+
+	shortString = 32 // bytes of a string that are not read in blocks
 )
 
 // str reads the string that begins with the next byte, and reports whether it has escapes. It
@@ -21,6 +24,13 @@ func (s *Scanner) str() (escaped, ok bool) {
 	var high uint64 // bitwise or of all bytes, to detect non-ASCII characters
 	for {
 		for j+8 <= len(b) {
+			if j-start >= shortString {
+				next, skipped, words := skipBlocks(b, j)
+				j, escaped, high = next, escaped || skipped, high|words
+				if j+8 > len(b) {
+					break
+				}
+			}
 			x := binary.LittleEndian.Uint64(b[j:])
 			q := x ^ ones*'"'
 			e := x ^ ones*'\\'
@@ -131,42 +141,36 @@ func invalidAt(b []byte) int {
 
 // unescape decodes b, the inside of a string that str has accepted, and appends it.
 func unescape(dst, b []byte) []byte {
+	dst = slices.Grow(dst, len(b))
 	for i := 0; i < len(b); {
+		if len(b)-i > 2*blockSize {
+			written, read := unescapeBlocks(dst[len(dst):cap(dst)], b[i:])
+			dst, i = dst[:len(dst)+written], i+read
+		}
 		c := b[i]
 		if c != '\\' {
 			dst = append(dst, c)
 			i++
 			continue
 		}
-		switch c = b[i+1]; c {
-		case 'b':
-			c = '\b'
-		case 'f':
-			c = '\f'
-		case 'n':
-			c = '\n'
-		case 'r':
-			c = '\r'
-		case 't':
-			c = '\t'
-		case 'u':
-			r, _ := hex4(b[i+2:])
-			i += 6
-			if utf16.IsSurrogate(r) {
-				half := r
-				if r = utf8.RuneError; i+6 <= len(b) && b[i] == '\\' && b[i+1] == 'u' {
-					low, _ := hex4(b[i+2:])
-					r = utf16.DecodeRune(half, low)
-				}
-				if r != utf8.RuneError { // else there is no valid second half
-					i += 6
-				}
-			}
-			dst = utf8.AppendRune(dst, r)
+		if c = shortEscapes[b[i+1]]; c != 0 {
+			dst = append(dst, c)
+			i += 2
 			continue
 		}
-		dst = append(dst, c)
-		i += 2
+		r, _ := hex4(b[i+2:])
+		i += 6
+		if utf16.IsSurrogate(r) {
+			half := r
+			if r = utf8.RuneError; i+6 <= len(b) && b[i] == '\\' && b[i+1] == 'u' {
+				low, _ := hex4(b[i+2:])
+				r = utf16.DecodeRune(half, low)
+			}
+			if r != utf8.RuneError { // else there is no valid second half
+				i += 6
+			}
+		}
+		dst = utf8.AppendRune(dst, r)
 	}
 	return dst
 }
