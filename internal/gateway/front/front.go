@@ -95,6 +95,7 @@ func (s *Server) Serve(l net.Listener) error {
 	if config != nil {
 		config = config.Clone()
 		config.NextProtos = []string{"h2", "http/1.1"}
+		config.DynamicRecordSizingDisabled = true // Each write is sent at once, and smaller records would each need a system call.
 	}
 	s.mu.Unlock()
 	go s.two.Serve(s.twos) // ends with Shutdown

@@ -9,6 +9,7 @@ package socket
 import (
 	"io"
 	"net"
+	"sync"
 	"syscall"
 )
 
@@ -16,7 +17,7 @@ import (
 // and one may write.
 type Conn struct {
 	net.Conn
-	Written int // bytes that Write and WriteNow have written; the writer may reset it
+	Written int // bytes that were sent; the writer may reset it
 
 	sys syscall.RawConn // nil: it cannot be used without blocking
 
@@ -27,6 +28,10 @@ type Conn struct {
 	draining bool // Read asks the system only if the last read has filled its buffer
 	filled   bool // the last read has
 	received int  // bytes that were read since ReadArrived began
+
+	writing sync.Mutex // TLS can write while it reads
+	mode    writeMode
+	queue   *[]byte // written, but not sent yet; nil: nothing is
 
 	// The arguments and results of the functions that sys calls, which would otherwise be allocated each time.
 	write  func(fd uintptr) bool
@@ -74,40 +79,6 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 		c.failed = err
 	}
 	return n, err
-}
-
-// small is the size up to which a write takes so little time that the scheduler need not be told of it.
-const small = 32 << 10
-
-// Write implements net.Conn.
-func (c *Conn) Write(p []byte) (n int, err error) {
-	if len(p) <= small {
-		if n = c.WriteNow(p); n == len(p) {
-			return n, nil
-		}
-	}
-	more, err := c.Conn.Write(p[n:])
-	c.Written += more
-	return n + more, err
-}
-
-// WriteNow writes as much of p as is possible without blocking, and returns how much that is.
-func (c *Conn) WriteNow(p []byte) int {
-	if c.sys == nil || len(p) == 0 {
-		return 0
-	}
-	if c.write == nil {
-		c.write = func(fd uintptr) bool {
-			c.unsent = c.unsent[writeNow(fd, c.unsent):]
-			return true
-		}
-	}
-	c.unsent = p
-	c.sys.Write(c.write)
-	n := len(p) - len(c.unsent)
-	c.unsent = nil
-	c.Written += n
-	return n
 }
 
 // Silent reports whether the connection is open and has nothing to read. It reports false for a

@@ -88,7 +88,8 @@ func New(base string) (*Host, error) {
 		if port == "" {
 			port = "443"
 		}
-		h.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
+		h.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"},
+			DynamicRecordSizingDisabled: true} // A provider needs the whole request, so small first records gain nothing.
 	default:
 		return nil, fmt.Errorf("the scheme of the base URL must be http or https, not %q", u.Scheme)
 	}
@@ -253,15 +254,12 @@ func (c *Conn) Send(head, body []byte) error {
 		_, err = c.net.Write(head)
 	case cap(head)-len(head) >= len(body):
 		_, err = c.net.Write(append(head, body...))
+	case c.net == c.raw:
+		var n int64
+		n, err = (&net.Buffers{head, body}).WriteTo(c.raw.Conn) // which writes both in one call
+		c.raw.Written = int(n)
 	default:
-		bufs := net.Buffers{head, body}
-		if c.net == c.raw {
-			var n int64
-			n, err = bufs.WriteTo(c.raw.Conn) // which writes both in one call
-			c.raw.Written = int(n)
-		} else {
-			_, err = bufs.WriteTo(c.net)
-		}
+		err = c.raw.WriteTogether(c.net, head, body)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot send the request to the upstream: %w", err)
