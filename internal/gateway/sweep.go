@@ -163,7 +163,7 @@ func (s *sweeper) end(c *call, why *reason) {
 	defer c.out.Unlock()
 	if c.sink != nil {
 		c.woken = s.woken
-		c.told = c.sink.End(s.lastEvents(c, why)) // false under TLS, or if more events have to follow: then the call's goroutine writes them
+		c.told = c.sink.End(s.lastEvents(c, why)) // If it is false, the call's goroutine writes them.
 	}
 }
 

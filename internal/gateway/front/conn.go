@@ -177,7 +177,6 @@ func (c *conn) one(remote string) (again bool) {
 			return
 		}
 		whole := p == nil && w.finish() // may read the rest of the body, and so start the watch
-		w.rest = nil
 		w.giveBack()
 		gone := !c.disarm()
 		if p != nil {

@@ -1,8 +1,10 @@
 package front
 
 import (
+	"cmp"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -77,7 +79,7 @@ type response struct {
 	close  bool
 	failed error
 	ended  bool   // End has ended the answer
-	rest   []byte // what End could not write yet
+	queued bool   // the socket may still hold bytes from End
 	hijack bool   // the handler has taken over the connection
 	head   []byte
 	buf    []byte
@@ -96,39 +98,39 @@ func (w *response) borrow() {
 	}
 }
 
-// giveBack returns the buffers, unless End has left something in them. It drops what is buffered.
+// giveBack returns the buffers. It drops what is buffered.
 func (w *response) giveBack() {
-	if w.lent == nil || len(w.rest) > 0 {
+	if w.lent == nil {
 		return
 	}
 	if cap(w.head) <= 64<<10 {
 		w.lent.head, w.lent.buf = w.head, w.buf
 		spare.Put(w.lent)
 	}
-	w.lent, w.head, w.buf, w.rest = nil, nil, nil, nil
+	w.lent, w.head, w.buf = nil, nil, nil
 }
 
 const heldBytes = 4 << 10
 
-// write writes all of p, as long as the client reads. A deadline that the handler has set
-// takes precedence.
+// extendWriteDeadline gives a client time to read, unless the handler has set a deadline.
+func (c *conn) extendWriteDeadline() {
+	if c.timed.Load() {
+		return
+	}
+	silent := cmp.Or(c.s.silent, unread)
+	if now := time.Now(); c.reads.Sub(now) < silent/2 {
+		c.reads = now.Add(silent)
+		c.nc.SetWriteDeadline(c.reads)
+	}
+}
+
+// write writes all of p, as long as the client reads.
 func (c *conn) write(p []byte) error {
-	for len(p) > 0 {
-		if !c.timed.Load() {
-			silent := unread
-			if c.s.silent > 0 {
-				silent = c.s.silent
-			}
-			if now := time.Now(); c.reads.Sub(now) < silent/2 {
-				c.reads = now.Add(silent)
-				c.nc.SetWriteDeadline(c.reads)
-			}
-		}
-		n, err := c.nc.Write(p[:min(len(p), 64<<10)])
-		if err != nil {
+	for part := range slices.Chunk(p, 64<<10) {
+		c.extendWriteDeadline()
+		if _, err := c.nc.Write(part); err != nil {
 			return err
 		}
-		p = p[n:]
 	}
 	return nil
 }
@@ -254,7 +256,7 @@ func (w *response) Write(p []byte) (int, error) {
 // Flush sends the buffered data. An answer that is flushed may go on for long, so it frees what
 // it no longer needs: its header is empty afterwards.
 func (w *response) Flush() {
-	if w.failed == nil && (len(w.buf) > 0 || !w.sent || len(w.rest) > 0 && !w.ended) {
+	if w.failed == nil && (len(w.buf) > 0 || !w.sent || w.queued && !w.ended) {
 		w.send(nil, false)
 	}
 	w.giveBack()
@@ -267,12 +269,8 @@ const crlf = "\r\n"
 // send sends the head if that has not happened, then the buffered data, then p. Small data is
 // sent in one write.
 func (w *response) send(p []byte, final bool) error {
-	if len(w.rest) > 0 { // from End, which uses the buffer of the head
-		rest := w.rest
-		w.rest = nil
-		if err := w.c.write(rest); err != nil {
-			return w.fail(err)
-		}
+	if err := w.sendQueued(); err != nil {
+		return err
 	}
 	w.borrow()
 	if !w.sent {
@@ -327,6 +325,16 @@ func (w *response) send(p []byte, final bool) error {
 	return nil
 }
 
+// sendQueued sends what End has left in the socket.
+func (w *response) sendQueued() error {
+	if !w.queued {
+		return nil
+	}
+	w.queued = false
+	w.c.extendWriteDeadline()
+	return w.fail(w.c.sock.Flush())
+}
+
 func (w *response) fail(err error) error {
 	w.failed = err
 	return err
@@ -337,16 +345,12 @@ func (w *response) fail(err error) error {
 // goroutine, while the handler is not in a call of w. After it the handler must not write
 // anything, unless more is set: then it has to write further bytes and the end.
 //
-// End reports false, and does nothing, under TLS: a non-blocking write could send a partial
-// record. Then the handler has to write the end.
+// End reports false, and sends nothing, if the connection cannot be written to now. Then the
+// handler has to write the end.
 func (w *response) End(p []byte, more bool) bool {
-	if w.c.nc != w.c.sock {
-		return false
-	}
 	if w.failed != nil || w.ended || !w.sent || len(w.buf) > 0 {
 		return true
 	}
-	w.ended = !more
 	w.borrow()
 	out := w.head[:0]
 	if w.chunks {
@@ -360,9 +364,10 @@ func (w *response) End(p []byte, more bool) bool {
 	} else {
 		out = append(out, p...)
 	}
-	w.head, w.rest = out, out[w.c.sock.WriteNow(out):]
+	w.queued = w.c.sock.WriteWithoutWaiting(w.c.nc, out)
+	w.head, w.ended = out, w.queued && !more
 	w.giveBack()
-	return true
+	return w.queued
 }
 
 // finish ends the answer, and reports whether all of it was sent.
@@ -375,12 +380,7 @@ func (w *response) finish() bool {
 		return false
 	}
 	if w.ended {
-		if len(w.rest) > 0 {
-			if w.c.write(w.rest) != nil {
-				return false
-			}
-		}
-		return w.chunks
+		return w.sendQueued() == nil && w.chunks
 	}
 	if !w.sent || w.chunks || len(w.buf) > 0 {
 		if w.send(nil, true) != nil {
