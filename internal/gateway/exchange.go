@@ -35,7 +35,7 @@ import (
 //
 // A step that has state of its own is a stage: a field below, with its own type and methods.
 //
-// Every running stream has an exchange. Above 4,088 bytes, Go allocates 4,864, so keep rarely used state behind a pointer.
+// Every running stream has an exchange. It takes more than 4 KB, so keep rarely used state behind a pointer.
 type exchange struct {
 	g       *Gateway
 	catalog *catalog

@@ -236,8 +236,9 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
+	caller := c.req.Org + "\x00" + c.req.Key + "\x00" + first(c.req.Users)
 	for {
-		_, hit, _ := p.hold.Input(ctx, x.wr, x.rt, x.body)
+		_, hit, _ := p.hold.InputFrom(ctx, caller, x.wr, x.rt, x.body)
 		if hit == nil {
 			break
 		}
@@ -263,7 +264,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 			return cannotLook(rl, broken), ""
 		}
 	}
-	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, x.body)
+	out, hit, redacted := p.main.InputFrom(ctx, caller, x.wr, x.rt, x.body)
 	if hit != nil {
 		rule := ruleOf(&x.verdict, hit.ID)
 		if isQuiet(rule) {

@@ -32,6 +32,7 @@ package filter
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"regexp"
 	"slices"
@@ -121,6 +122,7 @@ type Hit struct {
 // Guard is a compiled set of rules. It is immutable and safe for concurrent use. A nil Guard
 // forbids nothing.
 type Guard struct {
+	id      [16]byte // random; see InputFrom
 	rules   []Rule
 	sets    []int  // rules with a Set
 	prompts []int  // rules with a Prompt
@@ -138,6 +140,7 @@ var dated = regexp.MustCompile(`^((?:web_search|web_fetch|code_execution|bash|co
 // New compiles rules. Each rule needs at least one detector or tool.
 func New(rules []Rule) (*Guard, error) {
 	g := &Guard{rules: append([]Rule(nil), rules...)}
+	rand.Read(g.id[:])
 	for i := range g.rules {
 		r := &g.rules[i]
 		if !r.IsLocal() && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"io"
 	"net/http"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -126,11 +125,13 @@ func (c *conn) extendWriteDeadline() {
 
 // write writes all of p, as long as the client reads.
 func (c *conn) write(p []byte) error {
-	for part := range slices.Chunk(p, 64<<10) {
+	for len(p) > 0 {
 		c.extendWriteDeadline()
-		if _, err := c.nc.Write(part); err != nil {
+		n, err := c.nc.Write(p[:min(len(p), 64<<10)])
+		if err != nil {
 			return err
 		}
+		p = p[n:]
 	}
 	return nil
 }

@@ -1,0 +1,79 @@
+package filter
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"andon/internal/lib/detect"
+	"andon/internal/wire"
+	"andon/internal/wire/anthropic"
+)
+
+func guardAgainst(t *testing.T, phrase string, action Action) *Guard {
+	set, err := detect.Compile(detect.Spec{Literals: []string{phrase}, Fold: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	g, err := New([]Rule{{ID: "c-1", Set: set, Action: action}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return g
+}
+
+var messagesRoute, _ = anthropic.Wire.Match(http.MethodPost, "/v1/messages", "", http.Header{}.Get)
+
+func conversationOf(messages ...string) []byte {
+	return fmt.Appendf(nil, `{"model":"m","system":%q,"messages":[%s]}`, strings.Repeat("Be brief. ", 500), strings.Join(messages, ","))
+}
+
+// The texts are harmless on their own, but not after certain others, or as the result of a tool, whose escapes are decoded.
+func TestInputFrom_FindsWhatInputFinds(t *testing.T) {
+	padding := strings.Repeat(" and so on ", 7)
+	texts := []string{padding, padding + "a red", " fox" + padding, "fox" + padding, " ", padding + `r\u0065d fox`, padding + "a blue fox", padding + "RED  fox"}
+	forms := []string{`{"type":"text","text":%q}`, `{"type":"tool_result","tool_use_id":"1","content":%q}`, `{"type":"tool_use","id":"1","name":"run","input":{"code":%q}}`,
+		`{"type":"thinking","thinking":%q,"signature":"abc"}`}
+	guards := []*Guard{guardAgainst(t, "red fox", Block), guardAgainst(t, "red fox", Redact), guardAgainst(t, "blue fox", Block)}
+	random, hits := rand.New(rand.NewPCG(1, 2)), 0
+	for range 4000 {
+		messages := make([]string, 1+random.IntN(2))
+		for i := range messages {
+			parts := make([]string, 1+random.IntN(3))
+			for k := range parts {
+				parts[k] = fmt.Sprintf(forms[random.IntN(len(forms))], texts[random.IntN(len(texts))])
+			}
+			messages[i] = `{"role":"user","content":[` + strings.Join(parts, ",") + `]}`
+		}
+		g, body := guards[random.IntN(len(guards))], conversationOf(messages...)
+		want, wantHit, wantRedacted := g.Input(t.Context(), anthropic.Wire, messagesRoute, body)
+		got, hit, redacted := g.InputFrom(t.Context(), "acme", anthropic.Wire, messagesRoute, body)
+		if !bytes.Equal(got, want) || (hit == nil) != (wantHit == nil) || !slices.Equal(redacted, wantRedacted) {
+			t.Fatalf("%s: got the hit %v and the redactions %v, want %v and %v", messages, hit, redacted, wantHit, wantRedacted)
+		}
+		if hit != nil {
+			hits++
+		}
+	}
+	if hits < 500 || hits > 3000 {
+		t.Errorf("%d requests had a hit, so the test compares too little", hits)
+	}
+}
+
+func TestInputFrom_LeavesOutOnlyWhatTheSameCallerSentToTheSameGuard(t *testing.T) {
+	g, body := guardAgainst(t, "red fox", Block), conversationOf(`{"role":"user","content":"hello"}`)
+	g.InputFrom(t.Context(), "acme", anthropic.Wire, messagesRoute, body)
+	searches := func(g *Guard, caller string) bool {
+		u := unseens.Get().(*unseen)
+		defer u.free()
+		u.Wire, u.scope = anthropic.Wire, g.scopeOf(caller)
+		return slices.ContainsFunc(u.AppendInputs(nil, messagesRoute, body, nil), func(p wire.Piece) bool { return len(p.Text) > 1000 })
+	}
+	if searches(g, "acme") || !searches(g, "globex") || !searches(guardAgainst(t, "red fox", Block), "acme") {
+		t.Error("the system prompt is searched again for the wrong callers or guards")
+	}
+}
