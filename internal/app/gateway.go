@@ -14,6 +14,7 @@ import (
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/headroom"
 	"andon/order"
 )
 
@@ -47,6 +48,7 @@ func (a *App) startGateway(ctx context.Context) error {
 	if err := g.Start(ctx); err != nil {
 		return err
 	}
+	headroom.Limit()
 	a.gateway = g
 	a.onStop("gateway", g.Stop)
 	if a.joined != nil {

@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/headroom"
 	"andon/order"
 )
 
@@ -53,6 +54,7 @@ func gatewayRole(cfg jsontext.Value) (any, func(), error) {
 	if err := g.Start(context.Background()); err != nil {
 		return nil, nil, err
 	}
+	headroom.Limit()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
 		ok, why := g.Ready()
