@@ -23,7 +23,7 @@ func AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]byte) []Piece {
 		return dst
 	}
 	r := ReadPieces(dst, body, scratch)
-	r.generates, r.selfHosted = rt.Op == OpGenerate, rt.Servers != 0
+	r.generates, r.selfHosted, r.seen = rt.Op == OpGenerate, rt.Servers != 0, rt.Seen
 	s := r.S
 	s.Loose() // where an API refuses this, Read has already returned an error
 	if s.Kind() != '{' {
@@ -41,6 +41,7 @@ type inputs struct {
 	bare       bool   // it is a part without a message around it
 	generates  bool   // the route does
 	selfHosted bool   // the route is one of a self-hosted server
+	seen       Seen
 }
 
 // Replacements for data that a provider has signed, if a signed text changes. The
@@ -113,14 +114,14 @@ func (r *PieceReader) body(depth int) {
 				r.input(ch, false)
 			}
 		case "system", "instructions", "systemInstruction", "system_instruction", "content", "suffix", "prediction":
-			r.input(ch, false)
+			r.ReadPart(ch.Group, func() bool { r.input(ch, false); return true })
 		case "chat_template_kwargs", "documents", "extra_body":
 			r.Walk(PieceOther, Channel{}, Fixed|Every)
 		case "model", "user", "safety_identifier", "prompt_cache_key", "previous_response_id", "previous_interaction_id", "user_profile_id", "fallback_credit_token",
 			"continuationToken", "continuation_token", "cachedContent", "cached_content", "serviceTier", "service_tier":
 			s.Skip()
 		case "tools", "functions", "response_format", "text", "output_format", "output_config", "generationConfig", "generation_config", "mcp_servers":
-			r.Walk(PieceOther, Channel{}, Fixed|Every|Schema)
+			r.ReadPart(ch.Group, func() bool { r.Walk(PieceOther, Channel{}, Fixed|Every|Schema); return true })
 		default:
 			r.Walk(PieceOther, Channel{}, Fixed)
 		}
@@ -160,8 +161,13 @@ func (r *PieceReader) messages(list Channel, texts bool) {
 			r.Unreadable()
 		}
 		ch, first := Channel{Group: list.Group + Nth(n), Text: inputText}, len(r.Dst)
-		r.answer, r.bare = false, kind == '"' && texts
-		if r.input(ch, false); r.answer {
+		r.answer, r.bare = false, false
+		r.ReadPart(list.Group+1, func() bool {
+			r.bare = kind == '"' && texts
+			r.input(ch, false)
+			return !r.bare
+		})
+		if r.answer {
 			past = len(r.Dst)
 		}
 		r.signature = Region{}

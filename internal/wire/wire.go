@@ -100,6 +100,8 @@ type Route struct {
 	Breaks   bool   // clients treat an error event as part of the answer: after one, the connection must be closed, so that they raise an error
 	Object   string // kind of the last stored object in the path: "response", "batch", "file", …; "" if none
 	ID       string // id of that object; it aliases the path
+
+	Seen Seen // what AppendInputs may leave out; nil: nothing
 }
 
 // Wire is one family of provider APIs.

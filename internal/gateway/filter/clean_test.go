@@ -15,15 +15,7 @@ import (
 )
 
 func guardAgainst(t *testing.T, phrase string, action Action) *Guard {
-	set, err := detect.Compile(detect.Spec{Literals: []string{phrase}, Fold: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	g, err := New([]Rule{{ID: "c-1", Set: set, Action: action}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return g
+	return guard(t, Rule{ID: "c-1", Set: must(detect.Compile(detect.Spec{Literals: []string{phrase}, Fold: true})), Action: action})
 }
 
 var messagesRoute, _ = anthropic.Wire.Match(http.MethodPost, "/v1/messages", "", http.Header{}.Get)
@@ -41,13 +33,15 @@ func TestInputFrom_FindsWhatInputFinds(t *testing.T) {
 	guards := []*Guard{guardAgainst(t, "red fox", Block), guardAgainst(t, "red fox", Redact), guardAgainst(t, "blue fox", Block)}
 	random, hits := rand.New(rand.NewPCG(1, 2)), 0
 	for range 4000 {
-		messages := make([]string, 1+random.IntN(2))
+		messages := make([]string, 1+random.IntN(3))
 		for i := range messages {
-			parts := make([]string, 1+random.IntN(3))
+			parts := make([]string, 1+random.IntN(2))
 			for k := range parts {
 				parts[k] = fmt.Sprintf(forms[random.IntN(len(forms))], texts[random.IntN(len(texts))])
 			}
-			messages[i] = `{"role":"user","content":[` + strings.Join(parts, ",") + `]}`
+			if messages[i] = strings.Join(parts, ","); random.IntN(2) == 0 { // Parts without a message continue each other.
+				messages[i] = `{"role":"user","content":[` + messages[i] + `]}`
+			}
 		}
 		g, body := guards[random.IntN(len(guards))], conversationOf(messages...)
 		want, wantHit, wantRedacted := g.Input(t.Context(), anthropic.Wire, messagesRoute, body)
@@ -68,12 +62,11 @@ func TestInputFrom_LeavesOutOnlyWhatTheSameCallerSentToTheSameGuard(t *testing.T
 	g, body := guardAgainst(t, "red fox", Block), conversationOf(`{"role":"user","content":"hello"}`)
 	g.InputFrom(t.Context(), "acme", anthropic.Wire, messagesRoute, body)
 	searches := func(g *Guard, caller string) bool {
-		u := unseens.Get().(*unseen)
-		defer u.free()
-		u.Wire, u.scope = anthropic.Wire, g.scopeOf(caller)
-		return slices.ContainsFunc(u.AppendInputs(nil, messagesRoute, body, nil), func(p wire.Piece) bool { return len(p.Text) > 1000 })
+		rt := messagesRoute
+		rt.Seen = g.historyOf(caller, rt)
+		return slices.ContainsFunc(anthropic.Wire.AppendInputs(nil, rt, body, new([]byte)), func(p wire.Piece) bool { return len(p.Text) > 0 })
 	}
 	if searches(g, "acme") || !searches(g, "globex") || !searches(guardAgainst(t, "red fox", Block), "acme") {
-		t.Error("the system prompt is searched again for the wrong callers or guards")
+		t.Error("the request is searched again for the wrong callers or guards")
 	}
 }

@@ -32,7 +32,6 @@ package filter
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
 	"regexp"
 	"slices"
@@ -122,7 +121,6 @@ type Hit struct {
 // Guard is a compiled set of rules. It is immutable and safe for concurrent use. A nil Guard
 // forbids nothing.
 type Guard struct {
-	id      [16]byte // random; see InputFrom
 	rules   []Rule
 	sets    []int  // rules with a Set
 	prompts []int  // rules with a Prompt
@@ -131,6 +129,8 @@ type Guard struct {
 	calls   []int  // rules that buffer tool calls
 	allowed []*Hit // see Except
 	longest int    // the longest possible match of all sets
+
+	keys *digestKeys // nil: InputFrom uses no cache
 }
 
 // dated matches the types of a provider's own tools. Calls of them use the name without its
@@ -140,7 +140,6 @@ var dated = regexp.MustCompile(`^((?:web_search|web_fetch|code_execution|bash|co
 // New compiles rules. Each rule needs at least one detector or tool.
 func New(rules []Rule) (*Guard, error) {
 	g := &Guard{rules: append([]Rule(nil), rules...)}
-	rand.Read(g.id[:])
 	for i := range g.rules {
 		r := &g.rules[i]
 		if !r.IsLocal() && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {
@@ -181,6 +180,9 @@ func New(rules []Rule) (*Guard, error) {
 	}
 	if len(g.rules) == 0 {
 		return nil, nil
+	}
+	if len(g.sets) > 0 && len(g.judges)+len(g.prompts) == 0 { // Classifiers and fingerprints need all texts together.
+		g.keys = newDigestKeys()
 	}
 	return g, nil
 }

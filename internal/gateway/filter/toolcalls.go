@@ -1,7 +1,6 @@
 package filter
 
 import (
-	"crypto/rand"
 	"slices"
 
 	"andon/internal/wire"
@@ -35,7 +34,7 @@ func (g *Guard) Except(allowed Allowed) *Guard {
 		return nil
 	}
 	own := *g
-	rand.Read(own.id[:]) // What passes it may not pass g.
+	own.keys = nil // What passes it may not pass g.
 	if own.allowed = allowed.Calls; allowed.Text {
 		own.sets, own.judges = nil, nil
 	}

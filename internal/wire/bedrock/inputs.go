@@ -18,6 +18,7 @@ func (api) AppendInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[
 		return appendVendorInputs(dst, rt, body, scratch)
 	}
 	r := inputs{wire.ReadPieces(dst, body, scratch)}
+	r.UseSeen(rt.Seen)
 	if r.S.Kind() != '{' {
 		r.Unreadable()
 	} else if rt.API == Converse {
@@ -33,6 +34,7 @@ func appendVendorInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[
 	if vendor == nil {
 		return append(dst, unreadable)
 	}
+	own.Seen = rt.Seen
 	return vendor.AppendInputs(dst, own, body, scratch)
 }
 
@@ -92,12 +94,15 @@ func (r *inputs) readMessages(list wire.Channel) {
 	}
 	s.Elements(func() {
 		text, role := wire.Channel{Group: list.Group + wire.Nth(n), Text: inputText}, ""
-		s.Members(func(name []byte) {
-			if string(name) == "role" {
-				role = r.Token()
-			} else {
-				r.readValue(text)
-			}
+		r.ReadPart(list.Group, func() bool {
+			s.Members(func(name []byte) {
+				if string(name) == "role" {
+					role = r.Token()
+				} else {
+					r.readValue(text)
+				}
+			})
+			return true
 		})
 		if n++; role == "assistant" {
 			past = len(r.Dst)
