@@ -1,9 +1,6 @@
 package front
 
-import (
-	"net/http"
-	"time"
-)
+import "time"
 
 // reuseWithin is how long a draining server waits for another request after a response that did not tell its client
 // to close the connection. A busy client sends one at once, and would lose it if the connection closed just then.
@@ -39,16 +36,4 @@ func (s *Server) expectReuse() {
 	if s.draining.Load() {
 		s.expectedUntil.Store(int64(time.Since(s.began) + reuseWithin))
 	}
-}
-
-// serveHTTP2 serves a request of an HTTP/2 connection.
-func (s *Server) serveHTTP2(w http.ResponseWriter, r *http.Request) {
-	s.http2Requests.Add(1)
-	defer s.http2Requests.Add(-1)
-	if s.draining.Load() {
-		w.Header().Set("Connection", "close") // net/http sends GOAWAY instead.
-	} else {
-		defer s.expectReuse()
-	}
-	s.Handler.ServeHTTP(w, r)
 }

@@ -77,9 +77,9 @@ type response struct {
 	put    int64 // bytes of the body written
 	close  bool
 	failed error
-	ended  bool   // End has ended the answer
-	queued bool   // the socket may still hold bytes from End
-	hijack bool   // the handler has taken over the connection
+	ended  bool // End has ended the answer
+	queued bool // the socket may still hold bytes from End
+	hijack bool // the handler has taken over the connection
 	head   []byte
 	buf    []byte
 	lent   *buffers // where head and buf came from; nil: they are not borrowed
