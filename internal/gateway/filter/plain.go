@@ -28,8 +28,8 @@ func (g *Guard) Input(ctx context.Context, w wire.Wire, rt wire.Route, body []by
 }
 
 func (g *Guard) all(ctx context.Context, w wire.Wire, rt wire.Route, inputs bool, parts ...[]byte) (out []byte, hit *Hit, redacted []string) {
-	if g == nil {
-		return slices.Concat(parts...), nil, nil
+	if g == nil { // Only Plain passes several parts, and only after a hit.
+		return parts[0], nil, nil
 	}
 	s := g.Stream(w, rt)
 	s.whole, s.inputs = true, inputs
