@@ -46,7 +46,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // handle serves a call, and reaches its provider through transport. probe is nil, except in the sandbox
 // of a probe and for an evaluation.
 func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, transport upstream.Transport, probe *order.Probe) {
-	x := g.beginExchange(w, clean(r), transport.Capabilities())
+	x := g.beginExchange(w, collapseSlashes(r), transport.Capabilities())
 	x.probe, x.provider.transport = probe, transport
 	defer x.end()
 	if p := x.serve(x.call); p != nil {
@@ -87,9 +87,9 @@ func (x *exchange) end() {
 	x.free()
 }
 
-// clean returns the request with each run of slashes in its path replaced by one, so that the
+// collapseSlashes returns the request with each run of slashes in its path replaced by one, so that the
 // path that is decided on is the path that is sent.
-func clean(r *http.Request) *http.Request {
+func collapseSlashes(r *http.Request) *http.Request {
 	if !strings.Contains(r.URL.Path, "//") {
 		return r
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"andon/correction"
+	"andon/internal/gateway/clean"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/hold"
 	"andon/internal/gateway/refusal"
@@ -236,7 +237,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
-	caller := c.req.Org + "\x00" + c.req.Key + "\x00" + first(c.req.Users)
+	caller := clean.Caller{Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users)}
 	for {
 		_, hit, _ := p.hold.InputFrom(ctx, caller, x.wr, x.rt, x.body)
 		if hit == nil {

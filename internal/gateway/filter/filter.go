@@ -38,6 +38,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/clean"
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/internal/wire/toolcall"
@@ -130,7 +131,7 @@ type Guard struct {
 	allowed []*Hit // see Except
 	longest int    // the longest possible match of all sets
 
-	keys *digestKeys // nil: InputFrom uses no cache
+	passed *clean.Cache // see InputFrom
 }
 
 // dated matches the types of a provider's own tools. Calls of them use the name without its
@@ -182,7 +183,7 @@ func New(rules []Rule) (*Guard, error) {
 		return nil, nil
 	}
 	if len(g.sets) > 0 && len(g.judges)+len(g.prompts) == 0 { // Classifiers and fingerprints need all texts together.
-		g.keys = newDigestKeys()
+		g.passed = clean.NewCache()
 	}
 	return g, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"andon/internal/gateway/clean"
 	"andon/internal/wire"
 )
 
@@ -25,6 +26,19 @@ func (g *Guard) Plain(ctx context.Context, w wire.Wire, rt wire.Route, body []by
 // Input is Plain for the body of a request.
 func (g *Guard) Input(ctx context.Context, w wire.Wire, rt wire.Route, body []byte) (out []byte, hit *Hit, redacted []string) {
 	return g.all(ctx, w, rt, true, body)
+}
+
+// InputFrom is Input for a caller's request. It does not search again in the messages of that caller that have
+// passed this guard unchanged. Patterns never match across messages, so the result is the same.
+func (g *Guard) InputFrom(ctx context.Context, from clean.Caller, w wire.Wire, rt wire.Route, body []byte) (out []byte, hit *Hit, redacted []string) {
+	if g == nil {
+		return body, nil, nil
+	}
+	messages := g.passed.Begin(from, &rt, len(body))
+	if out, hit, redacted = g.Input(ctx, w, rt, body); hit == nil && len(redacted) == 0 {
+		messages.Pass()
+	}
+	return out, hit, redacted
 }
 
 func (g *Guard) all(ctx context.Context, w wire.Wire, rt wire.Route, inputs bool, parts ...[]byte) (out []byte, hit *Hit, redacted []string) {

@@ -34,7 +34,7 @@ func (g *Guard) Except(allowed Allowed) *Guard {
 		return nil
 	}
 	own := *g
-	own.keys = nil // What passes it may not pass g.
+	own.passed = nil // What passes it may not pass g.
 	if own.allowed = allowed.Calls; allowed.Text {
 		own.sets, own.judges = nil, nil
 	}

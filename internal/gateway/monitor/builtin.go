@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/gateway/clean"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -102,6 +103,7 @@ func (q *queue) scanPrompts() {
 func (q *queue) scanPrompt(p *waitingPrompt, t *text) {
 	defer q.releaseBody(p.body)
 	t.bytes, t.scratch, t.unreadable = t.bytes[:0], t.scratch[:0], false
+	messages := p.monitor.passed.Begin(clean.Caller{Org: p.Org, Key: p.Key, User: p.User}, &p.Route, len(*p.body))
 	if t.add(p.Wire.AppendInputs, p.Route, *p.body); t.unreadable && len(t.bytes) == 0 {
 		q.failed.Add(1)
 		return
@@ -110,5 +112,7 @@ func (q *queue) scanPrompt(p *waitingPrompt, t *text) {
 	if found := p.monitor.Builtin.FindCategories(t.bytes); found != nil {
 		about := order.GatewaySignal{Model: p.Model, Org: p.Org, Key: p.Key, User: p.monitor.Pseudonym(p.User), Session: p.Session, Request: p.ID}
 		p.monitor.reportFinding(about, Input, 1, found)
+	} else if !t.unreadable {
+		messages.Pass()
 	}
 }

@@ -39,6 +39,22 @@ func TestBuiltin_ReportsCategories(t *testing.T) {
 	})
 }
 
+func TestBuiltin_FindsASecretInEachRequestOfAConversation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var found atomic.Int64
+		m, r := startSecrets(t, func(order.GatewaySignal) { found.Add(1) })
+		history := `{"role":"user","content":"` + strings.Repeat(" long ", 1000) + `"}`
+		for _, turn := range []string{"hello", sensitive.MakeExample(sensitive.Secrets), "thanks", "bye"} {
+			history += `,{"role":"user","content":"` + turn + `"}`
+			m.OfferPrompt(r, []byte(`{"messages":[`+history+`]}`))
+			time.Sleep(time.Second)
+		}
+		if found.Load() != 3 {
+			t.Errorf("the secret was found in %d of 3 requests", found.Load())
+		}
+	})
+}
+
 func TestBuiltin_KeepsToItsShareOfTheProcessors(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
 	synctest.Test(t, func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"andon/internal/gateway/clean"
 	lockfree "andon/internal/gateway/queue"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/guard"
@@ -57,7 +58,8 @@ type Config struct {
 // Monitor is a configuration with its queue. It is immutable.
 type Monitor struct {
 	Config
-	queue *queue
+	queue  *queue
+	passed *clean.Cache // the messages in which a built-in detector has found nothing
 }
 
 // Pool runs the monitors of a gateway. It is safe for concurrent use.
@@ -127,7 +129,7 @@ func (p *Pool) monitor(queues map[string]*queue, c Config) *Monitor {
 	if q := queues[c.Name]; c.Builtin != "" && q.prompts == nil {
 		q.prompts = lockfree.New[waitingPrompt](MaxWaiting)
 	}
-	return &Monitor{c, queues[c.Name]}
+	return &Monitor{c, queues[c.Name], clean.NewCache()}
 }
 
 // At returns the monitor with another threshold, for texts of both directions.

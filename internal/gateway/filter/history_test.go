@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/gateway/clean"
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
@@ -45,7 +46,7 @@ func TestInputFrom_FindsWhatInputFinds(t *testing.T) {
 		}
 		g, body := guards[random.IntN(len(guards))], conversationOf(messages...)
 		want, wantHit, wantRedacted := g.Input(t.Context(), anthropic.Wire, messagesRoute, body)
-		got, hit, redacted := g.InputFrom(t.Context(), "acme", anthropic.Wire, messagesRoute, body)
+		got, hit, redacted := g.InputFrom(t.Context(), clean.Caller{Org: "acme"}, anthropic.Wire, messagesRoute, body)
 		if !bytes.Equal(got, want) || (hit == nil) != (wantHit == nil) || !slices.Equal(redacted, wantRedacted) {
 			t.Fatalf("%s: got the hit %v and the redactions %v, want %v and %v", messages, hit, redacted, wantHit, wantRedacted)
 		}
@@ -60,10 +61,10 @@ func TestInputFrom_FindsWhatInputFinds(t *testing.T) {
 
 func TestInputFrom_LeavesOutOnlyWhatTheSameCallerSentToTheSameGuard(t *testing.T) {
 	g, body := guardAgainst(t, "red fox", Block), conversationOf(`{"role":"user","content":"hello"}`)
-	g.InputFrom(t.Context(), "acme", anthropic.Wire, messagesRoute, body)
+	g.InputFrom(t.Context(), clean.Caller{Org: "acme"}, anthropic.Wire, messagesRoute, body)
 	searches := func(g *Guard, caller string) bool {
 		rt := messagesRoute
-		rt.Seen = g.historyOf(caller, rt)
+		g.passed.Begin(clean.Caller{Org: caller}, &rt, len(body))
 		return slices.ContainsFunc(anthropic.Wire.AppendInputs(nil, rt, body, new([]byte)), func(p wire.Piece) bool { return len(p.Text) > 0 })
 	}
 	if searches(g, "acme") || !searches(g, "globex") || !searches(guardAgainst(t, "red fox", Block), "acme") {
