@@ -2,8 +2,8 @@
 // Every target is a ratio to a figure of the same run, and all requests use TLS on both sides of the proxy.
 //
 // Every row is measured, or says why it was not. The program listens on loopback only, and ends
-// every process that it started, however it ends. After compiling, it takes five minutes on two
-// cores, or one with -quick.
+// every process that it started, however it ends. After compiling, it takes seven minutes on two
+// cores, or three with -quick.
 //
 // With -against, it compares this build with that of an earlier commit. That takes eight minutes
 // and does not change docs/reference/benchmarks.md.
@@ -70,7 +70,7 @@ func main() {
 	}
 	var o options
 	flag.StringVar(&o.only, "only", "", "rows to measure, by name, separated by commas: "+names(rows))
-	flag.BoolVar(&o.quick, "quick", false, "run fewer and smaller rounds: one minute instead of five")
+	flag.BoolVar(&o.quick, "quick", false, "run fewer and smaller rounds: three minutes instead of seven")
 	flag.StringVar(&o.out, "o", "", "file for the result, besides stdout (default: "+manual+" if every row is measured in full)")
 	flag.StringVar(&o.profile, "cpuprofile", "", "folder for CPU profiles of Andon's processes in each row; their top lines are printed")
 	flag.StringVar(&o.against, "against", "", "compare with the build of this commit; the default rows are "+names(comparedRows()))

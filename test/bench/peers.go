@@ -172,7 +172,7 @@ func (b *bench) peerFigures(f *field) (string, error) {
 		name string
 		load workload
 	}{{"`small`", smallLoad}, {"`agent`", agentWorkload()}} {
-		rate, cost, err := b.rates(f.proxies, flooding{load: sameLoad(row.load), rounds: pick(b, 3, 1, 0), lasting: 1500 * time.Millisecond})
+		rate, cost, err := b.rates(f.proxies, flooding{load: sameLoad(row.load), rounds: pick(b, 3, 1, 0), lasting: 1500 * time.Millisecond, reconnect: true})
 		if err != nil {
 			return "", err
 		}

@@ -88,7 +88,7 @@ func (b *bench) report(outcomes []outcome, took time.Duration) string {
 }
 
 const introduction = "# Benchmarks\n\n" +
-	"Each target is a ratio to a figure of the same run, because absolute figures mostly measure the machine. Rounds on a shared machine differ by 10% or more.\n\n"
+	"Each target is a ratio to a figure of the same run, because absolute figures mostly measure the machine. On a shared machine, a ratio can differ by 25% between runs.\n\n"
 
 const method = `Each proxy uses TLS 1.3 on both sides, and HTTP/1.1 to a mock provider. All processes share the cores with the load generator, and connect over loopback. The proxies take turns in short rounds, and a figure is the median.
 
@@ -97,7 +97,7 @@ Andon runs with its default settings and detectors, identifies callers by API ke
 
 var commands = [][]string{
 	{"Command", "Purpose"},
-	{"`make bench`", "Measures every row in 7 minutes, and rewrites this page up to \"The console\""},
+	{"`make bench`", "Measures every row in about 7 minutes, and rewrites this page up to \"The console\""},
 	{"`make bench QUICK=1 ONLY=small,stop`", "Runs fewer rounds of some rows"},
 	{"`make bench PROFILE=DIR`", "Also writes CPU profiles of Andon"},
 	{"`make bench PEERS=1`", "Also installs and measures LiteLLM and Portkey"},

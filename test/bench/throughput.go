@@ -49,6 +49,12 @@ type flooding struct {
 	protocol protocol
 	rounds   int
 	lasting  time.Duration // of one turn
+
+	reconnect bool // Each turn has new connections, because a target may close idle ones.
+}
+
+func (b *bench) usualFlooding(profile string, load func(*target) workload, p protocol) flooding {
+	return flooding{profile: profile, load: load, protocol: p, rounds: pick(b, 11, 5, 2), lasting: pick[time.Duration](b, 400, 300, 300) * time.Millisecond}
 }
 
 func sameLoad(w workload) func(*target) workload { return func(*target) workload { return w } }
@@ -65,7 +71,12 @@ func (b *bench) rates(ts []*target, f flooding) (rate, cost map[string]float64, 
 			return nil, nil, t.explain(err)
 		}
 	}
-	err = b.rounds(f.profile, f.rounds, ts, func(t *target) error {
+	err = b.rounds(f.profile, f.rounds, ts, func(t *target) (err error) {
+		if f.reconnect {
+			if senders[t], err = b.connect(t, f.load(t), f.protocol, callers); err != nil {
+				return err
+			}
+		}
 		before, began := t.spent(), time.Now()
 		n, err := flood(senders[t], f.lasting)
 		rates.add(t.name, float64(n)/time.Since(began).Seconds())
@@ -87,7 +98,7 @@ func throughputRow(name string, w func() workload, p protocol, peer string, boun
 		if err != nil {
 			return nil, err
 		}
-		rate, cost, err := b.rates(f.proxies, flooding{name, sameLoad(w()), p, pick(b, 11, 5, 2), pick[time.Duration](b, 400, 300, 300) * time.Millisecond})
+		rate, cost, err := b.rates(f.proxies, b.usualFlooding(name, sameLoad(w()), p))
 		if err != nil {
 			return nil, err
 		}
@@ -133,7 +144,7 @@ func filterRow(b *bench) (*result, error) {
 		}
 		return agentWorkload()
 	}
-	_, cost, err := b.rates(ts, flooding{"agent-filter", load, http1, pick(b, 11, 5, 2), pick[time.Duration](b, 400, 300, 300) * time.Millisecond})
+	_, cost, err := b.rates(ts, b.usualFlooding("agent-filter", load, http1))
 	if err != nil {
 		return nil, err
 	}
