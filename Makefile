@@ -13,7 +13,7 @@ export CGO_ENABLED ?= 0
 # Without optimization, these packages compile in half the time. No test counts their allocations.
 UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook recovery signaltype test trigger) \
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
-	$(addprefix github.com/,antlr4-go go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri) \
+	$(addprefix github.com/,antlr4-go aws Azure AzureAD golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri) \
 	cel.dev go.yaml.in google.golang.org go
 test test-slow test-sdks test-real golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
