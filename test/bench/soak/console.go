@@ -15,7 +15,8 @@ import (
 )
 
 // pages are what a console shows, in turn.
-var pages = []string{"/", "/corrections", "/incidents", "/triage", "/gateways", "/requests", "/triggers", "/models", "/after-actions", "/ledger", "/plan"}
+var pages = []string{"/", "/corrections", "/incidents", "/triage", "/gateways", "/requests", "/triggers", "/models", "/after-actions", "/ledger", "/plan",
+	"/changes", "/holds", "/filings", "/peers", "/actuators", "/oversight"}
 
 // browser is an open console, with its own connections and cookies.
 type browser struct {

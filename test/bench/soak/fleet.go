@@ -23,9 +23,7 @@ import (
 )
 
 const (
-	model        = "sim-large"
-	stoppedModel = "sim-small" // only the load that stops it calls it
-	marker       = "soak marker"
+	marker = "soak marker"
 
 	// triggerCount triggers fire in turn. Each stays below 21 subjects an hour, from which on it
 	// would apply nothing.
@@ -34,22 +32,8 @@ const (
 
 var gatewayNames = []string{"gw-1", "gw-2"}
 
-// configuration has defaults, but for the size of the record of calls. That also bounds traits and
-// fingerprints, and is small enough for all three to fill during the warm-up.
-const configuration = `control:
-  listen: 127.0.0.1:0
-  bus_listen: 127.0.0.1:0
-  tls: {mode: auto}
-gateway:
-  listen: 127.0.0.1:0
-  admin: 127.0.0.1:0
-  record: {requests: 8192}
-  upstreams: [{name: sim, wire: all, base_url: %q}]
-  models: [{name: ` + model + `, upstream: sim}, {name: ` + stoppedModel + `, upstream: sim}]
-`
-
-// fleet is the installation under load: a control plane, the gateways that have joined it, and the
-// simulated provider.
+// fleet is the installation under load: a control plane, the gateways that have joined it, an Envoy,
+// and the simulated provider.
 type fleet struct {
 	o   *Options
 	dir string // has the data folders
@@ -57,12 +41,18 @@ type fleet struct {
 	started  []*process // all, in order
 	control  *process
 	gateways []*process
+	envoy    *process
+
+	envoyProgram                             string
+	neighbors                                neighbors
+	providerPort, reportsPort, processorPort string
 
 	api     *client.Client
-	callers *http.Client
+	callers http.Client
 	key     string // of the org acme
 	blocked string // key that a correction refuses
 	limited string // key of an org whose users have a limit
+	agent   string // key to which agentCorrections apply
 
 	empty footprint    // of the control plane before the load
 	users atomic.Int64 // end users that have been made up
@@ -72,8 +62,8 @@ type fleet struct {
 // footprint is the heap of a control plane that has just started, and the size of its ledger.
 type footprint struct{ heap, entries float64 }
 
-func (f *fleet) start(name string, args ...string) (*process, error) {
-	p, err := start(f.o, f.dir, name, args...)
+func (f *fleet) start(program, name string, args ...string) (*process, error) {
+	p, err := start(f.o, program, f.dir, name, args...)
 	if err == nil {
 		f.started = append(f.started, p)
 	}
@@ -82,7 +72,11 @@ func (f *fleet) start(name string, args ...string) (*process, error) {
 
 // serve starts a control plane or a gateway, and waits until it has described itself in file.
 func (f *fleet) serve(ctx context.Context, name, file string, args ...string) (*process, error) {
-	p, err := f.start(name, append(args, "--config", "andon.yaml", "--data", name)...)
+	config, err := f.writeConfiguration(name)
+	if err != nil {
+		return nil, err
+	}
+	p, err := f.start(f.o.Program, name, append(args, "--config", config, "--data", name)...)
 	if err != nil {
 		return nil, err
 	}
@@ -94,8 +88,14 @@ func (f *fleet) serve(ctx context.Context, name, file string, args ...string) (*
 
 // setUp starts everything.
 func (f *fleet) setUp(ctx context.Context) error {
-	f.callers = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8, DisableCompression: true}}
-	for _, step := range []func(context.Context) error{f.startProvider, f.startControl, f.prepare} {
+	f.neighbors.start()
+	var errReports, errProcessor error
+	f.reportsPort, errReports = findFreePort()
+	f.processorPort, errProcessor = findFreePort()
+	if err := errors.Join(errReports, errProcessor); err != nil {
+		return err
+	}
+	for _, step := range []func(context.Context) error{f.startProvider, f.startControl, f.prepare, f.applyPlan} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -109,25 +109,22 @@ func (f *fleet) setUp(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return f.startEnvoy(ctx)
 }
 
 func (f *fleet) startProvider(ctx context.Context) error {
-	p, err := f.start("provider", "sim", "--listen", "127.0.0.1:0")
+	p, err := f.start(f.o.Program, "provider", "sim", "--listen", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
-	var url []byte
-	address := regexp.MustCompile(`http://127\.0\.0\.1:\d+`)
-	err = p.await(ctx, func() bool {
+	address := regexp.MustCompile(`http://127\.0\.0\.1:(\d+)`)
+	return p.await(ctx, func() bool {
 		said, _ := os.ReadFile(p.log)
-		url = address.Find(said)
-		return url != nil
+		if found := address.FindSubmatch(said); found != nil {
+			f.providerPort = string(found[1])
+		}
+		return f.providerPort != ""
 	})
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(f.dir, "andon.yaml"), fmt.Appendf(nil, configuration, url), 0o600)
 }
 
 func (f *fleet) startControl(ctx context.Context) (err error) {
@@ -143,6 +140,7 @@ func (f *fleet) startControl(ctx context.Context) (err error) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
 	f.api.HTTP.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 8, IdleConnTimeout: 5 * time.Second}
+	f.callers.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 8, DisableCompression: true}
 	return nil
 }
 
@@ -176,7 +174,7 @@ func (f *fleet) entries(ctx context.Context) (float64, error) {
 }
 
 // prepare makes what lasts for the whole run: keys, a limit for each user of one org, a filter, a
-// blocked list, and a plan whose triggers block a key that hits the filter twice.
+// blocked list, and the agent's corrections.
 func (f *fleet) prepare(ctx context.Context) error {
 	key, err := post[api.Key](ctx, f, "/keys", `{"org":"acme"}`)
 	if err != nil {
@@ -190,19 +188,36 @@ func (f *fleet) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	f.key, f.limited, f.blocked = key.Secret, limited.Secret, blocked.Secret
+	agent, err := post[api.Key](ctx, f, "/keys", `{"org":"acme"}`)
+	if err != nil {
+		return err
+	}
+	f.key, f.limited, f.blocked, f.agent = key.Secret, limited.Secret, blocked.Secret, agent.Secret
 	if err := f.loadList(ctx, "first"); err != nil {
 		return err
 	}
-	for _, c := range []string{
+	lasting := []string{
 		`"kind":"rate","params":{"metric":"requests","limit":100000,"window":"1m","per":"user"},"scope":{"orgs":["initech"]}`,
 		`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["` + marker + `"],"action":"block"}},"scope":{"models":["` + model + `"]}`,
 		`"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]}`,
 		`"kind":"access","params":{"mode":"block"},"scope":{"keys":["` + blocked.ID + `"]}`,
-	} {
+	}
+	for _, c := range agentCorrections {
+		lasting = append(lasting, c+`,"scope":{"keys":["`+agent.ID+`"]}`)
+	}
+	for _, c := range lasting {
 		if _, err := post[struct{}](ctx, f, "/corrections", `{%s,"reason":"soak test"}`, c); err != nil { // there is no gateway to wait for
 			return err
 		}
+	}
+	return nil
+}
+
+// applyPlan applies a plan whose triggers block a key that hits the filter twice.
+func (f *fleet) applyPlan(ctx context.Context) error {
+	own, err := client.Call[api.PeerList](ctx, f.api, http.MethodGet, "/peers", nil)
+	if err != nil {
+		return err
 	}
 	var triggers []string
 	for i := range triggerCount {
@@ -212,16 +227,17 @@ func (f *fleet) prepare(ctx context.Context) error {
 	_, err = post[struct{}](ctx, f, "/plan", `{"replaces":0,"reason":"soak test","plan":{"andon":1,"org":"acme","review_by":"2199-01-01","owner":"ops",
 		"models":[{"name":%q,"surfaces":["api"],"owner":"ops"},{"name":%q,"surfaces":["api"],"owner":"ops"}],
 		"surfaces":[{"name":"api","route":"gateway","gateways":["%s"],"owner":"ops"}],
-		"authority":[{"name":"alone","acts":["tighten","loosen"],"roles":["administrator"],"approvals":0}],
+		"authority":[{"name":"alone","acts":["tighten","loosen","disclose"],"roles":["administrator"],"approvals":0}],
+		"regimes":[{"name":"eu-gdpr","owner":"ops"}],"peers":[{"name":"globex","key":%q,"url":"http://127.0.0.1:%s/peers/inbox"}],
 		"teams":[{"name":"ops","members":["first"],"roles":["administrator"]}],"triggers":[%s],"playbooks":[{"name":"block","owner":"ops","vars":[{"name":"key"}],
 		"stop_gap":{"for":"1h","corrections":[{"kind":"access","params":{"mode":"block"},"scope":{"keys":["__key__:value"]},"reason":"soak test"}]}}]}}`,
-		model, stoppedModel, strings.Join(gatewayNames, `","`), strings.Join(triggers, ","))
+		model, stoppedModel, strings.Join(gatewayNames, `","`), own.Key, f.reportsPort, strings.Join(triggers, ","))
 	return err
 }
 
 // join starts a gateway, and waits until it serves.
 func (f *fleet) join(ctx context.Context, name string) error {
-	token, err := post[api.JoinToken](ctx, f, "/join-tokens", `{"gateway":%q}`, name)
+	token, err := post[api.JoinToken](ctx, f, "/join-tokens", `{"gateway":%q,"hosts":["127.0.0.1"]}`, name)
 	if err != nil {
 		return err
 	}
@@ -230,7 +246,19 @@ func (f *fleet) join(ctx context.Context, name string) error {
 		return err
 	}
 	f.gateways = append(f.gateways, g)
-	return g.await(ctx, func() bool { return f.expect(ctx, call{gateway: g, text: "Hello"}, http.StatusOK) == nil })
+	return f.awaitServing(ctx, g)
+}
+
+func (f *fleet) awaitServing(ctx context.Context, p *process) error {
+	var last error
+	err := p.await(ctx, func() bool {
+		err := f.expect(ctx, call{gateway: p, text: "Hello"}, http.StatusOK)
+		if ctx.Err() == nil {
+			last = err
+		}
+		return err == nil
+	})
+	return errors.Join(err, last)
 }
 
 // measured returns the processes whose use of resources is judged.
@@ -245,6 +273,7 @@ func (f *fleet) stop() {
 	for _, p := range slices.Backward(f.started) {
 		p.stop()
 	}
+	f.neighbors.Close()
 }
 
 // post sends formatted JSON to the API.

@@ -40,6 +40,17 @@ func (f *fleet) loads() []*load {
 		{name: "console session", every: 3 * time.Second, together: 4, round: f.console},
 		{name: "signal triaged", every: 4 * time.Second, together: 1, round: f.triage},
 		{name: "trigger fired, incident closed", every: 15 * time.Second, together: 1, round: f.incident},
+		{name: "agent's turn redacted", every: 250 * time.Millisecond, together: 4, round: f.agentTurn},
+		{name: "tool call held", every: 5 * time.Second, together: 1, round: f.holdToolCall},
+		{name: "prompt blocked", every: 20 * time.Second, together: 1, round: f.blockPrompt},
+		{name: "call to a cloud", every: 250 * time.Millisecond, together: 4, round: f.callCloud},
+		{name: "call that fails over", every: 500 * time.Millisecond, together: 4, round: f.failOver},
+		{name: "3 calls through Envoy", every: 250 * time.Millisecond, together: 4, round: f.callEnvoy},
+		{name: "5 guardrail checks", every: 250 * time.Millisecond, together: 4, round: f.askGuardrail},
+		{name: "spans exported", every: 10 * time.Second, together: 1, round: f.awaitSpans},
+		{name: "actuator switched", every: 20 * time.Second, together: 1, round: f.switchActuator},
+		{name: "incident filed, peer warned", every: 30 * time.Second, together: 1, round: f.reportIncident},
+		{name: "report downloaded", every: 5 * time.Second, together: 1, round: f.download},
 	}
 }
 

@@ -19,24 +19,24 @@ import (
 	"andon/internal/lib/timex"
 )
 
-// process is one run of the program. Its output is appended to a log file.
+// process is one run of a program. Its output is appended to a log file.
 type process struct {
-	running.Process // as it describes itself; empty for the provider
+	running.Process // as it describes itself; empty for other programs than Andon
 
 	name, data, log string
 	cmd             *exec.Cmd
 	exited          chan struct{}
 }
 
-// start runs the program in dir, without the ANDON_ variables of this process.
-func start(o *Options, dir, name string, args ...string) (*process, error) {
+// start runs a program in dir, without the ANDON_ variables of this process.
+func start(o *Options, program, dir, name string, args ...string) (*process, error) {
 	p := &process{name: name, data: filepath.Join(dir, name), log: filepath.Join(o.Out, name+".log"), exited: make(chan struct{})}
 	log, err := os.OpenFile(p.log, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
-	p.cmd = exec.Command(o.Program, args...)
+	p.cmd = exec.Command(program, args...)
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr, p.cmd.SysProcAttr = dir, log, log, ownGroup()
 	p.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "ANDON_") })
 	if err := p.cmd.Start(); err != nil {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,6 +23,7 @@ const (
 	ledgerFile   = "ledger"
 	ledgerLog    = "ledger's write-ahead log"
 	signalLog    = "signal log"
+	records      = "state cache, evidence and bundles"
 	baselineFile = "baselines"
 	otherFiles   = "other files"
 )
@@ -106,7 +108,7 @@ func (f *fleet) sample(ctx context.Context, began time.Time, loads []*load) ([]r
 
 func (f *fleet) measures(p *process) []string {
 	if p == f.control {
-		return []string{heap, resident, goroutines, descriptors, ledgerFile, ledgerLog, signalLog, otherFiles}
+		return []string{heap, resident, goroutines, descriptors, ledgerFile, ledgerLog, signalLog, records, otherFiles}
 	}
 	return []string{heap, resident, goroutines, descriptors, baselineFile, otherFiles}
 }
@@ -146,6 +148,8 @@ func partOf(name string) string {
 		return ledgerLog
 	case strings.HasPrefix(name, "signals/"):
 		return signalLog
+	case slices.Contains([]string{"cache", "evidence", "peers"}, strings.Split(name, "/")[0]):
+		return records
 	case strings.HasPrefix(filepath.Base(name), "baselines-"):
 		return baselineFile
 	}
@@ -185,7 +189,7 @@ func (s *samples) ruleFor(process, measure string, from int, state float64) rule
 		return memory
 	case goroutines, descriptors:
 		return rule{amount: 10}
-	case ledgerFile:
+	case ledgerFile, records:
 		return asInWarmUp(entries, "entry")
 	case signalLog:
 		return asInWarmUp(calls, "call")

@@ -66,6 +66,9 @@ func Run(ctx context.Context, o Options) error {
 	}
 	defer file.Close()
 	r := &run{fleet: fleet{o: &o, dir: dir}, samples: samples{csv: csv.NewWriter(file)}}
+	if r.envoyProgram, err = installEnvoy(ctx); err != nil {
+		return err
+	}
 	defer r.stop()
 	starting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -90,7 +93,7 @@ func (o *Options) prepare() (err error) {
 		return err
 	}
 	earlier := []string{"chart.svg", "table.md"}
-	for _, name := range append([]string{"provider", "control"}, gatewayNames...) {
+	for _, name := range append([]string{"provider", "control", "envoy"}, gatewayNames...) {
 		earlier = append(earlier, name+".log", name+"-heap-early.pprof", name+"-heap-late.pprof", name+"-goroutine-early.pprof", name+"-goroutine-late.pprof")
 	}
 	for _, name := range earlier {
@@ -161,7 +164,7 @@ func (r *run) profiles(ctx context.Context, when string) error {
 
 // died names the processes that have ended by themselves.
 func (r *run) died() (err error) {
-	for _, p := range append(r.measured(), r.started[0]) {
+	for _, p := range append(r.measured(), r.started[0], r.envoy) {
 		err = errors.Join(err, p.died())
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strings"
 
+	"andon/correction"
 	"andon/internal/wire/sample"
 )
 
@@ -17,6 +18,7 @@ import (
 type call struct {
 	gateway                      *process
 	wire, key, model, user, text string
+	system, tool, session        string
 	stream                       bool
 }
 
@@ -31,7 +33,10 @@ func (f *fleet) inTurn(n int, text string) call {
 const newUser = "*"
 
 func (f *fleet) send(ctx context.Context, c call) (*http.Response, error) {
-	spec := sample.Spec{Model: cmp.Or(c.model, model), Text: c.text, Stream: c.stream, User: c.user}
+	spec := sample.Spec{Model: cmp.Or(c.model, model), Text: c.text, Stream: c.stream, User: c.user, System: c.system, Tool: c.tool}
+	if c.system != "" {
+		spec.Feature = correction.SystemPrompt
+	}
 	switch {
 	case c.wire == "gemini": // its requests name no user
 		spec.User = ""
@@ -48,6 +53,9 @@ func (f *fleet) send(ctx context.Context, c call) (*http.Response, error) {
 	}
 	req.Header.Set("Authorization", "Bearer "+cmp.Or(c.key, f.key))
 	req.Header.Set("Content-Type", "application/json")
+	if c.session != "" {
+		req.Header.Set("Andon-Session", c.session)
+	}
 	for name, value := range r.Header {
 		req.Header.Set(name, value)
 	}
@@ -194,8 +202,8 @@ func (f *fleet) stopStreams(ctx context.Context, _ int) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.lift(ctx, stop.ID)) }()
-	if stop.Effect.Enforcing < len(f.gateways) {
-		return fmt.Errorf("only %d gateways have confirmed %s", stop.Effect.Enforcing, stop.ID)
+	if confirmed := stop.Effect.Enforcing + stop.Effect.Limited; confirmed < len(f.gateways) { // A guardrail cannot end streams.
+		return fmt.Errorf("only %d gateways have confirmed %s", confirmed, stop.ID)
 	}
 	for n, stream := range streams {
 		c := f.inTurn(n, "Hello")
