@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/subtle"
 	"errors"
@@ -167,10 +168,11 @@ func (s *guardrailStage) findModels(c *call) *wire.Problem {
 	if s.earlier != nil {
 		name = s.earlier.model
 	}
-	switch c.asked = k.resolve(name); {
+	named := k.findOnAnyAPI(s.check.Model)
+	switch c.asked = cmp.Or(k.findOnAnyAPI(name), k.resolve(name)); {
 	case c.asked != nil:
 	case s.check.IsResponse() || name == "":
-		if c.asked = k.unconfiguredModel("", nil); !x.g.cfg.Guardrail.Precheck && !k.knows(s.check.Model) {
+		if c.asked = k.unconfiguredModel("", nil); !x.g.cfg.Guardrail.Precheck && named == nil {
 			c.others = slices.Clip(k.order) // Any of them may have answered.
 		}
 	case x.g.cfg.Observes():
@@ -180,8 +182,8 @@ func (s *guardrailStage) findModels(c *call) *wire.Problem {
 		p.Detail = "The model " + strconv.Quote(printable(name)) + " is not in Andon's configuration. Ask the gateway's operator to add it as a model or an alias."
 		return p
 	}
-	if name != s.check.Model && k.knows(s.check.Model) { // LiteLLM may have used a fallback of its own.
-		c.others = append(c.others, k.resolve(s.check.Model))
+	if name != s.check.Model && named != nil { // LiteLLM may have used a fallback of its own.
+		c.others = append(c.others, named)
 	}
 	return nil
 }

@@ -142,6 +142,18 @@ func TestGuardrail_DecidesResponses(t *testing.T) {
 	s.expect("", checkOf("response", "new-3", "sim-small", "hello"))
 }
 
+func TestGuardrail_RecognizesTheCloudsIDs(t *testing.T) {
+	t.Parallel()
+	s := startGuardrail(t, func(c *Config) { c.Models = append(c.Models, settings.Model{Name: "claude-x"}) })
+	stop := s.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["claude-x"]},"reason":"test"}`)
+	s.expect("", checkOf("request", "small", "sim-small", "hello"))
+	for _, id := range []string{"eu.anthropic.claude-x-20260101-v1:0", "claude-x@20260101"} {
+		s.expect(stop, checkOf("request", "direct", id, "hello"))
+		s.expect(stop, checkOf("response", "small", id, "a fallback of LiteLLM's"))
+	}
+	s.expect("", checkOf("response", "small", "eu.anthropic.claude-y-20260101-v1:0", "hello"))
+}
+
 func TestGuardrail_Precheck(t *testing.T) {
 	t.Parallel()
 	s := startGuardrail(t, func(c *Config) { c.Guardrail.Precheck = true })

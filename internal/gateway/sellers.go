@@ -152,6 +152,14 @@ func (k *catalog) findModel(api, location, name string) *model {
 	return m
 }
 
+// findOnAnyAPI returns the model that a name or a cloud's ID means when another gateway chooses the API, or nil.
+func (k *catalog) findOnAnyAPI(name string) *model {
+	if k.knows(name) {
+		return k.resolve(name)
+	}
+	return k.findOffered("", name, func(m *model) bool { return m != nil })
+}
+
 // findOffered returns the accepted entry that has a name, or else the one with the same normalized ID, or nil.
 func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *model {
 	unqualified := name
