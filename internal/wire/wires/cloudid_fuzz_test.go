@@ -1,0 +1,31 @@
+package wires
+
+import (
+	"strings"
+	"testing"
+)
+
+// FuzzCloudID checks that the model, the region and the geography of a cloud's model ID all come from that ID, and
+// that an ARN of a foundation model means the same model as the ID within it.
+func FuzzCloudID(f *testing.F) {
+	for _, id := range []string{
+		"eu.anthropic.claude-x-20260101-v1:0", "openai.gpt-oss-20b-1:0", "amazon.titan-text-v1:0:8k", "claude-x@default", "endpoints/12",
+		"publishers/google/models/gemini-x", "arn:aws:bedrock:us-east-1:1:inference-profile/us.meta.llama-v1:0", "arn:aws:bedrock:::prompt/a",
+	} {
+		f.Add(id)
+	}
+	f.Fuzz(func(t *testing.T, id string) {
+		name := NormalizeID(id)
+		region, geography := LocateID(id)
+		if !strings.Contains(id, name) || strings.Contains(name, "/") || !strings.Contains(id, region) || !strings.HasPrefix(WithoutARN(id), geography) {
+			t.Fatalf("%q has the model %q, the region %q and the geography %q", id, name, region, geography)
+		}
+		if strings.HasPrefix(id, "arn:") {
+			return
+		}
+		arn := "arn:aws:bedrock:eu-west-1::foundation-model/" + id
+		if region, inARN := LocateID(arn); NormalizeID(arn) != name || region != "eu-west-1" || inARN != geography {
+			t.Fatalf("%q is %q, but its ARN is %q in %q and %q", id, name, NormalizeID(arn), region, inARN)
+		}
+	})
+}
