@@ -6,7 +6,6 @@ package advisory
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,8 +14,6 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
-	"andon/internal/lib/redact"
-	"andon/internal/lib/slicesx"
 )
 
 const (
@@ -96,34 +93,6 @@ func checkAdvice(advice *api.PeerAdvice) error {
 		return api.BadField("advise", "The advised correction is not valid: "+err.Error())
 	}
 	return nil
-}
-
-// Redact returns the contents as a peer may read them. Advice that is no longer valid afterward is left out.
-func (c Contents) Redact(set redact.Set) Contents {
-	if len(set) == 0 {
-		return c
-	}
-	c.Title, c.Text, c.Indicators = set.Apply(c.Title, "title"), set.Apply(c.Text, "text"), set.ApplyAll(c.Indicators, "indicators")
-	if c.Advice == nil {
-		return c
-	}
-	advice := *c.Advice
-	advice.Params.Disable = set.ApplyAll(advice.Params.Disable)
-	if advice.Params.Filter != nil {
-		filter := *advice.Params.Filter
-		filter.Detector, filter.Patterns = set.Apply(filter.Detector), set.ApplyAll(filter.Patterns, "patterns")
-		filter.Regexps = slicesx.Map(filter.Regexps, func(expression string) string {
-			if redacted := set.Apply(expression, "patterns"); redacted != expression {
-				return regexp.QuoteMeta(redacted) // The marker would be a character class that matches almost any text.
-			}
-			return expression
-		})
-		advice.Params.Filter = &filter
-	}
-	if c.Advice = &advice; set.Hides("advise") || checkAdvice(&advice) != nil {
-		c.Advice = nil
-	}
-	return c
 }
 
 // ShortenTitle makes a title fit a signal.

@@ -104,8 +104,22 @@ func TestRedact_CoversTheAdviceWithoutWideningIt(t *testing.T) {
 	if payload := must(a.encodePayload()); bytes.Contains(bytes.ToLower(payload), []byte("zebra")) {
 		t.Error(string(payload))
 	}
-	if regexp.MustCompile(a.Advice.Params.Filter.Regexps[0]).MatchString("a1") || !reflect.DeepEqual(original, newSample()) {
-		t.Error("the redacted expression matches other texts, or the original has changed")
+	if a.Advice != nil || !reflect.DeepEqual(original, newSample()) {
+		t.Error("advice without any usable pattern was kept, or the original has changed")
+	}
+}
+
+func TestRedact_DropsPatternsThatSpellTheText(t *testing.T) {
+	a := newSample()
+	filter := a.Advice.Params.Filter
+	filter.Patterns = []string{"about project zebra", "harmless"}
+	filter.Regexps = []string{`Project\s{1,2}Zebra`, `(?i)project.{1,3}zebra`, `[Pp]roject[ _-]?(Gnu|Zebra)`, `\bProject Ze[bp]ra\b`, `Project Z.?ebra`, `Project [a-z]{5}`, `.{1,40}!`}
+	got := a.Redact(redact.Set{{Text: "Project Zebra", Category: "trade_secret"}}).Advice.Params.Filter
+	if !reflect.DeepEqual(got.Patterns, filter.Patterns[1:]) || !reflect.DeepEqual(got.Regexps, filter.Regexps[5:]) {
+		t.Errorf("the peer gets %q and %q", got.Patterns, got.Regexps)
+	}
+	if advice := a.Redact(redact.Set{{Field: "patterns", Category: "security"}}).Advice; advice != nil {
+		t.Errorf("the peer gets %+v, although all patterns are redacted", advice.Params.Filter)
 	}
 }
 
