@@ -74,6 +74,8 @@ func TestFilings_FromDraftToAmendment(t *testing.T) {
 	}
 	w.bad(422, "invalid_field", "POST", "/filings/f-2/sent", `{"at":"2199-01-01T00:00:00Z"}`)
 	w.bad(422, "invalid_field", "POST", "/filings/f-2/sent", `{"attachment":"a-9"}`)
+	w.bad(422, "invalid_field", "POST", "/filings/f-2/sent", `{"at":"2020-08-31T10:00:00Z"}`) // before anyone knew of the incident
+	w.step("i-1/times", `{"name":"discovered_at","value":"2020-08-31T10:00:30Z","reason":"r"}`)
 	w.ok(200, "POST", "/filings/f-2/sent", `{"at":"2020-08-31T10:00:00Z"}`, nil)
 	if v := w.expectFiling("f-3", "draft"); v.DueAt.Format(time.DateOnly) != "2020-09-30" || !v.Late || len(w.waiting("filing")) != 3 {
 		t.Errorf("%+v\n%+v", v, w.waiting("filing"))

@@ -240,6 +240,7 @@ func (c *Service) postSent(cl *core.Call, in api.FilingReceipt) error {
 		return a != nil && a.RemovedAt.IsZero()
 	}
 	err := c.changeFiling(cl, func(_ *state.State, t target, now time.Time) ([]core.Draft, error) {
+		aware := t.group.FindFirstAwareness().Truncate(time.Minute) // People type times without seconds.
 		switch {
 		case t.Exercise:
 			return nil, api.NewProblem("out_of_order", "Filing "+t.ID+" belongs to an exercise, so it cannot be recorded as sent.")
@@ -253,6 +254,9 @@ func (c *Service) postSent(cl *core.Call, in api.FilingReceipt) error {
 			return nil, api.BadField("at", "The time "+filing.FormatTime(in.At)+" is before the year 2000. Check the year.")
 		case t.record.IsSent() && !in.At.IsZero() && !in.At.Equal(t.SentAt):
 			return nil, api.NewProblem("out_of_order", "Filing "+t.ID+" is already recorded as sent at "+filing.FormatTime(t.SentAt)+". To add a receipt, leave out the time.")
+		case !t.record.IsSent() && !in.At.IsZero() && in.At.Before(aware):
+			return nil, api.BadField("at", "The time "+filing.FormatTime(in.At)+" is before you learned of the incident, at "+filing.FormatTime(aware)+
+				". Check the time, because you cannot change it later. If you knew earlier, first correct the incident's aware_at.")
 		case in.Attachment != "" && !slices.ContainsFunc(t.group.Family, hasAttachment):
 			return nil, api.BadField("attachment", "The filing's incident has no attachment "+strconv.Quote(api.Short(in.Attachment))+". Attach the receipt to the incident first.")
 		}

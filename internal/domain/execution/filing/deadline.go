@@ -62,6 +62,19 @@ func (g *Group) findStart(regime, from string) (start time.Time, provisional boo
 	return start, true
 }
 
+// FindFirstAwareness returns the earliest time at which anyone is known to have been aware of the incident. No report
+// can have been sent before it. It is zero for periodic reports.
+func (g *Group) FindFirstAwareness() time.Time {
+	first := g.findTime("first_signal_at").Value
+	for _, name := range awarenessTimes {
+		first = pickEarliest(first, g.findTime(name).Value)
+	}
+	for _, in := range g.Family {
+		first = pickEarliest(first, in.OpenedAt)
+	}
+	return first
+}
+
 // applyRules returns the earliest deadline that a report's rules give with these harms.
 func (g *Group) applyRules(regime string, rules []plan.RegimeDeadline, harms []string) (first Deadline) {
 	for _, rule := range rules {
