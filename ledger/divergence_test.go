@@ -1,6 +1,7 @@
 package ledger_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,6 +36,15 @@ func TestAnEditedExportIsAlteredBetweenTwoCheckpoints(t *testing.T) {
 		if r.Fault == nil || r.Fault.Kind != ledger.FaultAltered || !strings.HasSuffix(r.Fault.Detail, among) {
 			t.Errorf("entry %s: %v", seq, r.Fault)
 		}
+	}
+	// A cosigned checkpoint is the first line to show these two mistakes, so its fault must explain them.
+	_, otherLog := keys(t, "example.com/other")
+	if r, _ := ledger.VerifyExport(t.Context(), strings.NewReader(dump), otherLog, ledger.VerifyOptions{}); r.Fault == nil || !strings.Contains(r.Fault.Detail, "right public key") {
+		t.Errorf("the key of another log: %v", r.Fault)
+	}
+	shortened := strings.Join(slices.Delete(strings.SplitAfter(dump, "\n"), 19, 20), "")
+	if r, _ := ledger.VerifyExport(t.Context(), strings.NewReader(shortened), s.v, ledger.VerifyOptions{}); r.Fault == nil || !strings.Contains(r.Fault.Detail, "deleted from the export") {
+		t.Errorf("the last entry before a checkpoint is missing: %v", r.Fault)
 	}
 	// To cut the file short does not hide the edit.
 	if r, _ := ledger.VerifyExport(t.Context(), strings.NewReader(edited("3")[:len(dump)-10]), s.v, ledger.VerifyOptions{}); r.Fault == nil || r.Fault.Kind == ledger.FaultTruncated {

@@ -312,14 +312,14 @@ func exportedCosigned(line []byte, origin string, e *edge) ([]byte, error) {
 		return nil, fault(FaultCheckpoint, -1, "the export has a malformed cosigned checkpoint after %d entries", e.size)
 	}
 	cp, _, err := unverified(signed) // its signatures are checked when all keys are known
-	if err == nil && cp.Origin != origin {
-		err = fmt.Errorf("the checkpoint belongs to audit log %q, not to %q", cp.Origin, origin)
-	}
 	if err != nil {
 		return nil, fault(FaultCheckpoint, -1, "the export has an invalid cosigned checkpoint after %d entries: %w", e.size, err)
 	}
+	if cp.Origin != origin {
+		return nil, fault(FaultCheckpoint, -1, "the export has a checkpoint of the audit log %q, but the public key is for %q; check that you have the right public key", cp.Origin, origin)
+	}
 	if cp.Size != e.size {
-		return nil, fault(FaultCheckpoint, -1, "the export has %d entries before a cosigned checkpoint that covers %d", e.size, cp.Size)
+		return nil, fault(FaultCheckpoint, -1, "a line was deleted from the export or moved, because a cosigned checkpoint for %d entries comes after %d entries", cp.Size, e.size)
 	}
 	if cp.Root != e.root() {
 		return nil, fault(FaultRolledBack, -1, "the cosigned checkpoint of size %d is for a different version of the audit log, so at least one of the first %d entries was changed", cp.Size, cp.Size)
