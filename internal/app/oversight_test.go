@@ -91,7 +91,8 @@ func TestReadinessReport(t *testing.T) {
 		t.Errorf("the report does not end with the signed checkpoint: %s", public)
 	}
 	in.says(in.printed("plan", "report", "--format", "html"), "acme &lt;b&gt;")
-	in.says(in.fetch("/plan/report?since="+report.At.Format(time.RFC3339Nano)), "No drill or conformance check was recorded", "No actuator was used")
+	in.says(in.fetch("/plan/report?since="+report.At.Format(time.RFC3339Nano)), "No drill or conformance check was recorded", "No actuator was used",
+		"No incident, case or correction was measured", "requested the report may not see")
 	in.refuses("GET", "/plan/report?since=soon", "", "90d")
 	auditor.opens("/oversight").reads("Slowest halt", "lab-server").follows("Public").misses("lab-server")
 }

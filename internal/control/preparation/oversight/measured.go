@@ -29,7 +29,8 @@ func (r *report) newMeasuredSection(title, text string, columns ...string) *sect
 }
 
 func (r *report) addResponseTimes() {
-	s := r.newMeasuredSection("Response times", "These figures leave out exercises, and incidents that the operator who requested the report may not see.",
+	const omitted = "exercises, and incidents that the operator who requested the report may not see."
+	s := r.newMeasuredSection("Response times", "These figures leave out "+omitted,
 		"Measure", "Samples", "Median", "90th percentile", "Maximum", "Over the threshold")
 	metrics, cited := r.measures.MeasureReal(r.op, r.Since)
 	for _, d := range metrics.Distributions {
@@ -49,7 +50,7 @@ func (r *report) addResponseTimes() {
 		over := fmt.Sprintf("%d of %d (default: %s)", d.Over+d.Overdue, d.Count+d.Pending, format(&d.Threshold))
 		s.addCited(cited[d.Name], words.Capital(d.Says), samples, format(d.P50), format(d.P90), format(d.Max), over)
 	}
-	r.add(s, "There was no real incident, case or correction to measure in this period.")
+	r.add(s, "No incident, case or correction was measured in this period. The report leaves out "+omitted)
 }
 
 func formatIfAny(n int, adjective string) string {
@@ -126,7 +127,7 @@ func (r *report) addProbes() {
 	for _, result := range slices.Sorted(maps.Keys(subjects)) {
 		s.addCited(entries[result], result, strconv.Itoa(len(subjects[result])), words.Few(subjects[result], 20))
 	}
-	r.add(s, "No probe result was recorded in this period.")
+	r.add(s, "This report has no probe results for the period.")
 }
 
 func (r *report) addActuators(from *state.State) {

@@ -15,8 +15,9 @@ import (
 
 const (
 	entriesColumn  = "Audit log entries"
-	checkpointText = "This signed checkpoint covers every entry that the report cites. It does not sign the report's text."
-	maxCited       = 50 // entries that a row lists
+	checkpointText = "This signed checkpoint covers every entry that the report cites. It does not sign the report's text. " +
+		"To check that an export of the audit log contains those entries, save the lines below as a file, and pass it to andon ledger verify with --checkpoint."
+	maxCited = 50 // entries that a row lists
 )
 
 func formatEntries(entries []uint64) string {
