@@ -34,6 +34,7 @@ func (s *site) more() template.FuncMap {
 		"short":    short,
 		"scrolls":  scrolls,
 		"oneOf":    oneOf,
+		"allOf":    allOf,
 		"people":   func(names []string) []string { return append([]string{""}, names...) },
 		"sum":      func(a, b int) int { return a + b },
 		"minus":    func(a, b int) int { return a - b },

@@ -16,6 +16,7 @@ type ledgerData struct {
 	Filter     *filter
 	Checkpoint string // the text that is signed: name of the ledger, number of entries, root hash
 	Unsigned   string // why there is no checkpoint
+	PublicKey  string
 	Verified   api.LedgerVerification
 }
 
@@ -54,6 +55,9 @@ func (v *visit) ledger() error {
 	}
 	if d.Checkpoint, err = checkpoint(v); err != nil { // the entries can be read without it
 		d.Unsigned = err.Error()
+	}
+	if l, err := get[api.Ledger](v, "/ledger"); err == nil { // or without the key
+		d.PublicKey = l.Key
 	}
 	return v.show("ledger", "ledger", "Audit log", d)
 }

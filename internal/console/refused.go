@@ -112,7 +112,12 @@ func lackedRoles(p *api.Problem) []string {
 }
 
 // oneOf returns roles with their articles: "a commander or an approver".
-func oneOf(roles []string) string {
+func oneOf(roles []string) string { return words.Either(addArticles(roles)) }
+
+// allOf returns the roles that someone has: "an approver and an auditor".
+func allOf(roles []string) string { return words.And(addArticles(roles)) }
+
+func addArticles(roles []string) []string {
 	out := make([]string, len(roles))
 	for i, r := range roles {
 		out[i] = "a " + r
@@ -120,5 +125,5 @@ func oneOf(roles []string) string {
 			out[i] = "an " + r
 		}
 	}
-	return words.Either(out)
+	return out
 }

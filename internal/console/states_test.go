@@ -124,6 +124,8 @@ func TestARoleThatMayNotAct(t *testing.T) {
 	o.Rosters = []api.OnCallRoster{{Name: "leads", Role: authority.Commander, OnCall: []string{"lead-1"}}, {Name: "first-line", Role: authority.Responder, OnCall: []string{"ann"}}}
 	a := answers{"/overview": o, "/restore": refused, "/whoami": api.Operator{ID: "op-1", Name: "ann", Role: "responder", Roles: []string{"responder"}}}
 	says(t, a.page(t, "/restore?before=c-40"), "Only a commander can do this", "You are a responder. lead-1 is on call.", "rule two-to-loosen")
+	a["/whoami"] = api.Operator{ID: "op-1", Name: "ann", Role: "approver", Roles: []string{"approver", "auditor"}}
+	says(t, a.page(t, "/restore?before=c-40"), "You are an approver and an auditor.")
 }
 
 func TestAnIncidentNamesWhoElseIsThere(t *testing.T) {
@@ -179,6 +181,8 @@ func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
 	says(t, a.page(t, "/ledger"), "Not verified yet", "The checkpoint could not be read")
 	a["/ledger/checkpoint"] = "andon/acme\n48212\ncm9vdA==\n\n— andon/acme c2lnbmVk\n"
 	says(t, a.page(t, "/ledger"), "andon/acme 48212 cm9vdA== Download checkpoint", "andon ledger verify --checkpoint checkpoint.txt")
+	a["/ledger"] = api.Ledger{Key: "andon/acme+0a1b2c3d+a2V5"}
+	says(t, a.page(t, "/ledger"), "andon/acme+0a1b2c3d+a2V5 Copy key")
 }
 
 func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
