@@ -5,8 +5,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -157,8 +155,9 @@ func (c *command) exportCmd() *cobra.Command {
 		Use: "export ID", Short: "Export a filing as its recipient reads it", Args: term.Exactly(1),
 		Example: "  andon filings export f-1 -f f-1.md",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if format == "" && (c.Output == "json" || strings.EqualFold(filepath.Ext(file), ".json")) {
-				format = "json"
+			format, err := c.ChooseFormat(format, file, "markdown", "json")
+			if err != nil {
+				return err
 			}
 			query := term.Query(map[string]string{"format": format})
 			if unredacted {

@@ -3,8 +3,6 @@ package prepare
 import (
 	"io"
 	"net/url"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,15 +24,11 @@ evidence, and makes no claim of legal compliance.`,
 			if err != nil {
 				return err
 			}
-			query := url.Values{"since": {from.Format(time.RFC3339)}, "format": {"markdown"}}
-			switch extension := strings.ToLower(filepath.Ext(file)); {
-			case format != "":
-				query.Set("format", format)
-			case c.Output == "json" || extension == ".json":
-				query.Set("format", "json")
-			case extension == ".html":
-				query.Set("format", "html")
+			format, err := c.ChooseFormat(format, file, "markdown", "html", "json")
+			if err != nil {
+				return err
 			}
+			query := url.Values{"since": {from.Format(time.RFC3339)}, "format": {format}}
 			if public {
 				query.Set("public", "true")
 			}

@@ -21,7 +21,7 @@ import (
 )
 
 func (c *command) ledgerCmd() *cobra.Command {
-	return term.Group("ledger", "Read, verify and export the audit log", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerEraseCmd(), backup.MigrateCommand(c.Command))
+	return term.Group("ledger", "Read, verify and export the audit log", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerPublicKeyCmd(), c.ledgerEraseCmd(), backup.MigrateCommand(c.Command))
 }
 
 func (c *command) ledgerVerifyCmd() *cobra.Command {
@@ -205,7 +205,7 @@ plane. If the control plane is not running, use --data to read its data folder i
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "", "data folder to read if the control plane is not running")
-	cmd.Flags().StringVarP(&file, "file", "f", "", "file to write the proof to (default: stdout)")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "file to write the proof to, replacing any existing file (default: stdout)")
 	return cmd
 }
 

@@ -76,9 +76,7 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
 	for _, r := range *p.rows {
 		c.Printf("%-*s  %s\n", width, r[0], r[1])
 	}
-	if f := v.NextFiling; f != nil {
-		c.Printf("Next reporting deadline: %s, for filing %s (%s %s)\n", filing.DescribeDeadline(*f, c.Now()), f.ID, f.Regime, f.Report)
-	}
+	c.printNextDeadline(v)
 	for _, w := range v.Warnings {
 		c.Printf("warning: %s\n", w)
 	}
@@ -454,4 +452,10 @@ func (c *command) incidentShowCmd() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "also show the subject, cases, visibility and automatically recorded times")
 	return cmd
+}
+
+func (c *command) printNextDeadline(v *api.Incident) {
+	if f := v.NextFiling; f != nil {
+		c.Printf("Next reporting deadline: %s, for filing %s (%s %s)\n", filing.DescribeDeadline(*f, c.Now()), f.ID, f.Regime, f.Report)
+	}
 }

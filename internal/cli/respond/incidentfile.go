@@ -246,12 +246,13 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 			if err := term.Unmarshal(raw, &v); err != nil {
 				return err
 			}
-			return c.printIncidentAct(&v, func(*api.Incident) string {
-				if len(v.Attachments) == 0 {
-					return ""
-				}
-				return "andon incidents detach " + v.ID + " " + v.Attachments[len(v.Attachments)-1].ID
-			})
+			undo := ""
+			if len(v.Attachments) > 0 {
+				id := v.Attachments[len(v.Attachments)-1].ID
+				c.Printf("Attached %s as %s.\n", name, id)
+				undo = "andon incidents detach " + v.ID + " " + id
+			}
+			return c.printIncidentAct(&v, func(*api.Incident) string { return undo })
 		},
 	}
 	f := cmd.Flags()

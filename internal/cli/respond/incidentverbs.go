@@ -453,6 +453,9 @@ func (c *command) incidentAct(cmd *cobra.Command, method, path string, body any,
 		if x, ok := body.(map[string]any); ok && x["to"] != nil && x["to"] != string(v.Status) { // it had passed this status
 			undo = func(*api.Incident) string { return "" }
 		}
+		if strings.HasSuffix(path, "/times") { // Deadlines count from an incident's times.
+			c.printNextDeadline(v)
+		}
 		return c.printIncidentAct(v, undo)
 	})
 }

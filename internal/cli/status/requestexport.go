@@ -26,7 +26,7 @@ type exportResult struct {
 	Missing  []api.MissingRecord `json:"missing"`
 }
 
-// exportRequests writes the requests that match q to a file. It keeps what it gets even if there are gaps.
+// exportRequests writes the requests that match q to a new file. It keeps what it gets even if there are gaps.
 func (c *command) exportRequests(ctx context.Context, q url.Values, name string) error {
 	cl, err := c.Client()
 	if err != nil {
@@ -35,18 +35,19 @@ func (c *command) exportRequests(ctx context.Context, q url.Values, name string)
 	q.Del("limit")
 	q.Set("format", "jsonl")
 	cl.HTTP.Timeout = 0
-	resp, err := cl.Send(ctx, http.MethodGet, "/requests?"+q.Encode(), nil, nil)
+	file, err := term.CreateExport(name) // first, because the audit log records the request as an export
 	if err != nil {
 		return err
 	}
-	defer resp.Body.Close()
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	resp, err := cl.Send(ctx, http.MethodGet, "/requests?"+q.Encode(), nil, nil)
 	if err != nil {
-		return fmt.Errorf("cannot write the export: %w", err)
+		_, _ = file.Close(), os.Remove(name)
+		return err
 	}
+	defer resp.Body.Close()
 	result, out := exportResult{File: name}, bufio.NewWriter(file)
 	if err := cmp.Or(result.copyLines(out, resp), out.Flush(), file.Close()); err != nil {
-		return fmt.Errorf("the export in %s is incomplete, so run the command again: %w", name, err)
+		return fmt.Errorf("the export in %s is incomplete, so delete the file and run the command again: %w", name, err)
 	}
 	if c.Output == "json" {
 		err = c.JSON(result)

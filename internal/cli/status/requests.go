@@ -114,7 +114,7 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 	f.BoolVar(&callers, "callers", false, "list the callers instead of their requests")
 	f.IntVar(&limit, "limit", limit, "maximum number of results, up to 500")
 	f.StringVar(&until, "until", "", "end of the period, such as 1h (default: now)")
-	f.StringVar(&export, "export", "", "write every matching request to this `FILE`")
+	f.StringVar(&export, "export", "", "write every matching request to this new `FILE`")
 	term.MustNotBeEmpty(cmd, "export")
 	like.add(cmd)
 	for _, other := range []string{"like", "callers", "limit", "oldest"} {

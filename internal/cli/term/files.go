@@ -115,15 +115,24 @@ func WriteNew(name string, data []byte) error {
 	return err
 }
 
+// CreateExport creates a private file. It is an error if the file exists.
+func CreateExport(name string) (*os.File, error) {
+	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, ifExists(fmt.Errorf("cannot write the export: %w", err))
+	}
+	return out, nil
+}
+
 // Save writes a new private file, or to standard output if the name is "" or "-". It leaves no
 // incomplete file.
 func (c *Command) Save(name string, write func(w io.Writer) error) error {
 	if name == "" || name == "-" {
 		return write(c.Stdout)
 	}
-	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	out, err := CreateExport(name)
 	if err != nil {
-		return ifExists(fmt.Errorf("cannot write the export: %w", err))
+		return err
 	}
 	if err = errors.Join(write(out), out.Close()); err != nil {
 		return errors.Join(err, os.Remove(name))

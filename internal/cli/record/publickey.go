@@ -1,0 +1,23 @@
+package record
+
+import (
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+func (c *command) ledgerPublicKeyCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "public-key", Short: "Print the public key that verifies the audit log", Args: cobra.NoArgs,
+		Long: `Print the audit log's public key, which is the file ledger.pub in the control plane's data folder.
+Give it to auditors separately from an export, because whoever can replace both can forge the log.`,
+		Example: "  andon ledger public-key > ledger.pub",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return term.Show(c.Command, cmd, "/ledger", func(l *api.Ledger) error {
+				c.Printf("%s\n", l.Key)
+				return nil
+			})
+		},
+	}
+}
