@@ -126,7 +126,7 @@ const (
 )
 
 var stopLevels = []ValueInfo{
-	{Name: "L0", Narrowness: 9, Reversible: atOnce, Summary: "refuses fine-tuning and new deployments; other requests continue"},
+	{Name: "L0", Narrowness: 9, Reversible: atOnce, Summary: "refuses new fine-tuning jobs; other requests continue"},
 	{Name: "L1", Narrowness: 10, Reversible: atOnce, Summary: "refuses new sessions; existing sessions continue"},
 	{Name: "L2", Narrowness: 11, Reversible: cutsLost, Summary: "refuses new requests; running requests can finish within the drain period"},
 	{Name: "L3", Narrowness: 12, Reversible: cutsLost, Summary: "hard stop: refuses new requests and ends running requests"},

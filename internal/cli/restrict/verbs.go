@@ -40,7 +40,7 @@ func stopVerb() *verb {
 		long: `Stop serving a model and its fine-tunes. Callers get the model's fallback if it has one, and
 status 503 otherwise. Use --level to choose how much to stop:
 
-  L0  Refuse fine-tuning and new deployments. Other requests continue.
+  L0  Refuse new fine-tuning jobs. Other requests continue, and you can still deploy a new version.
   L1  Refuse new sessions. Existing sessions continue.
   L2  Refuse new requests. Running requests can finish within --drain.
   L3  Hard stop (default): refuse new requests and end running requests.
@@ -56,7 +56,7 @@ Add --org, or the session ID matches in every organization.
   andon stop sim-large --level L2 --drain 5m --reason "bad weights" --fallback sim-small
   andon stop --session run-17 --org acme --reason "the agent deletes files"`,
 		flags: func(cmd *cobra.Command) {
-			cmd.Flags().StringVar(&level, "level", "L3", "how much to stop, from L0 (only fine-tuning and deployments) to L4 (everything)")
+			cmd.Flags().StringVar(&level, "level", "L3", "how much to stop, from L0 (only fine-tuning) to L4 (everything)")
 			cmd.Flags().StringVar(&drain, "drain", "", "with --level L2, how long running requests can continue, up to 24h (default 2m)")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
