@@ -35,7 +35,7 @@ func TestARunSaysWhatNeedsRatification(t *testing.T) {
 	const run = `{"id":"r-1","state":"running","corrections":[{"id":"c-1","state":"active","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"until":"2026-11-20T13:00:00Z"}}]}`
 	f := newFake(t).on("POST /runs/r-1/confirm", 200, run).on("POST /playbooks/leak/stop-gap", 201, run).on("GET /corrections/c-1", 200, enforcedOnOneGateway)
 	f.run(t, "runs", "confirm", "r-1", "block").want(t, 0, "andon corrections confirm c-1")
-	f.run(t, "playbook", "stop-gap", "leak", "--reason", "r").want(t, 0, "andon corrections confirm c-1")
+	f.run(t, "playbook", "stop-gap", "leak", "--reason", "r").want(t, 0, "\nCorrection c-1 needs confirmation", "andon corrections confirm c-1")
 }
 
 func TestAnIncidentOffersABlockForEachOfItsScopes(t *testing.T) {

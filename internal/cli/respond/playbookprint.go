@@ -50,7 +50,7 @@ func (c *command) printRun(r *api.Run) error {
 	}
 	for _, k := range r.Corrections {
 		if left := term.ToRatify(k.Ratification, k.ID, now); left != "" && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
-			c.Printf("Correction %s is %s\n", k.ID, left)
+			c.Printf("%s\n", left)
 		}
 	}
 	c.printPending(r.Pending, r)
