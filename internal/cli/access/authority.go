@@ -355,7 +355,7 @@ func (c *command) authorityAskCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&kind, "kind", "", "kind of correction, such as stop or block")
+	f.StringVar(&kind, "kind", "", "kind that the rules name: access, rate, capability, use, stop or actuator")
 	f.StringVar(&level, "level", "", "stop level, such as L3")
 	f.Var(&term.ShareValue{To: &share, Flag: "share", None: true}, "share", "share of traffic that the correction affects, such as 0.1 or 10%")
 	f.IntVar(&severity, "severity", 0, "severity of the incident, 1 to 4")

@@ -234,9 +234,9 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	if !slices.Contains(authority.Acts, b.Act) {
 		return api.BadField("act", strconv.Quote(api.Short(string(b.Act)))+" is not an action that approval rules cover.", authority.ActNames()...).WithNear(string(b.Act))
 	}
-	kinds := []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop)}
+	kinds := []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop), authority.KindActuator}
 	if b.Kind != "" && !slices.Contains(kinds, b.Kind) {
-		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of correction.", kinds...).WithNear(b.Kind)
+		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind that approval rules cover.", kinds...).WithNear(b.Kind)
 	}
 	if b.Severity < 0 || b.Severity > 4 {
 		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a valid severity. Use 1 (most severe) to 4.", "1", "2", "3", "4")
@@ -255,7 +255,7 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	}
 	others, _ := c.State.Eligible(state.FutureSignoff(b.Act, out.Takes.Approvers, cl.Op.ID))
 	out.Others, _ = others.Names()
-	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
+	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && b.Kind != authority.KindActuator && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
 		if err := core.WithinLimits(c.State, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
 			p := api.AsProblem(err)
 			out.You, out.Why = false, p.Detail+"; "+p.Hint
