@@ -229,6 +229,9 @@ type Change struct {
 	// Did says more exactly what was done, in the answers about a correction. For extended: shortened. For
 	// staged: stage opened, stage passed, or tightened (stages were closed).
 	Did string `json:"did,omitempty"`
+
+	// RequestedBy is the operator who asked for a change that needed approval. By is then the last approver.
+	RequestedBy string `json:"requested_by,omitempty"`
 }
 
 // Verb returns what was done, for people.

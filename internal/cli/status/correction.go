@@ -273,7 +273,10 @@ func (p correctionPage) probes() {
 
 func (p correctionPage) history() {
 	for _, h := range p.v.History {
-		text := h.At.Format(time.RFC3339) + " " + h.Verb() + " by " + p.Person(h.By)
+		text := h.At.Format(time.RFC3339) + " " + h.Verb() + " by " + p.Person(cmp.Or(h.RequestedBy, h.By))
+		if h.RequestedBy != "" {
+			text += " (approved by " + p.Person(h.By) + ")"
+		}
 		if h.Reason != "" {
 			text += ": " + h.Reason
 		}

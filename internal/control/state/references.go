@@ -83,6 +83,14 @@ func (s *State) carriedOut(seq uint64) *PendingAct {
 	return nil
 }
 
+// FindRequester returns the ID of the operator whose approval request led to an entry, or "" if the entry needed no approval.
+func (s *State) FindRequester(seq uint64) string {
+	if p := s.carriedOut(seq); p != nil {
+		return p.By
+	}
+	return ""
+}
+
 // DoneBy names the operator who gave the command of an entry.
 func (s *State) DoneBy(e ledger.Entry) string {
 	if p := s.carriedOut(e.Seq); p != nil {

@@ -65,14 +65,13 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 }
 
 // history returns the changes of a correction, with api.Change.Did where the action leaves open whether
-// it restricts more or less afterwards.
+// it restricts more or less afterwards, and with the requester of each change that needed approval.
 func history(s *state.State, r *state.Record) []api.Change {
-	if !slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "extended" || h.Action == "staged" }) {
-		return r.History
-	}
 	out := slices.Clone(r.History)
 	for i := range out {
-		switch h := &out[i]; h.Action {
+		h := &out[i]
+		h.RequestedBy = s.FindRequester(h.Entry)
+		switch h.Action {
 		case "extended":
 			if why, earlier := entry.ShorteningIn(h); earlier {
 				h.Did, h.Reason = entry.DidShorten, why
