@@ -24,7 +24,7 @@ import (
 
 // pageFiles are files that the pages' commands read.
 var pageFiles = map[string]string{
-	"words.txt": "internal only\n", "users.txt": "u-4\nu-5\n", "keys.txt": "k-7\n", "alert.json": `{"score": 0.9}`,
+	"words.txt": "internal only\n", "users.txt": "u-4\nu-5\n", "keys.txt": "k-7\n", "alert.json": `{"score": 0.9}`, "receipt.txt": "received\n",
 	"config.yaml": "model_list: [{model_name: gpt-5, litellm_params: {model: openai/gpt-5}}]\n",
 }
 
