@@ -227,6 +227,9 @@ func fieldMeanings() []meaning {
 // NeedsConsent reports whether a gateway with these features would enforce a substitute that the
 // operator has to accept first, such as a stop instead of an instruction.
 func (c *Correction) NeedsConsent(features []string) bool {
+	if c.Mode == Shadow {
+		return false
+	}
 	isLacking := func(m meaning) bool { return m.used(c) && !slices.Contains(features, m.name) }
-	return c.Mode != Shadow && slices.ContainsFunc(fields, func(f Field) bool { return slices.ContainsFunc(f.askFirst, isLacking) })
+	return c.spendBecomesStop(features) || slices.ContainsFunc(fields, func(f Field) bool { return slices.ContainsFunc(f.askFirst, isLacking) })
 }

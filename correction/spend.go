@@ -68,6 +68,11 @@ func withoutSpend(c *Correction) string {
 	return beyond
 }
 
+// spendBecomesStop reports whether a gateway with these features would stop the whole scope of a spend limit.
+func (c *Correction) spendBecomesStop(features []string) bool {
+	return c.IsSpendLimit() && c.SubstituteTokens == 0 && !slices.Contains(features, NeedsSpend)
+}
+
 // UnpricedStop returns the stop that a gateway with these features enforces beside the StandIn of
 // a spend limit, or nil.
 func (c *Correction) UnpricedStop(features []string) *Correction {

@@ -52,7 +52,7 @@ func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	if err != nil {
 		return err
 	}
-	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin, fingerprinted: true, acceptOlder: cl.AcceptOlder, insteadOf: cl.InsteadOf})
+	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin, fingerprinted: true, direct: true, acceptOlder: cl.AcceptOlder, insteadOf: cl.InsteadOf})
 	if err != nil {
 		return err
 	}

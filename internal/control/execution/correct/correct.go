@@ -109,6 +109,7 @@ type Created struct {
 	unheld bool     // dependent systems on the hold-down list get no fallback first
 	unhad  bool     // a pin may name a version that no gateway has
 
+	direct        bool // an operator sent the correction itself, and can therefore be asked about it
 	acceptOlder   bool // older gateways may enforce a much stricter substitute
 	fingerprinted bool // completeLike has run
 }
@@ -160,7 +161,8 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		ru = core.Ruled(a, how.Share, now)
 		glass, err = core.BreakGlass(s, op, &core.Wanted{Question: q, Do: "create", Subject: id, Says: s.Title(&asked), Reason: next.Reason}, a, now)
 	}
-	if err == nil && !how.acceptOlder {
+	// A playbook's spend limit applies without consent, because an unattended run would otherwise contain nothing.
+	if err == nil && !how.acceptOlder && (how.direct || !next.IsSpendLimit()) {
 		err = c.fleet.CheckOlderGateways(&next)
 	}
 	if err != nil {

@@ -52,7 +52,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 		}
 		approval := ""
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, fingerprinted: true, acceptOlder: cl.AcceptOlder}
+			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, fingerprinted: true, direct: true, acceptOlder: cl.AcceptOlder}
 			if how.insteadOf = cl.InsteadOf; how.insteadOf != "" {
 				_, drafts, approval, err = c.draftReplacement(s, cl.Op, raw, how, now)
 				return drafts, err

@@ -46,7 +46,11 @@ func (c *Service) CheckOlderGateways(cor *correction.Correction) error {
 	}
 	details := slicesx.Map(c.StandInWarnings(cor), func(w api.Warning) string { return w.Detail })
 	p := api.NewProblem("older_gateways", strings.Join(details, " "))
-	p.Hint = "Upgrade these gateways first. To accept the substitute, create the correction with --yes (accept_older in the API)."
+	p.Hint = "Upgrade these gateways first."
+	if cor.IsSpendLimit() {
+		p.Hint = "Upgrade at least one gateway first, and set the models' prices in its configuration."
+	}
+	p.Hint += " To accept the substitute, create the correction with --yes (accept_older in the API)."
 	return p
 }
 
