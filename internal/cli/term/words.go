@@ -217,24 +217,6 @@ func covers(still, lifted *correction.Scope) bool {
 	return true
 }
 
-// NotYet converts the error for a parameter that an older control plane does not know into one that
-// says that the command is not supported yet.
-func NotYet(err error, verb string, p Params) error {
-	pr, ok := err.(*Problem)
-	if !ok || pr.Code != "unknown_field" || len(p) != 1 {
-		return err
-	}
-	name := strings.TrimPrefix(pr.Where(), "params.")
-	if _, sent := p[name]; !sent {
-		return err
-	}
-	out := *pr
-	out.Detail = fmt.Sprintf("This control plane is too old to support the %s command. Nothing has changed.", verb)
-	out.Hint = "Upgrade the control plane, or use the stop, block or disable command instead."
-	out.Allowed = nil
-	return &out
-}
-
 // Action returns the action of an order.Decision for people. Gateways report every change of a
 // call as clamped, including pins, removed tools and redactions.
 func Action(action string) string {
