@@ -26,6 +26,7 @@ const (
 // revocations regularly. Revocations go first, so that a removed operator cannot lift a recovered correction.
 func (a *Agent) handOver(ctx context.Context, b Bus) {
 	var sync erasureSync
+	refused := false
 	tick := time.NewTicker(erasuresEvery)
 	defer tick.Stop()
 	for {
@@ -45,14 +46,15 @@ func (a *Agent) handOver(ctx context.Context, b Bus) {
 			sync.failing = err != nil
 		}
 		if requested {
-			a.handIn(ctx, b)
+			refused = a.handIn(ctx, b, refused)
 		}
 	}
 }
 
 // handIn sends the control plane the orders that it has lost. If that fails, the next
-// heartbeat tries again.
-func (a *Agent) handIn(ctx context.Context, b Bus) {
+// heartbeat tries again. A control plane of an earlier release may never accept them, so a
+// refusal is logged only if the previous attempt was not refused.
+func (a *Agent) handIn(ctx context.Context, b Bus, wasRefused bool) (refused bool) {
 	var proofs []order.Held
 	err := a.Do(ctx, func() {
 		for _, k := range a.follower.Kept() {
@@ -68,18 +70,21 @@ func (a *Agent) handIn(ctx context.Context, b Bus) {
 		}
 	})
 	if err != nil {
-		return
+		return wasRefused
 	}
 	for i := range proofs {
 		if proofs[i].Empty() {
 			continue
 		}
 		if err := a.handInOne(ctx, b, &proofs[i]); err != nil {
-			a.log.Warn("the control plane did not accept the policy updates that it has lost; this gateway keeps enforcing them and will retry", "error", err)
+			if refused = true; !wasRefused {
+				a.log.Warn("the control plane did not accept the policy updates that it has lost; this gateway keeps enforcing them and will retry", "error", err)
+			}
 			continue
 		}
 		a.ask(a.resync)
 	}
+	return refused
 }
 
 func (a *Agent) handInOne(ctx context.Context, b Bus, h *order.Held) error {
