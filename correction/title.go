@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -97,7 +96,7 @@ func (d describer) describeAction() Wording {
 			if i == 0 {
 				first, noun = noun, ""
 			}
-			caps = append(caps, noun+" at "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+			caps = append(caps, noun+" at "+words.Clamp(name, p.Clamp[name]))
 		}
 		return conjugateVerb("cap", "capped", first, words.And(caps)+on+whom)
 	case ActionFilter:
@@ -157,7 +156,7 @@ func (d describer) describeRate() string {
 	p, s := &d.Params, &d.Scope
 	text := words.Metric(0, p.Metric)
 	if p.Amount != "" {
-		text = "$" + p.Amount
+		text = words.Dollars(p.Amount)
 	} else if p.Limit != nil {
 		text = words.Number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
 	}

@@ -71,7 +71,7 @@ func TestSpend_ParallelUnpricedAndFree(t *testing.T) {
 		openStream(t, g, completions, chat("sim-large", "sim: tokens=9 stall=1", `,"stream":true,"max_tokens":64000`)).next(t)
 	}
 	for _, tc := range []struct{ path, request, want string }{
-		{completions, chat("sim-large", "hello", `,"max_tokens":64000`), "spend limit of $0.1 per day is reserved"},
+		{completions, chat("sim-large", "hello", `,"max_tokens":64000`), "spend limit of $0.10 per day is reserved"},
 		{completions, chat("sim-large", strings.Repeat("long ", 50_000)), "more than the whole"},
 		{completions, chat("unpriced", "hello"), "andon_no_price"},
 		{"/v1/audio/speech", `{"model":"sim-large","input":"hello"}`, "andon_no_price"},

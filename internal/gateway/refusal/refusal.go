@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 var titles = map[correction.Action]string{
@@ -39,6 +40,9 @@ func Title(top *correction.Correction) string {
 	}
 	return titles[top.Action()]
 }
+
+// ResponseBlocked is the detail of a refusal by a filter that has matched the response.
+const ResponseBlocked = "A content filter blocked the model's response."
 
 // Detail says what the correction takes away. The API's error adds which correction it is,
 // why, and until when.
@@ -77,7 +81,7 @@ func Detail(top *correction.Correction) string {
 		return "This model is temporarily pinned to version " + p.Pin + ", which cannot serve this request."
 	case correction.ActionFilter:
 		if p.Filter.Direction == "output" {
-			return "A content filter blocked the model's response."
+			return ResponseBlocked
 		}
 		// An agent sends the whole conversation with each prompt.
 		return "A content filter blocked text in this conversation. Rephrase your message, or start a new conversation if the text is in an earlier one."
@@ -108,7 +112,7 @@ func Limit(p *correction.Params) string {
 		limit += " requests"
 	}
 	if p.Amount != "" {
-		limit = "spend limit of $" + p.Amount
+		limit = "spend limit of " + words.Dollars(p.Amount)
 	} else if p.Maximum() == 1 {
 		limit = strings.TrimSuffix(limit, "s")
 	}

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/words"
 )
 
 // replaceWhat is a request to replace a spend limit by a looser one.
@@ -45,7 +46,7 @@ func (c *Service) draftReplacement(s *state.State, op *state.Operator, cor corre
 	if err := op.May("correction.lift"); err != nil {
 		return "", nil, "", err
 	}
-	says := "replace " + old.ID + " ($" + old.Params.Amount + ") with: " + s.Title(&made.Correction)
+	says := "replace " + old.ID + " (" + words.Dollars(old.Params.Amount) + ") with: " + s.Title(&made.Correction)
 	if !cor.ExpiresAt.IsZero() {
 		says += ", until " + cor.ExpiresAt.UTC().Format(time.RFC3339)
 	}

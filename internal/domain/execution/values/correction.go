@@ -89,7 +89,7 @@ func (rows *Rows) addParams(p *correction.Params) {
 	if p.Maximum() > 0 {
 		limit := words.Number(p.Maximum()) + " " + strings.ReplaceAll(p.Metric, "_", " ")
 		if p.Amount != "" {
-			limit = "$" + p.Amount
+			limit = words.Dollars(p.Amount)
 		}
 		if p.Window > 0 {
 			limit += " per " + p.Window.String()
@@ -101,7 +101,7 @@ func (rows *Rows) addParams(p *correction.Params) {
 	}
 	rows.addLiterals("Disabled", p.Disable)
 	for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-		rows.addText(words.Capital(strings.ReplaceAll(name, "_", " ")), "At most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+		rows.addText(words.Capital(strings.ReplaceAll(name, "_", " ")), "At most "+words.Clamp(name, p.Clamp[name]))
 	}
 	if p.Filter != nil {
 		rows.addFilter(p.Filter)

@@ -3,6 +3,7 @@ package evaluation
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -84,7 +85,7 @@ func (b Requested) Text() string {
 func Bounds(calls int, dollars float64) string {
 	text := "at most " + words.Plural(int64(calls), "request")
 	if dollars > 0 {
-		text += fmt.Sprintf(" and $%g", dollars)
+		text += " and " + words.Dollars(strconv.FormatFloat(dollars, 'f', -1, 64))
 	}
 	return text
 }

@@ -46,7 +46,7 @@ func Does(c *correction.Correction) string {
 	case correction.ActionLimit:
 		text := fmt.Sprintf("usage is limited to %d %s", p.Maximum(), words.Metric(p.Maximum(), p.Metric))
 		if p.Amount != "" {
-			text = "usage is limited to $" + p.Amount
+			text = "usage is limited to " + words.Dollars(p.Amount)
 		}
 		if p.Window > 0 {
 			text += " per " + cmp.Or(windowNames[time.Duration(p.Window)], words.Span(time.Duration(p.Window)))
