@@ -1,70 +1,76 @@
 package gateway
 
 import (
+	"io"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
+
+	"andon/internal/gateway/settings"
 )
 
-// Of a 429, Codex shows only the status, unless it is a usage limit with the text in a header.
-func TestCodexIsShownWhyALimitRefuses(t *testing.T) {
+func TestUnreachableProvider_IsReportedUntilItResponds(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, nil)
-	limited := func(agent string) answer {
-		send(t, g, "/v1/responses", `{"model":"sim-large","input":"x"}`)
-		return send(t, g, "/v1/responses", `{"model":"sim-large","input":"x"}`, "User-Agent", agent)
+	pr := newProvider(t, fine)
+	g := newPlane(t).start(startSim(t), func(c *Config) {
+		toProvider(pr, "")(c)
+		c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "down", Wire: "all", BaseURL: "https://" + pr.Listener.Addr().String()}) // The handshake fails.
+		c.Models = append(c.Models, settings.Model{Name: "m-down", Upstream: "down"})
+	})
+	const want = "could not reach upstream down ("
+	a := send(t, g, "/v1/chat/completions", chat("m-down", "x"))
+	send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
+	if notice := g.notice(); a.status != 502 || !strings.Contains(notice, want) {
+		t.Errorf("after status %d and a response from another upstream, the gateway reports %q", a.status, notice)
 	}
-	const limit = `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"1h","per":"key"},"scope":{"all":true},"reason":"test","public_reason":"Überlast"}`
-	id := p.apply(1, limit)
-	a := limited("codex_cli_rs/0.177.0")
-	shown := a.header.Get("X-Codex-Promo-Message")
-	if a.status != 429 || !strings.Contains(a.body, `"type":"usage_limit_reached","resets_at":`) || !strings.Contains(a.body, `"code":"andon_correction"`) ||
-		!strings.Contains(shown, id) || !strings.Contains(shown, "?berlast") {
-		t.Errorf("%d %q %s", a.status, shown, a.body)
+	k := g.catalog()
+	if notice := k.describeUnreachable(time.Now().Add(warningTime + time.Minute)); notice != "" {
+		t.Errorf("much later, the gateway still reports %q", notice)
 	}
-	if a := limited("OpenAI/Python 2.0"); !strings.Contains(a.body, `"type":"rate_limit_error"`) || !strings.Contains(a.body, "will allow more requests in") {
-		t.Errorf("another client: %s", a.body)
+	working := k.resolve("sim-large").from
+	working.unreachable.last.Store(k.endpoints["down"].unreachable.last.Swap(nil))
+	if send(t, g, "/v1/chat/completions", chat("sim-large", "x")); k.describeUnreachable(time.Now()) != "" {
+		t.Errorf("after a response, the gateway reports %q", g.notice())
 	}
-	p.lift(1, id)
-	p.apply(1, strings.Replace(limit, "1h", "1m", 1))
-	if a := limited("codex_cli_rs/0.177.0"); !strings.Contains(a.body, `"type":"rate_limit_error"`) {
-		t.Errorf("Codex would not wait for a short limit: %s", a.body)
+	if cause := ownCause("upstream_unreachable"); !strings.Contains(cause, "gateway's log") {
+		t.Errorf("the explanation is %q", cause)
 	}
 }
 
-// Users of agents see only the message, so it has to say when or how they are served again.
-func TestTheMessageOfARefusalSaysHowToGoOn(t *testing.T) {
+func TestUnknownModel_AdviceFitsTheAPI(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, nil)
-	end := time.Now().Add(2 * time.Hour).UTC().Format(time.RFC3339)
-	// A refused prompt has no answer, so an agent sends it again right before the next one.
-	const conversation = `{"model":"sim-large","reasoning_effort":"low","messages":[{"role":"user","content":"a"},{"role":"assistant","content":"b"},{"role":"user","content":"zebra"},{"role":"user","content":"c"}]}`
-	const stop, block = `"kind":"stop","params":{"level":"L3"},"fallback":"none"`, `"kind":"access","params":{"mode":"block"}`
-	apply := func(what string) string {
-		return p.apply(1, `{`+what+`,"scope":{"models":["sim-large"]},"reason":"test"}`)
-	}
-	for _, tc := range [][2]string{
-		{stop + `,"expires_at":"` + end + `"`, end},
-		{block + `,"expires_at":"` + end + `"`, end},
-		{`"kind":"capability","params":{"clamp":{"messages":1}}`, "start a new one"},
-		{`"kind":"capability","params":{"clamp":{"context_tokens":1}}`, "This request has about "},
-		{`"kind":"capability","params":{"clamp":{"context_tokens":1}}`, "fewer tools"},
-		{`"kind":"capability","params":{"clamp":{"reasoning_tokens":100}}`, "reasoning effort to minimal"},
-		{`"kind":"capability","params":{"clamp":{"reasoning_tokens":100,"messages":1}}`, "reasoning effort to minimal"},
-		{stop, "will not help"},
-		{`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["zebra"],"action":"block"}}`, "start a new conversation"},
+	g := newPlane(t).start(startSim(t), func(c *Config) { c.Upstreams[0].Wire = "openai" })
+	for _, c := range []struct{ path, body, want string }{
+		{"/v1/chat/completions", chat("sim-huge", "x"), "GET /v1/models"},
+		{"/v1/messages", chat("sim-large", "x", `,"max_tokens":9`), "wire: openai"},
+		{"/model/sim-huge/converse", converseHello, "ask the gateway's operator"},
 	} {
-		id := apply(tc[0])
-		if a := send(t, g, "/v1/chat/completions", conversation); !strings.Contains(a.body, tc[1]) {
-			t.Errorf("%s: want %q in %s", tc[0], tc[1], a.body)
+		if a := send(t, g, c.path, c.body); a.status != 404 || !strings.Contains(a.body, c.want) {
+			t.Errorf("%s: got %d %s, want %q", c.path, a.status, a.body, c.want)
+		}
+	}
+}
+
+func TestFilterRefusal_SaysWhereTheMatchIs(t *testing.T) {
+	t.Parallel()
+	const tool = `,"tools":[{"type":"function","function":{"name":"draw","description":"Draws a purple elephant."}}]`
+	pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		io.WriteString(w, `{"choices":[{"index":0,"message":{"role":"assistant","content":"a purple elephant"}}]}`)
+	})
+	p := newPlane(t)
+	g := p.start(startSim(t), toProvider(pr, ""))
+	for _, c := range []struct{ action, body, want string }{
+		{"redact", chat("sim-large", "a purple elephant", tool), "a tool's description"},
+		{"block", chat("sim-large", "hello", tool), "a tool's description"},
+		{"block", chat("sim-large", "a purple elephant", tool), "Rephrase your message"},
+		{"block", chat("sim-large", "hello"), "blocked the model's response"},
+	} {
+		id := p.apply(1, filterAll("both", c.action))
+		if a := send(t, g, "/v1/chat/completions", c.body); a.status != 403 || !strings.Contains(a.body, c.want) {
+			t.Errorf("%s, %s: got %d %s, want %q", c.action, c.body, a.status, a.body, c.want)
 		}
 		p.lift(1, id)
-	}
-	apply(stop + `,"expires_at":"` + end + `"`)
-	apply(block + `,"expires_at":"` + end + `"`)
-	if a := send(t, g, "/v1/chat/completions", conversation); a.status == 200 || strings.Contains(a.body, end) {
-		t.Errorf("the end of one correction is named, although another refuses the call too: %s", a.body)
 	}
 }

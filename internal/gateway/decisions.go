@@ -140,6 +140,12 @@ func ownCause(code string) string {
 	switch code {
 	case keyGone.code:
 		return keyGone.detail + " The error code was " + code + "."
+	case "upstream_unreachable":
+		return "The gateway could not connect to the provider, or got no valid response. Search the gateway's log for this request's ID to see the cause."
+	case "upstream_broke_off":
+		return "The provider closed the connection before its response was complete."
+	case answerLate.code:
+		return "The provider did not respond in time. See the upstream's answer_within setting."
 	case "upstream_" + failureErrorEvent:
 		return "The provider's response contained an error."
 	case "upstream_" + failureIncomplete:

@@ -22,8 +22,8 @@ func (x *exchange) replaceBody(body []byte) error {
 }
 
 // explainHistory completes the reason why a filter refuses a request: it tells the caller if the
-// match is only in earlier turns, since clients send those with every call, and each would be
-// refused.
+// match is in an earlier turn or a tool's definition. Clients send those with every call, so
+// rephrasing the message would not help.
 func (ps *promptStage) explainHistory(rl *ruleset, rule *correction.Rule, why *reason) *reason {
 	x := ps.x
 	set := rl.screens.rules[rule.Correction].rule.Set
@@ -31,19 +31,27 @@ func (ps *promptStage) explainHistory(rl *ruleset, rule *correction.Rule, why *r
 		return why
 	}
 	var scratch []byte
-	past := false
+	past, fixed := false, false
+	redacts := rl.screens.rules[rule.Correction].rule.Action == filter.Redact
 	for _, p := range x.wr.AppendInputs(nil, x.rt, x.body, &scratch) {
 		sc := set.Scanner()
 		_, found := sc.Write(p.Text)
 		if !found {
 			_, found = sc.End()
 		}
-		if found && !p.Past {
+		switch {
+		case !found:
+		case p.Past:
+			past = true
+		case p.Fixed:
+			fixed = true
+		case !redacts: // A match that can be redacted is not the cause of the refusal.
 			return why
 		}
-		past = past || found
 	}
-	if past {
+	if fixed {
+		why.detail = "A content filter matched a part of this request other than your message, such as a tool's description or an attached file. Remove the matching text from that part."
+	} else if past {
 		why.detail = "A content filter matched an earlier turn of this conversation, which your client sends again with every request. Remove that turn, or start a new conversation."
 	}
 	return why

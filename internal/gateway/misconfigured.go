@@ -70,8 +70,11 @@ func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer stri
 	}
 }
 
-// clearMisconfigured takes back what tellOperator has reported, since the provider has answered a call.
+// clearMisconfigured takes back what tellOperator and reportUnreachable have reported, since the provider has answered a call.
 func (x *exchange) clearMisconfigured(c *call, resp *http.Response) {
+	if last := &c.model.from.unreachable.last; last.Load() != nil {
+		last.Store(nil)
+	}
 	if from := c.model.from; from.wrong.Load() != nil && answered(resp) && !x.webPage(resp) {
 		from.wrong.Store(nil)
 		x.g.agent.Announce()

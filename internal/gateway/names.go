@@ -176,6 +176,11 @@ const littleRoom = 64 << 20
 // notice describes a problem that does not keep the gateway from enforcing orders; "" if there
 // is none.
 func (g *Gateway) notice() string {
+	return words.Join(". ", g.describeOwnProblem(), g.catalog().describeUnreachable(time.Now()))
+}
+
+// describeOwnProblem returns the most important problem with the gateway or its configuration.
+func (g *Gateway) describeOwnProblem() string {
 	if wrong := words.Join(". ", g.describeEscapes(), g.catalog().misconfigured()); wrong != "" {
 		return wrong
 	}

@@ -53,6 +53,7 @@ func (x *exchange) answerUnreachable(c *call, err error, detail string) bool {
 	if !byProxy {
 		if !c.sent {
 			detail = "The gateway could not connect to the provider, so the request was not sent."
+			x.reportUnreachable(c, err)
 		}
 		return x.answerFailure(c, retryableFailure("upstream_unreachable", detail))
 	}

@@ -25,6 +25,7 @@ type endpoint struct {
 	mayBeAzure  bool                   // or calls to it may be Azure's
 	servers     wire.ServerSet         // the self-hosted servers that it may be
 	wrong       atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
+	unreachable recentWarning          // set if the last attempt to connect to it has failed
 }
 
 // noUpstream is the endpoint of models that only another gateway can reach. Such a model has no host.

@@ -331,6 +331,9 @@ func (x *exchange) matchReason(rl *ruleset, rule *correction.Rule, hit *filter.H
 		why.varies = true
 		x.g.log.Warn("refused a request because the classifier of a content filter failed", "request", x.id, "correction", hit.ID, "error", hit.Err)
 	}
+	if why.detail == "" && !hit.Input && rule.Correction.Action() == correction.ActionFilter { // The filter may check prompts too, but this prompt has passed.
+		why.detail = refusal.ResponseBlocked
+	}
 	x.signals.reportMatch(rule, hit)
 	x.g.metrics.filtered.WithLabelValues(string(hit.Cause)).Inc()
 	return why

@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/wire"
 	"andon/internal/wire/ollama"
+	"andon/internal/wire/wires"
 )
 
 // Self-hosted servers have routes that hosted providers lack (wire.Route.Servers). Only a model whose upstream may be
@@ -59,9 +60,14 @@ func (k *catalog) adapterOf(m *model) *model {
 // unreachedModel refuses a request for a name that the request's route does not lead to. m is nil for an unknown name.
 func (x *exchange) unreachedModel(name string, m *model) *wire.Problem {
 	p := unknownModel(name)
-	if m != nil && m.serves(x.wr.Name()) {
-		p.Detail = "The server behind the model " + strconv.Quote(printable(name)) + " does not have the route " +
-			printable(x.r.URL.Path) + x.serverAdvice()
+	switch quoted := strconv.Quote(printable(name)); {
+	case m != nil && m.serves(x.wr.Name()):
+		p.Detail = "The server behind the model " + quoted + " does not have the route " + printable(x.r.URL.Path) + x.serverAdvice()
+	case m != nil:
+		p.Detail = "The model " + quoted + " is not offered through this API, because its upstream has the setting wire: " + m.wire +
+			". Use that API, because the gateway does not translate between APIs."
+	case wires.IsCloud(x.wr.Name()): // The gateway lists no models on these APIs.
+		p.Detail = "The model " + quoted + " is not offered through this API. Check the model's ID, or ask the gateway's operator which models you can use."
 	}
 	return p
 }
