@@ -207,3 +207,19 @@ func TestARestorationWaitsForItsRegressionCase(t *testing.T) {
 	in.runCase(in.a.OperatorToken, "moon", 200)
 	in.restorationWhen("rs-1", inState("running", 1))
 }
+
+func TestEval_FirstRunWithoutAFixOpensNoCase(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	op := in.a.OperatorToken
+	in.stoppedForIncident(op)
+	in.addCase("incident_version: sim-large-0", "incident_version: sim-large-1", "only=sim-large-0 ", "only=sim-large-1 ")
+	for run := range 2 {
+		in.runCase(op, "moon", 200)
+		in.evaluated("moon", run+1, evaluation.Failed, "there is no fix to test")
+		var signals api.SignalList
+		if in.command(op, "GET", "/signals?type=evaluation.failed", "", &signals); len(signals.Signals) != run {
+			t.Errorf("after run %d, the signals are %+v", run+1, signals.Signals)
+		}
+	}
+}

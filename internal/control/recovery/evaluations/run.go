@@ -140,7 +140,8 @@ func (c *Service) signalsOf(b evaluation.Finished) (all []casework.Incoming) {
 			Title: "Eval " + k.Name + " of incident " + k.Incident + " failed", Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
 			Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)}})
 	}
-	if b.State == evaluation.Failed {
+	// A first run that finds no fix to test only reproduces the incident, so it needs no triage.
+	if b.State == evaluation.Failed && (b.Fix.Failed > 0 || k.Decided) {
 		add(k.Model)
 	}
 	if b.Fallback.Failed > 0 {
