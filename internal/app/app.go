@@ -226,7 +226,11 @@ func (a *App) explain(err error) error {
 		{"gateway.admin", a.cfg.Gateway.Admin}, {"sim.listen", a.cfg.Sim.Listen},
 	} {
 		if p.addr != "" && sameAddress(p.addr, op.Addr.String()) {
-			return fmt.Errorf("%w. To fix this, set %s to another address (%s is %s)", err, config.Variable(p.path), p.path, p.addr)
+			advice := "To fix this,"
+			if errors.Is(err, syscall.EADDRINUSE) {
+				advice = "If Andon is already running in another terminal, stop it first. Otherwise,"
+			}
+			return fmt.Errorf("%w. %s set %s to another address (%s is %s)", err, advice, config.Variable(p.path), p.path, p.addr)
 		}
 	}
 	return err

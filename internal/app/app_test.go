@@ -95,7 +95,7 @@ func TestStartThatFailsStopsWhatItStarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = a.Start(bounded(t))
-	if err == nil || !strings.Contains(err.Error(), "set ANDON_GATEWAY_ADMIN to another address") {
+	if err == nil || !strings.Contains(err.Error(), "stop it first. Otherwise, set ANDON_GATEWAY_ADMIN to another address") {
 		t.Fatalf("got %v", err)
 	}
 	c.Gateway.Admin = free // the ledger was closed, so the same folder can start again

@@ -62,7 +62,7 @@ func (f *File) GatewayPort() int {
 	}
 	port := UsualGatewayPort
 	for isTaken(port) || isTaken(port+1) {
-		port += 10
+		port += 100 // Port 8090 belongs to the status page.
 	}
 	return port
 }

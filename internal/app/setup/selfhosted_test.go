@@ -112,7 +112,7 @@ func TestAddServer_FileStartsWithoutKeys(t *testing.T) {
 		t.Error(err)
 	}
 	g := &c.Gateway
-	if g.Listen != "127.0.0.1:8090" || g.Upstreams[0].Server != "llama.cpp" {
+	if g.Listen != "127.0.0.1:8180" || g.Upstreams[0].Server != "llama.cpp" {
 		t.Errorf("the gateway listens on %s, and has %+v", g.Listen, g.Upstreams)
 	}
 	if len(g.Models) != 3 || g.Model(unknown.Placeholder()) == nil || g.Model("a-2").UpstreamModel != "a" {
