@@ -121,7 +121,7 @@ func (d describer) describeAction() Wording {
 func (d describer) describeStop(on, whom string) Wording {
 	switch level := d.Params.Level; level {
 	case "L0":
-		return conjugateVerb("stop", "stopped", "fine-tuning and new deployments", on+whom+" (L0)")
+		return conjugateVerb("stop", "stopped", "fine-tuning", on+whom+" (L0)")
 	case "L1":
 		return conjugateVerb("stop", "stopped", "new sessions", on+whom+" (L1)")
 	case "L2":

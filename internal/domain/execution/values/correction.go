@@ -172,7 +172,7 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 }
 
 var levelDescriptions = map[string]string{
-	"L0": "Freeze (L0): no fine-tuning or deployments",
+	"L0": "Freeze (L0): no fine-tuning",
 	"L1": "No new sessions (L1)",
 	"L2": "Drain (L2): let running requests finish",
 	"L3": "Hard stop (L3): end running requests now",

@@ -38,7 +38,7 @@ func plain(name string) string {
 func Does(c *correction.Correction) string {
 	switch p := &c.Params; c.Action() {
 	case correction.ActionStop:
-		return []string{"new fine-tuning jobs and deployments are refused", "new agent sessions are refused", "new requests are stopped, but running requests can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
+		return []string{"new fine-tuning jobs are refused", "new agent sessions are refused", "new requests are stopped, but running requests can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
 	case correction.ActionAllowOnly:
 		return "only selected callers have access"
 	case correction.ActionBlock:
