@@ -24,7 +24,7 @@ import (
 
 // A check from LiteLLM's guardrail goes through the same rounds as a chat request, but no provider is called.
 // The first check of a request is counted and recorded. The checks of its response are decided like a request
-// that is already running.
+// that is already running, and are recorded only if they block it.
 
 // guardrailStage is the state of one check.
 type guardrailStage struct {
@@ -37,6 +37,8 @@ type guardrailStage struct {
 // checkedRequest is what the checks of a response need from earlier checks. It is never changed.
 type checkedRequest struct {
 	id      string
+	began   time.Time
+	blocked bool   // its response has been blocked, and the record says so
 	model   string // as the caller named it; empty if it is not known
 	req     correction.Request
 	matched []string       // the filters in shadow mode that have reported a match
@@ -199,6 +201,19 @@ func (s *guardrailStage) isRecorded() bool {
 	return s.counts() || s.earlier == nil && s.refusal != nil
 }
 
+// recordBlockedResponse corrects the record of an allowed request if this check has blocked its response.
+func (s *guardrailStage) recordBlockedResponse(c *call) {
+	if s.earlier == nil || s.earlier.blocked || s.refusal == nil || c.asked == nil {
+		return
+	}
+	remembered, r := *s.earlier, s.x.summarize(c)
+	remembered.blocked = true
+	s.x.g.checked.Put(s.check, &remembered, time.Now())
+	r.Request.Live, r.Outcome, r.Code = false, record.Cut, record.ResponseBlocked
+	r.At, r.Took = remembered.began, time.Since(remembered.began)
+	s.x.g.recorder.Add(&r)
+}
+
 // admitUncounted replaces filters and limits for a check that does not count. A precheck runs only the filters
 // that would make the proxy refuse the request.
 func (s *guardrailStage) admitUncounted(c *call, rl *ruleset) (*reason, string) {
@@ -213,8 +228,9 @@ func (s *guardrailStage) admitUncounted(c *call, rl *ruleset) (*reason, string) 
 // allow takes the place of the provider. It runs the output filters on a response, and remembers the request.
 // It returns what forward returns.
 func (s *guardrailStage) allow(c *call, rl *ruleset) bool {
-	x, remembered := s.x, checkedRequest{id: s.x.id, model: s.check.Model, req: c.req}
+	x, remembered := s.x, checkedRequest{id: s.x.id, began: c.began, model: s.check.Model, req: c.req}
 	if e := s.earlier; e != nil {
+		remembered.began, remembered.blocked = e.began, e.blocked
 		remembered.model, x.answer.allowed = e.model, filter.Allowed{Text: e.allowed.Text, Calls: slices.Clip(e.allowed.Calls)}
 	}
 	if s.check.IsResponse() && !x.g.cfg.Guardrail.Precheck {

@@ -12,6 +12,7 @@ import (
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/order"
 )
 
 // guardrailGateway is a gateway that is asked as LiteLLM would ask it.
@@ -113,6 +114,21 @@ func TestGuardrail_CountsARequestOnce(t *testing.T) {
 	s.expect(limit, checkOf("request", "1", "sim-large", "hello", acmeKey))
 	s.expect(limit, checkOf("response", "1", "sim-large", "another caller's call ID"))
 	awaitReport(s.plane, s.g, 4)
+}
+
+func TestGuardrail_RecordsABlockedResponse(t *testing.T) {
+	t.Parallel()
+	s := startGuardrail(t, nil)
+	id := s.apply(1, phraseFilter("output", "cut"))
+	s.expect("", checkOf("request", "1", "sim-large", "hello", acmeKey))
+	s.expect("", checkOf("response", "1", "", "a forbidden", acmeKey))
+	for range 2 {
+		s.expect(id, checkOf("response", "1", "", "a forbidden phrase", acmeKey))
+	}
+	got := s.g.recorder.Requests(&order.RequestsAsk{Limit: 10}).Requests
+	if len(got) != 1 || got[0].Outcome != "cut" || got[0].Model != "sim-large" || got[0].Org != "acme" || fmt.Sprint(got[0].Corrections) != "["+id+"]" {
+		t.Errorf("recorded %+v", got)
+	}
 }
 
 func TestGuardrail_DecidesResponses(t *testing.T) {

@@ -186,6 +186,7 @@ func (x *exchange) finish() {
 		x.outcome.class = record.Refused // The gateway could not pass the request on, so no provider has failed.
 	}
 	if !x.guardrail.isRecorded() {
+		x.guardrail.recordBlockedResponse(c)
 		return
 	}
 	x.g.metrics.countRequest(x.wr.Name(), &x.outcome)

@@ -40,6 +40,8 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	if s.file != at.Segment {
 		at.Row = 0
 	}
+	w.replaced.collect(*s)
+	w.replaced.collect(segments...)
 	s.rows, out.Next = s.rows[min(max(at.Row, 0), len(s.rows)):], &order.ExportPlace{Segment: s.file + 1}
 	if limit := min(max(q.Limit, 1), maxExportPage); len(s.rows) > limit {
 		s.rows, out.Next = s.rows[:limit], &order.ExportPlace{Segment: s.file, Row: at.Row + limit}

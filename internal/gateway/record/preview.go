@@ -151,6 +151,9 @@ func (w *worker) segment(at int, s *segment) {
 		if p.req.Org == order.EvalOrg {
 			continue // Andon's own calls would lower the share of traffic, which rules for approvals depend on
 		}
+		if p.replacesEarlier() {
+			continue
+		}
 		w.total++
 		w.oldest, w.latest = min(w.oldest, x.at), max(w.latest, x.at)
 		w.counts[x.profile].total++

@@ -41,7 +41,10 @@ func (r *Recorder) Rates(since time.Time, wanted func(model string) bool) (out [
 			if minutes[at] == nil {
 				minutes[at] = &Rate{Minute: time.Unix(at*60, 0).UTC()}
 			}
-			minutes[at].Outcomes[x.outcome]++
+			counts := &minutes[at].Outcomes
+			if counts[x.outcome]++; s.profiles[x.profile].replacesEarlier() && counts[Served] > 0 {
+				counts[Served]--
+			}
 		}
 	}
 	for _, m := range minutes {

@@ -232,6 +232,10 @@ func (r *Recorder) drainLocked() {
 func (r *Recorder) takeLocked(c *Call) {
 	if c.Request.Org != order.EvalOrg { // a stopped model would seem to serve callers
 		r.traffic.add(c.Name, kindOf(c.Outcome, len(c.Corrections) > 0), c.At.Add(c.Took))
+		if c.Code == ResponseBlocked {
+			r.traffic.fine.uncountServed(c.Name, c.At.UnixNano())
+			r.traffic.coarse.uncountServed(c.Name, c.At.UnixNano())
+		}
 	}
 	s := r.currentLocked()
 	at, ok := r.table.intern(s, c)

@@ -65,6 +65,8 @@ type search struct {
 	last  *found // limit calls come before it: no later one is in the answer
 	by    map[caller]*order.RequestCaller
 	total int64
+
+	replaced replacedCalls
 }
 
 // Requests returns recorded calls that have ended, and who made them.
@@ -136,13 +138,16 @@ func (r *Recorder) Request(id string) *order.RecordedRequest {
 	if r == nil {
 		return nil
 	}
-	for _, s := range r.view() {
+	segments := r.view()
+	var replaced replacedCalls
+	replaced.collect(segments...)
+	for _, s := range segments {
 		n := number(id, s.boot)
 		if n == 0 {
 			continue
 		}
 		for i := range s.rows {
-			if x := &s.rows[i]; x.call>>16 == n && s.profiles[x.profile].name != "" {
+			if x := &s.rows[i]; x.call>>16 == n && s.profiles[x.profile].name != "" && !replaced.hides(&s, x) {
 				d := s.describe(x)
 				return &d
 			}
@@ -153,6 +158,7 @@ func (r *Recorder) Request(id string) *order.RecordedRequest {
 
 // scan passes each call that matches the question to visit.
 func (w *search) scan(segments []segment, visit func(*profile, found)) {
+	w.replaced.collect(segments...)
 	for i := range segments { // what comes first in the answer is looked at first
 		if !w.q.Oldest {
 			i = len(segments) - 1 - i
@@ -179,7 +185,7 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 			i = len(s.rows) - 1 - i
 		}
 		x := &s.rows[i]
-		if !wanted[x.profile] || x.call == 0 || q.TraceID != "" && x.trace != w.trace {
+		if !wanted[x.profile] || x.call == 0 || q.TraceID != "" && x.trace != w.trace || w.replaced.hides(s, x) {
 			continue
 		}
 		p, end := s.profiles[x.profile], x.end()

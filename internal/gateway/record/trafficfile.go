@@ -173,11 +173,16 @@ func (r *Recorder) resume(s *segment) {
 		x := &s.rows[i]
 		p := s.profiles[x.profile]
 		name, kind, end := cmp.Or(p.name, p.req.Model), kindOf(x.outcome, len(p.corrections) > 0), x.end()
+		count := func(in *series) {
+			if in.add(name, kind, end); p.replacesEarlier() {
+				in.uncountServed(name, x.at)
+			}
+		}
 		if end >= recent {
-			t.fine.add(name, kind, end)
+			count(&t.fine)
 		}
 		if end >= t.until {
-			t.coarse.add(name, kind, end)
+			count(&t.coarse)
 		}
 	}
 }
