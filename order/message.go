@@ -72,6 +72,8 @@ type Beat struct {
 
 	Forgotten []string `json:"forgotten,omitempty"` // ids of corrections that it keeps in force and the control plane has lost
 
+	Escaped []string `json:"escaped,omitempty"` // ids of corrections that no longer apply to one of its models, because a restart changed the models
+
 	PinMismatches []PinMismatch `json:"pin_mismatches,omitempty"` // at most MaxPinMismatches
 	Failovers     []Failover    `json:"failovers,omitempty"`      // at most MaxFailovers
 }

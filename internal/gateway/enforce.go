@@ -101,6 +101,7 @@ func (e enforcer) NextChange(after time.Time) time.Time {
 func (e enforcer) Describe(b *order.Beat) {
 	g, k := e.g, e.g.catalog()
 	b.Version, b.Live, b.Notice = Version, int64(g.live.len()), g.notice()
+	b.Escaped = k.lastRun.listEscaped()
 	if rl := g.current.Load(); rl != nil {
 		b.Hits, b.Shadows = g.hits.Report(rl.policy)
 	}

@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/slicesx"
 )
 
 // A reload refuses a configuration that takes a model out of an active correction, but a gateway has to start with the
@@ -80,6 +81,15 @@ func (g *Gateway) describeEscapes() string {
 	}
 	r.stored, r.catalog, r.policy = next, k, rl.policy
 	return r.notice
+}
+
+// listEscaped returns the corrections that describeEscapes last found.
+func (r *lastRun) listEscaped() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	ids := slicesx.Map(r.stored.Escapes, func(e escape) string { return e.Correction })
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 func (k *catalog) listStoredModels() (all []storedModel) {

@@ -128,6 +128,10 @@ func TestRestart_ReportsAModelThatEscapedACorrection(t *testing.T) {
 		if notice := g.notice(); tc.want == "" && notice != "" || tc.want != "" && !strings.HasPrefix(notice, "correction "+id+" no longer applies to "+tc.want+",") {
 			t.Errorf("got %q, want a notice about %q", notice, tc.want)
 		}
+		var beat order.Beat
+		if (enforcer{g}).Describe(&beat); strings.Join(beat.Escaped, " ") != map[bool]string{true: id}[tc.want != ""] {
+			t.Errorf("the heartbeat lists %v as escaped", beat.Escaped)
+		}
 		if tc.want == "claude" {
 			p.lift(1, id)
 			p.await("the notice to end", func() bool { return g.notice() == "" })

@@ -19,6 +19,9 @@ type Gateway struct {
 
 	// Disproved is the capability that the gateway's last conformance check has found not to work. See Disprove.
 	Disproved order.Capability
+
+	// Escaped has the IDs of corrections that applied to one of the gateway's models until a restart changed its models.
+	Escaped []string
 }
 
 // Disprove returns the capability that a conformance check of this level removes, or "" if it removes none.
@@ -55,7 +58,7 @@ var essential = []order.Capability{order.CanRefuse, order.CanInspect, order.CanE
 
 // Limited reports whether some corrections would have a gap at the gateway. It does not allocate.
 func (g *Gateway) Limited() bool {
-	return g.Observes || g.Disproved != "" || order.Limited(g.Endpoints)
+	return g.Observes || g.Disproved != "" || len(g.Escaped) > 0 || order.Limited(g.Endpoints)
 }
 
 // WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
@@ -74,6 +77,9 @@ func (g *Gateway) WorkingEndpoints() []order.Endpoint {
 // FindGap returns what the gateway cannot enforce of a correction. A gateway that serves no model in the scope has
 // no gap, unless it observes, because it then passes on requests for models that it does not know.
 func (g *Gateway) FindGap(c *correction.Correction) Gap {
+	if !g.Observes && slices.Contains(g.Escaped, c.ID) {
+		return g.newGap(ListNeeds(c), "no longer applies the correction to one of its models, because a restart changed the model's name or same_as setting")
+	}
 	if !g.Limited() || !g.Serves(c) {
 		return Gap{}
 	}

@@ -81,6 +81,7 @@ type Point struct {
 	Unrecorded  bool                      // it was refused, since the ledger does not have its credential
 	Returned    time.Time                 // see ListReturned
 	Forgotten   []string                  // corrections that it enforces and this ledger does not have
+	escaped     []string                  // reported: corrections that no longer apply to one of its models
 	Lists       map[string]order.ListHeld // reported
 	Detectors   []string                  // reported
 	Versions    map[string][]string       // reported, by model
@@ -202,6 +203,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.Lease = now.Add(c.Cfg.Lease + LeaseSlack)
 	p.boot, p.Live, p.selfStale, p.emergencies, p.Seen = b.Boot, b.Live, b.Stale, b.Emergencies, now
 	p.Forgotten, p.Probing = b.Forgotten, b.Probing
+	p.escaped = b.Escaped[:min(len(b.Escaped), maxPointLists)]
 	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
 	if p.noteFailovers(&b); b.Knows != nil && b.Knows.Failover {
