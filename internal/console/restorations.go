@@ -49,9 +49,13 @@ func (d *restorationData) Progress() float64 {
 // Requests returns the requests that count toward the open stage.
 func (d *restorationData) Requests() int64 { return d.Counts.Served + d.Counts.Errors }
 
-// Starved reports whether the open stage will, at its current rate, get fewer requests than it needs.
+// Starved reports whether the open stage will, at its current rate, get fewer requests than it needs. There is no rate
+// yet in a stage that has just opened, or whose counts have just started over after a failover.
 func (d *restorationData) Starved() bool {
-	return d.Unproven() && d.Counts != nil && 100*float64(d.Requests()) < max(1, d.Progress())*float64(d.Coming().Needs())
+	if !d.Unproven() || d.Counts == nil || d.Progress() < 50 && d.Counts.WatchedMS < time.Minute.Milliseconds() {
+		return false
+	}
+	return 100*float64(d.Requests()) < max(1, d.Progress())*float64(d.Coming().Needs())
 }
 
 // GateLabel returns the words that the form has for a condition, or "" if it has none.

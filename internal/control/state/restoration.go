@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
@@ -16,13 +17,18 @@ var restorationEvents = func() (out []declared) {
 				if !b.Alarms() && !b.Settles {
 					return nil
 				}
-				bare := *b
-				bare.Reason, bare.Whom = "", "its callers"
-				return []Alert{{Event: AlertRestoration, Text: bare.Says(), Detail: b.Reason, Key: b.ID, Over: b.Settles, Alarm: b.Alarms()}}
+				return []Alert{makeRestorationAlert(b)}
 			}})
 	}
 	return out
 }()
+
+// makeRestorationAlert leaves the reason and the callers out of the text, because not every recipient may read them.
+func makeRestorationAlert(b *recovery.Event) Alert {
+	bare := *b
+	bare.Reason, bare.Whom = b.DescribePause(), "its callers"
+	return Alert{Event: AlertRestoration, Text: words.Capital(bare.Says()), Detail: b.Reason, Key: b.ID, Over: b.Settles, Alarm: b.Alarms()}
+}
 
 // foldRestoration puts a restoration's clauses into its corrections. It gives none to one that another command has set back.
 func foldRestoration(s *State, e ledger.Entry, b *recovery.Event, o *order.Order) (func(), error) {

@@ -82,6 +82,21 @@ func (e *Event) Alarms() bool {
 	return e.Type == TypeBreached || e.Type == TypeClosed || (e.Type == TypePaused || e.Type == TypeTightened) && e.Cause != ByOperator
 }
 
+// DescribePause says why Andon paused a restoration, and whether an operator must act. Unlike Reason, the text has no
+// details of the incident, so it can go into an alert. It is empty for other entries.
+func (e *Event) DescribePause() string {
+	if e.Type != TypePaused {
+		return ""
+	}
+	return map[string]string{
+		NoData:        "a gateway or a classifier is not reporting, and the restoration waits for it",
+		Inconclusive:  "the stage has too little data to pass, and the restoration waits for more",
+		ByUnmet:       "an eval or a criterion is not met, and the restoration waits until it is",
+		Failing:       "the stage does not pass its gates, so an operator must resume or abort the restoration",
+		CountsMissing: "a gateway may have lost its request counts, so an operator must resume the restoration",
+	}[e.Cause]
+}
+
 // Incidents returns those that the body names.
 func (e *Event) Incidents() []string {
 	if e.Incident == "" {

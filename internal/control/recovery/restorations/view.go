@@ -264,6 +264,8 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 		n.Says, n.Command = "the restoration is blocked until its evals pass and its criteria for lifting are met, or an operator overrides them", overrideCommand(r)
 	case r.Cause == recovery.Inconclusive:
 		n.Says, n.Command = then+" when the missing data arrives, or when an operator advances the restoration", "andon restorations advance "+r.ID
+	case r.State == recovery.Paused && r.Cause == recovery.NoData:
+		n.Says = "the restoration continues when the missing data arrives, so reconnect any gateway that is offline, or delete it if it is permanently gone"
 	case !r.Open:
 		n.Says = then + " as soon as nothing blocks the restoration"
 	case found.Soaked < time.Duration(r.Stage().Soak):
