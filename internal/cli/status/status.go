@@ -111,6 +111,9 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 	switch synced := slicesx.Count(o.Points, func(p api.Point) bool { return p.State == "synced" }); {
 	case len(o.Points) == 0:
 		fmt.Fprintln(cw, "No gateway is connected.")
+	case synced < len(o.Points) && synced+slicesx.Count(o.Points, isReconnecting) == len(o.Points):
+		fmt.Fprintf(cw, "The control plane has just started or taken over, and is waiting for %d of %d gateways to report. Gateways keep their last policy meanwhile.\n",
+			len(o.Points)-synced, len(o.Points))
 	case synced < len(o.Points):
 		fmt.Fprintf(cw, "The latest policy is NOT enforced on %d of %d gateways.\n", len(o.Points)-synced, len(o.Points))
 	case synced == 1:
@@ -122,6 +125,10 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 		fmt.Fprintf(cw, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
 	}
 }
+
+// isReconnecting reports whether a gateway has not reported to this control plane yet, but may still have a lease from
+// the previous one. What it enforces is then unknown.
+func isReconnecting(p api.Point) bool { return p.State == "sent" && p.LastSeen.IsZero() }
 
 // hasProblem reports whether the table of gateways says something about this one that an operator should see.
 func hasProblem(p api.Point) bool {
@@ -156,8 +163,12 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 		if term.Older(p) { // builds from source all have the same version
 			version += " (older)"
 		}
+		received := strconv.FormatUint(p.Revision, 10)
+		if p.LastSeen.IsZero() && p.Revision == 0 { // It has not reported to this control plane.
+			received = "-"
+		}
 		rows = append(rows, []string{
-			p.Name, p.State, strconv.FormatUint(desired, 10), strconv.FormatUint(p.Revision, 10),
+			p.Name, p.State, strconv.FormatUint(desired, 10), received,
 			term.Until(p.Lease, now), strconv.FormatInt(p.Live, 10), p.Credential, version, c.Cut(note, 200),
 		})
 	}
