@@ -10,9 +10,11 @@ import (
 	"net/http/httptrace"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"andon/api"
 	"andon/internal/lib/timex"
 )
 
@@ -49,14 +51,26 @@ func (rt *Router) forward(site Site, w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if unsure {
-		Fail(w, "leader_lost", "The leading control plane stopped responding, so your request may or may not have been applied. Check its result before you send it again.")
+		failForwarding(w, r, "leader_lost", "The leading control plane stopped responding, so your request may or may not have been applied. Check its result before you send it again.")
 		return
 	}
 	cause := "a leader. Try again, and check the server logs if the error persists."
 	if rt.databaseDown.Load() { // No caller can be authenticated now, so the details stay in the log.
 		cause = "its database. Its server log has the details."
 	}
-	Fail(w, "no_leader", "Nothing has changed, because this control plane cannot reach "+cause+" To stop a model meanwhile, use an emergency order (andon emergency --help).")
+	failForwarding(w, r, "no_leader", "Nothing has changed, because this control plane cannot reach "+cause+" To stop a model meanwhile, use an emergency order (andon emergency --help).")
+}
+
+// failForwarding answers a request that no leader has served. Only the leader can render the console, so a browser gets
+// the error as plain text.
+func failForwarding(w http.ResponseWriter, r *http.Request, code, detail string) {
+	if !strings.HasPrefix(r.Header.Get("Accept"), "text/html") {
+		Fail(w, code, detail)
+		return
+	}
+	p := api.NewProblem(code, detail)
+	w.Header().Set("Cache-Control", "no-store")
+	http.Error(w, p.Title+".\n\n"+detail, p.Status)
 }
 
 // isIdempotent reports whether the leader recognizes a repetition of a command. Other routes ignore the header.

@@ -73,6 +73,9 @@ func TestForward_HoldsUntilThereIsALeader(t *testing.T) {
 	standby.Follow("")
 	standby.hold = time.Millisecond
 	expect(t, send(standby, httptest.NewRequest("POST", "/", nil)), "no_leader")
+	browser := httptest.NewRequest("GET", "/", nil)
+	browser.Header.Set("Accept", "text/html,application/xhtml+xml,*/*;q=0.8")
+	expect(t, send(standby, browser), "No control plane is the leader.\n\nNothing has changed")
 }
 
 func TestForward_LeavesAFrozenLeader(t *testing.T) {
