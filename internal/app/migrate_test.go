@@ -56,6 +56,10 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	m.runLocally(1, "is in use", "ledger", "migrate", "--to", database)
 	m.stop()
 	m.runLocally(2, "URL of a PostgreSQL", "ledger", "migrate", "--to", "mysql://db/andon")
+	storeKey := m.cfg.Control.StoreKey
+	m.cfg.Control.StoreKey = ""
+	m.runLocally(1, "Export ANDON_STORE_KEY", "ledger", "migrate", "--to", database)
+	m.cfg.Control.StoreKey = storeKey
 	m.runLocally(0, "root hash is unchanged", "ledger", "migrate", "--to", database)
 	m.expectRefusedStart("stored in PostgreSQL")
 	empty := pgtest.URL(t)

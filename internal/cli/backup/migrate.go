@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 
@@ -35,7 +36,10 @@ interrupted, run it again. To return to SQLite, create a backup and restore it.`
 			if conf.Control.Store = cmp.Or(to, conf.Control.Store); !conf.Control.UsesPostgres() {
 				return term.Usagef("andon ledger migrate --to postgres://USER@HOST/DATABASE", "--to must be the URL of a PostgreSQL database.")
 			}
-			conf.Control.StoreKey = cmp.Or(conf.Control.StoreKey, c.Getenv("ANDON_STORE_KEY"))
+			if conf.Control.StoreKey = cmp.Or(conf.Control.StoreKey, c.Getenv("ANDON_STORE_KEY")); conf.Control.StoreKey == "" {
+				return errors.New("control.store_key is not set. Export ANDON_STORE_KEY with the key that your control planes will use, " +
+					"or name their configuration file with --config. If you have no key yet, create one: openssl rand -hex 32")
+			}
 			moved, err := migrateFolder(cmd.Context(), conf)
 			if err != nil {
 				return c.owned(err)
