@@ -48,8 +48,9 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 	id := runHeld("docker volume rm production")
 	alerts.gets(in, `"hold":"`+id+`","count":1`)
 	alerts.gets(in, "/holds?hold="+id)
-	operator.opens("/holds?hold="+id).reads("Tool call “shell”", "production").presses("Reject")
+	operator.opens("/holds?hold="+id).reads("Tool call “shell”", "production").presses("Reject").reads("You rejected the request")
 	expect(403)
+	alerts.gets(in, `"key":"hold:`+id+`","over":true`)
 	operator.opens("/holds?hold=" + id).reads("no longer held")
 
 	runHeld("docker volume rm" + strings.Repeat(" scratch", 600) + " last-volume")

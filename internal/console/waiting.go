@@ -14,6 +14,9 @@ import (
 // holdsShown is how many held requests the page lists.
 const holdsShown = 20
 
+// holdDecisions maps the values of the two buttons to what they did.
+var holdDecisions = map[string]string{"release": "allowed", "reject": "rejected"}
+
 // holdsData are the requests that wait for a decision.
 type holdsData struct {
 	api.HoldList
@@ -21,8 +24,9 @@ type holdsData struct {
 	Form  incidentForm // Act is the ID of the held request
 	Ask   *whomToAsk
 
-	Single bool // the page shows only the request that its address names
-	Ended  bool // that request is no longer held
+	Single  bool   // the page shows only the request that its address names
+	Ended   bool   // that request is no longer held
+	Decided string // "allowed" or "rejected", after the reader's decision
 }
 
 // IsClipped reports whether a tool call's excerpt lacks a part of its arguments.
@@ -37,10 +41,14 @@ func showHolds(v *visit, form incidentForm) error {
 	}
 	d := &holdsData{HoldList: list, Total: len(list.Holds), Form: form}
 	id := v.r.URL.Query().Get("hold")
-	if i := slices.IndexFunc(d.Holds, func(h order.Hold) bool { return h.ID == id }); i >= 0 {
+	d.Decided = holdDecisions[v.r.URL.Query().Get("decided")]
+	switch i := slices.IndexFunc(d.Holds, func(h order.Hold) bool { return h.ID == id }); {
+	case d.Decided != "" || id != "" && i < 0: // A second tap must not hit the buttons of another request.
+		d.Holds, d.Ended = nil, d.Decided == ""
+	case i >= 0:
 		d.Holds, d.Single = d.Holds[i:i+1], true
-	} else {
-		d.Holds, d.Ended = d.Holds[:min(d.Total, holdsShown)], id != ""
+	default:
+		d.Holds = d.Holds[:min(d.Total, holdsShown)]
 	}
 	if me, err := get[*api.Operator](v, "/whoami"); err == nil && d.Total > 0 && !(&page{Me: me}).Acts() {
 		d.Ask = whoMay(v, []string{"responder", "commander"})
@@ -51,7 +59,7 @@ func showHolds(v *visit, form incidentForm) error {
 // postHold lets a held request through, or refuses it.
 func postHold(v *visit) error {
 	do := v.r.PostFormValue("do")
-	if do != "release" && do != "reject" {
+	if holdDecisions[do] == "" {
 		return showHolds(v, incidentForm{v.r.PathValue("id"), v.r.PostForm, "Choose whether to allow or reject the request."})
 	}
 	_, err := post[any](v, "/holds/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, api.Lift{Reason: cmp.Or(strings.TrimSpace(v.r.PostFormValue("reason")), "no reason given")}) // the caller waits
@@ -60,7 +68,7 @@ func postHold(v *visit) error {
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/holds")
+	return v.goTo("/holds?decided=" + do)
 }
 
 // reviewsShown is how many open reviews the page lists.

@@ -23,6 +23,11 @@ var holdAlerted = Event[entry.HoldAlertBody]{Type: entry.TypeHoldAlert, Fold: fo
 		return []Alert{{Event: AlertHold, Text: makeSentence(describeHoldAlert(b)), Correction: b.Correction, Key: b.ID, Count: b.Count}}
 	}}
 
+// endHoldAlert lets a pager close the alert about a request once an operator has decided on it.
+func endHoldAlert(_ *State, _ ledger.Entry, b entry.HoldBody) []Alert {
+	return []Alert{{Event: AlertHold, Over: true, Text: "An operator has decided on a request that filter " + b.Correction + " held.", Correction: b.Correction, Key: b.ID}}
+}
+
 func describeHoldAlert(b entry.HoldAlertBody) string {
 	return "filter " + b.Correction + " is holding " + words.Plural(int64(b.Count), "request") + " for an operator to allow or reject"
 }
