@@ -158,6 +158,12 @@ func proposedScope(scopes []incident.Subject) incident.Subject {
 	return all
 }
 
+// IsAboutCallers reports whether the case or incident names API keys or users.
+func (d *newCorrectionPage) IsAboutCallers() bool {
+	s := proposedScope(d.subjects)
+	return len(s.Keys)+len(s.Users) > 0
+}
+
 func convertSubject(s incident.Subject) correction.Scope {
 	return correction.Scope{Models: s.Models, Orgs: s.Orgs, Users: s.Users, Keys: s.Keys}
 }

@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // hitsShown is how many things a search shows.
@@ -43,11 +44,17 @@ var ids = []struct {
 	{regexp.MustCompile(`^dr-[0-9]+$`), "drill", "/drills/"},
 }
 
-var requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9a-z]+$`)
+var (
+	requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9a-z]+$`)
+	apiKeyID  = regexp.MustCompile(`^k-[0-9]+$`)
+)
 
 // find goes to nothing by itself, and acts on nothing: it lists pages. The first is the best.
 func (v *visit) find() error {
 	text := strings.TrimSpace(v.r.URL.Query().Get("q"))
+	if plain := v.replaceSecrets(text); plain != text {
+		return v.goTo("/find?q=" + url.QueryEscape(plain))
+	}
 	d := &findData{Words: text}
 	o, err := v.counts()
 	if err != nil {
@@ -119,6 +126,9 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 		return nil, err
 	}
 	for _, k := range keys.Keys {
+		if k.ID == text {
+			out = append(out, hit{"API key " + k.ID, words.Join(", ", short(k.Org), short(findApplication(k))), "/requests?since=24h&who=" + k.ID})
+		}
 		for _, x := range []struct{ kind, name, says string }{{"key", k.ID, "API key of " + k.Org}, {"org", k.Org, "organization"}, {"user", k.User, "user of " + k.Org}} {
 			if x.name != "" && (matches(x.name) || x.kind == "user" && strings.Contains(correction.FoldUser(x.name), correction.FoldUser(text))) {
 				out = append(out, hit{"Restrict " + x.name + "…", x.says, "/corrections/new?" + url.Values{x.kind: {x.name}}.Encode()})

@@ -117,6 +117,7 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 		add(link(words.Restore), contained && corrected && !restricts, d.CanRestore(), closed || exercise || contained && !corrected)
 	}
 	add(newStatusStep(d.ID, incident.StatusResolved), resolved, contained && d.Again == "" && d.restoration == nil && (!restricts || d.hasLifted()), closed)
+	add(link(words.CloseIncident), false, true, !resolved || closed)
 	add(link(words.ShowPostmortem), d.ReviewCompletedBy != "", resolved, closed)
 	return steps
 }

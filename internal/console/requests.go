@@ -98,7 +98,11 @@ type requestsData struct {
 
 	Open    *requestDetail
 	Callers requestCallers
+	APIKey  *api.Key // the key that the filter names, if Andon has issued it
 }
+
+// Application returns the application that APIKey belongs to, or "".
+func (d *requestsData) Application() string { return findApplication(*d.APIKey) }
 
 // listEvery returns after how many seconds an open page reads the list again. Each list is a question
 // to every gateway, so a large fleet is asked less often.
@@ -117,6 +121,12 @@ func (v *visit) requests() error {
 	value := func(name string) string { return strings.TrimSpace(q.Get(name)) }
 	d := &requestsData{requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
 		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), After: value("after"), Chart: value("chart")}}
+	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
+		return v.goTo(d.link("who", plain))
+	}
+	if apiKeyID.MatchString(d.Who) {
+		d.APIKey, _ = get[*api.Key](v, "/keys/"+d.Who) // A proxy can name keys that Andon has not issued.
+	}
 	o, err := v.briefCounts()
 	if err != nil {
 		return err

@@ -137,6 +137,7 @@ func routes() map[string]func(*visit) error {
 		"GET /settings":                        withoutResult((*visit).showAPIKeys),
 		"GET /settings/keys":                   withoutResult((*visit).showAPIKeys),
 		"POST /settings/keys":                  (*visit).createAPIKey,
+		"GET /settings/keys/{id}/revoke":       (*visit).showKeyRevocation,
 		"POST /settings/keys/{id}/revoke":      (*visit).revokeAPIKey,
 		"GET /settings/organizations":          (*visit).showOrganizations,
 		"GET /settings/operators":              withoutResult((*visit).showOperators),

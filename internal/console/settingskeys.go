@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/order"
 )
 
 // appAttribute begins the attribute that names an API key's application.
@@ -21,11 +22,14 @@ type apiKeysData struct {
 	Usage       settingsUsage
 	Corrections callerCorrections
 	Ask         *whomToAsk
-	Known       int // how many keys exist; see createKeyOnce
+	Known       int  // how many keys exist; see createKeyOnce
+	Revoking    bool // the page only asks whether to revoke one key
 }
 
 // Application returns the application that a key belongs to, or "".
-func (*apiKeysData) Application(key api.Key) string {
+func (*apiKeysData) Application(key api.Key) string { return findApplication(key) }
+
+func findApplication(key api.Key) string {
 	for _, attribute := range key.Attributes {
 		if name, ok := strings.CutPrefix(attribute, appAttribute); ok {
 			return name
@@ -39,15 +43,18 @@ func (v *visit) showAPIKeys(result settingsResult) error {
 	if err != nil {
 		return err
 	}
+	revoking := result.Is(v.r.PathValue("id"))
 	var current, revoked []api.Key
 	for _, key := range slices.Backward(list.Keys) {
-		if key.RevokedAt.IsZero() {
+		switch {
+		case revoking && key.ID != result.Act:
+		case key.RevokedAt.IsZero():
 			current = append(current, key)
-		} else {
+		default:
 			revoked = append(revoked, key)
 		}
 	}
-	d := &apiKeysData{settingsResult: result, Known: len(list.Keys), Usage: v.readSettingsUsage("key", 24*time.Hour), Ask: v.whoMayInstead("administrator")}
+	d := &apiKeysData{settingsResult: result, Known: len(list.Keys), Revoking: revoking, Usage: v.readSettingsUsage("key", 24*time.Hour), Ask: v.whoMayInstead("administrator")}
 	d.searchedRows = searchRows(v, "/settings/keys", "Key ID, organization or application", append(current, revoked...), func(key api.Key) string {
 		return key.ID + " " + key.Org + " " + d.Application(key)
 	})
@@ -109,12 +116,37 @@ func hasSameValues(key api.Key, wanted api.NewKey) bool {
 }
 
 func (v *visit) revokeAPIKey() error {
-	var key api.Key
 	id := v.r.PathValue("id")
-	if err := v.deleteWithReason("/keys/"+url.PathEscape(id), &key); err != nil {
+	if err := v.deleteWithReason("/keys/"+url.PathEscape(id), new(api.Key)); err != nil {
 		return v.rejectSettingsForm(id, err, v.showAPIKeys)
 	}
-	return v.showAPIKeys(v.reportKeyChange(&key, "revoked"))
+	return v.goTo(v.r.URL.RequestURI())
+}
+
+// showKeyRevocation asks whether to revoke an API key, or shows where its revocation is enforced.
+func (v *visit) showKeyRevocation() error {
+	key, err := get[api.Key](v, "/keys/"+url.PathEscape(v.r.PathValue("id")))
+	if err != nil {
+		return err
+	}
+	if key.RevokedAt.IsZero() {
+		return v.showAPIKeys(settingsResult{incidentForm: incidentForm{Act: key.ID}})
+	}
+	result := v.reportKeyChange(&key, "revoked")
+	if e := key.Effect; e != nil && e.Desired > 0 && e.Enforcing == e.Desired {
+		result.Done += " It is refused on " + strconv.Itoa(e.Enforcing) + " of " + strconv.Itoa(e.Desired) + " gateways."
+	}
+	return v.showAPIKeys(result)
+}
+
+// replaceSecrets replaces each pasted secret with the ID of its API key, or masks it if no key is found.
+func (v *visit) replaceSecrets(text string) string {
+	return order.ReplaceSecrets(text, func(secret string) string {
+		if key, err := get[api.Key](v, "/keys/"+url.PathEscape(secret)); err == nil {
+			return key.ID
+		}
+		return order.HiddenSecret
+	})
 }
 
 // reportKeyChange waits about a second for gateways to apply a change to an API key, and warns if some have not.

@@ -112,6 +112,7 @@ var Pages = []Page{
 	{"setup", "/setup"},
 	{"invitation", "/invitation"},
 	{"settings-keys", "/settings/keys"},
+	{"settings-key-revoke", "/settings/keys/k-1/revoke"},
 	{"settings-organizations", "/settings/organizations"},
 	{"settings-operators", "/settings/operators?edit=op-1"},
 	{"settings-password", "/settings/password"},
