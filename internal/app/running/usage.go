@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"runtime"
+	"runtime/metrics"
 	"runtime/pprof"
 
 	"github.com/go-json-experiment/json"
@@ -19,9 +20,9 @@ type Usage struct {
 
 func usage(w http.ResponseWriter, _ *http.Request) {
 	runtime.GC()
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	json.MarshalWrite(w, Usage{m.HeapAlloc, runtime.NumGoroutine()})
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}} // without what has been allocated since
+	metrics.Read(live)
+	json.MarshalWrite(w, Usage{live[0].Value.Uint64(), runtime.NumGoroutine()})
 }
 
 // profile writes a profile of the runtime. It has stacks and sizes, and no values.

@@ -78,7 +78,7 @@ func (f *fleet) holdToolCall(ctx context.Context, round int) error {
 
 // blockPrompt blocks a prompt by the ID of a request that had it, and lifts the filter again.
 func (f *fleet) blockPrompt(ctx context.Context, round int) error {
-	c := f.inTurn(round, makeText(round, 60))
+	c := call{gateway: f.gateways[round%len(f.gateways)], user: "repeater", text: makeText(round, 60)}
 	var filter api.Correction
 	var refused error
 	err := until(ctx, func() (bool, error) { // A busy gateway does not fingerprint every prompt.
@@ -87,8 +87,8 @@ func (f *fleet) blockPrompt(ctx context.Context, round int) error {
 			return false, err
 		}
 		resp.Body.Close()
-		filter, refused = f.correct(ctx, fmt.Sprintf(`"kind":"capability","params":{"filter":{"like":%q,"direction":"input","action":"block"}},"scope":{"orgs":["acme"]}`,
-			resp.Header.Get("Andon-Request-Id")))
+		filter, refused = f.correct(ctx, fmt.Sprintf(`"kind":"capability","params":{"filter":{"like":%q,"direction":"input","action":"block"}},"scope":{"users":[%q]}`,
+			resp.Header.Get("Andon-Request-Id"), c.user))
 		return refused == nil, nil
 	})
 	if err != nil {

@@ -16,8 +16,8 @@ const (
 // cloudModels are the models on the clouds' APIs, which have the same names.
 var cloudModels = []string{"bedrock", "vertex"}
 
-// configuration keeps the default limits, but for the size of the record of calls. That also bounds traits and
-// fingerprints, and is small enough for all three to fill during the warm-up.
+// configuration keeps the default limits, but for the size of the record of calls in memory and on disk. That also
+// bounds traits and fingerprints, and is small enough for all three to fill during the warm-up.
 const configuration = `control:
   listen: 127.0.0.1:0
   bus_listen: 127.0.0.1:0
@@ -36,7 +36,7 @@ const configuration = `control:
 gateway:
   listen: 127.0.0.1:0
   admin: 127.0.0.1:0
-  record: {requests: 8192}
+  record: {requests: 8192, disk: 2MiB}
   access_log: /dev/null
   tracing: {endpoint: NEIGHBORS}
   upstreams:
