@@ -7,7 +7,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -17,30 +16,17 @@ import (
 
 // VerifyStore is Verify for a Store that does not change meanwhile, such as a snapshot of a database.
 // It works on a private copy in the folder for temporary files.
-func VerifyStore(ctx context.Context, s Store, v note.Verifier, o VerifyOptions) (r Report, err error) {
-	err = useCopy(ctx, s, func(path string) error {
-		r, err = Verify(ctx, path, v, o)
-		return err
-	})
-	return r, err
-}
-
-// ExportStore is Export for a Store, in the way of VerifyStore.
-func ExportStore(ctx context.Context, s Store, w io.Writer, o ExportOptions) error {
-	return useCopy(ctx, s, func(path string) error { return Export(ctx, path, w, o) })
-}
-
-func useCopy(ctx context.Context, s Store, use func(path string) error) error {
+func VerifyStore(ctx context.Context, s Store, v note.Verifier, o VerifyOptions) (Report, error) {
 	dir, err := os.MkdirTemp("", "andon-ledger-")
 	if err != nil {
-		return fmt.Errorf("cannot make a temporary copy of the audit log; set TMPDIR to a writable folder: %w", err)
+		return Report{}, fmt.Errorf("cannot make a temporary copy of the audit log; set TMPDIR to a writable folder: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	path := filepath.Join(dir, "ledger.db")
 	if err := CopyStore(ctx, s, path); err != nil {
-		return err
+		return Report{}, err
 	}
-	return use(path)
+	return Verify(ctx, path, v, o)
 }
 
 // CopyStore writes the ledger in s, which must not change meanwhile, into a new SQLite file. Damage is copied

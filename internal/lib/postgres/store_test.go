@@ -150,7 +150,9 @@ func TestLedger_IsCopiedImportedAndVerified(t *testing.T) {
 		t.Fatalf("the imported ledger verifies as %+v, %v", r, err)
 	}
 	var export bytes.Buffer
-	expect(t, ledger.ExportStore(ctx, to.Ledger(), &export, ledger.ExportOptions{Personal: true}), nil)
+	copied := filepath.Join(t.TempDir(), "ledger.db")
+	expect(t, ledger.CopyStore(ctx, to.Ledger(), copied), nil)
+	expect(t, ledger.Export(ctx, copied, &export, ledger.ExportOptions{Personal: true}), nil)
 	must(ledger.VerifyExport(ctx, &export, key, ledger.VerifyOptions{}))
 	for _, c := range []struct {
 		change string

@@ -39,11 +39,8 @@ func (c *Service) outcome(p *state.PendingAct, v *api.PendingAct) {
 	v.Effect = &e
 }
 
-// States of a request for approval.
-const (
-	ActLapsed = "lapsed"
-	actFailed = "failed"
-)
+// ActLapsed is the state of an approval request that has lapsed.
+const ActLapsed = "lapsed"
 
 // agreed returns the required approvals of a request with those given that count now, from
 // operators who still have the role.

@@ -148,7 +148,7 @@ func newCheck(t *testing.T, f flaws) (Check, *mockGateway) {
 		t.Fatal(err)
 	}
 	t.Cleanup(provider.Close)
-	g := &mockGateway{flaws: f, provider: "http://" + provider.Addr(), stopped: make(chan struct{}), lifetime: t.Context()}
+	g := &mockGateway{flaws: f, provider: "http://" + provider.listener.Addr().String(), stopped: make(chan struct{}), lifetime: t.Context()}
 	server := httptest.NewServer(g)
 	t.Cleanup(server.Close)
 	return Check{URL: server.URL + "/v1/", APIKey: testKey, Provider: provider, Within: 30 * time.Second, Patience: 30 * time.Second,

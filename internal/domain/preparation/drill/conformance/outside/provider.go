@@ -60,9 +60,6 @@ func Listen(address string) (*Provider, error) {
 	return p, nil
 }
 
-// Addr returns the provider's address as host:port.
-func (p *Provider) Addr() string { return p.listener.Addr().String() }
-
 // Close closes the listener and all connections.
 func (p *Provider) Close() {
 	p.server.Close()
