@@ -1,8 +1,6 @@
 package console
 
 import (
-	"strings"
-
 	"andon/correction"
 )
 
@@ -13,7 +11,7 @@ var instructAction = correctionAction{Name: "instruct", Label: "Change system pr
 }}
 
 func (f *correctionForm) readInstruction() *correction.Instruction {
-	readText := func(name string) string { return strings.ReplaceAll(f.read(name), "\r\n", "\n") } // Browsers send CRLF.
+	readText := func(name string) string { return normalizeTextArea(f.read(name)) }
 	text, old := readText("instruction"), readText("replaced")
 	f.require(text+old != "", "Enter the text")
 	if old == "" {

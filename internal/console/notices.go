@@ -100,14 +100,14 @@ func (v *visit) newNotice() error {
 	return v.show("notice-new", "incidents", "New notice", &newNoticeData{roleLookup: roleLookup{v}, Form: url.Values{"about": {v.r.URL.Query().Get("incident")}}})
 }
 
-// normalizeMessage undoes what a browser does to the line breaks of a text area.
-func normalizeMessage(text string) string {
+// normalizeTextArea undoes what a browser does to the line breaks of a text area.
+func normalizeTextArea(text string) string {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
 }
 
 // parseNotice reads the fields that a new notice and an edited draft share.
 func parseNotice(value func(string) string) (b api.NewNotice, err error) {
-	b.Subject, b.Text = strings.TrimSpace(value("subject")), normalizeMessage(value("text"))
+	b.Subject, b.Text = strings.TrimSpace(value("subject")), normalizeTextArea(value("text"))
 	if next := value("next"); next != "" {
 		if b.NextUpdateIn, err = correction.ParseDuration(next); err != nil {
 			return b, problem("invalid_field", "Choose the time of the next update from the list.")
@@ -205,7 +205,7 @@ func (v *visit) sendDraft(at string) (api.Notice, error) {
 	if err != nil {
 		return draft, err
 	}
-	unchanged := b.Subject == strings.TrimSpace(draft.DraftSubject) && b.Text == normalizeMessage(draft.DraftText) && b.NextUpdateIn == 0
+	unchanged := b.Subject == strings.TrimSpace(draft.DraftSubject) && b.Text == normalizeTextArea(draft.DraftText) && b.NextUpdateIn == 0
 	if unchanged || !v.r.PostForm.Has("text") {
 		return post[api.Notice](v, at+"/release", nil)
 	}

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 
 	"andon/api"
 	"andon/api/client"
@@ -82,7 +81,7 @@ func (v *visit) sendBundle() error {
 		return v.showBundleForm(v.r.PostForm, "Nothing was sent. Enter the time until the bundle expires, such as 30d.")
 	}
 	bundle, err := post[api.PeerBundle](v, "/peers/bundles", api.NewPeerBundle{To: v.trimmedField("to"), Incident: v.trimmedField("incident"),
-		Title: v.trimmedField("title"), Text: strings.ReplaceAll(v.trimmedField("text"), "\r\n", "\n"), Indicators: v.splitField("indicators", "\n"),
+		Title: v.trimmedField("title"), Text: normalizeTextArea(v.trimmedField("text")), Indicators: v.splitField("indicators", "\n"),
 		Advise: v.trimmedField("advise"), TLP: v.trimmedField("tlp"), For: lifetime})
 	if p, refused := errors.AsType[*client.Problem](err); refused && p.Status != http.StatusUnauthorized {
 		return v.showBundleForm(v.r.PostForm, "Nothing was sent. "+explained(p))

@@ -167,10 +167,6 @@ func (v *visit) savePostmortemSection() error {
 	return d.saveFindings(v, form)
 }
 
-func normalizeAnswer(text string) string {
-	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
-}
-
 // saveFindings saves the findings that the form has changed.
 func (d *postmortemData) saveFindings(v *visit, form url.Values) (err error) {
 	if !form.Has("went_well") { // the findings are final, or the reader's role cannot edit them
@@ -179,7 +175,7 @@ func (d *postmortemData) saveFindings(v *visit, form url.Values) (err error) {
 	saved := d.savedValues()
 	changed := func(name string) []string {
 		clean := func(all []string) []string {
-			return slicesx.AppendUnique([]string{""}, slicesx.Map(all, normalizeAnswer)...)[1:]
+			return slicesx.AppendUnique([]string{""}, slicesx.Map(all, normalizeTextArea)...)[1:]
 		}
 		answers := clean(form[name])
 		if slices.Equal(slicesx.Union(answers), slicesx.Union(clean(saved[name]))) {
@@ -203,9 +199,9 @@ func (d *postmortemData) saveFindings(v *visit, form url.Values) (err error) {
 
 // saveDisclosure saves the disclosure decision if the form has changed it.
 func (d *postmortemData) saveDisclosure(v *visit, form url.Values) (err error) {
-	saved, value := d.savedValues(), func(name string) string { return normalizeAnswer(form.Get(name)) }
+	saved, value := d.savedValues(), func(name string) string { return normalizeTextArea(form.Get(name)) }
 	fields := append(afteraction.Hazards.Names(), "disclosure", "reason", "text", "until")
-	if !form.Has("disclosure") || !slices.ContainsFunc(fields, func(name string) bool { return value(name) != normalizeAnswer(saved.Get(name)) }) {
+	if !form.Has("disclosure") || !slices.ContainsFunc(fields, func(name string) bool { return value(name) != normalizeTextArea(saved.Get(name)) }) {
 		return nil
 	}
 	x := api.DisclosureDecision{Decision: value("disclosure"), Reason: value("reason"), Text: value("text"), Hazards: map[string]bool{}}

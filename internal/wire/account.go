@@ -42,7 +42,7 @@ func ReadAccount(rt Route, body []byte, e *Envelope) error {
 	defer s.Free()
 	if len(body) == 0 {
 		if rt.Named {
-			return missingModel()
+			return MissingModel()
 		}
 		return nil
 	}
@@ -64,7 +64,7 @@ func ReadAccount(rt Route, body []byte, e *Envelope) error {
 		return &Problem{Status: 400, Code: "unexpected_body", Title: "Invalid request body", Detail: "This endpoint does not accept a request body. Send the request without one."}
 	}
 	if rt.Named && !r.model {
-		return missingModel()
+		return MissingModel()
 	}
 	if rt.HasParts() {
 		s.Reset(body)
@@ -74,11 +74,6 @@ func ReadAccount(rt Route, body []byte, e *Envelope) error {
 		e.Deploy(rt)
 	}
 	return nil
-}
-
-func missingModel() error {
-	return &Problem{Status: 400, Code: scan.CodeMissing, Title: "Invalid request body", Param: "model",
-		Detail: `The "model" field is missing. Set it to the name of a model.`}
 }
 
 // deep reports whether a body may name models at any depth.

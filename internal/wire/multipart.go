@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // IsForm reports whether a content type is multipart/form-data. The result for a malformed one
@@ -45,7 +46,7 @@ func ReadForm(rt Route, contentType string, body []byte, e *Envelope) error {
 		return p
 	}
 	if rt.Named && rt.ModelIn == ModelInBody && !f.seen[fieldModel] {
-		return missingModel()
+		return MissingModel()
 	}
 	return nil
 }
@@ -96,7 +97,7 @@ type form struct {
 func (f *form) bad(param, detail string) *Problem {
 	subject := "The multipart form"
 	if param != "" {
-		subject = "The form field " + strconv.Quote(bound(param, shortText))
+		subject = "The form field " + strconv.Quote(words.Clip(param, shortText))
 	}
 	return &Problem{Status: 400, Code: "invalid_form", Title: "Invalid request body", Param: param, Detail: subject + " is invalid: " + detail + "."}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/words"
 	"andon/internal/wire/scan"
 )
 
@@ -30,7 +31,7 @@ func BadBody(err *scan.Error) error {
 	}
 	where := "byte " + strconv.Itoa(err.Offset)
 	if err.Path != "" {
-		where += ", in " + bound(err.Path, shortText)
+		where += ", in " + words.Clip(err.Path, shortText)
 	}
 	return &Problem{
 		Status: status,
@@ -65,7 +66,7 @@ func (p *Problem) Message() string {
 			b.WriteByte(' ')
 		}
 		for _, s := range parts {
-			b.WriteString(bound(s, longText))
+			b.WriteString(words.Clip(s, longText))
 		}
 	}
 	if p.CorrectionID != "" {
@@ -75,16 +76,16 @@ func (p *Problem) Message() string {
 		}
 		scope := ""
 		if p.Scope != "" && !p.Unscoped {
-			scope = " for " + bound(p.Scope, shortText)
+			scope = " for " + words.Clip(p.Scope, shortText)
 		}
-		say("The service's operator set this restriction (correction ", bound(p.CorrectionID, shortText), ")", scope, ".")
+		say("The service's operator set this restriction (correction ", words.Clip(p.CorrectionID, shortText), ")", scope, ".")
 		if !p.EndsAt.IsZero() {
 			say("The restriction is scheduled to end at ", timeText(p.EndsAt), ".")
 		} else if !p.ReviewBy.IsZero() {
 			say("The restriction will be reviewed by ", timeText(p.ReviewBy), ".")
 		}
 		if p.Fallback != "" {
-			say("You can try the model ", bound(p.Fallback, shortText), " instead.")
+			say("You can try the model ", words.Clip(p.Fallback, shortText), " instead.")
 		}
 	} else {
 		say(sentence(cmp.Or(p.Detail, p.Title, p.Code)))
@@ -190,16 +191,9 @@ func timeText(t time.Time) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-func bound(s string, limit int) string {
-	if len(s) <= limit {
-		return s
-	}
-	return strings.ToValidUTF8(s[:limit], "") + "…"
-}
-
 // sentence adds a full stop to s if it does not end with punctuation.
 func sentence(s string) string {
-	s = strings.TrimSpace(bound(s, longText))
+	s = strings.TrimSpace(words.Clip(s, longText))
 	if s == "" || strings.ContainsAny(s[len(s)-1:], ".!?") {
 		return s
 	}

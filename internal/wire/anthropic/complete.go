@@ -54,7 +54,7 @@ func readComplete(body []byte, e *wire.Envelope) error {
 		return wire.BadBody(err)
 	}
 	if !r.model {
-		return missingModel()
+		return wire.MissingModel()
 	}
 	if e.MaxNull = r.nullAt; !r.bound && r.nullAt.End == 0 {
 		e.InsertKey = `"max_tokens_to_sample":`

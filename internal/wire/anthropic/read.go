@@ -64,7 +64,7 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 	if rt.ModelIn == wire.ModelInPath { // Bedrock and Vertex AI
 		e.Deploy(rt)
 	} else if !r.model {
-		return missingModel()
+		return wire.MissingModel()
 	}
 	if rt.Op == wire.OpGenerate {
 		if e.MaxNull = r.nullAt; !r.bound && r.nullAt.End == 0 {
@@ -92,11 +92,6 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 	}
 	e.Settle()
 	return nil
-}
-
-func missingModel() error {
-	return &wire.Problem{Status: 400, Code: scan.CodeMissing, Title: "Invalid request body", Param: "model",
-		Detail: `The "model" field is missing. Set it to the name of a model.`}
 }
 
 // named reads the model.

@@ -14,7 +14,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
-	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
@@ -66,7 +65,7 @@ func (c *Service) postBundle(cl *core.Call, in api.NewPeerBundle) error {
 	id := ""
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		id = s.Bundles.NextID()
-		return core.Wanted{Question: askToDisclose(s, h.Incident), Do: advisory.Act, Subject: h.Incident, What: request, Reason: h.Title,
+		return core.Wanted{Question: core.AskToDisclose(s, h.Incident), Do: advisory.Act, Subject: h.Incident, What: request, Reason: h.Title,
 			Says:   fmt.Sprintf("send a warning about %s to peer %s (TLP:%s)", h.Incident, h.Peer, h.TLP),
 			Before: []core.Draft{file.draftEntry()}, Independent: func(jsontext.Value) bool { return true }}, nil
 	})
@@ -74,10 +73,6 @@ func (c *Service) postBundle(cl *core.Call, in api.NewPeerBundle) error {
 		return err
 	}
 	return c.replyWithBundle(cl, http.StatusCreated, id)
-}
-
-func askToDisclose(s *state.State, incidentID string) authority.Question {
-	return authority.Question{Act: authority.Disclose, Severity: core.SeverityOfIncident(s, incidentID)}
 }
 
 // collectBundle reads what a new bundle needs from the state. The contents are not redacted yet.
@@ -101,7 +96,7 @@ func (c *Service) collectBundle(op *state.Operator, in api.NewPeerBundle) (reque
 	if obstacle := findObstacle(s, about.ID); obstacle != "" {
 		return request, out, api.BadField("incident", obstacle)
 	}
-	if _, err := core.Require(s, op, askToDisclose(s, about.ID)); err != nil {
+	if _, err := core.Require(s, op, core.AskToDisclose(s, about.ID)); err != nil {
 		return request, out, err
 	}
 	tlp := cmp.Or(strings.TrimPrefix(strings.ToUpper(in.TLP), "TLP:"), string(about.Marking.Label()))
