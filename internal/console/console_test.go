@@ -57,9 +57,6 @@ func TestPagesNeedASession(t *testing.T) {
 		if w.Header().Get("Cache-Control") != "no-store" || w.Header().Get("X-Frame-Options") != "DENY" || !strings.Contains(w.Header().Get("Content-Security-Policy"), "script-src 'self';") {
 			t.Errorf("%s: %v", path, w.Header())
 		}
-		if !strings.Contains(w.Header().Get("Content-Security-Policy"), "img-src 'self' data:;") {
-			t.Errorf("%s: the policy blocks the layout's empty icon, so browsers log an error", path)
-		}
 	}
 }
 

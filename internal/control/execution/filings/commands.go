@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
@@ -31,10 +30,6 @@ const (
 	clockSlack   = 5 * time.Second // by which a client's clock may be ahead
 )
 
-func askToDisclose(s *state.State, incidentID string) authority.Question {
-	return authority.Question{Act: authority.Disclose, Severity: core.SeverityOfIncident(s, incidentID)}
-}
-
 func (c *Service) postDecision(cl *core.Call, in api.RegimeAnswer) (err error) {
 	if in.Answer != filing.Yes && in.Answer != filing.No {
 		return api.BadField("answer", strconv.Quote(api.Short(in.Answer))+" does not say whether the regime applies.", filing.Yes, filing.No)
@@ -52,7 +47,7 @@ func (c *Service) postDecision(cl *core.Call, in api.RegimeAnswer) (err error) {
 	} else {
 		err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 			x, err := draftDecision(s, cl.Op, id, name, in)
-			return core.Wanted{Question: askToDisclose(s, x.Incident), Do: filing.ActRuleOut, Subject: x.Incident + " " + name, What: x, Reason: in.Reason,
+			return core.Wanted{Question: core.AskToDisclose(s, x.Incident), Do: filing.ActRuleOut, Subject: x.Incident + " " + name, What: x, Reason: in.Reason,
 				Says: "decide that " + name + " requires no report (incident: " + x.Incident + ")"}, err
 		})
 	}
@@ -159,7 +154,7 @@ func (c *Service) postFinalize(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.readState(func(s *state.State) { _, err = core.Require(s, cl.Op, askToDisclose(s, d.Filing.Incident)) })
+	c.readState(func(s *state.State) { _, err = core.Require(s, cl.Op, core.AskToDisclose(s, d.Filing.Incident)) })
 	if err := cmp.Or(err, checkOpen(d.Filing)); err != nil {
 		return err
 	}
@@ -173,7 +168,7 @@ func (c *Service) postFinalize(cl *core.Call) error {
 		return err
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		return core.Wanted{Question: askToDisclose(s, frozen.Incident), Do: filing.ActFinalize, Subject: frozen.ID, What: frozen,
+		return core.Wanted{Question: core.AskToDisclose(s, frozen.Incident), Do: filing.ActFinalize, Subject: frozen.ID, What: frozen,
 			Says: "finalize filing " + frozen.ID + ", " + s.Filings.Find(frozen.ID).Describe(), Reason: "The report is ready to be submitted."}, nil
 	})
 	if err != nil {
