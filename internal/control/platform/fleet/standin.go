@@ -11,8 +11,8 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
-// StandInWarnings names the live gateways that run an earlier release and therefore enforce more
-// than a correction asks for. The caller holds mu.
+// StandInWarnings names the live gateways that run an earlier release and therefore do not enforce
+// exactly what a correction asks for. The caller holds mu.
 func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning) {
 	needing := core.WithNeeds(*cor)
 	names := map[string][]string{} // gateways by what they enforce beyond it
@@ -30,6 +30,12 @@ func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning
 		out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + Each(who) + " does not support this correction. Until you upgrade, it enforces a " + substitute + " that " + what + "."})
 	}
 	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
+	if cor.CapsSessions() {
+		if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsSessions) }); names != "" {
+			out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + names +
+				" ignores session IDs, so there the cap counts only requests that continue one conversation. Upgrade it, or add a rate limit."})
+		}
+	}
 	return out
 }
 
