@@ -49,14 +49,22 @@ func (a *assurance) refuseForExtract() error {
 	return term.Usagef("Omit --checkpoint and --witness.", "--checkpoint and --witness need an export of the whole audit log, but %s contains only part of it.", a.export)
 }
 
+// normalizeCheckpoint undoes what an editor does to a checkpoint that an auditor pastes from a readiness
+// report: a byte order mark, CRLF line endings, and missing or extra line feeds at either end.
+func normalizeCheckpoint(data []byte) []byte {
+	text := strings.ReplaceAll(strings.TrimPrefix(string(data), "\ufeff"), "\r\n", "\n")
+	return []byte(strings.TrimSpace(text) + "\n")
+}
+
 func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
 		if o.Trusted, err = os.ReadFile(a.checkpoint); err != nil {
 			return o, term.IfMissing(fmt.Errorf("cannot read the --checkpoint file: %w", err), "To get a checkpoint, save the output of: andon ledger checkpoint")
 		}
+		o.Trusted = normalizeCheckpoint(o.Trusted)
 		// Without keys, a well-formed note is only unverified. Its signatures are checked with the ledger.
 		if _, err := note.Open(o.Trusted, nil); !errors.As(err, new(*note.UnverifiedNoteError)) {
-			return o, fmt.Errorf("nothing was verified, because the --checkpoint file %s is empty or is not a signed audit log checkpoint; use the unchanged output of: andon ledger checkpoint", a.checkpoint)
+			return o, fmt.Errorf("nothing was verified, because the --checkpoint file %s is empty or is not a signed audit log checkpoint; copy every line of the checkpoint in the readiness report, including the blank line, or use the unchanged output of: andon ledger checkpoint", a.checkpoint)
 		}
 	}
 	if a.quorum != 0 && len(a.witnesses) == 0 {
