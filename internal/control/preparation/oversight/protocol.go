@@ -21,7 +21,10 @@ const disconnectionText = "A gateway that loses the control plane keeps enforcin
 	"Once its lease has run out, it follows each model's setting."
 
 // kindNames names the kinds of correction by their actions, where these differ.
-var kindNames = map[string]string{"access": "block or allowlist", "use": "prohibited use", "capability": "feature restriction", "rate": "rate limit"}
+var kindNames = map[string]string{
+	"access": "block or allowlist", "use": "prohibited use", "rate": "rate limit",
+	"capability": "feature restriction (such as a filter or rollback)",
+}
 
 func nameKind(kind string) string { return cmp.Or(kindNames[kind], kind) }
 
