@@ -90,6 +90,8 @@ type openHold struct {
 	report  order.Hold
 	caller  hold.Caller // of a tool call
 	decided bool
+
+	superseded func() bool // reports that another correction has made the decision pointless; may be nil
 }
 
 // openHold returns nil if no operator can be asked.
@@ -133,7 +135,7 @@ func (x *exchange) awaitHold(ctx context.Context, c *call, h *openHold) verdictO
 	// policy may be newer than the one that the call was decided under.
 	reached := x.filterApplies(g.current.Load(), c, id) || x.under != nil && x.filterApplies(x.under, c, id)
 	end := h.await(ctx.Done(), func() bool {
-		return c.state.Load() == running && (!g.holding(h.by) || reached && !x.filterApplies(g.current.Load(), c, id))
+		return c.state.Load() == running && (!g.holding(h.by) || reached && !x.filterApplies(g.current.Load(), c, id) || h.superseded != nil && h.superseded())
 	})
 	if x.noteDisconnect(c); end == holdReleased && c.state.Load() != running {
 		return holdAbandoned

@@ -15,8 +15,14 @@ import (
 const maxSilentHold = 50 * time.Second
 
 // awaitToolCall is awaitOperator for a complete tool call. Its hold stays open if the client leaves.
-func (a *answerStage) awaitToolCall(c *call, rule *correction.Rule, hit *filter.Hit) verdictOnHold {
-	x, g := a.x, a.x.g
+// rl and v are the policy and the verdict that hit was found under. If they disable the tool, no operator is asked,
+// and hit becomes the match of the correction that disables it.
+func (a *answerStage) awaitToolCall(c *call, rl *ruleset, v *correction.Verdict, hit *filter.Hit) verdictOnHold {
+	x, g, rule := a.x, a.x.g, ruleOf(v, hit.ID)
+	if disabled := checkDisabledTool(rl, v, hit.Call.Name); disabled != nil {
+		*hit = *disabled
+		return holdRefused
+	}
 	pass := g.identifyToolCall(c, hit)
 	if granted, locked := g.heldCallers.Check(pass, time.Now()); granted {
 		return holdReleased
@@ -41,6 +47,13 @@ func (a *answerStage) awaitToolCall(c *call, rule *correction.Rule, hit *filter.
 		defer cancel()
 	}
 	h.caller = pass.Caller
+	h.superseded = func() bool {
+		if g.current.Load() == rl {
+			return false
+		}
+		latest, verdict := (&answerStage{x: x}).again(c) // A stage of its own leaves v unchanged.
+		return checkDisabledTool(latest, verdict, hit.Call.Name) != nil
+	}
 	end := x.awaitHold(ctx, c, h)
 	if end != holdAbandoned || c.state.Load() == cut {
 		h.close()
@@ -59,6 +72,12 @@ func (a *answerStage) awaitToolCall(c *call, rule *correction.Rule, hit *filter.
 	go g.guard.Do("held tool call", func() { h.awaitLateRelease(passes) })
 	hit.Refusal = "This tool call is waiting for an operator (" + h.ID + "). Once it is allowed, you can make the identical call once within 15 minutes."
 	return holdRefused
+}
+
+// checkDisabledTool returns the match of a correction that disables the named tool, or nil.
+func checkDisabledTool(rl *ruleset, v *correction.Verdict, name string) *filter.Hit {
+	p, _ := rl.guards(v, false)
+	return p.main.CheckToolName(name)
 }
 
 func (g *Gateway) identifyToolCall(c *call, hit *filter.Hit) hold.Pass {

@@ -156,3 +156,29 @@ func TestHeldToolCall_ExcerptWithoutBuffering(t *testing.T) {
 	g.holds.Settle(h.ID, true)
 	<-done
 }
+
+func TestHeldToolCall_DisabledToolIsRefusedWithoutADecision(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g, next := p.start(startSim(t), nil), watchHolds(t, p)
+	p.apply(1, holdDrops)
+	var waiting []<-chan string
+	for _, body := range []string{spoken[0].stream, spoken[0].plain} {
+		waiting = append(waiting, sendLater(t, g, chatPath, said(body, dropUsers)))
+		next()
+	}
+	p.apply(1, `{"kind":"capability","params":{"disable":["tool:run_sql"]},"scope":{"all":true},"reason":"test"}`)
+	for _, body := range []string{spoken[0].stream, spoken[0].plain} {
+		waiting = append(waiting, sendLater(t, g, chatPath, said(body, dropUsers)))
+	}
+	for i, done := range waiting {
+		select {
+		case got := <-done:
+			if strings.Contains(got, "TABLE") || !strings.Contains(got, "disabled tool") || !strings.Contains(got, `"correction_id":"c-3"`) {
+				t.Errorf("request %d: %s", i, got)
+			}
+		case <-time.After(generous):
+			t.Fatalf("request %d still waits for an operator", i)
+		}
+	}
+}

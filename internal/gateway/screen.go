@@ -383,7 +383,8 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 		x.signals.reportMatch(rule, hit)
 		var end verdictOnHold
 		if hit.Call != nil {
-			end = a.awaitToolCall(c, rule, hit)
+			end = a.awaitToolCall(c, rl, v, hit)
+			rule = ruleOf(v, hit.ID)
 		} else {
 			end = x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false))
 		}

@@ -172,7 +172,8 @@ func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 		return // Another filter has ended the answer.
 	} else if hit.Call != nil {
 		x.signals.reportMatch(rule, hit)
-		end = a.awaitToolCall(c, rule, hit)
+		end = a.awaitToolCall(c, a.under, a.verdict, hit)
+		rule = ruleOf(a.verdict, hit.ID)
 	} else if hit.Decidable() {
 		x.signals.reportMatch(rule, hit)
 		excerpt := a.heldExcerpt(rule)
