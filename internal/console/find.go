@@ -127,7 +127,11 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 	}
 	for _, k := range keys.Keys {
 		if k.ID == text {
-			out = append(out, hit{"API key " + k.ID, words.Join(", ", short(k.Org), short(findApplication(k))), "/requests?since=24h&who=" + k.ID})
+			found := hit{"API key " + k.ID, words.Join(", ", short(k.Org), short(findApplication(k))), "/requests?since=24h&who=" + k.ID}
+			if !k.RevokedAt.IsZero() {
+				found.Kind += ", revoked"
+			}
+			out = slices.Insert(out, 0, found) // before the records that only mention the key
 		}
 		for _, x := range []struct{ kind, name, says string }{{"key", k.ID, "API key of " + k.Org}, {"org", k.Org, "organization"}, {"user", k.User, "user of " + k.Org}} {
 			if x.name != "" && (matches(x.name) || x.kind == "user" && strings.Contains(correction.FoldUser(x.name), correction.FoldUser(text))) {
