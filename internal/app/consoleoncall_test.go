@@ -56,3 +56,23 @@ func TestConsole_ResponderClosesIncidentWithActiveBlock(t *testing.T) {
 	v.presses("Save status", "to", "resolved").follows("Close incident").misses(notResolved)
 	v.presses("Close incident", "owner", "oncall-1").reads("Closed")
 }
+
+func TestConsole_RevocationContainsAnIncident(t *testing.T) {
+	t.Parallel()
+	for _, linkLater := range []bool{false, true} {
+		in := install(t)
+		stolen := in.misusedKey()
+		v := in.colleague("oncall-1", "responder").opens("/settings/keys/k-2/revoke")
+		if linkLater {
+			v.presses("Revoke API key k-2", "reason", "stolen")
+			v.opens("/incidents/i-1").presses("Save status", "to", "contained").reads("not contained yet")
+			v.opens("/requests?who=k-2").follows("Add revocation to an incident").presses("Add to incident", "incident", "i-1")
+		} else {
+			v.presses("Revoke API key k-2", "incident", "i-1")
+		}
+		v.reads("API key k-2 was revoked").follows("Continue in incident i-1").reads("revocation of API key k-2").misses("Apply corrections")
+		v.presses("Mark as contained").presses("Save status", "to", "resolved").follows("Close incident").presses("Close incident").reads("Closed")
+		in.expect("the stolen key", 401, stolen, "sim-large")
+		v.opens("/find?q=k-2").reads("initech, revoked")
+	}
+}

@@ -102,11 +102,12 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 	closed, exercise := !d.ClosedAt.IsZero(), d.Kind == incident.Exercise
 	resolved := d.Status == incident.StatusResolved || closed && d.Closing == incident.CloseResolved
 	contained := resolved || d.Status.Contained() && !closed
+	containable := nextOf(d.IncidentRow).Title == stepContain // also without a correction, for example after a revocation
 	corrected, restricts := len(d.Corrections) > 0, len(d.Unended()) > 0
 	doubted := d.Step != nil && (d.Step.Repairs != "" || d.Step.Action.Is(words.ListKeys)) // the corrections may not work
 
-	add(newLinkStep(stepInvestigate, "Investigate", "/incidents/"+d.ID+"/investigation"), corrected || contained || closed, true, false)
-	add(newLinkStep(stepCorrect, "Choose", addCorrectionPath(&d.IncidentRow)), corrected, true, contained || closed)
+	add(newLinkStep(stepInvestigate, "Investigate", "/incidents/"+d.ID+"/investigation"), corrected || containable || contained || closed, true, false)
+	add(newLinkStep(stepCorrect, "Choose", addCorrectionPath(&d.IncidentRow)), corrected, true, containable || contained || closed)
 	add(newStatusStep(d.ID, incident.StatusContained), contained, restricts && !doubted, closed)
 	add(link(words.CreateEval), len(d.evals) > 0 && d.countPassedEvals() == len(d.evals), contained, resolved || closed || exercise)
 	if r := d.restoration; r != nil {

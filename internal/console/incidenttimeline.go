@@ -42,6 +42,7 @@ var eventStyles = map[string]eventStyle{
 	"correction": {Icon: "ban", Tone: "info"}, "correction.ratified": {Icon: "approve"}, "correction.lifted": {Icon: "undo"},
 	"correction.expired": {Icon: "clock"}, "correction.reached": auditStyle, "correction.linked": auditStyle,
 	"emergency": {Icon: "stop", Tone: "bad"}, "state.restored": {Icon: "undo"}, "custody": {Icon: "lock"},
+	"key.linked": {Icon: "ban", Tone: "info"},
 
 	"approval": {Icon: "approve"}, "approval.asked": auditStyle, "approval.carried": auditStyle,
 	"approval.failed": failureStyle, "approval.lapsed": failureStyle,

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -22,8 +23,11 @@ type apiKeysData struct {
 	Usage       settingsUsage
 	Corrections callerCorrections
 	Ask         *whomToAsk
-	Known       int  // how many keys exist; see createKeyOnce
-	Revoking    bool // the page only asks whether to revoke one key
+	Known       int               // how many keys exist; see createKeyOnce
+	Revoking    bool              // the page only asks whether to revoke one key
+	Revoked     string            // the revoked key that the page is about
+	AddedTo     *api.IncidentRow  // the incident that its revocation was just added to
+	Incidents   []api.IncidentRow // the open incidents that a revocation can belong to
 }
 
 // Application returns the application that a key belongs to, or "".
@@ -60,6 +64,17 @@ func (v *visit) showAPIKeys(result settingsResult) error {
 	})
 	if d.Corrections, err = v.readCallerCorrections(); err != nil {
 		return err
+	}
+	if key := slices.IndexFunc(revoked, func(key api.Key) bool { return key.ID == v.r.PathValue("id") }); key >= 0 {
+		d.Revoked, d.Revoking = revoked[key].ID, false
+	}
+	incidents, err := read[api.IncidentList](v, "/incidents?open=true&kind=incident")
+	if err != nil {
+		return err
+	}
+	d.Incidents = incidents.Incidents
+	if i := slices.IndexFunc(d.Incidents, func(i api.IncidentRow) bool { return i.ID == v.r.URL.Query().Get("incident") }); i >= 0 {
+		d.AddedTo = &d.Incidents[i]
 	}
 	return v.show("settings-keys", "settings", "API keys", d)
 }
@@ -117,8 +132,17 @@ func hasSameValues(key api.Key, wanted api.NewKey) bool {
 
 func (v *visit) revokeAPIKey() error {
 	id := v.r.PathValue("id")
-	if err := v.deleteWithReason("/keys/"+url.PathEscape(id), new(api.Key)); err != nil {
+	query := url.Values{}
+	for _, name := range []string{"reason", "incident"} {
+		if value := v.trimmedField(name); value != "" {
+			query.Set(name, value)
+		}
+	}
+	if err := v.client().Do(v.r.Context(), http.MethodDelete, "/keys/"+url.PathEscape(id)+"?"+query.Encode(), nil, nil, new(api.Key)); err != nil {
 		return v.rejectSettingsForm(id, err, v.showAPIKeys)
+	}
+	if query.Has("incident") {
+		return v.goTo("/settings/keys/" + url.PathEscape(id) + "/revoke?incident=" + url.QueryEscape(query.Get("incident")))
 	}
 	return v.goTo(v.r.URL.RequestURI())
 }

@@ -108,7 +108,7 @@ func (c *command) keysListCmd() *cobra.Command {
 }
 
 func (c *command) keysRevokeCmd() *cobra.Command {
-	var reason, wait string
+	var reason, incident, wait string
 	cmd := &cobra.Command{
 		Use: "revoke ID…", Short: "Revoke API keys and end their running requests",
 		Long: `Revoke API keys. Gateways end the keys' running requests and refuse new ones.
@@ -125,11 +125,15 @@ can also name a user or organization that has only one key.`,
 			if err != nil {
 				return err
 			}
+			query := "?reason=" + url.QueryEscape(reason)
+			if incident != "" {
+				query += "&incident=" + url.QueryEscape(incident)
+			}
 			sent := time.Now()
 			var revoked []api.Key
 			for i, id := range args { // revoke all keys before waiting for any
 				var k api.Key
-				if err = cl.Do(cmd.Context(), http.MethodDelete, "/keys/"+url.PathEscape(id)+"?reason="+url.QueryEscape(reason), nil, nil, &k); err != nil {
+				if err = cl.Do(cmd.Context(), http.MethodDelete, "/keys/"+url.PathEscape(id)+query, nil, nil, &k); err != nil {
 					err = term.Untouched(err, "keys revoke", args[i+1:])
 					break
 				}
@@ -144,6 +148,7 @@ can also name a user or organization that has only one key.`,
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "reason for revoking the keys, recorded in the audit log")
+	cmd.Flags().StringVar(&incident, "incident", "", "`ID` of the incident that this contains; also works for a key that is already revoked")
 	term.AddWait(cmd, &wait)
 	return cmd
 }

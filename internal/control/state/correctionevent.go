@@ -132,6 +132,7 @@ var keyEvents = []declared{
 		Alert: func(s *State, e ledger.Entry, b entry.RevokedBody) []Alert {
 			return s.revoked(e, "API key "+b.ID)
 		}},
+	keyLinkEvent,
 	Event[entry.ReinstatedBody]{Type: entry.TypeReinstated, Fold: foldReinstated,
 		Text: func(b entry.ReinstatedBody) string {
 			return "the revoked API key " + b.ID + " is valid again" + because(b.Reason)

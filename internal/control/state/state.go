@@ -71,6 +71,7 @@ type State struct {
 	KeyList     []*KeyRecord
 	Apps        map[string]*AppRecord
 	KeyHashes   map[string]bool
+	RevokedFor  map[string][]string // the IDs of the API keys that were revoked for each incident
 	Operators   map[string]*Operator
 	Tokens      map[[sha256.Size]byte]*Operator
 
@@ -106,7 +107,7 @@ func New() *State {
 		Summary: Summary{Unmeasured: map[string]bool{}},
 		parts:   parts{Incident: incidentState{book: *incident.NewBook()}},
 
-		Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},
+		Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{}, RevokedFor: map[string][]string{},
 		Operators: map[string]*Operator{}, Tokens: map[[sha256.Size]byte]*Operator{},
 		Adopted: map[string]bool{}, Points: map[string]*entry.PointBody{}, Lists: map[string]*ListRecord{}, Effects: map[string]*Effects{}, Cases: map[string]*custody.Case{},
 	}

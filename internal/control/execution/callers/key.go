@@ -115,8 +115,8 @@ func (c *Service) createKey(ctx context.Context, op *state.Operator, spec api.Ne
 	return id, text, err
 }
 
-// revokeKey revokes a caller's key.
-func (c *Service) revokeKey(ctx context.Context, op *state.Operator, id, reason string) error {
+// revokeKey revokes a caller's key, and adds the revocation to an incident if one is given.
+func (c *Service) revokeKey(ctx context.Context, op *state.Operator, id, reason, incident string) error {
 	if err := op.May("key.revoke"); err != nil {
 		return err
 	}
@@ -128,10 +128,11 @@ func (c *Service) revokeKey(ctx context.Context, op *state.Operator, id, reason 
 		if k == nil {
 			return nil, reportMissing("API key", id, "andon keys list")
 		}
-		if !k.RevokedAt.IsZero() {
-			return nil, nil // already revoked
+		link, err := draftKeyLink(s, op, id, incident)
+		if err != nil || !k.RevokedAt.IsZero() {
+			return link, err
 		}
-		return []core.Draft{{Kind: entry.TypeRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, nil
+		return append([]core.Draft{{Kind: entry.TypeRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, link...), nil
 	})
 	return err
 }
@@ -236,7 +237,7 @@ func (c *Service) getKeys(cl *core.Call) error {
 
 func (c *Service) deleteKey(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	if err := c.revokeKey(cl.R.Context(), cl.Op, id, cl.R.URL.Query().Get("reason")); err != nil {
+	if err := c.revokeKey(cl.R.Context(), cl.Op, id, cl.R.URL.Query().Get("reason"), cl.R.URL.Query().Get("incident")); err != nil {
 		return err
 	}
 	return cl.Reply(http.StatusOK, c.showKey(id))

@@ -45,7 +45,8 @@ func (c *Service) Module() core.Module {
 				Doc("getKey", "Get an API key without its secret, and the gateways that have applied its latest change").In("id", "The ID of the API key").
 				Gives(200, api.Key{}, "The API key"),
 			core.Delete("/api/v1/keys/{id}", "key.revoke", c.deleteKey).
-				Doc("revokeKey", "Revoke an API key").In("id", "The ID of the API key").Reason(false).Gives(200, api.Key{}),
+				Doc("revokeKey", "Revoke an API key").In("id", "The ID of the API key").Reason(false).
+				Query("incident", "The incident that the revocation contains. The key may be revoked already").Gives(200, api.Key{}),
 			core.Get("/api/v1/apps", "app.read", c.getApps).
 				Doc("listApps", "List registered applications with their use cases").Gives(200, api.AppList{}),
 			core.PutBody("/api/v1/apps/{name}", "app.register", c.putApp).

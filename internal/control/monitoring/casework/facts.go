@@ -28,6 +28,11 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	of := map[string]bool{}
 	for _, x := range s.Book().Family(in.ID) {
 		of[x.ID] = true
+		for _, id := range s.RevokedFor[x.ID] {
+			if at := s.Keys[id].RevokedAt; !at.IsZero() { // a key can be reinstated after a backup is restored
+				f.Revocations = append(f.Revocations, incident.Held{ID: id, Since: at, Stands: true})
+			}
+		}
 		for _, l := range x.Corrections {
 			r := s.Correction(l.ID)
 			if r == nil {

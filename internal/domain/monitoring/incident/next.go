@@ -15,6 +15,7 @@ import (
 type Facts struct {
 	Corrections []Held
 	Actuators   []Held // the periods in which a target was confirmed as disabled; only Since, Until and Stands are set
+	Revocations []Held // the API keys that were revoked for it; only ID, Since and Stands are set
 	Waiting     []Waiting
 	Failing     []Failing
 	Decisions   []string      // open ones
@@ -93,11 +94,11 @@ func (f *Facts) stands(correction string) bool {
 	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == correction && c.Stands })
 }
 
-// Since returns since when corrections or actuators have contained an incident; zero if none has. After it
+// Since returns since when corrections, actuators or revocations have contained an incident; zero if none has. After it
 // began again, those that had ended before do not count.
 func (f *Facts) Since(in *Incident) time.Time {
 	var first time.Time
-	for _, c := range slices.Concat(f.Corrections, f.Actuators) {
+	for _, c := range slices.Concat(f.Corrections, f.Actuators, f.Revocations) {
 		counts := !c.Since.IsZero() && (c.Stands || c.Until.After(in.again))
 		if counts && (first.IsZero() || c.Since.Before(first)) {
 			first = c.Since
@@ -175,7 +176,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
 		return newStep("key.read", f.Misses()+", so look up the caller's API key and restrict that key", words.ListKeys.With())
-	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
+	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || len(f.Revocations) > 0 || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
 		return in.move(StatusContained)
 	case in.Assumed:
 		n := newStep("incident.severity", "the severity is only assumed, so confirm it or record the harm", words.SetSeverity.On(in.ID, string(in.Severity)))

@@ -111,7 +111,7 @@ func (x StatusChange) now(b *Book, in *Incident, m Meta, facts func(*Incident) F
 	}
 	if f := facts(in); contains(in.Status, x.To) && in.Kind == Real && !f.contained(b, in) {
 		next := f.Next(b, in)
-		return &Error{Code: CodeState, Field: "to", Detail: "Incident " + in.ID + " is not contained yet. First apply a correction for it, or record a decision.", Hint: next.Action.Command()}
+		return &Error{Code: CodeState, Field: "to", Detail: "Incident " + in.ID + " is not contained yet. First apply a correction or revoke an API key for it, or record a decision.", Hint: next.Action.Command()}
 	}
 	return nil
 }
