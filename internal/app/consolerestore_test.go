@@ -40,7 +40,7 @@ func TestRestoreForm_StartsOnlyWhatWasPreviewed(t *testing.T) {
 	v.presses("Use one organization per stage").keeps("orgs-1", "globex").reads("from 1 API key").misses("No traffic expected")
 	v.presses("Start restoration", "soak-1", "soon").reads("Stage 1 is invalid").keeps("soak-1", "soon").presses("Preview", "soak-1", "1h")
 	v.presses("Start restoration", "pass-errors", "7").reads("Nothing has started").presses("Start restoration")
-	v.opens("/incidents/i-1/restoration").reads("Stage 1 of 2 is open", "has had no traffic", "Error rate is below 7%")
+	v.opens("/incidents/i-1/restoration").reads("Stage 1 of 2 is open", "Error rate is below 7%").misses("has had no traffic") // It has only just opened.
 	r := in.restorationWhen("rs-1", inState("running", 1))
 	if x := r.Steps[0]; strings.Join(r.Corrections, " ") != "c-1" || x.Whom != "org globex" || x.Soak.String() != "1h" ||
 		x.Pass != "eval['leak'] && probes && error_rate < 0.07 && finds == 0" || x.Breach != stage.DefaultBreach {
