@@ -24,21 +24,41 @@ type browser struct {
 	base string
 }
 
-// console logs a browser in, looks at some pages, and logs out.
-func (f *fleet) console(ctx context.Context, round int) error {
+func (f *fleet) logIn(ctx context.Context) (*browser, error) {
 	link, err := post[api.LoginLink](ctx, f, "/session/link", `{}`)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	jar, err := cookiejar.New(nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	b := &browser{http.Client{Jar: jar, Transport: f.api.HTTP.Transport.(*http.Transport).Clone()}, f.api.Base}
-	defer b.CloseIdleConnections()
-	if err := b.read(ctx, http.MethodGet, link.Path, "/"); err != nil {
+	return b, b.read(ctx, http.MethodGet, link.Path, "/")
+}
+
+// readAllPages reads each page once, which fills the control plane's cache of history as the load does.
+func (f *fleet) readAllPages(ctx context.Context) error {
+	b, err := f.logIn(ctx)
+	if err != nil {
 		return err
 	}
+	defer b.CloseIdleConnections()
+	for _, page := range pages {
+		if err := b.read(ctx, http.MethodGet, page, page); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// console logs a browser in, looks at some pages, and logs out.
+func (f *fleet) console(ctx context.Context, round int) error {
+	b, err := f.logIn(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.CloseIdleConnections()
 	const pagesEach = 3
 	for i := range pagesEach {
 		if err := b.look(ctx, pages[(round*pagesEach+i)%len(pages)], min(2*time.Second, f.o.For/pagesEach)); err != nil {

@@ -145,7 +145,7 @@ func (f *fleet) startControl(ctx context.Context) (err error) {
 }
 
 // restart starts the control plane again, without its signal log. Its heap is then what it computes
-// from the ledger, without anything that it has collected by running.
+// from the ledger or caches for the console's pages, without anything that it has collected by running.
 func (f *fleet) restart(ctx context.Context) (footprint, error) {
 	f.api.HTTP.CloseIdleConnections()
 	f.control.stop()
@@ -153,6 +153,9 @@ func (f *fleet) restart(ctx context.Context) (footprint, error) {
 		return footprint{}, err
 	}
 	if err := f.startControl(ctx); err != nil {
+		return footprint{}, err
+	}
+	if err := f.readAllPages(ctx); err != nil {
 		return footprint{}, err
 	}
 	entries, err := f.entries(ctx)

@@ -189,8 +189,11 @@ func (s *samples) ruleFor(process, measure string, from int, state float64) rule
 		return memory
 	case goroutines, descriptors:
 		return rule{amount: 10}
-	case ledgerFile, records:
+	case ledgerFile:
 		return asInWarmUp(entries, "entry")
+	case records: // The first snapshots are small, because the gateways have little to report yet.
+		half := from / 2
+		return rule{amount: mb, each: ratio(s.of[named(process, measure)][half:], s.of[entries][half:], from-half), per: s.of[entries], unit: "entry"}
 	case signalLog:
 		return asInWarmUp(calls, "call")
 	case ledgerLog:
