@@ -3,6 +3,7 @@ package wires
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -267,6 +268,9 @@ func TestReadDoesNotAllocate(t *testing.T) {
 	}
 }
 
+// routerField matches the fields in which a router accepts other models.
+var routerField = regexp.MustCompile(`fallback|"models"|model_list|lora_path`)
+
 func FuzzRead(f *testing.F) {
 	routes := []string{}
 	for _, c := range bodies {
@@ -282,6 +286,7 @@ func FuzzRead(f *testing.F) {
 		}
 		f.Add(uint8(k), []byte(c.body))
 		f.Add(uint8(k), []byte(`{"contents":{"role":"model"},"tools":{"functionDeclarations":{"name":"f"}}}`)) // lists of one, for Gemini
+		f.Add(uint8(k), []byte(`{"model":"m","fallbacks":[{"m":["other"]}]}`))
 	}
 	f.Fuzz(func(t *testing.T, k uint8, body []byte) {
 		w, rt := target(t, routes[int(k)%len(routes)])
@@ -298,6 +303,10 @@ func FuzzRead(f *testing.F) {
 		}
 		if w.Name() == "openai" && bytes.Contains(body, []byte("user_id")) { // of metadata or of Azure, which the oracle does not read
 			want.Users = fromEnvelope(body, &e).Users
+		}
+		isMissing := func(model string) bool { return !slices.Contains(e.Others, model) }
+		if routerField.Match(body) && !slices.ContainsFunc(want.Others, isMissing) {
+			want.Others = fromEnvelope(body, &e).Others // The oracle knows only the providers' own fields; fallbacks_test.go checks the others.
 		}
 		if got := fromEnvelope(body, &e); err != nil || got.String() != want.String() {
 			t.Fatalf("%s %q:\ngot  %s\nwant %s, %v", rt.API, body, got, want, err)
