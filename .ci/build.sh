@@ -11,10 +11,18 @@ mkdir -p bin
 # The compiler collects garbage less often, which shortens a first build. Its results are the same.
 export GOGC="${GOGC:-400}" GOMEMLIMIT="${GOMEMLIMIT:-1500MiB}"
 rm -f bin/.failed
-{ "$GO" build -v -ldflags "-X main.version=$(sh .ci/version.sh)" -o bin/andon ./cmd/andon 2>&1 || touch bin/.failed; } | awk '
-	/^go: downloading/ { if (!down++) print "  downloading dependencies"; next }
-	/^[a-z0-9.]+(\/[^ :]+)*$/ { if (++n % 50 == 0) print "  " n " packages compiled"; next }
-	{ print }'
+# The shell reads each line as it comes, whereas Debian's awk waits until its buffer is full.
+show_progress() {
+	downloads=0 packages=0
+	while IFS= read -r line; do
+		case $line in
+		"go: downloading "*) [ $((downloads += 1)) != 1 ] || echo "  downloading dependencies" ;;
+		"" | *[[:space:]:]*) printf '%s\n' "$line" ;;
+		*) [ $(((packages += 1) % 50)) != 0 ] || echo "  $packages packages compiled" ;;
+		esac
+	done
+}
+{ "$GO" build -v -ldflags "-X main.version=$(sh .ci/version.sh)" -o bin/andon ./cmd/andon 2>&1 || touch bin/.failed; } | show_progress
 if [ -e bin/.failed ]; then
 	rm -f bin/.failed
 	exit 1
