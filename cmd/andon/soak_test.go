@@ -12,7 +12,7 @@ import (
 	"andon/test/bench/soak"
 )
 
-// TestSoak runs one round of each load of make soak. That is too short to judge growth.
+// TestSoak runs one round of each load of make soak, except Envoy's. That is too short to judge growth.
 func TestSoak(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the soak test reads /proc")

@@ -109,6 +109,9 @@ func (f *fleet) setUp(ctx context.Context) error {
 			return err
 		}
 	}
+	if !f.o.Envoy {
+		return nil
+	}
 	return f.startEnvoy(ctx)
 }
 

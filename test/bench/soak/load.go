@@ -26,7 +26,7 @@ type load struct {
 }
 
 func (f *fleet) loads() []*load {
-	return []*load{
+	loads := []*load{
 		{name: fmt.Sprint(callsEach, " plain calls"), every: 100 * time.Millisecond, together: 4, round: f.plainCalls},
 		{name: fmt.Sprint(refusedEach, " refused calls"), every: 100 * time.Millisecond, together: 4, round: f.refusedCalls},
 		{name: "call under a limit", every: 250 * time.Millisecond, together: 4, round: f.limitedCall},
@@ -45,13 +45,16 @@ func (f *fleet) loads() []*load {
 		{name: "prompt blocked", every: 20 * time.Second, together: 1, round: f.blockPrompt},
 		{name: "call to a cloud", every: 250 * time.Millisecond, together: 4, round: f.callCloud},
 		{name: "call that fails over", every: 500 * time.Millisecond, together: 4, round: f.failOver},
-		{name: "3 calls through Envoy", every: 250 * time.Millisecond, together: 4, round: f.callEnvoy},
 		{name: "5 guardrail checks", every: 250 * time.Millisecond, together: 4, round: f.askGuardrail},
 		{name: "spans exported", every: 10 * time.Second, together: 1, round: f.awaitSpans},
 		{name: "actuator switched", every: 20 * time.Second, together: 1, round: f.switchActuator},
 		{name: "incident filed, peer warned", every: 30 * time.Second, together: 1, round: f.reportIncident},
 		{name: "report downloaded", every: 5 * time.Second, together: 1, round: f.download},
 	}
+	if f.envoy != nil {
+		loads = append(loads, &load{name: "3 calls through Envoy", every: 250 * time.Millisecond, together: 4, round: f.callEnvoy})
+	}
+	return loads
 }
 
 // run begins rounds until end is closed, at least one, and waits for them. If ctx ends they are

@@ -30,6 +30,7 @@ type Options struct {
 	For     time.Duration // how long the load lasts
 	WarmUp  time.Duration // growth is judged from then on, if at least shortest is left
 	Print   io.Writer     // gets the progress and the table, from several goroutines
+	Envoy   bool          // also install and use a real Envoy; the current folder must be the repository's root
 }
 
 const (
@@ -66,8 +67,10 @@ func Run(ctx context.Context, o Options) error {
 	}
 	defer file.Close()
 	r := &run{fleet: fleet{o: &o, dir: dir}, samples: samples{csv: csv.NewWriter(file)}}
-	if r.envoyProgram, err = installEnvoy(ctx); err != nil {
-		return err
+	if o.Envoy {
+		if r.envoyProgram, err = installEnvoy(ctx); err != nil {
+			return err
+		}
 	}
 	defer r.stop()
 	starting, cancel := context.WithTimeout(ctx, patience)
@@ -165,7 +168,9 @@ func (r *run) profiles(ctx context.Context, when string) error {
 // died names the processes that have ended by themselves.
 func (r *run) died() (err error) {
 	for _, p := range append(r.measured(), r.started[0], r.envoy) {
-		err = errors.Join(err, p.died())
+		if p != nil {
+			err = errors.Join(err, p.died())
+		}
 	}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func main() {
-	o := soak.Options{Print: os.Stdout}
+	o := soak.Options{Print: os.Stdout, Envoy: true}
 	flag.StringVar(&o.Program, "program", "bin/andon", "the `file` of the program to run")
 	flag.StringVar(&o.Out, "out", "bin/soak", "the `folder` for samples, chart, table, logs and profiles")
 	flag.DurationVar(&o.For, "for", time.Hour, "how long the load lasts")
