@@ -31,6 +31,22 @@ func TestTable_ForgetsAfterRetention(t *testing.T) {
 	}
 }
 
+func TestTable_FreesExpiredRequests(t *testing.T) {
+	t.Parallel()
+	const perRetention = 6000
+	var table Table[int]
+	for i := range 2 * perRetention {
+		table.Put(&Check{CallID: fmt.Sprint(i)}, i, time.Unix(1000, 0).Add(time.Duration(i)*Retention/perRetention))
+	}
+	held := 0
+	for i := range table.shards {
+		held += len(table.shards[i].byKey)
+	}
+	if held < perRetention || held > perRetention*11/10 {
+		t.Errorf("the table holds %d requests, of which %d have not expired", held, perRetention)
+	}
+}
+
 func TestTable_IsBounded(t *testing.T) {
 	t.Parallel()
 	var table Table[int]
