@@ -133,6 +133,9 @@ func (k *checker) common() {
 	if m := c.Control.Triggers.Memory; m < 16<<20 {
 		k.fail("control.triggers.memory", "the memory limit "+m.String()+" is too small", "16MiB or more")
 	}
+	if m := c.Control.HistoryMemory; m < 1<<20 {
+		k.fail("control.history_memory", "the memory limit "+m.String()+" is too small", "1MiB or more")
+	}
 	if c.Control.Bus != "embedded" {
 		k.nats("control.bus", c.Control.Bus, "embedded, or nats://host:port")
 		if c.Control.BusListen != "" {

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"time"
 
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/gateway/settings"
@@ -102,6 +103,9 @@ type Control struct {
 	DefaultCases bool `yaml:"default_cases"`
 	// Resource limits for triggers, the rules in your plan that open incidents automatically.
 	Triggers Triggers `yaml:"triggers"`
+	// How much memory may hold recently read history, such as ended corrections, at least 1MiB. Raise it if reports
+	// over a long history are slow.
+	HistoryMemory settings.Size `yaml:"history_memory"`
 	// Which operators must authenticate again before a sensitive action. `factor` asks only those who have a way to
 	// do so, and `always` requires it of everyone. Irreversible actions always require it.
 	StepUp string `yaml:"step_up"`
@@ -206,7 +210,7 @@ func Default() *Config {
 		Data: "./andon-data",
 		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor", DefaultCases: true,
 			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30},
-			Probes: Probes{Every: time.Minute}},
+			HistoryMemory: state.DefaultCacheMemory, Probes: Probes{Every: time.Minute}},
 		Gateway: settings.Default(),
 		sources: map[string]string{},
 		places:  map[string]yamlfile.Place{},

@@ -15,11 +15,15 @@ import (
 	"andon/ledger"
 )
 
+// DefaultCacheMemory holds the history that the console's pages show, even in a large installation.
+const DefaultCacheMemory = 32 << 20
+
 // CacheOptions says where and how a State is saved.
 type CacheOptions struct {
 	Path     string           // of a local file that no other State uses
 	Logger   *slog.Logger     // default: no log
 	Interval uint64           // entries between two saves, and so about the most that a start replays; default: 1,000
+	Memory   int              // bytes of recently read history that stay in memory; default: DefaultCacheMemory
 	HasRoom  func() bool      // reports whether the file may grow without taking space that the ledger needs; default: always
 	OnRead   func(key string) // is called for each row of history that is read after Open; for tests
 }
@@ -75,7 +79,7 @@ func Open(ctx context.Context, log ledger.Log, options CacheOptions) (*State, er
 		return nil, err
 	}
 	s := r.state
-	s.cache, s.pager.Read = c, c.readRow
+	s.cache, s.pager.Read, s.pager.RecentBytes = c, c.readRow, cmp.Or(c.Memory, DefaultCacheMemory)
 	c.pager, c.saved = s.pager, r.saved
 	c.file.Store(r.file)
 	c.folded.Store(s.Size)

@@ -138,8 +138,9 @@ func (e *encoder) writeTime(t time.Time) {
 
 // decoder reads data whose checksum was verified.
 type decoder struct {
-	data []byte
-	seen []reflect.Value
+	data      []byte
+	seen      []reflect.Value
+	allocated int // about how many bytes of memory the values take
 }
 
 // read fills the zero value that p points to.
@@ -179,6 +180,7 @@ func (d *decoder) readValue(v reflect.Value) {
 		v.SetFloat(math.Float64frombits(n))
 	case kind == reflect.String:
 		v.SetString(string(d.readBytes(int(n))))
+		d.allocated += int(n)
 	case kind == reflect.Slice, kind == reflect.Array:
 		d.readElements(v, int(n-1))
 	case kind == reflect.Struct:
@@ -190,6 +192,7 @@ func (d *decoder) readValue(v reflect.Value) {
 	case kind == reflect.Pointer:
 		p := reflect.New(v.Type().Elem())
 		d.seen = append(d.seen, p)
+		d.allocated += int(v.Type().Elem().Size())
 		v.Set(p)
 		d.readValue(p.Elem())
 	default:
@@ -200,6 +203,7 @@ func (d *decoder) readValue(v reflect.Value) {
 func (d *decoder) readElements(v reflect.Value, n int) {
 	if v.Kind() == reflect.Slice {
 		v.Set(reflect.MakeSlice(v.Type(), n, n))
+		d.allocated += n * int(v.Type().Elem().Size())
 	}
 	if v.Type().Elem().Kind() == reflect.Uint8 {
 		copy(v.Bytes(), d.readBytes(n))
@@ -216,6 +220,7 @@ func (d *decoder) readMap(v reflect.Value) {
 	d.seen = append(d.seen, m)
 	v.Set(m)
 	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+	d.allocated += max(2*n, 8) * int(key.Type().Size()+value.Type().Size()) // A map has spare slots, and at least eight.
 	for range n {
 		key.SetZero()
 		value.SetZero()

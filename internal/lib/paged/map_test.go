@@ -2,14 +2,19 @@ package paged
 
 import (
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
+	"unsafe"
+	"weak"
 )
 
 func TestMap_RemembersRecentReadsWithinItsBound(t *testing.T) {
+	const recentBytes = 1 << 20
 	var root struct{ Texts Map[uint64, string] }
 	pager, stored, reads := Attach(&root), &Image{Rows: map[string][]byte{}}, 0
 	pager.Read = func(key string) ([]byte, error) { reads++; return stored.Rows[key], nil }
+	pager.RecentBytes = recentBytes
 	moveToRows := func() {
 		root.Texts.table.save(newEncoder(), stored)
 		pager.Evict(stored)
@@ -35,4 +40,41 @@ func TestMap_RemembersRecentReadsWithinItsBound(t *testing.T) {
 	root.Texts.Set(1, new("added later"))
 	moveToRows()
 	expect(1, true, 1)
+}
+
+// The rows of these values are tiny, because their strings are empty.
+func TestPager_BoundsTheMemoryOfAllMapsTogether(t *testing.T) {
+	type record [100]string
+	var root struct {
+		Maps struct{ A, B, C, D Map[uint64, record] }
+	}
+	all := []*Map[uint64, record]{&root.Maps.A, &root.Maps.B, &root.Maps.C, &root.Maps.D}
+	const each, room = 100, 50
+	pager := Attach(&root)
+	pager.RecentBytes = room * int(unsafe.Sizeof(record{}))
+	for _, m := range all {
+		for key := range uint64(each) {
+			m.Set(key, &record{})
+		}
+	}
+	stored, err := pager.Save(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pager.Read = func(key string) ([]byte, error) { return stored.Rows[key], nil }
+	pager.Evict(stored)
+	runtime.GC()
+
+	var read []weak.Pointer[record]
+	for _, m := range all {
+		for key := range uint64(each) {
+			read = append(read, weak.Make(m.Get(key)))
+		}
+	}
+	runtime.GC()
+	kept := len(slices.DeleteFunc(read, func(p weak.Pointer[record]) bool { return p.Value() == nil }))
+	if kept > room || kept < room/2 {
+		t.Errorf("%d values stay in memory, but there is room for %d", kept, room)
+	}
+	runtime.KeepAlive(pager)
 }

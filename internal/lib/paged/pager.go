@@ -28,7 +28,10 @@ type Pager struct {
 	Unsaved
 	// Read returns a row, or nil if it is certain that there is none.
 	Read func(key string) ([]byte, error)
+	// RecentBytes is about how much memory the values that were last read from rows may keep.
+	RecentBytes int
 
+	recent recentValues
 	root   any
 	tables []anyTable
 	step   atomic.Uint64 // the running one; 0 between steps

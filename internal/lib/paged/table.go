@@ -9,6 +9,9 @@ import (
 	"weak"
 )
 
+// missingKeys is how many keys without a value a table remembers.
+const missingKeys = 16 << 10
+
 // table holds the contents of a Map that has a Pager. The type of its values is not a type parameter, because Go
 // compiles a generic type again in every package that can reach it, which doubles the time to build a service.
 type table[K Key] struct {
@@ -21,9 +24,8 @@ type table[K Key] struct {
 	resident map[K]resident           // values that may differ from their rows
 	lent     map[K]weak.Pointer[byte] // other values that someone may still hold
 	sweepAt  int                      // the size of lent at which freed values are removed from it
-	recent   recentValues
-	missing  map[K]bool // some keys that have no value
-	lastRow  string     // no evicted value has a greater row key, so looking up a new ID reads nothing
+	missing  map[K]bool               // some keys that have no value
+	lastRow  string                   // no evicted value has a greater row key, so looking up a new ID reads nothing
 }
 
 type resident struct {
@@ -97,8 +99,9 @@ func (t *table[K]) readRow(key K) unsafe.Pointer {
 		t.missing[key] = true
 		return nil
 	}
-	value := t.decodeValue(&decoder{data: data})
-	t.recent.add(value, len(data))
+	d := &decoder{data: data}
+	value := t.decodeValue(d)
+	t.pager.recent.add(value, d.allocated, t.pager.RecentBytes)
 	t.lend(key, value)
 	return value
 }
