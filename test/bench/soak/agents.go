@@ -78,7 +78,7 @@ func (f *fleet) holdToolCall(ctx context.Context, round int) error {
 
 // blockPrompt blocks a prompt by the ID of a request that had it, and lifts the filter again.
 func (f *fleet) blockPrompt(ctx context.Context, round int) error {
-	c := call{gateway: f.gateways[round%len(f.gateways)], user: "repeater", text: makeText(round, 60)}
+	c := call{gateway: f.gateways[round%len(f.gateways)], user: "repeater", text: makeText(-1_000_000-round, 60)}
 	var filter api.Correction
 	var refused error
 	err := until(ctx, func() (bool, error) { // A busy gateway does not fingerprint every prompt.

@@ -16,12 +16,13 @@ const (
 // cloudModels are the models on the clouds' APIs, which have the same names.
 var cloudModels = []string{"bedrock", "vertex"}
 
-// configuration keeps the default limits, but for the size of the record of calls in memory and on disk. That also
-// bounds traits and fingerprints, and is small enough for all three to fill during the warm-up.
+// configuration keeps the default limits, but for the cache of history and the record of calls, which also bounds
+// traits and fingerprints. These are small enough to fill during the warm-up.
 const configuration = `control:
   listen: 127.0.0.1:0
   bus_listen: 127.0.0.1:0
   tls: {mode: auto}
+  history_memory: 2MiB
   private_networks: [127.0.0.1/32]
   reports: {listen: "127.0.0.1:REPORTS_PORT"}
   actuators:

@@ -37,21 +37,6 @@ func (f *fleet) logIn(ctx context.Context) (*browser, error) {
 	return b, b.read(ctx, http.MethodGet, link.Path, "/")
 }
 
-// readAllPages reads each page once, which fills the control plane's cache of history as the load does.
-func (f *fleet) readAllPages(ctx context.Context) error {
-	b, err := f.logIn(ctx)
-	if err != nil {
-		return err
-	}
-	defer b.CloseIdleConnections()
-	for _, page := range pages {
-		if err := b.read(ctx, http.MethodGet, page, page); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // console logs a browser in, looks at some pages, and logs out.
 func (f *fleet) console(ctx context.Context, round int) error {
 	b, err := f.logIn(ctx)

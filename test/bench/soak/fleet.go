@@ -148,7 +148,7 @@ func (f *fleet) startControl(ctx context.Context) (err error) {
 }
 
 // restart starts the control plane again, without its signal log. Its heap is then what it computes
-// from the ledger or caches for the console's pages, without anything that it has collected by running.
+// from the ledger, without anything that it has collected by running.
 func (f *fleet) restart(ctx context.Context) (footprint, error) {
 	f.api.HTTP.CloseIdleConnections()
 	f.control.stop()
@@ -156,9 +156,6 @@ func (f *fleet) restart(ctx context.Context) (footprint, error) {
 		return footprint{}, err
 	}
 	if err := f.startControl(ctx); err != nil {
-		return footprint{}, err
-	}
-	if err := f.readAllPages(ctx); err != nil {
 		return footprint{}, err
 	}
 	entries, err := f.entries(ctx)
@@ -180,7 +177,7 @@ func (f *fleet) entries(ctx context.Context) (float64, error) {
 }
 
 // prepare makes what lasts for the whole run: keys, a limit for each user of one org, a filter, a
-// blocked list, and the agent's corrections.
+// blocked list, a cap on sessions, and the agent's corrections.
 func (f *fleet) prepare(ctx context.Context) error {
 	key, err := post[api.Key](ctx, f, "/keys", `{"org":"acme"}`)
 	if err != nil {
@@ -207,6 +204,7 @@ func (f *fleet) prepare(ctx context.Context) error {
 		`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["` + marker + `"],"action":"block"}},"scope":{"models":["` + model + `"]}`,
 		`"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]}`,
 		`"kind":"access","params":{"mode":"block"},"scope":{"keys":["` + blocked.ID + `"]}`,
+		`"kind":"capability","params":{"clamp":{"session_steps":1000}},"scope":{"keys":["` + key.ID + `"]}`,
 	}
 	for _, c := range agentCorrections {
 		lasting = append(lasting, c+`,"scope":{"keys":["`+agent.ID+`"]}`)

@@ -100,11 +100,13 @@ func (f *fleet) everywhere(ctx context.Context, c call, want int) error {
 // callsEach is how many calls a round of plain calls makes, one after the other.
 const callsEach = 50
 
-// plainCalls makes one call in turn, and the others on the wires that name a user. So the gateways'
-// tables of users are full before the warm-up ends.
+// plainCalls makes one call in turn, and the others on the wires that name a user. Each has a new user, a new prompt
+// that is long enough to be compared with others, and a new session under a cap. So the gateways' tables of all three
+// are full before the warm-up ends.
 func (f *fleet) plainCalls(ctx context.Context, round int) error {
 	for i := range callsEach {
-		c := f.inTurn(round+i, fmt.Sprintf("Question %d of round %d.\nsim: tokens=4", i, round))
+		c := f.inTurn(round+i, makeText(round*callsEach+i, 30)+"\nsim: tokens=4")
+		c.session = fmt.Sprint("plain-", round*callsEach+i)
 		if i > 0 && c.wire == "gemini" {
 			c.wire = ""
 		}
