@@ -6,7 +6,9 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
+	"andon/internal/lib/words"
 	"andon/internal/sim/sink"
 )
 
@@ -39,4 +41,18 @@ func TestSend_ReadsRefusalsInTheBody(t *testing.T) {
 			t.Errorf("%d %.40s: %v", tc.status, tc.body, err)
 		}
 	}
+}
+
+// FuzzExcerpt checks that any response of a receiver becomes one short line without the secret that it repeats.
+func FuzzExcerpt(f *testing.F) {
+	const secret = "whsec_0123456789abcdef"
+	f.Add([]byte("<!DOCTYPE html><title>Denied</title><script>x</script><p>Bad key&#10;"), []byte("</p>"))
+	f.Add([]byte("\x1b[2J{\"error\":\"\xff "), []byte("\u202e\r\n"+strings.Repeat("é", maxExcerpt)))
+	f.Fuzz(func(t *testing.T, before, after []byte) {
+		got := excerpt(readableText([]byte(string(before)+secret+string(after))), []string{secret})
+		if len(got) > maxExcerpt+len("…") || !utf8.ValidString(got) || strings.Contains(got, secret[:secretPiece]) ||
+			strings.ContainsFunc(got, func(r rune) bool { return r < ' ' || words.Misleads(r) }) {
+			t.Errorf("the excerpt is %q", got)
+		}
+	})
 }
