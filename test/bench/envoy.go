@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"runtime"
 	"time"
 
-	installer "andon/test/envoy"
+	"andon/test/programs"
 )
 
 const envoyConf = `static_resources:
@@ -49,11 +48,7 @@ const envoyConf = `static_resources:
 // envoy starts Envoy with a worker for each core, and with the settings that its makers recommend for benchmarks.
 // It installs Envoy into the user's cache if necessary, where make test-real also keeps it.
 func (b *bench) envoy(provider string) (*target, error) {
-	cache, err := os.UserCacheDir()
-	path := ""
-	if err == nil {
-		path, err = installer.Install(b.ctx, filepath.Join(cache, "andon", "real"))
-	}
+	path, err := programs.InstallEnvoy(b.ctx)
 	if err != nil {
 		return nil, b.noteAbsent(errAbsent{envoy, b.oneLine(err)})
 	}
@@ -63,6 +58,6 @@ func (b *bench) envoy(provider string) (*target, error) {
 		if err := os.WriteFile(conf+".yaml", fmt.Appendf(nil, envoyConf, port, providerPort), 0o600); err != nil {
 			return nil, err
 		}
-		return b.start("envoy", nil, path, installer.Arguments(conf+".yaml", runtime.NumCPU())...)
+		return b.start("envoy", nil, path, programs.EnvoyArguments(conf+".yaml", runtime.NumCPU())...)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	installer "andon/test/envoy"
+	"andon/test/programs"
 )
 
 // manual is the page that a full run writes.
@@ -118,7 +118,7 @@ func (b *bench) machine(took time.Duration) string {
 		{"Setup", ""},
 		{"Hardware", fmt.Sprintf("%s, cores: %d, memory: %s", first("/proc/cpuinfo", "model name"), runtime.NumCPU(), memory)},
 		{"Software", fmt.Sprintf("%s, %s %s/%s, %s, %s, Envoy %s", kernel(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
-			version("nginx", "-v"), version("haproxy", "-v"), installer.Version)},
+			version("nginx", "-v"), version("haproxy", "-v"), programs.EnvoyVersion)},
 		{"Run", run},
 	})
 }

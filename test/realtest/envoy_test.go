@@ -20,7 +20,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"andon/test/envoy"
+	"andon/test/programs"
 )
 
 // A processor is an installation that Envoy asks about requests, with a simulated provider in another process.
@@ -40,7 +40,7 @@ func startProcessor(t testing.TB, replacements ...string) *processor {
 
 // startEnvoy runs Envoy with the manual's configuration, and returns its base URL.
 func startEnvoy(t testing.TB, processor, provider string, replacements ...string) string {
-	program, err := envoy.Install(t.Context(), installDir(t))
+	program, err := programs.InstallEnvoy(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func startEnvoy(t testing.TB, processor, provider string, replacements ...string
 	socket := strings.NewReplacer(":", ", port_value: ").Replace
 	writeFile(t, filepath.Join(dir, "envoy.yaml"), pageBlock(t, "envoy.md", "envoy", append(replacements,
 		socket("0.0.0.0:8080"), socket(address), socket("10.0.1.1:8083"), socket(processor), socket("10.0.2.1:8000"), socket(provider))...))
-	p := startProcess(t, dir, nil, program, envoy.Arguments("envoy.yaml", 1)...)
+	p := startProcess(t, dir, nil, program, programs.EnvoyArguments("envoy.yaml", 1)...)
 	eventually(t, "Envoy listens", func() error {
 		select {
 		case <-p.exited:

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"andon/test/programs"
 )
 
 // root is the root of the repository.
@@ -26,20 +28,11 @@ var noTelemetry = []string{
 	"NO_GCE_CHECK=true",
 }
 
-var chosenInstallDir = os.Getenv("ANDON_REAL_DIR")
-
-// installDir returns the folder that keeps the installed programs between runs. ANDON_REAL_DIR overrides it.
+// installDir returns the folder that keeps the installed programs between runs.
 func installDir(t testing.TB) string {
 	t.Helper()
-	dir := chosenInstallDir
-	if dir == "" {
-		cache, err := os.UserCacheDir()
-		if err != nil {
-			t.Fatalf("There is no folder for the programs: %v. Set ANDON_REAL_DIR.", err)
-		}
-		dir = filepath.Join(cache, "andon", "real")
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	dir, err := programs.Dir()
+	if err != nil {
 		t.Fatal(err)
 	}
 	return dir

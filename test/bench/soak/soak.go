@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"andon/internal/lib/timex"
+	"andon/test/programs"
 )
 
 // Options say what to run.
@@ -68,7 +69,7 @@ func Run(ctx context.Context, o Options) error {
 	defer file.Close()
 	r := &run{fleet: fleet{o: &o, dir: dir}, samples: samples{csv: csv.NewWriter(file)}}
 	if o.Envoy {
-		if r.envoyProgram, err = installEnvoy(ctx); err != nil {
+		if r.envoyProgram, err = programs.InstallEnvoy(ctx); err != nil {
 			return err
 		}
 	}
