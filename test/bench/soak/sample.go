@@ -169,13 +169,17 @@ const (
 // for each entry that this load writes. A restart does not compute it again.
 const heapOfVerdicts = 300
 
+// mostState limits the bytes of heap for each entry that count as state. A restart also loads whatever else the
+// control plane has stored, which must not excuse a leak.
+const mostState = 400
+
 // ruleFor returns the rule for a measure of a process. from is the first sample after the warm-up, and
 // state the bytes of heap that a control plane computes from each entry of the ledger.
 func (s *samples) ruleFor(process, measure string, from int, state float64) rule {
 	const mb = 1e6
 	memory := rule{each: heapOfUser, step: tableStep, per: s.of[users], most: mostUsers, unit: "user"}
 	if process == "control" {
-		memory = rule{each: state + heapOfVerdicts, per: s.of[entries], unit: "entry"}
+		memory = rule{each: min(state, mostState) + heapOfVerdicts, per: s.of[entries], unit: "entry"}
 	}
 	asInWarmUp := func(per, unit string) rule {
 		return rule{amount: mb, each: ratio(s.of[named(process, measure)], s.of[per], from), per: s.of[per], unit: unit}

@@ -36,7 +36,7 @@ func when(is bool, value float64) float64 {
 }
 
 func TestLeaksFailAndNoiseDoesNot(t *testing.T) {
-	const mb, state = 1e6, 700
+	const mb, state = 1e6, 300
 	random := rand.New(rand.NewPCG(1, 2))
 	entriesAt := func(m float64) float64 { return 400 * m }
 	for name, c := range map[string]struct {
@@ -79,6 +79,16 @@ func TestLeaksFailAndNoiseDoesNot(t *testing.T) {
 		if f := rule.judge(values, warm); f.holds != c.holds {
 			t.Errorf("%s: %+v", name, f)
 		}
+	}
+}
+
+func TestALargeHeapAfterARestartExcusesNoLeak(t *testing.T) {
+	const state = 5 * mostState
+	entriesAt := func(m float64) float64 { return 400 * m }
+	s := &samples{of: map[string][]float64{entries: overHour(entriesAt)}}
+	rule := s.ruleFor("control", heap, warm, state)
+	if f := rule.judge(overHour(func(m float64) float64 { return 20e6 + state*entriesAt(m) }), warm); f.holds {
+		t.Errorf("%+v", f)
 	}
 }
 

@@ -102,11 +102,11 @@ const callsEach = 50
 
 // plainCalls makes one call in turn, and the others on the wires that name a user. Each has a new user, a new prompt
 // that is long enough to be compared with others, and a new session under a cap. So the gateways' tables of all three
-// are full before the warm-up ends.
+// are full before the warm-up ends. The sessions have no IDs, because the control plane's table of named sessions
+// would then rise and fall by more than a leak that the test must find.
 func (f *fleet) plainCalls(ctx context.Context, round int) error {
 	for i := range callsEach {
 		c := f.inTurn(round+i, makeText(round*callsEach+i, 30)+"\nsim: tokens=4")
-		c.session = fmt.Sprint("plain-", round*callsEach+i)
 		if i > 0 && c.wire == "gemini" {
 			c.wire = ""
 		}
