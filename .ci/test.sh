@@ -10,7 +10,7 @@ sh .ci/want.sh ${WANT:-}
 case " $* " in *" -short "*) ;; *) python3 -c 'import ensurepip' >/dev/null 2>&1 || sh .ci/want.sh python3-venv=python3-venv ;; esac
 
 # The compiler collects garbage less often, which shortens a first run.
-export GOGC="${GOGC:-400}" GOMEMLIMIT="${GOMEMLIMIT:-2GiB}"
+export GOGC="${GOGC:-1000}" GOMEMLIMIT="${GOMEMLIMIT:-2GiB}"
 # With IN_MEMORY, temporary files go to a memory file system, so that tests do not wait for fsync. That takes
 # 4 GiB of free space and permission to run programs from it. Setting TMPDIR overrides it.
 if [ -n "${IN_MEMORY:-}" ] && [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && ! grep -qs ' /dev/shm .*noexec' /proc/mounts &&
