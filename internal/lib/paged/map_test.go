@@ -76,5 +76,8 @@ func TestPager_BoundsTheMemoryOfAllMapsTogether(t *testing.T) {
 	if kept > room || kept < room/2 {
 		t.Errorf("%d values stay in memory, but there is room for %d", kept, room)
 	}
-	runtime.KeepAlive(pager)
+	pager.Evict(stored)
+	if left := len(root.Maps.A.table.lent); left > 0 {
+		t.Errorf("the first Map still lists %d values that were freed", left)
+	}
 }

@@ -2,7 +2,6 @@ package paged
 
 import (
 	"encoding/binary"
-	"maps"
 	"reflect"
 	"sync"
 	"unsafe"
@@ -108,10 +107,20 @@ func (t *table[K]) readRow(key K) unsafe.Pointer {
 
 func (t *table[K]) lend(key K, value unsafe.Pointer) {
 	if len(t.lent) >= t.sweepAt {
-		maps.DeleteFunc(t.lent, func(_ K, p weak.Pointer[byte]) bool { return p.Value() == nil })
-		t.sweepAt = len(t.lent)*3/2 + 128
+		t.sweep()
 	}
 	t.lent[key] = weak.Make((*byte)(value))
+}
+
+// sweep removes freed values from lent. It makes a new map, so that one long report does not leave a large one behind.
+func (t *table[K]) sweep() {
+	held := map[K]weak.Pointer[byte]{}
+	for key, p := range t.lent {
+		if p.Value() != nil {
+			held[key] = p
+		}
+	}
+	t.lent, t.sweepAt = held, len(held)*3/2+128
 }
 
 // savedTable is a table's part of the snapshot. The values of the pinned keys follow it.
@@ -152,6 +161,7 @@ func (t *table[K]) restore(snapshot *decoder) {
 func (t *table[K]) evict(stored *Image) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.sweep()
 	kept := map[K]resident{} // a new map, because maps never shrink
 	for key, r := range t.resident {
 		if row := t.makeRowKey(key); r.step > stored.step || stored.pinned[row] {
