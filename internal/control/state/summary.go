@@ -24,6 +24,8 @@ type Summary struct {
 	ends      paged.List[End] // oldest first
 	forgotten End             // the last before the newest endsKept
 	lapsed    []End           // see LapsedKept
+
+	fingerprinted paged.List[End] // the ends of filters that use a fingerprint
 }
 
 const (
@@ -99,6 +101,9 @@ func (m *Summary) addEnd(r *Record) {
 	for len(m.lapsed) > 0 && r.Changed.Sub(m.lapsed[0].At) > 2*LapsedKept { // twice, in case the clock is set back
 		m.lapsed = m.lapsed[1:]
 	}
+	if r.Params.Filter.UsesFingerprint() {
+		m.fingerprinted.Append(r.end())
+	}
 	if r.Lapsed() {
 		m.lapsed = append(m.lapsed, r.end())
 	}
@@ -133,6 +138,19 @@ func (s *State) countLateChange(of incident.Names) {
 // holds for one end, it must hold for all later ones.
 func (s *State) UnendedOr(isRecent func(End) bool) []*Record {
 	return SortCorrections(append(s.readEnded(s.Summary.ends.Backward(), isRecent), s.Unended...))
+}
+
+// FingerprintsUsed returns the fingerprints of the filters that have not ended, or have ended after a time.
+// It reads no other correction from history.
+func (s *State) FingerprintsUsed(since time.Time) map[string]bool {
+	ended := s.readEnded(s.Summary.fingerprinted.Backward(), func(e End) bool { return e.At.After(since) })
+	used := map[string]bool{}
+	for _, r := range append(ended, s.Unended...) {
+		if f := r.Params.Filter; f.UsesFingerprint() {
+			used[f.Fingerprint] = true
+		}
+	}
+	return used
 }
 
 // RecentlyLapsed returns the corrections that have lapsed within LapsedKept, oldest first. A restore may have

@@ -1,10 +1,13 @@
 package state
 
 import (
+	"maps"
 	"strconv"
 	"testing"
+	"time"
 
 	"andon/api"
+	"andon/correction"
 )
 
 func TestSummary_MoreEndsThanAreKept(t *testing.T) {
@@ -33,5 +36,27 @@ func TestSummary_MoreEndsThanAreKept(t *testing.T) {
 		if !byID[r.ID] && !s.IsForgotten(r) {
 			t.Fatalf("the value of correction %s was deleted too early", r.ID)
 		}
+	}
+}
+
+func TestFingerprintsUsed(t *testing.T) {
+	t.Parallel()
+	s, since := New(), time.Unix(1000, 0)
+	for n, c := range []struct {
+		like, gone string
+		changed    time.Duration
+	}{
+		{"active", "", -time.Hour},
+		{"old", "lifted", -time.Second},
+		{"recent", "expired", time.Second},
+		{"", "lifted", time.Minute},
+	} {
+		r := &Record{Revision: uint64(n + 1), History: []api.Change{{Entry: uint64(n)}}}
+		r.ID, r.Gone, r.Changed = strconv.Itoa(n), c.gone, since.Add(c.changed)
+		r.Params.Filter = &correction.Filter{Like: c.like, Fingerprint: c.like}
+		s.Insert(r)
+	}
+	if got := s.FingerprintsUsed(since); !maps.Equal(got, map[string]bool{"active": true, "recent": true}) {
+		t.Errorf("got %v, want those of the active and the recent filter", got)
 	}
 }

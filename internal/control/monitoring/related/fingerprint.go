@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/mark"
@@ -121,13 +120,9 @@ func (c *Service) keepFingerprints(ctx context.Context) {
 		return
 	}
 	core.Every(ctx, time.Minute, func(ctx context.Context) {
-		used, since := map[string]bool{}, c.EarliestNow().Add(-unusedFor)
+		since := c.EarliestNow().Add(-unusedFor)
 		c.RLock()
-		for _, r := range c.State.UnendedOr(func(e state.End) bool { return e.At.After(since) }) {
-			if f := r.Params.Filter; f.UsesFingerprint() {
-				used[f.Fingerprint] = true
-			}
-		}
+		used := c.State.FingerprintsUsed(since)
 		c.RUnlock()
 		for digest := range used {
 			c.readFingerprint(ctx, digest)
