@@ -103,8 +103,8 @@ type Control struct {
 	DefaultCases bool `yaml:"default_cases"`
 	// Resource limits for triggers, the rules in your plan that open incidents automatically.
 	Triggers Triggers `yaml:"triggers"`
-	// How much memory may hold recently read history, such as ended corrections, at least 1MiB. Raise it if reports
-	// over a long history are slow.
+	// The memory limit for the cache of recently read history, such as ended corrections. The minimum is 1MiB. Raise
+	// it if reports over a long history are slow.
 	HistoryMemory settings.Size `yaml:"history_memory"`
 	// Which operators must authenticate again before a sensitive action. `factor` asks only those who have a way to
 	// do so, and `always` requires it of everyone. Irreversible actions always require it.

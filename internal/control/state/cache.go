@@ -15,7 +15,7 @@ import (
 	"andon/ledger"
 )
 
-// DefaultCacheMemory holds the history that the console's pages show, even in a large installation.
+// DefaultCacheMemory is how many bytes of recently read history stay in memory unless the operator sets a limit.
 const DefaultCacheMemory = 32 << 20
 
 // CacheOptions says where and how a State is saved.
