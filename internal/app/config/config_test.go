@@ -302,6 +302,28 @@ sim: {listen: "127.0.0.1:8081"}
 	}
 }
 
+func TestCheck_MemoryLimitsHaveAMinimum(t *testing.T) {
+	for _, tc := range []struct{ setting, least, tooSmall string }{
+		{"control.history_memory", "1MiB", "1023KiB"},
+		{"control.triggers.memory", "16MiB", "15MiB"},
+	} {
+		check := func(size string) error {
+			c, err := Load(Options{Flags: map[string]string{tc.setting: size}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return c.CheckServe()
+		}
+		if err := check(tc.least); err != nil && strings.Contains(err.Error(), tc.setting) {
+			t.Errorf("%s is refused: %v", tc.least, err)
+		}
+		want := tc.setting + ": the memory limit " + tc.tooSmall + " is too small; allowed: " + tc.least + " or more"
+		if err := check(tc.tooSmall); err == nil || !wordstest.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestHalvesNeedWhatTheyNeed(t *testing.T) {
 	c := Default()
 	if err := c.CheckServe(); err == nil || !strings.Contains(err.Error(), "gateway.models: no model is configured") {
