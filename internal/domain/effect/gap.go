@@ -22,6 +22,9 @@ type Gateway struct {
 
 	// Escaped has the IDs of corrections that applied to one of the gateway's models until a restart changed its models.
 	Escaped []string
+
+	// IgnoresSessions is set for release 4d5ee7b, which takes each conversation for a session of its own.
+	IgnoresSessions bool
 }
 
 // Disprove returns the capability that a conformance check of this level removes, or "" if it removes none.
@@ -56,10 +59,13 @@ type PastGap struct {
 // essential lists the capabilities without a substitute.
 var essential = []order.Capability{order.CanRefuse, order.CanInspect, order.CanEndStreams}
 
-// Limited reports whether some corrections would have a gap at the gateway. It does not allocate.
+// Limited reports whether the way in which the gateway is set up leaves gaps for some corrections. It does not allocate.
 func (g *Gateway) Limited() bool {
 	return g.Observes || g.Disproved != "" || len(g.Escaped) > 0 || order.Limited(g.Endpoints)
 }
+
+// MayHaveGaps reports whether FindGap can find a gap, because of the gateway's setup or its version.
+func (g *Gateway) MayHaveGaps() bool { return g.Limited() || g.IgnoresSessions }
 
 // WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
 func (g *Gateway) WorkingEndpoints() []order.Endpoint {
@@ -80,14 +86,19 @@ func (g *Gateway) FindGap(c *correction.Correction) Gap {
 	if !g.Observes && slices.Contains(g.Escaped, c.ID) {
 		return g.newGap(ListNeeds(c), "no longer applies the correction to one of its models, because a restart changed the model's name or same_as setting")
 	}
-	if !g.Limited() || !g.Serves(c) {
+	if !g.MayHaveGaps() || !g.Serves(c) {
 		return Gap{}
 	}
 	lead := "has the correction"
 	if c.Action().Refuses() {
 		lead = "refuses new requests"
 	}
-	return g.findMissing(ListNeeds(c), lead)
+	gap := g.findMissing(ListNeeds(c), lead)
+	if gap.Missing == nil && g.IgnoresSessions && c.CapsSessions() {
+		return g.newGap([]order.Capability{order.CanInspect},
+			"runs an older version of Andon that ignores session IDs, so until you upgrade it, the cap counts only requests that continue one conversation")
+	}
+	return gap
 }
 
 // DescribeLimits returns a sentence about what the gateway cannot do for any correction, or "" if it is not limited.

@@ -105,7 +105,7 @@ func (c *Service) enforced(p *Point, revision uint64, now time.Time, cuts map[ui
 			continue
 		}
 		e.EnforcingAt, e.After = now.UTC().Round(0), max(0, now.Sub(t.accepted))
-		if g := c.Abilities(p); g.Limited() {
+		if g := c.Abilities(p); g.MayHaveGaps() {
 			if t.limited == nil {
 				t.limited = map[string]*effect.Gateway{}
 			}

@@ -39,7 +39,8 @@ func readAbilities(b *order.Beat) (a entry.Abilities) {
 
 // Abilities returns what decides how much a gateway can enforce now. The caller holds mu.
 func (c *Service) Abilities(p *Point) effect.Gateway {
-	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.names, Escaped: p.escaped}
+	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.names, Escaped: p.escaped,
+		IgnoresSessions: !slices.Contains(p.Features, correction.NeedsSessions)}
 	if check := c.State.Drills.LastCheck(p.Gateway); check != nil {
 		g.Disproved = effect.Disprove(check.Level)
 	}

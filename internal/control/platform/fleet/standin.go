@@ -30,12 +30,6 @@ func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning
 		out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + Each(who) + " does not support this correction. Until you upgrade, it enforces a " + substitute + " that " + what + "."})
 	}
 	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
-	if cor.CapsSessions() {
-		if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsSessions) }); names != "" {
-			out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + names +
-				" ignores session IDs, so there the cap counts only requests that continue one conversation. Upgrade it, or add a rate limit."})
-		}
-	}
 	return out
 }
 

@@ -59,7 +59,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 		p := c.fleet.Points[name]
 		g := plan.Gateway{Name: name, State: p.State(now, c.State.Revision), Revision: p.Revision,
 			Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
-		if can := c.fleet.Abilities(p); can.Limited() {
+		if can := c.fleet.Abilities(p); can.MayHaveGaps() {
 			g.Limits, g.FindGap = can.DescribeLimits(), func(cor *correction.Correction) string { return can.FindGap(cor).Text }
 		}
 		o.Gateways = append(o.Gateways, g)
