@@ -41,9 +41,10 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, asProxy)
-	acme := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow","reason":"r"}`)
 	all := p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"mode":"shadow","reason":"r"}`)
 	real := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`)
+	withoutAcme := g.current.Load().policy
+	acme := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow","reason":"r"}`)
 	for _, org := range []string{"acme", "globex", "globex", "initech", "initech"} {
 		v := visitor{org: org, key: "k-1", from: "203.0.113.9", body: chat("sim-large", "hello")}
 		if a := v.send(t, g); (a.status == 200) == (org == "initech") {
@@ -54,11 +55,11 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 	if shadows[acme] != 1 || shadows[all] != 3 || len(shadows) != 2 || hits[all].Calls != 3 || hits[real].Calls != 2 || hits[real].Last.IsZero() || hits[real].LastMinute == nil {
 		t.Errorf("%v %v", hits, shadows)
 	}
-	p.lift(1, acme)
-	if hits, shadows = g.hits.Report(g.current.Load().policy); len(shadows) != 1 || hits[acme].Calls != 1 || shadows[all] != 3 {
+	// After a real lift, the gateway's own heartbeat could take the last report first.
+	if hits, shadows = g.hits.Report(withoutAcme); len(shadows) != 1 || hits[acme].Calls != 1 || shadows[all] != 3 {
 		t.Errorf("after a lift: %v %v", hits, shadows)
 	}
-	if hits, _ = g.hits.Report(g.current.Load().policy); len(hits) != 2 {
+	if hits, _ = g.hits.Report(withoutAcme); len(hits) != 2 {
 		t.Errorf("the report after that: %v", hits)
 	}
 }
