@@ -15,7 +15,7 @@ type Verified struct {
 	Gateways  int             `json:"gateways"`                                                     // number of gateways that serve something in its scope
 	Effective int             `json:"effective"`                                                    // number of those at which it is effective on every wire
 	Itself    int             `json:"itself,omitzero"`                                              // number of those that probed themselves, which proves less
-	Points    []VerifiedPoint `json:"points"`                                                       // the worst first. Lists have at most 30 for each correction, and with brief none
+	Points    []VerifiedPoint `json:"points"`                                                       // the worst first. Lists have at most 30 for each correction, and with brief none. Of ended corrections, only the last 100 have any
 	Next      *ProbeStep      `json:"next,omitempty"`                                               // what to do, if it is ineffective, too wide or bypassed
 
 	KeyOfOtherOrg bool `json:"key_of_other_org,omitzero"` // the warning is about a key of another org, not about keys that do not exist

@@ -175,18 +175,24 @@ func SortCorrections(records []*Record) []*Record {
 	return slices.CompactFunc(records, func(a, b *Record) bool { return a.place == b.place })
 }
 
-// ForgetEnded deletes the corrections that ended before a time from a map, and those that IsForgotten reports.
-func ForgetEnded[V any](s *State, byCorrection map[string]V, before time.Time) {
-	keep := map[string]bool{}
+// RecentIDs returns the IDs of the corrections that have not ended, and of the last n that have ended since a time.
+func (s *State) RecentIDs(n int, since time.Time) map[string]bool {
+	ids := map[string]bool{}
 	for i, e := range s.Summary.ends.Backward() {
-		if e.At.Before(before) || i < s.Summary.ends.Len()-endsKept {
+		if e.At.Before(since) || i < s.Summary.ends.Len()-n {
 			break
 		}
-		keep[e.ID] = true
+		ids[e.ID] = true
 	}
 	for _, r := range s.Unended {
-		keep[r.ID] = true
+		ids[r.ID] = true
 	}
+	return ids
+}
+
+// ForgetEnded deletes the corrections that ended before a time from a map, and those that IsForgotten reports.
+func ForgetEnded[V any](s *State, byCorrection map[string]V, before time.Time) {
+	keep := s.RecentIDs(endsKept, before)
 	maps.DeleteFunc(byCorrection, func(id string, _ V) bool { return !keep[id] })
 }
 

@@ -185,6 +185,33 @@ func TestEachGatewayIsProbedAfterACorrection(t *testing.T) {
 	}
 }
 
+func TestAnOlderEndedCorrectionKeepsItsVerdictWithoutDetails(t *testing.T) {
+	t.Parallel()
+	in := install(t, core.Probes{Every: time.Second, Networks: loopback})
+	in.gateways("gw-1", "gw-2")
+	lift := func(id string) { ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"}) }
+	active, older, newer := in.block("initech", ""), in.block("acme", ""), in.block("globex", "")
+	for _, id := range []string{active, older, newer} {
+		in.await(id+" to be probed at both gateways", func() bool { return in.verdict(id, verdict.Effective).Effective == 2 })
+	}
+	lift(older)
+	before := in.verdict(older, verdict.Effective)
+	lift(newer)
+	for range 99 { // With newer, these are the 100 that keep their details.
+		lift(in.block("acme", ""))
+	}
+
+	in.await("the details to be dropped", func() bool { return len(in.verdict(older, verdict.Effective).Points) == 0 })
+	if v := in.verdict(older, verdict.Effective); v.Gateways != 2 || v.Effective != 2 || !v.At.Equal(before.At) {
+		t.Errorf("the verdict is %+v, but was %+v", v, before)
+	}
+	for _, id := range []string{active, newer} {
+		if v := in.verdict(id, verdict.Effective); len(v.Points) != 6 {
+			t.Errorf("%s has lost its details: %+v", id, v)
+		}
+	}
+}
+
 // fault stands in front of a gateway, and makes it decide each probe as that of one org; "": as it is signed.
 type fault struct {
 	*httptest.Server

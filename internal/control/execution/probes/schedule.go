@@ -85,9 +85,8 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.watchFleet()
-	if now.Sub(s.swept) > time.Minute {
+	if now.Sub(s.swept) > min(s.Cfg.Probes.Every, time.Minute) && s.forgetEnded() {
 		s.swept = now
-		state.ForgetEnded(s.State, s.known, s.Cfg.Now().Add(-keepEnded))
 	}
 	if !s.settled(now) {
 		return nil, false
@@ -143,9 +142,6 @@ func (s *schedule) watchFleet() {
 		s.fleetNow++
 	}
 }
-
-// keepEnded is how long the verdict about a correction stays in memory after it has ended.
-const keepEnded = 24 * time.Hour
 
 // consider starts a round for a correction if one is due. It returns 1 if it has looked at each gateway, else 0.
 func (s *schedule) consider(r *state.Record, now time.Time, changed bool) int {

@@ -30,10 +30,11 @@ type Service struct {
 	client    *http.Client
 	unreached sync.Map // gateway → unreached
 
-	mu       sync.Mutex           // taken after the core's lock; never held during I/O
-	known    map[string]*standing // by id of the correction
-	surfaces map[string]*surface  // by name
-	fleetNow uint64               // changes when a gateway comes, goes or restarts
+	mu       sync.Mutex               // taken after the core's lock; never held during I/O
+	known    map[string]*standing     // by id of the correction
+	ended    map[string]*api.Verified // by ID: the last verdict, without points, of a correction that has left known
+	surfaces map[string]*surface      // by name
+	fleetNow uint64                   // changes when a gateway comes, goes or restarts
 
 	compiling sync.Mutex // guards world
 	world     struct {
@@ -44,7 +45,7 @@ type Service struct {
 
 // New returns the service, and makes the fleet show its verdicts.
 func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service) *Service {
-	s := &Service{Core: c, fleet: fleet, lists: lists, known: map[string]*standing{}, surfaces: map[string]*surface{}}
+	s := &Service{Core: c, fleet: fleet, lists: lists, known: map[string]*standing{}, ended: map[string]*api.Verified{}, surfaces: map[string]*surface{}}
 	s.client = s.newClient()
 	fleet.Probes = s
 	return s

@@ -42,6 +42,7 @@ func (c *Service) standingOf(r *state.Record) *standing {
 	if k == nil {
 		k = &standing{}
 		c.known[r.ID] = k
+		delete(c.ended, r.ID) // A restore can bring an ended correction back.
 	}
 	if k.revision != r.Revision {
 		k.revision, k.results, k.summary = r.Revision, map[string]result{}, nil
@@ -93,16 +94,22 @@ func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint,
 		} else if inForce && res.boot != p.Boot() {
 			res, pending = result{why: cmp.Or(c.waitsFor(p, r), unprobed(r))}, true
 		}
-		if pending = pending || res.retry; len(res.rows) == 0 && res.why != "" && !res.elsewhere {
-			all = append(all, api.VerifiedPoint{Name: p.Gateway, Via: res.via, State: verdict.Unknown, Why: res.why, At: res.at})
-		}
-		for i := range res.rows {
-			v := res.rows[i].Point()
-			v.Name, v.Via, v.At, v.Why = p.Gateway, res.via, res.at, cmp.Or(v.Why, res.why)
-			all = append(all, v)
-		}
+		all, pending = res.appendPoints(all, p.Gateway), pending || res.retry
 	}
 	return all, pending
+}
+
+// appendPoints appends the verdicts in a gateway's result.
+func (res result) appendPoints(all []api.VerifiedPoint, gateway string) []api.VerifiedPoint {
+	if len(res.rows) == 0 && res.why != "" && !res.elsewhere {
+		return append(all, api.VerifiedPoint{Name: gateway, Via: res.via, State: verdict.Unknown, Why: res.why, At: res.at})
+	}
+	for i := range res.rows {
+		v := res.rows[i].Point()
+		v.Name, v.Via, v.At, v.Why = gateway, res.via, res.at, cmp.Or(v.Why, res.why)
+		all = append(all, v)
+	}
+	return all
 }
 
 // doubtLimited replaces the results of each gateway that cannot fully enforce a correction by "unknown", unless they
@@ -135,6 +142,8 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 	public := slices.ContainsFunc(surfaces, func(p api.VerifiedPoint) bool { return p.State != verdict.Effective })
 	var v api.Verified
 	switch {
+	case !inForce && c.ended[r.ID] != nil:
+		v = *c.ended[r.ID]
 	case !probed && !inForce && recorded.State == "":
 		return nil
 	case !probed && (!inForce || verdict.Failed(recorded.State)): // the control plane has restarted since
