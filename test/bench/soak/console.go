@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"strings"
+	"sync"
 	"time"
 
 	"andon/api"
@@ -21,7 +22,8 @@ var pages = []string{"/", "/corrections", "/incidents", "/triage", "/gateways", 
 // browser is an open console, with its own connections and cookies.
 type browser struct {
 	http.Client
-	base string
+	base      string
+	measuring *sync.RWMutex // the fleet's
 }
 
 func (f *fleet) logIn(ctx context.Context) (*browser, error) {
@@ -33,7 +35,7 @@ func (f *fleet) logIn(ctx context.Context) (*browser, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &browser{http.Client{Jar: jar, Transport: f.api.HTTP.Transport.(*http.Transport).Clone()}, f.api.Base}
+	b := &browser{http.Client{Jar: jar, Transport: f.api.HTTP.Transport.(*http.Transport).Clone()}, f.api.Base, &f.measuring}
 	return b, b.read(ctx, http.MethodGet, link.Path, "/")
 }
 
@@ -72,6 +74,8 @@ func (b *browser) look(ctx context.Context, page string, stay time.Duration) err
 
 // read reads a page. After all redirections the browser has to be at the path want.
 func (b *browser) read(ctx context.Context, method, path, want string) error {
+	b.measuring.RLock()
+	defer b.measuring.RUnlock()
 	resp, err := b.ask(ctx, method, path)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -53,6 +54,10 @@ type fleet struct {
 	blocked string // key that a correction refuses
 	limited string // key of an org whose users have a limit
 	agent   string // key to which agentCorrections apply
+
+	// measuring is locked while a heap is measured. Reports, pages and list uploads hold its read lock, because they
+	// briefly need many megabytes, and more as history grows, which would look like a leak.
+	measuring sync.RWMutex
 
 	empty footprint    // of the control plane before the load
 	users atomic.Int64 // end users that have been made up
@@ -305,6 +310,8 @@ const listSize = 5000
 
 // loadList replaces all entries of the list by users whose names are prefix and a number.
 func (f *fleet) loadList(ctx context.Context, prefix string) error {
+	f.measuring.RLock()
+	defer f.measuring.RUnlock()
 	var text strings.Builder
 	for i := range listSize {
 		fmt.Fprintf(&text, "%s-%d\n", prefix, i)

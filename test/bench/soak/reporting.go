@@ -68,6 +68,8 @@ func (f *fleet) warnPeer(ctx context.Context, incident string) error {
 var reports = []string{"/requests?format=jsonl&since=", "/usage?since=", "/changes?since=", "/plan/report?since=", "/points/gw-1/report?since="}
 
 func (f *fleet) download(ctx context.Context, round int) error {
+	f.measuring.RLock()
+	defer f.measuring.RUnlock()
 	path := reports[round%len(reports)] + time.Now().Add(-5*time.Second).UTC().Format(time.RFC3339)
 	resp, err := f.api.Send(ctx, http.MethodGet, path, nil, nil)
 	if err != nil {

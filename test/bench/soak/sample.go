@@ -89,7 +89,9 @@ func (f *fleet) sample(ctx context.Context, began time.Time, loads []*load) ([]r
 		if err != nil {
 			return nil, fmt.Errorf("measure %s: %w", p.name, err)
 		}
+		f.measuring.Lock()
 		u, err := p.Usage(ctx)
+		f.measuring.Unlock()
 		if err != nil {
 			return nil, fmt.Errorf("measure %s: %w", p.name, err)
 		}
@@ -165,9 +167,9 @@ const (
 	baselineBytes = 182 // on disk, written once an hour
 )
 
-// heapOfVerdicts is what package control/probes keeps for a day after corrections have ended, in bytes
-// for each entry that this load writes. A restart does not compute it again.
-const heapOfVerdicts = 300
+// heapOfRecent is what a control plane keeps only in memory, in bytes for each entry that this load writes: the
+// verdicts and counts of the last 10,000 ended corrections, and a day's dedup keys of signals. A restart loses it.
+const heapOfRecent = 70
 
 // mostState limits the bytes of heap for each entry that count as state. A restart also loads whatever else the
 // control plane has stored, which must not excuse a leak.
@@ -179,7 +181,7 @@ func (s *samples) ruleFor(process, measure string, from int, state float64) rule
 	const mb = 1e6
 	memory := rule{each: heapOfUser, step: tableStep, per: s.of[users], most: mostUsers, unit: "user"}
 	if process == "control" {
-		memory = rule{each: min(state, mostState) + heapOfVerdicts, per: s.of[entries], unit: "entry"}
+		memory = rule{each: min(state, mostState) + heapOfRecent, per: s.of[entries], unit: "entry"}
 	}
 	asInWarmUp := func(per, unit string) rule {
 		return rule{amount: mb, each: ratio(s.of[named(process, measure)], s.of[per], from), per: s.of[per], unit: unit}
