@@ -160,8 +160,12 @@ func TestPatroni_SwitchoverAndFailoverBehindPgBouncer(t *testing.T) {
 	})
 	c.awaitRecovery(t)
 	checkEnforced()
-	if status, _ := c.tryRun("status"); !strings.Contains(status, "the database lacks some") {
-		t.Errorf("andon status does not report the loss:\n%s", status)
+	// The reason that it gives comes from a control plane or a gateway, whichever has reported the loss first.
+	status, _ := c.tryRun("status")
+	for _, want := range []string{"restored from a backup", lost.ID + " was recovered", key.ID + " was recovered"} {
+		if !strings.Contains(status, want) {
+			t.Errorf("andon status does not say %q:\n%s", want, status)
+		}
 	}
 
 	// What was recovered is in the database again, and can be lifted as usual.
