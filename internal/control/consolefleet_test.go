@@ -94,11 +94,11 @@ func newLarge(b *testing.B) *large {
 	envelope, err := warning.Sign(peerKey)
 	must(b, err)
 	l.ok(201, "POST", "/peers/import", string(envelope), nil)
+	l.key(`{"org":"org-7"}`)
 	l.token, err = l.c.ReplaceToken("ann") // who leads the incidents
 	must(b, err)
 	l.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["model-9"]},"reason":"wrong doses"}`)
 	l.ok(201, "POST", "/drills/results", `{"what":"backup","subject":"andon-data","checks":[{"name":"restored","passed":true}]}`, nil)
-	l.key(`{"org":"org-7"}`)
 	l.ok(202, "POST", "/corrections/c-10001/lift", `{"reason":"a load test"}`, nil)
 	l.ok(202, "POST", "/restorations", `{"corrections":["c-10002"],"reason":"the key was replaced"}`, nil)
 	l.ok(201, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-9981","within":"24h","options":[{"title":"lift it","lift":["c-11001"]}]}`, nil)
