@@ -3,10 +3,12 @@ package correction
 import (
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/go-json-experiment/json"
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 // What Parse accepts is the same after it is written and read again. What Validate accepts can
@@ -48,7 +50,11 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%s\nis written as\n%s\nand then: %v", data, out, err)
 		}
-		if d := cmp.Diff(c, again); d != "" {
+		// In the lists that the control plane fills, empty means absent. In a scope, the difference matters.
+		filled := func(p cmp.Path) bool {
+			return slices.Contains([]string{"Links", "Acknowledged", "Reached", "Needs"}, p.String())
+		}
+		if d := cmp.Diff(c, again, cmp.FilterPath(filled, cmpopts.EquateEmpty())); d != "" {
 			t.Fatal(d)
 		}
 		lists := Lists{}
