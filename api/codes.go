@@ -15,7 +15,7 @@ var Codes = map[string]code{
 	"method_not_allowed":   {405, "This endpoint does not support the HTTP method"},
 	"idempotency_conflict": {409, "The idempotency key was used for another request"},
 	"not_in_force":         {409, "The correction is no longer active"},
-	"older_gateways":       {409, "Older gateways would enforce a much stricter correction"},
+	"older_gateways":       {409, "Some gateways would enforce a much stricter correction"},
 	"point_live":           {409, "The gateway is still connected"},
 	"too_many_apps":        {409, "Too many applications are registered"},
 	"list_in_use":          {409, "A correction still uses the list"},

@@ -35,6 +35,10 @@ type ExplainedModel struct {
 	Refuse        []string `json:"refuse,omitempty"`                                  // ids of corrections that refuse the model
 	Change        []string `json:"change,omitempty"`                                  // ids of corrections that limit, filter or change requests
 
+	// Channels says which requests the entry is about, if they fare differently: proxy, ext_proc, guardrail,
+	// bedrock_invoke or vertex_native. Missing: all of them.
+	Channels []string `json:"channels,omitempty"`
+
 	Failover string `json:"failover,omitempty" enum:"withdrawn,failing"` // why the provider's errors send requests to the fallback
 
 	Unenforced bool `json:"unenforced,omitzero"` // no gateway enforces these corrections, so requests are served whatever the outcome says

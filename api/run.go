@@ -17,6 +17,8 @@ type NewRun struct {
 	Incident string             `json:"incident,omitempty"`
 	Reason   string             `json:"reason"`
 	Again    bool               `json:"again,omitempty"` // start it although the same run is under way
+
+	AcceptOlder bool `json:"accept_older,omitzero"` // for a temporary containment: apply its corrections even if an older gateway or an endpoint enforces a much stricter substitute
 }
 
 // RunStep reports something about a step, a criterion or the whole run.
@@ -25,6 +27,8 @@ type RunStep struct {
 	Criterion int    `json:"criterion,omitempty"` // number of the criterion, from 1
 	Note      string `json:"note,omitempty"`      // what was done, or what proves it
 	Reason    string `json:"reason,omitempty"`
+
+	AcceptOlder bool `json:"accept_older,omitzero"` // to confirm a step: apply its correction even if an older gateway or an endpoint enforces a much stricter substitute
 }
 
 // RunDecision decides a decision step, or what happens after the temporary containment.

@@ -99,6 +99,8 @@ type Hits struct {
 	Last  time.Time `json:"last"`
 
 	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the 60 seconds before the heartbeat; older gateways do not send it
+
+	Endpoints []string `json:"endpoints,omitempty"` // types of the endpoints at which the calls arrived; older gateways do not send them
 }
 
 // MaxShadows limits the corrections in Beat.Shadows and in Beat.Hits.
@@ -126,6 +128,11 @@ type ModelNames struct {
 	OwnUpstream []string      `json:"own_upstream,omitempty"` // the versions that another upstream serves than the model's
 
 	Price *Price `json:"price,omitempty"` // older gateways do not send it
+
+	// Older gateways do not send the following.
+	BaseVersion string `json:"base_version,omitempty"` // the version or fine-tune of SameAs that this entry serves
+	Format      string `json:"format,omitempty"`       // of request bodies on a cloud's routes that differ by maker
+	NoUpstream  bool   `json:"no_upstream,omitzero"`   // only Envoy or LiteLLM can reach it, and the proxy cannot
 }
 
 // The phases of an Ack.

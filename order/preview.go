@@ -57,6 +57,7 @@ type Preview struct {
 
 	Incomplete   bool `json:"incomplete,omitzero"`    // the record cannot show all calls that the correction reaches
 	RefusedFirst bool `json:"refused_first,omitzero"` // see NoteRefusedFirst
+	ByEndpoint   bool `json:"by_endpoint,omitzero"`   // the counts consider what each request's endpoint can do; older gateways count as for a proxy
 }
 
 // NoteRefusedFirst is among the Notes of a limit's preview if recorded calls in its scope never got to the limit.
@@ -70,6 +71,10 @@ type Reach struct {
 	Criticality string `json:"criticality,omitempty"`
 	Requests    int64  `json:"requests"` // affected requests
 	Of          int64  `json:"of"`       // all requests
+
+	// Only for models. Older gateways do not send them.
+	NoReroute int64 `json:"no_reroute,omitzero"` // of Requests: at an endpoint that cannot use a fallback
+	OwnFormat int64 `json:"own_format,omitzero"` // of the other Requests: with a body in the format of the model's maker
 }
 
 // ToolOffered says how many recorded requests offered a tool.

@@ -48,6 +48,8 @@ type Gap struct {
 	Choice      string              `json:"choice,omitempty"` // replace or lapse, after the decision
 	Extended    int                 `json:"extended,omitempty"`
 	Next        string              `json:"next,omitempty"` // id of the run that replaces it
+
+	LeftOut []string `json:"left_out,omitempty"` // sentences about each correction that was not applied, because nobody accepted its substitute
 }
 
 // Times returns the deadline of the decision and the end of the corrections, for a containment

@@ -8,7 +8,6 @@ import (
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/eventstream"
-	"andon/internal/wire/vertex"
 	"andon/internal/wire/wires"
 )
 
@@ -24,20 +23,6 @@ func (x *exchange) chooseVendor() {
 }
 
 func (m *model) setVendor(rt *wire.Route) { bedrock.SetVendor(rt, m.UpstreamModel, m.SameAs) }
-
-// takesBody reports whether another model understands the body of the request. Andon does not translate one vendor's
-// own format into another's.
-func (x *exchange) takesBody(m *model) bool {
-	if x.wr == vertex.Gemini || x.wr == vertex.Anthropic {
-		return vertex.IsClaude(m.UpstreamModel) == vertex.IsClaude(x.call.asked.UpstreamModel)
-	}
-	if x.rt.API != bedrock.Invoke {
-		return true
-	}
-	other := x.rt
-	m.setVendor(&other)
-	return other.Vendor == x.rt.Vendor && other.Op == x.rt.Op
-}
 
 // hasFrames reports whether a response is AWS's event stream. AWS sends its errors as JSON, also on streaming routes.
 func hasFrames(resp *http.Response) bool {

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/internal/wire/wires"
 	"andon/order"
 )
 
@@ -52,6 +54,11 @@ func nameCapabilities(can upstream.Capabilities) []order.Capability {
 
 // A transport may lack capabilities (upstream.Capabilities). A correction is then enforced by refusing the
 // request, and never by serving it unchanged.
+
+// channel tells the evaluator what the call's endpoint and route can do.
+func (c *call) channel() effect.Channel {
+	return effect.Channel{NoInspect: !c.can.Inspect, NoRewrite: !c.can.Rewrite, NoReroute: !c.can.Reroute, OwnFormat: wires.HasOwnFormat(c.wire, c.route)}
+}
 
 // canReroute reports whether a fallback may serve the call.
 func (c *call) canReroute() bool { return c.can.Reroute && substitutes(c.route) }

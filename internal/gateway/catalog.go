@@ -91,7 +91,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		}
 	}
 	k.relateSellers()
-	k.relate()
+	k.placeModels()
 	k.describeModels()
 	k.addVersions()
 	k.indexSellers()
@@ -100,21 +100,24 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	return k, nil
 }
 
-// describeModels describes the models to the evaluator, and takes over the fallbacks that it settles on.
+// describeModels builds the evaluator's catalog, and gives each model what the evaluator has settled about it.
 func (k *catalog) describeModels() {
-	k.evaluated = effect.Catalog{}
+	var entries []effect.Entry
 	for i, m := range k.order {
 		m.sources = k.settings.Sources(&k.settings.Models[i])
-		e := m.facts()
-		e.Sources, e.Upstreams = m.sources, map[string]string{}
+		entry := effect.Entry{Name: m.Name, Version: m.Version, Versions: map[string]string{}, TunedFrom: m.Base, SameAs: m.resells, BaseVersion: m.madeOf,
+			Fallback: m.Fallback, API: m.facts().API, Format: m.format, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers(), Sources: m.sources}
 		for _, v := range m.Versions {
-			e.Versions, e.Upstreams[v.Version] = append(e.Versions, v.Version), v.Upstream
+			entry.Versions[v.Version] = v.Upstream
 		}
-		k.evaluated[m.Name] = &e
+		entries = append(entries, entry)
 	}
-	k.evaluated.Link()
+	k.evaluated = effect.NewCatalog(entries)
 	for _, m := range k.order {
-		m.Fallback = k.evaluated[m.Name].Fallback
+		e := k.evaluated[m.Name]
+		m.as, m.derivative, m.tuned = e.Base, e.Derivative, e.Tuned
+		m.Version, m.madeOf = e.Version, e.BaseVersion
+		m.Fallback = e.Fallback
 	}
 }
 
@@ -181,8 +184,8 @@ func (g *Gateway) inherit(m *model, before *catalog) {
 	}
 }
 
-// relate places the models, and gives derivatives what they have from their base.
-func (k *catalog) relate() {
+// placeModels gives each model its place, and finds the model for unknown names.
+func (k *catalog) placeModels() {
 	at := map[string]int{}
 	for i, m := range k.placed {
 		at[m.Name] = i + 1
@@ -193,18 +196,6 @@ func (k *catalog) relate() {
 		} else {
 			k.placed = append(k.placed, m)
 			m.place = len(k.placed)
-		}
-		if b := k.models[m.Base]; b != nil {
-			m.as, m.derivative, m.tuned, m.madeOf = b.Name, m.Name, true, ""
-			if b.isResold() { // Corrections on that entry and on its model both apply.
-				m.as, m.madeOf = b.as, b.Name
-			}
-			if m.Version == "" {
-				m.Version = m.Name
-			}
-			if m.Fallback == "" {
-				m.Fallback = b.Fallback
-			}
 		}
 	}
 	if k.settings.UnknownModels != "refuse" {

@@ -44,13 +44,13 @@ func (c *call) api() string {
 
 // newRoute starts the call's route at the model that it asked for.
 func (c *call) newRoute() effect.Route {
-	return effect.NewRoute(c.asked.facts(), effect.Constraints{
-		API:          c.api(),
-		KeepModel:    !c.canReroute(),
-		KeepVersion:  c.route.Op == wire.OpEmbed,
-		KeepUpstream: len(c.others) > 0,
-		Servers:      c.route.Servers,
-	})
+	limits := c.channel().Constraints()
+	limits.API = c.api()
+	limits.Servers = c.route.Servers
+	limits.KeepModel = !c.canReroute()
+	limits.KeepVersion = limits.KeepVersion || c.route.Op == wire.OpEmbed
+	limits.KeepUpstream = limits.KeepUpstream || len(c.others) > 0
+	return effect.NewRoute(c.asked.facts(), limits)
 }
 
 // offered returns the model that a refusal or a cut names to the caller: the fallback that would serve this call
@@ -64,7 +64,7 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 		return ""
 	}
 	world := effect.World{Policy: why.ruleset.policy, Models: c.model.catalog.evaluated, Now: now}
-	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.api(), Servers: c.route.Servers})
+	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.api(), KeepFormat: c.channel().OwnFormat, Servers: c.route.Servers})
 	if t == nil {
 		t = new(effect.Trial)
 	}

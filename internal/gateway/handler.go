@@ -277,6 +277,9 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 	}
 	now, _ := g.clock.Span()
 	world, t := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now}, effect.Trial{Request: c.req}
+	limits := c.channel().Constraints()
+	limits.API = x.wr.Name()
+	limits.Servers = x.rt.Servers
 	var names []string
 	asked := x.catalog.resolve(x.rt.Model)
 	for _, m := range x.catalog.order {
@@ -287,7 +290,7 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 			m = asked // The name may be that of a version.
 		}
 		m.describe(&c.req)
-		if to := effect.NewRoute(m.facts(), effect.Constraints{API: x.wr.Name(), KeepModel: !c.can.Reroute, Servers: x.rt.Servers}); isListed(&world, to, &t) {
+		if isListed(&world, effect.NewRoute(m.facts(), limits), &t) {
 			names = append(names, m.Name)
 		}
 	}

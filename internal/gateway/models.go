@@ -24,6 +24,7 @@ type model struct {
 	price          *order.Price // of its tokens; nil: unknown, and limits on the spend of sessions refuse it
 	host           *upstream.Host
 	wire           string // the API of its upstream; "all" for every API
+	format         string // of request bodies on a cloud's routes that differ by maker
 	key            string // the provider's credential
 	from           *endpoint
 	as             string           // the model whose corrections apply: itself, or its base
@@ -52,14 +53,15 @@ func (m *model) hasCredentials() bool {
 	return m.key != "" || m.from != nil && m.from.credentials != nil
 }
 
-// facts describes the model to the evaluator, which finds its other versions in catalog.evaluated.
+// facts describes the model to the evaluator. For a configured model, they are those that describeModels took from
+// catalog.evaluated. The copy that a request uses may have another version, or be a fine-tune that is not configured.
 func (m *model) facts() effect.Model {
 	api := m.wire
 	if m.from == noUpstream {
 		api = "" // Callers of any API can reach it.
 	}
 	return effect.Model{Name: m.Name, Version: m.Version, Base: m.as, Derivative: m.derivative, BaseVersion: m.madeOf, Tuned: m.tuned,
-		Fallback: m.Fallback, API: api, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
+		Fallback: m.Fallback, API: api, Format: m.format, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
 }
 
 // fallbackFor returns the name of the model that may serve a request which these rules refuse; "" if there is none.
@@ -90,6 +92,7 @@ func newModel(c settings.Model, from *endpoint) *model {
 		}
 	}
 	m.versionModel = cmp.Or(m.versionModel, m.UpstreamModel)
+	m.format = wires.FindFormat(m.wire, m.UpstreamModel, m.SameAs)
 	m.OnStale = cmp.Or(c.OnStale, settings.Hold)
 	m.Versions = slices.Clone(c.Versions)
 	for i := range m.Versions {
@@ -176,6 +179,7 @@ func (k *catalog) resolve(name string) *model {
 	}
 	if m := k.unknown; m != nil && name != "" {
 		v := m.at(strings.Clone(name), strings.Clone(name))
+		v.format = wires.FindFormat(v.wire, v.UpstreamModel, v.SameAs)
 		if v.known = (correction.KnownVersions{}); !m.isResold() { // Otherwise corrections on that entry would miss it.
 			v.derivative = v.Version
 		}

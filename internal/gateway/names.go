@@ -21,6 +21,10 @@ func (k *catalog) modelNames() []order.ModelNames {
 	for i, m := range k.order {
 		out[i] = order.ModelNames{Name: m.Name, Base: m.Base, Fallback: m.Fallback, Wire: m.wire, OnStale: m.OnStale, Others: m == k.unknown}
 		out[i].Sources, out[i].Price, out[i].SameAs = m.sources, m.price, m.resells
+		out[i].Format, out[i].NoUpstream = m.format, m.from == noUpstream
+		if m.SameAs != "" {
+			out[i].BaseVersion = m.madeOf
+		}
 		if m.isResold() && len(m.Versions) > 0 {
 			out[i].Versions = map[string]string{}
 		}

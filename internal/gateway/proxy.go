@@ -31,7 +31,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	if step.Pin != nil {
 		if p := c.model.pinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
 			// The request may be unable to reach that version.
-			if !x.reaches(p) || !c.can.Rewrite && p.Version != c.model.Version || x.isBehindEnvoy() && p.Upstream != c.model.Upstream {
+			if !x.reaches(p) {
 				return &reason{ruleset: rl, refused: []*correction.Rule{step.Pin}}, ""
 			}
 			x.pinned = p
@@ -45,7 +45,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 		}
 	}
 	if !c.can.Inspect {
-		skipUninspected(&x.verdict)
+		c.channel().RemoveSkipped(&x.verdict)
 	}
 	if why := x.inside(rl); why != nil {
 		return why, ""

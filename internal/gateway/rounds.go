@@ -227,7 +227,7 @@ func (r *rounds) startOver() bool {
 func (r *rounds) fallBack(name string, why *reason) bool {
 	x := r.x
 	next := x.catalog.models[name]
-	if next != nil && !x.takesBody(next) || !r.route.FallBack(x.catalog.evaluated, name) {
+	if !r.route.FallBack(x.catalog.evaluated, name) {
 		return false
 	}
 	r.slot.free()

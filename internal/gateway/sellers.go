@@ -43,7 +43,7 @@ func joinDate(family, date string) string {
 	return family + "-" + date
 }
 
-// relateSellers makes each entry with a same_as a deployment of the model that it serves. The name of that model
+// relateSellers finds the model and the version that each entry with a same_as serves. The name of that model
 // comes from the entry alone, so that adding or removing another entry cannot take it out of a correction's scope.
 func (k *catalog) relateSellers() {
 	for _, m := range k.order {
@@ -55,12 +55,11 @@ func (k *catalog) relateSellers() {
 			date = dateInID
 		}
 		original := k.models[family]
-		if original != m {
-			m.as, m.derivative, m.madeOf = family, m.Name, ""
-			if original != nil && original.Base != "" {
-				m.as, m.tuned = original.Base, true
-			}
-			m.resells = m.as
+		resellsFineTune := original != m && original != nil && original.Base != ""
+		if resellsFineTune {
+			m.resells = original.Base
+		} else if original != m {
+			m.resells = family
 		}
 		if dated := joinDate(family, date); date != "" {
 			if m.Version == "" {
@@ -71,9 +70,9 @@ func (k *catalog) relateSellers() {
 			}
 			m.madeOf = dated
 		} else if m.Version == "" {
-			m.madeOf = correction.Latest(m.as)
+			m.madeOf = correction.Latest(cmp.Or(m.resells, m.Name))
 		}
-		if m.tuned {
+		if resellsFineTune {
 			m.madeOf = original.Name // Corrections on that fine-tune apply too.
 		}
 		m.known.Current[0] = cmp.Or(m.Version, m.madeOf)

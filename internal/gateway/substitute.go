@@ -4,19 +4,7 @@ import (
 	"slices"
 
 	"andon/correction"
-	"andon/internal/domain/effect"
 )
-
-// skipUninspected removes the clamps and limits from a verdict that depend on a request's parameters or usage.
-// An endpoint that does not see these reports a gap. If it refused such requests, a mild clamp would cause an outage.
-func skipUninspected(v *correction.Verdict) {
-	needsInspection := func(r *correction.Rule) bool {
-		c := r.Correction
-		return (len(c.Params.Clamp) > 0 || c.Kind == correction.Rate) && effect.NeedsInspection(c)
-	}
-	v.Clamps, v.Sessions = v.Clamps[:0], v.Sessions[:0]
-	v.Limits, v.Shadow = slices.DeleteFunc(v.Limits, needsInspection), slices.DeleteFunc(v.Shadow, needsInspection)
-}
 
 // refuseRewrite returns why a request is refused at an endpoint that cannot change it; nil if it needs no change.
 func (x *exchange) refuseRewrite(rl *ruleset) *reason {

@@ -6,6 +6,8 @@
 //     can intervene between them.
 //   - Whom does a correction affect? A [Population] is the set of requests that it applies to. A
 //     [Forecast] tells what happens to a population, and an [Explainer] to a caller who is partly known.
+//   - What can an endpoint do? A [Channel] limits the route of a request behind Envoy or LiteLLM, or in a
+//     maker's own format on a cloud. A [Gap] tells how a gateway departs from a correction as a result.
 //   - How do two corrections compare? See [Compare].
 //
 // No other package follows fallbacks or pins, so a preview, a notice or a proof cannot disagree with a

@@ -13,17 +13,18 @@ import (
 // for an unknown value is decided twice: as if the value matched, and as if the correction did not exist.
 // Where that makes a difference, the explanation names what it depends on.
 type Explainer struct {
-	world     World               // Has the corrections of which it is known whether they apply to the caller.
-	changing  *correction.Policy  // Those of them that change or limit requests, as blocks.
-	undecided *correction.Policy  // The other corrections, as blocks without their unknown conditions.
-	dependsOn map[string][]string // For each undecided correction, the unknown dimensions.
+	world     World                             // Has the corrections of which it is known whether they apply to the caller.
+	changing  *correction.Policy                // Those of them that change or limit requests, as blocks.
+	undecided *correction.Policy                // The other corrections, as blocks without their unknown conditions.
+	byID      map[string]*correction.Correction // The corrections of changing.
+	dependsOn map[string][]string               // For each undecided correction, the unknown dimensions.
 
 	Failovers map[string]*api.Failover // The current failovers, by model.
 }
 
 // Explain prepares explanations for a caller. lists must tell whether the caller is on each named list.
 func Explain(w *Caller, active []correction.Correction, models Catalog, lists correction.Lists, now correction.Span) (*Explainer, error) {
-	e := &Explainer{world: World{Models: models, Now: now}, dependsOn: map[string][]string{}}
+	e := &Explainer{world: World{Models: models, Now: now}, byID: map[string]*correction.Correction{}, dependsOn: map[string][]string{}}
 	var certain, changing, undecided []correction.Correction
 	for _, c := range active {
 		c = *models.WidenStop(&c)
@@ -31,6 +32,7 @@ func Explain(w *Caller, active []correction.Correction, models Catalog, lists co
 		if len(misleading) == 0 {
 			if certain = append(certain, c); changesRequests(&c) {
 				changing = append(changing, w.asBlock(&c, c.Scope, c.Except))
+				e.byID[c.ID] = &c
 			}
 		} else if known, ok := w.knownPartOfAllowOnly(c); ok {
 			certain = append(certain, known)
@@ -97,13 +99,39 @@ func (w *Caller) asBlock(c *correction.Correction, scope correction.Scope, excep
 	return block
 }
 
-// Model explains the caller's requests to a model, without the model's name. It returns a second entry if
-// requests in known agent sessions are treated differently.
+// Model explains the caller's requests to a model, without the model's name. If the model's channels treat them
+// differently, there are entries for each group of channels. A group has a second entry if requests in known agent
+// sessions are treated differently.
 func (e *Explainer) Model(m Model, caller correction.Request) []api.ExplainedModel {
+	var groups [][]api.ExplainedModel
+	var channels [][]string // of each group
+	for _, channel := range m.ListChannels() {
+		entries := e.explainChannel(m, channel, caller)
+		at := slices.IndexFunc(groups, func(other []api.ExplainedModel) bool { return reflect.DeepEqual(other, entries) })
+		if at < 0 {
+			at = len(groups)
+			groups = append(groups, entries)
+			channels = append(channels, nil)
+		}
+		channels[at] = append(channels[at], channel.Name)
+	}
+	if len(groups) == 1 {
+		return groups[0]
+	}
+	for i, entries := range groups {
+		for j := range entries {
+			entries[j].Channels = channels[i]
+		}
+	}
+	return slices.Concat(groups...)
+}
+
+func (e *Explainer) explainChannel(m Model, channel Channel, caller correction.Request) []api.ExplainedModel {
+	caller = channel.hideUninspected(caller)
 	caller.Continues = false
-	first := e.explainRequest(m, caller)
+	first := e.explainRequest(m, channel, caller)
 	caller.Continues = true
-	known := e.explainRequest(m, caller)
+	known := e.explainRequest(m, channel, caller)
 	if reflect.DeepEqual(first, known) {
 		return []api.ExplainedModel{first}
 	}
@@ -111,10 +139,21 @@ func (e *Explainer) Model(m Model, caller correction.Request) []api.ExplainedMod
 	return []api.ExplainedModel{first, known}
 }
 
-func (e *Explainer) explainRequest(m Model, caller correction.Request) api.ExplainedModel {
+// listUnwritable returns the rules that refuse every request on a channel, because it cannot add their instruction.
+func (e *Explainer) listUnwritable(channel Channel, changing []*correction.Rule) (rules []*correction.Rule) {
+	for _, r := range changing {
+		in := e.byID[r.Correction.ID].Params.Instruct
+		if channel.NoRewrite && in != nil && in.Add != "" {
+			rules = append(rules, r)
+		}
+	}
+	return rules
+}
+
+func (e *Explainer) explainRequest(m Model, channel Channel, caller correction.Request) api.ExplainedModel {
 	var refusing, changing, pins, undecided []*correction.Rule
 	var v correction.Verdict
-	route, t := NewRoute(m, Constraints{}), Trial{Request: caller}
+	route, t := NewRoute(m, channel.Constraints()), Trial{Request: caller}
 	visit := func(step Step) {
 		if refusing = append(refusing, step.Refused...); step.Pin != nil {
 			pins = append(pins, step.Pin)
@@ -133,6 +172,11 @@ func (e *Explainer) explainRequest(m Model, caller correction.Request) api.Expla
 		last, failover = e.world.Resolve(&route, &t, visit), cmp.Or(failover, f.Cause)
 	}
 	caps := slices.DeleteFunc(t.Verdict.Limits, func(r *correction.Rule) bool { return !r.IsCap() })
+	if unwritable := e.listUnwritable(channel, changing); last.Kind == Serve && unwritable != nil {
+		last.Kind = Refuse
+		refusing = append(refusing, unwritable...)
+	}
+	isApplied := func(id string) bool { return e.byID[id] == nil || !channel.Skips(e.byID[id]) }
 
 	out := api.ExplainedModel{Outcome: "served", Refuse: idsOf(refusing, nil), Failover: failover}
 	out.Change = idsOf(slices.Concat(changing, pins, caps), out.Refuse)
@@ -142,8 +186,10 @@ func (e *Explainer) explainRequest(m Model, caller correction.Request) api.Expla
 		out.Outcome = "refused"
 	case route.Fallbacks() > 0:
 		out.Outcome, out.By = "fallback", route.Model.Name
-	case len(out.Change) > 0:
+	case slices.ContainsFunc(out.Change, isApplied):
 		out.Outcome = "restricted"
+	case len(out.Change) > 0:
+		out.Unenforced = true
 	}
 	return out
 }

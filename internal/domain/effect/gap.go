@@ -38,16 +38,53 @@ func Disprove(level int) order.Capability {
 	return ""
 }
 
-// Gap is the part of a correction that a gateway cannot enforce. The zero value means that it enforces all of it.
+// GapCause says why a gateway does not enforce a correction as it is written.
+type GapCause string
+
+// The causes of gaps.
+const (
+	CauseObserving    GapCause = "observing"     // The gateway or its Envoy only observes.
+	CauseEndpoint     GapCause = "endpoint"      // An endpoint lacks a capability, or has failed a conformance check.
+	CauseOlderGateway GapCause = "older_gateway" // The gateway runs a release that lacks a feature.
+	CauseRenamedModel GapCause = "renamed_model" // A restart has taken a model out of the correction's scope.
+)
+
+// Gap is how a gateway departs from a correction. The zero value means that it enforces the correction as written.
+// Otherwise LetsThrough or Stricter is set, or both.
 type Gap struct {
+	Cause   GapCause
 	Missing []order.Capability
-	Text    string // A sentence for people that begins with the gateway's name.
+	Text    string // Sentences for people, which begin with the gateway's name.
 	Why     string // The same as a clause that begins with "the gateway".
+
+	LetsThrough bool   // Something that the correction forbids can reach the provider or the caller.
+	Stricter    bool   // The gateway refuses requests that the correction means to change or reroute.
+	Refusal     string // For Stricter, the sentence about those requests alone.
 }
 
-// newGap returns a gap whose texts say that the gateway is, or does, what follows.
-func (g *Gateway) newGap(missing []order.Capability, follows string) Gap {
-	return Gap{Missing: missing, Text: g.Name + " " + follows + ".", Why: "the gateway " + follows}
+// newGap returns a gap that lets requests through. Its texts say that the gateway is, or does, what follows.
+func (g *Gateway) newGap(cause GapCause, missing []order.Capability, follows string) Gap {
+	return Gap{Cause: cause, Missing: missing, LetsThrough: true, Text: g.Name + " " + follows + ".", Why: "the gateway " + follows}
+}
+
+// addRefusals adds the requests that the gateway refuses instead of serving them as a correction says.
+func (g *Gateway) addRefusals(gap Gap, c *correction.Correction) Gap {
+	missing, clause := g.findRefusals(c)
+	if missing == nil {
+		return gap
+	}
+	gap.Stricter = true
+	gap.Missing = slices.Concat(gap.Missing, missing)
+	gap.Refusal = g.Name + " " + clause + "."
+	if gap.LetsThrough {
+		gap.Text += " It also " + clause + "."
+		gap.Why += "; it also " + clause
+		return gap
+	}
+	gap.Cause = CauseEndpoint
+	gap.Text = gap.Refusal
+	gap.Why = "the gateway " + clause
+	return gap
 }
 
 // PastGap is a gap that a correction had for some time. Until is zero if it is not known when the gap ended.
@@ -65,7 +102,7 @@ func (g *Gateway) Limited() bool {
 }
 
 // MayHaveGaps reports whether FindGap can find a gap, because of the gateway's setup or its version.
-func (g *Gateway) MayHaveGaps() bool { return g.Limited() || g.IgnoresSessions }
+func (g *Gateway) MayHaveGaps() bool { return g.Limited() || g.IgnoresSessions || g.refusesInstead() }
 
 // WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
 func (g *Gateway) WorkingEndpoints() []order.Endpoint {
@@ -80,11 +117,11 @@ func (g *Gateway) WorkingEndpoints() []order.Endpoint {
 	return endpoints
 }
 
-// FindGap returns what the gateway cannot enforce of a correction. A gateway that serves no model in the scope has
+// FindGap returns how the gateway departs from a correction. A gateway that serves no model in the scope has
 // no gap, unless it observes, because it then passes on requests for models that it does not know.
 func (g *Gateway) FindGap(c *correction.Correction) Gap {
 	if !g.Observes && slices.Contains(g.Escaped, c.ID) {
-		return g.newGap(ListNeeds(c), "no longer applies the correction to one of its models, because a restart changed the model's name or same_as setting")
+		return g.newGap(CauseRenamedModel, ListNeeds(c), "no longer applies the correction to one of its models, because a restart changed the model's name or same_as setting")
 	}
 	if !g.MayHaveGaps() || !g.Serves(c) {
 		return Gap{}
@@ -95,10 +132,10 @@ func (g *Gateway) FindGap(c *correction.Correction) Gap {
 	}
 	gap := g.findMissing(ListNeeds(c), lead)
 	if gap.Missing == nil && g.IgnoresSessions && c.CapsSessions() {
-		return g.newGap([]order.Capability{order.CanInspect},
+		return g.newGap(CauseOlderGateway, []order.Capability{order.CanInspect},
 			"runs an older version of Andon that ignores session IDs, so until you upgrade it, the cap counts only requests that continue one conversation")
 	}
-	return gap
+	return g.addRefusals(gap, c)
 }
 
 // DescribeLimits returns a sentence about what the gateway cannot do for any correction, or "" if it is not limited.
@@ -131,13 +168,17 @@ func (g *Gateway) claims(c order.Capability) bool {
 // findMissing returns the gap for a list of needs. lead says what the gateway does if it can at least refuse.
 func (g *Gateway) findMissing(needs []order.Capability, lead string) Gap {
 	if g.Observes {
-		return g.newGap(needs, "is in observe mode, so it enforces nothing")
+		return g.newGap(CauseObserving, needs, "is in observe mode, so it enforces nothing")
 	}
 	var causes []string
 	var missing []order.Capability
+	gapCause := CauseEndpoint
 	for _, e := range g.Endpoints {
 		if lacks := slicesx.Filter(needs, e.Lacks); len(lacks) > 0 {
 			missing, causes = append(missing, lacks...), append(causes, describeLack(e, lacks))
+		}
+		if isObservingEnvoy(e) {
+			gapCause = CauseObserving
 		}
 	}
 	if slices.Contains(needs, g.Disproved) && g.claims(g.Disproved) {
@@ -153,20 +194,31 @@ func (g *Gateway) findMissing(needs []order.Capability, lead string) Gap {
 	if slices.Contains(missing, order.CanRefuse) {
 		lead = "is connected"
 	}
-	return g.newGap(slicesx.Filter(needs, func(c order.Capability) bool { return slices.Contains(missing, c) }), lead+", but "+strings.Join(causes, ", and "))
+	return g.newGap(gapCause, slicesx.Filter(needs, func(c order.Capability) bool { return slices.Contains(missing, c) }), lead+", but "+strings.Join(causes, ", and "))
+}
+
+func isObservingEnvoy(e order.Endpoint) bool {
+	return e.Type == order.EndpointExtProc && len(e.Capabilities) == 0
+}
+
+// nameEndpoint returns the words for an endpoint in a sentence about its gateway.
+func nameEndpoint(e order.Endpoint) string {
+	switch e.Type {
+	case order.EndpointGuardrail:
+		return "its LiteLLM guardrail"
+	case order.EndpointExtProc:
+		return "its Envoy endpoint"
+	}
+	return "its " + e.Type + " endpoint"
 }
 
 func describeLack(e order.Endpoint, lacks []order.Capability) string {
-	if e.Type == order.EndpointExtProc && len(e.Capabilities) == 0 {
+	if isObservingEnvoy(e) {
 		return "its Envoy runs in observability mode and ignores Andon's decisions"
-	}
-	name := "its " + e.Type + " endpoint"
-	if e.Type == order.EndpointGuardrail {
-		name = "its LiteLLM guardrail"
 	}
 	cannot := map[order.Capability]string{order.CanRefuse: "refuse requests", order.CanEndStreams: "end running streams",
 		order.CanInspect: "see details such as parameters and token usage"}
-	return name + " cannot " + strings.Join(slicesx.Map(lacks, func(c order.Capability) string { return cannot[c] }), ", or ")
+	return nameEndpoint(e) + " cannot " + strings.Join(slicesx.Map(lacks, func(c order.Capability) string { return cannot[c] }), ", or ")
 }
 
 // ListNeeds returns the capabilities without which a correction is not fully enforced.

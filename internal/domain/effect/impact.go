@@ -18,6 +18,9 @@ type Impact struct {
 	// API is the only API through which it does so, or AllAPIs, or empty if that is not known.
 	Usual, API string
 
+	// RefusedOn names the channels on which those callers are refused, although Usual serves them on another one.
+	RefusedOn []string
+
 	// Causes lists the corrections that refuse the requests and leave them no fallback. It never has the
 	// correction that the forecast is about. If Refused is All, it has only those that are enough for that.
 	Causes []Cause
@@ -32,15 +35,18 @@ type Cause struct {
 // Empty reports whether the population has no request that the forecast is about.
 func (i *Impact) Empty() bool { return i.Refused == None && len(i.ServedBy) == 0 }
 
-// Impact returns what happens to the population's requests to these models.
+// Impact returns what happens to the population's requests to these models, on all of their channels.
 func (f *Forecast) Impact(models ...Model) Impact {
 	if f.world.Policy == nil {
 		return Impact{}
 	}
 	s := routeSearch{Forecast: f}
 	for _, m := range models {
-		s.steps = 0
-		s.follow(NewRoute(m, Constraints{}), true, assumed{})
+		for _, channel := range m.ListChannels() {
+			s.steps = 0
+			s.channel = channel.Name
+			s.follow(NewRoute(m, channel.Constraints()), true, assumed{})
+		}
 	}
 	return s.impact()
 }
@@ -77,9 +83,10 @@ func (f *Forecast) Versions(m *Model) []Model {
 
 // ending is the end of one possible route.
 type ending struct {
-	route  Route
-	served bool
-	causes []Cause
+	channel string
+	route   Route
+	served  bool
+	causes  []Cause
 	assumed
 }
 
@@ -89,6 +96,7 @@ type assumed struct{ refusal, pin bool }
 // routeSearch finds all routes that a population's requests can take.
 type routeSearch struct {
 	*Forecast
+	channel    string // of the routes that are being followed
 	endings    []ending
 	steps      int
 	incomplete bool
@@ -128,7 +136,7 @@ func (s *routeSearch) follow(from Route, isFirst bool, before assumed) {
 		if s.world.advance(&route, step) {
 			s.follow(route, false, now)
 		} else {
-			s.endings = append(s.endings, ending{route, step.Kind == Serve, s.causes(&route, step), now})
+			s.endings = append(s.endings, ending{s.channel, route, step.Kind == Serve, s.causes(&route, step), now})
 		}
 	}
 }
@@ -199,6 +207,20 @@ func (f *Forecast) causes(r *Route, last Step) (causes []Cause) {
 	return causes
 }
 
+// listRefusingChannels returns the channels on which no route ends at a model.
+func (s *routeSearch) listRefusingChannels() (names []string) {
+	serves := map[string]bool{}
+	for _, e := range s.endings {
+		serves[e.channel] = serves[e.channel] || e.served
+	}
+	for _, e := range s.endings {
+		if !serves[e.channel] && !slices.Contains(names, e.channel) {
+			names = append(names, e.channel)
+		}
+	}
+	return names
+}
+
 // impact sums up the endings that were found.
 func (s *routeSearch) impact() (i Impact) {
 	refused := 0
@@ -212,6 +234,9 @@ func (s *routeSearch) impact() (i Impact) {
 		if e.served && !e.refusal && i.Usual == "" {
 			i.Usual, i.API = e.route.Model.Name, e.route.API
 		}
+	}
+	if i.Usual != "" {
+		i.RefusedOn = s.listRefusingChannels()
 	}
 	switch {
 	case s.incomplete || refused > 0 && refused < len(s.endings):

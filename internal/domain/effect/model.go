@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"andon/correction"
 	"andon/internal/wire"
@@ -37,9 +38,11 @@ type Model struct {
 	Fallback string   // The model's own fallback; empty if it has none.
 	API      string   // The API through which callers reach it, or AllAPIs. Empty if it is not known.
 	Upstream string   // The provider that serves it.
+	Format   string   // Of request bodies on a cloud's routes that are not the same for all makers. See wires.FindFormat.
 	OnStale  OnStale
 	Servers  wire.ServerSet // The self-hosted servers that Upstream may be. Only gateways know them.
 
+	Channels  []Channel           // Those of the gateways' endpoints; empty for only a proxy. See ListChannels.
 	Sources   []order.ModelSource // What it asks of which server. See Catalog.Link.
 	Upstreams map[string]string   // The provider of each version, if some versions have their own.
 }
@@ -97,7 +100,14 @@ func SharedAPI(a, b string) (api string, ok bool) {
 	return a, a == b
 }
 
-// Catalog holds the configured models by name, each at its current version. It is read-only.
+// sharesFormat reports whether a model can read the request bodies of another. A maker that is not known may be any.
+func (m *Model) sharesFormat(other *Model) bool {
+	format, maker, _ := strings.Cut(m.Format, "/")
+	otherFormat, otherMaker, _ := strings.Cut(other.Format, "/")
+	return format == otherFormat && (maker == otherMaker || maker == "" || otherMaker == "")
+}
+
+// Catalog holds the configured models by name, each at its current version. NewCatalog builds it, and it is read-only.
 type Catalog map[string]*Model
 
 // Sorted returns the models in the order of their names.

@@ -30,6 +30,7 @@ type Constraints struct {
 	KeepModel    bool   // No fallback can serve it, for example because it creates a fine-tune.
 	KeepVersion  bool   // No other version can serve it. Embeddings of two versions cannot be compared.
 	KeepUpstream bool   // It names further models, which only the same provider knows.
+	KeepFormat   bool   // Its body is in the format of the model's maker, which Andon does not translate.
 
 	Servers wire.ServerSet // Only these self-hosted servers have its route; empty if any provider of the API has it.
 }
@@ -121,6 +122,9 @@ func (w *World) followPin(r *Route, pins []*correction.Rule) Step {
 func (r *Route) FallBack(models Catalog, name string) bool {
 	next := models[name]
 	if next == nil || r.KeepModel || r.KeepUpstream && next.Upstream != r.Model.Upstream {
+		return false
+	}
+	if r.KeepFormat && !next.sharesFormat(&r.Model) {
 		return false
 	}
 	if r.fallbacks == MaxFallbacks || name == r.Model.Name || slices.Contains(r.passed[:r.fallbacks], name) {

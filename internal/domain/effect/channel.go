@@ -1,0 +1,104 @@
+package effect
+
+import (
+	"slices"
+
+	"andon/correction"
+	"andon/order"
+)
+
+// The names of the channels that are no endpoint of their own. The other channels are named by their endpoint's type.
+const (
+	ChannelInvoke = "bedrock_invoke" // Bedrock's InvokeModel at the proxy
+	ChannelVertex = "vertex_native"  // Vertex AI's routes at the proxy, except the one for OpenAI's SDKs
+)
+
+// Channel is one way in which requests for a model arrive. A correction can do something different on each channel.
+// The zero value is a proxy, which can do everything.
+type Channel struct {
+	Name string
+
+	NoInspect bool // It sees only a request's model, caller, text and tools.
+	NoRewrite bool // It cannot change a request, so it refuses the request instead.
+	NoReroute bool // It cannot choose another model or provider, so it refuses the request instead.
+	OwnFormat bool // Request bodies are in the format of the model's maker.
+}
+
+// ChannelAt returns the channel of an endpoint.
+func ChannelAt(e order.Endpoint) Channel {
+	return Channel{
+		Name:      e.Type,
+		NoInspect: e.Lacks(order.CanInspect),
+		NoRewrite: e.Lacks(order.CanRewrite),
+		NoReroute: e.Lacks(order.CanReroute),
+	}
+}
+
+// Constraints returns the limits that the channel puts on the route of every request.
+func (c Channel) Constraints() Constraints {
+	return Constraints{KeepModel: c.NoReroute, KeepUpstream: c.NoReroute, KeepVersion: c.NoRewrite, KeepFormat: c.OwnFormat}
+}
+
+// Skips reports whether the channel ignores a correction, because it cannot see what the correction bounds. If it
+// refused those requests instead, a mild clamp would cause an outage.
+func (c Channel) Skips(cor *correction.Correction) bool {
+	isBound := len(cor.Params.Clamp) > 0 || cor.Kind == correction.Rate
+	return c.NoInspect && isBound && NeedsInspection(cor)
+}
+
+// RemoveSkipped removes the clamps and limits that the channel skips from a verdict.
+func (c Channel) RemoveSkipped(v *correction.Verdict) {
+	if !c.NoInspect {
+		return
+	}
+	isSkipped := func(r *correction.Rule) bool { return c.Skips(r.Correction) }
+	v.Clamps = v.Clamps[:0]
+	v.Sessions = v.Sessions[:0]
+	v.Limits = slices.DeleteFunc(v.Limits, isSkipped)
+	v.Shadow = slices.DeleteFunc(v.Shadow, isSkipped)
+}
+
+// hideUninspected removes from a request what the channel does not learn about its caller.
+func (c Channel) hideUninspected(q correction.Request) correction.Request {
+	if c.NoInspect {
+		var unknown correction.Request
+		q.Tier, q.IP, q.Country = unknown.Tier, unknown.IP, unknown.Country
+		q.Attributes, q.UseCases, q.Sessions = nil, nil, nil
+		q.ClaimedUses = 0
+	}
+	return q
+}
+
+// ListChannels returns the channels on which requests for the model arrive.
+func (m *Model) ListChannels() []Channel {
+	channels := slices.Clone(m.Channels)
+	if len(channels) == 0 {
+		channels = []Channel{{Name: order.EndpointProxy}}
+	}
+	canReroute := slices.ContainsFunc(channels, func(c Channel) bool { return !c.NoReroute })
+	if m.Format == "" || !canReroute {
+		return channels
+	}
+	own := Channel{Name: ChannelVertex, OwnFormat: true}
+	if m.API == "bedrock" {
+		own.Name = ChannelInvoke
+	}
+	return append(channels, own)
+}
+
+// DescribeChannel returns the words that follow "requests" to say which channel is meant, such as "through Envoy".
+func DescribeChannel(name string) string {
+	switch name {
+	case order.EndpointProxy:
+		return "through Andon's proxy"
+	case order.EndpointExtProc:
+		return "through Envoy"
+	case order.EndpointGuardrail:
+		return "through the LiteLLM guardrail"
+	case ChannelInvoke:
+		return "to Bedrock's InvokeModel"
+	case ChannelVertex:
+		return "to Vertex AI's own routes"
+	}
+	return "through the " + name + " endpoint"
+}
