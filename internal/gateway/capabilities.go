@@ -45,6 +45,13 @@ func listEndpoints(cfg *settings.Gateway, hasUpstreams, envoyObserves bool) (end
 	return endpoints
 }
 
+// mostCapableChannel returns the channel of the gateway's endpoint that can do the most. That is the proxy, if it has one.
+func (g *Gateway) mostCapableChannel() effect.Channel {
+	cfg := g.cfg.Gateway
+	cfg.Mode = "" // In observe mode, it tells what the gateway would do if it enforced.
+	return effect.ChannelAt(listEndpoints(&cfg, len(g.catalog().settings.Upstreams) > 0, false)[0])
+}
+
 // nameCapabilities returns a transport's capabilities as heartbeats report them. Every transport can refuse.
 func nameCapabilities(can upstream.Capabilities) []order.Capability {
 	has := map[order.Capability]bool{order.CanRefuse: true, order.CanInspect: can.Inspect, order.CanEndStreams: can.EndStreams,
@@ -58,6 +65,17 @@ func nameCapabilities(can upstream.Capabilities) []order.Capability {
 // channel tells the evaluator what the call's endpoint and route can do.
 func (c *call) channel() effect.Channel {
 	return effect.Channel{NoInspect: !c.can.Inspect, NoRewrite: !c.can.Rewrite, NoReroute: !c.can.Reroute, OwnFormat: wires.HasOwnFormat(c.wire, c.route)}
+}
+
+// endpointType returns the type of the endpoint at which the request arrived.
+func (x *exchange) endpointType() string {
+	switch {
+	case x.guardrail != nil:
+		return order.EndpointGuardrail
+	case x.isBehindEnvoy():
+		return order.EndpointExtProc
+	}
+	return order.EndpointProxy
 }
 
 // canReroute reports whether a fallback may serve the call.

@@ -126,7 +126,7 @@ func (x *exchange) countHits(d *order.Decision) {
 			continue
 		}
 		x.outcome.hits = append(x.outcome.hits, id)
-		if x.g.hits.Add(id, d.User, d.At) {
+		if x.g.hits.Add(id, d.User, x.endpointType(), d.At) {
 			x.g.hits.ReportSoon(x.g.agent.Announce)
 		}
 	}

@@ -64,13 +64,14 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 func (g *Gateway) appendInstead(to []instead, c *correction.Correction) []instead {
 	k := g.catalog()
 	world := effect.World{Policy: g.current.Load().policy, Models: k.evaluated, Now: correction.At(time.Now())}
+	limits := g.mostCapableChannel().Constraints()
 	for _, m := range k.order {
 		versions := c.Scope.Versions
 		if m.Base != "" || len(versions) == 0 {
 			versions = []string{m.Version}
 		}
 		for _, version := range versions {
-			route, t, refused := effect.NewRoute(m.facts().AtVersion(version), effect.Constraints{}), effect.Trial{Request: sample(&c.Scope)}, false
+			route, t, refused := effect.NewRoute(m.facts().AtVersion(version), limits), effect.Trial{Request: sample(&c.Scope)}, false
 			last := world.Resolve(&route, &t, func(step effect.Step) {
 				refused = refused || route.Fallbacks() == 0 && slices.ContainsFunc(step.Refused, func(r *correction.Rule) bool { return r.Correction.ID == c.ID })
 			})

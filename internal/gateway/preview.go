@@ -21,7 +21,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	}
 	k, lists := g.catalog(), g.listsNow()
 	now, _ := g.clock.Span()
-	beside := record.Beside{Models: k.evaluated, Unpriced: func(model, derivative string) bool {
+	beside := record.Beside{Models: k.evaluated, Channel: g.mostCapableChannel(), Unpriced: func(model, derivative string) bool {
 		m := k.models[derivative]
 		if m == nil {
 			m = k.models[model]

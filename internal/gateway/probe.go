@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
@@ -154,7 +155,22 @@ func (p *probes) serve(w http.ResponseWriter, r *http.Request, statement *order.
 		http.Error(w, "The gateway cannot serve test requests (probes): "+err.Error(), http.StatusInternalServerError)
 		return
 	}
-	s.handle(w, r, upstream.HTTP{}, statement)
+	s.handle(w, r, probeTransport{channel: p.g.mostCapableChannel()}, statement)
+}
+
+// probeTransport reaches the simulated provider. It changes and reroutes a probe only if one of the gateway's endpoints
+// could do that to a real request.
+type probeTransport struct {
+	upstream.HTTP
+	channel effect.Channel
+}
+
+// Capabilities implements upstream.Transport.
+func (t probeTransport) Capabilities() upstream.Capabilities {
+	can := t.HTTP.Capabilities()
+	can.Rewrite = !t.channel.NoRewrite
+	can.Reroute = !t.channel.NoReroute
+	return can
 }
 
 // sweep ends the running probes that a ruleset forbids. p is nil in a sandbox.

@@ -141,7 +141,7 @@ func (x *exchange) summarize(c *call) record.Call {
 		ID: x.id, TraceID: x.trace.id, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
 		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached, CacheWrite: x.tally.usage.CacheWrite,
 		Basis: x.tariff(nil).Basis, ProviderID: record.NewProviderID(x.providerID),
-		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens}
+		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens, Channel: record.PackChannel(c.channel())}
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.isProviderFailure() {
 		r.Code = x.cause()
 	}

@@ -7,6 +7,7 @@ package hits
 import (
 	"math"
 	"math/bits"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -39,11 +40,13 @@ type hit struct {
 	users  estimate
 	last   time.Time
 	recent minute
+
+	endpoints []string // the types of those at which the calls arrived
 }
 
 // Add counts a call. user is the pseudonym of its end user; "" if it is not known. news
 // reports whether the count is worth an early report.
-func (h *Counts) Add(id, user string, at time.Time) (news bool) {
+func (h *Counts) Add(id, user, endpoint string, at time.Time) (news bool) {
 	v, ok := h.of.Load(id)
 	if !ok {
 		v, _ = h.of.LoadOrStore(id, new(hit))
@@ -52,6 +55,10 @@ func (h *Counts) Add(id, user string, at time.Time) (news bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	news = x.calls < fewHits || at.Sub(x.last) > longPause
+	if !slices.Contains(x.endpoints, endpoint) {
+		x.endpoints = append(slices.Clip(x.endpoints), endpoint) // A report may still refer to the old list.
+		news = true
+	}
 	x.calls, x.last = x.calls+1, at
 	x.recent.add(at)
 	if n, err := strconv.ParseUint(user, 16, 64); err == nil {
@@ -96,7 +103,7 @@ func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, s
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		if len(all) < order.MaxShadows {
-			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last, LastMinute: new(x.recent.sum(time.Now()))}
+			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last, LastMinute: new(x.recent.sum(time.Now())), Endpoints: x.endpoints}
 		}
 		if m == correction.Shadow && len(shadows) < order.MaxShadows {
 			shadows[id.(string)] = x.calls

@@ -29,7 +29,7 @@ func TestEarlyReportsAreBounded(t *testing.T) {
 		var h Counts
 		reports := make(chan struct{}, 2000)
 		hit := func() {
-			if h.Add("c-1", "", time.Now()) {
+			if h.Add("c-1", "", "proxy", time.Now()) {
 				h.ReportSoon(func() { reports <- struct{}{} })
 			}
 			time.Sleep(10 * time.Millisecond)

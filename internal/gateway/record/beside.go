@@ -11,8 +11,9 @@ import (
 // what affects versions: pins, and corrections that refuse a version. It leaves out those that
 // depend on end users, addresses, texts or percentages.
 type Beside struct {
-	Policy *correction.Policy // nil: nothing is in force
-	Models effect.Catalog
+	Policy  *correction.Policy // nil: nothing is in force
+	Models  effect.Catalog
+	Channel effect.Channel // of the gateway's most capable endpoint
 
 	// Unpriced reports whether a model has no price: then a clamp on what sessions spend
 	// refuses it.
@@ -34,6 +35,7 @@ func (b Beside) has(id string) (found bool) {
 // stand adds what else is in force to the plan. The plan's correction must be compiled
 // already.
 func (p *plan) stand(b Beside, lists correction.Lists) (err error) {
+	p.models, p.usualChannel = b.Models, b.Channel
 	pins := p.c.Params.Pin != ""
 	if b.Policy == nil || !pins && !namesVersions(&p.c) {
 		return nil
@@ -48,7 +50,7 @@ func (p *plan) stand(b Beside, lists correction.Lists) (err error) {
 	if all == nil {
 		return nil
 	}
-	if p.models = b.Models; pins {
+	if pins {
 		all = append(all, p.c)
 	}
 	p.beside, err = correction.CompileWith(all, lists)
@@ -90,7 +92,7 @@ func (w *worker) pinned(q *correction.Request, p *profile, e impact) impact {
 	v, own := &w.stands, w.p.c.Params.Pin != ""
 	world := effect.World{Policy: w.p.beside, Models: w.p.models, Now: w.p.now}
 	asked := world.Models.Requested(q)
-	route := effect.NewRoute(asked, effect.Constraints{})
+	route := effect.NewRoute(asked, w.channel.Constraints())
 	w.p.beside.Decide(q, w.p.now, v)
 	step := world.Next(&route, v)
 	switch {

@@ -14,6 +14,7 @@ const unknownEarlier = "requests that the first release of Andon recorded, becau
 
 // judge returns the effect on a call. It is undecided if it depends on what the row lacks.
 func (w *worker) judge(p *profile, x *row) impact {
+	w.channel = w.p.channelOf(p)
 	var most impact
 	least := refused
 	if x.call == 0 {

@@ -27,6 +27,8 @@ type plan struct {
 	beside *correction.Policy // corrections in force that affect versions; nil: none
 	models effect.Catalog     // the versions and fallbacks of the models
 
+	usualChannel effect.Channel // see channelOf
+
 	share *shareDraw // draws the callers of the correction's share, which full and possible lack; nil: it has none
 
 	tariff   func(*profile) spend.Tariff

@@ -107,6 +107,7 @@ type worker struct {
 	stands  correction.Verdict // by what else is in force
 	req     correction.Request
 	users   [4]string
+	channel effect.Channel // of req
 
 	total, oldest, latest int64
 	effects               [refused + 1]int64
@@ -292,9 +293,14 @@ func (w *worker) decide(policy *correction.Policy, q *correction.Request) impact
 	switch {
 	case !v.Allowed():
 		return refused
+	case w.channel.Skips(&w.p.c) && len(v.Limits)+len(v.Clamps)+len(v.Sessions) > 0:
+		w.channel.RemoveSkipped(v)
+		return reached
+	case w.channel.NoRewrite && needsRewrite(v, q), w.missesPin(v, q):
+		return refused
 	case len(v.Limits) > 0:
 		return limited
-	case len(v.Strips) > 0, len(v.Instructions) > 0 && (v.Instructions[0].Correction.Params.Instruct.Add != "" || q.Features&correction.SystemPrompt != 0), rewritten(v, q):
+	case needsRewrite(v, q), rewritten(v, q):
 		return changed
 	case len(v.Filters) > 0, len(v.Sessions) > 0:
 		return undecided
@@ -302,6 +308,24 @@ func (w *worker) decide(policy *correction.Policy, q *correction.Request) impact
 		return reached
 	}
 	return none
+}
+
+// needsRewrite reports whether a feature has to be removed from a request, or its system prompt changed.
+func needsRewrite(v *correction.Verdict, q *correction.Request) bool {
+	if len(v.Instructions) == 0 {
+		return len(v.Strips) > 0
+	}
+	return v.Instructions[0].Correction.Params.Instruct.Add != "" || q.Features&correction.SystemPrompt != 0
+}
+
+// missesPin reports whether the request's endpoint refuses it, because it cannot reach the pinned version.
+func (w *worker) missesPin(v *correction.Verdict, q *correction.Request) bool {
+	if !w.channel.NoReroute || effect.UnmetPin(v, q.Version) == nil {
+		return false
+	}
+	world := effect.World{Models: w.p.models}
+	route := effect.NewRoute(world.Models.Requested(q), w.channel.Constraints())
+	return world.Next(&route, v).Kind == effect.Refuse
 }
 
 // rewritten reports whether clamps or pins change what the provider receives.
@@ -354,6 +378,7 @@ func (w *worker) merge(o *worker) {
 // report writes the counts to out.
 func (w *worker) report(out *order.Preview) {
 	out.Recorded, out.Unseen = w.total, w.unseen
+	out.ByEndpoint = true
 	if w.total > 0 {
 		out.Since, out.Until = time.Unix(0, w.oldest).UTC(), time.Unix(0, w.latest).UTC()
 	}
@@ -365,7 +390,12 @@ func (w *worker) report(out *order.Preview) {
 	out.Users, out.Peaks = w.distinct, w.peaks
 	models, orgs, keys := map[string]*order.Reach{}, map[string]*order.Reach{}, map[string]*order.Reach{}
 	for p, t := range w.byProfile {
-		reach(models, p.req.Model, t)
+		model := reach(models, p.req.Model, t)
+		if channel := w.p.channelOf(p); channel.NoReroute {
+			model.NoReroute += t.touched
+		} else if channel.OwnFormat {
+			model.OwnFormat += t.touched
+		}
 		reach(orgs, p.req.Org, t)
 		k := reach(keys, p.req.Key, t)
 		k.Org = smaller(k.Org, p.req.Org)

@@ -20,6 +20,7 @@ type profile struct {
 	derivative    string   // of served
 	counts        bool     // the calls only count tokens
 	basis         spend.Basis
+	channel       Channel
 	name          string   // the configured model that was called
 	code          string   // of the error that the gateway answered
 	corrections   []string // that refused, ended or changed the calls
@@ -129,8 +130,8 @@ func appendProfile(b []byte, c *Call, bare bool) []byte {
 		b = appendTexts(b, c.Corrections, &long)
 		b = appendTexts(b, c.Shadows, &long)
 	}
-	if c.Basis != spend.Tokens {
-		b = append(b, byte(c.Basis))
+	if both := byte(c.Basis) | byte(c.Channel)<<4; both != 0 {
+		b = append(b, both)
 	}
 	return append(b, flag(q.Generates)|flag(cut)<<1|flag(q.Brings)<<2|flag(more)<<3|flag(c.Counts)<<4|flag(listed)<<5|byte(q.Prompt)<<6)
 }
@@ -214,8 +215,9 @@ func readProfile(key string) (*profile, error) {
 	if ok && len(key) > 0 && key[len(key)-1]&32 != 0 {
 		p.name, p.code, p.corrections, p.shadows = text(), text(), texts(), texts()
 	}
-	if len(rest) == 2 && rest[0] != 0 && spend.Basis(rest[0]) <= spend.Nothing {
-		p.basis, rest = spend.Basis(rest[0]), rest[1:]
+	if len(rest) == 2 && rest[0] != 0 && spend.Basis(rest[0]&15) <= spend.Nothing {
+		p.basis, p.channel = spend.Basis(rest[0]&15), Channel(rest[0]>>4)
+		rest = rest[1:]
 	}
 	if !ok || len(rest) != 1 || rest[0]>>6 > byte(correction.PromptNone) {
 		return nil, errProfile

@@ -95,6 +95,7 @@ type Call struct {
 	Counts        bool  // it only counted tokens; limits count such calls separately
 
 	Basis      spend.Basis
+	Channel    Channel
 	ProviderID ProviderID
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed

@@ -1,0 +1,47 @@
+package fleet
+
+import (
+	"slices"
+
+	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+	"andon/order"
+)
+
+// ListUnprovenEndpoints returns the types of a gateway's endpoints at which nothing has shown a correction's effect yet.
+//
+// Probes reach a gateway's proxy, and never pass through Envoy or LiteLLM. Those endpoints are proven by a real request
+// on which the correction has acted there. A conformance check that shows Envoy to obey also proves its endpoint,
+// because that runs the same code as a probe. The caller holds mu.
+func (c *Service) ListUnprovenEndpoints(p *Point, r *state.Record) (types []string) {
+	if gateway := c.Abilities(p); !gateway.Serves(&r.Correction) {
+		return nil
+	}
+	hits, _ := p.splitHits(r)
+	isOnly := len(p.Endpoints) == 1
+	check := c.State.Drills.LastCheck(p.Gateway)
+	for _, e := range p.Endpoints {
+		switch {
+		case e.Type == order.EndpointProxy, e.Precheck:
+		case slices.Contains(hits.Endpoints, e.Type):
+		case isOnly && hits.Calls > 0: // Older gateways do not report the endpoints of hits.
+		case isOnly && e.Type == order.EndpointExtProc && check != nil && effect.Disprove(check.Level) == "":
+		default:
+			types = append(types, e.Type)
+		}
+	}
+	return types
+}
+
+// listChannels returns the channels on which a gateway enforces corrections for a model. It leaves out a precheck,
+// whose requests go on to a proxy.
+func (p *Point) listChannels(m *order.ModelNames) (channels []effect.Channel) {
+	gateway := effect.Gateway{Observes: p.Observes, Endpoints: p.Endpoints}
+	for _, e := range gateway.WorkingEndpoints() {
+		isUnreachable := m.NoUpstream && e.Type == order.EndpointProxy
+		if !e.Precheck && !isUnreachable && !e.Lacks(order.CanRefuse) {
+			channels = append(channels, effect.ChannelAt(e))
+		}
+	}
+	return channels
+}
