@@ -413,6 +413,20 @@ func (v *verifier) read(r io.Reader) error {
 	return bad("entry %d: the export ends before its signed checkpoint, or has a line that is too long to be an entry", v.size)
 }
 
+// readKeyFile reads a file of at most 1 MiB.
+func readKeyFile(name string) ([]byte, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, 1<<20+1))
+	if len(data) > 1<<20 {
+		return nil, fmt.Errorf("%s is larger than the limit of 1 MiB, so it is not a key file", name)
+	}
+	return data, err
+}
+
 func main() { os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }
 
 func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
@@ -422,7 +436,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	keyFile := f.String("key", "", "`file` with the audit log's public key (required)")
 	f.IntVar(&v.quorum, "quorum", 1, "number of -witness servers that must have cosigned the same state of the audit log")
 	f.Func("witness", "public `key` of a server that cosigns the audit log, or a file of such keys (repeatable)", func(text string) error {
-		if data, err := os.ReadFile(text); err == nil {
+		if data, err := readKeyFile(text); err == nil {
 			text = strings.TrimPrefix(string(data), "\ufeff")
 		}
 		for _, key := range strings.Fields(text) {
@@ -447,7 +461,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	if len(v.witnesses) == 0 {
 		v.quorum = 0
 	}
-	key, err := os.ReadFile(*keyFile)
+	key, err := readKeyFile(*keyFile)
 	if err == nil {
 		if v.log, err = note.NewVerifier(strings.TrimSpace(strings.TrimPrefix(string(key), "\ufeff"))); err != nil {
 			err = fmt.Errorf("%s is not the public key of an audit log (%w); pass ledger.pub with -key, and the keys of cosigning servers with -witness", *keyFile, err)

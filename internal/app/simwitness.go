@@ -6,10 +6,10 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
+	"andon/internal/lib/keyfile"
 	"andon/internal/sim/tlogwitness"
 )
 
@@ -18,7 +18,7 @@ import (
 func RunSimWitness(ctx context.Context, listen string, logs []string, out io.Writer) error {
 	var keys []string
 	for _, l := range logs {
-		if data, err := os.ReadFile(l); err == nil {
+		if data, err := keyfile.Read(l); err == nil {
 			l = strings.TrimSpace(string(data))
 		}
 		keys = append(keys, l)

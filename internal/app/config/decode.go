@@ -3,11 +3,11 @@ package config
 import (
 	"errors"
 	"fmt"
-	"os"
 	"reflect"
 	"regexp"
 	"strings"
 
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 )
@@ -122,13 +122,9 @@ func expand(s string, lookup func(string) (string, bool)) (out, missing string) 
 
 // readFile reads a configuration file of at most 4 MiB.
 func readFile(name string) ([]byte, error) {
-	const most = 4 << 20
-	data, err := os.ReadFile(name)
+	data, err := textfile.ReadFile(name, 4<<20)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the configuration file: %w", err)
-	}
-	if len(data) > most {
-		return nil, fmt.Errorf("the configuration file %s has %d bytes, more than the limit of %d", name, len(data), most)
 	}
 	return data, nil
 }

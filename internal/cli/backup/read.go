@@ -18,6 +18,8 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/keyfile"
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 )
 
@@ -81,7 +83,12 @@ func firstKeys(t *tar.Reader) (map[string][]byte, error) {
 		if name != l.OrderKey() && name != l.LedgerKey() && name != l.LedgerKey()+".pub" && h.Name != backupSums {
 			continue
 		}
-		data, err := io.ReadAll(io.LimitReader(t, 1<<30))
+		var data []byte
+		if h.Name == backupSums {
+			_, err = io.Copy(io.Discard, t)
+		} else {
+			data, err = textfile.ReadAll(name, t, keyfile.MaxSize)
+		}
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, errCutShort
 		}

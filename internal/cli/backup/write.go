@@ -23,6 +23,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/textfile"
 	"andon/ledger"
 )
 
@@ -342,7 +343,11 @@ type summed struct {
 }
 
 func compareSums(r io.Reader, got map[string]string) error {
-	text, err := io.ReadAll(io.LimitReader(r, 1<<30))
+	limit := 1 << 20 // A valid list has one line for each file.
+	for name, sum := range got {
+		limit += len(sum) + len(name) + len("  \n")
+	}
+	text, err := textfile.ReadAll("the backup's list of checksums", r, limit)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return errCutShort
 	}

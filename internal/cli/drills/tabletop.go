@@ -3,7 +3,6 @@ package drills
 import (
 	"io"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -89,15 +88,11 @@ event, or when you run "andon plan drills end".`,
 }
 
 func readScenario(name string) (string, *drill.Scenario, error) {
-	f, err := os.Open(name)
+	data, err := textfile.ReadFile(name, 4*drill.MaxScenario)
 	if err != nil {
 		return "", nil, term.WithHint(err, "To create an example scenario, run: andon plan drills tabletop --example > stolen-key.yaml")
 	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, 4*drill.MaxScenario))
-	if err == nil {
-		data, err = textfile.Decode(data)
-	}
+	data, err = textfile.Decode(data)
 	if err != nil {
 		return "", nil, err
 	}

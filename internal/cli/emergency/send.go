@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -238,15 +236,12 @@ func post(ctx context.Context, h *http.Client, data []byte, addr string) sendRes
 	return r
 }
 
+// maxInputFile is the size of the largest emergency order that a gateway accepts, saved as UTF-16.
+const maxInputFile = 2 << 20
+
 // readInput reads a file, or stdin for "-".
 func readInput(name string, stdin io.Reader) ([]byte, error) {
-	var data []byte
-	var err error
-	if name == "-" {
-		data, err = io.ReadAll(io.LimitReader(stdin, 16<<20))
-	} else {
-		data, err = os.ReadFile(filepath.Clean(name))
-	}
+	data, err := textfile.ReadInput(name, stdin, maxInputFile)
 	if err == nil {
 		data, err = textfile.Decode(data)
 	}

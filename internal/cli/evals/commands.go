@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -57,7 +56,7 @@ func (c *command) addCmd() *cobra.Command {
 		Example: "  andon evals create i-7 moon.yaml\n  andon evals create i-7 capitals.jsonl --match contains",
 		Long:    createHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := os.ReadFile(args[1])
+			data, err := textfile.ReadFile(args[1], 2*casefile.MaxSize) // UTF-16 has twice the size.
 			if err == nil {
 				data, err = textfile.Decode(data)
 			}

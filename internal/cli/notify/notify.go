@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/textfile"
 )
 
 type command struct{ *term.Command }
@@ -91,9 +92,11 @@ each recipient's name and a link to the details. Temporary failures are retried 
 				}
 			}
 			if b.Text == "-" {
-				if b.Text, err = c.stdin(notice.MaxText + 1); err != nil {
-					return err
+				text, err := textfile.ReadAll("standard input", c.Stdin, notice.MaxText)
+				if err != nil {
+					return fmt.Errorf("cannot read the text of the notice: %w", err)
 				}
+				b.Text = strings.ToValidUTF8(string(text), "\uFFFD")
 				yes = true // there is no input left to answer with
 			}
 			if preview {
@@ -127,8 +130,9 @@ each recipient's name and a link to the details. Temporary failures are retried 
 
 func (c *command) asks(yes bool) bool { return c.Interactive && !yes && c.Output != "json" }
 
-func (c *command) stdin(most int64) (string, error) {
-	data, err := io.ReadAll(io.LimitReader(c.Stdin, most))
+// readBounce returns the start of a returned email. The rest only repeats the original message.
+func (c *command) readBounce() (string, error) {
+	data, err := io.ReadAll(io.LimitReader(c.Stdin, 1<<20))
 	return strings.ToValidUTF8(string(data), "\uFFFD"), err
 }
 
@@ -216,7 +220,7 @@ func (c *command) bounceCmd() *cobra.Command {
 		Use: "bounce", Short: "Report a bounced notice email from standard input", Args: cobra.NoArgs, Example: "  andon notices bounce < returned.eml",
 		Long: "Tell Andon that a notice email bounced, so that it marks the delivery as failed and tries the\ncontact's next channel. The command reads a delivery status notification from standard input.\nConfigure your mail server to pipe the control.notices.smtp.bounces mailbox into this command.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			mail, err := c.stdin(1 << 20)
+			mail, err := c.readBounce()
 			if err != nil {
 				return err
 			}

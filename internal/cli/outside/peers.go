@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +16,7 @@ import (
 	"andon/internal/cli/restrict"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/lib/textfile"
 )
 
 func (c *command) peersCmd() *cobra.Command {
@@ -129,16 +129,7 @@ func (c *command) importBundleCmd() *cobra.Command {
 		Use: "import FILE", Short: "Verify a peer's bundle and open a case for it", Args: term.Exactly(1),
 		Example: "  andon peers import warning.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			source := c.Stdin
-			if args[0] != "-" {
-				file, err := os.Open(args[0])
-				if err != nil {
-					return fmt.Errorf("cannot read the bundle: %w", err)
-				}
-				defer file.Close()
-				source = file
-			}
-			data, err := io.ReadAll(io.LimitReader(source, advisory.MaxEnvelope+1))
+			data, err := textfile.ReadInput(args[0], c.Stdin, advisory.MaxEnvelope)
 			if err != nil {
 				return fmt.Errorf("cannot read the bundle: %w", err)
 			}

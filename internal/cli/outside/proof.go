@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,9 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/api"
+	"andon/api/client"
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/legalorder"
+	"andon/internal/lib/textfile"
 	"andon/ledger"
 )
 
@@ -73,7 +74,7 @@ The exit code is 0 if the proof is authentic, even if it shows that compliance w
 			if err != nil {
 				return term.IfMissing(err, term.WhereKey)
 			}
-			data, err := os.ReadFile(args[0])
+			data, err := textfile.ReadFile(args[0], client.MaxAnswer)
 			if err != nil {
 				return term.IfMissing(fmt.Errorf("cannot read the proof of compliance: %w", err), "To export a proof: andon corrections legal-orders prove --help")
 			}

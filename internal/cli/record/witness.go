@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -17,9 +16,13 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/keyfile"
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 )
+
+// maxCheckpointFile is the largest checkpoint file that is read, in bytes.
+const maxCheckpointFile = 1 << 20
 
 // assurance has the inputs of a verification that do not come from the ledger itself.
 type assurance struct {
@@ -58,7 +61,7 @@ func normalizeCheckpoint(data []byte) []byte {
 
 func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
-		if o.Trusted, err = os.ReadFile(a.checkpoint); err != nil {
+		if o.Trusted, err = textfile.ReadFile(a.checkpoint, maxCheckpointFile); err != nil {
 			return o, term.IfMissing(fmt.Errorf("cannot read the --checkpoint file: %w", err), "To get a checkpoint, save the output of: andon ledger checkpoint")
 		}
 		o.Trusted = normalizeCheckpoint(o.Trusted)

@@ -3,7 +3,6 @@ package respond
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/textfile"
 )
 
 // reportInGoodFaith is the assurance that a reporter reads before and after raising a concern.
@@ -32,9 +32,9 @@ func (c *command) longText(text string) (string, error) {
 	if text != "-" {
 		return text, nil
 	}
-	data, err := io.ReadAll(io.LimitReader(c.Stdin, maxConcernText))
+	data, err := textfile.ReadAll("standard input", c.Stdin, maxConcernText)
 	if err != nil {
-		return "", fmt.Errorf("cannot read the text from standard input: %w", err)
+		return "", fmt.Errorf("cannot read the text: %w", err)
 	}
 	return string(data), nil
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -22,6 +21,7 @@ import (
 	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/textfile"
 	"andon/ledger"
 )
 
@@ -205,7 +205,7 @@ func (c *command) evidenceGetCmd() *cobra.Command {
 				return err
 			}
 			defer resp.Body.Close()
-			data, err := readDocument(resp.Body)
+			data, err := textfile.ReadAll("the snapshot", resp.Body, maxEvidenceFile)
 			if err != nil {
 				return fmt.Errorf("cannot download the evidence snapshot: %w", err)
 			}
@@ -242,14 +242,6 @@ func writePrivateNew(name string, data []byte) error {
 	return errors.Join(err, out.Close())
 }
 
-func readDocument(r io.Reader) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, maxEvidenceFile+1))
-	if err == nil && len(data) > maxEvidenceFile {
-		err = fmt.Errorf("the file is larger than the limit of %d bytes", maxEvidenceFile)
-	}
-	return data, err
-}
-
 func (c *command) evidenceVerifyCmd() *cobra.Command {
 	var proof, key, data string
 	cmd := &cobra.Command{
@@ -280,19 +272,11 @@ to the audit log that was signed with the given key.`,
 }
 
 func (c *command) evidenceVerify(file, proof, key string) error {
-	read := func(name string) ([]byte, error) {
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		return readDocument(f)
-	}
-	content, err := read(file)
+	content, err := textfile.ReadFile(file, maxEvidenceFile)
 	if err != nil {
 		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
 	}
-	p, err := read(proof)
+	p, err := textfile.ReadFile(proof, maxEvidenceFile)
 	if err != nil {
 		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
 	}

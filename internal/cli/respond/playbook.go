@@ -214,14 +214,10 @@ given with --file can have up to 100 steps and 1 MiB.`,
 
 // readPlaybook reads one playbook from a file and rejects unknown fields.
 func readPlaybook(file string) (jsontext.Value, error) {
-	info, err := os.Stat(file)
-	if err != nil {
-		return nil, err
+	data, err := textfile.ReadFile(file, playbook.MaxSize)
+	if textfile.IsTooLarge(err) {
+		return nil, term.Usagef("Use a smaller file.", "The playbook file %s is larger than the limit of %d bytes.", file, playbook.MaxSize)
 	}
-	if info.Size() > playbook.MaxSize {
-		return nil, term.Usagef("Use a smaller file.", "The playbook file %s has %d bytes, but the limit is %d.", file, info.Size(), playbook.MaxSize)
-	}
-	data, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the playbook file %s: %w", file, err)
 	}
@@ -296,15 +292,11 @@ the owner yourself. A task is assigned only if its CACAO agent matches a team or
 	return cmd
 }
 
-func readBounded(file string, most int64) ([]byte, error) {
-	info, err := os.Stat(file)
-	if err != nil {
-		return nil, err
+func readBounded(file string, most int) ([]byte, error) {
+	data, err := textfile.ReadFile(file, most)
+	if textfile.IsTooLarge(err) {
+		return nil, term.Usagef("Use a smaller file.", "The playbook file %s is larger than the limit of %d bytes.", file, most)
 	}
-	if info.Size() > most {
-		return nil, term.Usagef("Use a smaller file.", "The file %s has %d bytes, but the limit is %d.", file, info.Size(), most)
-	}
-	data, err := os.ReadFile(file)
 	if err == nil {
 		data, err = textfile.Decode(data)
 	}

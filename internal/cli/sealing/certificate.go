@@ -14,8 +14,12 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/textfile"
 	"andon/order"
 )
+
+// maxCertificateFile is the largest certificate that is verified, in bytes.
+const maxCertificateFile = 32 << 20
 
 func (c *command) custodyCertificateCmd() *cobra.Command {
 	var file string
@@ -55,7 +59,7 @@ trust, not from whoever gave you the certificate. On the control plane's machine
 key in the data folder. To prove an audit log entry in the certificate, use "andon ledger prove".`,
 		Args: term.Exactly(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			signed, err := os.ReadFile(args[0])
+			signed, err := textfile.ReadFile(args[0], maxCertificateFile)
 			if err != nil {
 				return term.IfMissing(fmt.Errorf("cannot read the certificate file: %w", err), "To learn how to create a certificate, run: andon corrections custody certificate --help")
 			}

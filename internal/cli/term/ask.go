@@ -42,9 +42,10 @@ func (c *Command) Confirm(question string) bool {
 func (c *Command) ask(question string) string {
 	fmt.Fprint(Clean(c.Stderr), question)
 	var line []byte
-	for b := make([]byte, 1); ; line = append(line, b[0]) {
+	for b := make([]byte, 1); len(line) < maxLine; line = append(line, b[0]) {
 		if _, err := io.ReadFull(c.Stdin, b); err != nil || b[0] == '\n' {
 			return strings.TrimSpace(string(line))
 		}
 	}
+	return ""
 }

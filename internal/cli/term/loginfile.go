@@ -223,11 +223,11 @@ func (c *Command) Secrets(questions ...string) ([]string, error) {
 		return out, nil
 	}
 	if c.lines == nil {
-		c.lines = bufio.NewReaderSize(c.Stdin, 4096)
+		c.lines = bufio.NewReaderSize(c.Stdin, maxLine)
 	}
 	for _, q := range questions {
-		text, err := c.lines.ReadString('\n')
-		if text = strings.TrimRight(text, "\r\n"); text == "" {
+		text, err := readLine(c.lines)
+		if text == "" {
 			if err == nil {
 				err = errors.New("the line is empty")
 			}
@@ -238,6 +238,18 @@ func (c *Command) Secrets(questions ...string) ([]string, error) {
 	return out, nil
 }
 
+// maxLine is the longest secret or answer that is read from standard input, in bytes.
+const maxLine = 64 << 10
+
+// readLine returns the next line without its end. A line that exceeds the reader's buffer is an error.
+func readLine(in *bufio.Reader) (string, error) {
+	line, err := in.ReadSlice('\n')
+	if errors.Is(err, bufio.ErrBufferFull) {
+		return "", fmt.Errorf("the line is larger than the limit of %d KiB", maxLine>>10)
+	}
+	return strings.TrimRight(string(line), "\r\n"), err
+}
+
 // FurtherSecret returns the line of stdin after those that Secrets has read; "" if there is
 // none, or if stdin is a terminal. It waits only briefly, since the writer may keep a pipe open.
 func FurtherSecret(c *Command) string {
@@ -246,8 +258,8 @@ func FurtherSecret(c *Command) string {
 	}
 	line := make(chan string, 1)
 	go func() {
-		text, _ := c.lines.ReadString('\n')
-		line <- strings.TrimRight(text, "\r\n")
+		text, _ := readLine(c.lines)
+		line <- text
 	}()
 	select {
 	case text := <-line:

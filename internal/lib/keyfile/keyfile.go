@@ -4,7 +4,6 @@ package keyfile
 
 import (
 	"log/slog"
-	"os"
 	"sync/atomic"
 
 	"andon/internal/lib/textfile"
@@ -13,10 +12,13 @@ import (
 // Log gets the warnings of CheckPrivate. Until a server sets it, they go to the default logger.
 var Log atomic.Pointer[slog.Logger]
 
+// MaxSize is the largest file that Read accepts, in bytes. It leaves room for a bundle of certificates.
+const MaxSize = 16 << 20
+
 // Read returns the text of a file in UTF-8. A file that is not text is returned unchanged, so that no error
 // shows a byte of a secret; its parser then refuses it.
 func Read(path string) ([]byte, error) {
-	data, err := os.ReadFile(path)
+	data, err := textfile.ReadFile(path, MaxSize)
 	if err != nil {
 		return nil, err
 	}
