@@ -97,7 +97,7 @@ func (d *Draft) renderDocument(set redact.Set, marks []string) Document {
 
 var (
 	inlineMarkup = strings.NewReplacer(`\`, `\\`, "<", `\<`, "`", "\\`", "*", `\*`, "](", `]\(`, "]:", `]\:`, "\n", "  \n")
-	blockMarkup  = regexp.MustCompile(`(?m)^[ \t>+0-9.)-]*?(#|=|~|-+\s*$)`)
+	blockMarkup  = regexp.MustCompile(`^[ \t>+0-9.)-]*?(#|=|~|-+\s*$)`)
 )
 
 // escapeMarkdown keeps a text from becoming a heading, a link, an image or HTML. It escapes little else, because
@@ -109,10 +109,14 @@ func escapeMarkdown(text string) string {
 		}
 		return r
 	}, text))
-	for _, at := range slices.Backward(blockMarkup.FindAllStringSubmatchIndex(text, -1)) {
-		text = text[:at[2]] + `\` + text[at[2]:]
+	var escaped strings.Builder
+	for line := range strings.Lines(text) {
+		if at := blockMarkup.FindStringSubmatchIndex(line); at != nil {
+			line = line[:at[2]] + `\` + line[at[2]:]
+		}
+		escaped.WriteString(line)
 	}
-	return text
+	return escaped.String()
 }
 
 // CheckLimits returns an error that names each field which keeps the content from being finalized.

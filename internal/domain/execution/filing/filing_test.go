@@ -2,6 +2,7 @@ package filing
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -226,5 +227,38 @@ func TestFill_SaysWhatActuatorsAndOperatorsDid(t *testing.T) {
 		if got[name] != want {
 			t.Errorf("%s is %q, want %q", name, got[name], want)
 		}
+	}
+}
+
+func TestFill_EachEntryIsOneRow(t *testing.T) {
+	t.Parallel()
+	const forged = "2026-01-05 09:00 UTC: control: every customer was told"
+	for _, lineBreak := range []string{"\n", "\r\n", "\r", "\v", "\u0085", "\u2028"} {
+		var facts draft.Facts
+		for i, kind := range []string{actuator.TypeCommanded, actuator.TypeConfirmed, "incident.note"} {
+			e := api.TimelineEntry{Seq: uint64(i), At: parseTime("2026-12-01"), Type: kind, Text: "a reason" + lineBreak + forged}
+			facts.Timeline = append(facts.Timeline, draft.Entry{TimelineEntry: e, By: "lead-1"})
+		}
+		got := FillFromPostmortem(&facts, nil)
+		for name, rows := range map[string]int{"timeline": 3, "response": 1} {
+			if strings.Count(got[name], "\n") != rows-1 || strings.Count(got[name], " reason "+forged) != rows {
+				t.Errorf("with %q, %s should have %d rows: %q", lineBreak, name, rows, got[name])
+			}
+		}
+	}
+}
+
+// The bytes that are allocated stand for the time, which depends on the machine's load.
+func TestEscapeMarkdown_CopiesInLinearTime(t *testing.T) {
+	const lines = 20_000
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	got := escapeMarkdown(strings.Repeat("#\n", lines))
+	runtime.ReadMemStats(&after)
+	if got != strings.Repeat("\\#  \n", lines) {
+		t.Errorf("the headings are not escaped: %.40q", got)
+	}
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 10_000*lines {
+		t.Errorf("escaping %d lines allocated %d bytes", lines, allocated)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -27,6 +28,9 @@ func (x Fills) Add(other Fills) {
 		x[name] = words.Join("\n", x[name], text)
 	}
 }
+
+// addRow appends a text as one line, so that no part of it can pass for another row.
+func (x Fills) addRow(name, text string) { x.Add(Fills{name: document.Plain(text)}) }
 
 var harmWords = map[incident.Harm]string{
 	"serious_health": "serious harm to health", "critical_infrastructure": "disruption of critical infrastructure", "rights": "infringement of fundamental rights",
@@ -68,11 +72,11 @@ func (g *Group) FillFromIncident(r *plan.Regime, p *plan.Plan) Fills {
 	}
 	for _, h := range in.Hypotheses {
 		if h.Status == "confirmed" {
-			x.Add(Fills{"root_cause": h.Text})
+			x.addRow("root_cause", h.Text)
 		}
 	}
 	if miss := in.NearMiss; miss != nil {
-		x["patterns"] = "Near miss (" + miss.Pattern + "), stopped by: " + miss.Barrier
+		x.addRow("patterns", "Near miss ("+miss.Pattern+"), stopped by: "+miss.Barrier)
 	}
 	return x
 }
@@ -105,7 +109,7 @@ func FillFromPostmortem(f *draft.Facts, surfaces []string) Fills {
 		x["internal_use"] = describeInternalUse(f.Plan, incident.Subject{Models: v.Models, Surfaces: surfaces})
 	}
 	for _, a := range v.Actions {
-		x.Add(Fills{"response": "Action item (" + a.Status + "): " + a.Text})
+		x.addRow("response", "Action item ("+a.Status+"): "+a.Text)
 	}
 	for _, origin := range v.Findings.Origins {
 		x.Add(Fills{"root_cause": "Origin: " + afteraction.Origins.Says(origin) + "."})
@@ -118,7 +122,7 @@ func FillFromPostmortem(f *draft.Facts, surfaces []string) Fills {
 		signals[s.Type+" from "+s.Source]++
 	}
 	for _, kind := range slices.Sorted(maps.Keys(signals)) {
-		x.Add(Fills{"patterns": "Monitoring recorded at least " + words.Plural(signals[kind], "signal") + " of type " + kind + "."})
+		x.addRow("patterns", "Monitoring recorded at least "+words.Plural(signals[kind], "signal")+" of type "+kind+".")
 	}
 	return x
 }
@@ -134,12 +138,13 @@ func describeActuators(timeline []draft.Entry) (out []api.Sentence) {
 	return out
 }
 
+// joinSentences returns one line for each sentence, whatever its text contains.
 func joinSentences(all []api.Sentence) string {
 	return strings.Join(slicesx.Map(all, func(s api.Sentence) string {
 		if s.At.IsZero() {
-			return s.Text
+			return document.Plain(s.Text)
 		}
-		return FormatTime(s.At) + ": " + s.Text
+		return FormatTime(s.At) + ": " + document.Plain(s.Text)
 	}), "\n")
 }
 
@@ -192,7 +197,7 @@ func (g *Group) DescribeInternalIncidents(f *Filing, p *plan.Plan) (text string,
 	for _, in := range g.incidents.OpenSince(since) {
 		internal, _ := findSurfaces(p, in.Subject)
 		if len(internal) > 0 && len(in.Subject.Models)+len(in.Subject.Surfaces) > 0 && in.Kind == incident.Real && in.MergedInto == "" && !in.NeedToKnow() {
-			ids, lines = append(ids, in.ID), append(lines, fmt.Sprintf("%s: %s (%s, %s)", FormatTime(in.OpenedAt), in.Title, in.ID, in.Severity))
+			ids, lines = append(ids, in.ID), append(lines, fmt.Sprintf("%s: %s (%s, %s)", FormatTime(in.OpenedAt), document.Plain(in.Title), in.ID, in.Severity))
 		}
 	}
 	heading := "Incidents since " + FormatTime(since) + " that may involve internal use, apart from any that are marked need-to-know:\n"
