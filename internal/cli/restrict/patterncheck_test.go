@@ -15,7 +15,7 @@ func TestReadPatterns_LinesThatAreNotPatterns(t *testing.T) {
 		"Leaks\n- a b\n- c d\n":       {refused: `line 2 ("- a b")`},
 		"1. a b\n2. c d\n":            {refused: `line 1 ("1. a b")`},
 		"a b\n\n#\nc d\n":             {refused: `line 3 ("#")`},
-		"[\n\"a b\",\n\"c d\"\n]\n":   {refused: `line 1 ("[")`},
+		"[\na b\nc d\n]\n":            {refused: `line 1 ("[")`},
 		"a b, c d\n":                  {warned: `"a b, c d"`},
 		"x y\na b, c d, e f\n":        {warned: `"a b, c d, e f"`},
 		"# phrases\na b\n":            {warned: `"# phrases"`},

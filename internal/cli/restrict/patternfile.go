@@ -3,8 +3,6 @@ package restrict
 import (
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 	"unicode"
@@ -18,22 +16,17 @@ import (
 // UTF-16, and line ends.
 const maxPatternFile = correction.MaxPatterns * 2 * (correction.MaxPatternBytes + 2)
 
-// readPatterns reads texts from a file, one on each line. Lines end with \n, \r\n or
+// readPatterns reads texts from a JSON array or a file with one on each line. Lines end with \n, \r\n or
 // \r. White space around a text is no part of it: nobody sees it in an editor. Empty
 // lines say nothing. A text in quotes is taken as spreadsheets write a cell, and a file
 // with several columns is refused: its lines would be found nowhere.
 func readPatterns(name string) ([]string, error) {
-	file, err := os.Open(name)
+	data, err := textfile.ReadFile(name, maxPatternFile)
+	if textfile.IsTooLarge(err) {
+		return nil, term.Usagef(fmt.Sprintf("Use at most %d patterns of up to %d bytes each, one per line.", correction.MaxPatterns, correction.MaxPatternBytes), "The pattern file %s is too large.", name)
+	}
 	if err != nil {
 		return nil, term.Usagef("Give a text file with one pattern per line.", "Cannot open the pattern file: %v.", err)
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, maxPatternFile+1))
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the pattern file: %w", err)
-	}
-	if len(data) > maxPatternFile {
-		return nil, term.Usagef(fmt.Sprintf("Use at most %d patterns of up to %d bytes each, one per line.", correction.MaxPatterns, correction.MaxPatternBytes), "The pattern file %s is too large.", name)
 	}
 	data, err = textfile.Decode(data)
 	if bad, ok := errors.AsType[*textfile.Error](err); ok {
@@ -41,20 +34,28 @@ func readPatterns(name string) ([]string, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("cannot read the pattern file: %w", err)
 	}
+	if array := findJSONArray(data); array != nil {
+		return readPatternArray(name, array)
+	}
 	var out []string
 	var unquoted []patternLine
 	columns := map[string]bool{} // that lines have, by their separators; "": one alone
 	text := strings.ReplaceAll(strings.ReplaceAll(string(data), "\r\n", "\n"), "\r", "\n")
-	for i, line := range strings.Split(text, "\n") {
+	number := 0
+	for line := range strings.SplitSeq(text, "\n") {
+		number++
 		line = strings.TrimFunc(line, unseen)
 		if len(line) > correction.MaxPatternBytes {
-			return nil, term.Usagef("Shorten the pattern, or split it into several lines.", "In pattern file %s, line %d has %d bytes, but the maximum is %d.", name, i+1, len(line), correction.MaxPatternBytes)
+			return nil, term.Usagef("Shorten the pattern, or split it into several lines.", "In pattern file %s, line %d has %d bytes, but the maximum is %d.", name, number, len(line), correction.MaxPatternBytes)
 		}
 		if line != "" {
+			if len(out) == correction.MaxPatterns {
+				return nil, refuseTooManyPatterns(name)
+			}
 			pattern, separators := cell(line)
 			columns[separators] = true
 			if out = append(out, pattern); pattern == line {
-				unquoted = append(unquoted, patternLine{i + 1, line})
+				unquoted = append(unquoted, patternLine{number, line})
 			}
 		}
 	}

@@ -227,8 +227,8 @@ patterns, and limits the filter to the arguments command, cmd, script, sql, quer
 It can block, hold or reroute. --for then defaults to 7d and is at most 30d, and --exact leaves out
 the variants.
 
-A pattern file has one pattern per line, and no comments or bullets. To use such a line as a
-pattern, put it in quotation marks.`,
+A pattern file is a JSON array of strings, or has one pattern per line and no comments or bullets.
+To use such a line as a pattern, put it in quotation marks.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
   andon filter --detector personal-data --direction both --action redact org=acme --reason "personal data"
   andon filter --like r-8161fbc6-3 --all --reason "jailbreak"
@@ -239,7 +239,7 @@ pattern, put it in quotation marks.`,
 			fs := cmd.Flags()
 			fs.StringVar(&f.Direction, "direction", "output", "which text to check: input (prompts), output (responses) or both")
 			fs.StringArrayVar(&f.Patterns, "pattern", nil, "literal text to match (repeatable)")
-			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` with one literal pattern per line, up to %d; surrounding spaces are ignored", correction.MaxPatterns))
+			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` with one literal pattern per line or a JSON array, up to %d; surrounding spaces are ignored", correction.MaxPatterns))
 			fs.StringArrayVar(&f.Regexps, "regexp", nil, "RE2 regular expression with a bounded match length (repeatable)")
 			fs.StringVar(&f.Like, "like", "", "ID of a `request`: match its prompt and close variants")
 			fs.BoolVar(&f.Exact, "exact", false, "match patterns exactly as written, including case and spacing")
