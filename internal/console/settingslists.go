@@ -6,10 +6,12 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"andon/api"
 	"andon/api/client"
+	named "andon/internal/lib/list"
 )
 
 // callerListTypes names the types of lists, by their dimension in the API.
@@ -55,12 +57,17 @@ func (v *visit) showListAnswers(result settingsResult, answers []api.ListHas) er
 
 func (v *visit) createCallerList() error {
 	path := "/lists/" + url.PathEscape(v.trimmedField("name"))
+	lines := v.splitField("entries", "\n")
+	if i := named.FindIDWithText(v.trimmedField("dimension"), lines); i >= 0 {
+		return v.rejectSettingsForm("create", problem("invalid_field", strconv.Quote(api.Short(lines[i]))+" looks like an ID with other text, and would match no caller. "+
+			"Remove the other text. If the name really contains a space, create the list without it, and then add it."), v.showCallerLists)
+	}
 	list, err := get[api.List](v, path)
 	if err == nil { // PUT would replace its entries
 		err = problem("invalid_field", "A list with this name already exists. Choose another name, or add the entries to that list.")
 	} else if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusNotFound {
 		query := url.Values{"dimension": {v.trimmedField("dimension")}, "reason": {v.trimmedField("reason")}, "format": {"lines"}}
-		entries := strings.NewReader(strings.Join(v.splitField("entries", "\n"), "\n") + "\n")
+		entries := strings.NewReader(strings.Join(lines, "\n") + "\n")
 		list, err = client.Call[api.List](v.r.Context(), v.client(), http.MethodPut, path+"?"+query.Encode(), client.Upload{Body: entries, Size: entries.Size()})
 	}
 	if err != nil {

@@ -55,8 +55,11 @@ each entry. FILE is a UTF-8 or UTF-16 file, or - for standard input, in one of t
 
   - One entry per line. Empty lines and comments that start with # are ignored.
   - A JSON array, or a YAML or Markdown list.
-  - A table separated by commas, semicolons or tabs. Andon picks the column by its header, such as
-    user_id. If the header is missing or ambiguous, use --column.
+  - A table separated by commas, semicolons, tabs or spaces. Andon picks the column by its header,
+    such as user_id. If the header is missing or ambiguous, use --column.
+
+A line that looks like an ID with other text, such as "u-1 spam", is refused unless you give
+--column. Names such as "acme support" are loaded whole. If a real name is refused, use --lines.
 
 If a correction uses the list and the file would remove half of it or more, nothing changes until
 you confirm or give --yes. Entries that you added with "andon callers lists add" stay, unless you

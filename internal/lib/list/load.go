@@ -57,6 +57,9 @@ type Report struct {
 	InlineFirst  string   // the first of them
 	Markup       Rows     // entries that seem to have a bullet, quotes, brackets or a comment, and were read with them
 	MarkupFirst  string   // the first of them
+	Spaced       Rows     // entries that look like an ID with other text, and were read whole
+	SpacedFirst  string   // the first of them
+	Unsplit      bool     // column 1 was requested, and all lines were read whole as names with spaces
 	Above        int      // lines that were skipped up to the header of a table
 	Heading      string   // entry from the first row that may be a column name
 	Unclear      string   // why the column that was selected by its name may be the wrong one
@@ -96,10 +99,12 @@ const (
 type reading struct {
 	Options
 	Report
-	set     *Set
-	line    int      // where the row that is being read begins
-	leading []string // the first entries, at most looked
-	spelled []uint64 // hashes of users as they were written, if that differs from the canonical form, which is in set
+	set        *Set
+	spacing    spacing
+	wordColumn *wordColumn // nil unless spaces or bars separate the columns
+	line       int         // where the row that is being read begins
+	leading    []string    // the first entries, at most looked
+	spelled    []uint64    // hashes of users as they were written, if that differs from the canonical form, which is in set
 }
 
 // Load reads a list from text as people and spreadsheets save it: one entry per line, a JSON
@@ -124,6 +129,7 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 			return nil, nil, readError(err, 1)
 		}
 	}
+	x.spacing = findSpacing(dimension, s.firstLines(sample))
 	if o.Lines {
 		err = x.lines(in, nil)
 	} else {
@@ -157,8 +163,16 @@ func (x *reading) readAnyFormat(in *bufio.Reader, sample []byte) error {
 			return x.lines(in, nil)
 		}
 	}
+	var err error
+	x.wordColumn, err = x.findWordColumn(x.set.firstLines(sample))
+	if err != nil {
+		return err
+	}
+	if x.wordColumn != nil {
+		return x.lines(in, nil)
+	}
 	in, emptied := x.skipCommentHeader(in, sample)
-	sample, err := in.Peek(bufferBytes)
+	sample, err = in.Peek(bufferBytes)
 	if err != nil && err != io.EOF {
 		return readError(err, 1)
 	}
@@ -307,6 +321,9 @@ func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error
 	if !x.Lines && entry[0] != '"' {
 		entry = x.withoutComment(entry)
 	}
+	if x.wordColumn != nil {
+		return x.takeWords(entry)
+	}
 	if isTotal(x.set.Dimension(), entry) {
 		x.Totals.add(n)
 	}
@@ -321,6 +338,9 @@ func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error
 	}
 	if x.Strict && entry[0] == '"' && strings.Count(entry, `"`)%2 == 1 && x.set.Dimension() != "attributes" {
 		return &LineError{Line: n, Detail: fmt.Sprintf("the list entry %.60q starts with a quotation mark that is not closed; close or remove it", entry)}
+	}
+	if err := x.refuseIDWithText(entry); err != nil {
+		return err
 	}
 	if err := x.take(entry); err != nil {
 		return lineError(n, err)
@@ -366,7 +386,7 @@ func wholeLines(in *bufio.Reader) (string, error) {
 }
 
 func lineError(line int, err error) error {
-	if err == nil || errors.Is(err, ErrLong) {
+	if _, hasLine := errors.AsType[*LineError](err); hasLine || err == nil || errors.Is(err, ErrLong) {
 		return err
 	}
 	return &LineError{Line: line, Detail: err.Error()}
@@ -380,6 +400,11 @@ func (x *reading) take(entry string) error {
 	if !x.Lines && x.set.dimension != ips && hasMarkup(entry) {
 		if x.Markup.add(x.line); x.Markup.Count == 1 {
 			x.MarkupFirst = strings.Clone(entry)
+		}
+	} else if x.isIDWithText(entry) {
+		x.Spaced.add(x.line)
+		if x.Spaced.Count == 1 {
+			x.SpacedFirst = strings.Clone(entry)
 		}
 	}
 	if x.Entry != nil {

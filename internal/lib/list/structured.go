@@ -57,6 +57,7 @@ func (r *itemReader) checkEnd(offset int64) error {
 
 // readJSON reads the items of a JSON array. above is the text before it, with which in begins.
 func (x *reading) readJSON(in *bufio.Reader, above []byte) error {
+	x.spacing = spacing{} // The lines of a JSON text say nothing about its items.
 	text := &itemReader{source: source{r: in}, line: 1 + bytes.Count(above, []byte("\n"))}
 	in.Discard(len(above)) // It cannot fail, because the bytes are in the buffer.
 	decoder := jsontext.NewDecoder(text)
@@ -178,6 +179,9 @@ func (x *reading) takeBullet(line string) error {
 	}
 	if value = x.withoutComment(value); strings.Contains(value, ": ") || strings.ContainsAny(value[:1], `"'[{#`) {
 		return fmt.Errorf("the list item %.60q is not a single value; write one entry per item, and quote entries that contain special characters", value)
+	}
+	if err := x.refuseIDWithText(value); err != nil {
+		return err
 	}
 	return x.take(value)
 }

@@ -80,7 +80,7 @@ func TestLoad_LongJSONArray(t *testing.T) {
 func TestLoad_ReportsTextAroundNames(t *testing.T) {
 	t.Parallel()
 	const text = "u-1\nu-2 # spam\nu-3 #spam\n1. u-4\n'u-5'\nu-6 // spam\n- u-7\n-u-8\nu#9\n"
-	_, r, err := Load("users", strings.NewReader(text), Options{Format: Format{Strict: true}})
+	_, r, err := Load("users", strings.NewReader(text), Options{})
 	if err != nil || fmt.Sprint(r.Inline.Lines, r.Markup.Lines) != "[2] [3 4 5 6 7]" || r.InlineFirst != "u-2 # spam" {
 		t.Errorf("%+v, %v", r, err)
 	}

@@ -362,6 +362,9 @@ func csvError(err error) error {
 // table reads the entries of a table.
 func (x *reading) table(r *bufio.Reader, t *table) error {
 	x.Column, x.Heading = t.name, t.likely
+	if t.width != 1 { // The other columns say nothing about the words in this one.
+		x.spacing = spacing{}
+	}
 	text := &source{r: r}
 	in := t.reader(text)
 	in.ReuseRecord = true
@@ -394,6 +397,11 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 		if n < t.skip {
 			x.Above++
 			continue
+		}
+		if len(row) == 1 && !bytes.Contains(written, []byte(`"`)) && !x.set.isComment(row[0]) {
+			if err := x.refuseIDWithText(x.set.cutComment(strings.TrimSpace(row[0]))); err != nil {
+				return err
+			}
 		}
 		x.checkRow(t, row, &orgs)
 		if err := x.takeRow(row, t.column); err != nil {

@@ -27,6 +27,14 @@ func markupWarnings(r *named.Report) (out []api.Warning) {
 		add("list_markup", "List entries such as %q on %s seem to have a bullet, quotes, brackets or a comment around the name. They were loaded as written, "+
 			"so they do not match the plain name. If that is wrong, remove the extra text, and load the file again.", api.Short(r.MarkupFirst), someLines(r.Markup))
 	}
+	if r.Spaced.Count > 0 {
+		add("list_table", "List entries such as %q on %s look like an ID with other text. They were loaded as written, "+
+			"so they do not match the plain ID. If that is wrong, remove the extra text, and load the file again.", api.Short(r.SpacedFirst), someLines(r.Spaced))
+	}
+	if r.Unsplit {
+		add("list_table", "Lines such as %q were loaded whole, because they look like names with spaces. If they have several columns, "+
+			"separate the columns with tabs or commas, and load the file again.", api.Short(r.First))
+	}
 	return out
 }
 
