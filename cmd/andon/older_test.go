@@ -10,30 +10,50 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/releases"
 )
 
 // TestOlderRelease runs each earlier release together with today's program. An old gateway must enforce every
 // correction of a newer control plane at least as strictly, a new gateway must enforce those of an old control
-// plane, and today's program must open the data of an old one. Scripts find the released program in OLDER.
+// plane, and today's program must open the data of an old one. Scripts find the released program in OLDER,
+// and control.store in STORE.
 func TestOlderRelease(t *testing.T) {
-	for _, release := range []struct{ commit, scripts string }{
-		{"4d5ee7b", "testdata/older"},
-		{"f3384aa4", "testdata/older/f3384aa4"},
-	} {
-		t.Run(release.commit, func(t *testing.T) {
-			older := buildReleased(t, release.commit)
-			p := scripts(release.scripts)
-			setup := p.Setup
-			p.Setup = func(e *testscript.Env) error {
-				e.Setenv("OLDER", older)
-				return setup(e)
+	for i, release := range releases.All {
+		t.Run(release.Commit, func(t *testing.T) {
+			older := buildReleased(t, release.Commit)
+			dir := "testdata/older"
+			if i > 0 {
+				dir += "/" + release.Commit
 			}
-			p.Cmds["await-quiet"] = cmdAwaitQuiet
-			p.Cmds["save-responses"] = cmdSaveResponses
-			p.Cmds["same-responses"] = cmdSameResponses
-			testscript.Run(t, p)
+			testscript.Run(t, olderScripts(dir, "OLDER="+older, "STORE=sqlite", "STORE_KEY="))
+			if !release.PostgreSQL {
+				return
+			}
+			t.Run("PostgreSQL", func(t *testing.T) {
+				t.Parallel()
+				p := olderScripts("", "OLDER="+older, "STORE="+pgtest.URL(t), "STORE_KEY="+pgtest.Key)
+				p.Files = []string{dir + "/data.txtar"}
+				testscript.Run(t, p)
+			})
 		})
 	}
+}
+
+// olderScripts returns the parameters for the scripts of a release. Each variable has the form NAME=VALUE.
+func olderScripts(dir string, variables ...string) testscript.Params {
+	p := scripts(dir)
+	setup := p.Setup
+	p.Setup = func(e *testscript.Env) error {
+		e.Vars = append(e.Vars, variables...)
+		return setup(e)
+	}
+	p.Cmds["await-quiet"] = cmdAwaitQuiet
+	p.Cmds["save-responses"] = cmdSaveResponses
+	p.Cmds["same-responses"] = cmdSameResponses
+	p.Cmds["decide-held"] = cmdDecideHeld
+	return p
 }
 
 // buildReleased builds the program of a commit from this repository's history, which takes up to a minute.

@@ -6,16 +6,27 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
 	"andon/internal/cli/term"
+	"andon/internal/lib/golden"
+	"andon/internal/lib/releases"
 )
 
 // TestTheReleasedCommandsStand checks that every command, alias and flag of each earlier release still
-// exists and takes the same kind of value.
+// exists and takes the same kind of value. With -update, it writes a missing list from today's commands.
 func TestTheReleasedCommandsStand(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"4d5ee7b", "f3384aa4"} {
-		t.Run(release, func(t *testing.T) {
-			list, err := releasedCommands.ReadFile("testdata/commands-" + release + ".txt")
+	for _, release := range releases.All {
+		t.Run(release.Commit, func(t *testing.T) {
+			path := "testdata/commands-" + release.Commit + ".txt"
+			list, err := releasedCommands.ReadFile(path)
+			if err != nil && golden.Updating() {
+				header := "# The commands and flags of release " + release.Commit + ". Nothing here is ever changed or removed.\n"
+				golden.File(t, path, header+listCommands(root(&term.Command{})))
+				return
+			}
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -26,6 +37,25 @@ func TestTheReleasedCommandsStand(t *testing.T) {
 
 //go:embed testdata/commands-*.txt
 var releasedCommands embed.FS
+
+// listCommands returns a line for a command and for each command below it, in the form that checkCommands reads.
+func listCommands(c *cobra.Command) string {
+	line := c.CommandPath()
+	for _, alias := range c.Aliases {
+		line += " alias:" + alias
+	}
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		line += " --" + f.Name + ":" + f.Value.Type()
+		if f.Shorthand != "" {
+			line += ":-" + f.Shorthand
+		}
+	})
+	list := line + "\n"
+	for _, below := range c.Commands() {
+		list += listCommands(below)
+	}
+	return list
+}
 
 func checkCommands(t *testing.T, list string) {
 	andon := root(&term.Command{})

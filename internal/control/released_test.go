@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/golden"
+	"andon/internal/lib/releases"
 )
 
 // released compares the API of an earlier release with today's.
@@ -17,12 +20,19 @@ type released struct {
 }
 
 // TestTheReleasedAPIStands checks that requests of programs for earlier releases are still
-// accepted, and that the fields that they read still exist with the same type.
+// accepted, and that the fields that they read still exist with the same type. With -update, it writes
+// a missing list from today's API.
 func TestTheReleasedAPIStands(t *testing.T) {
 	t.Parallel()
-	for _, release := range []string{"4d5ee7b", "f3384aa4"} {
-		t.Run(release, func(t *testing.T) {
-			list, err := os.ReadFile("testdata/api-" + release + ".txt")
+	for _, release := range releases.All {
+		t.Run(release.Commit, func(t *testing.T) {
+			path := "testdata/api-" + release.Commit + ".txt"
+			list, err := os.ReadFile(path)
+			if err != nil && golden.Updating() {
+				header := "# The operations and types of release " + release.Commit + ". Nothing here is ever changed or removed.\n"
+				golden.File(t, path, header+listAPI(document(t)))
+				return
+			}
 			must(t, err)
 			checkAPI(t, string(list))
 		})

@@ -16,6 +16,7 @@ import (
 
 	"andon/internal/control/state"
 	"andon/internal/control/state/past"
+	"andon/internal/lib/releases"
 	"andon/ledger"
 )
 
@@ -26,8 +27,12 @@ var rawJSON = regexp.MustCompile(`\{"|":["{\[0-9tfn]`)
 // order hashes from the same entries, and can describe each entry.
 func TestAReleasedLedgerReplays(t *testing.T) {
 	t.Parallel()
-	t.Run("4d5ee7b", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers.jsonl.gz", 140) })
-	t.Run("f3384aa4", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers-f3384aa4.jsonl.gz", 176) })
+	for _, release := range releases.All {
+		t.Run(release.Commit, func(t *testing.T) {
+			t.Parallel()
+			replayLedgers(t, "testdata/released-ledgers-"+release.Commit+".jsonl.gz", release.EntryTypes)
+		})
+	}
 }
 
 // replayLedgers folds ledgers that the control plane of a release wrote, which together have at least

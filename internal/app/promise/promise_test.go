@@ -16,13 +16,10 @@ import (
 	"testing"
 
 	"andon/internal/lib/golden"
+	"andon/internal/lib/releases"
 )
 
 const root = "../../.."
-
-// releases are the commits that have a list of exports in testdata. To add a release, name it here and run
-// make golden, which writes a missing list from the source of that commit and never changes an existing one.
-var releases = []string{"4d5ee7b", "f3384aa4"}
 
 // public are the packages that other modules can import.
 var public = []string{
@@ -31,10 +28,12 @@ var public = []string{
 	"andon/trigger",
 }
 
+// With -update, this test writes a missing list from the source of its release. It never changes an existing one.
 func TestExports_OfEveryReleaseStillExist(t *testing.T) {
 	t.Parallel()
 	today := listExports(loadPublic(t, root))
-	for _, commit := range releases {
+	for _, release := range releases.All {
+		commit := release.Commit
 		t.Run(commit, func(t *testing.T) {
 			list := "testdata/exports-" + commit + ".txt"
 			if _, err := os.Stat(list); err != nil && golden.Updating() {

@@ -112,7 +112,7 @@ func TestAlertsHaveNothingPrivate(t *testing.T) {
 		alerts += len(all)
 		return len(all)
 	}
-	file, err := os.Open("../testdata/released-ledgers.jsonl.gz")
+	file, err := os.Open("../testdata/released-ledgers-4d5ee7b.jsonl.gz")
 	if err != nil {
 		t.Fatal(err)
 	}

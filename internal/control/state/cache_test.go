@@ -26,6 +26,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/lib/paged/pagedtest"
 	"andon/internal/lib/paged/rowfile"
+	"andon/internal/lib/releases"
 	"andon/ledger"
 )
 
@@ -136,9 +137,13 @@ func readReleasedLedgers(t *testing.T, name string) (logs []*fakeLog) {
 
 func TestCache_ReleasedLedgersGiveTheSameState(t *testing.T) {
 	t.Parallel()
-	logs := readReleasedLedgers(t, "released-ledgers-f3384aa4.jsonl.gz")
-	if !testing.Short() {
-		logs = append(logs, readReleasedLedgers(t, "released-ledgers.jsonl.gz")...)
+	tested := releases.All
+	if testing.Short() {
+		tested = tested[len(tested)-1:]
+	}
+	var logs []*fakeLog
+	for _, release := range tested {
+		logs = append(logs, readReleasedLedgers(t, "released-ledgers-"+release.Commit+".jsonl.gz")...)
 	}
 	for _, log := range logs {
 		size, step, o := log.size.Swap(0), uint64(1), newOptions(t, 1000)
