@@ -216,5 +216,6 @@ type WorkList struct {
 }
 
 type HoldList struct {
-	Holds []order.Hold `json:"holds"`
+	Holds       []order.Hold `json:"holds"`
+	Unconfirmed []HoldStatus `json:"unconfirmed,omitempty"` // decisions that their gateways have not confirmed yet
 }

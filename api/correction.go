@@ -120,6 +120,9 @@ type LiftCorrections struct {
 	Also   []string `json:"also,omitempty"`    // ids of others to lift with it: what needs approval is one request. Those that have ended are left out
 	AtOnce bool     `json:"at_once,omitempty"` // lift in one step although the plan has way_back: required
 	Announcement
+
+	ReleaseHeld bool     `json:"release_held,omitzero"` // allow the requests that these filters are holding now; by default they are refused
+	Held        []string `json:"held,omitzero"`         // with release_held: allow only the held requests with these IDs, at most 10,000
 }
 
 // NewExcept is an exception that is added to a correction in force.

@@ -12,6 +12,8 @@ type Request struct {
 	Decisions   []order.Decision `json:"decisions"`
 	Corrections []Correction     `json:"corrections"`
 	Silent      []string         `json:"silent"` // live gateways that have not answered. If no gateway knows the request and one of these may know it, the answer is the problem not_answered
+
+	Holds []HoldStatus `json:"holds,omitempty"` // each time that a filter held the request, oldest first
 }
 
 // Model is a model that corrections can name.

@@ -8,6 +8,10 @@ const (
 	CauseFailing   = "failing"   // the provider answers 5xx or cannot be reached
 )
 
+// FeatureRestrictedFailover is in Beat.Features of a gateway on which a request keeps the restrictions of the model
+// that it asked for when it goes to a fallback that no operator chose.
+const FeatureRestrictedFailover = "restricted_failover"
+
 // MaxFailovers limits Beat.Failovers.
 const MaxFailovers = 1000
 

@@ -11,13 +11,31 @@ const (
 	SubjectRelease = "andon.release" // control → gateways: signed Release
 )
 
+// FeatureConfirmedHolds is in Beat.Features of a gateway that reports Hold.Outcome, and that refuses its held
+// requests when their filter ends. Earlier gateways let them pass then.
+const FeatureConfirmedHolds = "confirmed_holds"
+
+// The ways in which a hold ends.
+const (
+	HoldAllowed     = "allowed"      // by an operator
+	HoldRejected    = "rejected"     // by an operator
+	HoldTimedOut    = "timed_out"    // refused, because nobody decided in time
+	HoldFilterEnded = "filter_ended" // refused, because its filter has ended or no longer applies to it
+	HoldAbandoned   = "abandoned"    // the client left, or another correction ended the request
+
+	// Only the control plane reports these two.
+	HoldUnknown = "unknown" // the gateway never said how the hold ended
+	HoldEscaped = "escaped" // a gateway without FeatureConfirmedHolds may have let it pass when its filter ended
+)
+
 // TypeRelease is the payload type of a Release.
 const TypeRelease = "application/vnd.andon.release+json"
 
 // Hold is a request that a filter holds until a person has decided about it. The gateway
 // repeats the message every two seconds while the request waits; when the messages stop, the
-// wait is over. The excerpt is only for the decision and is not stored. If the wait ends
-// without a decision, the gateway sends a last message in which Until equals Since.
+// wait is over. The excerpt is only for the decision and is not stored. When the wait ends,
+// the gateway sends a last message in which Until equals Since, and repeats that for each
+// further Release. Without FeatureConfirmedHolds, it sends one only if there was no decision.
 type Hold struct {
 	ID         string    `json:"id"`
 	Gateway    string    `json:"gateway"`
@@ -37,6 +55,9 @@ type Hold struct {
 	Tool       string `json:"tool,omitempty"`       // the name of the tool, if a tool call is held
 	Arguments  string `json:"arguments,omitempty"`  // the complete arguments of that call, at most 1 MiB
 	ClientGone bool   `json:"client_gone,omitzero"` // the request has ended; if the call is allowed, the same API key can repeat it once within 15 minutes
+
+	Outcome string `json:"outcome,omitempty"` // how the hold ended; only in the gateway's last message
+	Hidden  bool   `json:"hidden,omitzero"`   // the reader may not see the content, and so cannot allow the request; only in the API
 }
 
 // Marked is an excerpt in three parts.

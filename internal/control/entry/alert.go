@@ -73,4 +73,8 @@ type HoldAlertBody struct {
 	Correction string `json:"correction"`
 	Group      string `json:"group"` // a hash of the caller and the correction
 	Count      int    `json:"count"` // the requests that the correction is holding
+
+	Gateway   string `json:"gateway,omitempty"`
+	RequestID string `json:"request_id,omitempty"`
+	HoldPeriod
 }

@@ -40,6 +40,7 @@ const (
 	TypeRemoved    = "point.removed"
 	TypeHold       = "hold.decided"
 	TypeHoldAlert  = "hold.alerted"
+	TypeHoldEnded  = "hold.ended"
 )
 
 // CreatedBody is a correction as it was accepted, with id, times and defaults.
@@ -163,4 +164,23 @@ type HoldBody struct {
 	Direction  string `json:"direction"`
 	Let        bool   `json:"let"`
 	Reason     string `json:"reason"`
+	HoldPeriod
+}
+
+// HoldPeriod is when a hold began, and by when it has certainly timed out. An entry that has one is
+// followed by a TypeHoldEnded. Entries of earlier releases have none.
+type HoldPeriod struct {
+	Since time.Time `json:"since,omitzero"`
+	Until time.Time `json:"until,omitzero"`
+}
+
+// HoldEndedBody says how a hold ended. It is written only for holds that had an alert or a decision, or that
+// escaped, so that callers cannot fill the ledger.
+type HoldEndedBody struct {
+	ID          string `json:"id"`
+	Gateway     string `json:"gateway"`
+	RequestID   string `json:"request_id"`
+	Correction  string `json:"correction"`
+	Outcome     string `json:"outcome"`               // such as order.HoldTimedOut
+	ClosesAlert bool   `json:"closes_alert,omitzero"` // no decision has closed the hold's alert
 }

@@ -115,7 +115,7 @@ var correctionEvents = []declared{
 		}},
 	Event[entry.MeasuredBody]{Type: entry.TypeMeasured, Fold: foldMeasured,
 		About: func(b entry.MeasuredBody) Subject { return Subject{Corrections: b.Corrections} }, Text: entry.MeasuredBody.Text},
-	Event[entry.HoldBody]{Type: entry.TypeHold, Alert: endHoldAlert,
+	Event[entry.HoldBody]{Type: entry.TypeHold, Fold: foldHoldDecision, Alert: endHoldAlert,
 		Mentions: func(b entry.HoldBody) mention.Refs { return mentionCorrections(b.Correction) },
 		Text: func(b entry.HoldBody) string {
 			return "request " + b.RequestID + ", which correction " + b.Correction + " held on gateway " + b.Gateway + ", was " + map[bool]string{true: "allowed", false: "rejected"}[b.Let] + because(b.Reason)

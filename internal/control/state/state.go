@@ -234,6 +234,7 @@ type parts struct {
 	Witness   witnessState
 	Concern   concern.All
 	Alert     alertState
+	Holds     holdState
 	Reminder  reminderState
 	Triggers  trigger.History
 	Reports   report.Book
