@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -14,18 +15,13 @@ import (
 
 const holdAgain = 2 * time.Second // how often a waiting call is announced
 
-// verdictOnHold is how a call's wait for a person ends.
-type verdictOnHold int
-
-const (
-	holdRefused   verdictOnHold = iota // by a person, or because time ran out; or the call was ended
-	holdReleased                       // by a person
-	holdLapsed                         // the correction that held the call was lifted, has expired, or no longer reaches it: the call is decided again
-	holdAbandoned                      // the request has ended or cannot wait longer; only await and awaitHold return this
-)
+// holdGrace is how long a call still waits after its filter has ended. The command that lifted the filter may also
+// have allowed the call, and that decision travels separately from the order.
+const holdGrace = 2 * time.Second
 
 // listenHolds receives people's decisions on waiting calls. A decision may let a call pass: so
-// it must be signed, and counts once, for a call that waits here.
+// it must be signed, and counts once, for a call that waits here. The control plane repeats it
+// until it has the call's last report.
 func (g *Gateway) listenHolds(b Bus) error {
 	_, err := b.Subscribe(order.SubjectRelease, func(m bus.Msg) {
 		r, err := order.OpenRelease(m.Data, g.agent.Trust())
@@ -33,8 +29,11 @@ func (g *Gateway) listenHolds(b Bus) error {
 			g.log.Warn("ignored an invalid message to allow or reject a held request", "error", err)
 			return
 		}
-		if r.Gateway == g.cfg.Name {
-			g.holds.Settle(r.Hold, r.Let)
+		if r.Gateway != g.cfg.Name {
+			return
+		}
+		if lastReport := g.holds.Settle(r.Hold, r.Let); lastReport != nil {
+			b.Publish(order.SubjectHold, lastReport)
 		}
 	})
 	return err
@@ -68,18 +67,20 @@ func (x *exchange) filterApplies(rl *ruleset, c *call, id string) bool {
 	return !v.Allowed() || slices.ContainsFunc(v.Filters, func(r *correction.Rule) bool { return r.Correction.ID == id })
 }
 
-// awaitOperator blocks until a person has decided on the call, or the filter that holds it no longer
-// applies. The call is refused if there is no decision in time, or no way to ask for one.
-func (x *exchange) awaitOperator(c *call, rule *correction.Rule, direction string, shown hold.Shown) verdictOnHold {
+// awaitOperator blocks until the call's hold has ended, and reports whether an operator has allowed the call. Nothing
+// else lets it pass: it is refused if there is no decision in time, if there is no way to ask for one, or if its
+// filter ends or no longer applies.
+func (x *exchange) awaitOperator(c *call, rule *correction.Rule, direction string, shown hold.Shown) (allowed bool) {
 	h := x.openHold(c, rule, direction, shown)
 	if h == nil {
-		return holdRefused
+		return false
 	}
 	defer h.close()
-	if end := x.awaitHold(x.r.Context(), c, h); end != holdAbandoned {
-		return end
+	x.awaitHold(x.r.Context(), c, h)
+	if h.outcome == order.HoldAllowed && c.state.Load() != running {
+		h.outcome = order.HoldAbandoned
 	}
-	return holdRefused
+	return h.outcome == order.HoldAllowed
 }
 
 // openHold is a hold that operators can decide. It can outlive its request.
@@ -89,7 +90,7 @@ type openHold struct {
 	by      *correction.Correction
 	report  order.Hold
 	caller  hold.Caller // of a tool call
-	decided bool
+	outcome string      // how the hold has ended, such as order.HoldAllowed; "" while it is open
 
 	superseded func() bool // reports that another correction has made the decision pointless; may be nil
 }
@@ -118,53 +119,65 @@ func (h *openHold) announce() {
 	}
 }
 
+// close ends the hold and reports its outcome, which also confirms a decision.
 func (h *openHold) close() {
-	if r := &h.report; !h.decided { // Otherwise the control plane knows already.
-		r.Until, r.Excerpt, r.Arguments, r.MatchFrom, r.MatchTo = r.Since, "", "", 0, 0
-		h.announce()
+	last := order.Hold{ID: h.ID, Gateway: h.report.Gateway, RequestID: h.report.RequestID, Correction: h.report.Correction, Direction: h.report.Direction,
+		Since: h.report.Since, Until: h.report.Since, ClientGone: h.report.ClientGone, Outcome: cmp.Or(h.outcome, order.HoldAbandoned)}
+	data, err := encode(last)
+	h.g.holds.Leave(h.Call, data)
+	if err == nil {
+		h.g.cfg.Bus.Publish(order.SubjectHold, data)
 	}
-	h.g.holds.Leave(h.Call)
 }
 
-// awaitHold waits for as long as ctx and the request last.
-func (x *exchange) awaitHold(ctx context.Context, c *call, h *openHold) verdictOnHold {
+// awaitHold waits for as long as ctx and the request last. If they end first, the hold stays open.
+func (x *exchange) awaitHold(ctx context.Context, c *call, h *openHold) {
 	g, id := x.g, h.by.ID
 	ctx, stop := c.wait(ctx)
 	defer stop()
 	// If it is not reached, the filter applies to another model that the request names. The active
 	// policy may be newer than the one that the call was decided under.
 	reached := x.filterApplies(g.current.Load(), c, id) || x.under != nil && x.filterApplies(x.under, c, id)
-	end := h.await(ctx.Done(), func() bool {
-		return c.state.Load() == running && (!g.holding(h.by) || reached && !x.filterApplies(g.current.Load(), c, id) || h.superseded != nil && h.superseded())
+	h.await(ctx.Done(), func() bool {
+		return !g.holding(h.by) || reached && !x.filterApplies(g.current.Load(), c, id)
 	})
-	if x.noteDisconnect(c); end == holdReleased && c.state.Load() != running {
-		return holdAbandoned
-	}
-	return end
+	x.noteDisconnect(c)
 }
 
-func (h *openHold) await(abandoned <-chan struct{}, hasLapsed func() bool) verdictOnHold {
-	end := time.NewTimer(time.Until(h.report.Until))
-	defer end.Stop()
+// await waits until the hold has an outcome, or until abandoned is closed.
+func (h *openHold) await(abandoned <-chan struct{}, hasFilterEnded func() bool) {
+	timeout := time.NewTimer(time.Until(h.report.Until))
+	defer timeout.Stop()
 	again := time.NewTicker(holdAgain)
 	defer again.Stop()
-	for h.announce(); !hasLapsed(); {
+	var grace <-chan time.Time
+	h.announce()
+	for h.outcome == "" {
+		if h.superseded != nil && h.superseded() {
+			h.outcome = order.HoldAbandoned
+			return
+		}
+		if grace == nil && hasFilterEnded() {
+			grace = time.After(holdGrace)
+			h.announce() // The control plane answers at once, usually with a rejection.
+		}
 		select {
 		case let := <-h.Decided:
 			h.g.heldCallers.Record(h.caller, let, time.Now())
-			if h.decided = true; let {
-				return holdReleased
+			h.outcome = order.HoldRejected
+			if let {
+				h.outcome = order.HoldAllowed
 			}
-			return holdRefused
 		case <-h.Changed:
 		case <-again.C:
 			h.announce()
-		case <-end.C:
+		case <-grace:
+			h.outcome = order.HoldFilterEnded
+		case <-timeout.C:
 			h.g.heldCallers.Record(h.caller, false, time.Now())
-			return holdRefused
+			h.outcome = order.HoldTimedOut
 		case <-abandoned:
-			return holdAbandoned
+			return
 		}
 	}
-	return holdLapsed
 }

@@ -9,30 +9,45 @@ import (
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/hold"
 	"andon/internal/wire/wires"
+	"andon/order"
 )
 
 // maxSilentHold is how long a tool call keeps a request waiting that gets no keep-alives. Proxies often allow 60 seconds.
 const maxSilentHold = 50 * time.Second
 
-// awaitToolCall is awaitOperator for a complete tool call. Its hold stays open if the client leaves.
-// rl and v are the policy and the verdict that hit was found under. If they disable the tool, no operator is asked,
-// and hit becomes the match of the correction that disables it.
-func (a *answerStage) awaitToolCall(c *call, rl *ruleset, v *correction.Verdict, hit *filter.Hit) verdictOnHold {
+// refusingRule is a rule that refuses a response, and the policy that it belongs to.
+type refusingRule struct {
+	ruleset *ruleset
+	rule    *correction.Rule
+}
+
+// awaitToolCall is awaitOperator for a complete tool call. It returns nil if an operator has allowed the call. Its
+// hold stays open if the client leaves. rl and v are the policy and the verdict that hit was found under. If they or
+// a later policy disable the tool, no decision is needed, and hit becomes the match of the correction that disables it.
+func (a *answerStage) awaitToolCall(c *call, rl *ruleset, v *correction.Verdict, hit *filter.Hit) *refusingRule {
 	x, g, rule := a.x, a.x.g, ruleOf(v, hit.ID)
-	if disabled := checkDisabledTool(rl, v, hit.Call.Name); disabled != nil {
-		*hit = *disabled
-		return holdRefused
+	refused := &refusingRule{rl, rule}
+	refuseIfDisabled := func(rl *ruleset, v *correction.Verdict) bool {
+		disabled := checkDisabledTool(rl, v, hit.Call.Name)
+		if disabled != nil {
+			*hit = *disabled
+			*refused = refusingRule{rl, ruleOf(v, hit.ID)}
+		}
+		return disabled != nil
+	}
+	if refuseIfDisabled(rl, v) {
+		return refused
 	}
 	pass := g.identifyToolCall(c, hit)
 	if granted, locked := g.heldCallers.Check(pass, time.Now()); granted {
-		return holdReleased
+		return nil
 	} else if locked {
 		hit.Refusal = "A content filter blocked this tool call without asking an operator, because three calls in a row were not allowed. Do not retry it in other words."
-		return holdRefused
+		return refused
 	}
 	h := x.openHold(c, rule, "output", hold.ShowCall(hit.Call, hit.Match))
 	if h == nil {
-		return holdRefused
+		return refused
 	}
 	ctx := x.r.Context()
 	if r := &a.relay; r.x != nil {
@@ -48,20 +63,24 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset, v *correction.Verdict,
 	}
 	h.caller = pass.Caller
 	h.superseded = func() bool {
-		if g.current.Load() == rl {
-			return false
-		}
-		latest, verdict := (&answerStage{x: x}).again(c) // A stage of its own leaves v unchanged.
-		return checkDisabledTool(latest, verdict, hit.Call.Name) != nil
+		return g.current.Load() != rl && refuseIfDisabled((&answerStage{x: x}).again(c)) // A stage of its own leaves v unchanged.
 	}
-	end := x.awaitHold(ctx, c, h)
-	if end != holdAbandoned || c.state.Load() == cut {
+	x.awaitHold(ctx, c, h)
+	h.superseded = nil // It must not outlive the request.
+	state := c.state.Load()
+	switch {
+	case h.outcome == order.HoldAllowed && state == running:
 		h.close()
-		if end == holdAbandoned || end == holdRefused {
+		return nil
+	case h.outcome == order.HoldAllowed && state == cut:
+		h.outcome = order.HoldAbandoned
+	}
+	if state == cut || h.outcome != "" && h.outcome != order.HoldAllowed {
+		h.close()
+		if refused.rule == rule {
 			hit.Refusal = "A content filter blocked this tool call, because no operator allowed it. Do not retry it in other words."
-			return holdRefused
 		}
-		return end
+		return refused
 	}
 	passes := []hold.Pass{pass}
 	if !a.relay.sent && !x.rt.Upgrade { // The client has none of the calls that were allowed before.
@@ -71,7 +90,7 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset, v *correction.Verdict,
 	}
 	go g.guard.Do("held tool call", func() { h.awaitLateRelease(passes) })
 	hit.Refusal = "This tool call is waiting for an operator (" + h.ID + "). Once it is allowed, you can make the identical call once within 15 minutes."
-	return holdRefused
+	return refused
 }
 
 // checkDisabledTool returns the match of a correction that disables the named tool, or nil.
@@ -92,7 +111,8 @@ func (g *Gateway) identifyToolCall(c *call, hit *filter.Hit) hold.Pass {
 func (h *openHold) awaitLateRelease(passes []hold.Pass) {
 	defer h.close()
 	h.report.ClientGone = true
-	if h.decided || h.await(h.g.stopped, func() bool { return !h.g.holding(h.by) }) == holdReleased {
+	h.await(h.g.stopped, func() bool { return !h.g.holding(h.by) })
+	if h.outcome == order.HoldAllowed {
 		h.g.heldCallers.Grant(passes, time.Now())
 	}
 }

@@ -328,14 +328,8 @@ func (s *socket) look(rl *ruleset, data []byte) ([]byte, *reason) {
 			return nil, x.matchReason(rl, rule, hit)
 		}
 		if !x.prompt.isReleased(waiting, rl, rule, data) {
-			switch x.awaitOperator(waiting, rule, "input", x.matchExcerpt(rl, rule, data, true)) {
-			case holdRefused:
+			if !x.awaitOperator(waiting, rule, "input", x.matchExcerpt(rl, rule, data, true)) {
 				return nil, x.matchReason(rl, rule, hit)
-			case holdLapsed:
-				s.mu.Lock()
-				s.under = nil // to be decided again
-				s.mu.Unlock()
-				return data, nil
 			}
 			x.rememberRelease(waiting, rule.Correction, x.prompt.texts(data))
 		}

@@ -210,6 +210,9 @@ type promptStage struct {
 	passed          guards   // the filters that the request has passed
 	redacted        []string // the filters that changed the request
 	thinkingDropped bool     // redacted thinking was removed from earlier turns
+	allowedBy       []string // the filters at which an operator has allowed the request, even if they have changed since
+	unallowed       *reason  // the refusal by a filter that has held the request, until an operator allows it
+	interrupted     bool     // a correction has ended that hold, so that an operator can be asked again
 }
 
 // screen runs the filters on the request. It returns why the call is refused, and the
@@ -222,6 +225,9 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	}
 	if c.model.account && c.req.Brings && !c.req.Generates {
 		ps.addProviderFilters(c, rl)
+	}
+	if why := ps.unallowed; why != nil && (!ps.interrupted || ruleOf(&x.verdict, why.refused[0].Correction.ID) == nil) {
+		return why, "" // Neither another model nor the filter's end replaces a decision.
 	}
 	ps.dropRedactedThinking()
 	p, broken := rl.guards(&x.verdict, true, x.place.past...)
@@ -247,15 +253,16 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 		if hit.Cause == filter.Unreadable {
 			return x.matchReason(rl, rule, hit), ""
 		}
-		if !ps.isReleased(c, rl, rule, x.body) {
+		if !slices.Contains(ps.allowedBy, hit.ID) && !ps.isReleased(c, rl, rule, x.body) {
 			x.signals.reportMatch(rule, hit)
-			switch x.awaitOperator(c, rule, "input", x.matchExcerpt(rl, rule, x.body, true)) {
-			case holdRefused:
-				return ps.explainHistory(rl, rule, x.matchReason(rl, rule, hit)), ""
-			case holdLapsed:
-				x.under = nil // to be decided again
-				return nil, ""
+			if !x.awaitOperator(c, rule, "input", x.matchExcerpt(rl, rule, x.body, true)) {
+				why := x.matchReason(rl, rule, hit)
+				ps.unallowed = why
+				ps.interrupted = c.state.Load() != running
+				return ps.explainHistory(rl, rule, why), ""
 			}
+			ps.unallowed = nil
+			ps.allowedBy = append(ps.allowedBy, hit.ID)
 			x.rememberRelease(c, rule.Correction, ps.texts(x.body))
 		}
 		// The text has passed this filter; the person is not asked again.
@@ -381,24 +388,18 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 			return nil, x.matchReason(rl, rule, hit), ""
 		}
 		x.signals.reportMatch(rule, hit)
-		var end verdictOnHold
 		if hit.Call != nil {
-			end = a.awaitToolCall(c, rl, v, hit)
-			rule = ruleOf(v, hit.ID)
-		} else {
-			end = x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false))
-		}
-		switch end {
-		case holdRefused:
-			return nil, x.matchReason(rl, rule, hit), ""
-		case holdReleased:
-			if a.allowed.Add(hit); looksBack(v, x.rt) {
-				said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
-				said.Answer(body)
-				x.rememberRelease(c, rule.Correction, said)
+			if refused := a.awaitToolCall(c, rl, v, hit); refused != nil {
+				return nil, x.matchReason(refused.ruleset, refused.rule, hit), ""
 			}
-		case holdLapsed:
-			x.under = nil // to be decided again: other filters may apply
+		} else if !x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false)) {
+			return nil, x.matchReason(rl, rule, hit), ""
+		}
+		a.allowed.Add(hit)
+		if looksBack(v, x.rt) {
+			said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
+			said.Answer(body)
+			x.rememberRelease(c, rule.Correction, said)
 		}
 		a.hit = nil
 		rl, v = a.again(c) // it may have waited for minutes

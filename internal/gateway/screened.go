@@ -166,46 +166,56 @@ func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	if hit == nil {
 		return
 	}
-	rule := ruleOf(a.verdict, hit.ID)
-	end := holdRefused
 	if a.hit != nil {
 		return // Another filter has ended the answer.
-	} else if hit.Call != nil {
+	}
+	rule := ruleOf(a.verdict, hit.ID)
+	if refused := a.awaitDecision(c, rule, hit); refused != nil {
+		if a.hit == nil {
+			a.hit, a.hitter, a.under = hit, refused.rule, refused.ruleset
+		}
+		return
+	}
+	// Each further tool call needs its own decision, but further text does not.
+	waits := a.held
+	a.allowed.Add(hit)
+	a.hold, a.held = nil, nil
+	if x.g.current.Load() != a.under { // The operator may also have lifted the filter.
+		a.reguard(c)
+		if a.hit != nil {
+			return
+		}
+	}
+	p, _ := a.under.guards(a.verdict, false)
+	a.hold = nil
+	if rest := p.hold.Except(a.allowed); rest != nil {
+		a.hold = rest.Stream(x.wr, x.rt)
+	}
+	said := a.said
+	if a.said = nil; said != nil { // It has noted these events already.
+		a.released = rule.Correction
+	}
+	x.eachEvent(waits, func(event []byte) { a.write(c, event) })
+	a.said = said
+}
+
+// awaitDecision holds a stream at a match of rule. It returns nil if an operator has allowed the match.
+func (a *answerStage) awaitDecision(c *call, rule *correction.Rule, hit *filter.Hit) *refusingRule {
+	x := a.x
+	if hit.Call != nil {
 		x.signals.reportMatch(rule, hit)
-		end = a.awaitToolCall(c, a.under, a.verdict, hit)
-		rule = ruleOf(a.verdict, hit.ID)
-	} else if hit.Decidable() {
+		return a.awaitToolCall(c, a.under, a.verdict, hit)
+	}
+	if hit.Decidable() {
 		x.signals.reportMatch(rule, hit)
 		excerpt := a.heldExcerpt(rule)
 		x.beginWait(c)
-		end = x.awaitOperator(c, rule, "output", excerpt)
-		x.endWait(c)
+		defer x.endWait(c)
+		if x.awaitOperator(c, rule, "output", excerpt) {
+			return nil
+		}
 	}
-	waits := a.held
-	switch end {
-	case holdRefused:
-		if a.hit == nil {
-			a.hit, a.hitter = hit, rule
-		}
-	case holdReleased: // Each further tool call needs its own decision, but further text does not.
-		a.allowed.Add(hit)
-		a.hold, a.held = nil, nil
-		p, _ := a.under.guards(a.verdict, false)
-		if rest := p.hold.Except(a.allowed); rest != nil {
-			a.hold = rest.Stream(x.wr, x.rt)
-		}
-		said := a.said
-		if a.said = nil; said != nil { // It has noted these events already.
-			a.released = rule.Correction
-		}
-		x.eachEvent(waits, func(event []byte) { a.write(c, event) })
-		a.said = said
-	case holdLapsed: // other filters may apply
-		a.hold, a.held, x.under = nil, nil, nil
-		a.reguard(c)
-		a.said = nil // it has noted these events already
-		x.eachEvent(waits, func(event []byte) { a.write(c, event) })
-	}
+	return &refusingRule{a.under, rule}
 }
 
 // heldExcerpt returns the text of the waiting events around the match.

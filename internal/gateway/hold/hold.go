@@ -13,6 +13,7 @@ import (
 const (
 	mostCalls = 1000     // that wait at once
 	mostBytes = 16 << 20 // of their tool arguments
+	maxEnded  = 4096     // calls whose last report is kept
 )
 
 // Calls are the calls that wait for a person. The zero value is ready, and safe for concurrent use.
@@ -21,6 +22,9 @@ type Calls struct {
 	n       uint64
 	bytes   int
 	waiting map[string]*Call
+
+	lastReports map[string][]byte // of the calls that have left, by ID
+	left        []string          // their IDs, oldest first
 }
 
 // Call is one waiting call.
@@ -49,22 +53,33 @@ func (h *Calls) Enter(requestID string, size int) *Call {
 	return c
 }
 
-// Leave removes a call, whether or not it was decided.
-func (h *Calls) Leave(c *Call) {
+// Leave removes a call, whether or not it was decided, and keeps its last report for Settle.
+func (h *Calls) Leave(c *Call, lastReport []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.bytes -= c.size
 	delete(h.waiting, c.ID)
+	if h.lastReports == nil {
+		h.lastReports = map[string][]byte{}
+	}
+	if len(h.left) == maxEnded {
+		delete(h.lastReports, h.left[0])
+		h.left = h.left[1:]
+	}
+	h.lastReports[c.ID] = lastReport
+	h.left = append(h.left, c.ID)
 }
 
-// Settle passes a person's decision to the call with this id. Only the first decision counts.
-func (h *Calls) Settle(id string, let bool) {
+// Settle passes a person's decision to the call with this id. Only the first decision counts. If the call has left
+// already, Settle returns its last report, which the sender of the decision has evidently missed.
+func (h *Calls) Settle(id string, let bool) (lastReport []byte) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if c := h.waiting[id]; c != nil && !c.settled {
 		c.settled = true
 		c.Decided <- let
 	}
+	return h.lastReports[id]
 }
 
 // Recheck tells every waiting call to check whether the correction that holds it is still in
