@@ -20,6 +20,7 @@ type limitStage struct {
 	grants       []grant
 	shadowGrants []grant      // under limits in shadow mode
 	outputLeft   tokenLimit   // what the limits on tokens leave for the response
+	covered      int64        // the output tokens that all grants have reserved; see coverOutput
 	tariff       spend.Tariff // of the model for which the grants were taken
 	failed       bool         // the provider has failed, although the outcome does not say so yet
 	patience     int64        // monotonic time until which the call waits in a queue; 0: it has not waited
@@ -138,41 +139,6 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	}
 }
 
-// smallBound is a bound on output tokens that every model accepts.
-const smallBound = 4096
-
-// boundAnswer limits the output tokens of the answer to what the limits on tokens leave. For a
-// request without a maximum it does so only if little is left, since some models refuse larger
-// values.
-func (l *limitStage) boundAnswer(now int64) {
-	x := l.x
-	if x.rt.Op != wire.OpGenerate {
-		return
-	}
-	v := &x.verdict
-	for i := range l.grants {
-		g := &l.grants[i]
-		left := g.Room(now)
-		switch g.metric() {
-		case "output_tokens":
-		case "total_tokens":
-			left -= g.input
-		default:
-			continue
-		}
-		if left = max(left, 1); l.outputLeft.rule == nil || left < l.outputLeft.tokens {
-			l.outputLeft = tokenLimit{tokens: left, rule: g.rule}
-		}
-		left = max(left/answerCount(&x.env, 0), 1)
-		if x.env.MaxTokens > left || x.env.MaxTokens == 0 && left < smallBound {
-			if v.OutputTokens == 0 || left < v.OutputTokens {
-				v.OutputTokens = left
-				v.Clamps = append(v.Clamps, g.rule)
-			}
-		}
-	}
-}
-
 func (l *limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
 	c.retryAfter = no.RetryAfter()
 	l.x.restoration.join(c, &l.x.verdict)
@@ -287,7 +253,7 @@ func tokens(metric string) bool {
 func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Spec, limit.Ask, int64) {
 	x := l.x
 	p := &r.Correction.Params
-	in, n := l.estimate(p.Metric)
+	in, n := l.estimateWith(p.Metric, l.guessOutput())
 	a := limit.Ask{N: n, Least: l.promptNeeds(r), AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
 	if r.Correction.IsSpendLimit() {
 		a = l.askSpend()
@@ -308,9 +274,13 @@ func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, l
 // estimate returns what a call is expected to count: its input tokens, and the value for the
 // metric.
 func (l *limitStage) estimate(metric string) (input, n int64) {
+	return l.estimateWith(metric, unboundedAsks)
+}
+
+// estimateWith is estimate with the output tokens to assume if the call sets no maximum.
+func (l *limitStage) estimateWith(metric string, output int64) (input, n int64) {
 	x := l.x
 	input = x.env.InputTokens(len(x.body))
-	output := int64(unboundedAsks)
 	if x.env.MaxTokens > 0 {
 		output = x.env.MaxTokens
 	}

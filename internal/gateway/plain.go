@@ -148,6 +148,12 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 		a.count()
 		return x.rewrite.tokenLimit().refusal(x.under), false
 	}
+	if a.whole && answered(a.resp) {
+		if why := x.limits.coverOutput(&x.rewrite.length); why != nil {
+			a.count()
+			return why, false
+		}
+	}
 	if a.begins && (a.whole || x.job.kind == job.Response) {
 		x.job.note(c, a.body)
 	}

@@ -59,7 +59,7 @@ func (l *limitStage) askSpend() limit.Ask {
 	if x.probe != nil {
 		return limit.Ask{N: 1, AtMost: true} // A probe tests the last millionth of a limit.
 	}
-	input, output := l.estimate("output_tokens")
+	input, output := l.estimateWith("output_tokens", l.guessOutput())
 	return x.tariff(x.call.model).Reserve(input, output, x.env.MaxTokens == 0 && x.verdict.OutputTokens == 0)
 }
 

@@ -233,6 +233,9 @@ func (r *relay) check(event, text []byte) (why *reason) {
 		}
 		return r.limit.refusal(x.under)
 	}
+	if why := x.limits.coverOutput(&x.rewrite.length); why != nil {
+		return why
+	}
 	if x.answer.called != nil && filter.MayCall(text) {
 		x.answer.recordCalls(c, &r.framer, event)
 	}

@@ -73,7 +73,23 @@ const maxReservedOutput = 4096
 func (t Tariff) Reserve(input, output int64, guessed bool) limit.Ask {
 	n := max(1, t.Count(wire.Usage{Output: min(output, maxReservedOutput)}, input))
 	if guessed {
-		return limit.Ask{N: n, AtMost: true, Least: t.Count(wire.Usage{}, input)}
+		return limit.Ask{N: n, AtMost: true, Least: t.Count(wire.Usage{Output: min(output, 1)}, input)}
 	}
 	return limit.Ask{N: n, AtMost: true, Least: n}
+}
+
+// ChargesOutput reports whether a longer response costs more.
+func (t Tariff) ChargesOutput() bool {
+	return t.Basis == Tokens && t.Price != nil && !t.Price.OnlyPerRequest && t.Price.OutputPerM > 0
+}
+
+// AffordableOutput returns how many output tokens an amount pays for, after the prompt. The amount is in
+// millionths of a dollar. The tariff must charge for output.
+func (t Tariff) AffordableOutput(amount, input int64) int64 {
+	left := amount - t.Count(wire.Usage{}, input)
+	tokens := int64(min(max(float64(left), 0)/t.Price.OutputPerM, 1<<40))
+	if t.Count(wire.Usage{Output: tokens + 1}, input) <= amount { // The prompt's cost was rounded up.
+		tokens++
+	}
+	return tokens
 }

@@ -1,0 +1,128 @@
+package gateway
+
+import (
+	"math"
+	"sort"
+
+	"andon/correction"
+	"andon/internal/gateway/refusal"
+	"andon/internal/wire"
+)
+
+// A response gets only output tokens that its request has reserved, so that concurrent requests cannot each use
+// what is left of a limit. A stream reserves more while it grows, and ends when nothing is left. Any other
+// response cannot be ended early, so its maximum is lowered to its reservation.
+
+const (
+	smallBound    = 4096    // a maximum of output tokens that every model accepts
+	longestOutput = 1 << 17 // no model returns more tokens in one response
+	coverStep     = 32      // tokens that a growing response reserves in advance
+)
+
+// guessOutput returns the output tokens to reserve for a request that sets no maximum.
+func (l *limitStage) guessOutput() int64 {
+	if l.x.env.Stream {
+		return unboundedAsks
+	}
+	return smallBound
+}
+
+// countsOutput reports whether the length of the response counts under a grant.
+func (l *limitStage) countsOutput(g *grant) bool {
+	switch g.metric() {
+	case "output_tokens", "total_tokens":
+		return true
+	case correction.MetricSpend:
+		return l.x.probe == nil && l.x.call.can.Rewrite && l.tariff.ChargesOutput()
+	}
+	return false
+}
+
+// convertToOutput returns how many output tokens an amount of a grant's metric allows.
+func (l *limitStage) convertToOutput(g *grant, amount int64) int64 {
+	switch g.metric() {
+	case "total_tokens":
+		amount -= g.input
+	case correction.MetricSpend:
+		amount = l.tariff.AffordableOutput(amount, g.input)
+	}
+	return max(amount, 1)
+}
+
+// convertFromOutput returns what a response with so many output tokens counts under a grant.
+func (l *limitStage) convertFromOutput(g *grant, tokens int64) int64 {
+	switch g.metric() {
+	case "total_tokens":
+		return g.input + tokens
+	case correction.MetricSpend:
+		return l.tariff.Count(wire.Usage{Output: tokens}, g.input)
+	}
+	return tokens
+}
+
+// boundAnswer limits the output tokens of the response to what the limits on tokens and spend leave.
+func (l *limitStage) boundAnswer(now int64) {
+	x := l.x
+	if x.rt.Op != wire.OpGenerate {
+		return
+	}
+	l.covered = math.MaxInt64
+	for i := range l.grants {
+		g := &l.grants[i]
+		if !l.countsOutput(g) {
+			continue
+		}
+		left := l.convertToOutput(g, g.Room(now))
+		reserved := l.convertToOutput(g, g.Reserved())
+		isSpend := g.rule.Correction.IsSpendLimit()
+		if x.env.Stream || isSpend && (x.env.MaxTokens > 0 || reserved >= smallBound) {
+			l.lowerMaximum(g.rule, left)
+		} else {
+			l.lowerMaximum(g.rule, reserved)
+		}
+		if isSpend && (!x.env.Stream || left > longestOutput) {
+			continue // Withholding a finished response would save no money.
+		}
+		l.covered = min(l.covered, reserved)
+		if l.outputLeft.rule == nil || left < l.outputLeft.tokens {
+			l.outputLeft = tokenLimit{tokens: left, rule: g.rule}
+		}
+	}
+}
+
+// lowerMaximum makes the request ask for at most so many output tokens in all its choices. A request without a
+// maximum gets one only if it is small, because some models refuse larger values.
+func (l *limitStage) lowerMaximum(rule *correction.Rule, tokens int64) {
+	env, v := &l.x.env, &l.x.verdict
+	each := max(tokens/answerCount(env, 0), 1)
+	if env.MaxTokens > each || env.MaxTokens == 0 && each < smallBound {
+		if v.OutputTokens == 0 || each < v.OutputTokens {
+			v.OutputTokens = each
+			v.Clamps = append(v.Clamps, rule)
+		}
+	}
+}
+
+// coverOutput extends the reservations to the measured length of the response. It returns why the caller must
+// not get the response, or nil.
+func (l *limitStage) coverOutput(length *wire.Length) *reason {
+	if l.outputLeft.rule == nil || !length.Exceeds(l.covered) {
+		return nil
+	}
+	x := l.x
+	now := x.g.limits.Now(x.g.clock.Mono())
+	tokens := int64(sort.Search(math.MaxInt32, func(n int) bool { return !length.Exceeds(int64(n)) }))
+	l.covered = math.MaxInt64
+	for i := range l.grants {
+		g := &l.grants[i]
+		if !l.countsOutput(g) || g.rule.Correction.IsSpendLimit() && !x.env.Stream {
+			continue
+		}
+		if !g.Extend(now, l.convertFromOutput(g, tokens), l.convertFromOutput(g, tokens+coverStep)) {
+			return &reason{ruleset: x.under, refused: []*correction.Rule{g.rule}, varies: true,
+				detail: "The response needs more than what other requests have left of the " + refusal.Limit(&g.rule.Correction.Params) + ". Ask for a shorter response."}
+		}
+		l.covered = min(l.covered, l.convertToOutput(g, g.Reserved()))
+	}
+	return nil
+}
