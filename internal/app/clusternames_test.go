@@ -9,6 +9,8 @@ import (
 
 	"andon/api"
 	"andon/internal/app/config"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/lib/postgres/pgtest"
 )
 
@@ -69,9 +71,9 @@ func TestCluster_DescribesDeadLeader(t *testing.T) {
 	next.awaitFleet(2)
 	old.eventually("the gateways are in the audit log", func() bool {
 		c := old.a.admits.Load()
-		c.RLock()
-		defer c.RUnlock()
-		return len(c.State.Points) == 2
+		return core.Read(c.Core, func(s *state.State) bool {
+			return len(s.Points) == 2
+		})
 	})
 	link.Cut()
 	pgtest.Exec(t, database, "UPDATE andon_lease SET until = now() + interval '1 hour'") // until the gateway is gone, too

@@ -17,6 +17,8 @@ import (
 	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/cli"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/domain/preparation/drill/conformance"
 	"andon/internal/gateway/settings"
@@ -48,9 +50,9 @@ func (in *installation) runConformanceCheck(ctx context.Context, gateway, provid
 // expectCheckedLevel asserts the level of the installation's gateway, and that no stop is left.
 func (in *installation) expectCheckedLevel(level int, byDrill string) {
 	in.t.Helper()
-	in.a.control.RLock()
-	last := in.a.control.State.Drills.LastCheck("gw-1")
-	in.a.control.RUnlock()
+	last := core.Read(in.a.control.Core, func(s *state.State) *drill.Check {
+		return s.Drills.LastCheck("gw-1")
+	})
 	if last == nil || last.Level != level || last.Drill != byDrill || in.inOrder() != nil {
 		in.t.Fatalf("want level %d from %s, got %+v; in the policy: %v", level, byDrill, last, in.inOrder())
 	}

@@ -94,12 +94,12 @@ func (in *installation) writes(drafts ...core.Draft) {
 
 func (in *installation) inOrder() (ids []string) {
 	c := in.a.control
-	c.RLock()
-	defer c.RUnlock()
-	for _, x := range gateways.Full(c.State).Corrections {
-		ids = append(ids, x.ID)
-	}
-	return ids
+	return core.Read(c.Core, func(s *state.State) (ids []string) {
+		for _, x := range gateways.Full(s).Corrections {
+			ids = append(ids, x.ID)
+		}
+		return ids
+	})
 }
 
 // emergencyDrill returns the request for a drill with an emergency order that goes to admin.

@@ -13,6 +13,7 @@ import (
 	"andon/internal/app/peer"
 	"andon/internal/control"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/lib/postgres"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
@@ -164,9 +165,9 @@ func (n *node) lead(ctx context.Context, l *leadership) {
 }
 
 func (n *node) rememberTerm(ctx context.Context, l *leadership) error {
-	l.control.RLock()
-	last := l.control.State.Last
-	l.control.RUnlock()
+	last := core.Read(l.control.Core, func(s *state.State) time.Time {
+		return s.Last
+	})
 	return n.memory.rememberHead(ctx, l.record, last)
 }
 

@@ -16,6 +16,8 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/app/peer"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
@@ -95,9 +97,9 @@ func (l *leadership) takeLoss(lost loss) error {
 	if lost.Detail == "" {
 		return nil
 	}
-	l.control.RLock()
-	needed := l.control.Cfg.Restored == "" && lost.needsRestore(l.control.State)
-	l.control.RUnlock()
+	needed := core.Read(l.control.Core, func(s *state.State) bool {
+		return l.control.Cfg.Restored == "" && lost.needsRestore(s)
+	})
 	if !needed {
 		l.control.Alarm(lossAlarm, "detail", lost.Detail)
 		return nil

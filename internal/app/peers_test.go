@@ -17,6 +17,8 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/app/config"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/stix"
 	"andon/internal/lib/store"
@@ -116,9 +118,9 @@ func TestPeers_Receiving(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 
-	in.a.control.RLock()
-	key := in.a.control.State.Bundles.Files[0].Key
-	in.a.control.RUnlock()
+	key := core.Read(in.a.control.Core, func(s *state.State) string {
+		return s.Bundles.Files[0].Key
+	})
 	const password = `{"password":"correct horse battery staple"}`
 	in.command(tokens["auditor-1"], "PUT", "/password", password, nil)
 	in.command(tokens["auditor-1"], "POST", "/step-up", password, nil)

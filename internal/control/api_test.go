@@ -144,9 +144,9 @@ func TestStatesAndList(t *testing.T) {
 	// The expired correction is still in the order, since gateways end it themselves. It is
 	// removed after a margin.
 	inOrder := func() bool {
-		w.c.RLock()
-		defer w.c.RUnlock()
-		return slices.ContainsFunc(fleet.Full(w.c.State).Corrections, func(c *correction.Correction) bool { return c.ID == "c-3" })
+		return core.Read(w.c.Core, func(s *state.State) bool {
+			return slices.ContainsFunc(fleet.Full(s).Corrections, func(c *correction.Correction) bool { return c.ID == "c-3" })
+		})
 	}
 	if !inOrder() {
 		t.Fatal("dropped too early")

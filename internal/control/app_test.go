@@ -8,7 +8,9 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -21,11 +23,11 @@ func TestAnApplicationStandsForItsKeys(t *testing.T) {
 	other := w.key(`{"org":"acme","attributes":["app=writer"]}`)
 	uses := func(id string) string {
 		t.Helper()
-		w.c.RLock()
-		defer w.c.RUnlock()
-		full := fleet.Full(w.c.State)
-		i := slices.IndexFunc(full.Keys, func(k order.Key) bool { return k.ID == id })
-		return strings.Join(full.Keys[i].UseCases, " ")
+		return core.Read(w.c.Core, func(s *state.State) string {
+			full := fleet.Full(s)
+			i := slices.IndexFunc(full.Keys, func(k order.Key) bool { return k.ID == id })
+			return strings.Join(full.Keys[i].UseCases, " ")
+		})
 	}
 	revision := w.revision()
 	w.ok(200, "PUT", "/apps/reader", `{"use_cases":["summaries","education/tutoring"],"reason":"as agreed"}`, nil)
@@ -58,10 +60,12 @@ func TestAnApplicationStandsForItsKeys(t *testing.T) {
 	if got := uses(first); got != "own" {
 		t.Errorf("after it was removed: %q", got)
 	}
-	w.c.RLock()
-	full := fleet.Full(w.c.State)
-	weight := w.c.State.Weight
-	w.c.RUnlock()
+	var full order.State
+	var weight int
+	w.c.View(func(s *state.State) {
+		full = fleet.Full(s)
+		weight = s.Weight
+	})
 	sum := 0
 	for i := range full.Keys {
 		data, err := json.Marshal(full.Keys[i])

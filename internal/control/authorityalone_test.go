@@ -28,13 +28,13 @@ import (
 
 func (w *world) operatorID(name string) string {
 	w.t.Helper()
-	w.c.RLock()
-	defer w.c.RUnlock()
-	op := operators.OperatorNamed(w.c.State, name)
-	if op == nil {
-		w.t.Fatal("no operator ", name)
-	}
-	return op.ID
+	return core.Read(w.c.Core, func(s *state.State) string {
+		op := operators.OperatorNamed(s, name)
+		if op == nil {
+			w.t.Fatal("no operator ", name)
+		}
+		return op.ID
+	})
 }
 
 // refused sends a command that has to be refused with this code and text.
@@ -100,9 +100,9 @@ func TestAQuorumOfThoseWhoStillHaveTheRole(t *testing.T) {
 		}
 	}
 	w.ok(200, "POST", "/operators/"+w.operatorID("ap2")+"/roles", `{"roles":["viewer"],"reason":"left the board"}`, nil)
-	w.c.RLock()
-	err := sealing.CustodyAuthority(w.c.State, operators.OperatorNamed(w.c.State, "com"), w.c.State.Cases["case-1"], custody.TypeSealed, &custody.SealStep{})
-	w.c.RUnlock()
+	err := core.Read(w.c.Core, func(s *state.State) error {
+		return sealing.CustodyAuthority(s, operators.OperatorNamed(s, "com"), s.Cases["case-1"], custody.TypeSealed, &custody.SealStep{})
+	})
 	if err == nil || !strings.Contains(err.Error(), "1 of 2") {
 		t.Errorf("a quorum of one: %v", err)
 	}
@@ -350,15 +350,14 @@ func TestWhatIsSetBackIsAskedForAsItIs(t *testing.T) {
 	w := newWorld(t, nil)
 	w.rules(house, nil)
 	w.create(strings.Replace(stopLarge, "L3", "L1", 1))
-	w.c.RLock()
-	defer w.c.RUnlock()
-	r := w.c.State.Correction("c-1")
-	was := r.Correction
-	r.Params.Level = "L4" // raised in the meantime
-	a := w.c.State
-	if got := core.Ask(a, correct.RestoreQuestions(a, &entry.RestoredBody{Change: []correction.Correction{was}})...); got.Approvals != 2 {
-		t.Fatalf("%s", jsonText(got))
-	}
+	w.c.View(func(s *state.State) {
+		r := s.Correction("c-1")
+		was := r.Correction
+		r.Params.Level = "L4" // raised in the meantime
+		if got := core.Ask(s, correct.RestoreQuestions(s, &entry.RestoredBody{Change: []correction.Correction{was}})...); got.Approvals != 2 {
+			t.Fatalf("%s", jsonText(got))
+		}
+	})
 }
 
 // A restoration may bring back a correction of an incident that not everybody may see.
@@ -374,11 +373,11 @@ func TestARestorationTellsNobodyOfAnIncident(t *testing.T) {
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
 		if e.Type == entry.TypeRestored {
 			n++
-			w.c.RLock()
-			defer w.c.RUnlock()
-			if entry, body := casework.VisibleTo(w.c.State, operators.OperatorNamed(w.c.State, "res"), e); !entry || body {
-				t.Errorf("told with the incident: %v %v", entry, body)
-			}
+			w.c.View(func(s *state.State) {
+				if entry, body := casework.VisibleTo(s, operators.OperatorNamed(s, "res"), e); !entry || body {
+					t.Errorf("told with the incident: %v %v", entry, body)
+				}
+			})
 		}
 		return nil
 	}))

@@ -59,11 +59,11 @@ func (c *Control) anythingToRecord() bool {
 
 // record drafts what is due. The caller runs a command, so the state has no other writer.
 func (c *Control) record(s *state.State) []core.Draft {
-	c.RLock()
-	defer c.RUnlock()
-	var out []core.Draft
-	for _, clock := range c.Clocks {
-		c.Guard.Do("a background check", func() { out = append(out, clock(s, c.EarliestNow())...) }) // an error in one does not keep the others from running
-	}
-	return out
+	return core.Read(c.Core, func(*state.State) []core.Draft {
+		var out []core.Draft
+		for _, clock := range c.Clocks {
+			c.Guard.Do("a background check", func() { out = append(out, clock(s, c.EarliestNow())...) }) // an error in one does not keep the others from running
+		}
+		return out
+	})
 }

@@ -96,9 +96,9 @@ func TestOrdersAreTheSameAfterARestart(t *testing.T) {
 		}
 	}
 	full := func() order.State {
-		w.c.RLock()
-		defer w.c.RUnlock()
-		return fleet.Full(w.c.State)
+		return core.Read(w.c.Core, func(s *state.State) order.State {
+			return fleet.Full(s)
+		})
 	}
 	before := full()
 	// The state that a gateway has built from single orders is identical to the control

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/domain/preparation/drill/conformance"
 	"andon/order"
@@ -39,11 +40,11 @@ func (w *world) awaitAbortedCheck() {
 			w.t.Fatalf("%+v", d)
 		}
 	}
-	w.c.RLock()
-	defer w.c.RUnlock()
-	if active, last := fleet.Full(w.c.State).Corrections, w.c.State.Drills.LastCheck("gw-1"); len(active) > 0 || last != nil {
-		w.t.Errorf("corrections %v, last check %+v", active, last)
-	}
+	w.c.View(func(s *state.State) {
+		if active, last := fleet.Full(s).Corrections, s.Drills.LastCheck("gw-1"); len(active) > 0 || last != nil {
+			w.t.Errorf("corrections %v, last check %+v", active, last)
+		}
+	})
 }
 
 func TestConformanceCheck_LevelAppliesToGatewaysThatRecordedTheRun(t *testing.T) {
@@ -68,11 +69,11 @@ func TestConformanceCheck_LevelAppliesToGatewaysThatRecordedTheRun(t *testing.T)
 		t.Errorf("%+v", result)
 	}
 	w.restart()
-	w.c.RLock()
-	defer w.c.RUnlock()
-	if last := w.c.State.Drills.LastCheck("gw-1"); last == nil || last.Level != 3 || last.URL != "http://localhost:4000/v1" || w.c.State.Drills.LastCheck("gw-2") != nil {
-		t.Errorf("%+v", last)
-	}
+	w.c.View(func(s *state.State) {
+		if last := s.Drills.LastCheck("gw-1"); last == nil || last.Level != 3 || last.URL != "http://localhost:4000/v1" || s.Drills.LastCheck("gw-2") != nil {
+			t.Errorf("%+v", last)
+		}
+	})
 }
 
 func TestConformanceCheck_IsAbortedWithoutAResultEvenAfterARestart(t *testing.T) {

@@ -124,13 +124,14 @@ func (l *large) catchUp() {
 // connect adds gateways that have traffic for all models in every slot, from 20 orgs with 200 users.
 func (w *world) connect(gateways int, models []string) {
 	var answers sync.Map // by question: they are the same for all, so that the gateways cost little
-	w.c.RLock()
-	beat := order.Beat{Boot: "boot-1", Nonce: "n", Revision: w.c.State.Revision, Head: w.c.State.Head, Models: models, Version: "test", Features: correction.KnownNeeds(), Knows: &order.Knows{Identity: "keys", Requests: true, Previews: true}}
-	beat.Lists = map[string]order.ListHeld{}
-	for name, l := range w.c.State.Lists {
-		beat.Lists[name] = order.ListHeld{Digest: l.Digest}
-	}
-	w.c.RUnlock()
+	var beat order.Beat
+	w.c.View(func(s *state.State) {
+		beat = order.Beat{Boot: "boot-1", Nonce: "n", Revision: s.Revision, Head: s.Head, Models: models, Version: "test", Features: correction.KnownNeeds(), Knows: &order.Knows{Identity: "keys", Requests: true, Previews: true}}
+		beat.Lists = map[string]order.ListHeld{}
+		for name, l := range s.Lists {
+			beat.Lists[name] = order.ListHeld{Digest: l.Digest}
+		}
+	})
 	for i := range gateways {
 		g := &gate{w: w, name: fmt.Sprintf("gw-%d", i+1)}
 		var err error

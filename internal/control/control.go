@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/records/reconcile"
+	"andon/internal/control/state"
 	"andon/internal/lib/guard"
 	"andon/ledger"
 	"andon/order"
@@ -58,7 +59,7 @@ func New(cfg core.Config) (*Control, error) {
 			c.evidence.EvidenceDue()
 		},
 	}
-	c.Guard = guard.New(c.Log, func() { go c.releaseReadLock() })
+	c.Guard = guard.New(c.Log, nil)
 	if err := c.State.CatchUp(context.Background(), c.Cfg.Log); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
@@ -175,9 +176,12 @@ func (c *Control) Start(ctx context.Context) error {
 		c.Service("alerts", func(ctx context.Context) { c.alerts.Deliver(ctx, e) })
 		c.Service("alerts about the disk", func(ctx context.Context) { c.alerts.WatchStorage(ctx, e) })
 	}
-	c.RLock()
-	revision, entries := c.State.Revision, c.State.Size
-	c.RUnlock()
+	var revision uint64
+	var entries uint64
+	c.View(func(s *state.State) {
+		revision = s.Revision
+		entries = s.Size
+	})
 	c.Log.Info("control plane started", "listen", c.Addr(), "revision", revision, "ledger_entries", entries, "key", c.trust.OrderKey().String())
 	return nil
 }
@@ -185,18 +189,23 @@ func (c *Control) Start(ctx context.Context) error {
 // Synced reports whether a gateway enforces the newest order. If not, why describes its
 // state, and hope reports whether it may still get there.
 func (c *Control) Synced(point string) (synced, hope bool, why string) {
-	c.RLock()
-	defer c.RUnlock()
-	p, now := c.fleet.Points[point], c.Cfg.Now()
-	if p == nil || p.Seen.IsZero() {
-		return false, true, "the gateway has not connected to the control plane"
-	}
-	state := p.State(now, c.State.Revision)
-	why = fmt.Sprintf("%s, revision %d of %d", state, p.Revision, c.State.Revision)
-	if text := p.Trouble(now); text != "" {
-		why += ": " + text
-	}
-	return state == fleet.PointSynced, state != fleet.PointRefused, why
+	c.View(func(s *state.State) {
+		p := c.fleet.Points[point]
+		if p == nil || p.Seen.IsZero() {
+			hope = true
+			why = "the gateway has not connected to the control plane"
+			return
+		}
+		now := c.Cfg.Now()
+		pointState := p.State(now, s.Revision)
+		synced = pointState == fleet.PointSynced
+		hope = pointState != fleet.PointRefused
+		why = fmt.Sprintf("%s, revision %d of %d", pointState, p.Revision, s.Revision)
+		if text := p.Trouble(now); text != "" {
+			why += ": " + text
+		}
+	})
+	return synced, hope, why
 }
 
 // Handler returns the HTTP API, for callers with their own listener.

@@ -22,6 +22,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/people"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
@@ -462,9 +463,9 @@ func until(t testing.TB, in <-chan sse, name string, fits func(sse) bool) sse {
 var errDisk = errors.New("disk on fire")
 
 func (w *world) revision() uint64 {
-	w.c.RLock()
-	defer w.c.RUnlock()
-	return w.c.State.Revision
+	return core.Read(w.c.Core, func(s *state.State) uint64 {
+		return s.Revision
+	})
 }
 
 func jsonText(v any) string {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -63,11 +64,11 @@ func TestFailover_OutlastsRestartsAndSparesOlderGateways(t *testing.T) {
 		t.Helper()
 		beat("older")
 		w.c.recordOnce(t.Context())
-		w.c.RLock()
-		defer w.c.RUnlock()
-		if got := len(w.c.State.Failovers.Open); got != want {
-			t.Errorf("%d failovers are open, want %d", got, want)
-		}
+		w.c.View(func(s *state.State) {
+			if got := len(s.Failovers.Open); got != want {
+				t.Errorf("%d failovers are open, want %d", got, want)
+			}
+		})
 	}
 	f := order.Failover{Model: "a", Fallback: "b", Cause: order.CauseFailing}
 	beat("newer", f)

@@ -9,6 +9,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/execution/sealing"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/plan"
 )
@@ -93,14 +94,14 @@ func TestDestroyingTakesTheRuleOfL6(t *testing.T) {
 	t.Parallel()
 	w := clocked(t)
 	tokens := w.rules([]authority.Rule{forGood(2, time.Hour, authority.Lapse), forGood(3, time.Hour, authority.Lapse, "L6")}, func(p *plan.Plan) { board(p); p.Authority[1].Name = "destroying" })
-	w.c.RLock()
-	defer w.c.RUnlock()
-	k := &custody.Case{CaseSpec: custody.CaseSpec{Level: "L5"}}
-	now := w.clock.Now()
-	if seal, destroy := sealing.TakesMotion(w.c.State, k.LevelOf(custody.ActionSeal), now), sealing.TakesMotion(w.c.State, k.LevelOf(custody.ActionDestroy), now); seal.Approvals != 2 || destroy.Approvals != 3 {
-		t.Errorf("%+v %+v", seal, destroy)
-	}
-	_ = tokens
+	w.c.View(func(s *state.State) {
+		k := &custody.Case{CaseSpec: custody.CaseSpec{Level: "L5"}}
+		now := w.clock.Now()
+		if seal, destroy := sealing.TakesMotion(s, k.LevelOf(custody.ActionSeal), now), sealing.TakesMotion(s, k.LevelOf(custody.ActionDestroy), now); seal.Approvals != 2 || destroy.Approvals != 3 {
+			t.Errorf("%+v %+v", seal, destroy)
+		}
+		_ = tokens
+	})
 }
 
 // Approvals after the rule's time limit do not count if the rule says that the proposal

@@ -15,7 +15,9 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/words/wordstest"
 	"andon/order"
@@ -85,9 +87,9 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 	}
 	w.create(stopLarge) // so that this class of correction has been measured
 	w.eventually(func() bool {
-		w.c.RLock() // background work records it
-		defer w.c.RUnlock()
-		return w.c.State.Effects["stop.L3"] != nil
+		return core.Read(w.c.Core, func(s *state.State) bool {
+			return s.Effects["stop.L3"] != nil
+		})
 	})
 	if v = w.decision("POST", "/decisions/d-1/compare", ``); v.Options[2].Seen.Each[0].Speed == nil || v.Options[2].Seen.Each[0].Speed.Count != 1 {
 		t.Fatalf("not measured: %s", jsonText(v.Options[2]))

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/order"
 	"andon/plan"
 )
@@ -20,9 +21,9 @@ func (w *world) receiveSignals(batch uint64, signals ...order.GatewaySignal) {
 func (w *world) awaitDefaultCase(id, text, command string) (k api.TriageCase) {
 	w.t.Helper()
 	soon(w.t, "case "+id+" is open", func() bool {
-		w.c.RLock()
-		defer w.c.RUnlock()
-		return w.c.State.Book().Case(id) != nil
+		return core.Read(w.c.Core, func(s *state.State) bool {
+			return s.Book().Case(id) != nil
+		})
 	})
 	var s api.Signal
 	w.ok(200, "GET", "/cases/"+id, "", &k)

@@ -33,16 +33,20 @@ func (c *Control) getEvents(cl *core.Call) error {
 		return err
 	}
 	viewing := cl.Query().Get("viewing")
-	c.RLock() // entries are sent while mu is held, so none is missed or sent twice
-	if viewing != "" {
-		if _, err := correct.Seen(c.State, cl.Op, viewing); err != nil {
-			c.RUnlock()
-			return err
+	var size uint64
+	var w *core.Watcher
+	c.View(func(s *state.State) { // Entries are sent under the lock, so none is missed or sent twice.
+		if viewing != "" {
+			if _, err = correct.Seen(s, cl.Op, viewing); err != nil {
+				return
+			}
 		}
+		size = s.Size
+		w = c.Hub.Watch()
+	})
+	if err != nil {
+		return err
 	}
-	size := c.State.Size
-	w := c.Hub.Watch()
-	c.RUnlock()
 	defer c.Hub.Leave(w)
 	if viewing != "" {
 		c.Hub.View(w, cl.Op.ID, viewing)
@@ -89,9 +93,9 @@ func (c *Control) catchUpWatcher(ctx context.Context, op *state.Operator, s *str
 		if c.Lifetime.Err() != nil {
 			return errors.New("the control plane is shutting down")
 		}
-		c.RLock()
-		m := core.EntryMessage(c.State, e)
-		c.RUnlock()
+		m := core.Read(c.Core, func(s *state.State) core.Message {
+			return core.EntryMessage(s, e)
+		})
 		if err := m.Encode(); err != nil {
 			return err
 		}

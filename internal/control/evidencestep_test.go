@@ -322,9 +322,9 @@ func TestEvidenceThatIsMissed(t *testing.T) {
 	w.start()
 	w.eventually(func() bool { return w.get("c-1").State == "expired" && len(w.entriesOf(entry.TypeEvidenceMissed)) == 1 })
 	w.eventually(func() bool { // durable entries are applied to the state a moment later
-		w.c.RLock()
-		defer w.c.RUnlock()
-		return w.c.State.Evidence.Find("e-2") != nil
+		return core.Read(w.c.Core, func(s *state.State) bool {
+			return s.Evidence.Find("e-2") != nil
+		})
 	})
 	var x api.EvidenceView
 	w.ok(200, "GET", "/evidence/e-2", "", &x)

@@ -8,6 +8,8 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/order"
 )
 
 const blockAll = `{"kind":"access","params":{"mode":"block"},"scope":{"all":true},"reason":"keys were stolen"}`
@@ -27,9 +29,9 @@ func TestAnExceptionLeavesTheRestInForce(t *testing.T) {
 		}
 		before := w.revision()
 		w.good(tok["ap1"], "POST", "/approvals/"+a.ID+"/approve", `{}`, nil)
-		w.c.RLock()
-		o := w.c.State.LastOrder
-		w.c.RUnlock()
+		o := core.Read(w.c.Core, func(s *state.State) *order.Order {
+			return s.LastOrder
+		})
 		if w.revision() != before+1 || len(o.Put) != 1 || len(o.Drop) != 0 || o.Put[0].ID != "c-1" {
 			t.Errorf("the order has %s", jsonText(o))
 		}

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/recovery/measures"
+	"andon/internal/control/state"
 	"andon/internal/domain/recovery/measure"
 )
 
@@ -53,9 +54,9 @@ func TestFiguresCountFromTheFirstSignalThatATriggerCounted(t *testing.T) {
 	if detect := jsonText(report.Real.Distributions[0]); in.Fired || !strings.Contains(detect, `"value":1200`) || strings.Contains(detect, measure.SinceFiring) {
 		t.Errorf("fired %v, %s", in.Fired, detect)
 	}
-	w.c.RLock()
-	defer w.c.RUnlock()
-	if x := measures.IncidentFacts(w.c.State, w.c.State.Book().Incident("i-1"), w.clock.Now()); !x.FirstSignal.Equal(first) {
-		t.Errorf("the exposure counts from %s", x.FirstSignal)
-	}
+	w.c.View(func(s *state.State) {
+		if x := measures.IncidentFacts(s, s.Book().Incident("i-1"), w.clock.Now()); !x.FirstSignal.Equal(first) {
+			t.Errorf("the exposure counts from %s", x.FirstSignal)
+		}
+	})
 }

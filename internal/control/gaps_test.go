@@ -40,9 +40,9 @@ func (g *gate) beatAs(mode string, endpoints ...order.Endpoint) {
 func (w *world) awaitMeasured(id string) (v api.Correction) {
 	w.t.Helper()
 	w.eventually(func() bool {
-		w.c.RLock()
-		defer w.c.RUnlock()
-		return w.c.State.Correction(id).Measured != nil
+		return core.Read(w.c.Core, func(s *state.State) bool {
+			return s.Correction(id).Measured != nil
+		})
 	})
 	w.ok(200, "GET", "/corrections/"+id, "", &v)
 	return v
@@ -118,17 +118,17 @@ func TestGaps_ObserveModeIsRecordedAndStaysInTheHistory(t *testing.T) {
 		}
 		return nil
 	}))
-	w.c.RLock()
-	defer w.c.RUnlock()
-	for _, e := range changes {
-		if alerts := w.c.State.Alerts(e); len(alerts) != 1 || alerts[0].Event != state.AlertGateway {
-			t.Errorf("alerts for %s: %+v", e.Body, alerts)
+	w.c.View(func(s *state.State) {
+		for _, e := range changes {
+			if alerts := s.Alerts(e); len(alerts) != 1 || alerts[0].Event != state.AlertGateway {
+				t.Errorf("alerts for %s: %+v", e.Body, alerts)
+			}
 		}
-	}
-	r := w.c.State.Correction("c-1")
-	if past := w.c.fleet.PastGaps(r, core.Periods(w.c.State, r)("").Periods); len(past) != 1 || past[0].Until.IsZero() || !strings.Contains(past[0].Text, "observe mode") {
-		t.Errorf("%+v", past)
-	}
+		r := s.Correction("c-1")
+		if past := w.c.fleet.PastGaps(r, core.Periods(s, r)("").Periods); len(past) != 1 || past[0].Until.IsZero() || !strings.Contains(past[0].Text, "observe mode") {
+			t.Errorf("%+v", past)
+		}
+	})
 }
 
 func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) {
@@ -156,13 +156,13 @@ func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) 
 		}
 	}
 	w.restart()
-	w.c.RLock()
-	defer w.c.RUnlock()
-	r := w.c.State.Correction("c-1")
-	past := w.c.fleet.PastGaps(r, core.Periods(w.c.State, r)("").Periods)
-	if len(past) != 2 || !strings.Contains(past[0].Text, "refusals do not reach") || !past[0].Until.Equal(past[1].From) || past[1].Until.IsZero() {
-		t.Errorf("the replaced checks: %+v", past)
-	}
+	w.c.View(func(s *state.State) {
+		r := s.Correction("c-1")
+		past := w.c.fleet.PastGaps(r, core.Periods(s, r)("").Periods)
+		if len(past) != 2 || !strings.Contains(past[0].Text, "refusals do not reach") || !past[0].Until.Equal(past[1].From) || past[1].Until.IsZero() {
+			t.Errorf("the replaced checks: %+v", past)
+		}
+	})
 }
 
 func TestSameAs_CorrectionsCoverTheSellersOfAModel(t *testing.T) {

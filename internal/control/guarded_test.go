@@ -19,8 +19,9 @@ func TestAPanicInARequestIsAProblem(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
 	odd := httptest.NewServer(w.c.guarded(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		w.c.RLock()
-		panic("a map of a record that is not there")
+		w.c.View(func(*state.State) {
+			panic("a map of a record that is not there")
+		})
 	})))
 	defer odd.Close()
 	for range 2 {

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 )
 
 func TestAlertLabels_ModelInCapitals(t *testing.T) {
@@ -32,9 +33,9 @@ func TestPagerDuty_AlertWithoutAModelInAGroup(t *testing.T) {
 	send("growing", named)
 	send("growing", named+","+unnamed)
 	w.restart()
-	w.c.RLock()
-	defer w.c.RUnlock()
-	if all := slices.Collect(w.c.State.Book().Signals()); len(all) != 2 || all[1].CertainModels() != nil {
-		t.Errorf("after a repetition: %s", jsonText(all))
-	}
+	w.c.View(func(s *state.State) {
+		if all := slices.Collect(s.Book().Signals()); len(all) != 2 || all[1].CertainModels() != nil {
+			t.Errorf("after a repetition: %s", jsonText(all))
+		}
+	})
 }

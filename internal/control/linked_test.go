@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
@@ -59,9 +60,9 @@ func TestEvasionIsCaught(t *testing.T) {
 	w.makeKey(`{"org":"third","user":"new2","attributes":["device=d-3","payment=p-1"]}`) // blocked by its payment, but its attributes are not linked any further
 	w.makeKey(`{"org":"fourth","user":"new3","attributes":["device=d-3"]}`)
 	links("device=d-1", "payment=p-1")
-	w.c.RLock()
-	full := fleet.Full(w.c.State)
-	w.c.RUnlock()
+	full := core.Read(w.c.Core, func(s *state.State) order.State {
+		return fleet.Full(s)
+	})
 	if got := full.Corrections[0].Links; len(got) != 2 {
 		t.Fatal("gateways do not get the links:", got)
 	}

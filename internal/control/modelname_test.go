@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/words/wordstest"
@@ -252,9 +253,9 @@ func TestAnAdoptedEmergencyOrderMeansWhatItDidAtTheGateways(t *testing.T) {
 	}
 	// After a restart, names are unknown until their gateway has reported them.
 	w.eventually(func() bool {
-		w.c.RLock()
-		defer w.c.RUnlock()
-		return w.c.State.Points["gw-1"] != nil
+		return core.Read(w.c.Core, func(s *state.State) bool {
+			return s.Points["gw-1"] != nil
+		})
 	})
 	w.restart()
 	offer("medical")

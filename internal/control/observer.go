@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 )
 
 // observer collects metrics that are read at the time of a scrape.
@@ -41,20 +42,26 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	}
 	points := map[string]int{fleet.PointSynced: 0, fleet.PointSent: 0, fleet.PointStale: 0, fleet.PointRefused: 0}
 	early := c.EarliestNow()
-	c.RLock()
-	revision, entries := c.State.Revision, c.State.Size
-	corrections := map[string]int{"scheduled": 0, "active": 0, "expired": c.State.Summary.Expired, "lifted": c.State.Summary.Lifted}
-	for _, r := range c.State.Unended {
-		corrections[r.StateAt(early)]++
-	}
-	now, limited := c.Cfg.Now(), 0
-	for _, p := range c.fleet.Points {
-		points[p.State(now, revision)]++
-		if new(c.fleet.Abilities(p)).Limited() {
-			limited++
+	var revision uint64
+	var entries uint64
+	var corrections map[string]int
+	var limited int
+	c.View(func(s *state.State) {
+		revision = s.Revision
+		entries = s.Size
+		corrections = map[string]int{"scheduled": 0, "active": 0, "expired": s.Summary.Expired, "lifted": s.Summary.Lifted}
+		for _, r := range s.Unended {
+			corrections[r.StateAt(early)]++
 		}
-	}
-	c.RUnlock()
+		now := c.Cfg.Now()
+		limited = 0
+		for _, p := range c.fleet.Points {
+			points[p.State(now, revision)]++
+			if new(c.fleet.Abilities(p)).Limited() {
+				limited++
+			}
+		}
+	})
 	gauge(descRevision, float64(revision))
 	gauge(descEntries, float64(entries))
 	gauge(descLimited, float64(limited))

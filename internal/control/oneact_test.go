@@ -7,7 +7,9 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/ledger"
 	"andon/plan"
 )
@@ -38,12 +40,12 @@ func TestASplitStopIsOneAct(t *testing.T) {
 
 	list := 0
 	must(t, w.log.Read(context.Background(), from, w.log.Size(), func(e ledger.Entry) error {
-		w.c.RLock()
-		defer w.c.RUnlock()
-		if alertOf(w.c.State, e).Event != "" {
-			list++
-		}
-		return nil
+		return core.Read(w.c.Core, func(s *state.State) error {
+			if alertOf(s, e).Event != "" {
+				list++
+			}
+			return nil
+		})
 	}))
 	var reviews api.ReviewList
 	w.ok(200, "GET", "/reviews", "", &reviews)
@@ -108,10 +110,12 @@ func TestOneOfASplitStop(t *testing.T) {
 		house[4],
 	}, func(p *plan.Plan) { p.Dependants[0].HoldDown = true })
 	splitStop(w, "")
-	w.c.RLock()
-	early := w.c.approvals.AuthorityClock(w.c.State, time.Now().Add(30*time.Minute))
-	late := w.c.approvals.AuthorityClock(w.c.State, time.Now().Add(2*time.Hour))
-	w.c.RUnlock()
+	var early []core.Draft
+	var late []core.Draft
+	w.c.View(func(s *state.State) {
+		early = w.c.approvals.AuthorityClock(s, time.Now().Add(30*time.Minute))
+		late = w.c.approvals.AuthorityClock(s, time.Now().Add(2*time.Hour))
+	})
 	lifted := ""
 	for _, d := range late {
 		if b, ok := d.Body.(entry.ChangedBody); ok && d.Kind == entry.TypeLifted {

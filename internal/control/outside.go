@@ -8,11 +8,13 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/peers"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/recovery/appeals"
+	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -102,7 +104,7 @@ func (c *Control) Source(r *http.Request) string { return c.operators.Logins.Sou
 
 // OperatorRemoved reports whether an operator with the name was removed, and no other has it.
 func (c *Control) OperatorRemoved(name string) bool {
-	c.RLock()
-	defer c.RUnlock()
-	return operators.Removed(c.State, name)
+	return core.Read(c.Core, func(s *state.State) bool {
+		return operators.Removed(s, name)
+	})
 }

@@ -432,9 +432,9 @@ func TestRolesAreKnownWithTheirIntervals(t *testing.T) {
 		at = append(at, w.clock.Now())
 	}
 	w.restart()
-	w.c.RLock()
-	o := w.c.State.Operators[op.ID]
-	w.c.RUnlock()
+	o := core.Read(w.c.Core, func(s *state.State) *state.Operator {
+		return s.Operators[op.ID]
+	})
 	for i, role := range []authority.Role{authority.Responder, authority.Approver, authority.Viewer} {
 		for j, when := range at {
 			if got := o.Tenures.At(when.Add(time.Minute)).Has(role); got != (i == j) {
@@ -603,9 +603,9 @@ func TestRequestsAreCountedAndTighteningApart(t *testing.T) {
 func TestStepUpBeforeWhatCannotBeUndone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
-	w.c.RLock()
-	op := w.c.operators.ResolveToken(w.c.State, sha256.Sum256([]byte(w.token)))
-	w.c.RUnlock()
+	op := core.Read(w.c.Core, func(s *state.State) *state.Operator {
+		return w.c.operators.ResolveToken(s, sha256.Sum256([]byte(w.token)))
+	})
 	asked := func(token, what string) *api.Problem {
 		cl := &core.Call{W: &recorder{header: http.Header{}}}
 		cl.R, _ = http.NewRequest("POST", "http://x", nil)

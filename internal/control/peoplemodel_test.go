@@ -9,8 +9,10 @@ import (
 	"pgregory.net/rapid"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
 	"andon/internal/domain/people"
 )
 
@@ -116,9 +118,9 @@ func TestSessionsAndTokensAgainstAModel(t *testing.T) {
 
 // lasts reports whether the state has a session.
 func (w *world) lasts(id string) bool {
-	w.c.RLock()
-	defer w.c.RUnlock()
-	return w.c.State.People.ByID[id] != nil
+	return core.Read(w.c.Core, func(s *state.State) bool {
+		return s.People.ByID[id] != nil
+	})
 }
 
 // TestPeopleFilesThatAreDamaged checks that the control plane starts with any content of

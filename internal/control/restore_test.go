@@ -20,11 +20,11 @@ import (
 
 // standing describes the corrections in force, as operators set them.
 func (w *world) standing() string {
-	w.c.RLock()
-	defer w.c.RUnlock()
-	data, err := json.Marshal(correct.InForce(w.c.State, w.c.EarliestNow()), json.Deterministic(true))
-	must(w.t, err)
-	return string(data)
+	return core.Read(w.c.Core, func(s *state.State) string {
+		data, err := json.Marshal(correct.InForce(s, w.c.EarliestNow()), json.Deterministic(true))
+		must(w.t, err)
+		return string(data)
+	})
 }
 
 func TestRestoreTheExactPriorState(t *testing.T) {

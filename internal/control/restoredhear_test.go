@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/records/reconcile"
+	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -21,9 +22,9 @@ func TestFirstCommandsHearGateways(t *testing.T) {
 	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one"})
 	eventually := time.Now().Add(30 * time.Second)
 	for known := false; !known; time.Sleep(time.Millisecond) {
-		w.c.RLock()
-		known = w.c.State.Points["gw-1"] != nil
-		w.c.RUnlock()
+		w.c.View(func(s *state.State) {
+			known = s.Points["gw-1"] != nil
+		})
 		if time.Now().After(eventually) {
 			t.Fatal("the ledger does not learn of the gateway")
 		}
@@ -43,9 +44,12 @@ func TestFirstCommandsHearGateways(t *testing.T) {
 		t.Error("a block has not waited for the gateway that the ledger knows")
 	case <-time.After(50 * time.Millisecond):
 	}
-	w.c.RLock()
-	at, head := w.c.State.Revision, w.c.State.Head
-	w.c.RUnlock()
+	var at uint64
+	var head order.Hash
+	w.c.View(func(s *state.State) {
+		at = s.Revision
+		head = s.Head
+	})
 	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "two", Revision: at, Head: head})
 	select {
 	case <-done:
@@ -65,9 +69,12 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 	if how := w.c.reconcile.SayMissing(""); how != reconcile.HeardNone {
 		t.Error(how)
 	}
-	w.c.RLock()
-	at, head := w.c.State.Revision, w.c.State.Head
-	w.c.RUnlock()
+	var at uint64
+	var head order.Hash
+	w.c.View(func(s *state.State) {
+		at = s.Revision
+		head = s.Head
+	})
 	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: at, Head: head})
 	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at + 9, Head: order.Hash{1}})
 	var v api.RecoveredList

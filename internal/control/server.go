@@ -20,6 +20,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 )
 
 // NewServer returns a server with the limits of the API. secure is nil for plaintext.
@@ -190,9 +191,9 @@ func (c *Control) getMetrics(cl *core.Call) error {
 // getHealth reports whether the control plane accepts commands. It does not check the
 // gateways.
 func (c *Control) getHealth(cl *core.Call) error {
-	c.RLock()
-	revision := c.State.Revision
-	c.RUnlock()
+	revision := core.Read(c.Core, func(s *state.State) uint64 {
+		return s.Revision
+	})
 	if storage := c.Storage(); !storage.Writable {
 		return api.NewProblem("unavailable", storage.Problem)
 	}

@@ -110,7 +110,6 @@ type Control struct {
 	server       *http.Server
 	stops        []func() // of bus subscriptions
 	stopOnce     sync.Once
-	unsticking   sync.Mutex // see unstick
 	modules      []core.Module
 	described    func() []byte // returns the OpenAPI document, which is generated once
 }

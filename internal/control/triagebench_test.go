@@ -20,6 +20,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -178,10 +179,10 @@ func (s *stopper) while(n int, work func(load) bool) (took []time.Duration, used
 }
 
 func (s *stopper) entriesOfSignals() (n uint64) {
-	s.w.c.RLock()
-	defer s.w.c.RUnlock()
-	for k := range s.w.c.State.Book().Cases() {
-		n += uint64(len(k.Entries))
-	}
-	return n
+	return core.Read(s.w.c.Core, func(st *state.State) (n uint64) {
+		for k := range st.Book().Cases() {
+			n += uint64(len(k.Entries))
+		}
+		return n
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/state"
 	"andon/ledger"
 	"andon/plan"
 )
@@ -127,24 +128,24 @@ func TestAFiringAgainAlertsAndPages(t *testing.T) {
 	w.hits(k, 5)
 	w.toldAgain()
 	var got []string
-	w.c.RLock()
-	defer w.c.RUnlock()
-	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
-		if e.Type == "paging.told" || e.Type == "incident.opened" {
-			for _, a := range w.c.State.Alerts(e) {
-				got = append(got, a.Event+" "+a.Text)
+	w.c.View(func(st *state.State) {
+		must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
+			if e.Type == "paging.told" || e.Type == "incident.opened" {
+				for _, a := range st.Alerts(e) {
+					got = append(got, a.Event+" "+a.Text)
+				}
+			}
+			return nil
+		}))
+		for _, event := range []string{"incident ", "page "} {
+			if !slices.ContainsFunc(got, func(s string) bool { return strings.HasPrefix(s, event) && strings.Contains(s, "again") }) {
+				t.Errorf("no %sabout it: %q", event, got)
 			}
 		}
-		return nil
-	}))
-	for _, event := range []string{"incident ", "page "} {
-		if !slices.ContainsFunc(got, func(s string) bool { return strings.HasPrefix(s, event) && strings.Contains(s, "again") }) {
-			t.Errorf("no %sabout it: %q", event, got)
+		if strings.Contains(jsonText(got), "by control") {
+			t.Errorf("%q", got)
 		}
-	}
-	if strings.Contains(jsonText(got), "by control") {
-		t.Errorf("%q", got)
-	}
+	})
 }
 
 // TestALoggedSignalAfterAPauseIsToldAgain, although its case has used up its entries in the ledger.

@@ -122,11 +122,11 @@ func TestAReviewThatNobodyCanDoSendsNoAlert(t *testing.T) {
 		t.Fatal(jsonText(got))
 	}
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
-		w.c.RLock()
-		defer w.c.RUnlock()
-		if a := alertOf(w.c.State, e); e.Type == entry.TypeReviewDue && a.Event != "" {
-			t.Errorf("%+v", a)
-		}
-		return nil
+		return core.Read(w.c.Core, func(s *state.State) error {
+			if a := alertOf(s, e); e.Type == entry.TypeReviewDue && a.Event != "" {
+				t.Errorf("%+v", a)
+			}
+			return nil
+		})
 	}))
 }

@@ -51,13 +51,18 @@ func (c *Core) Addressed(ctx context.Context, op *state.Operator, p *plan.Plan, 
 // Contacts returns how to reach the contacts of the plan in force, as far as the operator may
 // see it.
 func (c *Core) Contacts(ctx context.Context, op *state.Operator) Contacts {
-	c.RLock()
-	p, last := Planned(c.State), c.State.Plan.Last()
-	c.RUnlock()
+	var p *plan.Plan
+	var sealed string
+	c.View(func(s *state.State) {
+		p = Planned(s)
+		if p != nil {
+			sealed = s.Plan.Last().Sealed
+		}
+	})
 	if p == nil {
 		return nil
 	}
-	full, _, _, err := c.Addressed(ctx, op, p, last.Sealed)
+	full, _, _, err := c.Addressed(ctx, op, p, sealed)
 	if err != nil {
 		c.Log.Warn("cannot read the contact addresses of the plan", "error", err)
 		return nil

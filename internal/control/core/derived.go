@@ -29,11 +29,11 @@ func (d *Derived[T]) Of(s *state.State, compute func(*state.State) T) T {
 	return last.value
 }
 
-// YieldReadLock lets a waiting command run during a long walk through history. The caller holds mu for reading,
-// and the state may have changed when YieldReadLock returns.
+// YieldReadLock lets a waiting command run during a long walk through history. Call it only inside View.
+// The state may have changed when YieldReadLock returns.
 func (c *Core) YieldReadLock() {
-	c.RUnlock()
-	c.RLock()
+	c.mu.RUnlock()
+	c.mu.RLock()
 }
 
 // Unended returns the corrections whose end is not in the ledger, in the order of acceptance. Some may

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"andon/internal/control/state"
 	"andon/internal/lib/store"
 	"andon/ledger"
 )
@@ -42,9 +43,7 @@ func (c *Core) NoteUnread(err error) bool {
 // Storage returns the current state of the storage, without writing to it. The caller must not hold mu.
 func (c *Core) Storage() Storage {
 	const meanwhile = " Gateways keep their last policy, and emergency orders still work."
-	c.RLock()
-	broken := c.Broken
-	c.RUnlock()
+	broken := Read(c, func(*state.State) error { return c.Broken })
 	var s Storage
 	switch s.Free, s.FreeKnown = c.FreeSpace(); {
 	case broken != nil:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/order"
@@ -117,9 +118,10 @@ func (c *Core) Speaks(m bus.Msg, on, gateway string) bool {
 // TrustsSender reports whether a sender may speak for a gateway. from is the sender's
 // authenticated name, which the bus checks; "" is any sender with the shared token.
 func (c *Core) TrustsSender(from, gateway string) bool {
-	c.mu.RLock()
-	how, _ := c.CredentialOf(gateway)
-	c.mu.RUnlock()
+	var how string
+	c.View(func(*state.State) {
+		how, _ = c.CredentialOf(gateway)
+	})
 	if from == gateway && (how == credentialOwn || how == credentialLocal) || from == "" && how == credentialShared {
 		return true
 	}

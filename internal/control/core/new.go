@@ -42,17 +42,3 @@ func New(cfg Config) (*Core, error) {
 		Wake: make(chan struct{}, 1), Lifetime: lifetime, EndLifetime: end,
 	}, nil
 }
-
-// RLock locks the state, and what other packages know of gateways, for reading. Release it
-// within milliseconds: a stop waits for it.
-func (c *Core) RLock() { c.mu.RLock() }
-
-// RUnlock undoes one RLock.
-func (c *Core) RUnlock() { c.mu.RUnlock() }
-
-// Lock locks for changing what other packages know of gateways. Only commands change the
-// state itself.
-func (c *Core) Lock() { c.mu.Lock() }
-
-// Unlock undoes Lock.
-func (c *Core) Unlock() { c.mu.Unlock() }

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/state"
 )
 
 // A command is answered once it is durable; gateways enforce it some milliseconds later. A
@@ -94,9 +95,7 @@ func preferredWait(h http.Header) time.Duration {
 
 // RevisionNow returns the newest revision, which gateways should enforce.
 func (c *Core) RevisionNow() uint64 {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	return c.State.Revision
+	return Read(c, func(s *state.State) uint64 { return s.Revision })
 }
 
 // DescribeWait adds wait to the API description of every command that accepts it.

@@ -81,31 +81,31 @@ func (c *Service) getOverview(cl *core.Call) error {
 // standing returns a correction that is in force or scheduled, as it acts with the stops of its dependent
 // systems; nil if there is none with this id.
 func (c *Service) standing(op *state.Operator, id string) *correction.Correction {
-	c.RLock()
-	defer c.RUnlock()
-	if r := c.State.Correction(id); r != nil {
-		if !r.Status(c.EarliestNow()).Ended() {
-			whole := preview.WithDependants(c.State, r, c.EarliestNow())
-			if c.State.HiddenFrom(op, id) {
-				whole = state.Conceal(whole)
+	return core.Read(c.Core, func(s *state.State) *correction.Correction {
+		if r := s.Correction(id); r != nil {
+			if !r.Status(c.EarliestNow()).Ended() {
+				whole := preview.WithDependants(s, r, c.EarliestNow())
+				if s.HiddenFrom(op, id) {
+					whole = state.Conceal(whole)
+				}
+				return &whole
 			}
-			return &whole
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // inForce counts the corrections that gateways have to enforce now.
 func (c *Service) inForce() (n int) {
-	c.RLock()
-	defer c.RUnlock()
-	early := c.EarliestNow()
-	for _, r := range c.Unended() {
-		if r.Status(early).EnforcedOrSuspended() {
-			n++
+	return core.Read(c.Core, func(*state.State) (n int) {
+		early := c.EarliestNow()
+		for _, r := range c.Unended() {
+			if r.Status(early).EnforcedOrSuspended() {
+				n++
+			}
 		}
-	}
-	return n
+		return n
+	})
 }
 
 // read calls a route on behalf of the caller.

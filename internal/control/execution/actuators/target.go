@@ -79,9 +79,9 @@ func (t *target) run(ctx context.Context) {
 }
 
 func (t *target) readRecord() actuator.Record {
-	t.core.RLock()
-	defer t.core.RUnlock()
-	return t.core.State.Actuators.Records[t.Name]
+	return core.Read(t.core, func(s *state.State) actuator.Record {
+		return s.Actuators.Records[t.Name]
+	})
 }
 
 // reconcile is one round: it checks the target, acts if that is necessary, and checks again.

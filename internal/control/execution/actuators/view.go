@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/words"
 )
 
@@ -36,16 +37,16 @@ func (c *Service) getActuators(cl *core.Call) error {
 	for _, t := range c.targets {
 		list.Actuators = append(list.Actuators, c.viewTarget(t, cl.Op))
 	}
-	c.RLock()
-	records := c.State.Actuators.Records
-	for _, name := range slices.Sorted(maps.Keys(records)) {
-		if _, err := c.findTarget(name); err != nil && new(records[name]).Unfinished() {
-			v := viewRecord(c.State, name, cl.Op)
-			v.Driver, v.Error = "none", "This actuator is no longer in control.actuators, so Andon can neither check nor enable it. Add it again to do so."
-			list.Actuators = append(list.Actuators, v)
+	c.View(func(s *state.State) {
+		records := s.Actuators.Records
+		for _, name := range slices.Sorted(maps.Keys(records)) {
+			if _, err := c.findTarget(name); err != nil && new(records[name]).Unfinished() {
+				v := viewRecord(s, name, cl.Op)
+				v.Driver, v.Error = "none", "This actuator is no longer in control.actuators, so Andon can neither check nor enable it. Add it again to do so."
+				list.Actuators = append(list.Actuators, v)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -62,10 +63,13 @@ func viewRecord(s *state.State, name string, op *state.Operator) api.Actuator {
 // viewTarget adds the last observation, if that still counts. The caller holds no lock.
 func (c *Service) viewTarget(t *target, op *state.Operator) api.Actuator {
 	models := c.fleet.Catalog()
-	c.RLock()
-	r, v := c.State.Actuators.Records[t.Name], viewRecord(c.State, t.Name, op)
-	v.Stops, _ = findStops(c.State, models, t.Models, c.EarliestNow())
-	c.RUnlock()
+	var r actuator.Record
+	var v api.Actuator
+	c.View(func(s *state.State) {
+		r = s.Actuators.Records[t.Name]
+		v = viewRecord(s, t.Name, op)
+		v.Stops, _ = findStops(s, models, t.Models, c.EarliestNow())
+	})
 	t.mu.Lock()
 	seen, failure := t.seen, t.failure
 	t.mu.Unlock()

@@ -64,22 +64,22 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 func (c *Service) getApprovals(cl *core.Call) error {
 	want := cl.Query().Get("state")
 	out := api.ApprovalList{Approvals: []api.PendingAct{}}
-	c.RLock()
-	ids := c.State.Authority.ActList
-	if want == state.ActOpen {
-		ids = c.State.Open[state.OpenApproval].IDs()
-	} else if want != "" {
-		ids = c.byState.Of(c.State, actsByState)[want]
-	}
-	for _, id := range slices.Backward(ids) {
-		if p := c.State.Authority.Acts[id]; (want == "" || p.State == want) && casework.SeesAct(c.State, cl.Op, p) {
-			out.Approvals = append(out.Approvals, actView(c.State, p, cl.Op))
+	c.View(func(s *state.State) {
+		ids := s.Authority.ActList
+		if want == state.ActOpen {
+			ids = s.Open[state.OpenApproval].IDs()
+		} else if want != "" {
+			ids = c.byState.Of(s, actsByState)[want]
 		}
-		if len(out.Approvals) == maxShown {
-			break
+		for _, id := range slices.Backward(ids) {
+			if p := s.Authority.Acts[id]; (want == "" || p.State == want) && casework.SeesAct(s, cl.Op, p) {
+				out.Approvals = append(out.Approvals, actView(s, p, cl.Op))
+			}
+			if len(out.Approvals) == maxShown {
+				break
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, out)
 }
 
@@ -144,12 +144,13 @@ func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, d
 
 func (c *Service) postApprove(cl *core.Call) error {
 	reasoned := api.ReasonFits
-	c.RLock()
-	if p := c.State.Authority.Acts[cl.R.PathValue("id")]; p != nil && (&api.PendingAct{Act: p.Act, Do: p.Do}).Final() {
-		reasoned = api.ReasonGiven
-	}
-	loosened := loosens(c.State.Authority.Acts[cl.R.PathValue("id")])
-	c.RUnlock()
+	var loosened []string
+	c.View(func(s *state.State) {
+		if p := s.Authority.Acts[cl.R.PathValue("id")]; p != nil && (&api.PendingAct{Act: p.Act, Do: p.Do}).Final() {
+			reasoned = api.ReasonGiven
+		}
+		loosened = loosens(s.Authority.Acts[cl.R.PathValue("id")])
+	})
 	c.fleet.Probes.Before(cl.R.Context(), loosened...)
 	return c.answerAct(cl, reasoned, c.approve)
 }
@@ -208,21 +209,21 @@ func (c *Service) addExempted(v *api.PendingAct) {
 	if v.Do != evaluation.Act || v.State != state.ActOpen {
 		return
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if asked, err := api.Read[evaluation.Asked](c.State.Authority.Acts[v.ID].What); err == nil {
-		v.Subjects = append([]string{v.Subject}, asked.Except...)
-	}
+	c.View(func(s *state.State) {
+		if asked, err := api.Read[evaluation.Asked](s.Authority.Acts[v.ID].What); err == nil {
+			v.Subjects = append([]string{v.Subject}, asked.Except...)
+		}
+	})
 }
 
 func (c *Service) getAuthority(cl *core.Call) error {
 	v := api.Authority{GoodFaith: authority.GoodFaith, Rules: []authority.Rule{}, Limits: []authority.Limit{}}
-	c.RLock()
-	if p := core.Planned(c.State); p != nil {
-		v.Planned = true
-		v.Rules, v.Limits, v.UndoAlone = append(v.Rules, p.Authority...), append(v.Limits, p.Limits...), p.UndoAlone
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		if p := core.Planned(s); p != nil {
+			v.Planned = true
+			v.Rules, v.Limits, v.UndoAlone = append(v.Rules, p.Authority...), append(v.Limits, p.Limits...), p.UndoAlone
+		}
+	})
 	if !v.Planned {
 		v.Rules = authority.BuiltInRules()
 	}
@@ -242,25 +243,25 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a valid severity. Use 1 (most severe) to 4.", "1", "2", "3", "4")
 	}
 	out := api.AuthorityAnswer{People: []string{}}
-	c.RLock()
-	out.Takes = core.Ask(c.State, authority.Question{Act: b.Act, Kind: b.Kind, Level: b.Level, Share: b.Share, Severity: b.Severity, TermsForbid: b.TermsForbid})
-	if p := core.Planned(c.State); p != nil && b.Act == authority.Loosen {
-		out.UndoAlone = p.UndoAlone
-	}
-	for _, id := range c.State.OperatorList {
-		op := c.State.Operators[id]
-		if op.Active() && out.Takes.May(op.Roles) && len(out.People) < state.MaxNamed {
-			out.People = append(out.People, op.Name)
+	c.View(func(s *state.State) {
+		out.Takes = core.Ask(s, authority.Question{Act: b.Act, Kind: b.Kind, Level: b.Level, Share: b.Share, Severity: b.Severity, TermsForbid: b.TermsForbid})
+		if p := core.Planned(s); p != nil && b.Act == authority.Loosen {
+			out.UndoAlone = p.UndoAlone
 		}
-	}
-	others, _ := c.State.Eligible(state.FutureSignoff(b.Act, out.Takes.Approvers, cl.Op.ID))
-	out.Others, _ = others.Names()
-	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && b.Kind != authority.KindActuator && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
-		if err := core.WithinLimits(c.State, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
-			p := api.AsProblem(err)
-			out.You, out.Why = false, p.Detail+"; "+p.Hint
+		for _, id := range s.OperatorList {
+			op := s.Operators[id]
+			if op.Active() && out.Takes.May(op.Roles) && len(out.People) < state.MaxNamed {
+				out.People = append(out.People, op.Name)
+			}
 		}
-	}
-	c.RUnlock()
+		others, _ := s.Eligible(state.FutureSignoff(b.Act, out.Takes.Approvers, cl.Op.ID))
+		out.Others, _ = others.Names()
+		if out.You = core.MayBy(s, &out.Takes, cl.Op); out.You && b.Kind != authority.KindActuator && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
+			if err := core.WithinLimits(s, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
+				p := api.AsProblem(err)
+				out.You, out.Why = false, p.Detail+"; "+p.Hint
+			}
+		}
+	})
 	return cl.Reply(http.StatusOK, out)
 }

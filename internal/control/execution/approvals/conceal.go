@@ -22,13 +22,13 @@ func concealTexts(s *state.State, p *state.PendingAct, v *api.PendingAct) {
 
 // concealEffects hides what a request does to corrections that are hidden from an operator. The caller holds no lock.
 func (c *Service) concealEffects(op *state.Operator, v *api.PendingAct) {
-	c.RLock()
-	defer c.RUnlock()
-	subjects := append([]string{v.Subject}, v.Subjects...)
-	inChanges := fleet.ConcealChanges(c.State, op, v.Changes, subjects...)
-	if inResults := fleet.ConcealChanges(c.State, op, v.Results, subjects...); inChanges || inResults {
-		v.Warnings = fleet.HiddenWarnings(v.Warnings)
-	}
+	c.View(func(s *state.State) {
+		subjects := append([]string{v.Subject}, v.Subjects...)
+		inChanges := fleet.ConcealChanges(s, op, v.Changes, subjects...)
+		if inResults := fleet.ConcealChanges(s, op, v.Results, subjects...); inChanges || inResults {
+			v.Warnings = fleet.HiddenWarnings(v.Warnings)
+		}
+	})
 }
 
 // concealReview hides the texts of a review from an operator who may not see the incident of the reviewed act.

@@ -33,33 +33,33 @@ func dueReviews(s *state.State, early time.Time) []core.Draft {
 func (c *Service) getReviews(cl *core.Call) error {
 	want, limit := cl.Query().Get("state"), cl.Query().Number("limit", maxShown)
 	out := api.ReviewList{GoodFaith: authority.GoodFaith, Reviews: []api.Review{}}
-	c.RLock()
-	ids := c.State.Authority.Reviewed
-	if want == "open" {
-		ids = c.State.Open[state.OpenReview].IDs()
-	}
-	for _, id := range slices.Backward(ids) {
-		v := c.State.Authority.Reviews[id]
-		if want == "" || (want == "open") == (v.Finding == "") {
-			shown := *v
-			if v.Finding == "" {
-				act := c.State.ReviewOf(v)
-				_, whyNot := c.State.Eligible(act)
-				shown.NoReviewer, shown.YourWord = !state.HasReviewer(c.State, v), act.Explain(whyNot(cl.Op))
+	c.View(func(s *state.State) {
+		ids := s.Authority.Reviewed
+		if want == "open" {
+			ids = s.Open[state.OpenReview].IDs()
+		}
+		for _, id := range slices.Backward(ids) {
+			v := s.Authority.Reviews[id]
+			if want == "" || (want == "open") == (v.Finding == "") {
+				shown := *v
+				if v.Finding == "" {
+					act := s.ReviewOf(v)
+					_, whyNot := s.Eligible(act)
+					shown.NoReviewer, shown.YourWord = !state.HasReviewer(s, v), act.Explain(whyNot(cl.Op))
+				}
+				shown.Says += narrowed(s, v, c.EarliestNow())
+				concealReview(s, cl.Op, &shown)
+				out.Reviews = append(out.Reviews, shown)
 			}
-			shown.Says += narrowed(c.State, v, c.EarliestNow())
-			concealReview(c.State, cl.Op, &shown)
-			out.Reviews = append(out.Reviews, shown)
+			if len(out.Reviews) == limit {
+				break
+			}
 		}
-		if len(out.Reviews) == limit {
-			break
+		if at := s.Restored.Reserved; !at.IsZero() {
+			out.Lost = "This list may be incomplete, because the audit log was restored from a backup or copy (detected on " + at.Format(time.DateOnly) + "). Reviews and uses of break-glass after that backup are lost, as are hard stops that were no longer active on any gateway."
+			out.Recovered = recoveredStops(s)
 		}
-	}
-	if at := c.State.Restored.Reserved; !at.IsZero() {
-		out.Lost = "This list may be incomplete, because the audit log was restored from a backup or copy (detected on " + at.Format(time.DateOnly) + "). Reviews and uses of break-glass after that backup are lost, as are hard stops that were no longer active on any gateway."
-		out.Recovered = recoveredStops(c.State)
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, out)
 }
 
@@ -129,9 +129,10 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := *c.State.Authority.Reviews[id]
-	concealReview(c.State, cl.Op, &v)
-	c.RUnlock()
+	var v api.Review
+	c.View(func(s *state.State) {
+		v = *s.Authority.Reviews[id]
+		concealReview(s, cl.Op, &v)
+	})
 	return cl.Reply(http.StatusOK, v)
 }

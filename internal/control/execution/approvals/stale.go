@@ -23,9 +23,12 @@ type stale struct {
 // EndStale ends requests for approval whose subject has ended or changed. It looks at all of
 // them whenever the ledger has grown, a few at a time.
 func (c *Service) EndStale(ctx context.Context) {
-	c.RLock()
-	size, open := c.State.Size, len(c.State.Open[state.OpenApproval].IDs())
-	c.RUnlock()
+	var size uint64
+	var open int
+	c.View(func(s *state.State) {
+		size = s.Size
+		open = len(s.Open[state.OpenApproval].IDs())
+	})
 	if open == 0 || c.stale.place == 0 && size == c.stale.seen || c.Cfg.Now().Before(c.RecordAfter) {
 		return
 	}

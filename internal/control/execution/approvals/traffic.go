@@ -16,9 +16,9 @@ func (c *Service) addTraffic(ctx context.Context, v *api.PendingAct) {
 		return
 	}
 	if v.Do == core.DoesRestoration {
-		c.RLock()
-		request := *c.State.Authority.Acts[v.ID]
-		c.RUnlock()
+		request := core.Read(c.Core, func(s *state.State) state.PendingAct {
+			return *s.Authority.Acts[v.ID]
+		})
 		v.Traffic = c.correct.AffectedTraffic(ctx, v.Subjects)
 		c.AddStageTraffic(ctx, &request, v)
 		return

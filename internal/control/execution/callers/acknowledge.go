@@ -86,14 +86,14 @@ func (c *Service) draftAcknowledged(s *state.State, b entry.AcknowledgedBody) ([
 
 // receipt returns the stored receipt of an acknowledgement.
 func (c *Service) receipt(b entry.AcknowledgedBody) (receipt order.Receipt) {
-	c.RLock()
-	defer c.RUnlock()
-	for _, a := range c.State.Correction(b.Correction).Receipts {
-		if (&entry.AcknowledgedBody{Org: a.Org, Key: a.Key}).Who() == b.Who() {
-			receipt = a
+	return core.Read(c.Core, func(s *state.State) (receipt order.Receipt) {
+		for _, a := range s.Correction(b.Correction).Receipts {
+			if (&entry.AcknowledgedBody{Org: a.Org, Key: a.Key}).Who() == b.Who() {
+				receipt = a
+			}
 		}
-	}
-	return receipt
+		return receipt
+	})
 }
 
 // onAcknowledge handles an acknowledgement that a caller gave at a gateway.
@@ -141,9 +141,9 @@ func (c *Service) postAcknowledge(cl *core.Call, b api.OnBehalf) error {
 		return err
 	}
 	if b.Key != "" {
-		c.RLock()
-		k := c.State.Keys[b.Key]
-		c.RUnlock()
+		k := core.Read(c.Core, func(s *state.State) *state.KeyRecord {
+			return s.Keys[b.Key]
+		})
 		if k == nil {
 			return reportMissing("API key", b.Key, "andon keys list")
 		}
@@ -158,17 +158,20 @@ func (c *Service) postAcknowledge(cl *core.Call, b api.OnBehalf) error {
 
 func (c *Service) getAcknowledgements(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.RLock()
-	r := c.State.Correction(id)
+	var r *state.Record
 	var cor correction.Correction
-	v := api.Acknowledgements{Correction: id, Acknowledged: []order.Receipt{}, Missing: []api.Missing{}, Notes: []string{}}
-	by := map[string]*api.Missing{}
-	if r != nil && r.Params.Action == "acknowledge" {
-		cor = r.Correction
-		v.UseCase, v.By, v.Acknowledged = cor.Params.UseCase, cor.Params.AcknowledgeBy, append(v.Acknowledged, r.Receipts...)
-		owing(c.State, &cor, by)
-	}
-	c.RUnlock()
+	var v api.Acknowledgements
+	var by map[string]*api.Missing
+	c.View(func(s *state.State) {
+		r = s.Correction(id)
+		v = api.Acknowledgements{Correction: id, Acknowledged: []order.Receipt{}, Missing: []api.Missing{}, Notes: []string{}}
+		by = map[string]*api.Missing{}
+		if r != nil && r.Params.Action == "acknowledge" {
+			cor = r.Correction
+			v.UseCase, v.By, v.Acknowledged = cor.Params.UseCase, cor.Params.AcknowledgeBy, append(v.Acknowledged, r.Receipts...)
+			owing(s, &cor, by)
+		}
+	})
 	if r == nil {
 		return reportMissing("Correction", id, "andon corrections list")
 	}

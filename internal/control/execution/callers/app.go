@@ -20,12 +20,13 @@ import (
 const maxApps = 10_000
 
 func (c *Service) getApps(cl *core.Call) error {
-	c.RLock()
-	list := api.AppList{Apps: []api.App{}}
-	for _, a := range c.State.Apps {
-		list.Apps = append(list.Apps, appViewOf(c.State, a))
-	}
-	c.RUnlock()
+	var list api.AppList
+	c.View(func(s *state.State) {
+		list = api.AppList{Apps: []api.App{}}
+		for _, a := range s.Apps {
+			list.Apps = append(list.Apps, appViewOf(s, a))
+		}
+	})
 	slices.SortFunc(list.Apps, func(a, b api.App) int { return strings.Compare(a.Name, b.Name) })
 	return cl.Reply(http.StatusOK, list)
 }
@@ -58,9 +59,9 @@ func (c *Service) putApp(cl *core.Call, spec api.NewApp) error {
 	if err := c.changeApp(cl, name, spec.Reason, what); err != nil {
 		return err
 	}
-	c.RLock()
-	v := appViewOf(c.State, c.State.Apps[name])
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.App {
+		return appViewOf(s, s.Apps[name])
+	})
 	return cl.Reply(http.StatusOK, v)
 }
 

@@ -114,13 +114,13 @@ func (c *Service) getHolds(cl *core.Call) error {
 		}
 	}
 	c.holds.mu.Unlock()
-	c.RLock()
-	for i := range list.Holds {
-		if h := &list.Holds[i]; c.State.HiddenFrom(cl.Op, h.Correction) { // The excerpt has the filter's pattern.
-			h.Excerpt, h.MatchFrom, h.MatchTo, h.Tool, h.Arguments = state.HiddenText, 0, 0, "", ""
+	c.View(func(s *state.State) {
+		for i := range list.Holds {
+			if h := &list.Holds[i]; s.HiddenFrom(cl.Op, h.Correction) { // The excerpt has the filter's pattern.
+				h.Excerpt, h.MatchFrom, h.MatchTo, h.Tool, h.Arguments = state.HiddenText, 0, 0, "", ""
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	slices.SortFunc(list.Holds, func(a, b order.Hold) int {
 		if d := a.Since.Compare(b.Since); d != 0 {
 			return d

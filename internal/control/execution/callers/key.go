@@ -194,20 +194,20 @@ func sameCaller(a, b order.Key) bool {
 
 // showKey returns a key, and where its last change is enforced.
 func (c *Service) showKey(id string) api.Key {
-	c.RLock()
-	defer c.RUnlock()
-	k := c.State.Keys[id]
-	v := namedlist.ViewKey(k)
-	effect := c.fleet.EffectOf(k.Revision, c.Cfg.Now(), func(*fleet.Point, *api.PointEffect) {})
-	v.Effect = &effect
-	return v
+	return core.Read(c.Core, func(s *state.State) api.Key {
+		k := s.Keys[id]
+		v := namedlist.ViewKey(k)
+		effect := c.fleet.EffectOf(k.Revision, c.Cfg.Now(), func(*fleet.Point, *api.PointEffect) {})
+		v.Effect = &effect
+		return v
+	})
 }
 
 func (c *Service) getKey(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.RLock()
-	there := c.State.Keys[id] != nil
-	c.RUnlock()
+	there := core.Read(c.Core, func(s *state.State) bool {
+		return s.Keys[id] != nil
+	})
 	if !there {
 		return reportMissing("API key", id, "andon keys list")
 	}
@@ -227,11 +227,11 @@ func (c *Service) postKey(cl *core.Call, spec api.NewKey) error {
 
 func (c *Service) getKeys(cl *core.Call) error {
 	list := api.KeyList{Keys: []api.Key{}}
-	c.RLock()
-	for _, k := range c.State.KeyList {
-		list.Keys = append(list.Keys, namedlist.ViewKey(k))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		for _, k := range s.KeyList {
+			list.Keys = append(list.Keys, namedlist.ViewKey(k))
+		}
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 

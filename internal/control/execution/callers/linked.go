@@ -55,18 +55,18 @@ func (c *Service) onLinked(m bus.Msg) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	c.RLock()
-	r := c.State.Correction(b.Correction)
 	var fresh []string
-	if r != nil && !r.EndRecorded() && len(r.Params.Linked) > 0 && (b.Via == "" || preview.Find(r.Learned, b.Via) != nil && preview.Find(r.Learned, b.Via).Via == "") {
-		for _, v := range preview.LinkValues(&r.Correction, b.Org, b.Attributes) {
-			settled := r.Learned != nil && (slices.Contains(r.Learned.Unlinked, v) || slices.ContainsFunc(r.Learned.Refused, func(m api.LinkMany) bool { return m.Link == v }))
-			if preview.Find(r.Learned, v) == nil && !settled && len(v) <= maxReported && api.CheckLine("link", v, correction.MaxValueBytes) == nil {
-				fresh = append(fresh, v)
+	c.View(func(s *state.State) {
+		r := s.Correction(b.Correction)
+		if r != nil && !r.EndRecorded() && len(r.Params.Linked) > 0 && (b.Via == "" || preview.Find(r.Learned, b.Via) != nil && preview.Find(r.Learned, b.Via).Via == "") {
+			for _, v := range preview.LinkValues(&r.Correction, b.Org, b.Attributes) {
+				settled := r.Learned != nil && (slices.Contains(r.Learned.Unlinked, v) || slices.ContainsFunc(r.Learned.Refused, func(m api.LinkMany) bool { return m.Link == v }))
+				if preview.Find(r.Learned, v) == nil && !settled && len(v) <= maxReported && api.CheckLine("link", v, correction.MaxValueBytes) == nil {
+					fresh = append(fresh, v)
+				}
 			}
 		}
-	}
-	c.RUnlock()
+	})
 	if len(fresh) == 0 {
 		return
 	}
@@ -103,11 +103,11 @@ func (c *Service) sharing(ctx context.Context, value string) int {
 	} else {
 		probe.Scope.Attributes = []string{value}
 	}
-	c.RLock()
-	n := slicesx.Count(c.State.KeyList, func(k *state.KeyRecord) bool {
-		return k.RevokedAt.IsZero() && (slices.Contains(k.Attributes, value) || "org="+k.Org == value)
+	n := core.Read(c.Core, func(s *state.State) int {
+		return slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
+			return k.RevokedAt.IsZero() && (slices.Contains(k.Attributes, value) || "org="+k.Org == value)
+		})
 	})
-	c.RUnlock()
 	v, err := c.preview.Preview(ctx, &probe)
 	if err != nil {
 		return n

@@ -117,43 +117,43 @@ func (c *Service) getDependants(cl *core.Call) error {
 
 func (c *Service) dependants() (out []api.PlannedDependant) {
 	names := c.fleet.ModelNames()
-	c.RLock()
-	defer c.RUnlock()
-	s, now := c.State, c.EarliestNow()
-	p := core.Planned(s)
-	if p == nil {
-		return nil
-	}
-	for i := range p.Dependants {
-		d := &p.Dependants[i]
-		v := api.PlannedDependant{Name: d.Name, Orgs: d.Orgs, Models: d.Models, Criticality: d.Criticality, HoldDown: d.HoldDown, Notice: d.Notice,
-			Contacts: d.Contacts, ReceiverTested: d.ReceiverTestedAt, ReceiverVerifiedAt: s.Notices.ReceivedAt(d.Contacts...), Corrections: []string{}}
-		if f := p.Fallback(d.Fallback); f != nil {
-			v.Fallback = f.Model
+	return core.Read(c.Core, func(s *state.State) (out []api.PlannedDependant) {
+		now := c.EarliestNow()
+		p := core.Planned(s)
+		if p == nil {
+			return nil
 		}
-		v.Keys = slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
-			return k.RevokedAt.IsZero() && slices.Contains(d.Orgs, k.Org)
-		})
-		for _, r := range s.Unended {
-			if !r.Status(now).EnforcedOrSuspended() || len(v.Corrections) == maxCorrectionsShown {
-				continue
+		for i := range p.Dependants {
+			d := &p.Dependants[i]
+			v := api.PlannedDependant{Name: d.Name, Orgs: d.Orgs, Models: d.Models, Criticality: d.Criticality, HoldDown: d.HoldDown, Notice: d.Notice,
+				Contacts: d.Contacts, ReceiverTested: d.ReceiverTestedAt, ReceiverVerifiedAt: s.Notices.ReceivedAt(d.Contacts...), Corrections: []string{}}
+			if f := p.Fallback(d.Fallback); f != nil {
+				v.Fallback = f.Model
 			}
-			touches := len(r.Scope.Models) == 0
-			for _, m := range r.Scope.Models {
-				if known := p.Model(m); known != nil && slices.Contains(d.Models, known.Name) {
-					touches = true
+			v.Keys = slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
+				return k.RevokedAt.IsZero() && slices.Contains(d.Orgs, k.Org)
+			})
+			for _, r := range s.Unended {
+				if !r.Status(now).EnforcedOrSuspended() || len(v.Corrections) == maxCorrectionsShown {
+					continue
+				}
+				touches := len(r.Scope.Models) == 0
+				for _, m := range r.Scope.Models {
+					if known := p.Model(m); known != nil && slices.Contains(d.Models, known.Name) {
+						touches = true
+					}
+				}
+				if orgs := slices.DeleteFunc(slices.Clone(d.Orgs), func(org string) bool { return !touches || !reaches(s, &r.Correction, org) }); len(orgs) > 0 {
+					addReaching(&v, &r.Correction, r.BackTo(orgs...))
 				}
 			}
-			if orgs := slices.DeleteFunc(slices.Clone(d.Orgs), func(org string) bool { return !touches || !reaches(s, &r.Correction, org) }); len(orgs) > 0 {
-				addReaching(&v, &r.Correction, r.BackTo(orgs...))
+			if v.OnFallback {
+				addOnFallback(&v, names, s, now)
 			}
+			out = append(out, v)
 		}
-		if v.OnFallback {
-			addOnFallback(&v, names, s, now)
-		}
-		out = append(out, v)
-	}
-	return out
+		return out
+	})
 }
 
 // reaches reports whether a correction reaches callers of an org: by its scope, or because the org or
@@ -232,12 +232,12 @@ func (c *Service) Policy() api.CorrectionPolicy {
 		Refusal: api.PolicyRefusal{Code: "andon_correction", Fields: []string{"correction_id", "kind", "scope", "reason", "review_by", "fallback", "notice_url", "appeal_url"},
 			Stream: "An interrupted stream always ends with an error event in the provider's format, never with only a closed connection."},
 		Headers: []string{"andon-revision", "andon-request-id", "andon-fallback-from", "andon-model", "andon-corrections"}}
-	c.RLock()
-	defer c.RUnlock()
-	if p := core.Planned(c.State); p != nil {
-		v.Org, v.Version, v.ReviewBy = p.Org, c.State.Plan.Version(), p.ReviewBy
-	}
-	return v
+	return core.Read(c.Core, func(s *state.State) api.CorrectionPolicy {
+		if p := core.Planned(s); p != nil {
+			v.Org, v.Version, v.ReviewBy = p.Org, s.Plan.Version(), p.ReviewBy
+		}
+		return v
+	})
 }
 
 // getPolicy answers anyone. With a caller's key, the answer includes what applies to that
@@ -253,16 +253,16 @@ func (c *Service) getPolicy(cl *core.Call) error {
 // policyFor fills in what the plan says about the caller.
 func (c *Service) policyFor(authorization string, v *api.CorrectionPolicy) error {
 	scheme, secret, _ := strings.Cut(authorization, " ")
-	c.RLock()
-	defer c.RUnlock()
-	if scheme != "" {
-		org, ok := c.callerOrg(secret)
-		if !strings.EqualFold(scheme, "Bearer") || !ok {
-			return api.NewProblem("unknown_caller", "The bearer token is not a valid API key. Send a caller's API key, or omit the token to get only the public terms.")
+	return core.Read(c.Core, func(s *state.State) error {
+		if scheme != "" {
+			org, ok := c.callerOrg(secret)
+			if !strings.EqualFold(scheme, "Bearer") || !ok {
+				return api.NewProblem("unknown_caller", "The bearer token is not a valid API key. Send a caller's API key, or omit the token to get only the public terms.")
+			}
+			v.Yours = c.yours(core.Planned(s), org)
 		}
-		v.Yours = c.yours(core.Planned(c.State), org)
-	}
-	return nil
+		return nil
+	})
 }
 
 // callerOrg returns the org of a caller's valid key.

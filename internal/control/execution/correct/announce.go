@@ -43,28 +43,28 @@ func (c *Service) Announce(a api.Announcement, corrections []string) (sentences 
 // modelsServing returns those models of the corrections for which every connected gateway serves the version. It
 // fails if there is none, so that no notice announces a version that callers do not get.
 func (c *Service) modelsServing(version string, corrections []string) (models []string, err error) {
-	c.RLock()
-	defer c.RUnlock()
-	covers := func(id, model string) bool {
-		r := c.State.Correction(id)
-		return r != nil && (len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, model))
-	}
-	var all []string
-	for model, versions := range c.fleet.CurrentVersions() {
-		if !slices.ContainsFunc(corrections, func(id string) bool { return covers(id, model) }) {
-			continue
+	return core.ReadPair(c.Core, func(s *state.State) (models []string, err error) {
+		covers := func(id, model string) bool {
+			r := s.Correction(id)
+			return r != nil && (len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, model))
 		}
-		all = append(all, versions...)
-		if slices.Equal(versions, []string{version}) {
-			models = append(models, model)
+		var all []string
+		for model, versions := range c.fleet.CurrentVersions() {
+			if !slices.ContainsFunc(corrections, func(id string) bool { return covers(id, model) }) {
+				continue
+			}
+			all = append(all, versions...)
+			if slices.Equal(versions, []string{version}) {
+				models = append(models, model)
+			}
 		}
-	}
-	if len(models) == 0 {
-		detail := fmt.Sprintf("Version %q cannot be announced to customers, because not all connected gateways serve it for a model that %s restricts.",
-			api.Short(version), words.Few(corrections, 5))
-		return nil, api.BadField("new_version", detail, slicesx.SortUnique(all)...)
-	}
-	return slicesx.SortUnique(models), nil
+		if len(models) == 0 {
+			detail := fmt.Sprintf("Version %q cannot be announced to customers, because not all connected gateways serve it for a model that %s restricts.",
+				api.Short(version), words.Few(corrections, 5))
+			return nil, api.BadField("new_version", detail, slicesx.SortUnique(all)...)
+		}
+		return slicesx.SortUnique(models), nil
+	})
 }
 
 // announcedChanges shows an approver what the notices about a lift or a restoration will announce.

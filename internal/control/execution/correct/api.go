@@ -119,32 +119,32 @@ type listing struct {
 
 // startListing chooses the candidates. It returns false if the parameter "after" names no correction.
 func (c *Service) startListing(l *listing, q core.Query) bool {
-	c.RLock()
-	defer c.RUnlock()
-	switch {
-	case l.lapsed:
-		l.setCandidates(c.State, c.State.RecentlyLapsed(c.EarliestNow()))
-	case l.due || len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
-		l.setCandidates(c.State, c.Unended())
-	case l.changedAfter != nil && c.State.Revision <= *l.changedAfter+correctionsMost:
-		l.setCandidates(c.State, c.State.UnendedOr(func(e state.End) bool { return e.Revision > *l.changedAfter }))
-	default:
-		l.at, l.count = c.State.CorrectionAt, c.State.CountCorrections()
-	}
-	if !q.Has("after") {
+	return core.Read(c.Core, func(s *state.State) bool {
+		switch {
+		case l.lapsed:
+			l.setCandidates(s, s.RecentlyLapsed(c.EarliestNow()))
+		case l.due || len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
+			l.setCandidates(s, c.Unended())
+		case l.changedAfter != nil && s.Revision <= *l.changedAfter+correctionsMost:
+			l.setCandidates(s, s.UnendedOr(func(e state.End) bool { return e.Revision > *l.changedAfter }))
+		default:
+			l.at, l.count = s.CorrectionAt, s.CountCorrections()
+		}
+		if !q.Has("after") {
+			return true
+		}
+		after := s.Correction(q.Get("after")) // It may no longer be a candidate.
+		if after == nil {
+			return false
+		}
+		older, found := sort.Find(l.count, func(i int) int { return after.Position() - l.at(i).Position() })
+		if l.from = older; l.newest {
+			l.from = l.count - older
+		} else if found {
+			l.from++
+		}
 		return true
-	}
-	after := c.State.Correction(q.Get("after")) // It may no longer be a candidate.
-	if after == nil {
-		return false
-	}
-	older, found := sort.Find(l.count, func(i int) int { return after.Position() - l.at(i).Position() })
-	if l.from = older; l.newest {
-		l.from = l.count - older
-	} else if found {
-		l.from++
-	}
-	return true
+	})
 }
 
 func (l *listing) setCandidates(s *state.State, records []*state.Record) {
@@ -227,9 +227,9 @@ func (c *Service) getCorrection(cl *core.Call) error {
 		}
 	}
 	if !v.CurrentStatus.Ended() {
-		c.RLock()
-		cor := c.State.Correction(v.ID).Correction // The view may be concealed.
-		c.RUnlock()
+		cor := core.Read(c.Core, func(s *state.State) correction.Correction {
+			return s.Correction(v.ID).Correction // The view may be concealed.
+		})
 		v.Instead = c.preview.Instead(&cor)
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&cor)...)
 		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&cor)...)

@@ -111,25 +111,25 @@ func foldedText(s correction.Scope) string {
 // if that does not exist yet. The caller must not hold mu.
 func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.Warning {
 	models, now := c.fleet.Catalog(), c.EarliestNow()
-	c.RLock()
-	defer c.RUnlock()
-	made := c.State.Correction(id)
-	if made != nil {
-		cor = preview.WithDependants(c.State, made, now)
-	}
-	cor.ExpiresAt = time.Time{}
-	scope := foldedText(cor.Scope)
-	for _, r := range c.State.Unended {
-		if made != nil && r.Position() >= made.Position() {
-			break
+	return core.Read(c.Core, func(s *state.State) []api.Warning {
+		made := s.Correction(id)
+		if made != nil {
+			cor = preview.WithDependants(s, made, now)
 		}
-		if r.Kind != cor.Kind || r.With != "" || !r.Status(now).Active() || foldedText(r.Scope) != scope {
-			continue
+		cor.ExpiresAt = time.Time{}
+		scope := foldedText(cor.Scope)
+		for _, r := range s.Unended {
+			if made != nil && r.Position() >= made.Position() {
+				break
+			}
+			if r.Kind != cor.Kind || r.With != "" || !r.Status(now).Active() || foldedText(r.Scope) != scope {
+				continue
+			}
+			is := preview.WithDependants(s, r, now)
+			if is.ExpiresAt = cor.ExpiresAt; effect.DoesAlready(models, is, cor, now) { // however long each lasts
+				return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("Correction %s, created by %s, has the same effect. To restore access, you must lift both corrections.", r.ID, s.NameOf(r.CreatedBy))}}
+			}
 		}
-		is := preview.WithDependants(c.State, r, now)
-		if is.ExpiresAt = cor.ExpiresAt; effect.DoesAlready(models, is, cor, now) { // however long each lasts
-			return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("Correction %s, created by %s, has the same effect. To restore access, you must lift both corrections.", r.ID, c.State.NameOf(r.CreatedBy))}}
-		}
-	}
-	return nil
+		return nil
+	})
 }

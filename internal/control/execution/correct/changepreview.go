@@ -65,20 +65,27 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	case len(ask.Also) > 0 && ask.Do != "lift":
 		return api.BadField("also", "The field \"also\" is allowed only when you preview a lift.")
 	}
-	c.RLock()
-	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
+	var v api.ChangePreview
+	var parts []correction.Correction
+	var whole correction.Correction
+	err = core.Read(c.Core, func(s *state.State) error {
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err != nil {
+			return err
+		}
+		v = api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.EarliestNow()), Status: r.Status(c.EarliestNow()),
+			Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
+		parts = []correction.Correction{r.Correction}
+		for _, one := range MadeWith(s, r, c.EarliestNow()) {
+			v.With = append(v.With, one.ID)
+			parts = append(parts, one.Correction)
+		}
+		whole = asAsked(s, r)
+		return nil
+	})
 	if err != nil {
-		c.RUnlock()
 		return err
 	}
-	v := api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.EarliestNow()), Status: r.Status(c.EarliestNow()),
-		Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
-	parts := []correction.Correction{r.Correction}
-	for _, one := range MadeWith(c.State, r, c.EarliestNow()) {
-		v.With, parts = append(v.With, one.ID), append(parts, one.Correction)
-	}
-	whole := asAsked(c.State, r)
-	c.RUnlock()
 
 	t := &core.Trial{}
 	v.Command = c.TryInto(cl.R.Context(), t, cl.Op, func(ctx context.Context) error {
@@ -147,14 +154,14 @@ func (c *Service) warnAboutException(cor correction.Correction, ask *api.ChangeA
 
 // concealPreview hides the details of a preview if its correction is hidden from the operator, and reports whether it is.
 func (c *Service) concealPreview(op *state.Operator, v *api.ChangePreview) bool {
-	c.RLock()
-	defer c.RUnlock()
-	if !c.State.HiddenFrom(op, v.ID) {
-		return false
-	}
-	v.Scope = state.ConcealScope(v.Scope)
-	fleet.ConcealChanges(c.State, op, v.Changes, v.ID)
-	return true
+	return core.Read(c.Core, func(s *state.State) bool {
+		if !s.HiddenFrom(op, v.ID) {
+			return false
+		}
+		v.Scope = state.ConcealScope(v.Scope)
+		fleet.ConcealChanges(s, op, v.Changes, v.ID)
+		return true
+	})
 }
 
 // changes returns what a lift or an exception changes for callers and, for a ratification, what

@@ -43,9 +43,11 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot record the emergency order: %w", err)
 	}
-	c.RLock()
-	e, unadopted := original.Unadopted(slices.Sorted(maps.Keys(c.State.Adopted)))
-	c.RUnlock()
+	var e order.Emergency
+	var unadopted bool
+	c.View(func(s *state.State) {
+		e, unadopted = original.Unadopted(slices.Sorted(maps.Keys(s.Adopted)))
+	})
 	if !unadopted {
 		return original.ID, nil
 	}

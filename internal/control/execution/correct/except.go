@@ -69,13 +69,15 @@ func (w *exceptWhat) differsFrom(other jsontext.Value) bool {
 
 // exception returns a valid exception for a correction that is in force.
 func (c *Service) exception(id string, except correction.Scope) (*correction.Scope, error) {
-	c.RLock()
-	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
+	var r *state.Record
+	var err error
 	var cor correction.Correction
-	if err == nil {
-		cor = asAsked(c.State, r)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		r, err = callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err == nil {
+			cor = asAsked(s, r)
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -85,11 +87,15 @@ func (c *Service) exception(id string, except correction.Scope) (*correction.Sco
 // shareSpared measures the share of traffic that an exception spares, if that decides who has to
 // agree. nil, which counts as everything, means that it is unknown.
 func (c *Service) shareSpared(ctx context.Context, id string, more *correction.Scope) *float64 {
-	c.RLock()
-	r := c.State.Correction(id)
-	whole := asAsked(c.State, r)
-	share, counts := r.TrafficShare(), shareCounts(c.State)
-	c.RUnlock()
+	var whole correction.Correction
+	var share *float64
+	var counts bool
+	c.View(func(s *state.State) {
+		r := s.Correction(id)
+		whole = asAsked(s, r)
+		share = r.TrafficShare()
+		counts = shareCounts(s)
+	})
 	if !counts {
 		return share
 	}
@@ -179,11 +185,15 @@ func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
 
 // exceptedWarnings adds the warnings about a new exception to those that its correction has.
 func (c *Service) exceptedWarnings(id string, x *api.NewExcept, has []api.Warning) []api.Warning {
-	c.RLock()
-	cor := c.State.Correction(id).Correction
-	cor.Except = &x.Except
-	listed, unspared := fromList(c.State, &cor, x.Except.Users), c.fleet.UnsparedUsers(&cor)
-	c.RUnlock()
+	var cor correction.Correction
+	var listed string
+	var unspared []api.Warning
+	c.View(func(s *state.State) {
+		cor = s.Correction(id).Correction
+		cor.Except = &x.Except
+		listed = fromList(s, &cor, x.Except.Users)
+		unspared = c.fleet.UnsparedUsers(&cor)
+	})
 	warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
 	masked := c.lists.PseudonymListWarnings(x.Except.Users, func(_, by string) bool { return by == id && !x.FromScope })
 	if x.FromScope {

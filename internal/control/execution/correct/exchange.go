@@ -141,9 +141,9 @@ func (c *Service) getOpenC2(cl *core.Call) error {
 		}
 	}
 	hidden := func(ids ...string) bool {
-		c.RLock()
-		defer c.RUnlock()
-		return c.State.HiddenFrom(cl.Op, ids...)
+		return core.Read(c.Core, func(s *state.State) bool {
+			return s.HiddenFrom(cl.Op, ids...)
+		})
 	}
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error {
 		return c.Cfg.Log.Read(cl.R.Context(), from, c.Cfg.Log.Size(), func(e ledger.Entry) error {

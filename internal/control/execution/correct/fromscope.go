@@ -31,36 +31,36 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 	if len(except.Users) == 0 || !reflect.DeepEqual(except, correction.Scope{Users: except.Users}) {
 		return nil, api.BadField("except", "Only users can be removed from the scope of a correction. Specify users and no other conditions.")
 	}
-	c.RLock()
-	defer c.RUnlock()
-	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
-	if err != nil {
-		return nil, err
-	}
-	if r.Action() == correction.ActionAllowOnly {
-		p := api.BadField("from_scope", "Correction "+id+" is an allowlist, so removing a user from its scope would block the user instead of exempting them.")
-		p.Hint = "To block the user, run: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "TEXT")
-		return nil, p
-	}
-	key := c.fleet.Pseudonyms()
-	user := func(text string) string {
-		if text = correction.FoldUser(text); key != nil && !correction.IsPseudonym(text) {
-			return key.Of(text)
+	return core.ReadPair(c.Core, func(s *state.State) (*correction.Scope, error) {
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err != nil {
+			return nil, err
 		}
-		return text
-	}
-	out := &correction.Scope{}
-	for i, given := range except.Users {
-		same := slices.DeleteFunc(slices.Clone(r.Scope.Users), func(u string) bool { return user(u) != user(given) })
-		if len(same) == 0 {
-			p := api.BadField(fmt.Sprintf("except.users[%d]", i), fmt.Sprintf("The scope of correction %s does not name user %q.", r.ID, api.Short(given)))
-			p.Hint = cmp.Or(fromList(c.State, &r.Correction, []string{given}), "andon corrections "+r.ID)
+		if r.Action() == correction.ActionAllowOnly {
+			p := api.BadField("from_scope", "Correction "+id+" is an allowlist, so removing a user from its scope would block the user instead of exempting them.")
+			p.Hint = "To block the user, run: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "TEXT")
 			return nil, p
 		}
-		out.Users = append(out.Users, same...)
-	}
-	out.Users = slicesx.SortUnique(out.Users)
-	return out, nil
+		key := c.fleet.Pseudonyms()
+		user := func(text string) string {
+			if text = correction.FoldUser(text); key != nil && !correction.IsPseudonym(text) {
+				return key.Of(text)
+			}
+			return text
+		}
+		out := &correction.Scope{}
+		for i, given := range except.Users {
+			same := slices.DeleteFunc(slices.Clone(r.Scope.Users), func(u string) bool { return user(u) != user(given) })
+			if len(same) == 0 {
+				p := api.BadField(fmt.Sprintf("except.users[%d]", i), fmt.Sprintf("The scope of correction %s does not name user %q.", r.ID, api.Short(given)))
+				p.Hint = cmp.Or(fromList(s, &r.Correction, []string{given}), "andon corrections "+r.ID)
+				return nil, p
+			}
+			out.Users = append(out.Users, same...)
+		}
+		out.Users = slicesx.SortUnique(out.Users)
+		return out, nil
+	})
 }
 
 // takeFromScope is Except for api.NewExcept.FromScope.

@@ -114,13 +114,13 @@ func (x listReader) unknown(cor *correction.Correction, rest effect.Remaining) s
 // caller must not hold mu.
 func (c *Service) liftedUsersWarnings(ids []string) []api.Warning {
 	var users []string
-	c.RLock()
-	for _, id := range ids {
-		if r := c.State.Correction(id); r != nil && r.Action() != correction.ActionAllowOnly {
-			users = append(users, r.Scope.Users...)
+	c.View(func(s *state.State) {
+		for _, id := range ids {
+			if r := s.Correction(id); r != nil && r.Action() != correction.ActionAllowOnly {
+				users = append(users, r.Scope.Users...)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	slices.Sort(users)
 	return c.lists.PseudonymListWarnings(slices.Compact(users), func(_, id string) bool { return slices.Contains(ids, id) })
 }

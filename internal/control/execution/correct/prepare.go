@@ -53,9 +53,11 @@ func (c *Service) Prepare(ctx context.Context, op *state.Operator, cor correctio
 		p.Warnings = c.warnings(ctx, op, &cor, p.Impact, applied{})
 	}
 	if v := p.Impact; v != nil {
-		c.RLock()
-		defer c.RUnlock()
-		v.Warnings, v.Terms, v.HoldDown = p.Warnings, core.TermsAgainst(c.State, &cor), preview.HoldDown(c.State, &cor)
+		v.Warnings = p.Warnings
+		c.View(func(s *state.State) {
+			v.Terms = core.TermsAgainst(s, &cor)
+			v.HoldDown = preview.HoldDown(s, &cor)
+		})
 	}
 	return p, nil
 }
@@ -77,19 +79,19 @@ func (c *Service) check(op *state.Operator, cor correction.Correction, validated
 	if err != nil || op == nil {
 		return cor, err
 	}
-	c.RLock()
-	defer c.RUnlock()
-	err = CheckIncident(c.State, op, &cor)
-	return cor, err
+	return core.ReadPair(c.Core, func(s *state.State) (correction.Correction, error) {
+		err = CheckIncident(s, op, &cor)
+		return cor, err
+	})
 }
 
 // measureImpact asks the gateways which requests a correction would affect.
 func (c *Service) measureImpact(ctx context.Context, cor correction.Correction) (*api.Preview, error) {
 	isNew := cor.ID == ""
 	if isNew { // the callers of a share are drawn by the id
-		c.RLock()
-		cor.ID = callers.CorrectionID(c.State, 0)
-		c.RUnlock()
+		c.View(func(s *state.State) {
+			cor.ID = callers.CorrectionID(s, 0)
+		})
 	}
 	v, err := c.preview.Preview(ctx, &cor)
 	if err != nil {

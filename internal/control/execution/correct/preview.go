@@ -32,9 +32,9 @@ func (c *Service) postPreview(cl *core.Call) error {
 		return err
 	}
 	v := *prepared.Impact
-	c.RLock()
-	v.ListSize = c.State.MeasureList(&prepared.Correction)
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		v.ListSize = s.MeasureList(&prepared.Correction)
+	})
 	if v.Named, err = c.fleet.NameModels(&asked); err != nil {
 		return err
 	}

@@ -45,29 +45,30 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 
 // whoRatifies names the roles that a pending ratification needs, which may be fewer than those of the route.
 func (c *Service) whoRatifies(cl *core.Call, refusal error) error {
-	c.RLock()
-	defer c.RUnlock()
-	r := c.State.Correction(cl.R.PathValue("id"))
-	if r == nil || cl.Op == nil || cl.Op.May("correction.read") != nil {
+	return core.Read(c.Core, func(s *state.State) error {
+		r := s.Correction(cl.R.PathValue("id"))
+		if r == nil || cl.Op == nil || cl.Op.May("correction.read") != nil {
+			return refusal
+		}
+		if err := mayRatify(s, cl.Op, r); err != nil && api.AsProblem(err).Code == "forbidden" {
+			return err
+		}
 		return refusal
-	}
-	if err := mayRatify(c.State, cl.Op, r); err != nil && api.AsProblem(err).Code == "forbidden" {
-		return err
-	}
-	return refusal
+	})
 }
 
 // MeasureShare measures how much traffic a correction affects if that decides who has to
 // ratify it. It runs after the correction is in force.
 func (c *Service) MeasureShare(id string) {
-	c.RLock()
-	r := c.State.Correction(id)
-	ask := r != nil && r.Ratification.Pending() && r.Ratification.Share == nil && shareCounts(c.State)
+	var ask bool
 	var cor correction.Correction
-	if ask {
-		cor = asAsked(c.State, r)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		r := s.Correction(id)
+		ask = r != nil && r.Ratification.Pending() && r.Ratification.Share == nil && shareCounts(s)
+		if ask {
+			cor = asAsked(s, r)
+		}
+	})
 	if !ask {
 		return
 	}
@@ -99,10 +100,12 @@ func (c *Service) MeasureShare(id string) {
 // any case never wait for this.
 func (c *Service) ShareFirst(ctx context.Context, op *state.Operator, cor *correction.Correction, glass bool) *float64 {
 	nothing := 0.0
-	c.RLock()
-	broad := core.Ask(c.State, core.Question(c.State, authority.Tighten, cor, nil))
-	narrow := core.Ask(c.State, core.Question(c.State, authority.Tighten, cor, &nothing))
-	c.RUnlock()
+	var broad authority.Answer
+	var narrow authority.Answer
+	c.View(func(s *state.State) {
+		broad = core.Ask(s, core.Question(s, authority.Tighten, cor, nil))
+		narrow = core.Ask(s, core.Question(s, authority.Tighten, cor, &nothing))
+	})
 	if glass || broad.May(op.Roles) || !narrow.May(op.Roles) {
 		return nil
 	}
@@ -193,14 +196,14 @@ func Curtailed(text, end string) string {
 // unmetWarnings warns if corrections were loosened although an eval or a criterion is unmet, or although probes
 // found that the first of them did not work. The caller must not hold mu.
 func (c *Service) unmetWarnings(op *state.Operator, id string, also ...string) []api.Warning {
-	c.RLock()
-	defer c.RUnlock()
-	lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return c.State.Correction(other) == nil })
-	out := warnOfUnmet(c.State, op, append(lifted, id))
-	if v := c.fleet.Probes.Verified(c.State.Correction(id), "", 0); v != nil && verdict.Failed(v.State) {
-		out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("Correction %s did not work as intended before it was lifted. Test requests (probes) found it %s: %s", id, verdict.Words(v.State), v.Why)})
-	}
-	return out
+	return core.Read(c.Core, func(s *state.State) []api.Warning {
+		lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return s.Correction(other) == nil })
+		out := warnOfUnmet(s, op, append(lifted, id))
+		if v := c.fleet.Probes.Verified(s.Correction(id), "", 0); v != nil && verdict.Failed(v.State) {
+			out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("Correction %s did not work as intended before it was lifted. Test requests (probes) found it %s: %s", id, verdict.Words(v.State), v.Why)})
+		}
+		return out
+	})
 }
 
 // EvidenceOptions reads these parameters into the command's context.

@@ -49,31 +49,30 @@ func InForceDigest(cs map[string]correction.Correction) string {
 
 // Past returns the requested earlier state.
 func (c *Service) Past(ask *api.Restore) (*past.State, error) {
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	switch {
-	case ask.Revision != nil:
-		if *ask.Revision > s.Revision {
-			return nil, api.BadField("revision", fmt.Sprintf("Policy revision %d does not exist yet. The current revision is %d.", *ask.Revision, s.Revision))
+	return core.ReadPair(c.Core, func(s *state.State) (*past.State, error) {
+		switch {
+		case ask.Revision != nil:
+			if *ask.Revision > s.Revision {
+				return nil, api.BadField("revision", fmt.Sprintf("Policy revision %d does not exist yet. The current revision is %d.", *ask.Revision, s.Revision))
+			}
+			size, ok := s.Past.SizeOf(*ask.Revision)
+			if !ok { // after a restore, revisions continue above the lost ones
+				return nil, api.BadField("revision", fmt.Sprintf("Policy revision %d is not in the audit log, because it was lost when a backup was restored. Choose another revision.", *ask.Revision))
+			}
+			return s.Past.At(size), nil
+		case ask.Before != "":
+			seq, err := firstOf(s, ask.Before)
+			if err != nil {
+				return nil, err
+			}
+			return s.Past.At(seq), nil
+		case ask.At.After(c.Cfg.Now()):
+			return nil, api.BadField("at", "Corrections cannot be reverted to a time in the future.")
+		case ask.At.IsZero():
+			return s.Past.At(s.Size), nil
 		}
-		size, ok := s.Past.SizeOf(*ask.Revision)
-		if !ok { // after a restore, revisions continue above the lost ones
-			return nil, api.BadField("revision", fmt.Sprintf("Policy revision %d is not in the audit log, because it was lost when a backup was restored. Choose another revision.", *ask.Revision))
-		}
-		return s.Past.At(size), nil
-	case ask.Before != "":
-		seq, err := firstOf(s, ask.Before)
-		if err != nil {
-			return nil, err
-		}
-		return s.Past.At(seq), nil
-	case ask.At.After(c.Cfg.Now()):
-		return nil, api.BadField("at", "Corrections cannot be reverted to a time in the future.")
-	case ask.At.IsZero():
-		return s.Past.At(s.Size), nil
-	}
-	return s.Past.At(s.Past.SizeAt(ask.At)), nil
+		return s.Past.At(s.Past.SizeAt(ask.At)), nil
+	})
 }
 
 // firstOf returns the entry that created a correction, or an incident's first correction.
@@ -208,12 +207,12 @@ func nameOtherIncidents(s *state.State, before string, v *api.Restored) {
 
 // concealRestoreWarnings hides the details of the warnings if one can be about a correction that is hidden from an operator.
 func (c *Service) concealRestoreWarnings(op *state.Operator, v *api.Restored) {
-	c.RLock()
-	defer c.RUnlock()
-	isHidden := func(line api.RestoreLine) bool { return c.State.HiddenFrom(op, line.ID) }
-	if slices.ContainsFunc(slices.Concat(v.Reinstate, v.Change), isHidden) {
-		v.Warnings = fleet.HiddenWarnings(v.Warnings)
-	}
+	c.View(func(s *state.State) {
+		isHidden := func(line api.RestoreLine) bool { return s.HiddenFrom(op, line.ID) }
+		if slices.ContainsFunc(slices.Concat(v.Reinstate, v.Change), isHidden) {
+			v.Warnings = fleet.HiddenWarnings(v.Warnings)
+		}
+	})
 }
 
 func restoreLines(s *state.State, ids []string, cs []correction.Correction) []api.RestoreLine {
@@ -298,10 +297,12 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		nameOtherIncidents(s, ask.Before, &v)
 		return b
 	}
-	c.RLock()
-	planned := show(c.State, c.EarliestNow())
-	unmet := warnOfUnmet(c.State, cl.Op, planned.Lift)
-	c.RUnlock()
+	var planned entry.RestoredBody
+	var unmet []api.Warning
+	c.View(func(s *state.State) {
+		planned = show(s, c.EarliestNow())
+		unmet = warnOfUnmet(s, cl.Op, planned.Lift)
+	})
 	if ask.Preview {
 		v.Warnings = append(unmet, c.preview.WarningsOf(slices.Concat(planned.Reinstate, planned.Change)...)...)
 		c.concealRestoreWarnings(cl.Op, &v)
@@ -325,13 +326,13 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v.Revision, v.Done = c.State.Revision, true
-	if got := InForceDigest(InForce(c.State, c.EarliestNow())); got != v.Digest {
-		c.Alarm("after a revert, the active corrections do not match the earlier state that was requested", "digest", got, "then", v.Digest)
-		v.Done = false
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		v.Revision, v.Done = s.Revision, true
+		if got := InForceDigest(InForce(s, c.EarliestNow())); got != v.Digest {
+			c.Alarm("after a revert, the active corrections do not match the earlier state that was requested", "digest", got, "then", v.Digest)
+			v.Done = false
+		}
+	})
 	v.Warnings = unmet
 	for _, line := range slices.Concat(v.Reinstate, v.Change) {
 		v.Warnings = append(v.Warnings, c.preview.InForceWarnings(line.ID)...)

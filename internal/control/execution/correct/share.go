@@ -31,11 +31,11 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 	}
 	var traffic *float64
 	var next correction.Correction
-	c.RLock()
-	if r := c.State.Correction(id); r != nil {
-		next = r.Correction
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		if r := s.Correction(id); r != nil {
+			next = r.Correction
+		}
+	})
 	if next.ID != "" && x.Share > preview.SharedOf(&next) {
 		next.ID, next.AppliedAt, next.Share = "", time.Time{}, x.Share
 		traffic = c.ShareFirst(ctx, op, &next, glass)

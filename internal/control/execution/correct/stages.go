@@ -20,16 +20,16 @@ import (
 // mayLiftAtOnce returns an error if the plan wants one of these corrections to end in stages. The caller must not
 // hold mu.
 func (c *Service) mayLiftAtOnce(ids []string) error {
-	c.RLock()
-	defer c.RUnlock()
-	for _, id := range ids {
-		if r := c.State.Correction(id); r != nil && fleet.NeedsStages(c.State, r, c.EarliestNow()) {
-			p := api.NewProblem("way_back_required", "Your plan requires access to be restored in stages, so correction "+id+" stays active.")
-			p.Field, p.Hint = "at_once", "Add --at-once to lift it in one step anyway, or preview the stages: "+words.Command("restore", id, "--preview")
-			return p
+	return core.Read(c.Core, func(s *state.State) error {
+		for _, id := range ids {
+			if r := s.Correction(id); r != nil && fleet.NeedsStages(s, r, c.EarliestNow()) {
+				p := api.NewProblem("way_back_required", "Your plan requires access to be restored in stages, so correction "+id+" stays active.")
+				p.Field, p.Hint = "at_once", "Add --at-once to lift it in one step anyway, or preview the stages: "+words.Command("restore", id, "--preview")
+				return p
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // stagesLeft names the stages that a lift of a correction would skip; "" if there are none.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
@@ -23,9 +24,9 @@ type knownThreat struct {
 func (c *Service) knownThreats() []knownThreat {
 	builtIn := propose.Threats()
 	all := slicesx.Map(builtIn, func(t propose.Threat) knownThreat { return knownThreat{Threat: t, class: t.Name} })
-	c.RLock()
-	p := core.Planned(c.State) // plans are never changed
-	c.RUnlock()
+	p := core.Read(c.Core, func(s *state.State) *plan.Plan {
+		return core.Planned(s) // plans are never changed
+	})
 	if p == nil {
 		return all
 	}

@@ -7,7 +7,9 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
 	"andon/internal/lib/words"
 )
 
@@ -20,16 +22,16 @@ const maxMeasured = 50
 // WithoutStages returns the corrections with these IDs as they apply while no stage of a restoration is open.
 // It skips other IDs. The caller holds no lock.
 func (c *Service) WithoutStages(ids []string) (all []correction.Correction) {
-	c.RLock()
-	defer c.RUnlock()
-	for _, id := range ids {
-		if r := c.State.Correction(id); r != nil && !r.EndRecorded() {
-			whole := r.Correction
-			whole.Returned = nil
-			all = append(all, whole)
+	return core.Read(c.Core, func(s *state.State) (all []correction.Correction) {
+		for _, id := range ids {
+			if r := s.Correction(id); r != nil && !r.EndRecorded() {
+				whole := r.Correction
+				whole.Returned = nil
+				all = append(all, whole)
+			}
 		}
-	}
-	return all
+		return all
+	})
 }
 
 // AffectedTraffic asks the gateways how many recorded requests each of some corrections applies to. The caller

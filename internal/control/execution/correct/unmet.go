@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
@@ -21,9 +22,9 @@ var recordedGate EvalGate = (*evaluation.Case).RecordedGate
 
 // lockingEvalGate is EvalGate for a caller that runs a command and does not hold the core's lock.
 func (c *Service) lockingEvalGate(eval *evaluation.Case, lifts []string) (holds, why string) {
-	c.RLock()
-	defer c.RUnlock()
-	return c.EvalGate(eval, lifts)
+	return core.ReadPair(c.Core, func(*state.State) (holds, why string) {
+		return c.EvalGate(eval, lifts)
+	})
 }
 
 // FindUnmet returns what speaks against ending some corrections: the evals of their incidents that have not passed,

@@ -23,10 +23,10 @@ type applied struct {
 func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview, as applied) []api.Warning {
 	out := c.preview.Warnings(cor)
 	names := c.fleet.ModelNames()
-	c.RLock()
-	out = append(out, callers.HoldWarnings(names, c.State, cor, as.held, as.unheld, c.EarliestNow())...)
-	out = append(out, c.State.Leaks.Warnings(cor.Scope.Models)...)
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		out = append(out, callers.HoldWarnings(names, s, cor, as.held, as.unheld, c.EarliestNow())...)
+		out = append(out, s.Leaks.Warnings(cor.Scope.Models)...)
+	})
 	out = append(out, c.preview.BesideOthers(cor, as.id)...)
 	if v == nil {
 		out = append(out, c.preview.RecordedWarnings(ctx, *cor)...)

@@ -140,9 +140,9 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 		}
 	}
 	for i := range o.Apply {
-		c.RLock()
-		cor := asOption(c.State, m.d, o, o.Apply[i], m.now)
-		c.RUnlock()
+		cor := core.Read(c.Core, func(s *state.State) correction.Correction {
+			return asOption(s, m.d, o, o.Apply[i], m.now)
+		})
 		prepared, err := c.correct.Prepare(ctx, nil, cor, correct.PrepareOptions{Validated: true})
 		if err != nil {
 			note(err)
@@ -158,9 +158,10 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 	if o.Restore != nil {
 		then, err := c.correct.Past(&api.Restore{Revision: o.Restore.Revision, At: o.Restore.At, Before: o.Restore.Before})
 		if note(err); err == nil {
-			c.RLock()
-			back, _ := correct.DiffTo(c.State, then, c.EarliestNow())
-			c.RUnlock()
+			var back entry.RestoredBody
+			c.View(func(s *state.State) {
+				back, _ = correct.DiffTo(s, then, c.EarliestNow())
+			})
 			seen.back = &back
 			if lifts = back.Lift; len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
 				note(api.NewProblem("nothing_to_restore", "There is nothing to revert, because no correction has changed since that point."))
@@ -171,20 +172,22 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 		}
 	}
 	for _, id := range lifts[:min(comparedEach, len(lifts))] {
-		c.RLock()
-		r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
+		var r *state.Record
+		var err error
 		var cor correction.Correction
-		if err == nil {
-			cor = asListed(c.State, r, lifts, c.EarliestNow())
-		}
-		c.RUnlock()
+		c.View(func(s *state.State) {
+			r, err = callers.ActiveCorrection(s, id, c.EarliestNow())
+			if err == nil {
+				cor = asListed(s, r, lifts, c.EarliestNow())
+			}
+		})
 		if note(err); err == nil {
 			add(m.effect(ctx, cor, true), true)
 		}
 	}
-	c.RLock()
-	v.Takes = takes(c.State, m.d, o, &seen)
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		v.Takes = takes(s, m.d, o, &seen)
+	})
 	return v
 }
 
@@ -220,29 +223,28 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 		}
 	}
 	names := c.fleet.ModelNames()
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	if t := fleet.ViewMeasured(s.Effects[e.Class]); t != nil && !lift {
-		e.Speed = &incident.Speed{P50: t.P50, P99: t.P99, Count: t.Count}
-	}
-	if lift {
-		if w := correct.UnmetWords(s, cor.ID); w != "" {
-			e.Warnings = append(e.Warnings, strings.Trim(w, " []"))
+	return core.Read(c.Core, func(s *state.State) incident.Effect {
+		if t := fleet.ViewMeasured(s.Effects[e.Class]); t != nil && !lift {
+			e.Speed = &incident.Speed{P50: t.P50, P99: t.P99, Count: t.Count}
 		}
-	} else {
-		ask.AppliedAt = c.EarliestNow()
-		for _, w := range preview.TermsWarnings(s, &ask) {
-			e.Terms = append(e.Terms, w.Detail)
+		if lift {
+			if w := correct.UnmetWords(s, cor.ID); w != "" {
+				e.Warnings = append(e.Warnings, strings.Trim(w, " []"))
+			}
+		} else {
+			ask.AppliedAt = c.EarliestNow()
+			for _, w := range preview.TermsWarnings(s, &ask) {
+				e.Terms = append(e.Terms, w.Detail)
+			}
+			for _, w := range callers.HoldWarnings(names, s, &ask, nil, false, ask.AppliedAt) {
+				e.HoldDown = append(e.HoldDown, w.Detail)
+			}
 		}
-		for _, w := range callers.HoldWarnings(names, s, &ask, nil, false, ask.AppliedAt) {
-			e.HoldDown = append(e.HoldDown, w.Detail)
+		for _, list := range []*[]string{&e.Terms, &e.HoldDown, &e.Warnings} {
+			*list = words.FewItems(*list, comparedWords)
 		}
-	}
-	for _, list := range []*[]string{&e.Terms, &e.HoldDown, &e.Warnings} {
-		*list = words.FewItems(*list, comparedWords)
-	}
-	return e
+		return e
+	})
 }
 
 // byOrg keeps one of the keys of each org, with the highest criticality among them.

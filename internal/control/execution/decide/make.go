@@ -177,9 +177,9 @@ func (c *Service) postDecide(cl *core.Call) error {
 	}
 	var then *past.State
 	for i := range o.Apply { // slow checks come before the command, which holds a lock
-		c.RLock()
-		cor := asOption(c.State, &opened, &o, o.Apply[i], c.Cfg.Now().UTC().Round(0))
-		c.RUnlock()
+		cor := core.Read(c.Core, func(s *state.State) correction.Correction {
+			return asOption(s, &opened, &o, o.Apply[i], c.Cfg.Now().UTC().Round(0))
+		})
 		if err := c.preview.Validate(&cor); err != nil {
 			return underField(err, fmt.Sprintf("options[%d].apply[%d].", ask.Option-1, i))
 		}
@@ -194,9 +194,9 @@ func (c *Service) postDecide(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	made := c.State.Decision.All.Get(id).Made
-	c.RUnlock()
+	made := core.Read(c.Core, func(s *state.State) *incident.DecisionMadeBody {
+		return s.Decision.All.Get(id).Made
+	})
 	for _, applied := range made.Applied {
 		c.correct.MeasureShare(applied)
 	}
@@ -218,18 +218,21 @@ func (c *Service) resolveReviewIn(ask *api.DecisionChoice) error {
 
 // chosenOption returns copies of a decision as it was opened and of its option n. The caller must
 // not hold mu.
-func (c *Service) chosenOption(op *state.Operator, id string, n int) (incident.DecisionOpened, incident.Option, error) {
-	c.RLock()
-	defer c.RUnlock()
-	d, err := seenDecision(c.State, op, id)
-	if err != nil {
-		return incident.DecisionOpened{}, incident.Option{}, err
-	}
-	o := d.Option(n)
-	if o == nil {
-		return incident.DecisionOpened{}, incident.Option{}, api.BadField("option", fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", n, id, len(d.Options)))
-	}
-	return d.DecisionOpened, *o, nil
+func (c *Service) chosenOption(op *state.Operator, id string, n int) (opened incident.DecisionOpened, option incident.Option, err error) {
+	err = core.Read(c.Core, func(s *state.State) error {
+		d, err := seenDecision(s, op, id)
+		if err != nil {
+			return err
+		}
+		o := d.Option(n)
+		if o == nil {
+			return api.BadField("option", fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", n, id, len(d.Options)))
+		}
+		opened = d.DecisionOpened
+		option = *o
+		return nil
+	})
+	return opened, option, err
 }
 
 // wantedChoice returns the act that carries out the choice of option o. then is the state that the
@@ -264,9 +267,9 @@ func (c *Service) TakeDefaults(ctx context.Context) {
 		return
 	}
 	early := c.EarliestNow()
-	c.RLock()
-	due := c.State.Open[state.OpenDecision].Due(early)
-	c.RUnlock()
+	due := core.Read(c.Core, func(s *state.State) []string {
+		return s.Open[state.OpenDecision].Due(early)
+	})
 	for _, id := range due {
 		var err error
 		c.Guard.Do("the default of a decision", func() { err = c.takeDefault(ctx, id) })
@@ -282,15 +285,19 @@ func (c *Service) TakeDefaults(ctx context.Context) {
 // or records why it cannot. If an operator has already chosen and approvals are missing, it
 // waits for them, unless the default tightens.
 func (c *Service) takeDefault(ctx context.Context, id string) error {
-	c.RLock()
-	d := c.State.Decision.All.Get(id)
-	o, opened := *d.Option(d.Default), d.DecisionOpened
-	actor := core.System
-	opener := c.State.Operators[d.OpenedBy]
-	if o.Tightens() && opener.Active() {
-		actor = opener.ID // so that the opener cannot ratify it
-	}
-	c.RUnlock()
+	var o incident.Option
+	var opened incident.DecisionOpened
+	var actor string
+	c.View(func(s *state.State) {
+		d := s.Decision.All.Get(id)
+		o = *d.Option(d.Default)
+		opened = d.DecisionOpened
+		actor = core.System
+		opener := s.Operators[d.OpenedBy]
+		if o.Tightens() && opener.Active() {
+			actor = opener.ID // so that the opener cannot ratify it
+		}
+	})
 	var unfit error
 	for i := range o.Apply {
 		if unfit == nil {

@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/domain/monitoring/incident"
+	"andon/plan"
 	"andon/playbook"
 )
 
@@ -91,9 +92,9 @@ func (c *Service) postDecision(cl *core.Call, ask api.NewDecision) error {
 // decisionIncident returns the incident of a new decision: "", or an open one that the
 // operator may see.
 func (c *Service) decisionIncident(op *state.Operator, id string) (string, error) {
-	c.RLock()
-	defer c.RUnlock()
-	return decisionIncident(c.State, op, id)
+	return core.ReadPair(c.Core, func(s *state.State) (string, error) {
+		return decisionIncident(s, op, id)
+	})
 }
 
 func decisionIncident(s *state.State, op *state.Operator, id string) (string, error) {
@@ -109,13 +110,14 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 		return api.BadField("case.incident", "Omit this field. Suggested options always use the decision's incident.")
 	}
 	d.Threat = k.Threat
-	c.RLock()
-	t := core.Planned(c.State).Threat(k.Threat)
+	var t *plan.Threat
 	var books []*playbook.Playbook
-	if t != nil {
-		books = correct.PlaybooksAgainst(core.Planned(c.State), t)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		t = core.Planned(s).Threat(k.Threat)
+		if t != nil {
+			books = correct.PlaybooksAgainst(core.Planned(s), t)
+		}
+	})
 	planned, lacks, err := c.planOptions(books, vars)
 	if err != nil {
 		return err
@@ -189,17 +191,18 @@ func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, fi
 		if o.For > 0 && !o.Apply[j].ExpiresAt.IsZero() {
 			return api.BadField(field+"for", "Set the correction's expiry with either for or expires_at, but not both.")
 		}
-		c.RLock()
-		cor := asOption(c.State, d, o, o.Apply[j], d.Deadline)
-		c.RUnlock()
+		cor := core.Read(c.Core, func(s *state.State) correction.Correction {
+			return asOption(s, d, o, o.Apply[j], d.Deadline)
+		})
 		if _, err := c.correct.Check(cor); err != nil {
 			return underField(err, at)
 		}
 	}
 	for j, id := range o.Lift {
-		c.RLock()
-		_, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
-		c.RUnlock()
+		var err error
+		c.View(func(s *state.State) {
+			_, err = callers.ActiveCorrection(s, id, c.EarliestNow())
+		})
 		if err != nil {
 			return underField(err, fmt.Sprintf("%slift[%d]", field, j))
 		}
@@ -224,9 +227,11 @@ func (c *Service) fromPlaybook(o *incident.Option) error {
 	if len(o.Apply)+len(o.Lift) > 0 || o.Restore != nil || o.For != 0 {
 		return api.BadField("playbook", "An option that uses a playbook cannot also set apply, for, lift or restore. Remove those fields.")
 	}
-	c.RLock()
-	pb, err := runs.PlaybookNamed(c.State, o.Playbook.Name)
-	c.RUnlock()
+	var pb *playbook.Playbook
+	var err error
+	c.View(func(s *state.State) {
+		pb, err = runs.PlaybookNamed(s, o.Playbook.Name)
+	})
 	if err != nil {
 		return underField(err, "playbook.name")
 	}
@@ -298,13 +303,15 @@ func underField(err error, at string) error {
 // postCompare compares the options again.
 func (c *Service) postCompare(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.RLock()
-	d, err := seenDecision(c.State, cl.Op, id)
+	var d *incident.Decision
+	var err error
 	var opened incident.DecisionOpened
-	if err == nil {
-		opened = d.DecisionOpened
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		d, err = seenDecision(s, cl.Op, id)
+		if err == nil {
+			opened = d.DecisionOpened
+		}
+	})
 	if err != nil {
 		return err
 	}

@@ -147,14 +147,18 @@ func unasked(r *playbook.Run, n int) *api.Problem {
 
 // showRunChoice answers with a run's choice as it is now.
 func (c *Service) showRunChoice(cl *core.Call, id string) error {
-	c.RLock()
-	r, n, options, err := runChoice(c.State, cl.Op, id)
+	var r *playbook.Run
+	var n int
+	var options []string
+	var err error
 	var v api.DecisionRecord
-	if err == nil {
-		v, err = c.viewRunChoice(r, n, options)
-		c.around(cl.Op, &v, matterOfRun(r))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		r, n, options, err = runChoice(s, cl.Op, id)
+		if err == nil {
+			v, err = c.viewRunChoice(r, n, options)
+			c.around(cl.Op, &v, matterOfRun(r))
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -172,9 +176,13 @@ func (c *Service) decideRunChoice(cl *core.Call, id string, ask *api.DecisionCho
 	if ask.NotNarrower != "" || ask.NotBroader != "" || ask.Known != "" || ask.Missing != "" || len(ask.Criteria) > 0 || !ask.ReviewBy.IsZero() {
 		return api.BadField("rationale", "Decision "+id+" is part of a playbook run, so give only an option and a reason.")
 	}
-	c.RLock()
-	r, n, options, err := runChoice(c.State, cl.Op, id)
-	c.RUnlock()
+	var r *playbook.Run
+	var n int
+	var options []string
+	var err error
+	c.View(func(s *state.State) {
+		r, n, options, err = runChoice(s, cl.Op, id)
+	})
 	switch {
 	case err != nil:
 		return err

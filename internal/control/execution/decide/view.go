@@ -77,14 +77,16 @@ func notSaid(d *incident.Decision, is func(other, chosen int) bool) string {
 // showDecision answers with a decision as it is now.
 func (c *Service) showDecision(cl *core.Call, status int, id string) error {
 	models := c.fleet.Catalog()
-	c.RLock()
-	d, err := seenDecision(c.State, cl.Op, id)
+	var d *incident.Decision
+	var err error
 	var v api.DecisionRecord
-	if err == nil {
-		v = c.viewDecision(d)
-		v.Outcomes = outcomes(c.State, models, d, c.around(cl.Op, &v, matterOf(c.State, d)), c.EarliestNow())
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		d, err = seenDecision(s, cl.Op, id)
+		if err == nil {
+			v = c.viewDecision(d)
+			v.Outcomes = outcomes(s, models, d, c.around(cl.Op, &v, matterOf(s, d)), c.EarliestNow())
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -108,29 +110,28 @@ func (c *Service) getDecisions(cl *core.Call) error {
 
 func (c *Service) listDecisions(op *state.Operator, q core.Query) (api.DecisionList, error) {
 	out := api.DecisionList{Decisions: []api.DecisionLine{}, Choices: []api.DecisionInRun{}}
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	list := s.Decision.All.List()
-	p, err := q.Page(len(list), func(i int) string { return list[i].ID })
-	if err != nil {
-		return out, err
-	}
-	state, in := q.Get("state"), q.Get("incident")
-	for _, d := range slices.Backward(list[:p.Below]) {
-		if state != "" && d.State != state || in != "" && d.Incident != in || !correct.SeesDecision(s, op, d) {
-			continue
+	return core.ReadPair(c.Core, func(s *state.State) (api.DecisionList, error) {
+		list := s.Decision.All.List()
+		p, err := q.Page(len(list), func(i int) string { return list[i].ID })
+		if err != nil {
+			return out, err
 		}
-		if len(out.Decisions) == p.Limit {
-			out.After = out.Decisions[p.Limit-1].ID
-			break
+		state, in := q.Get("state"), q.Get("incident")
+		for _, d := range slices.Backward(list[:p.Below]) {
+			if state != "" && d.State != state || in != "" && d.Incident != in || !correct.SeesDecision(s, op, d) {
+				continue
+			}
+			if len(out.Decisions) == p.Limit {
+				out.After = out.Decisions[p.Limit-1].ID
+				break
+			}
+			out.Decisions = append(out.Decisions, c.lineOf(d))
 		}
-		out.Decisions = append(out.Decisions, c.lineOf(d))
-	}
-	if !q.Has("after") && (state == "" || state == incident.DecisionOpen) {
-		out.Choices = c.openChoices(op, in)
-	}
-	return out, nil
+		if !q.Has("after") && (state == "" || state == incident.DecisionOpen) {
+			out.Choices = c.openChoices(op, in)
+		}
+		return out, nil
+	})
 }
 
 func (c *Service) lineOf(d *incident.Decision) api.DecisionLine {

@@ -44,21 +44,20 @@ func (c *Service) watchDeadlines(ctx context.Context) {
 
 // queueChanges queues the incidents that have changed, and all open ones if the plan has.
 func (c *Service) queueChanges() {
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	if !c.started {
-		c.started, c.changesSeen = true, max(0, s.Filings.Changes.Len()-changesAtStart)
-	}
-	for ; c.changesSeen < s.Filings.Changes.Len(); c.changesSeen++ {
-		c.queue = append(c.queue, s.Filings.Changes.At(c.changesSeen))
-	}
-	if c.planSeen != s.Plan.Version() && len(s.Plan.Current.Regimes) > 0 {
-		c.planSeen, c.queue = s.Plan.Version(), append(c.queue, filing.Change{Incident: filing.NoIncident})
-		for _, in := range s.Book().Unclosed() {
-			c.queue = append(c.queue, filing.Change{Incident: in.ID})
+	c.View(func(s *state.State) {
+		if !c.started {
+			c.started, c.changesSeen = true, max(0, s.Filings.Changes.Len()-changesAtStart)
 		}
-	}
+		for ; c.changesSeen < s.Filings.Changes.Len(); c.changesSeen++ {
+			c.queue = append(c.queue, s.Filings.Changes.At(c.changesSeen))
+		}
+		if c.planSeen != s.Plan.Version() && len(s.Plan.Current.Regimes) > 0 {
+			c.planSeen, c.queue = s.Plan.Version(), append(c.queue, filing.Change{Incident: filing.NoIncident})
+			for _, in := range s.Book().Unclosed() {
+				c.queue = append(c.queue, filing.Change{Incident: in.ID})
+			}
+		}
+	})
 }
 
 // openMissing opens the filings that the entries so far call for.
@@ -102,12 +101,12 @@ func (c *Service) sendReminders(ctx context.Context) error {
 
 // listIncidents returns the incidents that have filings, or only those with unfinished ones.
 func (c *Service) listIncidents(unfinished bool) []string {
-	c.RLock()
-	defer c.RUnlock()
-	if unfinished {
-		return c.State.Filings.ListUnfinished()
-	}
-	return slices.Collect(c.State.Filings.Incidents.All())
+	return core.Read(c.Core, func(s *state.State) []string {
+		if unfinished {
+			return s.Filings.ListUnfinished()
+		}
+		return slices.Collect(s.Filings.Incidents.All())
+	})
 }
 
 var errChanged = errors.New("the filings have changed")
@@ -138,7 +137,7 @@ func (c *Service) recordEvents(ctx context.Context, incident string, find func(*
 }
 
 func (c *Service) readState(read func(*state.State)) {
-	c.RLock()
-	defer c.RUnlock()
-	read(c.State)
+	c.View(func(s *state.State) {
+		read(s)
+	})
 }

@@ -73,11 +73,11 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 		return err
 	}
 	done := api.Complied{Order: v, Correction: x.Correction, Warnings: c.preview.InForceWarnings(x.Correction)}
-	c.RLock()
-	if r := c.State.Correction(x.Correction); r != nil {
-		done.Says = preview.SaysAlone(c.State, r, c.EarliestNow())
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		if r := s.Correction(x.Correction); r != nil {
+			done.Says = preview.SaysAlone(s, r, c.EarliestNow())
+		}
+	})
 	return cl.Reply(http.StatusOK, done)
 }
 

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
 	"andon/ledger"
 )
@@ -56,16 +57,16 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 		if err != nil {
 			return b, err
 		}
-		c.RLock()
-		appliedTo := core.Periods(c.State, c.State.Correction(id))
-		c.RUnlock()
+		appliedTo := core.Read(c.Core, func(s *state.State) func(org string) *effect.Applied {
+			return core.Periods(s, s.Correction(id))
+		})
 		m, err := legalorder.MeasureOf(&v, appliedTo("").Periods)
 		if err != nil {
 			return b, err
 		}
-		c.RLock()
-		m.PastGaps = c.fleet.PastGaps(c.State.Correction(id), m.Periods)
-		c.RUnlock()
+		c.View(func(s *state.State) {
+			m.PastGaps = c.fleet.PastGaps(s.Correction(id), m.Periods)
+		})
 		m.Fallbacks = c.fleet.Catalog().FallbacksOf(&v.Correction)
 		if b.Measures = append(b.Measures, m); v.Reason == own && v.History[0].Action == "created" {
 			b.Entries = append(b.Entries, v.History[0].Entry)

@@ -82,13 +82,13 @@ func (c *Service) compared(o *legalorder.Order, models effect.Catalog) api.Legal
 
 func (c *Service) list() []api.LegalOrder {
 	models := c.fleet.Catalog()
-	c.RLock()
-	defer c.RUnlock()
-	out := []api.LegalOrder{}
-	for _, o := range slices.Backward(c.State.LegalOrders.All()) {
-		out = append(out, c.compared(o, models))
-	}
-	return out
+	return core.Read(c.Core, func(s *state.State) []api.LegalOrder {
+		out := []api.LegalOrder{}
+		for _, o := range slices.Backward(s.LegalOrders.All()) {
+			out = append(out, c.compared(o, models))
+		}
+		return out
+	})
 }
 
 func (c *Service) getOrders(cl *core.Call) error {
@@ -108,16 +108,18 @@ func (c *Service) answer(cl *core.Call, status int, id string) error {
 }
 
 // lookAt returns a copy of what was recorded of an order, and its view without text and feasibility.
-func (c *Service) lookAt(id string) (legalorder.Recorded, api.LegalOrder, error) {
+func (c *Service) lookAt(id string) (recorded legalorder.Recorded, view api.LegalOrder, err error) {
 	models := c.fleet.Catalog()
-	c.RLock()
-	defer c.RUnlock()
-	o, err := find(c.State, id)
-	if err != nil {
-		return legalorder.Recorded{}, api.LegalOrder{}, err
-	}
-	recorded, err := api.Read[legalorder.Recorded](core.Body(o.Recorded)) // checks of corrections change their slices
-	return recorded, c.compared(o, models), err
+	err = core.Read(c.Core, func(s *state.State) error {
+		o, err := find(s, id)
+		if err != nil {
+			return err
+		}
+		view = c.compared(o, models)
+		recorded, err = api.Read[legalorder.Recorded](core.Body(o.Recorded)) // checks of corrections change their slices
+		return err
+	})
+	return recorded, view, err
 }
 
 // show returns an order with its text, and asks the gateways what of it they can enforce.
@@ -139,9 +141,9 @@ func (c *Service) show(ctx context.Context, id string) (api.LegalOrder, error) {
 func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing []string) api.Feasibility {
 	var how api.Comply
 	if len(standing) > 0 {
-		c.RLock()
-		how.Unknown = c.State.Correction(standing[len(standing)-1]).Scope.Unknown
-		c.RUnlock()
+		c.View(func(s *state.State) {
+			how.Unknown = s.Correction(standing[len(standing)-1]).Scope.Unknown
+		})
 	}
 	now := c.Cfg.Now().UTC().Round(0)
 	cor := o.Correction(how, now)
@@ -151,10 +153,10 @@ func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing [
 		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"the correction for the legal order cannot be previewed: " + api.AsProblem(err).Detail}}
 	}
 	f := legalorder.Assess(&o.LegalOrderTerms, p.Impact)
-	c.RLock()
-	defer c.RUnlock()
-	if c.fleet.IsUnenforceable(&cor) {
-		f.Enforceable = legalorder.Not
-	}
-	return f
+	return core.Read(c.Core, func(*state.State) api.Feasibility {
+		if c.fleet.IsUnenforceable(&cor) {
+			f.Enforceable = legalorder.Not
+		}
+		return f
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 )
 
@@ -28,9 +29,9 @@ func (c *Service) ForCaller(cs []correction.Correction, q *correction.Request) c
 			if lists[name] != nil {
 				continue
 			}
-			c.RLock()
-			l := c.State.Lists[name]
-			c.RUnlock()
+			l := core.Read(c.Core, func(s *state.State) *state.ListRecord {
+				return s.Lists[name]
+			})
 			if l != nil {
 				lists[name] = c.answersOf(l, q)
 			}

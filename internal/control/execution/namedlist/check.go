@@ -39,15 +39,15 @@ type entryCheck struct {
 // checkEntries prepares the check of a list's entries. The caller must not hold mu.
 func (c *Service) checkEntries(cl *core.Call, dimension string) *entryCheck {
 	e := &entryCheck{c: c, cl: cl, dimension: dimension, of: keyValues(dimension), pseudonyms: pseudonyms{known: true}}
-	c.RLock()
-	defer c.RUnlock()
-	if len(c.State.Keys) == 0 { // a proxy names the callers
-		e.of = nil
-	}
-	if e.of != nil {
-		e.known = knownValues(c.State, e.of)
-	}
-	return e
+	return core.Read(c.Core, func(s *state.State) *entryCheck {
+		if len(s.Keys) == 0 { // a proxy names the callers
+			e.of = nil
+		}
+		if e.of != nil {
+			e.known = knownValues(s, e.of)
+		}
+		return e
+	})
 }
 
 // entry checks one entry. It is named.Options.Entry.
@@ -98,9 +98,9 @@ func notReserved(dimension, entry string) error {
 func (e *entryCheck) warnings() (out []api.Warning) {
 	out = e.private.warnings()
 	if e.unknown > 0 {
-		e.c.RLock()
-		have := KeysHave(e.c.State, e.first, e.of)
-		e.c.RUnlock()
+		have := core.Read(e.c.Core, func(s *state.State) string {
+			return KeysHave(s, e.first, e.of)
+		})
 		out = append(out, api.Warning{Code: "unknown_caller", Field: "body", Detail: fmt.Sprintf("Some list entries match no API key (%d in total), such as %q%s. They can match only callers that a trusted proxy identifies, so check their spelling.", e.unknown, api.Short(e.first), have)})
 	}
 	if e.shortened > 0 {

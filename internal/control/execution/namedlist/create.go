@@ -6,6 +6,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 )
 
@@ -21,12 +22,12 @@ func (c *Service) Free(name string) error {
 	if err := checkListName(name); err != nil {
 		return err
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if c.State.Lists[name] != nil {
-		return api.BadField("name", "A list named "+name+" already exists. Choose another name.")
-	}
-	return nil
+	return core.Read(c.Core, func(s *state.State) error {
+		if s.Lists[name] != nil {
+			return api.BadField("name", "A list named "+name+" already exists. Choose another name.")
+		}
+		return nil
+	})
 }
 
 // Create makes new lists, and returns the callers of overturned appeals who are on them. It makes

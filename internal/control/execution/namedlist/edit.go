@@ -129,9 +129,9 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 		return 0, nil, err
 	}
 	defer release()
-	c.RLock()
-	l := c.State.Lists[name]
-	c.RUnlock()
+	l := core.Read(c.Core, func(s *state.State) *state.ListRecord {
+		return s.Lists[name]
+	})
 	if l == nil {
 		return 0, nil, NoList(name)
 	}
@@ -231,9 +231,9 @@ func (c *Service) postListHas(cl *core.Call, x api.ListAsk) error {
 		return err
 	}
 	name := cl.R.PathValue("name")
-	c.RLock()
-	l := c.State.Lists[name]
-	c.RUnlock()
+	l := core.Read(c.Core, func(s *state.State) *state.ListRecord {
+		return s.Lists[name]
+	})
 	if l == nil {
 		return NoList(name)
 	}

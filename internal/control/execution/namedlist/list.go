@@ -107,9 +107,12 @@ func plainText(h http.Header) error {
 
 // listDimension returns the dimension of a list that is uploaded.
 func (c *Service) listDimension(name, asked string) (string, error) {
-	c.RLock()
-	old, n := c.State.Lists[name], len(c.State.Lists)
-	c.RUnlock()
+	var old *state.ListRecord
+	var n int
+	c.View(func(s *state.State) {
+		old = s.Lists[name]
+		n = len(s.Lists)
+	})
 	switch {
 	case asked != "" && !slices.Contains(named.Dimensions(), asked):
 		p := api.BadField("dimension", fmt.Sprintf("%q is not a kind of entry (dimension) that a list can contain.", api.Short(asked)), named.Dimensions()...).WithNear(asked)

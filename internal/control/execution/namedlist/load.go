@@ -99,9 +99,9 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 	if err != nil {
 		return nil, nil, false, err
 	}
-	c.RLock()
-	old := c.State.Lists[name]
-	c.RUnlock()
+	old := core.Read(c.Core, func(s *state.State) *state.ListRecord {
+		return s.Lists[name]
+	})
 	o := named.Options{Format: named.Format{Column: q.Get("column"), Lines: q.Get("format") == "lines", Strict: q.Get("format") == "auto"}, Keep: keep}
 	if old != nil {
 		if o.Like, err = c.Store.set(old.Digest); store.IsUnavailable(err) {
@@ -218,9 +218,9 @@ func listChange(b *entry.ListBody) string {
 // confirmShrink refuses a load that would remove most of a list in use, until it is confirmed:
 // the text is probably another file.
 func (c *Service) confirmShrink(old *state.ListRecord, removed int64, confirmed bool) error {
-	c.RLock()
-	naming := naming(c.State)[old.Name]
-	c.RUnlock()
+	naming := core.Read(c.Core, func(s *state.State) []string {
+		return naming(s)[old.Name]
+	})
 	if len(naming) == 0 || confirmed || removed == 0 || 2*removed < old.Names() {
 		return nil
 	}
@@ -233,15 +233,17 @@ func (c *Service) confirmShrink(old *state.ListRecord, removed int64, confirmed 
 // for approvals. done says what was put in force; "" if nothing was.
 func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *named.Set, has pseudonyms, b entry.ListBody) (rest entry.ListBody, done string, err error) {
 	name := old.Name
-	c.RLock()
-	s := c.State
-	waits := func(change string) bool {
-		rs := ListLoosens(s, name, change)
-		return len(rs) > 0 && core.Ask(s, Loosening(s, rs)...).Approvals > 0
-	}
-	grows, shrinks := len(ListLoosens(s, name, "added")) > 0, len(ListLoosens(s, name, "removed")) > 0
-	split := b.Added > 0 && b.Removed > 0 && (!grows && waits("removed") || grows && !shrinks && waits("added"))
-	c.RUnlock()
+	var grows bool
+	var split bool
+	c.View(func(s *state.State) {
+		waits := func(change string) bool {
+			rs := ListLoosens(s, name, change)
+			return len(rs) > 0 && core.Ask(s, Loosening(s, rs)...).Approvals > 0
+		}
+		grows = len(ListLoosens(s, name, "added")) > 0
+		shrinks := len(ListLoosens(s, name, "removed")) > 0
+		split = b.Added > 0 && b.Removed > 0 && (!grows && waits("removed") || grows && !shrinks && waits("added"))
+	})
 	if split {
 		first := entry.ListBody{Action: "added", Changed: b.Added, Names: old.Names() + b.Added, Reason: b.Reason, Compared: true}
 		if grows {
@@ -352,9 +354,9 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 		if hashes, err := o.Like.Hashes(e); err == nil {
 			for _, h := range hashes {
 				if by, ok := old.Cleared[h]; ok {
-					c.RLock()
-					text = fmt.Sprintf("%s (on %s by %s)", e, by.At.Format(time.DateOnly), OperatorName(c.State, by.By))
-					c.RUnlock()
+					c.View(func(s *state.State) {
+						text = fmt.Sprintf("%s (on %s by %s)", e, by.At.Format(time.DateOnly), OperatorName(s, by.By))
+					})
 				}
 			}
 		}
@@ -376,9 +378,9 @@ func unwaited(ctx context.Context) context.Context {
 // whether there was no list of this name. The caller has the turn. entries are those that change,
 // if they are known and few.
 func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pseudonyms, b entry.ListBody, entries ...string) (created bool, err error) {
-	c.RLock()
-	old := c.State.Lists[name]
-	c.RUnlock()
+	old := core.Read(c.Core, func(s *state.State) *state.ListRecord {
+		return s.Lists[name]
+	})
 	if b.List, err = c.Store.Put(set); err != nil {
 		c.Log.Error("cannot write a caller list to disk, so the list was not changed", "list", name, "error", err)
 		return false, api.NewProblem("unavailable", "The list was not changed, because the control plane cannot write it to disk. Check the control plane's log for the cause.")

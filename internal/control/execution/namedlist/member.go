@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
@@ -48,9 +49,9 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 	if l.Dimension != "users" || len(entries) > MaxAsked {
 		return nil
 	}
-	c.RLock()
-	key := c.fleet.Pseudonyms()
-	c.RUnlock()
+	key := core.Read(c.Core, func(*state.State) core.Pseudonyms {
+		return c.fleet.Pseudonyms()
+	})
 	names := map[string][]string{}
 	round := traffic.Round{Subject: order.SubjectName, Within: nameWait, Answers: func(k *order.Knows) bool { return k.Related }}
 	for _, e := range entries {
@@ -189,18 +190,18 @@ func (c *Service) otherListsWarnings(l *state.ListRecord, entries []string, name
 		return nil
 	}
 	ids, now := map[*state.ListRecord][]string{}, c.EarliestNow()
-	c.RLock()
-	for name, other := range c.State.Lists {
-		if name == l.Name || other.Dimension != l.Dimension {
-			continue
-		}
-		for _, r := range ListLoosens(c.State, name, "removed") {
-			if r.Status(now).EnforcedOrSuspended() {
-				ids[other] = append(ids[other], r.ID)
+	c.View(func(s *state.State) {
+		for name, other := range s.Lists {
+			if name == l.Name || other.Dimension != l.Dimension {
+				continue
+			}
+			for _, r := range ListLoosens(s, name, "removed") {
+				if r.Status(now).EnforcedOrSuspended() {
+					ids[other] = append(ids[other], r.ID)
+				}
 			}
 		}
-	}
-	c.RUnlock()
+	})
 	for other, by := range ids {
 		set, err := c.Store.set(other.Digest)
 		if err != nil { // a lost list has its own warning
@@ -224,9 +225,9 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 	if err != nil {
 		return removal{}, err
 	}
-	c.RLock()
-	key := c.fleet.Pseudonyms()
-	c.RUnlock()
+	key := core.Read(c.Core, func(*state.State) core.Pseudonyms {
+		return c.fleet.Pseudonyms()
+	})
 	r, seen, absent := removal{entries: slices.Clone(x.Entries)}, map[string]bool{}, 0
 	var unsure []string // of which the list may have another form
 	for i, e := range x.Entries {

@@ -99,10 +99,11 @@ func (c *Service) ForgetNames() {
 	c.names.storing.Lock()
 	defer c.names.storing.Unlock()
 	for id := range c.names.by {
-		c.RLock()
-		p := c.State.Authority.Acts[id]
-		open := p != nil && p.State == state.ActOpen
-		c.RUnlock()
+		var open bool
+		c.View(func(s *state.State) {
+			p := s.Authority.Acts[id]
+			open = p != nil && p.State == state.ActOpen
+		})
 		if open {
 			continue
 		}

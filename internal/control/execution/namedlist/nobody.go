@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -27,9 +28,12 @@ func (c *Service) MatchNoKey(lists []string) string {
 
 // mayMatchKey is also true if Andon cannot tell, as for a list of users or an installation without keys.
 func (c *Service) mayMatchKey(name string) bool {
-	c.RLock()
-	l, keys := c.State.Lists[name], len(c.State.Keys)
-	c.RUnlock()
+	var l *state.ListRecord
+	var keys int
+	c.View(func(s *state.State) {
+		l = s.Lists[name]
+		keys = len(s.Keys)
+	})
 	if l == nil || keys == 0 || keyValues(l.Dimension) == nil {
 		return true
 	}
@@ -39,9 +43,9 @@ func (c *Service) mayMatchKey(name string) bool {
 	if last.digest == l.Digest && (last.matches || last.keys == keys) {
 		return last.matches
 	}
-	c.RLock()
-	values := knownValues(c.State, keyValues(l.Dimension))
-	c.RUnlock()
+	values := core.Read(c.Core, func(s *state.State) map[string]bool {
+		return knownValues(s, keyValues(l.Dimension))
+	})
 
 	c.Store.reading.Lock()
 	defer c.Store.reading.Unlock()

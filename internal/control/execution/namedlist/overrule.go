@@ -63,15 +63,15 @@ type readVersions func(w *ListWhat) (was, next *named.Set, ok bool)
 func (c *Service) overrule(cl *core.Call, old *state.ListRecord, undoes func(*ListWhat, readVersions) bool) (warnings []api.Warning, err error) {
 	var ids []string
 	waiting := map[string]*ListWhat{}
-	c.RLock()
-	for _, id := range c.State.Open[state.OpenApproval].IDs() {
-		if p := c.State.Authority.Acts[id]; p.Do == "list" {
-			if w, err := api.Read[ListWhat](p.What); err == nil && w.Put.List.Name == old.Name {
-				ids, waiting[id] = append(ids, id), &w
+	c.View(func(s *state.State) {
+		for _, id := range s.Open[state.OpenApproval].IDs() {
+			if p := s.Authority.Acts[id]; p.Do == "list" {
+				if w, err := api.Read[ListWhat](p.What); err == nil && w.Put.List.Name == old.Name {
+					ids, waiting[id] = append(ids, id), &w
+				}
 			}
 		}
-	}
-	c.RUnlock()
+	})
 	versions := func(w *ListWhat) (was, next *named.Set, ok bool) {
 		was, failed := c.Store.set(w.Was)
 		if failed == nil {

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
 	named "andon/internal/lib/list"
@@ -36,9 +37,9 @@ func ValueOf(dimension string, call *api.AppealedCall) string {
 // caller must not hold mu.
 func (c *Service) overturnedOn(ctx context.Context, name string, set, was *named.Set, orgs ...string) (out []Overturned) {
 	l := &state.ListRecord{ListRef: order.ListRef{Name: name, Dimension: set.Dimension()}}
-	c.RLock()
-	all := overturnedUnder(c.State, l, orgs)
-	c.RUnlock()
+	all := core.Read(c.Core, func(s *state.State) []Overturned {
+		return overturnedUnder(s, l, orgs)
+	})
 	for some := range slices.Chunk(all, MaxAsked) {
 		values := make([]string, len(some))
 		for i := range some {
@@ -154,36 +155,36 @@ func OtherOrgs(s *state.State, list, org string) string {
 // otherOrgsWarnings warns if entries to remove are users with an overturned appeal, and their
 // removal reaches beyond their org. The caller must not hold mu.
 func (c *Service) otherOrgsWarnings(l *state.ListRecord, entries []string) (out []api.Warning) {
-	c.RLock()
-	defer c.RUnlock()
-	for _, e := range entries[:min(len(entries), MaxAsked)] {
-		a := c.appealOf(l, e)
-		if a == nil {
-			continue
+	return core.Read(c.Core, func(s *state.State) (out []api.Warning) {
+		for _, e := range entries[:min(len(entries), MaxAsked)] {
+			a := c.appealOf(l, e)
+			if a == nil {
+				continue
+			}
+			if others := OtherOrgs(s, l.Name, a.Call().Org); others != "" && len(out) < maxNamed {
+				out = append(out, api.Warning{Code: "other_orgs", Field: "entries", Detail: fmt.Sprintf("Appeal %s concerns user %s in one organization. Lists do not distinguish organizations, so %s.", a.ID, e, others)})
+			}
 		}
-		if others := OtherOrgs(c.State, l.Name, a.Call().Org); others != "" && len(out) < maxNamed {
-			out = append(out, api.Warning{Code: "other_orgs", Field: "entries", Detail: fmt.Sprintf("Appeal %s concerns user %s in one organization. Lists do not distinguish organizations, so %s.", a.ID, e, others)})
-		}
-	}
-	return out
+		return out
+	})
 }
 
 // whoIs says what is known of the caller behind an entry of a list; "" if no more than the entry.
 // The caller must not hold mu.
 func (c *Service) whoIs(list, entry string) string {
-	c.RLock()
-	defer c.RUnlock()
-	text := ""
-	if a := c.appealOf(c.State.Lists[list], entry); a != nil {
-		if text = "; this caller won appeal " + a.ID; a.Call().Org != "" {
-			text += ", organization " + a.Call().Org
+	return core.Read(c.Core, func(s *state.State) string {
+		text := ""
+		if a := c.appealOf(s.Lists[list], entry); a != nil {
+			if text = "; this caller won appeal " + a.ID; a.Call().Org != "" {
+				text += ", organization " + a.Call().Org
+			}
+			if a.Call().Key != "" {
+				text += ", API key " + a.Call().Key
+			}
 		}
-		if a.Call().Key != "" {
-			text += ", API key " + a.Call().Key
+		if correction.IsPseudonym(entry) {
+			text += "; to see this user's requests: " + words.Command("requests", entry)
 		}
-	}
-	if correction.IsPseudonym(entry) {
-		text += "; to see this user's requests: " + words.Command("requests", entry)
-	}
-	return text
+		return text
+	})
 }

@@ -92,15 +92,15 @@ func (c *Service) PseudonymListWarnings(users []string, skip func(list, id strin
 		return nil
 	}
 	var lists []string
-	c.RLock()
-	for name, l := range c.State.Lists {
-		if l.Pseudonyms && slices.ContainsFunc(ListLoosens(c.State, name, "removed"), func(r *state.Record) bool {
-			return r.Status(now).EnforcedOrSuspended() && !skip(name, r.ID)
-		}) {
-			lists = append(lists, name)
+	c.View(func(s *state.State) {
+		for name, l := range s.Lists {
+			if l.Pseudonyms && slices.ContainsFunc(ListLoosens(s, name, "removed"), func(r *state.Record) bool {
+				return r.Status(now).EnforcedOrSuspended() && !skip(name, r.ID)
+			}) {
+				lists = append(lists, name)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if lists == nil {
 		return nil
 	}

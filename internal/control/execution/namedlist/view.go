@@ -62,13 +62,13 @@ func (c *Service) viewList(l *state.ListRecord, naming []string, now time.Time) 
 }
 
 func (c *Service) ListView(name string) (api.List, error) {
-	c.RLock()
-	defer c.RUnlock()
-	l := c.State.Lists[name]
-	if l == nil {
-		return api.List{}, NoList(name)
-	}
-	return c.viewList(l, naming(c.State)[name], c.Cfg.Now()), nil
+	return core.ReadPair(c.Core, func(s *state.State) (api.List, error) {
+		l := s.Lists[name]
+		if l == nil {
+			return api.List{}, NoList(name)
+		}
+		return c.viewList(l, naming(s)[name], c.Cfg.Now()), nil
+	})
 }
 
 func (c *Service) replyList(cl *core.Call, status int, name string) error {
@@ -85,13 +85,15 @@ func (c *Service) getList(cl *core.Call) error {
 }
 
 func (c *Service) getLists(cl *core.Call) error {
-	c.RLock()
-	out := api.ListList{Revision: c.State.Revision, Lists: []api.List{}}
-	naming, now := naming(c.State), c.Cfg.Now()
-	for _, ref := range c.State.ListRefs() {
-		out.Lists = append(out.Lists, c.viewList(c.State.Lists[ref.Name], naming[ref.Name], now))
-	}
-	c.RUnlock()
+	var out api.ListList
+	c.View(func(s *state.State) {
+		out = api.ListList{Revision: s.Revision, Lists: []api.List{}}
+		naming := naming(s)
+		now := c.Cfg.Now()
+		for _, ref := range s.ListRefs() {
+			out.Lists = append(out.Lists, c.viewList(s.Lists[ref.Name], naming[ref.Name], now))
+		}
+	})
 	return cl.Reply(http.StatusOK, out)
 }
 

@@ -70,15 +70,15 @@ func waitingFrom(s *state.State) (out []order.ListRef) {
 // Prepare makes the content that a change of a list would lead to now, if the list has changed
 // since it was requested. It does nothing for other requests.
 func (c *Service) Prepare(id string) error {
-	c.RLock()
-	p := c.State.Authority.Acts[id]
 	var b ListWhat
 	var old *state.ListRecord
-	if p != nil && p.Do == "list" && p.State == state.ActOpen {
-		b, _ = api.Read[ListWhat](p.What)
-		old = c.State.Lists[b.Put.List.Name]
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		p := s.Authority.Acts[id]
+		if p != nil && p.Do == "list" && p.State == state.ActOpen {
+			b, _ = api.Read[ListWhat](p.What)
+			old = s.Lists[b.Put.List.Name]
+		}
+	})
 	if old == nil || old.Digest == b.Was {
 		return nil
 	}

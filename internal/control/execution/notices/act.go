@@ -46,21 +46,21 @@ func (c *Service) postRelease(cl *core.Call) error {
 		if err := c.checkRedacted(cl.R.Context(), n); err != nil {
 			return nil, err
 		}
-		c.RLock()
-		defer c.RUnlock()
-		if _, erased := c.State.Witness.Erased[n.Commitment]; erased {
-			return nil, api.NewProblem("out_of_order", "Notice "+n.ID+" cannot be sent because its text was erased. Withdraw the notice and write a new one.")
-		}
-		act := state.ReleaseOf(n)
-		_, whyNot := c.State.Eligible(act)
-		switch why := whyNot(cl.Op); why {
-		case "", authority.Twice: // the fold refuses a second release, also if two requests race
-		case state.NotEnrolled, state.ForeignToken:
-			return nil, cl.Op.OwnHand()
-		default:
-			return nil, api.NewProblem("forbidden", "You cannot approve notice "+n.ID+": "+strings.TrimSuffix(act.Explain(why), ".")+".")
-		}
-		return &notice.Release{Ref: n.Ref}, nil
+		return core.ReadPair(c.Core, func(s *state.State) (notice.Event, error) {
+			if _, erased := s.Witness.Erased[n.Commitment]; erased {
+				return nil, api.NewProblem("out_of_order", "Notice "+n.ID+" cannot be sent because its text was erased. Withdraw the notice and write a new one.")
+			}
+			act := state.ReleaseOf(n)
+			_, whyNot := s.Eligible(act)
+			switch why := whyNot(cl.Op); why {
+			case "", authority.Twice: // the fold refuses a second release, also if two requests race
+			case state.NotEnrolled, state.ForeignToken:
+				return nil, cl.Op.OwnHand()
+			default:
+				return nil, api.NewProblem("forbidden", "You cannot approve notice "+n.ID+": "+strings.TrimSuffix(act.Explain(why), ".")+".")
+			}
+			return &notice.Release{Ref: n.Ref}, nil
+		})
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/field"
@@ -20,9 +21,9 @@ import (
 
 // verified returns the answers to tests, by contact.
 func (c *Service) verified() map[string][]notice.Answer {
-	c.RLock()
-	defer c.RUnlock()
-	return maps.Clone(c.State.Notices.Verified)
+	return core.Read(c.Core, func(s *state.State) map[string][]notice.Answer {
+		return maps.Clone(s.Notices.Verified)
+	})
 }
 
 func (c *Service) viewContact(dir *directory, k *plan.Contact, answers []notice.Answer) api.Contact {

@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/plan"
 )
@@ -34,9 +35,9 @@ type directories struct {
 func (c *Service) directory() (*directory, error) {
 	c.plans.mu.Lock()
 	defer c.plans.mu.Unlock()
-	c.RLock()
-	d := &directory{plan: core.Planned(c.State), version: c.State.Plan.Version(), erasures: len(c.State.Restored.Erased), contacts: map[string]*plan.Contact{}, orgs: map[string][]string{}}
-	c.RUnlock()
+	d := core.Read(c.Core, func(s *state.State) *directory {
+		return &directory{plan: core.Planned(s), version: s.Plan.Version(), erasures: len(s.Restored.Erased), contacts: map[string]*plan.Contact{}, orgs: map[string][]string{}}
+	})
 	if was := c.plans.latest; was != nil && was.version == d.version && was.erasures == d.erasures {
 		return was, nil
 	}
@@ -72,9 +73,9 @@ func (c *Service) addresses(version int) (map[string][]string, error) {
 }
 
 func (c *Service) readAddresses(version int) (map[string][]string, error) {
-	c.RLock()
-	sealed := c.State.Plan.Versions[version-1].Sealed
-	c.RUnlock()
+	sealed := core.Read(c.Core, func(s *state.State) string {
+		return s.Plan.Versions[version-1].Sealed
+	})
 	if sealed == "" {
 		return nil, nil
 	}

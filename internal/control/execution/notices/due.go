@@ -56,9 +56,9 @@ func (c *Service) run(ctx context.Context) {
 	var seen [2]uint64
 	var looked time.Time
 	for {
-		c.RLock()
-		size := c.State.Size
-		c.RUnlock()
+		size := core.Read(c.Core, func(s *state.State) uint64 {
+			return s.Size
+		})
 		if version := [2]uint64{size, uint64(c.records.current())}; version != seen || time.Since(looked) >= idlePace {
 			seen, looked = version, time.Now()
 			err := c.round(ctx)
@@ -80,9 +80,9 @@ func (c *Service) round(ctx context.Context) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	c.queue(ctx)
-	c.RLock()
-	paused := c.paused() != ""
-	c.RUnlock()
+	paused := core.Read(c.Core, func(*state.State) bool {
+		return c.paused() != ""
+	})
 	err := c.pages(ctx, paused)
 	if paused {
 		return err
@@ -93,15 +93,15 @@ func (c *Service) round(ctx context.Context) error {
 // threads brings up to date the threads in which something has changed.
 func (c *Service) threads(ctx context.Context) (err error) {
 	w, records := &c.watch, c.records.current()
-	c.RLock()
-	roots := c.roots(c.State)
-	c.RUnlock()
+	roots := core.Read(c.Core, func(s *state.State) map[string]bool {
+		return c.roots(s)
+	})
 	maps.DeleteFunc(w.looked, func(root string, _ sign) bool { return !roots[root] })
 	maps.DeleteFunc(w.heard, func(root string, _ *heard) bool { return !roots[root] })
 	for _, root := range byNumber(slices.Collect(maps.Keys(roots))) {
-		c.RLock()
-		now := signOf(c.State, root, records)
-		c.RUnlock()
+		now := core.Read(c.Core, func(s *state.State) sign {
+			return signOf(s, root, records)
+		})
 		if was, ok := w.looked[root]; ok && was == now {
 			continue
 		}
@@ -278,12 +278,12 @@ func (t *topic) justTold(audience string, now time.Time) bool {
 
 // over returns the event that ends those of the threads that are open, if any is.
 func (c *Service) over(threads ...string) []notice.Event {
-	c.RLock()
-	defer c.RUnlock()
-	if open := slices.DeleteFunc(slices.Clone(threads), func(name string) bool { return !c.State.Notices.Open[name] }); len(open) > 0 {
-		return []notice.Event{&notice.Settled{Over: open}}
-	}
-	return nil
+	return core.Read(c.Core, func(s *state.State) []notice.Event {
+		if open := slices.DeleteFunc(slices.Clone(threads), func(name string) bool { return !s.Notices.Open[name] }); len(open) > 0 {
+			return []notice.Event{&notice.Settled{Over: open}}
+		}
+		return nil
+	})
 }
 
 // releaseTimed releases the held notices whose waiting time is over, and withdraws those of playbooks
@@ -291,17 +291,17 @@ func (c *Service) over(threads ...string) []notice.Event {
 func (c *Service) releaseTimed(ctx context.Context) error {
 	var due []*notice.Notice
 	var events []notice.Event
-	c.RLock()
-	for _, n := range c.State.Notices.Waiting {
-		switch {
-		case n.ReleaseAt.IsZero() || n.WrittenAt.Before(c.State.Restored.Reserved) || !c.upToDate(c.State, n):
-		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return !c.State.Correction(id).EndRecorded() }):
-			events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "the restrictions ended before the notice was sent"})
-		case !c.EarliestNow().Before(n.ReleaseAt):
-			due = append(due, n)
+	c.View(func(s *state.State) {
+		for _, n := range s.Notices.Waiting {
+			switch {
+			case n.ReleaseAt.IsZero() || n.WrittenAt.Before(s.Restored.Reserved) || !c.upToDate(s, n):
+			case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return !s.Correction(id).EndRecorded() }):
+				events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "the restrictions ended before the notice was sent"})
+			case !c.EarliestNow().Before(n.ReleaseAt):
+				due = append(due, n)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	slices.SortFunc(due, func(a, b *notice.Notice) int { return state.Number(a.ID, "n-") - state.Number(b.ID, "n-") })
 	for _, n := range due {
 		events = append(events, &notice.Release{Ref: n.Ref, Timed: true})

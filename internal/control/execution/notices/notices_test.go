@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/state"
 )
 
 func TestEveryoneWhoWasToldOfAStopIsToldOfItsEnd(t *testing.T) {
@@ -180,11 +181,11 @@ func TestWhoHasNotAnsweredIsListedWithThePhoneNumber(t *testing.T) {
 		t.Errorf("%+v", n)
 	}
 	var said []string
-	w.c.RLock()
-	for _, a := range w.c.State.Notices.Get("n-1").Answers {
-		said = append(said, a.Says())
-	}
-	w.c.RUnlock()
+	w.c.View(func(s *state.State) {
+		for _, a := range s.Notices.Get("n-1").Answers {
+			said = append(said, a.Says())
+		}
+	})
 	if len(said) != 2 || !strings.HasSuffix(said[0], "by webhook") || !strings.HasSuffix(said[1], "n-1, as recorded by an operator: by phone") {
 		t.Errorf("%q", said)
 	}

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/field"
@@ -225,14 +226,14 @@ func (c *Service) threadFor(cl *core.Call, id string) (string, error) {
 	if id == "" {
 		return "", nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	root := rootOf(c.State, id)
-	if c.State.Correction(root) != nil {
-		return root, nil
-	}
-	_, err := correct.Seen(c.State, cl.Op, root)
-	return root, err
+	return core.ReadPair(c.Core, func(s *state.State) (string, error) {
+		root := rootOf(s, id)
+		if s.Correction(root) != nil {
+			return root, nil
+		}
+		_, err := correct.Seen(s, cl.Op, root)
+		return root, err
+	})
 }
 
 // compose calls use with the notice that a request describes, while no other notice can be written.

@@ -84,16 +84,16 @@ func (c *Service) runRecords(ctx context.Context) {
 		var due []*record
 		c.records.mu.Lock()
 		for id, x := range c.records.of {
-			c.RLock()
-			if c.State.Correction(id).EndRecorded() {
-				if delete(c.records.of, id); x.orgs != nil {
-					c.records.ended[id] = x.orgs.Shares
-					state.LimitEnded(c.State, c.records.ended)
+			c.View(func(s *state.State) {
+				if s.Correction(id).EndRecorded() {
+					if delete(c.records.of, id); x.orgs != nil {
+						c.records.ended[id] = x.orgs.Shares
+						state.LimitEnded(s, c.records.ended)
+					}
+				} else if time.Now().After(x.next) {
+					due = append(due, x)
 				}
-			} else if time.Now().After(x.next) {
-				due = append(due, x)
-			}
-			c.RUnlock()
+			})
 		}
 		c.records.mu.Unlock()
 		for _, x := range due {
@@ -134,14 +134,14 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 // caller holds no lock.
 func (c *Service) askNow(ctx context.Context, root string, again bool) error {
 	var wanted []*thread.Restriction
-	c.RLock()
-	ids, _ := members(c.State, root)
-	for _, id := range ids {
-		if r := c.State.Correction(id); restricts(r, c.State.InExercise(root)) && !r.EndRecorded() && r.With == "" {
-			wanted = append(wanted, restriction(c.State, r, false))
+	c.View(func(s *state.State) {
+		ids, _ := members(s, root)
+		for _, id := range ids {
+			if r := s.Correction(id); restricts(r, s.InExercise(root)) && !r.EndRecorded() && r.With == "" {
+				wanted = append(wanted, restriction(s, r, false))
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	for _, r := range wanted {
 		if c.records.inform(r); again || r.Seen == nil {
 			if err := c.ask(ctx, c.records.want(r)); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
@@ -76,17 +77,18 @@ func redactFields(f *notice.Fields, set redact.Set) {
 // checkRedacted refuses to release a draft that may show what was redacted after it was written.
 func (c *Service) checkRedacted(ctx context.Context, n *notice.Notice) error {
 	var all, newer redact.Set
-	c.RLock()
-	book, root := c.State.Book(), rootOf(c.State, n.Thread)
-	for _, r := range incident.ListRedactions(book.RedactionSources(root)) {
-		if !r.At.Before(n.WrittenAt) {
-			newer = append(newer, r.Rule)
+	c.View(func(s *state.State) {
+		book := s.Book()
+		root := rootOf(s, n.Thread)
+		for _, r := range incident.ListRedactions(book.RedactionSources(root)) {
+			if !r.At.Before(n.WrittenAt) {
+				newer = append(newer, r.Rule)
+			}
 		}
-	}
-	if len(newer) > 0 || root != n.Thread || len(book.Family(root)) > 1 { // A merge can bring older redactions.
-		all = book.Redactions(root)
-	}
-	c.RUnlock()
+		if len(newer) > 0 || root != n.Thread || len(book.Family(root)) > 1 { // A merge can bring older redactions.
+			all = book.Redactions(root)
+		}
+	})
 	if len(all) == 0 || !n.Waits() {
 		return nil
 	}

@@ -31,14 +31,14 @@ func (c *Service) passReminderOn(ctx context.Context, e ledger.Entry) (addressed
 		return false, err
 	}
 	lines, about := map[string][]string{}, map[string]string{}
-	c.RLock()
-	for _, a := range b.To {
-		for _, id := range a.Operators {
-			name := state.AccountName(c.State, id)
-			lines[name], about[name] = append(lines[name], reminderText(c.State, &b, &a, e.At)), a.Item
+	c.View(func(s *state.State) {
+		for _, a := range b.To {
+			for _, id := range a.Operators {
+				name := state.AccountName(s, id)
+				lines[name], about[name] = append(lines[name], reminderText(s, &b, &a, e.At)), a.Item
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	for _, name := range slices.Sorted(maps.Keys(lines)) {
 		a := state.Alert{Key: fmt.Sprintf("%d %s %s", e.Seq, name, about[name]), Text: lines[name][0], Page: &triage.Page{Person: name}}
 		if n := len(lines[name]); n > 1 {

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 )
 
@@ -20,16 +21,20 @@ func (c *Service) findReplaced(cl *core.Call, b *api.NewNotice) (old *notice.Not
 	if err := cl.Op.May("notice.withdraw"); err != nil {
 		return nil, "", err
 	}
-	c.RLock()
-	defer c.RUnlock()
-	return old, rootOf(c.State, old.Thread), nil
+	c.View(func(s *state.State) {
+		root = rootOf(s, old.Thread)
+	})
+	return old, root, nil
 }
 
 // withdrawIfOutdated withdraws a draft if a correction has changed since it was written. The caller holds c.writing.
 func (c *Service) withdrawIfOutdated(ctx context.Context, n *notice.Notice) (err error) {
-	c.RLock()
-	root, current := rootOf(c.State, n.Thread), c.upToDate(c.State, n) || c.paused() != ""
-	c.RUnlock()
+	var root string
+	var current bool
+	c.View(func(s *state.State) {
+		root = rootOf(s, n.Thread)
+		current = c.upToDate(s, n) || c.paused() != ""
+	})
 	if !current {
 		_, err = c.tell(ctx, root)
 	}

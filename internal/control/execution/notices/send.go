@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
@@ -32,14 +33,17 @@ func (c *Service) queue(ctx context.Context) {
 	c.queuing.Lock()
 	defer c.queuing.Unlock()
 	var fresh []*notice.Notice
-	c.RLock()
-	paused, stale := c.paused() != "", c.State.Notices.Stale
-	for id, n := range c.State.Notices.Unsettled {
-		if abandoned, known := c.queued[id]; !known || !abandoned && n.Order < stale {
-			fresh = append(fresh, snapshot(n))
+	var paused bool
+	var stale uint64
+	c.View(func(s *state.State) {
+		paused = c.paused() != ""
+		stale = s.Notices.Stale
+		for id, n := range s.Notices.Unsettled {
+			if abandoned, known := c.queued[id]; !known || !abandoned && n.Order < stale {
+				fresh = append(fresh, snapshot(n))
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if paused {
 		c.outbox.Pause(true)
 		return

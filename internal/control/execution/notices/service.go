@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/alerts"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
@@ -147,9 +148,9 @@ func (c *Service) Module() core.Module {
 
 // notice returns a copy of a notice, or nil.
 func (c *Service) notice(id string) *notice.Notice {
-	c.RLock()
-	defer c.RUnlock()
-	return snapshot(c.State.Notices.Get(id))
+	return core.Read(c.Core, func(s *state.State) *notice.Notice {
+		return snapshot(s.Notices.Get(id))
+	})
 }
 
 // snapshot returns a copy that can be read without the lock.

@@ -67,9 +67,9 @@ func (c *Service) saveMarks() {
 func (c *Service) pages(ctx context.Context, paused bool) error {
 	const chunk, saveEvery = 1000, 10_000 // entries
 	for {
-		c.RLock()
-		until := min(c.State.Size, c.marks.Pages+chunk)
-		c.RUnlock()
+		until := core.Read(c.Core, func(s *state.State) uint64 {
+			return min(s.Size, c.marks.Pages+chunk)
+		})
 		if c.marks.Pages >= until {
 			return nil
 		}
@@ -107,12 +107,12 @@ func (c *Service) pages(ctx context.Context, paused bool) error {
 }
 
 func (c *Service) pagesOf(e ledger.Entry) (out []state.Alert) {
-	c.RLock()
-	defer c.RUnlock()
-	if !strings.HasPrefix(e.Type, "paging.") && len(c.State.Triage().Ends(e.Seq)) == 0 {
-		return nil
-	}
-	return slicesx.Filter(c.State.Alerts(e), func(a state.Alert) bool { return a.Event == state.AlertPage })
+	return core.Read(c.Core, func(s *state.State) (out []state.Alert) {
+		if !strings.HasPrefix(e.Type, "paging.") && len(s.Triage().Ends(e.Seq)) == 0 {
+			return nil
+		}
+		return slicesx.Filter(s.Alerts(e), func(a state.Alert) bool { return a.Event == state.AlertPage })
+	})
 }
 
 // passOn sends a page to its person, once.
@@ -185,23 +185,22 @@ func overdue(s *state.State, n *notice.Notice, now time.Time) bool {
 // remind tells the sender of a notice, and later the commander, that the promised update is overdue.
 func (c *Service) remind(ctx context.Context) (err error) {
 	whom, kept, now := map[*notice.Notice]string{}, []string{}, c.EarliestNow()
-	c.RLock()
-	s := c.State
-	for _, n := range s.Notices.Promised {
-		switch {
-		case !overdue(s, n, now):
-		case n.Reminded == 0:
-			whom[snapshot(n)] = state.AccountName(s, n.WrittenBy)
-		case n.Reminded == 1 && n.Incident != "" && now.After(n.NextUpdate.Add(commanderAfter)):
-			whom[snapshot(n)] = commander(s, n.Incident)
+	c.View(func(s *state.State) {
+		for _, n := range s.Notices.Promised {
+			switch {
+			case !overdue(s, n, now):
+			case n.Reminded == 0:
+				whom[snapshot(n)] = state.AccountName(s, n.WrittenBy)
+			case n.Reminded == 1 && n.Incident != "" && now.After(n.NextUpdate.Add(commanderAfter)):
+				whom[snapshot(n)] = commander(s, n.Incident)
+			}
 		}
-	}
-	for name := range s.Notices.Open {
-		if id, ok := strings.CutPrefix(name, promiseThread); ok && !overdue(s, s.Notices.Get(id), c.RecordTime(s)) {
-			kept = append(kept, id)
+		for name := range s.Notices.Open {
+			if id, ok := strings.CutPrefix(name, promiseThread); ok && !overdue(s, s.Notices.Get(id), c.RecordTime(s)) {
+				kept = append(kept, id)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	for n, person := range whom {
 		err = errors.Join(err, c.remindOf(ctx, n, person))
 	}

@@ -26,19 +26,18 @@ func (c *Service) steps(ctx context.Context) (err error) {
 	}
 	var unwritten []ready
 	finished := false
-	c.RLock()
-	s := c.State
-	eachReady(s, func(r *playbook.Run, st *playbook.StepState, step *playbook.Step, written []*notice.Notice) {
-		finished = finished || delivered(written)
-		if len(written) == 0 && !c.refused[[2]string{r.ID, st.Name}] && !st.ReadyAt.Before(c.marks.SinceAt) && !st.ReadyAt.Before(s.Restored.Reserved) {
-			x := ready{r, step, r.ID}
-			if r.Incident != "" {
-				x.root = rootOf(s, r.Incident)
+	c.View(func(s *state.State) {
+		eachReady(s, func(r *playbook.Run, st *playbook.StepState, step *playbook.Step, written []*notice.Notice) {
+			finished = finished || delivered(written)
+			if len(written) == 0 && !c.refused[[2]string{r.ID, st.Name}] && !st.ReadyAt.Before(c.marks.SinceAt) && !st.ReadyAt.Before(s.Restored.Reserved) {
+				x := ready{r, step, r.ID}
+				if r.Incident != "" {
+					x.root = rootOf(s, r.Incident)
+				}
+				unwritten = append(unwritten, x)
 			}
-			unwritten = append(unwritten, x)
-		}
+		})
 	})
-	c.RUnlock()
 	for _, x := range unwritten {
 		failed := c.writeStep(ctx, x.run, x.step, x.root)
 		if p, ok := errors.AsType[*api.Problem](failed); ok && p.Status < 500 {

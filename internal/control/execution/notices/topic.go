@@ -91,9 +91,9 @@ func (c *Service) topic(root string) (*topic, error) {
 		return nil, err
 	}
 	t := &topic{Situation: thread.Situation{Thread: root, Plan: dir.plan}, dir: dir}
-	c.RLock()
-	c.readTopic(c.State, t)
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		c.readTopic(s, t)
+	})
 	for _, r := range t.Restrictions {
 		if plain := r.Correction; !r.Ended {
 			plain.Mode = ""

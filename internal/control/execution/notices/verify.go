@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 )
@@ -29,20 +30,21 @@ func (c *Service) sendPeriodicTests(ctx context.Context) error {
 	}
 	var due []string
 	var tested map[string]time.Time
-	c.RLock()
-	for _, k := range dir.plan.Contacts {
-		if k.Every == 0 || len(due) == maxNamed || !dir.sendable(k.Name) {
-			continue
+	var wait bool
+	c.View(func(s *state.State) {
+		for _, k := range dir.plan.Contacts {
+			if k.Every == 0 || len(due) == maxNamed || !dir.sendable(k.Name) {
+				continue
+			}
+			if tested == nil {
+				tested, c.watch.searchedForTests = s.Notices.TestedAt(), now
+			}
+			if now.Sub(tested[k.Name]) > time.Duration(k.Every) {
+				due = append(due, k.Name)
+			}
 		}
-		if tested == nil {
-			tested, c.watch.searchedForTests = c.State.Notices.TestedAt(), now
-		}
-		if now.Sub(tested[k.Name]) > time.Duration(k.Every) {
-			due = append(due, k.Name)
-		}
-	}
-	wait := len(due) == 0 || c.State.HasSevereIncident()
-	c.RUnlock()
+		wait = len(due) == 0 || s.HasSevereIncident()
+	})
 	if wait {
 		return nil
 	}

@@ -40,14 +40,14 @@ func sees(s *state.State, op *state.Operator, n *notice.Notice) bool {
 
 // seen returns a copy of a notice that the caller may see.
 func (c *Service) seen(cl *core.Call, id string) (*notice.Notice, error) {
-	c.RLock()
-	defer c.RUnlock()
-	if n := c.State.Notices.Get(id); n != nil && c.outbox != nil && sees(c.State, cl.Op, n) {
-		return snapshot(n), nil
-	}
-	p := api.NewProblem("not_found", "Notice "+field.Quote(id)+" was not found.")
-	p.Hint = "andon notices list"
-	return nil, p
+	return core.ReadPair(c.Core, func(s *state.State) (*notice.Notice, error) {
+		if n := s.Notices.Get(id); n != nil && c.outbox != nil && sees(s, cl.Op, n) {
+			return snapshot(n), nil
+		}
+		p := api.NewProblem("not_found", "Notice "+field.Quote(id)+" was not found.")
+		p.Hint = "andon notices list"
+		return nil, p
+	})
 }
 
 // shown returns the subject and the text as the first recipient reads them. The address of a
@@ -127,23 +127,25 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	}
 	v = api.Notice{ID: n.ID, Kind: n.Kind, Audience: n.Audience, Public: n.Public, Exercise: n.Exercise, Incident: n.Incident, Thread: n.Thread, Corrections: n.Corrections,
 		NextUpdate: n.NextUpdate, Run: n.Run, WrittenAt: n.WrittenAt, ReleasedAt: n.ReleasedAt, Withdrawn: n.WithdrawnAs, Recipients: n.Count, Totals: delivery.Count(all)}
-	c.RLock()
-	paused := c.paused()
-	recorded := map[string]string{} // by contact: an answer that an operator has entered
-	for _, a := range n.Answers {
-		if a.Channel == "" {
-			recorded[a.Contact] = strings.TrimSuffix("recorded by "+c.State.NameOf(a.By)+": "+a.Note, ": ")
+	var paused string
+	var recorded map[string]string
+	c.View(func(s *state.State) {
+		paused = c.paused()
+		recorded = map[string]string{} // by contact: an answer that an operator has entered
+		for _, a := range n.Answers {
+			if a.Channel == "" {
+				recorded[a.Contact] = strings.TrimSuffix("recorded by "+s.NameOf(a.By)+": "+a.Note, ": ")
+			}
 		}
-	}
-	for v.WrittenBy = c.State.NameOf(n.WrittenBy); len(v.ReleasedBy) < len(n.ReleasedBy); {
-		v.ReleasedBy = append(v.ReleasedBy, c.State.NameOf(n.ReleasedBy[len(v.ReleasedBy)]))
-	}
-	if n.Waits() {
-		act := state.ReleaseOf(n)
-		_, whyNot := c.State.Eligible(act)
-		v.YourWord = act.Explain(whyNot(op))
-	}
-	c.RUnlock()
+		for v.WrittenBy = s.NameOf(n.WrittenBy); len(v.ReleasedBy) < len(n.ReleasedBy); {
+			v.ReleasedBy = append(v.ReleasedBy, s.NameOf(n.ReleasedBy[len(v.ReleasedBy)]))
+		}
+		if n.Waits() {
+			act := state.ReleaseOf(n)
+			_, whyNot := s.Eligible(act)
+			v.YourWord = act.Explain(whyNot(op))
+		}
+	})
 	var first []thread.Recipient
 	if len(all) > 0 {
 		first = append(first, *all[0].Recipient)
@@ -213,22 +215,22 @@ func (c *Service) newest(cl *core.Call, take func(s *state.State, n *notice.Noti
 	if err != nil || c.outbox == nil {
 		return nil, "", err
 	}
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	for _, n := range slices.Backward(s.Notices.All()) {
-		if root != "" && rootOf(s, cmp.Or(n.Incident, n.Thread)) != root || !sees(s, cl.Op, n) {
-			continue
+	c.View(func(s *state.State) {
+		for _, n := range slices.Backward(s.Notices.All()) {
+			if root != "" && rootOf(s, cmp.Or(n.Incident, n.Thread)) != root || !sees(s, cl.Op, n) {
+				continue
+			}
+			taken, enough := take(s, n, len(out))
+			if taken {
+				out = append(out, snapshot(n))
+			}
+			if enough {
+				break
+			}
 		}
-		taken, enough := take(s, n, len(out))
-		if taken {
-			out = append(out, snapshot(n))
-		}
-		if enough {
-			break
-		}
-	}
-	return out, c.paused(), nil
+		paused = c.paused()
+	})
+	return out, paused, nil
 }
 
 func (c *Service) getNotices(cl *core.Call) error {

@@ -22,10 +22,11 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 		return nil
 	}
 	models, now := c.fleet.Catalog(), c.EarliestNow()
-	c.RLock()
-	out := append(allowOnlyTwice(c.State, cor, id, models, now), besidePins(c.State, cor, now)...)
-	out = append(out, warnOfLowerSpendLimit(c.State, cor, now)...)
-	c.RUnlock()
+	var out []api.Warning
+	c.View(func(s *state.State) {
+		out = append(allowOnlyTwice(s, cor, id, models, now), besidePins(s, cor, now)...)
+		out = append(out, warnOfLowerSpendLimit(s, cor, now)...)
+	})
 	own := *cor
 	own.ID = id
 	return slices.Concat(out,
@@ -44,17 +45,17 @@ func (c *Service) besideStops(cor *correction.Correction) []api.Warning {
 	others, now := effect.Snapshot{Models: c.fleet.Catalog()}, c.EarliestNow()
 	sameCallers := others.Models.Requests(cor.Scope.Only(correction.CallerDims))
 	var partly []partStop
-	c.RLock()
-	for _, r := range c.Unended() {
-		switch {
-		case r.ID == cor.ID || cor.ID != "" && r.With == cor.ID || !r.Status(now).Enforced():
-		case appliesToEveryone(&r.Correction):
-			others.Active = append(others.Active, effect.Active{Correction: new(r.Correction)})
-		case r.Kind == correction.Stop && len(partly) < maxInstead && sameCallers.Overlaps(&r.Correction):
-			partly = append(partly, partStop{forEveryone(&r.Correction), partWords(c.State, r)})
+	c.View(func(s *state.State) {
+		for _, r := range c.Unended() {
+			switch {
+			case r.ID == cor.ID || cor.ID != "" && r.With == cor.ID || !r.Status(now).Enforced():
+			case appliesToEveryone(&r.Correction):
+				others.Active = append(others.Active, effect.Active{Correction: new(r.Correction)})
+			case r.Kind == correction.Stop && len(partly) < maxInstead && sameCallers.Overlaps(&r.Correction):
+				partly = append(partly, partStop{forEveryone(&r.Correction), partWords(s, r)})
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	stop, where := forEveryone(cor), ""
 	if stop.ID = cmp.Or(cor.ID, "new"); !cor.Scope.HasOnly(correction.DimModels) || cor.Except != nil {
 		where = " if this correction applies to them"

@@ -60,23 +60,27 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	}
 	now := c.EarliestNow()
 	w.Known["versions"] = !slices.ContainsFunc(models, func(m askedModel) bool { return m.model.Version == "" })
-	c.RLock()
-	err = w.complete(c.State, now)
-	w.surfaceOf(c.fleet.Live())
-	failovers := c.fleet.Failovers()
+	var failovers map[string]*api.Failover
 	var force []correction.Correction
-	for _, r := range c.Unended() {
-		if r.Status(now).EnforcedOrSuspended() {
-			force = append(force, r.Correction)
+	var pseudonyms core.Pseudonyms
+	var masked bool
+	c.View(func(s *state.State) {
+		err = w.complete(s, now)
+		w.surfaceOf(c.fleet.Live())
+		failovers = c.fleet.Failovers()
+		for _, r := range c.Unended() {
+			if r.Status(now).EnforcedOrSuspended() {
+				force = append(force, r.Correction)
+			}
 		}
-	}
-	for name, l := range c.State.Lists {
-		w.Lists[name] = l.Dimension
-	}
-	pseudonyms, masked := c.fleet.Pseudonyms(), slices.ContainsFunc(force, func(cor correction.Correction) bool {
-		return cor.NamesPseudonym() || cor.ListsPseudonyms(c.State.ListsPseudonyms)
+		for name, l := range s.Lists {
+			w.Lists[name] = l.Dimension
+		}
+		pseudonyms = c.fleet.Pseudonyms()
+		masked = slices.ContainsFunc(force, func(cor correction.Correction) bool {
+			return cor.NamesPseudonym() || cor.ListsPseudonyms(s.ListsPseudonyms)
+		})
 	})
-	c.RUnlock()
 	if err != nil {
 		return err
 	}

@@ -56,10 +56,13 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 // substitutedHeld corrects the number of substituted requests for dependent systems on the hold-down
 // list, which get their own fallback instead of that of the stop. refused includes the substituted.
 func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *correction.Correction, refused int64) {
-	c.RLock()
-	held, made := HoldDown(c.State, cor), c.State.Correction(cor.ID)
-	unsplit := made != nil && len(made.Held) == 0
-	c.RUnlock()
+	var held []api.HeldDependant
+	var unsplit bool
+	c.View(func(s *state.State) {
+		held = HoldDown(s, cor)
+		made := s.Correction(cor.ID)
+		unsplit = made != nil && len(made.Held) == 0
+	})
 	if unsplit || refused == 0 {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 )
@@ -25,10 +26,13 @@ func (c *Service) Instead(cor *correction.Correction) (out []api.Instead) {
 		return nil
 	}
 	models := c.fleet.Catalog()
-	c.RLock()
-	snapshot := Snapshot(models, c.State, c.EarliestNow())
-	everyone, callers := snapshot.Forecast(models.Requests(correction.Scope{}), cor), snapshot.ForecastRefused(cor)
-	c.RUnlock()
+	var everyone *effect.Forecast
+	var callers *effect.Forecast
+	c.View(func(s *state.State) {
+		snapshot := Snapshot(models, s, c.EarliestNow())
+		everyone = snapshot.Forecast(models.Requests(correction.Scope{}), cor)
+		callers = snapshot.ForecastRefused(cor)
+	})
 	for _, m := range models.Sorted() {
 		groups := insteadOf(m, everyone, callers)
 		if len(groups) == 1 && (len(cor.Scope.Versions) == 0 || m.Derivative != "") {
@@ -164,17 +168,17 @@ type fallbackRefuser struct {
 
 // fallbackRefusers returns the first of them for the result of Instead. The caller must not hold mu.
 func (c *Service) fallbackRefusers(instead []api.Instead) (out []fallbackRefuser) {
-	c.RLock()
-	defer c.RUnlock()
-	for _, x := range instead {
-		for _, by := range x.RefusedBy {
-			listed := slices.ContainsFunc(out, func(r fallbackRefuser) bool { return r.ID == by.ID })
-			if x.By != "" && by.AtFallback && !listed && len(out) < maxRefusers {
-				out = append(out, fallbackRefuser{c.State.Correction(by.ID).Correction, x})
+	return core.Read(c.Core, func(s *state.State) (out []fallbackRefuser) {
+		for _, x := range instead {
+			for _, by := range x.RefusedBy {
+				listed := slices.ContainsFunc(out, func(r fallbackRefuser) bool { return r.ID == by.ID })
+				if x.By != "" && by.AtFallback && !listed && len(out) < maxRefusers {
+					out = append(out, fallbackRefuser{s.Correction(by.ID).Correction, x})
+				}
 			}
 		}
-	}
-	return out
+		return out
+	})
 }
 
 // refusedAtFallback warns about callers who are refused instead of getting the fallback.

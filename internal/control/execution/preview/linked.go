@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
@@ -133,12 +134,12 @@ func (c *Service) withLinks(cor *correction.Correction) correction.Correction {
 	if len(cor.Params.Linked) == 0 {
 		return next
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if c.State.Correction(cor.ID) == nil {
-		next.Links = linksToLearn(c.State, cor)
-	}
-	return next
+	return core.Read(c.Core, func(s *state.State) correction.Correction {
+		if s.Correction(cor.ID) == nil {
+			next.Links = linksToLearn(s, cor)
+		}
+		return next
+	})
 }
 
 // linksToLearn returns the links that a new correction learns from the keys.

@@ -5,7 +5,10 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/order"
 )
 
 // monitored adds what a filter's detector has found as a monitor. Recorded calls have no texts, so
@@ -15,9 +18,9 @@ func (c *Service) monitored(v *api.Preview, cor *correction.Correction) {
 	if f == nil {
 		return
 	}
-	c.RLock()
-	m := fleet.MonitorOf(c.fleet.Live(), f.Detector)
-	c.RUnlock()
+	m := core.Read(c.Core, func(*state.State) order.Monitor {
+		return fleet.MonitorOf(c.fleet.Live(), f.Detector)
+	})
 	if m.Name == "" {
 		return
 	}

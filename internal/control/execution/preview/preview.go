@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/order"
 	"andon/plan"
@@ -45,9 +46,9 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 		m.Refused, m.Changed = m.Refused+m.Changed, 0 // recorded traffic does not show which other versions exist
 	}
 	v.Instead = c.Instead(cor)
-	c.RLock()
-	v.StatusVaries = c.fleet.HasOtherStatus(cor)
-	c.RUnlock()
+	c.View(func(*state.State) {
+		v.StatusVaries = c.fleet.HasOtherStatus(cor)
+	})
 	m.substitute(&v, cor, c.fleet.Models())
 	c.substituted(ctx, &v, cor)
 	c.substitutedHeld(ctx, &v, cor, m.Refused)
@@ -93,23 +94,23 @@ func (c *Service) question(cor *correction.Correction) ([]byte, error) {
 // criticality gives each affected key the higher of its own criticality and that of its org in the
 // plan. It uses the keys' current attributes, not those at the time of the calls.
 func (c *Service) criticality(m *Merged, cor *correction.Correction) {
-	c.RLock()
-	defer c.RUnlock()
-	planned := core.Planned(c.State).DependantsOf(cor.Scope.Models, nil)
-	for _, r := range m.keys {
-		if k := c.State.Keys[r.Name]; k != nil {
-			for _, a := range k.Attributes {
-				if v, ok := strings.CutPrefix(a, "criticality="); ok {
-					r.Criticality = v
+	c.View(func(s *state.State) {
+		planned := core.Planned(s).DependantsOf(cor.Scope.Models, nil)
+		for _, r := range m.keys {
+			if k := s.Keys[r.Name]; k != nil {
+				for _, a := range k.Attributes {
+					if v, ok := strings.CutPrefix(a, "criticality="); ok {
+						r.Criticality = v
+					}
+				}
+			}
+			for _, d := range planned {
+				if slices.Contains(d.Orgs, r.Org) && MoreCritical(d.Criticality, r.Criticality) {
+					r.Criticality = d.Criticality
 				}
 			}
 		}
-		for _, d := range planned {
-			if slices.Contains(d.Orgs, r.Org) && MoreCritical(d.Criticality, r.Criticality) {
-				r.Criticality = d.Criticality
-			}
-		}
-	}
+	})
 }
 
 // MoreCritical reports whether criticality a is higher than b. Unknown ones are the lowest.
@@ -307,24 +308,24 @@ func Rule(cor *correction.Correction, dimension string) string {
 // countedByEarlier marks the counts as incomplete if a gateway has answered that runs an earlier
 // release, and so may miss calls that the correction reaches.
 func (c *Service) countedByEarlier(v *api.Preview, cor *correction.Correction) {
-	c.RLock()
-	defer c.RUnlock()
-	needs := correction.NeedsOf(cor)
-	_, reasoning := cor.Params.Clamp["reasoning_tokens"]
-	if !reasoning && !slices.ContainsFunc(needs, func(n string) bool { return n != "rate.uncached" }) && // that one counts more
-		!cor.ListsPseudonyms(c.State.ListsPseudonyms) && !slices.Contains(c.fleet.NeedsLocked(c.State, cor), correction.NeedsVerifiedLists) {
-		return
-	}
-	var names []string
-	for _, r := range v.Coverage.Records {
-		if p := c.fleet.Points[r.Name]; p != nil && r.Requests > 0 && !slices.Contains(p.Features, correction.NeedsVerifiedLists) {
-			names = append(names, r.Name)
+	c.View(func(s *state.State) {
+		needs := correction.NeedsOf(cor)
+		_, reasoning := cor.Params.Clamp["reasoning_tokens"]
+		if !reasoning && !slices.ContainsFunc(needs, func(n string) bool { return n != "rate.uncached" }) && // that one counts more
+			!cor.ListsPseudonyms(s.ListsPseudonyms) && !slices.Contains(c.fleet.NeedsLocked(s, cor), correction.NeedsVerifiedLists) {
+			return
 		}
-	}
-	if names != nil {
-		v.Unrecorded, v.Incomplete = true, true
-		v.Unknown = append(v.Unknown, "past traffic, because "+fleet.Each(names)+" runs an older release that may miss matching requests, such as those that only claim to be from an exempt user")
-	}
+		var names []string
+		for _, r := range v.Coverage.Records {
+			if p := c.fleet.Points[r.Name]; p != nil && r.Requests > 0 && !slices.Contains(p.Features, correction.NeedsVerifiedLists) {
+				names = append(names, r.Name)
+			}
+		}
+		if names != nil {
+			v.Unrecorded, v.Incomplete = true, true
+			v.Unknown = append(v.Unknown, "past traffic, because "+fleet.Each(names)+" runs an older release that may miss matching requests, such as those that only claim to be from an exempt user")
+		}
+	})
 }
 
 // countedByKey sets the rule for a limit that counts by a value which may be unknown,
@@ -334,16 +335,16 @@ func (c *Service) countedByKey(v *api.Preview, cor *correction.Correction) {
 	if per == "" || asks(s, per) || correction.WhenAsks(s.When, per) {
 		return
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if slices.ContainsFunc(s.Lists, func(name string) bool { l := c.State.Lists[name]; return l == nil || l.Dimension == per }) {
-		return
-	}
-	for i := range v.Coverage.Dimensions {
-		if d := &v.Coverage.Dimensions[i]; d.Dimension == per {
-			d.Rule = "counted by key"
+	c.View(func(st *state.State) {
+		if slices.ContainsFunc(s.Lists, func(name string) bool { l := st.Lists[name]; return l == nil || l.Dimension == per }) {
+			return
 		}
-	}
+		for i := range v.Coverage.Dimensions {
+			if d := &v.Coverage.Dimensions[i]; d.Dimension == per {
+				d.Rule = "counted by key"
+			}
+		}
+	})
 }
 
 // ruleOfExcept returns the rule for a dimension that only exceptions use.

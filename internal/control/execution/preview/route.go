@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/audit"
+	"andon/internal/control/state"
 )
 
 // Validate makes the slow checks of a correction. It runs before the command, which holds a
@@ -69,31 +70,31 @@ func (c *Service) checkKeys(cor *correction.Correction) error {
 // CheckLists returns an error for names of lists that do not exist, since the correction
 // would affect no caller.
 func (c *Service) CheckLists(cor *correction.Correction) error {
-	c.RLock()
-	defer c.RUnlock()
-	check := func(field string, names []string) error {
-		for i, n := range names {
-			if c.State.Lists[n] != nil {
-				continue
+	return core.Read(c.Core, func(st *state.State) error {
+		check := func(field string, names []string) error {
+			for i, n := range names {
+				if st.Lists[n] != nil {
+					continue
+				}
+				p := api.NewProblem("unknown_list", fmt.Sprintf("There is no list named %q. Load the list before you use it in a correction.", api.Short(n)))
+				p.Field = fmt.Sprintf("%s.lists[%d]", field, i)
+				for _, l := range st.ListRefs() {
+					p.Allowed = append(p.Allowed, l.Name)
+				}
+				return p.WithNear(n)
 			}
-			p := api.NewProblem("unknown_list", fmt.Sprintf("There is no list named %q. Load the list before you use it in a correction.", api.Short(n)))
-			p.Field = fmt.Sprintf("%s.lists[%d]", field, i)
-			for _, l := range c.State.ListRefs() {
-				p.Allowed = append(p.Allowed, l.Name)
-			}
-			return p.WithNear(n)
+			return nil
 		}
-		return nil
-	}
-	if err := check("scope", cor.Scope.Lists); err != nil {
-		return err
-	}
-	for at, s := range cor.Except.Alternatives() {
-		if err := check("except"+at, s.Lists); err != nil {
+		if err := check("scope", cor.Scope.Lists); err != nil {
 			return err
 		}
-	}
-	return nil
+		for at, s := range cor.Except.Alternatives() {
+			if err := check("except"+at, s.Lists); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // Clients can send time spans, which the control plane converts: clients' clocks may be
@@ -101,7 +102,7 @@ func (c *Service) CheckLists(cor *correction.Correction) error {
 
 // SpanStart returns the time that spans count from.
 func (c *Service) SpanStart() time.Time {
-	c.RLock()
-	defer c.RUnlock()
-	return c.RecordTime(c.State)
+	return core.Read(c.Core, func(s *state.State) time.Time {
+		return c.RecordTime(s)
+	})
 }

@@ -7,6 +7,8 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 )
 
@@ -37,10 +39,11 @@ func (c *Service) otherSellerWarnings(models effect.Catalog, cor *correction.Cor
 	if len(others) == 0 {
 		return nil
 	}
-	c.RLock()
-	snapshot := Snapshot(models, c.State, c.EarliestNow())
-	forecast := snapshot.Forecast(models.Requests(correction.Scope{}), nil)
-	c.RUnlock()
+	var forecast *effect.Forecast
+	c.View(func(s *state.State) {
+		snapshot := Snapshot(models, s, c.EarliestNow())
+		forecast = snapshot.Forecast(models.Requests(correction.Scope{}), nil)
+	})
 	for _, model := range slices.Sorted(maps.Keys(others)) {
 		var served []string
 		for _, m := range others[model] {
@@ -62,9 +65,9 @@ func (c *Service) obstacleTo(pin *correction.Correction) effect.PinObstacle {
 		return effect.PinObstacle{}
 	}
 	models := c.fleet.Catalog()
-	c.RLock()
-	defer c.RUnlock()
-	return Snapshot(models, c.State, c.EarliestNow()).ObstacleTo(pin, "")
+	return core.Read(c.Core, func(s *state.State) effect.PinObstacle {
+		return Snapshot(models, s, c.EarliestNow()).ObstacleTo(pin, "")
+	})
 }
 
 // stoppedPinWarnings warns if active corrections keep the callers of a pin from its version. The caller must not
@@ -88,9 +91,9 @@ func (c *Service) stoppedPinWarnings(pin *correction.Correction) []api.Warning {
 // version of a pin. The organization "" stands for all callers. The caller must not hold mu.
 func (c *Service) WithholdsVersion() func(pin *correction.Correction, org string) bool {
 	models := c.fleet.Catalog()
-	c.RLock()
-	snapshotFor := Snapshot(models, c.State, c.EarliestNow()).ByOrg()
-	c.RUnlock()
+	snapshotFor := core.Read(c.Core, func(s *state.State) func(org string) *effect.Snapshot {
+		return Snapshot(models, s, c.EarliestNow()).ByOrg()
+	})
 	return func(pin *correction.Correction, org string) bool {
 		return pin.Params.Pin != "" && snapshotFor(org).ObstacleTo(pin, org).Extent == effect.All
 	}

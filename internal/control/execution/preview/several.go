@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -19,10 +20,12 @@ import (
 func (c *Service) Several(ctx context.Context, all []correction.Correction, brief bool) ([]api.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*Time)
 	defer cancel()
-	c.RLock()
-	live := c.fleet.Live()
-	together := len(all) <= order.MaxPreviews && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.Knows == nil || !p.Knows.Previews })
-	c.RUnlock()
+	var live []*fleet.Point
+	var together bool
+	c.View(func(*state.State) {
+		live = c.fleet.Live()
+		together = len(all) <= order.MaxPreviews && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.Knows == nil || !p.Knows.Previews })
+	})
 	counts := make([]Merged, len(all))
 	count := func(i int) (err error) {
 		counts[i], err = c.count(ctx, &all[i])

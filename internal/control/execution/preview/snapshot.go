@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 )
@@ -31,18 +32,18 @@ func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snap
 // forecastRefused prepares a forecast for the requests that a correction refuses. The caller must not hold mu.
 func (c *Service) forecastRefused(cor *correction.Correction) *effect.Forecast {
 	models := c.fleet.Catalog()
-	c.RLock()
-	defer c.RUnlock()
-	return Snapshot(models, c.State, c.EarliestNow()).ForecastRefused(cor)
+	return core.Read(c.Core, func(s *state.State) *effect.Forecast {
+		return Snapshot(models, s, c.EarliestNow()).ForecastRefused(cor)
+	})
 }
 
 // Withholds returns a function that tells whether the active corrections keep an organization from a fallback
 // of a correction. The organization "" stands for all callers. The caller must not hold mu.
 func (c *Service) Withholds() func(cor *correction.Correction, org, fallback string) bool {
 	models := c.fleet.Catalog()
-	c.RLock()
-	snapshotFor := Snapshot(models, c.State, c.EarliestNow()).ByOrg()
-	c.RUnlock()
+	snapshotFor := core.Read(c.Core, func(s *state.State) func(org string) *effect.Snapshot {
+		return Snapshot(models, s, c.EarliestNow()).ByOrg()
+	})
 	return func(cor *correction.Correction, org, fallback string) bool {
 		var callers correction.Scope
 		if org != "" {

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
@@ -57,28 +58,28 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 		return nil
 	}
 	models, now := c.fleet.Catalog(), c.EarliestNow()
-	c.RLock()
-	defer c.RUnlock()
-	for at, s := range cor.Except.Alternatives() {
-		one := effect.Alternative(s)
-		spared := models.Exempted(cor, &one)
-		callers := models.AffectedBy(spared) // to pass over most corrections quickly
-		parts := map[string]*effect.Population{}
-		for _, r := range c.Unended() {
-			if r.ID == id || r.With == id && id != "" || !r.Status(now).Active() || callers.RefusedBy(&r.Correction) == effect.None || !refusesWhere(models, r, spared, parts) {
-				continue
-			}
-			does := "refuses"
-			if len((&effect.Snapshot{Models: models}).FallbacksFor(callers, &r.Correction)) > 0 {
-				does = "refuses, or sends to a fallback model,"
-			}
-			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("Correction %s still %s %s (%s).", r.ID, does, one.Spared(), c.State.Describe(&r.Correction)) + spareToo(r, &one)})
-			if len(out) == mostStill {
-				return out
+	return core.Read(c.Core, func(st *state.State) (out []api.Warning) {
+		for at, s := range cor.Except.Alternatives() {
+			one := effect.Alternative(s)
+			spared := models.Exempted(cor, &one)
+			callers := models.AffectedBy(spared) // to pass over most corrections quickly
+			parts := map[string]*effect.Population{}
+			for _, r := range c.Unended() {
+				if r.ID == id || r.With == id && id != "" || !r.Status(now).Active() || callers.RefusedBy(&r.Correction) == effect.None || !refusesWhere(models, r, spared, parts) {
+					continue
+				}
+				does := "refuses"
+				if len((&effect.Snapshot{Models: models}).FallbacksFor(callers, &r.Correction)) > 0 {
+					does = "refuses, or sends to a fallback model,"
+				}
+				out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("Correction %s still %s %s (%s).", r.ID, does, one.Spared(), st.Describe(&r.Correction)) + spareToo(r, &one)})
+				if len(out) == mostStill {
+					return out
+				}
 			}
 		}
-	}
-	return out
+		return out
+	})
 }
 
 // refusesWhere reports whether a correction refuses all callers that another one reaches, at least

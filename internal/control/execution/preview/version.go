@@ -23,24 +23,24 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 	if cor.Params.Pin == "" {
 		return nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	live := c.fleet.Live()
-	for _, m := range cor.Scope.Models {
-		var have []string
-		isServed := false
-		for _, p := range live {
-			have, isServed = append(have, p.VersionsOf(m)...), isServed || slices.Contains(p.Models, m)
+	return core.Read(c.Core, func(*state.State) error {
+		live := c.fleet.Live()
+		for _, m := range cor.Scope.Models {
+			var have []string
+			isServed := false
+			for _, p := range live {
+				have, isServed = append(have, p.VersionsOf(m)...), isServed || slices.Contains(p.Models, m)
+			}
+			slices.Sort(have)
+			if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
+				continue
+			}
+			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request (available: %s).", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
+			p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
+			return p
 		}
-		slices.Sort(have)
-		if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
-			continue
-		}
-		p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request (available: %s).", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
-		p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
-		return p
-	}
-	return nil
+		return nil
+	})
 }
 
 // ReplacedPins returns the pins in force with the same scope as a new one, which replaces
@@ -85,21 +85,21 @@ func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out 
 
 // ReplacedWarnings describes what a new pin or spend limit has replaced. The caller must not hold mu.
 func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
-	c.RLock()
-	defer c.RUnlock()
-	pin := c.State.Correction(id)
-	if pin == nil || !pin.Replaced {
-		return nil
-	}
-	for _, r := range c.State.UnendedOr(func(e state.End) bool { return e.Entry >= pin.History[0].Entry }) {
-		if r.IsSpendLimit() && r.ReplacedBy() == id {
-			out = append(out, api.Warning{Code: "replaced", Field: "instead_of", Detail: "This limit replaces " + r.ID + " and keeps the amount already spent. The earlier limit does not return when you lift this one."})
+	return core.Read(c.Core, func(s *state.State) (out []api.Warning) {
+		pin := s.Correction(id)
+		if pin == nil || !pin.Replaced {
+			return nil
 		}
-		if r.Params.Pin != "" && r.ReplacedBy() == id {
-			out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("This pin replaces correction %s, which pinned version %s. The earlier pin does not return when you lift this one.", r.ID, r.Params.Pin)})
+		for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= pin.History[0].Entry }) {
+			if r.IsSpendLimit() && r.ReplacedBy() == id {
+				out = append(out, api.Warning{Code: "replaced", Field: "instead_of", Detail: "This limit replaces " + r.ID + " and keeps the amount already spent. The earlier limit does not return when you lift this one."})
+			}
+			if r.Params.Pin != "" && r.ReplacedBy() == id {
+				out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("This pin replaces correction %s, which pinned version %s. The earlier pin does not return when you lift this one.", r.ID, r.Params.Pin)})
+			}
 		}
-	}
-	return out
+		return out
+	})
 }
 
 // versionWarnings warns about versions that no model has and that match no known one

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -43,36 +44,36 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	c.sessions.Reach(&needing)
 	out = append(out, c.sessions.Warnings(&needing)...)
 
-	c.RLock()
-	defer c.RUnlock()
-	out = append(out, TermsWarnings(c.State, &needing)...)
-	out = append(out, noticeWarnings(c.State, &needing, c.Cfg.Now())...)
-	out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(), cor)...)
-	out = append(out, linkWarnings(c.State, cor)...)
-	out = append(out, callerWarnings(c.State, cor)...)
-	out = append(out, otherOrgsWarnings(c.State, &cor.Scope)...)
-	for _, w := range c.fleet.UnsparedUsers(cor) {
-		if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
-			out = append(out, w)
+	return core.Read(c.Core, func(s *state.State) []api.Warning {
+		out = append(out, TermsWarnings(s, &needing)...)
+		out = append(out, noticeWarnings(s, &needing, c.Cfg.Now())...)
+		out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(), cor)...)
+		out = append(out, linkWarnings(s, cor)...)
+		out = append(out, callerWarnings(s, cor)...)
+		out = append(out, otherOrgsWarnings(s, &cor.Scope)...)
+		for _, w := range c.fleet.UnsparedUsers(cor) {
+			if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
+				out = append(out, w)
+			}
 		}
-	}
-	for _, gap := range c.fleet.Gaps(cor) {
-		out = append(out, api.Warning{Code: "not_enforced", Detail: gap})
-	}
-	live := c.fleet.Live()
-	if len(live) == 0 {
-		return out // no gateway to ask
-	}
-	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
-	c.fleet.SetSpendSubstitute(&needing)
-	out = append(out, c.fleet.StandInWarnings(needing.WithListed(c.State.ListsPseudonyms))...)
-	out = append(out, c.fleet.PseudonymWarnings(cor)...)
-	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
-	out = append(out, untold(c.State, cor, live)...)
-	out = append(out, featureWarnings(cor, live)...)
-	out = append(out, priceWarnings(cor, live)...)
-	out = append(out, c.detectorWarnings(&cor.Params, live)...)
-	return append(out, pinWarnings(cor, live)...)
+		for _, gap := range c.fleet.Gaps(cor) {
+			out = append(out, api.Warning{Code: "not_enforced", Detail: gap})
+		}
+		live := c.fleet.Live()
+		if len(live) == 0 {
+			return out // no gateway to ask
+		}
+		needing.Needs = c.fleet.NeedsLocked(s, cor)
+		c.fleet.SetSpendSubstitute(&needing)
+		out = append(out, c.fleet.StandInWarnings(needing.WithListed(s.ListsPseudonyms))...)
+		out = append(out, c.fleet.PseudonymWarnings(cor)...)
+		slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
+		out = append(out, untold(s, cor, live)...)
+		out = append(out, featureWarnings(cor, live)...)
+		out = append(out, priceWarnings(cor, live)...)
+		out = append(out, c.detectorWarnings(&cor.Params, live)...)
+		return append(out, pinWarnings(cor, live)...)
+	})
 }
 
 // WarningsOf returns the Warnings of several corrections. Each begins with its correction's id, if
@@ -98,14 +99,14 @@ func EachWarning(all []correction.Correction, of func(*correction.Correction) []
 // FallbackTaken.
 func (c *Service) InForceWarnings(ids ...string) []api.Warning {
 	var all []correction.Correction
-	c.RLock()
-	now := c.EarliestNow()
-	for _, id := range ids {
-		if r := c.State.Correction(id); r != nil && !r.Status(now).Ended() {
-			all = append(all, r.Correction)
+	c.View(func(s *state.State) {
+		now := c.EarliestNow()
+		for _, id := range ids {
+			if r := s.Correction(id); r != nil && !r.Status(now).Ended() {
+				all = append(all, r.Correction)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	return EachWarning(all, func(cor *correction.Correction) []api.Warning {
 		return append(c.Warnings(cor), c.FallbackTaken(cor)...)
 	})
@@ -309,10 +310,10 @@ func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.War
 // unserved reports whether a correction pins models to a version that no live gateway has,
 // so that the calls are refused. The caller must not hold mu.
 func (c *Service) unserved(cor *correction.Correction) bool {
-	c.RLock()
-	defer c.RUnlock()
-	live := c.fleet.Live()
-	return cor.Params.Pin != "" && len(live) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return fleet.Serves(live, m, cor.Params.Pin) })
+	return core.Read(c.Core, func(*state.State) bool {
+		live := c.fleet.Live()
+		return cor.Params.Pin != "" && len(live) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return fleet.Serves(live, m, cor.Params.Pin) })
+	})
 }
 
 // issuedTo reports whether a key for which is returns true was ever issued.
@@ -335,33 +336,33 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	if name == "" || cor.Params.Filter.UsesFingerprint() || name == correction.DetectorPatterns {
 		return nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if f := cor.Params.Filter; f.NamesBuiltin() {
-		if !c.fleet.UsesBuiltin(f) && slices.Contains(correction.NeedsOf(cor), correction.NeedsBuiltin) {
-			return api.BadField(field, "A gateway has a classifier named "+name+", which cannot redact or check only a part of a response. Rename it in gateway.detectors to use the built-in detector.")
+	return core.Read(c.Core, func(*state.State) error {
+		if f := cor.Params.Filter; f.NamesBuiltin() {
+			if !c.fleet.UsesBuiltin(f) && slices.Contains(correction.NeedsOf(cor), correction.NeedsBuiltin) {
+				return api.BadField(field, "A gateway has a classifier named "+name+", which cannot redact or check only a part of a response. Rename it in gateway.detectors to use the built-in detector.")
+			}
+			return nil
 		}
-		return nil
-	}
-	var known []string
-	live := false
-	for _, pt := range c.fleet.Points {
-		if c.Cfg.Now().Before(pt.Lease) {
-			live = true
-			known = append(known, pt.Detectors...)
+		var known []string
+		live := false
+		for _, pt := range c.fleet.Points {
+			if c.Cfg.Now().Before(pt.Lease) {
+				live = true
+				known = append(known, pt.Detectors...)
+			}
 		}
-	}
-	slices.Sort(known)
-	known = slices.Compact(known)
-	if !live || slices.Contains(known, name) {
-		return nil // no error if no gateway is live
-	}
-	p := api.NewProblem("invalid_field", "No gateway has a detector named "+strconv.Quote(api.Short(name))+". Check the name, or add the detector to gateway.detectors.")
-	p.Field, p.Allowed = field, known
-	if cor.Params.Filter != nil {
-		p.Allowed = slicesx.AppendUnique(known, correction.DetectorPatterns, sensitive.Secrets, sensitive.PersonalData)
-	}
-	return p.WithNear(name)
+		slices.Sort(known)
+		known = slices.Compact(known)
+		if !live || slices.Contains(known, name) {
+			return nil // no error if no gateway is live
+		}
+		p := api.NewProblem("invalid_field", "No gateway has a detector named "+strconv.Quote(api.Short(name))+". Check the name, or add the detector to gateway.detectors.")
+		p.Field, p.Allowed = field, known
+		if cor.Params.Filter != nil {
+			p.Allowed = slicesx.AppendUnique(known, correction.DetectorPatterns, sensitive.Secrets, sensitive.PersonalData)
+		}
+		return p.WithNear(name)
+	})
 }
 
 // checkPatterns returns an error for a filter that gateways could not compile, such as an

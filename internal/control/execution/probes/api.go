@@ -20,22 +20,22 @@ import (
 
 // jobFor returns a round for a correction at all gateways, or why it cannot be probed.
 func (c *Service) jobFor(id string) (*job, error) {
-	c.RLock()
-	defer c.RUnlock()
-	r := c.State.Correction(id)
-	if r == nil {
-		problem := api.NewProblem("not_found", "Correction "+strconv.Quote(api.Short(id))+" does not exist.")
-		problem.Hint = "andon corrections list"
-		return nil, problem
-	}
-	if !c.probeableNow(r) {
-		is := r.StateAt(c.EarliestNow())
-		if r.Status(c.EarliestNow()).Active() {
-			is = "within a second of starting or ending"
+	return core.ReadPair(c.Core, func(s *state.State) (*job, error) {
+		r := s.Correction(id)
+		if r == nil {
+			problem := api.NewProblem("not_found", "Correction "+strconv.Quote(api.Short(id))+" does not exist.")
+			problem.Hint = "andon corrections list"
+			return nil, problem
 		}
-		return nil, api.NewProblem("not_in_force", "Correction "+id+" is "+is+". Only active corrections can be verified with test requests.")
-	}
-	return c.newJob(r, nil), nil
+		if !c.probeableNow(r) {
+			is := r.StateAt(c.EarliestNow())
+			if r.Status(c.EarliestNow()).Active() {
+				is = "within a second of starting or ending"
+			}
+			return nil, api.NewProblem("not_in_force", "Correction "+id+" is "+is+". Only active corrections can be verified with test requests.")
+		}
+		return c.newJob(r, nil), nil
+	})
 }
 
 // incidentOf returns the incident of a correction, if the operator may see it. The caller holds mu.
@@ -55,12 +55,13 @@ func (c *Service) postProbe(cl *core.Call) error {
 	both.Go(func() { c.askSurfaces(cl.R.Context()) })
 	both.Go(func() { c.round(cl.R.Context(), j) })
 	both.Wait()
-	c.RLock()
-	v := c.Verified(c.State.Correction(j.correction.ID), c.incidentOf(cl.Op, j.correction.ID), math.MaxInt)
-	if c.State.HiddenFrom(cl.Op, j.correction.ID) {
-		fleet.ConcealVerdict(j.correction.ID, v)
-	}
-	c.RUnlock()
+	var v *api.Verified
+	c.View(func(s *state.State) {
+		v = c.Verified(s.Correction(j.correction.ID), c.incidentOf(cl.Op, j.correction.ID), math.MaxInt)
+		if s.HiddenFrom(cl.Op, j.correction.ID) {
+			fleet.ConcealVerdict(j.correction.ID, v)
+		}
+	})
 	if v == nil {
 		return api.NewProblem("not_in_force", "Correction "+j.correction.ID+" ended while it was being tested, so there is no result.")
 	}
@@ -73,18 +74,21 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 		return err
 	}
 	v := api.ProbeCalls{Revision: j.revision, URLs: []string{}, Checks: []api.ProbeCheck{}}
-	c.RLock()
-	p, hidden := c.fleet.Points[ask.Gateway], c.State.HiddenFrom(cl.Op, j.correction.ID)
-	if err = c.probeable(p); err == nil {
-		v.Key, v.Why = p.Probing.Key.String(), c.waitsFor(p, c.State.Correction(j.correction.ID))
-		if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
-			v.URLs = append(v.URLs, at)
+	var p *fleet.Point
+	var hidden bool
+	c.View(func(s *state.State) {
+		p = c.fleet.Points[ask.Gateway]
+		hidden = s.HiddenFrom(cl.Op, j.correction.ID)
+		if err = c.probeable(p); err == nil {
+			v.Key, v.Why = p.Probing.Key.String(), c.waitsFor(p, s.Correction(j.correction.ID))
+			if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
+				v.URLs = append(v.URLs, at)
+			}
+			for _, at := range announced(p) {
+				v.URLs = append(v.URLs, at.url)
+			}
 		}
-		for _, at := range announced(p) {
-			v.URLs = append(v.URLs, at.url)
-		}
-	}
-	c.RUnlock()
+	})
 	i := slices.IndexFunc(j.gateways, func(t target) bool { return t.name == ask.Gateway })
 	switch {
 	case hidden:
@@ -124,27 +128,27 @@ func (c *Service) getProbes(cl *core.Call) error {
 }
 
 func (c *Service) findings(op *state.Operator) api.Probes {
-	c.RLock()
-	defer c.RUnlock()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	v := api.Probes{Findings: []api.ProbeFinding{}, Surfaces: []api.VerifiedPoint{}}
-	for _, s := range c.planned() {
-		v.Surfaces = append(v.Surfaces, c.surfacePoint(&s))
-	}
-	for _, f := range c.State.Verdicts.Failing() {
-		step := words.Step{Says: verdict.Reroute, Action: words.Probe.With()}
-		if r := c.State.Correction(f.Correction); r != nil && !r.Status(c.EarliestNow()).Active() {
-			continue
-		} else if r != nil {
-			step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))
+	return core.Read(c.Core, func(st *state.State) api.Probes {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		v := api.Probes{Findings: []api.ProbeFinding{}, Surfaces: []api.VerifiedPoint{}}
+		for _, s := range c.planned() {
+			v.Surfaces = append(v.Surfaces, c.surfacePoint(&s))
 		}
-		next := probe.StepView(step)
-		if c.State.HiddenFrom(op, f.Correction) {
-			next = fleet.HiddenProbeStep(f.Correction)
+		for _, f := range st.Verdicts.Failing() {
+			step := words.Step{Says: verdict.Reroute, Action: words.Probe.With()}
+			if r := st.Correction(f.Correction); r != nil && !r.Status(c.EarliestNow()).Active() {
+				continue
+			} else if r != nil {
+				step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))
+			}
+			next := probe.StepView(step)
+			if st.HiddenFrom(op, f.Correction) {
+				next = fleet.HiddenProbeStep(f.Correction)
+			}
+			v.Findings = append(v.Findings, api.ProbeFinding{Correction: f.Correction, Surface: f.Surface, State: f.State, Why: f.Why, Since: f.At,
+				Next: *next})
 		}
-		v.Findings = append(v.Findings, api.ProbeFinding{Correction: f.Correction, Surface: f.Surface, State: f.State, Why: f.Why, Since: f.At,
-			Next: *next})
-	}
-	return v
+		return v
+	})
 }

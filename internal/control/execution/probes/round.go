@@ -93,25 +93,27 @@ func (c *Service) worldNow() *probe.World {
 	c.compiling.Lock()
 	defer c.compiling.Unlock()
 	models := c.fleet.Catalog()
-	c.RLock()
-	w := probe.World{Now: c.Cfg.Now(), Models: models, InForce: c.world.InForce, Lists: c.world.Lists, Examples: map[string]string{}}
-	if p := c.State.Plan.Current; p != nil {
-		for _, e := range p.Examples {
-			w.Examples[e.Name] = e.Text
-		}
-	}
-	revision := c.State.Revision
+	var w probe.World
+	var revision uint64
 	var newest []correction.Correction
-	if revision != c.world.revision {
-		w.Lists = map[string]string{}
-		for name, l := range c.State.Lists {
-			w.Lists[name] = l.Dimension
+	c.View(func(s *state.State) {
+		w = probe.World{Now: c.Cfg.Now(), Models: models, InForce: c.world.InForce, Lists: c.world.Lists, Examples: map[string]string{}}
+		if p := s.Plan.Current; p != nil {
+			for _, e := range p.Examples {
+				w.Examples[e.Name] = e.Text
+			}
 		}
-		for _, r := range slices.Backward(c.State.Unended[max(0, len(c.State.Unended)-mostHiding):]) {
-			newest = append(newest, r.Correction)
+		revision = s.Revision
+		if revision != c.world.revision {
+			w.Lists = map[string]string{}
+			for name, l := range s.Lists {
+				w.Lists[name] = l.Dimension
+			}
+			for _, r := range slices.Backward(s.Unended[max(0, len(s.Unended)-mostHiding):]) {
+				newest = append(newest, r.Correction)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if revision != c.world.revision {
 		w.InForce, _ = correction.CompileWith(newest, probe.Lists(w.Lists)) // without it, the answers show what hides a probe
 		c.world.World, c.world.revision = w, revision

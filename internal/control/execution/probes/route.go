@@ -16,6 +16,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/arrival"
 	"andon/internal/domain/execution/probe/call"
 	"andon/order"
@@ -62,14 +63,22 @@ type address struct{ url, via string }
 // Route finds the way to a gateway. An address counts only if the gateway's current process signs an answer
 // there, so that no probe goes to anything else. The caller holds no lock.
 func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
-	c.RLock()
-	p := c.fleet.Points[gateway]
-	if err := c.probeable(p); err != nil {
-		c.RUnlock()
+	r := &Route{Gateway: gateway}
+	var key order.PublicKey
+	var addresses []address
+	err := core.Read(c.Core, func(*state.State) error {
+		p := c.fleet.Points[gateway]
+		if err := c.probeable(p); err != nil {
+			return err
+		}
+		r.boot = p.Boot()
+		key = p.Probing.Key
+		addresses = c.addresses(p)
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
-	r, key, addresses := &Route{Gateway: gateway, boot: p.Boot()}, p.Probing.Key, c.addresses(p)
-	c.RUnlock()
 
 	r.Why = "the gateway has no address in control.probes.points or within control.probes.networks"
 	if v, _ := c.unreached.Load(gateway); v != nil && v.(unreached).boot == r.boot && time.Now().Before(v.(unreached).until) {
@@ -163,9 +172,9 @@ func (c *Service) Open(ctx context.Context, r *Route, probe call.Call) (*http.Re
 }
 
 func (c *Service) signer() order.Signer {
-	c.RLock()
-	defer c.RUnlock()
-	return c.Signer()
+	return core.Read(c.Core, func(*state.State) order.Signer {
+		return c.Signer()
+	})
 }
 
 // newClient returns the client for gateways and surfaces. It trusts the system's certificate authorities and

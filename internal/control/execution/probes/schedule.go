@@ -80,35 +80,35 @@ func (c *Service) run(ctx context.Context) {
 // step starts the rounds that are due. It returns the corrections that have ended with a verdict that failed,
 // and false while it waits for orders to pause.
 func (s *schedule) step(now time.Time) (ended []string, settled bool) {
-	s.RLock()
-	defer s.RUnlock()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.watchFleet()
-	if now.Sub(s.swept) > min(s.Cfg.Probes.Every, time.Minute) && s.forgetEnded() {
-		s.swept = now
-	}
-	if !s.settled(now) {
-		return nil, false
-	}
-	list := s.State.Unended
-	examined := 0
-	for _, r := range slices.Backward(list[max(0, len(list)-mostPassed):]) {
-		if s.urgent >= 1 && examined < mostExamined && s.Cfg.Now().Sub(timex.Later(r.Changed, r.StartsAt)) < newFor {
-			examined += s.consider(r, now, true)
+	return core.ReadPair(s.Core, func(st *state.State) (ended []string, settled bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.watchFleet()
+		if now.Sub(s.swept) > min(s.Cfg.Probes.Every, time.Minute) && s.forgetEnded() {
+			s.swept = now
 		}
-	}
-	examined = 0
-	for passed := 0; passed < min(len(list), mostPassed) && examined < mostExamined && s.calls > 0 && s.running.Load() < mostRounds/2; passed++ {
-		s.cursor = (s.cursor + len(list) - 1) % len(list) // the newest first
-		examined += s.consider(list[s.cursor], now, false)
-	}
-	for _, v := range s.State.Verdicts.Failing() {
-		if r := s.State.Correction(v.Correction); r != nil && !r.Status(s.EarliestNow()).Active() {
-			ended = append(ended, r.ID)
+		if !s.settled(now) {
+			return nil, false
 		}
-	}
-	return ended, true
+		list := st.Unended
+		examined := 0
+		for _, r := range slices.Backward(list[max(0, len(list)-mostPassed):]) {
+			if s.urgent >= 1 && examined < mostExamined && s.Cfg.Now().Sub(timex.Later(r.Changed, r.StartsAt)) < newFor {
+				examined += s.consider(r, now, true)
+			}
+		}
+		examined = 0
+		for passed := 0; passed < min(len(list), mostPassed) && examined < mostExamined && s.calls > 0 && s.running.Load() < mostRounds/2; passed++ {
+			s.cursor = (s.cursor + len(list) - 1) % len(list) // the newest first
+			examined += s.consider(list[s.cursor], now, false)
+		}
+		for _, v := range st.Verdicts.Failing() {
+			if r := st.Correction(v.Correction); r != nil && !r.Status(s.EarliestNow()).Active() {
+				ended = append(ended, r.ID)
+			}
+		}
+		return ended, true
+	})
 }
 
 // settled reports whether rounds may start.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe"
@@ -91,24 +92,27 @@ func (c *Service) surfacesOf(r *state.Record) (all []api.VerifiedPoint) {
 
 // watchSurfaces asks the addresses that are due, and ends the verdicts about surfaces that have left the plan.
 func (s *schedule) watchSurfaces(now time.Time) {
-	s.RLock()
-	all, failing := s.planned(), s.State.Verdicts.Failing()
-	s.mu.Lock()
-	for _, one := range all {
-		k := s.surfaceOf(&one)
-		age, unclear := now.Sub(k.asked), k.point.State == verdict.Unknown
-		if !k.running && (age >= s.Cfg.Probes.Every || age >= retryAfter && unclear || age >= time.Second && (k.under != s.revision || !k.doubted.IsZero())) {
-			k.running, k.asked, k.under = true, now, s.revision
-			s.rounds.Go(func() {
-				s.Guard.Do("a surface's public address", func() { s.askSurface(s.ctx, &one) })
-				s.mu.Lock()
-				defer s.mu.Unlock()
-				k.running = false
-			})
+	var all []plan.Surface
+	var failing []verdict.Recorded
+	s.View(func(st *state.State) {
+		all = s.planned()
+		failing = st.Verdicts.Failing()
+		s.mu.Lock()
+		for _, one := range all {
+			k := s.surfaceOf(&one)
+			age, unclear := now.Sub(k.asked), k.point.State == verdict.Unknown
+			if !k.running && (age >= s.Cfg.Probes.Every || age >= retryAfter && unclear || age >= time.Second && (k.under != s.revision || !k.doubted.IsZero())) {
+				k.running, k.asked, k.under = true, now, s.revision
+				s.rounds.Go(func() {
+					s.Guard.Do("a surface's public address", func() { s.askSurface(s.ctx, &one) })
+					s.mu.Lock()
+					defer s.mu.Unlock()
+					k.running = false
+				})
+			}
 		}
-	}
-	s.mu.Unlock()
-	s.RUnlock()
+		s.mu.Unlock()
+	})
 	for _, v := range failing {
 		if v.Surface != "" && !slices.ContainsFunc(all, func(one plan.Surface) bool { return one.Name == v.Surface }) {
 			s.write(s.ctx, func(*state.State) *verdict.Change {
@@ -120,9 +124,9 @@ func (s *schedule) watchSurfaces(now time.Time) {
 
 // askSurfaces asks the public addresses of all surfaces now.
 func (c *Service) askSurfaces(ctx context.Context) {
-	c.RLock()
-	all := c.planned()
-	c.RUnlock()
+	all := core.Read(c.Core, func(*state.State) []plan.Surface {
+		return c.planned()
+	})
 	var asking guard.Group
 	for _, s := range all {
 		asking.Go(func() { c.askSurface(ctx, &s) })
@@ -181,29 +185,29 @@ func (c *Service) askSurface(ctx context.Context, s *plan.Surface) {
 
 // whoAnswers tells from the result of call.AskHere what answers at an address.
 func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
-	c.RLock()
-	defer c.RUnlock()
-	var other *call.Foreign
-	switch p := c.fleet.Points[here.Gateway]; {
-	case err == nil && p != nil && p.Observes:
-		return silent, "gateway " + p.Gateway + " responds at this address, but " + ErrObserves.Error()
-	case err == nil && p != nil && p.Probing != nil && here.SignedBy(p.Probing.Key):
-		return ours, "gateway " + p.Gateway + " responds at this address"
-	case err != nil && !errors.As(err, &other):
-		return silent, call.Cause(err)
-	case err != nil && other.NoBackend():
-		return silent, err.Error()
-	}
-	for _, p := range c.fleet.Ordered() {
-		switch {
-		case p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease):
-			return silent, "not all gateways have reported since the control plane started"
-		case err != nil && p.Probing == nil && p.Boot() != "" && strings.HasPrefix(other.RequestID, p.Boot()):
-			return silent, p.Gateway + " responds at this address, but " + ErrTooOld.Error()
+	return core.ReadPair(c.Core, func(*state.State) (who int, why string) {
+		var other *call.Foreign
+		switch p := c.fleet.Points[here.Gateway]; {
+		case err == nil && p != nil && p.Observes:
+			return silent, "gateway " + p.Gateway + " responds at this address, but " + ErrObserves.Error()
+		case err == nil && p != nil && p.Probing != nil && here.SignedBy(p.Probing.Key):
+			return ours, "gateway " + p.Gateway + " responds at this address"
+		case err != nil && !errors.As(err, &other):
+			return silent, call.Cause(err)
+		case err != nil && other.NoBackend():
+			return silent, err.Error()
 		}
-	}
-	if err != nil {
-		return foreign, err.Error()
-	}
-	return stranger, "the address leads to a gateway that is not connected to this control plane"
+		for _, p := range c.fleet.Ordered() {
+			switch {
+			case p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease):
+				return silent, "not all gateways have reported since the control plane started"
+			case err != nil && p.Probing == nil && p.Boot() != "" && strings.HasPrefix(other.RequestID, p.Boot()):
+				return silent, p.Gateway + " responds at this address, but " + ErrTooOld.Error()
+			}
+		}
+		if err != nil {
+			return foreign, err.Error()
+		}
+		return stranger, "the address leads to a gateway that is not connected to this control plane"
+	})
 }

@@ -52,24 +52,24 @@ func (c *Service) standingOf(r *state.Record) *standing {
 
 // store keeps a result, unless the correction has changed or ended since its probes were planned.
 func (c *Service) store(j *job, gateway string, res result) {
-	c.RLock()
-	defer c.RUnlock()
-	r := c.State.Correction(j.correction.ID)
-	if r.Revision != j.revision || !c.probeableNow(r) {
-		return
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	k := c.standingOf(r)
-	failed := func(r probe.Row) bool { return verdict.Failed(r.State) }
-	if was := k.results[gateway]; res.retry && was.boot == res.boot && slices.ContainsFunc(was.rows, failed) && !slices.ContainsFunc(res.rows, failed) {
-		res, res.retry = was, true // silence does not end a verdict that failed
-	}
-	if slices.Equal(res.rows, k.rows) {
-		res.rows = k.rows
-	}
-	k.results[gateway], k.rows, k.summary = res, res.rows, nil
-	k.listWarning = j.listWarning
+	c.View(func(s *state.State) {
+		r := s.Correction(j.correction.ID)
+		if r.Revision != j.revision || !c.probeableNow(r) {
+			return
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		k := c.standingOf(r)
+		failed := func(r probe.Row) bool { return verdict.Failed(r.State) }
+		if was := k.results[gateway]; res.retry && was.boot == res.boot && slices.ContainsFunc(was.rows, failed) && !slices.ContainsFunc(res.rows, failed) {
+			res, res.retry = was, true // silence does not end a verdict that failed
+		}
+		if slices.Equal(res.rows, k.rows) {
+			res.rows = k.rows
+		}
+		k.results[gateway], k.rows, k.summary = res, res.rows, nil
+		k.listWarning = j.listWarning
+	})
 }
 
 // unprobed says why a correction has no verdict. Any change of it, such as its ratification, needs a new probe.
@@ -213,9 +213,9 @@ func (c *Service) record(ctx context.Context, id string) {
 // written, it is due again after the next round.
 func (c *Service) write(ctx context.Context, due func(*state.State) *verdict.Change) {
 	look := func() *verdict.Change {
-		c.RLock()
-		defer c.RUnlock()
-		return due(c.State)
+		return core.Read(c.Core, func(s *state.State) *verdict.Change {
+			return due(s)
+		})
 	}
 	if ctx.Err() != nil || look() == nil {
 		return

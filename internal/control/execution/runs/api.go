@@ -38,9 +38,9 @@ func (c *Service) find(n *api.NewRun) (*playbook.Playbook, error) {
 		}
 		return n.Inline, nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	return PlaybookNamed(c.State, n.Playbook)
+	return core.ReadPair(c.Core, func(s *state.State) (*playbook.Playbook, error) {
+		return PlaybookNamed(s, n.Playbook)
+	})
 }
 
 func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
@@ -255,9 +255,10 @@ func runOfEvent(s *state.State, op *state.Operator, e playbook.Event) (*playbook
 // validateStep checks a step's correction before the command, since that can take long. unfit is
 // what is wrong with it.
 func (c *Service) validateStep(op *state.Operator, id, name string) (unfit, err error) {
-	c.RLock()
-	r, err := RunFor(c.State, op, id)
-	c.RUnlock()
+	var r *playbook.Run
+	c.View(func(s *state.State) {
+		r, err = RunFor(s, op, id)
+	})
 	if err != nil {
 		return nil, err
 	}

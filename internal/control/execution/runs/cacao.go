@@ -18,13 +18,18 @@ import (
 
 // getCACAO exports a playbook of the current plan, signed with the key that signs orders.
 func (c *Service) getCACAO(cl *core.Call) error {
-	c.RLock()
-	p, err := PlaybookNamed(c.State, cl.R.PathValue("name"))
-	org, since := "", time.Time{}
-	if err == nil {
-		org, since = core.Planned(c.State).Org, plannedAt(c.State)
-	}
-	c.RUnlock()
+	var p *playbook.Playbook
+	var err error
+	var org string
+	var since time.Time
+	c.View(func(s *state.State) {
+		p, err = PlaybookNamed(s, cl.R.PathValue("name"))
+		org = ""
+		since = time.Time{}
+		if err == nil {
+			org, since = core.Planned(s).Org, plannedAt(s)
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -82,14 +87,14 @@ func (c *Service) postCACAO(cl *core.Call, b api.NewImport) error {
 
 func (c *Service) viewImport(imp *cacao.Import, signatures []cacao.Signed) api.Import {
 	owner, assignees := "", authority.All.Names()
-	c.RLock()
-	if current := core.Planned(c.State); current != nil {
-		owner = current.Owner
-		for _, team := range current.Teams {
-			assignees = append(assignees, team.Name)
+	c.View(func(s *state.State) {
+		if current := core.Planned(s); current != nil {
+			owner = current.Owner
+			for _, team := range current.Teams {
+				assignees = append(assignees, team.Name)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	imp.FitPlan(owner, assignees)
 	v := api.Import{Playbook: imp.Playbook, ID: imp.ID, Modified: imp.Modified, Own: imp.Own, Notes: append([]string{}, imp.Notes...), Signatures: []api.ImportSignature{}}
 	for _, s := range signatures {

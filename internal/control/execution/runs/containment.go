@@ -26,9 +26,10 @@ func (c *Service) DecideGap(cl *core.Call, id string, b *api.RunDecision) (strin
 	if err != nil {
 		return "", err
 	}
-	c.RLock()
-	r, err := RunFor(c.State, cl.Op, id)
-	c.RUnlock()
+	var r *playbook.Run
+	c.View(func(s *state.State) {
+		r, err = RunFor(s, cl.Op, id)
+	})
 	if err != nil {
 		return "", err
 	}

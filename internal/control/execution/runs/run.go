@@ -88,14 +88,14 @@ func RefuseFaults(faults []playbook.Fault) error {
 
 // enforcers returns the live gateways as package playbook needs them.
 func (c *Service) enforcers() []playbook.Point {
-	c.RLock()
-	defer c.RUnlock()
-	var out []playbook.Point
-	for _, pt := range c.fleet.Live() {
-		out = append(out, playbook.Point{Name: pt.Gateway, Models: pt.Models, Features: pt.Features, Detectors: pt.Detectors, Versions: pt.Versions})
-	}
-	slices.SortFunc(out, func(a, b playbook.Point) int { return strings.Compare(a.Name, b.Name) })
-	return out
+	return core.Read(c.Core, func(*state.State) []playbook.Point {
+		var out []playbook.Point
+		for _, pt := range c.fleet.Live() {
+			out = append(out, playbook.Point{Name: pt.Gateway, Models: pt.Models, Features: pt.Features, Detectors: pt.Detectors, Versions: pt.Versions})
+		}
+		slices.SortFunc(out, func(a, b playbook.Point) int { return strings.Compare(a.Name, b.Name) })
+		return out
+	})
 }
 
 // Prepared is a correction of a playbook that is ready to be applied.
@@ -319,9 +319,9 @@ func (c *Service) TakeSteps(ctx context.Context) {
 	if c.Cfg.Now().Before(c.RecordAfter) {
 		return
 	}
-	c.RLock()
-	live := c.State.Open[state.OpenRun].IDs()
-	c.RUnlock()
+	live := core.Read(c.Core, func(s *state.State) []string {
+		return s.Open[state.OpenRun].IDs()
+	})
 	for _, id := range live {
 		var err error
 		c.Guard.Do("a step of a playbook", func() { err = c.advance(ctx, id, nil) })
@@ -367,27 +367,30 @@ func (c *Service) advance(ctx context.Context, id string, op *state.Operator) er
 }
 
 // nextStep returns an automatic step that was not tried yet, and its correction.
-func (c *Service) nextStep(id string, op *state.Operator, tried map[string]bool) (string, correction.Correction, error) {
-	c.RLock()
-	defer c.RUnlock()
-	r, err := run(c.State, id)
-	if op != nil {
-		r, err = RunFor(c.State, op, id)
-	}
-	if err != nil {
-		return "", correction.Correction{}, err
-	}
-	who := op
-	if who == nil {
-		who = runner(c.State, r)
-	}
-	for _, n := range r.Automatic() {
-		st, step := r.Step(n)
-		if !tried[n] && (st.Held == "" || c.holding(c.State, who, r, step) == nil) {
-			return n, *step.Correction, nil
+func (c *Service) nextStep(id string, op *state.Operator, tried map[string]bool) (name string, cor correction.Correction, err error) {
+	err = core.Read(c.Core, func(s *state.State) error {
+		r, err := run(s, id)
+		if op != nil {
+			r, err = RunFor(s, op, id)
 		}
-	}
-	return "", correction.Correction{}, nil
+		if err != nil {
+			return err
+		}
+		who := op
+		if who == nil {
+			who = runner(s, r)
+		}
+		for _, n := range r.Automatic() {
+			st, step := r.Step(n)
+			if !tried[n] && (st.Held == "" || c.holding(s, who, r, step) == nil) {
+				name = n
+				cor = *step.Correction
+				break
+			}
+		}
+		return nil
+	})
+	return name, cor, err
 }
 
 // holding returns why a step cannot run in an operator's name; nil if it can. It must be
@@ -405,12 +408,13 @@ func (c *Service) holding(s *state.State, op *state.Operator, r *playbook.Run, s
 // takeStep applies one automatic step, or records why it cannot. unfit is what is wrong
 // with its correction.
 func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Operator, unfit error) error {
-	c.RLock()
-	actor := c.State.Playbook.Runs.Get(id).By
-	if !c.State.Operators[actor].Active() {
-		actor = core.System // records that the step is held
-	}
-	c.RUnlock()
+	var actor string
+	c.View(func(s *state.State) {
+		actor = s.Playbook.Runs.Get(id).By
+		if !s.Operators[actor].Active() {
+			actor = core.System // records that the step is held
+		}
+	})
 	if op != nil {
 		actor = op.ID
 	}

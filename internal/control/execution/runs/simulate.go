@@ -110,10 +110,11 @@ func (c *Service) simulatePrepared(ctx context.Context, op *state.Operator, r *P
 			out.Refused, out.Code = p.Error(), p.Code
 		}
 	}
-	c.RLock()
-	Within(c.State, incident, &r.Correction)
-	err := correct.CheckIncident(c.State, op, &r.Correction)
-	c.RUnlock()
+	var err error
+	c.View(func(s *state.State) {
+		Within(s, incident, &r.Correction)
+		err = correct.CheckIncident(s, op, &r.Correction)
+	})
 	var checked correction.Correction
 	if err == nil {
 		checked, err = c.validatePrepared(r, points)
@@ -129,15 +130,15 @@ func (c *Service) simulatePrepared(ctx context.Context, op *state.Operator, r *P
 	if err := op.May("correction.create"); err != nil {
 		no(err)
 	}
-	c.RLock()
-	defer c.RUnlock()
-	answer, err := core.Require(c.State, op, core.Question(c.State, authority.Tighten, &checked, share))
-	if err == nil {
-		err = core.WithinLimits(c.State, op, &checked, now)
-	}
-	if err != nil {
-		no(err)
-	}
-	out.Roles, out.Rules, out.Approvals = append(out.Roles, answer.Roles...), append(out.Rules, answer.Rules...), answer.Approvals
-	return out
+	return core.Read(c.Core, func(s *state.State) api.SimulatedCorrection {
+		answer, err := core.Require(s, op, core.Question(s, authority.Tighten, &checked, share))
+		if err == nil {
+			err = core.WithinLimits(s, op, &checked, now)
+		}
+		if err != nil {
+			no(err)
+		}
+		out.Roles, out.Rules, out.Approvals = append(out.Roles, answer.Roles...), append(out.Rules, answer.Rules...), answer.Approvals
+		return out
+	})
 }

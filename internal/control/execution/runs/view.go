@@ -150,13 +150,15 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 }
 
 func (c *Service) ReplyRun(cl *core.Call, status int, id string) error {
-	c.RLock()
-	r, err := RunFor(c.State, cl.Op, id)
+	var r *playbook.Run
+	var err error
 	var v api.Run
-	if err == nil {
-		v = c.viewRun(r)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		r, err = RunFor(s, cl.Op, id)
+		if err == nil {
+			v = c.viewRun(r)
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -170,14 +172,16 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 	for i := range v.Corrections {
 		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
 	}
-	c.RLock()
-	r := c.State.Playbook.Runs.Get(v.ID)
-	if r == nil || !r.Live() || r.Gap != nil {
-		c.RUnlock()
+	steps := core.Read(c.Core, func(s *state.State) []playbook.Step {
+		r := s.Playbook.Runs.Get(v.ID)
+		if r == nil || !r.Live() || r.Gap != nil {
+			return nil
+		}
+		return r.Playbook.Steps
+	})
+	if steps == nil {
 		return
 	}
-	steps := r.Playbook.Steps
-	c.RUnlock()
 	for i, s := range v.Steps {
 		if steps[i].Correction == nil || s.State != playbook.Waiting && s.State != playbook.Ready {
 			continue
@@ -213,54 +217,54 @@ func (c *Service) getRuns(cl *core.Call) error {
 
 func (c *Service) listRuns(op *state.Operator, want, incident, after string, limit int) (api.RunList, error) {
 	out := api.RunList{Runs: []api.Run{}, Pending: []api.RunPending{}}
-	c.RLock()
-	defer c.RUnlock()
-	list := &c.State.Playbook.List
-	from := list.Len()
-	listed := func(r *playbook.Run) bool {
-		if incident != "" && r.Incident != incident {
-			if in := c.State.Book().Root(r.Incident); in == nil || in.ID != incident {
-				return false
+	return core.ReadPair(c.Core, func(s *state.State) (api.RunList, error) {
+		list := &s.Playbook.List
+		from := list.Len()
+		listed := func(r *playbook.Run) bool {
+			if incident != "" && r.Incident != incident {
+				if in := s.Book().Root(r.Incident); in == nil || in.ID != incident {
+					return false
+				}
+			}
+			return casework.Sees(s, op, r)
+		}
+		if after != "" {
+			n := s.Playbook.Numbers.Place(state.Number(after, "r-"))
+			if n < 1 || n > list.Len() {
+				p := api.NewProblem("invalid_query", strconv.Quote(api.Short(after))+" is not the ID of a playbook run, so the list cannot continue after it.")
+				p.Field = "after"
+				return out, p
+			}
+			from = n - 1
+		}
+		count, idAt := from, list.At
+		if want == "live" || want == playbook.Running || want == playbook.OnHold {
+			ids := s.Open[state.OpenRun].IDs()
+			count, idAt = len(ids), func(i int) string { return ids[i] }
+		} else if incident != "" {
+			runs := s.FindRuns(s.Book().ListFamilyIDs(incident))
+			count, idAt = len(runs), func(i int) string { return runs[i].ID }
+		}
+		for i := count - 1; i >= 0; i-- {
+			c.YieldReadLock()
+			r := s.Playbook.Runs.Get(idAt(i))
+			if s.Playbook.Numbers.Place(state.Number(r.ID, "r-")) > from || want != "" && r.State != want && !(want == "live" && r.Live()) || !listed(r) {
+				continue
+			}
+			if len(out.Runs) == limit {
+				out.Next = out.Runs[limit-1].ID
+				break
+			}
+			out.Runs = append(out.Runs, c.viewRun(r))
+		}
+		now := c.Cfg.Now()
+		for _, id := range s.Open[state.OpenRun].IDs() {
+			if r := s.Playbook.Runs.Get(id); listed(r) {
+				out.Pending = append(out.Pending, c.Pending(r, now)...)
 			}
 		}
-		return casework.Sees(c.State, op, r)
-	}
-	if after != "" {
-		n := c.State.Playbook.Numbers.Place(state.Number(after, "r-"))
-		if n < 1 || n > list.Len() {
-			p := api.NewProblem("invalid_query", strconv.Quote(api.Short(after))+" is not the ID of a playbook run, so the list cannot continue after it.")
-			p.Field = "after"
-			return out, p
-		}
-		from = n - 1
-	}
-	count, idAt := from, list.At
-	if want == "live" || want == playbook.Running || want == playbook.OnHold {
-		ids := c.State.Open[state.OpenRun].IDs()
-		count, idAt = len(ids), func(i int) string { return ids[i] }
-	} else if incident != "" {
-		runs := c.State.FindRuns(c.State.Book().ListFamilyIDs(incident))
-		count, idAt = len(runs), func(i int) string { return runs[i].ID }
-	}
-	for i := count - 1; i >= 0; i-- {
-		c.YieldReadLock()
-		r := c.State.Playbook.Runs.Get(idAt(i))
-		if c.State.Playbook.Numbers.Place(state.Number(r.ID, "r-")) > from || want != "" && r.State != want && !(want == "live" && r.Live()) || !listed(r) {
-			continue
-		}
-		if len(out.Runs) == limit {
-			out.Next = out.Runs[limit-1].ID
-			break
-		}
-		out.Runs = append(out.Runs, c.viewRun(r))
-	}
-	now := c.Cfg.Now()
-	for _, id := range c.State.Open[state.OpenRun].IDs() {
-		if r := c.State.Playbook.Runs.Get(id); listed(r) {
-			out.Pending = append(out.Pending, c.Pending(r, now)...)
-		}
-	}
-	return out, nil
+		return out, nil
+	})
 }
 
 func runsOf(s *state.State, op *state.Operator, name string) []string {
@@ -275,36 +279,38 @@ func runsOf(s *state.State, op *state.Operator, name string) []string {
 
 func (c *Service) getPlaybooks(cl *core.Call) error {
 	out := api.PlaybookList{Playbooks: []api.PlaybookLine{}}
-	c.RLock()
-	if p := core.Planned(c.State); p != nil {
-		for i := range p.Playbooks {
-			b := &p.Playbooks[i]
-			l := api.PlaybookLine{Name: b.Name, Description: b.Description, Threats: append([]string{}, b.Threats...), Steps: len(b.Steps), TestedAt: b.TestedAt, Digest: b.Digest(), Runs: runsOf(c.State, cl.Op, b.Name)}
-			for j := range b.Steps {
-				if b.Steps[j].Correction != nil {
-					l.Corrections++
+	c.View(func(s *state.State) {
+		if p := core.Planned(s); p != nil {
+			for i := range p.Playbooks {
+				b := &p.Playbooks[i]
+				l := api.PlaybookLine{Name: b.Name, Description: b.Description, Threats: append([]string{}, b.Threats...), Steps: len(b.Steps), TestedAt: b.TestedAt, Digest: b.Digest(), Runs: runsOf(s, cl.Op, b.Name)}
+				for j := range b.Steps {
+					if b.Steps[j].Correction != nil {
+						l.Corrections++
+					}
 				}
+				if b.StopGap != nil {
+					l.StopGap = b.StopGap.For.String()
+				}
+				out.Playbooks = append(out.Playbooks, l)
 			}
-			if b.StopGap != nil {
-				l.StopGap = b.StopGap.For.String()
-			}
-			out.Playbooks = append(out.Playbooks, l)
 		}
-	}
-	c.RUnlock()
+	})
 	slices.SortFunc(out.Playbooks, func(a, b api.PlaybookLine) int { return strings.Compare(a.Name, b.Name) })
 	return cl.Reply(http.StatusOK, out)
 }
 
 func (c *Service) getPlaybook(cl *core.Call) error {
 	points := c.enforcers()
-	c.RLock()
-	b, err := PlaybookNamed(c.State, cl.R.PathValue("name"))
+	var b *playbook.Playbook
+	var err error
 	var v api.PlaybookView
-	if err == nil {
-		v = api.PlaybookView{Playbook: *b, Digest: b.Digest(), Runs: runsOf(c.State, cl.Op, b.Name)}
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		b, err = PlaybookNamed(s, cl.R.PathValue("name"))
+		if err == nil {
+			v = api.PlaybookView{Playbook: *b, Digest: b.Digest(), Runs: runsOf(s, cl.Op, b.Name)}
+		}
+	})
 	if err != nil {
 		return err
 	}

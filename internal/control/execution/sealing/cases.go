@@ -62,22 +62,22 @@ func reportMissingRecord(id string) error {
 }
 
 func (c *Service) ShowCase(id string) (custody.CaseView, error) {
-	c.RLock()
-	defer c.RUnlock()
-	k := c.State.Cases[id]
-	if k == nil {
-		return custody.CaseView{}, reportMissingRecord(id)
-	}
-	return c.viewCase(k), nil
+	return core.ReadPair(c.Core, func(s *state.State) (custody.CaseView, error) {
+		k := s.Cases[id]
+		if k == nil {
+			return custody.CaseView{}, reportMissingRecord(id)
+		}
+		return c.viewCase(k), nil
+	})
 }
 
 func (c *Service) getCases(cl *core.Call) error {
 	list := custody.CaseList{Cases: []custody.CaseView{}}
-	c.RLock()
-	for _, id := range c.State.CaseList {
-		list.Cases = append(list.Cases, c.viewCase(c.State.Cases[id]))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		for _, id := range s.CaseList {
+			list.Cases = append(list.Cases, c.viewCase(s.Cases[id]))
+		}
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -324,13 +324,14 @@ func CustodyAuthority(s *state.State, op *state.Operator, k *custody.Case, kind 
 // getCertificate returns a signed statement about a sealed or destroyed model, for readers
 // without access to the control plane.
 func (c *Service) getCertificate(cl *core.Call) error {
-	c.RLock()
-	k := c.State.Cases[cl.R.PathValue("id")]
+	var k *custody.Case
 	var cert order.Certificate
-	if k != nil {
-		cert = Certificate(c.State, k)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		k = s.Cases[cl.R.PathValue("id")]
+		if k != nil {
+			cert = Certificate(s, k)
+		}
+	})
 	switch {
 	case k == nil:
 		return reportMissingRecord(cl.R.PathValue("id"))

@@ -66,15 +66,15 @@ func (c *Service) postLeakWithdrawal(cl *core.Call, x api.Lift) error {
 }
 
 func (c *Service) replyLeak(cl *core.Call, status int, id string) error {
-	c.RLock()
-	leak := *c.State.Leaks.Get(id)
-	c.RUnlock()
+	leak := core.Read(c.Core, func(s *state.State) custody.Leak {
+		return *s.Leaks.Get(id)
+	})
 	return cl.Reply(status, leak)
 }
 
 func (c *Service) getLeaks(cl *core.Call) error {
-	c.RLock()
-	list := custody.LeakList{Leaks: append([]custody.Leak{}, c.State.Leaks.All...)}
-	c.RUnlock()
+	list := core.Read(c.Core, func(s *state.State) custody.LeakList {
+		return custody.LeakList{Leaks: append([]custody.Leak{}, s.Leaks.All...)}
+	})
 	return cl.Reply(http.StatusOK, list)
 }

@@ -228,26 +228,26 @@ func (c *Service) size() (due bool, nodes int) {
 
 // naming returns the ids of the corrections in force that name sessions.
 func (c *Service) naming() (ids []string) {
-	c.RLock()
-	defer c.RUnlock()
-	for _, r := range c.State.Unended {
-		if r.Scope.Sessions != nil {
-			ids = append(ids, r.ID)
+	return core.Read(c.Core, func(s *state.State) (ids []string) {
+		for _, r := range s.Unended {
+			if r.Scope.Sessions != nil {
+				ids = append(ids, r.ID)
+			}
 		}
-	}
-	return ids
+		return ids
+	})
 }
 
 // extend adds new descendants to these corrections.
 func (c *Service) extend(ids []string) {
 	var records []state.Record
-	c.RLock()
-	for _, id := range ids {
-		if r := c.State.Correction(id); r != nil && !r.EndRecorded() {
-			records = append(records, *r)
+	c.View(func(s *state.State) {
+		for _, id := range ids {
+			if r := s.Correction(id); r != nil && !r.EndRecorded() {
+				records = append(records, *r)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	bodies := c.additions(records, c.Cfg.Now())
 	if len(bodies) == 0 {
 		return

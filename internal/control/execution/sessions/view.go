@@ -85,9 +85,9 @@ func (c *Service) getAgent(cl *core.Call) error {
 		p.Hint = "andon callers sessions list"
 		return p
 	}
-	c.RLock()
-	by := reaching(c.State, v.Sessions, c.EarliestNow())
-	c.RUnlock()
+	by := core.Read(c.Core, func(s *state.State) map[correction.Session][]string {
+		return reaching(s, v.Sessions, c.EarliestNow())
+	})
 	for i := range v.Sessions {
 		s := &v.Sessions[i]
 		s.Corrections = by[correction.Session{Org: s.Org, ID: s.ID}]
@@ -170,13 +170,13 @@ func (c *Service) unknown(lost int64) (out []string) {
 		out = append(out, fmt.Sprintf("Some agent sessions may be missing, because gateways dropped %d session reports from full buffers. Each session is reported again with its next request.", lost))
 	}
 	var older []string
-	c.RLock()
-	for name, p := range c.State.Points {
-		if !slices.Contains(p.Features, correction.NeedsSessions) {
-			older = append(older, name)
+	c.View(func(s *state.State) {
+		for name, p := range s.Points {
+			if !slices.Contains(p.Features, correction.NeedsSessions) {
+				older = append(older, name)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if slices.Sort(older); older != nil {
 		out = append(out, "Agent sessions on "+strings.Join(older, ", ")+" are missing, because older versions of Andon do not report them. Upgrade those gateways.")
 	}

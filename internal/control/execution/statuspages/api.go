@@ -23,9 +23,9 @@ const (
 // seen returns the threads whose incidents an operator may see.
 func (c *Service) seen(op *state.Operator) []*history {
 	all := c.threads()
-	c.RLock()
-	defer c.RUnlock()
-	return slices.DeleteFunc(all, func(t *history) bool { return !fleet.Knows(c.State, op, newest(t.all).Incident) })
+	return core.Read(c.Core, func(s *state.State) []*history {
+		return slices.DeleteFunc(all, func(t *history) bool { return !fleet.Knows(s, op, newest(t.all).Incident) })
+	})
 }
 
 // view returns what is published about a thread, and the orgs that have a page, by name.

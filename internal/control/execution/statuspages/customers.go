@@ -79,45 +79,45 @@ func (c *Service) instead(cor *correction.Correction) (models []string) {
 
 // addRestrictions adds the org's restrictions to its page, and returns their corrections in the same order.
 func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice) (added []correction.Correction) {
-	c.RLock()
-	defer c.RUnlock()
-	s, now := c.State, c.EarliestNow()
-	terms := core.Planned(s).TermsOf(page.Org)
-	if terms != nil {
-		page.Terms, page.TermsSource = terms.Name, terms.Source
-	}
-	for _, id := range spokenOf(s, ns) {
-		r := s.Correction(id)
-		if r == nil || r.Mode == correction.Shadow || r.Quiet {
-			continue
+	return core.Read(c.Core, func(s *state.State) (added []correction.Correction) {
+		now := c.EarliestNow()
+		terms := core.Planned(s).TermsOf(page.Org)
+		if terms != nil {
+			page.Terms, page.TermsSource = terms.Name, terms.Source
 		}
-		applied := core.Periods(s, r)(page.Org)
-		reaches := effect.AffectsOrg(&r.Correction, page.Org, s.OrgOfKey)
-		if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
-			continue
+		for _, id := range spokenOf(s, ns) {
+			r := s.Correction(id)
+			if r == nil || r.Mode == correction.Shadow || r.Quiet {
+				continue
+			}
+			applied := core.Periods(s, r)(page.Org)
+			reaches := effect.AffectsOrg(&r.Correction, page.Org, s.OrgOfKey)
+			if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
+				continue
+			}
+			whole := *r
+			whole.Correction = preview.WithDependants(s, r, now)
+			x := restriction(&whole, page.Org, terms, now)
+			if !reaches && !effect.CanFollowToOrg(&r.Correction, page.Org) { // the org was excepted
+				x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
+			}
+			if x.State != "ended" && fleet.EndMoves(s, r) {
+				x.Until = time.Time{}
+			}
+			if len(applied.Periods) > 0 {
+				x.From = applied.Whole().From
+			}
+			if x.State == "ended" && applied.Ended() {
+				x.Until = applied.Whole().Until
+			}
+			if applied.AtMost || len(applied.Periods) != 1 && x.State == "ended" || len(applied.Periods) > 1 {
+				x.Times = words.Capital(thread.Times(applied))
+			}
+			page.Restrictions = append(page.Restrictions, x)
+			added = append(added, r.Correction)
 		}
-		whole := *r
-		whole.Correction = preview.WithDependants(s, r, now)
-		x := restriction(&whole, page.Org, terms, now)
-		if !reaches && !effect.CanFollowToOrg(&r.Correction, page.Org) { // the org was excepted
-			x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
-		}
-		if x.State != "ended" && fleet.EndMoves(s, r) {
-			x.Until = time.Time{}
-		}
-		if len(applied.Periods) > 0 {
-			x.From = applied.Whole().From
-		}
-		if x.State == "ended" && applied.Ended() {
-			x.Until = applied.Whole().Until
-		}
-		if applied.AtMost || len(applied.Periods) != 1 && x.State == "ended" || len(applied.Periods) > 1 {
-			x.Times = words.Capital(thread.Times(applied))
-		}
-		page.Restrictions = append(page.Restrictions, x)
-		added = append(added, r.Correction)
-	}
-	return added
+		return added
+	})
 }
 
 // toldOf reports whether a message names a correction that is known to affect all its recipients. One that

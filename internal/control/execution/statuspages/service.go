@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/store"
 )
@@ -175,14 +176,13 @@ func (s sources) same(o sources) bool {
 
 func (c *Service) sources(was sources) sources {
 	is := sources{Config: c.configured(), released: was.released}
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	is.erased = len(s.Witness.Erased)
-	if is.revision, is.plan, is.size = s.Revision, s.Plan.Version(), s.Size; is.size != was.size {
-		is.released = len(released(s))
-	}
-	return is
+	return core.Read(c.Core, func(s *state.State) sources {
+		is.erased = len(s.Witness.Erased)
+		if is.revision, is.plan, is.size = s.Revision, s.Plan.Version(), s.Size; is.size != was.size {
+			is.released = len(released(s))
+		}
+		return is
+	})
 }
 
 func (c *Service) write(folder *statuspage.Folder, cfg Config) error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/statuspage"
@@ -39,9 +40,9 @@ func (c *Service) threadsWithTexts() ([]*history, error) {
 }
 
 func (c *Service) releasedCopies() []*notice.Notice {
-	c.RLock()
-	defer c.RUnlock()
-	return slicesx.Map(released(c.State), func(n *notice.Notice) *notice.Notice { return new(*n) })
+	return core.Read(c.Core, func(s *state.State) []*notice.Notice {
+		return slicesx.Map(released(s), func(n *notice.Notice) *notice.Notice { return new(*n) })
+	})
 }
 
 // groupThreads returns the threads of notices, the one with the newest message first.

@@ -18,18 +18,18 @@ func (e *alertEnd) followsCorrections() bool { return slices.Contains(e.Events, 
 // correctionAlerts returns a message for each correction that an entry has begun, changed or ended. It describes
 // the correction as it was then, however late it is delivered.
 func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued) {
-	c.RLock()
-	defer c.RUnlock()
-	seq := x.Seq
-	for i, cor := range c.State.ChangedBy(seq) {
-		a := state.Alert{Event: state.AlertCorrection, Correction: cor.ID}
-		data := alertData{Entry: &seq, Key: keyOf(&a, seq), By: x.Actor, Correction: cor.ID, Link: c.LinkTo(&a, seq),
-			Says:   "Correction " + cor.ID + " (" + cor.Title + ") " + cor.Change + ".",
-			Change: cor.Change, Kind: cor.Kind, Scope: cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}
-		id := messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, data.Key)))
-		out = append(out, queued{id, seq, Message{"alert." + a.Event, x.At.UTC(), data}})
-	}
-	return out
+	return core.Read(c.Core, func(s *state.State) (out []queued) {
+		seq := x.Seq
+		for i, cor := range s.ChangedBy(seq) {
+			a := state.Alert{Event: state.AlertCorrection, Correction: cor.ID}
+			data := alertData{Entry: &seq, Key: keyOf(&a, seq), By: x.Actor, Correction: cor.ID, Link: c.LinkTo(&a, seq),
+				Says:   "Correction " + cor.ID + " (" + cor.Title + ") " + cor.Change + ".",
+				Change: cor.Change, Kind: cor.Kind, Scope: cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}
+			id := messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, data.Key)))
+			out = append(out, queued{id, seq, Message{"alert." + a.Event, x.At.UTC(), data}})
+		}
+		return out
+	})
 }
 
 // draftStarts drafts an entry for each scheduled correction that has started, if an endpoint needs it.

@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
+	"andon/plan"
 )
 
 // pageData says whom a page is for. Telephone numbers are not in the ledger's entry, where they
@@ -26,9 +27,9 @@ type pageData struct {
 
 func (c *Service) pageData(ctx context.Context, p *triage.Page) *pageData {
 	contacts := c.Contacts(ctx, &state.Operator{ID: core.System, Roles: authority.All})
-	c.RLock()
-	planned := core.Planned(c.State)
-	c.RUnlock()
+	planned := core.Read(c.Core, func(s *state.State) *plan.Plan {
+		return core.Planned(s)
+	})
 	phone := func(names ...string) string {
 		if reach := contacts.Reach(names...); len(reach) > 0 && reach[0].Kind == "phone" {
 			return reach[0].Address
@@ -45,22 +46,22 @@ func (c *Service) pageData(ctx context.Context, p *triage.Page) *pageData {
 // containment returns what a page about a case says of the temporary containment that a trigger has applied for its
 // incident; "" if none is in force.
 func (c *Service) containment(caseID string) string {
-	c.RLock()
-	defer c.RUnlock()
-	s, now := c.State, c.EarliestNow()
-	k := s.Book().Case(caseID)
-	if k == nil || k.Incident == "" {
+	return core.Read(c.Core, func(s *state.State) string {
+		now := c.EarliestNow()
+		k := s.Book().Case(caseID)
+		if k == nil || k.Incident == "" {
+			return ""
+		}
+		for _, f := range slices.Backward(s.Triggers.All()) {
+			if f.Incident != k.Incident {
+				continue
+			}
+			if r := s.Correction(f.Correction); r != nil && r.Status(now).Active() {
+				return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "."
+			}
+		}
 		return ""
-	}
-	for _, f := range slices.Backward(s.Triggers.All()) {
-		if f.Incident != k.Incident {
-			continue
-		}
-		if r := s.Correction(f.Correction); r != nil && r.Status(now).Active() {
-			return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "."
-		}
-	}
-	return ""
+	})
 }
 
 // standing tells whoever is paged whether a correction that has not ended still restricts its callers.

@@ -269,17 +269,17 @@ func (c *Service) Failing() (n int) {
 
 // alertOff reports whether an endpoint is disabled because it answered 410.
 func (c *Service) alertOff(e *alertEnd) bool {
-	c.RLock()
-	defer c.RUnlock()
-	return c.State.Alert.Off[e.Name] == e.digest
+	return core.Read(c.Core, func(s *state.State) bool {
+		return s.Alert.Off[e.Name] == e.digest
+	})
 }
 
 // collectAlerts fills an endpoint's queue from the ledger.
 func (c *Service) collectAlerts(ctx context.Context, e *alertEnd) error {
 	for len(e.queue) < Queue {
-		c.RLock()
-		size := c.State.Size
-		c.RUnlock()
+		size := core.Read(c.Core, func(s *state.State) uint64 {
+			return s.Size
+		})
 		if e.read >= size {
 			break
 		}
@@ -319,9 +319,9 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		return nil, err
 	}
 	leaf := ledger.LeafHash(data)
-	c.RLock()
-	all := c.State.Alerts(*x)
-	c.RUnlock()
+	all := core.Read(c.Core, func(s *state.State) []state.Alert {
+		return s.Alerts(*x)
+	})
 	for i, a := range all {
 		if !slices.Contains(e.Events, a.Event) {
 			continue

@@ -33,9 +33,9 @@ func (c *Service) Remind(ctx context.Context) {
 	}
 	c.reminded = now
 	reviews := now.Sub(c.reviewed).Abs() >= reviewsPace
-	c.RLock()
-	due := reminders(c.State, c.EarliestNow(), reviews)
-	c.RUnlock()
+	due := core.Read(c.Core, func(s *state.State) []core.Draft {
+		return reminders(s, c.EarliestNow(), reviews)
+	})
 	if due == nil {
 		if reviews {
 			c.reviewed = now

@@ -94,17 +94,20 @@ func gapsOf(d *plan.Duty, early, late time.Time) []plan.Gap {
 func (c *Service) getOnCall(cl *core.Call) error {
 	now := c.Cfg.Now().UTC().Round(0)
 	v := api.OnCall{At: now, Rosters: []api.OnCallRoster{}, Gaps: []api.OnCallGap{}, People: []api.OnCallPerson{}}
-	c.RLock()
-	p := core.Planned(c.State) // read-only once it is in force
-	taken := slices.Clone(c.State.Alert.Taken)
-	v.Plan = c.State.Plan.Version()
-	held := map[string]authority.Set{}
-	for _, op := range c.State.Operators {
-		if op.Active() {
-			held[op.Name] |= op.Roles
+	var p *plan.Plan
+	var taken []entry.ShiftTakenBody
+	var held map[string]authority.Set
+	c.View(func(s *state.State) {
+		p = core.Planned(s) // read-only once it is in force
+		taken = slices.Clone(s.Alert.Taken)
+		v.Plan = s.Plan.Version()
+		held = map[string]authority.Set{}
+		for _, op := range s.Operators {
+			if op.Active() {
+				held[op.Name] |= op.Roles
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if p == nil {
 		return cl.Reply(http.StatusOK, v)
 	}

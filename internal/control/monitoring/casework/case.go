@@ -19,18 +19,20 @@ const shownCaseEntries = 100
 
 // showTriage answers with a case, its signals and its latest entries.
 func (c *Service) showTriage(cl *core.Call, status int, id string) error {
-	c.RLock()
-	k, err := seenCase(c.State, cl.Op, id)
+	var k *incident.Case
+	var err error
 	var v api.TriageCase
 	var want []seek
-	if err == nil {
-		v = c.queueFor(cl.Op).view(k, true)
-		v.Step, v.Threat = nextOf(c.State, cl.Op, k, c.EarliestNow()), threatOf(c.State, k)
-		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
-			want = append(want, seek{seq: seq})
+	c.View(func(s *state.State) {
+		k, err = seenCase(s, cl.Op, id)
+		if err == nil {
+			v = c.queueFor(cl.Op).view(k, true)
+			v.Step, v.Threat = nextOf(s, cl.Op, k, c.EarliestNow()), threatOf(s, k)
+			for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
+				want = append(want, seek{seq: seq})
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if err != nil {
 		return err
 	}

@@ -130,14 +130,16 @@ func (c *Service) postConcernStatus(cl *core.Call) error {
 }
 
 func (c *Service) reporterView(cl *core.Call, receipt string) (api.ConcernStatus, error) {
-	c.RLock()
-	k, err := ofReceipt(c.State, receipt)
+	copied, err := core.ReadPair(c.Core, func(s *state.State) (concern.Concern, error) {
+		k, err := ofReceipt(s, receipt)
+		if err != nil {
+			return concern.Concern{}, err
+		}
+		return *k, nil
+	})
 	if err != nil {
-		c.RUnlock()
 		return api.ConcernStatus{}, err
 	}
-	copied := *k
-	c.RUnlock()
 	v := api.ConcernStatus{State: copied.State, Changed: copied.Changed, Raised: copied.At}
 	v.Messages, err = c.said(cl, copied.Messages, false)
 	return v, err

@@ -22,16 +22,16 @@ func (c *Service) mayHandleConcerns(op *state.Operator, action string) error {
 	if op.Roles.Has(authority.Auditor) {
 		return nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	for _, o := range c.State.Operators {
-		if o.Active() && o.Roles.Has(authority.Auditor) {
-			p := api.NewProblem("forbidden", "You need the auditor role to handle staff concerns ("+action+"). Administrators can handle them only if there is no auditor.")
-			p.Allowed = []string{string(authority.Auditor)}
-			return p
+	return core.Read(c.Core, func(s *state.State) error {
+		for _, o := range s.Operators {
+			if o.Active() && o.Roles.Has(authority.Auditor) {
+				p := api.NewProblem("forbidden", "You need the auditor role to handle staff concerns ("+action+"). Administrators can handle them only if there is no auditor.")
+				p.Allowed = []string{string(authority.Auditor)}
+				return p
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 const concernPage = 100
@@ -44,22 +44,22 @@ func (c *Service) getConcerns(cl *core.Call) error {
 	q := cl.Query()
 	want, after := q.Get("state"), q.Get("after")
 	out := api.ConcernList{Concerns: []api.Concern{}}
-	c.RLock()
-	out.Open = c.State.Concern.Open
-	begun := after == ""
-	for _, id := range slices.Backward(c.State.Concern.List) {
-		k := c.State.Concern.Concerns[id]
-		switch {
-		case !begun:
-			begun = id == after
-		case want != "" && want != k.State && (want != "open" || concern.Closed(k.State)):
-		case len(out.Concerns) == concernPage:
-			out.Next = out.Concerns[concernPage-1].ID
-		default:
-			out.Concerns = append(out.Concerns, viewConcern(k))
+	c.View(func(s *state.State) {
+		out.Open = s.Concern.Open
+		begun := after == ""
+		for _, id := range slices.Backward(s.Concern.List) {
+			k := s.Concern.Concerns[id]
+			switch {
+			case !begun:
+				begun = id == after
+			case want != "" && want != k.State && (want != "open" || concern.Closed(k.State)):
+			case len(out.Concerns) == concernPage:
+				out.Next = out.Concerns[concernPage-1].ID
+			default:
+				out.Concerns = append(out.Concerns, viewConcern(k))
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, out)
 }
 
@@ -76,14 +76,16 @@ func (c *Service) getConcern(cl *core.Call) error {
 
 // replyConcern answers with a concern and its texts.
 func (c *Service) replyConcern(cl *core.Call, id string) error {
-	c.RLock()
-	k := c.State.Concern.Concerns[id]
-	if k == nil {
-		c.RUnlock()
+	copied, found := core.ReadPair(c.Core, func(s *state.State) (concern.Concern, bool) {
+		k := s.Concern.Concerns[id]
+		if k == nil {
+			return concern.Concern{}, false
+		}
+		return *k, true
+	})
+	if !found {
 		return api.NewProblem("not_found", "There is no concern "+strconv.Quote(api.Short(id))+". Check the ID.")
 	}
-	copied := *k
-	c.RUnlock()
 	v := viewConcern(&copied)
 	for _, f := range []struct {
 		to   *string
@@ -165,12 +167,16 @@ func (c *Service) postConcernMove(cl *core.Call) error {
 // raisedBy returns the operator who raised a concern with their name; "" if it is
 // anonymous.
 func (c *Service) raisedBy(cl *core.Call, id string) (string, error) {
-	c.RLock()
-	k, by, named := c.State.Concern.Concerns[id], "", ""
-	if k != nil {
-		by, named = k.By, k.Named
-	}
-	c.RUnlock()
+	var by string
+	var named string
+	c.View(func(s *state.State) {
+		k := s.Concern.Concerns[id]
+		by = ""
+		named = ""
+		if k != nil {
+			by, named = k.By, k.Named
+		}
+	})
 	if by == "" {
 		return named, nil
 	}

@@ -45,9 +45,10 @@ func (c *Service) postAttachment(cl *core.Call) error {
 	x := incident.Attached{Name: q.Get("name"), Text: q.Get("text"), Marking: markingOf(q)}
 	id := cl.R.PathValue("id")
 	// Check access before reading the body.
-	c.RLock()
-	_, err := correct.Seen(c.State, cl.Op, id)
-	c.RUnlock()
+	var err error
+	c.View(func(s *state.State) {
+		_, err = correct.Seen(s, cl.Op, id)
+	})
 	if err != nil {
 		return err
 	}
@@ -69,15 +70,16 @@ func (c *Service) postAttachment(cl *core.Call) error {
 		return &incident.On[incident.Attached]{Incident: in.ID, Step: x}, nil
 	}
 	// Check before storing, so that refused files use no disk space.
-	c.RLock()
-	in, err := correct.Seen(c.State, cl.Op, id)
-	if err == nil {
-		var e incident.Event
-		if e, err = event(c.State, in); err == nil {
-			_, err = Draft(c.State, cl.Op, e, c.Cfg.Now())
+	var in *incident.Incident
+	c.View(func(s *state.State) {
+		in, err = correct.Seen(s, cl.Op, id)
+		if err == nil {
+			var e incident.Event
+			if e, err = event(s, in); err == nil {
+				_, err = Draft(s, cl.Op, e, c.Cfg.Now())
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if err != nil {
 		return err
 	}
@@ -127,13 +129,15 @@ func seenAttachment(s *state.State, op *state.Operator, id, attachment string) (
 // getAttachment returns a file as a download. Its headers keep browsers from displaying or
 // running it.
 func (c *Service) getAttachment(cl *core.Call) error {
-	c.RLock()
-	_, a, err := seenAttachment(c.State, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
+	var a *incident.Attachment
+	var err error
 	var v incident.Attachment
-	if err == nil {
-		v = *a
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		_, a, err = seenAttachment(s, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
+		if err == nil {
+			v = *a
+		}
+	})
 	switch {
 	case err != nil:
 		return err
@@ -181,12 +185,14 @@ func (c *Service) deleteAttachment(cl *core.Call) error {
 	digest := ""
 	c.Filing.Lock()
 	defer c.Filing.Unlock()
-	c.RLock()
-	_, a, err := seenAttachment(c.State, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
-	if err == nil {
-		digest = a.SHA256
-	}
-	c.RUnlock()
+	var a *incident.Attachment
+	var err error
+	c.View(func(s *state.State) {
+		_, a, err = seenAttachment(s, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
+		if err == nil {
+			digest = a.SHA256
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -207,9 +213,9 @@ func (c *Service) deleteAttachment(cl *core.Call) error {
 
 // DropFile deletes a file that no incident has any more. The caller holds Filing.
 func (c *Service) DropFile(digest string) {
-	c.RLock()
-	held := c.State.Book().Holds(digest)
-	c.RUnlock()
+	held := core.Read(c.Core, func(s *state.State) bool {
+		return s.Book().Holds(digest)
+	})
 	if held || c.Files == nil {
 		return
 	}

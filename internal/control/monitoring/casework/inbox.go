@@ -180,20 +180,19 @@ const placedAtOnce = 128
 // onlyLogged places the signals without running a command, and reports whether that has worked: none
 // of them needs an entry.
 func (c *Inbox) onlyLogged(r *request) bool {
-	c.RLock()
-	defer c.RUnlock()
-	now := c.RecordTime(c.State)
-	r.batch = triage.NewBatch(c.State.Book(), c.Counts, r.sender, now)
-	for i := range r.all {
-		if r.place(i, now); len(r.batch.Events) > 0 {
-			return false
+	return core.Read(c.Core, func(s *state.State) bool {
+		now := c.RecordTime(s)
+		r.batch = triage.NewBatch(s.Book(), c.Counts, r.sender, now)
+		for i := range r.all {
+			if r.place(i, now); len(r.batch.Events) > 0 {
+				return false
+			}
+			if i%placedAtOnce == placedAtOnce-1 {
+				c.YieldReadLock()
+			}
 		}
-		if i%placedAtOnce == placedAtOnce-1 {
-			c.RUnlock()
-			c.RLock()
-		}
-	}
-	return true
+		return true
+	})
 }
 
 // maxNames is more values than a list of a signal may have: such a signal is refused as it is.
@@ -216,9 +215,9 @@ func (c *Inbox) prepare(x *Incoming, now time.Time) error {
 		c.fleet.SubjectMeant(&x.Subject)
 	}
 	if m := x.Marking; m != nil && m.Need != nil && len(m.Need.Operators) <= maxNames {
-		c.RLock()
-		err := checkNeed(c.State, m)
-		c.RUnlock()
+		err := core.Read(c.Core, func(s *state.State) error {
+			return checkNeed(s, m)
+		})
 		if err != nil {
 			return err
 		}

@@ -24,13 +24,15 @@ import (
 
 // showIncident answers with an incident as the operator may see it.
 func (c *Service) showIncident(cl *core.Call, status int, id string, warnings ...string) error {
-	c.RLock()
-	in, err := correct.Seen(c.State, cl.Op, id)
+	var in *incident.Incident
+	var err error
 	var v api.Incident
-	if err == nil {
-		v = c.viewIncident(cl.Op, in)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		in, err = correct.Seen(s, cl.Op, id)
+		if err == nil {
+			v = c.viewIncident(cl.Op, in)
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -297,9 +299,9 @@ func (c *Service) postIncident(cl *core.Call, spec incident.OpenSpec) error {
 // basic fields, with its id.
 func (c *Service) made(cl *core.Call, id string, warnings ...string) error {
 	cl.W.Header().Set("Location", "/api/v1/incidents/"+id)
-	c.RLock()
-	v := api.Incident{IncidentRow: rowOf(c.State, cl.Op, c.State.Book().Incident(id), c.EarliestNow())}
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.Incident {
+		return api.Incident{IncidentRow: rowOf(s, cl.Op, s.Book().Incident(id), c.EarliestNow())}
+	})
 	if err := c.showIncident(cl, http.StatusCreated, id, warnings...); err != nil {
 		return cl.Reply(http.StatusCreated, v) // the incident was created, so this must not look like a failure
 	}
@@ -326,9 +328,11 @@ func (c *Service) getIncidents(cl *core.Call) error {
 			(!byLead || in.Lead() == lead) && (texts || matches(in, words))
 	}
 	if texts {
-		c.RLock()
-		p, err := pageIncidents(q, c.State.Book())
-		c.RUnlock()
+		var p core.Page
+		var err error
+		c.View(func(s *state.State) {
+			p, err = pageIncidents(q, s.Book())
+		})
 		if err != nil {
 			return err
 		}
@@ -338,32 +342,34 @@ func (c *Service) getIncidents(cl *core.Call) error {
 		}
 		return cl.Reply(http.StatusOK, list)
 	}
-	c.RLock()
-	s := c.State
-	r := s.ReaderOf(cl.Op)
-	p, err := pageIncidents(q, s.Book())
+	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}}
+	err := core.Read(c.Core, func(s *state.State) error {
+		r := s.ReaderOf(cl.Op)
+		p, err := pageIncidents(q, s.Book())
+		if err != nil {
+			return err
+		}
+		for i := range c.places(open == "true") {
+			c.YieldReadLock()
+			in := s.Book().IncidentAt(i)
+			if !fits(in) || !s.Book().Sees(r, in) {
+				continue
+			}
+			list.Total++
+			list.ByStatus[string(in.Status)]++
+			switch {
+			case i >= p.Below:
+			case len(list.Incidents) < p.Limit:
+				list.Incidents = append(list.Incidents, c.shownRow(cl.Op, in))
+			default:
+				list.After = list.Incidents[p.Limit-1].ID
+			}
+		}
+		return nil
+	})
 	if err != nil {
-		c.RUnlock()
 		return err
 	}
-	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}}
-	for i := range c.places(open == "true") {
-		c.YieldReadLock()
-		in := s.Book().IncidentAt(i)
-		if !fits(in) || !s.Book().Sees(r, in) {
-			continue
-		}
-		list.Total++
-		list.ByStatus[string(in.Status)]++
-		switch {
-		case i >= p.Below:
-		case len(list.Incidents) < p.Limit:
-			list.Incidents = append(list.Incidents, c.shownRow(cl.Op, in))
-		default:
-			list.After = list.Incidents[p.Limit-1].ID
-		}
-	}
-	c.RUnlock()
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -382,10 +388,12 @@ func (c *Service) getIncident(cl *core.Call) error {
 }
 
 func (c *Service) getNearMisses(cl *core.Call) error {
-	c.RLock()
-	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
-	list := api.NearMissList{Patterns: b.NearMisses(func(in *incident.Incident) bool { return b.Sees(r, in) })}
-	c.RUnlock()
+	var list api.NearMissList
+	c.View(func(s *state.State) {
+		b := s.Book()
+		r := s.ReaderOf(cl.Op)
+		list = api.NearMissList{Patterns: b.NearMisses(func(in *incident.Incident) bool { return b.Sees(r, in) })}
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 

@@ -81,34 +81,34 @@ func (c *Service) getLog(cl *core.Call) error {
 			return err
 		}
 		looked += len(batch)
-		c.RLock()
-		for _, e := range slices.Backward(batch) {
-			if len(page.Entries) == limit {
-				break
+		c.View(func(s *state.State) {
+			for _, e := range slices.Backward(batch) {
+				if len(page.Entries) == limit {
+					break
+				}
+				if size = e.Seq; e.At.Before(want.since) {
+					size = 0 // the ledger is ordered by time
+					break
+				}
+				if !want.wants(s, &e) {
+					continue
+				}
+				entry, body := VisibleTo(s, cl.Op, e)
+				if !entry {
+					continue
+				}
+				v := api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor}
+				if op := s.Operators[e.Actor]; op != nil {
+					v.Name = s.NameOf(op.ID)
+				}
+				if body {
+					v.Text, v.Incidents = core.EntryLine(s, e), incidentsOf(s, cl.Op, e)
+				}
+				if want.finds(&v) {
+					page.Entries = append(page.Entries, v)
+				}
 			}
-			if size = e.Seq; e.At.Before(want.since) {
-				size = 0 // the ledger is ordered by time
-				break
-			}
-			if !want.wants(c.State, &e) {
-				continue
-			}
-			entry, body := VisibleTo(c.State, cl.Op, e)
-			if !entry {
-				continue
-			}
-			v := api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor}
-			if op := c.State.Operators[e.Actor]; op != nil {
-				v.Name = c.State.NameOf(op.ID)
-			}
-			if body {
-				v.Text, v.Incidents = core.EntryLine(c.State, e), incidentsOf(c.State, cl.Op, e)
-			}
-			if want.finds(&v) {
-				page.Entries = append(page.Entries, v)
-			}
-		}
-		c.RUnlock()
+		})
 	}
 	return cl.Reply(http.StatusOK, page)
 }

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -78,18 +79,18 @@ func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
 	}
 	answer := c.Answer(all, got)
 	v := api.SignalTaken{Repeated: got[0].Repeated, Warnings: answer.Warnings, Timing: answer.Timing}
-	c.RLock()
-	signal := c.Counts.Current(c.State.Book().Signal(got[0].ID))
-	if signal == nil { // it is in the signal log
-		e := incident.SignalReceived{Signal: got[0].ID, Case: got[0].Case, SignalSpec: all[0].SignalSpec}
-		signal = e.Header(incident.Meta{At: c.Cfg.Now().UTC(), Actor: cl.Op.ID})
-	}
-	v.Signal = viewSignal(c.State, c.State.ReaderOf(cl.Op), signal)
-	if k := c.State.Book().Case(v.Case); k != nil {
-		v.Step = nextOf(c.State, cl.Op, k, c.EarliestNow())
-		v.NextStep = v.Step.Line()
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		signal := c.Counts.Current(s.Book().Signal(got[0].ID))
+		if signal == nil { // it is in the signal log
+			e := incident.SignalReceived{Signal: got[0].ID, Case: got[0].Case, SignalSpec: all[0].SignalSpec}
+			signal = e.Header(incident.Meta{At: c.Cfg.Now().UTC(), Actor: cl.Op.ID})
+		}
+		v.Signal = viewSignal(s, s.ReaderOf(cl.Op), signal)
+		if k := s.Book().Case(v.Case); k != nil {
+			v.Step = nextOf(s, cl.Op, k, c.EarliestNow())
+			v.NextStep = v.Step.Line()
+		}
+	})
 	cl.W.Header().Set("Location", "/api/v1/signals/"+v.ID)
 	if v.Repeated {
 		return cl.Reply(http.StatusOK, v)
@@ -99,9 +100,9 @@ func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
 
 // Answer sums up for their sender what Receive made of signals.
 func (c *Inbox) Answer(all []Incoming, got []Received) api.SignalsTaken {
-	c.RLock()
-	planned := core.Planned(c.State)
-	c.RUnlock()
+	planned := core.Read(c.Core, func(s *state.State) *plan.Plan {
+		return core.Planned(s)
+	})
 	expected := expectedTypes(planned)
 	known := signaltype.Names(expected...)
 	v := api.SignalsTaken{Refused: []api.SignalRefused{}}

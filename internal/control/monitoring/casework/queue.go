@@ -31,38 +31,41 @@ func (c *Service) queueFor(op *state.Operator) *queue {
 func (c *Service) getTriages(cl *core.Call) error {
 	params := cl.Query()
 	status, exercise, overdue := params.Get("status"), params.Get("exercise"), params.Get("overdue") == "true"
-	c.RLock()
-	q, b := c.queueFor(cl.Op), c.State.Book()
-	owner := operators.IDOf(c.State, params.Get("owner"))
-	p, err := params.Page(b.CountCases(), func(i int) string { return b.CaseAt(i).ID })
+	list := api.TriageCaseList{ByStatus: map[string]int{}, Cases: []api.TriageCase{}}
+	err := core.Read(c.Core, func(s *state.State) error {
+		q, b := c.queueFor(cl.Op), s.Book()
+		owner := operators.IDOf(s, params.Get("owner"))
+		p, err := params.Page(b.CountCases(), func(i int) string { return b.CaseAt(i).ID })
+		if err != nil {
+			return err
+		}
+		var found []*incident.Case
+		for i := range c.casePlaces(status == "open" || status == incident.CaseNew || status == incident.CaseTriaged) {
+			c.YieldReadLock()
+			k := b.CaseAt(i)
+			if status != "" && status != "open" && k.Status != status || params.Has("owner") && k.Owner != owner ||
+				exercise != "" && k.Exercise != (exercise == "true") || !b.SeesCase(q.reader, k) || overdue && !q.overdue(k) {
+				continue
+			}
+			list.Total++
+			list.ByStatus[k.Status]++
+			if i < p.Below {
+				found = append(found, k)
+			}
+		}
+		if params.Get("order") == "urgent" {
+			q.sortByUrgency(found)
+		} else if len(found) > p.Limit {
+			list.After = found[p.Limit-1].ID
+		}
+		for _, k := range found[:min(len(found), p.Limit)] {
+			list.Cases = append(list.Cases, q.view(k, false))
+		}
+		return nil
+	})
 	if err != nil {
-		c.RUnlock()
 		return err
 	}
-	list := api.TriageCaseList{ByStatus: map[string]int{}, Cases: []api.TriageCase{}}
-	var found []*incident.Case
-	for i := range c.casePlaces(status == "open" || status == incident.CaseNew || status == incident.CaseTriaged) {
-		c.YieldReadLock()
-		k := b.CaseAt(i)
-		if status != "" && status != "open" && k.Status != status || params.Has("owner") && k.Owner != owner ||
-			exercise != "" && k.Exercise != (exercise == "true") || !b.SeesCase(q.reader, k) || overdue && !q.overdue(k) {
-			continue
-		}
-		list.Total++
-		list.ByStatus[k.Status]++
-		if i < p.Below {
-			found = append(found, k)
-		}
-	}
-	if params.Get("order") == "urgent" {
-		q.sortByUrgency(found)
-	} else if len(found) > p.Limit {
-		list.After = found[p.Limit-1].ID
-	}
-	for _, k := range found[:min(len(found), p.Limit)] {
-		list.Cases = append(list.Cases, q.view(k, false))
-	}
-	c.RUnlock()
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -157,19 +160,23 @@ func (q *queue) view(k *incident.Case, whole bool) api.TriageCase {
 
 // getOutcomes returns how often signals of each source were right.
 func (c *Service) getOutcomes(cl *core.Call) error {
-	c.RLock()
-	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
-	list := api.SignalOutcomes{Outcomes: b.Outcomes(func(k *incident.Case) bool { c.YieldReadLock(); return b.SeesCase(r, k) }), Tasks: DetectorTasks(c.State)}
-	logged := map[triage.Kind]triage.Tally{}
-	for _, id := range c.Inbox.Counts.Cases() {
-		// The log counts by case, so only cases of one source and type say whose signals they are.
-		if kinds := c.State.Triage().Kinds(id); len(kinds) == 1 && b.SeesCase(r, b.Case(id)) {
-			sum, t := logged[kinds[0]], c.Inbox.Counts.Of(id)
-			logged[kinds[0]] = triage.Tally{Signals: sum.Signals + t.Signals, Repeats: sum.Repeats + t.Repeats}
+	var list api.SignalOutcomes
+	var logged map[triage.Kind]triage.Tally
+	var others map[triage.Kind]incident.Rating
+	c.View(func(s *state.State) {
+		b := s.Book()
+		r := s.ReaderOf(cl.Op)
+		list = api.SignalOutcomes{Outcomes: b.Outcomes(func(k *incident.Case) bool { c.YieldReadLock(); return b.SeesCase(r, k) }), Tasks: DetectorTasks(s)}
+		logged = map[triage.Kind]triage.Tally{}
+		for _, id := range c.Inbox.Counts.Cases() {
+			// The log counts by case, so only cases of one source and type say whose signals they are.
+			if kinds := s.Triage().Kinds(id); len(kinds) == 1 && b.SeesCase(r, b.Case(id)) {
+				sum, t := logged[kinds[0]], c.Inbox.Counts.Of(id)
+				logged[kinds[0]] = triage.Tally{Signals: sum.Signals + t.Signals, Repeats: sum.Repeats + t.Repeats}
+			}
 		}
-	}
-	others := c.State.Triage().Precisions()
-	c.RUnlock()
+		others = s.Triage().Precisions()
+	})
 	for i := range list.Outcomes {
 		o := &list.Outcomes[i]
 		kind := triage.Kind{Source: o.Source, Type: o.Type}

@@ -53,9 +53,9 @@ func chooseListName(s *state.State) string {
 // ReadReportedRequests returns the request IDs in the newest public reports of a signal, a case or an incident that
 // the operator may read. Reports keep these IDs with their erasable text, so the caller must not hold the lock.
 func ReadReportedRequests(ctx context.Context, c *core.Core, op *state.Operator, id string) (requests []string, err error) {
-	c.RLock()
-	commitments := listReportTexts(c.State, op, id)
-	c.RUnlock()
+	commitments := core.Read(c, func(s *state.State) []string {
+		return listReportTexts(s, op, id)
+	})
 	for _, commitment := range commitments {
 		text, _, err := c.Personal(ctx, commitment)
 		if err != nil {
@@ -104,33 +104,32 @@ func (c *Service) skipEmptySearch(cl *core.Call, id string, step *api.Step) *api
 // for any other ID. If none are related, the step carries the callers that the search started from. The caller must
 // not hold the lock.
 func ChooseStepAfterSearch(c *core.Core, op *state.Operator, id string, related bool, callers incident.Subject) *api.Step {
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	if k := s.Book().Case(id); k != nil && s.Book().SeesCase(s.ReaderOf(op), k) {
-		if id = k.Incident; id == "" {
-			step := nextOf(s, op, k, c.EarliestNow())
-			if step != nil && !related {
-				step.Action.Args = append(step.Action.Args, formatCallerFlags(callers)...)
+	return core.Read(c, func(s *state.State) *api.Step {
+		if k := s.Book().Case(id); k != nil && s.Book().SeesCase(s.ReaderOf(op), k) {
+			if id = k.Incident; id == "" {
+				step := nextOf(s, op, k, c.EarliestNow())
+				if step != nil && !related {
+					step.Action.Args = append(step.Action.Args, formatCallerFlags(callers)...)
+				}
+				return step
 			}
-			return step
 		}
-	}
-	in := s.Book().Root(id)
-	if in == nil || !s.Book().Sees(s.ReaderOf(op), in) || in.Status == incident.StatusClosed {
-		return nil
-	}
-	if related {
-		return stepFor(s, op, incident.ListRelated(in, chooseListName(s)))
-	}
-	f := factsOf(s, in, c.EarliestNow())
-	f.RelatedList = ""
-	n := f.Next(s.Book(), in)
-	if n.Action.Is(words.Suggest) && callers.BlockArgs() != nil {
-		callers.Models = in.Subject.Models
-		n = f.SuggestCorrections(in, callers)
-	}
-	return stepFor(s, op, n)
+		in := s.Book().Root(id)
+		if in == nil || !s.Book().Sees(s.ReaderOf(op), in) || in.Status == incident.StatusClosed {
+			return nil
+		}
+		if related {
+			return stepFor(s, op, incident.ListRelated(in, chooseListName(s)))
+		}
+		f := factsOf(s, in, c.EarliestNow())
+		f.RelatedList = ""
+		n := f.Next(s.Book(), in)
+		if n.Action.Is(words.Suggest) && callers.BlockArgs() != nil {
+			callers.Models = in.Subject.Models
+			n = f.SuggestCorrections(in, callers)
+		}
+		return stepFor(s, op, n)
+	})
 }
 
 // formatCallerFlags returns the flags that name callers in a new incident.

@@ -29,9 +29,9 @@ type sought struct {
 // words in their header or in a single entry.
 func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []string, p core.Page, fits func(*incident.Incident) bool) (api.IncidentList, error) {
 	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}, Searched: new(int), Found: []api.IncidentFound{}}
-	c.RLock()
-	todo := planSearch(c.State.Book(), c.State.ReaderOf(op), words, p.Below, fits, &list)
-	c.RUnlock()
+	todo := core.Read(c.Core, func(s *state.State) []sought {
+		return planSearch(s.Book(), s.ReaderOf(op), words, p.Below, fits, &list)
+	})
 	var hits []*incident.Incident
 	for i, x := range todo {
 		if len(hits) == p.Limit {
@@ -54,18 +54,18 @@ func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []s
 			}
 		}
 	}
-	c.RLock()
-	defer c.RUnlock()
-	for _, in := range hits {
-		if !c.State.Book().Sees(c.State.ReaderOf(op), in) { // access was removed in the meantime
-			list.Found = slices.DeleteFunc(list.Found, func(f api.IncidentFound) bool { return f.Incident == in.ID })
-			continue
+	return core.ReadPair(c.Core, func(s *state.State) (api.IncidentList, error) {
+		for _, in := range hits {
+			if !s.Book().Sees(s.ReaderOf(op), in) { // access was removed in the meantime
+				list.Found = slices.DeleteFunc(list.Found, func(f api.IncidentFound) bool { return f.Incident == in.ID })
+				continue
+			}
+			list.Total++
+			list.ByStatus[string(in.Status)]++
+			list.Incidents = append(list.Incidents, c.shownRow(op, in))
 		}
-		list.Total++
-		list.ByStatus[string(in.Status)]++
-		list.Incidents = append(list.Incidents, c.shownRow(op, in))
-	}
-	return list, nil
+		return list, nil
+	})
 }
 
 // planSearch returns the incidents before the position below that one page searches, newest first.

@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
@@ -59,14 +60,14 @@ func (c *Service) readSignalQuery(query core.Query) (q signalQuery, err error) {
 	if q.belowLedger == 0 {
 		last, err = c.Inbox.store.Get(query.Get("after"))
 	}
-	c.RLock()
-	defer c.RUnlock()
-	b := c.State.Book()
-	if x := b.Signal(query.Get("after")); x != nil {
-		q.until = x.At.Add(-time.Nanosecond)
-	} else if i := b.SearchSignals(func(x *incident.Signal) bool { return last != nil && !x.At.Before(last.At) }); i < b.CountSignals() {
-		q.belowLedger = incident.Number(b.SignalAt(i).ID)
-	}
+	c.View(func(s *state.State) {
+		b := s.Book()
+		if x := b.Signal(query.Get("after")); x != nil {
+			q.until = x.At.Add(-time.Nanosecond)
+		} else if i := b.SearchSignals(func(x *incident.Signal) bool { return last != nil && !x.At.Before(last.At) }); i < b.CountSignals() {
+			q.belowLedger = incident.Number(b.SignalAt(i).ID)
+		}
+	})
 	return q, err
 }
 
@@ -83,19 +84,20 @@ func (c *Service) getSignals(cl *core.Call) error {
 	limit := cl.Query().Number("limit", 50)
 	list := api.SignalList{Signals: []api.Signal{}, Total: len(logged), AtLeast: rest > 0 || q.belowLogged > 0, LogSince: c.Inbox.store.Since()}
 	var entries []api.Signal // one more than fits
-	c.RLock()
-	s := c.State
-	b, r := s.Book(), s.ReaderOf(cl.Op)
-	below := cmp.Or(q.belowLedger, incident.Number(b.NextSignal()))
-	for i := range countDown(b.CountSignals()) {
-		c.YieldReadLock()
-		if x := b.SignalAt(i); q.selects(x) && b.SeesSignal(r, x) {
-			if list.Total++; len(entries) <= limit && incident.Number(x.ID) < below {
-				entries = append(entries, viewSignal(s, r, c.Inbox.Counts.Current(x)))
+	var below int
+	c.View(func(s *state.State) {
+		b := s.Book()
+		r := s.ReaderOf(cl.Op)
+		below = cmp.Or(q.belowLedger, incident.Number(b.NextSignal()))
+		for i := range countDown(b.CountSignals()) {
+			c.YieldReadLock()
+			if x := b.SignalAt(i); q.selects(x) && b.SeesSignal(r, x) {
+				if list.Total++; len(entries) <= limit && incident.Number(x.ID) < below {
+					entries = append(entries, viewSignal(s, r, c.Inbox.Counts.Current(x)))
+				}
 			}
 		}
-	}
-	c.RUnlock()
+	})
 	belowLogged := q.belowLogged
 	if len(logged) > 0 {
 		belowLogged = logged[0].N + 1
@@ -135,13 +137,15 @@ func (c *Service) getSignal(cl *core.Call) error {
 	if _, logged := signallog.ParseID(cl.R.PathValue("id")); logged {
 		return c.getLogged(cl, cl.R.PathValue("id"))
 	}
-	c.RLock()
-	x, err := seenSignal(c.State, cl.Op, cl.R.PathValue("id"))
+	var x *incident.Signal
+	var err error
 	var v api.Signal
-	if err == nil {
-		v = viewSignal(c.State, c.State.ReaderOf(cl.Op), c.Inbox.Counts.Current(x))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		x, err = seenSignal(s, cl.Op, cl.R.PathValue("id"))
+		if err == nil {
+			v = viewSignal(s, s.ReaderOf(cl.Op), c.Inbox.Counts.Current(x))
+		}
+	})
 	if err != nil {
 		return err
 	}

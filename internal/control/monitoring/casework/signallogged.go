@@ -11,8 +11,10 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/signaltype"
 )
 
@@ -24,15 +26,15 @@ const (
 // seesLogged returns a function that reports whether an operator may see a record of the signal log,
 // by the rules for other signals. It takes the read lock.
 func (c *Service) seesLogged(op *state.Operator) func(*signallog.Record) bool {
-	c.RLock()
-	reader := c.State.ReaderOf(op)
-	c.RUnlock()
+	reader := core.Read(c.Core, func(s *state.State) incident.Reader {
+		return s.ReaderOf(op)
+	})
 	cases := map[string]bool{"": true}
 	return func(r *signallog.Record) bool {
 		if _, known := cases[r.Case]; !known {
-			c.RLock()
-			cases[r.Case] = c.State.Book().SeesCase(reader, c.State.Book().Case(r.Case))
-			c.RUnlock()
+			c.View(func(s *state.State) {
+				cases[r.Case] = s.Book().SeesCase(reader, s.Book().Case(r.Case))
+			})
 		}
 		return r.Repeats == "" && (r.Via == reader.ID || r.Marking.Allows(reader) && cases[r.Case])
 	}
@@ -66,11 +68,11 @@ func (c *Service) viewLogged(op *state.Operator, r *signallog.Record, whole bool
 	}
 	if r.IsBuiltIn() {
 		v.Title = cmp.Or(r.Title, titleOf(r))
-		c.RLock()
-		if x := c.State.Book().Keyed(state.System, r.Source, r.ID()); c.State.Book().SeesSignal(c.State.ReaderOf(op), x) {
-			v.Case = x.Case // of its copy in a default case
-		}
-		c.RUnlock()
+		c.View(func(s *state.State) {
+			if x := s.Book().Keyed(state.System, r.Source, r.ID()); s.Book().SeesSignal(s.ReaderOf(op), x) {
+				v.Case = x.Case // of its copy in a default case
+			}
+		})
 	}
 	if whole || r.IsBuiltIn() {
 		v.Text, v.Data, v.Amounts = r.Text, r.Data, map[string]float64{}

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -17,21 +18,22 @@ const maxTasks = 500
 func (c *Service) getTasks(cl *core.Call) error {
 	v := api.TaskList{Tasks: []api.Task{}}
 	early, id := c.EarliestNow(), cl.Query().Get("id")
-	c.RLock()
-	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
-	for _, i := range slices.Backward(slices.Collect(c.places(id == ""))) {
-		c.YieldReadLock()
-		in := b.IncidentAt(i)
-		if id == "" && (in.MergedInto != "" || in.Kind == incident.Exercise) || !b.Sees(r, in) {
-			continue
-		}
-		for _, t := range in.Tasks {
-			if id == "" && t.Status == incident.TaskOpen || id != "" && t.ID == id {
-				v.Tasks = append(v.Tasks, api.Task{Incident: in.ID, Task: t, Late: t.Status == incident.TaskOpen && !t.Due.IsZero() && !early.Before(t.Due)})
+	c.View(func(s *state.State) {
+		b := s.Book()
+		r := s.ReaderOf(cl.Op)
+		for _, i := range slices.Backward(slices.Collect(c.places(id == ""))) {
+			c.YieldReadLock()
+			in := b.IncidentAt(i)
+			if id == "" && (in.MergedInto != "" || in.Kind == incident.Exercise) || !b.Sees(r, in) {
+				continue
+			}
+			for _, t := range in.Tasks {
+				if id == "" && t.Status == incident.TaskOpen || id != "" && t.ID == id {
+					v.Tasks = append(v.Tasks, api.Task{Incident: in.ID, Task: t, Late: t.Status == incident.TaskOpen && !t.Due.IsZero() && !early.Before(t.Due)})
+				}
 			}
 		}
-	}
-	c.RUnlock()
+	})
 	slices.SortStableFunc(v.Tasks, func(a, b api.Task) int {
 		if a.Due.IsZero() || b.Due.IsZero() { // those without a time come last
 			return b.Due.Compare(a.Due)

@@ -88,9 +88,9 @@ func (c *Service) readTimeline(ctx context.Context, want []seek, home string) ([
 			if w.marking != nil {
 				v.TLP, v.Restricted = w.marking.Label(), w.marking.Need != nil
 			}
-			c.RLock()
-			t := c.State.Tell(e)
-			c.RUnlock()
+			t := core.Read(c.Core, func(s *state.State) incident.Told {
+				return s.Tell(e)
+			})
 			v.Text, v.Refs, v.Personal, v.Commitment, v.HappenedAt = t.Text, t.Refs, t.Personal, t.Commitment, t.HappenedAt
 			if t.Commitment != "" {
 				var err error
@@ -118,16 +118,19 @@ func (c *Service) getTimeline(cl *core.Call) error {
 		return core.BadQuery("before", "You cannot page through a timeline in both directions at once. Pass either \"after\" or \"before\".")
 	}
 	id := cl.R.PathValue("id")
-	c.RLock()
-	in, err := correct.Seen(c.State, cl.Op, id)
-	var at []place
+	var in *incident.Incident
+	var err error
 	var more bool
-	r := c.State.ReaderOf(cl.Op)
-	if err == nil {
-		at, more = places(c.State, r, in, after, before, limit)
-	}
-	want := slicesx.Map(at, func(p place) seek { return seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)} })
-	c.RUnlock()
+	var want []seek
+	c.View(func(s *state.State) {
+		in, err = correct.Seen(s, cl.Op, id)
+		var at []place
+		r := s.ReaderOf(cl.Op)
+		if err == nil {
+			at, more = places(s, r, in, after, before, limit)
+		}
+		want = slicesx.Map(at, func(p place) seek { return seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)} })
+	})
 	if err != nil {
 		return err
 	}
@@ -148,29 +151,30 @@ func (c *Service) getTimeline(cl *core.Call) error {
 // cases and signals that led to them, as far as the reader may see them, each with its proof.
 func (c *Service) getExtract(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.RLock()
-	_, err := correct.Seen(c.State, cl.Op, id)
+	var err error
 	var entries, ofCases []uint64
-	for _, in := range c.State.Book().Family(id) {
-		if c.State.Book().Sees(c.State.ReaderOf(cl.Op), in) {
-			entries = append(entries, in.Entries...)
-			for _, k := range in.Cases {
-				ofCases = append(ofCases, c.State.Book().Case(k).Entries...)
+	c.View(func(s *state.State) {
+		_, err = correct.Seen(s, cl.Op, id)
+		for _, in := range s.Book().Family(id) {
+			if s.Book().Sees(s.ReaderOf(cl.Op), in) {
+				entries = append(entries, in.Entries...)
+				for _, k := range in.Cases {
+					ofCases = append(ofCases, s.Book().Case(k).Entries...)
+				}
 			}
 		}
-	}
-	c.RUnlock()
+	})
 	if err != nil {
 		return err
 	}
 	for _, seq := range ofCases {
 		err := c.Cfg.Log.Read(cl.R.Context(), seq, seq+1, func(e ledger.Entry) error {
-			c.RLock()
-			defer c.RUnlock()
-			if _, body := VisibleTo(c.State, cl.Op, e); body {
-				entries = append(entries, seq)
-			}
-			return nil
+			return core.Read(c.Core, func(s *state.State) error {
+				if _, body := VisibleTo(s, cl.Op, e); body {
+					entries = append(entries, seq)
+				}
+				return nil
+			})
 		})
 		if err != nil {
 			return err
@@ -181,9 +185,10 @@ func (c *Service) getExtract(cl *core.Call) error {
 
 func (c *Service) getSTIX(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.RLock()
-	_, err := correct.Seen(c.State, cl.Op, id)
-	c.RUnlock()
+	var err error
+	c.View(func(s *state.State) {
+		_, err = correct.Seen(s, cl.Op, id)
+	})
 	if err != nil {
 		return err
 	}

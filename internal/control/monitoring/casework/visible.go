@@ -67,9 +67,11 @@ func (c *Service) Tells(op *state.Operator, m *core.Message) bool {
 	if !ok {
 		return false
 	}
-	c.RLock()
-	entry, body := VisibleTo(c.State, op, ledger.Entry{Seq: v.Seq, Type: v.Type, Actor: v.Actor, Body: m.Body})
-	c.RUnlock()
+	var entry bool
+	var body bool
+	c.View(func(s *state.State) {
+		entry, body = VisibleTo(s, op, ledger.Entry{Seq: v.Seq, Type: v.Type, Actor: v.Actor, Body: m.Body})
+	})
 	if entry && !body {
 		v.Body, v.Text, v.Large = nil, "", true
 		m.Data = v

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/ledger"
 )
@@ -15,32 +16,32 @@ import (
 // as the ones of a triage case; id need not be an incident. The caller must not hold a lock.
 func (c *Service) Timeline(ctx context.Context, op *state.Operator, id string, further []uint64, limit int) (_ []api.TimelineEntry, more bool, err error) {
 	var want []seek
-	c.RLock()
-	in := c.State.Book().Incident(id)
-	if in != nil {
-		var at []place
-		at, more = places(c.State, c.State.ReaderOf(op), in, nil, nil, limit)
-		for _, p := range at {
-			want = append(want, seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)})
+	c.View(func(s *state.State) {
+		in := s.Book().Incident(id)
+		if in != nil {
+			var at []place
+			at, more = places(s, s.ReaderOf(op), in, nil, nil, limit)
+			for _, p := range at {
+				want = append(want, seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)})
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	for _, seq := range further[:min(len(further), limit)] {
 		if err := c.Cfg.Log.Read(ctx, seq, seq+1, func(e ledger.Entry) error {
-			c.RLock()
-			defer c.RUnlock()
-			if _, body := VisibleTo(c.State, op, e); body {
-				w, b := seek{seq: seq, incident: id}, c.State.Book()
-				about, _ := state.About(e) // it has been folded
-				if x := b.Signal(about.Signal); x != nil {
-					w.marking, about.Case = x.Marking, x.Case
+			return core.Read(c.Core, func(s *state.State) error {
+				if _, body := VisibleTo(s, op, e); body {
+					w, b := seek{seq: seq, incident: id}, s.Book()
+					about, _ := state.About(e) // it has been folded
+					if x := b.Signal(about.Signal); x != nil {
+						w.marking, about.Case = x.Marking, x.Case
+					}
+					if k := b.Case(about.Case); k != nil {
+						w.marking = cmp.Or(w.marking, k.Marking)
+					}
+					want = append(want, w)
 				}
-				if k := b.Case(about.Case); k != nil {
-					w.marking = cmp.Or(w.marking, k.Marking)
-				}
-				want = append(want, w)
-			}
-			return nil
+				return nil
+			})
 		}); err != nil {
 			return nil, false, err
 		}

@@ -68,13 +68,13 @@ func (c *Service) getChanges(cl *core.Call) error {
 		}); err != nil {
 			return err
 		}
-		c.RLock()
-		for _, e := range slices.Backward(batch) {
-			if v, ok := describeEntry(c.State, cl.Op, e, wanted); ok && !v.At.Before(since) {
-				list.Changes = append(list.Changes, v)
+		c.View(func(s *state.State) {
+			for _, e := range slices.Backward(batch) {
+				if v, ok := describeEntry(s, cl.Op, e, wanted); ok && !v.At.Before(since) {
+					list.Changes = append(list.Changes, v)
+				}
 			}
-		}
-		c.RUnlock()
+		})
 	}
 	slices.Reverse(list.Changes)
 	slices.SortStableFunc(list.Changes, func(a, b api.RecentChange) int { return a.At.Compare(b.At) })

@@ -62,13 +62,13 @@ func (c *Service) checkVersions(ctx context.Context, v *versions) error {
 func (c *Service) recordServed(ctx context.Context, v *versions) error {
 	var reports []order.ServedVersion
 	now := c.Cfg.Now()
-	c.RLock()
-	for _, p := range c.fleet.Points {
-		if now.Before(p.Lease) {
-			reports = append(reports, p.Served...)
+	c.View(func(*state.State) {
+		for _, p := range c.fleet.Points {
+			if now.Before(p.Lease) {
+				reports = append(reports, p.Served...)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	records, changed := v.Served.Add(reports, now)
 	if v.unrecorded, v.unsaved = append(v.unrecorded, records...), v.unsaved || changed; len(v.unrecorded) == 0 {
 		return nil
@@ -84,16 +84,17 @@ func (c *Service) recordServed(ctx context.Context, v *versions) error {
 
 func (c *Service) signalVersions(v *versions) error {
 	var signals []signallog.Record
-	c.RLock()
-	size := c.State.Size
-	for _, r := range c.State.Changes.Versions {
-		if r.Seq >= v.Signaled && c.Cfg.Now().Sub(r.At) < 24*time.Hour {
-			data, _ := json.Marshal(map[string]string{"from": r.From, "to": r.To}, json.Deterministic(true)) // These strings came from JSON.
-			signals = append(signals, signallog.Record{Type: signaltype.ModelChanged, Source: r.Source, Via: core.System, Data: data,
-				Subject: incident.Subject{Models: []string{r.Model}}})
+	var size uint64
+	c.View(func(s *state.State) {
+		size = s.Size
+		for _, r := range s.Changes.Versions {
+			if r.Seq >= v.Signaled && c.Cfg.Now().Sub(r.At) < 24*time.Hour {
+				data, _ := json.Marshal(map[string]string{"from": r.From, "to": r.To}, json.Deterministic(true)) // These strings came from JSON.
+				signals = append(signals, signallog.Record{Type: signaltype.ModelChanged, Source: r.Source, Via: core.System, Data: data,
+					Subject: incident.Subject{Models: []string{r.Model}}})
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if err := c.signals.Append(signals); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/store"
@@ -61,9 +62,9 @@ func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) e
 			continue
 		}
 		j.changed = true
-		j.RLock()
-		copied := j.State.Book().Keyed(core.System, r.Source, r.ID()) != nil
-		j.RUnlock()
+		copied := core.Read(j.Core, func(s *state.State) bool {
+			return s.Book().Keyed(core.System, r.Source, r.ID()) != nil
+		})
 		if !j.Cfg.NoDefaultCases && !copied && !isCounted(r) {
 			copies = append(copies, casework.Incoming{SignalSpec: defaultcase.Explain(r.ID(), incident.SignalSpec{
 				Type: r.Type, Source: r.Source, Subject: r.Subject, ObservedAt: r.ObservedAt, Count: r.Count, Score: r.Score, Request: r.Request, Data: r.Data})})

@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -116,17 +117,17 @@ func (c *Service) endEarlierFirings(sender, source string, all []casework.Incomi
 	if len(resolved) == 0 {
 		return nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	for _, fingerprint := range slices.Sorted(maps.Keys(resolved)) {
-		for _, s := range c.State.Book().FindSeries(sender, source, fingerprint) {
-			if end := resolved[fingerprint]; s.EndedAt.IsZero() && s.Dedup < end.Dedup {
-				end.Dedup = s.Dedup
-				ends = append(ends, end)
+	return core.Read(c.Core, func(st *state.State) (ends []casework.Incoming) {
+		for _, fingerprint := range slices.Sorted(maps.Keys(resolved)) {
+			for _, s := range st.Book().FindSeries(sender, source, fingerprint) {
+				if end := resolved[fingerprint]; s.EndedAt.IsZero() && s.Dedup < end.Dedup {
+					end.Dedup = s.Dedup
+					ends = append(ends, end)
+				}
 			}
 		}
-	}
-	return ends
+		return ends
+	})
 }
 
 func (c *Service) alertSignal(a *alert, sender, source, group string, now time.Time) casework.Incoming {
@@ -163,12 +164,12 @@ func (c *Service) expiryOf(a *alert, sender, dedup string, now time.Time) time.T
 	if a.EndsAt.After(now) {
 		return a.EndsAt
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if s := c.inbox.Counts.Current(c.State.Book().Keyed(sender, sourcePrometheus, dedup)); s != nil && s.Expires() {
-		if s.EndedAt.After(now) || !a.StartsAt.IsZero() && !a.StartsAt.After(s.EndedAt) { // it is the same firing
-			return now.Add(resolveTimeout)
+	return core.Read(c.Core, func(st *state.State) time.Time {
+		if s := c.inbox.Counts.Current(st.Book().Keyed(sender, sourcePrometheus, dedup)); s != nil && s.Expires() {
+			if s.EndedAt.After(now) || !a.StartsAt.IsZero() && !a.StartsAt.After(s.EndedAt) { // it is the same firing
+				return now.Add(resolveTimeout)
+			}
 		}
-	}
-	return time.Time{}
+		return time.Time{}
+	})
 }

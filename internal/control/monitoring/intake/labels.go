@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 )
@@ -83,9 +85,9 @@ func (c *Service) subjectOf(labels map[string]string) (subject incident.Subject,
 // deployment's ID can stand for any served model.
 func (c *Service) modelsOf(labels map[string]string) (models []string, guessed bool) {
 	served, values := c.fleet.ModelNames(), labelValues(labels, modelLabels)
-	c.RLock()
-	upstream := c.Cfg.UpstreamNames
-	c.RUnlock()
+	upstream := core.Read(c.Core, func(*state.State) map[string][]string {
+		return c.Cfg.UpstreamNames
+	})
 	isUpstream := func(name string) (listed, derivative bool) { return upstream[name] != nil, false }
 	for _, value := range values {
 		_, withoutProvider, _ := strings.Cut(value, "/") // LiteLLM writes hosted_vllm/NAME, for example

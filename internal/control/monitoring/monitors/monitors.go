@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -56,20 +57,20 @@ func (c *Service) getMonitor(cl *core.Call) error {
 
 // all returns the monitors of the connected gateways, by name.
 func (c *Service) all() []api.Monitor {
-	c.RLock()
-	defer c.RUnlock()
-	live := c.fleet.Live()
-	slices.SortFunc(live, func(a, b *fleet.Point) int { return cmp.Compare(a.Gateway, b.Gateway) })
-	all := []api.Monitor{}
-	for _, p := range live {
-		for _, m := range p.Monitors {
-			if !slices.ContainsFunc(all, func(v api.Monitor) bool { return v.Name == m.Name }) {
-				all = append(all, c.view(m.Name, live))
+	return core.Read(c.Core, func(*state.State) []api.Monitor {
+		live := c.fleet.Live()
+		slices.SortFunc(live, func(a, b *fleet.Point) int { return cmp.Compare(a.Gateway, b.Gateway) })
+		all := []api.Monitor{}
+		for _, p := range live {
+			for _, m := range p.Monitors {
+				if !slices.ContainsFunc(all, func(v api.Monitor) bool { return v.Name == m.Name }) {
+					all = append(all, c.view(m.Name, live))
+				}
 			}
 		}
-	}
-	slices.SortFunc(all, func(a, b api.Monitor) int { return cmp.Compare(a.Name, b.Name) })
-	return all
+		slices.SortFunc(all, func(a, b api.Monitor) int { return cmp.Compare(a.Name, b.Name) })
+		return all
+	})
 }
 
 // view adds up a monitor. The caller holds mu.

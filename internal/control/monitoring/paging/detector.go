@@ -12,9 +12,9 @@ import (
 )
 
 func (c *Service) getTasks(cl *core.Call) error {
-	c.RLock()
-	list := api.DetectorTaskList{Tasks: casework.DetectorTasks(c.State)}
-	c.RUnlock()
+	list := core.Read(c.Core, func(s *state.State) api.DetectorTaskList {
+		return api.DetectorTaskList{Tasks: casework.DetectorTasks(s)}
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 

@@ -37,13 +37,15 @@ func viewPreview(match triage.Match, p *triage.Preview) *api.MutePreview {
 
 func (c *Service) postPreview(cl *core.Call, x api.NewMute) error {
 	cl.Preview = true
-	c.RLock()
 	var p triage.Preview
-	match, err := matchOf(c.State, cl.Op, &x)
-	if err == nil {
-		p, err = c.State.Triage().Preview(c.situation(c.State, c.RecordTime(c.State)), &match)
-	}
-	c.RUnlock()
+	var match triage.Match
+	var err error
+	c.View(func(s *state.State) {
+		match, err = matchOf(s, cl.Op, &x)
+		if err == nil {
+			p, err = s.Triage().Preview(c.situation(s, c.RecordTime(s)), &match)
+		}
+	})
 	if err != nil {
 		return casework.IncidentProblem(err)
 	}
@@ -108,13 +110,13 @@ func (c *Service) getMute(cl *core.Call) error {
 }
 
 func (c *Service) mute(id string) (api.Mute, error) {
-	c.RLock()
-	defer c.RUnlock()
-	m := c.State.Triage().Mute(id)
-	if m == nil {
-		return api.Mute{}, api.NewProblem("not_found", "Mute "+strconv.Quote(api.Short(id))+" was not found.")
-	}
-	return c.view(m, c.RecordTime(c.State)), nil
+	return core.ReadPair(c.Core, func(s *state.State) (api.Mute, error) {
+		m := s.Triage().Mute(id)
+		if m == nil {
+			return api.Mute{}, api.NewProblem("not_found", "Mute "+strconv.Quote(api.Short(id))+" was not found.")
+		}
+		return c.view(m, c.RecordTime(s)), nil
+	})
 }
 
 const mostListed = 500
@@ -122,14 +124,14 @@ const mostListed = 500
 func (c *Service) getMutes(cl *core.Call) error {
 	all := cl.Query().Get("all") == "true"
 	list := api.MuteList{Mutes: []api.Mute{}}
-	c.RLock()
-	now := c.RecordTime(c.State)
-	for _, m := range slices.Backward(c.State.Triage().Mutes) {
-		if m.Active(now) || all && len(list.Mutes) < mostListed {
-			list.Mutes = append(list.Mutes, c.view(m, now))
+	c.View(func(s *state.State) {
+		now := c.RecordTime(s)
+		for _, m := range slices.Backward(s.Triage().Mutes) {
+			if m.Active(now) || all && len(list.Mutes) < mostListed {
+				list.Mutes = append(list.Mutes, c.view(m, now))
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 

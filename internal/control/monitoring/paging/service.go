@@ -66,9 +66,9 @@ func (c *Service) run(ctx context.Context) {
 	var seen [2]uint64
 	var looked, failed time.Time
 	core.Every(ctx, pace, func(ctx context.Context) {
-		c.RLock()
-		version := [2]uint64{c.State.Size, c.counts.Version()}
-		c.RUnlock()
+		version := core.Read(c.Core, func(s *state.State) [2]uint64 {
+			return [2]uint64{s.Size, c.counts.Version()}
+		})
 		if version == seen && time.Since(looked) < idlePace || time.Since(failed) < retryPace {
 			return
 		}
@@ -83,9 +83,9 @@ func (c *Service) run(ctx context.Context) {
 
 // Tell writes the messages that are due now. It runs no command if there are none.
 func (c *Service) Tell(ctx context.Context) error {
-	c.RLock()
-	due := len(c.State.Triage().Due(c.situation(c.State, c.RecordTime(c.State)))) > 0
-	c.RUnlock()
+	due := core.Read(c.Core, func(s *state.State) bool {
+		return len(s.Triage().Due(c.situation(s, c.RecordTime(s)))) > 0
+	})
 	if !due {
 		return nil
 	}

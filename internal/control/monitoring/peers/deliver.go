@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/store"
+	"andon/plan"
 )
 
 // Bundles use the delivery queue of notices, with its retries and its pause after a restore, in a folder of their own.
@@ -70,12 +71,15 @@ func (c *Service) isPaused() bool { return c.Cfg.Notices.Paused || c.State.Notic
 
 func (c *Service) queueBundles(queued map[string]bool) error {
 	var pending []advisory.Bundle
-	c.RLock()
-	paused, stale := c.isPaused(), c.State.Notices.Stale
-	for id := range c.State.Bundles.Pending {
-		pending = append(pending, *c.State.Bundles.Get(id))
-	}
-	c.RUnlock()
+	var paused bool
+	var stale uint64
+	c.View(func(s *state.State) {
+		paused = c.isPaused()
+		stale = s.Notices.Stale
+		for id := range s.Bundles.Pending {
+			pending = append(pending, *s.Bundles.Get(id))
+		}
+	})
 	if len(pending) == 0 {
 		return nil
 	}
@@ -136,10 +140,14 @@ func (c *Service) recordDeliveries(ctx context.Context, queued map[string]bool) 
 // postEnvelope makes one attempt. It always sends the latest version, so a revoked bundle's contents no longer leave.
 func (c *Service) postEnvelope(ctx context.Context, id string) error {
 	c.Priority.Yield(ctx)
-	c.RLock()
-	h := c.State.Bundles.Get(id).Header
-	peer, obstacle := core.Planned(c.State).Peer(h.Peer), findObstacle(c.State, h.Incident)
-	c.RUnlock()
+	var h advisory.Header
+	var peer *plan.Peer
+	var obstacle string
+	c.View(func(s *state.State) {
+		h = s.Bundles.Get(id).Header
+		peer = core.Planned(s).Peer(h.Peer)
+		obstacle = findObstacle(s, h.Incident)
+	})
 	if obstacle != "" && !h.Revoked {
 		return channel.Unusable("%s", obstacle)
 	}
@@ -163,9 +171,9 @@ func (c *Service) explainDelivery(b *advisory.Bundle) string {
 	if b.Delivery != advisory.Pending && b.Delivery != advisory.Failed {
 		return ""
 	}
-	c.RLock()
-	paused := c.isPaused()
-	c.RUnlock()
+	paused := core.Read(c.Core, func(*state.State) bool {
+		return c.isPaused()
+	})
 	if paused && b.Delivery == advisory.Pending {
 		return "nothing is sent while notices are paused"
 	}

@@ -73,11 +73,11 @@ func (c *Service) receiveEnvelope(ctx context.Context, importer string, body io.
 	}
 	h := advisory.Header{Version: a.Version, Peer: peer, Title: a.Title, TLP: a.TLP, Expires: a.Expires}
 	var known advisory.Header
-	c.RLock()
-	if b := c.State.Bundles.FindReceived(peer, a.Report); b != nil {
-		known = b.Header
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		if b := s.Bundles.FindReceived(peer, a.Report); b != nil {
+			known = b.Header
+		}
+	})
 	switch h.ID = known.ID; {
 	case known.ID == "" && !h.Revoked && h.HasExpired(c.Cfg.Now()):
 		return "", false, api.BadField("payload", "The bundle expired at "+h.Expires.Format(time.RFC3339)+". Ask the sender for a new one.")
@@ -147,12 +147,12 @@ func (c *Service) postApply(cl *core.Call, in api.PeerApplication) error {
 		return api.NewProblem("out_of_order", "Bundle "+b.ID+" advises no correction. To look for its indicators, create a filter: andon filter --help")
 	}
 	wanted := api.NewCorrection{Kind: contents.Advice.Kind, Params: contents.Advice.Params, Scope: in.Scope, Mode: in.Mode, Reason: in.Reason}
-	c.RLock()
-	book := c.State.Book()
-	if about := book.Root(book.Case(b.Case).Incident); about != nil && about.Status != incident.StatusClosed {
-		wanted.Incident = about.ID
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		book := s.Book()
+		if about := book.Root(book.Case(b.Case).Incident); about != nil && about.Status != incident.StatusClosed {
+			wanted.Incident = about.ID
+		}
+	})
 	cl.R.Body = io.NopCloser(bytes.NewReader(core.Body(wanted)))
 	return c.correct.PostCorrectionWith(cl, func(s *state.State, correction string) (core.Draft, error) {
 		return core.Draft{Kind: advisory.TypeApplied, Body: advisory.Change{ID: b.ID, Correction: correction}}, checkApplicable(s.Bundles.Get(b.ID), b.Entry, c.Cfg.Now())

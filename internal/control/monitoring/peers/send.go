@@ -77,9 +77,14 @@ func (c *Service) postBundle(cl *core.Call, in api.NewPeerBundle) error {
 
 // collectBundle reads what a new bundle needs from the state. The contents are not redacted yet.
 func (c *Service) collectBundle(op *state.Operator, in api.NewPeerBundle) (request sending, out outgoing, err error) {
-	c.RLock()
-	defer c.RUnlock()
-	s, now := c.State, c.Cfg.Now().UTC().Truncate(time.Millisecond)
+	c.View(func(s *state.State) {
+		request, out, err = c.buildBundle(s, op, in)
+	})
+	return request, out, err
+}
+
+func (c *Service) buildBundle(s *state.State, op *state.Operator, in api.NewPeerBundle) (request sending, out outgoing, err error) {
+	now := c.Cfg.Now().UTC().Truncate(time.Millisecond)
 	peer, lifetime := core.Planned(s).Peer(in.To), cmp.Or(time.Duration(in.For), defaultLifetime)
 	switch {
 	case peer == nil:
@@ -184,9 +189,9 @@ func (c *Service) readOutgoing(ctx context.Context, h *advisory.Header) (advisor
 		return advisory.Contents{}, err
 	}
 	out, err := api.Read[outgoing](data)
-	c.RLock()
-	current := c.State.Book().Redactions(h.Incident).For(h.Peer)
-	c.RUnlock()
+	current := core.Read(c.Core, func(s *state.State) redact.Set {
+		return s.Book().Redactions(h.Incident).For(h.Peer)
+	})
 	return out.Contents.Redact(slices.DeleteFunc(current, func(r redact.Rule) bool {
 		return slices.ContainsFunc(out.Applied, func(done redact.Rule) bool {
 			return r.Text == done.Text && r.Field == done.Field && reflect.DeepEqual(r.Digest, done.Digest)

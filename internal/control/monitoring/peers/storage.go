@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/records/retention"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/store"
@@ -149,11 +150,11 @@ func (c *Service) sweepFiles(context.Context) {
 		return
 	}
 	readable := map[string]bool{}
-	c.RLock()
-	for _, f := range c.State.Bundles.Files {
-		readable[f.SHA256] = len(retention.Left(c.State, f.Key)) > 0
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		for _, f := range s.Bundles.Files {
+			readable[f.SHA256] = len(retention.Left(s, f.Key)) > 0
+		}
+	})
 	_, err = st.files.Sweep(c.EarliestNow().Add(-time.Hour), func(digest string) bool { return readable[digest] })
 	c.logFault("cannot remove the files of erased bundles and will retry", err)
 }

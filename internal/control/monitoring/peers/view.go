@@ -17,12 +17,12 @@ import (
 const maxPage = 500
 
 func (c *Service) listPeers() []plan.Peer {
-	c.RLock()
-	defer c.RUnlock()
-	if p := core.Planned(c.State); p != nil {
-		return p.Peers
-	}
-	return nil
+	return core.Read(c.Core, func(s *state.State) []plan.Peer {
+		if p := core.Planned(s); p != nil {
+			return p.Peers
+		}
+		return nil
+	})
 }
 
 func (c *Service) getPeers(cl *core.Call) error {
@@ -44,32 +44,34 @@ func findBundle(s *state.State, op *state.Operator, id string) (*advisory.Bundle
 
 // copyBundle is findBundle for a caller that holds no lock.
 func (c *Service) copyBundle(op *state.Operator, id string) (advisory.Bundle, error) {
-	c.RLock()
-	defer c.RUnlock()
-	b, err := findBundle(c.State, op, id)
-	if err != nil {
-		return advisory.Bundle{}, err
-	}
-	return *b, nil
+	return core.ReadPair(c.Core, func(s *state.State) (advisory.Bundle, error) {
+		b, err := findBundle(s, op, id)
+		if err != nil {
+			return advisory.Bundle{}, err
+		}
+		return *b, nil
+	})
 }
 
 func (c *Service) getBundles(cl *core.Call) error {
 	var found []advisory.Bundle
 	limit, next := cl.Query().Number("limit", maxPage), ""
-	c.RLock()
-	ids := &c.State.Bundles.IDs
-	page, err := cl.Query().Page(ids.Len(), ids.At)
-	for i := page.Below - 1; err == nil && i >= 0 && next == ""; i-- {
-		c.YieldReadLock()
-		switch b, hidden := findBundle(c.State, cl.Op, ids.At(i)); {
-		case hidden != nil:
-		case len(found) == limit:
-			next = found[limit-1].ID
-		default:
-			found = append(found, *b)
+	var page core.Page
+	var err error
+	c.View(func(s *state.State) {
+		ids := &s.Bundles.IDs
+		page, err = cl.Query().Page(ids.Len(), ids.At)
+		for i := page.Below - 1; err == nil && i >= 0 && next == ""; i-- {
+			c.YieldReadLock()
+			switch b, hidden := findBundle(s, cl.Op, ids.At(i)); {
+			case hidden != nil:
+			case len(found) == limit:
+				next = found[limit-1].ID
+			default:
+				found = append(found, *b)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if err != nil {
 		return err
 	}
@@ -140,13 +142,16 @@ func (c *Service) AddBundle(ctx context.Context, v *api.PendingAct) error {
 	if v.Do != advisory.Act {
 		return nil
 	}
-	c.RLock()
-	request, err := api.Read[sending](c.State.Authority.Acts[v.ID].What)
-	b := advisory.Bundle{Header: request.Header, At: v.AskedAt}
-	if sent := c.State.Bundles.FindSent(b.Report); sent != nil {
-		b = *sent
-	}
-	c.RUnlock()
+	var request sending
+	var err error
+	var b advisory.Bundle
+	c.View(func(s *state.State) {
+		request, err = api.Read[sending](s.Authority.Acts[v.ID].What)
+		b = advisory.Bundle{Header: request.Header, At: v.AskedAt}
+		if sent := s.Bundles.FindSent(b.Report); sent != nil {
+			b = *sent
+		}
+	})
 	if err == nil {
 		v.Bundle, err = c.viewBundle(ctx, b)
 	}

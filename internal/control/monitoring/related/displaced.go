@@ -58,24 +58,24 @@ func (c *Service) watch(ctx context.Context) {
 
 // dueBlocks brings blocks up to date, and returns their ids: the one that has waited longest first.
 func (c *Service) dueBlocks(blocks map[string]*watched) (ids []string) {
-	c.RLock()
-	defer c.RUnlock()
-	now, list, recent := c.Cfg.Now(), c.State.Unended, map[string]bool{}
-	for i := len(list) - 1; i >= 0 && now.Sub(list[i].Created()) < watchedFor; i-- {
-		if r := list[i]; blocksCallers(&r.Correction) && inForce(r, now) {
-			ids, recent[r.ID] = append(ids, r.ID), true
-			if blocks[r.ID] == nil {
-				blocks[r.ID] = &watched{}
+	return core.Read(c.Core, func(s *state.State) (ids []string) {
+		now, list, recent := c.Cfg.Now(), s.Unended, map[string]bool{}
+		for i := len(list) - 1; i >= 0 && now.Sub(list[i].Created()) < watchedFor; i-- {
+			if r := list[i]; blocksCallers(&r.Correction) && inForce(r, now) {
+				ids, recent[r.ID] = append(ids, r.ID), true
+				if blocks[r.ID] == nil {
+					blocks[r.ID] = &watched{}
+				}
 			}
 		}
-	}
-	for id := range blocks {
-		if !recent[id] {
-			delete(blocks, id)
+		for id := range blocks {
+			if !recent[id] {
+				delete(blocks, id)
+			}
 		}
-	}
-	slices.SortStableFunc(ids, func(a, b string) int { return blocks[a].searched.Compare(blocks[b].searched) })
-	return ids
+		slices.SortStableFunc(ids, func(a, b string) int { return blocks[a].searched.Compare(blocks[b].searched) })
+		return ids
+	})
 }
 
 func inForce(r *state.Record, now time.Time) bool { return r != nil && r.Status(now).Active() }
@@ -85,9 +85,9 @@ func blockSource(id string) string { return "block:" + id }
 // findDisplaced writes one signal for each caller who has come back after a block and has none yet.
 func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) error {
 	b.searched = time.Now()
-	c.RLock()
-	about := ofCorrection(c.State.Correction(id))
-	c.RUnlock()
+	about := core.Read(c.Core, func(s *state.State) subject {
+		return ofCorrection(s.Correction(id))
+	})
 	if b.told == nil {
 		told := map[order.CallerRef]bool{}
 		err := c.signals.Replay(ctx, signallog.Filter{Types: []string{signaltype.TrafficDisplaced}, Source: blockSource(id), Since: about.blockedAt}, func(r *signallog.Record) error {

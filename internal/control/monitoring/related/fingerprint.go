@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/mark"
@@ -121,9 +122,9 @@ func (c *Service) keepFingerprints(ctx context.Context) {
 	}
 	core.Every(ctx, time.Minute, func(ctx context.Context) {
 		since := c.EarliestNow().Add(-unusedFor)
-		c.RLock()
-		used := c.State.FingerprintsUsed(since)
-		c.RUnlock()
+		used := core.Read(c.Core, func(s *state.State) map[string]bool {
+			return s.FingerprintsUsed(since)
+		})
 		for digest := range used {
 			c.readFingerprint(ctx, digest)
 		}

@@ -70,9 +70,9 @@ func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error)
 	if q.since, err = sinceOf(x.Since, c.Cfg.Now()); err != nil {
 		return q, err
 	}
-	c.RLock()
-	defer c.RUnlock()
-	return q, openIncident(c.State, op, x.Incident)
+	return q, core.Read(c.Core, func(s *state.State) error {
+		return openIncident(s, op, x.Incident)
+	})
 }
 
 // sinceOf reads a time, or a duration before now.
@@ -193,15 +193,15 @@ func (c *Service) postLike(cl *core.Call, x api.Like) error {
 		v.Since = timex.Later(v.Since, g.Since)
 	}
 	var ids []string
-	c.RLock()
-	for _, m := range page {
-		m.InForce = slices.DeleteFunc(m.InForce, func(id string) bool { return !inForce(c.State.Correction(id), c.Cfg.Now()) })
-		ids = append(ids, m.InForce...)
-		who := order.RequestCaller{Org: m.Org, Key: m.Key, User: m.User, Requests: m.Requests, NotServed: m.NotServed, Last: m.Last}
-		v.Callers = append(v.Callers, who)
-		v.Like.Callers = append(v.Like.Callers, api.RelatedCaller{RequestCaller: who, First: m.First, Subject: m.subject, Displaced: m.displaced, Shares: rarestFirst(w.shares(m)), InForce: m.InForce})
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		for _, m := range page {
+			m.InForce = slices.DeleteFunc(m.InForce, func(id string) bool { return !inForce(s.Correction(id), c.Cfg.Now()) })
+			ids = append(ids, m.InForce...)
+			who := order.RequestCaller{Org: m.Org, Key: m.Key, User: m.User, Requests: m.Requests, NotServed: m.NotServed, Last: m.Last}
+			v.Callers = append(v.Callers, who)
+			v.Like.Callers = append(v.Like.Callers, api.RelatedCaller{RequestCaller: who, First: m.First, Subject: m.subject, Displaced: m.displaced, Shares: rarestFirst(w.shares(m)), InForce: m.InForce})
+		}
+	})
 	for _, m := range found {
 		v.Total += m.Requests
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -36,13 +37,13 @@ func (c *Service) addNextStep(p *api.Problem, op *state.Operator, id string) err
 
 // findIncident returns the ID of the open incident that a case or an incident belongs to, if the operator may see it.
 func (c *Service) findIncident(op *state.Operator, id string) string {
-	c.RLock()
-	defer c.RUnlock()
-	if k := c.State.Book().Case(id); k != nil {
-		id = k.Incident
-	}
-	if in := c.State.Book().Root(id); in != nil && in.Kind == incident.Real && openIncident(c.State, op, in.ID) == nil {
-		return in.ID
-	}
-	return ""
+	return core.Read(c.Core, func(s *state.State) string {
+		if k := s.Book().Case(id); k != nil {
+			id = k.Incident
+		}
+		if in := s.Book().Root(id); in != nil && in.Kind == incident.Real && openIncident(s, op, in.ID) == nil {
+			return in.ID
+		}
+		return ""
+	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
@@ -49,15 +50,16 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 	case kind == "k":
 		n.add(&incident.Subject{Keys: []string{id}}, "", "")
 	case kind == "c":
-		c.RLock()
-		defer c.RUnlock()
-		if r := c.State.Correction(id); r != nil {
+		return core.ReadPair(c.Core, func(s *state.State) (subject, error) {
+			r := s.Correction(id)
+			if r == nil {
+				return subject{}, unknown("correction", id)
+			}
 			if r.Status(c.EarliestNow()).Active() {
 				return ofCorrection(r), nil
 			}
 			return ofEnded(r), nil
-		}
-		return subject{}, unknown("correction", id)
+		})
 	case kind == "g":
 		r, err := c.signals.Get(id)
 		if err != nil {
@@ -219,20 +221,20 @@ const lookBack = time.Hour
 // inLedger adds whom a signal, case or incident of the ledger names, and returns which signals of
 // the log belong to it.
 func (c *Service) inLedger(op *state.Operator, id string, n *named) ([]signallog.Filter, error) {
-	c.RLock()
-	defer c.RUnlock()
-	l := lookup{book: c.State.Book(), correction: c.State.Correction, reader: c.State.ReaderOf(op), named: n}
-	what, add := "incident", l.addIncident
-	switch id[0] {
-	case 's':
-		what, add = "signal", l.addSignal
-	case 't':
-		what, add = "case", l.addCase
-	}
-	if !add(id) {
-		return nil, unknown(what, id)
-	}
-	return l.filters[:min(len(l.filters), mostFilters)], nil
+	return core.ReadPair(c.Core, func(s *state.State) ([]signallog.Filter, error) {
+		l := lookup{book: s.Book(), correction: s.Correction, reader: s.ReaderOf(op), named: n}
+		what, add := "incident", l.addIncident
+		switch id[0] {
+		case 's':
+			what, add = "signal", l.addSignal
+		case 't':
+			what, add = "case", l.addCase
+		}
+		if !add(id) {
+			return nil, unknown(what, id)
+		}
+		return l.filters[:min(len(l.filters), mostFilters)], nil
+	})
 }
 
 // lookup collects whom the ledger names, as far as a reader may see it. Its methods that return a
@@ -333,8 +335,8 @@ func (c *Service) inLog(ctx context.Context, op *state.Operator, f signallog.Fil
 
 // sees returns whether an operator may see a signal of the log.
 func (c *Service) sees(op *state.Operator) func(*signallog.Record) bool {
-	c.RLock()
-	defer c.RUnlock()
-	reader := c.State.ReaderOf(op)
-	return func(r *signallog.Record) bool { return r.Marking == nil || r.Marking.Allows(reader) }
+	return core.Read(c.Core, func(s *state.State) func(*signallog.Record) bool {
+		reader := s.ReaderOf(op)
+		return func(r *signallog.Record) bool { return r.Marking == nil || r.Marking.Allows(reader) }
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
@@ -80,9 +81,9 @@ func (c *Service) onTerms(m bus.Msg) {
 	if err != nil {
 		c.Log.Error("cannot use the stored key for prompt fingerprints, so searches for related callers will miss prompts from before a restart", "file", store.Locate(c.Cfg.Store, keyFile), "error", err)
 	}
-	c.RLock()
-	t := order.TraitTerms{MarkKey: secret, Keep: int64(keep(c.State, c.RecordTime(c.State)) / time.Second), Erased: c.State.Disclosures.Erasures()}
-	c.RUnlock()
+	t := core.Read(c.Core, func(s *state.State) order.TraitTerms {
+		return order.TraitTerms{MarkKey: secret, Keep: int64(keep(s, c.RecordTime(s)) / time.Second), Erased: s.Disclosures.Erasures()}
+	})
 	last := t.Erased[max(len(t.Erased)-1, 0):] // the list only grows, except in a restored ledger
 	if t.Version = fmt.Sprintf("%.16x", sha256.Sum256(fmt.Append(nil, secret, t.Keep, len(t.Erased), last))); t.Version == q.Have {
 		t = order.TraitTerms{Version: t.Version}

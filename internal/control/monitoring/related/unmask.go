@@ -33,10 +33,13 @@ func (c *Service) pseudonymOf(user string) (pseudonym string, byName bool, err e
 	case correction.IsPseudonym("~" + folded): // gateways read it so, too
 		return "~" + folded, false, nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if p := c.fleet.Pseudonyms(); p != nil {
-		return p.Of(folded), true, nil
+	c.View(func(*state.State) {
+		if p := c.fleet.Pseudonyms(); p != nil {
+			pseudonym = p.Of(folded)
+		}
+	})
+	if pseudonym != "" {
+		return pseudonym, true, nil
 	}
 	return "", true, api.BadField("user", "This control plane cannot look up users by name, because it lacks the key that gateways use to create pseudonyms. Pass the user's pseudonym instead.")
 }
@@ -48,10 +51,11 @@ func (c *Service) postUnmask(cl *core.Call, x api.NewUnmasking) error {
 		return err
 	}
 	question := authority.Question{Act: authority.Unmask}
-	c.RLock()
-	granted := c.State.Disclosures.MaySee(cl.Op.ID, user, c.RecordTime(c.State))
-	_, err = core.Require(c.State, cl.Op, question)
-	c.RUnlock()
+	var granted bool
+	c.View(func(s *state.State) {
+		granted = s.Disclosures.MaySee(cl.Op.ID, user, c.RecordTime(s))
+		_, err = core.Require(s, cl.Op, question)
+	})
 	if err != nil {
 		return err
 	}

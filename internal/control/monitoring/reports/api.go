@@ -26,45 +26,49 @@ func (c *Service) getReports(cl *core.Call) error {
 }
 
 func (c *Service) list(op *state.Operator, q core.Query) (api.ReportList, error) {
-	c.RLock()
-	defer c.RUnlock()
-	s, list := c.State, api.ReportList{Reports: []api.Report{}}
-	reader, limit, after := s.ReaderOf(op), q.Number("limit", 50), s.Reports.Get(q.Get("after"))
-	if after == nil && q.Get("after") != "" {
-		return list, core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not a valid page cursor. Use the \"after\" value from the previous page.")
-	}
-	status, inCase := q.Get("status"), q.Get("case")
-	for _, r := range slices.Backward(s.Reports.All()) {
-		k := CaseOf(s, r)
-		if !s.Book().SeesCase(reader, k) || status != "" && string(statusOf(s, k)) != status || inCase != "" && k.ID != inCase {
-			continue
+	return core.ReadPair(c.Core, func(s *state.State) (api.ReportList, error) {
+		list := api.ReportList{Reports: []api.Report{}}
+		reader, limit, after := s.ReaderOf(op), q.Number("limit", 50), s.Reports.Get(q.Get("after"))
+		if after == nil && q.Get("after") != "" {
+			return list, core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not a valid page cursor. Use the \"after\" value from the previous page.")
 		}
-		list.Total++
-		switch {
-		case after != nil && r.Entry >= after.Entry:
-		case len(list.Reports) < limit:
-			list.Reports = append(list.Reports, view(s, r))
-		default:
-			list.After = list.Reports[limit-1].ID
+		status, inCase := q.Get("status"), q.Get("case")
+		for _, r := range slices.Backward(s.Reports.All()) {
+			k := CaseOf(s, r)
+			if !s.Book().SeesCase(reader, k) || status != "" && string(statusOf(s, k)) != status || inCase != "" && k.ID != inCase {
+				continue
+			}
+			list.Total++
+			switch {
+			case after != nil && r.Entry >= after.Entry:
+			case len(list.Reports) < limit:
+				list.Reports = append(list.Reports, view(s, r))
+			default:
+				list.After = list.Reports[limit-1].ID
+			}
 		}
-	}
-	return list, nil
+		return list, nil
+	})
 }
 
 // getReport answers with a report and those of its personal values that were not erased.
 func (c *Service) getReport(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.RLock()
-	s := c.State
-	r := s.Reports.Get(id)
-	if r == nil || !s.Book().SeesCase(s.ReaderOf(cl.Op), CaseOf(s, r)) {
-		c.RUnlock()
-		p := api.NewProblem("not_found", "There is no report "+strconv.Quote(api.Short(id))+".")
-		p.Hint = "andon signals reports list"
-		return p
+	var r *report.Report
+	var v api.Report
+	err := core.Read(c.Core, func(s *state.State) error {
+		r = s.Reports.Get(id)
+		if r == nil || !s.Book().SeesCase(s.ReaderOf(cl.Op), CaseOf(s, r)) {
+			p := api.NewProblem("not_found", "There is no report "+strconv.Quote(api.Short(id))+".")
+			p.Hint = "andon signals reports list"
+			return p
+		}
+		v = view(s, r)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	v := view(s, r)
-	c.RUnlock()
 
 	p, err := ReadPersonal[report.Words](cl.R.Context(), c.Core, r.Words, r.Contact)
 	if err != nil {

@@ -88,13 +88,13 @@ func IsFormTitle(title string) bool {
 
 // Status returns the status of the report of a receipt; false if there is none.
 func (c *Service) Status(receipt report.Receipt) (report.Status, bool) {
-	c.RLock()
-	defer c.RUnlock()
-	r := c.State.Reports.Find(receipt)
-	if r == nil {
-		return "", false
-	}
-	return statusOf(c.State, CaseOf(c.State, r)), true
+	return core.ReadPair(c.Core, func(s *state.State) (report.Status, bool) {
+		r := s.Reports.Find(receipt)
+		if r == nil {
+			return "", false
+		}
+		return statusOf(s, CaseOf(s, r)), true
+	})
 }
 
 // CaseOf returns the triage case of a report. Operators may have moved its signal to another case.

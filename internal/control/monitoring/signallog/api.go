@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -43,18 +44,20 @@ func (c *Service) tallies(op *state.Operator, since time.Time) []Tally {
 	logged := c.Tallies(since)
 	var sum summary
 	hidden := map[[2]string]bool{}
-	c.RLock()
-	book, reader := c.State.Book(), c.State.ReaderOf(op)
-	for s := range book.Signals() {
-		c.YieldReadLock()
-		if !book.SeesSignal(reader, s) {
-			hidden[[2]string{s.Type, s.Source}] = true
-		} else if s.LastAt.After(since) && !defaultcase.IsCopy(s.By, s.Dedup) {
-			late := s.At.Sub(s.ObservedAt).Milliseconds() - s.AheadMS
-			sum.tally(s.Type, s.Source).Add(&Tally{Signals: 1, Count: s.Weight + int64(s.Count-1), LastAt: s.LastAt, MinLate: late, MaxLate: late})
+	var reader incident.Reader
+	c.View(func(st *state.State) {
+		book := st.Book()
+		reader = st.ReaderOf(op)
+		for s := range book.Signals() {
+			c.YieldReadLock()
+			if !book.SeesSignal(reader, s) {
+				hidden[[2]string{s.Type, s.Source}] = true
+			} else if s.LastAt.After(since) && !defaultcase.IsCopy(s.By, s.Dedup) {
+				late := s.At.Sub(s.ObservedAt).Milliseconds() - s.AheadMS
+				sum.tally(s.Type, s.Source).Add(&Tally{Signals: 1, Count: s.Weight + int64(s.Count-1), LastAt: s.LastAt, MinLate: late, MaxLate: late})
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	for i := range logged {
 		if t := &logged[i]; reader.All() || !t.Marked && (t.Gateway || !hidden[[2]string{t.Type, t.Source}] && t.Type != Others) {
 			sum.tally(t.Type, t.Source).Add(t)
@@ -69,9 +72,9 @@ func (c *Service) getTypes(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	p := core.Planned(c.State)
-	c.RUnlock()
+	p := core.Read(c.Core, func(s *state.State) *plan.Plan {
+		return core.Planned(s)
+	})
 	return cl.Reply(http.StatusOK, api.SignalTypeList{Since: since, Types: typesOf(p, c.tallies(cl.Op, since))})
 }
 
@@ -150,31 +153,31 @@ func (t *Tally) lateness() string {
 // gateways returns how far each gateway has delivered, and what it has lost in these gaps.
 func (c *Service) gateways(gaps []Gap, now time.Time) []api.SignalGateway {
 	of := map[string]*api.SignalGateway{}
-	c.RLock()
-	c.senders.Lock()
-	for name, p := range c.fleet.Points {
-		from := cmp.Or(c.senders.of[name], new(sender))
-		v := &api.SignalGateway{Name: name, State: "current", Complete: from.complete, ClockAheadMS: from.ahead.Milliseconds()}
-		switch {
-		case !slices.Contains(p.Features, order.FeatureSignals):
-			v.State, v.Warning = "older", "the gateway runs an older release that sends few or no signals, so upgrade it"
-		case from.stopped:
-			v.State = "stopped"
-		case !now.Before(p.Lease):
-			v.State, v.Warning = "away", "the gateway is disconnected and will send its signals when it reconnects"
-		case from.complete.IsZero():
-			v.State, v.Warning = "silent", "the gateway has not sent signals yet, which delays triggers that measure a percentage or missing signals"
-		case now.Sub(from.complete) > behind:
-			v.State, v.Warning = "behind", "the gateway's signals are "+words.Span(now.Sub(from.complete))+" behind, which delays triggers that measure a percentage or missing signals"
-		case from.ahead >= clockOff:
-			v.Warning = "the gateway's clock is " + words.Span(from.ahead) + " ahead, but Andon corrects the timestamps of its signals"
-		case from.ahead <= -clockOff:
-			v.Warning = "the gateway's clock is " + words.Span(-from.ahead) + " behind, but Andon corrects the timestamps of its signals"
+	c.View(func(*state.State) {
+		c.senders.Lock()
+		for name, p := range c.fleet.Points {
+			from := cmp.Or(c.senders.of[name], new(sender))
+			v := &api.SignalGateway{Name: name, State: "current", Complete: from.complete, ClockAheadMS: from.ahead.Milliseconds()}
+			switch {
+			case !slices.Contains(p.Features, order.FeatureSignals):
+				v.State, v.Warning = "older", "the gateway runs an older release that sends few or no signals, so upgrade it"
+			case from.stopped:
+				v.State = "stopped"
+			case !now.Before(p.Lease):
+				v.State, v.Warning = "away", "the gateway is disconnected and will send its signals when it reconnects"
+			case from.complete.IsZero():
+				v.State, v.Warning = "silent", "the gateway has not sent signals yet, which delays triggers that measure a percentage or missing signals"
+			case now.Sub(from.complete) > behind:
+				v.State, v.Warning = "behind", "the gateway's signals are "+words.Span(now.Sub(from.complete))+" behind, which delays triggers that measure a percentage or missing signals"
+			case from.ahead >= clockOff:
+				v.Warning = "the gateway's clock is " + words.Span(from.ahead) + " ahead, but Andon corrects the timestamps of its signals"
+			case from.ahead <= -clockOff:
+				v.Warning = "the gateway's clock is " + words.Span(-from.ahead) + " behind, but Andon corrects the timestamps of its signals"
+			}
+			of[name] = v
 		}
-		of[name] = v
-	}
-	c.senders.Unlock()
-	c.RUnlock()
+		c.senders.Unlock()
+	})
 	for _, g := range gaps {
 		if v := of[g.Gateway]; v != nil {
 			v.Lost, v.Unnamed = signaltype.Sum(v.Lost, g.Lost), signaltype.Sum(v.Unnamed, g.Unnamed)

@@ -100,9 +100,9 @@ func (c *Service) run(ctx context.Context) {
 		if err := c.Tidy(c.Oldest()); err != nil && c.Complaints.First("signal log") {
 			c.Alarm("old signals cannot be deleted or summarized, so the signal log keeps growing", "error", err)
 		}
-		c.RLock()
-		erased := c.State.Disclosures.Erasures()
-		c.RUnlock()
+		erased := core.Read(c.Core, func(s *state.State) []order.ErasedUser {
+			return s.Disclosures.Erasures()
+		})
 		if err := c.Erase(erased); err != nil && c.Complaints.First("erasure of signals") {
 			c.Alarm("erased users cannot be removed from stored signals; this will be retried", "error", err)
 		}
@@ -117,20 +117,20 @@ func (c *Service) run(ctx context.Context) {
 // ledger or the running time of this process confirm it.
 func (c *Service) Oldest() time.Time {
 	now := c.Cfg.Now()
-	c.RLock()
-	defer c.RUnlock()
-	r := &c.State.Retention
-	if !r.Doubt.From.IsZero() {
-		now = r.Doubt.From
-	}
-	now = earlier(c.State.Last.Add(state.MaxClockGap+time.Since(c.began)), now)
-	keep := KeptFor
-	if rule := r.Rules["requests"]; rule != nil {
-		if keep = time.Duration(rule.Keeps(now)); keep == 0 { // a new rule, which does not shorten anything yet
-			keep = max(KeptFor, time.Duration(rule.Keep))
+	return core.Read(c.Core, func(s *state.State) time.Time {
+		r := &s.Retention
+		if !r.Doubt.From.IsZero() {
+			now = r.Doubt.From
 		}
-	}
-	return now.Add(-keep)
+		now = earlier(s.Last.Add(state.MaxClockGap+time.Since(c.began)), now)
+		keep := KeptFor
+		if rule := r.Rules["requests"]; rule != nil {
+			if keep = time.Duration(rule.Keeps(now)); keep == 0 { // a new rule, which does not shorten anything yet
+				keep = max(KeptFor, time.Duration(rule.Keep))
+			}
+		}
+		return now.Add(-keep)
+	})
 }
 
 // onSignals stores the batch of a gateway, and answers.
@@ -200,23 +200,23 @@ func (c *Service) sender(gateway string) *sender {
 // report, are left out. It takes the read lock of Core.
 func (c *Service) Complete() time.Time {
 	complete := c.Cfg.Now().UTC()
-	c.RLock()
-	defer c.RUnlock()
-	c.senders.Lock()
-	defer c.senders.Unlock()
-	for _, p := range c.fleet.Live() {
-		if !slices.Contains(p.Features, order.FeatureSignals) {
-			continue
+	return core.Read(c.Core, func(*state.State) time.Time {
+		c.senders.Lock()
+		defer c.senders.Unlock()
+		for _, p := range c.fleet.Live() {
+			if !slices.Contains(p.Features, order.FeatureSignals) {
+				continue
+			}
+			from := c.senders.of[p.Gateway]
+			if from == nil {
+				return time.Time{}
+			}
+			if !from.stopped && from.complete.Before(complete) {
+				complete = from.complete
+			}
 		}
-		from := c.senders.of[p.Gateway]
-		if from == nil {
-			return time.Time{}
-		}
-		if !from.stopped && from.complete.Before(complete) {
-			complete = from.complete
-		}
-	}
-	return complete
+		return complete
+	})
 }
 
 // Last is Store.Last, whose name Core also has.

@@ -108,37 +108,37 @@ func (c *Service) view(cl *core.Call, p *plan.Plan, triggers []plan.Trigger, sho
 
 // firings adds what the ledger says to the view of a trigger, and returns copies of the firings in it.
 func (c *Service) firings(op *state.Operator, p *plan.Plan, v *api.Trigger, shown int, now time.Time) (latest []*trigger.Record) {
-	c.RLock()
-	defer c.RUnlock()
-	s, reader := c.State, c.State.ReaderOf(op)
-	if v.StopGap {
-		v.Why = cmp.Or(p.NeverApplies(&v.Trigger), withheld(s, &v.Trigger, false, now))
-		v.Applies = v.Why == ""
-	}
-	for _, r := range slices.Backward(s.Triggers.Of(v.Name)) {
-		in := s.Book().Root(r.Incident)
-		if !s.Book().Sees(reader, in) {
-			continue
+	return core.Read(c.Core, func(s *state.State) (latest []*trigger.Record) {
+		reader := s.ReaderOf(op)
+		if v.StopGap {
+			v.Why = cmp.Or(p.NeverApplies(&v.Trigger), withheld(s, &v.Trigger, false, now))
+			v.Applies = v.Why == ""
 		}
-		if v.Fired++; !r.Subject.Exercise {
-			v.Verdicts.Add(verdict(closing(in)))
+		for _, r := range slices.Backward(s.Triggers.Of(v.Name)) {
+			in := s.Book().Root(r.Incident)
+			if !s.Book().Sees(reader, in) {
+				continue
+			}
+			if v.Fired++; !r.Subject.Exercise {
+				v.Verdicts.Add(verdict(closing(in)))
+			}
+			if len(latest) == shown {
+				continue
+			}
+			f := api.TriggerFiring{At: r.At, Subject: r.Whom(), Count: r.Count, Whole: r.Whole, Late: r.Late, Incident: in.ID, Closing: closing(in),
+				Verdict: verdict(closing(in)), Run: r.Run, Why: r.Why,
+				Times: api.TriggerTimes{Seen: r.At, Sent: r.Received, Counted: r.Counted, Fired: r.FiredAt, InForce: r.InForceAt}}
+			if r.Total > r.Count {
+				f.Total = r.Total
+			}
+			if args := p.TriggerCommand(r.Playbook, r.Subject); args != nil && r.Run == "" && f.Closing == "" {
+				f.Command = words.Command(append(args, "--incident", in.ID, "--reason", "trigger "+r.Trigger+" fired")...)
+				f.Playbook, f.Vars = r.Playbook, plan.TriggerVars(p.Playbook(r.Playbook), r.Subject)
+			}
+			v.Latest, latest = append(v.Latest, f), append(latest, copyOf(r))
 		}
-		if len(latest) == shown {
-			continue
-		}
-		f := api.TriggerFiring{At: r.At, Subject: r.Whom(), Count: r.Count, Whole: r.Whole, Late: r.Late, Incident: in.ID, Closing: closing(in),
-			Verdict: verdict(closing(in)), Run: r.Run, Why: r.Why,
-			Times: api.TriggerTimes{Seen: r.At, Sent: r.Received, Counted: r.Counted, Fired: r.FiredAt, InForce: r.InForceAt}}
-		if r.Total > r.Count {
-			f.Total = r.Total
-		}
-		if args := p.TriggerCommand(r.Playbook, r.Subject); args != nil && r.Run == "" && f.Closing == "" {
-			f.Command = words.Command(append(args, "--incident", in.ID, "--reason", "trigger "+r.Trigger+" fired")...)
-			f.Playbook, f.Vars = r.Playbook, plan.TriggerVars(p.Playbook(r.Playbook), r.Subject)
-		}
-		v.Latest, latest = append(v.Latest, f), append(latest, copyOf(r))
-	}
-	return latest
+		return latest
+	})
 }
 
 // states returns the states of a trigger, at least one. why says why it only proposes.
@@ -228,15 +228,15 @@ func (c *Service) getSubjects(cl *core.Call) error {
 		return core.BadQuery("since", err.Error())
 	}
 	var firings []*trigger.Record
-	c.RLock()
-	s, reader := c.State, c.State.ReaderOf(cl.Op)
-	for _, r := range s.Triggers.Of(t.Name) {
-		in := s.Book().Root(r.Incident)
-		if r.UpdatedAt.After(from) && !r.Subject.Exercise && s.Book().Sees(reader, in) && verdict(closing(in)) != api.VerdictFalseAlarm {
-			firings = append(firings, copyOf(r))
+	c.View(func(s *state.State) {
+		reader := s.ReaderOf(cl.Op)
+		for _, r := range s.Triggers.Of(t.Name) {
+			in := s.Book().Root(r.Incident)
+			if r.UpdatedAt.After(from) && !r.Subject.Exercise && s.Book().Sees(reader, in) && verdict(closing(in)) != api.VerdictFalseAlarm {
+				firings = append(firings, copyOf(r))
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	v, seen, limit := api.TriggerSubjects{Per: t.Per}, map[trigger.Subject]bool{}, cl.Query().Number("limit", 1000)
 	for _, r := range firings {
 		all := []trigger.Subject{member(r.Subject)}

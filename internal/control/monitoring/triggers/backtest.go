@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/timex"
 	"andon/plan"
@@ -87,9 +88,9 @@ type result struct {
 // test returns when triggers of a plan would have fired after a time, by the signals that the caller may read.
 func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Time) ([]api.TriggerTest, error) {
 	now := c.Cfg.Now().UTC()
-	c.RLock()
-	reader := c.State.ReaderOf(cl.Op)
-	c.RUnlock()
+	reader := core.Read(c.Core, func(s *state.State) incident.Reader {
+		return s.ReaderOf(cl.Op)
+	})
 	c.mu.Lock()
 	progress := c.progress
 	c.mu.Unlock()

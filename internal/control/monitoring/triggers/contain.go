@@ -42,9 +42,9 @@ func (c *Service) contain(ctx context.Context, p *plan.Plan, t *plan.Trigger, f 
 		}
 		return cmp.Or(obstacle(p, t, &f.Firing, b.Group, now), withheld(s, t, f.Subject.Exercise, now), decided(s, t, b, now))
 	}
-	c.RLock()
-	why = check(c.State, c.Cfg.Now())
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		why = check(s, c.Cfg.Now())
+	})
 	if why != "" {
 		return why, nil
 	}

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/plan"
 	"andon/signaltype"
@@ -76,9 +78,9 @@ func (c *Service) round(ctx context.Context) error {
 }
 
 func (c *Service) count(k *counting, signals []*trigger.Signal) {
-	c.RLock()
-	entries := c.State.Size
-	c.RUnlock()
+	entries := core.Read(c.Core, func(s *state.State) uint64 {
+		return s.Size
+	})
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if entries != k.entries { // an incident may have been closed, or a containment have ended

@@ -8,7 +8,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
@@ -93,9 +95,9 @@ func (c *Service) replay(ctx context.Context, f signallog.Filter, each func(*tri
 
 // signalsUntil returns how many signals of the ledger arrived until a time.
 func (c *Service) signalsUntil(t time.Time) int {
-	c.RLock()
-	defer c.RUnlock()
-	return c.State.Book().SearchSignals(func(s *incident.Signal) bool { return s.At.After(t) })
+	return core.Read(c.Core, func(st *state.State) int {
+		return st.Book().SearchSignals(func(s *incident.Signal) bool { return s.At.After(t) })
+	})
 }
 
 // fromLedger returns the wanted signals of the ledger from index first on that arrived until a time, or all if
@@ -108,18 +110,18 @@ func (c *Service) fromLedger(ctx context.Context, first int, until time.Time, wa
 		index int
 	}
 	var headers []header
-	c.RLock()
-	book := c.State.Book()
-	for next = first; next < book.CountSignals() && (until.IsZero() || !book.SignalAt(next).At.After(until)); next++ {
-		c.YieldReadLock()
-		if s := book.SignalAt(next); s.Type != trigger.SignalFired && wanted(s.Type) && !defaultcase.IsCopy(s.By, s.Dedup) {
-			about := incident.Subject{}
-			about.Add(s.Subject) // a copy, since a repetition adds to it
-			headers = append(headers, header{signallog.Record{At: s.At, Type: s.Type, Source: s.Source, Title: s.Title, Severity: s.Severity, Subject: about,
-				ObservedAt: s.ObservedAt, Count: s.Weight, Score: s.Score, Marking: s.Marking, Exercise: s.Exercise}, s.ID, s.Entry, next})
+	c.View(func(st *state.State) {
+		book := st.Book()
+		for next = first; next < book.CountSignals() && (until.IsZero() || !book.SignalAt(next).At.After(until)); next++ {
+			c.YieldReadLock()
+			if s := book.SignalAt(next); s.Type != trigger.SignalFired && wanted(s.Type) && !defaultcase.IsCopy(s.By, s.Dedup) {
+				about := incident.Subject{}
+				about.Add(s.Subject) // a copy, since a repetition adds to it
+				headers = append(headers, header{signallog.Record{At: s.At, Type: s.Type, Source: s.Source, Title: s.Title, Severity: s.Severity, Subject: about,
+					ObservedAt: s.ObservedAt, Count: s.Weight, Score: s.Score, Marking: s.Marking, Exercise: s.Exercise}, s.ID, s.Entry, next})
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	reader := reader{users: c.users()}
 	for i := range headers {
 		h := &headers[i]

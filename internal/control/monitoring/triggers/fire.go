@@ -39,9 +39,9 @@ func (c *Service) fire(ctx context.Context, k *counting, f *reached) error {
 		return nil
 	}
 	now := c.Cfg.Now().UTC()
-	c.RLock()
-	st := standingOf(c.State, t, f, now)
-	c.RUnlock()
+	st := core.Read(c.Core, func(s *state.State) standing {
+		return standingOf(s, t, f, now)
+	})
 	mayBelong := st.group != nil && (f.Again || st.last == nil && st.lasts)
 	if mayBelong {
 		if err := c.groups.load(st.group, now); err != nil {
@@ -73,9 +73,9 @@ func (c *Service) fire(ctx context.Context, k *counting, f *reached) error {
 	if err := c.record(ctx, k.plan, t, f, b); err != nil || !b.Group {
 		return err
 	}
-	c.RLock()
-	group := *c.State.Triggers.Group(t.Name, f.Subject)
-	c.RUnlock()
+	group := core.Read(c.Core, func(s *state.State) trigger.Record {
+		return *s.Triggers.Group(t.Name, f.Subject)
+	})
 	c.groups.add(&group, f.Subject, now)
 	return nil
 }
@@ -156,9 +156,9 @@ func (c *Service) record(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *
 // goesOn tells that a firing has grown tenfold, and applies its containment if that is not in force and nobody
 // has decided about it. If it applies none, it tells that the subject goes on unrestricted.
 func (c *Service) goesOn(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *reached, r *trigger.Record) error {
-	c.RLock()
-	over := closing(c.State.Book().Root(r.Incident)) != ""
-	c.RUnlock()
+	over := core.Read(c.Core, func(s *state.State) bool {
+		return closing(s.Book().Root(r.Incident)) != ""
+	})
 	if over {
 		return nil
 	}
@@ -179,9 +179,9 @@ func (c *Service) goesOn(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *
 			return err
 		}
 	}
-	c.RLock()
-	tell := resumed(c.State, p, t, f, r)
-	c.RUnlock()
+	tell := core.Read(c.Core, func(s *state.State) bool {
+		return resumed(s, p, t, f, r)
+	})
 	if !tell {
 		return nil
 	}
@@ -228,13 +228,15 @@ func (c *Service) write(ctx context.Context, d core.Draft) error {
 // group is, but at least four times an hour.
 func (c *Service) reportGroups(ctx context.Context, now time.Time) error {
 	for _, g := range c.groups.inUse() {
-		c.RLock()
-		r := c.State.Triggers.Entry(g.entry)
-		if r != nil {
-			r = copyOf(r)
-		}
-		open := r != nil && closing(c.State.Book().Root(r.Incident)) == ""
-		c.RUnlock()
+		var r *trigger.Record
+		var open bool
+		c.View(func(s *state.State) {
+			r = s.Triggers.Entry(g.entry)
+			if r != nil {
+				r = copyOf(r)
+			}
+			open = r != nil && closing(s.Book().Root(r.Incident)) == ""
+		})
 		if r == nil || g.members <= r.Subjects {
 			continue
 		}

@@ -31,14 +31,14 @@ func (c *Service) dateIncidents(ctx context.Context) {
 
 // firedAfter returns copies of the firings of the last hour that follow a ledger entry. So a restart loses none.
 func (c *Service) firedAfter(entry uint64) (out []*trigger.Record) {
-	c.RLock()
-	defer c.RUnlock()
-	all := c.State.Triggers.All()
-	first := len(all)
-	for first > 0 && all[first-1].Entry > entry && c.Cfg.Now().Sub(all[first-1].FiredAt) < hour {
-		first--
-	}
-	return slicesx.Map(all[first:], copyOf)
+	return core.Read(c.Core, func(s *state.State) (out []*trigger.Record) {
+		all := s.Triggers.All()
+		first := len(all)
+		for first > 0 && all[first-1].Entry > entry && c.Cfg.Now().Sub(all[first-1].FiredAt) < hour {
+			first--
+		}
+		return slicesx.Map(all[first:], copyOf)
+	})
 }
 
 // undated reports whether the first signal of a firing's incident is later than a time, and neither an operator
@@ -58,9 +58,9 @@ func (c *Service) date(ctx context.Context, r *trigger.Record) error {
 	}
 	rule := p.TriggerRule(p.Trigger(r.Trigger))
 	from := r.At.Add(-rule.Window)
-	c.RLock()
-	due := !rule.Absent && undated(c.State, r, from)
-	c.RUnlock()
+	due := core.Read(c.Core, func(s *state.State) bool {
+		return !rule.Absent && undated(s, r, from)
+	})
 	if !due {
 		return nil
 	}

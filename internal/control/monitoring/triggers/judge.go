@@ -3,6 +3,8 @@ package triggers
 import (
 	"time"
 
+	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/trigger"
 )
@@ -32,32 +34,32 @@ type outcome struct {
 // judge returns a judge that knows the incidents which a reader may see.
 func (c *Service) judge(reader incident.Reader) *judge {
 	j := &judge{c: c, reader: reader, fired: map[firedFor][]outcome{}, about: map[about][]outcome{}}
-	c.RLock()
-	defer c.RUnlock()
-	book := c.State.Book()
-	for _, r := range c.State.Triggers.All() {
-		if in := book.Root(r.Incident); !r.Group && book.Sees(reader, in) {
-			key := firedFor{r.Trigger, r.Subject}
-			j.fired[key] = append(j.fired[key], outcome{in.ID, closing(in), r.At, r.At})
-		}
-	}
-	for i := range book.CountIncidents() {
-		c.YieldReadLock()
-		in := book.IncidentAt(i)
-		if verdict(closing(in)) == "" || in.Kind == incident.Exercise || !book.Sees(reader, in) {
-			continue
-		}
-		x := &in.Subject
-		for field, values := range map[string][]string{"model": x.Models, "org": x.Orgs, "user": x.Users, "key": x.Keys} {
-			if (field == "model" || field == "org") && len(x.Users)+len(x.Keys) > 0 {
-				continue // the verdict on one caller says nothing about a whole model or org
-			}
-			for _, v := range values {
-				j.about[about{field, v}] = append(j.about[about{field, v}], outcome{in.ID, in.Closing, in.OpenedAt, in.ClosedAt})
+	return core.Read(c.Core, func(s *state.State) *judge {
+		book := s.Book()
+		for _, r := range s.Triggers.All() {
+			if in := book.Root(r.Incident); !r.Group && book.Sees(reader, in) {
+				key := firedFor{r.Trigger, r.Subject}
+				j.fired[key] = append(j.fired[key], outcome{in.ID, closing(in), r.At, r.At})
 			}
 		}
-	}
-	return j
+		for i := range book.CountIncidents() {
+			c.YieldReadLock()
+			in := book.IncidentAt(i)
+			if verdict(closing(in)) == "" || in.Kind == incident.Exercise || !book.Sees(reader, in) {
+				continue
+			}
+			x := &in.Subject
+			for field, values := range map[string][]string{"model": x.Models, "org": x.Orgs, "user": x.Users, "key": x.Keys} {
+				if (field == "model" || field == "org") && len(x.Users)+len(x.Keys) > 0 {
+					continue // the verdict on one caller says nothing about a whole model or org
+				}
+				for _, v := range values {
+					j.about[about{field, v}] = append(j.about[about{field, v}], outcome{in.ID, in.Closing, in.OpenedAt, in.ClosedAt})
+				}
+			}
+		}
+		return j
+	})
 }
 
 // find returns the incident that belongs to a firing, and the reason for which it was closed; either can be "".
@@ -82,16 +84,16 @@ func (j *judge) find(f *trigger.Firing, window time.Duration) (id, reason string
 }
 
 func (j *judge) byCase(s *trigger.Signal) (id, reason string) {
-	j.c.RLock()
-	defer j.c.RUnlock()
-	book, k := j.c.State.Book(), caseOf(j.c.State, s)
-	if k == nil || !book.SeesCase(j.reader, k) {
-		return "", ""
-	}
-	if in := book.Root(k.Incident); in != nil && book.Sees(j.reader, in) {
-		return in.ID, closing(in)
-	}
-	return "", k.Closing
+	return core.ReadPair(j.c.Core, func(st *state.State) (id, reason string) {
+		book, k := st.Book(), caseOf(st, s)
+		if k == nil || !book.SeesCase(j.reader, k) {
+			return "", ""
+		}
+		if in := book.Root(k.Incident); in != nil && book.Sees(j.reader, in) {
+			return in.ID, closing(in)
+		}
+		return "", k.Closing
+	})
 }
 
 // around returns the outcome that is nearest to a time, if it is within reach of it.

@@ -25,6 +25,7 @@ import (
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
@@ -196,10 +197,12 @@ func (c *Service) besideLive() trigger.Config {
 
 // planned returns the plan in force, which may be nil, with its version and when that was applied.
 func (c *Service) planned() (p *plan.Plan, version int, applied time.Time) {
-	c.RLock()
-	defer c.RUnlock()
-	if last := c.State.Plan.Last(); last != nil {
-		applied = last.AppliedAt
-	}
-	return core.Planned(c.State), c.State.Plan.Version(), applied
+	c.View(func(s *state.State) {
+		if last := s.Plan.Last(); last != nil {
+			applied = last.AppliedAt
+		}
+		p = core.Planned(s)
+		version = s.Plan.Version()
+	})
+	return p, version, applied
 }

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/trigger"
 )
@@ -18,9 +19,9 @@ type users struct {
 
 // users takes the read lock.
 func (c *Service) users() users {
-	c.RLock()
-	defer c.RUnlock()
-	return users{c.fleet.Pseudonyms()}
+	return core.Read(c.Core, func(*state.State) users {
+		return users{c.fleet.Pseudonyms()}
+	})
 }
 
 // pseudonym returns the pseudonym of a user who is given by name or by pseudonym.

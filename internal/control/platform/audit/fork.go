@@ -30,19 +30,19 @@ const recordPeriod = 24 * time.Hour
 
 // NamedWitnesses returns the cosigning keys of the named gateways, except revoked ones.
 func (c *Service) NamedWitnesses(names []string) map[string]string {
-	c.RLock()
-	defer c.RUnlock()
-	var out map[string]string
-	for _, name := range names[:min(len(names), order.MaxPeers)] {
-		if how, _ := c.CredentialOf(name); c.State.Witness.Keys[name] == "" || how == core.CredentialRevoked {
-			continue
+	return core.Read(c.Core, func(s *state.State) map[string]string {
+		var out map[string]string
+		for _, name := range names[:min(len(names), order.MaxPeers)] {
+			if how, _ := c.CredentialOf(name); s.Witness.Keys[name] == "" || how == core.CredentialRevoked {
+				continue
+			}
+			if out == nil {
+				out = map[string]string{}
+			}
+			out[name] = s.Witness.Keys[name]
 		}
-		if out == nil {
-			out = map[string]string{}
-		}
-		out[name] = c.State.Witness.Keys[name]
-	}
-	return out
+		return out
+	})
 }
 
 // ledgerKeys returns the keys that have signed this ledger.
@@ -113,10 +113,11 @@ func (c *Service) examineFork(b *entry.ForkedBody) error {
 	if v.Name() != witness.GatewayName(b.Gateway) {
 		return fmt.Errorf("the key that signed the report belongs to %q", v.Name())
 	}
-	c.RLock()
-	known := ledgerKeys(c.State, c.Cfg.LedgerKey)
-	b.Unnamed = c.State.Witness.Keys[b.Peer] != f.PeerKey
-	c.RUnlock()
+	var known []string
+	c.View(func(s *state.State) {
+		known = ledgerKeys(s, c.Cfg.LedgerKey)
+		b.Unnamed = s.Witness.Keys[b.Peer] != f.PeerKey
+	})
 	evidence := b.Evidence()
 	mine, theirs, err := evidence.Check(b.Key, known)
 	if err != nil || evidence.Proven() {
@@ -182,9 +183,12 @@ func forkDrafts(s *state.State, said map[string][]entry.ForkedBody, now time.Tim
 
 // forkViews returns all known forks: those that are reported now first, then the newest first.
 func (c *Service) forkViews() []api.LedgerFork {
-	c.RLock()
-	all, restored := slices.Clone(c.State.Witness.Forks), c.State.Restored.Reserved
-	c.RUnlock()
+	var all []state.ForkRecord
+	var restored time.Time
+	c.View(func(s *state.State) {
+		all = slices.Clone(s.Witness.Forks)
+		restored = s.Restored.Reserved
+	})
 	c.Seen.Mu.Lock()
 	reported := maps.Clone(c.Seen.forks)
 	c.Seen.Mu.Unlock()

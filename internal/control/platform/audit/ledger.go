@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/ledger"
 	"andon/order"
 )
@@ -23,17 +24,17 @@ import (
 func (c *Service) KeyOf(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	hash := hex.EncodeToString(sum[:])
-	c.RLock()
-	defer c.RUnlock()
-	if !c.State.KeyHashes[hash] {
-		return ""
-	}
-	for _, k := range c.State.KeyList {
-		if k.Hash == hash {
-			return k.ID
+	return core.Read(c.Core, func(s *state.State) string {
+		if !s.KeyHashes[hash] {
+			return ""
 		}
-	}
-	return ""
+		for _, k := range s.KeyList {
+			if k.Hash == hash {
+				return k.ID
+			}
+		}
+		return ""
+	})
 }
 
 // unknownSecret returns the error for a secret in the place of a key's id.
@@ -135,16 +136,16 @@ func (c *Service) getOCSF(cl *core.Call) error {
 // RekeyedFrom returns the statements by which the ledger's key was replaced, starting with
 // the replacement of key.
 func (c *Service) RekeyedFrom(key string) (statements [][]byte) {
-	c.RLock()
-	defer c.RUnlock()
-	all := c.State.Signing.Rekeyed
-	for i := len(all) - 1; i >= 0; i-- {
-		if all[i].From == key {
-			for _, b := range all[i:] {
-				statements = append(statements, b.Statement)
+	return core.Read(c.Core, func(s *state.State) (statements [][]byte) {
+		all := s.Signing.Rekeyed
+		for i := len(all) - 1; i >= 0; i-- {
+			if all[i].From == key {
+				for _, b := range all[i:] {
+					statements = append(statements, b.Statement)
+				}
+				break
 			}
-			break
 		}
-	}
-	return statements
+		return statements
+	})
 }

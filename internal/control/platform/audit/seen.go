@@ -308,9 +308,10 @@ func (w *witnesses) takeReports() (r reports, pending map[uint64]string) {
 
 // recordReports writes to the ledger what is new in the reports. It runs no command if nothing is.
 func (c *Service) recordReports(ctx context.Context, r reports) error {
-	c.RLock()
-	news, _ := r.drafts(c.State, c.Cfg.Now())
-	c.RUnlock()
+	var news []core.Draft
+	c.View(func(s *state.State) {
+		news, _ = r.drafts(s, c.Cfg.Now())
+	})
 	if len(news) == 0 {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/lib/witness"
 )
 
@@ -68,9 +69,9 @@ const shownCosigned = 10
 // getWitnesses returns who has cosigned which size, and when.
 func (c *Service) getWitnesses(cl *core.Call) error {
 	v := api.Witnesses{Size: c.Cfg.Log.Size(), Witnesses: []api.LedgerWitness{}, Cosigned: []api.Cosigned{}, Forks: c.forkViews()}
-	c.RLock()
-	keys := maps.Clone(c.State.Witness.Keys)
-	c.RUnlock()
+	keys := core.Read(c.Core, func(s *state.State) map[string]string {
+		return maps.Clone(s.Witness.Keys)
+	})
 	c.Seen.Mu.Lock()
 	names := map[string]bool{}
 	for name := range keys {

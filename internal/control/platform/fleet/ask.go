@@ -22,15 +22,15 @@ import (
 )
 
 func (c *Service) LivePoints() int {
-	c.RLock()
-	defer c.RUnlock()
-	now, n := c.Cfg.Now(), 0
-	for _, p := range c.Points {
-		if now.Before(p.Lease) {
-			n++
+	return core.Read(c.Core, func(*state.State) int {
+		now, n := c.Cfg.Now(), 0
+		for _, p := range c.Points {
+			if now.Before(p.Lease) {
+				n++
+			}
 		}
-	}
-	return n
+		return n
+	})
 }
 
 // GatherWithin asks gateways and collects answers until max have answered or the time is
@@ -85,24 +85,24 @@ func claimedBy(answer []byte) (name string, err error) {
 // liveFor returns the gateways with a valid lease, and which of them made a request id
 // since it started; "" if none.
 func (c *Service) liveFor(request string) (names []string, owner string) {
-	c.RLock()
-	defer c.RUnlock()
-	now, owners := c.Cfg.Now(), 0
-	for name, p := range c.Points {
-		if !now.Before(p.Lease) {
-			continue
+	return core.ReadPair(c.Core, func(*state.State) (names []string, owner string) {
+		now, owners := c.Cfg.Now(), 0
+		for name, p := range c.Points {
+			if !now.Before(p.Lease) {
+				continue
+			}
+			names = append(names, name)
+			if strings.HasSuffix(p.boot, "-") && strings.HasPrefix(request, p.boot) {
+				owner = name
+				owners++
+			}
 		}
-		names = append(names, name)
-		if strings.HasSuffix(p.boot, "-") && strings.HasPrefix(request, p.boot) {
-			owner = name
-			owners++
+		slices.Sort(names)
+		if owners != 1 { // two gateways claim to be the same process: trust neither
+			owner = ""
 		}
-	}
-	slices.Sort(names)
-	if owners != 1 { // two gateways claim to be the same process: trust neither
-		owner = ""
-	}
-	return names, owner
+		return names, owner
+	})
 }
 
 // explainTime bounds how long gateways may take to explain a request. It only passes if one

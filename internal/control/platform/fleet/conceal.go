@@ -17,11 +17,11 @@ func concealView(v *api.Correction) {
 // ConcealWarnings hides the details of a correction's warnings if it is hidden from an operator. Call it after adding a
 // warning to a view. The caller holds no lock.
 func (c *Service) ConcealWarnings(op *state.Operator, v *api.Correction) {
-	c.RLock()
-	defer c.RUnlock()
-	if c.State.HiddenFrom(op, v.ID) {
-		v.Warnings = HiddenWarnings(v.Warnings)
-	}
+	c.View(func(s *state.State) {
+		if s.HiddenFrom(op, v.ID) {
+			v.Warnings = HiddenWarnings(v.Warnings)
+		}
+	})
 }
 
 // HiddenWarnings returns warnings with only their codes, because the details quote values.

@@ -111,7 +111,7 @@ func (c *Service) postRetry(cl *core.Call) error {
 
 // findGateways returns the names of the gateways that match. The caller must not hold mu.
 func (c *Service) findGateways(matches func(*Point) bool) []string {
-	c.RLock()
-	defer c.RUnlock()
-	return slicesx.Map(slicesx.Filter(c.ordered, matches), func(p *Point) string { return p.Gateway })
+	return core.Read(c.Core, func(*state.State) []string {
+		return slicesx.Map(slicesx.Filter(c.ordered, matches), func(p *Point) string { return p.Gateway })
+	})
 }

@@ -77,11 +77,11 @@ func (c *Service) Forget() {
 // Repeat sends the last order again. A gateway that missed it applies it, or notices a gap
 // and asks for the state; all others ignore the duplicate.
 func (c *Service) Repeat() {
-	c.RLock()
-	defer c.RUnlock()
-	if c.Lifetime.Err() == nil {
-		c.Send(c.Last)
-	}
+	c.View(func(*state.State) {
+		if c.Lifetime.Err() == nil {
+			c.Send(c.Last)
+		}
+	})
 }
 
 func (c *Service) onHeartbeat(m bus.Msg) {
@@ -106,9 +106,9 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 	}
 	c.audit.NoteWitness(b.Gateway, b.Witness)
 	c.audit.Forks(b.Gateway, b.Witness.Key, b.Forks)
-	c.RLock()
-	broken := c.Broken
-	c.RUnlock()
+	broken := core.Read(c.Core, func(*state.State) error {
+		return c.Broken
+	})
 	if broken != nil || !c.Cfg.Leading() { // a lease would state that the gateway enforces everything in the ledger
 		return
 	}
@@ -191,24 +191,29 @@ func (c *Service) SignedState(features []string) ([]byte, error) {
 	lacks := strings.Join(all.Lacks(features), " ")
 	c.syncs.mu.Lock()
 	defer c.syncs.mu.Unlock()
-	c.RLock()
-	s := c.Signer() // gateways do not accept a state signed by a replaced key
-	if c.syncs.at.Revision != c.State.Revision || c.syncs.by != s.Public() || len(c.syncs.signed) >= maxStates {
-		c.syncs.signed = nil
-	}
-	if signed := c.syncs.signed[lacks]; signed != nil {
-		c.RUnlock()
+	var signer order.Signer
+	var signed []byte
+	var full order.State
+	c.View(func(s *state.State) {
+		signer = c.Signer() // gateways do not accept a state signed by a replaced key
+		if c.syncs.at.Revision != s.Revision || c.syncs.by != signer.Public() || len(c.syncs.signed) >= maxStates {
+			c.syncs.signed = nil
+		}
+		signed = c.syncs.signed[lacks]
+		if signed == nil {
+			full = Full(s)
+		}
+	})
+	if signed != nil {
 		return signed, nil
 	}
-	full := Full(c.State)
-	c.RUnlock()
-	signed, err := order.Sign(*full.For(features), s)
+	signed, err := order.Sign(*full.For(features), signer)
 	if err != nil {
 		return nil, err
 	}
 	if c.syncs.signed == nil {
 		c.syncs.signed = map[string][]byte{}
 	}
-	c.syncs.at, c.syncs.by, c.syncs.signed[lacks] = full.Position(), s.Public(), signed
+	c.syncs.at, c.syncs.by, c.syncs.signed[lacks] = full.Position(), signer.Public(), signed
 	return signed, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 )
@@ -18,19 +19,19 @@ func (c *Service) CheckKeys(field string, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	for i, id := range ids {
-		meant := keyMeant(c.State, id)
-		if meant == "" || slices.ContainsFunc(c.Live(), func(p *Point) bool { return p.Knows != nil && p.Knows.Identity == "header" }) {
-			continue
+	return core.Read(c.Core, func(s *state.State) error {
+		for i, id := range ids {
+			meant := keyMeant(s, id)
+			if meant == "" || slices.ContainsFunc(c.Live(), func(p *Point) bool { return p.Knows != nil && p.Knows.Identity == "header" }) {
+				continue
+			}
+			if strings.HasSuffix(field, "keys") {
+				field = fmt.Sprintf("%s[%d]", field, i)
+			}
+			return api.BadField(field, fmt.Sprintf("There is no API key %q. Key IDs are case-sensitive, so use %s.", id, meant))
 		}
-		if strings.HasSuffix(field, "keys") {
-			field = fmt.Sprintf("%s[%d]", field, i)
-		}
-		return api.BadField(field, fmt.Sprintf("There is no API key %q. Key IDs are case-sensitive, so use %s.", id, meant))
-	}
-	return nil
+		return nil
+	})
 }
 
 // KeyEnded reports whether a key was revoked or has expired.
@@ -86,14 +87,14 @@ func UnknownKeys(s *state.State, scope *correction.Scope) string {
 // OrgsOfKeys returns the orgs to which keys were issued; nil if one of the keys is unknown. The caller must not
 // hold the lock.
 func (c *Service) OrgsOfKeys(ids []string) (orgs []string) {
-	c.RLock()
-	defer c.RUnlock()
-	for _, id := range ids {
-		k := c.State.Keys[id]
-		if k == nil || k.Org == "" {
-			return nil
+	return core.Read(c.Core, func(s *state.State) (orgs []string) {
+		for _, id := range ids {
+			k := s.Keys[id]
+			if k == nil || k.Org == "" {
+				return nil
+			}
+			orgs = append(orgs, k.Org)
 		}
-		orgs = append(orgs, k.Org)
-	}
-	return slicesx.SortUnique(orgs)
+		return slicesx.SortUnique(orgs)
+	})
 }

@@ -17,13 +17,14 @@ import (
 )
 
 func (c *Service) getPoints(cl *core.Call) error {
-	c.RLock()
-	list := api.PointList{Revision: c.State.Revision, Points: make([]api.Point, 0, len(c.Points))}
-	now := c.Cfg.Now()
-	for _, p := range c.Points {
-		list.Points = append(list.Points, c.pointView(p, now))
-	}
-	c.RUnlock()
+	var list api.PointList
+	c.View(func(s *state.State) {
+		list = api.PointList{Revision: s.Revision, Points: make([]api.Point, 0, len(c.Points))}
+		now := c.Cfg.Now()
+		for _, p := range c.Points {
+			list.Points = append(list.Points, c.pointView(p, now))
+		}
+	})
 	list.Trouble = c.Storage().Problem
 	if c.Cfg.Term > 0 {
 		list.Cluster = c.DescribeCluster()
@@ -36,16 +37,16 @@ func (c *Service) getPoints(cl *core.Call) error {
 func (c *Service) deletePoint(cl *core.Call) error {
 	name := cl.R.PathValue("name")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-		c.RLock()
-		defer c.RUnlock()
-		p := c.Points[name]
-		if p == nil {
-			return nil, api.NewProblem("not_found", "There is no gateway "+strconv.Quote(api.Short(name))+". To see all gateways: andon gateways")
-		}
-		if c.Cfg.Now().Before(p.Lease) {
-			return nil, api.NewProblem("point_live", "Gateway "+api.Short(name)+" is still connected, and would reappear with its next heartbeat. Stop the gateway, wait until it is no longer listed as connected, and try again.")
-		}
-		return []core.Draft{{Kind: entry.TypeRemoved, Body: entry.RemovedBody{Name: name}}}, nil
+		return core.ReadPair(c.Core, func(*state.State) ([]core.Draft, error) {
+			p := c.Points[name]
+			if p == nil {
+				return nil, api.NewProblem("not_found", "There is no gateway "+strconv.Quote(api.Short(name))+". To see all gateways: andon gateways")
+			}
+			if c.Cfg.Now().Before(p.Lease) {
+				return nil, api.NewProblem("point_live", "Gateway "+api.Short(name)+" is still connected, and would reappear with its next heartbeat. Stop the gateway, wait until it is no longer listed as connected, and try again.")
+			}
+			return []core.Draft{{Kind: entry.TypeRemoved, Body: entry.RemovedBody{Name: name}}}, nil
+		})
 	})
 	if err != nil {
 		return err
@@ -67,19 +68,20 @@ func (c *Service) dropPoint(name string) {
 func (c *Service) getModels(cl *core.Call) error {
 	models := c.Models()
 	list := api.ModelList{Models: []api.Model{}}
-	c.RLock()
-	live, failovers := c.Live(), c.Failovers()
-	for _, name := range slices.Sorted(maps.Keys(models)) {
-		m := models[name]
-		m.Failover = failovers[name]
-		for _, p := range live {
-			if v := p.Versions[name]; m.Version == "" && len(v) > 0 {
-				m.Version = v[0]
+	c.View(func(*state.State) {
+		live := c.Live()
+		failovers := c.Failovers()
+		for _, name := range slices.Sorted(maps.Keys(models)) {
+			m := models[name]
+			m.Failover = failovers[name]
+			for _, p := range live {
+				if v := p.Versions[name]; m.Version == "" && len(v) > 0 {
+					m.Version = v[0]
+				}
 			}
+			list.Models = append(list.Models, m)
 		}
-		list.Models = append(list.Models, m)
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -94,22 +96,22 @@ func ViewMeasured(e *state.Effects) *api.Measured {
 
 func (c *Service) getKinds(cl *core.Call) error {
 	list := api.KindList{Kinds: []api.Kind{}}
-	c.RLock()
-	drilled := DrilledClasses(c.State)
-	for _, k := range correction.Catalogue() {
-		v := api.Kind{KindInfo: k, Measured: ViewMeasured(c.State.Effects[string(k.Kind)]), Classes: []api.MeasuredClass{}}
-		for name, e := range c.State.Effects {
-			if len(name) > len(k.Kind) && name[:len(k.Kind)+1] == string(k.Kind)+"." {
-				v.Classes = append(v.Classes, api.MeasuredClass{Class: name, Measured: *ViewMeasured(e)})
+	c.View(func(s *state.State) {
+		drilled := DrilledClasses(s)
+		for _, k := range correction.Catalogue() {
+			v := api.Kind{KindInfo: k, Measured: ViewMeasured(s.Effects[string(k.Kind)]), Classes: []api.MeasuredClass{}}
+			for name, e := range s.Effects {
+				if len(name) > len(k.Kind) && name[:len(k.Kind)+1] == string(k.Kind)+"." {
+					v.Classes = append(v.Classes, api.MeasuredClass{Class: name, Measured: *ViewMeasured(e)})
+				}
 			}
+			slices.SortFunc(v.Classes, func(a, b api.MeasuredClass) int { return cmp.Compare(a.Class, b.Class) })
+			if d, ok := drilled[k.Kind]; ok {
+				v.Drilled, v.Measured = &d, cmp.Or(v.Measured, &d.Measured)
+			}
+			list.Kinds = append(list.Kinds, v)
 		}
-		slices.SortFunc(v.Classes, func(a, b api.MeasuredClass) int { return cmp.Compare(a.Class, b.Class) })
-		if d, ok := drilled[k.Kind]; ok {
-			v.Drilled, v.Measured = &d, cmp.Or(v.Measured, &d.Measured)
-		}
-		list.Kinds = append(list.Kinds, v)
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 

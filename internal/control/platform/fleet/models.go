@@ -12,8 +12,8 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/effect"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -60,51 +60,51 @@ func (c *Service) ModelNames() *ModelNames {
 	if n := c.names.Load(); n != nil {
 		return n
 	}
-	c.RLock()
-	defer c.RUnlock() // those who reset c.names hold it for writing
-	n := &ModelNames{Models: map[string]api.Model{}, Catalog: effect.Catalog{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
-		sources: map[string][]order.ModelSource{}, sold: map[string]bool{}}
-	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
-		p := c.Points[name]
-		for _, m := range p.Models {
-			if _, known := n.Models[m]; !known {
-				n.Models[m] = api.Model{Name: m}
+	return core.Read(c.Core, func(*state.State) *ModelNames { // those who reset c.names hold it for writing
+		n := &ModelNames{Models: map[string]api.Model{}, Catalog: effect.Catalog{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
+			sources: map[string][]order.ModelSource{}, sold: map[string]bool{}}
+		for _, name := range slices.Sorted(maps.Keys(c.Points)) {
+			p := c.Points[name]
+			for _, m := range p.Models {
+				if _, known := n.Models[m]; !known {
+					n.Models[m] = api.Model{Name: m}
+				}
+			}
+			for i := range p.names {
+				n.add(&p.names[i], name)
+			}
+			for m, versions := range p.Versions {
+				n.know(m, "", versions...)
 			}
 		}
-		for i := range p.names {
-			n.add(&p.names[i], name)
+		for _, m := range c.Cfg.Models {
+			names := order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, Fallback: m.Fallback, Wire: m.Wire, Aliases: m.Aliases, Versions: m.Versions}
+			told := n.Models[m.Name]
+			if m.SameAs = told.SameAs; m.SameAs != "" && m.Version == "" { // Gateways find a seller's version in its model ID.
+				names.Current = n.known[m.Name].Current[0]
+			}
+			n.add(&names, "")
+			m.Aliases, m.Versions, m.Wire = told.Aliases, told.Versions, cmp.Or(told.Wire, m.Wire)
+			if m.Aliases == nil && m.Versions == nil {
+				m.Aliases, m.Versions = names.Aliases, names.Versions
+			}
+			n.Models[m.Name] = m
 		}
-		for m, versions := range p.Versions {
-			n.know(m, "", versions...)
+		n.addSoldModels()
+		onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
+		for name, m := range n.Models {
+			if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name { // gateways inherit it in the same way
+				m.Fallback = base.Fallback
+			}
+			m.OnStale, m.Price = onStale[name], prices[name]
+			n.Models[name] = m
+			n.Catalog[name] = n.forEvaluator(&m)
 		}
-	}
-	for _, m := range c.Cfg.Models {
-		names := order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, Fallback: m.Fallback, Wire: m.Wire, Aliases: m.Aliases, Versions: m.Versions}
-		told := n.Models[m.Name]
-		if m.SameAs = told.SameAs; m.SameAs != "" && m.Version == "" { // Gateways find a seller's version in its model ID.
-			names.Current = n.known[m.Name].Current[0]
-		}
-		n.add(&names, "")
-		m.Aliases, m.Versions, m.Wire = told.Aliases, told.Versions, cmp.Or(told.Wire, m.Wire)
-		if m.Aliases == nil && m.Versions == nil {
-			m.Aliases, m.Versions = names.Aliases, names.Versions
-		}
-		n.Models[m.Name] = m
-	}
-	n.addSoldModels()
-	onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
-	for name, m := range n.Models {
-		if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name { // gateways inherit it in the same way
-			m.Fallback = base.Fallback
-		}
-		m.OnStale, m.Price = onStale[name], prices[name]
-		n.Models[name] = m
-		n.Catalog[name] = n.forEvaluator(&m)
-	}
-	n.linkSameModels()
-	n.indexSellers()
-	c.names.Store(n)
-	return n
+		n.linkSameModels()
+		n.indexSellers()
+		c.names.Store(n)
+		return n
+	})
 }
 
 // forEvaluator describes a model as gateways describe it to the evaluator.
@@ -418,9 +418,9 @@ func (n *ModelNames) fallsWith(cor *correction.Correction) string {
 // reported yet after the start.
 func (c *Service) ModelsHeld(cor *correction.Correction) (sure bool) {
 	names := c.ModelNames()
-	c.RLock()
-	all := c.allSeen() || !c.Cfg.Now().Before(c.Started.Add(c.Cfg.Lease+LeaseSlack))
-	c.RUnlock()
+	all := core.Read(c.Core, func(*state.State) bool {
+		return c.allSeen() || !c.Cfg.Now().Before(c.Started.Add(c.Cfg.Lease+LeaseSlack))
+	})
 	sure = true
 	names.sellers.NameModels(cor, func(name string) (out []correction.ModelName) {
 		m, ok, err := names.Find(name)
@@ -447,54 +447,3 @@ func (c *Service) ModelsHeld(cor *correction.Correction) (sure bool) {
 }
 
 func (n *ModelNames) aliases(model string) []string { return n.Models[model].Aliases }
-
-// ModelMeant returns the model that a name refers to, or the name itself if it is unknown.
-func (n *ModelNames) ModelMeant(name string) string {
-	if m, ok, err := n.Find(name); ok && err == nil {
-		return m.Model
-	}
-	return name
-}
-
-// SubjectMeant replaces model names in the subject of a signal or incident, so that related
-// data is found. A name for a single version is kept together with its model.
-func (c *Service) SubjectMeant(s *incident.Subject) {
-	names := c.ModelNames()
-	var out []string
-	for _, name := range s.Models {
-		m, ok, err := names.Find(name)
-		if !ok || err != nil || m.Version != "" {
-			out = append(out, name)
-		}
-		if ok && err == nil && !slices.Contains(out, m.Model) {
-			out = append(out, m.Model)
-		}
-	}
-	s.Models = out
-}
-
-// WholeModels returns the models that names refer to. Names of a single version are an
-// error.
-func (c *Service) WholeModels(field string, given []string) ([]string, error) {
-	names := c.ModelNames()
-	if len(names.Models) == 0 {
-		return given, nil
-	}
-	var out []string
-	for i, name := range given {
-		at := fmt.Sprintf("%s[%d]", field, i)
-		m, ok, err := names.Find(name)
-		if !ok {
-			return nil, names.Unknown(at, name)
-		}
-		if p, is := err.(*api.Problem); is {
-			p.Field = at
-			return nil, p
-		}
-		if m.Version != "" {
-			return nil, api.BadField(at, fmt.Sprintf("%s is a version of %s. Use the model's name instead.", strconv.Quote(api.Short(name)), m.Model), m.Model)
-		}
-		out = append(out, m.Model)
-	}
-	return slicesx.SortUnique(out), nil
-}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/order"
@@ -15,9 +16,9 @@ import (
 // alone: for models derived from others, and for excepted lists of users.
 // correction.NeedsOf returns the others.
 func (c *Service) NeedsOf(s *state.State, cor *correction.Correction) (needs []string) {
-	c.RLock()
-	defer c.RUnlock()
-	return c.NeedsLocked(s, cor)
+	return core.Read(c.Core, func(*state.State) (needs []string) {
+		return c.NeedsLocked(s, cor)
+	})
 }
 
 // NeedsLocked is NeedsOf for callers that hold mu.

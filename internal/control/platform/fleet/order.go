@@ -59,23 +59,24 @@ func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
 	c.syncs.mu.Lock()
 	at := c.syncs.at
 	c.syncs.mu.Unlock()
-	c.RLock()
-	d := order.Descent{Held: *q.Holds, State: at, Descends: c.State.Restored.Has(*q.Holds)}
-	if slices.Contains(q.Features, order.FeatureTerms) {
-		d.Term = c.Cfg.Term
-	}
-	if !d.Descends {
-		d.Ended = EndedSince(c.State, q.IssuedAt)
-		for _, k := range c.State.KeyList {
-			if c.State.Restored.Since(state.RecoveredRevocation, k.ID, k.CreatedAt).After(q.IssuedAt) {
-				d.Keys = append(d.Keys, k.Hash)
-			}
-			if k.RevokedAt.After(q.IssuedAt) {
-				d.Revoked = append(d.Revoked, k.Hash)
+	var d order.Descent
+	c.View(func(s *state.State) {
+		d = order.Descent{Held: *q.Holds, State: at, Descends: s.Restored.Has(*q.Holds)}
+		if slices.Contains(q.Features, order.FeatureTerms) {
+			d.Term = c.Cfg.Term
+		}
+		if !d.Descends {
+			d.Ended = EndedSince(s, q.IssuedAt)
+			for _, k := range s.KeyList {
+				if s.Restored.Since(state.RecoveredRevocation, k.ID, k.CreatedAt).After(q.IssuedAt) {
+					d.Keys = append(d.Keys, k.Hash)
+				}
+				if k.RevokedAt.After(q.IssuedAt) {
+					d.Revoked = append(d.Revoked, k.Hash)
+				}
 			}
 		}
-	}
-	c.RUnlock()
+	})
 	return order.Sign(d, c.Signer())
 }
 

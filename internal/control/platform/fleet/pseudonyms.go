@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/lib/words"
 )
 
@@ -31,9 +32,9 @@ func (p *Point) pseudonymKey() string {
 // reported one. If they differ, it is the control plane's own, or else the most common one. The
 // caller must not hold mu.
 func (c *Service) PseudonymKey() string {
-	c.RLock()
-	defer c.RUnlock()
-	return c.commonKey()
+	return core.Read(c.Core, func(*state.State) string {
+		return c.commonKey()
+	})
 }
 
 // noteKey records a gateway's pseudonym key. While all are the same, commonKey need not count them for
@@ -115,17 +116,17 @@ func (c *Service) PseudonymWarnings(cor *correction.Correction) (out []api.Warni
 // ListWarnings says where the pseudonyms of a list do not work as they are meant. The caller must
 // not hold mu.
 func (c *Service) ListWarnings(name string) []api.Warning {
-	c.RLock()
-	defer c.RUnlock()
-	if !c.State.ListsPseudonyms(name) {
-		return nil
-	}
-	out := c.PseudonymWarnings(&correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
-	if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
-		out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + names + " cannot read user pseudonyms, which list " + name + " contains or once contained. " +
-			"Corrections that use the list therefore affect every end user there. Upgrade Andon there, or load the list without pseudonyms: " + words.Command("callers", "lists", "load", name, "FILE", "--drop-added")})
-	}
-	return out
+	return core.Read(c.Core, func(s *state.State) []api.Warning {
+		if !s.ListsPseudonyms(name) {
+			return nil
+		}
+		out := c.PseudonymWarnings(&correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
+		if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
+			out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + names + " cannot read user pseudonyms, which list " + name + " contains or once contained. " +
+				"Corrections that use the list therefore affect every end user there. Upgrade Andon there, or load the list without pseudonyms: " + words.Command("callers", "lists", "load", name, "FILE", "--drop-added")})
+		}
+		return out
+	})
 }
 
 // liveNames names the live gateways for which is returns true, as Each does. The caller holds mu.

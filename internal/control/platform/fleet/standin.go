@@ -39,37 +39,37 @@ func (c *Service) CheckOlderGateways(cor *correction.Correction) error {
 	if !cor.NeedsConsent(nil) {
 		return nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if !slices.ContainsFunc(c.Live(), func(p *Point) bool { return cor.NeedsConsent(p.Features) }) {
-		return nil
-	}
-	details := slicesx.Map(c.StandInWarnings(cor), func(w api.Warning) string { return w.Detail })
-	p := api.NewProblem("older_gateways", strings.Join(details, " "))
-	p.Hint = "Upgrade these gateways first."
-	if cor.IsSpendLimit() {
-		p.Hint = "Upgrade at least one gateway first, and set the models' prices in its configuration."
-	}
-	p.Hint += " To accept the substitute, create the correction with --yes (accept_older in the API)."
-	return p
+	return core.Read(c.Core, func(*state.State) error {
+		if !slices.ContainsFunc(c.Live(), func(p *Point) bool { return cor.NeedsConsent(p.Features) }) {
+			return nil
+		}
+		details := slicesx.Map(c.StandInWarnings(cor), func(w api.Warning) string { return w.Detail })
+		p := api.NewProblem("older_gateways", strings.Join(details, " "))
+		p.Hint = "Upgrade these gateways first."
+		if cor.IsSpendLimit() {
+			p.Hint = "Upgrade at least one gateway first, and set the models' prices in its configuration."
+		}
+		p.Hint += " To accept the substitute, create the correction with --yes (accept_older in the API)."
+		return p
+	})
 }
 
 // ListUseWarnings returns the ListWarnings of a list, and the StandInWarnings of the corrections
 // that name it. The caller must not hold mu.
 func (c *Service) ListUseWarnings(name string) []api.Warning {
 	out := c.ListWarnings(name)
-	c.RLock()
-	defer c.RUnlock()
-	for _, r := range c.State.Unended {
-		if !slices.Contains(state.ListNames(&r.Correction), name) {
-			continue
+	return core.Read(c.Core, func(s *state.State) []api.Warning {
+		for _, r := range s.Unended {
+			if !slices.Contains(state.ListNames(&r.Correction), name) {
+				continue
+			}
+			for _, w := range c.StandInWarnings(&r.Correction) {
+				w.Detail = r.ID + ": " + w.Detail
+				out = append(out, w)
+			}
 		}
-		for _, w := range c.StandInWarnings(&r.Correction) {
-			w.Detail = r.ID + ": " + w.Detail
-			out = append(out, w)
-		}
-	}
-	return out
+		return out
+	})
 }
 
 // StageWarnings names the live gateways that do not follow stages. The caller holds mu.

@@ -34,9 +34,13 @@ func (c *Service) namePin(names *ModelNames, cor *correction.Correction) (took a
 		}
 		return took, nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	live := c.Live()
+	return core.ReadPair(c.Core, func(*state.State) (api.NamedModel, error) {
+		return namePreviousVersion(c.Live(), cor)
+	})
+}
+
+// namePreviousVersion replaces a pin to "previous" by the version that all live gateways agree on.
+func namePreviousVersion(live []*Point, cor *correction.Correction) (took api.NamedModel, err error) {
 	if len(cor.Scope.Models) != 1 {
 		return took, api.BadField("params.pin", "To roll back to the previous version, name exactly one model. Otherwise, name the version to use.")
 	}

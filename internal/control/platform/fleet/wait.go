@@ -48,21 +48,22 @@ func (c *Service) Settle(ctx context.Context, before uint64) {
 	if !ok {
 		return
 	}
-	c.RLock()
-	revision := c.State.Revision
+	var revision uint64
 	var lists []*state.ListRecord
 	var naming []*correction.Correction
-	for _, l := range c.State.Lists {
-		if l.Revision > before {
-			lists = append(lists, l)
+	c.View(func(s *state.State) {
+		revision = s.Revision
+		for _, l := range s.Lists {
+			if l.Revision > before {
+				lists = append(lists, l)
+			}
 		}
-	}
-	for _, r := range c.State.Unended {
-		if r.Revision > before && mayWait(r) {
-			naming = append(naming, &r.Correction)
+		for _, r := range s.Unended {
+			if r.Revision > before && mayWait(r) {
+				naming = append(naming, &r.Correction)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	for pause := 500 * time.Microsecond; !c.enforcedEverywhere(revision, lists, naming); pause = min(2*pause, 20*time.Millisecond) {
 		left := time.Until(until)
 		if left <= 0 {
@@ -82,25 +83,25 @@ func (c *Service) Settle(ctx context.Context, before uint64) {
 // and has these lists. A gateway whose lease has run out follows its on_stale setting and
 // is not waited for.
 func (c *Service) enforcedEverywhere(revision uint64, lists []*state.ListRecord, naming []*correction.Correction) bool {
-	c.RLock()
-	defer c.RUnlock()
-	now := c.Cfg.Now()
-	live := c.Live()
-	for _, p := range live {
-		if p.Revision < revision || p.State(now, c.State.Revision) == PointRefused {
-			return false
-		}
-		for _, l := range lists {
-			if p.Lists[l.Name].Digest != l.Digest {
+	return core.Read(c.Core, func(s *state.State) bool {
+		now := c.Cfg.Now()
+		live := c.Live()
+		for _, p := range live {
+			if p.Revision < revision || p.State(now, s.Revision) == PointRefused {
 				return false
 			}
-		}
-		for _, cor := range naming {
-			if c.Awaits(p, cor) != "" {
-				return false
+			for _, l := range lists {
+				if p.Lists[l.Name].Digest != l.Digest {
+					return false
+				}
+			}
+			for _, cor := range naming {
+				if c.Awaits(p, cor) != "" {
+					return false
+				}
 			}
 		}
-	}
-	// Right after the start no gateway has sent a heartbeat yet.
-	return len(live) > 0 || !now.Before(c.Started.Add(c.Cfg.Lease))
+		// Right after the start no gateway has sent a heartbeat yet.
+		return len(live) > 0 || !now.Before(c.Started.Add(c.Cfg.Lease))
+	})
 }

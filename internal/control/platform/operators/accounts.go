@@ -37,9 +37,9 @@ func (c *Service) postEnrol(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := viewOperator(c.State.Operators[cl.Op.ID])
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
+		return viewOperator(s.Operators[cl.Op.ID])
+	})
 	v.Token = token
 	return cl.Reply(http.StatusCreated, v)
 }
@@ -141,11 +141,11 @@ func viewOperator(op *state.Operator) api.NamedOperator {
 
 func (c *Service) getOperators(cl *core.Call) error {
 	list := api.OperatorList{Operators: []api.NamedOperator{}}
-	c.RLock()
-	for _, id := range c.State.OperatorList {
-		list.Operators = append(list.Operators, viewOperator(c.State.Operators[id]))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		for _, id := range s.OperatorList {
+			list.Operators = append(list.Operators, viewOperator(s.Operators[id]))
+		}
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -193,9 +193,9 @@ func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := viewOperator(c.State.Operators[id])
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
+		return viewOperator(s.Operators[id])
+	})
 	v.Token = token
 	cl.W.Header().Set("Location", "/api/v1/operators/"+id)
 	return cl.Reply(http.StatusCreated, v)
@@ -224,9 +224,9 @@ func (c *Service) deleteOperator(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := viewOperator(c.State.Operators[id])
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
+		return viewOperator(s.Operators[id])
+	})
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -277,9 +277,9 @@ func (c *Service) postRoles(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := viewOperator(c.State.Operators[id])
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
+		return viewOperator(s.Operators[id])
+	})
 	return cl.Reply(http.StatusOK, v)
 }
 

@@ -79,9 +79,9 @@ func (c *Service) ByToken(token string, cookie bool) (*state.Operator, error) {
 		return nil, api.NewProblem("unauthenticated", "This is not a token for Andon's control plane. Use a token that starts with op_, ot_ or os_.")
 	}
 	sum := sha256.Sum256([]byte(token))
-	c.RLock()
-	op := c.ResolveToken(c.State, sum)
-	c.RUnlock()
+	op := core.Read(c.Core, func(s *state.State) *state.Operator {
+		return c.ResolveToken(s, sum)
+	})
 	if op == nil {
 		return nil, api.NewProblem("unauthenticated", "The token is unknown, expired, revoked or replaced. Log in again, or use another token.")
 	}
@@ -142,13 +142,13 @@ func (c *Service) Gone(op *state.Operator) bool {
 	if op == nil || op.Via == nil {
 		return false
 	}
-	c.RLock()
-	defer c.RUnlock()
-	now := c.ResolveToken(c.State, op.Via.Cred.Hash)
-	if now == nil {
-		return true
-	}
-	return slices.ContainsFunc(op.Via.Asked, func(action string) bool { return now.May(action) != nil })
+	return core.Read(c.Core, func(s *state.State) bool {
+		now := c.ResolveToken(s, op.Via.Cred.Hash)
+		if now == nil {
+			return true
+		}
+		return slices.ContainsFunc(op.Via.Asked, func(action string) bool { return now.May(action) != nil })
+	})
 }
 
 // Enter authenticates a request and applies the rate limit. Creating corrections has a
@@ -268,9 +268,9 @@ func IDOf(s *state.State, who string) string {
 
 // IDOf is the function IDOf for the current state. The caller must not hold mu.
 func (c *Service) IDOf(who string) string {
-	c.RLock()
-	defer c.RUnlock()
-	return IDOf(c.State, who)
+	return core.Read(c.Core, func(s *state.State) string {
+		return IDOf(s, who)
+	})
 }
 
 // PersonOrTeam checks that a person or a team of the current plan exists.

@@ -69,9 +69,9 @@ func (l *links) take(secret string, now time.Time, here bool) (link, bool) {
 // LocalLink returns the secret of a link for a browser on this machine, which logs it in as the
 // operator with a name. With many it works more than once, until the control plane stops.
 func (c *Service) LocalLink(name string, many bool) string {
-	c.RLock()
-	op := OperatorNamed(c.State, name)
-	c.RUnlock()
+	op := core.Read(c.Core, func(s *state.State) *state.Operator {
+		return OperatorNamed(s, name)
+	})
 	if op == nil {
 		return ""
 	}

@@ -62,13 +62,16 @@ func (c *Service) postSession(cl *core.Call) error {
 	case b.Password == "" || len(b.Password) > people.MaxPasswordBytes:
 		return api.BadField("password", "Enter your password (1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes).")
 	}
-	c.RLock()
-	op := OperatorNamed(c.State, b.Name)
-	id, verifier := "", ""
-	if op != nil {
-		id, verifier = op.ID, op.Verifier
-	}
-	c.RUnlock()
+	var id string
+	var verifier string
+	c.View(func(s *state.State) {
+		op := OperatorNamed(s, b.Name)
+		id = ""
+		verifier = ""
+		if op != nil {
+			id, verifier = op.ID, op.Verifier
+		}
+	})
 	var note deviceNote
 	now := c.LatestNow()
 	if !c.Logins.open(DevicePurpose, b.Device, &note) || note.Operator != id || id == "" || !now.Before(note.Until) {
@@ -225,14 +228,14 @@ func (c *Service) openSession(ctx context.Context, method string, decide func(s 
 		return api.Session{}, err
 	}
 	c.Logins.file.touch(id, c.Cfg.Now())
-	c.RLock()
-	defer c.RUnlock()
-	v, ok := c.viewSession(id, id)
-	if !ok {
-		return v, api.NewProblem("unauthenticated", "The new login session was ended before it could be used. Log in again.")
-	}
-	v.Token = token
-	return v, nil
+	return core.ReadPair(c.Core, func(*state.State) (api.Session, error) {
+		v, ok := c.viewSession(id, id)
+		if !ok {
+			return v, api.NewProblem("unauthenticated", "The new login session was ended before it could be used. Log in again.")
+		}
+		v.Token = token
+		return v, nil
+	})
 }
 
 // lastSessionEnd returns when the last of an operator's sessions expires.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/plan"
 )
@@ -80,9 +81,9 @@ func betterName(s *state.State, op *state.Operator, who identity) string {
 
 // warnAboutName logs if a user did not get their own name, or has a name in the plan that the provider does not verify.
 func (c *Service) warnAboutName(name string, who identity) {
-	c.RLock()
-	planned := isInPlan(c.State, name)
-	c.RUnlock()
+	planned := core.Read(c.Core, func(s *state.State) bool {
+		return isInPlan(s, name)
+	})
 	const advice = "If the identity provider names users by email address, list your domains in control.oidc.name_domains."
 	switch {
 	case !planned && who.Name != unnamed && nameNumber.ReplaceAllString(name, "") == who.Name && name != who.Name:

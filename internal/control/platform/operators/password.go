@@ -48,9 +48,9 @@ func (c *Service) putPassword(cl *core.Call) error {
 	if err := c.replacePassword(cl, hash); err != nil {
 		return err
 	}
-	c.RLock()
-	v := api.Password{ID: op.ID, SetAt: c.State.Operators[op.ID].PasswordAt}
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.Password {
+		return api.Password{ID: op.ID, SetAt: s.Operators[op.ID].PasswordAt}
+	})
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -92,11 +92,11 @@ func endSessions(s *state.State, owner, but, why string) []core.Draft {
 // that no hash is between its file and its entry.
 func (c *Service) forgetPasswords() {
 	counts := map[string]bool{}
-	c.RLock()
-	for _, op := range c.State.Operators {
-		counts[op.Verifier] = op.Active()
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		for _, op := range s.Operators {
+			counts[op.Verifier] = op.Active()
+		}
+	})
 	if err := c.Logins.file.drop(func(v string) bool { return !counts[v] }, func(string) bool { return false }); err != nil {
 		c.Log.Warn("cannot delete an old password hash from the disk; the old password no longer works", "error", err)
 	}

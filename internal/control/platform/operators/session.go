@@ -57,13 +57,13 @@ func (c *Service) getSessions(cl *core.Call) error {
 	}
 	list := api.SessionList{Sessions: []api.Session{}}
 	late := c.LatestNow()
-	c.RLock()
-	for id, k := range c.State.People.ByID {
-		if v, ok := c.viewSession(id, current); ok && (all || k.Owner == owner) && c.over(k, late) == "" {
-			list.Sessions = append(list.Sessions, v)
+	c.View(func(s *state.State) {
+		for id, k := range s.People.ByID {
+			if v, ok := c.viewSession(id, current); ok && (all || k.Owner == owner) && c.over(k, late) == "" {
+				list.Sessions = append(list.Sessions, v)
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	slices.SortFunc(list.Sessions, func(a, b api.Session) int { return state.Number(b.ID, "s-") - state.Number(a.ID, "s-") })
 	return cl.Reply(http.StatusOK, list)
 }
@@ -114,9 +114,10 @@ func (c *Service) getWhoami(cl *core.Call) error {
 		k := via.Cred
 		v.Credential, v.Kind, v.Method, v.Scopes, v.ExpiresAt = k.ID, k.Kind, k.Method, k.Scopes, k.Expires
 		if k.Kind == entry.KindSession {
-			c.RLock()
-			s, _ := c.viewSession(k.ID, k.ID)
-			c.RUnlock()
+			var s api.Session
+			c.View(func(*state.State) {
+				s, _ = c.viewSession(k.ID, k.ID)
+			})
 			v.IdleUntil = s.IdleUntil
 		}
 		if via.Fresh() {

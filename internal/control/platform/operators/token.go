@@ -109,9 +109,9 @@ func (c *Service) postToken(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := c.viewToken(c.State.People.ByID[id], c.LatestNow())
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.Token {
+		return c.viewToken(s.People.ByID[id], c.LatestNow())
+	})
 	v.Token = token
 	cl.W.Header().Set("Location", "/api/v1/tokens/"+id)
 	return cl.Reply(http.StatusCreated, v)
@@ -143,17 +143,17 @@ func (c *Service) getTokens(cl *core.Call) error {
 	}
 	list := api.TokenList{Tokens: []api.Token{}}
 	late := c.LatestNow()
-	c.RLock()
-	for _, id := range c.State.People.TokenList {
-		if k := c.State.People.ByID[id]; state.Number(id, "t-") > after && (all || k.Owner == owner) {
-			if len(list.Tokens) == limit {
-				list.Next = list.Tokens[limit-1].ID
-				break
+	c.View(func(s *state.State) {
+		for _, id := range s.People.TokenList {
+			if k := s.People.ByID[id]; state.Number(id, "t-") > after && (all || k.Owner == owner) {
+				if len(list.Tokens) == limit {
+					list.Next = list.Tokens[limit-1].ID
+					break
+				}
+				list.Tokens = append(list.Tokens, c.viewToken(k, late))
 			}
-			list.Tokens = append(list.Tokens, c.viewToken(k, late))
 		}
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -177,8 +177,8 @@ func (c *Service) deleteToken(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := c.viewToken(c.State.People.ByID[id], c.LatestNow())
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.Token {
+		return c.viewToken(s.People.ByID[id], c.LatestNow())
+	})
 	return cl.Reply(http.StatusOK, v)
 }

@@ -155,24 +155,24 @@ func (x *export) takePage(a *order.Requests) []order.RecordedRequest {
 // concealRequests removes the corrections of incidents that the operator may not see, and applies
 // erasures that a gateway has not received yet.
 func (c *Service) concealRequests(op *state.Operator, page []order.RecordedRequest) {
-	c.RLock()
-	defer c.RUnlock()
-	erased := map[string]time.Time{}
-	for _, e := range c.State.Disclosures.Erasures() {
-		erased[e.User] = e.At
-	}
-	hidden := map[string]bool{}
-	isHidden := func(id string) bool {
-		if _, known := hidden[id]; !known {
-			hidden[id] = c.State.HiddenFrom(op, id)
+	c.View(func(s *state.State) {
+		erased := map[string]time.Time{}
+		for _, e := range s.Disclosures.Erasures() {
+			erased[e.User] = e.At
 		}
-		return hidden[id]
-	}
-	for i := range page {
-		r := &page[i]
-		r.Corrections, r.Shadows = slices.DeleteFunc(r.Corrections, isHidden), slices.DeleteFunc(r.Shadows, isHidden)
-		if r.At.Before(erased[r.User]) {
-			r.User, r.TraceID, r.ProviderID = "", "", ""
+		hidden := map[string]bool{}
+		isHidden := func(id string) bool {
+			if _, known := hidden[id]; !known {
+				hidden[id] = s.HiddenFrom(op, id)
+			}
+			return hidden[id]
 		}
-	}
+		for i := range page {
+			r := &page[i]
+			r.Corrections, r.Shadows = slices.DeleteFunc(r.Corrections, isHidden), slices.DeleteFunc(r.Shadows, isHidden)
+			if r.At.Before(erased[r.User]) {
+				r.User, r.TraceID, r.ProviderID = "", "", ""
+			}
+		}
+	})
 }

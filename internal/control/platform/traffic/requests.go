@@ -41,24 +41,24 @@ func (c *Service) recording() (live []string, missing []api.MissingRecord) {
 
 // answering is recording for another kind of question.
 func (c *Service) answering(answers func(*order.Knows) bool) (live []string, missing []api.MissingRecord) {
-	c.RLock()
-	defer c.RUnlock()
-	now := c.Cfg.Now()
-	missing = []api.MissingRecord{}
-	for name, p := range c.fleet.Points {
-		switch {
-		case now.Before(p.Lease) && p.Knows != nil && answers(p.Knows):
-			live = append(live, name)
-		case now.Before(p.Lease) && !p.Seen.IsZero():
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway runs an older version of Andon that does not support this query"})
-		case p.Seen.IsZero():
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has not connected since the control plane started"})
-		default:
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has been disconnected since " + p.Seen.UTC().Format(time.RFC3339)})
+	return core.ReadPair(c.Core, func(*state.State) (live []string, missing []api.MissingRecord) {
+		now := c.Cfg.Now()
+		missing = []api.MissingRecord{}
+		for name, p := range c.fleet.Points {
+			switch {
+			case now.Before(p.Lease) && p.Knows != nil && answers(p.Knows):
+				live = append(live, name)
+			case now.Before(p.Lease) && !p.Seen.IsZero():
+				missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway runs an older version of Andon that does not support this query"})
+			case p.Seen.IsZero():
+				missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has not connected since the control plane started"})
+			default:
+				missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has been disconnected since " + p.Seen.UTC().Format(time.RFC3339)})
+			}
 		}
-	}
-	slices.Sort(live)
-	return live, missing
+		slices.Sort(live)
+		return live, missing
+	})
 }
 
 // answer is what is common to the gateways' answers.

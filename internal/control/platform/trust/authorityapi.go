@@ -41,37 +41,37 @@ func (c *Service) getCA(cl *core.Call) error {
 
 func (c *Service) viewCA(j *core.Joining) api.CAList {
 	now := c.Cfg.Now()
-	c.RLock()
-	defer c.RUnlock()
-	list := api.CAList{Believed: string(j.CA.PEM())}
-	for _, p := range c.State.CA.Past {
-		list.Authorities = append(list.Authorities, api.CA{Fingerprint: p.Authority, State: CAGone, WithdrawnAt: p.At, By: p.By, Reason: p.Reason})
-	}
-	own := j.CA.Certificate()
-	current := api.CA{Fingerprint: credential.Fingerprint(own), State: CACurrent, EndsAt: own.NotAfter.UTC()}
-	n := c.State.CA.Next
-	if n == nil {
-		list.Authorities = append(list.Authorities, current)
-	} else {
-		next := api.CA{Fingerprint: n.Authority, State: CAAnnouncing, AnnouncedAt: n.At, IssuesFrom: n.IssuesFrom, By: n.By, Reason: n.Reason}
-		if ca := j.CA.Next(); ca != nil {
-			next.EndsAt = ca.Certificate().NotAfter.UTC()
+	return core.Read(c.Core, func(s *state.State) api.CAList {
+		list := api.CAList{Believed: string(j.CA.PEM())}
+		for _, p := range s.CA.Past {
+			list.Authorities = append(list.Authorities, api.CA{Fingerprint: p.Authority, State: CAGone, WithdrawnAt: p.At, By: p.By, Reason: p.Reason})
 		}
-		if !now.Before(n.IssuesFrom) {
-			next.State = CAIssuing
+		own := j.CA.Certificate()
+		current := api.CA{Fingerprint: credential.Fingerprint(own), State: CACurrent, EndsAt: own.NotAfter.UTC()}
+		n := s.CA.Next
+		if n == nil {
+			list.Authorities = append(list.Authorities, current)
+		} else {
+			next := api.CA{Fingerprint: n.Authority, State: CAAnnouncing, AnnouncedAt: n.At, IssuesFrom: n.IssuesFrom, By: n.By, Reason: n.Reason}
+			if ca := j.CA.Next(); ca != nil {
+				next.EndsAt = ca.Certificate().NotAfter.UTC()
+			}
+			if !now.Before(n.IssuesFrom) {
+				next.State = CAIssuing
+			}
+			current.WithdrawAfter = n.WithdrawAfter
+			current.Gateways, current.Tokens = depending(s, n.Former, now)
+			next.Gateways, _ = depending(s, n.Authority, now)
+			list.Authorities = append(list.Authorities, current, next)
 		}
-		current.WithdrawAfter = n.WithdrawAfter
-		current.Gateways, current.Tokens = depending(c.State, n.Former, now)
-		next.Gateways, _ = depending(c.State, n.Authority, now)
-		list.Authorities = append(list.Authorities, current, next)
-	}
-	if j.Files != nil {
-		files := j.Files()
-		for _, name := range slices.Sorted(maps.Keys(files)) {
-			list.Listeners = append(list.Listeners, api.CAListener{Listener: name, EndsAt: files[name].UTC()})
+		if j.Files != nil {
+			files := j.Files()
+			for _, name := range slices.Sorted(maps.Keys(files)) {
+				list.Listeners = append(list.Listeners, api.CAListener{Listener: name, EndsAt: files[name].UTC()})
+			}
 		}
-	}
-	return list
+		return list
+	})
 }
 
 // postRotateCA announces a new CA. Its key is created and stored before approval is
@@ -184,10 +184,12 @@ func (c *Service) postAuthorities(cl *core.Call) error {
 		}
 		return cr
 	}
-	c.RLock()
-	news := moved(c.State) != nil
-	v := api.JoinAuthorities{Authorities: string(j.CA.PEM()), Issuer: credential.Fingerprint(j.Issuer(c.State, c.Cfg.Now(), func(string) bool { return true }).Certificate())}
-	c.RUnlock()
+	var news bool
+	var v api.JoinAuthorities
+	c.View(func(s *state.State) {
+		news = moved(s) != nil
+		v = api.JoinAuthorities{Authorities: string(j.CA.PEM()), Issuer: credential.Fingerprint(j.Issuer(s, c.Cfg.Now(), func(string) bool { return true }).Certificate())}
+	})
 	for _, n := range c.Cfg.Nodes() {
 		if n.Bus != "" {
 			v.Buses = append(v.Buses, n.Bus)

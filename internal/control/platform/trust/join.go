@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
 	"andon/internal/lib/credential"
 )
@@ -61,18 +62,18 @@ func (c *Service) Admits(cert *x509.Certificate) (gateway string, err error) {
 
 // inForce returns an error unless the ledger has this credential as the gateway's current one.
 func (c *Service) inForce(id credential.Identity, key string) error {
-	c.RLock()
-	defer c.RUnlock()
-	cr := c.State.Join.Credentials[id.Name]
-	switch {
-	case cr == nil || cr.ID != id.ID && cr.Active():
-		return api.NewProblem("credential_refused", fmt.Sprintf("This control plane does not recognize credential %s of gateway %s. Join the gateway again with a new join token.", api.Short(id.ID), id.Name))
-	case !cr.Active():
-		return api.NewProblem("credential_refused", fmt.Sprintf("The credential of gateway %s was revoked. Join the gateway again with a new join token.", id.Name))
-	case cr.Key != key:
-		return api.NewProblem("credential_refused", fmt.Sprintf("Credential %s of gateway %s was issued for a different private key. Join the gateway again with a new join token.", id.ID, id.Name))
-	}
-	return nil
+	return core.Read(c.Core, func(s *state.State) error {
+		cr := s.Join.Credentials[id.Name]
+		switch {
+		case cr == nil || cr.ID != id.ID && cr.Active():
+			return api.NewProblem("credential_refused", fmt.Sprintf("This control plane does not recognize credential %s of gateway %s. Join the gateway again with a new join token.", api.Short(id.ID), id.Name))
+		case !cr.Active():
+			return api.NewProblem("credential_refused", fmt.Sprintf("The credential of gateway %s was revoked. Join the gateway again with a new join token.", id.Name))
+		case cr.Key != key:
+			return api.NewProblem("credential_refused", fmt.Sprintf("Credential %s of gateway %s was issued for a different private key. Join the gateway again with a new join token.", id.ID, id.Name))
+		}
+		return nil
+	})
 }
 
 // listUnknown lists a refused gateway as stale if the installation has issued its certificate and
@@ -82,9 +83,9 @@ func (c *Service) inForce(id credential.Identity, key string) error {
 //
 // A gateway is listed once for each start, so that an operator can remove it.
 func (c *Service) listUnknown(id credential.Identity, key string) {
-	c.RLock()
-	known := c.unknown[id.Name] || slices.ContainsFunc(c.State.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == id.ID && cr.Key == key })
-	c.RUnlock()
+	known := core.Read(c.Core, func(s *state.State) bool {
+		return c.unknown[id.Name] || slices.ContainsFunc(s.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == id.ID && cr.Key == key })
+	})
 	if known {
 		return
 	}

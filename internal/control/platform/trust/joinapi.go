@@ -134,21 +134,21 @@ func (c *Service) postJoinToken(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := c.viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.JoinToken {
+		return c.viewJoinToken(s, s.Join.Tokens[id], c.Cfg.Now())
+	})
 	v.Token = text
 	return cl.Reply(http.StatusCreated, v)
 }
 
 func (c *Service) getJoinTokens(cl *core.Call) error {
 	list := api.JoinTokenList{Tokens: []api.JoinToken{}}
-	c.RLock()
-	latest := c.State.Join.TokenList
-	for _, t := range latest[max(0, len(latest)-maxJoinTokens):] {
-		list.Tokens = append(list.Tokens, c.viewJoinToken(c.State, t, c.Cfg.Now()))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		latest := s.Join.TokenList
+		for _, t := range latest[max(0, len(latest)-maxJoinTokens):] {
+			list.Tokens = append(list.Tokens, c.viewJoinToken(s, t, c.Cfg.Now()))
+		}
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -173,9 +173,9 @@ func (c *Service) deleteJoinToken(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := c.viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.JoinToken {
+		return c.viewJoinToken(s, s.Join.Tokens[id], c.Cfg.Now())
+	})
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -199,16 +199,17 @@ func (c *Service) getCredentials(cl *core.Call) error {
 		return err
 	}
 	list := api.CredentialList{Credentials: []api.Credential{}}
-	c.RLock()
-	all, numbers := c.State.Join.CredList, &c.State.Join.CredNumbers
-	after = numbers.Place(after)
-	for _, cr := range all[min(after, len(all)):min(after+limit, len(all))] {
-		list.Credentials = append(list.Credentials, viewCredential(cr, c.Cfg.Now()))
-	}
-	if after+limit < len(all) {
-		list.Next = "cr-" + strconv.Itoa(numbers.Number(after+limit))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		all := s.Join.CredList
+		numbers := &s.Join.CredNumbers
+		after = numbers.Place(after)
+		for _, cr := range all[min(after, len(all)):min(after+limit, len(all))] {
+			list.Credentials = append(list.Credentials, viewCredential(cr, c.Cfg.Now()))
+		}
+		if after+limit < len(all) {
+			list.Next = "cr-" + strconv.Itoa(numbers.Number(after+limit))
+		}
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -245,12 +246,13 @@ func (c *Service) postRevoke(cl *core.Call, b api.Lift) error {
 		j.Disconnect(name)
 	}
 	var v api.Credential
-	c.RLock()
-	cr := c.State.Join.Credentials[name]
-	if cr != nil {
-		v = viewCredential(cr, c.Cfg.Now())
-	}
-	c.RUnlock()
+	var cr *certs.Credential
+	c.View(func(s *state.State) {
+		cr = s.Join.Credentials[name]
+		if cr != nil {
+			v = viewCredential(cr, c.Cfg.Now())
+		}
+	})
 	if cr == nil { // only join tokens were revoked
 		cl.W.WriteHeader(http.StatusNoContent)
 		return nil

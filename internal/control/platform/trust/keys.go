@@ -77,9 +77,9 @@ func (c *Service) OrderKey() order.PublicKey { return c.signingKey().public }
 
 // Anchor returns the oldest key from which gateways can be led to the current one.
 func (c *Service) Anchor() order.PublicKey {
-	c.RLock()
-	defer c.RUnlock()
-	return FindAnchor(c.State, c.signingKey().public)
+	return core.Read(c.Core, func(s *state.State) order.PublicKey {
+		return FindAnchor(s, c.signingKey().public)
+	})
 }
 
 // FindAnchor is Anchor for a state and the key that signs now.
@@ -242,10 +242,12 @@ func (c *Service) continueRotation(ctx context.Context) error {
 	c.signers.turn.Lock()
 	defer c.signers.turn.Unlock()
 	for range core.MaxConflicts {
-		c.RLock()
-		want := c.State.Signing.Chosen
-		s := order.Succession{N: uint64(len(c.State.Signing.Links)) + 1, Revision: c.State.Revision, Head: c.State.Head}
-		c.RUnlock()
+		var want *signing.Chosen
+		var s order.Succession
+		c.View(func(st *state.State) {
+			want = st.Signing.Chosen
+			s = order.Succession{N: uint64(len(st.Signing.Links)) + 1, Revision: st.Revision, Head: st.Head}
+		})
 		if want == nil {
 			return nil
 		}
@@ -267,9 +269,9 @@ func (c *Service) carry(ctx context.Context, want *signing.Chosen, s order.Succe
 	if old.root.Public().ID() == "" {
 		return fmt.Errorf("the current signing key %s is unavailable, but must sign the switch to the new key", old.public.ID())
 	}
-	c.RLock()
-	next := c.signers.next
-	c.RUnlock()
+	next := core.Read(c.Core, func(*state.State) *activeKey {
+		return c.signers.next
+	})
 	if next == nil || next.public != want.Key || !next.signs(c.Cfg.Now()) {
 		if c.Cfg.OpenSigner == nil {
 			return errors.New("this control plane is not set up to load signing keys")
@@ -343,9 +345,9 @@ func (c *Service) wakeSigner() {
 
 // onSuccessions answers a gateway that has received an order signed by an unknown key.
 func (c *Service) onSuccessions(m bus.Msg) {
-	c.RLock()
-	list := SuccessionsOf(&c.State.Signing)
-	c.RUnlock()
+	list := core.Read(c.Core, func(s *state.State) order.Successions {
+		return SuccessionsOf(&s.Signing)
+	})
 	data, err := json.Marshal(list)
 	if err != nil {
 		c.Log.Error("cannot encode the history of signing keys for a gateway", "error", err)

@@ -89,23 +89,23 @@ func (c *Service) joinWithSecret(cl *core.Call, j *core.Joining, name string, cs
 
 // checkNameFree returns an error unless the join secret may give this name to the holder of a key.
 func (c *Service) checkNameFree(s *state.State, name, key string, now time.Time) error {
-	c.RLock()
-	defer c.RUnlock()
-	cr, listed := s.Join.Credentials[name], c.fleet.Points[name]
-	promised := slices.ContainsFunc(s.Join.TokenList, func(t *certs.JoinToken) bool { return t.Gateway == name && t.Open(now) == nil })
-	switch {
-	case order.Reserved(name), c.IsLocalGateway(name), promised, cr != nil && !cr.Ephemeral(), cr == nil && listed != nil && !listed.MayRejoin():
-		return api.NewProblem("join_token_other", "The name "+name+" is reserved, or belongs to a gateway that does not use the join secret. Choose another gateway.name.")
-	case cr == nil:
+	return core.Read(c.Core, func(*state.State) error {
+		cr, listed := s.Join.Credentials[name], c.fleet.Points[name]
+		promised := slices.ContainsFunc(s.Join.TokenList, func(t *certs.JoinToken) bool { return t.Gateway == name && t.Open(now) == nil })
+		switch {
+		case order.Reserved(name), c.IsLocalGateway(name), promised, cr != nil && !cr.Ephemeral(), cr == nil && listed != nil && !listed.MayRejoin():
+			return api.NewProblem("join_token_other", "The name "+name+" is reserved, or belongs to a gateway that does not use the join secret. Choose another gateway.name.")
+		case cr == nil:
+			return nil
+		case !cr.Active():
+			return api.NewProblem("credential_refused", "The access of gateway "+name+" was revoked, so it cannot join with the join secret. Choose another gateway.name.")
+		case cr.Key == key && c.fleet.IsLeaving(name), cr.Key != key && c.Cfg.Now().Before(c.fleet.LeaseEnd(cr)):
+			p := api.NewProblem("point_live", "Another gateway named "+name+" may still be running. Wait until its lease has run out, or choose another gateway.name.")
+			p.Retry = true
+			return p
+		}
 		return nil
-	case !cr.Active():
-		return api.NewProblem("credential_refused", "The access of gateway "+name+" was revoked, so it cannot join with the join secret. Choose another gateway.name.")
-	case cr.Key == key && c.fleet.IsLeaving(name), cr.Key != key && c.Cfg.Now().Before(c.fleet.LeaseEnd(cr)):
-		p := api.NewProblem("point_live", "Another gateway named "+name+" may still be running. Wait until its lease has run out, or choose another gateway.name.")
-		p.Retry = true
-		return p
-	}
-	return nil
+	})
 }
 
 // hasLeft reports whether a request's certificate names an ephemeral gateway that has no credential any more.
@@ -114,9 +114,9 @@ func (c *Service) hasLeft(r *http.Request) bool {
 		return false
 	}
 	id, err := credential.Of(r.TLS.PeerCertificates[0])
-	c.RLock()
-	defer c.RUnlock()
-	return err == nil && credential.IsEphemeral(id.ID) && c.State.Join.Credentials[id.Name] == nil
+	return core.Read(c.Core, func(s *state.State) bool {
+		return err == nil && credential.IsEphemeral(id.ID) && s.Join.Credentials[id.Name] == nil
+	})
 }
 
 func (c *Service) postLeave(cl *core.Call) error {

@@ -27,54 +27,54 @@ func (c *Service) getSigningKeys(cl *core.Call) error {
 }
 
 func (c *Service) signingKeys() api.SigningKeyList {
-	c.RLock()
-	defer c.RUnlock()
-	i, s := c.signingKey(), &c.State.Signing
-	var out api.SigningKeyList
-	current := api.SigningKey{ID: i.public.ID(), Public: i.public.String(), State: keyCurrent, Source: i.source, SessionUntil: i.until.UTC()}
-	if i.until.IsZero() {
-		current.SessionUntil = time.Time{}
-	}
-	for n, l := range s.Links {
-		v := api.SigningKey{ID: l.From.ID(), Public: l.From.String(), State: keyWithdrawn, Until: l.At, Successor: l.To.ID(), Revision: l.Revision}
-		if n > 0 {
-			before := &s.Links[n-1]
-			v.Source, v.Since, v.By, v.Reason, v.Entry = before.Source, before.At, before.By, before.Reason, before.Entry
+	return core.Read(c.Core, func(st *state.State) api.SigningKeyList {
+		i, s := c.signingKey(), &st.Signing
+		var out api.SigningKeyList
+		current := api.SigningKey{ID: i.public.ID(), Public: i.public.String(), State: keyCurrent, Source: i.source, SessionUntil: i.until.UTC()}
+		if i.until.IsZero() {
+			current.SessionUntil = time.Time{}
 		}
-		if t, stolen := s.Revoked[v.ID]; stolen {
-			v.State, v.RevokedAt, v.RevokedBy, v.RevokedReason = keyRevoked, t.At, t.By, t.Reason
+		for n, l := range s.Links {
+			v := api.SigningKey{ID: l.From.ID(), Public: l.From.String(), State: keyWithdrawn, Until: l.At, Successor: l.To.ID(), Revision: l.Revision}
+			if n > 0 {
+				before := &s.Links[n-1]
+				v.Source, v.Since, v.By, v.Reason, v.Entry = before.Source, before.At, before.By, before.Reason, before.Entry
+			}
+			if t, stolen := s.Revoked[v.ID]; stolen {
+				v.State, v.RevokedAt, v.RevokedBy, v.RevokedReason = keyRevoked, t.At, t.By, t.Reason
+			}
+			out.Keys = append(out.Keys, v)
+			current.Since, current.By, current.Reason, current.Entry = l.At, l.By, l.Reason, l.Entry
 		}
-		out.Keys = append(out.Keys, v)
-		current.Since, current.By, current.Reason, current.Entry = l.At, l.By, l.Reason, l.Entry
-	}
-	trouble := ""
-	c.signers.mu.Lock()
-	trouble = c.signers.trouble
-	c.signers.mu.Unlock()
-	out.Keys = append(out.Keys, current)
-	last := &out.Keys[len(out.Keys)-1]
-	if w := s.Chosen; w != nil {
-		out.Keys = append(out.Keys, api.SigningKey{ID: w.Key.ID(), Public: w.Key.String(), State: keyChosen, Source: w.Source, Since: w.At, By: w.By, Reason: w.Reason})
-		last = &out.Keys[len(out.Keys)-1]
-	}
-	last.Trouble = trouble
-	for name, p := range c.fleet.Points {
-		switch {
-		case slices.Contains(p.Trusts, i.public.ID()):
-			out.Following = append(out.Following, name)
-		default:
-			out.Behind = append(out.Behind, name)
+		trouble := ""
+		c.signers.mu.Lock()
+		trouble = c.signers.trouble
+		c.signers.mu.Unlock()
+		out.Keys = append(out.Keys, current)
+		last := &out.Keys[len(out.Keys)-1]
+		if w := s.Chosen; w != nil {
+			out.Keys = append(out.Keys, api.SigningKey{ID: w.Key.ID(), Public: w.Key.String(), State: keyChosen, Source: w.Source, Since: w.At, By: w.By, Reason: w.Reason})
+			last = &out.Keys[len(out.Keys)-1]
 		}
-	}
-	slices.Sort(out.Following)
-	slices.Sort(out.Behind)
-	if len(out.Behind) > 0 && len(s.Links) > 0 {
-		out.Note = "Gateways switch to the current signing key when they reconnect. If every key that a gateway trusts was revoked, set its gateway.trust to " + strconv.Quote(i.public.String())
-		if !c.State.Restored.Reserved.IsZero() {
-			out.Note += ". A gateway cannot switch if it trusts a key that is newer than the restored backup. For details: andon status"
+		last.Trouble = trouble
+		for name, p := range c.fleet.Points {
+			switch {
+			case slices.Contains(p.Trusts, i.public.ID()):
+				out.Following = append(out.Following, name)
+			default:
+				out.Behind = append(out.Behind, name)
+			}
 		}
-	}
-	return out
+		slices.Sort(out.Following)
+		slices.Sort(out.Behind)
+		if len(out.Behind) > 0 && len(s.Links) > 0 {
+			out.Note = "Gateways switch to the current signing key when they reconnect. If every key that a gateway trusts was revoked, set its gateway.trust to " + strconv.Quote(i.public.String())
+			if !st.Restored.Reserved.IsZero() {
+				out.Note += ". A gateway cannot switch if it trusts a key that is newer than the restored backup. For details: andon status"
+			}
+		}
+		return out
+	})
 }
 
 // postRotate replaces the key that signs orders. The new key is opened and tested before

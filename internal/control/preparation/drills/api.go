@@ -62,13 +62,14 @@ func (c *Service) show(cl *core.Call, status int, id string) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	d := c.State.Drills.Get(id)
+	var d *drill.Drill
 	var v api.Drill
-	if d != nil {
-		v = d.View(course)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		d = s.Drills.Get(id)
+		if d != nil {
+			v = d.View(course)
+		}
+	})
 	if d == nil {
 		p := api.NewProblem("not_found", "There is no drill "+strconv.Quote(api.Short(id))+".")
 		p.Hint = "andon plan drills list"
@@ -83,21 +84,22 @@ func (c *Service) getDrills(cl *core.Call) error {
 	if below == 0 && q.Get("after") != "" {
 		return core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not a drill ID. Use an ID such as dr-3.")
 	}
-	c.RLock()
-	list := api.DrillList{Schedule: due(c.State)}
-	for _, d := range slices.Backward(c.State.Drills.All()) {
-		if q.Has("what") && d.What != q.Get("what") || below > 0 && state.Number(d.ID, drill.Prefix) >= below {
-			continue
+	var list api.DrillList
+	c.View(func(s *state.State) {
+		list = api.DrillList{Schedule: due(s)}
+		for _, d := range slices.Backward(s.Drills.All()) {
+			if q.Has("what") && d.What != q.Get("what") || below > 0 && state.Number(d.ID, drill.Prefix) >= below {
+				continue
+			}
+			if len(list.Drills) == q.Number("limit", 50) {
+				list.Next = list.Drills[len(list.Drills)-1].ID
+				break
+			}
+			v := d.View(nil)
+			v.Gateways = nil
+			list.Drills = append(list.Drills, v)
 		}
-		if len(list.Drills) == q.Number("limit", 50) {
-			list.Next = list.Drills[len(list.Drills)-1].ID
-			break
-		}
-		v := d.View(nil)
-		v.Gateways = nil
-		list.Drills = append(list.Drills, v)
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -168,18 +170,17 @@ func (c *Service) compare(ctx context.Context, k *api.DrillCopy) ([]api.DrillChe
 	if err != nil || k.Entries == 0 || root.String() != k.Root {
 		return []api.DrillCheck{{Name: "same audit log", Detail: fmt.Sprintf("the live audit log does not start with the copy's %d entries, so it has lost entries or the copy is from another installation", k.Entries)}}, nil
 	}
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	size := min(k.Entries, s.Size) // the state follows the ledger by a moment
-	checks := []api.DrillCheck{{Name: "same audit log", Passed: true, Detail: fmt.Sprintf("the live audit log matches the copy's %d entries, and has %d newer ones", k.Entries, s.Size-size)}}
-	if k.Head == "" {
-		return checks, nil
-	}
-	at := order.Position{Revision: k.Revision}
-	same := api.DrillCheck{Name: "same corrections", Detail: fmt.Sprintf("policy revision %d, with %s active", k.Revision, words.Plural(int64(k.Corrections), "correction"))}
-	if same.Passed = at.Head.UnmarshalText([]byte(k.Head)) == nil && s.Restored.Has(at) && s.Past.At(size).Revision == k.Revision; !same.Passed {
-		same.Detail += ", differs from the policy that gateways received at that time"
-	}
-	return append(checks, same), nil
+	return core.ReadPair(c.Core, func(s *state.State) ([]api.DrillCheck, error) {
+		size := min(k.Entries, s.Size) // the state follows the ledger by a moment
+		checks := []api.DrillCheck{{Name: "same audit log", Passed: true, Detail: fmt.Sprintf("the live audit log matches the copy's %d entries, and has %d newer ones", k.Entries, s.Size-size)}}
+		if k.Head == "" {
+			return checks, nil
+		}
+		at := order.Position{Revision: k.Revision}
+		same := api.DrillCheck{Name: "same corrections", Detail: fmt.Sprintf("policy revision %d, with %s active", k.Revision, words.Plural(int64(k.Corrections), "correction"))}
+		if same.Passed = at.Head.UnmarshalText([]byte(k.Head)) == nil && s.Restored.Has(at) && s.Past.At(size).Revision == k.Revision; !same.Passed {
+			same.Detail += ", differs from the policy that gateways received at that time"
+		}
+		return append(checks, same), nil
+	})
 }

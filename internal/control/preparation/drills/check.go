@@ -60,35 +60,35 @@ func (c *Service) postCheck(cl *core.Call, x api.NewConformanceRun) error {
 
 // checkTestModel returns an error unless the check's model is served, and its stop affects no other model.
 func (c *Service) checkTestModel() error {
-	c.RLock()
-	defer c.RUnlock()
-	serving := c.findServingLocked()
-	if len(serving) == 0 {
-		return refused("The check cannot start, because no connected gateway has a model named "+conformance.Model+".",
-			"Add "+conformance.Model+" to gateway.models in Andon's configuration. For instructions, run: andon gateways check --help")
-	}
-	stop, catalog := drill.CheckStop("", c.Cfg.Now()), c.fleet.Catalog()
-	matcher, err := effect.NewMatcher(catalog.WidenStop(&stop), nil)
-	if err != nil {
-		return err
-	}
-	others := slices.Clone(c.fleet.Models()[conformance.Model].StoppedWith)
-	for _, m := range catalog.Sorted() {
-		var q correction.Request
-		if m.Describe(&q); m.Name != conformance.Model && matcher.Applies(&q) != effect.None {
-			others = append(others, m.Name)
+	return core.Read(c.Core, func(*state.State) error {
+		serving := c.findServingLocked()
+		if len(serving) == 0 {
+			return refused("The check cannot start, because no connected gateway has a model named "+conformance.Model+".",
+				"Add "+conformance.Model+" to gateway.models in Andon's configuration. For instructions, run: andon gateways check --help")
 		}
-	}
-	for _, p := range serving {
-		if slices.ContainsFunc(p.Names(), func(m order.ModelNames) bool { return m.Name == conformance.Model && m.Others }) {
-			others = append(others, "all unknown models")
+		stop, catalog := drill.CheckStop("", c.Cfg.Now()), c.fleet.Catalog()
+		matcher, err := effect.NewMatcher(catalog.WidenStop(&stop), nil)
+		if err != nil {
+			return err
 		}
-	}
-	if len(others) > 0 {
-		return refused("The check cannot start, because stopping "+conformance.Model+" would also stop "+words.And(words.FewItems(slicesx.SortUnique(others), 10))+".",
-			"Give "+conformance.Model+" its own upstream, and do not link other models to it with base or same_as.")
-	}
-	return nil
+		others := slices.Clone(c.fleet.Models()[conformance.Model].StoppedWith)
+		for _, m := range catalog.Sorted() {
+			var q correction.Request
+			if m.Describe(&q); m.Name != conformance.Model && matcher.Applies(&q) != effect.None {
+				others = append(others, m.Name)
+			}
+		}
+		for _, p := range serving {
+			if slices.ContainsFunc(p.Names(), func(m order.ModelNames) bool { return m.Name == conformance.Model && m.Others }) {
+				others = append(others, "all unknown models")
+			}
+		}
+		if len(others) > 0 {
+			return refused("The check cannot start, because stopping "+conformance.Model+" would also stop "+words.And(words.FewItems(slicesx.SortUnique(others), 10))+".",
+				"Give "+conformance.Model+" its own upstream, and do not link other models to it with base or same_as.")
+		}
+		return nil
+	})
 }
 
 // findServingLocked returns the connected gateways that have the check's model.
@@ -104,13 +104,13 @@ func (c *Service) awaitGateways(ctx context.Context, id string) error {
 	defer cancel()
 	for {
 		var behind []string
-		c.RLock()
-		for _, p := range c.findServingLocked() {
-			if p.Revision < revision {
-				behind = append(behind, p.Gateway)
+		c.View(func(*state.State) {
+			for _, p := range c.findServingLocked() {
+				if p.Revision < revision {
+					behind = append(behind, p.Gateway)
+				}
 			}
-		}
-		c.RUnlock()
+		})
 		if len(behind) == 0 {
 			return nil
 		}
@@ -225,20 +225,20 @@ func (c *Service) findCheckedGateways(ctx context.Context, id string) (names []s
 		}
 		return a.Gateway, a.Why
 	})
-	c.RLock()
-	defer c.RUnlock()
-	missing = slicesx.Filter(missing, func(m api.MissingRecord) bool {
-		p := c.fleet.Points[m.Gateway]
-		return p != nil && slices.Contains(p.Models, conformance.Model)
+	c.View(func(*state.State) {
+		missing = slicesx.Filter(missing, func(m api.MissingRecord) bool {
+			p := c.fleet.Points[m.Gateway]
+			return p != nil && slices.Contains(p.Models, conformance.Model)
+		})
 	})
 	return slicesx.SortUnique(names), missing, err
 }
 
 // abortCheck ends the conformance check with an ID without a result, if it is running. That removes its stop.
 func (c *Service) abortCheck(ctx context.Context, actor, id, why string) error {
-	c.RLock()
-	d := c.State.Drills.Running(drill.Conformance)
-	c.RUnlock()
+	d := core.Read(c.Core, func(s *state.State) *drill.Drill {
+		return s.Drills.Running(drill.Conformance)
+	})
 	if d == nil || d.ID != id {
 		return nil
 	}
@@ -247,9 +247,9 @@ func (c *Service) abortCheck(ctx context.Context, actor, id, why string) error {
 
 // abortAbandonedCheck ends a conformance check whose command was killed or has lost its connection.
 func (c *Service) abortAbandonedCheck(ctx context.Context) error {
-	c.RLock()
-	d := c.State.Drills.Running(drill.Conformance)
-	c.RUnlock()
+	d := core.Read(c.Core, func(s *state.State) *drill.Drill {
+		return s.Drills.Running(drill.Conformance)
+	})
 	if d == nil || !passed(checkTimeout, d.StartedAt, c.Cfg.Now()) {
 		return nil
 	}

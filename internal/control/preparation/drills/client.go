@@ -32,14 +32,14 @@ type client struct {
 
 // targets returns all gateways by name, and finds the ways to them.
 func (c *client) targets(ctx context.Context) []halt.Target {
-	c.RLock()
 	var all []halt.Target
-	c.models = map[string][]order.ModelNames{}
-	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
-		c.models[name] = c.fleet.Points[name].Names()
-		all = append(all, halt.Target{Name: name, Models: modelsByWire(c.models[name])})
-	}
-	c.RUnlock()
+	c.View(func(*state.State) {
+		c.models = map[string][]order.ModelNames{}
+		for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
+			c.models[name] = c.fleet.Points[name].Names()
+			all = append(all, halt.Target{Name: name, Models: modelsByWire(c.models[name])})
+		}
+	})
 	c.routes = map[string]*probes.Route{}
 	var mu sync.Mutex
 	for some := range slices.Chunk(all, 4*halt.AtOnce) {
@@ -113,10 +113,11 @@ func (c *client) Acknowledged(ctx context.Context, gateway string) error {
 	w := c.Hub.Watch()
 	defer c.Hub.Leave(w)
 	for {
-		c.RLock()
-		p := c.fleet.Points[gateway]
-		done := p != nil && p.Revision >= c.revision
-		c.RUnlock()
+		var done bool
+		c.View(func(*state.State) {
+			p := c.fleet.Points[gateway]
+			done = p != nil && p.Revision >= c.revision
+		})
 		if done {
 			return nil
 		}

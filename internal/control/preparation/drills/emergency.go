@@ -15,6 +15,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/domain/preparation/drill/halt"
 	"andon/order"
@@ -47,19 +48,19 @@ func (c *Service) readEmergency(x *api.DrillEmergency) (*emergencyOrder, error) 
 		return nil, api.BadField("emergency.to", fmt.Sprintf("The drill's emergency order lists %d gateways, but needs 1 to %d.", len(x.To), halt.AtOnce))
 	}
 	out := &emergencyOrder{id: e.ID, contentID: e.ContentID(), signed: x.Order, correction: cor.ID, user: cor.Scope.Users[0], admins: map[string]string{}}
-	c.RLock()
-	defer c.RUnlock()
-	for i, to := range x.To {
-		at, name := "emergency.to["+strconv.Itoa(i)+"].", cmp.Or(to.Gateway, c.Cfg.Local)
-		if c.fleet.Points[name] == nil {
-			return nil, api.BadField(at+"gateway", strconv.Quote(api.Short(name))+" is not a known gateway. To list the gateways, run: andon gateways")
+	return core.ReadPair(c.Core, func(*state.State) (*emergencyOrder, error) {
+		for i, to := range x.To {
+			at, name := "emergency.to["+strconv.Itoa(i)+"].", cmp.Or(to.Gateway, c.Cfg.Local)
+			if c.fleet.Points[name] == nil {
+				return nil, api.BadField(at+"gateway", strconv.Quote(api.Short(name))+" is not a known gateway. To list the gateways, run: andon gateways")
+			}
+			if !adminURL(to.URL) {
+				return nil, api.BadField(at+"url", "The URL must be the address of a gateway's admin listener, such as http://10.0.0.5:8081.")
+			}
+			out.admins[name] = strings.TrimSuffix(to.URL, "/")
 		}
-		if !adminURL(to.URL) {
-			return nil, api.BadField(at+"url", "The URL must be the address of a gateway's admin listener, such as http://10.0.0.5:8081.")
-		}
-		out.admins[name] = strings.TrimSuffix(to.URL, "/")
-	}
-	return out, nil
+		return out, nil
+	})
 }
 
 // adminURL reports whether text is an origin that the control plane may send to: without a path, and

@@ -36,12 +36,12 @@ func (c *Service) startExercise(ctx context.Context, actor, text string) (id str
 
 // exercise returns a copy of the exercise that runs; nil if none does.
 func (c *Service) exercise() *drill.Drill {
-	c.RLock()
-	defer c.RUnlock()
-	if d := c.State.Drills.Running(plan.DrillTabletop); d != nil {
-		return new(*d)
-	}
-	return nil
+	return core.Read(c.Core, func(s *state.State) *drill.Drill {
+		if d := s.Drills.Running(plan.DrillTabletop); d != nil {
+			return new(*d)
+		}
+		return nil
+	})
 }
 
 // advance gives the injects that are due, scores, and ends the exercise when its time is over or its
@@ -59,10 +59,11 @@ func (c *Service) advance(ctx context.Context) error {
 			return err
 		}
 	}
-	c.RLock()
-	all := incidentsOf(c.State, d)
-	closed := len(all) > 0 && !slices.ContainsFunc(all, func(in *incident.Incident) bool { return in.Status != incident.StatusClosed && in.MergedInto == "" })
-	c.RUnlock()
+	var closed bool
+	c.View(func(s *state.State) {
+		all := incidentsOf(s, d)
+		closed = len(all) > 0 && !slices.ContainsFunc(all, func(in *incident.Incident) bool { return in.Status != incident.StatusClosed && in.MergedInto == "" })
+	})
 	if after >= d.Scenario.Duration() || closed && next == len(d.Scenario.Injects) {
 		return c.conclude(ctx, core.System, d)
 	}
@@ -107,10 +108,15 @@ func (c *Service) score(ctx context.Context, d *drill.Drill) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	d = new(*c.State.Drills.Get(d.ID))
-	record, size, after := recordOf(c.State, d, course), c.State.Size, d.After(c.State.Last)
-	c.RUnlock()
+	var record drill.Record
+	var size uint64
+	var after float64
+	c.View(func(s *state.State) {
+		d = new(*s.Drills.Get(d.ID))
+		record = recordOf(s, d, course)
+		size = s.Size
+		after = d.After(s.Last)
+	})
 	var drafts []core.Draft
 	for _, i := range c.scoring.scorer.Met(&record) { // outside of all locks that commands need
 		if d.Met(i) == nil {

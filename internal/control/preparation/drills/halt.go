@@ -62,18 +62,19 @@ func (c *Service) startHalt(ctx context.Context, actor string, asked *api.DrillE
 // reachesNoCaller returns an error if a drill cannot start, or if a real caller has its org. Releases
 // before the reservation of that name allowed it.
 func (c *Service) reachesNoCaller(ctx context.Context) error {
-	c.RLock()
-	err := mayStart(c.State, plan.DrillHalt)
-	for _, k := range c.State.KeyList {
-		if k.Org == order.DrillOrg && k.RevokedAt.IsZero() {
-			err = refused("The drill cannot start, because API key "+k.ID+" belongs to "+order.DrillOrg+", the organization that drills restrict.",
-				"Give the key's owner a key for another organization, then revoke this key: andon keys revoke "+k.ID)
+	var err error
+	c.View(func(s *state.State) {
+		err = mayStart(s, plan.DrillHalt)
+		for _, k := range s.KeyList {
+			if k.Org == order.DrillOrg && k.RevokedAt.IsZero() {
+				err = refused("The drill cannot start, because API key "+k.ID+" belongs to "+order.DrillOrg+", the organization that drills restrict.",
+					"Give the key's owner a key for another organization, then revoke this key: andon keys revoke "+k.ID)
+			}
 		}
-	}
-	if len(c.fleet.Points) == 0 {
-		err = refused("The drill cannot start, because no gateway has connected to the control plane.", "Start a gateway first. For instructions, run: andon serve gateway --help")
-	}
-	c.RUnlock()
+		if len(c.fleet.Points) == 0 {
+			err = refused("The drill cannot start, because no gateway has connected to the control plane.", "Start a gateway first. For instructions, run: andon serve gateway --help")
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -111,14 +112,14 @@ func (c *Service) watch(ctx context.Context, run *haltRun) {
 			return
 		case <-tick.C:
 		}
-		c.RLock()
-		if seen != c.State.Size {
-			seen = c.State.Size
-			if why := run.givesWay(c.State); why != nil {
-				run.abort(why)
+		c.View(func(s *state.State) {
+			if seen != s.Size {
+				seen = s.Size
+				if why := run.givesWay(s); why != nil {
+					run.abort(why)
+				}
 			}
-		}
-		c.RUnlock()
+		})
 	}
 }
 
@@ -177,9 +178,9 @@ func (c *Service) abortHalt(id string, why error) {
 func (c *Service) abortOrphan(ctx context.Context) error {
 	c.haltMu.Lock()
 	defer c.haltMu.Unlock()
-	c.RLock()
-	d := c.State.Drills.Running(plan.DrillHalt)
-	c.RUnlock()
+	d := core.Read(c.Core, func(s *state.State) *drill.Drill {
+		return s.Drills.Running(plan.DrillHalt)
+	})
 	if d == nil || c.halt != nil {
 		return nil
 	}

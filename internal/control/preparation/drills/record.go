@@ -81,21 +81,21 @@ func (c *Service) course(ctx context.Context, id string) (*drill.Course, error) 
 	}
 	course := &drill.Course{}
 	var entries []uint64
-	c.RLock()
-	for _, x := range d.Injected {
-		if k := c.State.Book().Case(x.Case); k != nil {
-			entries = append(entries, k.Entries...)
-		}
-	}
-	for _, in := range incidentsOf(c.State, d) {
-		course.Incidents, entries = append(course.Incidents, in.ID), append(entries, in.Entries...)
-		for _, at := range decisions(c.State, in) {
-			if after := d.After(at); course.FirstDecision == nil || after < *course.FirstDecision {
-				course.FirstDecision = &after
+	c.View(func(s *state.State) {
+		for _, x := range d.Injected {
+			if k := s.Book().Case(x.Case); k != nil {
+				entries = append(entries, k.Entries...)
 			}
 		}
-	}
-	c.RUnlock()
+		for _, in := range incidentsOf(s, d) {
+			course.Incidents, entries = append(course.Incidents, in.ID), append(entries, in.Entries...)
+			for _, at := range decisions(s, in) {
+				if after := d.After(at); course.FirstDecision == nil || after < *course.FirstDecision {
+					course.FirstDecision = &after
+				}
+			}
+		}
+	})
 	slices.Sort(entries)
 	for _, n := range slices.Compact(entries) {
 		err := c.Cfg.Log.Read(ctx, n, n+1, func(e ledger.Entry) error {

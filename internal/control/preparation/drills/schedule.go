@@ -38,9 +38,12 @@ func (c *Service) followSchedule(ctx context.Context) error {
 		return nil
 	}
 	c.schedule.looked = now
-	c.RLock()
-	all, connected := due(c.State), c.connected(now)
-	c.RUnlock()
+	var all []plan.DrillDue
+	var connected bool
+	c.View(func(s *state.State) {
+		all = due(s)
+		connected = c.connected(now)
+	})
 	for _, d := range all {
 		if d.Due.IsZero() || now.Before(d.Due) {
 			continue

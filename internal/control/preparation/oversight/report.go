@@ -72,9 +72,9 @@ func (r *report) build(cl *core.Call) {
 }
 
 func (r *report) read(from func(*state.State)) {
-	r.RLock()
-	defer r.RUnlock()
-	from(r.State)
+	r.View(func(s *state.State) {
+		from(s)
+	})
 }
 
 // section is a part of the report that is being written.

@@ -18,9 +18,12 @@ import (
 // getReadiness checks the current plan against the observed state. Deployment pipelines use
 // it as a gate.
 func (c *Service) getReadiness(cl *core.Call) error {
-	c.RLock()
-	p, version := c.State.Plan.Current, c.State.Plan.Version() // plans are never changed
-	c.RUnlock()
+	var p *plan.Plan
+	var version int
+	c.View(func(s *state.State) {
+		p = s.Plan.Current
+		version = s.Plan.Version() // plans are never changed
+	})
 	if p == nil {
 		x := api.NewProblem("no_plan", "There is no active plan to check.")
 		x.Hint = "Write a plan and apply it first. To start from an example, run: andon plan init plan"
@@ -51,21 +54,21 @@ func (c *Service) getWaivers(cl *core.Call) error {
 		return err
 	}
 	list := api.WaiverList{Waivers: []api.Waiver{}}
-	c.RLock()
-	now := c.RecordTime(c.State)
-	all := c.State.Readiness.Waivers
-	from = c.State.Readiness.Numbers.Place(from)
-	for i := min(from, len(all)); i < len(all); i++ {
-		if want != "" && waiverState(all[i], now) != want {
-			continue
+	c.View(func(s *state.State) {
+		now := c.RecordTime(s)
+		all := s.Readiness.Waivers
+		from = s.Readiness.Numbers.Place(from)
+		for i := min(from, len(all)); i < len(all); i++ {
+			if want != "" && waiverState(all[i], now) != want {
+				continue
+			}
+			if len(list.Waivers) == limit {
+				list.Next = list.Waivers[limit-1].ID
+				break
+			}
+			list.Waivers = append(list.Waivers, waiverView(s, all[i], now))
 		}
-		if len(list.Waivers) == limit {
-			list.Next = list.Waivers[limit-1].ID
-			break
-		}
-		list.Waivers = append(list.Waivers, waiverView(c.State, all[i], now))
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
@@ -94,9 +97,9 @@ func (c *Service) postWaiver(cl *core.Call, spec api.NewWaiver) error {
 // WaiverWarnings warns if the waiver matches no finding, for example because of a typing
 // error in its subject. Findings that depend on traffic are not checked.
 func (c *Service) WaiverWarnings(cl *core.Call, spec *api.NewWaiver) []api.Warning {
-	c.RLock()
-	p := c.State.Plan.Current
-	c.RUnlock()
+	p := core.Read(c.Core, func(s *state.State) *plan.Plan {
+		return s.Plan.Current
+	})
 	if p == nil {
 		return nil
 	}
@@ -110,13 +113,13 @@ func (c *Service) WaiverWarnings(cl *core.Call, spec *api.NewWaiver) []api.Warni
 }
 
 func (c *Service) showWaiver(id string) (api.Waiver, error) {
-	c.RLock()
-	defer c.RUnlock()
-	w := c.State.Readiness.Waiver(id)
-	if w == nil {
-		return api.Waiver{}, api.NewProblem("not_found", "There is no waiver "+strconv.Quote(api.Short(id))+". To list the waivers, run: andon plan waivers --all")
-	}
-	return waiverView(c.State, w, c.RecordTime(c.State)), nil
+	return core.ReadPair(c.Core, func(s *state.State) (api.Waiver, error) {
+		w := s.Readiness.Waiver(id)
+		if w == nil {
+			return api.Waiver{}, api.NewProblem("not_found", "There is no waiver "+strconv.Quote(api.Short(id))+". To list the waivers, run: andon plan waivers --all")
+		}
+		return waiverView(s, w, c.RecordTime(s)), nil
+	})
 }
 
 // postUnwaive withdraws a waiver, so the finding counts again at once. That is stricter, so

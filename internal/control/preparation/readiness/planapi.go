@@ -104,10 +104,12 @@ func (c *Service) postPlan(cl *core.Call) error {
 	if act != "" {
 		return &core.PendingError{ID: act}
 	}
-	c.RLock()
-	version := c.State.Plan.Version()
-	warnings := planWarnings(c.State, p)
-	c.RUnlock()
+	var version int
+	var warnings []api.Warning
+	c.View(func(s *state.State) {
+		version = s.Plan.Version()
+		warnings = planWarnings(s, p)
+	})
 	v, err := c.showPlan(cl, version)
 	if err != nil {
 		return err
@@ -143,9 +145,9 @@ func (c *Service) planWhat(ctx context.Context, p *plan.Plan, b *api.NewPlan) (*
 	if err != nil {
 		return nil, nil, err
 	}
-	c.RLock()
-	last := c.State.Plan.Last()
-	c.RUnlock()
+	last := core.Read(c.Core, func(s *state.State) *api.PlanVersionRef {
+		return s.Plan.Last()
+	})
 	if last != nil && last.Sealed != "" {
 		text, _, err := c.Personal(ctx, last.Sealed)
 		var old core.PlanAddresses
@@ -170,9 +172,9 @@ func (c *Service) planWhat(ctx context.Context, p *plan.Plan, b *api.NewPlan) (*
 
 // planChanges returns the differences to the current plan, and how many of them loosen.
 func (c *Service) planChanges(p *plan.Plan) (changes []plan.Change, loosens int) {
-	c.RLock()
-	old := c.State.Plan.Current // read-only
-	c.RUnlock()
+	old := core.Read(c.Core, func(s *state.State) *plan.Plan {
+		return s.Plan.Current // read-only
+	})
 	changes = plan.Diff(old, p.WithoutAddresses())
 	loosens = slicesx.Count(changes, func(ch plan.Change) bool { return ch.Loosens != "" })
 	plan.Sort(changes)
@@ -259,9 +261,9 @@ func locksOut(s *state.State, p *plan.Plan) error {
 }
 
 func (c *Service) getPlan(cl *core.Call) error {
-	c.RLock()
-	version := c.State.Plan.Version()
-	c.RUnlock()
+	version := core.Read(c.Core, func(s *state.State) int {
+		return s.Plan.Version()
+	})
 	if version == 0 {
 		p := api.NewProblem("no_plan", "No plan is active yet. Until you apply one, the built-in rules let one operator take any reversible action without approval.")
 		p.Hint = "To start from an example plan, run: andon plan init plan"
@@ -276,9 +278,9 @@ func (c *Service) getPlan(cl *core.Call) error {
 
 func (c *Service) getPlanVersion(cl *core.Call) error {
 	n, err := strconv.Atoi(cl.R.PathValue("n"))
-	c.RLock()
-	last := c.State.Plan.Version()
-	c.RUnlock()
+	last := core.Read(c.Core, func(s *state.State) int {
+		return s.Plan.Version()
+	})
 	if err != nil || n < 1 || n > last || strconv.Itoa(n) != cl.R.PathValue("n") {
 		return api.NewProblem("not_found", fmt.Sprintf("There is no version %s of the plan. The plan has %s, numbered from 1.", strconv.Quote(api.Short(cl.R.PathValue("n"))), words.Plural(int64(last), "version")))
 	}
@@ -292,12 +294,13 @@ func (c *Service) getPlanVersion(cl *core.Call) error {
 // showPlan returns a version of the plan with its content. Older versions are read from the
 // ledger, so the caller must not hold a lock.
 func (c *Service) showPlan(cl *core.Call, n int) (*api.PlanVersion, error) {
-	c.RLock()
-	v := &api.PlanVersion{PlanVersionRef: c.State.Plan.Versions[n-1], InForce: n == c.State.Plan.Version()}
-	if v.InForce {
-		v.Plan, v.ProposesOnly = c.State.Plan.Current, proposesOnly(c.State)
-	}
-	c.RUnlock()
+	var v *api.PlanVersion
+	c.View(func(s *state.State) {
+		v = &api.PlanVersion{PlanVersionRef: s.Plan.Versions[n-1], InForce: n == s.Plan.Version()}
+		if v.InForce {
+			v.Plan, v.ProposesOnly = s.Plan.Current, proposesOnly(s)
+		}
+	})
 	if v.InForce {
 		v.ReviewDue = c.reviewDue()
 	}
@@ -337,25 +340,27 @@ func (c *Service) getPlanVersions(cl *core.Call) error {
 	q := cl.Query()
 	limit, before := q.Number("limit", 50), q.Number("before", math.MaxInt32)
 	list := api.PlanVersionList{Versions: []api.PlanVersionRef{}}
-	c.RLock()
-	for i := min(before-1, c.State.Plan.Version()) - 1; i >= 0; i-- {
-		if len(list.Versions) == limit {
-			list.Next = i + 2
-			break
+	c.View(func(s *state.State) {
+		for i := min(before-1, s.Plan.Version()) - 1; i >= 0; i-- {
+			if len(list.Versions) == limit {
+				list.Next = i + 2
+				break
+			}
+			list.Versions = append(list.Versions, s.Plan.Versions[i])
 		}
-		list.Versions = append(list.Versions, c.State.Plan.Versions[i])
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }
 
 // getPlanProposal returns a plan that waits for approval.
 func (c *Service) getPlanProposal(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.RLock()
-	act := c.State.Authority.Acts[id]
-	version := c.State.Plan.Version()
-	c.RUnlock()
+	var act *state.PendingAct
+	var version int
+	c.View(func(s *state.State) {
+		act = s.Authority.Acts[id]
+		version = s.Plan.Version()
+	})
 	if act == nil || act.Do != "plan" {
 		return api.NewProblem("not_found", "There is no approval request "+strconv.Quote(api.Short(id))+" for a plan. To list approval requests, run: andon approvals")
 	}

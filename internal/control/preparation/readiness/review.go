@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
@@ -13,25 +15,25 @@ import (
 // servedModels returns the models that are served now, by name. The caller must not hold mu.
 func (c *Service) servedModels() map[string]entry.ServedModel {
 	models := c.fleet.Models()
-	c.RLock()
-	defer c.RUnlock()
-	versions := c.fleet.CurrentVersions()
-	served := map[string]entry.ServedModel{}
-	for name, m := range models {
-		if len(versions[name]) == 0 && m.Version != "" {
-			versions[name] = []string{m.Version}
+	return core.Read(c.Core, func(*state.State) map[string]entry.ServedModel {
+		versions := c.fleet.CurrentVersions()
+		served := map[string]entry.ServedModel{}
+		for name, m := range models {
+			if len(versions[name]) == 0 && m.Version != "" {
+				versions[name] = []string{m.Version}
+			}
+			served[name] = entry.ServedModel{Versions: versions[name], Upstream: m.Upstream}
 		}
-		served[name] = entry.ServedModel{Versions: versions[name], Upstream: m.Upstream}
-	}
-	return served
+		return served
+	})
 }
 
 // reviewDue returns the changes to models that make the review of the active plan due. The caller must not hold mu.
 func (c *Service) reviewDue() []plan.ModelChange {
 	served := c.servedModels()
-	c.RLock()
-	defer c.RUnlock()
-	return modelChanges(c.State.Plan.Current, c.State.Plan.Served, served)
+	return core.Read(c.Core, func(s *state.State) []plan.ModelChange {
+		return modelChanges(s.Plan.Current, s.Plan.Served, served)
+	})
 }
 
 // modelChanges compares the models that are served now with those that were served when p was applied. If the

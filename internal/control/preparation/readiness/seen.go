@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -30,63 +31,63 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	if traffic {
 		o.Traffic = c.traffic(ctx)
 	}
-	c.RLock()
-	configured := c.Cfg.Models
-	c.RUnlock()
+	configured := core.Read(c.Core, func(*state.State) []api.Model {
+		return c.Cfg.Models
+	})
 	for name, m := range c.fleet.Models() {
 		o.Models = append(o.Models, plan.Served{Name: name, Version: m.Version, Fallback: m.Fallback, Upstream: m.Upstream,
 			Configured: slices.ContainsFunc(configured, func(i api.Model) bool { return i.Name == name })})
 	}
 	slices.SortFunc(o.Models, func(a, b plan.Served) int { return strings.Compare(a.Name, b.Name) })
 	o.ReviewDue = c.reviewDue()
-	c.RLock()
-	defer c.RUnlock()
-	now := c.Cfg.Now()
-	if last := c.State.Plan.Last(); last != nil {
-		o.PlanDigest = last.Digest
-	}
-	o.At = c.RecordTime(c.State)
-	o.Verified = c.State.Notices.VerifiedAt()
-	o.Received = map[string]time.Time{}
-	for contact := range o.Verified {
-		if at := c.State.Notices.ReceivedAt(contact); !at.IsZero() {
-			o.Received[contact] = at
+	return core.Read(c.Core, func(s *state.State) plan.Observed {
+		now := c.Cfg.Now()
+		if last := s.Plan.Last(); last != nil {
+			o.PlanDigest = last.Digest
 		}
-	}
-	o.FallbackDrills, o.Surfaces = c.State.Drills.FallbackDrills(), c.fleet.Probes.Surfaces()
-	o.Waivers = activeWaivers(c.State, o.At)
-	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
-		p := c.fleet.Points[name]
-		g := plan.Gateway{Name: name, State: p.State(now, c.State.Revision), Revision: p.Revision,
-			Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
-		if can := c.fleet.Abilities(p); can.MayHaveGaps() {
-			g.Limits, g.FindGap = can.DescribeLimits(), func(cor *correction.Correction) string { return can.FindGap(cor).Text }
+		o.At = c.RecordTime(s)
+		o.Verified = s.Notices.VerifiedAt()
+		o.Received = map[string]time.Time{}
+		for contact := range o.Verified {
+			if at := s.Notices.ReceivedAt(contact); !at.IsZero() {
+				o.Received[contact] = at
+			}
 		}
-		o.Gateways = append(o.Gateways, g)
-	}
-	for _, class := range slices.Sorted(maps.Keys(c.State.Effects)) {
-		if v := fleet.ViewMeasured(c.State.Effects[class]); v != nil && strings.Contains(class, ".") {
-			o.Speeds = append(o.Speeds, plan.Speed{Class: class, P50: v.P50, P99: v.P99, Count: v.Count, At: v.At})
+		o.FallbackDrills, o.Surfaces = s.Drills.FallbackDrills(), c.fleet.Probes.Surfaces()
+		o.Waivers = activeWaivers(s, o.At)
+		for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
+			p := c.fleet.Points[name]
+			g := plan.Gateway{Name: name, State: p.State(now, s.Revision), Revision: p.Revision,
+				Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
+			if can := c.fleet.Abilities(p); can.MayHaveGaps() {
+				g.Limits, g.FindGap = can.DescribeLimits(), func(cor *correction.Correction) string { return can.FindGap(cor).Text }
+			}
+			o.Gateways = append(o.Gateways, g)
 		}
-	}
-	for _, v := range fleet.DrilledClasses(c.State) {
-		if c.State.Effects[v.Class] == nil {
-			o.Speeds = append(o.Speeds, plan.Speed{Class: v.Class, P50: v.P50, P99: v.P99, Count: v.Count, At: v.At})
+		for _, class := range slices.Sorted(maps.Keys(s.Effects)) {
+			if v := fleet.ViewMeasured(s.Effects[class]); v != nil && strings.Contains(class, ".") {
+				o.Speeds = append(o.Speeds, plan.Speed{Class: class, P50: v.P50, P99: v.P99, Count: v.Count, At: v.At})
+			}
 		}
-	}
-	slices.SortFunc(o.Speeds, func(a, b plan.Speed) int { return strings.Compare(a.Class, b.Class) })
-	o.Orgs, o.Drills = orgsSeen(c.State, now), drills(c.State)
-	o.Held = c.State.Drills.Held()
-	for _, k := range c.State.KeyList {
-		number, _ := strconv.Atoi(strings.TrimPrefix(k.ID, "k-"))
-		o.LastKey = max(o.LastKey, number)
-	}
-	for _, id := range c.State.OperatorList {
-		if op := c.State.Operators[id]; op.Active() {
-			o.Accounts = append(o.Accounts, plan.Account{Name: op.Name, Roles: op.Roles.List()})
+		for _, v := range fleet.DrilledClasses(s) {
+			if s.Effects[v.Class] == nil {
+				o.Speeds = append(o.Speeds, plan.Speed{Class: v.Class, P50: v.P50, P99: v.P99, Count: v.Count, At: v.At})
+			}
 		}
-	}
-	return o
+		slices.SortFunc(o.Speeds, func(a, b plan.Speed) int { return strings.Compare(a.Class, b.Class) })
+		o.Orgs, o.Drills = orgsSeen(s, now), drills(s)
+		o.Held = s.Drills.Held()
+		for _, k := range s.KeyList {
+			number, _ := strconv.Atoi(strings.TrimPrefix(k.ID, "k-"))
+			o.LastKey = max(o.LastKey, number)
+		}
+		for _, id := range s.OperatorList {
+			if op := s.Operators[id]; op.Active() {
+				o.Accounts = append(o.Accounts, plan.Account{Name: op.Name, Roles: op.Roles.List()})
+			}
+		}
+		return o
+	})
 }
 
 // orgsSeen returns the orgs with valid keys, each with the highest criticality of its keys.

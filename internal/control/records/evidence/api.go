@@ -51,11 +51,11 @@ func (c *Service) postEvidence(cl *core.Call) error {
 		b.Incident = s.Book().Root(in.ID).ID
 		return nil
 	}
-	c.RLock()
-	if err = seen(c.State); err == nil && b.Incident != "" && len(b.Models) == 0 {
-		b.Models = modelsOf(c.State, c.State.Book().Incident(b.Incident))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		if err = seen(s); err == nil && b.Incident != "" && len(b.Models) == 0 {
+			b.Models = modelsOf(s, s.Book().Incident(b.Incident))
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -123,10 +123,10 @@ func EvidenceFor(s *state.State, op *state.Operator, id string) (*state.Evidence
 
 func (c *Service) viewEvidence(x *state.Evidence) api.EvidenceView {
 	v := api.EvidenceView{Evidence: x.Evidence}
-	c.RLock()
-	v.Erased, v.Redacted = c.State.Retention.Erased[x.ID], c.State.Retention.Redacted[x.ID]
-	v.Incident = c.State.IncidentOfEvidence(x)
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		v.Erased, v.Redacted = s.Retention.Erased[x.ID], s.Retention.Redacted[x.ID]
+		v.Incident = s.IncidentOfEvidence(x)
+	})
 	if v.Erased != nil {
 		v.Stored = "erased"
 	} else if x.State == state.EvidenceIsSealed {
@@ -141,13 +141,15 @@ func (c *Service) viewEvidence(x *state.Evidence) api.EvidenceView {
 }
 
 func (c *Service) showEvidence(op *state.Operator, id string) (api.EvidenceView, error) {
-	c.RLock()
-	x, err := EvidenceFor(c.State, op, id)
+	var x *state.Evidence
+	var err error
 	var copied state.Evidence
-	if err == nil {
-		copied = *x
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		x, err = EvidenceFor(s, op, id)
+		if err == nil {
+			copied = *x
+		}
+	})
 	if err != nil {
 		return api.EvidenceView{}, err
 	}
@@ -163,20 +165,20 @@ func (c *Service) getEvidences(cl *core.Call) error {
 	}
 	var found []state.Evidence
 	list := api.EvidenceList{Evidence: []api.EvidenceView{}}
-	c.RLock()
-	all := c.State.Evidence.List
-	from = c.State.Evidence.Numbers.Place(from)
-	for _, x := range all[min(from, len(all)):] {
-		if q.Has("incident") && c.State.IncidentOfEvidence(x) != q.Get("incident") || q.Get("state") != "" && x.State != q.Get("state") || !seesEvidence(c.State, cl.Op, x) {
-			continue
+	c.View(func(s *state.State) {
+		all := s.Evidence.List
+		from = s.Evidence.Numbers.Place(from)
+		for _, x := range all[min(from, len(all)):] {
+			if q.Has("incident") && s.IncidentOfEvidence(x) != q.Get("incident") || q.Get("state") != "" && x.State != q.Get("state") || !seesEvidence(s, cl.Op, x) {
+				continue
+			}
+			if len(found) == limit {
+				list.After = found[limit-1].ID
+				break
+			}
+			found = append(found, *x)
 		}
-		if len(found) == limit {
-			list.After = found[limit-1].ID
-			break
-		}
-		found = append(found, *x)
-	}
-	c.RUnlock()
+	})
 	for i := range found {
 		list.Evidence = append(list.Evidence, c.viewEvidence(&found[i]))
 	}

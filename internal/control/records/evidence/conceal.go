@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 )
 
@@ -21,14 +22,14 @@ func (c *Service) checkNeedToKnow(op *state.Operator, id string, document []byte
 	if err := json.Unmarshal(document, &doc); err != nil {
 		return fmt.Errorf("cannot parse evidence snapshot %s: %w", id, err)
 	}
-	c.RLock()
-	defer c.RUnlock()
-	for _, x := range doc.Corrections {
-		if cor := x.Correction; c.State.HiddenFrom(op, cor.ID) && cor.Reason != state.Conceal(cor).Reason {
-			p := api.NewProblem("forbidden", "You cannot read evidence snapshot "+id+", because it contains details of correction "+cor.ID+", which has since been marked need-to-know.")
-			p.Hint = "Ask an auditor or an administrator to download the snapshot."
-			return p
+	return core.Read(c.Core, func(s *state.State) error {
+		for _, x := range doc.Corrections {
+			if cor := x.Correction; s.HiddenFrom(op, cor.ID) && cor.Reason != state.Conceal(cor).Reason {
+				p := api.NewProblem("forbidden", "You cannot read evidence snapshot "+id+", because it contains details of correction "+cor.ID+", which has since been marked need-to-know.")
+				p.Hint = "Ask an auditor or an administrator to download the snapshot."
+				return p
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }

@@ -130,16 +130,16 @@ func (d *Doc) encode() ([]byte, error) {
 func (c *Service) askPoints(ctx context.Context, b *entry.EvidenceBody, prompts bool) (answers []*order.Snapshot, gaps []api.EvidenceGap) {
 	gaps = []api.EvidenceGap{}
 	var live []string
-	c.RLock()
-	now := c.Cfg.Now()
-	for name, p := range c.fleet.Points {
-		if now.Before(p.Lease) {
-			live = append(live, name)
-		} else {
-			gaps = append(gaps, api.EvidenceGap{Point: name, What: "everything", Why: "the gateway is not connected to the control plane"})
+	c.View(func(*state.State) {
+		now := c.Cfg.Now()
+		for name, p := range c.fleet.Points {
+			if now.Before(p.Lease) {
+				live = append(live, name)
+			} else {
+				gaps = append(gaps, api.EvidenceGap{Point: name, What: "everything", Why: "the gateway is not connected to the control plane"})
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if len(live) == 0 {
 		return nil, SortGaps(append(gaps, api.EvidenceGap{Point: "", What: "points", Why: "no gateway is connected to the control plane"}))
 	}
@@ -231,56 +231,56 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 	d.Ledger.Checkpoint = string(checkpoint)
 	known := c.fleet.Models()
 	orderKey := c.trust.OrderKey().String()
-	c.RLock()
-	defer c.RUnlock()
-	s, now := c.State, c.Cfg.Now()
-	d.TakenAt, d.Revision, d.Head, d.Ledger.Size = now.UTC().Round(0), s.Revision, hex.EncodeToString(s.Head[:]), s.Size
-	if v := s.Plan.Last(); v != nil {
-		d.Plan = &docPlan{v.Version, v.Digest}
-	}
-	d.Config = docConfig{Lease: c.Cfg.Lease.String(), Apps: len(s.Apps), OrderKey: orderKey, LedgerKey: c.Cfg.LedgerKey}
-	for _, m := range known {
-		d.Config.Models = append(d.Config.Models, m)
-	}
-	slices.SortFunc(d.Config.Models, func(a, b api.Model) int { return strings.Compare(a.Name, b.Name) })
-	sum := sha256.Sum256(core.Body([]any{d.Config.Models, d.Config.Lease}))
-	d.Config.Digest = hex.EncodeToString(sum[:])
-	for _, k := range s.KeyList {
-		if k.RevokedAt.IsZero() {
-			d.Config.Keys++
-		} else {
-			d.Config.Revoked++
+	return core.Read(c.Core, func(s *state.State) *Doc {
+		now := c.Cfg.Now()
+		d.TakenAt, d.Revision, d.Head, d.Ledger.Size = now.UTC().Round(0), s.Revision, hex.EncodeToString(s.Head[:]), s.Size
+		if v := s.Plan.Last(); v != nil {
+			d.Plan = &docPlan{v.Version, v.Digest}
 		}
-	}
-	d.Lists = s.ListRefs()
-	for name, p := range c.fleet.Points {
-		d.Asked++
-		d.Table = append(d.Table, docPoint{name, p.Version, p.State(now, s.Revision), p.Revision, p.Live, p.Seen.UTC(), p.Trouble(now), p.Models})
-	}
-	slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
-	for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= first }) {
-		if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
-			x := docCorrection{r.Correction, r.Revision, r.CreatedBy, slices.Clone(r.History)}
-			if !toldIn(s, r.Incident, b.Incident) {
-				x.Correction.Incident = ""
+		d.Config = docConfig{Lease: c.Cfg.Lease.String(), Apps: len(s.Apps), OrderKey: orderKey, LedgerKey: c.Cfg.LedgerKey}
+		for _, m := range known {
+			d.Config.Models = append(d.Config.Models, m)
+		}
+		slices.SortFunc(d.Config.Models, func(a, b api.Model) int { return strings.Compare(a.Name, b.Name) })
+		sum := sha256.Sum256(core.Body([]any{d.Config.Models, d.Config.Lease}))
+		d.Config.Digest = hex.EncodeToString(sum[:])
+		for _, k := range s.KeyList {
+			if k.RevokedAt.IsZero() {
+				d.Config.Keys++
+			} else {
+				d.Config.Revoked++
 			}
-			if slices.ContainsFunc(s.RestrictedIncidents(r.ID), func(in *incident.Incident) bool { return s.Book().Root(in.ID) != s.Book().Root(b.Incident) }) {
-				x.Correction, x.History = state.Conceal(r.Correction), state.ConcealHistory(r.History)
+		}
+		d.Lists = s.ListRefs()
+		for name, p := range c.fleet.Points {
+			d.Asked++
+			d.Table = append(d.Table, docPoint{name, p.Version, p.State(now, s.Revision), p.Revision, p.Live, p.Seen.UTC(), p.Trouble(now), p.Models})
+		}
+		slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
+		for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= first }) {
+			if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
+				x := docCorrection{r.Correction, r.Revision, r.CreatedBy, slices.Clone(r.History)}
+				if !toldIn(s, r.Incident, b.Incident) {
+					x.Correction.Incident = ""
+				}
+				if slices.ContainsFunc(s.RestrictedIncidents(r.ID), func(in *incident.Incident) bool { return s.Book().Root(in.ID) != s.Book().Root(b.Incident) }) {
+					x.Correction, x.History = state.Conceal(r.Correction), state.ConcealHistory(r.History)
+				}
+				d.Corrections = append(d.Corrections, x)
 			}
-			d.Corrections = append(d.Corrections, x)
 		}
-	}
-	d.open(s, b)
-	for _, m := range b.Models {
-		if _, ok := known[m]; !ok {
-			d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "models", Why: strconv.Quote(api.Short(m)) + " is not a model that the gateways serve"})
+		d.open(s, b)
+		for _, m := range b.Models {
+			if _, ok := known[m]; !ok {
+				d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "models", Why: strconv.Quote(api.Short(m)) + " is not a model that the gateways serve"})
+			}
 		}
-	}
-	if !b.Ends.IsZero() && !d.TakenAt.Before(b.Ends) {
-		d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "before_end", Why: "the snapshot was taken after " + alteration(b) + " had ended"})
-	}
-	SortGaps(d.Missing)
-	return d
+		if !b.Ends.IsZero() && !d.TakenAt.Before(b.Ends) {
+			d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "before_end", Why: "the snapshot was taken after " + alteration(b) + " had ended"})
+		}
+		SortGaps(d.Missing)
+		return d
+	})
 }
 
 // stoodBefore reports whether a correction was in force before a ledger entry.

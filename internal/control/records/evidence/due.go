@@ -217,27 +217,27 @@ func (c *Service) keepEvidence(ctx context.Context) {
 // earlier state for some minutes; then before an expiry; then for runs. It returns nil if
 // nothing is due except what is resting after a failure.
 func (c *Service) NextDue(resting map[string]bool) *state.Evidence {
-	c.RLock()
-	defer c.RUnlock()
-	urgency := func(x *state.Evidence) int {
-		switch {
-		case x.Before > 0:
-			return 0
-		case !x.Ends.IsZero():
-			return 1
+	return core.Read(c.Core, func(s *state.State) *state.Evidence {
+		urgency := func(x *state.Evidence) int {
+			switch {
+			case x.Before > 0:
+				return 0
+			case !x.Ends.IsZero():
+				return 1
+			}
+			return 2
 		}
-		return 2
-	}
-	var next *state.Evidence
-	for _, x := range c.State.Evidence.Due {
-		if !resting[x.ID] && (next == nil || urgency(x) < urgency(next)) {
-			next = x
+		var next *state.Evidence
+		for _, x := range s.Evidence.Due {
+			if !resting[x.ID] && (next == nil || urgency(x) < urgency(next)) {
+				next = x
+			}
 		}
-	}
-	if next == nil {
-		return nil
-	}
-	return new(*next)
+		if next == nil {
+			return nil
+		}
+		return new(*next)
+	})
 }
 
 // TakeNext takes one evidence, and records the reason if that fails.
@@ -297,15 +297,15 @@ var errEvidenceThere = errors.New("the evidence snapshot is no longer pending")
 
 // enforcedBy reports whether every live gateway enforces a revision.
 func (c *Service) enforcedBy(revision uint64) bool {
-	c.RLock()
-	defer c.RUnlock()
-	now := c.Cfg.Now()
-	for _, p := range c.fleet.Points {
-		if now.Before(p.Lease) && p.Revision < revision {
-			return false
+	return core.Read(c.Core, func(*state.State) bool {
+		now := c.Cfg.Now()
+		for _, p := range c.fleet.Points {
+			if now.Before(p.Lease) && p.Revision < revision {
+				return false
+			}
 		}
-	}
-	return true
+		return true
+	})
 }
 
 // seal takes a snapshot, stores it, and writes its entry, in this order. may is called when

@@ -20,15 +20,9 @@ import (
 // Source is an installation as one operator sees it.
 type Source struct {
 	State  *state.State
-	Lock   ReadLock // guards State; it is never held while the ledger is read or the export is written
+	View   func(read func(*state.State)) // locks State for reading; it is never held while the ledger is read or the export is written
 	Log    ledger.Log
 	Reader *state.Operator
-}
-
-// ReadLock is the reading side of a lock.
-type ReadLock interface {
-	RLock()
-	RUnlock()
 }
 
 // identify returns a text that only this installation has, and that survives a change of keys.
@@ -38,9 +32,7 @@ func (x Source) identify(ctx context.Context) (string, error) {
 }
 
 func (x Source) withLock(read func()) {
-	x.Lock.RLock()
-	defer x.Lock.RUnlock()
-	read()
+	x.View(func(*state.State) { read() })
 }
 
 // readEvent returns the body of an entry, or nil if package incident does not define it.

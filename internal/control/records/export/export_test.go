@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -41,7 +40,9 @@ func newHistory(t *testing.T) *history {
 	signer, _ := ledgertest.Keys(t, "example.com/andon")
 	reader := &state.Operator{}
 	reader.ID, reader.Roles = "op-2", authority.SetOf(authority.Responder)
-	return &history{Source{state.New(), &sync.RWMutex{}, ledgertest.Open(t, signer), reader}, t, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}
+	s := state.New()
+	view := func(read func(*state.State)) { read(s) }
+	return &history{Source{s, view, ledgertest.Open(t, signer), reader}, t, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}
 }
 
 func (h *history) write(kind string, body any) {

@@ -20,38 +20,39 @@ import (
 )
 
 func (c *Service) getRecovered(cl *core.Call) error {
-	c.RLock()
-	v := api.RecoveredList{Recovered: []*api.Recovered{}, Kept: []api.KeptAtGateway{}}
-	for _, i := range c.State.Unseen() {
-		item := *i
-		item.Approval = askedToDrop(c.State, i)
-		item.Beside, item.StandIn = otherForm(c.State, i)
-		item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
-		if i.Kind == state.RecoveredCorrection {                                                                                                     // as it is now: its share may have changed
-			cor := &c.State.Correction(i.ID).Correction
-			if item.Says = c.State.Describe(cor); cor.StartsAt.After(c.Cfg.Now()) {
-				item.StartsAt = cor.StartsAt
+	var v api.RecoveredList
+	c.View(func(s *state.State) {
+		v = api.RecoveredList{Recovered: []*api.Recovered{}, Kept: []api.KeptAtGateway{}}
+		for _, i := range s.Unseen() {
+			item := *i
+			item.Approval = askedToDrop(s, i)
+			item.Beside, item.StandIn = otherForm(s, i)
+			item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || s.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
+			if i.Kind == state.RecoveredCorrection {                                                                                               // as it is now: its share may have changed
+				cor := &s.Correction(i.ID).Correction
+				if item.Says = s.Describe(cor); cor.StartsAt.After(c.Cfg.Now()) {
+					item.StartsAt = cor.StartsAt
+				}
+			}
+			v.Recovered = append(v.Recovered, &item)
+		}
+		v.Undone = stillUndone(s)
+		if why := c.revocations.failure.Load(); why != nil {
+			v.RevocationsError = *why
+		}
+		v.RestoredAt, v.Restored = s.Restored.Reserved, s.Restored.Why
+		for _, p := range c.fleet.Points {
+			if len(p.Forgotten) > 0 {
+				v.Kept = append(v.Kept, api.KeptAtGateway{Gateway: p.Gateway, Corrections: p.Forgotten})
 			}
 		}
-		v.Recovered = append(v.Recovered, &item)
-	}
-	v.Undone = stillUndone(c.State)
-	if why := c.revocations.failure.Load(); why != nil {
-		v.RevocationsError = *why
-	}
-	v.RestoredAt, v.Restored = c.State.Restored.Reserved, c.State.Restored.Why
-	for _, p := range c.fleet.Points {
-		if len(p.Forgotten) > 0 {
-			v.Kept = append(v.Kept, api.KeptAtGateway{Gateway: p.Gateway, Corrections: p.Forgotten})
+		if !v.RestoredAt.IsZero() {
+			v.Heard, v.Awaited = c.heard()
+			c.describeAccess(&v)
+			v.Newer = s.Restored.Newer || len(v.Kept) > 0
+			v.NothingNewer = v.Heard == HeardAll && !v.Newer
 		}
-	}
-	if !v.RestoredAt.IsZero() {
-		v.Heard, v.Awaited = c.heard()
-		c.describeAccess(&v)
-		v.Newer = c.State.Restored.Newer || len(v.Kept) > 0
-		v.NothingNewer = v.Heard == HeardAll && !v.Newer
-	}
-	c.RUnlock()
+	})
 	slices.SortFunc(v.Kept, func(a, b api.KeptAtGateway) int { return strings.Compare(a.Gateway, b.Gateway) })
 	return cl.Reply(http.StatusOK, v)
 }
@@ -124,9 +125,10 @@ func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	i, err := c.State.Recovered(cl.R.PathValue("id"))
-	c.RUnlock()
+	var i *api.Recovered
+	c.View(func(s *state.State) {
+		i, err = s.Recovered(cl.R.PathValue("id"))
+	})
 	if err != nil {
 		return err
 	}

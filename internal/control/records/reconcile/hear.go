@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 )
@@ -36,14 +37,14 @@ func (c *Service) HeardGateways(drafts []core.Draft) bool {
 	if slices.ContainsFunc(drafts, urgent) {
 		return true
 	}
-	c.RLock()
-	defer c.RUnlock()
-	for name := range c.State.Points {
-		if p := c.fleet.Points[name]; name != c.Cfg.Local && !fleet.Revoked(c.Core, name) && (p == nil || p.Seen.IsZero() || p.Diverged) {
-			return false
+	return core.Read(c.Core, func(s *state.State) bool {
+		for name := range s.Points {
+			if p := c.fleet.Points[name]; name != c.Cfg.Local && !fleet.Revoked(c.Core, name) && (p == nil || p.Seen.IsZero() || p.Diverged) {
+				return false
+			}
 		}
-	}
-	return true
+		return true
+	})
 }
 
 // urgent reports whether a draft must not wait for gateways.
@@ -123,10 +124,13 @@ func (c *Service) WarnOfMissing(ctx context.Context, wait, every time.Duration) 
 
 // SayMissing logs the current state unless it is the same as said, and returns it.
 func (c *Service) SayMissing(said string) string {
-	c.RLock()
-	how, awaited := c.heard()
-	newer := c.State.Restored.Newer
-	c.RUnlock()
+	var how string
+	var awaited []string
+	var newer bool
+	c.View(func(s *state.State) {
+		how, awaited = c.heard()
+		newer = s.Restored.Newer
+	})
 	if how == said {
 		return how
 	}

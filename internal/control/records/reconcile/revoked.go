@@ -203,11 +203,11 @@ func (c *Service) lackedRevocations(ctx context.Context, all []revocation) []rev
 		}
 		return [2]string{r.Type, r.ID}
 	}
-	c.RLock()
-	all = slices.DeleteFunc(all, func(r revocation) bool {
-		return !state.IsRevocation(r.Type) || r.Created.IsZero() || !r.Created.Equal(c.State.AccessCreated(r.ID))
+	c.View(func(s *state.State) {
+		all = slices.DeleteFunc(all, func(r revocation) bool {
+			return !state.IsRevocation(r.Type) || r.Created.IsZero() || !r.Created.Equal(s.AccessCreated(r.ID))
+		})
 	})
-	c.RUnlock()
 	last := map[[2]string]time.Time{}
 	for _, r := range all {
 		last[subject(r)] = r.At

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"context"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -71,9 +72,9 @@ func (c *Service) repeatRevocations(ctx context.Context, list []revocation) {
 	for _, r := range list {
 		entries, err := c.Execute(ctx, core.System, r.repeat)
 		if err != nil {
-			c.RLock()
-			restoredAt := c.State.Restored.Reserved
-			c.RUnlock()
+			restoredAt := core.Read(c.Core, func(s *state.State) time.Time {
+				return s.Restored.Reserved
+			})
 			c.keepRevocations(revocation{Type: noteFailed, At: restoredAt, Seq: 1, ID: r.ID})
 			c.Alarm("access that was revoked after the backup works again since the restore; revoke it manually", "id", r.ID, "entry", r.Type, "error", err)
 			continue

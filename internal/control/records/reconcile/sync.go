@@ -68,12 +68,12 @@ func (c *Service) onForgotten(m bus.Msg) {
 // orderKeys returns all keys that have signed orders of this control plane.
 func (c *Service) orderKeys() []order.PublicKey {
 	keys := []order.PublicKey{c.trust.OrderKey(), c.trust.Anchor()}
-	c.RLock()
-	defer c.RUnlock()
-	for _, l := range c.State.Signing.Links {
-		keys = append(keys, l.From, l.To)
-	}
-	return keys
+	return core.Read(c.Core, func(s *state.State) []order.PublicKey {
+		for _, l := range s.Signing.Links {
+			keys = append(keys, l.From, l.To)
+		}
+		return keys
+	})
 }
 
 // recoverFrom writes a gateway's state to the ledger as far as the ledger has lost it.
@@ -82,10 +82,12 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 	if err != nil {
 		return order.ForgottenAnswer{}, err
 	}
-	c.RLock()
-	known := c.State.Restored.Has(held.Position())
-	b := forgotten(c.State, &held, gateway, c.EarliestNow())
-	c.RUnlock()
+	var known bool
+	var b entry.RecoveredBody
+	c.View(func(s *state.State) {
+		known = s.Restored.Has(held.Position())
+		b = forgotten(s, &held, gateway, c.EarliestNow())
+	})
 	if known {
 		return order.ForgottenAnswer{Taken: true}, nil
 	}

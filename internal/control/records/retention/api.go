@@ -98,58 +98,58 @@ func (c *Service) getRetention(cl *core.Call) error {
 func (c *Service) retentionView(op *state.Operator, class, st string, limit int) *api.Retention {
 	v := &api.Retention{Classes: []api.RetentionClass{}, Items: []api.RetentionItem{}, Holds: []api.RecordHold{}, Erased: []api.RetentionErasure{}, Bounds: api.RetentionBounds{
 		Notice: correction.Duration(plan.RetentionNotice), Pace: correction.Duration(Pace), Pass: state.MaxErased, ClockGap: correction.Duration(state.MaxClockGap), Grace: correction.Duration(state.HoldGrace)}}
-	c.RLock()
-	defer c.RUnlock()
-	s, now := c.State, c.EarliestNow()
-	v.Clock, v.PlanVersion = retentionClock(s, now), s.Plan.Version()
-	at := map[string]int{}
-	for _, name := range plan.RetentionClasses {
-		at[name] = len(v.Classes)
-		k := api.RetentionClass{Class: name, Says: retentionSays[name]}
-		if r := s.Retention.Rules[name]; r != nil {
-			k.Keep, k.Basis, k.Version, k.From = r.Keep, r.Basis, r.Version, r.From
-			if now.Before(r.From) {
-				k.Former = r.Former
+	return core.Read(c.Core, func(s *state.State) *api.Retention {
+		now := c.EarliestNow()
+		v.Clock, v.PlanVersion = retentionClock(s, now), s.Plan.Version()
+		at := map[string]int{}
+		for _, name := range plan.RetentionClasses {
+			at[name] = len(v.Classes)
+			k := api.RetentionClass{Class: name, Says: retentionSays[name]}
+			if r := s.Retention.Rules[name]; r != nil {
+				k.Keep, k.Basis, k.Version, k.From = r.Keep, r.Basis, r.Version, r.From
+				if now.Before(r.From) {
+					k.Former = r.Former
+				}
+			}
+			v.Classes = append(v.Classes, k)
+		}
+		need := needsAt(s, now)
+		for x := range retainedThings(s) {
+			if !seesRetained(s, op, x) {
+				continue
+			}
+			dueAt(s, x, need)
+			if x.why != "" && x.why == x.open && !fleet.Knows(s, op, x.openIn) {
+				x.why = "another incident is open"
+			}
+			k, it := &v.Classes[at[x.Class]], api.RetentionItem{Class: x.Class, Item: x.item, What: x.what, Incident: x.incident,
+				State: x.state(s.Retention.Rules[x.Class], now), Since: x.since.UTC(), Age: x.age(now), Due: x.due, Why: x.why}
+			retentionClassCount(k, &it)
+			if (class == "" || class == it.Class) && (st == "" || st == it.State) && (st != "" || !it.Due.IsZero()) {
+				v.Items = append(v.Items, it)
 			}
 		}
-		v.Classes = append(v.Classes, k)
-	}
-	need := needsAt(s, now)
-	for x := range retainedThings(s) {
-		if !seesRetained(s, op, x) {
-			continue
+		slices.SortStableFunc(v.Items, func(a, b api.RetentionItem) int {
+			return cmp.Or(slices.Index(retentionStates, a.State)-slices.Index(retentionStates, b.State), a.Due.Compare(b.Due))
+		})
+		v.More = max(len(v.Items)-limit, 0)
+		v.Items = v.Items[:min(len(v.Items), limit)]
+		for _, h := range slices.Backward(s.Retention.Holds) {
+			if casework.SeesHold(s, op, h) && len(v.Holds) < limit {
+				v.Holds = append(v.Holds, *h)
+			}
 		}
-		dueAt(s, x, need)
-		if x.why != "" && x.why == x.open && !fleet.Knows(s, op, x.openIn) {
-			x.why = "another incident is open"
+		for _, x := range slices.Backward(s.Retention.Done) {
+			if !seesErasure(s, op, x) {
+				continue
+			}
+			v.Classes[at[x.Class]].Erased += len(x.Items)
+			if (class == "" || class == x.Class) && len(v.Erased) < limit {
+				v.Erased = append(v.Erased, *x)
+			}
 		}
-		k, it := &v.Classes[at[x.Class]], api.RetentionItem{Class: x.Class, Item: x.item, What: x.what, Incident: x.incident,
-			State: x.state(s.Retention.Rules[x.Class], now), Since: x.since.UTC(), Age: x.age(now), Due: x.due, Why: x.why}
-		retentionClassCount(k, &it)
-		if (class == "" || class == it.Class) && (st == "" || st == it.State) && (st != "" || !it.Due.IsZero()) {
-			v.Items = append(v.Items, it)
-		}
-	}
-	slices.SortStableFunc(v.Items, func(a, b api.RetentionItem) int {
-		return cmp.Or(slices.Index(retentionStates, a.State)-slices.Index(retentionStates, b.State), a.Due.Compare(b.Due))
+		return v
 	})
-	v.More = max(len(v.Items)-limit, 0)
-	v.Items = v.Items[:min(len(v.Items), limit)]
-	for _, h := range slices.Backward(s.Retention.Holds) {
-		if casework.SeesHold(s, op, h) && len(v.Holds) < limit {
-			v.Holds = append(v.Holds, *h)
-		}
-	}
-	for _, x := range slices.Backward(s.Retention.Done) {
-		if !seesErasure(s, op, x) {
-			continue
-		}
-		v.Classes[at[x.Class]].Erased += len(x.Items)
-		if (class == "" || class == x.Class) && len(v.Erased) < limit {
-			v.Erased = append(v.Erased, *x)
-		}
-	}
-	return v
 }
 
 func retentionClassCount(k *api.RetentionClass, it *api.RetentionItem) {

@@ -56,9 +56,9 @@ func (c *Service) EraseNow(ctx context.Context, commitments ...string) (done boo
 // finishInterrupted deletes values that entries have erased but that may still be on disk
 // after a crash.
 func (c *Service) finishInterrupted(ctx context.Context) {
-	c.RLock()
-	erased := allErased(c.State)
-	c.RUnlock()
+	erased := core.Read(c.Core, func(s *state.State) []string {
+		return allErased(s)
+	})
 	c.finishErasures(ctx, erased)
 }
 
@@ -117,9 +117,9 @@ func (c *Service) postErase(cl *core.Call) error {
 		return err
 	}
 	v := api.Erasure{Commitment: name, Gone: c.EraseNow(cl.R.Context(), name)}
-	c.RLock()
-	v.Entry = c.State.Witness.Erased[name]
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		v.Entry = s.Witness.Erased[name]
+	})
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -135,10 +135,12 @@ func (c *Service) doErase(s *state.State, _ *state.Operator, b eraseWhat, _ time
 
 // EraseAgreed deletes the value of an approved erasure.
 func (c *Service) EraseAgreed(ctx context.Context, act string) {
-	c.RLock()
-	p := c.State.Authority.Acts[act]
-	carried := p != nil && p.Do == "erase" && p.State == ActCarried
-	c.RUnlock()
+	var p *state.PendingAct
+	var carried bool
+	c.View(func(s *state.State) {
+		p = s.Authority.Acts[act]
+		carried = p != nil && p.Do == "erase" && p.State == ActCarried
+	})
 	if !carried {
 		return
 	}

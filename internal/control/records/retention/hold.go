@@ -99,9 +99,9 @@ func (c *Service) postRetentionHold(cl *core.Call) error {
 }
 
 func (c *Service) replyHold(cl *core.Call, status int, id string) error {
-	c.RLock()
-	v := *c.State.Retention.Hold(id)
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.RecordHold {
+		return *s.Retention.Hold(id)
+	})
 	return cl.Reply(status, v)
 }
 
@@ -198,8 +198,8 @@ func (c *Service) postRetentionClock(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := retentionClock(c.State, c.EarliestNow())
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.RetentionClock {
+		return retentionClock(s, c.EarliestNow())
+	})
 	return cl.Reply(http.StatusOK, v)
 }

@@ -51,10 +51,13 @@ func (c *Service) keepRetention(ctx context.Context) {
 
 // Retain makes one pass: it writes the necessary notices, then erases what is due.
 func (c *Service) Retain(ctx context.Context, k *Keeper) error {
-	c.RLock()
-	early := c.EarliestNow()
-	rules, trouble := len(c.State.Retention.Rules), clockTrouble(c.State, early)
-	c.RUnlock()
+	var rules int
+	var trouble string
+	c.View(func(s *state.State) {
+		early := c.EarliestNow()
+		rules = len(s.Retention.Rules)
+		trouble = clockTrouble(s, early)
+	})
 	if trouble != k.said && trouble != "" {
 		c.Alarm("" + trouble)
 	}
@@ -99,9 +102,9 @@ func (c *Service) readyPrompts(ctx context.Context, k *Keeper) (ready map[string
 	if c.evidence.Evidence.Store == nil {
 		return ready, nil, nil
 	}
-	c.RLock()
-	due := DueNow(c.State, c.EarliestNow(), func(x *Retained) bool { return x.Class != "evidence" && (x.Class != "prompts" || k.Lost[x.item]) })
-	c.RUnlock()
+	due := core.Read(c.Core, func(s *state.State) []*Retained {
+		return DueNow(s, c.EarliestNow(), func(x *Retained) bool { return x.Class != "evidence" && (x.Class != "prompts" || k.Lost[x.item]) })
+	})
 	for _, x := range due {
 		if ctx.Err() != nil {
 			return nil, nil, ctx.Err()
@@ -258,11 +261,11 @@ func (c *Service) dropDocument(digest string) {
 	if c.evidence.Evidence.Store == nil {
 		return
 	}
-	c.RLock()
-	stands := slices.ContainsFunc(c.State.Evidence.List, func(e *state.Evidence) bool {
-		return e.SHA256 == digest && e.State == state.EvidenceIsSealed && c.State.Retention.Erased[e.ID] == nil
+	stands := core.Read(c.Core, func(s *state.State) bool {
+		return slices.ContainsFunc(s.Evidence.List, func(e *state.Evidence) bool {
+			return e.SHA256 == digest && e.State == state.EvidenceIsSealed && s.Retention.Erased[e.ID] == nil
+		})
 	})
-	c.RUnlock()
 	if stands {
 		return
 	}

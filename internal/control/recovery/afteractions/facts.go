@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
@@ -163,43 +164,43 @@ type gatherer struct {
 
 func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 	unwritten := c.refusals.pending()
-	c.RLock()
-	defer c.RUnlock()
-	s, now := c.State, c.EarliestNow()
-	x, err := seen(s, op, id)
-	if err != nil {
-		return nil, err
-	}
-	g := &gatherer{subject: x, s: s, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
-		Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
-			Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
-	for id, op := range s.Operators {
-		g.names[id] = s.NameOf(op.ID)
-	}
-	if g.Review.Actions = actions(s, x.id, now); g.Review.Disclosure != nil {
-		d := *g.Review.Disclosure
-		d.By, g.Review.Disclosure = s.NameOf(d.By), &d
-	}
-	if x.incident != nil {
-		g.addIncident()
-	} else {
-		g.addAlone()
-	}
-	g.addCorrections()
-	g.addUnmet()
-	g.addNotices()
-	g.addWaits()
-	g.addEarlier(g.planned())
-	g.entries = append(g.entries, s.AfterActions.Beside(x.id)...)
-	began := cmp.Or(g.Measured.FirstSignal, x.began())
-	others := g.others(began)
-	for _, r := range slices.Concat(s.AfterActions.Refusals(began), unwritten) {
-		if r.By = s.NameOf(r.By); !r.At.Before(began) && x.incident != nil {
-			g.Refusals = append(g.Refusals, draft.Refusal{Refusal: r, Others: openAt(others, r.At)})
+	return core.ReadPair(c.Core, func(s *state.State) (*gatherer, error) {
+		now := c.EarliestNow()
+		x, err := seen(s, op, id)
+		if err != nil {
+			return nil, err
 		}
-	}
-	g.Models, g.Threats = slicesx.Union(g.Models), slicesx.Union(g.Threats)
-	return g, nil
+		g := &gatherer{subject: x, s: s, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
+			Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
+				Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
+		for id, op := range s.Operators {
+			g.names[id] = s.NameOf(op.ID)
+		}
+		if g.Review.Actions = actions(s, x.id, now); g.Review.Disclosure != nil {
+			d := *g.Review.Disclosure
+			d.By, g.Review.Disclosure = s.NameOf(d.By), &d
+		}
+		if x.incident != nil {
+			g.addIncident()
+		} else {
+			g.addAlone()
+		}
+		g.addCorrections()
+		g.addUnmet()
+		g.addNotices()
+		g.addWaits()
+		g.addEarlier(g.planned())
+		g.entries = append(g.entries, s.AfterActions.Beside(x.id)...)
+		began := cmp.Or(g.Measured.FirstSignal, x.began())
+		others := g.others(began)
+		for _, r := range slices.Concat(s.AfterActions.Refusals(began), unwritten) {
+			if r.By = s.NameOf(r.By); !r.At.Before(began) && x.incident != nil {
+				g.Refusals = append(g.Refusals, draft.Refusal{Refusal: r, Others: openAt(others, r.At)})
+			}
+		}
+		g.Models, g.Threats = slicesx.Union(g.Models), slicesx.Union(g.Threats)
+		return g, nil
+	})
 }
 
 // endOf returns when an incident was resolved, or else closed; zero if it is open.

@@ -76,20 +76,20 @@ func listReviews(s *state.State, waiting bool, now time.Time) (all []listed) {
 
 func (c *Service) getReviews(cl *core.Call) error {
 	limit, list := cl.Query().Number("limit", 100), api.AfterActionList{}
-	c.RLock()
-	s, now := c.State, c.EarliestNow()
-	reader := s.ReaderOf(cl.Op)
-	for _, x := range c.listings.of(s, cl.Query().Get("waiting") == "true", now) {
-		if !x.seenBy(s, reader) {
-			continue
+	c.View(func(s *state.State) {
+		now := c.EarliestNow()
+		reader := s.ReaderOf(cl.Op)
+		for _, x := range c.listings.of(s, cl.Query().Get("waiting") == "true", now) {
+			if !x.seenBy(s, reader) {
+				continue
+			}
+			if list.Total++; list.Total <= limit {
+				v := *x.row
+				v.Late = late(v.Due, now)
+				list.Reviews = append(list.Reviews, v)
+			}
 		}
-		if list.Total++; list.Total <= limit {
-			v := *x.row
-			v.Late = late(v.Due, now)
-			list.Reviews = append(list.Reviews, v)
-		}
-	}
-	c.RUnlock()
+	})
 	for i := range list.Reviews {
 		if v := &list.Reviews[i]; v.State == afteraction.Complete { // what has changed depends on what the reader may see
 			f, err := c.facts(cl.R.Context(), cl.Op, v.ID, false)

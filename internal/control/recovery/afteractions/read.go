@@ -23,17 +23,17 @@ const maxListed = 500
 // begun calls use for each review that was begun and that the caller may see, while it holds mu. With
 // withActions it leaves out those that have none.
 func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now time.Time)) {
-	c.RLock()
-	defer c.RUnlock()
-	reader, now := c.State.ReaderOf(cl.Op), c.EarliestNow()
-	for _, r := range c.State.AfterActions.All() {
-		if withActions && len(r.Actions) == 0 {
-			continue
+	c.View(func(s *state.State) {
+		reader, now := s.ReaderOf(cl.Op), c.EarliestNow()
+		for _, r := range s.AfterActions.All() {
+			if withActions && len(r.Actions) == 0 {
+				continue
+			}
+			if x, ok := subjectOf(s, r.ID); ok && x.seenBy(s, reader) {
+				use(x, now)
+			}
 		}
-		if x, ok := subjectOf(c.State, r.ID); ok && x.seenBy(c.State, reader) {
-			use(x, now)
-		}
-	}
+	})
 }
 
 func (c *Service) getActions(cl *core.Call) error {

@@ -43,12 +43,14 @@ func (c *Service) Refused(op *state.Operator, command string, why *api.Problem) 
 	if op == nil || why.Status >= http.StatusInternalServerError || !slices.ContainsFunc(responding, func(p string) bool { return strings.HasPrefix(command, p) }) {
 		return
 	}
-	c.RLock()
-	now := c.RecordTime(c.State)
-	wanted := len(c.State.AfterActions.Refusals(now.Add(-24*time.Hour))) < maxPerDay && slices.ContainsFunc(c.State.Book().Unclosed(), func(in *incident.Incident) bool {
-		return in.Status != incident.StatusResolved
+	var now time.Time
+	var wanted bool
+	c.View(func(s *state.State) {
+		now = c.RecordTime(s)
+		wanted = len(s.AfterActions.Refusals(now.Add(-24*time.Hour))) < maxPerDay && slices.ContainsFunc(s.Book().Unclosed(), func(in *incident.Incident) bool {
+			return in.Status != incident.StatusResolved
+		})
 	})
-	c.RUnlock()
 	c.refusals.mu.Lock()
 	defer c.refusals.mu.Unlock()
 	if wanted && len(c.refusals.list) < maxPending {

@@ -80,9 +80,9 @@ func (c *Service) postAction(cl *core.Call, b api.ActionChange) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	all := actions(c.State, e.Review, c.EarliestNow())
-	c.RUnlock()
+	all := core.Read(c.Core, func(s *state.State) []api.CorrectiveAction {
+		return actions(s, e.Review, c.EarliestNow())
+	})
 	return cl.Reply(http.StatusOK, all[slices.IndexFunc(all, func(a api.CorrectiveAction) bool { return a.ID == e.ID })])
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
@@ -38,59 +39,59 @@ func (c *Service) RestrictedAgain(ctx context.Context, op *state.Operator, cor *
 			}
 		}
 	}
-	c.RLock()
-	defer c.RUnlock()
-	k, r, more := c.known(), c.State.Correction(id), 0
-	if k.listing = func(e listEntry) listing { return listed[e] }; r == nil {
-		r = &state.Record{Correction: *cor}
-	}
-	for _, a := range appeals {
-		who := &appellant{a.Call(), k, c.State, "appeal " + a.ID + " was successful", c.EarliestNow()}
-		switch {
-		case !who.isIn(r) || who.sparedBy(r.Except):
-		case len(out) == maxWarned:
-			more++
-		default:
-			out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope",
-				Detail: "This correction restricts a caller who won appeal " + a.ID + " against an earlier restriction" + who.wayOut(r, id != "")})
+	return core.Read(c.Core, func(s *state.State) (out []api.Warning) {
+		k, r, more := c.known(), s.Correction(id), 0
+		if k.listing = func(e listEntry) listing { return listed[e] }; r == nil {
+			r = &state.Record{Correction: *cor}
 		}
-	}
-	if more > 0 {
-		out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope", Detail: fmt.Sprintf("This correction also restricts the callers of other successful appeals (%d more). To list them: andon callers appeals list --status overturned", more)})
-	}
-	return out
+		for _, a := range appeals {
+			who := &appellant{a.Call(), k, s, "appeal " + a.ID + " was successful", c.EarliestNow()}
+			switch {
+			case !who.isIn(r) || who.sparedBy(r.Except):
+			case len(out) == maxWarned:
+				more++
+			default:
+				out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope",
+					Detail: "This correction restricts a caller who won appeal " + a.ID + " against an earlier restriction" + who.wayOut(r, id != "")})
+			}
+		}
+		if more > 0 {
+			out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope", Detail: fmt.Sprintf("This correction also restricts the callers of other successful appeals (%d more). To list them: andon callers appeals list --status overturned", more)})
+		}
+		return out
+	})
 }
 
 // overturnedIn returns the overturned appeals whose callers the orgs and keys of a scope match, and
 // what its lists have to be asked about them. Only the latest decision about a caller counts.
 func (c *Service) overturnedIn(sc *correction.Scope) (out []*appeal.Appeal, asked map[*state.ListRecord][]string) {
-	c.RLock()
-	defer c.RUnlock()
-	asked = map[*state.ListRecord][]string{}
-	seen := map[[3]string]bool{}
-	for _, a := range slices.Backward(c.State.Appeals.All()) {
-		call := a.Call()
-		if call == nil || a.Status() == appeal.Waiting || seen[[3]string{call.Org, call.Key, call.User}] {
-			continue
-		}
-		seen[[3]string{call.Org, call.Key, call.User}] = true
-		if a.Status() != appeal.Overturned || !has(sc.Orgs, call.Org) || !has(sc.Keys, call.Key) {
-			continue
-		}
-		// An appeal about one user or key says nothing about the whole org.
-		if wholeOrgs(sc) && !slices.ContainsFunc(judged(c.State, a), func(r *state.Record) bool { return wholeOrgs(&r.Scope) }) {
-			continue
-		}
-		for _, name := range sc.Lists {
-			if l := c.State.Lists[name]; valueOn(l, call) != "" {
-				asked[l] = append(asked[l], valueOn(l, call))
+	return core.ReadPair(c.Core, func(s *state.State) (out []*appeal.Appeal, asked map[*state.ListRecord][]string) {
+		asked = map[*state.ListRecord][]string{}
+		seen := map[[3]string]bool{}
+		for _, a := range slices.Backward(s.Appeals.All()) {
+			call := a.Call()
+			if call == nil || a.Status() == appeal.Waiting || seen[[3]string{call.Org, call.Key, call.User}] {
+				continue
+			}
+			seen[[3]string{call.Org, call.Key, call.User}] = true
+			if a.Status() != appeal.Overturned || !has(sc.Orgs, call.Org) || !has(sc.Keys, call.Key) {
+				continue
+			}
+			// An appeal about one user or key says nothing about the whole org.
+			if wholeOrgs(sc) && !slices.ContainsFunc(judged(s, a), func(r *state.Record) bool { return wholeOrgs(&r.Scope) }) {
+				continue
+			}
+			for _, name := range sc.Lists {
+				if l := s.Lists[name]; valueOn(l, call) != "" {
+					asked[l] = append(asked[l], valueOn(l, call))
+				}
+			}
+			if out = append(out, a); len(out) == maxChecked {
+				break
 			}
 		}
-		if out = append(out, a); len(out) == maxChecked {
-			break
-		}
-	}
-	return out, asked
+		return out, asked
+	})
 }
 
 // wholeOrgs reports whether a scope names orgs, and no callers within them.

@@ -36,50 +36,58 @@ func (c *Service) getAppeals(cl *core.Call) error {
 }
 
 func (c *Service) list(op *state.Operator, q core.Query) (api.AppealList, error) {
-	c.RLock()
-	defer c.RUnlock()
-	s, now, list := c.State, c.EarliestNow(), api.AppealList{Appeals: []api.Appeal{}}
-	k := c.known()
-	limit, after := q.Number("limit", 50), s.Appeals.Get(q.Get("after"))
-	if after == nil && q.Get("after") != "" {
-		return list, core.BadQuery("after", field.Quote(q.Get("after"))+" is not the ID of an appeal. Use the \"after\" value from the previous page of results.")
-	}
-	status, about, unremedied := q.Get("status"), q.Get("correction"), q.Get("remedies") == "true"
-	all := slices.Backward(s.Appeals.All())
-	if q.Get("order") == "oldest" {
-		all = slices.All(s.Appeals.All())
-	}
-	for _, a := range all {
-		skipped := after != nil
-		if a == after {
-			after = nil
+	return core.ReadPair(c.Core, func(s *state.State) (api.AppealList, error) {
+		now, list := c.EarliestNow(), api.AppealList{Appeals: []api.Appeal{}}
+		k := c.known()
+		limit, after := q.Number("limit", 50), s.Appeals.Get(q.Get("after"))
+		if after == nil && q.Get("after") != "" {
+			return list, core.BadQuery("after", field.Quote(q.Get("after"))+" is not the ID of an appeal. Use the \"after\" value from the previous page of results.")
 		}
-		if status != "" && a.Status() != status || about != "" && !slices.Contains(a.Corrections(), about) || unremedied && len(remedies(s, a, now, k)) == 0 {
-			continue
+		status, about, unremedied := q.Get("status"), q.Get("correction"), q.Get("remedies") == "true"
+		all := slices.Backward(s.Appeals.All())
+		if q.Get("order") == "oldest" {
+			all = slices.All(s.Appeals.All())
 		}
-		switch list.Total++; {
-		case skipped:
-		case len(list.Appeals) < limit:
-			list.Appeals = append(list.Appeals, conceal(s, op, a, view(s, a, now, k)))
-		default:
-			list.After = list.Appeals[limit-1].ID
+		for _, a := range all {
+			skipped := after != nil
+			if a == after {
+				after = nil
+			}
+			if status != "" && a.Status() != status || about != "" && !slices.Contains(a.Corrections(), about) || unremedied && len(remedies(s, a, now, k)) == 0 {
+				continue
+			}
+			switch list.Total++; {
+			case skipped:
+			case len(list.Appeals) < limit:
+				list.Appeals = append(list.Appeals, conceal(s, op, a, view(s, a, now, k)))
+			default:
+				list.After = list.Appeals[limit-1].ID
+			}
 		}
-	}
-	return list, nil
+		return list, nil
+	})
 }
 
 // getAppeal answers with an appeal and those of its personal values that were not erased.
 func (c *Service) getAppeal(cl *core.Call) error {
 	id := cl.R.PathValue("id")
 	c.checkLists(cl.R.Context())
-	c.RLock()
-	a := c.State.Appeals.Get(id)
-	if a == nil {
-		c.RUnlock()
-		return notFound(id)
+	var a *appeal.Appeal
+	var v api.Appeal
+	var hidden bool
+	err := core.Read(c.Core, func(s *state.State) error {
+		a = s.Appeals.Get(id)
+		if a == nil {
+			return notFound(id)
+		}
+		full := view(s, a, c.EarliestNow(), c.known())
+		v = conceal(s, cl.Op, a, full)
+		hidden = hiddenFrom(s, cl.Op, a)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	v, hidden := conceal(c.State, cl.Op, a, view(c.State, a, c.EarliestNow(), c.known())), hiddenFrom(c.State, cl.Op, a)
-	c.RUnlock()
 
 	p, err := reports.ReadPersonal[appeal.Words](cl.R.Context(), c.Core, a.Words, a.Contact)
 	if err != nil {
@@ -97,8 +105,8 @@ func (c *Service) getOutcomes(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := c.State.Appeals.Outcomes(since)
-	c.RUnlock()
+	v := core.Read(c.Core, func(s *state.State) api.AppealOutcomes {
+		return s.Appeals.Outcomes(since)
+	})
 	return cl.Reply(http.StatusOK, v)
 }

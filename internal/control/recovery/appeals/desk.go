@@ -46,22 +46,24 @@ func (c *Service) Submit(ctx context.Context, sent *appeal.Submission, reference
 
 // Standing returns what the holder of a reference is told; false if no appeal has it.
 func (c *Service) Standing(reference report.Receipt) (appeal.Standing, bool) {
-	c.RLock()
-	a := c.State.Appeals.Find(reference)
-	overturned := a != nil && a.Status() == appeal.Overturned
-	c.RUnlock()
+	var a *appeal.Appeal
+	var overturned bool
+	c.View(func(s *state.State) {
+		a = s.Appeals.Find(reference)
+		overturned = a != nil && a.Status() == appeal.Overturned
+	})
 	if a == nil {
 		return appeal.Standing{}, false
 	}
 	if overturned {
 		c.checkLists(context.Background()) // it waits only briefly for gateways
 	}
-	c.RLock()
-	defer c.RUnlock()
-	a = c.State.Appeals.Find(reference)
-	st := appeal.Standing{Status: a.Status(), Pending: len(remedies(c.State, a, c.EarliestNow(), c.known())) > 0}
-	if a.Decision != nil {
-		st.Answer = a.Decision.Answer
-	}
-	return st, true
+	return core.ReadPair(c.Core, func(s *state.State) (appeal.Standing, bool) {
+		a = s.Appeals.Find(reference)
+		st := appeal.Standing{Status: a.Status(), Pending: len(remedies(s, a, c.EarliestNow(), c.known())) > 0}
+		if a.Decision != nil {
+			st.Answer = a.Decision.Answer
+		}
+		return st, true
+	})
 }

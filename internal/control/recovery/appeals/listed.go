@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
@@ -85,29 +86,29 @@ func (c *Service) checkLists(ctx context.Context) {
 
 // keptAnswers returns the answers that are still needed and true, and what has to be looked up.
 func (c *Service) keptAnswers(now time.Time) (kept map[listEntry]listing, unknown map[*state.ListRecord][]string) {
-	c.RLock()
-	defer c.RUnlock()
-	kept, unknown = map[listEntry]listing{}, map[*state.ListRecord][]string{}
-	for _, a := range c.State.Appeals.All() {
-		if a.Status() != appeal.Overturned || a.Call() == nil {
-			continue
-		}
-		for _, r := range append(judged(c.State, a), blocksBeside(c.State, a, now)...) {
-			for _, name := range listsOf(r, now) {
-				l := c.State.Lists[name]
-				e := listEntry{name, valueOn(l, a.Call())}
-				if _, seen := kept[e]; seen || e.value == "" {
-					continue
+	return core.ReadPair(c.Core, func(s *state.State) (kept map[listEntry]listing, unknown map[*state.ListRecord][]string) {
+		kept, unknown = map[listEntry]listing{}, map[*state.ListRecord][]string{}
+		for _, a := range s.Appeals.All() {
+			if a.Status() != appeal.Overturned || a.Call() == nil {
+				continue
+			}
+			for _, r := range append(judged(s, a), blocksBeside(s, a, now)...) {
+				for _, name := range listsOf(r, now) {
+					l := s.Lists[name]
+					e := listEntry{name, valueOn(l, a.Call())}
+					if _, seen := kept[e]; seen || e.value == "" {
+						continue
+					}
+					x, ok := c.listed.get(e)
+					if !ok || x.version != l.Entry || !x.until.IsZero() && now.After(x.until) {
+						x, unknown[l] = listing{until: now}, append(unknown[l], e.value)
+					}
+					kept[e] = x
 				}
-				x, ok := c.listed.get(e)
-				if !ok || x.version != l.Entry || !x.until.IsZero() && now.After(x.until) {
-					x, unknown[l] = listing{until: now}, append(unknown[l], e.value)
-				}
-				kept[e] = x
 			}
 		}
-	}
-	return kept, unknown
+		return kept, unknown
+	})
 }
 
 // known returns what remedies need beside the state. The caller holds mu.

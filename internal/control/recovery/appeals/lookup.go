@@ -42,14 +42,14 @@ func (c *Service) lookUpAll(ctx context.Context) {
 
 // pending returns copies of the appeals that have not been looked up.
 func (c *Service) pending() (out []appeal.Appeal) {
-	c.RLock()
-	defer c.RUnlock()
-	for _, a := range c.State.Appeals.All() {
-		if a.Found == nil {
-			out = append(out, *a)
+	return core.Read(c.Core, func(s *state.State) (out []appeal.Appeal) {
+		for _, a := range s.Appeals.All() {
+			if a.Found == nil {
+				out = append(out, *a)
+			}
 		}
-	}
-	return out
+		return out
+	})
 }
 
 // lookUp records what the gateways know of an appeal's request. It records nothing while the

@@ -58,16 +58,16 @@ func (c *Service) readCase(op *state.Operator, x *api.NewEvaluation) (f *casefil
 }
 
 func (c *Service) onlyModelOf(op *state.Operator, incidentID string) (string, error) {
-	c.RLock()
-	defer c.RUnlock()
-	in, err := correct.Seen(c.State, op, incidentID)
-	if err != nil {
-		return "", err
-	}
-	if len(in.Subject.Models) != 1 {
-		return "", api.BadField("dataset.model", "Incident "+in.ID+" does not name exactly one model. Choose the model to test with --model.")
-	}
-	return in.Subject.Models[0], nil
+	return core.ReadPair(c.Core, func(s *state.State) (string, error) {
+		in, err := correct.Seen(s, op, incidentID)
+		if err != nil {
+			return "", err
+		}
+		if len(in.Subject.Models) != 1 {
+			return "", api.BadField("dataset.model", "Incident "+in.ID+" does not name exactly one model. Choose the model to test with --model.")
+		}
+		return in.Subject.Models[0], nil
+	})
 }
 
 // postCase stores a case file. As for any attachment, the file is durable before its entry is written.
@@ -88,9 +88,9 @@ func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
 		id, drafts, err = c.draftCase(s, cl.Op, x.Incident, f, file, now)
 		return drafts, err
 	}
-	c.RLock()
-	_, err = decide(c.State, c.Cfg.Now()) // so that a refused file is not stored
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		_, err = decide(s, c.Cfg.Now()) // so that a refused file is not stored
+	})
 	if err != nil {
 		return err
 	}

@@ -56,13 +56,14 @@ func (c *Service) postRun(cl *core.Call, x api.RunEvaluation) error {
 	if err = cmp.Or(err, api.ReasonFits(x.Reason)); err != nil {
 		return err
 	}
-	c.RLock()
-	k, err := seen(c.State, cl.Op, cl.R.PathValue("id"))
+	var k *evaluation.Case
 	var digest string
-	if err == nil {
-		digest, err = correct.EvalFile(c.State, k).SHA256, mayRun(c.State, k)
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		k, err = seen(s, cl.Op, cl.R.PathValue("id"))
+		if err == nil {
+			digest, err = correct.EvalFile(s, k).SHA256, mayRun(s, k)
+		}
+	})
 	if err != nil {
 		return err
 	}

@@ -48,9 +48,12 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	unknown := func(err error) evaluation.Finished {
 		return evaluation.Finished{State: evaluation.Unknown, Why: err.Error()}
 	}
-	c.RLock()
-	digest, err := correct.EvalFile(c.State, k).SHA256, c.over(k)
-	c.RUnlock()
+	var digest string
+	var err error
+	c.View(func(s *state.State) {
+		digest = correct.EvalFile(s, k).SHA256
+		err = c.over(k)
+	})
 	if err != nil {
 		return unknown(err)
 	}
@@ -76,9 +79,9 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 		return unknown(errors.New("cannot send requests through gateway " + gateway + ": " + err.Error()))
 	}
 	job.Send = func(ctx context.Context, x call.Call) (*http.Response, error) {
-		c.RLock()
-		err := c.over(k)
-		c.RUnlock()
+		err := core.Read(c.Core, func(*state.State) error {
+			return c.over(k)
+		})
 		if err != nil { // nothing is signed after the allowance has ended
 			a.cancel(err)
 			return nil, err
@@ -127,27 +130,26 @@ func (c *Service) finish(ctx context.Context, b evaluation.Finished) error {
 // signalsOf returns a signal for each model that has failed a case. It has the marking of the case's file,
 // or else that of the incident.
 func (c *Service) signalsOf(b evaluation.Finished) (all []casework.Incoming) {
-	c.RLock()
-	defer c.RUnlock()
-	s := c.State
-	k, in := s.Evaluations.Get(b.ID), s.Book().Incident(b.Incident)
-	marking := in.MarkingOf(correct.EvalFile(s, k).Entry)
-	if marking == nil || marking.Need == nil {
-		marking = in.Marking
-	}
-	add := func(model string) {
-		all = append(all, casework.Incoming{SignalSpec: incident.SignalSpec{Type: signaltype.EvaluationFailed, Source: "evaluation:" + k.Name, Severity: incident.Sev3,
-			Title: "Eval " + k.Name + " of incident " + k.Incident + " failed", Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
-			Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)}})
-	}
-	// A first run that finds no fix to test only reproduces the incident, so it needs no triage.
-	if b.State == evaluation.Failed && (b.Fix.Failed > 0 || k.Decided) {
-		add(k.Model)
-	}
-	if b.Fallback.Failed > 0 {
-		add(b.Fallback.Model)
-	}
-	return all
+	return core.Read(c.Core, func(s *state.State) (all []casework.Incoming) {
+		k, in := s.Evaluations.Get(b.ID), s.Book().Incident(b.Incident)
+		marking := in.MarkingOf(correct.EvalFile(s, k).Entry)
+		if marking == nil || marking.Need == nil {
+			marking = in.Marking
+		}
+		add := func(model string) {
+			all = append(all, casework.Incoming{SignalSpec: incident.SignalSpec{Type: signaltype.EvaluationFailed, Source: "evaluation:" + k.Name, Severity: incident.Sev3,
+				Title: "Eval " + k.Name + " of incident " + k.Incident + " failed", Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
+				Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)}})
+		}
+		// A first run that finds no fix to test only reproduces the incident, so it needs no triage.
+		if b.State == evaluation.Failed && (b.Fix.Failed > 0 || k.Decided) {
+			add(k.Model)
+		}
+		if b.Fallback.Failed > 0 {
+			add(b.Fallback.Model)
+		}
+		return all
+	})
 }
 
 // signalData has the fields of signaltype.EvaluationFailed.

@@ -97,13 +97,15 @@ func (c *Service) view(k *evaluation.Case, results int) api.EvaluationView {
 }
 
 func (c *Service) show(cl *core.Call, status int, name string) error {
-	c.RLock()
-	k, err := seen(c.State, cl.Op, name)
+	var k *evaluation.Case
+	var err error
 	var v api.EvaluationView
-	if err == nil {
-		v = c.view(k, len(k.Results))
-	}
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		k, err = seen(s, cl.Op, name)
+		if err == nil {
+			v = c.view(k, len(k.Results))
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -121,17 +123,17 @@ func (c *Service) getCases(cl *core.Call) error {
 		return err
 	}
 	var list api.EvaluationList
-	c.RLock()
-	for _, k := range slices.Backward(c.State.Evaluations.All()) {
-		if k.ReplacedBy != "" || below > 0 && state.Number(k.ID, evaluation.Prefix) >= below || !within(c.State, k, q.Get("incident")) || !correct.SeesEval(c.State, cl.Op, k) {
-			continue
+	c.View(func(s *state.State) {
+		for _, k := range slices.Backward(s.Evaluations.All()) {
+			if k.ReplacedBy != "" || below > 0 && state.Number(k.ID, evaluation.Prefix) >= below || !within(s, k, q.Get("incident")) || !correct.SeesEval(s, cl.Op, k) {
+				continue
+			}
+			if len(list.Evaluations) == q.Number("limit", 50) {
+				list.Next = list.Evaluations[len(list.Evaluations)-1].ID
+				break
+			}
+			list.Evaluations = append(list.Evaluations, c.view(k, 1))
 		}
-		if len(list.Evaluations) == q.Number("limit", 50) {
-			list.Next = list.Evaluations[len(list.Evaluations)-1].ID
-			break
-		}
-		list.Evaluations = append(list.Evaluations, c.view(k, 1))
-	}
-	c.RUnlock()
+	})
 	return cl.Reply(http.StatusOK, list)
 }

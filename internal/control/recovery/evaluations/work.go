@@ -77,13 +77,15 @@ func (c *Service) due(k *evaluation.Case, now time.Time) (*evaluation.Requested,
 }
 
 func (c *Service) rerun(ctx context.Context, changes map[string]change) error {
-	c.RLock()
-	all := c.State.Evaluations.All()
-	c.RUnlock()
+	all := core.Read(c.Core, func(s *state.State) []*evaluation.Case {
+		return s.Evaluations.All()
+	})
 	for _, k := range all {
-		c.RLock() // for each case, so that no command waits for all
-		b, setup := c.due(k, c.Cfg.Now())
-		c.RUnlock()
+		var b *evaluation.Requested
+		var setup api.EvaluationSetup
+		c.View(func(*state.State) { // for each case, so that no command waits for all
+			b, setup = c.due(k, c.Cfg.Now())
+		})
 		switch was, known := changes[k.ID]; {
 		case b == nil:
 			delete(changes, k.ID)
@@ -110,33 +112,32 @@ func (c *Service) dispatch(ctx context.Context) error {
 	var queued []*evaluation.Case
 	var orphans []evaluation.Finished
 	busy := map[*incident.Incident]bool{}
-	c.RLock()
-	c.mu.Lock()
-	s := c.State
-	for _, k := range s.Evaluations.All() {
-		switch r, a := k.Open(), c.active[k.ID]; {
-		case r == nil:
-			continue
-		case a != nil:
-			if err := c.over(k); err != nil {
-				a.cancel(err)
+	c.View(func(s *state.State) {
+		c.mu.Lock()
+		for _, k := range s.Evaluations.All() {
+			switch r, a := k.Open(), c.active[k.ID]; {
+			case r == nil:
+				continue
+			case a != nil:
+				if err := c.over(k); err != nil {
+					a.cancel(err)
+				}
+			case r.State == evaluation.Running:
+				orphans = append(orphans, k.Interrupted(errInterrupted.Error()))
+			default:
+				queued = append(queued, k)
+				continue
 			}
-		case r.State == evaluation.Running:
-			orphans = append(orphans, k.Interrupted(errInterrupted.Error()))
-		default:
-			queued = append(queued, k)
-			continue
+			busy[s.Book().Root(k.Incident)] = true
 		}
-		busy[s.Book().Root(k.Incident)] = true
-	}
-	for _, k := range queued {
-		if in := s.Book().Root(k.Incident); !busy[in] && len(c.active) < maxActive && ctx.Err() == nil {
-			busy[in] = true
-			c.start(ctx, k)
+		for _, k := range queued {
+			if in := s.Book().Root(k.Incident); !busy[in] && len(c.active) < maxActive && ctx.Err() == nil {
+				busy[in] = true
+				c.start(ctx, k)
+			}
 		}
-	}
-	c.mu.Unlock()
-	c.RUnlock()
+		c.mu.Unlock()
+	})
 	for _, b := range orphans {
 		if err := c.finish(ctx, b); err != nil {
 			return err

@@ -5,16 +5,18 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
 )
 
 // MeasureReal returns the figures without exercises, and by the name of each distribution the ledger entries that it
 // is computed from.
 func (c *Service) MeasureReal(op *state.Operator, since time.Time) (api.MetricSet, map[string][]uint64) {
-	c.RLock()
-	reader := c.State.ReaderOf(op)
-	c.RUnlock()
+	reader := core.Read(c.Core, func(s *state.State) incident.Reader {
+		return s.ReaderOf(op)
+	})
 	now, cited := c.EarliestNow(), citations{}
 	facts := c.readFacts(reader, since, now)
 	c.visit(0, len(facts.Cases), func(i int) {

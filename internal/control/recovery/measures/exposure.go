@@ -37,16 +37,16 @@ func (c *Service) measureExposures(ctx context.Context) {
 	var seen uint64     // size of the ledger at the last look
 	var retry time.Time // zero: nothing has failed
 	core.Every(ctx, lookEvery, func(ctx context.Context) {
-		c.RLock()
 		var all []due
-		if c.State.Size != seen || !retry.IsZero() && time.Now().After(retry) {
-			seen, retry = c.State.Size, time.Time{}
-			var scheduled bool
-			if all, scheduled = dueExposures(c.State, c.EarliestNow()); scheduled {
-				retry = time.Now().Add(retryAfter)
+		c.View(func(s *state.State) {
+			if s.Size != seen || !retry.IsZero() && time.Now().After(retry) {
+				seen, retry = s.Size, time.Time{}
+				var scheduled bool
+				if all, scheduled = dueExposures(s, c.EarliestNow()); scheduled {
+					retry = time.Now().Add(retryAfter)
+				}
 			}
-		}
-		c.RUnlock()
+		})
 		for i := range all {
 			if err := c.record(ctx, &all[i]); err != nil {
 				c.Log.Debug("cannot yet count the requests that were served before an incident's first correction took effect", "incident", all[i].Incident, "error", err)

@@ -17,10 +17,16 @@ import (
 // readFacts returns the facts that a reader may see. It may leave out those from before since.
 func (c *Service) readFacts(reader incident.Reader, since, now time.Time) *measure.Facts {
 	s, f := c.State, &measure.Facts{}
-	c.RLock()
-	cases, incidents, corrections := s.Book().CountCases(), s.Book().CountIncidents(), s.CountCorrections()
-	first := sort.Search(corrections, func(i int) bool { return !s.CorrectionAt(i).Created().Before(since) })
-	c.RUnlock()
+	var cases int
+	var incidents int
+	var corrections int
+	var first int
+	c.View(func(*state.State) {
+		cases = s.Book().CountCases()
+		incidents = s.Book().CountIncidents()
+		corrections = s.CountCorrections()
+		first = sort.Search(corrections, func(i int) bool { return !s.CorrectionAt(i).Created().Before(since) })
+	})
 	c.visit(0, cases, func(i int) { addCase(f, s.Book(), reader, s.Book().CaseAt(i)) })
 	c.visit(0, incidents, func(i int) { addIncident(f, s, reader, s.Book().IncidentAt(i), now) })
 	inIncident := map[string]*measure.Restriction{}
@@ -45,9 +51,9 @@ func (c *Service) readFacts(reader incident.Reader, since, now time.Time) *measu
 // visit calls read for a range of positions. It holds mu only during each call, so that no command waits long.
 func (c *Service) visit(from, to int, read func(position int)) {
 	for i := from; i < to; i++ {
-		c.RLock()
-		read(i)
-		c.RUnlock()
+		c.View(func(*state.State) {
+			read(i)
+		})
 	}
 }
 

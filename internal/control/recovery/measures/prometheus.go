@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"andon/api"
+	"andon/internal/control/state"
 )
 
 // Collector returns the metrics for Prometheus. Scrapes need no
@@ -31,9 +32,12 @@ const keptFor = 10 * time.Second
 func (o *collector) metrics() api.Metrics {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.c.RLock()
-	size, now := o.c.State.Size, o.c.Cfg.Now()
-	o.c.RUnlock()
+	var size uint64
+	var now time.Time
+	o.c.View(func(s *state.State) {
+		size = s.Size
+		now = o.c.Cfg.Now()
+	})
 	if size != o.size || now.Sub(o.at).Abs() >= keptFor {
 		o.kept, o.size, o.at = o.c.countAll(&o.settled), size, now
 	}

@@ -15,6 +15,8 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/traffic"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
 )
 
@@ -47,9 +49,9 @@ func (c *Service) getMetrics(cl *core.Call) error {
 			return core.BadQuery("since", strconv.Quote(api.Short(text))+" is not a valid time. Use a format such as 2026-11-20T12:00:00Z.")
 		}
 	}
-	c.RLock()
-	reader := c.State.ReaderOf(cl.Op)
-	c.RUnlock()
+	reader := core.Read(c.Core, func(s *state.State) incident.Reader {
+		return s.ReaderOf(cl.Op)
+	})
 	now := c.EarliestNow()
 	return cl.Reply(http.StatusOK, c.compute(c.readFacts(reader, since, now), since.UTC(), now))
 }

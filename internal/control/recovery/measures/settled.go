@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
@@ -40,12 +41,15 @@ func (u *unsettled) read(c *Service, count int, settle func(position int) bool) 
 // countAll returns the counts and sums of everything that has no need-to-know list, and updates kept.
 func (c *Service) countAll(kept *settled) api.Metrics {
 	s, now := c.State, c.EarliestNow()
-	c.RLock()
-	if kept.lateChanges != s.Summary.LateChanges || kept.plan != s.Plan.Version() {
-		*kept = settled{lateChanges: s.Summary.LateChanges, plan: s.Plan.Version()}
-	}
-	cases, incidents := s.Book().CountCases(), s.Book().CountIncidents()
-	c.RUnlock()
+	var cases int
+	var incidents int
+	c.View(func(*state.State) {
+		if kept.lateChanges != s.Summary.LateChanges || kept.plan != s.Plan.Version() {
+			*kept = settled{lateChanges: s.Summary.LateChanges, plan: s.Plan.Version()}
+		}
+		cases = s.Book().CountCases()
+		incidents = s.Book().CountIncidents()
+	})
 	facts := map[bool]*measure.Facts{false: {}, true: {}} // by whether they are settled
 	kept.cases.read(c, cases, func(i int) bool {
 		k := s.Book().CaseAt(i)
@@ -63,10 +67,10 @@ func (c *Service) countAll(kept *settled) api.Metrics {
 	measure.AddCounts(&counts, kept.counts)
 	measure.AddCounts(&all, counts)
 	kept.counts = counts
-	c.RLock()
-	defer c.RUnlock()
-	s.Summary.Restrictions.AddTo(&all)
-	return all
+	return core.Read(c.Core, func(*state.State) api.Metrics {
+		s.Summary.Restrictions.AddTo(&all)
+		return all
+	})
 }
 
 // isIncidentSettled reports whether the figures of an incident no longer change as time passes.

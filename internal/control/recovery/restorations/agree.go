@@ -96,33 +96,33 @@ func (c *Service) doAgreed(s *state.State, _ *state.Operator, a agreement, now t
 		return nil, err
 	}
 	events := []*recovery.Event{e}
-	c.RLock()
-	defer c.RUnlock()
-	if in := c.input(s, next); !next.Open && len(watch.Waits(next, in)) == 0 {
-		events = append(events, next.Opening(next.Proven+1, in.Versions, ""))
-	}
-	drafts, err := c.drafts(s, r, events, now)
-	return append(c.extensions(s, next, now), drafts...), err
+	return core.ReadPair(c.Core, func(*state.State) ([]core.Draft, error) {
+		if in := c.input(s, next); !next.Open && len(watch.Waits(next, in)) == 0 {
+			events = append(events, next.Opening(next.Proven+1, in.Versions, ""))
+		}
+		drafts, err := c.drafts(s, r, events, now)
+		return append(c.extensions(s, next, now), drafts...), err
+	})
 }
 
 // advance drafts the opening of the next stage, whatever its own gates say. Evals and criteria still hold it.
 func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now time.Time) ([]core.Draft, error) {
-	c.RLock()
-	defer c.RUnlock()
-	if err := c.refuseWhileHeld(s, r); err != nil {
-		return nil, err
-	}
-	in, found := c.look(s, r)
-	if r.Open {
-		return c.drafts(s, r, r.Passing(found.Gates, recovery.ByOperator, in.Versions, a.Reason), now)
-	}
-	if in.Other != "" {
-		return nil, refused("The next stage cannot open while restoration "+in.Other+" is testing a stage on the same model, because Andon could not tell which of them caused a problem.",
-			"Wait for that stage to pass, or close it: andon restorations show "+in.Other)
-	}
-	var events []*recovery.Event
-	if r.State == recovery.Paused {
-		events = append(events, r.Event(recovery.TypeResumed, "", ""))
-	}
-	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "an operator skipped the wait; the requester's reason: "+a.Reason)), now)
+	return core.ReadPair(c.Core, func(*state.State) ([]core.Draft, error) {
+		if err := c.refuseWhileHeld(s, r); err != nil {
+			return nil, err
+		}
+		in, found := c.look(s, r)
+		if r.Open {
+			return c.drafts(s, r, r.Passing(found.Gates, recovery.ByOperator, in.Versions, a.Reason), now)
+		}
+		if in.Other != "" {
+			return nil, refused("The next stage cannot open while restoration "+in.Other+" is testing a stage on the same model, because Andon could not tell which of them caused a problem.",
+				"Wait for that stage to pass, or close it: andon restorations show "+in.Other)
+		}
+		var events []*recovery.Event
+		if r.State == recovery.Paused {
+			events = append(events, r.Event(recovery.TypeResumed, "", ""))
+		}
+		return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "an operator skipped the wait; the requester's reason: "+a.Reason)), now)
+	})
 }

@@ -28,13 +28,13 @@ func (c *Service) baselineFor(ctx context.Context, e *recovery.Event) *recovery.
 		return nil
 	}
 	var kept *recovery.Baseline
-	c.RLock()
-	for _, id := range e.Corrections {
-		if b := c.State.Restorations.Baseline(id); b != nil && (kept == nil || b.Until.Before(kept.Until)) {
-			kept = b
+	c.View(func(s *state.State) {
+		for _, id := range e.Corrections {
+			if b := s.Restorations.Baseline(id); b != nil && (kept == nil || b.Until.Before(kept.Until)) {
+				kept = b
+			}
 		}
-	}
-	c.RUnlock()
+	})
 	if kept != nil {
 		return kept
 	}
@@ -44,18 +44,20 @@ func (c *Service) baselineFor(ctx context.Context, e *recovery.Event) *recovery.
 // measure asks the gateways about the hour before some corrections, or before the first signal of their incident.
 // It returns nil if they have no call of that hour. The caller holds no lock.
 func (c *Service) measure(ctx context.Context, ids []string) *recovery.Baseline {
-	c.RLock()
-	s := c.State
-	models, times := modelsOf(s, ids), []time.Time{}
-	for _, id := range ids {
-		times = append(times, s.Correction(id).Created())
-	}
-	for _, id := range s.IncidentsWith(ids...) {
-		for _, k := range s.Book().Root(id).Cases {
-			times = append(times, s.Book().Case(k).OpenedAt)
+	var models []string
+	var times []time.Time
+	c.View(func(s *state.State) {
+		models = modelsOf(s, ids)
+		times = []time.Time{}
+		for _, id := range ids {
+			times = append(times, s.Correction(id).Created())
 		}
-	}
-	c.RUnlock()
+		for _, id := range s.IncidentsWith(ids...) {
+			for _, k := range s.Book().Root(id).Cases {
+				times = append(times, s.Book().Case(k).OpenedAt)
+			}
+		}
+	})
 	until := slices.MinFunc(times, time.Time.Compare)
 	n, ok := c.fleet.Baseline(ctx, models, until.Add(-time.Hour), until)
 	if !ok {
@@ -91,16 +93,16 @@ func (c *Service) keepBaselines(ctx context.Context) {
 
 // withoutBaseline returns the corrections after the first few that need a baseline, and how many it has looked at then.
 func (c *Service) withoutBaseline(seen int) (ids []string, next int) {
-	c.RLock()
-	defer c.RUnlock()
-	s, since := c.State, c.Cfg.Now().Add(-recordedFor)
-	for _, k := range s.Unended {
-		if k.Position() < seen || k.Mode == correction.Shadow || s.PlanOf(k) == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
-			continue
+	return core.ReadPair(c.Core, func(s *state.State) (ids []string, next int) {
+		since := c.Cfg.Now().Add(-recordedFor)
+		for _, k := range s.Unended {
+			if k.Position() < seen || k.Mode == correction.Shadow || s.PlanOf(k) == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
+				continue
+			}
+			if set, _, err := wayBack(s, []*state.Record{k}); err == nil && readsBaseline(new(set.Filled())) {
+				ids = append(ids, k.ID)
+			}
 		}
-		if set, _, err := wayBack(s, []*state.Record{k}); err == nil && readsBaseline(new(set.Filled())) {
-			ids = append(ids, k.ID)
-		}
-	}
-	return ids, s.CountCorrections()
+		return ids, s.CountCorrections()
+	})
 }

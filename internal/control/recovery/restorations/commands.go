@@ -114,9 +114,9 @@ func (c *Service) postTighten(cl *core.Call, x api.TightenRestoration) error {
 }
 
 func (c *Service) postAbort(cl *core.Call, x api.Lift) error {
-	c.RLock()
-	r := c.State.Restorations.Get(cl.R.PathValue("id"))
-	c.RUnlock()
+	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
+		return s.Restorations.Get(cl.R.PathValue("id"))
+	})
 	if r != nil && r.State == recovery.Aborted {
 		return c.answer(cl, r.ID, http.StatusOK, nil)
 	}
@@ -130,9 +130,9 @@ func (c *Service) postResume(cl *core.Call, x api.ResumeRestoration) error {
 		return err
 	}
 	others := x.Steps != nil || x.Watch != nil || x.Unwatched != 0 || x.Every != nil
-	c.RLock()
-	r := c.State.Restorations.Get(cl.R.PathValue("id"))
-	c.RUnlock()
+	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
+		return s.Restorations.Get(cl.R.PathValue("id"))
+	})
 	if r != nil && r.State != recovery.Tightened && !others {
 		return c.change(cl, x.Reason, func(s *state.State, r *recovery.Record) (*recovery.Event, error) {
 			return c.unpause(s, cl.Op, r, x.Reason)
@@ -158,15 +158,15 @@ func (c *Service) unpause(s *state.State, op *state.Operator, r *recovery.Record
 	if _, err := core.Require(s, op, loosening(s, r)...); err != nil || r.State != recovery.Paused {
 		return nil, err
 	}
-	c.RLock()
-	defer c.RUnlock()
-	if err := c.refuseWhileHeld(s, r); err != nil && r.Cause == recovery.ByUnmet {
-		return nil, err
-	}
-	_, found := c.look(s, r)
-	e := r.Event(recovery.TypeResumed, "", reason)
-	e.Soaked = correction.Duration(found.Soaked.Truncate(time.Second))
-	return e, nil
+	return core.ReadPair(c.Core, func(*state.State) (*recovery.Event, error) {
+		if err := c.refuseWhileHeld(s, r); err != nil && r.Cause == recovery.ByUnmet {
+			return nil, err
+		}
+		_, found := c.look(s, r)
+		e := r.Event(recovery.TypeResumed, "", reason)
+		e.Soaked = correction.Duration(found.Soaked.Truncate(time.Second))
+		return e, nil
+	})
 }
 
 // replaced returns the stages of a restoration, with those of a request in place of the ones that have not passed.

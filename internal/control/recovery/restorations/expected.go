@@ -14,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
@@ -170,9 +171,9 @@ func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recove
 // The caller holds no lock.
 func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct, v *api.PendingAct) {
 	a, err := api.Read[agreement](request.What)
-	c.RLock()
-	r := c.State.Restorations.Get(a.ID)
-	c.RUnlock()
+	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
+		return s.Restorations.Get(a.ID)
+	})
 	if err != nil || r == nil || a.Stages == nil {
 		return
 	}

@@ -55,13 +55,13 @@ func (c *Service) postOverride(cl *core.Call, x api.Lift) error {
 		if !r.Agreed {
 			return nil, notAgreed(r)
 		}
-		c.RLock()
-		defer c.RUnlock()
-		holds := c.findHolds(s, r)
-		if len(holds) == 0 {
-			return nil, refused("No eval or criterion is blocking restoration "+r.ID+", so there is nothing to override.",
-				words.ShowRestoration.On(r.ID).Command())
-		}
-		return &agreement{Override: holds}, nil
+		return core.ReadPair(c.Core, func(*state.State) (*agreement, error) {
+			holds := c.findHolds(s, r)
+			if len(holds) == 0 {
+				return nil, refused("No eval or criterion is blocking restoration "+r.ID+", so there is nothing to override.",
+					words.ShowRestoration.On(r.ID).Command())
+			}
+			return &agreement{Override: holds}, nil
+		})
 	})
 }

@@ -26,9 +26,9 @@ const (
 // run looks at every restoration that has not ended, until the control plane stops.
 func (c *Service) run(ctx context.Context) {
 	for wait := pace; timex.Sleep(ctx, wait) == nil; {
-		c.RLock()
-		all := c.State.Restorations.Live()
-		c.RUnlock()
+		all := core.Read(c.Core, func(s *state.State) []*recovery.Record {
+			return s.Restorations.Live()
+		})
 		c.forgetAllBut(all)
 		wait = pace
 		var unwatched []string
@@ -72,26 +72,26 @@ func (c *Service) forgetAllBut(all []*recovery.Record) {
 // if something is.
 func (c *Service) follow(ctx context.Context, id string) error {
 	due := func(s *state.State, now time.Time) ([]core.Draft, error) {
-		c.RLock()
-		defer c.RUnlock()
-		r := s.Restorations.Get(id)
-		if !r.Live() {
-			return nil, nil
-		}
-		if e := c.overtaken(s, r); e != nil {
-			return c.drafts(s, r, []*recovery.Event{e}, now)
-		}
-		if len(r.History) == 1 && asked(s, id) == "" {
-			return c.drafts(s, r, []*recovery.Event{r.Event(recovery.TypeAborted, recovery.Declined, "the restoration was not approved")}, now)
-		}
-		in, found := c.look(s, r)
-		c.mu.Lock()
-		events := c.watches[id].Due(r, in, found)
-		c.mu.Unlock()
-		if len(events) == 0 && r.Last(recovery.TypeAgreed) != nil {
-			return c.extensions(s, r, now), nil
-		}
-		return c.drafts(s, r, events, now)
+		return core.ReadPair(c.Core, func(*state.State) ([]core.Draft, error) {
+			r := s.Restorations.Get(id)
+			if !r.Live() {
+				return nil, nil
+			}
+			if e := c.overtaken(s, r); e != nil {
+				return c.drafts(s, r, []*recovery.Event{e}, now)
+			}
+			if len(r.History) == 1 && asked(s, id) == "" {
+				return c.drafts(s, r, []*recovery.Event{r.Event(recovery.TypeAborted, recovery.Declined, "the restoration was not approved")}, now)
+			}
+			in, found := c.look(s, r)
+			c.mu.Lock()
+			events := c.watches[id].Due(r, in, found)
+			c.mu.Unlock()
+			if len(events) == 0 && r.Last(recovery.TypeAgreed) != nil {
+				return c.extensions(s, r, now), nil
+			}
+			return c.drafts(s, r, events, now)
+		})
 	}
 	if drafts, err := due(c.State, c.Cfg.Now()); err != nil || len(drafts) == 0 {
 		return err

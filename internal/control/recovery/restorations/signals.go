@@ -17,6 +17,7 @@ import (
 	"andon/internal/lib/field"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/plan"
 	"andon/recovery/stage"
 	"andon/signaltype"
 )
@@ -74,23 +75,26 @@ func (c *Service) countSignals(r *recovery.Record) {
 	}
 	complete, now := c.signals.Complete(), c.Cfg.Now() // first: what is stored after this call has all up to then
 	last := c.signals.Last()
-	c.RLock()
-	models, p := modelsOf(c.State, r.Corrections), core.Planned(c.State)
-	k.readLedger(c.State.Book(), since, models)
-	c.RUnlock()
+	var models []string
+	var p *plan.Plan
+	c.View(func(s *state.State) {
+		models = modelsOf(s, r.Corrections)
+		p = core.Planned(s)
+		k.readLedger(s.Book(), since, models)
+	})
 	behind := k.readLog(last, since, models)
 
 	counts := maps.Clone(k.counts)
-	c.RLock()
-	for _, s := range k.keyed {
-		k.hear(sender{s.Type, s.By}, c.Current(s).LastAt)
-	}
-	k.earlier.each(c.State.Book(), c.Current, func(s *incident.Signal) {
-		if goesOn(s, since, now, c.Started, allowedSilence(r, s.Type)) && overlap(s.CertainModels(), models) {
-			counts[s.Type] = signaltype.Sum(counts[s.Type], max(1, s.Weight))
+	c.View(func(st *state.State) {
+		for _, s := range k.keyed {
+			k.hear(sender{s.Type, s.By}, c.Current(s).LastAt)
 		}
+		k.earlier.each(st.Book(), c.Current, func(s *incident.Signal) {
+			if goesOn(s, since, now, c.Started, allowedSilence(r, s.Type)) && overlap(s.CertainModels(), models) {
+				counts[s.Type] = signaltype.Sum(counts[s.Type], max(1, s.Weight))
+			}
+		})
 	})
-	c.RUnlock()
 
 	result := &counted{count: k.count, counts: counts, heard: maps.Clone(k.heard), lacks: map[string]string{}}
 	gaps := c.signals.Gaps(timex.Later(r.Count.Since, now.Add(-time.Duration(x.Soak))), now) // a whole soak time makes up for a gap
@@ -226,9 +230,9 @@ func (c *Service) postBeat(cl *core.Call) error {
 	if why := field.Name(kind, 200); why != "" {
 		return api.BadField("type", why)
 	}
-	c.RLock()
-	named := core.Planned(c.State).SendersOf(kind)
-	c.RUnlock()
+	named := core.Read(c.Core, func(s *state.State) []string {
+		return core.Planned(s).SendersOf(kind)
+	})
 	if !slices.Contains(named, cl.Op.Name) {
 		p := api.NewProblem("forbidden", "The heartbeat was rejected, because the plan does not list "+cl.Op.Name+" as a sender of "+kind+" signals.")
 		p.Hint = "Add the sending operator to the plan, as in signal_senders: {" + kind + ": [NAME]}."

@@ -34,9 +34,10 @@ func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
 	if err := c.checkStages(&x.Stages); err != nil {
 		return err
 	}
-	c.RLock()
-	first, err := c.request(c.State, cl.Op, &x)
-	c.RUnlock()
+	var first *recovery.Event
+	c.View(func(s *state.State) {
+		first, err = c.request(s, cl.Op, &x)
+	})
 	if err != nil {
 		return err
 	}

@@ -38,31 +38,31 @@ func (c *Service) getAll(cl *core.Call) error {
 }
 
 func (c *Service) list(op *state.Operator, q core.Query) (*api.RestorationList, error) {
-	c.RLock()
-	defer c.RUnlock()
-	book := &c.State.Restorations
-	ids := book.IDs()
-	if q.Get("open") == "true" {
-		ids = nil
-		for _, r := range book.Live() {
-			ids = append(ids, r.ID)
+	return core.ReadPair(c.Core, func(s *state.State) (*api.RestorationList, error) {
+		book := &s.Restorations
+		ids := book.IDs()
+		if q.Get("open") == "true" {
+			ids = nil
+			for _, r := range book.Live() {
+				ids = append(ids, r.ID)
+			}
 		}
-	}
-	if id := q.Get("incident"); id != "" {
-		ids = slicesx.Filter(ids, func(restoration string) bool {
-			own := book.Get(restoration).Incident
-			return own != "" && (own == id || c.State.Book().Root(own).ID == id) && fleet.Knows(c.State, op, own)
-		})
-	}
-	page, err := q.Page(len(ids), func(i int) string { return ids[i] })
-	list, first := &api.RestorationList{Restorations: []api.Restoration{}}, max(0, page.Below-page.Limit)
-	for _, id := range slices.Backward(ids[first:page.Below]) {
-		list.Restorations = append(list.Restorations, *shownTo(c.State, op, book.Get(id), c.view(c.State, op, book.Get(id))))
-	}
-	if first > 0 {
-		list.Next = ids[first]
-	}
-	return list, err
+		if id := q.Get("incident"); id != "" {
+			ids = slicesx.Filter(ids, func(restoration string) bool {
+				own := book.Get(restoration).Incident
+				return own != "" && (own == id || s.Book().Root(own).ID == id) && fleet.Knows(s, op, own)
+			})
+		}
+		page, err := q.Page(len(ids), func(i int) string { return ids[i] })
+		list, first := &api.RestorationList{Restorations: []api.Restoration{}}, max(0, page.Below-page.Limit)
+		for _, id := range slices.Backward(ids[first:page.Below]) {
+			list.Restorations = append(list.Restorations, *shownTo(s, op, book.Get(id), c.view(s, op, book.Get(id))))
+		}
+		if first > 0 {
+			list.Next = ids[first]
+		}
+		return list, err
+	})
 }
 
 // show returns a restoration with its history, its effect and its request for approval.
@@ -100,20 +100,21 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 	if err != nil {
 		return err
 	}
-	c.RLock()
-	v := describe(c.State, cl.Op, r, c.EarliestNow())
-	in := c.input(c.State, r)
-	in.Unmet = nil // v.Unmet lists them, with their details
-	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, in)...), c.warnings(c.State, r)
-	v.Unmet = c.viewUnmet(c.State, cl.Op, r)
-	c.RUnlock()
+	var v *api.Restoration
+	c.View(func(s *state.State) {
+		v = describe(s, cl.Op, r, c.EarliestNow())
+		in := c.input(s, r)
+		in.Unmet = nil // v.Unmet lists them, with their details
+		v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, in)...), c.warnings(s, r)
+		v.Unmet = c.viewUnmet(s, cl.Op, r)
+	})
 	v.Seed = r.Seed
 	c.addForecast(cl.R.Context(), v, r)
 	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
 	v.Says, v.Next = "this is a preview, and nothing has changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
-	c.RLock()
-	v = shownTo(c.State, cl.Op, r, v)
-	c.RUnlock()
+	c.View(func(s *state.State) {
+		v = shownTo(s, cl.Op, r, v)
+	})
 	return cl.Reply(http.StatusOK, v)
 }
 
