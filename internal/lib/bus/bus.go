@@ -49,7 +49,17 @@ var ErrRefused = errors.New("the message bus is not connected, because the serve
 type Msg struct {
 	Subject string
 	Data    []byte                  // read-only
+	Term    uint64                  // the sender's, if it used PublishInTerm; it is not signed
 	Respond func(data []byte) error // answers a request; returns an error if the message is not a request
+
+	decline func() error // nil unless the message is a request that may be answered
+}
+
+// Decline makes a request fail at once with [ErrNoResponders], as if nobody had received it.
+func (m Msg) Decline() {
+	if m.decline != nil {
+		_ = m.decline() // The request then runs into its timeout instead.
+	}
 }
 
 // Answer is one of the responses to Gather.
@@ -360,8 +370,12 @@ func (b *Bus) Gather(ctx context.Context, subject string, data []byte, max int) 
 func (b *Bus) Subscribe(subject string, f func(Msg)) (stop func(), err error) {
 	sub, err := b.nc.Subscribe(subject, func(m *nats.Msg) {
 		respond := m.Respond
+		var decline func() error
 		if m.Reply != "" {
 			respond = func(data []byte) error { return b.reply(m, b.spoken(m.Reply), data) }
+			decline = func() error { // Clients read this header like the server's own status line.
+				return b.nc.PublishMsg(&nats.Msg{Subject: b.spoken(m.Reply), Header: nats.Header{"Status": {"503"}}})
+			}
 		}
 		if b.as == "" && m.Reply != "" {
 			inbox := "_INBOX."
@@ -369,12 +383,13 @@ func (b *Bus) Subscribe(subject string, f func(Msg)) (stop func(), err error) {
 				inbox += m.Subject[strings.LastIndexByte(m.Subject, '.')+1:] + "."
 			}
 			if !strings.HasPrefix(m.Reply, inbox) {
+				decline = nil
 				respond = func([]byte) error {
 					return fmt.Errorf("the sender asked for a reply on the bus subject %.100q, but may receive replies only on %s…", m.Reply, inbox)
 				}
 			}
 		}
-		f(Msg{Subject: m.Subject, Data: m.Data, Respond: respond})
+		f(Msg{Subject: m.Subject, Data: m.Data, Term: readTerm(m), Respond: respond, decline: decline})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot subscribe to %s on the message bus: %w", subject, err)
