@@ -53,7 +53,8 @@ func (f *Follower) ResyncAfter(signed []byte, d Descent) error {
 	if err := f.Resync(signed); err != nil {
 		return err
 	}
-	if !kept.Empty() && !slices.Contains(s.Adopted, kept.Name()) {
+	// If the lost orders only loosened something, nothing stays in force. The control plane must still get the proof.
+	if (!kept.Empty() || !kept.Held.Empty()) && !slices.Contains(s.Adopted, kept.Name()) {
 		f.kept = append(slices.Clone(f.kept), &kept)
 		f.unkeptKept = append(f.unkeptKept, &kept)
 	}

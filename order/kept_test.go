@@ -215,3 +215,19 @@ func TestErasuresAreKeptAndCompared(t *testing.T) {
 		t.Error("one side lacks", len(missing))
 	}
 }
+
+func TestKept_LostLiftIsHandedIn(t *testing.T) {
+	c := chain{t: t}
+	f := reopen(t, t.TempDir())
+	c.put("c-1")
+	replica := fork(t, c.state)
+	c.next(Order{Drop: []string{"c-1"}})
+	ok(t, f.Resync(sign(t, c.state, control)))
+	held := *f.State()
+	replica.put("c-2")
+	replica.put("c-3")
+	ok(t, f.ResyncAfter(sign(t, replica.state, control), descends(&held, &replica.state, false)))
+	if got := f.enforced(); !slices.Equal(got, []string{"c-1", "c-2", "c-3"}) || len(f.Kept()) != 1 || f.Kept()[0].Position != held.Position() {
+		t.Error(got, f.Kept())
+	}
+}

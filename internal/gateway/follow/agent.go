@@ -153,7 +153,7 @@ func (a *Agent) listen(b Bus) error {
 		received := time.Now()
 		signed, checkpoint := order.CutCheckpoint(m.Data)
 		select {
-		case a.jobs <- func() { a.take(signed, received) }:
+		case a.jobs <- func() { a.takeInTerm(signed, m.Term, received) }:
 		default:
 			a.ask(a.resync) // too many at once: the full state replaces them all
 		}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/correction"
 	"andon/internal/lib/durable"
 	"andon/order"
 )
@@ -74,6 +75,17 @@ func OpenCluster(dir string, log *slog.Logger) *Cluster {
 	}
 	c.known.Store(&known)
 	return c
+}
+
+// Seed sets the control planes that the gateway was told of when it joined, unless a lease has named some since.
+// Call it before the agent starts.
+func (c *Cluster) Seed(nodes []order.Node) {
+	known := *c.known.Load()
+	if len(known.Nodes) == 0 {
+		known.Nodes = mergeNodes(nil, &order.Lease{Nodes: nodes})
+		c.known.Store(&known)
+		c.unsaved = c.unsaved || len(nodes) > 0
+	}
 }
 
 // Buses returns the URLs of the control planes' embedded buses.
@@ -154,4 +166,34 @@ func mergeNodes(before []knownNode, l *order.Lease) (nodes []knownNode) {
 		}
 	}
 	return nodes
+}
+
+// takeInTerm is take, unless the order comes from a deposed leader and may loosen something. term is that of its
+// sender, or 0 if the sender names none.
+func (a *Agent) takeInTerm(signed []byte, term uint64, received time.Time) {
+	current := a.cfg.Cluster.term()
+	if term == 0 || term >= current || a.onlyAddsStops(signed) {
+		a.take(signed, received)
+		return
+	}
+	a.orders.WithLabelValues("rollback").Inc()
+	a.log.Warn("refused a policy update from a control plane that is no longer the leader", "term", term, "current", current)
+	a.ask(a.beat)
+}
+
+// onlyAddsStops reports whether an order does nothing but add stops. A gateway takes such an order from an earlier term
+// too, because its sender may be the leader of a restored database, whose stops must not wait for the probation.
+func (a *Agent) onlyAddsStops(signed []byte) bool {
+	o, _, err := order.OpenOrder(signed, a.follower.Trust())
+	if err != nil {
+		return false
+	}
+	for i := range o.Put {
+		replaces := func(c *correction.Correction) bool { return c.ID == o.Put[i].ID }
+		if o.Put[i].Kind != correction.Stop || slices.ContainsFunc(a.follower.State().Corrections, replaces) {
+			return false
+		}
+	}
+	o.Put = nil
+	return o.Empty()
 }

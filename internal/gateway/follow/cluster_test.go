@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/correction"
 	"andon/order"
 )
 
@@ -101,5 +102,36 @@ func TestCluster_DeposedLeaderChangesNothing(t *testing.T) {
 	}
 	if !a.fetch(ctx, leader, generous) {
 		t.Error("the same state was refused from the leader")
+	}
+}
+
+func TestCluster_DeposedLeaderCannotLift(t *testing.T) {
+	t.Parallel()
+	r, p := openSeat(t)
+	a, ctx := p.a, t.Context()
+	if !a.fetch(ctx, p, generous) || a.sendHeartbeat(ctx, termLeader{seat: p, term: 5}, generous) != nil {
+		t.Fatal("no lease from the leader")
+	}
+	stop := must(correction.Parse([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"t"}`)))
+	stop.ID = "c-1"
+	narrowed := stop
+	narrowed.Scope = correction.Scope{Orgs: []string{"acme"}}
+	for _, step := range []struct {
+		what    string
+		term    uint64
+		order   order.Order
+		applies bool
+	}{
+		{"a stop", 4, order.Order{Put: []correction.Correction{stop}}, true},
+		{"a lift", 4, order.Order{Drop: []string{"c-1"}}, false},
+		{"a narrower stop", 4, order.Order{Put: []correction.Correction{narrowed}}, false},
+		{"a lift", 5, order.Order{Drop: []string{"c-1"}}, true},
+	} {
+		before := p.gateway.InForce()
+		step.order.Revision, step.order.Prev, step.order.IssuedAt = before.Revision+1, before.Head, time.Now().UTC()
+		a.Do(ctx, func() { a.takeInTerm(must(order.Sign(step.order, r.signer)), step.term, time.Now()) })
+		if applied := p.gateway.InForce().Revision > before.Revision; applied != step.applies {
+			t.Errorf("%s from term %d: applied is %t", step.what, step.term, applied)
+		}
 	}
 }

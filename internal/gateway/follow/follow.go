@@ -13,7 +13,7 @@
 //   - An unproven stage of a restoration is closed if the control plane stays away; see package stage.
 //   - The lease is valid only while the control plane and this gateway have the same order, and
 //     never for longer here than the control plane assumes.
-//   - A deposed leader renews no lease and replaces no state; see Cluster.
+//   - A deposed leader renews no lease, replaces no state and can only add stops; see Cluster.
 package follow
 
 import (
