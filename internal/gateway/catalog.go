@@ -106,7 +106,7 @@ func (k *catalog) describeModels() {
 	for i, m := range k.order {
 		m.sources = k.settings.Sources(&k.settings.Models[i])
 		entry := effect.Entry{Name: m.Name, Version: m.Version, Versions: map[string]string{}, TunedFrom: m.Base, SameAs: m.resells, BaseVersion: m.madeOf,
-			Fallback: m.Fallback, API: m.facts().API, Format: m.format, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers(), Sources: m.sources}
+			Fallback: m.Fallback, API: m.facts().API, Format: m.format, Upstream: m.Upstream, External: m.from == noUpstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers(), Sources: m.sources}
 		for _, v := range m.Versions {
 			entry.Versions[v.Version] = v.Upstream
 		}

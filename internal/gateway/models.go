@@ -61,7 +61,7 @@ func (m *model) facts() effect.Model {
 		api = "" // Callers of any API can reach it.
 	}
 	return effect.Model{Name: m.Name, Version: m.Version, Base: m.as, Derivative: m.derivative, BaseVersion: m.madeOf, Tuned: m.tuned,
-		Fallback: m.Fallback, API: api, Format: m.format, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
+		Fallback: m.Fallback, API: api, Format: m.format, Upstream: m.Upstream, External: m.from == noUpstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
 }
 
 // fallbackFor returns the name of the model that may serve a request which these rules refuse; "" if there is none.

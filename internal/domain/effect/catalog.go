@@ -25,6 +25,7 @@ type Entry struct {
 	API      string
 	Format   string
 	Upstream string
+	External bool
 	OnStale  OnStale
 	Servers  wire.ServerSet
 	Sources  []order.ModelSource
@@ -43,7 +44,7 @@ func NewCatalog(entries []Entry) Catalog {
 		m := &Model{
 			Name: e.Name, Version: e.Version, Base: e.Name, BaseVersion: e.BaseVersion,
 			Versions: slices.Sorted(maps.Keys(e.Versions)), Upstreams: e.Versions,
-			Fallback: e.Fallback, API: e.API, Format: e.Format, Upstream: e.Upstream,
+			Fallback: e.Fallback, API: e.API, Format: e.Format, Upstream: e.Upstream, External: e.External,
 			OnStale: e.OnStale, Servers: e.Servers, Sources: e.Sources, Channels: e.Channels,
 		}
 		if e.TunedFrom != "" {

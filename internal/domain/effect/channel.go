@@ -80,7 +80,7 @@ func (m *Model) ListChannels() []Channel {
 		return channels
 	}
 	own := Channel{Name: ChannelVertex, OwnFormat: true}
-	if m.API == "bedrock" {
+	if m.API == bedrockAPI {
 		own.Name = ChannelInvoke
 	}
 	return append(channels, own)

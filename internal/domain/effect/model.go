@@ -11,7 +11,7 @@ import (
 	"andon/order"
 )
 
-// AllAPIs is the API of a model that callers can reach through every provider's API.
+// AllAPIs is the API of a model that callers can reach through the API of every provider that is not a cloud.
 const AllAPIs = "all"
 
 // OnStale says what a gateway does with a model's requests while it has no lease. Any value other than
@@ -39,6 +39,7 @@ type Model struct {
 	API      string   // The API through which callers reach it, or AllAPIs. Empty if it is not known.
 	Upstream string   // The provider that serves it.
 	Format   string   // Of request bodies on a cloud's routes that are not the same for all makers. See wires.FindFormat.
+	External bool     // It has no upstream, so only Envoy or LiteLLM can send requests to it.
 	OnStale  OnStale
 	Servers  wire.ServerSet // The self-hosted servers that Upstream may be. Only gateways know them.
 
@@ -92,10 +93,12 @@ func OffersFallback(c *correction.Correction) bool {
 // SharedAPI returns the API through which callers can reach both of two models, and whether there is one.
 func SharedAPI(a, b string) (api string, ok bool) {
 	switch {
-	case a == "" || a == AllAPIs:
-		return cmp.Or(b, a), true
-	case b == "" || b == AllAPIs:
-		return a, true
+	case a == "" || b == "":
+		return cmp.Or(a, b), true
+	case a == AllAPIs:
+		return b, !isCloud(b)
+	case b == AllAPIs:
+		return a, !isCloud(a)
 	}
 	return a, a == b
 }
@@ -106,6 +109,14 @@ func (m *Model) sharesFormat(other *Model) bool {
 	otherFormat, otherMaker, _ := strings.Cut(other.Format, "/")
 	return format == otherFormat && (maker == otherMaker || maker == "" || otherMaker == "")
 }
+
+// The APIs of the clouds, which AllAPIs does not include.
+const (
+	bedrockAPI = "bedrock"
+	vertexAPI  = "vertex"
+)
+
+func isCloud(api string) bool { return api == bedrockAPI || api == vertexAPI }
 
 // Catalog holds the configured models by name, each at its current version. NewCatalog builds it, and it is read-only.
 type Catalog map[string]*Model

@@ -124,7 +124,7 @@ func (r *Route) FallBack(models Catalog, name string) bool {
 	if next == nil || r.KeepModel || r.KeepUpstream && next.Upstream != r.Model.Upstream {
 		return false
 	}
-	if r.KeepFormat && !next.sharesFormat(&r.Model) {
+	if r.KeepFormat && !next.sharesFormat(&r.Model) || next.External && !r.Model.External {
 		return false
 	}
 	if r.fallbacks == MaxFallbacks || name == r.Model.Name || slices.Contains(r.passed[:r.fallbacks], name) {
