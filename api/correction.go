@@ -184,7 +184,7 @@ type PointEffect struct {
 	Cut         int       `json:"cut,omitempty"`                                            // running requests that it ended
 	Error       string    `json:"error,omitempty"`
 
-	Missing []order.Capability `json:"missing,omitempty"` // capabilities that the correction needs and the gateway lacks: refuse, inspect, end_streams
+	Missing []order.Capability `json:"missing,omitempty"` // capabilities that the correction needs and the gateway lacks; without rewrite or reroute it refuses requests instead, and without refuse, inspect or end_streams it lets some through
 	Gap     string             `json:"gap,omitempty"`     // a sentence that explains Missing
 
 	AfterMS float64       `json:"after_ms,omitzero"` // milliseconds between saving the command and enforcing it; missing: not seen
@@ -252,6 +252,10 @@ type Instead struct {
 	But        string   `json:"but,omitempty"`         // the other corrections in force that keep all or some of these callers from by, such as "c-4 refuses these calls"
 
 	RefusedBy []Refuser `json:"refused_by,omitempty"` // the other active corrections that leave these callers without a fallback
+
+	// RefusedOn lists the channels whose requests cannot get to by, and are refused: ext_proc, guardrail,
+	// bedrock_invoke or vertex_native. but says so too.
+	RefusedOn []string `json:"refused_on,omitempty"`
 }
 
 // Refuser is a correction that refuses requests which would otherwise go to a fallback.
@@ -380,9 +384,9 @@ type NewShare struct {
 // Warning says what may be a mistake in a valid correction, or may have no effect. It does not
 // prevent the command, since a stop must not wait.
 type Warning struct {
-	Code   string `json:"code" enum:"unknown_use_case,text_not_found,public_reason_hidden,unseen,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,list_markup,private_network,list_kept,list_not_kept,copy_out_of_control,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,failover,allow_only,unknown_type,clock,already,duplicate,still_refused,probes,criteria_unmet,eval_unmet,stage_traffic,dependant_notice,hold_down,no_price,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,same_model,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions"` // stable
-	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                       // the field that the warning is about
-	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                // what may be a mistake, or have no effect
+	Code   string `json:"code" enum:"unknown_use_case,text_not_found,public_reason_hidden,unseen,unknown_caller,unknown_version,unknown_detector,not_enforced,refuses_instead,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,list_markup,private_network,list_kept,list_not_kept,copy_out_of_control,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,failover,allow_only,unknown_type,clock,already,duplicate,still_refused,probes,criteria_unmet,eval_unmet,stage_traffic,dependant_notice,hold_down,no_price,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,same_model,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions"` // stable
+	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                       // the field that the warning is about
+	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                // what may be a mistake, or have no effect
 
 	Dependant string `json:"dependant,omitempty"` // of hold_down and dependant_notice: the dependent system
 	KeyOrg    string `json:"key_org,omitempty"`   // of unknown_caller: the org to which the key belongs, if the scope names only others
@@ -413,7 +417,7 @@ type NewCorrection struct {
 	InsteadOf string `json:"instead_of,omitempty"` // ID of a spend limit that this one replaces, keeping the amount already spent
 
 	Quiet       bool `json:"quiet,omitzero"`        // refuse with status 403 and no details
-	AcceptOlder bool `json:"accept_older,omitzero"` // apply the correction even if older gateways enforce a much stricter substitute; without this, the response is 409 older_gateways
+	AcceptOlder bool `json:"accept_older,omitzero"` // apply the correction even if an older gateway or an endpoint enforces a much stricter substitute; without this, the response is 409 older_gateways
 }
 
 // LedgerEvent is the data of an event that a ledger entry caused. The event's name is the
