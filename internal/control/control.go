@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/holds"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/records/reconcile"
@@ -32,6 +33,9 @@ func New(cfg core.Config) (*Control, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
+	c.holds = holds.New(c.Core, c.fleet)
+	c.correct.Holds = c.holds
+	c.fleet.FindHolds = c.holds.ListOfRequest
 	c.modules = c.allModules()
 	for _, m := range c.modules {
 		if m.Clock != nil {
@@ -42,6 +46,7 @@ func New(cfg core.Config) (*Control, error) {
 	c.described = sync.OnceValue(func() []byte { return describe(c.modules) })
 	c.Hooks = core.Hooks{
 		StillMay: c.operators.StillMay, Heard: c.reconcile.HeardGateways, Hear: c.reconcile.HearGateways, Evidence: c.evidence.WithEvidence, CanSign: c.trust.CanSign, Settle: c.fleet.Settle, Signer: c.trust.ActiveSigner,
+		Writing: c.holds.RejectBeforeLoosening,
 		Issue: func(o *order.Order, durable time.Time) {
 			c.fleet.TrackOrder(o, durable)
 			c.fleet.Publish(o)

@@ -30,6 +30,7 @@ func (c *Control) allModules() []core.Module {
 		c.monitors.Module(),
 		c.preview.Module(),
 		c.callers.Module(),
+		c.holds.Module(),
 		c.correct.Module(),
 		c.readiness.Module(),
 		oversight.New(c.Core, c.fleet, c.readiness, c.measures, c.reviews).Module(),

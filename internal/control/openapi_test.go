@@ -170,6 +170,7 @@ func TestAnswersFitTheDocument(t *testing.T) {
 		{"GET", "/requests/r-1", "/requests/{id}", ""},
 		{"GET", "/models", "/models", ""},
 		{"GET", "/holds", "/holds", ""},
+		{"GET", "/holds/h-1", "/holds/{id}", ""},
 		{"GET", "/works?model=sim-large&limit=5", "/works", ""},
 		{"GET", "/works?limit=0", "/works", ""},
 		{"PUT", "/apps/reader", "/apps/{name}", `{"use_cases":["education"],"reason":"r"}`},

@@ -26,6 +26,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
 	"andon/internal/control/execution/filings"
+	"andon/internal/control/execution/holds"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -71,6 +72,7 @@ type Control struct {
 	approvals    *approvals.Service
 	audit        *audit.Service
 	callers      *callers.Service
+	holds        *holds.Service
 	casework     *casework.Service
 	correct      *correct.Service
 	decide       *decide.Service

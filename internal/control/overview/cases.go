@@ -34,6 +34,11 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 		t := api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Summary: what + " is held for review by correction " + h.Correction,
 			Action: words.AllowHeld.On(h.ID), OrAction: words.RejectHeld.On(h.ID), Route: route + "/release", OrRoute: route + "/reject"}
 		t.Says = t.Summary + " (to read it: andon approvals held)"
+		if h.Hidden { // Nobody can allow what they cannot read.
+			t.Action, t.Route = t.OrAction, t.OrRoute
+			t.OrAction, t.OrRoute = nil, ""
+			t.Says = t.Summary + " (only an operator who can see its incident can allow it)"
+		}
 		then := "If you allow the held request, it continues. If you reject it or nobody decides in time, it is refused"
 		setEffect(&t, what+" is held", ". ", words.Join(" ", then, m.inFull("", h.Correction)))
 		out = append(out, t)

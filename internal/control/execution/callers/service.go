@@ -1,6 +1,5 @@
 // Package callers manages what is known about callers of the models: their keys and
-// applications, linked accounts, dependent systems, terms, requests that wait for a person,
-// and background jobs.
+// applications, linked accounts, dependent systems, terms and background jobs.
 package callers
 
 import (
@@ -17,7 +16,6 @@ type Service struct {
 	*core.Core
 	fleet   *fleet.Service
 	preview *preview.Service
-	holds   holds
 }
 
 // New returns the service.
@@ -60,14 +58,6 @@ func (c *Service) Module() core.Module {
 				Query("model", "Return only jobs that may use this model").Query("state", "Return only jobs in this state: running, cancelling, cancelled, ended or kept").
 				Query("kind", "Return only jobs of this kind, such as batch, file, fine_tuning_job or background_response").Query("org", "Return only jobs that this organization started").Query("correction", "Return only jobs that this correction cancels").
 				Number("limit", "The maximum number of jobs to return, 1 to 1000 (default 100)", 0, 0).Gives(200, api.WorkList{}, "The jobs, newest first, and their total number"),
-			core.Get("/api/v1/holds", "hold.read", c.getHolds).
-				Doc("listHolds", "List requests that a content filter is holding for an operator's decision", "A held request waits at its gateway for the filter's hold_for, by default two minutes, and is then refused. Its content is not stored.").
-				Gives(200, api.HoldList{}, "The requests, longest waiting first"),
-			core.PostBody("/api/v1/holds/{id}/release", "hold.decide", c.postRelease).
-				Doc("releaseHold", "Allow a held request to continue").In("id", "The ID of the held request").
-				Gives(204, nil, "The decision was recorded in the audit log and sent to the gateway"),
-			core.PostBody("/api/v1/holds/{id}/reject", "hold.decide", c.postReject).
-				Doc("rejectHold", "Reject a held request").In("id", "The ID of the held request").Gives(204, nil, "The decision was recorded in the audit log and sent to the gateway"),
 			core.Get("/api/v1/dependants", "dependant.read", c.getDependants).
 				Doc("listDependants", "List the dependent systems in the current plan, with the corrections that affect them now").Gives(200, api.DependantList{}),
 			core.OpenGet("/api/v1/correction-policy", c.getPolicy).
@@ -80,7 +70,6 @@ func (c *Service) Module() core.Module {
 			"app":         core.TypedAction(c.doApp),
 		},
 		Bus: map[string]func(bus.Msg){
-			order.SubjectHold:        c.onHold,
 			order.SubjectWorkChanged: c.onWorks,
 			order.SubjectLinked:      c.onLinked,
 			order.SubjectAcknowledge: c.onAcknowledge,

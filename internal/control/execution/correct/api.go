@@ -248,8 +248,12 @@ func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
 		if err != nil {
 			return err
 		}
+		release, err := c.Holds.ChooseForRelease(cl.Op, ids, &x)
+		if err != nil {
+			return err
+		}
 		c.fleet.Probes.Before(ctx, x.Also...)
-		return c.LiftAll(ctx, cl.Op, ids, x.Reason, glass, announce...)
+		return c.LiftAll(ctx, cl.Op, LiftWhat{ID: id, Also: x.Also, Reason: x.Reason, Announce: announce, Release: release}, glass)
 	}), func(op *state.Operator, id string) []api.Warning {
 		return append(c.unmetWarnings(op, id, x.Also...), c.liftedUsersWarnings(append([]string{id}, x.Also...))...)
 	})

@@ -42,7 +42,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	id := cl.R.PathValue("id")
 	run, ok := map[string]func(ctx context.Context) error{
 		"lift": func(ctx context.Context) error {
-			return c.LiftAll(ctx, cl.Op, append([]string{id}, ask.Also...), reason, glass)
+			return c.LiftAll(ctx, cl.Op, LiftWhat{ID: id, Also: ask.Also, Reason: reason}, glass)
 		},
 		"extend": func(ctx context.Context) error {
 			return c.Extend(ctx, cl.Op, id, api.Extend{Reason: reason, ExpiresAt: ask.ExpiresAt, For: ask.For, ReviewBy: ask.ReviewBy})

@@ -196,7 +196,12 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 }
 
 // Lift lifts a correction. If that needs approvals, the error is a *core.PendingError.
-func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason string, glass bool, announce ...string) error {
+func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason string, glass bool) error {
+	return c.liftOne(ctx, op, LiftWhat{ID: id, Reason: reason}, glass)
+}
+
+func (c *Service) liftOne(ctx context.Context, op *state.Operator, what LiftWhat, glass bool) error {
+	id, reason := what.ID, what.Reason
 	if err := op.May("correction.lift"); err != nil {
 		return err
 	}
@@ -217,7 +222,7 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 			}
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
-			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason, Announce: announce}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
+			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id) + what.describeReleases(), What: what, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
 	})
 }
 

@@ -11,14 +11,16 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/words"
 )
 
 // LiftAll lifts several corrections in one command. Those that need approvals get one request for
 // all of them, and the error is a *core.PendingError; the others are lifted at once. Corrections
 // that have ended are left out.
-func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string, reason string, glass bool, announce ...string) error {
+func (c *Service) LiftAll(ctx context.Context, op *state.Operator, what LiftWhat, glass bool) error {
+	ids, reason := what.IDs(), what.Reason
 	if len(ids) == 1 {
-		return c.Lift(ctx, op, ids[0], reason, glass, announce...)
+		return c.liftOne(ctx, op, what, glass)
 	}
 	if err := op.May("correction.lift"); err != nil {
 		return err
@@ -36,7 +38,7 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 			free, asks = nil, append(free, asks...)
 		}
 		for _, r := range free {
-			more, err := c.DraftEnd(s, r.ID, reason, announce...)
+			more, err := c.draftEndWithReleases(s, r.ID, what)
 			if err != nil {
 				return w, err
 			}
@@ -52,13 +54,30 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 			}
 			says = append(says, text+UnmetWords(s, r.ID))
 		}
-		w.Do, w.Subject, w.Says, w.Reason, w.Glass = "lift", w.Subjects[0], "lift "+strings.Join(says, " and "), reason, glass
-		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:], Announce: announce}
+		w.Do, w.Subject, w.Says, w.Reason, w.Glass = "lift", w.Subjects[0], "lift "+strings.Join(says, " and ")+what.describeReleases(), reason, glass
+		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:], Announce: what.Announce, Release: what.Release}
 		if len(w.Subjects) == 1 {
 			w.Subjects = nil
 		}
 		return w, nil
 	})
+}
+
+// draftEndWithReleases drafts the lift of one correction, after the decisions that allow its held requests.
+func (c *Service) draftEndWithReleases(s *state.State, id string, what LiftWhat) ([]core.Draft, error) {
+	drafts, err := c.DraftEnd(s, id, what.Reason, what.Announce...)
+	if err != nil {
+		return nil, err
+	}
+	return append(c.Holds.DraftReleases(s, id, what.Release, what.Reason), drafts...), nil
+}
+
+// describeReleases tells approvers that the lift allows held requests. It returns "" if it allows none.
+func (b *LiftWhat) describeReleases() string {
+	if len(b.Release) == 0 {
+		return ""
+	}
+	return ", and allow " + words.Plural(int64(len(b.Release)), "held request")
 }
 
 // byApproval returns the corrections that are in force: those that an operator can lift without

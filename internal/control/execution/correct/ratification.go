@@ -131,6 +131,7 @@ type LiftWhat struct {
 	Also   []string `json:"also,omitempty"` // others that are lifted with it
 
 	Announce []string `json:"announce,omitempty"` // what notices say has changed
+	Release  []string `json:"release,omitempty"`  // the held requests that the lift allows, if they are still waiting
 }
 
 // IDs returns all corrections that are lifted.
@@ -139,7 +140,7 @@ func (b *LiftWhat) IDs() []string { return append([]string{b.ID}, b.Also...) }
 func (c *Service) doLift(s *state.State, op *state.Operator, b LiftWhat, _ time.Time) ([]core.Draft, error) {
 	var out []core.Draft
 	for _, id := range b.IDs() {
-		more, err := c.DraftEnd(s, id, b.Reason, b.Announce...)
+		more, err := c.draftEndWithReleases(s, id, b)
 		if err != nil {
 			return nil, err
 		}

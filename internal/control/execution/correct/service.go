@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/holds"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
@@ -32,6 +33,9 @@ type Service struct {
 	// RestrictedAgain warns of the callers of overturned appeals whom a new correction restricts. id is ""
 	// for a preview. It is called without locks.
 	RestrictedAgain func(ctx context.Context, op *state.Operator, cor *correction.Correction, id string) []api.Warning
+
+	// Holds drafts the decisions on the requests that a lifted filter is holding.
+	Holds *holds.Service
 
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate

@@ -158,10 +158,14 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 
 func (c *Service) getRequest(cl *core.Call) error {
 	v, err := c.Explain(cl.R.Context(), cl.R.PathValue("id"))
-	if err != nil {
+	v.Holds = c.FindHolds(v.RequestID)
+	if err != nil && len(v.Holds) == 0 { // A request that is still held has no decision yet.
 		return err
 	}
 	var ids []string
+	for _, h := range v.Holds {
+		ids = append(ids, h.Correction)
+	}
 	for _, d := range v.Decisions {
 		ids = append(ids, d.Corrections...)
 	}

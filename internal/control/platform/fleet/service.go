@@ -19,19 +19,20 @@ type Service struct {
 	*core.Core
 	audit      *audit.Service
 	Points     map[string]*Point
-	ordered    []*Point                   // the same by name, see Arrange
-	trackers   map[uint64]*tracker        // effects that are not complete, by revision
-	names      atomic.Pointer[ModelNames] // nil: must be computed again
-	Displaced  map[string]int             // by block: how many callers have come back under another name; package related sets it
-	Probes     Probes                     // package probes sets it
-	OrderKey   func() order.PublicKey     // the key that signs orders now; it comes from package trust
-	Unwatched  atomic.Pointer[[]string]   // stages that gateways have to close (order.Lease.Unwatched); package restorations sets it
-	ReadStages func()                     // has restorations take in the reported counts, under mu; package restorations sets it
-	endedHits  map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
-	matched    map[string]bool            // corrections whose hits a gateway has reported and then forgotten
-	leaving    map[string]chan struct{}   // by gateway that has asked to leave; closed when it has left
-	firstKey   string                     // the first pseudonym key that a gateway has reported
-	mixedKeys  bool                       // another one was reported, too
+	ordered    []*Point                                // the same by name, see Arrange
+	trackers   map[uint64]*tracker                     // effects that are not complete, by revision
+	names      atomic.Pointer[ModelNames]              // nil: must be computed again
+	Displaced  map[string]int                          // by block: how many callers have come back under another name; package related sets it
+	Probes     Probes                                  // package probes sets it
+	OrderKey   func() order.PublicKey                  // the key that signs orders now; it comes from package trust
+	Unwatched  atomic.Pointer[[]string]                // stages that gateways have to close (order.Lease.Unwatched); package restorations sets it
+	ReadStages func()                                  // has restorations take in the reported counts, under mu; package restorations sets it
+	FindHolds  func(requestID string) []api.HoldStatus // it comes from package holds, and is called without locks
+	endedHits  map[string]api.Hits                     // by correction that has ended: the counts that gateways no longer report
+	matched    map[string]bool                         // corrections whose hits a gateway has reported and then forgotten
+	leaving    map[string]chan struct{}                // by gateway that has asked to leave; closed when it has left
+	firstKey   string                                  // the first pseudonym key that a gateway has reported
+	mixedKeys  bool                                    // another one was reported, too
 	syncs      stateCache
 }
 

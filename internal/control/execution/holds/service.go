@@ -1,0 +1,59 @@
+// Package holds lets operators decide on the requests that filters hold at gateways.
+//
+// It guarantees the following:
+//
+//   - Only an operator who can read a held request can allow it, and the first decision counts.
+//   - A decision is in the ledger before it is sent. The leader repeats it until the gateway confirms it, or until
+//     the hold has certainly ended.
+//   - Every hold that had an alert or a decision gets an entry that says how it ended.
+//   - The content of a held request is only in memory, and only while the request waits.
+//
+// Gateways without order.FeatureConfirmedHolds let held requests pass when their filter ends. For them, the package
+// rejects these requests beforehand, and raises an alarm if that was too late.
+package holds
+
+import (
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	fleet   *fleet.Service
+	reports *reports
+	wake    chan struct{} // starts the next round early
+	since   time.Time     // from when this control plane can have received reports
+}
+
+// New returns the service.
+func New(c *core.Core, fleet *fleet.Service) *Service {
+	return &Service{Core: c, fleet: fleet, reports: newReports(), wake: make(chan struct{}, 1), since: c.Cfg.Now()}
+}
+
+// Module returns the package's routes, message handler and job.
+func (c *Service) Module() core.Module {
+	const decided = "The decision is in the audit log, and is repeated until the gateway confirms it. Get the held request to see whether it has"
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/holds", "hold.read", c.getHolds).
+				Doc("listHolds", "List requests that a content filter is holding for an operator's decision", "A held request waits at its gateway for the filter's hold_for, by default two minutes, and is then refused. It is also refused when the filter ends. Its content is not stored.").
+				Gives(200, api.HoldList{}, "The requests, longest waiting first"),
+			core.Get("/api/v1/holds/{id}", "hold.read", c.getHold).
+				Doc("getHold", "Get the decision on a held request, and whether its gateway has confirmed it").In("id", "The ID of the held request").
+				Gives(200, api.HoldStatus{}, "The status of the hold, without the request's content"),
+			core.PostBody("/api/v1/holds/{id}/release", "hold.decide", c.postRelease).
+				Doc("releaseHold", "Allow a held request to continue", "You must be able to read the request.").In("id", "The ID of the held request").
+				Gives(204, nil, decided),
+			core.PostBody("/api/v1/holds/{id}/reject", "hold.decide", c.postReject).
+				Doc("rejectHold", "Reject a held request").In("id", "The ID of the held request").Gives(204, nil, decided),
+		},
+		Bus:  map[string]func(bus.Msg){order.SubjectHold: c.onReport},
+		Jobs: []core.Job{{Name: "confirming decisions on held requests", Run: c.followHolds}},
+	}
+}

@@ -1,0 +1,115 @@
+package holds
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+// findRecord returns what the ledger says about a reported hold, or nil.
+func findRecord(s *state.State, h *heldRequest) *state.HoldRecord {
+	record := s.Holds.Get(h.ID)
+	if record == nil || record.Gateway != h.Gateway {
+		return nil
+	}
+	return record
+}
+
+// needsDecision reports whether an operator can still allow or reject a hold.
+func (c *Service) needsDecision(s *state.State, h *heldRequest) bool {
+	return h != nil && h.Outcome == "" && c.findRelease(s, h) == nil
+}
+
+// isSilent reports whether a hold's gateway has stopped repeating its report.
+func (c *Service) isSilent(h *heldRequest) bool { return c.Cfg.Now().Sub(h.heard) > maxSilence }
+
+// listWaiting returns the requests that are shown to operators, the one that has waited longest first.
+func (c *Service) listWaiting(s *state.State) []heldRequest {
+	waiting := slices.DeleteFunc(c.reports.listOpen(), func(h heldRequest) bool { return c.isSilent(&h) || !c.needsDecision(s, &h) })
+	slices.SortFunc(waiting, func(a, b heldRequest) int { return cmp.Or(a.Since.Compare(b.Since), strings.Compare(a.ID, b.ID)) })
+	return waiting
+}
+
+// findStatus combines the ledger's record of a hold with its gateway's reports. It returns nil if neither knows it.
+func (c *Service) findStatus(s *state.State, id string) *api.HoldStatus {
+	record := s.Holds.Get(id)
+	h := c.reports.find(id)
+	if record == nil && h == nil {
+		return nil
+	}
+	if record == nil {
+		return &api.HoldStatus{ID: id, Gateway: h.Gateway, RequestID: h.RequestID, Correction: h.Correction, Since: h.period.Since, Outcome: h.Outcome}
+	}
+	v := &api.HoldStatus{ID: id, Gateway: record.Gateway, RequestID: record.RequestID, Correction: record.Correction, Since: record.Since,
+		Decision: record.Decision, DecidedAt: record.DecidedAt, Outcome: record.Outcome}
+	if record.Decision != "" {
+		v.DecidedBy = s.NameOf(cmp.Or(s.FindRequester(record.DecisionEntry), record.DecidedBy))
+	}
+	if h != nil && h.Gateway == record.Gateway && (v.Outcome == "" || v.Outcome == order.HoldUnknown) {
+		v.Outcome = h.Outcome
+	}
+	return v
+}
+
+// ListOfRequest returns the holds of a request, oldest first. The caller must not hold the state's lock.
+func (c *Service) ListOfRequest(requestID string) (holds []api.HoldStatus) {
+	c.View(func(s *state.State) {
+		ids := slices.Concat(s.Holds.OfRequest(requestID), c.reports.listOfRequest(requestID))
+		slices.Sort(ids)
+		for _, id := range slices.Compact(ids) {
+			if v := c.findStatus(s, id); v != nil {
+				holds = append(holds, *v)
+			}
+		}
+	})
+	slices.SortFunc(holds, compareStatuses)
+	return holds
+}
+
+func compareStatuses(a, b api.HoldStatus) int {
+	return cmp.Or(a.Since.Compare(b.Since), strings.Compare(a.ID, b.ID))
+}
+
+func (c *Service) getHolds(cl *core.Call) error {
+	list := api.HoldList{Holds: []order.Hold{}}
+	c.View(func(s *state.State) {
+		for _, h := range c.listWaiting(s) {
+			if s.HiddenFrom(cl.Op, h.Correction) { // The excerpt has the filter's pattern.
+				h.Hidden = true
+				h.Excerpt = state.HiddenText
+				h.MatchFrom, h.MatchTo = 0, 0
+				h.Tool, h.Arguments = "", ""
+			}
+			list.Holds = append(list.Holds, h.Hold)
+		}
+		for id := range s.Holds.Unended {
+			if v := c.findStatus(s, id); v.IsUnconfirmed() {
+				list.Unconfirmed = append(list.Unconfirmed, *v)
+			}
+		}
+	})
+	slices.SortFunc(list.Unconfirmed, compareStatuses)
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) getHold(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	v := core.Read(c.Core, func(s *state.State) *api.HoldStatus { return c.findStatus(s, id) })
+	if v == nil {
+		return refuseUnknownHold(id)
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func refuseUnknownHold(id string) error {
+	p := api.NewProblem("not_found", "No held request has the ID "+strconv.Quote(api.Short(id))+". It may have ended a while ago.")
+	p.Hint = "To list the held requests, run: andon approvals held"
+	return p
+}
