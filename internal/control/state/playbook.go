@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -79,7 +80,11 @@ var runEvents = func() []declared {
 	out := []declared{Event[playbook.Opening]{Type: playbook.Started, Fold: foldRunStarted,
 		About: func(b playbook.Opening) Subject { return Subject{Incidents: []string{b.Incident}} },
 		Text: func(b playbook.Opening) string {
-			return "run " + b.ID + " of playbook " + b.Playbook.Name + " started" + because(b.Reason)
+			text := "run " + b.ID + " of playbook " + b.Playbook.Name + " started" + because(b.Reason)
+			if b.Gap != nil && len(b.Gap.LeftOut) > 0 {
+				text += ". " + strings.Join(b.Gap.LeftOut, " ")
+			}
+			return text
 		}}}
 	for _, kind := range playbook.Events {
 		out = append(out, Event[playbook.Event]{Type: kind, Fold: foldRunEvent,

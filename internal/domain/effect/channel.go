@@ -102,3 +102,10 @@ func DescribeChannel(name string) string {
 	}
 	return "through the " + name + " endpoint"
 }
+
+// FindUnreadChannel returns the channel of a model whose request bodies a fallback cannot read, if there is one.
+func (c Catalog) FindUnreadChannel(m *Model, fallback string) (name string, found bool) {
+	channels := m.ListChannels()
+	last := channels[len(channels)-1]
+	return last.Name, last.OwnFormat && c[fallback] != nil && !c[fallback].sharesFormat(m)
+}

@@ -188,6 +188,11 @@ func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warn
 				fallback.Name, m.Name, fallback.API, m.Name, m.API))
 		} else if m.API == effect.AllAPIs && shared != m.API {
 			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s serves callers of %s only on the %s API. Callers that use other APIs will be refused.", fallback.Name, m.Name, shared))
+		} else if channel, is := models.FindUnreadChannel(m, fallback.Name); is {
+			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s cannot read the request format of %s, so requests %s will be refused. Choose a fallback from the same maker.",
+				fallback.Name, m.Name, effect.DescribeChannel(channel)))
+		} else if fallback.External && !m.External {
+			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s has no upstream, so callers of %s will be refused. Add its upstream in gateway.models.", fallback.Name, m.Name))
 		}
 	}
 	return out

@@ -140,7 +140,7 @@ func addGaps(v *api.Explanation) {
 	for i := range v.Models {
 		m := &v.Models[i]
 		ids := slices.Concat(m.Refuse, m.Change)
-		m.Unenforced = len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !unenforced[id] })
+		m.Unenforced = m.Unenforced || len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return !unenforced[id] })
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 const (
@@ -63,7 +65,9 @@ func insteadOf(m *effect.Model, everyone, callers *effect.Forecast) (out []api.I
 			general, x.By = own, own.Usual
 		}
 		if x.By != "" {
-			if x.But = describeRefusers(own.Refused, own.Causes); general.API != m.API && m.API == effect.AllAPIs {
+			x.RefusedOn = general.RefusedOn
+			x.But = words.Join(", and ", describeRefusers(own.Refused, own.Causes), describeRefusingChannels(x.RefusedOn))
+			if general.API != m.API && m.API == effect.AllAPIs {
 				x.APIs = []string{general.API}
 			}
 		}
@@ -111,6 +115,14 @@ func describeRefusers(extent effect.Extent, causes []effect.Cause) string {
 		return fmt.Sprintf("%s and %d more refuse %s", strings.Join(ids[:maxRefusers], ", "), len(ids)-maxRefusers, calls)
 	}
 	return strings.Join(ids, ", ") + " refuse " + calls
+}
+
+// describeRefusingChannels returns a clause such as "requests through Envoy are refused", or "" for no channel.
+func describeRefusingChannels(channels []string) string {
+	if len(channels) == 0 {
+		return ""
+	}
+	return "requests " + strings.Join(slicesx.Map(channels, effect.DescribeChannel), " or ") + " are refused"
 }
 
 // butRefused is describeRefusers as the end of a sentence: ", but c-4 refuses these calls".

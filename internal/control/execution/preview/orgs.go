@@ -7,7 +7,10 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -43,7 +46,7 @@ func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) 
 	return o, err
 }
 
-// hitTime bounds the wait for gateways of earlier releases, which do not answer about requests.
+// hitTime bounds the wait for gateways that do not answer about requests.
 const hitTime = 2 * time.Second
 
 // addHit adds the orgs whose calls a correction has really affected. A preview misses those for which that
@@ -54,7 +57,10 @@ func (c *Service) addHit(ctx context.Context, o *Orgs, id string, m *Merged, liv
 		return err
 	}
 	calls, answered := map[string]int64{}, 0
-	for _, a := range fleet.Decoded[order.Requests](c.Log, order.SubjectRequests, c.fleet.GatherWithin(ctx, hitTime, order.SubjectRequests, ask, live)) {
+	listing := core.Read(c.Core, func(*state.State) int {
+		return slicesx.Count(c.fleet.Live(), func(p *fleet.Point) bool { return p.Knows != nil && p.Knows.Requests })
+	})
+	for _, a := range fleet.Decoded[order.Requests](c.Log, order.SubjectRequests, c.fleet.GatherWithin(ctx, hitTime, order.SubjectRequests, ask, listing)) {
 		if a.Why == "" {
 			answered++
 		}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
@@ -66,29 +64,6 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 		m.describeInstruction(&v, in)
 	}
 	return v
-}
-
-// count asks every live gateway what a correction would do, and adds up the counts.
-func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merged, err error) {
-	ask, err := c.question(cor)
-	if err != nil {
-		return m, err
-	}
-	answers := c.fleet.GatherWithin(ctx, Time, order.SubjectLive, ask, c.fleet.LivePoints())
-	for _, p := range fleet.Decoded[order.Preview](c.Log, order.SubjectLive, answers) {
-		m.Add(p)
-	}
-	return m, nil
-}
-
-// question returns a correction as gateways are asked about it.
-func (c *Service) question(cor *correction.Correction) ([]byte, error) {
-	plain := c.withLinks(cor).Ordered()
-	if f := plain.Params.Filter; f.NamesBuiltin() && f.Action == "redact" { // Older gateways redact only with patterns.
-		plain.Params.Filter = &correction.Filter{Direction: f.Direction, Action: f.Action, Detector: correction.DetectorPatterns, Patterns: []string{f.Detector}}
-	}
-	plain.Needs, plain.Quiet = nil, false // gateways of earlier releases count what they understand
-	return json.Marshal(&plain)
 }
 
 // criticality gives each affected key the higher of its own criticality and that of its org in the
@@ -181,6 +156,7 @@ func (m *Merged) substitute(v *api.Preview, cor *correction.Correction, models m
 		return
 	}
 	answered := map[string]bool{}
+	needsFormat := map[string]bool{} // Its fallback cannot read bodies in its maker's format.
 	for _, i := range v.Instead {
 		name := i.Model
 		if base := cmp.Or(models[name].Base, models[name].SameAs); base != "" {
@@ -188,11 +164,17 @@ func (m *Merged) substitute(v *api.Preview, cor *correction.Correction, models m
 		}
 		all, again := answered[name]
 		answered[name] = i.By != "" && i.APIs == nil && (all || !again) // recorded traffic does not show the API
+		needsFormat[name] = needsFormat[name] || slices.Contains(i.RefusedOn, effect.ChannelInvoke) || slices.Contains(i.RefusedOn, effect.ChannelVertex)
 	}
 	var n int64
 	for name, all := range answered {
-		if r := m.models[name]; r != nil && all {
-			n += r.Requests
+		r := m.models[name]
+		if r == nil || !all {
+			continue
+		}
+		n += r.Requests - r.NoReroute
+		if needsFormat[name] {
+			n -= r.OwnFormat
 		}
 	}
 	if n = min(n, m.Refused); n > 0 {
@@ -209,6 +191,8 @@ func join(m map[string]*order.Reach, list []order.Reach) {
 		}
 		have.Requests += r.Requests
 		have.Of += r.Of
+		have.NoReroute += r.NoReroute
+		have.OwnFormat += r.OwnFormat
 		have.Org, have.Criticality = cmp.Or(have.Org, r.Org), cmp.Or(have.Criticality, r.Criticality)
 	}
 }

@@ -26,13 +26,25 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 		live = c.fleet.Live()
 		together = len(all) <= order.MaxPreviews && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.Knows == nil || !p.Knows.Previews })
 	})
+	questions := make([]question, len(all))
+	for i := range all {
+		forms, err := c.listQuestions(&all[i])
+		if err != nil {
+			return nil, err
+		}
+		if len(forms) != 1 {
+			together = false
+			break
+		}
+		questions[i] = forms[0]
+	}
 	counts := make([]Merged, len(all))
 	count := func(i int) (err error) {
 		counts[i], err = c.count(ctx, &all[i])
 		return err
 	}
 	if together {
-		answers, err := c.askTogether(ctx, all, brief, len(live))
+		answers, err := c.askTogether(ctx, questions, brief, len(live))
 		if err != nil {
 			return nil, err
 		}
@@ -40,7 +52,7 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 			for _, a := range answers {
 				if i < len(a.Previews) && a.Previews[i] != nil {
 					a.Previews[i].Gateway = a.Gateway // only that one is checked against the sender
-					counts[i].Add(a.Previews[i].Unpack())
+					counts[i].Add(questions[i].complete(a.Previews[i].Unpack(), &all[i]))
 				}
 			}
 			return nil
@@ -66,14 +78,10 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 }
 
 // askTogether asks the gateways about all corrections in one question.
-func (c *Service) askTogether(ctx context.Context, all []correction.Correction, brief bool, gateways int) ([]*order.Previews, error) {
+func (c *Service) askTogether(ctx context.Context, all []question, brief bool, gateways int) ([]*order.Previews, error) {
 	q := order.PreviewsAsk{Brief: brief}
-	for i := range all {
-		one, err := c.question(&all[i])
-		if err != nil {
-			return nil, err
-		}
-		q.Corrections = append(q.Corrections, one)
+	for _, one := range all {
+		q.Corrections = append(q.Corrections, one.data)
 	}
 	ask, err := json.Marshal(&q)
 	if err != nil {

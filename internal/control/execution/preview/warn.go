@@ -56,8 +56,12 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 				out = append(out, w)
 			}
 		}
-		for _, gap := range c.fleet.Gaps(cor) {
-			out = append(out, api.Warning{Code: "not_enforced", Detail: gap})
+		for _, gap := range c.fleet.ListGaps(cor) {
+			code := "refuses_instead"
+			if gap.LetsThrough {
+				code = "not_enforced"
+			}
+			out = append(out, api.Warning{Code: code, Detail: gap.Text})
 		}
 		live := c.fleet.Live()
 		if len(live) == 0 {
@@ -264,7 +268,8 @@ func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.W
 	for _, pt := range live {
 		var models []string
 		for _, m := range pt.Unpriced {
-			if len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, m) {
+			isInScope := len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, m)
+			if isInScope && pt.CountsSpend(m) {
 				models = append(models, m)
 			}
 		}

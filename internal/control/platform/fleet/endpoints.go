@@ -45,3 +45,12 @@ func (p *Point) listChannels(m *order.ModelNames) (channels []effect.Channel) {
 	}
 	return channels
 }
+
+// CountsSpend reports whether the gateway sees the token usage of a model on any endpoint, and so needs its price.
+func (p *Point) CountsSpend(model string) bool {
+	var m order.ModelNames
+	if at := slices.IndexFunc(p.names, func(n order.ModelNames) bool { return n.Name == model }); at >= 0 {
+		m = p.names[at]
+	}
+	return slices.ContainsFunc(p.listChannels(&m), func(c effect.Channel) bool { return !c.NoInspect })
+}

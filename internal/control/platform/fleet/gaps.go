@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -55,16 +56,29 @@ func findGap(g *effect.Gateway, r *state.Record) effect.Gap {
 	return g.FindGap(&r.Correction)
 }
 
-// markLimited makes an effect say that the gateway has a correction but cannot enforce all of it.
+// markLimited makes an effect say that the gateway has a correction but cannot enforce it as it is written.
 func markLimited(e *api.PointEffect, gap effect.Gap) {
-	*e = api.PointEffect{Name: e.Name, State: PointLimited, Revision: e.Revision, AcceptedAt: e.AcceptedAt, Cut: e.Cut, Error: e.Error,
-		Missing: gap.Missing, Gap: gap.Text}
+	e.State, e.Missing, e.Gap = PointLimited, gap.Missing, gap.Text
+	if gap.LetsThrough { // There is no time at which it took full effect.
+		e.EnforcingAt, e.After, e.AfterMS = time.Time{}, 0, 0
+	}
 }
 
-// Gaps returns a sentence about each gateway that could not enforce all of a correction. The caller holds mu.
-func (c *Service) Gaps(cor *correction.Correction) (texts []string) {
+// ListGaps returns how each gateway would depart from a correction. The caller holds mu.
+func (c *Service) ListGaps(cor *correction.Correction) (gaps []effect.Gap) {
 	for _, p := range c.ordered {
 		if gap := new(c.Abilities(p)).FindGap(cor); gap.Missing != nil {
+			gaps = append(gaps, gap)
+		}
+	}
+	return gaps
+}
+
+// Gaps returns a sentence about each gateway that would let something through that a correction forbids. The caller
+// holds mu.
+func (c *Service) Gaps(cor *correction.Correction) (texts []string) {
+	for _, gap := range c.ListGaps(cor) {
+		if gap.LetsThrough {
 			texts = append(texts, gap.Text)
 		}
 	}
@@ -80,7 +94,7 @@ func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []eff
 	if !r.Status(c.EarliestNow()).Ended() {
 		for _, p := range c.ordered {
 			gap := new(c.Abilities(p)).FindGap(&r.Correction)
-			present[p.Gateway], known[p.Gateway] = gap.Missing != nil, slices.Clone(gap.Missing)
+			present[p.Gateway], known[p.Gateway] = gap.LetsThrough, slices.Clone(gap.Missing)
 		}
 	}
 	add := func(g effect.Gateway, limited effect.Period) {
@@ -88,7 +102,7 @@ func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []eff
 			g.Models = p.names // The ledger does not say how its models were related then.
 		}
 		gap := g.FindGap(&r.Correction)
-		if gap.Missing == nil || limited.Until.IsZero() && present[g.Name] {
+		if !gap.LetsThrough || limited.Until.IsZero() && present[g.Name] {
 			return
 		}
 		for _, period := range applied {
@@ -105,7 +119,8 @@ func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []eff
 	}
 	if r.First != nil && len(applied) > 0 {
 		for _, p := range r.First.Points {
-			if slices.ContainsFunc(p.Missing, func(m order.Capability) bool { return !slices.Contains(known[p.Name], m) }) { // It had other models then.
+			unknown := api.PointEffect{Missing: slicesx.Filter(p.Missing, func(m order.Capability) bool { return !slices.Contains(known[p.Name], m) })}
+			if unknown.LetsThrough() { // It had other models then.
 				gaps = append(gaps, effect.PastGap{Period: effect.Period{From: applied[0].From}, Text: p.Gap})
 			}
 		}
@@ -162,7 +177,7 @@ func (c *Service) splitByGaps(t *tracker, whole *entry.MeasuredBody) (parts []en
 			}
 			return e
 		})
-		if slices.ContainsFunc(part.Points, func(e api.PointEffect) bool { return e.State == PointLimited }) {
+		if slices.ContainsFunc(part.Points, api.PointEffect.LetsThrough) {
 			part.TimeToEffect = nil
 		}
 		same := slicesx.FindPointer(parts, func(other *entry.MeasuredBody) bool {

@@ -61,7 +61,7 @@ func (c *Service) ModelNames() *ModelNames {
 		return n
 	}
 	return core.Read(c.Core, func(*state.State) *ModelNames { // those who reset c.names hold it for writing
-		n := &ModelNames{Models: map[string]api.Model{}, Catalog: effect.Catalog{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
+		n := &ModelNames{Models: map[string]api.Model{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
 			sources: map[string][]order.ModelSource{}, sold: map[string]bool{}}
 		for _, name := range slices.Sorted(maps.Keys(c.Points)) {
 			p := c.Points[name]
@@ -93,42 +93,15 @@ func (c *Service) ModelNames() *ModelNames {
 		n.addSoldModels()
 		onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
 		for name, m := range n.Models {
-			if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name { // gateways inherit it in the same way
-				m.Fallback = base.Fallback
-			}
 			m.OnStale, m.Price = onStale[name], prices[name]
 			n.Models[name] = m
-			n.Catalog[name] = n.forEvaluator(&m)
 		}
+		n.Catalog = effect.NewCatalog(n.listEntries(c.ordered))
 		n.linkSameModels()
 		n.indexSellers()
 		c.names.Store(n)
 		return n
 	})
-}
-
-// forEvaluator describes a model as gateways describe it to the evaluator.
-func (n *ModelNames) forEvaluator(m *api.Model) *effect.Model {
-	e := &effect.Model{Name: m.Name, Version: m.Version, Base: m.Name, Fallback: m.Fallback, API: m.Wire,
-		Versions: slices.Collect(maps.Values(m.Versions)), Sources: n.sources[m.Name]}
-	if m.Base != "" {
-		e.Base, e.Derivative, e.Tuned, e.Version = m.Base, m.Name, true, cmp.Or(m.Version, m.Name)
-	} else if known := n.known[m.Name]; known != nil {
-		latest := correction.Latest(m.Name) // This is used as the version of a model that has none.
-		e.Versions = slices.DeleteFunc(append(e.Versions, known.All...), func(v string) bool { return v == latest })
-		if slices.Equal(known.Current, []string{latest}) {
-			e.BaseVersion = latest
-		} else if len(known.Current) == 1 {
-			e.Version = known.Current[0]
-		}
-	}
-	if m.SameAs != "" {
-		if e.Base, e.Derivative = m.SameAs, m.Name; e.BaseVersion != "" {
-			e.BaseVersion = correction.Latest(m.SameAs)
-		}
-	}
-	e.Versions = slicesx.SortUnique(e.Versions)
-	return e
 }
 
 // staleSettings returns api.Model.OnStale by model.
@@ -157,7 +130,8 @@ func staleSettings(points map[string]*Point) map[string]string {
 func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
 		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.SameAs == b.SameAs && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
-			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price)
+			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price) &&
+			a.BaseVersion == b.BaseVersion && a.Format == b.Format && a.NoUpstream == b.NoUpstream
 	})
 }
 

@@ -40,9 +40,8 @@ func (n *ModelNames) indexSellers() {
 	}))
 }
 
-// linkSameModels links the entries that are the same model, and shows the result in the list of models.
+// linkSameModels shows in the list of models which entries the catalog has linked, and the fallbacks that it has settled.
 func (n *ModelNames) linkSameModels() {
-	n.Catalog.Link()
 	for name, m := range n.Models {
 		if m.Fallback = n.Catalog[name].Fallback; len(n.Catalog[name].Sources) > 0 {
 			stop := correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Models: []string{name}}}

@@ -8,7 +8,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/lib/slicesx"
 )
 
 // StandInWarnings names the live gateways that run an earlier release and therefore do not enforce
@@ -31,27 +30,6 @@ func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning
 	}
 	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
 	return out
-}
-
-// CheckOlderGateways returns an error if a live gateway would enforce a substitute that the operator has to
-// accept first. The caller must not hold mu.
-func (c *Service) CheckOlderGateways(cor *correction.Correction) error {
-	if !cor.NeedsConsent(nil) {
-		return nil
-	}
-	return core.Read(c.Core, func(*state.State) error {
-		if !slices.ContainsFunc(c.Live(), func(p *Point) bool { return cor.NeedsConsent(p.Features) }) {
-			return nil
-		}
-		details := slicesx.Map(c.StandInWarnings(cor), func(w api.Warning) string { return w.Detail })
-		p := api.NewProblem("older_gateways", strings.Join(details, " "))
-		p.Hint = "Upgrade these gateways first."
-		if cor.IsSpendLimit() {
-			p.Hint = "Upgrade at least one gateway first, and set the models' prices in its configuration."
-		}
-		p.Hint += " To accept the substitute, create the correction with --yes (accept_older in the API)."
-		return p
-	})
 }
 
 // ListUseWarnings returns the ListWarnings of a list, and the StandInWarnings of the corrections

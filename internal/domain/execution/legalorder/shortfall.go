@@ -108,7 +108,9 @@ func (m *Measure) unproven() (out []string) {
 		out = append(out, "no known gateway enforces correction "+m.ID)
 	}
 	for _, p := range m.Effect.Points {
-		if p.State == "limited" {
+		if p.State == "limited" && !p.LetsThrough() {
+			out = append(out, "correction "+m.ID+" is enforced more strictly than it is written: "+strings.TrimSuffix(p.Gap, "."))
+		} else if p.State == "limited" {
 			out = append(out, "correction "+m.ID+" is not fully enforced: "+strings.TrimSuffix(p.Gap, "."))
 		} else if p.State != "synced" {
 			out = append(out, fmt.Sprintf("gateway %s has not confirmed that it enforces correction %s (%s)", p.Name, m.ID, p.State))

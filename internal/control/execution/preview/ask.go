@@ -1,0 +1,137 @@
+package preview
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+	"andon/internal/lib/guard"
+	"andon/order"
+)
+
+// A gateway does not answer a question that it cannot read. An older gateway is therefore asked about the substitute
+// that it would enforce, which also makes its figures true.
+
+// readableNeeds are the features that only change what a correction means in rare cases. A gateway without them can
+// read the correction, and counts it better than its substitute, which often needs names that are not recorded.
+var readableNeeds = []string{"when.claims", "filter.white_space", "use_case.any_case", "spare.verified", "user.part_of_text", "model.snapshots",
+	correction.NeedsVerifiedLists, correction.NeedsOwnNames, correction.NeedsLatestPin, correction.NeedsSharedDraw}
+
+// question is a correction as some gateways are asked about it.
+type question struct {
+	data         []byte
+	isSubstitute bool
+	gateways     map[string]effect.Gateway // by name
+}
+
+// count asks every live gateway what a correction would do, and adds up the counts.
+func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merged, err error) {
+	questions, err := c.listQuestions(cor)
+	if err != nil {
+		return m, err
+	}
+	answers := make([][][]byte, len(questions))
+	var asking guard.Group
+	for i, q := range questions {
+		asking.Go(func() {
+			answers[i] = c.fleet.GatherFrom(ctx, Time, order.SubjectLive, q.data, slices.Collect(maps.Keys(q.gateways)))
+		})
+	}
+	asking.Wait()
+	for i, q := range questions {
+		for _, p := range fleet.Decoded[order.Preview](c.Log, order.SubjectLive, answers[i]) {
+			m.Add(q.complete(p, cor))
+		}
+	}
+	return m, nil
+}
+
+// listQuestions returns one question for each form in which live gateways can read a correction.
+func (c *Service) listQuestions(cor *correction.Correction) (questions []question, err error) {
+	plain := c.simplify(cor)
+	type asked struct {
+		can  effect.Gateway
+		form *correction.Correction
+	}
+	var all []asked
+	c.View(func(*state.State) {
+		priced := plain
+		c.fleet.SetSpendSubstitute(&priced)
+		priced = core.WithNeeds(priced).Ordered()
+		for _, p := range c.fleet.Live() {
+			form := &plain
+			if features := slices.Concat(p.Features, readableNeeds); priced.Lacks(features) != nil {
+				form, _ = correction.StandIn(&priced, features)
+			}
+			all = append(all, asked{c.fleet.Abilities(p), form})
+		}
+	})
+	for _, a := range all {
+		data, err := encodeQuestion(*a.form)
+		if err != nil {
+			return nil, err
+		}
+		at := slices.IndexFunc(questions, func(q question) bool { return bytes.Equal(q.data, data) })
+		if at < 0 {
+			at = len(questions)
+			questions = append(questions, question{data: data, isSubstitute: a.form != &plain, gateways: map[string]effect.Gateway{}})
+		}
+		questions[at].gateways[a.can.Name] = a.can
+	}
+	return questions, nil
+}
+
+// simplify returns a correction without the newer parts that do not change which requests it affects.
+func (c *Service) simplify(cor *correction.Correction) correction.Correction {
+	plain := c.withLinks(cor)
+	plain.Needs, plain.Quiet = nil, false
+	if f := plain.Params.Filter; f.NamesBuiltin() && f.Action == "redact" { // Older gateways redact only with patterns.
+		plain.Params.Filter = &correction.Filter{Direction: f.Direction, Action: f.Action, Detector: correction.DetectorPatterns, Patterns: []string{f.Detector}}
+	}
+	return plain.Ordered()
+}
+
+func encodeQuestion(cor correction.Correction) ([]byte, error) {
+	cor.Needs = nil // Gateways of earlier releases count what they understand.
+	return json.Marshal(&cor)
+}
+
+// complete adds to a gateway's answer what an older release does not consider.
+func (q *question) complete(p *order.Preview, cor *correction.Correction) *order.Preview {
+	if q.isSubstitute {
+		p.Unsearched = true
+		p.Notes = append(p.Notes, "For gateways that run an older release, these figures are those of the substitute that they would enforce.")
+	}
+	gateway := q.gateways[p.Gateway]
+	if p.ByEndpoint || gateway.Observes || len(gateway.Endpoints) == 0 {
+		return p
+	}
+	if len(gateway.Endpoints) > 1 {
+		if gateway.FindGap(cor).Missing != nil {
+			p.Notes = append(p.Notes, "Gateways that run an older release count every request as if it came through their proxy.")
+		}
+		return p
+	}
+	channel := effect.ChannelAt(gateway.Endpoints[0])
+	switch {
+	case channel.Skips(cor):
+		p.Requests, p.Refused, p.Limited, p.Changed, p.Already = 0, 0, 0, 0, 0
+	case channel.NoRewrite:
+		p.Refused += p.Changed
+		p.Changed = 0
+	}
+	for i := range p.Models {
+		if channel.NoReroute {
+			p.Models[i].NoReroute = p.Models[i].Requests
+		}
+	}
+	return p
+}
