@@ -1,10 +1,57 @@
 package cli
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"andon/internal/cli/term"
+)
 
 func TestHoldsMarkTheMatch(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /holds", 200, `{"holds":[{"id":"h-1","correction":"c-3","excerpt":"one\ntwo zebra\nthree","match_from":8,"match_to":13},
 		{"id":"h-2","correction":"c-4","excerpt":"short","match_from":2,"match_to":99}]}`)
 	f.run(t, "holds").wantGolden(t, 0, "| one\n", "| three\n", `c-3 matched "zebra"`, "| short\n")
+}
+
+const heldDrop = `{"holds":[{"id":"h-1","correction":"c-3","gateway":"gw-1","tool":"db","excerpt":"db DROP TABLE herons","arguments":"DROP TABLE herons"},
+	{"id":"h-2","correction":"c-4","excerpt":"another filter"}]}`
+
+func TestHolds_DecisionSaysWhenItIsUnconfirmed(t *testing.T) {
+	t.Parallel()
+	const status = `{"id":"h-1","gateway":"gw-1","request_id":"r-1","decision":"allowed","decided_by":"ann"`
+	decide := func(outcome string) result {
+		f := newFake(t).on("POST /holds/h-1/release", 204, "").on("GET /holds/h-1", 200, status+`}`).on("GET /holds/h-1", 200, status+outcome+`}`)
+		wait := "30s"
+		if outcome == "" {
+			wait = "20ms"
+		}
+		return f.run(t, "approvals", "held", "allow", "h-1", "--reason", "r", "--wait", wait)
+	}
+	decide(`,"outcome":"allowed"`).want(t, 0, "Allowed held request h-1")
+	decide(``).want(t, 4, "unconfirmed", "gw-1")
+	decide(`,"outcome":"timed_out"`).want(t, 4, "was refused")
+}
+
+func TestHolds_LiftNamesThemAndAsks(t *testing.T) {
+	t.Parallel()
+	lift := func(answer string, flags ...string) (*fake, result) {
+		f := newFake(t).on("GET /holds", 200, heldDrop).on("POST /corrections/c-3/lift", 403, `{"code":"forbidden","status":403,"detail":"no"}`)
+		args := append([]string{"lift", "c-3", "--reason", "r"}, flags...)
+		return f, runWith(t, term.Env{Args: args, Lookup: at(f.URL, token), Stdin: strings.NewReader(answer), Interactive: answer != ""})
+	}
+	f, r := lift("n\n")
+	r.want(t, 1, "DROP TABLE herons", "refuses 1 held request", "--release-held", "Canceled")
+	if len(f.sent("POST /corrections/c-3/lift")) > 0 || strings.Contains(r.out, "another filter") {
+		t.Error(r.out)
+	}
+	f, _ = lift("")
+	if body := f.sent("POST /corrections/c-3/lift")[0].body; body["release_held"] != nil {
+		t.Error(body)
+	}
+	f, _ = lift("y\n", "--release-held")
+	if body := f.sent("POST /corrections/c-3/lift")[0].body; body["release_held"] != true || fmt.Sprint(body["held"]) != "[h-1]" {
+		t.Error(body)
+	}
 }

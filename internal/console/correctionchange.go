@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 const changeNeedsReason = "Enter a reason. It is stored in the audit log."
@@ -71,6 +72,12 @@ func (v *visit) previewChange(d *changeForm, ask api.ChangeAsk) (err error) {
 type liftData struct {
 	*changeForm
 	Limiting []api.Correction // other corrections that may refuse the same callers
+	Held     []order.Hold     // the requests that the correction is holding
+}
+
+// CanReleaseHeld reports whether the reader can read all held requests, and so may allow them.
+func (d *liftData) CanReleaseHeld() bool {
+	return len(d.Held) > 0 && !slices.ContainsFunc(d.Held, func(h order.Hold) bool { return h.Hidden })
 }
 
 // limiting returns the first few of the limits, filters and clamps whose scopes do not rule out the callers of c.
@@ -99,6 +106,9 @@ func (v *visit) showLift(wrong string) error {
 	}
 	form.Wrong = wrong
 	d := &liftData{changeForm: form}
+	if d.Correction.Params.Filter != nil {
+		d.Held = listHeldBy(v, d.Correction.ID)
+	}
 	if r := d.Now.Reach; r != nil && r.Maybe != nil {
 		others, _ := get[api.CorrectionList](v, "/corrections?state=active&brief=true") // the page does not depend on it
 		d.Limiting = limiting(&d.Correction, others.Corrections)
@@ -113,6 +123,10 @@ func postLift(v *visit) error {
 	}
 	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
 	lift := api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != "", Announcement: readAnnouncement(v)}
+	if v.r.PostFormValue("release_held") != "" { // Only the requests that the page has shown are allowed.
+		lift.ReleaseHeld = true
+		lift.Held = append([]string{}, v.r.PostForm["held"]...)
+	}
 	_, err := post[api.Correction](v, at+"/lift", lift)
 	if p := correctable(err); p != nil {
 		return v.showLift("The correction was not lifted. " + explained(p))

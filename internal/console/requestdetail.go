@@ -56,6 +56,7 @@ func (r requestRow) Badge() requestOutcome {
 type requestDetail struct {
 	requestRow
 	Decision order.Decision // zero if its gateway gave none
+	Holds    []api.HoldStatus
 	named    []api.Correction
 }
 
@@ -79,6 +80,9 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 	}
 	at := slices.IndexFunc(list.Requests, is)
 	if at < 0 {
+		if hold := findOpenHold(v, id); hold != "" {
+			return &stillHeldError{hold}
+		}
 		return problem("not_found", "No gateway that responded has a record of request "+api.Short(id)+". Gateways keep only recent requests.")
 	}
 	r := list.Requests[at]
@@ -87,6 +91,7 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 	if p := (*client.Problem)(nil); err != nil && !errors.As(err, &p) { // Without it, there are fewer details.
 		return err
 	}
+	d.Open.Holds = explained.Holds
 	if len(explained.Decisions) > 0 {
 		d.Open.Decision = explained.Decisions[0]
 	}
@@ -97,6 +102,27 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 	others, err := get[api.RequestList](v, "/requests?limit=1&"+alike.ask(since).Encode())
 	d.setCallers(title, &others)
 	return err
+}
+
+// stillHeldError says that a request has no record yet, because a filter is holding it.
+type stillHeldError struct{ hold string }
+
+func (e *stillHeldError) Error() string { return "the request is still held as " + e.hold }
+
+// findOpenHold returns the ID of the hold in which a request is waiting, or "".
+func findOpenHold(v *visit, request string) string {
+	list, _ := get[api.HoldList](v, "/holds") // Without it, the request is not found.
+	for _, h := range list.Holds {
+		if h.RequestID == request {
+			return h.ID
+		}
+	}
+	for _, h := range list.Unconfirmed {
+		if h.RequestID == request {
+			return h.ID
+		}
+	}
+	return ""
 }
 
 const maxRequestCallers = 8

@@ -144,6 +144,9 @@ func (v *visit) requests() error {
 	}
 	status := http.StatusOK
 	err = d.read(v, cmp.Or(v.r.PathValue("id"), value("id")))
+	if held, ok := errors.AsType[*stillHeldError](err); ok {
+		return v.goTo("/holds?hold=" + url.QueryEscape(held.hold))
+	}
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusBadRequest {
 		status, d.Wrong = http.StatusBadRequest, p.Detail
 	} else if err != nil {

@@ -27,6 +27,8 @@ type holdsData struct {
 	Single  bool   // the page shows only the request that its address names
 	Ended   bool   // that request is no longer held
 	Decided string // "allowed" or "rejected", after the reader's decision
+
+	Status *api.HoldStatus // of the request that the address names, if it needs no decision any more
 }
 
 // IsClipped reports whether a tool call's excerpt lacks a part of its arguments.
@@ -45,6 +47,8 @@ func showHolds(v *visit, form incidentForm) error {
 	switch i := slices.IndexFunc(d.Holds, func(h order.Hold) bool { return h.ID == id }); {
 	case d.Decided != "" || id != "" && i < 0: // A second tap must not hit the buttons of another request.
 		d.Holds, d.Ended = nil, d.Decided == ""
+		d.Unconfirmed = slices.DeleteFunc(d.Unconfirmed, func(s api.HoldStatus) bool { return s.ID == id })
+		d.Status = findHoldStatus(v, id)
 	case i >= 0:
 		d.Holds, d.Single = d.Holds[i:i+1], true
 	default:
@@ -68,7 +72,25 @@ func postHold(v *visit) error {
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/holds?decided=" + do)
+	return v.goTo("/holds?decided=" + do + "&hold=" + url.QueryEscape(v.r.PathValue("id")))
+}
+
+// findHoldStatus returns the status of a hold, or nil if it is not known.
+func findHoldStatus(v *visit, id string) *api.HoldStatus {
+	if id == "" {
+		return nil
+	}
+	status, err := get[*api.HoldStatus](v, "/holds/"+url.PathEscape(id))
+	if err != nil {
+		return nil
+	}
+	return status
+}
+
+// listHeldBy returns the requests that a filter is holding. It returns none if the reader may not list them.
+func listHeldBy(v *visit, filter string) []order.Hold {
+	list, _ := get[api.HoldList](v, "/holds")
+	return slices.DeleteFunc(list.Holds, func(h order.Hold) bool { return h.Correction != filter })
 }
 
 // reviewsShown is how many open reviews the page lists.

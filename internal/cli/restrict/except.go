@@ -63,14 +63,7 @@ users who are named only in the request body.`,
 }
 
 // liftAll lifts corrections. Several are one command, so that what needs approval is one request.
-func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wait string, atOnce bool, a api.Announcement) error {
-	body := map[string]any{"reason": reason}
-	if atOnce { // earlier control planes do not know the member
-		body["at_once"] = true
-	}
-	if a != (api.Announcement{}) {
-		body["new_version"], body["what_changed"] = a.NewVersion, a.WhatChanged
-	}
+func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wait string, body map[string]any) error {
 	if len(ids) == 1 {
 		return c.change(ctx, ids, action, reason, wait, body)
 	}

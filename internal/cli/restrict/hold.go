@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +17,8 @@ func (c *command) holdsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "holds", Short: "List the requests that a filter is holding for your decision", Args: cobra.NoArgs,
 		Long: `List the requests that matched a filter with --action hold, and show the matching text.
-A held request is refused unless an operator allows it within the filter's --hold-for.`,
+A held request is refused unless an operator allows it within the filter's --hold-for.
+It is also refused when the filter expires, is lifted or no longer applies to it.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var list api.HoldList
 			if err := c.Call(cmd.Context(), http.MethodGet, "/holds", nil, &list); err != nil {
@@ -27,21 +29,35 @@ A held request is refused unless an operator allows it within the filter's --hol
 			}
 			if len(list.Holds) == 0 {
 				c.Printf("No requests are being held by a filter.\n")
-				return nil
 			}
 			for _, h := range list.Holds {
-				c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). The request will be refused %s.\n", h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
-				c.printExcerpt(&h)
-				if !strings.HasSuffix(h.Excerpt, h.Arguments) {
-					c.Printf("  Complete arguments:\n    | %s\n", strings.ReplaceAll(h.Arguments, "\n", "\n    | "))
+				c.printHold(&h)
+				if !h.Hidden {
+					c.Printf("  To allow the request: andon approvals held allow %s\n", h.ID)
 				}
-				if h.ClientGone {
-					c.Printf("  The client has stopped waiting. If you allow the call, the same API key can repeat it once within 15 minutes.\n")
-				}
-				c.Printf("  To allow the request: andon approvals held allow %s\n  To reject the request: andon approvals held reject %s\n", h.ID, h.ID)
+				c.Printf("  To reject the request: andon approvals held reject %s\n", h.ID)
+			}
+			for _, status := range list.Unconfirmed {
+				c.Printf("%s  %s\n", status.ID, status.Describe())
 			}
 			return nil
 		},
+	}
+}
+
+// printHold prints a held request with everything that an operator needs for a decision.
+func (c *command) printHold(h *order.Hold) {
+	c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). The request will be refused %s.\n", h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
+	if h.Hidden {
+		c.Printf("  You cannot read or allow this request, because its filter belongs to a restricted incident.\n")
+		return
+	}
+	c.printExcerpt(h)
+	if !strings.HasSuffix(h.Excerpt, h.Arguments) {
+		c.Printf("  Complete arguments:\n    | %s\n", strings.ReplaceAll(h.Arguments, "\n", "\n    | "))
+	}
+	if h.ClientGone {
+		c.Printf("  The client has stopped waiting. If you allow the call, the same API key can repeat it once within 15 minutes.\n")
 	}
 }
 
@@ -70,16 +86,53 @@ func (c *command) rejectCmd() *cobra.Command {
 }
 
 func (c *command) decideHoldCmd(action, short, done, result string) *cobra.Command {
-	var reason string
+	var reason, wait string
 	cmd := &cobra.Command{
 		Use: action + " ID", Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return term.Usagef("To list the held requests, run: andon approvals held", "Specify the ID of exactly one held request.")
 			}
-			return c.Done(cmd, http.MethodPost, "/holds/"+url.PathEscape(args[0])+"/"+action, map[string]string{"reason": reason}, map[string]string{"id": args[0], "state": done}, result+" held request "+args[0]+".")
+			ctx, id := cmd.Context(), args[0]
+			cl, limit, err := c.Waiter(wait)
+			if err != nil {
+				return err
+			}
+			err = cl.Do(ctx, http.MethodPost, "/holds/"+url.PathEscape(id)+"/"+action, nil, map[string]string{"reason": reason}, nil)
+			if err != nil {
+				return err
+			}
+			status, err := awaitHoldEnd(ctx, cl, id, time.Now().Add(limit))
+			isOlder := isNotFound(err) // A control plane of an earlier release does not know more.
+			switch {
+			case c.Output == "json":
+				if err := c.JSON(decidedHold{id, done, status.IsConfirmed(), status.Outcome}); err != nil {
+					return err
+				}
+			case status.IsConfirmed() || isOlder:
+				c.Printf("%s held request %s.\n", result, id)
+			case err != nil:
+				c.Printf("Your decision on %s is recorded, but unconfirmed, because its status cannot be read: %v\n", id, err)
+			case status.IsUnconfirmed():
+				c.Printf("Your decision on %s is recorded, but unconfirmed. %s\nTo check again, run: andon explain %s\n", id, status.Describe(), status.RequestID)
+			default:
+				c.Printf("%s\n", status.Describe())
+			}
+			if limit == 0 || isOlder || status.IsConfirmed() || status.Decision == order.HoldRejected && wasRefused(status) {
+				return nil
+			}
+			return term.Exits(term.ExitPending, "the gateway has not confirmed the decision")
 		},
 	}
 	term.AddReason(cmd, &reason)
+	cmd.Flags().StringVar(&wait, "wait", "5s", "how long to wait for the gateway to confirm the decision; 0 does not wait")
 	return cmd
+}
+
+// decidedHold is the JSON output of a decision.
+type decidedHold struct {
+	ID        string `json:"id"`
+	State     string `json:"state"`
+	Confirmed bool   `json:"confirmed"`
+	Outcome   string `json:"outcome,omitempty"`
 }

@@ -18,7 +18,7 @@ import (
 
 func (c *command) liftCmd() *cobra.Command {
 	var reason, wait string
-	var glass, preview, atOnce bool
+	var glass, preview, atOnce, releaseHeld bool
 	var evidence term.EvidenceFlags
 	var announcement api.Announcement
 	var w which
@@ -33,7 +33,10 @@ unless someone has confirmed it or something depends on it.
 
 Instead of IDs, you can give a condition such as user=, key=, org= or model=. This lifts the
 corrections that name only that value. Users match in any spelling and by pseudonym. For a user,
-API key or organization, Andon then lists the corrections that still refuse that caller.`,
+API key or organization, Andon then lists the corrections that still refuse that caller.
+
+If a filter is holding requests, Andon shows them and asks before it lifts the filter. They are
+refused unless you add --release-held.`,
 		Example: `  andon lift c-12 --reason "patched and probed"
   andon lift user=u-17 --reason "it was a test"
   andon lift model=sim-large --reason "patched and probed"
@@ -46,14 +49,30 @@ API key or organization, Andon then lists the corrections that still refuse that
 			if len(args) == 0 {
 				return term.Usagef("To list the active corrections, run: andon corrections", "Specify the ID of the correction to lift.")
 			}
+			ctx := cmd.Context()
+			held, err := c.findHeld(ctx, args, releaseHeld)
+			if err != nil {
+				return err
+			}
 			if preview {
+				c.printHeld(held)
 				return c.previewChange(cmd, args, "lift", glass, nil)
 			}
-			defer c.stillRefused(cmd.Context(), &w.named, args)
-			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, atOnce, announcement)
+			if err := c.confirmHeld(held, w.yes); err != nil {
+				return err
+			}
+			body := makeLiftBody(reason, atOnce, announcement)
+			held.addTo(body)
+			defer c.stillRefused(ctx, &w.named, args)
+			err = c.liftAll(ctx, args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, body)
+			if len(held.holds) == 0 || err != nil && term.ExitCode(err) != term.ExitPending {
+				return err
+			}
+			return cmp.Or(err, c.reportHeld(ctx, held, wait))
 		},
 	}
 	cmd.Flags().BoolVar(&atOnce, "at-once", false, "lift in one step even if the plan requires a staged restoration")
+	cmd.Flags().BoolVar(&releaseHeld, "release-held", false, "allow the requests that these filters are holding, instead of refusing them")
 	term.AddReason(cmd, &reason)
 	addAnnouncementFlags(cmd, &announcement)
 	term.AddBreakGlass(cmd, &glass)
@@ -62,6 +81,19 @@ API key or organization, Andon then lists the corrections that still refuse that
 	addPreview(cmd, &preview)
 	term.AddWait(cmd, &wait)
 	return cmd
+}
+
+// makeLiftBody returns the body of a lift. It leaves out unused members, which earlier control planes do not know.
+func makeLiftBody(reason string, atOnce bool, a api.Announcement) map[string]any {
+	body := map[string]any{"reason": reason}
+	if atOnce {
+		body["at_once"] = true
+	}
+	if a != (api.Announcement{}) {
+		body["new_version"] = a.NewVersion
+		body["what_changed"] = a.WhatChanged
+	}
+	return body
 }
 
 // addAnnouncementFlags adds the flags with which the notices of a lift or a restoration say what has changed.

@@ -41,6 +41,9 @@ shows what a gateway would decide right now.`,
 				for _, d := range e.Decisions {
 					c.printDecision(&d)
 				}
+				for _, h := range e.Holds {
+					term.Row(c.Command, "Held", h.ID+" by filter "+h.Correction+". "+h.Describe())
+				}
 				if len(e.Silent) > 0 {
 					c.Printf("warning: The result may be incomplete, because these gateways did not respond: %s.\n", c.Cut(strings.Join(e.Silent, ", "), 200))
 				}
