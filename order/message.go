@@ -36,6 +36,8 @@ type Beat struct {
 	Endpoints []Endpoint `json:"endpoints,omitempty"` // at most MaxEndpoints
 	Withheld  *Withheld  `json:"withheld,omitempty"`  // see Beat.Withhold
 
+	ModeChanges []ModeChange `json:"mode_changes,omitempty"` // at most MaxModeChanges, oldest first; repeated until Lease.ModeRecorded
+
 	Trusts []string `json:"trusts,omitempty"` // ids of the control plane's keys that it trusts now
 
 	Lists map[string]ListHeld `json:"lists,omitempty"` // by name: all lists that its order names

@@ -147,6 +147,10 @@ type Lease struct {
 	// gateways never get it.
 	Mode string `json:"mode,omitempty"`
 
+	// ModeRecorded is the Boot of the heartbeat's last ModeChange, once the audit log has all of them. A gateway
+	// that reports none never gets it.
+	ModeRecorded string `json:"mode_recorded,omitempty"`
+
 	// Control planes that share a database send these, and only to gateways with FeatureTerms.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
 	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys

@@ -2,6 +2,7 @@ package entry
 
 import (
 	"slices"
+	"time"
 
 	"andon/order"
 )
@@ -33,12 +34,28 @@ const TypeModeChanged = "point.mode_changed"
 type ModeBody struct {
 	Name string `json:"name"`
 	Mode string `json:"mode"`
+
+	Boot string `json:"boot,omitempty"` // of the order.ModeChange; missing if the gateway has reported none
+
+	// These are set if the control plane has learned of the change late. They are by the gateway's clock.
+	Since time.Time `json:"since,omitzero"`
+	Until time.Time `json:"until,omitzero"` // when the mode changed again; missing: it has not
 }
 
 // Text describes the entry.
 func (b ModeBody) Text() string {
-	if b.Mode == order.ModeObserve {
-		return "gateway " + b.Name + " now runs in observe mode, so it enforces no corrections"
+	const layout = "2006-01-02 15:04:05 UTC"
+	gateway, since := "gateway "+b.Name, b.Since.UTC().Format(layout)
+	observes := b.Mode == order.ModeObserve
+	switch {
+	case observes && b.Since.IsZero():
+		return gateway + " now runs in observe mode, so it enforces no corrections"
+	case observes && b.Until.IsZero():
+		return gateway + " has run in observe mode since " + since + ", so it enforces no corrections"
+	case observes:
+		return gateway + " ran in observe mode from " + since + " to " + b.Until.UTC().Format(layout) + ", so it enforced no corrections then"
+	case b.Since.IsZero():
+		return gateway + " has left observe mode, and now enforces corrections"
 	}
-	return "gateway " + b.Name + " has left observe mode, and now enforces corrections"
+	return gateway + " left observe mode at " + since
 }

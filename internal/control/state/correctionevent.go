@@ -159,7 +159,7 @@ var pointEvents = []declared{
 	Event[entry.PointBody]{Type: entry.TypeDescribed, Fold: foldPoint, Text: func(b entry.PointBody) string {
 		return "gateway " + b.Name + " runs version " + cmp.Or(b.Version, "unknown") + " and serves " + cmp.Or(strings.Join(b.Models, ", "), "no model")
 	}},
-	Event[entry.ModeBody]{Type: entry.TypeModeChanged, Text: entry.ModeBody.Text,
+	Event[entry.ModeBody]{Type: entry.TypeModeChanged, Fold: foldModeChanged, Text: entry.ModeBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.ModeBody) []Alert {
 			return []Alert{{Event: AlertGateway, Key: b.Mode + " " + b.Name, Text: makeSentence(b.Text())}}
 		}},

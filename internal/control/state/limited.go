@@ -5,6 +5,7 @@ import (
 
 	"andon/internal/control/entry"
 	"andon/internal/domain/effect"
+	"andon/ledger"
 	"andon/order"
 )
 
@@ -13,6 +14,26 @@ type LimitedPeriod struct {
 	Gateway string
 	entry.Abilities
 	effect.Period
+}
+
+// foldModeChanged remembers which change was recorded last, and adds the time in observe mode that was reported late.
+func foldModeChanged(s *State, e ledger.Entry, b entry.ModeBody, _ *order.Order) (func(), error) {
+	return func() {
+		if b.Boot != "" {
+			if s.ModeBoots == nil {
+				s.ModeBoots = map[string]string{}
+			}
+			s.ModeBoots[b.Name] = b.Boot
+		}
+		if b.Mode != order.ModeObserve || b.Since.IsZero() {
+			return
+		}
+		period := effect.Period{From: b.Since, Until: b.Until}
+		if b.Until.IsZero() {
+			period.Until = e.At.UTC() // The gateway's description begins the next period.
+		}
+		s.Limited = append(s.Limited, LimitedPeriod{b.Name, entry.Abilities{Observes: true}, period})
+	}, nil
 }
 
 // noteAbilities starts or ends a gateway's LimitedPeriod if what it can enforce has changed.

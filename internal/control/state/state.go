@@ -244,6 +244,7 @@ type parts struct {
 	Verdicts  verdict.Book
 	Retention retentionState
 	Restored  restoredState
+	ModeBoots map[string]string // by gateway: the Boot of its last recorded change of mode
 
 	AfterActions afteraction.Book
 

@@ -50,6 +50,7 @@ type Agent struct {
 	cuts     map[uint64]int // for order.Beat.Cuts; replaced, never changed
 
 	envoy      envoyMode
+	modes      modeHistory
 	failedOver atomic.Bool   // the last heartbeat has reported a failover
 	unkept     int           // calls ended by an order in force that is not on disk yet; -1: the order is on disk
 	resync     chan struct{} // requests the full state
@@ -103,6 +104,7 @@ func Open(cfg Config) (*Agent, error) {
 	}
 	a.openWitness()
 	a.restoreEnvoyMode()
+	a.noteMode()
 	return a, nil
 }
 

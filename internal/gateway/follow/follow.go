@@ -85,6 +85,7 @@ type Bus interface {
 type Config struct {
 	Name     string        // of the gateway
 	Boot     string        // identifies this process of the gateway
+	Mode     string        // order.ModeEnforce or order.ModeObserve; "" means the former
 	Data     string        // folder for orders, lists, and the witnessed checkpoints of the ledger
 	Lease    time.Duration // the longest time that a lease is valid without an answer
 	Features []string      // what the gateway can enforce, in the names that corrections use

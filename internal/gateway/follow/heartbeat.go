@@ -167,6 +167,9 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	if l.Term < term {
 		a.ask(a.resync) // its states were refused until now
 	}
+	if l.ModeRecorded != "" {
+		a.hand(func() { a.forgetModeChanges(l.ModeRecorded) })
+	}
 	a.witness.shown(&l)
 	a.gateway.Retry(l.Retries)
 	a.failedOver.Store(len(beat.Failovers) > 0)
@@ -250,6 +253,7 @@ func (a *Agent) report() (order.Beat, [][]byte, int64) {
 		Stale: a.Lease.Over(mono), Features: a.cfg.Features, Error: a.trouble}
 	a.gateway.Describe(&beat)
 	beat.Mode, beat.Endpoints = a.gateway.Endpoints()
+	beat.ModeChanges = a.modes.Changes
 	if now := a.gateway.InForce(); now != nil {
 		beat.Revision, beat.Head, beat.Lists = now.Revision, now.Head, a.lists.report(now.Lists)
 	}

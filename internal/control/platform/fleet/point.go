@@ -101,6 +101,7 @@ type Point struct {
 
 	failovers     []order.Failover      // reported
 	pinMismatches []order.PinMismatch   // reported: pins for which another model has answered
+	modeChanges   []order.ModeChange    // reported
 	Refused       uint64                // revision that it refused last
 	Diverged      bool                  // it has another hash for its revision than this ledger
 	foreign       bool                  // it enforces an order that is not from this ledger
@@ -206,6 +207,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.escaped = b.Escaped[:min(len(b.Escaped), maxPointLists)]
 	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
+	lease.ModeRecorded = p.noteModeChanges(c.State, &b)
 	if p.noteFailovers(&b); b.Knows != nil && b.Knows.Failover {
 		lease.Retries = c.State.Failovers.Retries
 	}
