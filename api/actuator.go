@@ -24,7 +24,7 @@ type Actuator struct {
 	Confirmed bool `json:"confirmed"`          // a check after the last command observed the desired state, and the last check still does
 	Pending   bool `json:"pending,omitzero"`   // Andon is repeating the action until it observes the desired state
 	Overdue   bool `json:"overdue,omitzero"`   // that has taken longer than the timeout, or the disabled target came back
-	Suspended bool `json:"suspended,omitzero"` // a backup was restored, so Andon only observes until an operator repeats the command
+	Suspended bool `json:"suspended,omitzero"` // audit log entries were lost, so Andon only observes until an operator repeats the command
 
 	Comebacks int `json:"comebacks,omitzero"` // how often the target came back since it was set to disabled
 
@@ -34,6 +34,16 @@ type Actuator struct {
 	Since    time.Time `json:"since,omitzero"`   // when it was given
 	Reason   string    `json:"reason,omitempty"`
 	Incident string    `json:"incident,omitempty"`
+
+	Unstopped []UnstoppedModel `json:"unstopped,omitempty"` // models that disabling could not stop, or would not be able to stop
+	Warning   string           `json:"warning,omitempty"`   // set if a standby control plane lacks this actuator, or defines it differently
+}
+
+// UnstoppedModel is a model of an actuator that Andon cannot stop at the gateways. That never prevents disabling the target.
+type UnstoppedModel struct {
+	Model  string `json:"model"`
+	Served bool   `json:"served,omitzero"` // gateways know the model, so they keep accepting its requests
+	Detail string `json:"detail"`          // why the stop is refused
 }
 
 // ActuatorList has the actuators in the order of the settings.

@@ -10,7 +10,7 @@ const (
 type Cluster struct {
 	Term    uint64        `json:"term"`              // increases with each election of a leader; 0 with SQLite
 	Nodes   []ClusterNode `json:"nodes"`             // the running control planes, by name
-	Warning string        `json:"warning,omitempty"` // set if the store is PostgreSQL and no standby can take over
+	Warning string        `json:"warning,omitempty"` // set if the store is PostgreSQL and no standby can take over, or a standby has other actuators
 }
 
 // ClusterNode is one control plane.

@@ -12,6 +12,8 @@ func TestActuators_ExitCodeFollowsTheObservedState(t *testing.T) {
 		{`{"name":"lab","desired":"disabled","state":"disabled","confirmed":true}`, "30s", 0},
 		{`{"name":"lab","desired":"enabled","state":"enabled","confirmed":true}`, "30s", 4},
 		{pending, "200ms", 4},
+		{`{"name":"lab","desired":"disabled","state":"disabled","confirmed":true,"unstopped":[{"model":"typo"}]}`, "30s", 0},
+		{`{"name":"lab","desired":"disabled","state":"disabled","confirmed":true,"unstopped":[{"model":"big","served":true}]}`, "30s", 4},
 	} {
 		f := newFake(t).on("POST /actuators/lab/disable", 200, pending).on("GET /actuators", 200, `{"actuators":[`+c.listed+`]}`)
 		f.run(t, "actuators", "disable", "lab", "--reason", "r", "--wait", c.wait).want(t, c.code, "Actuator lab")

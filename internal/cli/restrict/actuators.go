@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -47,7 +48,7 @@ func (c *command) printActuators(list *api.ActuatorList) error {
 	}
 	term.Table(c.Stdout, rows)
 	for _, a := range list.Actuators {
-		if a.Error != "" || a.Pending || a.Suspended || a.Comebacks > 0 {
+		if a.Error != "" || a.Pending || a.Suspended || a.Comebacks > 0 || len(a.Unstopped) > 0 || a.Warning != "" {
 			c.printActuator(&a)
 		}
 	}
@@ -58,6 +59,12 @@ func (c *command) printActuator(a *api.Actuator) {
 	c.Printf("%s\n", actuator.Describe(a))
 	if a.Error != "" {
 		c.Printf("  %s\n", a.Error)
+	}
+	for _, m := range a.Unstopped {
+		c.Printf("warning: %s\n", actuator.DescribeUnstopped(m))
+	}
+	if a.Warning != "" {
+		c.Printf("warning: %s\n", a.Warning)
 	}
 }
 
@@ -133,6 +140,9 @@ func (c *command) awaitActuator(cmd *cobra.Command, a *api.Actuator, limit time.
 	}
 	if !a.Confirmed || a.Desired != desired {
 		return term.Exits(term.ExitPending, "the actuator's state is not confirmed")
+	}
+	if desired == api.ActuatorDisabled && slices.ContainsFunc(a.Unstopped, func(m api.UnstoppedModel) bool { return m.Served }) {
+		return term.Exits(term.ExitPending, "the target is disabled, but gateways still serve one of its models")
 	}
 	return nil
 }

@@ -14,6 +14,8 @@ type Node struct {
 	Bus        string // the URL of its embedded bus, as gateways dial it; "": it has none
 	Version    string
 	LedgerSize uint64 // how many entries it has folded
+
+	Actuators map[string]string // of a standby: the digests of their settings, by name; nil: it has not reported them
 }
 
 // DescribeCluster lists the control planes. With SQLite, that is only this one.
@@ -28,6 +30,8 @@ func (c *Core) DescribeCluster() api.Cluster {
 		nodes = []Node{{Name: c.Addr(), Leader: true, Address: scheme + c.Addr(), Version: c.Cfg.Version}}
 	} else if len(nodes) < 2 {
 		out.Warning = "No standby control plane is running. Start a second control plane with the same store, so that it can take over."
+	} else {
+		out.Warning = c.WarnOfActuators("")
 	}
 	for _, n := range nodes {
 		role := api.NodeStandby

@@ -3,6 +3,7 @@ package overview
 import (
 	"andon/api"
 	"andon/internal/control/state/permit"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/words"
 )
 
@@ -18,11 +19,15 @@ func (m *maker) actuators() (out []api.WaitingItem, err error) {
 		t := api.WaitingItem{Kind: "actuator", ID: a.Name, Late: true, Yours: m.may("actuator.disable"), Details: a.Error,
 			Action: words.ListActuators.With(), Route: "GET /api/v1/actuators"}
 		switch {
+		case a.Driver == actuator.NoDriver && a.Desired == api.ActuatorDisabled:
+			missing := actuator.Interruption{Name: a.Name, Desired: a.Desired, Cause: actuator.Unconfigured}
+			t.Says = missing.Explain() + ". Add the actuator, restart the control plane, and repeat the command"
+			t.Action, t.Route = actuator.Repeat(a.Name, a.Desired), "POST /api/v1/actuators/"+a.Name+"/disable"
 		case a.Suspended:
-			t.Says = "Actuator " + a.Name + " is only observed, because a backup was restored. Repeat the command if it should be " + string(a.Desired)
-			t.Action, t.Route = words.DisableActuator.On(a.Name), "POST /api/v1/actuators/"+a.Name+"/disable"
+			t.Says = "Actuator " + a.Name + " is only observed, because the audit log has lost entries. Repeat the command if it should be " + string(a.Desired)
+			t.Action, t.Route = actuator.Repeat(a.Name, a.Desired), "POST /api/v1/actuators/"+a.Name+"/disable"
 			if a.Desired == api.ActuatorEnabled {
-				t.Action, t.Route = words.EnableActuator.On(a.Name), "POST /api/v1/actuators/"+a.Name+"/enable"
+				t.Route = "POST /api/v1/actuators/" + a.Name + "/enable"
 			}
 		case a.Overdue:
 			t.Says = "Actuator " + a.Name + " is not confirmed as " + string(a.Desired)

@@ -10,8 +10,8 @@ import (
 	"andon/order"
 )
 
-// AlertActuator says that a target has not reached its desired state in time, or has left it. Its key is the
-// actuator's name.
+// AlertActuator says that a target has not reached its desired state in time, that it has left it, or that Andon
+// no longer acts on it. Its key is the actuator's name.
 const AlertActuator = "actuator"
 
 var actuatorEvents = []declared{
@@ -21,8 +21,18 @@ var actuatorEvents = []declared{
 			return mention.Refs{Subjects: []string{b.Incident}}
 		},
 		Text: func(b actuator.Commanded) string {
-			return fmt.Sprintf("actuator %s is to be %s%s", b.Name, b.Desired, because(b.Reason))
+			without := ""
+			for _, m := range b.Unstopped {
+				without += ", without a stop of " + m.Model
+			}
+			return fmt.Sprintf("actuator %s is to be %s%s%s", b.Name, b.Desired, without, because(b.Reason))
 		}},
+	Event[actuator.Interruption]{Type: actuator.TypeInterrupted, Fold: foldActuatorInterruption, Text: actuator.Interruption.Explain,
+		Alert: func(_ *State, _ ledger.Entry, b actuator.Interruption) []Alert {
+			return []Alert{{Event: AlertActuator, Key: b.Name, Alarm: true, Text: makeSentence(b.Explain()) + " " + b.Advise()}}
+		}},
+	Event[actuator.Interruption]{Type: actuator.TypeResumed, Fold: foldActuatorInterruption,
+		Text: func(b actuator.Interruption) string { return "actuator " + b.Name + " is in control.actuators again" }},
 	declareActuatorProgress(actuator.TypeSaved, "the prior state of actuator %s (%s) was saved"),
 	declareActuatorProgress(actuator.TypeConfirmed, "a check confirmed that actuator %s is %s"),
 	declareActuatorProgress(actuator.TypeDrifted, "actuator %s was disabled, but its state is now %s"),
@@ -34,6 +44,10 @@ func declareActuatorProgress(kind, format string) declared {
 		Fold:  into(func(s *State) *actuator.Book { return &s.Actuators }, (*actuator.Book).FoldProgress),
 		About: func(b actuator.Progress) Subject { return Subject{Incidents: uniqueIDs([]string{b.Incident})} },
 		Text:  func(b actuator.Progress) string { return fmt.Sprintf(format, b.Name, b.State) }}
+}
+
+func foldActuatorInterruption(s *State, e ledger.Entry, b actuator.Interruption, _ *order.Order) (func(), error) {
+	return s.Actuators.FoldInterruption(e, b)
 }
 
 func foldActuatorCommand(s *State, e ledger.Entry, b actuator.Commanded, _ *order.Order) (func(), error) {

@@ -56,6 +56,7 @@ func laterEntries() []string {
 		`actuator.confirmed {"name":"lab","state":"disabled","incident":"MARKER","resolves":true}`,
 		`actuator.drifted {"name":"lab","state":"enabled","incident":"MARKER"}`,
 		`actuator.overdue {"name":"lab","state":"disabled","incident":"MARKER"}`,
+		`actuator.interrupted {"name":"lab","desired":"disabled","cause":"command_lost"}`,
 		`reminder.sent {"ended":["c-1"],"ratify":["c-1"],"overdue":["correction c-1","task i-1 k-1"]}`,
 		`trigger.fired {"trigger":"t","subject":{"org":"acme","user":"eve"},"incident":"i-1","run":"r-1","correction":"c-1","why":"w"}`,
 		`trigger.updated {"trigger":"t","incident":"i-1","tenfold":true}`,

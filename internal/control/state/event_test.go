@@ -72,7 +72,7 @@ const aboutNone = `
 key.created key.revoked key.reinstated app.registered app.removed point.joined point.described point.removed point.left point.mode_changed
 operator.created operator.token_replaced operator.removed operator.roles_changed operator.password_set operator.password_removed
 operator.proved operator.enrolled operator.readmitted operator.renamed
-change.recorded
+change.recorded actuator.interrupted actuator.resumed
 failover.began failover.ended failover.retried
 plan.applied plan.addresses plan.waived plan.waiver_withdrawn
 join_token.created join_token.revoked credential.issued credential.renewed credential.revoked

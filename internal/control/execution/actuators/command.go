@@ -80,6 +80,9 @@ func (c *Service) postPreview(cl *core.Call, desired api.ActuatorState, b api.Ac
 		if stop, ok := d.Body.(entry.CreatedBody); ok && stop.With == "" {
 			v.Steps = append(v.Steps, "Stop "+strings.Join(stop.Correction.Scope.Models, ", ")+" at the gateways (L3), which ends running requests.")
 		}
+		if command, ok := d.Body.(actuator.Commanded); ok {
+			v.Actuator.Unstopped = command.Unstopped
+		}
 	}
 	v.Steps = append(v.Steps, t.driver.Describe(desired),
 		fmt.Sprintf("Check and repeat every %s until the target is %s, and send an alert after %s.", words.Span(t.Interval), desired, words.Span(t.Timeout)))
@@ -105,20 +108,21 @@ func (c *Service) command(ctx context.Context, op *state.Operator, t *target, de
 		if command.Incident, err = chooseIncident(s, op, &r, b.Incident); err != nil {
 			return w, err
 		}
+		var stop draftedStop
+		if act == authority.Tighten {
+			_, running := findStops(s, models, t.Models, c.EarliestNow())
+			stop, err = c.draftStop(s, op, running, b, glass)
+		}
+		stopID, command.Unstopped = stop.id, stop.unstopped
 		subject := actuator.Subject(t.Name)
 		w = core.Wanted{Do: do, Subject: subject, Says: verb + " " + subject, What: request{command, r.Entry}, Reason: b.Reason,
-			Questions: listQuestions(s, act, &r, command.Incident), Glass: glass, Tightens: act == authority.Tighten,
+			Questions: listQuestions(s, act, &r, command.Incident), Glass: glass, Tightens: act == authority.Tighten, Before: stop.drafts,
 			Independent: func(other jsontext.Value) bool {
 				open, _ := api.Read[request](other) // It was checked when it was requested.
 				return open.Command.Name != t.Name
 			}}
 		if command.Incident != "" {
 			w.Subjects = []string{subject, command.Incident}
-		}
-		if _, running := findStops(s, models, t.Models, c.EarliestNow()); w.Tightens && len(running) > 0 {
-			stop := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{Models: running}}
-			stop.Reason, stop.Incident = b.Reason, b.Incident
-			stopID, w.Before, err = c.correct.DraftRuled(s, op, stop, correct.Created{Glass: glass}, c.Cfg.Now().UTC().Round(0))
 		}
 		return w, err
 	})

@@ -43,7 +43,7 @@ func (c *Service) Module() core.Module {
 		Routes: []core.Route{core.Get("/api/v1/actuators", "actuator.read", c.getActuators).
 			Doc("listActuators", "List actuators with their desired and observed states").Gives(200, api.ActuatorList{})},
 		Actions: map[string]core.Action{doDisable: core.TypedAction(c.draftCommand), doEnable: core.TypedAction(c.draftCommand)},
-		Clock:   c.draftOverdue,
+		Clock:   c.draftAlerts,
 		Jobs:    []core.Job{{Name: "actuators", Run: c.startTargets}},
 	}
 	m.Routes = append(m.Routes, c.declareRoutes("disable", api.ActuatorDisabled)...)
@@ -82,6 +82,10 @@ func (c *Service) Follow(e ledger.Entry) {
 	if t, err := c.findTarget(b.Name); err == nil {
 		t.wake()
 	}
+}
+
+func (c *Service) draftAlerts(s *state.State, now time.Time) []core.Draft {
+	return append(c.draftOverdue(s, now), c.draftInterruptions(s, now)...)
 }
 
 // draftOverdue runs apart from the jobs, so that a target that hangs does not delay its own alert.

@@ -42,7 +42,8 @@ func (c *Service) getActuators(cl *core.Call) error {
 		for _, name := range slices.Sorted(maps.Keys(records)) {
 			if _, err := c.findTarget(name); err != nil && new(records[name]).Unfinished() {
 				v := viewRecord(s, name, cl.Op)
-				v.Driver, v.Error = "none", "This actuator is no longer in control.actuators, so Andon can neither check nor enable it. Add it again to do so."
+				v.Driver = actuator.NoDriver
+				v.Error = "Andon can neither check nor switch this actuator. " + actuator.Interruption{Name: name, Desired: v.Desired, Cause: actuator.Unconfigured}.Advise()
 				list.Actuators = append(list.Actuators, v)
 			}
 		}
@@ -65,11 +66,14 @@ func (c *Service) viewTarget(t *target, op *state.Operator) api.Actuator {
 	models := c.fleet.Catalog()
 	var r actuator.Record
 	var v api.Actuator
+	var running []string
 	c.View(func(s *state.State) {
 		r = s.Actuators.Records[t.Name]
 		v = viewRecord(s, t.Name, op)
-		v.Stops, _ = findStops(s, models, t.Models, c.EarliestNow())
+		v.Stops, running = findStops(s, models, t.Models, c.EarliestNow())
 	})
+	v.Unstopped = c.listUnstopped(&r, running)
+	v.Warning = c.WarnOfActuators(t.Name)
 	t.mu.Lock()
 	seen, failure := t.seen, t.failure
 	t.mu.Unlock()

@@ -28,6 +28,8 @@ type Commanded struct {
 	Desired  api.ActuatorState `json:"desired"`
 	Reason   string            `json:"reason"`
 	Incident string            `json:"incident,omitempty"`
+
+	Unstopped []api.UnstoppedModel `json:"unstopped,omitempty"` // models that a disable could not stop
 }
 
 // Progress records what became of a command.
@@ -70,6 +72,9 @@ type Record struct {
 	Overdue   bool              // the timeout has passed, or the target came back
 	Alerted   bool              // an alert is open, possibly about an earlier command
 	Suspended bool              // the ledger may lack later commands
+
+	SuspensionAlerted bool // an alert has said that it is suspended
+	Unconfigured      bool // an alert has said that the leader's settings lack it
 
 	Results []Result // the last maxResults, oldest first
 }
@@ -149,6 +154,7 @@ func (b *Book) FoldProgress(e ledger.Entry, p Progress) (func(), error) {
 // Suspend stops all actions after a backup was restored, because later commands may have been lost.
 func (b *Book) Suspend() {
 	for name, r := range b.Records {
+		r.SuspensionAlerted = r.SuspensionAlerted && r.Suspended
 		r.Suspended = r.Unfinished()
 		b.Records[name] = r
 	}
