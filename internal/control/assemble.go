@@ -88,7 +88,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
 	c.evidence = evidence.New(k, c.fleet, c.trust)
 	c.retention = retention.New(k, c.casework, c.evidence)
-	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
+	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
 	c.filings = filings.New(k, c.evidence, c.reviews)

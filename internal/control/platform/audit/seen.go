@@ -54,6 +54,8 @@ type witnessReport struct {
 	split string    // inconsistency that this control plane has found
 	quiet time.Time // when it last reported no alarm, if it has one now; zero: not since the start
 
+	lossProven time.Time // when it first showed a checkpoint of this ledger that the ledger contradicts; zero: it shows none
+
 	uncompared bool // the ledger could not be read, so the next heartbeat is examined again
 }
 
@@ -120,6 +122,12 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 		s.uncompared = errors.Is(err, errNotCompared)
 		if err != nil && !s.uncompared && c.Complaints.First(gateway+" "+err.Error()) {
 			c.Log.Warn("ignored a gateway's invalid cosignature of the audit log", "gateway", gateway, "error", err)
+		}
+	}
+	if s.split != "" && c.isOwnCheckpoint(w.Note) {
+		s.lossProven = now
+		if last != nil && !last.lossProven.IsZero() {
+			s.lossProven = last.lossProven
 		}
 	}
 	if last != nil && last.said.Key == w.Key && s.split == "" && !s.at.IsZero() && s.size < last.size {

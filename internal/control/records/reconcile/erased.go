@@ -43,6 +43,7 @@ func (c *Service) OpenErasures(ctx context.Context) {
 	c.takeRevocations(ctx, set.All())
 	c.shareRevocations(c.storedRevocations()...)
 	c.eraseAgain(ctx, set.All())
+	c.takeActuatorNotes(ctx)
 	if err := c.keepErasures(c.State.Restored.Erased...); err != nil {
 		trouble(err)
 	}
@@ -65,8 +66,9 @@ func (c *Service) keepErasures(list ...order.Erasure) error {
 	return err
 }
 
-// NoteErasures stores the erasures among new entries.
+// NoteErasures stores the erasures among new entries, and the notes about actuators that share their file.
 func (c *Service) NoteErasures(entries []ledger.Entry) {
+	c.noteActuatorCommands(entries)
 	var list []order.Erasure
 	for _, e := range entries {
 		if entry.Erases(e.Type) {
@@ -99,6 +101,8 @@ func (c *Service) eraseAgain(ctx context.Context, list []order.Erasure) {
 	if len(entries) == 0 {
 		return
 	}
+	// An erasure has no time, so a recent loss counts as its explanation.
+	c.noteLoss(ctx, "an erasure is missing from this audit log", c.Cfg.Now().Add(-reportedWithin))
 	c.Log.Warn("erased data again that a restored backup had brought back", "entries", len(entries))
 	if len(gone) > 0 {
 		c.retention.EraseNow(ctx, gone...)
@@ -145,7 +149,7 @@ func (c *Service) lacksErasure(ctx context.Context, s *state.State, e *order.Era
 		body = b
 	case entry.TypeDetached:
 		body = e.Body
-	default: // a revocation, or of a later version
+	default: // a revocation, a note about an actuator, or of a later version
 		return nil, nil
 	}
 	d := core.Draft{Kind: e.Type, Body: body}
@@ -170,6 +174,7 @@ func (c *Service) CompareErasures(ctx context.Context, q *order.ErasedSet) (*ord
 		if len(fresh) > 0 {
 			c.takeRevocations(ctx, fresh)
 			c.eraseAgain(ctx, fresh)
+			c.takeActuatorNotes(ctx)
 		}
 		return &order.ErasedSet{Digest: c.retention.Erasures.Digest()}, err
 	}

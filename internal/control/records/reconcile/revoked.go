@@ -50,7 +50,7 @@ const (
 const reportedWithin = 7 * 24 * time.Hour
 
 // OpenRevocations opens the file of revocations. If the ledger comes from a backup, it repeats
-// those that the ledger lacks, and ends all sessions and join tokens.
+// those that the ledger lacks.
 func (c *Service) OpenRevocations(ctx context.Context) {
 	f := &c.revocations
 	set, others, err := order.OpenErasures(c.Cfg.Revocations, c.orderKeys())
@@ -75,9 +75,6 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 		c.keepRevocations(revocation{Type: noteMissing, At: at, Seq: 1})
 	}
 	c.repeatRevocations(ctx, c.lackedRevocations(ctx, c.storedRevocations()))
-	if _, err := c.Execute(ctx, core.System, endShortLived); err != nil {
-		c.Alarm("cannot end the login sessions and gateway join tokens that the restored backup contains; revoke them manually", "error", err)
-	}
 }
 
 // readUnstoredRevocations returns the revocations in the ledger that the last process could not write to the file.
@@ -258,21 +255,4 @@ func (r revocation) repeat(s *state.State, now time.Time) ([]core.Draft, error) 
 		}
 	}
 	return []core.Draft{d}, nil
-}
-
-// endShortLived drafts the end of all sessions and open join tokens: which of them have ended or
-// were used since the backup is not recorded.
-func endShortLived(s *state.State, now time.Time) (drafts []core.Draft, _ error) {
-	const reason = "Andon was restored from a backup"
-	for _, id := range slices.Sorted(maps.Keys(s.People.ByID)) {
-		if s.People.ByID[id].Kind == entry.KindSession {
-			drafts = append(drafts, core.Draft{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: "revoked", Reason: reason}})
-		}
-	}
-	for _, t := range s.Join.TokenList {
-		if t.Open(now) == nil {
-			drafts = append(drafts, core.Draft{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: t.ID, Reason: reason}})
-		}
-	}
-	return drafts, nil
 }

@@ -82,6 +82,7 @@ func (c *Service) repeatRevocations(ctx context.Context, list []revocation) {
 		if len(entries) == 0 {
 			continue
 		}
+		c.noteLoss(ctx, "a revocation of access is missing from this audit log", r.At)
 		if r.Type == entry.TypeCredRevoked {
 			c.Lock()
 			c.fleet.NoLeaseAfter(r.Gateway, r.At)

@@ -12,9 +12,11 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/audit"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/trust"
 	"andon/internal/control/records/retention"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -22,6 +24,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	audit       *audit.Service
 	casework    *casework.Service
 	correct     *correct.Service
 	fleet       *fleet.Service
@@ -34,11 +37,14 @@ type Service struct {
 	backupEnds  time.Time        // of the last entry of a ledger that was restored before this start
 	heldLists   heldLists        // has its own lock
 	Listening   atomic.Int64     // when messages from gateways were first accepted, in Unix ns; 0: not yet
+
+	evidence     atomic.Pointer[lossEvidence]    // of the latest entry that is known to be missing
+	lostCommands atomic.Pointer[[]actuator.Note] // for each actuator, the last command if the ledger lacks it
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service, correct *correct.Service, fleet *fleet.Service, namedlist *namedlist.Service, retention *retention.Service, trust *trust.Service) *Service {
-	return &Service{Core: c, casework: casework, correct: correct, fleet: fleet, namedlist: namedlist, retention: retention, trust: trust}
+func New(c *core.Core, audit *audit.Service, casework *casework.Service, correct *correct.Service, fleet *fleet.Service, namedlist *namedlist.Service, retention *retention.Service, trust *trust.Service) *Service {
+	return &Service{Core: c, audit: audit, casework: casework, correct: correct, fleet: fleet, namedlist: namedlist, retention: retention, trust: trust}
 }
 
 // Module returns the package's routes, actions and message handlers.
@@ -56,6 +62,7 @@ func (c *Service) Module() core.Module {
 				In("id", "ID of the change, such as c-7, k-3 or list:NAME").Flag("break_glass", "if true, skip the required approvals in an emergency. This requires step-up authentication, sends an alert and is reviewed afterward").Gives(200, api.Recovered{}, "The change that was undone").MayWait(),
 		},
 		Actions: map[string]core.Action{"reinstate": core.TypedAction(c.doReinstate)},
+		Clock:   c.draftLosses,
 		Bus: map[string]func(bus.Msg){
 			order.SubjectForgotten: c.onForgotten,
 		},

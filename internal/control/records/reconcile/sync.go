@@ -17,19 +17,6 @@ import (
 	"andon/order"
 )
 
-// ReserveIDs makes all new ids continue at the next multiple of 100,000 if the ledger may
-// lack entries, so that no id is used twice.
-func (c *Service) ReserveIDs(why string) error {
-	if why == "" {
-		return nil
-	}
-	c.backupEnds = c.State.Last
-	_, err := c.Execute(context.Background(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
-		return []core.Draft{{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: why}}}, nil
-	})
-	return err
-}
-
 // onForgotten handles what a gateway has and this ledger may have lost.
 func (c *Service) onForgotten(m bus.Msg) {
 	var q order.ForgottenRequest
@@ -117,7 +104,7 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 		}
 		var drafts []core.Draft
 		if !s.Restored.Reserved.After(held.IssuedAt) || spent(s, &b) {
-			drafts = append(drafts, core.Draft{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: fmt.Sprintf("gateway %s has policy revision %d, which is missing from this audit log", gateway, held.Revision)}})
+			drafts = draftLoss(s, fmt.Sprintf("gateway %s has policy revision %d, which is missing from this audit log", gateway, held.Revision), now)
 		}
 		return append(drafts, core.Draft{Kind: entry.TypeRecovered, Body: b}), nil
 	})
