@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 )
 
 // The checks in this file compare a plan with what a control plane has measured. A date that was typed into the
@@ -53,7 +54,7 @@ func (g *gate) checkSurfaceProbe(i int) {
 	g.ask(ruleUnprobed, subject, path, !probe.Confirmed || probe.URL != s.URL, "Surface %s might bypass the gateways, because %s", s.Name, why)
 }
 
-// checkFallbackDrill checks that the last drill of a fallback's model has passed, at the capacity in the plan.
+// checkFallbackDrill checks that the last drill of a fallback's model has sustained the capacity in the plan.
 func (g *gate) checkFallbackDrill(i int) {
 	f := &g.p.Fallbacks[i]
 	subject, path := "fallback/"+f.Name, ref("fallbacks", i, "tested_at")
@@ -64,7 +65,9 @@ func (g *gate) checkFallbackDrill(i int) {
 		why = "The fallback model " + f.Model + " has never been load tested in a drill" + declaredNote(f.TestedAt.String())
 	case !drill.Passed:
 		why = "The last drill of the fallback model " + f.Model + " failed (" + drill.ID + ")"
-	case drill.PerSecond > 0 && drill.PerSecond < f.Capacity:
+	case !drill.IsSustained():
+		why = fmt.Sprintf("Drill %s of the fallback model %s measured %s, but a load test must sustain %g requests per second for %s", drill.ID, f.Model, drill.DescribeLoad(), f.Capacity, words.Span(MinLoadTest))
+	case drill.PerSecond < f.Capacity:
 		why = fmt.Sprintf("The plan says that fallback %s handles %g requests per second, but drill %s measured only %.1f", f.Name, f.Capacity, drill.ID, drill.PerSecond)
 	}
 	g.ask(ruleNeverTested, subject, path, why != "", "%s", why)
@@ -77,11 +80,13 @@ func (g *gate) checkFallbackDrill(i int) {
 // peakWithoutDrill returns a model's peak, less the rate of a fallback drill that is among the recorded requests.
 // A drill has to exceed the capacity in the plan, so its own requests would always look like an overload.
 func (g *gate) peakWithoutDrill(p Peak) int64 {
-	drill := slicesx.Find(g.seen.FallbackDrills, func(d FallbackDrill) bool { return d.Model == p.Model })
-	if !drill.Passed || drill.At.Before(g.seen.Traffic.Since) {
-		return p.Second
+	drilled := 0.0
+	for _, d := range g.seen.FallbackDrills {
+		if d.Model == p.Model && d.Passed && !d.At.Before(g.seen.Traffic.Since) {
+			drilled = max(drilled, d.PerSecond*min(d.Seconds, 1)) // A shorter drill sent fewer requests than its rate.
+		}
 	}
-	return max(0, p.Second-int64(math.Ceil(drill.PerSecond)))
+	return max(0, p.Second-int64(math.Ceil(drilled)))
 }
 
 // checkContactAnswer checks that a contact has answered a test message recently.

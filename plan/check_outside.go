@@ -39,10 +39,7 @@ func (g *gate) dependants() {
 		g.ask(ruleOnlyPhone, subject, ref("contacts", i, "channels"), onlyPhone, "Contact %s has only a phone number. Andon cannot make phone calls, so an operator must deliver each notice", c.Name)
 	}
 	g.checkExampleAddresses()
-	planned, keyed := map[string]bool{}, map[string]bool{}
-	for _, o := range g.seen.Orgs {
-		keyed[o.Name] = true
-	}
+	planned := map[string]bool{}
 	for i := range g.p.Dependants {
 		d, subject := &g.p.Dependants[i], "dependant/"+g.p.Dependants[i].Name
 		path := func(field string) string { return ref("dependants", i, field) }
@@ -56,9 +53,8 @@ func (g *gate) dependants() {
 			g.ask(ruleNoSafety, subject, path("fallback"), !has, "Dependent system %s has criticality %s, but no fallback model to use during a stop", d.Name, d.Criticality)
 			g.checkReceiver(i)
 		}
-		for j, org := range d.Orgs {
+		for _, org := range d.Orgs {
 			planned[org] = true
-			g.ask(ruleOrgNoKeys, subject+"/"+org, path("orgs")+index(j), !keyed[org], "Dependent system %s lists the organization %s, which has no valid API key", d.Name, org)
 		}
 	}
 	g.orgs(ruleUnplannedOrg, "dependants", func(o *OrgSeen) (asked, bad bool, why string) {

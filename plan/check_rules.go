@@ -129,6 +129,7 @@ const (
 	ruleUnplannedOrg   = "ANDON-PLAN-809"
 	ruleOnlyPhone      = "ANDON-PLAN-810"
 	ruleExampleAddress = "ANDON-PLAN-811"
+	ruleUnknownOrg     = "ANDON-PLAN-812"
 
 	ruleTermsForbid = "ANDON-PLAN-901"
 	ruleNoTerms     = "ANDON-PLAN-902"
@@ -230,6 +231,7 @@ var rules = []Rule{
 	{ruleUnplannedOrg, Warning, "Each organization with critical API keys is listed as a dependent system", "Add the organization to an entry in the plan's dependants section.", needsKeys},
 	{ruleOnlyPhone, Warning, "Andon can send messages to each contact", "Add an email, webhook, chat or PagerDuty channel to the contact. Until then, deliver these notices by phone: andon notices unanswered", nil},
 	{ruleExampleAddress, Blocking, "No contact has an example address", "Replace the example addresses in the plan's contacts section with real ones.", nil},
+	{ruleUnknownOrg, Warning, "The organizations in contacts, contract terms, playbooks and stages have API keys", "Correct the organization's name in the plan, or create an API key for it.", needsKeys},
 
 	{ruleTermsForbid, Blocking, "No customer contract forbids every mitigation of a threat", "Add a correction that the contract permits to a playbook, or renegotiate the contract.", nil},
 	{ruleNoTerms, Warning, "The plan has contract terms for each organization with API keys", "Add the organization to an entry in the plan's terms section.", needsKeys},

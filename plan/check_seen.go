@@ -1,10 +1,12 @@
 package plan
 
 import (
+	"fmt"
 	"time"
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -27,7 +29,7 @@ type Observed struct {
 	Verified map[string]time.Time `json:"verified,omitempty"` // by contact: when it last answered a test message
 	Received map[string]time.Time `json:"received,omitempty"` // by contact: when it last followed the link in a test message
 
-	FallbackDrills []FallbackDrill `json:"fallback_drills,omitempty"` // the last one of each model
+	FallbackDrills []FallbackDrill `json:"fallback_drills,omitempty"` // for each model, the last that failed or was sustained, and then a later short one
 	Surfaces       []SurfaceProbe  `json:"surfaces,omitempty"`        // those of the active plan that have a url
 
 	PlanDigest string        `json:"plan_digest,omitempty"` // of the active plan
@@ -41,6 +43,27 @@ type FallbackDrill struct {
 	At        time.Time `json:"at"`
 	Passed    bool      `json:"passed"`
 	PerSecond float64   `json:"per_second,omitzero"` // requests answered; missing: an earlier release did not record it
+	Seconds   float64   `json:"seconds,omitzero"`    // how long the drill took
+}
+
+// MinLoadTest is how long a fallback drill must sustain its rate to count as a load test.
+const MinLoadTest = 30 * time.Second
+
+// minLoadTestRequests keeps a few slow requests from counting as a load test.
+const minLoadTestRequests = 10
+
+// IsSustained reports whether the drill was long enough to count as a load test.
+func (d FallbackDrill) IsSustained() bool {
+	return d.Seconds >= MinLoadTest.Seconds() && d.PerSecond*d.Seconds >= minLoadTestRequests
+}
+
+// DescribeLoad returns the drill's rate and duration.
+func (d FallbackDrill) DescribeLoad() string {
+	took := words.Span(time.Duration(d.Seconds * float64(time.Second)))
+	if d.PerSecond == 0 {
+		return "an unknown rate for " + took
+	}
+	return fmt.Sprintf("%.1f requests per second for %s", d.PerSecond, took)
 }
 
 // SurfaceProbe is what probes have found at the public address of a surface.

@@ -120,7 +120,7 @@ func goodSeen() Observed {
 	answered := dayOf("2026-11-01").Time
 	o.Verified, o.Received = map[string]time.Time{"desk": answered}, map[string]time.Time{"desk": answered}
 	o.Drills = []Drill{{"jailbreak", answered}}
-	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50}}
+	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50, Seconds: 30}}
 	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}
 	for _, n := range []string{"ann", "bea", "cem"} {
 		o.Accounts = append(o.Accounts, Account{n, []authority.Role{authority.Responder, authority.Commander}})
@@ -296,6 +296,8 @@ var gapCases = []struct {
 	{ruleNeverTested, "fallback/reserve", "The fallback model small has never been load tested in a drill. The plan declares a test on 2026-09-01, but only tests that Andon recorded count", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Model = "large" }},
 	{ruleNeverTested, "fallback/reserve", "dr-2", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Passed = false }},
 	{ruleNeverTested, "fallback/reserve", "The plan says that fallback reserve handles 51 requests per second, but drill dr-2 measured only 50.0", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Capacity = 51 }},
+	{ruleNeverTested, "fallback/reserve", "measured 50.0 requests per second for 29 s, but a load test must sustain 50 requests per second for 30 s", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Seconds = 29 }},
+	{ruleNeverTested, "fallback/reserve", "measured an unknown rate", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].PerSecond = 0 }},
 	{ruleTestOld, "fallback/reserve", "2026-05-01", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].At = dayOf("2026-05-01").Time }},
 	{ruleSameUpstream, "fallback/reserve", "Fallback reserve uses the same provider (a) as large, so one outage would affect both", "  - {name: reserve", func(w world) { w.o.Models[1].Upstream = "a" }},
 	{ruleNoDifferences, "fallback/reserve", "differently", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Differences = " " }},
@@ -354,6 +356,7 @@ var gapCases = []struct {
 	{ruleUntested, "dependant/clinic", "Dependent system clinic has criticality safety, but none of its contacts has followed the link in a test message. The plan declares a test on 2026-10-10, but only tests that Andon recorded count", "  - {name: clinic", func(w world) { w.o.Received = map[string]time.Time{"other": w.o.Received["desk"]} }},
 	{ruleReceiverOld, "dependant/clinic", "2026-01-10", "  - {name: clinic", func(w world) { w.o.Received["desk"] = dayOf("2026-01-10").Time }},
 	{ruleOrgNoKeys, "dependant/clinic/clinic", "Dependent system clinic lists the organization clinic, which has no valid API key", "  - {name: clinic", func(w world) { w.o.Orgs = w.o.Orgs[1:] }},
+	{ruleUnknownOrg, "contact/desk/Clinic", `Contact desk lists the organization Clinic, which has no valid API key; did you mean "clinic"?`, "  - {name: desk", func(w world) { w.p.Contacts[0].Orgs = []string{"Clinic"} }},
 	{ruleUnplannedOrg, "org/ward", "criticality high", "dependants", func(w world) { w.o.Orgs = append(w.o.Orgs, OrgSeen{"ward", 1, "high"}) }},
 
 	{ruleTermsForbid, "org/globex", "The contract terms of globex (standard) forbid every correction that mitigates the threat jailbreak", "    orgs", func(w world) { w.p.Terms[0].Default, w.p.Terms[0].Clauses = Forbidden, nil }},
@@ -448,7 +451,7 @@ func TestWithoutAServerItSaysWhatWasNotChecked(t *testing.T) {
 	for _, n := range r.NotMade {
 		why[n.Why]++
 	}
-	if why[noTraffic] != 2 || why[noKeys] != 3 || len(why) != 2 {
+	if why[noTraffic] != 2 || why[noKeys] != 4 || len(why) != 2 {
 		t.Error(why)
 	}
 	if r.Matrix.Rows[0].Rungs[0].Enforced != CanYes || Check(loadText(t, goodPlan), Observed{}, checkedAt).Matrix.Rows[0].Rungs[0].Enforced != CanUnknown {

@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -99,13 +100,27 @@ func TestReadiness_FallbackNeedsADrillAtItsCapacity(t *testing.T) {
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) { p.Fallbacks[0].TestedAt = plan.Date{Time: time.Now()} }), 0)
 	for i, drill := range []struct {
 		model          string
-		rate           int
+		rate, tookMS   int
 		passed, blocks bool
-	}{{"sim-large", 30, true, true}, {"sim-small", 19, true, true}, {"sim-small", 30, true, false}, {"sim-small", 30, false, true}} {
-		w.ok(201, "POST", "/drills/results", fmt.Sprintf(`{"what":"fallback","subject":%q,"per_second":%d,"checks":[{"name":"capacity","passed":%v}]}`,
-			drill.model, drill.rate, drill.passed), nil)
+	}{
+		{"sim-large", 30, 30_000, true, true},
+		{"sim-small", 1217, 1, true, true}, // one request
+		{"sim-small", 19, 30_000, true, true},
+		{"sim-small", 30, 30_000, true, false},
+		{"sim-small", 1217, 1, true, false}, // It does not replace the load test.
+		{"sim-small", 30, 30_000, false, true},
+		{"sim-small", 1217, 1, true, true}, // It does not replace the failure either.
+	} {
+		w.ok(201, "POST", "/drills/results", fmt.Sprintf(`{"what":"fallback","subject":%q,"per_second":%d,"took_ms":%d,"checks":[{"name":"capacity","passed":%v}]}`,
+			drill.model, drill.rate, drill.tookMS, drill.passed), nil)
 		if f := w.readinessFinding("ANDON-PLAN-505", "fallback/small-for-large"); (f != nil) != drill.blocks {
 			t.Errorf("after drill %d: %+v", i+1, f)
+		}
+	}
+	_, _, report := w.by(w.token, "GET", "/plan/report", "")
+	for _, want := range []string{"30.0 requests per second for 30 s", "Too short to count"} {
+		if !strings.Contains(string(report), want) {
+			t.Errorf("the readiness report lacks %q", want)
 		}
 	}
 }

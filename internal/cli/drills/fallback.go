@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"os"
 	"slices"
@@ -21,6 +22,7 @@ import (
 	apiclient "andon/api/client"
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/wire"
 	"andon/internal/wire/sample"
@@ -33,12 +35,21 @@ const (
 	maxParallel  = 256
 	answerTokens = 16
 	callTime     = time.Minute
+	maxDuration  = 10 * time.Minute
+	maxRate      = 2000
 )
+
+// headroom is how much faster than the required rate a load test sends, so that a model which keeps
+// up passes although its last responses may be slow.
+const headroom = 1.1
 
 // load is a number of real calls to one model.
 type load struct {
 	gateway, key    string
 	calls, parallel int
+	duration        time.Duration // 0: the calls are sent as fast as possible
+	rate            float64       // the calls per second that the model must serve; 0: any
+	interval        time.Duration // between two calls, if there is a duration
 	request         sample.Request
 	http            *http.Client
 
@@ -54,23 +65,34 @@ func (c *command) fallbackCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "fallback MODEL", Short: "Load test a fallback model with real requests", Args: term.Exactly(1),
 		Long: `Check that a fallback model can handle the traffic that the plan expects. The drill passes if every
-request succeeds and the request rate is at least the fallback's capacity in the plan. A plan is not
-ready until each fallback model has passed this drill.
+request succeeds and the request rate is at least the fallback's capacity in the plan.
+
+A plan is not ready until each fallback model has sustained that rate for at least 30 seconds. For
+such a load test, give --duration, and Andon sends requests 10% faster than the required rate. Without
+it, the drill sends --calls requests as fast as it can, which is usually too short to count.
 
 The drill sends short, real requests through a gateway to the provider, with the API key in
 ANDON_CALLER_KEY. They count toward that key's limits and cost money, and the result shows how much.
 Under "make run", Andon finds the gateway and the API key for you.`,
-		Example: "  andon plan drills fallback sim-small --calls 200",
+		Example: "  andon plan drills fallback sim-small --duration 30s\n  andon plan drills fallback sim-small --calls 20",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			model := args[0]
 			if l.calls < 1 || l.calls > maxCalls || l.parallel < 1 || l.parallel > maxParallel {
 				return term.Usagef("For example, use --calls 200 --parallel 16.", "The value of --calls must be 1 to %d, and the value of --parallel must be 1 to %d.", maxCalls, maxParallel)
 			}
-			l.parallel = min(l.parallel, l.calls)
 			if err := c.prepare(cmd, l, model); err != nil {
 				return err
 			}
-			c.say("This drill sends %s to %s through %s, %d at a time, each with up to %d output tokens.", term.Plural(int64(l.calls), "real request"), model, l.gateway, l.parallel, answerTokens)
+			l.rate = cmp.Or(l.rate, c.capacity(cmd, model))
+			if err := l.pace(cmd.Flags().Changed("calls"), cmd.Flags().Changed("parallel")); err != nil {
+				return err
+			}
+			l.parallel = min(l.parallel, l.calls)
+			speed := fmt.Sprintf("%d at a time", l.parallel)
+			if l.duration > 0 {
+				speed = "spread over " + term.Span(l.duration)
+			}
+			c.say("This drill sends %s to %s through %s, %s, each with up to %d output tokens.", term.Plural(int64(l.calls), "real request"), model, l.gateway, speed, answerTokens)
 			if !yes && (!c.Interactive || !c.Confirm("Send the requests?")) {
 				return errors.New("the drill was not confirmed, so no requests were sent; add --yes to skip the confirmation")
 			}
@@ -79,14 +101,20 @@ Under "make run", Andon finds the gateway and the API key for you.`,
 				return err
 			}
 			l.run(cmd.Context())
-			l.judge(r, time.Since(r.began), c.capacity(cmd, model))
+			l.judge(r, time.Since(r.began))
 			r.check("cost", c.cost(model, l.usage), nil)
-			return c.record(cmd.Context(), r)
+			err = c.record(cmd.Context(), r)
+			if measured := (plan.FallbackDrill{PerSecond: r.PerSecond, Seconds: r.TookMS / 1000}); err == nil && !measured.IsSustained() {
+				c.say("hint: This drill was too short to count as a load test. To run one: %s", words.Command("plan", "drills", "fallback", model, "--duration", plan.MinLoadTest.String()))
+			}
+			return err
 		},
 	}
 	f := cmd.Flags()
 	f.IntVar(&l.calls, "calls", 200, "number of requests to send, up to 10000")
-	f.IntVar(&l.parallel, "parallel", 16, "number of concurrent requests, up to 256")
+	f.DurationVar(&l.duration, "duration", 0, "sustain the rate for this `time`, from 30s to 10m, instead of sending --calls requests")
+	f.Float64Var(&l.rate, "rate", 0, "`requests` per second that the model must serve (default: the fallback's capacity in the plan)")
+	f.IntVar(&l.parallel, "parallel", 16, "number of concurrent requests, up to 256, which is the default with --duration")
 	f.StringVar(&l.gateway, "gateway", "", "`URL` of the gateway to send requests to (default: the gateway that make run started)")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
@@ -125,12 +153,44 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 	return err
 }
 
+// pace derives the number of calls and their interval from the duration, if there is one.
+func (l *load) pace(hasCalls, hasParallel bool) error {
+	const example = "For example, use --duration 30s --rate 20."
+	switch {
+	case !(l.rate >= 0):
+		return term.Usagef(example, "The value of --rate must be a positive number.")
+	case l.duration == 0:
+		return nil
+	case hasCalls:
+		return term.Usagef(example, "You cannot combine --calls with --duration, because the rate determines the number of requests.")
+	case l.duration < plan.MinLoadTest || l.duration > maxDuration:
+		return term.Usagef(example, "The value of --duration must be %s to %s.", term.Span(plan.MinLoadTest), term.Span(maxDuration))
+	case l.rate == 0:
+		return term.Usagef(example, "The active plan has no fallback with this model, so the load test needs --rate.")
+	case l.rate > maxRate:
+		return term.Usagef("Lower --rate or the fallback's capacity in the plan.", "A load test can sustain at most %d requests per second, but %g are required.", maxRate, l.rate)
+	}
+	perSecond := max(1, l.rate*headroom)
+	l.calls = int(math.Ceil(perSecond*l.duration.Seconds())) + 1 // The last call starts when the duration is over.
+	l.interval = time.Duration(math.Ceil(float64(time.Second) / perSecond))
+	if !hasParallel {
+		l.parallel = maxParallel
+	}
+	return nil
+}
+
 func (l *load) run(ctx context.Context) {
+	start := time.Now()
 	var begun atomic.Int64
 	var wg sync.WaitGroup
 	for range l.parallel {
 		wg.Go(func() {
-			for begun.Add(1) <= int64(l.calls) && ctx.Err() == nil {
+			for {
+				number := begun.Add(1)
+				due := start.Add(time.Duration(number-1) * l.interval)
+				if number > int64(l.calls) || timex.Sleep(ctx, time.Until(due)) != nil || ctx.Err() != nil {
+					return
+				}
 				began := time.Now()
 				usage, err := l.call(ctx)
 				l.mu.Lock()
@@ -184,8 +244,8 @@ func errorMessage(body []byte) string {
 	return cmp.Or(v.Error.Message, string(body))
 }
 
-// judge adds the checks. capacity is that of the plan, in calls a second; 0 if it has none.
-func (l *load) judge(r *result, took time.Duration, capacity float64) {
+// judge adds the checks.
+func (l *load) judge(r *result, took time.Duration) {
 	if len(l.took) < l.calls {
 		l.failed = fmt.Errorf("only %d of %d requests succeeded (first failure: %v)", len(l.took), l.calls, l.failed)
 	}
@@ -194,14 +254,19 @@ func (l *load) judge(r *result, took time.Duration, capacity float64) {
 	}
 	slices.Sort(l.took)
 	rate := float64(len(l.took)) / took.Seconds()
-	r.PerSecond = rate
-	detail := fmt.Sprintf("%.1f requests per second with %d at a time (median latency %s, slowest %s)", rate, l.parallel, term.Span(l.took[len(l.took)/2]), term.Span(l.took[len(l.took)-1]))
-	var err error
-	if capacity > 0 {
-		detail += fmt.Sprintf("; the plan expects %g", capacity)
+	if l.duration > 0 { // The latency of one request says nothing about how many the model can serve.
+		rate = float64(len(l.took)-1) / max(took-l.took[0], l.duration).Seconds()
 	}
-	if rate < capacity {
+	r.PerSecond = rate
+	detail := fmt.Sprintf("%.1f requests per second for %s (median latency %s, slowest %s)", rate, term.Span(took), term.Span(l.took[len(l.took)/2]), term.Span(l.took[len(l.took)-1]))
+	var err error
+	if l.rate > 0 {
+		detail += fmt.Sprintf("; the required rate is %g", l.rate)
+	}
+	if rate < l.rate && l.parallel < maxParallel && l.parallel < l.calls {
 		err = errors.New(detail + ", so raise --parallel or lower the fallback's capacity in the plan")
+	} else if rate < l.rate {
+		err = errors.New(detail + ", so increase the model's capacity or lower the fallback's capacity in the plan")
 	}
 	r.check("capacity", detail, err)
 }

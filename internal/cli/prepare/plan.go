@@ -357,13 +357,13 @@ func (c *command) sendPlan(cmd *cobra.Command, cl *term.Client, p *plan.Plan, re
 	}
 	if v.Unchanged {
 		c.Printf("Nothing changed, because this plan is already active as version %d.\n", v.Version)
-		return nil
+	} else {
+		c.Printf("\nVersion %d of the plan is now active (digest %s).\n", v.Version, v.Digest)
 	}
-	c.Printf("\nVersion %d of the plan is now active (digest %s).\n", v.Version, v.Digest)
 	for _, w := range v.Warnings {
 		c.Printf("warning: %s\n", w.Detail)
 	}
-	if v.Version > 1 {
+	if v.Version > 1 && !v.Unchanged {
 		c.Printf("undo: andon plan apply --version %d\n", v.Version-1)
 	}
 	return nil

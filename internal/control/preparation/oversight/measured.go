@@ -72,10 +72,16 @@ func (r *report) addDrills(from *state.State) {
 		if v.WorstMS != nil {
 			measured = "Slowest halt: " + drill.Span(*v.WorstMS)
 		}
-		if d.Result.State != drill.Aborted {
+		if d.What == plan.DrillFallback {
+			measured = words.Capital(d.Load().DescribeLoad())
+		}
+		result := words.Capital(v.State)
+		if d.IsTooShort() {
+			result = "Too short to count"
+		} else if d.Result.State != drill.Aborted {
 			missing = slices.DeleteFunc(missing, func(kind string) bool { return kind == v.What })
 		}
-		s.addCited([]uint64{d.First, d.Last}, words.Capital(v.What), formatTime(d.EndedAt), words.Capital(v.State), measured, words.Join(", ", v.ID, v.Subject)+": "+v.Summary)
+		s.addCited([]uint64{d.First, d.Last}, words.Capital(v.What), formatTime(d.EndedAt), result, measured, words.Join(", ", v.ID, v.Subject)+": "+v.Summary)
 	}
 	if len(missing) > 0 {
 		s.Text = append(s.Text, "No result was recorded for these kinds: "+formatList(missing)+".")

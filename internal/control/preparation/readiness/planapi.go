@@ -101,14 +101,19 @@ func (c *Service) postPlan(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	if act != "" {
-		return &core.PendingError{ID: act}
-	}
-	var version int
 	var warnings []api.Warning
 	c.View(func(s *state.State) {
+		for _, org := range p.FindUnknownOrgs(orgsSeen(s, c.Cfg.Now()), maxPlanWarnings) {
+			warnings = append(warnings, api.Warning{Code: "unknown_caller", Field: org.Path, Detail: org.Message})
+		}
+	})
+	if act != "" {
+		return &core.PendingError{ID: act, Warnings: warnings}
+	}
+	var version int
+	c.View(func(s *state.State) {
 		version = s.Plan.Version()
-		warnings = planWarnings(s, p)
+		warnings = append(planWarnings(s, p), warnings...)
 	})
 	v, err := c.showPlan(cl, version)
 	if err != nil {
@@ -181,7 +186,7 @@ func (c *Service) planChanges(p *plan.Plan) (changes []plan.Change, loosens int)
 	return changes, loosens
 }
 
-// maxPlanWarnings is how many people a plan's warnings name.
+// maxPlanWarnings is how many people, and how many organizations, a plan's warnings name.
 const maxPlanWarnings = 20
 
 // planWarnings warns if a plan does not fit the current operators. The caller holds mu.

@@ -243,7 +243,7 @@ func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order, adopted map[st
 		}
 		d.Result, d.EndedAt, d.Last = b, e.At.UTC(), e.Seq
 		delete(k.running, d.What)
-		if b.State != Aborted {
+		if b.State != Aborted && !d.IsTooShort() {
 			k.held[d.What] = d
 		}
 		if b.Conformed != nil {

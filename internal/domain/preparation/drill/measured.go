@@ -5,20 +5,38 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
 
-// FallbackDrills returns the last fallback drill of each model that has had one.
+// Load returns what a fallback drill has measured.
+func (d *Drill) Load() plan.FallbackDrill {
+	return plan.FallbackDrill{Model: d.Subject, ID: d.ID, At: d.StartedAt, Passed: d.Result.State == Passed, PerSecond: d.Result.PerSecond, Seconds: d.Result.TookMS / 1000}
+}
+
+// IsTooShort reports whether a fallback drill had no failure, but was too short to count as a load test.
+// Such a drill neither replaces an earlier result nor satisfies the plan's schedule.
+func (d *Drill) IsTooShort() bool {
+	return d.What == plan.DrillFallback && d.Result.State == Passed && !d.Load().IsSustained()
+}
+
+// FallbackDrills returns for each model the last fallback drill that counts, followed by the last
+// one if that was too short.
 func (k *Book) FallbackDrills() (out []plan.FallbackDrill) {
-	last := map[string]*Drill{}
+	byModel := map[string][]*Drill{}
 	for _, d := range k.list {
-		if d.What == plan.DrillFallback && (d.Result.State == Passed || d.Result.State == Failed) {
-			last[d.Subject] = d
+		if d.What != plan.DrillFallback || d.Result.State != Passed && d.Result.State != Failed {
+			continue
+		}
+		earlier := byModel[d.Subject]
+		if d.IsTooShort() && len(earlier) > 0 && !earlier[0].IsTooShort() {
+			byModel[d.Subject] = []*Drill{earlier[0], d}
+		} else {
+			byModel[d.Subject] = []*Drill{d}
 		}
 	}
-	for _, model := range slices.Sorted(maps.Keys(last)) {
-		d := last[model]
-		out = append(out, plan.FallbackDrill{Model: model, ID: d.ID, At: d.StartedAt, Passed: d.Result.State == Passed, PerSecond: d.Result.PerSecond})
+	for _, model := range slices.Sorted(maps.Keys(byModel)) {
+		out = append(out, slicesx.Map(byModel[model], (*Drill).Load)...)
 	}
 	return out
 }

@@ -108,6 +108,12 @@ func (d *Drill) Summary() string {
 	if wrong := problems(r.Gateways, r.Checks); len(wrong) > 0 {
 		return some(wrong, 1)
 	}
+	if d.IsTooShort() {
+		return fmt.Sprintf("served %s, which is too short to count as a load test", d.Load().DescribeLoad())
+	}
+	if d.What == plan.DrillFallback {
+		return "sustained " + d.Load().DescribeLoad()
+	}
 	if ms := d.worst(); ms != nil {
 		return fmt.Sprintf("%s halted the test traffic within %s", words.Plural(int64(len(r.Gateways)), "gateway"), Span(*ms))
 	}
