@@ -21,6 +21,8 @@ var Codes = map[string]code{
 	"list_in_use":          {409, "A correction still uses the list"},
 	"list_shrinks":         {409, "Most of the list would be removed"},
 	"in_custody":           {409, "The model's weights have a custody record for sealing or destruction"},
+	"legal_hold":           {409, "A legal hold protects the record"},
+	"receipt_in_use":       {409, "The attachment is the receipt of a filing"},
 	"out_of_order":         {409, "An earlier step must be completed first"},
 	"not_independent":      {409, "A different operator must perform this action"},
 	"body_too_large":       {413, "The request body is too large"},

@@ -43,8 +43,18 @@ type Filing struct {
 	Amends     string    `json:"amends,omitempty"`      // the sent filing that this one corrects
 	ReplacedBy string    `json:"replaced_by,omitempty"` // the filing that takes its place, because incidents were merged
 
+	AttachmentDeletedAt time.Time `json:"attachment_deleted_at,omitzero"` // when an operator or a retention rule deleted the receipt
+
 	Fields  []FilingField `json:"fields,omitempty"`  // before redaction
 	Trouble string        `json:"trouble,omitempty"` // why the fields cannot be read
+}
+
+// DescribeReceipt returns the ID of the receipt's attachment, and says so if the file is gone.
+func (f Filing) DescribeReceipt() string {
+	if f.AttachmentDeletedAt.IsZero() {
+		return f.Attachment
+	}
+	return f.Attachment + " (deleted on " + f.AttachmentDeletedAt.UTC().Format(time.DateOnly) + ")"
 }
 
 // Open reports whether the filing still has to be sent.

@@ -37,7 +37,7 @@ func (c *command) printFiling(v *api.Filing) error {
 	c.Printf("%s: %s\n", v.ID, v.Title)
 	for _, row := range [][2]string{{"Incident", v.Incident}, {"Report", v.Regime + " " + v.Report}, {"To", v.To}, {"Owner", v.Owner}, {"Applies", v.Applicability},
 		{"State", describeState(v)}, {"Due", filing.DescribeDeadline(*v, c.Now())}, {"Counts from", v.DueFrom}, {"Replaced by", v.ReplacedBy}, {"Evidence", v.Evidence},
-		{"Reference", v.Reference}, {"Receipt", v.Attachment}, {"Source", v.Source}, {"Checked", v.Checked}, {"Warning", v.Trouble}} {
+		{"Reference", v.Reference}, {"Receipt", v.DescribeReceipt()}, {"Source", v.Source}, {"Checked", v.Checked}, {"Warning", v.Trouble}} {
 		if row[1] != "" {
 			c.Wrapped(row[0]+strings.Repeat(" ", 13-len(row[0])), strings.Repeat(" ", 13), row[1])
 		}

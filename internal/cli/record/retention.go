@@ -113,8 +113,8 @@ func (c *command) holdWords(h *api.RecordHold) string {
 func (c *command) retentionHoldCmd() *cobra.Command {
 	var body api.NewRecordHold
 	cmd := &cobra.Command{
-		Use: "hold WHAT", Short: "Place a legal hold to protect records from automatic erasure", Args: term.Exactly(1),
-		Long:    "Place a legal hold, so that retention rules do not erase records that you need for a legal matter.\nWHAT is an incident (i-7), an evidence snapshot (e-3), a concern (k-2), a class of records (such as\nevidence), or the word everything. The hold takes effect immediately.",
+		Use: "hold WHAT", Short: "Place a legal hold to protect records from deletion", Args: term.Exactly(1),
+		Long:    "Place a legal hold, so that no retention rule or operator deletes records that a legal matter needs.\nWHAT is an incident (i-7), an evidence snapshot (e-3), a concern (k-2), a class of records (such as\nevidence), or the word everything. The hold takes effect immediately.",
 		Example: `  andon ledger retention hold i-7 --reason "claim of globex" --reference "A 12/26"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Of = args[0]
@@ -138,7 +138,7 @@ func (c *command) retentionReleaseCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "release HOLD --reason TEXT", Short: "Release a legal hold, so that retention rules apply again", Args: term.Exactly(1),
-		Long: "Release a legal hold. This needs the same approvals as lifting a correction. Andon keeps the records\nfor one more day, and then permanently erases those whose retention period is over.",
+		Long: "Release a legal hold. This needs the same approvals as lifting a correction. Operators can then\ndelete the records. A day later, Andon erases those whose retention period is over.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "the matter is closed"); err != nil {
 				return err

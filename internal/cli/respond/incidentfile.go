@@ -328,17 +328,31 @@ With --format stix, the export is a STIX 2.1 bundle instead, with the incident's
 
 func (c *command) incidentDetachCmd() *cobra.Command {
 	var reason string
+	var yes bool
 	cmd := &cobra.Command{
 		Use: "detach ID ATTACHMENT --reason TEXT", Short: "Permanently delete an attachment", Args: term.Exactly(2),
-		Long: "Delete an attachment from an incident. You cannot undo this. The audit log still shows that the\nattachment existed.",
+		Long: "Delete an attachment from an incident. You cannot undo this. The audit log still shows that the\nattachment existed. An attachment under a legal hold cannot be deleted, and deleting the receipt of\na filing needs your confirmation.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "attached to the wrong incident"); err != nil {
 				return err
 			}
-			return c.incidentAct(cmd, http.MethodDelete, "/incidents/"+url.PathEscape(args[0])+"/attachments/"+url.PathEscape(args[1])+"?reason="+url.QueryEscape(reason), nil, func(*api.Incident) string { return "" })
+			path := "/incidents/" + url.PathEscape(args[0]) + "/attachments/" + url.PathEscape(args[1]) + "?reason=" + url.QueryEscape(reason)
+			detach := func(confirmed bool) error {
+				if confirmed {
+					path += "&confirm=true"
+				}
+				return c.incidentAct(cmd, http.MethodDelete, path, nil, func(*api.Incident) string { return "" })
+			}
+			err := detach(yes)
+			refused, ok := errors.AsType[*term.Problem](err)
+			if ok && refused.Code == "receipt_in_use" && c.Interactive && c.Output != "json" && c.Confirm(refused.Detail+"\nDelete the receipt?") {
+				return detach(true)
+			}
+			return err
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for deleting the attachment, for the audit log")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation, even if the attachment is the receipt of a filing")
 	return cmd
 }
 

@@ -182,11 +182,14 @@ func (c *Service) deleteAttachment(cl *core.Call) error {
 	if err := api.ReasonGiven(q.Get("reason")); err != nil {
 		return err
 	}
+	confirmed, err := cl.Flag("confirm", "true")
+	if err != nil {
+		return err
+	}
 	digest := ""
 	c.Filing.Lock()
 	defer c.Filing.Unlock()
 	var a *incident.Attachment
-	var err error
 	c.View(func(s *state.State) {
 		_, a, err = seenAttachment(s, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
 		if err == nil {
@@ -198,8 +201,11 @@ func (c *Service) deleteAttachment(cl *core.Call) error {
 	}
 	step := incident.Detached{Attachment: cl.R.PathValue("attachment"), Reason: q.Get("reason")}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		in, _, err := seenAttachment(s, cl.Op, cl.R.PathValue("id"), step.Attachment)
+		in, a, err := seenAttachment(s, cl.Op, cl.R.PathValue("id"), step.Attachment)
 		if err != nil {
+			return nil, err
+		}
+		if err := checkDeletable(s, in, a, confirmed); err != nil {
 			return nil, err
 		}
 		return Draft(s, cl.Op, &incident.On[incident.Detached]{Incident: in.ID, Step: step}, now)
@@ -209,6 +215,28 @@ func (c *Service) deleteAttachment(cl *core.Call) error {
 	}
 	c.DropFile(digest)
 	return c.showIncident(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+// checkDeletable refuses to delete an attachment under a legal hold, or the receipt of a filing
+// unless the operator has confirmed it.
+func checkDeletable(s *state.State, in *incident.Incident, a *incident.Attachment, confirmed bool) error {
+	if !a.RemovedAt.IsZero() {
+		return nil // The incident reports that.
+	}
+	hold := s.ActiveLegalHolds().Find(state.Deletable{Class: "incidents", Incident: in.ID})
+	if err := state.RefuseUnderHold(hold, "attachment "+a.ID); err != nil {
+		return err
+	}
+	group := s.FilingsOf(in.ID)
+	for _, f := range group.Filings {
+		if receipt := group.FindReceipt(f); receipt != nil && receipt.Entry == a.Entry && !confirmed {
+			p := api.NewProblem("receipt_in_use", "Attachment "+a.ID+" is the receipt that proves that you sent filing "+f.ID+", and a deletion cannot be undone.")
+			p.Field = "confirm"
+			p.Hint = "To delete it anyway, repeat the command with --yes (API: confirm=true)."
+			return p
+		}
+	}
+	return nil
 }
 
 // DropFile deletes a file that no incident has any more. The caller holds Filing.

@@ -159,7 +159,8 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/incidents/{id}/attachments/{attachment}", "incident.read", c.getAttachment).
 				Doc("getAttachment", "Download an attachment").Gives(200, openapi.Raw{Type: "application/octet-stream", Binary: true}),
 			core.Delete("/api/v1/incidents/{id}/attachments/{attachment}", "incident.detach", c.deleteAttachment).
-				Doc("removeAttachment", "Delete an attachment permanently. The audit log still shows that it existed").
+				Doc("removeAttachment", "Delete an attachment permanently. The audit log still shows that it existed", "An attachment under a legal hold cannot be deleted.").
+				Flag("confirm", "if true, delete the attachment even if it is the receipt of a filing").
 				Reason(true).Gives(200, api.Incident{}),
 		},
 	}

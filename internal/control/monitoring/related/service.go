@@ -67,7 +67,7 @@ func (c *Service) Module() core.Module {
 				Doc("eraseUser", "Erase an end user's name, traits and prompt fingerprints on all gateways, subject to the approval rules for unmask").
 				Gives(200, api.UserErasure{}, "Gateways erase the data within seconds, or when they reconnect").MayWait(),
 		},
-		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": entry[disclosure.Erased](disclosure.TypeErased)},
+		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": core.TypedAction(c.draftErasure)},
 		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},
 		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}, {Name: "fingerprints of filters", Run: c.keepFingerprints}},
 	}

@@ -107,6 +107,19 @@ func entry[Body any](kind string) core.Action {
 	}
 }
 
+// draftErasure drafts the erasure of an end user, unless a legal hold protects the user's data.
+func (c *Service) draftErasure(s *state.State, _ *state.Operator, b disclosure.Erased, _ time.Time) ([]core.Draft, error) {
+	pseudonyms := c.Cfg.Pseudonyms
+	isUser := func(name string) bool {
+		folded := correction.FoldUser(name)
+		return folded == b.User || "~"+folded == b.User || pseudonyms != nil && pseudonyms.Of(folded) == b.User
+	}
+	if err := state.RefuseUnderHold(s.FindLegalHoldOnUser(isUser), "the data of user "+b.User); err != nil {
+		return nil, err
+	}
+	return []core.Draft{{Kind: disclosure.TypeErased, Body: b}}, nil
+}
+
 // postErase has gateways delete the name, the traits and the fingerprints of a user.
 func (c *Service) postErase(cl *core.Call, x api.NewUserErasure) error {
 	user, _, err := c.pseudonymOf(x.User)

@@ -123,6 +123,9 @@ func (c *Service) Oldest() time.Time {
 			now = r.Doubt.From
 		}
 		now = earlier(s.Last.Add(state.MaxClockGap+time.Since(c.began)), now)
+		if s.LegalHoldsAt(now).Find(state.Deletable{Class: "requests"}) != nil {
+			return time.Time{} // Only the size limit still applies, because a full disk would prevent stops.
+		}
 		keep := KeptFor
 		if rule := r.Rules["requests"]; rule != nil {
 			if keep = time.Duration(rule.Keeps(now)); keep == 0 { // a new rule, which does not shorten anything yet

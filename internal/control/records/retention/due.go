@@ -43,6 +43,10 @@ type Retained struct {
 	why string    // why it is kept longer
 }
 
+func (x *Retained) deletable() state.Deletable {
+	return state.Deletable{Class: x.Class, ID: x.item, Incident: x.incident}
+}
+
 // retainedThings returns everything that could be erased, of all classes.
 func retainedThings(s *state.State) iter.Seq[*Retained] {
 	return func(yield func(*Retained) bool) {
@@ -58,31 +62,16 @@ func retainedThings(s *state.State) iter.Seq[*Retained] {
 // this, the incident that it was merged into and those split off it count as well, since
 // their timelines show the same entries.
 func ended(s *state.State, x *Retained) {
-	if x.incident == "" {
-		return
-	}
-	in := s.Book().Incident(x.incident)
-	if in == nil {
-		return
-	}
-	for family := []*incident.Incident{in}; len(family) > 0; family = family[1:] {
-		part := family[0]
-		root := s.Book().Root(part.ID)
-		for _, one := range []*incident.Incident{part, root} {
-			x.refs = append(x.refs, one.ID)
-			for _, l := range one.Corrections {
-				x.refs = append(x.refs, l.ID)
-			}
+	for _, in := range s.ListSharingRecords(x.incident) {
+		x.refs = append(x.refs, in.ID)
+		for _, l := range in.Corrections {
+			x.refs = append(x.refs, l.ID)
 		}
+		root := s.Book().Root(in.ID)
 		if root.Status != incident.StatusClosed {
 			x.open, x.openIn = "incident "+root.ID+" is open", root.ID
 		} else if root.ClosedAt.After(x.since) {
 			x.since = root.ClosedAt
-		}
-		for _, id := range part.Splits { // split incidents are always newer, so there is no cycle
-			if split := s.Book().Incident(id); split != nil {
-				family = append(family, split)
-			}
 		}
 	}
 }
@@ -203,11 +192,9 @@ func Left(s *state.State, names ...string) (out []string) {
 
 // needs lists reasons to keep data longer.
 type needs struct {
-	s       *state.State
-	all     string
-	classes map[string]string
-	of      map[string]string // by id of an incident, evidence, concern, correction or commitment
-	models  []modelNeed
+	holds  state.LegalHolds
+	of     map[string]string // by id of an incident, evidence, concern, correction or commitment
+	models []modelNeed
 }
 
 // modelNeed is a custody case about models whose data must be kept.
@@ -219,7 +206,7 @@ type modelNeed struct {
 // needsAt collects legal holds, and everything that is still open: decisions, runs,
 // reviews, requests for approval and custody cases.
 func needsAt(s *state.State, at time.Time) *needs {
-	n := &needs{s: s, classes: map[string]string{}, of: map[string]string{}}
+	n := &needs{holds: s.LegalHoldsAt(at), of: map[string]string{}}
 	put := func(why string, ids ...string) {
 		for _, id := range ids {
 			if id == "" {
@@ -231,23 +218,6 @@ func needsAt(s *state.State, at time.Time) *needs {
 			if n.of[id] == "" {
 				n.of[id] = why
 			}
-		}
-	}
-	for _, h := range s.Retention.Holds {
-		if !h.Applies(at) {
-			continue
-		}
-		why := "legal hold " + h.ID
-		if !h.ReleasedAt.IsZero() {
-			why = "legal hold " + h.ID + " was released, but still applies until " + h.Until.Format(time.RFC3339)
-		}
-		switch {
-		case h.Of == everything:
-			n.all = why
-		case n.s.Book().Incident(h.Of) != nil, strings.Contains(h.Of, "-"):
-			put(why, h.Of)
-		default:
-			n.classes[h.Of] = why
 		}
 	}
 	for _, id := range s.Open[state.OpenDecision].IDs() {
@@ -288,15 +258,10 @@ func needsAt(s *state.State, at time.Time) *needs {
 
 // why returns why an item is kept longer; "" if there is no reason.
 func (n *needs) why(x *Retained) string {
-	switch {
-	case n.all != "":
-		return n.all
-	case n.classes[x.Class] != "":
-		return n.classes[x.Class]
-	case x.Class == "prompts" && n.classes["evidence"] != "": // prompts are part of evidence
-		return n.classes["evidence"]
-	case x.Class == "evidence" && n.classes["prompts"] != "" && n.s.Retention.Redacted[x.item] == nil && !n.s.Retention.Bare[x.item]: // erasing the evidence would erase its prompts
-		return n.classes["prompts"]
+	if h := n.holds.Find(x.deletable()); h != nil && h.ReleasedAt.IsZero() {
+		return "legal hold " + h.ID
+	} else if h != nil {
+		return "legal hold " + h.ID + " was released, but still applies until " + h.Until.Format(time.RFC3339)
 	}
 	for _, ids := range [][]string{x.refs, x.values} {
 		for _, id := range ids {

@@ -130,7 +130,14 @@ type eraseWhat struct {
 }
 
 func (c *Service) doErase(s *state.State, _ *state.Operator, b eraseWhat, _ time.Time) ([]core.Draft, error) {
-	return Erasing(s, b.Reason, b.Commitment), nil
+	drafts := Erasing(s, b.Reason, b.Commitment)
+	if len(drafts) == 0 { // It is already erased.
+		return nil, nil
+	}
+	if err := state.RefuseUnderHold(findHoldOnValue(s, b.Commitment), "this personal data"); err != nil {
+		return nil, err
+	}
+	return drafts, nil
 }
 
 // EraseAgreed deletes the value of an approved erasure.

@@ -22,7 +22,7 @@ import (
 const (
 	MaxRetentionHolds = 1000 // in force at the same time
 	maxOwnHolds       = 100  // of these, placed by one operator
-	everything        = "everything"
+	everything        = state.HoldOfEverything
 	clockSlack        = time.Hour // largest difference between the clock and the time that an operator gives
 )
 

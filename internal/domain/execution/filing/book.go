@@ -72,11 +72,12 @@ type Book struct {
 	Changes   paged.List[Change]
 	Incidents paged.List[string] // that have a dossier
 
-	dossiers   paged.Map[string, Dossier]
-	incidentOf paged.Map[string, string]
-	unfinished []*Dossier // these pointers keep them in memory
-	count      int
-	numbers    incident.Numbering
+	dossiers     paged.Map[string, Dossier]
+	incidentOf   paged.Map[string, string]
+	filingOfText paged.Map[string, string] // by commitment, also for texts that were replaced
+	unfinished   []*Dossier                // these pointers keep them in memory
+	count        int
+	numbers      incident.Numbering
 }
 
 // NextID returns the ID of the new filing that follows n other new ones.
@@ -87,6 +88,11 @@ func (b *Book) Reserve() { b.numbers.Reserve(b.count) }
 
 // IncidentOf returns the incident for which a filing was opened, or "" if there is no such filing.
 func (b *Book) IncidentOf(id string) string { return b.incidentOf.Value(id) }
+
+// IncidentOfText returns the incident for whose filing a text was written, or "" if it is no such text.
+func (b *Book) IncidentOfText(commitment string) string {
+	return b.IncidentOf(b.filingOfText.Value(commitment))
+}
 
 // Find returns a filing, or nil.
 func (b *Book) Find(id string) *Filing {

@@ -129,7 +129,13 @@ func (Written) Type() string { return TypeWritten }
 func (x Written) Text() string { return "the field " + x.Field + " of filing " + x.ID + " was edited" }
 
 func (x Written) Fold(b *Book, _ *incident.Book, _ incident.Meta) (func(), error) {
-	return b.prepareChange(x.ID, func(f *Filing) { f.Texts[x.Field], f.Revision = x.Commitment, f.Revision+1 })
+	return b.prepareChange(x.ID, func(f *Filing) {
+		f.Texts[x.Field] = x.Commitment
+		f.Revision++
+		if x.Commitment != "" {
+			b.filingOfText.Set(x.Commitment, new(x.ID))
+		}
+	})
 }
 
 // Approved freezes a document. Without Evidence, it is the request to do so.

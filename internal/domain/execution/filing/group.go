@@ -162,6 +162,20 @@ func (g *Group) CollectTexts(f *Filing) map[string]string {
 	return texts
 }
 
+// FindReceipt returns the attachment with a filing's receipt, also a deleted one, or nil. Merged
+// incidents can have attachments with the same ID, and then the filing's own incident counts.
+func (g *Group) FindReceipt(f *Filing) (found *incident.Attachment) {
+	if f.Receipt.Attachment == "" {
+		return nil
+	}
+	for _, part := range g.Family {
+		if a := part.Attachment(f.Receipt.Attachment); a != nil && (found == nil || part.ID == f.Incident) {
+			found = a
+		}
+	}
+	return found
+}
+
 // View returns a filing without its fields.
 func (g *Group) View(f *Filing, now time.Time) api.Filing {
 	due := g.computeDeadline(f)
@@ -171,6 +185,9 @@ func (g *Group) View(f *Filing, now time.Time) api.Filing {
 		SentAt: f.Receipt.At, Reference: f.Receipt.Reference, Attachment: f.Receipt.Attachment, Amends: f.Amends}
 	if g.Root != nil {
 		v.Incident = g.ID
+	}
+	if receipt := g.FindReceipt(f); receipt != nil {
+		v.AttachmentDeletedAt = receipt.RemovedAt
 	}
 	if other := g.findReplacement(f); other != nil {
 		v.ReplacedBy = other.ID
