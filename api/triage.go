@@ -15,6 +15,25 @@ type CaseKey struct {
 	Source   string   `json:"source,omitempty"`
 	Models   []string `json:"models,omitempty"`
 	Overflow string   `json:"overflow,omitempty"` // id of a sender that has opened too many cases within an hour; its further keys share this case
+	BuiltIn  bool     `json:"built_in,omitzero"`  // one of Andon's built-in checks opened the case and chose the group
+}
+
+// DescribeOrigin says in plain words where the signals come from. It returns "" for a group that a
+// sender has named, because that name says it best.
+func (k *CaseKey) DescribeOrigin() string {
+	switch {
+	case k == nil:
+		return "An operator who created the case"
+	case k.Overflow != "":
+		return "The sender " + k.Overflow + ", which has opened too many cases within an hour"
+	case k.BuiltIn:
+		return "Andon's built-in checks"
+	case k.Group != "":
+		return ""
+	case len(k.Models) > 0:
+		return "The source " + k.Source + ", which reported " + k.Type + " about " + strings.Join(k.Models, ", ")
+	}
+	return "The source " + k.Source + ", which reported " + k.Type
 }
 
 // String describes the key: "drift from monitor about sim-large".
@@ -24,6 +43,8 @@ func (k *CaseKey) String() string {
 		return "created manually"
 	case k.Overflow != "":
 		return "all remaining groups of " + k.Overflow
+	case k.BuiltIn:
+		return "built-in check"
 	case k.Group != "":
 		return "group " + k.Group
 	case len(k.Models) > 0:

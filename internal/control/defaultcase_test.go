@@ -28,7 +28,7 @@ func (w *world) awaitDefaultCase(id, text, command string) (k api.TriageCase) {
 	var s api.Signal
 	w.ok(200, "GET", "/cases/"+id, "", &k)
 	w.ok(200, "GET", "/signals/"+k.LastSignal, "", &s)
-	if k.Severity != "SEV-4" || k.Incident != "" || k.Step.Action.Command() != command || !strings.Contains(s.Text, text) || len(s.Subject.Users) > 0 {
+	if k.Key.DescribeOrigin() != "Andon's built-in checks" || k.Severity != "SEV-4" || k.Incident != "" || k.Step.Action.Command() != command || !strings.Contains(s.Text, text) || len(s.Subject.Users) > 0 {
 		w.t.Errorf("%s\n%s", jsonText(k), jsonText(s))
 	}
 	return k

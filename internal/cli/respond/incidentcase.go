@@ -305,8 +305,10 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	row := func(name, value string) { term.Row(c.Command, name, value) }
 	row("Status", words.Join(", ", words.Capital(v.Status), string(v.Severity)))
 	row("Incident", v.Incident)
-	if v.Key != nil {
-		row("Signals from", v.Key.String())
+	if origin := v.Key.DescribeOrigin(); origin == "" {
+		row("Grouped by", v.Key.Group)
+	} else if v.Key != nil {
+		row("Signals from", origin)
 	}
 	if v.BundleRevoked {
 		row("Bundle", "revoked by the peer: andon peers bundles "+v.Bundle)

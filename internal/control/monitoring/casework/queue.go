@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 )
@@ -151,6 +152,9 @@ func (q *queue) view(k *incident.Case, whole bool) api.TriageCase {
 		if whole && len(v.Signals) < shownSignals {
 			v.Signals = append(v.Signals, viewSignal(q.s, q.reader, q.counts.Current(x)))
 		}
+	}
+	if first != nil && v.Key != nil {
+		v.Key.BuiltIn = defaultcase.IsCopy(first.By, first.Dedup)
 	}
 	if first != nil && !k.Exercise {
 		v.Precision = &api.SourcePrecision{Source: first.Source, Type: first.Type, Rating: q.s.Triage().Precision(triage.Kind{Source: first.Source, Type: first.Type})}
