@@ -137,6 +137,9 @@ func syntax(l *state.ListRecord, entry string) string {
 	if l.Dimension == "attributes" { // their values are free text
 		return ""
 	}
+	if named.HasIDWithText(l.Dimension, entry) {
+		return "add the ID without the other text"
+	}
 	if named.Grouped(entry) {
 		return "write a single ID without thousands separators (" + strings.ReplaceAll(entry, ",", "") + "), or separate several IDs with spaces"
 	}
