@@ -135,7 +135,7 @@ type Ratification struct {
 	State     string           `json:"state" enum:"pending,ratified,overdue"` // ratified: no ratification is missing. With approvals 0 and an empty by, none was needed and nobody gave one: the rules ask for none at the measured share
 	Rules     []string         `json:"rules"`
 	Approvals int              `json:"approvals"` // how many others have to ratify it
-	Approvers []authority.Role `json:"approvers" enum:"viewer,responder,commander,approver,auditor,administrator"`
+	Approvers []authority.Role `json:"approvers" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"`
 	By        []string         `json:"by"` // operators who have ratified it
 	Until     time.Time        `json:"until"`
 	Then      string           `json:"then" enum:"lapse,stay"` // what happens if they do not

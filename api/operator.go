@@ -8,20 +8,20 @@ import (
 
 // NewOperator describes an operator to be created.
 type NewOperator struct {
-	Name  string   `json:"name"`                                                                             // must be unique
-	Role  string   `json:"role,omitempty" enum:"viewer,responder,commander,approver,auditor,administrator"`  // one role; or roles. One of the two is required
-	Roles []string `json:"roles,omitempty" enum:"viewer,responder,commander,approver,auditor,administrator"` // several roles
+	Name  string   `json:"name"`                                                                                      // must be unique
+	Role  string   `json:"role,omitempty" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"`  // one role; or roles. One of the two is required
+	Roles []string `json:"roles,omitempty" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"` // several roles
 }
 
 // NewRoles replaces an operator's roles.
 type NewRoles struct {
-	Roles  []string `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator"`
+	Roles  []string `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"`
 	Reason string   `json:"reason"`
 }
 
 // Tenure is a period in which an operator had some roles.
 type Tenure struct {
-	Roles []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator"`
+	Roles []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"`
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"` // missing: the operator still has them
 }
@@ -30,9 +30,9 @@ type Tenure struct {
 type NamedOperator struct {
 	ID        string    `json:"id"`
 	Name      string    `json:"name"`
-	Role      string    `json:"role"`                                                                   // all roles, as text
-	Roles     []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator"` // current roles
-	Held      []Tenure  `json:"held"`                                                                   // roles with the time in which the operator had them; an approval counts by the roles at its time
+	Role      string    `json:"role"`                                                                            // all roles, as text
+	Roles     []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"` // current roles
+	Held      []Tenure  `json:"held"`                                                                            // roles with the time in which the operator had them; an approval counts by the roles at its time
 	Source    string    `json:"source" enum:"local,issuer"`
 	Enrolled  bool      `json:"enrolled"`                     // the operator has replaced the first secret, which its creator has seen. Until then, approvals do not count
 	Factors   []string  `json:"factors" enum:"password,oidc"` // ways in which the operator can confirm who they are, besides a token
@@ -119,7 +119,7 @@ type Session struct {
 	ID         string    `json:"id"`
 	Operator   string    `json:"operator"`
 	Name       string    `json:"name"`
-	Roles      []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator"`
+	Roles      []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"`
 	Method     string    `json:"method" enum:"password,oidc,link"`
 	OpenedAt   time.Time `json:"opened_at"`
 	ExpiresAt  time.Time `json:"expires_at"`            // when it ends in any case
@@ -146,7 +146,7 @@ type Operator struct {
 	ID            string    `json:"id"`
 	Name          string    `json:"name"`
 	Role          string    `json:"role"` // all roles, as text
-	Roles         []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator"`
+	Roles         []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"`
 	Credential    string    `json:"credential"`                                   // id of the session or token
 	Kind          string    `json:"kind" enum:"operator_token,api_token,session"` // operator_token, api_token, session
 	Method        string    `json:"method,omitempty"`                             // how the session began
@@ -169,10 +169,10 @@ type Issuer struct {
 // NewToken describes an API token to be created.
 type NewToken struct {
 	Name      string              `json:"name"`
-	Operator  string              `json:"operator,omitempty"`                                                     // operator that it acts for, by name or id; default: you. Only administrators can name others
-	Roles     []string            `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator"` // roles of the token; at most those of the operator
-	Scopes    []string            `json:"scopes"`                                                                 // actions that it may do, such as correction.create; correction.* allows all that begin with correction.
-	ExpiresIn correction.Duration `json:"expires_in,omitzero"`                                                    // 1m to 366d, such as 30d; or expires_at
+	Operator  string              `json:"operator,omitempty"`                                                              // operator that it acts for, by name or id; default: you. Only administrators can name others
+	Roles     []string            `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"` // roles of the token; at most those of the operator
+	Scopes    []string            `json:"scopes"`                                                                          // actions that it may do, such as correction.create; correction.* allows all that begin with correction.
+	ExpiresIn correction.Duration `json:"expires_in,omitzero"`                                                             // 1m to 366d, such as 30d; or expires_at
 	ExpiresAt time.Time           `json:"expires_at,omitzero"`
 }
 
@@ -181,7 +181,7 @@ type Token struct {
 	ID         string    `json:"id"`
 	Name       string    `json:"name"`
 	Operator   string    `json:"operator"`
-	Roles      []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator"`
+	Roles      []string  `json:"roles" enum:"viewer,responder,commander,approver,auditor,administrator,reporter"`
 	Scopes     []string  `json:"scopes"`
 	CreatedAt  time.Time `json:"created_at"`
 	CreatedBy  string    `json:"created_by"`

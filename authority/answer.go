@@ -29,7 +29,10 @@ func builtIn(act Act, planned bool) Rule {
 		r.Roles = []Role{Commander, Administrator}
 	case Staff: // otherwise a first operator could never add a second one
 		r.Roles = []Role{Administrator}
-	case Loosen, Disclose:
+	case Disclose:
+		r.Roles = []Role{Commander, Administrator, Reporter}
+		r.Approvals = one(planned)
+	case Loosen:
 		r.Roles = []Role{Commander, Administrator}
 		r.Approvals = one(planned)
 	case Unmask:

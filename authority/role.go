@@ -18,10 +18,11 @@ const (
 	Approver      Role = "approver"      // approves or declines what others propose
 	Auditor       Role = "auditor"       // reads everything, including the ledger and concerns; reviews
 	Administrator Role = "administrator" // manages operators, keys, gateways and plans
+	Reporter      Role = "reporter"      // sends signals, and files reports with authorities and peers; cannot restrict
 )
 
 // Roles lists all roles in the order in which they are shown.
-var Roles = []Role{Viewer, Responder, Commander, Approver, Auditor, Administrator}
+var Roles = []Role{Viewer, Responder, Commander, Approver, Auditor, Administrator, Reporter}
 
 // Set is a set of roles. The zero value is empty.
 type Set uint8

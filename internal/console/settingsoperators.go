@@ -17,8 +17,9 @@ var operatorRoles = []operatorRole{
 	{"viewer", "Sees corrections and the plan."},
 	{"responder", "Applies corrections and works on incidents."},
 	{"commander", "Also lifts corrections and makes decisions."},
-	{"approver", "Approves and confirms the actions of others."},
+	{"approver", "Approves and confirms the actions of others, and works on filings."},
 	{"auditor", "Reads the full audit log and erases personal data."},
+	{"reporter", "Sends signals and files reports, but cannot restrict models."},
 	{"administrator", "Manages operators and API keys."},
 }
 

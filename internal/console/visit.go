@@ -80,7 +80,9 @@ func (p *page) Has(roles ...string) bool {
 func (p *page) Acts() bool { return p.Has("responder", "commander") }
 
 // Reads reports whether the reader may read incidents, the ledger and its events.
-func (p *page) Reads() bool { return p.Has("responder", "commander", "approver", "auditor") }
+func (p *page) Reads() bool {
+	return p.Has("responder", "commander", "approver", "auditor", "reporter")
+}
 
 // client returns a client that sends requests to the API in this process, with what the
 // browser sent that says who it is and where the request came from.

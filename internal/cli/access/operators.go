@@ -116,7 +116,7 @@ func (c *command) operatorsRemoveCmd() *cobra.Command {
 	return cmd
 }
 
-const allRoles = "viewer, responder, commander, approver, auditor, administrator"
+const allRoles = "viewer, responder, commander, approver, auditor, reporter, administrator"
 
 func (c *command) operatorsRolesCmd() *cobra.Command {
 	var roles []string

@@ -108,7 +108,7 @@ func (op *Operator) Lends() authority.Set {
 	if op == nil || !op.Roles.Has(authority.Administrator) {
 		return 0
 	}
-	return authority.SetOf(authority.Viewer, authority.Responder, authority.Commander)
+	return authority.SetOf(authority.Viewer, authority.Responder, authority.Commander, authority.Reporter)
 }
 
 // Confined limits roles to those that the operator has or can lend.

@@ -87,7 +87,7 @@ authority:
     then: lapse
   - name: two-to-disclose
     acts: [disclose]  # Reports to authorities, and warnings to peers.
-    roles: [commander, administrator]
+    roles: [commander, administrator]  # Add reporter if a team has that role, which cannot restrict models.
     approvals: 1
     approvers: [approver, commander]
     within: 1d

@@ -6,17 +6,19 @@ import (
 	"andon/internal/domain/execution/custody"
 )
 
-// Roles that may act, decide, or read more than what is in force.
+// Roles that may act, decide, sign off, or read more than what is in force.
 var (
-	Actors   = authority.SetOf(authority.Responder, authority.Commander)
-	deciders = Actors | authority.SetOf(authority.Approver)
-	Readers  = deciders | authority.SetOf(authority.Auditor)
+	Actors    = authority.SetOf(authority.Responder, authority.Commander)
+	deciders  = Actors | authority.SetOf(authority.Approver)
+	overseers = deciders | authority.SetOf(authority.Auditor)
+	Readers   = overseers | reporters
+	reporters = authority.SetOf(authority.Reporter)
 )
 
 // Actions lists which roles may do an action. Actions that are not listed are for
 // administrators only. Actions on accounts, tokens and sessions that everyone may do are
 // limited to their own. Whether a correction may be lifted, a plan applied or a rule waived
-// also depends on the authority rules.
+// also depends on the authority rules. The manual's table of roles is generated from this map.
 var Actions = map[string]authority.Set{
 	"correction.create": Actors, "correction.extend": Actors, "correction.share": Actors, "correction.unlink": Actors, "correction.acknowledge": Actors,
 	"correction.lift": Actors, "correction.ratify": deciders, "correction.preview": authority.All, "correction.probe": Readers, "correction.read": authority.All,
@@ -27,10 +29,10 @@ var Actions = map[string]authority.Set{
 	"custody.open": Actors, custody.TypeListed: Actors, custody.TypeDeclared: Actors, custody.TypeOffered: Actors, custody.TypeTaken: deciders, custody.TypeCredential: Actors,
 	custody.TypeProposed: Actors, custody.TypeApproved: deciders, custody.TypeWithdrawn: deciders, custody.TypeSealed: Actors, custody.TypeUnsealed: Actors, custody.TypeLegalHold: deciders,
 	custody.TypeLeakRecorded: Actors, custody.TypeLeakWithdrawn: deciders,
-	custody.TypeDestroying: Actors, custody.TypeOut: Actors, custody.TypeWitnessed: Readers, custody.TypeDestroyed: Actors,
+	custody.TypeDestroying: Actors, custody.TypeOut: Actors, custody.TypeWitnessed: overseers, custody.TypeDestroyed: Actors,
 
 	"authority.read": authority.All, "approval.read": Readers, "approval.give": Readers, "approval.decline": Readers, "approval.withdraw": Readers,
-	"review.read": authority.All, "review.conclude": Readers,
+	"review.read": authority.All, "review.conclude": overseers,
 
 	"plan.apply": deciders, "plan.read": authority.All, "trigger.read": Readers,
 
@@ -48,13 +50,13 @@ var Actions = map[string]authority.Set{
 
 	"signing-key.read": Readers,
 
-	"signal.send": Actors, "signal.read": Readers,
+	"signal.send": Actors | reporters, "signal.read": Readers,
 	"triage.open": Actors, "triage.group": Actors, "triage.assess": Actors, "triage.close": Actors, "triage.reopen": Actors, "triage.join": Actors, "triage.read": Readers,
 	"mute.create": Actors, "mute.end": Actors, "mute.preview": Readers, "mute.read": Readers, "detector.review": Actors,
-	"incident.open": Actors, "incident.read": Readers, "incident.note": deciders, "incident.status": Actors, "incident.severity": Actors, "incident.role": Actors,
-	"incident.time": Actors, "incident.hypothesis": Actors, "incident.task": Actors, "incident.describe": Actors, "incident.near_miss": Actors,
+	"incident.open": Actors, "incident.read": Readers, "incident.note": deciders | reporters, "incident.status": Actors, "incident.severity": Actors, "incident.role": Actors,
+	"incident.time": Actors | reporters, "incident.hypothesis": Actors, "incident.task": Actors, "incident.describe": Actors, "incident.near_miss": Actors,
 	"incident.mark": Actors, "incident.close": Actors, "incident.reopen": Actors, "incident.merge": Actors, "incident.split": Actors,
-	"incident.redact": deciders, "incident.attach": Actors, "incident.detach": authority.SetOf(authority.Commander),
+	"incident.redact": deciders | reporters, "incident.attach": Actors | reporters, "incident.detach": authority.SetOf(authority.Commander),
 	// Entry bodies as the ledger has them, whatever the reader may otherwise see.
 	"ledger.read_entries": authority.SetOf(authority.Auditor),
 
@@ -78,22 +80,22 @@ var Actions = map[string]authority.Set{
 
 	"legal_order.read": Readers, "legal_order.prove": Readers, "legal_order.record": deciders, "legal_order.comply": Actors, "legal_order.close": deciders,
 
-	"filing.read": Readers, "filing.decide": deciders, "filing.write": deciders, "filing.finalize": deciders, "filing.sent": deciders, "filing.amend": deciders,
+	"filing.read": Readers, "filing.decide": deciders | reporters, "filing.write": deciders | reporters, "filing.finalize": deciders | reporters, "filing.sent": deciders | reporters, "filing.amend": deciders | reporters,
 
 	"after_action.read": Readers, "after_action.answer": deciders, "after_action.action": Readers,
 	"after_action.disclose": authority.SetOf(authority.Commander, authority.Approver), "after_action.complete": authority.SetOf(authority.Commander, authority.Approver),
 
-	"peer.read": Readers, "peer.import": Actors, "peer.revoke": Actors, "peer.send": deciders, // the rules for the act disclose decide
+	"peer.read": Readers, "peer.import": Actors, "peer.revoke": Actors | reporters, "peer.send": deciders | reporters, // the rules for the act disclose decide
 
 	"dependant.read": authority.All,
 
 	"personal.erase": authority.SetOf(authority.Auditor),
-	"user.unmask":    Readers, "user.erase": Readers, // the rules for the act unmask decide
+	"user.unmask":    overseers, "user.erase": overseers, // the rules for the act unmask decide
 	"request.search_prompts": Actors | authority.SetOf(authority.Auditor),
 
 	"witness.read": Readers,
 
-	"change.send": Actors, "change.read": Readers,
+	"change.send": Actors | reporters, "change.read": Readers,
 
 	"state.restore": Actors,
 
@@ -105,7 +107,7 @@ var Actions = map[string]authority.Set{
 
 	"history.export": Readers,
 
-	"alert.read": Readers, "alert.test": Actors, "model.retry": Actors, "on_call.read": authority.All, "on_call.take": Readers,
+	"alert.read": Readers, "alert.test": Actors, "model.retry": Actors, "on_call.read": authority.All, "on_call.take": overseers,
 
 	"notice.read": Readers, "notice.preview": Readers, "notice.send": Actors, "notice.release": deciders, "notice.withdraw": deciders, "notice.answer": Actors, "notice.bounce": Actors,
 	"notice.resume": authority.SetOf(authority.Commander), "contact.read": Readers, "contact.test": Actors, // contact.secret is for administrators only
