@@ -263,7 +263,7 @@ func TestGatewaysInTrouble(t *testing.T) {
 	w.c.Lock()
 	w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
 	w.c.Unlock()
-	if got := said(entry.TypeGatewayAlarmed); len(got) != 4 {
+	if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got[3:], []string{"silent gw-1,gw-2", "twins gw-1"}) {
 		t.Fatal(got)
 	}
 	w.restart() // all entries can be replayed

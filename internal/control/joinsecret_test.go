@@ -7,7 +7,9 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/entry"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/lib/credential"
 	"andon/order"
 )
@@ -93,18 +95,50 @@ func TestJoinSecret_VanishedGateway(t *testing.T) {
 			t.Fatalf("the gateways are %v, want the pod %q", states, want)
 		}
 	}
+	expectAlert := func(want bool) {
+		t.Helper()
+		if open := core.Read(j.c.Core, func(s *state.State) bool { return !s.Alert.Troubles["pod"][entry.TroubleSilent].IsZero() }); open != want {
+			t.Fatalf("an alert about the pod is open: %t", open)
+		}
+	}
 	expectAfter(10*time.Second, "synced")
 	j.clock.advance(time.Minute)
 	j.restart() // The time without a control plane does not count.
-	expectAfter(fleet.VanishedAfter, "stale")
-	expectAfter(time.Minute, "")
+	expectAfter(0, "synced")
+	expectAlert(false)
+	expectAfter(10*fleet.VanishedAfter, "stale") // It may only be cut off.
+	expectAlert(true)
 	j.restart()
-	expectAfter(0, "")
+	expectAfter(0, "synced")
+	expectAlert(true)
+	j.clock.advance(time.Minute)
+	j.ok(204, "DELETE", "/points/pod", "", nil)
+	expectAfter(fleet.VanishedAfter, "")
+	expectAlert(false)
 	if _, err := j.c.Admits(leaf(t, grant)); err == nil {
 		t.Error("the certificate still works")
 	}
-	expectAfter(0, "stale") // It has just shown that it is running.
-	expectAfter(fleet.VanishedAfter+time.Second, "")
+	expectAfter(2*fleet.VanishedAfter, "stale") // It has just shown that it is running.
+	expectAlert(true)
+}
+
+func TestJoinSecret_OnlyAPodThatRefusesRequestsLeavesByItself(t *testing.T) {
+	t.Parallel()
+	j := newSecretJoiners(t)
+	for name, onStale := range map[string]string{"refusing": "refuse", "holding": "hold", "older": "", "observing": "refuse"} {
+		j.join(credential.Token{Gateway: name, Secret: testJoinSecret})
+		beat := order.Beat{Gateway: name, Boot: "b", Models: []string{"m-1", "m-2"}, Names: []order.ModelNames{{Name: "m-1", OnStale: "refuse"}, {Name: "m-2", OnStale: onStale}}}
+		if name == "observing" {
+			beat.Mode = order.ModeObserve
+		}
+		j.c.fleet.Heartbeat(beat)
+	}
+	j.awaitRecords(t)
+	j.clock.advance(2 * fleet.VanishedAfter)
+	j.awaitRecords(t)
+	if states := j.gatewayStates(); len(states) != 3 || states["refusing"] != "" {
+		t.Errorf("the gateways are %v", states)
+	}
 }
 
 func TestJoinSecret_RevokedOrReplaced(t *testing.T) {

@@ -13,6 +13,9 @@ const (
 	TypeGatewayLeft = "point.left" // an ephemeral gateway and its credential are forgotten; the body is a RemovedBody
 )
 
+// TroubleSilent is a value of GatewayBody.About: the gateway has stopped reporting, and may still serve requests.
+const TroubleSilent = "silent"
+
 // JoinBody creates a join token. Its secret is not stored.
 type JoinBody struct {
 	ID        string    `json:"id"`

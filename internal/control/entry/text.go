@@ -103,6 +103,8 @@ func (b GatewayBody) Text() string {
 	switch b.About {
 	case TroubleAhead:
 		return who + " has a newer policy than the control plane, so either the audit log was rolled back or the gateway follows another control plane"
+	case TroubleSilent:
+		return who + " has stopped reporting, so it may be serving requests without the latest corrections. Reconnect it, or make sure that it is shut down and delete it from the list of gateways"
 	case TroubleDuplicate:
 		return who + " shares its name with a second process, so the control plane can track only one of the two"
 	}

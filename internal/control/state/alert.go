@@ -82,6 +82,7 @@ var alertEvents = []declared{
 // troubleWords describes the values of entry.GatewayBody.About.
 var troubleWords = map[string]string{
 	entry.TroubleRefused: "rejected policy update", entry.TroubleAhead: "newer policy than the control plane", entry.TroubleDuplicate: "duplicate gateway name",
+	entry.TroubleSilent: "stopped reporting",
 }
 
 // makeSentence turns a line of the audit log into the text of an alert. The line must not start with a name or an ID.

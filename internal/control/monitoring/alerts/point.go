@@ -34,7 +34,7 @@ func (c *Service) troubledPoints(s *state.State, early time.Time) []core.Draft {
 		b.Gateways = append(b.Gateways, name)
 	}
 	for name, p := range c.fleet.Points {
-		for about, detail := range p.Troubles(now, s.Revision) {
+		for about, detail := range c.fleet.FindTroubles(s, p, now) {
 			if s.Alert.Troubles[name][about].IsZero() {
 				add(began, about, name, detail)
 			}
@@ -43,7 +43,7 @@ func (c *Service) troubledPoints(s *state.State, early time.Time) []core.Draft {
 	for name, said := range s.Alert.Troubles {
 		var is map[string]string
 		if p := c.fleet.Points[name]; p != nil {
-			is = p.Troubles(now, s.Revision)
+			is = c.fleet.FindTroubles(s, p, now)
 		}
 		for about, at := range said {
 			if _, still := is[about]; !still && !early.Before(at.Add(settleAtBest)) {

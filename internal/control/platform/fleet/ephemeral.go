@@ -13,8 +13,7 @@ import (
 	"andon/order"
 )
 
-// VanishedAfter is how long an ephemeral gateway stays listed as stale after its lease has run out. It may only be cut
-// off and still serve requests, so this is well above the five minutes after which Kubernetes evicts such a pod.
+// VanishedAfter is how long after the end of its lease an ephemeral gateway is forgotten, if it cannot be serving.
 const VanishedAfter = 15 * time.Minute
 
 // ListReturned lists an ephemeral gateway as stale that has presented a credential which the ledger no longer has. It
@@ -28,8 +27,6 @@ func (c *Service) ListReturned(name string) {
 		c.Points[name] = &Point{Gateway: name, Known: true, Unrecorded: true, Returned: c.Cfg.Now(),
 			Err: "the gateway gets no policy updates until it has joined again with the current join secret"}
 		c.Arrange()
-	case p != nil && p.MayRejoin():
-		p.Returned = c.Cfg.Now()
 	}
 }
 
@@ -71,7 +68,8 @@ func (c *Service) Leave(ctx context.Context, name string) error {
 	return api.NewProblem("unavailable", "The control plane has not yet removed gateway "+name+". Try again.")
 }
 
-// draftDepartures drafts the removal of ephemeral gateways that have shut down or vanished. The caller holds mu.
+// draftDepartures drafts the removal of ephemeral gateways that have shut down, or have vanished and cannot be serving.
+// Any other may only be cut off, so it stays listed until an operator deletes it. The caller holds mu.
 func (c *Service) draftDepartures(s *state.State) (drafts []core.Draft) {
 	remove := func(name, reason string) {
 		drafts = append(drafts, core.Draft{Kind: entry.TypeGatewayLeft, Body: entry.RemovedBody{Name: name, Reason: reason}})
@@ -82,13 +80,11 @@ func (c *Service) draftDepartures(s *state.State) (drafts []core.Draft) {
 		case !cr.Ephemeral() || !cr.Active(): // A revoked gateway stays listed until an operator deletes it.
 		case c.IsLeaving(name):
 			remove(name, "it shut down")
-		case c.LeaseEnd(cr).Before(longAgo):
+		case !c.LeaseEnd(cr).Before(longAgo):
+		case c.Points[name] == nil: // It never reported, or an operator has deleted it.
 			remove(name, "it stopped reporting")
-		}
-	}
-	for name, p := range c.Points {
-		if p.MayRejoin() && p.Returned.Before(longAgo) && s.Join.Credentials[name] == nil {
-			remove(name, "it stopped reporting")
+		case c.Points[name].refusesWithoutLease():
+			remove(name, "it stopped reporting, and refuses all models without a lease")
 		}
 	}
 	return drafts

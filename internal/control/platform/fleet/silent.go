@@ -1,0 +1,55 @@
+package fleet
+
+import (
+	"slices"
+	"time"
+
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/lib/timex"
+	"andon/order"
+)
+
+// SilentAfter is how long after the end of a gateway's lease the team gets an alert. It leaves time for a restart.
+const SilentAfter = 2 * time.Minute
+
+// refusesWithoutLease reports whether the gateway has said that it refuses every model once its lease has run out.
+// That is unknown for a gateway that has not reported to this process, and for releases that do not say it.
+func (p *Point) refusesWithoutLease() bool {
+	if p.Seen.IsZero() || p.Observes || !p.Twins.IsZero() {
+		return false
+	}
+	for _, model := range p.Models {
+		refuses := func(n order.ModelNames) bool { return n.Name == model && n.OnStale == "refuse" }
+		if !slices.ContainsFunc(p.names, refuses) {
+			return false
+		}
+	}
+	return len(p.Models) > 0
+}
+
+// FindTroubles returns a gateway's current problems with details, by GatewayBody.About. The caller holds mu.
+func (c *Service) FindTroubles(s *state.State, p *Point, now time.Time) map[string]string {
+	troubles := p.Troubles(now, s.Revision)
+	if !c.isSilent(s, p, now) {
+		return troubles
+	}
+	if troubles == nil {
+		troubles = map[string]string{}
+	}
+	troubles[entry.TroubleSilent] = ""
+	return troubles
+}
+
+// isSilent reports whether a gateway has stopped reporting, and needs an operator to find out whether it still serves.
+func (c *Service) isSilent(s *state.State, p *Point, now time.Time) bool {
+	if p.Seen.IsZero() && !s.Alert.Troubles[p.Gateway][entry.TroubleSilent].IsZero() {
+		return true // A restart of the control plane does not end the alert.
+	}
+	since := timex.Later(c.Started, timex.Later(p.Lease, p.Returned)) // A gateway that was refused has no lease.
+	if now.Before(since.Add(SilentAfter)) || Revoked(c.Core, p.Gateway) {
+		return false
+	}
+	leavesByItself := s.Join.Credentials[p.Gateway].Ephemeral() && p.refusesWithoutLease()
+	return !leavesByItself
+}
