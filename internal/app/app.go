@@ -66,6 +66,11 @@ type App struct {
 	dev           bool         // it is that of `make run`
 	beforeGateway func() error // runs after the control plane has started and before the gateway starts
 
+	holdRebuild <-chan struct{} // for tests: the state counts as being rebuilt until this is closed
+	patience    time.Duration   // for tests: replaces outagePatience
+
+	controlFailed atomic.Bool // whether missing is set, for other goroutines
+
 	clouds cloudauth.Set // the gateway's credentials for upstreams with the setting auth
 
 	stops   []stop                          // in the order of starting
@@ -142,13 +147,18 @@ func (a *App) start(ctx context.Context) error {
 		if err := a.startOrGoOn(ctx); err != nil {
 			return err
 		}
+		if a.node != nil {
+			a.watchOutages(ctx, a.node.findOutage)
+		} else {
+			a.watchOutages(ctx, a.findStartFailure)
+		}
 	}
 	if a.beforeGateway != nil {
 		if err := a.beforeGateway(); err != nil {
 			return err
 		}
 	}
-	if a.parts&Gateway != 0 {
+	if a.parts&Gateway != 0 && a.gateway == nil { // It may have started while the state was being rebuilt.
 		return inTime(ctx, a.startGateway)
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/app/peer"
 	"andon/internal/console"
 	"andon/internal/control"
 	"andon/internal/control/core"
@@ -66,7 +67,14 @@ func (a *App) startControl(ctx context.Context) error {
 	}
 	cc.Bus, cc.Store, cc.Restored = a.bus, a.store, restored
 	cc.Log, cc.LedgerFile, cc.LedgerKey, cc.Rekeyed = record, l.Ledger(), ledgerKey, rekeyed
-	if cc.State, err = a.openState(ctx, record); err != nil {
+	var router *peer.Router // nil unless the API has opened early
+	cc.State, err = a.openStateWhile(ctx, record, func(rebuilding context.Context) {
+		a.startGatewayEarly(rebuilding)
+		if router, _ = a.listenEarly(rebuilding, &cc); router != nil { // Start reports a port that is taken.
+			a.takeStops(rebuilding, router, cc, nil, func(*control.Control) { opened() })
+		}
+	})
+	if err != nil {
 		return err
 	}
 	a.onStop("state cache", func(context.Context) error { return cc.State.Close() })
@@ -88,6 +96,9 @@ func (a *App) startControl(ctx context.Context) error {
 	}
 	a.admits.Store(c)
 	opened()
+	if a.server != nil {
+		a.server.SetStandby(false) // after takeStops
+	}
 	if err := a.operator(); err != nil {
 		return err
 	}
@@ -95,6 +106,9 @@ func (a *App) startControl(ctx context.Context) error {
 	a.onStop("control plane", c.Stop)
 	if err := inTime(ctx, c.Start); err != nil {
 		return err
+	}
+	if router != nil {
+		router.Lead(map[peer.Site]http.Handler{peer.API: c.Handler()}, func() bool { return true })
 	}
 	return inTime(ctx, a.startReports)
 }

@@ -79,8 +79,8 @@ func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joine
 	return credential.Keep(dir, grant, key, credential.Token{Secret: secret}, vouched)
 }
 
-// rejoin registers the credential of a running gateway again. The control plane forgets a gateway that was cut off
-// for long, or that joined after the backup which it was restored from.
+// rejoin registers the credential of a running gateway again. The control plane forgets a gateway that was deleted
+// while it was cut off, or that joined after the backup which it was restored from.
 func (a *App) rejoin(ctx context.Context) error {
 	c := &a.cfg.Gateway
 	_, body, err := prepareJoin(a.cfg.Layout().Gateway(c.Name), c.Name, a.cfg.Control.JoinSecret)
@@ -88,7 +88,7 @@ func (a *App) rejoin(ctx context.Context) error {
 		return err
 	}
 	var grant credential.Grant
-	if err := callControl(ctx, c.JoinURL, "/api/v1/join", a.joined.Client(), body, &grant); err != nil {
+	if err := a.callAnyControl(ctx, "/api/v1/join", body, &grant); err != nil {
 		return fmt.Errorf("cannot join the control plane again: %w", err)
 	}
 	a.log.Info("joined the control plane again, because it no longer knew this gateway")
@@ -120,10 +120,10 @@ func (a *App) leaveFleet(ctx context.Context) error {
 		return err
 	}
 	err := a.retryControl(ctx, func() error {
-		return callControl(ctx, a.cfg.Gateway.JoinURL, "/api/v1/join/leave", a.joined.Client(), []byte("{}"), nil)
+		return a.callAnyControl(ctx, "/api/v1/join/leave", []byte("{}"), nil)
 	})
 	if err != nil {
-		a.log.Warn("cannot tell the control plane that this gateway has shut down, so it may be listed as stale for a while", "error", err)
+		a.log.Warn("cannot tell the control plane that this gateway has shut down, so it stays listed as stale until an operator deletes it", "error", err)
 	}
 	return nil
 }

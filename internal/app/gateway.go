@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/headroom"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -29,6 +30,9 @@ func (a *App) startGateway(ctx context.Context) error {
 		return err
 	}
 	a.controlPlanes = follow.OpenCluster(gc.Data, a.log)
+	if a.joined != nil {
+		a.controlPlanes.Seed(slicesx.Map(a.joined.Grant().Nodes, func(n credential.Node) order.Node { return order.Node(n) }))
+	}
 	b, err := a.connectGateway()
 	if err != nil {
 		return err
@@ -77,7 +81,7 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	gc := &gateway.Config{Gateway: a.withLinks(*c), Data: a.cfg.Layout().Gateway(c.Name),
 		SharedSecret: a.cfg.Control.Token, Pseudonyms: a.pseudonyms, Trust: trust, Logger: a.log}
 	gc.Balanced = a.cfg.Given("gateway.shutdown_delay")
-	if a.missing != nil && a.ca == nil {
+	if a.awaitsControl() && a.ca == nil {
 		// Otherwise it would use other pseudonyms than with the control plane, and drop its records.
 		if _, err := os.Stat(a.cfg.Layout().CA()); err == nil {
 			if _, err := a.authority(); err != nil {
@@ -173,7 +177,7 @@ func (a *App) trust() (order.Trust, error) {
 		t.Control = append(t.Control, a.node.anchor)
 	case a.control != nil:
 		t.Control = append(t.Control, a.control.Anchor())
-	case a.missing != nil:
+	case a.awaitsControl():
 		k, err := a.keptAnchor()
 		if err != nil {
 			return t, err

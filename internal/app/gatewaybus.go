@@ -74,7 +74,8 @@ func (a *App) dialExternalBus(urls, name, defaultCA string) (*bus.Bus, error) {
 // succeeds. The request must be safe to repeat.
 func (a *App) callAnyControl(ctx context.Context, path string, body []byte, out any) error {
 	var errs []error
-	for _, base := range slicesx.AppendUnique([]string{a.joined.Grant().Control}, a.controlPlanes.APIs()...) {
+	first := cmp.Or(a.cfg.Gateway.JoinURL, a.joined.Grant().Control)
+	for _, base := range slicesx.AppendUnique([]string{first}, a.controlPlanes.APIs()...) {
 		if len(errs) > 0 && !strings.HasPrefix(base, "https://") {
 			continue // only TLS proves where the answer comes from
 		}

@@ -43,18 +43,36 @@ type leadership struct {
 	beside sync.Map // the names of the gateways in the standbys' processes
 }
 
-// beginTerm starts a control plane and sends it all requests. After an error, the lease is free again.
-func (n *node) beginTerm(ctx context.Context, term *postgres.Term) (err error) {
+func (n *node) newLeadership(term *postgres.Term) *leadership {
 	a := n.app
 	l := &leadership{term: term, App: &App{cfg: n.cfg.Load(), log: a.log, dev: a.dev, reports: a.reports, server: a.server, store: term.Files()}}
 	l.ctx, l.resign = context.WithCancel(term.Context())
+	return l
+}
+
+// close releases the lease, and what configureTerm has opened.
+func (l *leadership) close() {
+	l.resign()
+	l.term.Release()
+	if l.bus != nil {
+		l.bus.Close()
+	}
+	if l.record != nil {
+		l.record.Close()
+	}
+}
+
+// beginTerm starts a control plane and sends it all requests. After an error, the lease is free again.
+func (n *node) beginTerm(ctx context.Context, term *postgres.Term) (err error) {
+	a := n.app
+	l := n.newLeadership(term)
 	defer func() {
 		if err != nil {
 			n.endTerm(ctx, l)
 		}
 	}()
 	n.register(ctx)
-	cc, err := n.configureTerm(ctx, l)
+	cc, err := n.configureTerm(ctx, l, false)
 	if err != nil {
 		return err
 	}
@@ -92,8 +110,8 @@ func (n *node) beginTerm(ctx context.Context, term *postgres.Term) (err error) {
 	return nil
 }
 
-// configureTerm opens the ledger and the bus for a term.
-func (n *node) configureTerm(ctx context.Context, l *leadership) (cc core.Config, err error) {
+// configureTerm opens the ledger and the bus for a term. An interim term has no state.
+func (n *node) configureTerm(ctx context.Context, l *leadership, interim bool) (cc core.Config, err error) {
 	cc = n.base
 	if err := n.app.ca.Reload(l.store); err != nil {
 		return cc, err
@@ -107,7 +125,7 @@ func (n *node) configureTerm(ctx context.Context, l *leadership) (cc core.Config
 		return cc, err
 	}
 	l.record = record
-	if n.state == nil {
+	if n.state == nil && !interim {
 		if n.state, err = l.openState(ctx, record); err != nil {
 			return cc, err
 		}
@@ -129,7 +147,7 @@ func (n *node) configureTerm(ctx context.Context, l *leadership) (cc core.Config
 	seen := n.memory.read()
 	if why, marked := marks[restoredFile]; marked {
 		cc.Restored = cmp.Or(strings.TrimSpace(string(why)), "a backup was restored")
-	} else if seen.Lost.needsRestore(n.state) {
+	} else if interim || seen.Lost.needsRestore(n.state) {
 		cc.Restored = seen.Lost.Detail
 	} else if string(marks[handoverFile]) == seen.Checkpoint && n.seenTerm > 0 && n.seenTerm+1 == cc.Term {
 		cc.Hearing = time.Nanosecond // No entry can be missing, so commands need not wait for the gateways' reports.
@@ -151,6 +169,7 @@ func (n *node) lead(ctx context.Context, l *leadership) {
 		n.rememberTerm(l.ctx, l)
 		n.register(l.ctx)
 		n.readCluster(l.ctx)
+		l.control.AnnounceNodes(l.ctx)
 		if trusted := n.app.ca.Pool(); trusted != copied && n.copyFiles(l.store) == nil {
 			copied = trusted
 		}
@@ -160,8 +179,17 @@ func (n *node) lead(ctx context.Context, l *leadership) {
 		l.log.Warn("this control plane is no longer the leader", "term", l.term.Number, "error", cause)
 	} else {
 		l.log.Info("this control plane is handing over its leadership", "term", l.term.Number)
+		n.announceSuccessors(l)
 	}
 	n.endTerm(ctx, l)
+}
+
+// announceSuccessors tells the gateways of standbys that have only just appeared, before the leader goes away.
+func (n *node) announceSuccessors(l *leadership) {
+	ctx, cancel := context.WithTimeout(l.term.Context(), time.Second)
+	defer cancel()
+	n.readCluster(ctx)
+	l.control.AnnounceNodes(ctx)
 }
 
 func (n *node) rememberTerm(ctx context.Context, l *leadership) error {
@@ -199,12 +227,7 @@ func (n *node) endTerm(ctx context.Context, l *leadership) {
 	}
 	l.term.Release()
 	n.discardState()
-	if l.bus != nil {
-		l.bus.Close()
-	}
-	if l.record != nil {
-		l.record.Close()
-	}
+	l.close()
 }
 
 // waitBriefly starts f, and returns when it has finished or handoverGrace is over.

@@ -54,20 +54,23 @@ func listRecords(c *config.Config) [2]string { return [2]string{c.ErasuresFile()
 // routeInternal returns the routes that only standbys call.
 func (l *leadership) routeInternal() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc(pingPath, func(w http.ResponseWriter, _ *http.Request) { json.MarshalWrite(w, nil) })
+	mux.HandleFunc(pingPath, func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, l.control.FindObstacle()) })
 	mux.HandleFunc(mirrorPath, l.serveMirror)
 	if l.server != nil {
-		mux.HandleFunc(busPath+"{gateway}", func(w http.ResponseWriter, r *http.Request) {
-			conn, err := l.server.OpenPipe()
-			if err != nil {
-				w.WriteHeader(http.StatusServiceUnavailable)
-				return
-			}
-			l.beside.Store(r.PathValue("gateway"), true)
-			peer.ServeTunnel(l.control.Lifetime, w, conn)
-		})
+		mux.HandleFunc(busPath+"{gateway}", l.serveBus)
 	}
 	return mux
+}
+
+// serveBus connects the gateway in a standby's process to the embedded bus.
+func (l *leadership) serveBus(w http.ResponseWriter, r *http.Request) {
+	conn, err := l.server.OpenPipe()
+	if err != nil {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
+	l.beside.Store(r.PathValue("gateway"), true)
+	peer.ServeTunnel(l.control.Lifetime, w, conn)
 }
 
 func (l *leadership) serveMirror(w http.ResponseWriter, r *http.Request) {

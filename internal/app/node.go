@@ -38,15 +38,20 @@ type node struct {
 	orderKey order.PublicKey               // as it was at the start
 
 	leading  atomic.Pointer[leadership] // nil on a standby
+	interim  atomic.Pointer[leadership] // a term that takes only stops, while the state is being rebuilt
 	peers    atomic.Pointer[[]core.Node]
 	trouble  atomic.Pointer[string] // why this node cannot take over; nil: it can
 	revision atomic.Uint64
 	followed chan struct{} // signals that a standby has read the database
 
+	rebuilding atomic.Bool // the state is being rebuilt, and that takes long
+
 	candidacy context.Context // ends when the node must no longer lead
 	retire    context.CancelFunc
 
 	// Only the goroutine that starts the node, and then runs it, uses these.
+	listener   net.Listener // of the API, until openListeners has taken it
+	unopened   error        // why openListeners has failed
 	db         *postgres.DB
 	changes    <-chan struct{}
 	reader     *ledger.Reader // nil: the ledger must be compared with the remembered checkpoint
@@ -74,7 +79,7 @@ func deriveKey(c *config.Config, purpose string) []byte {
 // startNode starts the control plane as the leader or as a standby. If the database is unavailable, it starts only
 // for the sake of a gateway in this process that has a policy to enforce.
 func (a *App) startNode(ctx context.Context) error {
-	n, listener, err := a.openNode(ctx)
+	n, err := a.openNode(ctx)
 	if err != nil {
 		return err
 	}
@@ -95,7 +100,7 @@ func (a *App) startNode(ctx context.Context) error {
 			return errors.Join(trouble, err)
 		}
 	}
-	if err := n.openListeners(ctx, listener); err != nil {
+	if err := n.openListeners(ctx); err != nil {
 		return err
 	}
 	if err := n.readTrust(term != nil); err != nil {
@@ -126,27 +131,27 @@ func (a *App) startNode(ctx context.Context) error {
 }
 
 // openNode checks the data folder, and takes the API's port, which may be part of the node's name.
-func (a *App) openNode(ctx context.Context) (*node, net.Listener, error) {
+func (a *App) openNode(ctx context.Context) (*node, error) {
 	if a.cfg.Layout().HasLedger() {
-		return nil, nil, fmt.Errorf("control.store names a PostgreSQL database, but %s contains a SQLite installation, whose corrections would be lost. If this is a standby, move the folder away and start with an empty one. If it is your first control plane, move its installation into the database: andon ledger migrate", a.cfg.Data)
+		return nil, fmt.Errorf("control.store names a PostgreSQL database, but %s contains a SQLite installation, whose corrections would be lost. If this is a standby, move the folder away and start with an empty one. If it is your first control plane, move its installation into the database: andon ledger migrate", a.cfg.Data)
 	}
 	folder, err := os.Open(a.cfg.Data)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	a.onStop("lock on the data folder", func(context.Context) error { return folder.Close() })
 	if !tryLock(folder) {
-		return nil, nil, fmt.Errorf("another control plane is using %s. Each one needs its own data folder, so set ANDON_DATA to another", a.cfg.Data)
+		return nil, fmt.Errorf("another control plane is using %s. Each one needs its own data folder, so set ANDON_DATA to another", a.cfg.Data)
 	}
 	memory, err := openNodeMemory(a.cfg, a.log)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", a.cfg.Control.Listen)
 	if err != nil {
-		return nil, nil, fmt.Errorf("cannot start the control plane: %w", err)
+		return nil, fmt.Errorf("cannot start the control plane: %w", err)
 	}
-	n := &node{app: a, memory: memory, self: describeNode(&a.cfg.Control, listener.Addr().String()), followed: make(chan struct{}, 1)}
+	n := &node{app: a, memory: memory, listener: listener, self: describeNode(&a.cfg.Control, listener.Addr().String()), followed: make(chan struct{}, 1)}
 	n.self.Owner = cmp.Or(identifyLock(folder), rand.Text()) // After a crash, the same folder gets its name back at once.
 	n.router = peer.NewRouter(deriveKey(a.cfg, "forwarding"), n.configurePeerTLS)
 	n.candidacy, n.retire = context.WithCancel(context.WithoutCancel(ctx))
@@ -163,7 +168,7 @@ func (a *App) openNode(ctx context.Context) (*node, net.Listener, error) {
 		}
 		return nil
 	})
-	return n, listener, nil
+	return n, nil
 }
 
 // awaitInstallation returns once this node has won a term, or another one has set the installation up.

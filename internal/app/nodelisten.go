@@ -12,11 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/app/peer"
 	"andon/internal/control"
@@ -55,8 +53,17 @@ func (n *node) findHost() string {
 	return strings.Trim(n.self.Name, "[]")
 }
 
-// openListeners starts the bus, the API and the public forms, which all outlive terms.
-func (n *node) openListeners(ctx context.Context, listener net.Listener) (err error) {
+// openListeners starts the bus, the API and the public forms, which all outlive terms. Later calls repeat the result
+// of the first.
+func (n *node) openListeners(ctx context.Context) error {
+	if listener := n.listener; listener != nil {
+		n.listener = nil
+		n.unopened = n.serveOn(ctx, listener)
+	}
+	return n.unopened
+}
+
+func (n *node) serveOn(ctx context.Context, listener net.Listener) (err error) {
 	a := n.app
 	if c := &a.cfg.Control; c.Bus == "embedded" {
 		if err := a.startEmbeddedBus(); err != nil {
@@ -80,10 +87,24 @@ func (n *node) openListeners(ctx context.Context, listener net.Listener) (err er
 	if err := n.addPeerCertificate(n.base.TLS); err != nil {
 		return err
 	}
+	own := map[string]http.Handler{"/healthz": http.HandlerFunc(n.serveHealth), "/metrics": serveStandbyMetrics()}
+	a.serveAPI(listener, n.router, own, n.base.TLS)
+	if a.cfg.Control.Reports.Listen == "" {
+		return nil
+	}
+	return a.serveReports(ctx, n.router.Handler(peer.Reports, nil))
+}
+
+// serveStandbyMetrics returns the handler of /metrics for a control plane that does not lead yet.
+func serveStandbyMetrics() http.Handler {
 	metrics := prometheus.NewRegistry()
 	metrics.MustRegister(core.NewLeaderGauge(false))
-	own := map[string]http.Handler{"/healthz": http.HandlerFunc(n.serveHealth), "/metrics": promhttp.HandlerFor(metrics, promhttp.HandlerOpts{})}
-	server := control.NewServer(n.router.Handler(peer.API, own), n.base.TLS, a.log)
+	return promhttp.HandlerFor(metrics, promhttp.HandlerOpts{})
+}
+
+// serveAPI passes the requests of a listener to a router, until the App stops. See peer.Router.Handler for own.
+func (a *App) serveAPI(listener net.Listener, router *peer.Router, own map[string]http.Handler, secure *tls.Config) {
+	server := control.NewServer(router.Handler(peer.API, own), secure, a.log)
 	go control.Serve(server, listener, a.log)
 	a.onStop("control API", func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second) // Forwarded event streams do not end by themselves.
@@ -91,13 +112,9 @@ func (n *node) openListeners(ctx context.Context, listener net.Listener) (err er
 		if server.Shutdown(ctx) != nil {
 			server.Close()
 		}
-		n.router.Close()
+		router.Close()
 		return nil
 	})
-	if a.cfg.Control.Reports.Listen == "" {
-		return nil
-	}
-	return a.serveReports(ctx, n.router.Handler(peer.Reports, nil))
 }
 
 func (n *node) addPeerCertificate(secure *tls.Config) error {
@@ -132,20 +149,9 @@ func (n *node) configurePeerTLS(host string) *tls.Config {
 	return c
 }
 
-// serveHealth answers for a standby, which is healthy if it can take over.
-func (n *node) serveHealth(w http.ResponseWriter, _ *http.Request) {
-	if n.trouble.Load() != nil { // The cause names the database, and this route is public.
-		peer.Fail(w, "unavailable", "This control plane cannot use its database, so it cannot become the leader. Check its server log for the cause.")
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Cache-Control", "no-store")
-	json.MarshalWrite(w, api.Health{Status: "ok", Revision: n.revision.Load(), Standby: true})
-}
-
 // dialLeaderBus connects the gateway in this process to the leader's embedded bus, which needs no port for that.
 func (n *node) dialLeaderBus() (net.Conn, error) {
-	l := n.leading.Load()
+	l := cmp.Or(n.leading.Load(), n.interim.Load())
 	if l == nil {
 		return n.router.DialTunnel(busPath + n.base.Local)
 	}

@@ -36,13 +36,7 @@ func (n *node) campaign(ctx context.Context) (*postgres.Term, error) {
 		n.guessLeader(ctx)
 		return nil, err
 	}
-	peers, address := *n.peers.Load(), ""
-	if i := slices.IndexFunc(peers, func(p core.Node) bool { return p.Name == leader }); i >= 0 {
-		address = peers[i].Address
-	} else if leader == n.self.Name && n.registered.IsZero() { // Even a duplicate's gateway must get the leader's stops.
-		address = n.self.Address
-	}
-	n.router.Follow(address)
+	n.followLeader(leader)
 	if err := n.followLedger(ctx); err != nil {
 		return nil, err
 	}
@@ -59,6 +53,17 @@ func (n *node) campaign(ctx context.Context) (*postgres.Term, error) {
 		return nil, err
 	}
 	return term, nil
+}
+
+// followLeader forwards requests to the node with this name, or holds them if it is "".
+func (n *node) followLeader(leader string) {
+	peers, address := *n.peers.Load(), ""
+	if i := slices.IndexFunc(peers, func(p core.Node) bool { return p.Name == leader }); i >= 0 {
+		address = peers[i].Address
+	} else if leader == n.self.Name && n.registered.IsZero() { // Even a duplicate's gateway must get the leader's stops.
+		address = n.self.Address
+	}
+	n.router.Follow(address)
 }
 
 // connect opens the database. If this node has run before, it first looks without changing anything.
@@ -130,7 +135,7 @@ func (n *node) followLedger(ctx context.Context) error {
 		if err := n.memory.detectLoss(ctx, reader); err != nil {
 			return err
 		}
-		if n.state, err = n.app.openState(ctx, reader); err != nil {
+		if n.state, err = n.app.openStateWhile(ctx, reader, n.followWhileRebuilding); err != nil {
 			return err
 		}
 		n.reader = reader
@@ -194,11 +199,7 @@ func (n *node) guessLeader(ctx context.Context) {
 // name. After other errors, the entry expires by itself.
 func (n *node) register(ctx context.Context) error {
 	if n.candidacy.Err() != nil {
-		ctx, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		if !n.registered.IsZero() && n.db.Unregister(ctx, n.self) == nil {
-			n.registered = time.Time{}
-		}
+		n.unregister(ctx)
 		return nil
 	}
 	if n.listed == n.self && time.Since(n.registered) < time.Second/2 {
@@ -217,6 +218,14 @@ func (n *node) register(ctx context.Context) error {
 	}
 	n.listed, n.registered = n.self, time.Now()
 	return nil
+}
+
+func (n *node) unregister(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if !n.registered.IsZero() && n.db.Unregister(ctx, n.self) == nil {
+		n.registered = time.Time{}
+	}
 }
 
 // copyFiles keeps on this machine what local commands need, and what a start without the database needs.

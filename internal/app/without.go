@@ -64,6 +64,9 @@ func (a *App) undo(ctx context.Context, begun int) {
 	defer cancel()
 	kept := a.stops[:begun:begun]
 	for i := len(a.stops) - 1; i >= begun; i-- {
+		if a.stops[i].name == "gateway" {
+			a.gateway = nil
+		}
 		if s := a.stops[i]; s.bus {
 			kept = append(kept, s)
 		} else if err := s.fn(stopping); err != nil {
@@ -73,6 +76,9 @@ func (a *App) undo(ctx context.Context, begun int) {
 	a.stops, a.control = kept, nil
 	a.admits.Store(nil)
 }
+
+// awaitsControl reports whether this process has a control plane on SQLite that has not started.
+func (a *App) awaitsControl() bool { return a.parts&Control != 0 && a.control == nil && a.node == nil }
 
 // hasOrder reports whether the gateway has an order from an earlier run.
 func (a *App) hasOrder() bool {
@@ -116,6 +122,7 @@ func (a *App) tryControl(ctx context.Context) {
 	begun := len(a.stops)
 	err := a.startControl(ctx)
 	if err == nil {
+		a.controlFailed.Store(false)
 		a.keepAnchor(a.control.Anchor())
 		a.log.Warn("the control plane has started after earlier failures", "listen", a.ControlURL())
 		a.announce() // a full disk has kept it from that
@@ -133,6 +140,7 @@ func (a *App) tryControl(ctx context.Context) {
 func (a *App) standIn(why error) {
 	c := &a.cfg.Control
 	a.missing = &missing{why: why}
+	a.controlFailed.Store(true)
 	if secure, err := a.serverTLS("control.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl}); err == nil {
 		a.missing.tls = secure
 	}

@@ -180,7 +180,23 @@ func (c *Control) fail(w http.ResponseWriter, r *http.Request, err error) {
 }
 
 func (c *Control) getCluster(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, c.DescribeCluster())
+	cluster := c.DescribeCluster()
+	c.AnnounceNodes(cl.R.Context()) // Whoever sees a standby listed may stop the leader.
+	return cl.Reply(http.StatusOK, cluster)
+}
+
+// AnnounceNodes makes sure that the connected gateways know where all control planes are.
+func (c *Control) AnnounceNodes(ctx context.Context) { c.fleet.AnnounceNodes(ctx) }
+
+// FindObstacle returns why a stop would fail now, or "" if nothing is known to prevent it. Anyone may read the text.
+func (c *Control) FindObstacle() string {
+	if storage := c.Storage(); !storage.Writable {
+		return storage.Problem
+	}
+	if !c.trust.Signs() {
+		return "The policy signing key is unavailable, so the control plane accepts no corrections. Gateways keep their last policy, and emergency orders still work."
+	}
+	return ""
 }
 
 func (c *Control) getMetrics(cl *core.Call) error {
@@ -194,8 +210,8 @@ func (c *Control) getHealth(cl *core.Call) error {
 	revision := core.Read(c.Core, func(s *state.State) uint64 {
 		return s.Revision
 	})
-	if storage := c.Storage(); !storage.Writable {
-		return api.NewProblem("unavailable", storage.Problem)
+	if obstacle := c.FindObstacle(); obstacle != "" {
+		return api.NewProblem("unavailable", obstacle)
 	}
 	return cl.Reply(http.StatusOK, api.Health{Status: "ok", Revision: revision})
 }

@@ -85,6 +85,12 @@ func (rt *Router) Follow(address string) {
 	}
 }
 
+// Leads reports whether requests are served in this process.
+func (rt *Router) Leads() bool {
+	l := rt.current()
+	return l.sites != nil && l.valid()
+}
+
 // SetDatabaseDown sets whether the error no_leader names the database as its cause.
 func (rt *Router) SetDatabaseDown(down bool) { rt.databaseDown.Store(down) }
 

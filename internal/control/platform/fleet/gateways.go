@@ -84,25 +84,33 @@ func (c *Service) Repeat() {
 	})
 }
 
-func (c *Service) onHeartbeat(m bus.Msg) {
-	var b order.Beat
+// ReadHeartbeat returns the heartbeat in a message, if it is valid and its sender may speak for the gateway.
+func (c *Service) ReadHeartbeat(m bus.Msg) (b order.Beat, ok bool) {
 	if err := json.Unmarshal(m.Data, &b); err != nil { // unknown fields of a newer gateway are ignored
 		c.Log.Warn("ignored a gateway heartbeat that cannot be parsed", "error", err)
-		return
+		return b, false
 	}
 	b.Reveal()
 	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists || !areValidEndpoints(b.Endpoints) {
 		c.Log.Warn("ignored a gateway heartbeat that exceeds the size limits", "name_bytes", len(b.Gateway))
-		return
+		return b, false
 	}
 	if !c.Speaks(m, order.SubjectBeat, b.Gateway) {
-		return
+		return b, false
 	}
 	if n := countNames(b.Names); n > order.MaxModelNames+maxPointLists {
 		if c.Complaints.First("names of models at " + b.Gateway) {
 			c.Log.Warn("a gateway has too many model aliases to store, so corrections must use the primary model names", "gateway", b.Gateway, "names", n)
 		}
 		b.Names = nil
+	}
+	return b, true
+}
+
+func (c *Service) onHeartbeat(m bus.Msg) {
+	b, ok := c.ReadHeartbeat(m)
+	if !ok {
+		return
 	}
 	c.audit.NoteWitness(b.Gateway, b.Witness)
 	c.audit.Forks(b.Gateway, b.Witness.Key, b.Forks)
@@ -122,6 +130,9 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 		return
 	}
 	c.Answer(m, signed)
+	if lease.Nodes != nil {
+		c.announcements.told.Store(b.Gateway, lease.Nodes)
+	}
 }
 
 // addCluster adds the term and the control planes' addresses to a lease, if its gateway can read them.
@@ -130,10 +141,7 @@ func (c *Service) addCluster(l *order.Lease, features []string) {
 		return
 	}
 	l.Term = c.Cfg.Term
-	nodes := c.Cfg.Nodes()
-	for _, n := range nodes[:min(len(nodes), order.MaxNodes)] {
-		l.Nodes = append(l.Nodes, order.Node{API: n.Address, Bus: n.Bus})
-	}
+	l.Nodes = c.listNodes()
 }
 
 func (c *Service) onAck(m bus.Msg) {

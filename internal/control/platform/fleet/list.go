@@ -28,6 +28,7 @@ func (c *Service) getPoints(cl *core.Call) error {
 	list.Trouble = c.Storage().Problem
 	if c.Cfg.Term > 0 {
 		list.Cluster = c.DescribeCluster()
+		c.AnnounceNodes(cl.R.Context()) // Whoever sees a standby listed may stop the leader.
 	}
 	slices.SortFunc(list.Points, func(a, b api.Point) int { return strings.Compare(a.Name, b.Name) })
 	return cl.Reply(http.StatusOK, list)
@@ -61,6 +62,7 @@ func (c *Service) deletePoint(cl *core.Call) error {
 // dropPoint takes a gateway off the list. The caller holds mu.
 func (c *Service) dropPoint(name string) {
 	delete(c.Points, name)
+	c.announcements.told.Delete(name)
 	c.Arrange()
 	c.names.Store(nil)
 }

@@ -33,7 +33,7 @@ func (c *Service) Send(signed []byte) (large bool) {
 	if c.Cfg.Bus == nil || signed == nil || !c.Cfg.Leading() {
 		return false
 	}
-	err := c.Cfg.Bus.Publish(order.SubjectOrder, order.WithCheckpoint(signed, c.audit.Newest()))
+	err := c.Cfg.Bus.PublishInTerm(order.SubjectOrder, c.Cfg.Term, order.WithCheckpoint(signed, c.audit.Newest()))
 	var most *bus.TooLarge
 	if large = errors.As(err, &most); err != nil && !large {
 		c.Log.Warn("cannot send a policy update; gateways will catch up at their next heartbeat", "error", err)
@@ -66,6 +66,10 @@ func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
 			d.Term = c.Cfg.Term
 		}
 		if !d.Descends {
+			// Nothing else reveals a lost lift at a gateway that is behind and runs an earlier release.
+			if q.Holds.Revision < s.Revision && !s.Restored.Reserved.After(q.IssuedAt) {
+				c.Alarm("a gateway has applied policy updates that are missing from the audit log, so check whether a correction that was lifted is active again", "revision", q.Holds.Revision)
+			}
 			d.Ended = EndedSince(s, q.IssuedAt)
 			for _, k := range s.KeyList {
 				if s.Restored.Since(state.RecoveredRevocation, k.ID, k.CreatedAt).After(q.IssuedAt) {

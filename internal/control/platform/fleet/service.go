@@ -34,6 +34,8 @@ type Service struct {
 	firstKey   string                                  // the first pseudonym key that a gateway has reported
 	mixedKeys  bool                                    // another one was reported, too
 	syncs      stateCache
+
+	announcements announcements
 }
 
 // New returns the service.

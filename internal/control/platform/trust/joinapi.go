@@ -348,6 +348,9 @@ func (c *Service) grant(j *core.Joining, ca *credential.CA, control, gateway, id
 	if c.Cfg.Pseudonyms != nil {
 		g.Pseudonyms = c.Cfg.Pseudonyms.Key()
 	}
+	for _, n := range c.Cfg.Nodes() {
+		g.Nodes = append(g.Nodes, credential.Node{API: n.Address, Bus: n.Bus})
+	}
 	if j.Trust != nil {
 		g.Trust = j.Trust()
 	}

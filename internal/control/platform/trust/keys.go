@@ -58,6 +58,9 @@ type signers struct {
 
 func (c *Service) signingKey() *activeKey { return c.signers.now.Load() }
 
+// Signs reports whether orders can be signed now.
+func (c *Service) Signs() bool { return c.signingKey().signs(c.Cfg.Now()) }
+
 // ActiveSigner returns the signer of messages to gateways. While no key is available it is
 // the zero Signer, which signs nothing.
 func (c *Service) ActiveSigner() order.Signer { return c.signingKey().use }

@@ -1,0 +1,143 @@
+//go:build slow
+
+package app
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/app/config"
+	"andon/internal/lib/postgres/pgtest"
+)
+
+func TestCluster_GatewaysKnowAStandbyOnceItIsListed(t *testing.T) {
+	t.Parallel()
+	database := pgtest.URL(t)
+	first := newPlane(t, database).start()
+	early := first.startPod("pod-1", "sim-small")
+	second := newPlane(t, database).start()
+	first.eventually("the standby is listed", func() bool {
+		var cluster api.Cluster
+		first.request("GET", "/api/v1/cluster", "", &cluster)
+		return len(cluster.Nodes) == 2
+	})
+	late := first.startPod("pod-2", "sim-small")
+	if nodes := late.a.joined.Grant().Nodes; len(nodes) != 2 {
+		t.Errorf("a new pod is told of %v", nodes)
+	}
+	first.stop()
+	second.expectExit(0, "stop", "sim-large", "--reason", "test", "--yes", "--wait", "25s")
+	second.check(early.a.Stop(bounded(t))) // Its goodbye must reach the new leader.
+	second.awaitSynced(1)
+	second.check(late.a.Stop(bounded(t)))
+}
+
+// alarmInbox collects the keys of the alerts about alarms. That of an ended one starts with "over ".
+type alarmInbox struct {
+	mu   sync.Mutex
+	keys []string
+}
+
+func (p *plane) addAlarmInbox() *alarmInbox {
+	got := &alarmInbox{}
+	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var m struct {
+			Data struct {
+				Key  string `json:"key"`
+				Over bool   `json:"over"`
+			} `json:"data"`
+		}
+		json.UnmarshalRead(r.Body, &m)
+		if m.Data.Over {
+			m.Data.Key = "over " + m.Data.Key
+		}
+		got.mu.Lock()
+		defer got.mu.Unlock()
+		got.keys = append(got.keys, m.Data.Key)
+	}))
+	p.t.Cleanup(endpoint.Close)
+	p.cfg.Control.Alerts = []config.Alert{{URL: endpoint.URL, Secret: "whsec_" + strings.Repeat("a", 32), Events: []string{"alarm"}}}
+	return got
+}
+
+func (g *alarmInbox) got(key string) func() bool {
+	return func() bool {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		return slices.Contains(g.keys, key)
+	}
+}
+
+func TestCluster_OutageIsReported(t *testing.T) {
+	t.Parallel()
+	t.Run("the database is down", func(t *testing.T) {
+		t.Parallel()
+		link := pgtest.NewProxy(t, pgtest.URL(t))
+		p := newPlane(t, link.URL)
+		pages := p.addAlarmInbox()
+		p.start().awaitHealth(200)
+		link.Cut()
+		p.eventually("the team is alerted", pages.got("alarm:no_database"))
+		p.awaitHealth(503)
+		p.stop() // The next process ends the alert.
+		link.Restore()
+		p.start().eventually("the alert ends", pages.got("over alarm:no_database"))
+	})
+	t.Run("the standby cannot reach the leader", func(t *testing.T) {
+		t.Parallel()
+		database := pgtest.URL(t)
+		leader, standby := newPlane(t, database), newPlane(t, database)
+		leader.cfg.Control.Advertise = "https://" + free(t)
+		leader.start()
+		pages, key := standby.addAlarmInbox(), "alarm:no_leader:"+standby.cfg.Control.Listen
+		standby.start().eventually("the team is alerted", pages.got(key))
+		if status := standby.request("GET", "/healthz", "", nil); status != 503 {
+			t.Errorf("/healthz responds with %d", status)
+		}
+		if status := standby.request("GET", "/metrics", "", nil); status != 200 {
+			t.Errorf("the liveness probe gets %d", status)
+		}
+		leader.stop()
+		standby.awaitHealth(200)
+		standby.eventually("the alert ends", pages.got("over "+key))
+	})
+}
+
+// No control plane remembers the lift, and the new history has overtaken the gateway when it returns.
+func TestCluster_LostLiftIsNoticed(t *testing.T) {
+	t.Parallel()
+	database, folder := pgtest.URL(t), t.TempDir()
+	before, after := newPlane(t, database), newPlane(t, database)
+	before.cfg.Gateway.Lease, after.cfg.Gateway.Lease = 3*time.Second, 3*time.Second
+	pod := before.start().startPodIn(folder, "pod", "sim-small")
+	key := before.createKey()
+	before.expectExit(0, "stop", "sim-large", "--reason", "test", "--yes", "--wait", "25s")
+	rollBack := snapshotDatabase(t, database)
+	before.expectExit(0, "lift", "c-1", "--reason", "test", "--wait", "25s")
+	before.check(pod.a.Stop(bounded(t)))
+	before.stop()
+	rollBack()
+
+	after.start().awaitHealth(200)
+	for range 3 {
+		after.request("POST", "/api/v1/keys", `{"org":"globex"}`, nil)
+	}
+	after.startPodIn(folder, "pod", "sim-small").expect("the stop", 503, key, "sim-large")
+	after.eventually("the lost lift is listed", func() bool {
+		var list api.RecoveredList
+		after.request("GET", "/api/v1/recovered", "", &list)
+		return slices.ContainsFunc(list.Recovered, func(r *api.Recovered) bool { return r.ID == "c-1" && r.Ended })
+	})
+	after.says(after.expectExit(0, "status"), "c-1")
+	if !after.log.says("missing from the audit log") {
+		t.Error("there is no alarm")
+	}
+}

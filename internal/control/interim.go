@@ -1,0 +1,247 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/internal/lib/guard"
+	"andon/ledger"
+	"andon/order"
+)
+
+// Interim is a control plane that takes only stops, while the state is being rebuilt from a long ledger.
+//
+// It runs the usual code for authentication, authority rules and new corrections on a state.Skim, and writes a stop to
+// the ledger before it sends it, where the rebuild finds it. A Skim lacks the hash of the last order, so a gateway
+// supplies that. Interim issues no lease and no state, and runs no background job.
+type Interim struct {
+	*Control
+	skim *state.Skim
+	api  http.Handler
+
+	chained chan struct{} // closed once it is known which order the next one follows
+
+	mu       sync.Mutex
+	lost     bool              // a gateway has an order that the ledger lacks
+	unsent   bool              // a stop was recorded before chained was closed, so no order can be sent
+	highest  uint64            // of the revisions that gateways have reported
+	orders   map[uint64][]byte // those that were sent, by revision
+	lastSent time.Time         // of a request for reports, or a repeated order
+}
+
+const (
+	gatewayWait = 3 * time.Second        // how long a stop waits for a gateway that has the last order
+	repeatPause = 200 * time.Millisecond // between two messages that heartbeats cause
+)
+
+// StartInterim skims the ledger, and returns once stops can be taken. cfg.State is ignored. Call Stop before another
+// control plane uses the ledger.
+func StartInterim(ctx context.Context, cfg core.Config) (*Interim, error) {
+	if cfg.Restored != "" {
+		return nil, errors.New("a backup was restored, so operators whose access has ended since might be accepted")
+	}
+	skim, err := state.SkimLedger(ctx, cfg.Log)
+	if err != nil {
+		return nil, err
+	}
+	files := cfg.Store
+	cfg.State, cfg.Store, cfg.Registerer = skim.State, nil, nil // Services must not judge stored files by a partial state.
+	c, err := assemble(cfg)
+	if err != nil {
+		return nil, err
+	}
+	c.Cfg.Store = files
+	in := &Interim{Control: c, skim: skim, chained: make(chan struct{}), orders: map[uint64][]byte{}}
+	if err := in.open(); err != nil {
+		return nil, err
+	}
+	for subject, handle := range map[string]func(bus.Msg){order.SubjectBeat: in.onHeartbeat, order.SubjectSync: in.onSync, order.SubjectAck: c.fleet.Module().Bus[order.SubjectAck]} {
+		if err := c.listen(subject, handle); err != nil {
+			c.leave()
+			return nil, err
+		}
+	}
+	return in, nil
+}
+
+// open prepares the services that a stop needs.
+func (in *Interim) open() (err error) {
+	c := in.Control
+	c.modules = c.allModules()
+	c.Hooks = core.Hooks{
+		StillMay: c.operators.StillMay,
+		Heard:    func([]core.Draft) bool { return true },
+		Evidence: func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts },
+		CanSign:  in.checkEntries,
+		Issue:    in.issue,
+		Follow:   func(ledger.Entry) {},
+		Written:  func([]ledger.Entry) {},
+		Settle:   c.fleet.Settle,
+		Signer:   c.trust.ActiveSigner,
+	}
+	c.Guard = guard.New(c.Log, nil)
+	if c.Metrics, err = core.NewMetrics(nil, c.Guard); err != nil {
+		return err
+	}
+	if err := c.trust.OpenSigner(); err != nil {
+		return err
+	}
+	c.trust.TrustCAs()
+	c.recall()
+	if err := c.trust.RecordRekeying(); err != nil { // It fails if there is something to record.
+		return fmt.Errorf("the key of the audit log has changed: %w", err)
+	}
+	if err := c.operators.OpenLogins(operators.KnownActions(core.Table(c.modules))); err != nil {
+		return err
+	}
+	in.api = c.routes()
+	return nil
+}
+
+// Stop ends the interim, after the running command.
+func (in *Interim) Stop() {
+	in.EndLifetime()
+	in.leave()
+	in.Running.Wait()
+	in.Command.Lock()
+	defer in.Command.Unlock()
+	if err := in.operators.Logins.Close(in.Cfg.Now()); err != nil {
+		in.Log.Warn("cannot save when login sessions were last used, so they may expire early", "error", err)
+	}
+}
+
+// checkEntries lets only new stops into the ledger, whose fold needs nothing that a Skim lacks. Any other entry might
+// contradict the whole state, and the ledger could then never be read again.
+func (in *Interim) checkEntries(entries []ledger.Entry) error {
+	for _, e := range entries {
+		b, err := api.Read[entry.CreatedBody](e.Body)
+		if e.Type != entry.TypeCreated || err != nil || b.Correction.Kind != correction.Stop || len(b.Replaces) > 0 {
+			return api.NewProblem("unavailable", onlyPlainStops)
+		}
+	}
+	if err := in.trust.CanSign(entries); err != nil {
+		return err
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.lost {
+		return api.NewProblem("unavailable", noStops)
+	}
+	in.unsent = in.unsent || !in.isChained()
+	return nil
+}
+
+func (in *Interim) isChained() bool {
+	select {
+	case <-in.chained:
+		return true
+	default:
+		return false
+	}
+}
+
+// issue sends an order, unless it is unknown which one it follows. The caller holds the state's lock.
+func (in *Interim) issue(o *order.Order, durable time.Time) {
+	in.fleet.TrackOrder(o, durable)
+	if !in.isChained() {
+		in.Log.Warn("a stop was recorded, but no gateway with the latest policy is connected; gateways get it when the control plane has started")
+		return
+	}
+	in.fleet.Publish(o)
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.orders[o.Revision] = in.Last
+}
+
+// onSync learns the last order from a gateway's request for the state.
+func (in *Interim) onSync(m bus.Msg) {
+	defer m.Decline()
+	var q order.SyncRequest
+	if json.Unmarshal(m.Data, &q) != nil || q.Holds == nil {
+		return
+	}
+	in.Command.Lock()
+	defer in.Command.Unlock()
+	in.Lock()
+	defer in.Unlock()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.unsent || len(in.orders) > 0 {
+		return
+	}
+	switch in.skim.Compare(q.IssuedAt) {
+	case state.Unlisted:
+		in.lost = true
+	case state.Current:
+		if !in.isChained() {
+			in.skim.Continue(*q.Holds, q.IssuedAt)
+			close(in.chained)
+		}
+	}
+}
+
+// onHeartbeat notes what a gateway enforces, and sends it what it has missed.
+func (in *Interim) onHeartbeat(m bus.Msg) {
+	defer m.Decline()
+	b, ok := in.fleet.ReadHeartbeat(m)
+	if !ok {
+		return
+	}
+	in.mu.Lock()
+	in.highest = max(in.highest, b.Revision)
+	highest, missed, asks := in.highest, in.orders[b.Revision+1], !in.isChained() && !in.unsent
+	due := (asks || missed != nil) && time.Since(in.lastSent) >= repeatPause
+	if due {
+		in.lastSent = time.Now()
+	}
+	in.mu.Unlock()
+	if in.isChained() {
+		in.fleet.Heartbeat(b)
+	}
+	switch {
+	case due && asks:
+		in.fleet.RequestReports(highest)
+	case due:
+		in.fleet.Send(missed)
+	}
+}
+
+// awaitGateway gives gateways time to reconnect before the first stop.
+func (in *Interim) awaitGateway(ctx context.Context) {
+	ctx, cancel := context.WithDeadline(ctx, in.Started.Add(gatewayWait))
+	defer cancel()
+	select {
+	case <-in.chained:
+	case <-ctx.Done():
+	}
+}
+
+// Handler returns the few routes of the API that andon stop uses.
+func (in *Interim) Handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /api/v1/points", in.api)
+	mux.Handle("GET /api/v1/models", in.api)
+	mux.HandleFunc("POST /api/v1/corrections", in.serveStop)
+	mux.HandleFunc("GET /api/v1/corrections/{id}", func(w http.ResponseWriter, r *http.Request) {
+		if !core.Read(in.Core, func(s *state.State) bool { return s.Correction(r.PathValue("id")) != nil }) {
+			RefuseWhileStarting(w, r, true)
+			return
+		}
+		in.api.ServeHTTP(w, r)
+	})
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { RefuseWhileStarting(w, r, true) })
+	return mux
+}
