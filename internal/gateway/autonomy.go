@@ -92,6 +92,10 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		se.work = append(se.work, w)
 		se.share(w, w.expected)
 	}
+	if by := se.takeSlots(c, rules); by != nil {
+		se.leave(false)
+		return beyondSession(c, rl, by, autonomy.Parallel, priced), c.model.fallbackFor(by)
+	}
 	end := firstEnding(jobs, rules, rl)
 	x.limits.recordShadows(c, would)
 	g.deadlines.Add(present(end) - present(c.end.Swap(end)))
@@ -133,7 +137,7 @@ func (se *sessionStage) follow(data []byte) {
 			se.tied[i] = id.id
 			name := se.issuedHash(x.call, id.kind+id.id)
 			x.g.autonomy.Put(name, se.work[0].of, x.g.clock.Mono())
-			se.share(se.work[0], autonomy.Use{}, name)
+			se.share(se.work[0], autonomy.Use{}, se.work[0].of.Issue(name), name)
 		}
 	}
 }
@@ -152,6 +156,7 @@ func (se *sessionStage) leave(counted bool) {
 	}
 	defer x.g.autonomy.MarkChanged()
 	mono := x.g.clock.Mono()
+	se.freeSlots(mono)
 	spent := x.cost(x.limits.tariff, se.input)
 	for _, w := range se.work {
 		var more autonomy.Use

@@ -9,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/limit"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -49,9 +50,10 @@ type sessionStage struct {
 
 	names sessionNames // of the current attempt
 
-	work  []work    // its parts in sessions that a correction limits
-	input int64     // estimated input tokens
-	tied  [3]string // the IDs in its response that were assigned to its session
+	work  []work        // its parts in sessions that a correction limits
+	slots []limit.Grant // under session_parallel; see takeSlots
+	input int64         // estimated input tokens
+	tied  [3]string     // the IDs in its response that were assigned to its session
 }
 
 func (se *sessionStage) emptied() sessionStage {

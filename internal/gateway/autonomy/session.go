@@ -1,6 +1,7 @@
 package autonomy
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 
@@ -36,11 +37,34 @@ type Session struct {
 	parallel  int64
 	spend     float64 // USD, including estimates for running calls
 	remote    Use     // the part of the counts that other gateways have reported
+	origin    uint64  // see Origin
 	full      bool    // it has reached a limit, and is not deleted early
 }
 
 // Begin returns a session that begins now.
 func Begin(mono int64) *Session { return &Session{began: mono, last: mono} }
+
+// Origin returns the hashed ID by which all gateways know the session; 0 until a provider has given out an ID.
+func (a *Session) Origin() uint64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.origin
+}
+
+// Issue notes an ID that a provider has given out in the session, and returns the origin. The first one becomes the origin.
+func (a *Session) Issue(name uint64) uint64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.origin = cmp.Or(a.origin, name)
+	return a.origin
+}
+
+// agreeOnOrigin takes another gateway's origin. Of two different ones, all gateways keep the lower.
+func (a *Session) agreeOnOrigin(origin uint64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.origin = min(cmp.Or(a.origin, origin), origin)
+}
 
 // Call describes a call to its session.
 type Call struct {

@@ -10,7 +10,8 @@ import (
 
 // An update tells other gateways how a session has changed. It is a list of 64-bit little-endian
 // numbers: the hashed ID under which a new conversation begins or 0, the session's age, the change
-// and the total (each as steps, tool calls and spend), and up to updateNames hashed IDs.
+// and the total (each as steps, tool calls and spend), and up to updateNames hashed IDs. In an update without a
+// change, the first ID is the session's origin.
 const (
 	updateNumbers = 8
 	updateNames   = 16
@@ -31,7 +32,7 @@ func (a *Session) EncodeUpdate(names []uint64, begins uint64, change Use, mono i
 
 // ApplyUpdate counts what a session has used on another gateway. It ignores malformed updates.
 func (t *Table) ApplyUpdate(data []byte, recent *Recent, mono int64) {
-	t.applyUpdate(data, recent, mono, mono)
+	t.applyUpdate(data, recent, mono, mono, true)
 }
 
 // EncodeSnapshot returns up to limit records for [Table.ApplySnapshot], the most recently used sessions first.
@@ -62,12 +63,12 @@ func (t *Table) ApplySnapshot(records [][]byte, recent *Recent, mono int64) {
 	for _, data := range records {
 		if len(data) >= 8 {
 			idle := min(binary.LittleEndian.Uint64(data), uint64(idleFor))
-			t.applyUpdate(data[8:], recent, mono-int64(idle), mono)
+			t.applyUpdate(data[8:], recent, mono-int64(idle), mono, false)
 		}
 	}
 }
 
-func (t *Table) applyUpdate(data []byte, recent *Recent, lastUsed, mono int64) {
+func (t *Table) applyUpdate(data []byte, recent *Recent, lastUsed, mono int64, hasOrigin bool) {
 	if len(data)%8 != 0 || len(data) < 8*updateNumbers || len(data) > 8*(updateNumbers+updateNames) {
 		return
 	}
@@ -92,6 +93,9 @@ func (t *Table) applyUpdate(data []byte, recent *Recent, lastUsed, mono int64) {
 	}
 	for _, a := range sessions {
 		a.addRemote(change, total, mono-age, lastUsed)
+		if hasOrigin && change == (Use{}) && len(names) > 0 {
+			a.agreeOnOrigin(names[0])
+		}
 	}
 	for _, name := range names {
 		t.Tie(name, sessions[0], mono)

@@ -21,7 +21,8 @@
 // their caller (org, key and user).
 //
 // Gateways send each other every change of a session under a clamp (see [Table.ApplyUpdate]), so
-// only calls that begin before an update arrives can exceed it. Each counts parallel calls alone.
+// only calls that begin before an update arrives can exceed it. Parallel calls are counted here for one
+// gateway, and for all of them under the session's [Session.Origin], like a limit on concurrent calls.
 //
 // What this does not detect: a caller that changes its first message and its ids with every
 // call begins a session each time. Rate corrections by key or user still apply.
