@@ -32,6 +32,9 @@ type enforcer struct{ g *Gateway }
 func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 	g := e.g
 	before := g.current.Load()
+	if before == nil { // The gateway serves nothing yet, so this delays no restriction.
+		g.counted.saver.awaitLoad()
+	}
 	known := before
 	if o.Afresh {
 		known = nil

@@ -36,8 +36,8 @@ func (p *plane) signals() func(stop func()) []order.GatewaySignal {
 	}
 }
 
-// counts returns how often each source and data occurs in the signals of a type.
-func counts(all []order.GatewaySignal, kind string) map[string]int64 {
+// countSignals returns how often each source and data occurs in the signals of a type.
+func countSignals(all []order.GatewaySignal, kind string) map[string]int64 {
 	out := map[string]int64{}
 	for _, s := range all {
 		if s.Type == kind {
@@ -53,7 +53,7 @@ func counts(all []order.GatewaySignal, kind string) map[string]int64 {
 
 func wantCounts(t *testing.T, all []order.GatewaySignal, kind string, want map[string]int64) {
 	t.Helper()
-	if got := counts(all, kind); !maps.Equal(got, want) {
+	if got := countSignals(all, kind); !maps.Equal(got, want) {
 		t.Errorf("%s: %v, want %v", kind, got, want)
 	}
 }

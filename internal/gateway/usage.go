@@ -13,6 +13,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v4"
 
+	"andon/internal/domain/counts"
 	"andon/internal/gateway/limit"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/durable"
@@ -36,6 +37,8 @@ import (
 // The names of the other gateways are stored, too. After a restart, calls under a limit wait
 // until these have sent their counts.
 //
+// The control plane keeps the counts of gateways that are gone: see countSaver.
+//
 // Only the control plane's clock, which leases carry, tells how long the gateway was down.
 // Until a lease arrives, none of the restored counts expire.
 type usageKeeper struct {
@@ -52,6 +55,7 @@ type usageKeeper struct {
 
 	sessions sessionStore
 	catchUp  sessionCatchUp
+	saver    countSaver
 
 	known  atomic.Pointer[string] // the content that peersFile should have; nil: not known yet
 	stored string                 // the content that it has
@@ -69,6 +73,13 @@ const (
 func (u *usageKeeper) open(g *Gateway) {
 	u.g, u.path, u.every = g, g.cfg.Data, keepEvery
 	u.sessions.restore(g)
+	u.saver.open(u, u.restoreCounts())
+}
+
+// restoreCounts reads the newest intact file of counts. It reports whether the gateway has all that its previous
+// process has stored.
+func (u *usageKeeper) restoreCounts() bool {
+	complete := u.g.agent.Whole() // Without a file, a gateway that has kept its disk has counted nothing.
 	for _, name := range []string{usageFile, usageBefore} {
 		path := filepath.Join(u.path, name)
 		data, err := os.ReadFile(path)
@@ -77,14 +88,17 @@ func (u *usageKeeper) open(g *Gateway) {
 		}
 		if err == nil {
 			if u.kept, err = u.g.limits.Restore(data, u.g.clock.Mono()); err == nil {
-				return
+				return true
 			}
 		}
+		complete = false
 		u.g.log.Error("cannot read the stored rate limit counters; other gateways still have their copies", "file", name, "error", err)
 		if errors.Is(err, limit.ErrBroken) {
 			os.Rename(path, path+".broken")
 		}
 	}
+	u.g.limits.Passed(u.g.clock.Mono(), 2*counts.MaxWindow) // Counts from before the start need a past to lie in.
+	return complete
 }
 
 // store writes the counts to disk. No request waits for it.
@@ -150,6 +164,7 @@ func (u *usageKeeper) run(ctx context.Context) {
 			u.store()
 			u.storePeers()
 			u.sessions.write(u.g)
+			u.saver.finish()
 			return
 		case <-t.C:
 		}
@@ -174,6 +189,7 @@ func (u *usageKeeper) run(ctx context.Context) {
 func (u *usageKeeper) listen(b Bus) error {
 	u.inbox, u.updates, u.updated = make(chan func(), usageInbox), xsync.NewMPMCQueue[[]byte](usageInbox), make(chan struct{}, 1)
 	u.node = limit.NewNode(u.g.limits, limit.Process{Name: u.g.cfg.Name, Boot: u.g.boot}, u.g.clock.Mono(), u.readPeers()...)
+	u.saver.adoptStoredCopy()
 	u.catchUp.waiting = make(chan string, maxCatchUpWaiting)
 	b.OnReconnect(func() { u.enqueue(u.node.Reconnected) })
 	senders := senders{own: map[string]bool{}}
@@ -233,6 +249,7 @@ func (u *usageKeeper) share(ctx context.Context, b Bus) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answering.Go(func() { u.sendSnapshots(ctx, b) })
+	answering.Go(func() { u.g.guard.Keep(ctx.Done(), "saved counts", func() { u.saver.run(ctx) }) })
 	t := time.NewTimer(0)
 	defer t.Stop()
 	var named time.Time // when u.known was last set
@@ -240,6 +257,7 @@ func (u *usageKeeper) share(ctx context.Context, b Bus) {
 		hungry := false
 		select {
 		case <-ctx.Done():
+			u.deliver(b, u.node.Finish(u.g.clock.Mono()))
 			return
 		case take := <-u.inbox:
 			take()
@@ -253,6 +271,7 @@ func (u *usageKeeper) share(ctx context.Context, b Bus) {
 		}
 		u.expireDowntime(u.g.clock.Mono())
 		u.deliver(b, u.node.Tick(u.g.clock.Mono(), hungry))
+		u.saver.noteRoster(u.node.Roster())
 		if n := int64(u.node.Peers()); u.peers.Swap(n) != n || time.Since(named) >= keepEvery {
 			named = time.Now()
 			u.requestSnapshots(b)
@@ -275,6 +294,7 @@ func (u *usageKeeper) expireDowntime(mono int64) {
 	if at, ok := u.g.clock.Control(mono); ok {
 		u.g.limits.Passed(mono, time.Duration(at-mono-u.kept))
 		u.kept = 0
+		u.saver.dated.Store(true)
 	}
 }
 

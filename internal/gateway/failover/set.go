@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -28,9 +29,10 @@ type Target struct {
 
 // Set has a gateway's trackers, and keeps them on disk.
 type Set struct {
-	path    string
-	log     *slog.Logger
-	changed chan struct{}
+	path     string
+	log      *slog.Logger
+	changed  chan struct{}
+	unshared atomic.Bool // something has changed since the last call of Share
 
 	mu       sync.Mutex
 	trackers map[Target]*Tracker
@@ -84,6 +86,7 @@ func (s *Set) Track(target Target, causes []string) *Tracker {
 		t = &Tracker{set: s}
 		s.trackers[target] = t
 	}
+	t.causes = causes
 	if cause := t.Cause(); cause != "" && !slices.Contains(causes, cause) {
 		t.clear()
 	}
@@ -121,6 +124,7 @@ func (t *Tracker) Describe(f *order.Failover) bool {
 }
 
 func (s *Set) markChanged() {
+	s.unshared.Store(true)
 	select {
 	case s.changed <- struct{}{}:
 	default:

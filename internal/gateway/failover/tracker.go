@@ -39,6 +39,7 @@ func (s *state) pause() time.Duration {
 // Tracker follows the responses of one model at one provider.
 type Tracker struct {
 	set         *Set
+	causes      []string              // for which the configuration lets it fail over; guarded by the set's mu
 	state       atomic.Pointer[state] // nil: there is no failover
 	answered    atomic.Int64          // Unix time of the last success, to within a minute
 	withdrawals atomic.Int64          // in a row

@@ -7,6 +7,7 @@ type aggregator struct {
 	*Node
 	grants  map[Process]Message // the last answer to each gateway, in case it repeats its report
 	present map[Process]bool    // gateways that have reported since the last roll call
+	heardAt map[string]int64    // by name: when a gateway has last reported
 	relayed []note
 
 	readyAt  int64 // when the gateways have had time to report
@@ -24,7 +25,7 @@ type aggregator struct {
 const rollCallEvery = 10 * int64(lost)
 
 func newAggregator(n *Node, now int64) *aggregator {
-	return &aggregator{Node: n, grants: map[Process]Message{}, present: map[Process]bool{},
+	return &aggregator{Node: n, grants: map[Process]Message{}, present: map[Process]bool{}, heardAt: map[string]int64{},
 		calledAt: now, contact: now - 2*vacantAfter, beaconAt: now - beaconEvery}
 }
 
@@ -101,6 +102,7 @@ func (a *aggregator) takeReport(m Message, now int64) {
 		return
 	}
 	a.present[m.From] = true
+	a.heardAt[m.From.Name] = now
 	if a.deputy == (Process{}) && m.From != a.self {
 		a.deputy, a.confirmed, a.sent, a.due = m.From, now, 0, 0
 		a.sendCopies(a.pool.copyAll(now))

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"andon/internal/domain/counts"
 )
 
 // claim is what another gateway has counted in a bucket, plus what it may still count before
@@ -13,7 +15,8 @@ type claim struct {
 	n        int64
 	window   time.Duration
 	until    int64
-	reserved int64 // the part of n that running calls have reserved and might not use
+	reserved int64         // the part of n that running calls have reserved and might not use
+	parts    []counts.Part // if the control plane has saved it: when each part of n expires, earliest first
 }
 
 // touchLocked puts the bucket on the list of those that the next round may have to announce.
@@ -50,6 +53,7 @@ func (b *bucket) othersLocked(now int64) (n int64) {
 			i--
 			continue
 		}
+		b.others[i].expireParts(now)
 		n += b.others[i].n
 	}
 	return n
@@ -58,10 +62,16 @@ func (b *bucket) othersLocked(now int64) (n int64) {
 // untilLocked returns when other gateways' claims of at least need will certainly have
 // expired; 0 if that is unknown.
 func (b *bucket) untilLocked(need int64) int64 {
-	list := slices.SortedFunc(slices.Values(b.others), func(x, y claim) int { return int(max(min(x.until-y.until, 1), -1)) })
-	for _, c := range list {
-		if need -= c.n; need <= 0 && c.until < math.MaxInt64 {
-			return c.until
+	var parts []counts.Part
+	for _, c := range b.others {
+		if parts = append(parts, c.parts...); c.parts == nil {
+			parts = append(parts, counts.Part{N: c.n, Until: c.until})
+		}
+	}
+	slices.SortFunc(parts, compareParts)
+	for _, p := range parts {
+		if need -= p.N; need <= 0 && p.Until < math.MaxInt64 {
+			return p.Until
 		}
 	}
 	return 0
@@ -90,15 +100,14 @@ func (f *Fleet) hear(p *peer, c *Count, now int64) {
 	if c.Window > 0 {
 		until = now + int64(c.Window) + int64(c.Window)/(steps-1) + 1
 	}
-	i := slices.IndexFunc(b.others, func(o claim) bool { return o.of == p })
+	i := slices.IndexFunc(b.others, func(o claim) bool { return o.of != nil && o.of.name == p.name })
 	switch {
 	case i < 0 && c.N > 0:
 		b.others = append(b.others, claim{of: p, n: c.N, window: c.Window, until: until})
 	case i >= 0 && c.N == 0:
 		b.others = slices.Delete(b.others, i, i+1)
 	case i >= 0:
-		o := &b.others[i]
-		o.n, o.window, o.until, o.reserved = c.N, c.Window, until, min(o.reserved, c.N)
+		b.others[i] = claim{of: p, n: c.N, window: c.Window, until: until, reserved: min(b.others[i].reserved, c.N)}
 	}
 	b.advanceLocked(now)
 	for _, v := range c.Values {
@@ -106,6 +115,7 @@ func (f *Fleet) hear(p *peer, c *Count, now int64) {
 	}
 	if len(c.Values) > 0 {
 		f.l.touchLocked(b)
+		f.l.unsaved.Store(true)
 	}
 }
 
@@ -143,9 +153,10 @@ func (f *Fleet) recover(counts []Count, now int64) {
 			b.fitLocked(Spec{Limit: b.spec.Limit, Window: c.Window}, at)
 		}
 		if b.advanceLocked(at); b.spec.Window > 0 && !b.gone && c.N > b.sum+b.rest {
+			b.inherited += c.N - b.sum - b.rest
 			b.countLocked(c.N - b.sum - b.rest)
 			f.l.touchLocked(b)
-			f.l.changed.Store(true)
+			f.l.change()
 		}
 		b.mu.Unlock()
 	}

@@ -11,6 +11,8 @@ type set struct {
 	own   map[uint64]mark
 	known map[uint64]int64 // counted by another gateway; the earliest time at which that can end
 	tell  []uint64         // values seen since the last round, to be announced
+
+	departed map[uint64]int64 // counted in the claim of gateways that are gone; when each expires
 }
 
 type mark struct {
@@ -42,6 +44,11 @@ func (b *bucket) seenLocked(v uint64, now int64, t *turn) bool {
 		b.moveLocked(v, m)
 		return true
 	}
+	if b.releaseDepartedLocked(v, now) { // No other gateway keeps counting it, so this one does.
+		b.countLocked(1)
+		b.addLocked(v)
+		return true
+	}
 	until, ok := s.known[v]
 	if !ok || until <= now {
 		return false
@@ -58,6 +65,7 @@ func (b *bucket) moveLocked(v uint64, m mark) {
 	if m.step != b.step && b.ring != nil {
 		b.ring[m.step%steps]--
 		b.ring[b.step%steps]++
+		b.unsaved = true
 	}
 	b.set.own[v] = mark{step: b.step, again: true}
 }
@@ -91,6 +99,7 @@ func (b *bucket) dropLocked(v uint64) {
 // uncountLocked stops counting a value.
 func (b *bucket) uncountLocked(v uint64, m mark) {
 	delete(b.set.own, v)
+	b.unsaved = true
 	if b.step-m.step < steps && b.ring != nil {
 		b.ring[m.step%steps]--
 		b.sum--
@@ -102,6 +111,9 @@ func (b *bucket) uncountLocked(v uint64, m mark) {
 func (b *bucket) heardLocked(v uint64, counts, yields bool, now, until int64) {
 	if b.set == nil {
 		b.set = &set{own: map[uint64]mark{}, known: map[uint64]int64{}}
+	}
+	if counts {
+		b.releaseDepartedLocked(v, now)
 	}
 	if m, ok := b.set.own[v]; ok && b.step-m.step < steps {
 		if !counts || !yields {

@@ -121,6 +121,7 @@ func (l *Limiter) Restore(data []byte, mono int64) (wall int64, err error) {
 			b.set.own[v] = mark{step: b.step - (b.step-in+steps)%steps, again: true}
 		}
 		b.kept = &kept{b.step, b.ring[b.step%steps]}
+		b.inherited = b.sum
 		buckets = append(buckets, b)
 	}
 	if r.bad {
@@ -155,12 +156,15 @@ func (l *Limiter) Passed(mono int64, d time.Duration) {
 func (b *bucket) agedLocked(now, then int64) {
 	for i := range b.others {
 		if b.others[i].window > 0 {
-			b.others[i].until += then - now
+			b.others[i].delay(then - now)
 		}
 	}
 	if b.set != nil {
 		for v := range b.set.known {
 			b.set.known[v] += then - now
+		}
+		for v := range b.set.departed {
+			b.set.departed[v] += then - now
 		}
 	}
 	if b.advanceLocked(now); b.spec.Window == 0 || b.ring == nil {

@@ -28,7 +28,7 @@
 // receive nothing from each other admit at most N times the limit in a window. Counts of other
 // gateways are only added to a gateway's own. So a message can tighten a limit, but never
 // loosen it below the gateway's own exact count. Large fleets use an aggregator instead of
-// rounds: see [Node].
+// rounds: see [Node]. The control plane keeps the counts of gateways that are gone: see [Node.Adopt].
 //
 // A Limiter is safe for concurrent use. Only calls with the same bucket (the same correction
 // and the same value of its `per`) share a lock.
@@ -119,6 +119,7 @@ type Limiter struct {
 	dirty   atomic.Pointer[bucket]    // buckets that were changed since the last round
 	waiting chan struct{}             // receives a value when a call waits for the next round
 	changed atomic.Bool               // since the last call of Changed
+	unsaved atomic.Bool               // since the last call of TakeUnsaved
 	mixed   atomic.Bool               // see Mixed
 	lacking atomic.Bool               // counts of other gateways are missing: see Fleet.Expect
 }
@@ -131,6 +132,9 @@ func New() *Limiter {
 func (l *Limiter) change() {
 	if !l.changed.Load() { // avoids writes to memory that all calls share
 		l.changed.Store(true)
+	}
+	if !l.unsaved.Load() {
+		l.unsaved.Store(true)
 	}
 }
 
@@ -155,20 +159,22 @@ type Grant struct {
 }
 
 type bucket struct {
-	mu       sync.Mutex
-	key      Key // zero if only its hash is known
-	hash     Hash
-	spec     Spec
-	step     int64 // number of the current step
-	sum      int64
-	ring     *[steps]int64 // nil until something is counted here
-	held     int           // number of estimates that are not settled yet
-	reserved int64         // the sum of these estimates
-	last     int64         // the last reservation
-	promised int64         // when a caller was told to return, which is before its step ends; 0: never
-	gone     bool          // deleted from the maps: get another one
-	set      *set          // distinct values; nil: none are counted
-	kept     *kept         // nil: it was not restored from an earlier process
+	mu        sync.Mutex
+	key       Key // zero if only its hash is known
+	hash      Hash
+	spec      Spec
+	step      int64 // number of the current step
+	sum       int64
+	ring      *[steps]int64 // nil until something is counted here
+	held      int           // number of estimates that are not settled yet
+	reserved  int64         // the sum of these estimates
+	last      int64         // the last reservation
+	promised  int64         // when a caller was told to return, which is before its step ends; 0: never
+	gone      bool          // deleted from the maps: get another one
+	set       *set          // distinct values; nil: none are counted
+	kept      *kept         // nil: it was not restored from an earlier process
+	inherited int64         // what it has taken over from earlier processes of this gateway
+	unsaved   bool          // it has changed since the control plane last got it
 
 	others       []claim // claims of other gateways
 	round        uint64  // the round in which rest was last increased
@@ -291,6 +297,7 @@ func (b *bucket) takeLocked(l *Limiter, spec Spec, now int64, a Ask) (g Grant, n
 // countLocked counts n in the current step.
 func (b *bucket) countLocked(n int64) {
 	b.sum += n
+	b.unsaved = true
 	if b.spec.Window > 0 {
 		if b.ring == nil {
 			b.ring = new([steps]int64)
@@ -387,6 +394,7 @@ func (g *Grant) Settle(now, used int64) {
 	if b.step-g.step < steps && b.ring != nil { // else it has left the window already
 		back = min(back, b.ring[g.step%steps])
 		b.sum -= back
+		b.unsaved = true
 		b.ring[g.step%steps] -= back
 	}
 }

@@ -34,6 +34,7 @@ func joinAggregator(n *Node, now int64) *member {
 		for i := range b.others {
 			if c := &b.others[i]; c.of != nil {
 				c.until = min(c.until, at+lifetime(int64(c.window)))
+				n.pool.find(b.hash).window = c.window
 				n.pool.setClaim(n.pool.find(b.hash), processOf(c.of.name, c.of.boot), claim{n: min(c.n, maxAmount), until: c.until - at + now})
 			}
 		}
@@ -41,7 +42,11 @@ func joinAggregator(n *Node, now int64) *member {
 			for v, until := range b.set.known {
 				n.pool.setValue(n.pool.find(b.hash), v, until-at+now)
 			}
+			for v, until := range b.set.departed {
+				n.pool.setValue(n.pool.find(b.hash), v, until-at+now)
+			}
 			clear(b.set.known)
+			b.set.departed = nil
 		}
 	})
 	return m

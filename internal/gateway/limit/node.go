@@ -30,7 +30,7 @@ const (
 //
 // The aggregator copies all claims to a deputy, which takes over when the beacons stop. If the
 // deputy is gone as well, any gateway does. Every gateway reports all its counts to a new
-// aggregator, so a count is only lost together with its gateway, the aggregator and the deputy.
+// aggregator, which gets those of departed gateways from the control plane.
 //
 // A gateway that gets no answer for 300 ms stops waiting. It may then raise its count by 1/N of
 // what it last knew to be left, rounded up to a whole request. So the excess during a failover is at
@@ -53,6 +53,8 @@ type Node struct {
 	pool       *pool       // the claims that it knows as the aggregator, or would start with
 	copies     uint64      // how many copies it has received in sequence as the deputy
 	notes      []note      // that wait to be sent
+
+	wasLive map[string]bool // the gateways that were heard directly when it last adopted saved counts
 }
 
 // Output is what a Node has produced.

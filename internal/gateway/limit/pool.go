@@ -1,5 +1,7 @@
 package limit
 
+import "time"
+
 // pool holds the claims of all gateways, at the aggregator and at its deputy.
 type pool struct {
 	totals  map[Hash]*total
@@ -11,6 +13,7 @@ type pool struct {
 // total is one bucket of a pool. It has either claims or distinct values.
 type total struct {
 	n, reserved int64
+	window      time.Duration // 0 also if only copies have told of the bucket
 	claims      map[Process]claim
 	values      map[uint64]int64 // when each expires
 	expireAt    int64            // when to look for expired claims and values again
@@ -38,6 +41,14 @@ func (p *pool) setClaim(t *total, of Process, c claim) {
 	if c.n > 0 && p.size < maxClaims {
 		t.claims[of] = c
 		t.n, t.reserved, p.size = t.n+c.n, t.reserved+c.reserved, p.size+1
+	}
+}
+
+// dropClaim removes a gateway's claim, here and at the deputy.
+func (p *pool) dropClaim(t *total, h Hash, of Process) {
+	if _, had := t.claims[of]; had {
+		p.setClaim(t, of, claim{})
+		p.changes = append(p.changes, entry{Hash: h, Of: of})
 	}
 }
 
@@ -72,6 +83,8 @@ func (p *pool) grant(to Process, e entry, now int64) entry {
 	if t.values != nil || len(e.Values)+len(e.Asked) > 0 {
 		return p.admitValues(t, e, now)
 	}
+	t.window = time.Duration(e.Window)
+	p.dropClaim(t, e.Hash, Process{to.Name, savedBoot}) // The gateway speaks for itself again.
 	old, had := t.claims[to]
 	if e.Restored && !had {
 		p.inherit(t, to, e, now)
@@ -128,6 +141,8 @@ func (p *pool) expire(t *total, now int64) {
 	for of, c := range t.claims {
 		if c.until <= now {
 			p.setClaim(t, of, claim{})
+		} else if c.expireParts(now) {
+			p.setClaim(t, of, c)
 		}
 	}
 	for v, until := range t.values {

@@ -98,7 +98,7 @@ func (b *bucket) reportLocked(now int64) (e entry, ok bool) {
 	}
 	bound := func(n int64) int64 { return min(max(0, n), maxAmount) }
 	e = entry{Hash: b.hash, N: bound(b.sum + b.rest), Reserved: bound(min(b.reserved, b.sum) + b.rest), Window: int64(b.spec.Window),
-		Limit: bound(b.spec.Limit), Need: bound(b.need - b.rest), Restored: b.kept != nil, Asked: b.asked}
+		Limit: bound(b.spec.Limit), Need: bound(b.need - b.rest), Restored: b.inherited > 0, Asked: b.asked}
 	if b.set != nil {
 		e.Values = cut(&b.set.tell, wordValues)
 	} else if b.need > 0 || now-b.reported < 2*int64(Pace) && b.used > b.lastAmount {

@@ -1,0 +1,54 @@
+package failover
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"andon/order"
+)
+
+func TestAdopt_ANewGatewayKnowsAWithdrawal(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	target := Target{Model: "gpt-x", BaseURL: "http://127.0.0.1:1", UpstreamModel: "gpt-x-1"}
+	open := func(target Target, causes ...string) (*Set, *Tracker) {
+		s := Open(t.TempDir(), slog.New(slog.DiscardHandler), now)
+		return s, s.Track(target, causes)
+	}
+	old, tracker := open(target, order.CauseWithdrawn)
+	old.ApplyRetries(map[string]uint64{"gpt-x": 4}, now)
+	tracker.CountSuccess(now, false)
+	answered := old.Share(now, false)
+	for range maxWithdrawals {
+		tracker.CountFailure(now, order.CauseWithdrawn, false)
+	}
+	withdrawn := old.Share(now, false)
+
+	s, tracker := open(target, order.CauseWithdrawn)
+	s.Adopt(answered, now, true)
+	if !tracker.HasAnswered(now) || tracker.Cause() != "" {
+		t.Error("the model should be known to exist, and not be withdrawn")
+	}
+	s.Adopt(withdrawn, now, true)
+	s.ApplyRetries(map[string]uint64{"gpt-x": 4}, now)
+	if tracker.Cause() != order.CauseWithdrawn {
+		t.Error("the withdrawal was not adopted, or an old retry has ended it")
+	}
+	s.ApplyRetries(map[string]uint64{"gpt-x": 5}, now)
+	if tracker.Cause() != "" {
+		t.Error("a new retry has not ended the failover")
+	}
+
+	s, tracker = open(target, order.CauseFailing)
+	s.Adopt(withdrawn, now, true)
+	if tracker.Cause() != "" {
+		t.Error("a gateway without on_withdrawn has adopted the withdrawal")
+	}
+	target.UpstreamModel = "gpt-x-2"
+	s, tracker = open(target, order.CauseWithdrawn)
+	s.Adopt(withdrawn, now, true)
+	if tracker.HasAnswered(now) {
+		t.Error("another model at the provider has adopted the withdrawal")
+	}
+}
