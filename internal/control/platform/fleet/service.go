@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/audit"
+	"andon/internal/domain/counts"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -28,6 +29,7 @@ type Service struct {
 	Unwatched  atomic.Pointer[[]string]                // stages that gateways have to close (order.Lease.Unwatched); package restorations sets it
 	ReadStages func()                                  // has restorations take in the reported counts, under mu; package restorations sets it
 	FindHolds  func(requestID string) []api.HoldStatus // it comes from package holds, and is called without locks
+	LostCounts atomic.Pointer[[]counts.Loss]           // why limits lack counts, latest first; package savedcounts sets it
 	endedHits  map[string]api.Hits                     // by correction that has ended: the counts that gateways no longer report
 	matched    map[string]bool                         // corrections whose hits a gateway has reported and then forgotten
 	leaving    map[string]chan struct{}                // by gateway that has asked to leave; closed when it has left
