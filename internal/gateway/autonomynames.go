@@ -28,14 +28,15 @@ func (n *sessionNames) last() uint64   { return n.hashes[n.count-1] }
 func (se *sessionStage) collectNames(c *call, mono int64) {
 	x, e, n := se.x, &se.x.env, &se.names
 	names := n.hashes[:0]
+	asked := x.beforeFailover(c)
 	for _, id := range e.Session[:min(len(e.Session), mostSessions)] {
 		names = append(names, se.issuedHash(c, id))
 	}
 	for _, id := range se.claims {
-		names = append(names, se.claimHash(c, c.model.Upstream, id))
+		names = append(names, se.claimHash(c, asked.model.Upstream, id))
 	}
 	if len(e.Session) == 0 {
-		names = append(names, se.conversationHash(c)^1) // the table's other ids are hashes as well
+		names = append(names, se.conversationHash(asked)^1) // the table's other ids are hashes as well
 	}
 	n.count, n.begins, n.at = len(names), len(e.Session) == 0 && !e.Prior, mono
 	n.announced = false

@@ -92,7 +92,7 @@ func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 				asked.Reasoning = math.MaxInt64
 			}
 			if why = j.refuses(rl, o, &asked, &v); why == nil {
-				why = refuseUnknownField(rl, now, o, nil, e, &q)
+				why = refuseUnknownField(rl, now, o, nil, e, &q, nil)
 			}
 			if why == nil {
 				why = j.screenLine(c, rl, &v, &l, data[l.Body.Start:l.Body.End])

@@ -258,7 +258,7 @@ func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, l
 	if r.Correction.IsSpendLimit() {
 		a = l.askSpend()
 	}
-	buckets := x.g.bucketsOf(r, q)
+	buckets := x.listBuckets(r, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {
 		for i := range buckets {
 			buckets[i].key.Value += counting

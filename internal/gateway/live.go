@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -36,7 +37,8 @@ type call struct {
 	left   *correction.Request // req without what was removed from the request; nil: nothing was; see asSent
 	caller *caller
 	model  *model
-	others []*model // other models that the body lets the provider use: decided as well
+	others []*model    // other models that the body lets the provider use: decided as well
+	kept   effect.Kept // the models that it has left in failovers, whose restrictions still apply
 	wire   wire.Wire
 	route  wire.Route
 	can    upstream.Capabilities // of its transport

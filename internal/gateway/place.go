@@ -15,6 +15,7 @@ type place struct {
 	released []*correction.Correction // filters for which a person has let the prompt pass
 	past     []*correction.Correction // filters that do not check the prompt again
 	refused  *reason                  // why the models in of did not answer; nil: a pin required another version
+	failed   *model                   // the first of them that a failover has left; nil: there was none
 }
 
 // take adds a model that is passed over.
@@ -22,7 +23,12 @@ func (p *place) take(m *model) { p.of = append(p.of, m) }
 
 // leave resets the place for a call that is decided from the start. What a person has released
 // stays.
-func (p *place) leave() { p.of, p.sent, p.refused = p.of[:0], p.sent[:0], nil }
+func (p *place) leave() {
+	p.of = p.of[:0]
+	p.sent = p.sent[:0]
+	p.refused = nil
+	p.failed = nil
+}
 
 // filters adds the filters on the models that were passed over to v. It returns the filters
 // that v had before.

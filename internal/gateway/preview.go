@@ -57,6 +57,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 		q := *c.asSent()
 		q.Live = true
 		p.Decide(&q, now, &v)
+		c.kept.Join(p, &q, now, &v)
 		if c.spare(alone, &q, &v); v.Allowed() && effect.UnmetPin(&v, c.model.Version) == nil && c.decideOthers(alone, now, true, nil) == nil && c.refusedAsAsked(p, now, &t) == nil {
 			return
 		}

@@ -23,6 +23,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	}
 	x.under = rl
 	rl.policy.Decide(&c.req, now, &x.verdict)
+	c.kept.Join(rl.policy, &c.req, now, &x.verdict)
 	world := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now, Stale: x.g.isStale(mono)}
 	step := world.Next(route, &x.verdict)
 	if step.Kind == effect.Refuse {
@@ -58,7 +59,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	if len(x.verdict.Clamps) > 0 && x.unseen() {
 		return &reason{ruleset: rl, refused: slices.Clone(x.verdict.Clamps)}, "" // the request has no field to clamp
 	}
-	if why := refuseUnknownField(rl, now, c.model, c.others, &x.env, &c.req); why != nil {
+	if why := refuseUnknownField(rl, now, c.model, c.others, &x.env, &c.req, c.kept); why != nil {
 		return why, ""
 	}
 	if step.Kind == effect.RefuseStale {

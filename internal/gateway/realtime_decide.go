@@ -206,6 +206,7 @@ func (s *socket) judge(rl *ruleset, data []byte, others []*model) *reason {
 	q.Continues = true
 	now, _ := x.g.clock.Span()
 	rl.policy.Decide(&q, now, &s.verdict)
+	c.kept.Join(rl.policy, &q, now, &s.verdict)
 	s.under = rl
 	if !s.verdict.Allowed() {
 		s.under = nil

@@ -94,7 +94,7 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 		default:
 			continue // a limit on the whole session
 		}
-		grants, no, ok := x.g.takeAll(t.grants, x.g.bucketsOf(r, &c.req),
+		grants, no, ok := x.g.takeAll(t.grants, x.listBuckets(r, &c.req),
 			limit.Spec{Limit: params.Maximum(), Window: time.Duration(params.Window)}, now, a, r, input)
 		if !ok {
 			freeAll(t.grants, now)
@@ -217,6 +217,7 @@ func (s *socket) forbidden() *reason {
 	q.Live = true
 	at, _ := s.x.g.clock.Span()
 	rl.policy.Decide(&q, at, &s.heard)
+	s.c.kept.Join(rl.policy, &q, at, &s.heard)
 	if !s.heard.Allowed() {
 		return &reason{ruleset: rl, refused: slices.Clone(s.heard.Refused)}
 	}
@@ -235,6 +236,7 @@ func (s *socket) now() (*ruleset, *correction.Verdict) {
 	at, _ := s.x.g.clock.Span()
 	v := &s.heard
 	rl.policy.Decide(&q, at, v)
+	s.c.kept.Join(rl.policy, &q, at, v)
 	return rl, v
 }
 
@@ -258,7 +260,7 @@ func (s *socket) count(rl *ruleset, v *correction.Verdict, u wire.Usage) *reason
 		default:
 			continue
 		}
-		grants, no, ok := s.x.g.takeAll(nil, s.x.g.bucketsOf(r, &s.c.req),
+		grants, no, ok := s.x.g.takeAll(nil, s.x.listBuckets(r, &s.c.req),
 			limit.Spec{Limit: params.Maximum(), Window: time.Duration(params.Window)}, now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
 		if !ok {
 			s.c.retryAfter = no.RetryAfter()

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -74,6 +75,21 @@ func (rs *restorationStage) send(c *call) {
 	rs.checked = s.ReadsAnswers()
 	if rs.checked && (x.rt.Op == wire.OpBatch || x.job.detached || x.past()) { // the answer comes by another way
 		s.Unreadable(monitor.Output)
+	}
+}
+
+// noteSkip notes that the call goes straight to a fallback, because its model is failing.
+func (rs *restorationStage) noteSkip(c *call) {
+	if s := rs.staged.Load(); s != nil {
+		s.Again()
+	}
+	rs.each(c, rs.x.verdict.Returned, func(s *stage.Call, counter *stage.Counter, _ correction.Return) { s.Skip(counter) })
+}
+
+// noteFailure notes that the provider has failed in an attempt after which the call may go on.
+func (rs *restorationStage) noteFailure() {
+	if s := rs.staged.Load(); s != nil {
+		s.Fail()
 	}
 }
 
@@ -151,7 +167,7 @@ func (rs *restorationStage) end(c *call) {
 	if s == nil {
 		return
 	}
-	last, earlier := stage.Served, stage.Cut
+	last := stage.Served
 	switch x.outcome.class {
 	case record.Refused, record.Limited:
 		last = stage.Refused
@@ -166,13 +182,13 @@ func (rs *restorationStage) end(c *call) {
 			last = stage.Left
 		}
 	}
-	if why := x.place.refused; why != nil && why.upstream() {
-		earlier = stage.Failed
+	if last == stage.Served && x.outcome.status == http.StatusGone { // the provider has withdrawn the model
+		last = stage.Failed
 	}
 	if last == stage.Served && x.outcome.isRejectedByProvider() { // the provider has refused it as invalid
 		last = stage.Left
 	}
-	s.End(last, earlier, time.Since(c.began))
+	s.End(last, time.Since(c.began))
 }
 
 // unproven returns the rules that an unproven stage has given back, unless they only limit, pin or instruct.

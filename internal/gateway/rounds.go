@@ -91,6 +91,7 @@ func (r *rounds) send(rl *ruleset) bool {
 		return x.refuseRegion(c)
 	}
 	if x.skipFailedModel(c) {
+		x.restoration.noteSkip(c)
 		return false
 	}
 	x.annotate(c, rl, r.from)
@@ -118,6 +119,7 @@ func (r *rounds) overtaken(rl *ruleset) *reason {
 func (r *rounds) register() {
 	x, c := r.x, r.c
 	c.model = r.model
+	c.kept = r.route.Kept
 	r.model.describe(&c.req)
 	c.req.Continues = x.sessions.goesOn(c)
 	c.told, c.sink = false, nil
@@ -159,6 +161,7 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		if c.state.Load() == running {
 			why, fallback = f.ended, f.next
 		}
+		x.restoration.noteFailure()
 		f.ended = nil
 	}
 	withheld := x.late != nil && len(x.late.refused) > 0 // by a correction, which the caller should learn of
@@ -167,6 +170,9 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		x.settle()
 		if c.state.Load() == running {
 			why, fallback = x.late, x.lateFallback
+		}
+		if x.late.upstream() {
+			x.restoration.noteFailure()
 		}
 		x.late, x.lateFallback = nil, ""
 		x.answer.discard()
@@ -189,6 +195,7 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 	if why == nil && c.why.Load() == &answerLate {
 		why, fallback = &answerLate, c.model.Fallback // a second try would take as long
 		x.countFailure(c, order.CauseFailing)
+		x.restoration.noteFailure()
 	}
 	if why == nil { // ended, or a new order came into force, while it waited
 		if c.canSend() && r.startOver() {
@@ -227,13 +234,21 @@ func (r *rounds) startOver() bool {
 func (r *rounds) fallBack(name string, why *reason) bool {
 	x := r.x
 	next := x.catalog.models[name]
-	if !r.route.FallBack(x.catalog.evaluated, name) {
+	isFailover := name != "" && len(why.refused) == 0 // No correction has chosen this fallback.
+	move := r.route.FallBack
+	if isFailover {
+		move = r.route.FailOver
+	}
+	if !move(x.catalog.evaluated, name) {
 		return false
 	}
 	r.slot.free()
 	if r.slot = nil; !next.slots.take() {
 		x.g.metrics.full.Inc() // the refusal is the same as without a fallback
 		return false
+	}
+	if isFailover && x.place.failed == nil {
+		x.place.failed = r.model
 	}
 	x.place.take(r.model)
 	x.place.refused = x.place.refused.and(why)

@@ -91,6 +91,7 @@ func (a *answerStage) again(c *call) (*ruleset, *correction.Verdict) {
 		a.later = new(correction.Verdict)
 	}
 	rl.policy.Decide(&q, now, a.later)
+	c.kept.Join(rl.policy, &q, now, a.later)
 	x.place.filters(rl, now, &q, a.later)
 	c.decideOthers(rl, now, true, a.later)
 	return rl, a.later

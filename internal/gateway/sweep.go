@@ -269,6 +269,7 @@ func (s *sweeper) forbids(c *call) *reason {
 	*q = *c.asSent()
 	q.Live = true
 	s.rl.policy.Decide(q, s.now, v)
+	c.kept.Join(s.rl.policy, q, s.now, v)
 	c.spare(s.rl, q, v)
 	switch len(v.Refused) {
 	case 0:

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/wire"
 )
 
@@ -15,9 +16,9 @@ const fieldFeatures = wire.StoredPrompt | correction.Logprobs | correction.Store
 // refuseUnknownField returns why a request to m is refused for a field that the gateway cannot restrict, or nil. That
 // is an unknown field under the setting unknown_fields, or a fallback with settings of its own. Such a field could do
 // anything, so the request is refused if a correction would change or refuse the most demanding form of it.
-func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*model, e *wire.Envelope, q *correction.Request) *reason {
+func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*model, e *wire.Envelope, q *correction.Request, kept effect.Kept) *reason {
 	if e.Unreadable {
-		return refuseUnreadable(rl, now, q)
+		return refuseUnreadable(rl, now, q, kept)
 	}
 	unknown := e.HasUnknownField && m.from.UnknownFields == "refuse"
 	if !unknown && !e.HasFallbackSettings {
@@ -30,6 +31,7 @@ func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*mo
 		o.describe(&demanding)
 		var v correction.Verdict
 		rl.policy.Decide(&demanding, now, &v)
+		kept.Join(rl.policy, &demanding, now, &v)
 		limits := slices.DeleteFunc(v.Limits, func(r *correction.Rule) bool {
 			metric := r.Correction.Params.Metric
 			return metric != "output_tokens" && metric != "total_tokens"
@@ -54,13 +56,14 @@ const unreadableBody = "Requests to this model are temporarily restricted, and t
 	"request format to apply the restriction. Use the Converse API instead."
 
 // refuseUnreadable returns why such a body is refused, or nil if no correction that applies depends on its content.
-func refuseUnreadable(rl *ruleset, now correction.Span, q *correction.Request) *reason {
+func refuseUnreadable(rl *ruleset, now correction.Span, q *correction.Request, kept effect.Kept) *reason {
 	demanding := *q
 	if q.Generates {
 		demanding.Messages, demanding.Reasoning = math.MaxInt64, math.MaxInt64
 	}
 	var v correction.Verdict
 	rl.policy.Decide(&demanding, now, &v)
+	kept.Join(rl.policy, &demanding, now, &v)
 	rules := slices.Concat(v.Refused, v.Filters, v.Guards, v.Clamps)
 	if !q.Generates { // Only filters on the request can matter.
 		rules = slices.DeleteFunc(v.Filters, func(r *correction.Rule) bool { return r.Filter().Direction == "output" })

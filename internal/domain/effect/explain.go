@@ -152,6 +152,7 @@ func (e *Explainer) listUnwritable(channel Channel, changing []*correction.Rule)
 
 func (e *Explainer) explainRequest(m Model, channel Channel, caller correction.Request) api.ExplainedModel {
 	var refusing, changing, pins, undecided []*correction.Rule
+	var following []*correction.Rule // those of changing that still apply if the request is served in the end
 	var v correction.Verdict
 	route, t := NewRoute(m, channel.Constraints()), Trial{Request: caller}
 	visit := func(step Step) {
@@ -160,16 +161,25 @@ func (e *Explainer) explainRequest(m Model, channel Channel, caller correction.R
 		}
 		e.changing.Decide(&t.Request, e.world.Now, &v)
 		changing = append(changing, v.Refused...)
+		for _, r := range v.Refused {
+			if step.Kind == Serve || !StaysWithModel(e.byID[r.Correction.ID]) {
+				following = append(following, r)
+			}
+		}
 		e.undecided.Decide(&t.Request, e.world.Now, &v)
 		undecided = append(undecided, v.Refused...)
 	}
 	last, failover := e.world.Resolve(&route, &t, visit), ""
 	for last.Kind == Serve {
 		f := e.Failovers[route.Model.Name]
-		if f == nil || route.Model.Version != cmp.Or(f.Version, e.world.Models.Model(f.Model).Version) || !route.FallBack(e.world.Models, f.Fallback) {
+		if f == nil || route.Model.Version != cmp.Or(f.Version, e.world.Models.Model(f.Model).Version) || !route.FailOver(e.world.Models, f.Fallback) {
 			break
 		}
+		pins = nil
 		last, failover = e.world.Resolve(&route, &t, visit), cmp.Or(failover, f.Cause)
+	}
+	if last.Kind == Serve {
+		changing = following
 	}
 	caps := slices.DeleteFunc(t.Verdict.Limits, func(r *correction.Rule) bool { return !r.IsCap() })
 	if unwritable := e.listUnwritable(channel, changing); last.Kind == Serve && unwritable != nil {

@@ -25,6 +25,10 @@ type Gateway struct {
 
 	// IgnoresSessions is set for release 4d5ee7b, which takes each conversation for a session of its own.
 	IgnoresSessions bool
+
+	// DropsRestrictions is set for releases in which a failover drops the restrictions of the requested model.
+	DropsRestrictions bool
+	FailsOver         bool // Whether one of its models has on_failing or on_withdrawn.
 }
 
 // Disprove returns the capability that a conformance check of this level removes, or "" if it removes none.
@@ -102,7 +106,9 @@ func (g *Gateway) Limited() bool {
 }
 
 // MayHaveGaps reports whether FindGap can find a gap, because of the gateway's setup or its version.
-func (g *Gateway) MayHaveGaps() bool { return g.Limited() || g.IgnoresSessions || g.refusesInstead() }
+func (g *Gateway) MayHaveGaps() bool {
+	return g.Limited() || g.IgnoresSessions || g.refusesInstead() || g.dropsInFailovers()
+}
 
 // WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
 func (g *Gateway) WorkingEndpoints() []order.Endpoint {
@@ -134,6 +140,9 @@ func (g *Gateway) FindGap(c *correction.Correction) Gap {
 	if gap.Missing == nil && g.IgnoresSessions && c.CapsSessions() {
 		return g.newGap(CauseOlderGateway, []order.Capability{order.CanInspect},
 			"runs an older version of Andon that ignores session IDs, so until you upgrade it, the cap counts only requests that continue one conversation")
+	}
+	if gap.Missing == nil {
+		gap = g.findFailoverGap(c)
 	}
 	return g.addRefusals(gap, c)
 }

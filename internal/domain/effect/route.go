@@ -42,6 +42,8 @@ type Route struct {
 	// Constraints.API becomes a single API if a fallback is served on only that one.
 	Constraints
 
+	Kept Kept // The models whose restrictions the request keeps. See FailOver.
+
 	passed    [MaxFallbacks]string // The names of the models that were passed over.
 	fallbacks int
 	pins      int // How often pins have changed the version of Model.
@@ -158,6 +160,7 @@ func (w *World) Resolve(r *Route, t *Trial, visit func(Step)) Step {
 	for {
 		r.Model.Describe(&t.Request)
 		w.Policy.Decide(&t.Request, w.Now, &t.Verdict)
+		r.Kept.Join(w.Policy, &t.Request, w.Now, &t.Verdict)
 		step := w.Next(r, &t.Verdict)
 		if visit != nil {
 			visit(step)
@@ -170,7 +173,15 @@ func (w *World) Resolve(r *Route, t *Trial, visit func(Step)) Step {
 
 // advance reports whether a route has another model or version to decide after a step.
 func (w *World) advance(r *Route, step Step) bool {
-	return step.Kind == ChangeVersion || step.Kind != Serve && r.FallBack(w.Models, step.Fallback)
+	switch step.Kind {
+	case ChangeVersion:
+		return true
+	case Refuse:
+		return r.FallBack(w.Models, step.Fallback)
+	case RefuseStale:
+		return r.FailOver(w.Models, step.Fallback)
+	}
+	return false
 }
 
 // Serves reports whether a model or one of its fallbacks serves a request.

@@ -50,6 +50,8 @@ type part struct {
 	sent    bool // the call went to the provider in this stage
 	current bool // its last attempt did
 	left    bool // it has ended as Left, so it is no sample unless something was found
+	skipped bool // it went straight to a fallback, because its provider was known to fail
+	broken  bool // its provider failed in an attempt, whatever happened afterwards
 
 	pending       atomic.Int64 // texts that wait for a classifier, and one for the call itself
 	found, failed atomic.Bool
@@ -86,6 +88,24 @@ func (c *Call) Join(stage *Counter) {
 	c.part(stage)
 }
 
+// Skip notes that a stage gave the call back, and that a failover keeps it from its provider. It counts as failed,
+// unless it is sent after all.
+func (c *Call) Skip(stage *Counter) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.part(stage).skipped = true
+}
+
+// Fail notes that the provider has failed in the last attempt. The call counts as failed in the stages of that
+// attempt, even if a fallback serves it.
+func (c *Call) Fail() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.parts {
+		p.broken = p.broken || p.current
+	}
+}
+
 // Again begins another attempt. It belongs to no stage until Send is called.
 func (c *Call) Again() {
 	c.mu.Lock()
@@ -104,6 +124,7 @@ func (c *Call) Send(stage *Counter, detectors []Detector) {
 	defer c.mu.Unlock()
 	p := c.part(stage)
 	p.sent, p.current = true, true
+	p.skipped = false
 	for _, d := range detectors {
 		if slices.ContainsFunc(p.checks, func(k *check) bool { return k.Filter == d.Filter && k.Name == d.Name }) {
 			continue
@@ -202,9 +223,8 @@ func (c *Call) Responded() {
 	})
 }
 
-// End counts the call. last is how its last attempt has ended. earlier applies to stages in which only
-// an attempt before that was sent, and to all stages if it is Failed.
-func (c *Call) End(last, earlier Outcome, took time.Duration) {
+// End counts the call. last is how its last attempt has ended.
+func (c *Call) End(last Outcome, took time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if last == Served && !c.answered && !c.route.Upgrade { // it was too long to be held
@@ -212,11 +232,11 @@ func (c *Call) End(last, earlier Outcome, took time.Duration) {
 	}
 	for _, p := range c.parts {
 		switch {
+		case p.broken || p.skipped:
+			p.counter.add(Failed, took)
 		case !p.sent:
 			p.counter.add(Refused, took)
-		case !p.current || earlier == Failed:
-			p.counter.add(earlier, took)
-		case last == Refused: // after it was sent
+		case !p.current || last == Refused: // after it was sent
 			p.counter.add(Cut, took)
 		default:
 			p.counter.add(last, took)

@@ -38,7 +38,7 @@ func TestSavedCounts_ReachTheNextProcess(t *testing.T) {
 	} {
 		r := newRig(t)
 		r.startKeeping("first")
-		r.beginCall().End(Failed, Cut, 0)
+		r.beginCall().End(Failed, 0)
 		c.end(r)
 		r.startKeeping("second")
 		got := r.set.Report()["new"]
@@ -52,7 +52,7 @@ func TestSavedCounts_CrashLoopKeepsErrors(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.startKeeping("first")
-	r.beginCall().End(Failed, Cut, 0)
+	r.beginCall().End(Failed, 0)
 	for i := range order.MaxEarlierProcesses + 2 {
 		r.set.Report()
 		r.startKeeping(fmt.Sprint("loop-", i))

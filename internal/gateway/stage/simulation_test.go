@@ -263,7 +263,7 @@ func (s *simulation) serve(g *simGateway, unseen bool) {
 				}
 				call := NewCall(nil, wire.Route{}, order.GatewaySignal{}, nil)
 				call.Send(g.set.Counter(clause.Stage), nil)
-				call.End(outcome, Cut, time.Millisecond)
+				call.End(outcome, time.Millisecond)
 				s.requests = append(s.requests, q)
 			}
 		}

@@ -42,6 +42,8 @@ func readAbilities(b *order.Beat) (a entry.Abilities) {
 func (c *Service) Abilities(p *Point) effect.Gateway {
 	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.names, Escaped: p.escaped,
 		IgnoresSessions: !slices.Contains(p.Features, correction.NeedsSessions)}
+	g.DropsRestrictions = !slices.Contains(p.Features, order.FeatureRestrictedFailover)
+	g.FailsOver = p.Knows != nil && p.Knows.Failover
 	if check := c.State.Drills.LastCheck(p.Gateway); check != nil {
 		g.Disproved = effect.Disprove(check.Level)
 	}

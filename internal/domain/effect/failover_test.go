@@ -1,0 +1,104 @@
+package effect
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"andon/api"
+	"andon/correction"
+	"andon/order"
+)
+
+const (
+	clampOn  = `"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":`
+	limitOn  = `"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h"},"scope":`
+	filterOn = `"kind":"capability","params":{"filter":{"direction":"both","detector":"patterns","patterns":["x y"],"action":"block"}},"scope":`
+	onBig    = `{"models":["big"]}`
+)
+
+func TestResolve_OnlyAFailoverKeepsRestrictions(t *testing.T) {
+	t.Parallel()
+	models := Catalog{"big": new(testModels.Model("big")), "small": new(testModels.Model("small"))}
+	models["big"].OnStale = StaleFallBack
+	for name, c := range map[string]struct {
+		more  []string
+		limit int64
+	}{"no lease": {nil, 5}, "a stop": {[]string{stop + onBig}, 0}} {
+		w := worldWith(t, models, append(c.more, clampOn+onBig, pin+`"big-1"}`)...)
+		w.Stale = true
+		route, trial := NewRoute(models.Model("big"), Constraints{}), Trial{Request: plainRequest}
+		if !w.Serves(&route, &trial) || route.Model.Name != "small" || trial.Verdict.OutputTokens != c.limit || len(trial.Verdict.Pins) > 0 {
+			t.Errorf("%s: %s serves under %+v", name, route.Model.Name, trial.Verdict)
+		}
+	}
+}
+
+func TestExplain_NamesWhatFollowsARequestToItsFallback(t *testing.T) {
+	t.Parallel()
+	restrictions := []string{clampOn + onBig, limitOn + onBig, filterOn + onBig}
+	explain := func(failovers map[string]*api.Failover, more string) []string {
+		e, err := Explain(&Caller{}, numbered(t, append(restrictions, more)...), testModels, nil, correction.Span{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.Failovers = failovers
+		got := e.Model(testModels.Model("big"), plainRequest)[0]
+		if got.By != "small" {
+			t.Fatalf("%+v", got)
+		}
+		return got.Change
+	}
+	failing := map[string]*api.Failover{"big": {Model: "big", Fallback: "small", Cause: order.CauseFailing}}
+	if got := explain(failing, pin+`"big-2"}`); !slices.Equal(got, []string{"c-1", "c-2", "c-3"}) {
+		t.Errorf("after a failover: %v", got)
+	}
+	if got := explain(nil, stop+onBig); !slices.Equal(got, []string{"c-3"}) {
+		t.Errorf("after a stop: %v", got)
+	}
+}
+
+func TestListDropped(t *testing.T) {
+	t.Parallel()
+	s := Snapshot{Models: testModels}
+	for _, c := range numbered(t, clampOn+onBig, limitOn+`{"models":["big"],"orgs":["acme"]}`, limitOn+`{"models":["big"],"orgs":["globex"]}`,
+		filterOn+onBig, clampOn+`{"all":true}`, clampOn+`{"models":["big","small"]}`, clampOn+`{"models":["claude"]}`) {
+		s = s.With(&c)
+	}
+	got := s.ListDropped(parsed(t, "c-9", stop+`{"models":["big"],"orgs":["acme"]}`))
+	if len(got) == 0 || !reflect.DeepEqual(got[0], Dropped{"big", "small", []string{"c-1", "c-2"}}) {
+		t.Errorf("%+v", got)
+	}
+	if got := s.ListDropped(parsed(t, "c-9", stop+onBig+`,"fallback":"none"`)); got != nil {
+		t.Errorf("without a fallback: %+v", got)
+	}
+}
+
+func TestFindGap_OlderGatewayDropsRestrictionsInAFailover(t *testing.T) {
+	t.Parallel()
+	models := []order.ModelNames{{Name: "big", Fallback: "small"}, {Name: "small"}}
+	older := Gateway{Name: "gw-1", Models: models, DropsRestrictions: true, FailsOver: true}
+	stale := Gateway{Name: "gw-1", Models: []order.ModelNames{{Name: "big", Fallback: "small", OnStale: "fallback"}}, DropsRestrictions: true}
+	for i, c := range []struct {
+		gateway Gateway
+		body    string
+		hasGap  bool
+	}{
+		{older, clampOn + onBig, true},
+		{older, limitOn + onBig, true},
+		{stale, limitOn + onBig, true},
+		{older, limitOn + `{"versions":["big-2"]}`, true},
+		{older, limitOn + `{"all":true}`, false},
+		{older, limitOn + `{"models":["big","small"]}`, false},
+		{older, limitOn + `{"models":["small"]}`, false},
+		{older, filterOn + onBig, false},
+		{older, stop + onBig, false},
+		{Gateway{Models: models, DropsRestrictions: true}, clampOn + onBig, false},
+		{Gateway{Models: models, FailsOver: true}, clampOn + onBig, false},
+	} {
+		gap := c.gateway.FindGap(parsed(t, "c-1", c.body))
+		if (gap.Cause == CauseOlderGateway) != c.hasGap || gap.LetsThrough != c.hasGap {
+			t.Errorf("case %d: %+v", i, gap)
+		}
+	}
+}
