@@ -41,6 +41,8 @@ type leadership struct {
 	ctx    context.Context // ends when the term should end
 	resign context.CancelFunc
 	beside sync.Map // the names of the gateways in the standbys' processes
+
+	actuators sync.Map // by the name of a standby: the digests of its actuators
 }
 
 func (n *node) newLeadership(term *postgres.Term) *leadership {
@@ -136,7 +138,7 @@ func (n *node) configureTerm(ctx context.Context, l *leadership, interim bool) (
 	cc.Log, cc.LedgerKey, cc.Rekeyed, cc.State = record, vkey, rekeyed, n.state
 	cc.Bus, cc.Store, cc.OpenSigner, cc.Pseudonyms = l.bus, l.store, l.openSigner, n.app.pseudonyms
 	cc.Models, cc.UpstreamNames = l.models(), l.upstreamNames()
-	cc.Term, cc.Leading, cc.Nodes = l.term.Number, l.term.Valid, n.listNodes
+	cc.Term, cc.Leading, cc.Nodes = l.term.Number, l.term.Valid, func() []core.Node { return l.addActuators(n.listNodes()) }
 	cc.WaitReplicated, cc.VerifyLedger = l.term.WaitReplicated, n.db.VerifyLedger
 	cc.Beside = func(gateway string) bool { _, ok := l.beside.Load(gateway); return ok }
 	if cc.BuiltIn, err = n.db.ListGateways(ctx); err != nil {
@@ -160,6 +162,16 @@ func (n *node) listNodes() []core.Node {
 	all := append([]core.Node{{Name: n.self.Name, Leader: true, Address: n.self.Address, Bus: n.self.Bus, Version: n.self.Version}}, *n.peers.Load()...)
 	slices.SortFunc(all, func(a, b core.Node) int { return strings.Compare(a.Name, b.Name) })
 	return all
+}
+
+// addActuators adds to each standby the actuators that it has reported in this term.
+func (l *leadership) addActuators(nodes []core.Node) []core.Node {
+	for i := range nodes {
+		if digests, ok := l.actuators.Load(nodes[i].Name); ok {
+			nodes[i].Actuators = digests.(map[string]string)
+		}
+	}
+	return nodes
 }
 
 // lead returns when the term has ended.

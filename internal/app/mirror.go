@@ -18,6 +18,7 @@ import (
 	"andon/internal/app/peer"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
@@ -41,6 +42,10 @@ type mirrorRequest struct {
 	Pages    map[string]int64 `json:"pages"`
 	Erasures []jsontext.Value `json:"erasures"` // signed erasures and revocations that the leader lacks
 	Lost     loss             `json:"lost"`
+
+	// Standbys of earlier releases send neither of these.
+	Node      string            `json:"node"`
+	Actuators map[string]string `json:"actuators"` // see driver.Digests
 }
 
 type mirrorResponse struct {
@@ -80,6 +85,9 @@ func (l *leadership) serveMirror(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}
+	if in.Node != "" {
+		l.actuators.Store(in.Node, in.Actuators)
+	}
 	if err := l.control.AddErasures(l.ctx, in.Erasures); err != nil {
 		l.log.Warn("cannot use some of a standby's records of erasures and revocations", "error", err)
 	}
@@ -116,7 +124,7 @@ func (l *leadership) takeLoss(lost loss) error {
 
 // mirrorLeader updates the copies each time that the standby has read the database, until ctx ends.
 func (n *node) mirrorLeader(ctx context.Context) {
-	var request mirrorRequest
+	request := mirrorRequest{Node: n.self.Name, Actuators: driver.Digests(n.base.Actuators)}
 	for failing := false; ctx.Err() == nil; timex.Sleep(ctx, mirrorPause) {
 		select {
 		case <-ctx.Done():

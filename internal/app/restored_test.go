@@ -35,6 +35,7 @@ type fleet struct {
 	models   []settings.Model // nil: those of startGateway
 
 	upstreams []settings.Upstream // besides the simulator
+	mode      string              // of the gateways that start from now on
 }
 
 func newFleet(t *testing.T, gateways ...string) *fleet {
@@ -101,6 +102,9 @@ func (f *fleet) startGateway(name string) {
 	c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", OnStale: "hold", Version: "v3", Versions: []settings.Version{{Version: "v1"}, {Version: "v2"}}}, {Name: "sim-small", Upstream: "sim", OnStale: "hold"},
 		{Name: "sim-strict", Upstream: "sim", UpstreamModel: "sim-small-1", OnStale: "refuse"}}
 	c.Gateway.Upstreams = append(c.Gateway.Upstreams, f.upstreams...)
+	if f.mode != "" {
+		c.Gateway.Mode = f.mode
+	}
 	if f.models != nil {
 		c.Gateway.Models = f.models
 	}

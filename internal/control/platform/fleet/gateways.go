@@ -32,18 +32,16 @@ func (c *Service) WatchLeases() {
 
 // unrecorded drafts entries for new, changed or departed gateways, and for completed measurements.
 // The caller holds mu.
-func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
+func (c *Service) unrecorded(s *state.State, now time.Time) []core.Draft {
 	var out []core.Draft
 	for _, p := range c.Points {
+		out = append(out, p.draftModeChanges(s, now)...)
 		if p.Known {
 			continue
 		}
 		kind, before := entry.TypeJoined, s.Points[p.Gateway]
 		if before != nil {
 			kind = entry.TypeDescribed
-		}
-		if observed := before != nil && before.Observes; observed != p.Observes {
-			out = append(out, core.Draft{Kind: entry.TypeModeChanged, Body: entry.ModeBody{Name: p.Gateway, Mode: p.Mode()}})
 		}
 		out = append(out, core.Draft{Kind: kind, Body: p.PointBody})
 	}
