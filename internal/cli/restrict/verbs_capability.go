@@ -124,7 +124,7 @@ Gateways lower output_tokens, choices, temperature and reasoning_tokens to the c
 requests that exceed any other cap with status 422. For details, run "andon corrections kinds".
 If a request does not mention reasoning, reasoning_tokens applies only to Gemini models.
 
-Gateways share the usage of a session, but each counts session_parallel separately.
+All gateways share the usage of a session.
 session_spend is in US dollars. To end a session immediately, use "andon stop --session".`,
 		example: `  andon clamp sim-large output_tokens=200 --reason "long answers leak"
   andon clamp session_steps=20 session_spend=0.5 --all --reason "runaway agents"`,
