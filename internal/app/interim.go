@@ -173,7 +173,7 @@ func (n *node) leadWhileRebuilding(ctx context.Context) error {
 	n.memory.update(func(m *remembered) { m.Term = term.Number })
 	l := n.newLeadership(term)
 	defer l.close()
-	defer n.app.ca.Reload(n.db.Files()) // It would otherwise keep reading through this term. The next term reloads it, too.
+	defer n.app.ca.Reload(n.db.Files())            // It would otherwise keep reading through this term. The next term reloads it, too.
 	defer n.unregister(context.WithoutCancel(ctx)) // Others take a listed node to be ready.
 	defer context.AfterFunc(ctx, l.resign)()
 	if err := n.register(ctx); err != nil {

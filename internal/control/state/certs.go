@@ -37,10 +37,10 @@ var joinEvents = []declared{
 		}},
 }
 
-func foldGatewayLeft(s *State, _ ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
+func foldGatewayLeft(s *State, e ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
 	return func() {
 		delete(s.Join.Credentials, b.Name)
-		delete(s.Points, b.Name)
+		s.removeGateway(b.Name, e.At.UTC())
 		delete(s.Witness.Keys, b.Name)
 	}, nil
 }

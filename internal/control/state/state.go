@@ -168,17 +168,11 @@ func (s *State) prepare(e ledger.Entry, o *order.Order) (apply func(), about Sub
 }
 
 func foldPoint(s *State, e ledger.Entry, b entry.PointBody, _ *order.Order) (func(), error) {
-	return func() {
-		s.Points[b.Name] = &b
-		s.noteAbilities(b.Name, b.Abilities, e.At.UTC())
-	}, nil
+	return func() { s.describeGateway(&b, e.At.UTC()) }, nil
 }
 
 func foldPointRemoved(s *State, e ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
-	return func() {
-		delete(s.Points, b.Name)
-		s.noteAbilities(b.Name, entry.Abilities{}, e.At.UTC())
-	}, nil
+	return func() { s.removeGateway(b.Name, e.At.UTC()) }, nil
 }
 
 // Number returns n of an id such as "c-n"; 0 if the id has another form.
@@ -248,6 +242,7 @@ type parts struct {
 
 	AfterActions afteraction.Book
 
+	Fleet             fleetHistory
 	Failovers         failoverState
 	CorrectionChanges correctionChanges
 

@@ -92,7 +92,7 @@ func (w *search) note(format string, args ...any) {
 // ask runs one round. A gateway that was silent in an earlier one is not waited for again.
 func ask[T any](w *search, subject string, question any, add func(*T) (gateway, why string)) error {
 	answered := map[string]bool{}
-	round := traffic.Round{Subject: subject, Question: question, Within: w.within, Silent: w.silent, Answers: func(k *order.Knows) bool { return k.Related }}
+	round := traffic.Round{Subject: subject, Question: question, Within: w.within, Since: w.since, Silent: w.silent, Answers: func(k *order.Knows) bool { return k.Related }}
 	missing, err := traffic.Gather(w.ctx, w.traffic, round, func(v *T) (gateway, why string) {
 		gateway, why = add(v)
 		answered[gateway] = true

@@ -311,7 +311,9 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 	found := map[string][]correction.ModelName{}
 	look := func(field, name string, also ...string) error {
 		m, ok, err := names.Find(name)
-		if !ok {
+		if !ok && field != "fallback" && c.isAbsentModel(name) {
+			m = correction.ModelName{Model: name}
+		} else if !ok {
 			return names.Unknown(field, name, also...)
 		}
 		if p, is := err.(*api.Problem); is {

@@ -34,9 +34,9 @@ func (c *Service) Count(ctx context.Context, ask order.RequestsAsk) (v Counted, 
 	ask.Oldest, ask.Limit = true, 1
 	live, missing := c.recording()
 	if len(live) == 0 {
-		return Counted{Missing: missing}, nil
+		return Counted{Missing: addGaps(missing, c.findDeparted(c.findPeriod(&ask), nil))}, nil
 	}
-	more, err := askRecords(ctx, c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, func(short *withoutCallers) answer {
+	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, c.findPeriod(&ask), func(short *withoutCallers) answer {
 		a := &short.Requests
 		if a.Why == "" {
 			v.Answered++

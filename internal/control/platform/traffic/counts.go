@@ -87,7 +87,7 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 	v := &api.Traffic{Since: ask.Since, Until: ask.Since.Add(time.Duration(ask.Slots*ask.Slot) * time.Second), Slot: ask.Slot, Models: []order.ModelTraffic{}}
 	live, missing := c.recording()
 	by := map[string]*order.ModelTraffic{}
-	more, err := askRecords(ctx, c, countTime, order.SubjectTraffic, ask, live, ask.Since, func(a *order.Traffic) answer {
+	more, err := askAbout(ctx, c, countTime, order.SubjectTraffic, ask, live, ask.Since, period{since: ask.Since}, func(a *order.Traffic) answer {
 		v.Lost += a.Lost
 		for i := range a.Models {
 			m := &a.Models[i]

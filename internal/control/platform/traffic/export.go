@@ -41,7 +41,7 @@ func (c *Service) Export(cl *core.Call) error {
 	for _, name := range live {
 		ask.Export[name] = order.ExportPlace{}
 	}
-	x := &export{Service: c, ask: ask, live: live, gaps: map[string]api.MissingRecord{}}
+	x := &export{Service: c, ask: ask, live: live, gaps: map[string]api.MissingRecord{}, recordsSince: map[string]time.Time{}}
 	for _, m := range missing {
 		x.gaps[m.Gateway] = m
 	}
@@ -49,6 +49,7 @@ func (c *Service) Export(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
+	x.addDeparted()
 	told := x.listGaps()[:min(len(x.gaps), maxGapHeader)]
 	for _, m := range told {
 		cl.W.Header().Add(api.HeaderMissing, string(core.Body(m)))
@@ -101,6 +102,21 @@ type export struct {
 	ask  order.RequestsAsk // Export has the gateways that have more.
 	live []string          // the gateways that answer
 	gaps map[string]api.MissingRecord
+
+	recordsSince map[string]time.Time // by gateway that has answered
+}
+
+// addDeparted notes the gateways that have left during the period. Without a start, that is all time.
+func (x *export) addDeparted() {
+	p := x.findPeriod(&x.ask)
+	if p.since.IsZero() {
+		p.since = time.Unix(0, 0)
+	}
+	for _, gap := range x.findDeparted(p, x.recordsSince) {
+		if _, known := x.gaps[gap.Gateway]; !known {
+			x.gaps[gap.Gateway] = gap
+		}
+	}
 }
 
 func (x *export) listGaps() []api.MissingRecord {
@@ -115,6 +131,7 @@ func (x *export) readRound(ctx context.Context) (page []order.RecordedRequest, e
 	var answered []string
 	_, err = askRecords(ctx, x.Service, exportTime, order.SubjectRequests, &x.ask, x.live, time.Time{}, func(a *order.Requests) answer {
 		answered = append(answered, a.Gateway)
+		x.recordsSince[a.Gateway] = a.Since
 		if _, asked := waiting[a.Gateway]; asked {
 			delete(waiting, a.Gateway)
 			page = append(page, x.takePage(a)...)

@@ -15,6 +15,7 @@ type Round struct {
 	Question any
 	Within   time.Duration           // it only passes if a gateway does not answer
 	Answers  func(*order.Knows) bool // whether a gateway's release knows the question
+	Since    time.Time               // when the period in question starts; zero: it is about the present
 	Silent   []string                // gateways that are not waited for
 }
 
@@ -27,5 +28,9 @@ func Gather[T any](ctx context.Context, c *Service, r Round, add func(*T) (gatew
 		a.gateway, a.why = add(v)
 		return a
 	})
-	return append(missing, more...), err
+	missing = append(missing, more...)
+	if !r.Since.IsZero() {
+		missing = addGaps(missing, c.findDeparted(period{since: r.Since}, nil))
+	}
+	return missing, err
 }

@@ -38,6 +38,11 @@ func (c *Service) getReport(cl *core.Call) error {
 		return newNoReportProblem(name, missing[at].Why)
 	}
 	if !slices.Contains(live, name) {
+		for _, gap := range c.findDeparted(period{since: since}, nil) {
+			if gap.Gateway == name {
+				return newNoReportProblem(name, "it left at "+gap.Until.Format(time.RFC3339)+", and took its request records with it")
+			}
+		}
 		p := api.NewProblem("not_found", "There is no gateway "+strconv.Quote(api.Short(name))+".")
 		p.Hint = "andon gateways"
 		return p

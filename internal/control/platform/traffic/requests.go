@@ -166,9 +166,9 @@ func (c *Service) list(ctx context.Context, ask order.RequestsAsk, brief bool) (
 	live, missing := c.recording()
 	m, err := gatherPage(ask, len(live), func(ask *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
 		if !brief {
-			return askRecords(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, add)
+			return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, c.findPeriod(ask), add)
 		}
-		return askRecords(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, func(a *withoutCallers) answer {
+		return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, c.findPeriod(ask), func(a *withoutCallers) answer {
 			a.Distinct = 0
 			return add(&a.Requests)
 		})

@@ -65,7 +65,7 @@ func (c *Service) sumUsage(ctx context.Context, ask *order.RequestsAsk, now time
 	live, missing := c.recording()
 	matched := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
 	v, sums, total := api.Usage{Until: now, Slot: ask.Usage.Slot}, usageSums{}, &order.UsageSum{}
-	more, err := askRecords(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, func(a *order.Requests) answer {
+	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, c.findPeriod(ask), func(a *order.Requests) answer {
 		if a.Usage == nil {
 			return answer{gateway: a.Gateway, why: cmp.Or(a.Why, "the gateway runs an older version of Andon that does not report usage")}
 		}

@@ -1,0 +1,32 @@
+package preview
+
+import (
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// maxDeparted limits how many departures a preview looks at.
+const maxDeparted = 100
+
+// noteDeparted names the gateways that have left during the period of a preview's recorded requests.
+func (c *Service) noteDeparted(cov *api.Coverage) {
+	if cov.Since.IsZero() {
+		return
+	}
+	var names []string
+	c.View(func(s *state.State) {
+		for _, d := range s.Fleet.Departures.Backward() {
+			if d.Left.Before(cov.Since) || len(names) == maxDeparted {
+				break
+			}
+			if c.fleet.Points[d.Gateway] == nil {
+				names = slicesx.AppendUnique(names, d.Gateway)
+			}
+		}
+	})
+	if names != nil {
+		cov.Notes = append(cov.Notes, "The requests of gateways that left during this period are not counted: "+words.Few(names, 3)+".")
+	}
+}

@@ -1,0 +1,70 @@
+package state
+
+import (
+	"maps"
+	"time"
+
+	"andon/internal/control/entry"
+	"andon/internal/lib/paged"
+)
+
+// ServedRecently is how long a model counts as recently served after a gateway has stopped listing it.
+const ServedRecently = 7 * 24 * time.Hour
+
+// Departure is the time during which a gateway was listed that no longer is. Its request records left with it.
+type Departure struct {
+	Gateway      string
+	Joined, Left time.Time
+}
+
+// fleetHistory is what the ledger says about gateways and models that are gone.
+type fleetHistory struct {
+	Departures paged.List[Departure] // oldest first
+	joined     map[string]time.Time  // by listed gateway
+	lastServed map[string]time.Time  // by model: when a gateway last stopped listing it
+}
+
+// WasServed reports whether a gateway has stopped listing a model within ServedRecently.
+func (h *fleetHistory) WasServed(model string, now time.Time) bool {
+	at, ok := h.lastServed[model]
+	return ok && now.Sub(at) < ServedRecently
+}
+
+// describeGateway lists a gateway, or replaces its description.
+func (s *State) describeGateway(b *entry.PointBody, at time.Time) {
+	h := &s.Fleet
+	if before := s.Points[b.Name]; before != nil {
+		h.noteServed(before.Models, at)
+	} else {
+		if h.joined == nil {
+			h.joined = map[string]time.Time{}
+		}
+		h.joined[b.Name] = at
+	}
+	s.Points[b.Name] = b
+	s.noteAbilities(b.Name, b.Abilities, at)
+}
+
+// removeGateway takes a gateway off the list, if it is on it.
+func (s *State) removeGateway(name string, at time.Time) {
+	before := s.Points[name]
+	if before == nil {
+		return
+	}
+	h := &s.Fleet
+	h.noteServed(before.Models, at)
+	h.Departures.Append(Departure{Gateway: name, Joined: h.joined[name], Left: at})
+	delete(h.joined, name)
+	delete(s.Points, name)
+	s.noteAbilities(name, entry.Abilities{}, at)
+}
+
+func (h *fleetHistory) noteServed(models []string, at time.Time) {
+	maps.DeleteFunc(h.lastServed, func(model string, _ time.Time) bool { return !h.WasServed(model, at) })
+	for _, model := range models {
+		if h.lastServed == nil {
+			h.lastServed = map[string]time.Time{}
+		}
+		h.lastServed[model] = at
+	}
+}
