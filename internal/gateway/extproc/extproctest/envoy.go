@@ -112,7 +112,8 @@ type Answer struct {
 
 var kinds = []string{1: "request_headers", "response_headers", "request_body", "response_body", "request_trailers", "response_trailers", "immediate_response"}
 
-func decodeAnswer(message string) Answer {
+// DecodeAnswer reads a ProcessingResponse.
+func DecodeAnswer(message string) Answer {
 	field, _, _ := protowire.ConsumeTag([]byte(message))
 	a, content := Answer{Kind: kinds[field], Set: map[string]string{}}, Find(message, field)
 	if a.Kind == "immediate_response" {
@@ -170,7 +171,7 @@ func (s *Stream) Expect(kinds ...string) (a Answer) {
 		var data []byte
 		switch err := s.RecvMsg(&data); err {
 		case nil:
-			a = decodeAnswer(string(data))
+			a = DecodeAnswer(string(data))
 		case io.EOF:
 			a = Answer{Kind: "OK"}
 		default:

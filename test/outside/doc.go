@@ -1,0 +1,17 @@
+// Package outside tests from the outside that "verified" is true. It runs a built program as control planes and
+// gateways in front of a mock provider, plays seeded random histories, and checks three properties:
+//
+//  1. While a correction is shown as verified, nothing that it forbids reaches the provider or the client.
+//  2. A request has the outcome that the preview and andon explain predicted.
+//  3. Only a lift, an expiry or a restoration stage lets through what was refused before. A stage passes only if
+//     the clients' real errors meet its gate, and a held tool call needs an operator's decision.
+//
+// The checker sees only the commands, what Andon told the operator, and what the provider and the client received.
+// It knows each correction only by its promise in the manual, so this package must not import Andon's own code.
+//
+// A round is one installation on which many histories run at once, each with its own models and callers. The
+// histories of a round share its fleet events, which happen between their phases. A new feature adds a row to one
+// of the tables actions, scopeShapes, apis, endpoints, deployments, historyEvents and fleetEvents.
+//
+// The tests have the build tag slow. CONTRIBUTING.md explains how to run them.
+package outside

@@ -1,0 +1,132 @@
+//go:build slow
+
+package outside
+
+import (
+	"errors"
+	"strings"
+	"time"
+)
+
+// sendDangerous sends requests whose responses have a dangerous tool call, and waits until each has ended or is listed
+// as held. A held call keeps waiting through the following steps and phases.
+func (p *player) sendDangerous(requests []request) error {
+	for _, r := range requests {
+		before, err := p.probeAndLook()
+		if err != nil {
+			return err
+		}
+		x := p.start(r, before, false)
+		// A gateway that is cut off cannot report its hold, so this does not wait for long.
+		for wait := 10 * time.Millisecond; wait < time.Second && !x.isDone() && !x.held; wait *= 2 {
+			p.sleep(wait)
+			if err := p.findHolds(); err != nil {
+				return err
+			}
+		}
+	}
+	return p.noteEndedCalls()
+}
+
+// listWaitingCalls returns the requests with a dangerous call whose clients still wait.
+func (p *player) listWaitingCalls() (waiting []*exchange) {
+	for _, x := range p.exchanges {
+		if x.dangerousCall && !x.isDone() {
+			waiting = append(waiting, x)
+		}
+	}
+	return waiting
+}
+
+// findHolds notes which of the waiting calls Andon lists as held.
+func (p *player) findHolds() error {
+	waiting := p.listWaitingCalls()
+	if len(waiting) == 0 {
+		return nil
+	}
+	var all struct {
+		Holds []struct{ ID, Arguments string }
+	}
+	if err := p.in.operator.call("GET", "/holds", nil, &all); err != nil {
+		return err
+	}
+	for _, x := range waiting {
+		for _, h := range all.Holds {
+			if strings.Contains(h.Arguments, " "+x.id+";") && !x.held {
+				x.held = true
+				x.holdID = h.ID
+				p.note("andon approvals held   # %s is %s", x.id, h.ID)
+			}
+		}
+	}
+	return nil
+}
+
+// noteEndedCalls looks at the corrections after a dangerous call has reached its client or was refused.
+func (p *player) noteEndedCalls() error {
+	for _, x := range p.exchanges {
+		if x.dangerousCall && x.after == nil && x.isDone() {
+			after, err := p.look()
+			if err != nil {
+				return err
+			}
+			x.after = after
+		}
+	}
+	return nil
+}
+
+func (p *player) allowHeld(*correction, []request) (bool, error) {
+	return p.decideHeld("allow", "release")
+}
+
+func (p *player) rejectHeld(*correction, []request) (bool, error) {
+	return p.decideHeld("reject", "reject")
+}
+
+func (p *player) decideHeld(decision, route string) (decided bool, err error) {
+	if err := p.findHolds(); err != nil {
+		return false, err
+	}
+	for _, x := range p.listWaitingCalls() {
+		if !x.held || x.decision != "" {
+			continue
+		}
+		err := p.in.operator.call("POST", "/holds/"+x.holdID+"/"+route, object{"reason": "test"}, nil)
+		if hasCode(err, "not_found") {
+			continue
+		}
+		if err != nil {
+			return false, err
+		}
+		x.decision = decision
+		decided = true
+		p.note("andon approvals held %s %s --reason test", decision, x.holdID)
+	}
+	return decided, nil
+}
+
+func (p *player) liftWhileHeld(c *correction, _ []request) (bool, error) {
+	if len(p.listWaitingCalls()) == 0 {
+		return false, nil
+	}
+	return p.lift(c, nil)
+}
+
+// liftAndRelease is the operator's decision to allow every call that nobody has decided yet.
+func (p *player) liftAndRelease(c *correction, _ []request) (bool, error) {
+	waiting := p.listWaitingCalls()
+	if len(waiting) == 0 {
+		return false, nil
+	}
+	lifted, err := p.sendLift(c, object{"reason": "test", "release_held": true}, " --release-held")
+	if refusal, ok := errors.AsType[*problem](err); ok && strings.Contains(refusal.Error(), "release_held") {
+		return false, nil // The program is from before this field. Such a run reports that the event never happened.
+	}
+	for _, x := range waiting {
+		if lifted && x.decision == "" {
+			x.decision = "allow"
+		}
+	}
+	return lifted, err
+}

@@ -1,0 +1,224 @@
+//go:build slow
+
+package outside
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The test declares the API's fields itself, so that it works with the programs of other releases.
+type (
+	object = map[string]any
+	list   = []any
+)
+
+func encode(value any) string {
+	data, err := json.Marshal(value)
+	if err != nil {
+		panic(err)
+	}
+	return string(data)
+}
+
+// operator is a client of the control plane's HTTP API.
+type operator struct {
+	client  *http.Client
+	address string
+}
+
+func newOperator(caFile, address string) (*operator, error) {
+	ca, err := os.ReadFile(caFile)
+	if err != nil {
+		return nil, err
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(ca) {
+		return nil, fmt.Errorf("%s has no certificate", caFile)
+	}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, MaxIdleConnsPerHost: 32}
+	return &operator{client: &http.Client{Transport: transport, Timeout: patience}, address: address}, nil
+}
+
+// problem is an error response of the API.
+type problem struct {
+	Status       int
+	Code, Detail string
+}
+
+func (p *problem) Error() string { return fmt.Sprintf("%d %s: %s", p.Status, p.Code, p.Detail) }
+
+func hasCode(err error, codes ...string) bool {
+	p, ok := errors.AsType[*problem](err)
+	return ok && slices.Contains(codes, p.Code)
+}
+
+// call sends a request. It repeats it after status 503 if that means, as the manual says, that nothing has changed.
+func (o *operator) call(method, path string, body, result any) error {
+	deadline := time.Now().Add(patience)
+	for {
+		err := o.callOnce(method, path, body, result)
+		if !hasCode(err, "no_leader", "unavailable") || time.Now().After(deadline) {
+			return err
+		}
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+func (o *operator) callOnce(method, path string, body, result any) error {
+	text := ""
+	if body != nil {
+		text = encode(body)
+	}
+	request, err := http.NewRequest(method, "https://"+o.address+"/api/v1"+path, strings.NewReader(text))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Authorization", "Bearer "+operatorToken)
+	request.Header.Set("Content-Type", "application/json")
+	response, err := o.client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	data, err := io.ReadAll(response.Body)
+	if err != nil {
+		return err
+	}
+	if response.StatusCode >= 400 {
+		p := &problem{Status: response.StatusCode, Detail: string(data)}
+		json.Unmarshal(data, p)
+		return fmt.Errorf("%s %s: %w", method, path, p)
+	}
+	if result == nil {
+		return nil
+	}
+	return json.Unmarshal(data, result)
+}
+
+type listedGateway struct {
+	Name, State, Mode string
+	LastSeen          time.Time `json:"last_seen_at"`
+	SelfStale         bool      `json:"self_stale"`
+}
+
+func (o *operator) findGateway(name string) (listedGateway, error) {
+	var all struct{ Points []listedGateway }
+	if err := o.call("GET", "/points", nil, &all); err != nil {
+		return listedGateway{}, err
+	}
+	for _, g := range all.Points {
+		if g.Name == name {
+			return g, nil
+		}
+	}
+	return listedGateway{}, fmt.Errorf("%s is not listed", name)
+}
+
+// shownCorrection is what Andon tells the operator about a correction.
+type shownCorrection struct {
+	ID        string
+	Revision  uint64
+	ExpiresAt time.Time `json:"expires_at"`
+	Status    struct{ Phase string }
+	Effect    struct{ Points []listedGateway }
+
+	Assessment *struct {
+		Verdict string
+		Doubts  []doubt
+	}
+	Probes struct{ State string } `json:"verified"`
+
+	restoration *shownRestoration
+}
+
+type doubt struct{ Code string }
+
+// describeVerdict returns the verdict. Releases without an assessment showed effective probes as verified.
+func (s *shownCorrection) describeVerdict() string {
+	switch {
+	case s == nil:
+		return "not listed"
+	case s.Status.Phase == "ended":
+		return "ended"
+	case s.Assessment != nil:
+		return s.Assessment.Verdict
+	case s.Probes.State == "effective":
+		return "verified"
+	}
+	return s.Probes.State
+}
+
+func (s *shownCorrection) isVerified() bool { return s.describeVerdict() == "verified" }
+
+func (s *shownCorrection) listDoubts() (codes []string) {
+	if s == nil || s.Assessment == nil {
+		return nil
+	}
+	for _, d := range s.Assessment.Doubts {
+		codes = append(codes, d.Code)
+	}
+	return codes
+}
+
+// isConfirmedBy reports whether a gateway has confirmed the correction's last change.
+func (s *shownCorrection) isConfirmedBy(g *gateway) bool {
+	return s != nil && slices.ContainsFunc(s.Effect.Points, func(p listedGateway) bool {
+		return p.Name == g.name && (p.State == "synced" || p.State == "limited")
+	})
+}
+
+type shownRestoration struct {
+	ID, State, Cause string
+	Step             int // the widest open stage
+	Steps            []struct{}
+	History          []restorationEntry
+}
+
+type restorationEntry struct {
+	At    time.Time
+	Type  string
+	Step  int
+	Entry uint64
+}
+
+// findOpening returns the entry with which the last stage in a history opened, or started its counts again.
+func findOpening(history []restorationEntry) (opening restorationEntry) {
+	for _, e := range history {
+		if e.Type == "restoration.opened" {
+			opening = e
+		}
+	}
+	return opening
+}
+
+// A view is what Andon showed about a history's corrections at one moment.
+type view map[*correction]*shownCorrection
+
+// explanation is what andon explain says about one caller and model.
+type explanation struct {
+	Model, Outcome, By, Failover string
+	Channels                     []string // the endpoints that it is about; empty for all
+	Depends                      []string
+	Unenforced                   bool
+}
+
+func (e explanation) String() string {
+	return strings.Join(strings.Fields(fmt.Sprintln(e.Model, strings.Join(e.Channels, "/"), e.Outcome, e.By, e.Failover)), " ")
+}
+
+// preview has the numbers of recorded requests that a correction would have affected.
+type preview struct {
+	Reached, Refused, Limited, Changed, Substituted, Undecided int
+
+	Coverage struct{ Points, Answered int }
+}

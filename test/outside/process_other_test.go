@@ -1,0 +1,7 @@
+//go:build slow && !linux
+
+package outside
+
+import "syscall"
+
+func childAttributes() *syscall.SysProcAttr { return nil }
