@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/holds"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/savedcounts"
 	"andon/internal/control/records/reconcile"
 	"andon/internal/control/state"
 	"andon/internal/lib/guard"
@@ -36,6 +37,7 @@ func New(cfg core.Config) (*Control, error) {
 	c.holds = holds.New(c.Core, c.fleet)
 	c.correct.Holds = c.holds
 	c.fleet.FindHolds = c.holds.ListOfRequest
+	c.savedCounts = savedcounts.New(c.Core, c.fleet)
 	c.modules = c.allModules()
 	for _, m := range c.modules {
 		if m.Clock != nil {

@@ -19,6 +19,7 @@ func (c *Control) allModules() []core.Module {
 	below := []core.Module{
 		c.operators.Module(),
 		c.audit.Module(),
+		c.savedCounts.Module(), // It subscribes first, so a gateway that gets a policy can also get the counts.
 		c.fleet.Module(),
 		c.signals.Module(),
 		c.traffic.Module(),

@@ -49,6 +49,7 @@ import (
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/savedcounts"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/platform/trust"
 	"andon/internal/control/preparation/drills"
@@ -80,6 +81,7 @@ type Control struct {
 	fleet        *fleet.Service
 	traffic      *traffic.Service
 	monitors     *monitors.Service
+	savedCounts  *savedcounts.Service
 	sessions     *sessions.Service
 	namedlist    *namedlist.Service
 	operators    *operators.Service
