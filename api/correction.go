@@ -22,6 +22,7 @@ type Correction struct {
 	TimeToEffect  *float64         `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it; missing: not every gateway does, or one that was stale got it later
 	First         *FirstEffect     `json:"first_effect,omitempty"`      // only of a single one: how it took effect when it was applied. effect and time_to_effect_ms are about its last change; missing: not measured
 	Verified      *Verified        `json:"verified,omitempty"`          // what probes have found; for one that has ended, the last verdict; missing: it was never in force, or ended without one
+	Assessment    *Assessment      `json:"assessment,omitempty"`        // whether it is known to work, and why it may not; for one that has ended, the last assessment; missing: it has ended and that is no longer known
 	CreatedBy     string           `json:"created_by"`
 	LiftedAt      time.Time        `json:"lifted_at,omitzero"` // when it was lifted
 	History       []Change         `json:"history"`

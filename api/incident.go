@@ -259,6 +259,8 @@ type IncidentCorrection struct {
 	Warning  string           `json:"warning,omitempty"`                                                         // why it may reach no real caller, whatever the verdict: none of its keys exists
 	Owner    string           `json:"owner,omitempty"`                                                           // who answers for it after the incident is closed
 	Incident string           `json:"incident,omitempty"`                                                        // the incident that it belongs to, if incidents were merged
+
+	Assessment *Assessment `json:"assessment,omitempty"` // as in Correction
 }
 
 // TriageCase is a triage case with its signals.

@@ -65,6 +65,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A gateway no longer sends heartbeats to the control plane. Run `andon gateways`.
+      - alert: AndonCorrectionFailed
+        expr: andon_corrections_by_verdict{verdict="failed"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Probes show that a correction does not work. Run `andon status`.
+      - alert: AndonCorrectionDoubtful
+        expr: andon_corrections_by_verdict{verdict="doubtful"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A correction may not work. Run `andon status` to see why.
       - alert: AndonNoLeader
         expr: max by (job) (andon_control_leader) == 0
         for: 1m

@@ -76,9 +76,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.intake = intake.New(k, c.casework, c.fleet, c.operators)
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
 	c.appeals = appeals.New(k, c.fleet, c.namedlist)
-	c.statusPages = statuspages.New(k, c.callers, c.preview)
+	c.statusPages = statuspages.New(k, c.callers, c.fleet, c.preview)
 	c.measures = measures.New(k, c.traffic)
-	c.probes = probes.New(k, c.fleet, c.namedlist)
+	c.probes = probes.New(k, c.fleet, c.namedlist, c.preview)
 	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox, c.traffic)
 	c.evaluations = evaluations.New(k, c.fleet, c.probes, c.casework)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
@@ -89,7 +89,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.evidence = evidence.New(k, c.fleet, c.trust)
 	c.retention = retention.New(k, c.casework, c.evidence)
 	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
-	c.reviews = afteractions.New(k, c.casework)
+	c.reviews = afteractions.New(k, c.casework, c.fleet)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
 	c.filings = filings.New(k, c.evidence, c.reviews)
 	c.approvals.AddDocument = c.filings.AddDocument
@@ -100,7 +100,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.correct.EvalGate, c.approvals.AddStageTraffic = c.evaluations.GateOf, c.restorations.AddStageTraffic
 	c.restorations.Current = c.casework.Inbox.Counts.Current
 	c.alerts = alerts.New(k, c.fleet, c.operators)
-	c.notices = notices.New(k, c.alerts, c.preview)
+	c.notices = notices.New(k, c.alerts, c.fleet, c.preview)
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain

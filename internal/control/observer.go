@@ -14,6 +14,7 @@ var (
 	descRevision = prometheus.NewDesc("andon_control_revision", "Revision number of the active policy.", nil, nil)
 	descEntries  = prometheus.NewDesc("andon_control_ledger_entries", "Number of entries in the audit log.", nil, nil)
 	descActive   = prometheus.NewDesc("andon_control_corrections", "Number of corrections, by state.", []string{"state"}, nil)
+	descVerdicts = prometheus.NewDesc("andon_corrections_by_verdict", "Number of active corrections, by verdict: pending, verified, doubtful or failed.", []string{"verdict"}, nil)
 	descPoints   = prometheus.NewDesc("andon_control_points", "Number of gateways, by state.", []string{"state"}, nil)
 	descLimited  = prometheus.NewDesc("andon_control_points_limited", "Number of gateways that cannot enforce every correction, including those in observe mode.", nil, nil)
 	descTerm     = prometheus.NewDesc("andon_control_term", "Number of the leader's term, which increases with each election. It is 0 with SQLite.", nil, nil)
@@ -28,7 +29,7 @@ var (
 // Describe lists the metrics.
 func (o observer) Describe(ch chan<- *prometheus.Desc) {
 	o.c.signals.Describe(ch)
-	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descLimited, descTerm, descStandbys, descWatchers, descWritable, descFree, descAlerts, descNotices} {
+	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descVerdicts, descPoints, descLimited, descTerm, descStandbys, descWatchers, descWritable, descFree, descAlerts, descNotices} {
 		ch <- d
 	}
 }
@@ -54,7 +55,6 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 			corrections[r.StateAt(early)]++
 		}
 		now := c.Cfg.Now()
-		limited = 0
 		for _, p := range c.fleet.Points {
 			points[p.State(now, revision)]++
 			if new(c.fleet.Abilities(p)).Limited() {
@@ -81,6 +81,9 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	}
 	for s, n := range corrections {
 		gauge(descActive, float64(n), s)
+	}
+	for verdict, n := range c.fleet.CountVerdicts() {
+		gauge(descVerdicts, float64(n), string(verdict))
 	}
 	for s, n := range points {
 		gauge(descPoints, float64(n), s)

@@ -43,6 +43,7 @@ type sign struct {
 	revision                                   uint64
 	corrections, notices, held, records, plans int
 	closed                                     bool
+	applied                                    int // corrections that a gateway applies
 	timeline                                   int
 }
 
@@ -100,7 +101,7 @@ func (c *Service) threads(ctx context.Context) (err error) {
 	maps.DeleteFunc(w.heard, func(root string, _ *heard) bool { return !roots[root] })
 	for _, root := range byNumber(slices.Collect(maps.Keys(roots))) {
 		now := core.Read(c.Core, func(s *state.State) sign {
-			return signOf(s, root, records)
+			return c.signOf(s, root, records)
 		})
 		if was, ok := w.looked[root]; ok && was == now {
 			continue
@@ -144,7 +145,7 @@ func (c *Service) roots(s *state.State) map[string]bool {
 	return roots
 }
 
-func signOf(s *state.State, root string, records int) sign {
+func (c *Service) signOf(s *state.State, root string, records int) sign {
 	corrections, threads := members(s, root)
 	x := sign{corrections: len(corrections), records: records, plans: s.Plan.Version()}
 	for _, name := range threads {
@@ -159,6 +160,9 @@ func signOf(s *state.State, root string, records int) sign {
 	}
 	for _, id := range corrections {
 		if r := s.Correction(id); r != nil {
+			if c.fleet.IsApplied(r) {
+				x.applied++
+			}
 			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && effect.OffersFallback(&r.Correction) {
 				x.revision = s.Revision // any other correction can withhold its fallback
 			}
@@ -313,5 +317,5 @@ func (c *Service) releaseTimed(ctx context.Context) error {
 func (c *Service) upToDate(s *state.State, n *notice.Notice) bool {
 	root := rootOf(s, n.Thread)
 	was, ok := c.watch.looked[root]
-	return n.Situation == "" || ok && was == signOf(s, root, was.records)
+	return n.Situation == "" || ok && was == c.signOf(s, root, was.records)
 }

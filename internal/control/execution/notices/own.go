@@ -82,6 +82,9 @@ func (t *topic) resolve(names []string) (to addressees, err error) {
 	if len(to.parties) == 0 && !to.public {
 		p := api.NewProblem("invalid_field", "The notice has no recipients. Name contacts from the plan, or an audience that has contacts.")
 		p.Field, p.Hint = "to", "The customers audience includes only contacts whose organization is affected. To see all contacts: andon plan contacts list"
+		if slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return r.Unapplied && !r.Ended }) {
+			p.Hint = "A correction affects nobody while no gateway applies it, as in observe mode. To see why none does: andon status"
+		}
 		return to, p
 	}
 	return to, nil

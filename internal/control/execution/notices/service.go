@@ -4,7 +4,7 @@
 //
 // What is due is computed from the state and from what was said before, so a restart neither loses
 // nor repeats a message. No command waits for a notice. After a restore from a backup nothing is sent
-// until an operator resumes.
+// until an operator resumes. Nobody is told of a restriction before a gateway applies it.
 package notices
 
 import (
@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/alerts"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery"
 	"andon/internal/domain/execution/delivery/channel"
@@ -35,6 +36,7 @@ type Service struct {
 	AppealURL func() string
 
 	alerts  *alerts.Service
+	fleet   *fleet.Service
 	preview *preview.Service
 	outbox  *delivery.Outbox // nil: notices are not configured
 	sender  channel.Sender
@@ -53,8 +55,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, alerts *alerts.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, alerts: alerts, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
+func New(c *core.Core, alerts *alerts.Service, fleet *fleet.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, alerts: alerts, fleet: fleet, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
 }
 
 // Open opens the outbox, after the ledger was read.

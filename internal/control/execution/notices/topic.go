@@ -134,8 +134,10 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	fresh, since := false, max(c.marks.Since, s.Notices.Stale)
 	for _, id := range byNumber(all) {
 		if r := s.Correction(id); restricts(r, t.Exercise) {
-			t.Restrictions = append(t.Restrictions, restriction(s, r, !slices.Contains(own, id)))
-			t.Restrictions[len(t.Restrictions)-1].Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
+			x := restriction(s, r, !slices.Contains(own, id))
+			x.Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
+			x.Unapplied = !t.Exercise && !c.fleet.IsApplied(r)
+			t.Restrictions = append(t.Restrictions, x)
 			fresh = fresh || !r.EndRecorded() && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
 		}
 	}

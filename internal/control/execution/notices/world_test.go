@@ -20,9 +20,12 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
@@ -38,7 +41,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// world is a control plane without gateways, and a receiver for the webhooks of its contacts.
+// world is a control plane, a gateway that only sends heartbeats, and a receiver for the webhooks of its contacts.
 type world struct {
 	*testing.T
 	cfg     core.Config
@@ -49,6 +52,10 @@ type world struct {
 	ahead   atomic.Int64 // of the clock
 	version int          // of the plan
 	hooks   *httptest.Server
+
+	bus         *bus.Server
+	observes    atomic.Bool // the gateway reports observe mode
+	stopGateway func()
 
 	mu     sync.Mutex
 	got    map[string][]channel.Message // by the path of the webhook
@@ -97,6 +104,9 @@ func newWorld(t *testing.T) *world {
 		Now: func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }}
 	w.cfg.Signer, err = order.GenerateSigner()
 	must(t, err)
+	w.bus, err = bus.Embedded(bus.Options{})
+	must(t, err)
+	t.Cleanup(w.bus.Close)
 	w.start()
 	t.Cleanup(w.stop)
 	w.token, _, err = w.c.EnsureOperator("ann")
@@ -109,13 +119,61 @@ func (w *world) start() {
 	var err error
 	w.cfg.Log, err = ledger.OpenSQLite(filepath.Join(w.dir, "ledger.db"), w.signer)
 	must(w, err)
+	w.cfg.Bus, err = w.bus.Connect("control")
+	must(w, err)
 	w.c, err = control.New(w.cfg)
 	must(w, err)
 	must(w, w.c.Start(w.Context()))
+	w.startGateway()
+}
+
+// startGateway sends the heartbeats of a gateway that always has the newest policy.
+func (w *world) startGateway() {
+	connection, err := w.bus.Connect("gw-1")
+	must(w, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	var beating sync.WaitGroup
+	beating.Go(func() {
+		core.Every(ctx, 50*time.Millisecond, func(context.Context) { w.beat(connection) })
+	})
+	w.stopGateway = func() {
+		cancel()
+		beating.Wait()
+		connection.Close()
+	}
+}
+
+func (w *world) beat(connection *bus.Bus) {
+	beat := order.Beat{Gateway: "gw-1", Boot: "boot", Models: []string{"large"}, Features: correction.KnownNeeds()}
+	if w.observes.Load() {
+		beat.Mode = order.ModeObserve
+	}
+	w.c.View(func(s *state.State) {
+		beat.Revision = s.Revision
+		beat.Head = s.Head
+	})
+	data, err := json.Marshal(beat)
+	if err == nil {
+		err = connection.Publish(order.SubjectBeat, data)
+	}
+	if err != nil {
+		w.Error(err)
+	}
+}
+
+// awaitGateway waits until the gateway has confirmed the newest policy in its present mode.
+func (w *world) awaitGateway() {
+	w.until("the gateway has the newest policy", func() bool {
+		var list api.PointList
+		w.do(200, "GET /points", "", &list)
+		return len(list.Points) == 1 && list.Points[0].State == "synced" && (list.Points[0].Mode == order.ModeObserve) == w.observes.Load()
+	})
 }
 
 func (w *world) stop() {
+	w.stopGateway()
 	must(w, w.c.Stop(context.Background()))
+	w.cfg.Bus.Close()
 	must(w, w.cfg.Log.Close())
 }
 
@@ -174,6 +232,9 @@ func (w *world) do(status int, request, body string, out any) string {
 	}
 	if out != nil {
 		must(w, json.Unmarshal(data, out))
+	}
+	if method == "POST" && strings.HasSuffix(path, "/corrections") {
+		w.awaitGateway()
 	}
 	return string(data)
 }

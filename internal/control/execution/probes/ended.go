@@ -17,6 +17,12 @@ const (
 	detailsKept = 100
 )
 
+// lastResult is what stays in memory of an older correction that has ended.
+type lastResult struct {
+	verified   *api.Verified   // without points
+	assessment *api.Assessment // nil if it was never assessed
+}
+
 // forgetEnded reduces older ended corrections to their verdicts, and deletes the verdicts that are too old. To hold
 // the locks only briefly, it may leave some for the next call, and then returns false. The caller holds both locks.
 func (c *Service) forgetEnded() (finished bool) {
@@ -30,7 +36,7 @@ func (c *Service) forgetEnded() (finished bool) {
 			return false
 		}
 		if delete(c.known, id); len(k.results) > 0 {
-			c.ended[id] = c.lastVerdict(k)
+			c.ended[id] = &lastResult{c.lastVerdict(k), k.assessment}
 		}
 	}
 	state.ForgetEnded(c.State, c.ended, since)

@@ -1,6 +1,7 @@
 package probes_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -31,6 +32,7 @@ import (
 	"andon/internal/gateway"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -51,6 +53,11 @@ type installation struct {
 	log      ledger.Log
 	api      *client.Client
 	provider string
+	mode     string // of the gateways that are started next; "": the default
+
+	config  core.Config
+	control *control.Control
+	token   string
 }
 
 var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -63,14 +70,28 @@ func install(t testing.TB, probes core.Probes) *installation {
 	secret, public, err := ledger.NewSigner("example.com/andon")
 	in.log = must(ledger.OpenSQLite(filepath.Join(t.TempDir(), "ledger.db"), must(note.NewSigner(must(secret, err)))))
 	t.Cleanup(func() { in.log.Close() })
-	b := must(in.server.Connect("control"))
-	t.Cleanup(b.Close)
-	c := must(control.New(core.Config{Listen: "127.0.0.1:0", Bus: b, Log: in.log, Signer: in.signer, LedgerKey: public, Lease: time.Minute, Probes: probes}))
-	must(0, c.Start(context.Background()))
-	t.Cleanup(func() { c.Stop(context.Background()) })
-	token, _, err := c.EnsureOperator("ann")
-	in.api = must(client.New("http://"+c.Addr(), must(token, err), nil))
+	in.config = core.Config{Listen: "127.0.0.1:0", Log: in.log, Signer: in.signer, LedgerKey: public, Lease: time.Minute, Probes: probes, Store: store.Dir(t.TempDir())}
+	in.restartControl()
 	return in
+}
+
+// restartControl stops the control plane if one runs, and starts another with the same data.
+func (in *installation) restartControl() {
+	if in.control != nil {
+		must(0, in.control.Stop(context.Background()))
+	}
+	b := must(in.server.Connect("control"))
+	in.t.Cleanup(b.Close)
+	in.config.Bus = b
+	c := must(control.New(in.config))
+	must(0, c.Start(context.Background()))
+	in.t.Cleanup(func() { c.Stop(context.Background()) })
+	if in.control == nil {
+		token, _, err := c.EnsureOperator("ann")
+		in.token = must(token, err)
+	}
+	in.control = c
+	in.api = must(client.New("http://"+c.Addr(), in.token, nil))
 }
 
 // apart is a bus on which gateways do not talk to each other. Probes do not need that, and between 100 gateways
@@ -91,6 +112,7 @@ func (in *installation) gateways(names ...string) (all []*gateway.Gateway) {
 		in.t.Cleanup(b.Close)
 		cfg := gateway.Config{Gateway: settings.Default(), Data: in.t.TempDir(), Bus: apart{b}, Trust: order.Trust{Control: []order.PublicKey{in.signer.Public()}}}
 		cfg.Name, cfg.Listen, cfg.Admin, cfg.Lease = name, "127.0.0.1:0", "127.0.0.1:0", time.Minute
+		cfg.Mode = cmp.Or(in.mode, cfg.Mode)
 		cfg.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: in.provider}}
 		cfg.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", Fallback: "sim-small"}, {Name: "sim-small", Upstream: "sim"}}
 		g := must(gateway.New(cfg))
@@ -251,6 +273,9 @@ func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 	v, stronger := in.verdict(id, verdict.Ineffective), "andon stop org=acme --incident "+incident
 	if p := v.Points[0]; p.Name != "gw-2" || p.Via != "configured" || p.Affected != "served" || !strings.HasPrefix(v.Next.Command, stronger) {
 		t.Errorf("%+v, next %+v", v, v.Next)
+	}
+	if a := in.assess(id); !a.HasFailed() || a.Doubts[0].Action.Command() != v.Next.Command {
+		t.Errorf("the assessment is %+v", a)
 	}
 	overview := ask[api.Overview](in, "GET", "/overview?brief=true", nil)
 	if w := overview.Waiting[0]; w.Kind != "probe" || w.ID != id || w.Do != v.Next.Command || overview.Corrections[0].Verified.State != verdict.Ineffective {

@@ -133,6 +133,7 @@ func (c *Service) round(ctx context.Context, j *job) {
 	}
 	var plans []planned // one for each kind of gateway
 	var all guard.Group
+	all.Go(func() { c.checkTraffic(ctx, j) })
 	places := make(chan struct{}, gatewaysAtOnce)
 	for i := range j.gateways {
 		t := &j.gateways[i]

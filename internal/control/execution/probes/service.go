@@ -7,7 +7,7 @@
 //     which that process has just signed an answer. Otherwise the gateway is asked to call itself.
 //   - A check that fails is repeated, and counts only if it fails again while the correction is unchanged.
 //   - Verdicts are kept in memory. The ledger gets an entry when one fails, when that is over, and for the
-//     first effective one of a correction that belongs to an incident or carries out a legal order.
+//     first time that a correction which belongs to an incident or carries out a legal order is verified.
 //   - No command that restricts waits for probes, and none are started right after an order.
 package probes
 
@@ -18,6 +18,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/probe"
 )
@@ -27,14 +28,18 @@ type Service struct {
 	*core.Core
 	fleet     *fleet.Service
 	lists     *namedlist.Service
+	preview   *preview.Service
 	client    *http.Client
 	unreached sync.Map // gateway → unreached
 
-	mu       sync.Mutex               // taken after the core's lock; never held during I/O
-	known    map[string]*standing     // by id of the correction
-	ended    map[string]*api.Verified // by ID: the last verdict, without points, of a correction that has left known
-	surfaces map[string]*surface      // by name
-	fleetNow uint64                   // changes when a gateway comes, goes or restarts
+	mu       sync.Mutex             // taken after the core's lock; never held during I/O
+	known    map[string]*standing   // by id of the correction
+	ended    map[string]*lastResult // by ID of a correction that has left known
+	surfaces map[string]*surface    // by name
+	fleetNow uint64                 // changes when a gateway comes, goes or restarts
+
+	seen          map[string]bool // the corrections whose callers and tools are known to exist; mu guards it
+	isSeenUnsaved bool
 
 	compiling sync.Mutex // guards world
 	world     struct {
@@ -44,8 +49,11 @@ type Service struct {
 }
 
 // New returns the service, and makes the fleet show its verdicts.
-func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service) *Service {
-	s := &Service{Core: c, fleet: fleet, lists: lists, known: map[string]*standing{}, ended: map[string]*api.Verified{}, surfaces: map[string]*surface{}}
+func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, preview *preview.Service) *Service {
+	s := &Service{
+		Core: c, fleet: fleet, lists: lists, preview: preview,
+		known: map[string]*standing{}, ended: map[string]*lastResult{}, surfaces: map[string]*surface{}, seen: map[string]bool{},
+	}
 	s.client = s.newClient()
 	fleet.Probes = s
 	return s
@@ -64,6 +72,6 @@ func (c *Service) Module() core.Module {
 				Doc("signProbes", "Get a correction's signed test requests for one gateway, so that you can send them from another machine").
 				In("id", "The ID of an active correction").Gives(200, api.ProbeCalls{}),
 		},
-		Jobs: []core.Job{{Name: "probes", Run: c.run}},
+		Jobs: []core.Job{{Name: "probes", Run: c.run}, {Name: "seen scopes", Run: c.keepSeen}},
 	}
 }

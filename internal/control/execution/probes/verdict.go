@@ -28,6 +28,10 @@ type standing struct {
 	soundScope   scopeCheck    // the last check which found that the scope may match a caller
 	listWarning  string        // of the last round; see job
 
+	assessment    *api.Assessment // the last one while the correction was active
+	unseen        string          // why recorded requests suggest that a name in the correction is wrong
+	isUnseenFinal bool            // every gateway has answered the question about that
+
 	// For the background rounds.
 	running   bool
 	looked    uint64    // the fleetNow for which no gateway was missing; 0: one is
@@ -143,7 +147,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 	var v api.Verified
 	switch {
 	case !inForce && c.ended[r.ID] != nil:
-		v = *c.ended[r.ID]
+		v = *c.ended[r.ID].verified
 	case !probed && !inForce && recorded.State == "":
 		return nil
 	case !probed && (!inForce || verdict.Failed(recorded.State)): // the control plane has restarted since
@@ -175,7 +179,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 }
 
 // change returns the entry that the ledger lacks about a correction; nil if there is none. The caller holds the
-// core's lock, or runs a command.
+// core's lock.
 func (c *Service) change(s *state.State, id string) *verdict.Change {
 	r, was := s.Correction(id), s.Verdicts.Of(id).State
 	if !r.Status(c.EarliestNow()).Active() {
@@ -184,12 +188,13 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 		}
 		return nil
 	}
+	assessment := c.fleet.Assess(r)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	points, pending := c.points(r, c.known[id])
 	v := probe.Whole(c.doubtLimited(r, points))
 	c.doubt(s, r, &v)
-	forTheRecord := was == "" && v.State == verdict.Effective && (r.LegalOrder != "" || s.Book().IncidentOf(id) != "")
+	forTheRecord := was == "" && assessment.IsVerified() && v.State == verdict.Effective && (r.LegalOrder != "" || s.Book().IncidentOf(id) != "")
 	switch {
 	case verdict.Failed(v.State) && v.State != was && (!pending || verdict.Worse(v.State, was)):
 		return &verdict.Change{Correction: id, State: v.State, Was: was, Why: v.Why}

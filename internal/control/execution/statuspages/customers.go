@@ -90,6 +90,9 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 			if r == nil || r.Mode == correction.Shadow || r.Quiet {
 				continue
 			}
+			if !c.fleet.IsApplied(r) && !toldOf(ns, id) {
+				continue
+			}
 			applied := core.Periods(s, r)(page.Org)
 			reaches := effect.AffectsOrg(&r.Correction, page.Org, s.OrgOfKey)
 			if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {

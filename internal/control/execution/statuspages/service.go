@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/store"
@@ -39,6 +40,7 @@ type Config struct {
 type Service struct {
 	*core.Core
 	callers *callers.Service
+	fleet   *fleet.Service
 	preview *preview.Service
 
 	mu        sync.Mutex // guards the following; no other lock is taken while it is held
@@ -49,8 +51,8 @@ type Service struct {
 }
 
 // New returns the service. It writes nothing until it is configured.
-func New(c *core.Core, callers *callers.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, callers: callers, preview: preview}
+func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, callers: callers, fleet: fleet, preview: preview}
 }
 
 // Module returns the package's routes and its job.

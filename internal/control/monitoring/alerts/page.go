@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -57,11 +58,24 @@ func (c *Service) containment(caseID string) string {
 				continue
 			}
 			if r := s.Correction(f.Correction); r != nil && r.Status(now).Active() {
-				return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "."
+				return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "." + c.describeDoubts(r)
 			}
 		}
 		return ""
 	})
+}
+
+// describeDoubts returns a sentence about why an active correction may not work, which begins with a space, or "" if
+// there is no doubt. It names no caller, because alerts leave the installation. The caller holds mu.
+func (c *Service) describeDoubts(r *state.Record) string {
+	if r == nil || !r.Status(c.EarliestNow()).Active() {
+		return ""
+	}
+	summaries := c.fleet.Assess(r).Summarize()
+	if len(summaries) == 0 {
+		return ""
+	}
+	return " Correction " + r.ID + " may not work, because " + words.And(summaries) + "."
 }
 
 // standing tells whoever is paged whether a correction that has not ended still restricts its callers.

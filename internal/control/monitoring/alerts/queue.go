@@ -335,6 +335,9 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		}
 		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Filing: a.Filing, Link: c.LinkTo(&a, seq)}
 		data.Model, data.Fallback, data.Cause = a.Failover.Model, a.Failover.Fallback, a.Failover.Cause
+		if a.Event == state.AlertPull && !a.Over {
+			c.View(func(s *state.State) { data.Says += c.describeDoubts(s.Correction(a.Correction)) })
+		}
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += c.containment(a.About) + data.Page.call()

@@ -168,6 +168,7 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 				found := c.fleet.Probes.Verified(rec, "", 0) // the ledger has no entry when it becomes unknown
 				x.Verified, x.Warning = found.State, found.Warning
 			}
+			x.Assessment = c.fleet.Assess(rec)
 		}
 		v.Corrections = append(v.Corrections, x)
 	}

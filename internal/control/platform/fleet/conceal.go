@@ -11,7 +11,22 @@ import (
 func concealView(v *api.Correction) {
 	v.Correction, v.Linked, v.Warnings = state.Conceal(v.Correction), nil, HiddenWarnings(v.Warnings)
 	v.History = state.ConcealHistory(v.History)
+	v.Assessment = concealAssessment(v.Assessment)
 	ConcealVerdict(v.ID, v.Verified)
+}
+
+// concealAssessment returns an assessment with only the kind of each doubt, because texts and actions can quote the
+// correction's values. a may be nil.
+func concealAssessment(a *api.Assessment) *api.Assessment {
+	if a == nil {
+		return nil
+	}
+	concealed := &api.Assessment{Verdict: a.Verdict, Doubts: []api.Doubt{}}
+	for _, d := range a.Doubts {
+		doubt := api.Doubt{Code: d.Code, Text: "The correction may not work, because " + d.Code.Summary() + ". The details are need-to-know."}
+		concealed.Doubts = slicesx.AppendUnique(concealed.Doubts, doubt)
+	}
+	return concealed
 }
 
 // ConcealWarnings hides the details of a correction's warnings if it is hidden from an operator. Call it after adding a

@@ -16,6 +16,13 @@ type Probes interface {
 	// Verified returns the verdict about a correction with at most this many points; nil if it has none.
 	// incident is the correction's, if the reader may see it. The caller holds mu.
 	Verified(r *state.Record, incident string, most int) *api.Verified
+	// AddDoubts adds the reasons why probes and real requests have not shown a correction's effect on the gateways
+	// that enforce it. The caller holds mu.
+	AddDoubts(found *Findings, r *state.Record, enforcing []*Point)
+	// KeepAssessment remembers an assessment, and LastAssessment returns it after the correction has ended. The
+	// caller holds mu.
+	KeepAssessment(r *state.Record, a *api.Assessment)
+	LastAssessment(r *state.Record) *api.Assessment
 	// Before probes corrections that are about to be loosened. The caller holds no lock.
 	Before(ctx context.Context, ids ...string)
 	// Fit says whether the verdicts about corrections fit their stages as they are now: yes, no or unknown, and

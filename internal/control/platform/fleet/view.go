@@ -258,6 +258,7 @@ func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*sta
 		v.Ratification.YourWord = act.Explain(whyNot(op))
 	}
 	v.Verified = c.Probes.Verified(r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
+	v.Assessment = c.assessWith(r, v.Verified)
 	if c.State.HiddenFrom(op, r.ID) {
 		concealView(&v)
 	}

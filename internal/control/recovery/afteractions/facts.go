@@ -160,6 +160,7 @@ type gatherer struct {
 
 	graded   []incident.Graded // of the parts
 	verdicts map[uint64]string // the texts of verdicts on hard stops and break-glass, by their entries
+	assess   func(*state.Record) *api.Assessment
 }
 
 func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
@@ -170,7 +171,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		if err != nil {
 			return nil, err
 		}
-		g := &gatherer{subject: x, s: s, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
+		g := &gatherer{subject: x, s: s, assess: c.fleet.Assess, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
 			Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
 				Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
 		for id, op := range s.Operators {
@@ -306,6 +307,7 @@ func (g *gatherer) addCorrections() {
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
 		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
 		c.ListSize = g.s.MeasureList(&r.Correction)
+		c.Doubts = g.assess(r).Summarize()
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "Trigger " + name
 		}

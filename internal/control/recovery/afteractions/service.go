@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/notice"
 )
 
@@ -19,6 +20,7 @@ import (
 type Service struct {
 	*core.Core
 	casework *casework.Service
+	fleet    *fleet.Service
 	refusals refusals
 	listings listings
 
@@ -29,8 +31,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service) *Service {
-	return &Service{Core: c, casework: casework}
+func New(c *core.Core, casework *casework.Service, fleet *fleet.Service) *Service {
+	return &Service{Core: c, casework: casework, fleet: fleet}
 }
 
 // Module returns the package's routes and its job.

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 )
@@ -53,6 +54,7 @@ type Measure struct {
 	Effect   api.Effect           `json:"effect"`
 	Calls    int64                `json:"calls"`              // that it has refused or changed, as far as gateways have counted
 	Verified jsontext.Value       `json:"verified,omitempty"` // the verdicts of probes, as the API has them
+	Doubts   []api.DoubtCode      `json:"doubts,omitempty"`   // the kinds of doubts in its assessment
 
 	Fallbacks []string `json:"fallbacks,omitempty"` // models that may answer the calls which it refuses
 
@@ -87,6 +89,9 @@ func TermsOf(v *api.Correction) Measure {
 func MeasureOf(v *api.Correction, periods []effect.Period) (Measure, error) {
 	m := TermsOf(v)
 	m.Periods = periods
+	for _, doubt := range v.Assessment.ListDoubts() {
+		m.Doubts = slicesx.AppendUnique(m.Doubts, doubt.Code)
+	}
 	if v.Verified == nil {
 		return m, nil
 	}

@@ -123,7 +123,23 @@ func (m *Measure) unproven() (out []string) {
 	default:
 		out = append(out, "the result of the probes (test requests) for correction "+m.ID+" is "+v.State)
 	}
+	for _, code := range m.Doubts {
+		if !m.hasShortfallFor(code) {
+			out = append(out, "correction "+m.ID+" is not verified, because "+code.Summary())
+		}
+	}
 	return out
+}
+
+// hasShortfallFor reports whether the shortfalls about gateways and probes already state a doubt in more detail.
+func (m *Measure) hasShortfallFor(code api.DoubtCode) bool {
+	switch code {
+	case api.DoubtGatewayUnconfirmed, api.DoubtObserving, api.DoubtEndpointGap:
+		return m.Effect.Desired == 0 || m.Effect.Enforcing < m.Effect.Desired
+	case api.DoubtNotProbed, api.DoubtProbeFailed:
+		return m.Verdicts().State != "effective"
+	}
+	return false
 }
 
 // listPastGaps lists the times since the order's deadline at which a gateway could not fully enforce a correction.

@@ -42,6 +42,9 @@ type Restriction struct {
 	Covered bool   // the stops that dependants got with it cover all that it excepts
 	Instead []string
 
+	// Unapplied means that no gateway applies it, so that only those who were told of it before hear of it again.
+	Unapplied bool
+
 	TakenOut int      // how many values have left the users of its scope
 	Listed   []string // the dimensions of the lists in its scope, such as "users"
 
@@ -104,7 +107,8 @@ func (s *Situation) NeedsRecord(r *Restriction) bool {
 // hits returns the restrictions in force that affect a party. told are those that it has heard of.
 func (s *Situation) hits(p *Party, told []string) (out []*Restriction) {
 	for _, r := range s.Restrictions {
-		if known := slices.Contains(told, r.ID); !r.Ended && (known || !r.Foreign) && s.affects(r, p, known, len(told) > 0) {
+		known := slices.Contains(told, r.ID)
+		if !r.Ended && (known || !r.Foreign && !r.Unapplied) && s.affects(r, p, known, len(told) > 0) {
 			out = append(out, r)
 		}
 	}
@@ -200,6 +204,6 @@ func (s *Situation) Concerning(parties []Party) (out []*Restriction) {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(s.Restrictions), func(r *Restriction) bool {
-		return !hit[r] && (len(hit) > 0 || !r.Ended || r.Foreign || r.With != "")
+		return !hit[r] && (len(hit) > 0 || !r.Ended || r.Foreign || r.Unapplied || r.With != "")
 	})
 }

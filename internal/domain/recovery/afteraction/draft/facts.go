@@ -89,6 +89,7 @@ type Correction struct {
 	Playbook bool     // a playbook applied it
 	Instead  []string // models that answer in place of those that it restricts
 	Verdict  string   // the last one of probes; "": none
+	Doubts   []string // the kinds of doubts in its last assessment
 
 	ListSize correction.ListSize // of the list in its scope
 

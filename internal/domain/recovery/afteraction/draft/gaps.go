@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // describeGaps says what gateways could not enforce of a correction. It is empty, or begins with a space.
@@ -19,4 +20,13 @@ func (f *Facts) describeGaps(id string) string {
 		return ""
 	}
 	return " The correction was not fully enforced. Andon reported at the time: " + strings.Join(gaps, " ")
+}
+
+// describeDoubts says why a correction is not known to have worked. It is empty, or begins with a space.
+func (f *Facts) describeDoubts(id string) string {
+	i := slices.IndexFunc(f.Corrections, func(c Correction) bool { return c.ID == id })
+	if i < 0 || len(f.Corrections[i].Doubts) == 0 {
+		return ""
+	}
+	return " The correction is not verified, because " + words.And(f.Corrections[i].Doubts) + "."
 }

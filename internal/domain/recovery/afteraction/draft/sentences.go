@@ -224,7 +224,7 @@ func (f *Facts) restriction(last *correction.Correction, list correction.ListSiz
 		c = f.Timeline[i].Applied
 	}
 	says := func(c *correction.Correction) string { return c.DescribeEffect(list).Title + "." }
-	text := says(c) + callersGot(c, planned) + f.describeGaps(c.ID)
+	text := says(c) + callersGot(c, planned) + f.describeGaps(c.ID) + f.describeDoubts(c.ID)
 	if cut := f.cutBy(c.ID); cut > 0 {
 		text += " The correction ended " + words.Plural(int64(cut), "running request") + "."
 	}

@@ -1,0 +1,102 @@
+package api
+
+import "slices"
+
+// Verdict says whether a correction is known to work.
+type Verdict string
+
+// The verdicts.
+const (
+	VerdictPending  Verdict = "pending"  // Gateways or probes have not answered yet, within the usual time.
+	VerdictVerified Verdict = "verified" // Probes or real requests show the effect on every endpoint, and there is no doubt.
+	VerdictDoubtful Verdict = "doubtful" // There is at least one doubt.
+	VerdictFailed   Verdict = "failed"   // A probe has shown that the correction does not hold.
+)
+
+// DoubtCode names the kind of a doubt. Later releases can add codes.
+type DoubtCode string
+
+// The codes of doubts.
+const (
+	DoubtNeverMatched       DoubtCode = "never_matched"       // No known caller or tool is in the scope.
+	DoubtGatewayUnconfirmed DoubtCode = "gateway_unconfirmed" // A gateway has not confirmed the correction, or is disconnected.
+	DoubtObserving          DoubtCode = "observing"           // A gateway or its Envoy only observes.
+	DoubtEndpointGap        DoubtCode = "endpoint_gap"        // An endpoint cannot enforce the correction as it is written.
+	DoubtOlderGateway       DoubtCode = "older_gateway"       // A gateway's release cannot enforce it as it is written.
+	DoubtCountsLost         DoubtCode = "counts_lost"         // A limit has lost some of what it had counted.
+	DoubtNotProbed          DoubtCode = "not_probed"          // Neither a probe nor a real request has shown the effect somewhere.
+	DoubtGatewaySetup       DoubtCode = "gateway_setup"       // A gateway lacks a model, a price, a version or a detector.
+	DoubtPinMismatch        DoubtCode = "pin_mismatch"        // The provider has responded with another version than the pinned one.
+	DoubtProbeFailed        DoubtCode = "probe_failed"        // A probe has shown that the correction does not hold.
+)
+
+var doubtSummaries = map[DoubtCode]string{
+	DoubtNeverMatched:       "it has matched no known caller or tool",
+	DoubtGatewayUnconfirmed: "not every gateway has confirmed it",
+	DoubtObserving:          "a gateway only observes requests",
+	DoubtEndpointGap:        "an endpoint cannot enforce it as it is written",
+	DoubtOlderGateway:       "an older gateway cannot enforce it as it is written",
+	DoubtCountsLost:         "some of its counts were lost",
+	DoubtNotProbed:          "no request has shown its effect on every endpoint",
+	DoubtGatewaySetup:       "a gateway's configuration does not support it",
+	DoubtPinMismatch:        "the provider has responded with another version",
+	DoubtProbeFailed:        "test requests have shown that it does not work as intended",
+}
+
+// Summary returns the kind of a doubt as a clause about the correction. It names no caller and no gateway, so it is
+// fit for documents that leave the organization.
+func (c DoubtCode) Summary() string {
+	if summary, ok := doubtSummaries[c]; ok {
+		return summary
+	}
+	return "it has the doubt " + string(c)
+}
+
+// Doubt is one reason why a correction may not work. It disappears when its cause does.
+type Doubt struct {
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, pin_mismatch or probe_failed; later releases can add others
+	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
+	Action *Action   `json:"action,omitempty"` // a command that helps
+}
+
+// Assessment says whether a correction is known to work, and why it may not.
+type Assessment struct {
+	Verdict Verdict `json:"verdict" enum:"pending,verified,doubtful,failed"` // pending: gateways or probes have not answered yet; verified: probes or real requests show the effect on every endpoint; doubtful: there is a doubt; failed: a probe has shown that the correction does not hold
+	Doubts  []Doubt `json:"doubts"`                                          // empty if the verdict is pending or verified
+}
+
+// IsVerified reports whether the verdict is verified. a may be nil.
+func (a *Assessment) IsVerified() bool { return a != nil && a.Verdict == VerdictVerified }
+
+// HasFailed reports whether the verdict is failed. a may be nil.
+func (a *Assessment) HasFailed() bool { return a != nil && a.Verdict == VerdictFailed }
+
+// ListDoubts returns the doubts. a may be nil.
+func (a *Assessment) ListDoubts() []Doubt {
+	if a == nil {
+		return nil
+	}
+	return a.Doubts
+}
+
+// HasDoubt reports whether one of the doubts has a code. a may be nil.
+func (a *Assessment) HasDoubt(code DoubtCode) bool {
+	return slices.ContainsFunc(a.ListDoubts(), func(d Doubt) bool { return d.Code == code })
+}
+
+// Summarize returns the Summary of each kind of doubt, once. a may be nil.
+func (a *Assessment) Summarize() (summaries []string) {
+	for _, d := range a.ListDoubts() {
+		if summary := d.Code.Summary(); !slices.Contains(summaries, summary) {
+			summaries = append(summaries, summary)
+		}
+	}
+	return summaries
+}
+
+// OtherWarnings returns the warnings that do not repeat one of the correction's doubts.
+func (c Correction) OtherWarnings() []Warning {
+	return slices.DeleteFunc(slices.Clone(c.Warnings), func(w Warning) bool {
+		return slices.ContainsFunc(c.Assessment.ListDoubts(), func(d Doubt) bool { return d.Text == w.Detail })
+	})
+}

@@ -1,0 +1,133 @@
+package preview
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+// typedDims are the conditions whose values an operator types freely, so that a mistake matches nobody. A country or
+// a use case comes from a fixed list.
+const typedDims = correction.CallerDims &^ correction.DimCountries
+
+// NamesUnknownValues reports whether a correction names callers or tools that neither an API key nor a reported agent
+// session shows to exist. The caller holds the core's lock.
+func NamesUnknownValues(s *state.State, cor *correction.Correction) bool {
+	return namesCallers(cor) && !areCallersKnown(s, cor) || len(cor.Tools()) > 0
+}
+
+// namesCallers reports whether a correction restricts only the callers that have the values in its scope.
+func namesCallers(cor *correction.Correction) bool {
+	return cor.Scope.Has(typedDims) && cor.Action() != correction.ActionAllowOnly && cor.Scope.Unknown != "include"
+}
+
+// areCallersKnown reports whether the control plane can tell without the gateways if a scope's callers exist. For the
+// values that API keys determine, MatchesNobody then does so.
+func areCallersKnown(s *state.State, cor *correction.Correction) bool {
+	scope := &cor.Scope
+	if len(scope.Sessions) > 0 {
+		return slices.ContainsFunc(cor.Reached, func(session correction.Session) bool { return slices.Contains(scope.Sessions, session.ID) })
+	}
+	isOfRequests := func(name string) bool {
+		list := s.Lists[name]
+		return list != nil && (list.Dimension == "users" || list.Dimension == "ips")
+	}
+	return len(s.Keys) > 0 && len(scope.Users)+len(scope.IPs) == 0 && !slices.ContainsFunc(scope.Lists, isOfRequests)
+}
+
+// FindUnseen says which of a correction's names no API key and no recorded request has. It returns "" if its callers
+// and its tools exist. isFinal is false if a gateway has not answered, so that asking again can change the result.
+// The caller must not hold the core's lock.
+func (c *Service) FindUnseen(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
+	asksForCallers := false
+	c.View(func(s *state.State) {
+		asksForCallers = namesCallers(cor) && !areCallersKnown(s, cor) && !hasKeyOfUser(s, &cor.Scope)
+	})
+	if asksForCallers {
+		if unseen, isFinal = c.findUnseenCallers(ctx, cor); unseen != "" {
+			return unseen, isFinal
+		}
+	}
+	if len(cor.Tools()) > 0 {
+		return c.findMistypedTools(ctx, cor)
+	}
+	return "", true
+}
+
+// hasKeyOfUser reports whether an API key was issued to a user in a scope, in one of the scope's organizations.
+func hasKeyOfUser(s *state.State, scope *correction.Scope) bool {
+	if len(scope.Users) == 0 || len(scope.IPs)+len(scope.Sessions)+len(scope.Lists) > 0 {
+		return false
+	}
+	users := map[string]bool{}
+	for _, user := range scope.Users {
+		users[correction.FoldUser(user)] = true
+	}
+	return issuedTo(s, func(k *state.KeyRecord) bool {
+		isInOrg := len(scope.Orgs) == 0 || slices.Contains(scope.Orgs, k.Org)
+		return k.User != "" && isInOrg && users[correction.FoldUser(k.User)]
+	})
+}
+
+// findUnseenCallers looks for a request of the correction's callers to any model.
+func (c *Service) findUnseenCallers(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
+	const advice = " Check the names in its scope. This doubt ends when a request matches."
+	if len(cor.Scope.Sessions) > 0 { // Records have no sessions.
+		return "No gateway has reported the agent session that this correction names." + advice, true
+	}
+	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: cor.Scope.Only(typedDims), Reason: cor.Reason}
+	v, err := c.Preview(ctx, &block)
+	if err == nil && hasCallers(&v) {
+		return "", true
+	}
+	isFinal = err == nil && hasAllAnswers(&v)
+	if !isFinal || v.Partial() || v.Unrecorded {
+		return "No request has matched this correction yet, and the gateways' records do not show whether its callers exist." + advice, isFinal
+	}
+	return "Andon has never seen a caller that this correction names." + advice, true
+}
+
+func hasCallers(v *api.Preview) bool {
+	isRecorded := v.Reached != nil && *v.Reached > *v.Undecided
+	return isRecorded || v.LiveStreams != nil && *v.LiveStreams > 0
+}
+
+func hasAllAnswers(v *api.Preview) bool {
+	return v.Coverage.Answered > 0 && v.Coverage.Answered >= v.Coverage.Points
+}
+
+// findMistypedTools looks for disabled tools that no request has offered, although one with a similar name is in use.
+// Without such a name there is no doubt, because it is normal to disable a tool before anybody uses it.
+func (c *Service) findMistypedTools(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
+	asked := *cor
+	asked.ID = ""
+	asked.AppliedAt = time.Time{}
+	v, err := c.Preview(ctx, &asked)
+	if err != nil {
+		return "", false
+	}
+	if slices.ContainsFunc(v.Tools, func(t order.ToolOffered) bool { return t.Requests > 0 }) {
+		return "", true
+	}
+	v.Tools = slices.DeleteFunc(v.Tools, func(t order.ToolOffered) bool { return len(t.Similar) == 0 })
+	if warnings := UnofferedTools(cor, &v); len(warnings) > 0 {
+		return warnings[0].Detail, hasAllAnswers(&v)
+	}
+	return "", true
+}
+
+// ListSetupWarnings names the gateways that refuse every request in a correction's scope, because they lack a price, a
+// detector or a version that it needs. The caller holds the core's lock.
+func (c *Service) ListSetupWarnings(cor *correction.Correction, gateways []*fleet.Point) []api.Warning {
+	if len(gateways) == 0 {
+		return nil
+	}
+	detectors := slices.DeleteFunc(c.detectorWarnings(&cor.Params, gateways), func(w api.Warning) bool { return w.Code != "unknown_detector" })
+	return slices.Concat(priceWarnings(cor, gateways), detectors, pinWarnings(cor, gateways))
+}

@@ -1,0 +1,165 @@
+package probes_test
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/gateway"
+	"andon/internal/gateway/settings"
+)
+
+// installServing returns an installation whose provider answers, and an API key of acme.
+func installServing(t *testing.T) (in *installation, key string) {
+	in = install(t, core.Probes{Every: time.Second})
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		io.WriteString(w, `{"choices":[{"message":{"role":"assistant","content":"hi"}}]}`)
+	}))
+	t.Cleanup(provider.Close)
+	in.provider = provider.URL
+	return in, ask[api.Key](in, "POST", "/keys", api.NewKey{Org: "acme"}).Secret
+}
+
+// chat sends a request as a user that offers the tool send_email, and returns its status.
+func chat(g *gateway.Gateway, key, user string) int {
+	body := `{"model":"sim-large","user":"` + user + `","messages":[{"role":"user","content":"hello"}],` +
+		`"tools":[{"type":"function","function":{"name":"send_email"}}]}`
+	request := must(http.NewRequest("POST", "http://"+g.Addr()+"/v1/chat/completions", strings.NewReader(body)))
+	request.Header.Set("Authorization", "Bearer "+key)
+	request.Header.Set("Content-Type", "application/json")
+	request.Close = true
+	response := must(http.DefaultClient.Do(request))
+	defer response.Body.Close()
+	must(io.Copy(io.Discard, response.Body))
+	return response.StatusCode
+}
+
+func (in *installation) awaitRecorded(requests int64) {
+	in.await("the records of the requests", func() bool {
+		stop := jsontext.Value(`{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r"}`)
+		return ask[api.Preview](in, "POST", "/corrections/preview", stop).Coverage.Recorded >= requests
+	})
+}
+
+func (in *installation) apply(kind, params, scope string) string {
+	body := `{"kind":"` + kind + `","params":` + params + `,"scope":` + scope + `,"reason":"r"}`
+	return ask[api.Correction](in, "POST", "/corrections", jsontext.Value(body)).ID
+}
+
+// assess returns a correction's first assessment that is not pending.
+func (in *installation) assess(id string) (a *api.Assessment) {
+	in.t.Helper()
+	in.await("a verdict about "+id, func() bool {
+		a = ask[api.Correction](in, "GET", "/corrections/"+id, nil).Assessment
+		return a.Verdict != api.VerdictPending
+	})
+	return a
+}
+
+func (in *installation) expectDoubts(id string, want ...api.DoubtCode) {
+	in.t.Helper()
+	a := in.assess(id)
+	var got []api.DoubtCode
+	for _, doubt := range a.Doubts {
+		got = append(got, doubt.Code)
+	}
+	if !slices.Equal(got, want) || a.IsVerified() != (len(want) == 0) {
+		in.t.Errorf("%s is %s with the doubts %+v, want %v", id, a.Verdict, a.Doubts, want)
+	}
+}
+
+func (in *installation) awaitVerdict(id string, want api.Verdict) {
+	in.t.Helper()
+	in.await(id+" to be "+string(want), func() bool { return in.assess(id).Verdict == want })
+}
+
+func TestAssessment_OrdinaryCorrectionsHaveNoDoubt(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	chat(in.gateways("gw-1", "gw-2")[0], key, "u-1")
+	in.awaitRecorded(1)
+	const model = `{"models":["sim-large"]}`
+	for _, c := range [][3]string{
+		{"stop", `{"level":"L3"}`, model},
+		{"access", `{"mode":"block"}`, `{"users":["u-1"]}`},
+		{"access", `{"mode":"allow_only"}`, `{"orgs":["acme"]}`},
+		{"rate", `{"metric":"requests","limit":5,"window":"1m","per":"key"}`, `{"orgs":["acme"]}`},
+		{"capability", `{"disable":["tool:not_used_yet"]}`, model},
+		{"capability", `{"clamp":{"output_tokens":50}}`, model},
+		{"capability", `{"instruct":{"add":"Be brief."}}`, model},
+		{"capability", `{"filter":{"direction":"both","detector":"patterns","patterns":["never said"],"action":"block"}}`, model},
+	} {
+		id := in.apply(c[0], c[1], c[2])
+		in.expectDoubts(id)
+		if lifted := ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"}); !lifted.Assessment.IsVerified() {
+			t.Errorf("after its lift, %s has the assessment %+v", id, lifted.Assessment)
+		}
+	}
+}
+
+func TestAssessment_NamesThatMatchNobody(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	g := in.gateways("gw-1")[0]
+	chat(g, key, "u-1")
+	in.awaitRecorded(1)
+
+	mistyped := in.apply("access", `{"mode":"block"}`, `{"users":["u-l"]}`)
+	in.expectDoubts(mistyped, api.DoubtNeverMatched)
+	in.expectDoubts(in.apply("access", `{"mode":"block"}`, `{"orgs":["acmee"]}`), api.DoubtNeverMatched)
+	in.expectDoubts(in.apply("access", `{"mode":"block"}`, `{"ips":["192.0.2.7"]}`), api.DoubtNeverMatched)
+	in.expectDoubts(in.apply("capability", `{"disable":["tool:send_emails"]}`, `{"all":true}`), api.DoubtNeverMatched)
+
+	listed := ask[api.CorrectionList](in, "GET", "/corrections?brief=true", nil).Corrections[0]
+	if !listed.Assessment.HasDoubt(api.DoubtNeverMatched) {
+		t.Errorf("the list has the assessment %+v", listed.Assessment)
+	}
+	if status := chat(g, key, "u-l"); status != http.StatusForbidden {
+		t.Fatalf("the blocked user got status %d", status)
+	}
+	in.awaitVerdict(mistyped, api.VerdictVerified)
+}
+
+func TestAssessment_ObservingGateway(t *testing.T) {
+	t.Parallel()
+	in, _ := installServing(t)
+	id := in.apply("stop", `{"level":"L3"}`, `{"all":true}`)
+	in.expectDoubts(id, api.DoubtGatewayUnconfirmed)
+
+	in.gateways("gw-1")
+	in.expectDoubts(id)
+
+	in.mode = settings.Observe
+	in.gateways("gw-2")
+	in.expectDoubts(id, api.DoubtObserving)
+	lifted := ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+	if !lifted.Assessment.HasDoubt(api.DoubtObserving) {
+		t.Errorf("the lift has removed the doubt: %+v", lifted.Assessment)
+	}
+}
+
+// A block stays verified when the only gateway that has recorded its user is gone and the control plane has restarted.
+func TestAssessment_SeenCallersOutliveRestarts(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	first := in.gateways("gw-1")[0]
+	chat(first, key, "u-1")
+	in.awaitRecorded(1)
+	id := in.apply("access", `{"mode":"block"}`, `{"users":["u-1"]}`)
+	in.expectDoubts(id)
+
+	first.Stop(context.Background())
+	in.restartControl()
+	in.gateways("gw-1") // It has an empty data folder.
+	in.expectDoubts(id)
+}
