@@ -23,6 +23,9 @@ type emergencyAnswer struct {
 	Unknown     []string  `json:"unknown_models,omitempty"` // named in it, and no model of this gateway: nothing is reached by that name
 	Instead     []instead `json:"instead,omitempty"`        // which models' callers get an answer from another one
 	Warnings    []string  `json:"warnings,omitempty"`       // of callers who are not known here
+
+	Gaps     []string `json:"gaps"`     // how this gateway departs from the order; earlier releases leave the field out
+	Enforces bool     `json:"enforces"` // false: the gateway refuses no requests at all
 }
 
 // instead says which model answers for one that is refused.
@@ -52,10 +55,16 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 		return answer, err
 	}
 	named := g.catalog().namedHere(e)
+	mode, endpoints := enforcer{g}.Endpoints()
+	abilities := effect.Gateway{Name: g.cfg.Name, Observes: mode == order.ModeObserve, Endpoints: endpoints, Models: g.catalog().modelNames()}
+	answer.Enforces = abilities.CanRefuse()
 	for i := range named.Corrections {
 		c := &named.Corrections[i]
 		answer.Instead = g.appendInstead(answer.Instead, c)
 		answer.Warnings = append(answer.Warnings, g.unknownCallers(&c.Scope)...)
+		if gap := abilities.FindGap(c); gap.Missing != nil {
+			answer.Gaps = slicesx.AppendUnique(answer.Gaps, gap.Text)
+		}
 	}
 	return answer, nil
 }

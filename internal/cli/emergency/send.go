@@ -26,6 +26,7 @@ func (c *command) emergencySendCmd() *cobra.Command {
 		Long: `Apply an emergency order without the control plane. ORDER is a file from "andon emergency sign", or
 - for stdin. Gateways keep enforcing the order after a restart. You can lift it once the control
 plane is back and has recorded it in the audit log. A lifted order cannot be used again.
+The exit code is 4 if a gateway cannot fully enforce the order, for example in observe mode.
 
 If you cannot reach a gateway's admin address, copy the file to gateway/NAME/drop/stop.json in its
 data folder. Within two seconds, the gateway renames it to stop.json.obeyed or stop.json.refused.`,
@@ -86,6 +87,8 @@ type sendResult struct {
 		By    string `json:"by"`
 	} `json:"instead,omitempty"` // callers of Model get an answer from By
 	Warnings []string `json:"warnings,omitempty"`
+	Gaps     []string `json:"gaps,omitempty"`     // how the gateway departs from the order
+	Enforces *bool    `json:"enforces,omitempty"` // false: it refuses no requests at all; nil: an earlier release does not say
 	Error    string   `json:"error,omitempty"`
 	Code     string   `json:"code,omitempty"` // of the error: bad_signature, malformed, expired, adopted, id_in_use
 	status   int
@@ -125,6 +128,9 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 	if names := unknownToAll(results); len(names) > 0 {
 		return term.Exits(term.ExitFailed, "no gateway serves a model named "+term.Either(names)+", so the emergency order has no effect on that name; any other models in the order are restricted")
 	}
+	if slices.ContainsFunc(results, func(r sendResult) bool { return len(r.Gaps) > 0 }) {
+		return term.Exits(term.ExitPending, "not every gateway can fully enforce the emergency order")
+	}
 	return nil
 }
 
@@ -145,8 +151,20 @@ func (c *command) printSendResult(r *sendResult) {
 		c.Printf("Could not reach the gateway at %s: %s\n", r.Gateway, r.Error)
 	case r.Error != "":
 		c.Printf("The gateway at %s refused the emergency order: %s\n", r.Gateway, r.Error)
+	case r.Enforces != nil && !*r.Enforces:
+		c.Printf("The gateway at %s has accepted emergency order %s, but does NOT enforce it. %s\n", r.Gateway, r.ID, strings.Join(r.Gaps, " "))
 	default:
-		c.Printf("The gateway at %s is enforcing emergency order %s. It ended %s and responded in %s.\n", r.Gateway, r.ID, term.Plural(r.Cut, "running request"), term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
+		enforcing := "is enforcing"
+		if len(r.Gaps) > 0 {
+			enforcing = "is only partly enforcing"
+		}
+		c.Printf("The gateway at %s %s emergency order %s. It ended %s and responded in %s.\n", r.Gateway, enforcing, r.ID, term.Plural(r.Cut, "running request"), term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
+		for _, gap := range r.Gaps {
+			c.Printf("  warning: %s\n", gap)
+		}
+		if r.Enforces == nil {
+			c.Printf("  warning: This gateway runs an older version of Andon, which does not say whether it is in observe mode. Send a request to check that it is refused.\n")
+		}
 		if len(r.Unknown) > 0 {
 			c.Printf("  warning: The emergency order has NO EFFECT on %s, because this gateway has no such model, version or alias. Check the spelling.\n", strings.Join(r.Unknown, ", "))
 		}
