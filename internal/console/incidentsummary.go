@@ -64,22 +64,19 @@ func (d *incidentData) summarizeCorrections() string {
 	for _, c := range d.Corrections {
 		if c.Status.Active() {
 			active++
-		}
-	}
-	for _, c := range d.CorrectionRows() {
-		if p := c.Verified; p != nil && p.State == "effective" && p.Warning == "" && c.Effect.Enforcing == c.Effect.Desired {
-			verified++
+			if c.Assessment.IsVerified() {
+				verified++
+			}
 		}
 	}
 	text := "It has " + plural(active, "active correction")
 	switch {
 	case active == 0:
 		text = "No correction is active"
-	case active > maxIncidentCorrections: // not all of them were read
 	case verified == active:
-		text += ", verified by probes"
+		text += ", verified"
 	default:
-		text += fmt.Sprintf(", of which probes have verified %d", verified)
+		text += fmt.Sprintf(", of which Andon has verified %d", verified)
 	}
 	if ended := len(d.Corrections) - len(d.Unended()); ended > 0 {
 		text += " (" + number(int64(ended)) + " ended)"

@@ -36,11 +36,11 @@ func describeStop(m api.RestrictedModel) (label string) {
 	for i := range m.Corrections {
 		switch c := &m.Corrections[i]; {
 		case c.Level() < 1 || c.CurrentStatus.Phase == api.PhaseSuspended:
-		case c.Level() > 1 && c.CoversWholeModels() && c.Effect.Enforcing >= c.Effect.Desired:
+		case c.Level() > 1 && c.CoversWholeModels() && c.Effect.Enforcing >= c.Effect.Desired && !c.Assessment.HasFailed():
 			return "Stopped"
 		case c.Unenforced:
 			label = cmp.Or(label, "Stop not enforced")
-		case c.Effect.Limited > 0:
+		case c.Effect.Limited > 0, c.Assessment.HasFailed():
 			label = "Stop partly enforced"
 		default:
 			label = "Stop active"

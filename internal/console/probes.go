@@ -3,7 +3,6 @@ package console
 import (
 	"net/url"
 	"slices"
-	"time"
 
 	"andon/api"
 	"andon/internal/domain/execution/probe"
@@ -57,8 +56,7 @@ func (d *correctionData) VerdictAt(gateway string) string {
 
 // AwaitsProbes reports whether the first verdict is about to come, so that the page is read again soon.
 func (d *correctionData) AwaitsProbes() bool {
-	return d.CurrentStatus.Active() && d.Verified != nil && len(d.History) > 0 && d.now.Sub(d.History[len(d.History)-1].At) < time.Minute &&
-		slices.ContainsFunc(d.Verified.Points, func(p api.VerifiedPoint) bool { return p.At.IsZero() })
+	return d.CurrentStatus.Active() && d.Assessment != nil && d.Assessment.Verdict == api.VerdictPending
 }
 
 func postProbe(v *visit) error {

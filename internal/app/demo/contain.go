@@ -131,8 +131,8 @@ func millis(ms float64) string { return words.Span(time.Duration(ms * float64(ti
 func (p *play) proof(ctx context.Context) error {
 	before := p.callers.counts()
 	c, err := await(ctx, p, "/corrections/"+p.block, "test requests confirm the block on every gateway", func(c *api.Correction) error {
-		v := cmp.Or(c.Verified, &api.Verified{State: "no verdict"})
-		return unless(v.State == "effective" && v.Effective == len(p.gateways), "%s %s", v.State, v.Why)
+		isVerified := c.Assessment.IsVerified() && c.Verified.Effective == len(p.gateways)
+		return unless(isVerified, "the block is not verified: %v", c.Assessment.ListDoubts())
 	})
 	if err != nil {
 		return err

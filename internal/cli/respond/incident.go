@@ -125,16 +125,19 @@ func (p incidentPage) addCorrections() {
 			continue
 		}
 		s := x.ID + "  " + x.Says
-		if x.Verified == "effective" {
-			s += "  verified"
-		} else if x.Verified != "" {
-			s += "  probes: " + term.Verdict(x.Verified)
+		if x.Assessment != nil {
+			s += "  " + string(x.Assessment.Verdict)
+		} else if x.Verified != "" { // The control plane is older.
+			s += "  probes: " + term.ProbeResult(x.Verified)
 		}
 		if x.Owner != "" {
 			s += "  (owner: " + p.Person(x.Owner) + ")"
 		}
 		p.row(name, s)
-		if x.Warning != "" {
+		for _, doubt := range x.Assessment.ListDoubts() {
+			p.row("", "  "+term.DescribeDoubt(doubt))
+		}
+		if x.Assessment == nil && x.Warning != "" {
 			p.row("", "warning: "+x.Warning)
 		}
 		name = ""

@@ -49,10 +49,11 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	p.times()
 	p.justified(ctx, cl)
 	p.hits()
+	p.assessment()
 	p.effect()
 	p.probes()
 	p.history()
-	for _, w := range v.Warnings {
+	for _, w := range v.OtherWarnings() {
 		c.Printf("warning: %s\n", w.Detail)
 	}
 	if found := v.Verified; found != nil && found.Next != nil {
@@ -244,8 +245,22 @@ func (p correctionPage) effect() {
 	}
 	for _, g := range v.Effect.Points {
 		p.row("gateway", strings.TrimSpace(g.Name+" "+g.State+" "+g.Error))
-		if g.Gap != "" {
+		isDoubt := slices.ContainsFunc(v.Assessment.ListDoubts(), func(d api.Doubt) bool { return d.Text == g.Gap })
+		if g.Gap != "" && !isDoubt {
 			p.row("Limitation", g.Gap)
+		}
+	}
+}
+
+func (p correctionPage) assessment() {
+	if verdict := describeVerdict(p.v); verdict != "-" {
+		p.row("Verdict", verdict)
+	}
+	for _, doubt := range findAssessment(p.v).ListDoubts() {
+		if p.v.CurrentStatus.Ended() {
+			p.row("Doubt", words.Capital(doubt.Code.Summary())+".")
+		} else {
+			p.row("Doubt", term.DescribeDoubt(doubt))
 		}
 	}
 }
@@ -263,7 +278,7 @@ func (p correctionPage) probes() {
 		p.row("probes", verifiedWords(found, p.now))
 	}
 	for _, g := range found.Points {
-		parts := []string{g.Name, g.Wire, strings.TrimSuffix(term.Verdict(g.State)+": "+cmp.Or(g.Affected, g.Why), ": ")}
+		parts := []string{g.Name, g.Wire, strings.TrimSuffix(term.ProbeResult(g.State)+": "+cmp.Or(g.Affected, g.Why), ": ")}
 		if g.Via == "itself" {
 			parts = append(parts, "(the gateway probed itself)")
 		}

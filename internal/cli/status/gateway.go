@@ -96,7 +96,7 @@ func (c *command) describeLastProbe(ctx context.Context, cl *term.Client, gatewa
 		v := &list.Corrections[i]
 		for _, p := range cmp.Or(v.Verified, &api.Verified{}).Points {
 			if p.Name == gateway && !p.At.Before(newest) {
-				if text, newest = v.ID+" "+term.Verdict(p.State), p.At; !p.At.IsZero() {
+				if text, newest = v.ID+" "+term.ProbeResult(p.State), p.At; !p.At.IsZero() {
 					text += ", " + term.Until(p.At, c.Now())
 				}
 			}

@@ -1,9 +1,35 @@
 package status
 
-import "andon/api"
+import (
+	"cmp"
+
+	"andon/api"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/lib/words"
+)
 
 // matchesNoKey reports whether a verdict is unknown because its correction matches no issued key. Control planes
 // up to release f3384aa4 say so only with this text.
 func matchesNoKey(v *api.Verified) bool {
 	return v.MatchesNoKey || v.Why == "it restricts the probes, and no issued key"
+}
+
+// readLegacyAssessment returns what a control plane up to release 10272234 knows instead of an assessment.
+func readLegacyAssessment(v *api.Correction) *api.Assessment {
+	probed := v.Verified
+	if probed == nil {
+		return nil
+	}
+	newAssessment := func(result api.Verdict, code api.DoubtCode, text string) *api.Assessment {
+		return &api.Assessment{Verdict: result, Doubts: []api.Doubt{{Code: code, Text: words.Capital(text) + "."}}}
+	}
+	switch {
+	case verdict.Failed(probed.State):
+		return newAssessment(api.VerdictFailed, api.DoubtProbeFailed, probed.Why)
+	case probed.Warning != "" || matchesNoKey(probed):
+		return newAssessment(api.VerdictDoubtful, api.DoubtNeverMatched, cmp.Or(probed.Warning, probed.Why))
+	case probed.State != verdict.Effective:
+		return newAssessment(api.VerdictDoubtful, api.DoubtNotProbed, probed.Why)
+	}
+	return &api.Assessment{Verdict: api.VerdictVerified}
 }

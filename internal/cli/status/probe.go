@@ -30,8 +30,9 @@ type probed struct {
 }
 
 type probedCorrection struct {
-	ID       string       `json:"id"`
-	Verified api.Verified `json:"verified"`
+	ID         string          `json:"id"`
+	Verified   api.Verified    `json:"verified"`
+	Assessment *api.Assessment `json:"assessment,omitempty"`
 }
 
 func (c *command) probeCmd() *cobra.Command {
@@ -43,7 +44,7 @@ func (c *command) probeCmd() *cobra.Command {
 similar callers who should be unaffected. Probes never reach a provider and do not count toward
 limits or traffic. Without IDs, Andon tests the 20 newest active corrections.
 
-Each gateway and API gets a verdict. The exit code is 1 unless every verdict is effective.
+Each gateway and API gets a result. The exit code is 1 unless every result is effective.
 
   effective    the correction restricts the right callers and no others
   ineffective  a caller who should be restricted was served
@@ -52,7 +53,9 @@ Each gateway and API gets a verdict. The exit code is 1 unless every verdict is 
   unknown      there was no response within 2 seconds, or the test was inconclusive
 
 The control plane sends the probes. Use --from-here or --url to send them from this machine and see
-what callers on its network see. Those verdicts are printed but not stored.`,
+what callers on its network see. Those results are printed but not stored.
+
+The correction's verdict follows the results. It is "verified" only if Andon has no other doubt.`,
 		Example: `  andon corrections probe c-12
   andon corrections probe --from-here
   andon corrections probe c-12 --url https://api.example.com`,
@@ -102,12 +105,17 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 		} else if err != nil {
 			return err
 		}
-		out.Corrections, effective = append(out.Corrections, probedCorrection{id, v}), effective && v.State == verdict.Effective
+		var after api.Correction
+		if err := c.Fetch(cmd, "/corrections/"+url.PathEscape(id), &after); err != nil {
+			return err
+		}
+		out.Corrections = append(out.Corrections, probedCorrection{id, v, after.Assessment})
+		effective = effective && v.State == verdict.Effective
 		if c.Output != "json" {
 			if len(out.Corrections) > 1 {
 				c.Printf("\n")
 			}
-			c.printVerified(id, &v)
+			c.printVerified(id, &v, after.Assessment)
 		}
 	}
 	var found api.Probes
@@ -135,9 +143,20 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 	return nil
 }
 
-func (c *command) printVerified(id string, v *api.Verified) {
+// printVerified prints the result of a correction's probes, and then its assessment. That is nil if the control plane
+// is older.
+func (c *command) printVerified(id string, v *api.Verified, assessment *api.Assessment) {
 	c.Printf("%s  %s\n", id, verifiedWords(v, time.Time{}))
 	c.printProbed(v.Points)
+	// The control plane does not know what probes from this machine have found.
+	if assessment != nil && (v.State == verdict.Effective || !assessment.IsVerified()) {
+		c.Printf("Verdict: %s\n", assessment.Verdict)
+	}
+	for _, doubt := range assessment.ListDoubts() {
+		if doubt.Code != api.DoubtProbeFailed {
+			c.Printf("  %s\n", term.Tidy(doubt.Text))
+		}
+	}
 	if i := slices.IndexFunc(v.Points, func(p api.VerifiedPoint) bool { return p.Via == "itself" && p.State == verdict.Effective }); i >= 0 {
 		c.Printf("warning: Gateway %s sent the test requests to itself, so its network path was not tested (%s).\n", v.Points[i].Name, v.Points[i].Why)
 	}
@@ -148,7 +167,7 @@ func (c *command) printVerified(id string, v *api.Verified) {
 }
 
 func (c *command) printProbed(points []api.VerifiedPoint) {
-	rows := [][]string{{"TARGET", "API", "ROUTE", "VERDICT", "RESTRICTED CALLER", "OTHER CALLERS"}}
+	rows := [][]string{{"TARGET", "API", "ROUTE", "RESULT", "RESTRICTED CALLER", "OTHER CALLERS"}}
 	for _, p := range points {
 		p.Affected = cmp.Or(p.Affected, p.Why)
 		if p.Via == probe.ViaPublic {
@@ -161,9 +180,9 @@ func (c *command) printProbed(points []api.VerifiedPoint) {
 	}
 }
 
-// verifiedWords says a verdict in one line, with its age unless now is zero.
+// verifiedWords says the result of probes in one line, with its age unless now is zero.
 func verifiedWords(v *api.Verified, now time.Time) string {
-	text := term.Verdict(v.State)
+	text := term.ProbeResult(v.State)
 	if v.State == verdict.Effective && v.Gateways > 0 {
 		text += " on " + strconv.Itoa(v.Effective) + " of " + term.Plural(int64(v.Gateways), "gateway")
 	}
@@ -173,23 +192,5 @@ func verifiedWords(v *api.Verified, now time.Time) string {
 	if v.Why != "" {
 		text += ": " + v.Why
 	}
-	if v.Warning != "" {
-		text += "; warning: " + v.Warning
-	}
 	return text
-}
-
-// verdictCell returns a verdict for a table. One that failed is in capitals.
-func verdictCell(v *api.Verified, over bool) string {
-	switch {
-	case v == nil:
-		return "-"
-	case over:
-		return "was " + term.Verdict(v.State)
-	case matchesNoKey(v), v.MatchesNobody && v.State == verdict.Unknown:
-		return strings.ToUpper(v.Caveat())
-	case v.Warning != "":
-		return term.Verdict(v.State) + ", but " + strings.ToUpper(v.Caveat())
-	}
-	return term.Verdict(v.State)
 }

@@ -212,7 +212,7 @@ func hits(v *api.Correction, now time.Time) string {
 
 func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	now := c.Now()
-	rows := [][]string{{"ID", "STATE", "CORRECTION", "ENFORCED", "PROBES", "HITS", "OPERATOR", "ENDS", "REASON"}}
+	rows := [][]string{{"ID", "STATE", "CORRECTION", "ENFORCED", "VERDICT", "HITS", "OPERATOR", "ENDS", "REASON"}}
 	for _, v := range vs {
 		ends := "when lifted"
 		if !v.DecideBy.IsZero() {
@@ -240,7 +240,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		rows = append(rows, []string{v.ID, state, c.Cut(v.Title(), 80), enforced, verdictCell(v.Verified, v.CurrentStatus.Ended()), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
+		rows = append(rows, []string{v.ID, state, c.Cut(v.Title(), 80), enforced, describeVerdict(&v), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	term.Table(w, rows)
 	for _, v := range vs {
@@ -248,6 +248,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 			fmt.Fprintf(term.Clean(w), "warning: Correction %s: %s\n", v.ID, term.Tidy(text))
 		}
 	}
+	printDoubts(w, vs)
 }
 
 func (c *command) pointsCmd() *cobra.Command {

@@ -159,10 +159,31 @@ func (c *Command) settled(v *api.Correction, pending []string, wait time.Duratio
 			c.Printf("warning: %s\n", w.Detail)
 		}
 	}
+	c.printOtherDoubts(v)
 	if o.Undo != "" {
 		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), o.Undo)
 	}
 	return result
+}
+
+// printOtherDoubts prints the doubts about an active correction that the command's other lines have not explained.
+func (c *Command) printOtherDoubts(v *api.Correction) {
+	if v.CurrentStatus.Ended() {
+		return
+	}
+	explained := v.Effect.Gaps()
+	for _, w := range v.Warnings {
+		explained = append(explained, w.Detail)
+	}
+	for _, doubt := range v.Assessment.ListDoubts() {
+		switch {
+		case doubt.Code == api.DoubtGatewayUnconfirmed:
+		case doubt.Code == api.DoubtNeverMatched && len(v.Warnings) > 0:
+		case slices.ContainsFunc(explained, func(text string) bool { return strings.HasPrefix(doubt.Text, text) }):
+		default:
+			c.Printf("warning: %s\n", Tidy(doubt.Text))
+		}
+	}
 }
 
 // printEnforcement prints how many gateways have a change, the running requests that it ended, and a line for each

@@ -3,16 +3,22 @@ package term
 import (
 	"strings"
 
+	"andon/api"
 	"andon/internal/domain/execution/probe/verdict"
 )
 
-// Verdict returns a verdict of probes in words. One that failed is in capitals.
-func Verdict(state string) string {
+// ProbeResult returns a result of probes in words. One that failed is in capitals.
+func ProbeResult(state string) string {
 	if verdict.Failed(state) {
 		return strings.ToUpper(verdict.Words(state))
 	}
-	if state == verdict.Effective {
-		return "verified"
-	}
 	return state
+}
+
+// DescribeDoubt returns the text of a doubt, followed by its command if it has one.
+func DescribeDoubt(d api.Doubt) string {
+	if command := d.Action.Command(); command != "" {
+		return Tidy(d.Text) + " Run: " + command
+	}
+	return Tidy(d.Text)
 }
