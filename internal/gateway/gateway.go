@@ -219,6 +219,9 @@ func (g *Gateway) Start(ctx context.Context) error {
 		}
 		return fmt.Errorf("cannot start the gateway: %w", err)
 	}
+	if g.current.Load() != nil { // A gateway without a stored policy waits when it gets one.
+		g.counted.saver.awaitLoad()
+	}
 	g.callers = &front.Server{Handler: g, Log: g.log, TLS: g.cfg.TLS, IdleTimeout: g.cfg.IdleTimeout,
 		Proxies: settings.Networks(g.cfg.ProxyProtocol)}
 	admin := &http.Server{Handler: g.adminHandler(), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute,

@@ -94,6 +94,9 @@ func (c *Service) assessWith(r *state.Record, probed *api.Verified) *api.Assessm
 		found.MarkPending()
 		return found.conclude()
 	}
+	if losses := c.LostCounts.Load(); losses != nil {
+		addCountDoubts(&found, &r.Correction, *losses, c.EarliestNow())
+	}
 	c.Probes.AddDoubts(&found, r, enforcing)
 	assessment := found.conclude()
 	c.Probes.KeepAssessment(r, assessment)

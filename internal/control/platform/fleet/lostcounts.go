@@ -1,0 +1,41 @@
+package fleet
+
+import (
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/counts"
+)
+
+// addCountDoubts adds a doubt for each loss of counts that is still within the window of a rate limit.
+func addCountDoubts(found *Findings, cor *correction.Correction, losses []counts.Loss, now time.Time) {
+	if cor.Kind != correction.Rate {
+		return
+	}
+	window := time.Duration(cor.Params.Window)
+	since := cor.AppliedAt
+	if cor.Counter != "" { // It continues the counts of an earlier limit.
+		since = time.Time{}
+	}
+	for _, loss := range losses {
+		if loss.Affects(since, window, now) {
+			until := loss.At.Add(window).UTC().Format("2006-01-02 15:04 UTC")
+			found.Add(api.DoubtCountsLost, describeLoss(loss)+" Until "+until+", callers may get more than the limit allows. Block a caller who must not get more.", nil)
+		}
+	}
+}
+
+func describeLoss(loss counts.Loss) string {
+	switch loss.Cause {
+	case counts.CauseOutage:
+		return "Gateway " + loss.Gateway + " disappeared while the control plane was down, so its last counts are missing."
+	case counts.CauseOlder:
+		return "Gateway " + loss.Gateway + " has disappeared with its counts, because its release does not save them."
+	case counts.CauseUnaware:
+		return "Gateway " + loss.Gateway + " lacks the counts of gateways that left before it started, because its release does not load them. Upgrade it."
+	case counts.CauseFull:
+		return "The control plane had no room to save all counts, so a new gateway lacks some of them."
+	}
+	return "The counts that the control plane had saved were damaged, so a new gateway lacks some of them."
+}

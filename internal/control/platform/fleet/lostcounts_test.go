@@ -1,0 +1,34 @@
+package fleet
+
+import (
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/counts"
+)
+
+func TestCountDoubts_LastForOneWindow(t *testing.T) {
+	t.Parallel()
+	lost := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
+	losses := []counts.Loss{{Cause: counts.CauseOutage, Gateway: "gw-1", At: lost}}
+	for name, tc := range map[string]struct {
+		applied, now time.Duration // after the loss
+		counter      string
+		want         bool
+	}{
+		"within the window":          {-time.Minute, 59 * time.Minute, "", true},
+		"after the window":           {-time.Minute, 61 * time.Minute, "", false},
+		"a later limit":              {time.Minute, 2 * time.Minute, "", false},
+		"one that continues another": {time.Minute, 2 * time.Minute, "c-1", true},
+	} {
+		cor := &correction.Correction{Kind: correction.Rate, AppliedAt: lost.Add(tc.applied), Counter: tc.counter,
+			Params: correction.Params{Window: correction.Duration(time.Hour)}}
+		var found Findings
+		addCountDoubts(&found, cor, losses, lost.Add(tc.now))
+		if found.Has(api.DoubtCountsLost) != tc.want {
+			t.Errorf("%s: doubts %v", name, found.doubts)
+		}
+	}
+}
