@@ -18,14 +18,16 @@ var (
 	// jsonStart matches the start of an array of texts or objects, or of an object that has such an array.
 	// A pattern such as [INST] does not match.
 	jsonStart = regexp.MustCompile(`^(?:\[\s*(?:["'“{]|\]\s*$)|\{\s*"[^"\n]*"\s*:\s*\[)`)
-	// codeFence matches the line that begins a Markdown code block, which people copy with the array.
-	codeFence = regexp.MustCompile("^\\s*```\\w*")
+	// preamble matches comments and the start of a Markdown code block, which people copy with an array.
+	preamble = regexp.MustCompile("^(?:\\s*(?:```|//|#).*\n)+")
 )
 
 // findJSONArray returns the JSON in a pattern file, or nil if the file does not start like JSON.
 func findJSONArray(data []byte) []byte {
-	if fence := codeFence.Find(data); fence != nil {
-		data = bytes.TrimSuffix(bytes.TrimSpace(data[len(fence):]), []byte("```"))
+	if above := preamble.Find(data); above != nil {
+		emptied := bytes.Repeat([]byte("\n"), bytes.Count(above, []byte("\n"))) // Errors then name the right line.
+		data = append(emptied, data[len(above):]...)
+		data = bytes.TrimSuffix(bytes.TrimRight(data, " \t\r\n"), []byte("```"))
 	}
 	if !jsonStart.Match(bytes.TrimSpace(data)) {
 		return nil

@@ -39,6 +39,7 @@ func TestPatternFilesAsPeopleSaveThem(t *testing.T) {
 		"JSON":                    `["internal only", "caf\u00e9"]`,
 		"JSON on several lines":   utf16File("\r\n[\r\n  \"internal only\",\r\n  \"café\"\r\n]\r\n", false),
 		"JSON in a code block":    "```json\n[\"internal only\", \"café\"]\n```\n",
+		"JSON below a comment":    "// exported today\n[\"internal only\", \"café\"]",
 		"no end of line":          "internal only\ncafé",
 		"blanks at the end":       "internal only  \ncafé\t\n",
 		"no-break spaces":         "\u00a0internal only\u00a0\n\u2003café\u200b\n",
