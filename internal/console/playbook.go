@@ -66,10 +66,11 @@ type playbookAct struct {
 	Form         incidentForm
 	Ask          *whomToAsk // nil unless the reader lacks the role to start the playbook
 
-	Vars    []variable
-	Asks    bool // variables have to be given first
-	Follows []consequence
-	Unknown bool // the plan lacks the playbook of the run, so what follows cannot be told
+	Vars          []variable
+	Asks          bool // variables have to be given first
+	Follows       []consequence
+	HasSubstitute bool // the reader can accept a much stricter substitute for one of its corrections
+	Unknown       bool // the plan lacks the playbook of the run, so what follows cannot be told
 
 	Run      string   // id of the run that waits for it, if any
 	NotAlone []string // corrections that it would end, and that the reader cannot lift alone
@@ -179,7 +180,15 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 			return err
 		}
 	}
+	canAccept := (a.gap || a.Do == "confirm") && !book.AcceptSubstitutes
+	a.HasSubstitute = canAccept && slices.ContainsFunc(a.Follows, consequence.hasSubstitute)
 	return nil
+}
+
+// hasSubstitute reports whether a gateway would enforce a substitute for the correction that an operator has to accept.
+func (x consequence) hasSubstitute() bool {
+	p := x.Preview
+	return p != nil && p.Command != nil && p.Command.Problem != nil && p.Command.Problem.Code == "older_gateways"
 }
 
 // addVars adds the variables that the run r has not fixed, and returns the values of all. The act asks
@@ -295,6 +304,7 @@ func postPlaybook(v *visit) error {
 	n := api.NewRun{Vars: varsOf(f), Incident: f.Get("incident"), Reason: strings.TrimSpace(f.Get("reason"))}
 	if f.Get("do") == "stop-gap" {
 		at += "/stop-gap"
+		n.AcceptOlder = f.Get("accept_older") != ""
 	} else {
 		at, n.Playbook = "/runs", book.Name
 	}

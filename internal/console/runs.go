@@ -211,7 +211,7 @@ func postRun(v *visit) error {
 	var body any
 	switch do {
 	case "confirm":
-		body = api.RunStep{Step: f.Get("step"), Note: text}
+		body = api.RunStep{Step: f.Get("step"), Note: text, AcceptOlder: f.Get("accept_older") != ""}
 	case "decide":
 		body = api.RunDecision{Step: f.Get("step"), Choice: f.Get("choice"), Reason: text, For: strings.TrimSpace(f.Get("for")), Vars: varsOf(f)}
 	case "done", "skip", "retry":

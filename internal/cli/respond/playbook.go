@@ -231,10 +231,15 @@ func readPlaybook(file string) (jsontext.Value, error) {
 
 func (c *command) playbookGapCmd() *cobra.Command {
 	var a asked
+	var yes bool
 	cmd := &cobra.Command{
 		Use: "stop-gap NAME --reason TEXT", Short: "Apply a playbook's temporary containment to buy time",
 		Long: `Buy time by applying a playbook's temporary containment, which is a set of short-lived corrections.
 Either all of them are applied, or none.
+
+If an older gateway or an endpoint would refuse the requests that a correction only changes, the
+command asks first. It never delays a stop: a containment with a stop leaves that correction out,
+unless you pass --yes.
 
 Before the playbook's deadline, use "andon playbooks runs decide" to keep the containment (extend),
 start the full playbook (replace) or let the containment expire (lapse). Andon alerts your team
@@ -249,10 +254,11 @@ if the playbook has "then: lapse", or a day later if the control plane is down.`
 			if err != nil {
 				return err
 			}
-			return c.postRunAndWait(cmd, "/playbooks/"+url.PathEscape(args[0])+"/stop-gap", body, a.wait)
+			return c.postRunOrAsk(cmd, "/playbooks/"+url.PathEscape(args[0])+"/stop-gap", body, a.wait, yes)
 		},
 	}
 	a.add(cmd)
+	cmd.Flags().BoolVar(&yes, "yes", false, acceptSubstituteHelp)
 	return cmd
 }
 

@@ -48,6 +48,7 @@ var runVerbs = []runVerb{
 
 func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 	var text, wait string
+	var yes bool
 	use, args := v.name+" RUN", 1
 	if v.step {
 		use, args = use+" STEP", 2
@@ -82,6 +83,9 @@ func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 			body["reason"] = "advanced"
 		}
 		path := "/runs/" + url.PathEscape(args[0]) + "/" + v.name
+		if v.name == "confirm" {
+			return c.postRunOrAsk(cmd, path, body, wait, yes)
+		}
 		if v.applies {
 			return c.postRunAndWait(cmd, path, body, wait)
 		}
@@ -89,6 +93,9 @@ func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 	}}
 	if v.applies {
 		term.AddWait(cmd, &wait)
+	}
+	if v.name == "confirm" {
+		cmd.Flags().BoolVar(&yes, "yes", false, acceptSubstituteHelp)
 	}
 	cmd.Flags().StringVar(&text, v.flag, "", v.help)
 	return cmd
@@ -176,6 +183,20 @@ func (c *command) postRunAndWait(cmd *cobra.Command, path string, body any, wait
 		}
 		return ids
 	})
+}
+
+const acceptSubstituteHelp = "apply corrections even where an older gateway or an endpoint refuses requests instead"
+
+// postRunOrAsk is postRunAndWait for a request that can accept the much stricter substitute of a correction.
+func (c *command) postRunOrAsk(cmd *cobra.Command, path string, body map[string]any, wait string, yes bool) error {
+	if !yes {
+		err := c.postRunAndWait(cmd, path, body, wait)
+		if !c.AcceptsSubstitute(err, false) {
+			return err
+		}
+	}
+	body["accept_older"] = true
+	return c.postRunAndWait(cmd, path, body, wait)
 }
 
 func (c *command) runsListCmd() *cobra.Command {

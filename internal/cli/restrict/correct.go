@@ -86,10 +86,7 @@ func (c *command) correct(v *verb) *cobra.Command {
 				return term.Exits(term.ExitFailed, "not confirmed")
 			}
 			query := o.evidence.Query(pinQuery(cmd, term.CommandQuery(o.glass, o.unheld)))
-			if err = c.apply(cmd.Context(), cl, d, o.idempotency, wait, query); c.acceptsOlderGateways(err, o.yes) {
-				d.AcceptOlder = true // It is not sent at first, because an older control plane rejects it.
-				err = c.apply(cmd.Context(), cl, d, o.idempotency, wait, query)
-			}
+			err = c.applyOrAsk(cmd.Context(), cl, d, &o, wait, query)
 			return term.NotYet(err, cmd.Name(), d.Params)
 		},
 	}
@@ -188,10 +185,14 @@ func (c *command) asks(d *term.Draft, yes bool) bool {
 	return d.Kind == correction.Stop || d.Kind == correction.Access && (d.Scope.All || d.Params["mode"] == "allow_only") || pin
 }
 
-// acceptsOlderGateways reports whether err asks to accept a substitute on older gateways, and the operator does.
-func (c *command) acceptsOlderGateways(err error, yes bool) bool {
-	p, ok := err.(*term.Problem)
-	return ok && p.Code == "older_gateways" && (yes || c.Interactive && c.Output != "json" && c.Confirm(term.Tidy(p.Detail)+" Continue?"))
+// applyOrAsk applies a correction. If a gateway would enforce a much stricter substitute, the operator has to accept it.
+func (c *command) applyOrAsk(ctx context.Context, cl *term.Client, d *term.Draft, o *options, wait time.Duration, query string) error {
+	err := c.apply(ctx, cl, d, o.idempotency, wait, query)
+	if !c.AcceptsSubstitute(err, o.yes) {
+		return err
+	}
+	d.AcceptOlder = true // It is not sent at first, because an older control plane rejects it.
+	return c.apply(ctx, cl, d, o.idempotency, wait, query)
 }
 
 // agreed shows the consequence and asks. A preview that fails does not stand in

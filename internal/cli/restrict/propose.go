@@ -93,6 +93,7 @@ suggestion is. Without THREAT, the command lists the built-in threats and those 
 	f.StringVar(&o.texts.Fallback, "fallback", "", "with --apply: model to serve instead, or none")
 	f.StringVar(&o.lasting, "for", "", "with --apply: duration of the correction, such as 2h or 7d (default: until lifted)")
 	f.StringVar(&o.texts.PublicReason, "public-reason", "", "with --apply: explanation that callers see")
+	f.BoolVar(&o.yes, "yes", false, "with --apply: do not ask for confirmation")
 	term.MustNotBeEmpty(cmd, "fallback", "for")
 	term.AddWait(cmd, &o.wait)
 	return cmd
@@ -291,9 +292,9 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 			return err
 		}
 	}
-	if c.asks(d, false) && !c.agreed(ctx, cl, d) {
+	if c.asks(d, o.yes) && !c.agreed(ctx, cl, d) {
 		c.Printf("Canceled. Nothing has changed.\n")
 		return term.Exits(term.ExitFailed, "not confirmed")
 	}
-	return c.apply(ctx, cl, d, "", for_, "")
+	return c.applyOrAsk(ctx, cl, d, o, for_, "")
 }

@@ -12,6 +12,8 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -92,13 +94,18 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 
 // modelWords says which requests the entry at index i is about.
 func modelWords(models []api.ExplainedModel, i int) string {
-	switch {
-	case models[i].KnownSessions:
-		return models[i].Model + ", known sessions"
-	case i+1 < len(models) && models[i+1].KnownSessions:
-		return models[i].Model + ", new sessions"
+	m := &models[i]
+	text := m.Model
+	if len(m.Channels) > 0 {
+		text += ", requests " + strings.Join(slicesx.Map(m.Channels, effect.DescribeChannel), " or ")
 	}
-	return models[i].Model
+	switch {
+	case m.KnownSessions:
+		return text + ", known sessions"
+	case i+1 < len(models) && models[i+1].KnownSessions:
+		return text + ", new sessions"
+	}
+	return text
 }
 
 // outcomeOf says what becomes of a caller's requests to a model, and which corrections cause that.

@@ -31,6 +31,9 @@ func HasGaps(e *api.Effect) bool { return e != nil && len(e.Gaps()) > 0 }
 
 // NotEnforced returns the error, with exit code 4, for a change that some gateways do not fully enforce.
 func NotEnforced(e *api.Effect) error {
+	if HasGaps(e) && OnlyLimited(e) && len(e.OpenGaps()) == 0 {
+		return Exits(ExitPending, "the correction is active, but some requests are refused that it should change or send to a fallback")
+	}
 	if HasGaps(e) {
 		return Exits(ExitPending, "not every gateway can fully enforce the correction")
 	}

@@ -51,6 +51,8 @@ func (c *Command) Took(v *api.Correction, latency string) string {
 		return "Started counting on " + gateways + ". Shadow mode does not refuse or change any request."
 	case v.CurrentStatus.Phase == api.PhaseSuspended:
 		return "Updated on " + gateways + ". The correction is suspended while access is being restored."
+	case limited > 0 && len(v.Effect.OpenGaps()) == 0:
+		return "Enforced on " + gateways + ", but more strictly than you asked."
 	case limited > 0:
 		return fmt.Sprintf("Fully enforced on %d of %d gateways.", synced, len(v.Effect.Points))
 	case slices.ContainsFunc(v.Warnings, StandIn) && !v.Quiet:

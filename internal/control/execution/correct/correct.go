@@ -109,15 +109,29 @@ type Created struct {
 	unheld bool     // dependent systems on the hold-down list get no fallback first
 	unhad  bool     // a pin may name a version that no gateway has
 
-	direct        bool // an operator sent the correction itself, and can therefore be asked about it
-	acceptOlder   bool // older gateways may enforce a much stricter substitute
+	direct        bool // the command can be repeated with acceptOlder, so an operator can be asked
+	acceptOlder   bool // older gateways and endpoints may enforce a much stricter substitute
 	fingerprinted bool // completeLike has run
 }
 
-// DraftCreate drafts a validated correction as part of a command. before is how many
-// corrections the command has already drafted.
-func (c *Service) DraftCreate(s *state.State, op *state.Operator, cor correction.Correction, idem *entry.Idempotency, before int, now time.Time) (id string, drafts []core.Draft, err error) {
-	return c.DraftRuled(s, op, cor, Created{idem: idem, Before: before}, now)
+// DraftCreate drafts a validated correction of a playbook as part of a command. acceptsSubstitute says whether
+// gateways may enforce a much stricter substitute. before is how many corrections the command has already drafted.
+func (c *Service) DraftCreate(s *state.State, op *state.Operator, cor correction.Correction, acceptsSubstitute bool, before int, now time.Time) (id string, drafts []core.Draft, err error) {
+	return c.DraftRuled(s, op, cor, Created{direct: true, acceptOlder: acceptsSubstitute, Before: before}, now)
+}
+
+// checkSubstitutes returns an error if a gateway would enforce a substitute that nobody has accepted. A decision or a
+// legal order cannot be asked again, but its operator has seen the warnings about endpoints and spend limits.
+func (c *Service) checkSubstitutes(cor *correction.Correction, how Created) error {
+	switch {
+	case how.acceptOlder:
+		return nil
+	case how.direct:
+		return core.Read(c.Core, func(*state.State) error { return c.fleet.CheckSubstitutes(cor) })
+	case cor.IsSpendLimit():
+		return nil
+	}
+	return c.fleet.CheckOlderGateways(cor)
 }
 
 func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) (id string, drafts []core.Draft, err error) {
@@ -161,9 +175,8 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		ru = core.Ruled(a, how.Share, now)
 		glass, err = core.BreakGlass(s, op, &core.Wanted{Question: q, Do: "create", Subject: id, Says: s.Title(&asked), Reason: next.Reason}, a, now)
 	}
-	// A playbook's spend limit applies without consent, because an unattended run would otherwise contain nothing.
-	if err == nil && !how.acceptOlder && (how.direct || !next.IsSpendLimit()) {
-		err = c.fleet.CheckOlderGateways(&next)
+	if err == nil {
+		err = c.checkSubstitutes(&next, how)
 	}
 	if err != nil {
 		return "", nil, err

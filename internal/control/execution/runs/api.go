@@ -102,8 +102,8 @@ func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
 	return c.ReplyRun(cl, http.StatusCreated, id)
 }
 
-// Contain applies the temporary containment of a playbook of the plan, completely or not at all,
-// and returns the id of its run. op may be a trigger of the plan. also, unless it is nil, adds entries to the
+// Contain applies the temporary containment of a playbook of the plan, completely or not at all, unless a
+// substitute would delay its stop. It returns the id of its run. op may be a trigger of the plan. also, unless it is nil, adds entries to the
 // transaction, or refuses it.
 // digest is that of the playbook in the plan, of which pb can be a narrower copy.
 func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.Playbook, digest string, spec *api.NewRun,
@@ -137,7 +137,11 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 			cor := list[i].Correction
 			Within(s, o.Incident, &cor)
 			cor.ExpiresAt = gap.ExpiresAt
-			_, more, err := c.correct.DraftCreate(s, op, cor, nil, len(gap.Corrections), now)
+			_, more, err := c.correct.DraftCreate(s, op, cor, spec.AcceptOlder || pb.AcceptSubstitutes, len(gap.Corrections), now)
+			if asksToAccept(err) && hasStop(list) {
+				gap.LeftOut = append(gap.LeftOut, describeLeftOut(&cor, err))
+				continue
+			}
 			if err != nil {
 				p := *api.AsProblem(err)
 				if p.Status >= 500 {
@@ -173,7 +177,7 @@ func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
 		}
 		e.Run = cl.R.PathValue("id")
 		if action == "run.confirm" {
-			err = c.confirmStep(cl, e)
+			err = c.confirmStep(cl, e, b.AcceptOlder)
 		} else {
 			_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 				return draftRunEvent(s, cl.Op, action, kind, e, now)
@@ -188,7 +192,7 @@ func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
 }
 
 // confirmStep carries out the step that e names.
-func (c *Service) confirmStep(cl *core.Call, e playbook.Event) error {
+func (c *Service) confirmStep(cl *core.Call, e playbook.Event, acceptsSubstitute bool) error {
 	unfit, err := c.validateStep(cl.Op, e.Run, e.Step)
 	if err != nil {
 		return err
@@ -203,7 +207,7 @@ func (c *Service) confirmStep(cl *core.Call, e playbook.Event) error {
 		if unfit != nil {
 			return nil, unfit
 		}
-		applied, drafts, err = c.draftStep(s, r, e.Step, cl.Op, e.Note, false, now)
+		applied, drafts, err = c.draftStep(s, r, e.Step, cl.Op, e.Note, false, acceptsSubstitute, now)
 		return drafts, err
 	})
 	if err == nil && applied != "" {

@@ -261,7 +261,7 @@ func (c *Service) mayTake(op *state.Operator, starter string) error {
 }
 
 // draftStep drafts a correction step with its correction, as one transaction.
-func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *state.Operator, note string, auto bool, now time.Time) (string, []core.Draft, error) {
+func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *state.Operator, note string, auto, acceptsSubstitute bool, now time.Time) (string, []core.Draft, error) {
 	st, step := r.Step(name)
 	if st == nil {
 		return "", nil, Fail404(r, name)
@@ -281,7 +281,7 @@ func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *st
 	if step.For > 0 {
 		cor.ExpiresAt = now.Add(time.Duration(step.For))
 	}
-	id, drafts, err := c.correct.DraftCreate(s, op, cor, nil, 0, now)
+	id, drafts, err := c.correct.DraftCreate(s, op, cor, acceptsSubstitute || r.Playbook.AcceptSubstitutes, 0, now)
 	if err != nil {
 		return "", nil, err
 	}
@@ -401,8 +401,10 @@ func (c *Service) holding(s *state.State, op *state.Operator, r *playbook.Run, s
 	}
 	cor := *step.Correction
 	Within(s, r.Incident, &cor)
-	_, err := c.Rule(s, op, &cor, nil, c.Cfg.Now())
-	return err
+	if _, err := c.Rule(s, op, &cor, nil, c.Cfg.Now()); err != nil || r.Playbook.AcceptSubstitutes {
+		return err
+	}
+	return c.fleet.CheckSubstitutes(&cor)
 }
 
 // takeStep applies one automatic step, or records why it cannot. unfit is what is wrong
@@ -430,7 +432,7 @@ func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Opera
 			return nil, nil // another request has changed the run
 		}
 		if err = unfit; err == nil {
-			applied, drafts, err = c.draftStep(s, r, name, who, "", true, now)
+			applied, drafts, err = c.draftStep(s, r, name, who, "", true, false, now)
 		}
 		if err == nil {
 			return drafts, nil
@@ -441,12 +443,22 @@ func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Opera
 		if !errors.As(err, &p) && !errors.As(err, &f) || why.Status >= 500 {
 			return nil, err
 		}
+		_, step := r.Step(name)
+		isSkipped := asksToAccept(err) && delaysStop(r.Playbook, name)
 		note := why.Error()
+		if isSkipped {
+			note = describeLeftOut(step.Correction, err)
+		} else if asksToAccept(err) {
+			note = why.Detail
+		}
 		if len(note) > api.MaxReason {
 			note = strings.ToValidUTF8(note[:api.MaxReason], "")
 		}
 		e := playbook.Event{Run: id, Step: name, Note: note, Code: why.Code, Auto: true}
-		if why.Status != http.StatusForbidden { // more authority would not help
+		if isSkipped {
+			return []core.Draft{{Kind: playbook.StepSkipped, Body: e}}, nil
+		}
+		if why.Status != http.StatusForbidden && !asksToAccept(err) { // more authority would not help
 			return []core.Draft{{Kind: playbook.StepFailed, Body: e}}, nil
 		}
 		if st, _ := r.Step(name); st.Held != "" && st.Code == why.Code {

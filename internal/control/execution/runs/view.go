@@ -114,6 +114,8 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 			continue // the control plane is taking the snapshot
 		case st.Kind == playbook.KindEvidence:
 			p.Do, p.What, p.Who = "skip", "the evidence snapshot failed and will be retried ("+st.Held+"). To continue without it, skip the step", "an operator"
+		case st.Held != "" && st.Code == fleet.SubstituteCode:
+			p.Do, p.What, p.Who = "confirm", "accept a stricter substitute (--yes), or skip the step. "+st.Held, "an operator"
 		case st.Held != "":
 			p.Do, p.What, p.Who = "resume", "the step is blocked: "+st.Held, "an operator with the required role"
 		case st.Kind == playbook.KindDecision:
@@ -174,6 +176,11 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 	}
 	steps := core.Read(c.Core, func(s *state.State) []playbook.Step {
 		r := s.Playbook.Runs.Get(v.ID)
+		if r != nil && r.Gap != nil {
+			for _, text := range r.Gap.LeftOut {
+				v.Warnings = append(v.Warnings, api.Warning{Code: "refuses_instead", Detail: text})
+			}
+		}
 		if r == nil || !r.Live() || r.Gap != nil {
 			return nil
 		}
