@@ -168,6 +168,7 @@ func TestEndpoints_APlaybookDoesNotAcceptASubstituteSilently(t *testing.T) {
 		return run
 	}
 
+	in.says(in.exitsWith(0, "stop", "sim-large", "--preview"), "first, but requests through the LiteLLM guardrail are refused") // The plan has a dependent system.
 	in.says(in.exitsWith(1, "playbooks", "contain", "mild", "--reason", "test"), blocksInstead)
 	commander.opens("/playbooks/mild?do=stop-gap").reads(blocksInstead, "Accept that some gateways")
 	waiting := start("/runs", `{"playbook":"mild","reason":"test"}`)

@@ -109,3 +109,19 @@ func (c Catalog) FindUnreadChannel(m *Model, fallback string) (name string, foun
 	last := channels[len(channels)-1]
 	return last.Name, last.OwnFormat && c[fallback] != nil && !c[fallback].sharesFormat(m)
 }
+
+// ListUnroutedChannels returns the channels that cannot reroute, of the models for which a correction has a fallback.
+func (c Catalog) ListUnroutedChannels(cor *correction.Correction) (names []string) {
+	for _, m := range c.Sorted() {
+		_, hasFallback := c.FirstFallback(m.Name, cor)
+		if !hasFallback || !IncludesModel(cor, &order.ModelNames{Name: m.Name, Base: m.Base}) {
+			continue
+		}
+		for _, channel := range m.Channels {
+			if channel.NoReroute && !slices.Contains(names, channel.Name) {
+				names = append(names, channel.Name)
+			}
+		}
+	}
+	return names
+}

@@ -133,24 +133,39 @@ func butRefused(impact effect.Impact) string {
 	return ", but " + describeRefusers(impact.Refused, impact.Causes)
 }
 
-// HeldButRefused names the active corrections that keep a dependent system from the fallback that a stop gives
-// it, as ", but c-4 refuses these calls". It is empty if there are none.
+// butUnserved is butRefused with the channels on which requests cannot get to a correction's fallback.
+func butUnserved(models effect.Catalog, cor *correction.Correction, impact effect.Impact) string {
+	channels := slicesx.AppendUnique(models.ListUnroutedChannels(cor), impact.RefusedOn...)
+	text := words.Join(", and ", describeRefusers(impact.Refused, impact.Causes), describeRefusingChannels(channels))
+	if text == "" {
+		return ""
+	}
+	return ", but " + text
+}
+
+// HeldButRefused names the active corrections and the channels that keep a dependent system from the fallback that a
+// stop gives it, as ", but c-4 refuses these calls". It is empty if there are none.
 func HeldButRefused(models effect.Catalog, s *state.State, stop *correction.Correction, h *api.HeldDependant, now time.Time) string {
 	if h.Model == "" {
 		return ""
 	}
 	own := *stop
 	own.Scope.Orgs, own.Except, own.Fallback = h.Orgs, nil, h.Model
-	return butRefused(Snapshot(models, s, now).ForecastRefused(&own).Total())
+	return butUnserved(models, &own, Snapshot(models, s, now).ForecastRefused(&own).Total())
 }
 
-// ButRefused names the active corrections that keep the callers of a correction from its fallback, as ", but
-// c-4 refuses these calls". It is empty if there are none. The caller must not hold mu.
+// ButRefused names the active corrections and the channels that keep the callers of a correction from its fallback, as
+// ", but c-4 refuses these calls". It is empty if there are none. The caller must not hold mu.
 func (c *Service) ButRefused(cor *correction.Correction) string {
-	if !c.hasInstead(cor) || len(c.fleet.Catalog().FallbacksOf(cor)) == 0 {
+	if !c.hasInstead(cor) {
 		return ""
 	}
-	return butRefused(c.forecastRefused(cor).Total())
+	models := c.fleet.Catalog()
+	var impact effect.Impact
+	if len(models.FallbacksOf(cor)) > 0 {
+		impact = c.forecastRefused(cor).Total()
+	}
+	return butUnserved(models, cor, impact)
 }
 
 // FallbackRefused warns if active corrections keep the callers of a correction from its fallback. The caller

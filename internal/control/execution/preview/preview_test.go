@@ -13,8 +13,8 @@ func TestGatewaysAreAskedWithoutWhatOrdersLeaveOut(t *testing.T) {
 	full := plain
 	full.Ticket, full.PseudonymKey, full.Needs = "https://tickets.example/7", "k-1", correction.KnownNeeds()
 	var s Service
-	want, _ := s.question(&plain)
-	if got, err := s.question(&full); err != nil || !bytes.Equal(got, want) {
+	want, _ := encodeQuestion(s.simplify(&plain))
+	if got, err := encodeQuestion(s.simplify(&full)); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("gateways are asked %s, want %s: %v", got, want, err)
 	}
 }
