@@ -40,9 +40,9 @@ func TestCluster_ALossThatOnlyAGatewayKnowsEndsLoginSessions(t *testing.T) {
 	m := newMember(t, database, "gw-1").start()
 	key := m.createKey()
 	browser := m.visitor(m.a.admits.Load().LocalLink(firstOperator, false))
-	cookie := browser.client.Jar.Cookies(browser.at)[0].String()
+	session := browser.client.Jar.Cookies(browser.at)[0].Value
 	callAsBrowser := func(method, path string) int {
-		status, _, _ := m.do(method, m.a.ControlURL()+"/api/v1"+path, "", "", "Cookie", cookie, "Sec-Fetch-Site", "same-origin")
+		status, _, _ := m.do(method, m.a.ControlURL()+"/api/v1"+path, session, "")
 		return status
 	}
 	rollBack := snapshotDatabase(t, database)
