@@ -35,6 +35,8 @@ type Actuator struct {
 	Reason   string    `json:"reason,omitempty"`
 	Incident string    `json:"incident,omitempty"`
 
+	Assessments map[string]*Assessment `json:"assessments,omitempty"` // of each of Stops, by ID: whether gateways are known to enforce it
+
 	Unstopped []UnstoppedModel `json:"unstopped,omitempty"` // models that disabling could not stop, or would not be able to stop
 	Warning   string           `json:"warning,omitempty"`   // set if a standby control plane lacks this actuator, or defines it differently
 }

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"andon/internal/app/config"
+	"andon/internal/cli/term"
 	"andon/internal/domain/execution/actuator/driver"
+	"andon/order"
 )
 
 // addStuckActuator adds the actuator "lab", whose target always stays enabled.
@@ -35,6 +37,43 @@ func TestActuators_AComebackStaysVisibleUntilEnabled(t *testing.T) {
 	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/actuators").reads("came back once")
 	if out := in.printed("actuators", "enable", "lab", "--reason", "fixed"); strings.Contains(out, "came back") {
 		t.Error(out)
+	}
+}
+
+func TestActuators_TheStopIsDescribedAsGatewaysEnforceIt(t *testing.T) {
+	t.Parallel()
+	for mode, tc := range map[string]struct {
+		exit int
+		says string
+	}{
+		order.ModeEnforce: {0, "Enforced on 1 of 1"},
+		order.ModeObserve: {term.ExitPending, "observe mode"},
+	} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			in := install(t, func(c *config.Config) {
+				addStuckActuator(c)
+				c.Control.Actuators[0].Command.Check = []string{"echo", "disabled"}
+				c.Gateway.Mode = mode
+			})
+			in.awaitText("/points", `"state":"synced"`)
+			observes := mode == order.ModeObserve
+			if out := in.printed("actuators", "disable", "lab", "--preview"); strings.Contains(out, "observe mode") != observes {
+				t.Errorf("the preview says: %s", out)
+			}
+			code, out := in.runForExitCode("actuators", "disable", "lab", "--reason", "direct access")
+			if code != tc.exit || !strings.Contains(out, tc.says) {
+				t.Errorf("exit code %d: %s", code, out)
+			}
+			code, out = in.runForExitCode("actuators", "disable", "lab", "--reason", "direct access", "-o", "json")
+			if code != tc.exit || strings.Contains(out, `"observing"`) != observes {
+				t.Errorf("exit code %d: %s", code, out)
+			}
+			if observes {
+				in.says(in.printed("actuators"), "may not work", "observe mode")
+				in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/actuators").reads("c-1", "Doubtful", "only observes")
+			}
+		})
 	}
 }
 

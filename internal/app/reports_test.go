@@ -18,13 +18,20 @@ import (
 // printed runs a command as the first operator, and returns what it prints.
 func (in *installation) printed(args ...string) string {
 	in.t.Helper()
+	code, out := in.runForExitCode(args...)
+	if code != 0 {
+		in.t.Fatalf("andon %q: exit code %d: %s", args, code, out)
+	}
+	return out
+}
+
+// runForExitCode runs a command as the first operator, and returns its exit code and its output.
+func (in *installation) runForExitCode(args ...string) (code int, printed string) {
 	var out bytes.Buffer
 	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": in.a.OperatorToken}
-	if code := cli.Main(bounded(in.t), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
-		Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }}); code != 0 {
-		in.t.Fatalf("andon %q: exit code %d: %s", args, code, out.String())
-	}
-	return out.String()
+	code = cli.Main(bounded(in.t), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
+		Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
+	return code, out.String()
 }
 
 func TestAReportFromTheFormToItsErasure(t *testing.T) {

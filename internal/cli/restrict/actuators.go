@@ -51,6 +51,11 @@ func (c *command) printActuators(list *api.ActuatorList) error {
 		if a.Error != "" || a.Pending || a.Suspended || a.Comebacks > 0 || len(a.Unstopped) > 0 || a.Warning != "" {
 			c.printActuator(&a)
 		}
+		for _, id := range a.Stops {
+			for _, doubt := range a.Assessments[id].ListDoubts() {
+				c.Printf("warning: The stop %s of actuator %s may not work. %s\n", id, a.Name, term.DescribeDoubt(doubt))
+			}
+		}
 	}
 	return nil
 }
@@ -74,7 +79,7 @@ func (c *command) switchActuatorCmd(verb, short, example string) *cobra.Command 
 	var wait string
 	cmd := &cobra.Command{
 		Use: verb + " NAME", Short: short, Args: term.Exactly(1),
-		Long:    short + ".\n\nThe command exits with 4 if no check confirms the state within --wait. Andon\nkeeps trying after that.",
+		Long:    short + ".\n\nThe command exits with 4 if no check confirms the state within --wait. Andon\nkeeps trying after that. Disabling also exits with 4 if a gateway does not\nenforce the stop of the actuator's models.",
 		Example: "  andon actuators " + verb + ` large-eu --reason "` + example + `"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			limit, err := term.Waiting(wait)
@@ -124,14 +129,15 @@ func (c *command) printActuatorPreview(verb string, body api.ActuatorCommand, p 
 
 // awaitActuator prints the state once it is confirmed, or when the time is up.
 func (c *command) awaitActuator(cmd *cobra.Command, a *api.Actuator, limit time.Duration) error {
-	desired, deadline := a.Desired, time.Now().Add(limit)
-	for !a.Confirmed && a.Desired == desired && time.Now().Before(deadline) && cmd.Context().Err() == nil {
+	desired, sent := a.Desired, time.Now()
+	var stopErr error
+	if desired == api.ActuatorDisabled && len(a.Stops) > 0 {
+		stopErr = c.awaitStops(cmd, a.Stops, sent, limit)
+		a = c.refreshActuator(cmd, a)
+	}
+	for !a.Confirmed && a.Desired == desired && time.Since(sent) < limit && cmd.Context().Err() == nil {
 		time.Sleep(100 * time.Millisecond)
-		var list api.ActuatorList
-		if err := c.Fetch(cmd, "/actuators", &list); err != nil { // The command is saved, and a new leader continues it.
-			a.State, a.Error = api.ActuatorUnknown, "The command was saved, but its result cannot be read: "+err.Error()
-		}
-		a = cmp.Or(slicesx.FindPointer(list.Actuators, func(b *api.Actuator) bool { return b.Name == a.Name }), a)
+		a = c.refreshActuator(cmd, a)
 	}
 	if c.Output != "json" {
 		c.printSwitched(a)
@@ -144,13 +150,48 @@ func (c *command) awaitActuator(cmd *cobra.Command, a *api.Actuator, limit time.
 	if desired == api.ActuatorDisabled && slices.ContainsFunc(a.Unstopped, func(m api.UnstoppedModel) bool { return m.Served }) {
 		return term.Exits(term.ExitPending, "the target is disabled, but gateways still serve one of its models")
 	}
-	return nil
+	return stopErr
+}
+
+// refreshActuator returns the current state of an actuator. If that cannot be read, the state is unknown.
+func (c *command) refreshActuator(cmd *cobra.Command, a *api.Actuator) *api.Actuator {
+	var list api.ActuatorList
+	if err := c.Fetch(cmd, "/actuators", &list); err != nil { // The command is saved, and a new leader continues it.
+		a.State, a.Error = api.ActuatorUnknown, "The command was saved, but its result cannot be read: "+err.Error()
+	}
+	return cmp.Or(slicesx.FindPointer(list.Actuators, func(b *api.Actuator) bool { return b.Name == a.Name }), a)
+}
+
+// awaitStops waits for the gateways as andon stop does, and returns the error with which that command would exit.
+func (c *command) awaitStops(cmd *cobra.Command, ids []string, sent time.Time, limit time.Duration) (result error) {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		if c.Output != "json" {
+			outcome := term.Outcome{Result: "The stop " + id + " remains until you lift it.", What: "the stop of the actuator's models"}
+			result = cmp.Or(result, c.Settle(cmd.Context(), cl, id, sent, limit, outcome))
+			continue
+		}
+		var stop api.Correction
+		pending, _, err := term.Await(cmd.Context(), cl, "/corrections/"+url.PathEscape(id), sent.Add(limit), func() (any, func() *api.Effect) {
+			stop = api.Correction{}
+			return &stop, func() *api.Effect { return &stop.Effect }
+		})
+		if err != nil || term.FallsShort(&stop.Effect, pending, limit) {
+			result = term.NotEnforced(&stop.Effect)
+		}
+	}
+	return result
 }
 
 func (c *command) printSwitched(a *api.Actuator) {
 	c.printActuator(a)
-	for _, id := range a.Stops {
-		c.Printf("The stop %s stays active at the gateways until you lift it.\n", id)
+	if a.Desired == api.ActuatorEnabled {
+		for _, id := range a.Stops {
+			c.Printf("The stop %s remains until you lift it.\n", id)
+		}
 	}
 	switch {
 	case !a.Confirmed:

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -78,7 +77,7 @@ func (c *Service) postPreview(cl *core.Call, desired api.ActuatorState, b api.Ac
 	})
 	for _, d := range trial.Drafts {
 		if stop, ok := d.Body.(entry.CreatedBody); ok && stop.With == "" {
-			v.Steps = append(v.Steps, "Stop "+strings.Join(stop.Correction.Scope.Models, ", ")+" at the gateways (L3), which ends running requests.")
+			v.Steps = append(v.Steps, c.describeStop(&stop.Correction))
 		}
 		if command, ok := d.Body.(actuator.Commanded); ok {
 			v.Actuator.Unstopped = command.Unstopped

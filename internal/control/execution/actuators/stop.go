@@ -2,6 +2,7 @@ package actuators
 
 import (
 	"slices"
+	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -10,6 +11,8 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/actuator"
 )
+
+const maxGapsInPreview = 3
 
 // draftedStop is the hard stop of an actuator's models. Its id is "" if it stops none.
 type draftedStop struct {
@@ -41,6 +44,16 @@ func (c *Service) draftStop(s *state.State, op *state.Operator, models []string,
 		out.unstopped = append(out.unstopped, c.describeRefusal(model, err))
 	}
 	return out, nil
+}
+
+// describeStop returns the step of a preview for a stop, with what gateways could not enforce of it.
+func (c *Service) describeStop(stop *correction.Correction) string {
+	step := "Stop " + strings.Join(stop.Scope.Models, ", ") + " at the gateways (L3)"
+	gaps := core.Read(c.Core, func(*state.State) []string { return c.fleet.Gaps(stop) })
+	if len(gaps) == 0 {
+		return step + ", which ends running requests."
+	}
+	return step + ". " + strings.Join(gaps[:min(len(gaps), maxGapsInPreview)], " ")
 }
 
 func (c *Service) describeRefusal(model string, err error) api.UnstoppedModel {

@@ -71,6 +71,10 @@ func (c *Service) viewTarget(t *target, op *state.Operator) api.Actuator {
 		r = s.Actuators.Records[t.Name]
 		v = viewRecord(s, t.Name, op)
 		v.Stops, running = findStops(s, models, t.Models, c.EarliestNow())
+		v.Assessments = map[string]*api.Assessment{}
+		for _, id := range v.Stops {
+			v.Assessments[id] = c.fleet.Assess(s.Correction(id))
+		}
 	})
 	v.Unstopped = c.listUnstopped(&r, running)
 	v.Warning = c.WarnOfActuators(t.Name)
