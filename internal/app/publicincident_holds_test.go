@@ -58,10 +58,22 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 	operator.opens("/approvals").follows("Review 1 held request").follows("Review the complete call").reads("last-volume").presses("Allow")
 	expect(200)
 
-	in.printed("lift", "c-1", "--reason", "the agent's token can no longer delete volumes")
+	request := strings.TrimPrefix(id[:strings.LastIndex(id, "-")], "h-")
+	in.says(in.printed("explain", request), id, "confirmed that oncall-1 rejected")
+	operator.opens("/requests/"+request).reads("Held by c-1", "confirmed that oncall-1 rejected")
+
+	id = runHeld("docker volume rm archive")
+	operator.opens("/requests/"+strings.TrimPrefix(id[:strings.LastIndex(id, "-")], "h-")).reads("Tool call “shell”", "archive")
+	in.says(in.printed("lift", "c-1", "--reason", "the agent's token can no longer delete volumes"), "rm archive", "refuses 1 held request", "was refused")
+	expect(403)
 	run("docker volume rm scratch")
 	expect(200)
 	if log := in.printed("ledger", "log"); strings.Count(log, "is holding") != 1 || strings.Contains(log, "rm production") {
 		t.Errorf("want one alert and no arguments in the audit log: %s", log)
 	}
+
+	in.printed("filter", "--in", "tool-calls", "--ready", "cloud", "--action", "hold", "org=acme", "--reason", "once more")
+	runHeld("docker volume rm cache")
+	in.colleague("oncall-2", "commander").opens("/corrections/c-2/lift").reads("rm cache", "refuses 1 held request").presses("Lift c-2", "reason", "harmless", "release_held", "1")
+	expect(200)
 }

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
 	"andon/internal/control/execution/filings"
+	"andon/internal/control/execution/holds"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -67,7 +68,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.monitors = monitors.New(k, c.fleet)
 	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
 	c.callers = callers.New(k, c.fleet, c.preview)
-	c.correct = correct.New(k, c.callers, c.fleet, c.namedlist, c.preview)
+	c.holds = holds.New(k, c.fleet)
+	c.fleet.FindHolds = c.holds.ListOfRequest
+	c.correct = correct.New(k, c.callers, c.fleet, c.holds, c.namedlist, c.preview)
 	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
 	c.correct.FindFingerprint = c.related.FindFingerprint
 	c.actuators = actuators.New(k, c.correct, c.fleet)

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/execution/holds"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/platform/savedcounts"
@@ -34,9 +33,6 @@ func New(cfg core.Config) (*Control, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
-	c.holds = holds.New(c.Core, c.fleet)
-	c.correct.Holds = c.holds
-	c.fleet.FindHolds = c.holds.ListOfRequest
 	c.savedCounts = savedcounts.New(c.Core, c.fleet)
 	c.modules = c.allModules()
 	for _, m := range c.modules {

@@ -248,7 +248,7 @@ func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
 		if err != nil {
 			return err
 		}
-		release, err := c.Holds.ChooseForRelease(cl.Op, ids, &x)
+		release, err := c.holds.ChooseForRelease(cl.Op, ids, &x)
 		if err != nil {
 			return err
 		}

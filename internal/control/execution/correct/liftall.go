@@ -69,7 +69,7 @@ func (c *Service) draftEndWithReleases(s *state.State, id string, what LiftWhat)
 	if err != nil {
 		return nil, err
 	}
-	return append(c.Holds.DraftReleases(s, id, what.Release, what.Reason), drafts...), nil
+	return append(c.holds.DraftReleases(s, id, what.Release, what.Reason), drafts...), nil
 }
 
 // describeReleases tells approvers that the lift allows held requests. It returns "" if it allows none.

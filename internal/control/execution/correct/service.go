@@ -27,15 +27,13 @@ type Service struct {
 	*core.Core
 	callers *callers.Service
 	fleet   *fleet.Service
+	holds   *holds.Service
 	lists   *namedlist.Service
 	preview *preview.Service
 
 	// RestrictedAgain warns of the callers of overturned appeals whom a new correction restricts. id is ""
 	// for a preview. It is called without locks.
 	RestrictedAgain func(ctx context.Context, op *state.Operator, cor *correction.Correction, id string) []api.Warning
-
-	// Holds drafts the decisions on the requests that a lifted filter is holding.
-	Holds *holds.Service
 
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate
@@ -45,8 +43,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, lists *namedlist.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, callers: callers, fleet: fleet, lists: lists, preview: preview}
+func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, holds *holds.Service, lists *namedlist.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, callers: callers, fleet: fleet, holds: holds, lists: lists, preview: preview}
 }
 
 // Module returns the package's routes, clock, message handlers and actions.

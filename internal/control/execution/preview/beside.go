@@ -33,6 +33,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 		c.refusedStill(cor, id),
 		c.refusedAtFallback(c.Instead(&own)),
 		c.warnOfRefusers(&own, func(cause effect.Cause) bool { return cause.AtFallback }),
+		c.warnOfDroppedRestrictions(&own),
 		otherAPI(models, cor),
 		c.besideStops(&own))
 }

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 const (
@@ -146,6 +148,9 @@ func (c *Service) addGatewayDoubts(found *Findings, r *state.Record) (enforcing 
 		serves := gateway.Serves(&r.Correction)
 		isServed = isServed || serves
 		isConfirmed := c.checkConfirmation(found, p, r, now)
+		if serves {
+			checkHolding(found, p, r)
+		}
 		gap := gateway.FindGap(&r.Correction)
 		if gap.Missing != nil {
 			found.Add(cmp.Or(gapDoubts[gap.Cause], api.DoubtEndpointGap), gap.Text, words.ListGateways.With())
@@ -160,6 +165,16 @@ func (c *Service) addGatewayDoubts(found *Findings, r *state.Record) (enforcing 
 		found.Add(api.DoubtOlderGateway, w.Detail, words.ListGateways.With())
 	}
 	return enforcing
+}
+
+// checkHolding adds a doubt if a filter holds requests at a gateway that can let them pass without a decision.
+func checkHolding(found *Findings, p *Point, r *state.Record) {
+	filter := r.Params.Filter
+	if filter == nil || filter.Action != "hold" || r.Mode == correction.Shadow || slices.Contains(p.Features, order.FeatureConfirmedHolds) {
+		return
+	}
+	found.Add(api.DoubtOlderGateway, "Gateway "+p.Gateway+" runs an older version of Andon that releases held requests when their filter ends. "+
+		"Andon rejects them first, but cannot do so while the gateway is disconnected. Upgrade the gateway.", words.ListGateways.With())
 }
 
 // checkConfirmation reports whether a gateway has confirmed a correction's last change. If not, it adds the reason to
