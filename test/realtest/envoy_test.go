@@ -143,7 +143,7 @@ func TestEnvoy(t *testing.T) {
 			t.Errorf("A wrong key got %v", r)
 		}
 		p.expect(t, url, `{"model":"other"}`, 404, "model_not_found")
-		id := p.correct(t, "stop", "sim-large")
+		id := p.correctPartly(t, "stop", "sim-large") // It has a fallback, which Envoy cannot use.
 		defer p.lift(t, id)
 		if r := p.expect(t, url, envoyChat("hello", false), 503, typedError(id)); len(r.header["Content-Type"]) != 1 || r.header.Get("Content-Type") != "application/json" {
 			t.Errorf("The headers are %v", r.header)
@@ -196,7 +196,7 @@ func TestEnvoy(t *testing.T) {
 					t.Fatalf("Stream %d failed: %v", i, err)
 				}
 			}
-			id := p.correct(t, "stop", "sim-large")
+			id := p.correct(t, "stop", "sim-large", "--fallback", "none")
 			defer p.lift(t, id)
 			var typed atomic.Int64
 			var readers sync.WaitGroup
@@ -233,7 +233,7 @@ func TestEnvoy(t *testing.T) {
 			defer resp.Body.Close()
 			streams = append(streams, resp.Body)
 		}
-		id := p.correct(t, "stop", "sim-large")
+		id := p.correct(t, "stop", "sim-large", "--fallback", "none")
 		defer p.lift(t, id)
 		for _, s := range streams {
 			if text, err := io.ReadAll(s); !strings.Contains(string(text), id) { // Some APIs break off after the error.
@@ -251,7 +251,7 @@ func TestEnvoy(t *testing.T) {
 		defer s.Close()
 		time.Sleep(3 * time.Second) // The buffers fill up.
 		p.awaitActive(t, 1)
-		defer p.lift(t, p.correct(t, "stop", "sim-large"))
+		defer p.lift(t, p.correct(t, "stop", "sim-large", "--fallback", "none"))
 		p.awaitActive(t, 0)
 	})
 
@@ -279,7 +279,7 @@ func TestEnvoy(t *testing.T) {
 	t.Run("caller half-closes", func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {
 			if stopped {
-				defer p.lift(t, p.correct(t, "stop", "sim-large"))
+				defer p.lift(t, p.correct(t, "stop", "sim-large", "--fallback", "none"))
 			}
 			conn, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
 			if err != nil {
@@ -426,7 +426,7 @@ func testEnvoyWithOwnProvider(t *testing.T, p *processor) {
 	}()
 	<-headersSent
 	time.Sleep(3 * time.Second) // message_timeout must not apply to the unanswered headers.
-	id := p.correct(t, "stop", "sim-large")
+	id := p.correct(t, "stop", "sim-large", "--fallback", "none")
 	defer p.lift(t, id)
 	if r := <-ended; r.status != 503 || !strings.Contains(r.body, typedError(id)) {
 		t.Errorf("A stream that was stopped before its first byte got %v", r)

@@ -296,7 +296,8 @@ func post[T any](ctx context.Context, f *fleet, path, format string, args ...any
 
 // correct makes a correction of these JSON members, and waits until the gateways enforce it.
 func (f *fleet) correct(ctx context.Context, members string) (api.Correction, error) {
-	return post[api.Correction](ctx, f, "/corrections?wait=30s", `{%s,"reason":"soak test"}`, members)
+	// One gateway has a guardrail, which refuses the requests that some of the corrections change.
+	return post[api.Correction](ctx, f, "/corrections?wait=30s", `{%s,"reason":"soak test","accept_older":true}`, members)
 }
 
 // lift lifts a correction, and waits until the gateways know.

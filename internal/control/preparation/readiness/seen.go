@@ -60,7 +60,14 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 			g := plan.Gateway{Name: name, State: p.State(now, s.Revision), Revision: p.Revision,
 				Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
 			if can := c.fleet.Abilities(p); can.MayHaveGaps() {
-				g.Limits, g.FindGap = can.DescribeLimits(), func(cor *correction.Correction) string { return can.FindGap(cor).Text }
+				g.Limits = can.DescribeLimits()
+				g.FindGap = func(cor *correction.Correction) string {
+					gap := can.FindGap(cor)
+					if cor.Kind == correction.Stop && !gap.LetsThrough { // A stop contains a threat even without its fallback.
+						return ""
+					}
+					return gap.Text
+				}
 			}
 			o.Gateways = append(o.Gateways, g)
 		}
