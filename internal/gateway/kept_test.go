@@ -76,6 +76,7 @@ func TestFailover_CountsAgainstTheRequestedModel(t *testing.T) {
 		"requests":  restrictLarge("rate", `"metric":"requests","limit":2,"window":"1h","per":"key"`),
 		"per model": `{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h","per":"model"},"scope":{"all":true},"reason":"r"}`,
 		"tokens":    restrictLarge("rate", `"metric":"output_tokens","limit":20,"window":"1h"`),
+		"spend":     restrictLarge("rate", `"metric":"spend","amount":"0.025","window":"1d"`),
 		"session":   restrictLarge("capability", `"clamp":{"session_steps":2}`),
 	}
 	for name, how := range failovers {
@@ -87,6 +88,9 @@ func TestFailover_CountsAgainstTheRequestedModel(t *testing.T) {
 					how.configure(c)
 					c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "other", Wire: "all", BaseURL: c.Upstreams[0].BaseURL})
 					c.Models[1].Upstream = "other"
+					for i := range c.Models {
+						c.Models[i].Price = settings.Price{InputPerM: "0", OutputPerM: "1000"}
+					}
 				})
 				p.apply(1, text)
 				ask := func(directive string) answer {
@@ -101,6 +105,16 @@ func TestFailover_CountsAgainstTheRequestedModel(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestFailover_ResponseTimeoutKeepsRestrictions(t *testing.T) {
+	t.Parallel()
+	p, s := newPlane(t), startSim(t)
+	g := p.start(s, silent(t, false))
+	p.apply(1, restrictLarge("capability", `"disable":["tool:send_email"]`))
+	if a := send(t, g, chatPath, chat("sim-large", "hello", twoTools)); a.status != 200 || strings.Contains(lastBodyAt(t, s), "send_email") {
+		t.Errorf("%d %s", a.status, lastBodyAt(t, s))
 	}
 }
 
