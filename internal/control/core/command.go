@@ -32,7 +32,7 @@ type Hooks struct {
 	Hear     func(context.Context)                                             // waits for those reports; no lock is held
 	Evidence func(ctx context.Context, s *state.State, drafts []Draft) []Draft // adds entries for evidence that these entries require
 	CanSign  func([]ledger.Entry) error                                        // error if the resulting order cannot be signed
-	Writing  func(s *state.State, entries []ledger.Entry)                      // warns older gateways of entries that are about to be written; mu is not held
+	Writing  func(s *state.State, entries []ledger.Entry)                      // warns older gateways of entries that are about to be written; mu is not held; may be nil
 	Issue    func(o *order.Order, durable time.Time)                           // sends the order to the gateways; mu is held
 	Follow   func(ledger.Entry)                                                // applies changed keys and CAs; mu is held
 	Written  func([]ledger.Entry)                                              // stores erasures outside of the ledger, and starts collecting evidence
@@ -108,7 +108,9 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 		if err := c.Hooks.CanSign(entries); err != nil {
 			return nil, err
 		}
-		c.Hooks.Writing(c.State, entries)
+		if c.Hooks.Writing != nil {
+			c.Hooks.Writing(c.State, entries)
+		}
 		_, err = c.Cfg.Log.Append(ctx, c.State.Size, entries...)
 		if err == nil || isStorageFailure(ctx, err) {
 			c.Unwritten.Store(err != nil)

@@ -172,3 +172,8 @@ func onlyDimension(s *correction.Scope) correction.Dimension {
 	}
 	return 0
 }
+
+// UsesList reports whether a change of a named list can change which requests a correction applies to.
+func UsesList(c *correction.Correction, name string) bool {
+	return slices.Contains(c.Scope.Lists, name) || c.Except != nil && slices.Contains(c.Except.Lists, name)
+}

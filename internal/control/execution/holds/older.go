@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/recovery"
 	"andon/ledger"
 	"andon/order"
@@ -77,9 +78,7 @@ func readLoosening(entries []ledger.Entry) (corrections, lists []string, decided
 }
 
 func usesList(filter *correction.Correction, lists []string) bool {
-	return slices.ContainsFunc(lists, func(name string) bool {
-		return slices.Contains(filter.Scope.Lists, name) || filter.Except != nil && slices.Contains(filter.Except.Lists, name)
-	})
+	return slices.ContainsFunc(lists, func(name string) bool { return effect.UsesList(filter, name) })
 }
 
 // confirmAtOlderGateways ends the holds whose gateways answer a question that was sent after their decisions. The bus
