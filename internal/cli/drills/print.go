@@ -47,7 +47,7 @@ func (c *command) print(v *api.Drill, all bool) {
 	}
 	c.Printf("\nResult: %s", term.Lines(v.Summary))
 	switch {
-	case v.State == drill.Aborted || v.Previous == "":
+	case v.State == drill.Aborted || v.Previous == "" || v.What == plan.DrillFallback:
 	case slices.ContainsFunc(v.Gateways, func(g api.DrillGateway) bool { return g.PreviousMS == nil }): // that drill has measured other gateways
 	case v.PreviousWorst != nil && v.State == drill.Passed:
 		c.Printf(" (previously %s, in %s)", drill.Span(*v.PreviousWorst), v.Previous)

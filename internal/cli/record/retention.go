@@ -105,7 +105,7 @@ func (c *command) holdWords(h *api.RecordHold) string {
 		out += " (" + h.Reference + ")"
 	}
 	if !h.ReleasedAt.IsZero() {
-		out += ". The hold was released, and its protection ends " + term.Until(h.Until, c.Now())
+		out += ". The hold was released, and retention rules apply again " + term.Until(h.Until, c.Now())
 	}
 	return out
 }
