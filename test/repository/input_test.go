@@ -24,7 +24,7 @@ func TestCommands_LimitWhatTheyRead(t *testing.T) {
 				readsFile := isCallOf(n, "os", "ReadFile") && !slices.Contains(readsOwnFiles, name)
 				readsAll := isCallOf(n, "io", "ReadAll") && !isCallOf(n.(*ast.CallExpr).Args[0], "io", "LimitReader")
 				if readsFile || readsAll {
-					t.Errorf("%s reads without a size limit; use textfile.ReadFile or textfile.ReadAll", fset.Position(n.Pos()))
+					t.Errorf("%s reads without a size limit; use bounded.ReadFile or bounded.ReadAll", fset.Position(n.Pos()))
 				}
 				return true
 			})

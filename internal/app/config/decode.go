@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 )
@@ -122,7 +122,7 @@ func expand(s string, lookup func(string) (string, bool)) (out, missing string) 
 
 // readFile reads a configuration file of at most 4 MiB.
 func readFile(name string) ([]byte, error) {
-	data, err := textfile.ReadFile(name, 4<<20)
+	data, err := bounded.ReadFile(name, 4<<20)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the configuration file: %w", err)
 	}

@@ -17,9 +17,9 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/keyfile"
-	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 )
 
@@ -87,7 +87,7 @@ func firstKeys(t *tar.Reader) (map[string][]byte, error) {
 		if h.Name == backupSums {
 			_, err = io.Copy(io.Discard, t)
 		} else {
-			data, err = textfile.ReadAll(name, t, keyfile.MaxSize)
+			data, err = bounded.ReadAll(name, t, keyfile.MaxSize)
 		}
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, errCutShort

@@ -22,8 +22,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/app/config"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/durable"
-	"andon/internal/lib/textfile"
 	"andon/ledger"
 )
 
@@ -347,7 +347,7 @@ func compareSums(r io.Reader, got map[string]string) error {
 	for name, sum := range got {
 		limit += len(sum) + len(name) + len("  \n")
 	}
-	text, err := textfile.ReadAll("the backup's list of checksums", r, limit)
+	text, err := bounded.ReadAll("the backup's list of checksums", r, limit)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return errCutShort
 	}

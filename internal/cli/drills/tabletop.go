@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 	"andon/plan"
 )
@@ -88,7 +89,7 @@ event, or when you run "andon plan drills end".`,
 }
 
 func readScenario(name string) (string, *drill.Scenario, error) {
-	data, err := textfile.ReadFile(name, 4*drill.MaxScenario)
+	data, err := bounded.ReadFile(name, 4*drill.MaxScenario)
 	if err != nil {
 		return "", nil, term.WithHint(err, "To create an example scenario, run: andon plan drills tabletop --example > stolen-key.yaml")
 	}

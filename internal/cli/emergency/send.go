@@ -15,6 +15,7 @@ import (
 
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 	"andon/order"
 )
@@ -259,7 +260,7 @@ const maxInputFile = 2 << 20
 
 // readInput reads a file, or stdin for "-".
 func readInput(name string, stdin io.Reader) ([]byte, error) {
-	data, err := textfile.ReadInput(name, stdin, maxInputFile)
+	data, err := bounded.ReadInput(name, stdin, maxInputFile)
 	if err == nil {
 		data, err = textfile.Decode(data)
 	}

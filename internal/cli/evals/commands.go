@@ -18,6 +18,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 )
@@ -56,7 +57,7 @@ func (c *command) addCmd() *cobra.Command {
 		Example: "  andon evals create i-7 moon.yaml\n  andon evals create i-7 capitals.jsonl --match contains",
 		Long:    createHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := textfile.ReadFile(args[1], 2*casefile.MaxSize) // UTF-16 has twice the size.
+			data, err := bounded.ReadFile(args[1], 2*casefile.MaxSize) // UTF-16 has twice the size.
 			if err == nil {
 				data, err = textfile.Decode(data)
 			}

@@ -15,7 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/notice"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/bounded"
 )
 
 type command struct{ *term.Command }
@@ -92,7 +92,7 @@ each recipient's name and a link to the details. Temporary failures are retried 
 				}
 			}
 			if b.Text == "-" {
-				text, err := textfile.ReadAll("standard input", c.Stdin, notice.MaxText)
+				text, err := bounded.ReadAll("standard input", c.Stdin, notice.MaxText)
 				if err != nil {
 					return fmt.Errorf("cannot read the text of the notice: %w", err)
 				}

@@ -16,6 +16,7 @@ import (
 	"andon/internal/cli/restrict"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/legalorder"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 )
 
@@ -71,7 +72,7 @@ func (c *command) completeOrder(o *orderFlags) (err error) {
 		if o.Text != "" {
 			return term.Usagef("Remove one of the two flags.", "Give the text of the legal order with either --text or --text-file, but not both.")
 		}
-		data, err := textfile.ReadFile(o.textFile, 2*legalorder.MaxText) // UTF-16 has twice the size.
+		data, err := bounded.ReadFile(o.textFile, 2*legalorder.MaxText) // UTF-16 has twice the size.
 		if err != nil {
 			return fmt.Errorf("cannot read the file given with --text-file: %w", err)
 		}

@@ -16,7 +16,7 @@ import (
 	"andon/internal/cli/restrict"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/advisory"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/bounded"
 )
 
 func (c *command) peersCmd() *cobra.Command {
@@ -129,7 +129,7 @@ func (c *command) importBundleCmd() *cobra.Command {
 		Use: "import FILE", Short: "Verify a peer's bundle and open a case for it", Args: term.Exactly(1),
 		Example: "  andon peers import warning.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := textfile.ReadInput(args[0], c.Stdin, advisory.MaxEnvelope)
+			data, err := bounded.ReadInput(args[0], c.Stdin, advisory.MaxEnvelope)
 			if err != nil {
 				return fmt.Errorf("cannot read the bundle: %w", err)
 			}

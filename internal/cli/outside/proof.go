@@ -17,7 +17,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/legalorder"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/bounded"
 	"andon/ledger"
 )
 
@@ -74,7 +74,7 @@ The exit code is 0 if the proof is authentic, even if it shows that compliance w
 			if err != nil {
 				return term.IfMissing(err, term.WhereKey)
 			}
-			data, err := textfile.ReadFile(args[0], client.MaxAnswer)
+			data, err := bounded.ReadFile(args[0], client.MaxAnswer)
 			if err != nil {
 				return term.IfMissing(fmt.Errorf("cannot read the proof of compliance: %w", err), "To export a proof: andon corrections legal-orders prove --help")
 			}

@@ -15,8 +15,8 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/keyfile"
-	"andon/internal/lib/textfile"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 )
@@ -61,7 +61,7 @@ func normalizeCheckpoint(data []byte) []byte {
 
 func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
-		if o.Trusted, err = textfile.ReadFile(a.checkpoint, maxCheckpointFile); err != nil {
+		if o.Trusted, err = bounded.ReadFile(a.checkpoint, maxCheckpointFile); err != nil {
 			return o, term.IfMissing(fmt.Errorf("cannot read the --checkpoint file: %w", err), "To get a checkpoint, save the output of: andon ledger checkpoint")
 		}
 		o.Trusted = normalizeCheckpoint(o.Trusted)

@@ -11,7 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/bounded"
 )
 
 // reportInGoodFaith is the assurance that a reporter reads before and after raising a concern.
@@ -32,7 +32,7 @@ func (c *command) longText(text string) (string, error) {
 	if text != "-" {
 		return text, nil
 	}
-	data, err := textfile.ReadAll("standard input", c.Stdin, maxConcernText)
+	data, err := bounded.ReadAll("standard input", c.Stdin, maxConcernText)
 	if err != nil {
 		return "", fmt.Errorf("cannot read the text: %w", err)
 	}

@@ -21,7 +21,7 @@ import (
 	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/bounded"
 	"andon/ledger"
 )
 
@@ -205,7 +205,7 @@ func (c *command) evidenceGetCmd() *cobra.Command {
 				return err
 			}
 			defer resp.Body.Close()
-			data, err := textfile.ReadAll("the snapshot", resp.Body, maxEvidenceFile)
+			data, err := bounded.ReadAll("the snapshot", resp.Body, maxEvidenceFile)
 			if err != nil {
 				return fmt.Errorf("cannot download the evidence snapshot: %w", err)
 			}
@@ -272,11 +272,11 @@ to the audit log that was signed with the given key.`,
 }
 
 func (c *command) evidenceVerify(file, proof, key string) error {
-	content, err := textfile.ReadFile(file, maxEvidenceFile)
+	content, err := bounded.ReadFile(file, maxEvidenceFile)
 	if err != nil {
 		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
 	}
-	p, err := textfile.ReadFile(proof, maxEvidenceFile)
+	p, err := bounded.ReadFile(proof, maxEvidenceFile)
 	if err != nil {
 		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
 	}

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 	"andon/plan"
 	"andon/playbook"
@@ -214,8 +215,8 @@ given with --file can have up to 100 steps and 1 MiB.`,
 
 // readPlaybook reads one playbook from a file and rejects unknown fields.
 func readPlaybook(file string) (jsontext.Value, error) {
-	data, err := textfile.ReadFile(file, playbook.MaxSize)
-	if textfile.IsTooLarge(err) {
+	data, err := bounded.ReadFile(file, playbook.MaxSize)
+	if bounded.IsTooLarge(err) {
 		return nil, term.Usagef("Use a smaller file.", "The playbook file %s is larger than the limit of %d bytes.", file, playbook.MaxSize)
 	}
 	if err != nil {
@@ -299,8 +300,8 @@ the owner yourself. A task is assigned only if its CACAO agent matches a team or
 }
 
 func readBounded(file string, most int) ([]byte, error) {
-	data, err := textfile.ReadFile(file, most)
-	if textfile.IsTooLarge(err) {
+	data, err := bounded.ReadFile(file, most)
+	if bounded.IsTooLarge(err) {
 		return nil, term.Usagef("Use a smaller file.", "The playbook file %s is larger than the limit of %d bytes.", file, most)
 	}
 	if err == nil {

@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 )
 
@@ -21,8 +22,8 @@ const maxPatternFile = correction.MaxPatterns * 2 * (correction.MaxPatternBytes 
 // lines say nothing. A text in quotes is taken as spreadsheets write a cell, and a file
 // with several columns is refused: its lines would be found nowhere.
 func readPatterns(name string) ([]string, error) {
-	data, err := textfile.ReadFile(name, maxPatternFile)
-	if textfile.IsTooLarge(err) {
+	data, err := bounded.ReadFile(name, maxPatternFile)
+	if bounded.IsTooLarge(err) {
 		return nil, term.Usagef(fmt.Sprintf("Use at most %d patterns of up to %d bytes each, one per line.", correction.MaxPatterns, correction.MaxPatternBytes), "The pattern file %s is too large.", name)
 	}
 	if err != nil {

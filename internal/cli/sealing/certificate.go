@@ -13,8 +13,8 @@ import (
 	apiclient "andon/api/client"
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/textfile"
 	"andon/order"
 )
 
@@ -59,7 +59,7 @@ trust, not from whoever gave you the certificate. On the control plane's machine
 key in the data folder. To prove an audit log entry in the certificate, use "andon ledger prove".`,
 		Args: term.Exactly(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			signed, err := textfile.ReadFile(args[0], maxCertificateFile)
+			signed, err := bounded.ReadFile(args[0], maxCertificateFile)
 			if err != nil {
 				return term.IfMissing(fmt.Errorf("cannot read the certificate file: %w", err), "To learn how to create a certificate, run: andon corrections custody certificate --help")
 			}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 )
 
@@ -18,7 +19,7 @@ const MaxSize = 16 << 20
 // Read returns the text of a file in UTF-8. A file that is not text is returned unchanged, so that no error
 // shows a byte of a secret; its parser then refuses it.
 func Read(path string) ([]byte, error) {
-	data, err := textfile.ReadFile(path, MaxSize)
+	data, err := bounded.ReadFile(path, MaxSize)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,6 @@
-package textfile
+// Package bounded reads files and standard input up to a size limit, so that a wrong file gives an
+// error instead of exhausting the memory.
+package bounded
 
 import (
 	"errors"
