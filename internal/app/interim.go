@@ -21,8 +21,8 @@ import (
 // the gateway of this process serves its callers with the policy that it has kept.
 
 const (
-	longLedger   = 2000        // entries; a shorter one is read within moments
-	interimAfter = time.Second // Loading an intact cache takes less.
+	longLedger   = 2000                   // entries; a shorter one is read within moments
+	interimAfter = 300 * time.Millisecond // Loading an intact cache takes less.
 )
 
 // openStateWhile is openState, but calls meanwhile if that takes long. The context of meanwhile ends when the state is

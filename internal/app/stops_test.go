@@ -68,6 +68,23 @@ func (p *plane) begin() <-chan error {
 	return started
 }
 
+// beginRebuild starts the control plane with a rebuild that lasts until finish is called.
+func (p *plane) beginRebuild() (finish func() error) {
+	p.hold = make(chan struct{})
+	started := p.begin()
+	return sync.OnceValue(func() error {
+		close(p.hold)
+		return <-started
+	})
+}
+
+// addGateway puts a gateway into the control plane's process.
+func (p *plane) addGateway() {
+	p.parts = Control | Gateway | Sim
+	p.cfg.Sim.Listen = "127.0.0.1:0"
+	p.cfg.Gateway = local(p.t).Gateway
+}
+
 func (p *plane) start() *plane {
 	p.t.Helper()
 	p.check(<-p.begin())
@@ -206,8 +223,7 @@ func TestRebuild_StopTakesEffect(t *testing.T) {
 				database = pgtest.URL(t)
 			}
 			p := newPlane(t, database)
-			p.parts, p.cfg.Sim.Listen = Control|Gateway|Sim, "127.0.0.1:0"
-			p.cfg.Gateway = local(t).Gateway
+			p.addGateway()
 			p.cfg.Gateway.Listen = free(t)
 			pod := p.start().startPod("pod", "sim-small")
 			key := p.createKey()
@@ -218,10 +234,7 @@ func TestRebuild_StopTakesEffect(t *testing.T) {
 			p.expectExit(0, "block", "org=globex", "--reason", "test", "--yes", "--wait", "25s")
 			p.stop()
 
-			p.hold = make(chan struct{})
-			release := sync.OnceFunc(func() { close(p.hold) })
-			result := p.begin()
-			started := sync.OnceValue(func() error { release(); return <-result })
+			started := p.beginRebuild()
 			defer started()
 			p.awaitHealth(503)
 			p.says(p.expectExit(0, "stop", "sim-large", "--fallback", "none", "--reason", "test", "--yes", "--wait", "25s"), "c-2", "2 of 2 gateways", "still starting")

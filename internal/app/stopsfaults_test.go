@@ -3,6 +3,7 @@
 package app
 
 import (
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -139,5 +140,45 @@ func TestCluster_LostLiftIsNoticed(t *testing.T) {
 	after.says(after.expectExit(0, "status"), "c-1")
 	if !after.log.says("missing from the audit log") {
 		t.Error("there is no alarm")
+	}
+}
+
+func TestServe_FailedStartIsReported(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t, "")
+	p.addGateway()
+	pages := p.addAlarmInbox()
+	p.start().createKey()
+	p.stop()
+	taken, err := net.Listen("tcp", p.cfg.Control.Listen)
+	p.check(err)
+	defer taken.Close()
+	p.start().eventually("the team is alerted", pages.got("alarm:cannot_start"))
+	taken.Close()
+	p.a.tryControl(bounded(t))
+	p.eventually("the alert ends", pages.got("over alarm:cannot_start"))
+}
+
+func TestRebuild_StandbyForwardsAndThenTakesStops(t *testing.T) {
+	t.Parallel()
+	database := pgtest.URL(t)
+	leader, standby := newPlane(t, database).start(), newPlane(t, database).start()
+	pod, key := leader.startPod("pod", "sim-small"), leader.createKey()
+	standby.stop()
+	started := standby.beginRebuild()
+	defer started()
+	standby.awaitHealth(503)
+	standby.expectExit(0, "block", "org=globex", "--reason", "test", "--yes", "--wait", "25s")
+
+	leader.stop()
+	standby.says(standby.expectExit(0, "stop", "sim-large", "--reason", "test", "--yes", "--wait", "25s"), "c-2", "still starting")
+	pod.expect("the stop", 503, key, "sim-large")
+
+	leader.start().eventually("the control plane that is ready leads", func() bool { return leader.a.node.leading.Load() != nil })
+	leader.expectExit(0, "lift", "c-2", "--reason", "test", "--wait", "25s")
+	standby.check(started())
+	standby.awaitHealth(200)
+	if leader.log.says("ALARM") || standby.log.says("ALARM") {
+		t.Error("the handovers have raised an alarm")
 	}
 }

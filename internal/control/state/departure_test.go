@@ -1,0 +1,26 @@
+package state
+
+import (
+	"testing"
+	"time"
+
+	"andon/internal/control/entry"
+)
+
+func TestDeparture_IsRememberedOnce(t *testing.T) {
+	t.Parallel()
+	s, joined := New(), time.Unix(1.8e9, 0)
+	left := joined.Add(time.Hour)
+	s.describeGateway(&entry.PointBody{Name: "pod", Models: []string{"m-own"}, Abilities: entry.Abilities{Observes: true}}, joined)
+	s.removeGateway("pod", left)
+	s.removeGateway("pod", left.Add(time.Minute)) // Its credential is forgotten after an operator has deleted it.
+	if h := &s.Fleet; h.Departures.Len() != 1 || h.Departures.At(0) != (Departure{"pod", joined, left}) {
+		t.Errorf("there are %d departures, and the first is %+v", h.Departures.Len(), h.Departures.At(0))
+	}
+	if !s.Fleet.WasServed("m-own", left.Add(time.Hour)) || s.Fleet.WasServed("m-own", left.Add(ServedRecently)) {
+		t.Error("the model is not remembered for exactly ServedRecently")
+	}
+	if until := s.Limited[0].Until; !until.Equal(left) {
+		t.Errorf("its time in observe mode ends at %v", until)
+	}
+}
