@@ -69,7 +69,7 @@ func (n *node) findOutage(ctx context.Context) alerts.Outage {
 		return alerts.Outage{}
 	}
 	name := "Control plane " + n.self.Name
-	if n.trouble.Load() != nil {
+	if n.trouble.Load() != nil || !n.router.Follows() { // With its database and no leader, it would lead.
 		return alerts.Outage{
 			Key:   "alarm:no_database",
 			Began: name + " cannot use its database and finds no leader, so it accepts no stops or other commands. Gateways keep their last policy." + adviceEmergency,

@@ -33,36 +33,7 @@ func New(cfg core.Config) (*Control, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
-	c.savedCounts = savedcounts.New(c.Core, c.fleet)
-	c.modules = c.allModules()
-	for _, m := range c.modules {
-		if m.Clock != nil {
-			c.Clocks = append(c.Clocks, m.Clock)
-		}
-	}
-	c.Actions, c.Current = joinedActions(c.modules)
-	c.described = sync.OnceValue(func() []byte { return describe(c.modules) })
-	c.Hooks = core.Hooks{
-		StillMay: c.operators.StillMay, Heard: c.reconcile.HeardGateways, Hear: c.reconcile.HearGateways, Evidence: c.evidence.WithEvidence, CanSign: c.trust.CanSign, Settle: c.fleet.Settle, Signer: c.trust.ActiveSigner,
-		Writing: c.holds.RejectBeforeLoosening,
-		Issue: func(o *order.Order, durable time.Time) {
-			c.fleet.TrackOrder(o, durable)
-			c.fleet.Publish(o)
-		},
-		Follow: func(e ledger.Entry) {
-			c.trust.SwitchKeyLocked(e)
-			c.trust.ApplyCAChange(e)
-			c.triggers.Follow(e)
-			c.actuators.Follow(e)
-			c.fleet.FollowDeparture(e)
-		},
-		Written: func(entries []ledger.Entry) {
-			c.reconcile.NoteErasures(entries)
-			c.reconcile.NoteRevocations(entries)
-			c.evidence.EvidenceDue()
-		},
-	}
-	c.Guard = guard.New(c.Log, nil)
+	c.connect()
 	if err := c.State.CatchUp(context.Background(), c.Cfg.Log); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
@@ -118,6 +89,40 @@ func New(cfg core.Config) (*Control, error) {
 	}
 	c.handler = c.routes()
 	return c, nil
+}
+
+// connect joins the services to the core, which runs their commands.
+func (c *Control) connect() {
+	c.savedCounts = savedcounts.New(c.Core, c.fleet)
+	c.modules = c.allModules()
+	for _, m := range c.modules {
+		if m.Clock != nil {
+			c.Clocks = append(c.Clocks, m.Clock)
+		}
+	}
+	c.Actions, c.Current = joinedActions(c.modules)
+	c.described = sync.OnceValue(func() []byte { return describe(c.modules) })
+	c.Hooks = core.Hooks{
+		StillMay: c.operators.StillMay, Heard: c.reconcile.HeardGateways, Hear: c.reconcile.HearGateways, Evidence: c.evidence.WithEvidence, CanSign: c.trust.CanSign, Settle: c.fleet.Settle, Signer: c.trust.ActiveSigner,
+		Writing: c.holds.RejectBeforeLoosening,
+		Issue: func(o *order.Order, durable time.Time) {
+			c.fleet.TrackOrder(o, durable)
+			c.fleet.Publish(o)
+		},
+		Follow: func(e ledger.Entry) {
+			c.trust.SwitchKeyLocked(e)
+			c.trust.ApplyCAChange(e)
+			c.triggers.Follow(e)
+			c.actuators.Follow(e)
+			c.fleet.FollowDeparture(e)
+		},
+		Written: func(entries []ledger.Entry) {
+			c.reconcile.NoteErasures(entries)
+			c.reconcile.NoteRevocations(entries)
+			c.evidence.EvidenceDue()
+		},
+	}
+	c.Guard = guard.New(c.Log, nil)
 }
 
 // recall restores, after a restart, what was only in memory: gateways in the ledger are

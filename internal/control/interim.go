@@ -17,7 +17,6 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
-	"andon/internal/lib/guard"
 	"andon/ledger"
 	"andon/order"
 )
@@ -80,19 +79,14 @@ func StartInterim(ctx context.Context, cfg core.Config) (*Interim, error) {
 // open prepares the services that a stop needs.
 func (in *Interim) open() (err error) {
 	c := in.Control
-	c.modules = c.allModules()
-	c.Hooks = core.Hooks{
-		StillMay: c.operators.StillMay,
-		Heard:    func([]core.Draft) bool { return true },
-		Evidence: func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts },
-		CanSign:  in.checkEntries,
-		Issue:    in.issue,
-		Follow:   func(ledger.Entry) {},
-		Written:  func([]ledger.Entry) {},
-		Settle:   c.fleet.Settle,
-		Signer:   c.trust.ActiveSigner,
-	}
-	c.Guard = guard.New(c.Log, nil)
+	c.connect()
+	c.Hooks.CanSign = in.checkEntries
+	c.Hooks.Issue = in.issue
+	// These hooks belong to services that need the whole state.
+	c.Hooks.Heard = func([]core.Draft) bool { return true }
+	c.Hooks.Evidence = func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts }
+	c.Hooks.Follow = func(ledger.Entry) {}
+	c.Hooks.Written = func([]ledger.Entry) {}
 	if c.Metrics, err = core.NewMetrics(nil, c.Guard); err != nil {
 		return err
 	}

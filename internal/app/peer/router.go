@@ -91,6 +91,9 @@ func (rt *Router) Leads() bool {
 	return l.sites != nil && l.valid()
 }
 
+// Follows reports whether requests are forwarded to another process.
+func (rt *Router) Follows() bool { return rt.current().address != "" }
+
 // SetDatabaseDown sets whether the error no_leader names the database as its cause.
 func (rt *Router) SetDatabaseDown(down bool) { rt.databaseDown.Store(down) }
 
