@@ -30,6 +30,8 @@ type podFleet struct {
 	api     string // the control plane's URL
 	env     []string
 	control *exec.Cmd
+	store   []string
+	older   string // the program of new gateways, if it is an earlier release
 	key     string // of the caller
 
 	cents     atomic.Int64 // that the provider has billed
@@ -63,8 +65,9 @@ gateway:
     - {name: small, upstream: provider}
 `
 
-func startPodFleet(t *testing.T) *podFleet {
-	f := &podFleet{T: t, dir: t.TempDir()}
+// startPodFleet starts three gateways. store has the variables that make control planes use a database.
+func startPodFleet(t *testing.T, older string, store ...string) *podFleet {
+	f := &podFleet{T: t, dir: t.TempDir(), older: older, store: store}
 	provider := httptest.NewServer(http.HandlerFunc(f.serveCompletion))
 	t.Cleanup(provider.Close)
 	api := f.findFreeAddress()
@@ -146,6 +149,11 @@ func (f *podFleet) mustRun(args ...string) string {
 // startServer starts a process that ends with the test, and whose log is printed if the test fails.
 func (f *podFleet) startServer(name string, args ...string) *exec.Cmd {
 	cmd := f.command(append(args, "--config", "andon.yaml", "--data", name)...)
+	if !strings.HasPrefix(name, "pod-") {
+		cmd.Env = slices.Concat(cmd.Env, f.store)
+	} else if f.older != "" {
+		cmd.Path = f.older
+	}
 	var log strings.Builder
 	cmd.Stdout, cmd.Stderr = &log, &log
 	if err := cmd.Start(); err != nil {
@@ -171,7 +179,11 @@ func stopProcesses(signal syscall.Signal, all ...*exec.Cmd) {
 }
 
 func (f *podFleet) startControl() {
-	f.control = f.startServer("control", "serve", "control")
+	args := []string{"serve", "control"}
+	if f.store != nil {
+		args = append(args, "--set", "control.advertise="+f.api)
+	}
+	f.control = f.startServer("control", args...)
 	f.await("the control plane", func() bool { return f.command("gateways").Run() == nil })
 }
 
@@ -265,7 +277,7 @@ func (f *podFleet) checkBill(after string, refused *atomic.Int64, limit int64) {
 
 func TestReplacement_SpendLimitHoldsThroughRollingUpdates(t *testing.T) {
 	const limit = 6000 // cents
-	f := startPodFleet(t)
+	f := startPodFleet(t, "")
 	f.mustRun("limit", "--spend", "60/30d", "--per", "key", "--all", "--reason", "stolen key")
 	refused := f.startLoad()
 	for i, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL, syscall.SIGTERM, syscall.SIGKILL, syscall.SIGTERM} {
@@ -281,7 +293,7 @@ func TestReplacement_SpendLimitHoldsThroughRollingUpdates(t *testing.T) {
 
 func TestReplacement_SpendLimitHoldsWhenAllAreReplaced(t *testing.T) {
 	const limit = 4000 // cents
-	f := startPodFleet(t)
+	f := startPodFleet(t, "")
 	f.mustRun("limit", "--spend", "40/30d", "--per", "key", "--all", "--reason", "stolen key")
 	refused := f.startLoad()
 	f.await("a third of the limit", func() bool { return f.cents.Load() >= limit/3 })
@@ -300,7 +312,7 @@ func TestReplacement_SpendLimitHoldsWhenAllAreReplaced(t *testing.T) {
 }
 
 func TestReplacement_NewGatewaysKnowAWithdrawal(t *testing.T) {
-	f := startPodFleet(t)
+	f := startPodFleet(t, "")
 	isServedBy := func(model string) bool {
 		status, body := f.send()
 		return status == http.StatusOK && strings.Contains(body, `"model":"`+model+`"`)
@@ -317,5 +329,47 @@ func TestReplacement_NewGatewaysKnowAWithdrawal(t *testing.T) {
 		if !isServedBy("small") {
 			t.Fatal("a new gateway has not sent a request to the fallback")
 		}
+	}
+}
+
+func TestReplacement_SpendLimitHoldsThroughAnUpgrade(t *testing.T) {
+	const limit = 3000 // cents
+	f := startPodFleet(t, buildReleased(t, "10272234"))
+	f.mustRun("limit", "--spend", "30/30d", "--per", "key", "--all", "--reason", "stolen key")
+	refused := f.startLoad()
+	f.await("a third of the limit", func() bool { return f.cents.Load() >= limit/3 })
+	f.older = ""
+	for range 3 {
+		f.startPods(1)
+		time.Sleep(time.Second) // Kubernetes is no faster, and the gateways have to meet.
+		f.stopPods(1, syscall.SIGTERM)
+	}
+	f.checkBill("an upgrade", refused, limit)
+	f.stopPods(3, syscall.SIGTERM)
+	f.startPods(3)
+	f.checkBill("replacing the upgraded gateways", refused, limit)
+}
+
+func TestReplacement_LostCountsAreADoubt(t *testing.T) {
+	f := startPodFleet(t, "")
+	f.mustRun("limit", "--spend", "10/30d", "--per", "key", "--all", "--reason", "stolen key")
+	f.await("the stored counts", func() bool {
+		f.send()
+		stored, _ := os.ReadFile(filepath.Join(f.dir, "control", "limit-counts.jsonl"))
+		return strings.Contains(string(stored), `"records"`)
+	})
+	hasDoubt := func() bool { return strings.Contains(f.mustRun("corrections", "-o", "json"), "counts_lost") }
+	if hasDoubt() {
+		t.Error("the doubt is there before anything was lost")
+	}
+	stopProcesses(syscall.SIGKILL, f.control)
+	f.stopPods(1, syscall.SIGKILL)
+	f.startControl()
+	f.await("the doubt", func() bool {
+		time.Sleep(time.Second)
+		return hasDoubt()
+	})
+	if doubts := f.mustRun("corrections", "-o", "json"); !strings.Contains(doubts, "pod-") || strings.Count(doubts, "counts_lost") != 1 {
+		t.Errorf("only the killed gateway should be missed: %s", doubts)
 	}
 }

@@ -30,7 +30,8 @@ const (
 )
 
 // countSaver saves the gateway's counts of rate limits at the control plane, and loads those of the gateways that
-// it does not hear. What it knows about withdrawn models travels along. Package counts has the rules.
+// it does not hear. The usage of capped sessions and the withdrawals of models travel along.
+// Package counts has the rules.
 //
 // It loads before the gateway serves, and again when the fleet changes. It saves four times a second while counts
 // change, and when the gateway stops. No request waits for either.
@@ -44,12 +45,14 @@ type countSaver struct {
 	adopts   atomic.Bool        // the gateway needs the counts of others; in a large fleet, only the aggregator does
 	roster   limit.Roster       // only the goroutine of usageKeeper.share uses it
 
-	turn     chan struct{} // filled by run, so that finish comes after it; it guards the fields below
-	epoch    string        // of the last reply; "": the last request has failed
-	resend   bool          // the control plane may lack earlier changes
-	sentAt   time.Time
-	reloadAt time.Time
-	earliest time.Time // of the next load, so that loads use at most a twentieth of the time
+	turn       chan struct{} // filled by run, so that finish comes after it; it guards the fields below
+	epoch      string        // of the last reply; "": the last request has failed
+	resend     bool          // the control plane may lack earlier changes
+	older      []string      // of the last reply
+	sentAt     time.Time
+	reloadAt   time.Time
+	sessionsAt time.Time // the earliest time to go through the sessions again, which can be many
+	earliest   time.Time // of the next load, so that loads use at most a twentieth of the time
 }
 
 func (s *countSaver) open(u *usageKeeper, restored bool) {
@@ -128,6 +131,9 @@ func (s *countSaver) run(ctx context.Context) {
 		if err == nil {
 			err = s.save(ctx, false)
 		}
+		if err == nil && len(s.older) > 0 {
+			_, err = s.handInClaims(ctx, true)
+		}
 		if err != nil {
 			s.u.g.log.Debug("cannot exchange the counts of rate limits with the control plane", "error", err)
 			next.Reset(time.Second)
@@ -161,25 +167,18 @@ func (s *countSaver) loadIfDue(ctx context.Context) error {
 // load hands in the last claims of silent gateways, and then adopts what the control plane has about them.
 func (s *countSaver) load(ctx context.Context, first bool) error {
 	g := s.u.g
-	var live []string
-	var silent []counts.Holder
-	if err := s.callNode(ctx, func() { live, silent = s.u.node.ListPeers(g.clock.Mono()) }); err != nil {
+	live, err := s.handInClaims(ctx, false)
+	if err != nil {
 		return err
-	}
-	for _, holder := range silent {
-		for _, batch := range holder.Records.Batches() {
-			if _, err := s.send(ctx, counts.Request{Heard: []counts.Holder{{Name: holder.Name, Records: batch}}}); err != nil {
-				return err
-			}
-		}
 	}
 	if !first {
 		live = append(live, g.cfg.Name)
 	}
-	reply, err := s.send(ctx, counts.Request{Load: true, Except: live})
+	reply, err := s.send(ctx, counts.Request{Load: true, Starting: first, Except: live})
 	if err != nil {
 		return err
 	}
+	g.autonomy.Adopt(reply.Sessions, g.clock.Mono())
 	g.failovers.Adopt(reply.Models, time.Now(), first)
 	err = s.callNode(ctx, func() {
 		mono := g.clock.Mono()
@@ -192,6 +191,28 @@ func (s *countSaver) load(ctx context.Context, first bool) error {
 		s.storeCopy(reply)
 	}
 	return err
+}
+
+// handInClaims sends the last claims of the gateways that save nothing, and unless onlyOlder is set, of those that are
+// silent. It returns the names of the gateways that this one hears.
+func (s *countSaver) handInClaims(ctx context.Context, onlyOlder bool) ([]string, error) {
+	var live []string
+	var heard []counts.Holder
+	older := s.older
+	if err := s.callNode(ctx, func() { live, heard = s.u.node.ListPeers(s.u.g.clock.Mono(), older...) }); err != nil {
+		return nil, err
+	}
+	for _, holder := range heard {
+		if onlyOlder && (len(holder.Records) == 0 || !slices.Contains(older, holder.Name)) {
+			continue
+		}
+		for _, batch := range holder.Records.Batches() {
+			if _, err := s.send(ctx, counts.Request{Heard: []counts.Holder{{Name: holder.Name, Records: batch}}}); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return live, nil
 }
 
 // callNode runs f on the goroutine that owns the node, and waits for it.
@@ -243,7 +264,7 @@ func (s *countSaver) save(ctx context.Context, final bool) error {
 	resend := s.resend
 	s.resend = false
 	records := g.limits.TakeUnsaved(g.limits.Now(g.clock.Mono()), resend)
-	check := time.Since(s.sentAt) >= reloadEvery || time.Since(s.sentAt) >= checkEvery && g.limits.Len() > 0
+	check := time.Since(s.sentAt) >= reloadEvery || time.Since(s.sentAt) >= checkEvery && s.hasCounts()
 	if models := g.failovers.Share(time.Now(), resend); len(models) > 0 || check {
 		if _, err := s.send(ctx, counts.Request{Models: models}); err != nil {
 			return err
@@ -257,8 +278,26 @@ func (s *countSaver) save(ctx context.Context, final bool) error {
 			return err
 		}
 	}
+	return s.saveSessions(ctx, resend || final) // A gateway that stops also saves the sessions of which it has only heard.
+}
+
+// saveSessions sends the usage of the capped sessions that have changed, or of all.
+func (s *countSaver) saveSessions(ctx context.Context, all bool) error {
+	began := time.Now()
+	if !all && began.Before(s.sessionsAt) {
+		return nil
+	}
+	sessions := s.u.g.autonomy.TakeUnsaved(s.u.g.clock.Mono(), all)
+	s.sessionsAt = began.Add(40 * time.Since(began))
+	for batch := range slices.Chunk(sessions, counts.SessionBatch) {
+		if _, err := s.send(ctx, counts.Request{Sessions: batch}); err != nil {
+			return err
+		}
+	}
 	return nil
 }
+
+func (s *countSaver) hasCounts() bool { return s.u.g.limits.Len()+s.u.g.autonomy.Len() > 0 }
 
 // send completes a request, and returns the control plane's reply.
 func (s *countSaver) send(ctx context.Context, request counts.Request) (*counts.Reply, error) {
@@ -279,7 +318,8 @@ func (s *countSaver) send(ctx context.Context, request counts.Request) (*counts.
 		return nil, err
 	}
 	s.resend = s.resend || reply.Epoch != s.epoch
-	s.epoch, s.sentAt = reply.Epoch, time.Now()
+	s.epoch, s.older = reply.Epoch, reply.Older
+	s.sentAt = time.Now()
 	return reply, nil
 }
 
@@ -292,7 +332,7 @@ func (s *countSaver) finish() {
 	if !s.loaded.Load() {
 		return
 	}
-	persists := g.cfg.Ephemeral() && g.limits.Len() > 0
+	persists := g.cfg.Ephemeral() && s.hasCounts()
 	wait := time.Second
 	if persists {
 		wait = finishWait

@@ -2,7 +2,9 @@ package gateway
 
 import (
 	"context"
+	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,14 +21,19 @@ func (unansweredBus) Request(context.Context, string, []byte) ([]byte, error) {
 	return nil, bus.ErrNoResponders
 }
 
-func TestSavedCounts_OutliveTheirGateway(t *testing.T) {
-	t.Parallel()
-	p, s := newPlane(t), startSim(t)
+// keepCounts makes the control plane keep a book.
+func (p *plane) keepCounts() {
 	book := counts.NewBook()
 	p.serve(counts.Subject, func(m bus.Msg) []byte {
 		time.Sleep(50 * time.Millisecond) // A gateway that did not wait for the reply would serve before it.
 		return must(json.Marshal(book.Apply(must(counts.DecodeRequest(m.Data)), time.Now(), nil)))
 	})
+}
+
+func TestSavedCounts_OutliveTheirGateway(t *testing.T) {
+	t.Parallel()
+	p, s := newPlane(t), startSim(t)
+	p.keepCounts()
 	// countServed runs a gateway for some requests.
 	countServed := func(name, disk string, requests int, change func(*Config)) (served int) {
 		g, stop := p.launch(s, func(c *Config) {
@@ -65,5 +72,32 @@ func TestSavedCounts_OutliveTheirGateway(t *testing.T) {
 		if served := countServed(step.name, step.disk, step.requests, step.change); served != step.want {
 			t.Errorf("%s has served %d requests, want %d", step.what, served, step.want)
 		}
+	}
+}
+
+func TestSavedCounts_SessionCapsOutliveAllGateways(t *testing.T) {
+	t.Parallel()
+	pr, p, s := agentProvider(t, 0), newPlane(t), startSim(t)
+	p.keepCounts()
+	chain := `{"model":"sim-large","input":"x"}`
+	for step, want := range []int{200, 200, 422} {
+		g, stop := p.launch(s, func(c *Config) {
+			toProvider(pr, "")(c)
+			c.Name, c.SharedSecret = fmt.Sprint("gw-", step), "the secret of all gateways"
+		})
+		if step == 0 {
+			p.apply(1, clampAll(`"session_steps":2`))
+		}
+		if a := send(t, g, "/v1/chat/completions", turn("task", step+1)); a.status != want {
+			t.Errorf("step %d of a conversation: %d, want %d", step+1, a.status, want)
+		}
+		a := send(t, g, "/v1/responses", chain)
+		if a.status != want {
+			t.Errorf("step %d of a chain of responses: %d, want %d", step+1, a.status, want)
+		}
+		_, rest, _ := strings.Cut(a.body, `"id":"`)
+		previous, _, _ := strings.Cut(rest, `"`)
+		chain = `{"model":"sim-large","input":"x","previous_response_id":"` + previous + `"}`
+		stop()
 	}
 }

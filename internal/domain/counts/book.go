@@ -27,7 +27,11 @@ type Book struct {
 	holders  map[string]*holder
 	weight   int
 	capacity int
+	older    []string // see Reply.Older; replaced, never changed
 	shared
+
+	sessions         map[uint64]Session
+	unstoredSessions map[uint64]bool
 
 	sharedChanged bool
 	restructured  bool // something was deleted or merged, which appended lines cannot express
@@ -67,6 +71,7 @@ type status struct {
 // NewBook returns an empty book.
 func NewBook() *Book {
 	return &Book{id: rand.Text(), holders: map[string]*holder{}, capacity: maxWeight,
+		sessions: map[uint64]Session{}, unstoredSessions: map[uint64]bool{},
 		shared: shared{Merged: map[string]time.Time{}, Models: map[string]Model{}}}
 }
 
@@ -107,7 +112,7 @@ func (b *Book) put(h *holder, r Record) bool {
 
 // Apply takes a gateway's request, and returns the reply. retries is order.Lease.Retries.
 func (b *Book) Apply(r *Request, now time.Time, retries map[string]uint64) *Reply {
-	reply := &Reply{Epoch: b.id}
+	reply := &Reply{Epoch: b.id, Older: b.older}
 	if h := b.findHolder(r.Gateway); h == nil {
 		b.addLoss(Loss{Cause: CauseFull, At: now})
 	} else {
@@ -124,6 +129,13 @@ func (b *Book) Apply(r *Request, now time.Time, retries map[string]uint64) *Repl
 	}
 	for _, m := range r.Models {
 		b.addModel(m, now)
+	}
+	for _, s := range r.Sessions {
+		s.Began, s.Last = min(s.Began, 0), min(s.Last, 0)
+		b.putSession(s.shift(now.UnixMilli()))
+	}
+	if r.Starting {
+		reply.Sessions = b.listSessions(now.UnixMilli())
 	}
 	if r.Load {
 		reply.Holders = b.listHolders(r.Gateway, r.Except, now.UnixMilli())
@@ -319,5 +331,5 @@ func (b *Book) merge(name string, h *holder) {
 	}
 }
 
-// IsEmpty reports whether the book has neither counts nor models.
-func (b *Book) IsEmpty() bool { return b.weight == 0 && len(b.Models) == 0 }
+// IsEmpty reports whether the book has no counts, sessions or models.
+func (b *Book) IsEmpty() bool { return b.weight == 0 && len(b.Models)+len(b.sessions) == 0 }

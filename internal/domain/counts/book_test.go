@@ -206,3 +206,26 @@ func FuzzDecodeRequest(f *testing.F) {
 		}
 	})
 }
+
+func TestBook_KeepsTheNewestUsageOfASession(t *testing.T) {
+	t.Parallel()
+	b := NewBook()
+	for _, tc := range []struct {
+		report Session
+		want   int64
+	}{
+		{Session{Began: -9000, Steps: 3}, 3},
+		{Session{Began: -9000, Steps: 2}, 3}, // Another gateway is late.
+		{Session{Began: -1000, Steps: 1}, 1}, // The conversation begins again.
+	} {
+		b.Apply(&Request{Gateway: "gw-1", Boot: "first", Sessions: []Session{tc.report}}, start, nil)
+		b = DecodeBook(b.Encode(true), start)
+		if steps := b.listSessions(0)[0].Steps; steps != tc.want {
+			t.Errorf("after %+v: %d steps, want %d", tc.report, steps, tc.want)
+		}
+	}
+	b.TidySessions(start.Add(SessionKept+time.Second), true)
+	if !b.IsEmpty() {
+		t.Error("an idle session is kept")
+	}
+}

@@ -10,10 +10,11 @@ import (
 
 // line is one line of a stored book. Later lines replace what earlier ones say about the same record or status.
 type line struct {
-	Holder  string  `json:"holder,omitempty"`
-	Status  *status `json:"status,omitzero"`
-	Records Records `json:"records,omitempty"`
-	Shared  *shared `json:"shared,omitzero"`
+	Holder   string    `json:"holder,omitempty"`
+	Status   *status   `json:"status,omitzero"`
+	Records  Records   `json:"records,omitempty"`
+	Shared   *shared   `json:"shared,omitzero"`
+	Sessions []Session `json:"sessions,omitempty"`
 }
 
 // NeedsRewrite reports whether the stored book has to be replaced, because something was deleted.
@@ -49,6 +50,16 @@ func (b *Book) Encode(whole bool) []byte {
 		h.changed = false
 		clear(h.unstored)
 	}
+	var sessions []Session
+	for id, s := range b.sessions {
+		if whole || b.unstoredSessions[id] {
+			sessions = append(sessions, s)
+		}
+	}
+	if len(sessions) > 0 {
+		appendLine(line{Sessions: sessions})
+	}
+	clear(b.unstoredSessions)
 	b.sharedChanged = false
 	b.restructured = b.restructured && !whole
 	return data
@@ -69,6 +80,9 @@ func DecodeBook(data []byte, now time.Time) *Book {
 			maps.Copy(b.Merged, l.Shared.Merged)
 			maps.Copy(b.Models, l.Shared.Models)
 			b.Lost = l.Shared.Lost
+		}
+		for _, s := range l.Sessions {
+			b.putSession(s)
 		}
 		if l.Status == nil {
 			continue

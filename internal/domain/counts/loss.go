@@ -90,7 +90,11 @@ func (b *Book) Observe(running []Process, now time.Time) {
 			h.Seen, h.Running, h.Witnessed = p.Seen, true, false
 		}
 	}
+	b.older = nil
 	for name, h := range b.holders {
+		if h.Risk == CauseOlder && alive[name] {
+			b.older = append(b.older, name)
+		}
 		if h.Running && !alive[name] && now.Sub(h.Seen) > returnWithin {
 			h.Running, h.changed = false, true
 		}
@@ -116,7 +120,7 @@ func (b *Book) ListLosses() []Loss {
 		case h.Risk == "":
 		case !h.Running && !h.Witnessed:
 			losses = append(losses, Loss{Cause: h.Risk, Gateway: name, At: h.Seen})
-		case h.Running && !h.Witnessed && h.Risk == CauseOlder && h.Seen.After(h.RiskSince):
+		case h.Running && h.Risk == CauseOlder && h.Seen.After(h.RiskSince):
 			if left := b.findLastDeparture(h.RiskSince); !left.IsZero() {
 				losses = append(losses, Loss{Cause: CauseUnaware, Gateway: name, At: left})
 			}

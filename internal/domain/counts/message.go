@@ -1,4 +1,4 @@
-// Package counts keeps what gateways have counted under rate limits, and what they know about their models, after
+// Package counts keeps what gateways have counted under rate limits and session caps, and what they know about their models, after
 // the gateways are gone. It has the messages between gateways and the control plane, and the control plane's [Book].
 //
 // Every count belongs to the name of one gateway. A gateway saves its counts as totals, so a repeated request
@@ -40,12 +40,14 @@ type Request struct {
 	Boot     string `json:"boot"`
 	Restored bool   `json:"restored,omitzero"` // the process has read the counts of its predecessor from disk
 
-	Own    Records  `json:"own,omitempty"`   // each replaces the gateway's saved record of that bucket
-	Heard  []Holder `json:"heard,omitempty"` // what the gateway has last heard from gateways that are now silent
-	Models []Model  `json:"models,omitempty"`
+	Own      Records   `json:"own,omitempty"`   // each replaces the gateway's saved record of that bucket
+	Heard    []Holder  `json:"heard,omitempty"` // what the gateway has last heard from gateways that are now silent, or save nothing
+	Models   []Model   `json:"models,omitempty"`
+	Sessions []Session `json:"sessions,omitempty"`
 
-	Load   bool     `json:"load,omitzero"`
-	Except []string `json:"except,omitempty"` // gateways whose counts are not needed, because they are heard directly
+	Load     bool     `json:"load,omitzero"`
+	Starting bool     `json:"starting,omitzero"` // the gateway loads for the first time, so it also needs the sessions
+	Except   []string `json:"except,omitempty"`  // gateways whose counts are not needed, because they are heard directly
 
 	Final    bool `json:"final,omitzero"`    // the gateway has stopped serving, and has sent everything
 	Released bool `json:"released,omitzero"` // it has also deleted its counts from its disk
@@ -53,11 +55,13 @@ type Request struct {
 
 // Reply answers a [Request].
 type Reply struct {
-	Epoch string `json:"epoch"` // when it changes, the gateway has to send all its counts again
+	Epoch string   `json:"epoch"`           // when it changes, the gateway has to send all its counts again
+	Older []string `json:"older,omitempty"` // running gateways that save nothing, so that the others have to hand in their claims
 
-	Holders []Holder `json:"holders,omitempty"`
-	Merged  []string `json:"merged,omitempty"` // gateways whose counts are in the holder [Departed]
-	Models  []Model  `json:"models,omitempty"`
+	Holders  []Holder  `json:"holders,omitempty"`
+	Merged   []string  `json:"merged,omitempty"` // gateways whose counts are in the holder [Departed]
+	Models   []Model   `json:"models,omitempty"`
+	Sessions []Session `json:"sessions,omitempty"`
 }
 
 // Departed is the name of the holder with the sum of long-gone gateways, and with all distinct values.
@@ -94,7 +98,8 @@ func DecodeRequest(data []byte) (*Request, error) {
 	if err := json.Unmarshal(data, r); err != nil {
 		return nil, err
 	}
-	valid := isName(r.Gateway) && isName(r.Boot) && len(r.Heard) <= maxNames && len(r.Except) <= maxNames && len(r.Models) <= MaxModels
+	valid := isName(r.Gateway) && isName(r.Boot) && len(r.Heard) <= maxNames && len(r.Except) <= maxNames && len(r.Models) <= MaxModels &&
+		len(r.Sessions) <= SessionBatch
 	for _, h := range r.Heard {
 		valid = valid && isName(h.Name)
 	}

@@ -38,6 +38,7 @@ type Session struct {
 	spend     float64 // USD, including estimates for running calls
 	remote    Use     // the part of the counts that other gateways have reported
 	origin    uint64  // see Origin
+	unsaved   bool    // this gateway has changed it since the control plane last got it
 	full      bool    // it has reached a limit, and is not deleted early
 }
 
@@ -86,6 +87,7 @@ func (a *Session) Enter(rules []*correction.Rule, c Call, expected Use) (by *cor
 	defer a.mu.Unlock()
 	if by, clamp = a.refusalLocked(rules, c, a.parallel); by == nil {
 		a.parallel++
+		a.unsaved = true
 		a.last = c.At
 		a.addLocked(expected)
 	}
@@ -100,6 +102,7 @@ func (a *Session) Step(rules []*correction.Rule, c Call) *correction.Rule {
 	by, _ := a.refusalLocked(rules, c, a.parallel-1) // the call does not count against itself
 	if by == nil {
 		a.steps++
+		a.unsaved = true
 		a.last = c.At
 	}
 	return by
@@ -110,6 +113,7 @@ func (a *Session) Leave(mono int64, more Use) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.parallel--
+	a.unsaved = true
 	a.last = mono
 	a.addLocked(more)
 }
@@ -118,6 +122,7 @@ func (a *Session) Leave(mono int64, more Use) {
 func (a *Session) Add(u Use) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.unsaved = true
 	a.addLocked(u)
 }
 

@@ -25,6 +25,9 @@ func (t *Table) MarkChanged() {
 	if !t.changed.Load() { // avoids writes to memory that all calls share
 		t.changed.Store(true)
 	}
+	if !t.unsaved.Load() {
+		t.unsaved.Store(true)
+	}
 }
 
 // TakeChanged reports whether the table has changed since the last call.

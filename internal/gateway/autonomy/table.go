@@ -50,6 +50,7 @@ const (
 type Table struct {
 	shards  [shardCount]shard
 	changed atomic.Bool // since it was last stored
+	unsaved atomic.Bool // since the last call of TakeUnsaved
 }
 
 type shard struct {

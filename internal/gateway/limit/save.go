@@ -87,14 +87,20 @@ func (n *Node) listLive(now int64) map[string]bool {
 	return live
 }
 
-// ListPeers returns the names of the gateways that this one hears, and the last claims of those that are silent.
-// The control plane has to get these claims before [Node.Adopt] replaces them.
-func (n *Node) ListPeers(now int64) (live []string, silent []counts.Holder) {
+// ListPeers returns the names of the gateways that this one hears, and the last claims of those that are silent or
+// among the older ones. The control plane has to get these claims before [Node.Adopt] replaces them.
+func (n *Node) ListPeers(now int64, older ...string) (live []string, silent []counts.Holder) {
 	isLive := n.listLive(now)
 	heard := map[string]counts.Records{}
-	isSilent := func(name string) bool { return !isLive[name] && name != n.self.Name && !strings.Contains(name, "/") }
+	isOlder := map[string]bool{}
+	for _, name := range older {
+		isOlder[name] = true
+	}
+	isWanted := func(name string) bool {
+		return (!isLive[name] || isOlder[name]) && name != n.self.Name && !strings.Contains(name, "/")
+	}
 	addClaim := func(of Process, h Hash, c claim, window time.Duration, now int64) {
-		if of.Boot != savedBoot && isSilent(of.Name) && window >= counts.MinWindow && c.until > now {
+		if of.Boot != savedBoot && isWanted(of.Name) && window >= counts.MinWindow && c.until > now {
 			part := counts.Part{N: c.n, Until: toMillisecondsLeft(c.until, now)}
 			heard[of.Name] = append(heard[of.Name], counts.Record{Bucket: h, Window: window, Parts: []counts.Part{part}})
 		}
@@ -102,7 +108,7 @@ func (n *Node) ListPeers(now int64) (live []string, silent []counts.Holder) {
 	switch {
 	case n.fleet != nil:
 		for name, p := range n.fleet.peers {
-			if isSilent(name) && p.heard != 0 && p.round > 0 {
+			if isWanted(name) && p.heard != 0 && p.round > 0 {
 				heard[name] = nil // That it has counted nothing is worth telling, too.
 			}
 		}

@@ -8,18 +8,22 @@ import (
 	"andon/internal/domain/counts"
 )
 
-// addCountDoubts adds a doubt for each loss of counts that is still within the window of a rate limit.
+// addCountDoubts adds a doubt for each loss of counts that is still within the window of a rate limit, or
+// within the life of a capped session.
 func addCountDoubts(found *Findings, cor *correction.Correction, losses []counts.Loss, now time.Time) {
-	if cor.Kind != correction.Rate {
+	window := time.Duration(cor.Params.Window)
+	if counts.CapsSessions(cor) {
+		window = counts.SessionKept
+	} else if cor.Kind != correction.Rate {
 		return
 	}
-	window := time.Duration(cor.Params.Window)
 	since := cor.AppliedAt
 	if cor.Counter != "" { // It continues the counts of an earlier limit.
 		since = time.Time{}
 	}
 	for _, loss := range losses {
-		if loss.Affects(since, window, now) {
+		onlyRateLimits := loss.Cause == counts.CauseUnaware || loss.Cause == counts.CauseFull
+		if loss.Affects(since, window, now) && (cor.Kind == correction.Rate || !onlyRateLimits) {
 			until := loss.At.Add(window).UTC().Format("2006-01-02 15:04 UTC")
 			found.Add(api.DoubtCountsLost, describeLoss(loss)+" Until "+until+", callers may get more than the limit allows. Block a caller who must not get more.", nil)
 		}

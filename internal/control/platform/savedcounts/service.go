@@ -117,7 +117,7 @@ func (c *Service) observeGateways() (limited bool) {
 	var running []counts.Process
 	c.View(func(s *state.State) {
 		for _, r := range s.Unended {
-			limited = limited || r.Kind == correction.Rate && time.Duration(r.Params.Window) >= counts.MinWindow
+			limited = limited || r.Kind == correction.Rate && time.Duration(r.Params.Window) >= counts.MinWindow || counts.CapsSessions(&r.Correction)
 		}
 		for _, p := range c.fleet.Live() {
 			if !p.Seen.IsZero() {
@@ -143,8 +143,10 @@ func (c *Service) tidy(now time.Time) {
 	c.mu.Lock()
 	ended := c.book.ListRules()
 	c.mu.Unlock()
+	capsSessions := false
 	c.View(func(s *state.State) {
 		for _, r := range s.Unended {
+			capsSessions = capsSessions || counts.CapsSessions(&r.Correction)
 			delete(ended, cmp.Or(r.Counter, r.ID))
 		}
 		for id := range ended {
@@ -154,6 +156,7 @@ func (c *Service) tidy(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.book.Tidy(now, ended)
+	c.book.TidySessions(now, capsSessions)
 }
 
 // storeChanges writes what has changed, and reports whether that has succeeded. It creates the file only if there
