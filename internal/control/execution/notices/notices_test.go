@@ -227,6 +227,7 @@ func TestARestoredCopyWritesToNoContact(t *testing.T) {
 	w := newWorld(t)
 	w.answer("press", 503)
 	w.send(`{"to":["press"],"text":"Queued in the backup."}`)
+	w.says("/notices/n-1", "503") // No attempt is under way any more.
 	w.stop()
 	w.answer("press", 0)
 	w.cfg.Restored = "a backup"

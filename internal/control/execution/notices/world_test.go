@@ -144,7 +144,7 @@ func (w *world) startGateway() {
 }
 
 func (w *world) beat(connection *bus.Bus) {
-	beat := order.Beat{Gateway: "gw-1", Boot: "boot", Models: []string{"large"}, Features: correction.KnownNeeds()}
+	beat := order.Beat{Gateway: "gw-1", Boot: "boot", Models: []string{"large"}, Features: append(correction.KnownNeeds(), "stop", "access", "rate", "capability")}
 	if w.observes.Load() {
 		beat.Mode = order.ModeObserve
 	}

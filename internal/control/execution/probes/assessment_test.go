@@ -27,7 +27,7 @@ func installServing(t *testing.T) (in *installation, key string) {
 	}))
 	t.Cleanup(provider.Close)
 	in.provider = provider.URL
-	return in, ask[api.Key](in, "POST", "/keys", api.NewKey{Org: "acme"}).Secret
+	return in, in.keys["acme"]
 }
 
 // chat sends a request as a user that offers the tool send_email, and returns its status.
@@ -159,6 +159,7 @@ func TestAssessment_SeenCallersOutliveRestarts(t *testing.T) {
 	in.expectDoubts(id)
 
 	first.Stop(context.Background())
+	in.connections["gw-1"].Close()
 	in.restartControl()
 	in.gateways("gw-1") // It has an empty data folder.
 	in.expectDoubts(id)

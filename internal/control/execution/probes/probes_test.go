@@ -58,6 +58,9 @@ type installation struct {
 	config  core.Config
 	control *control.Control
 	token   string
+
+	keys        map[string]string   // an API key of each organization
+	connections map[string]*bus.Bus // by gateway
 }
 
 var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -65,13 +68,17 @@ var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 func install(t testing.TB, probes core.Probes) *installation {
 	provider := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the provider got %s", r.URL) }))
 	t.Cleanup(provider.Close)
-	in := &installation{t: t, signer: must(order.GenerateSigner()), server: must(bus.Embedded(bus.Options{})), provider: provider.URL}
+	in := &installation{t: t, signer: must(order.GenerateSigner()), server: must(bus.Embedded(bus.Options{})), provider: provider.URL,
+		keys: map[string]string{}, connections: map[string]*bus.Bus{}}
 	t.Cleanup(in.server.Close)
 	secret, public, err := ledger.NewSigner("example.com/andon")
 	in.log = must(ledger.OpenSQLite(filepath.Join(t.TempDir(), "ledger.db"), must(note.NewSigner(must(secret, err)))))
 	t.Cleanup(func() { in.log.Close() })
 	in.config = core.Config{Listen: "127.0.0.1:0", Log: in.log, Signer: in.signer, LedgerKey: public, Lease: time.Minute, Probes: probes, Store: store.Dir(t.TempDir())}
 	in.restartControl()
+	for _, org := range []string{"acme", "globex", "initech"} {
+		in.keys[org] = ask[api.Key](in, "POST", "/keys", api.NewKey{Org: org}).Secret
+	}
 	return in
 }
 
@@ -110,6 +117,7 @@ func (in *installation) gateways(names ...string) (all []*gateway.Gateway) {
 	for _, name := range names {
 		b := must(in.server.Connect(name))
 		in.t.Cleanup(b.Close)
+		in.connections[name] = b
 		cfg := gateway.Config{Gateway: settings.Default(), Data: in.t.TempDir(), Bus: apart{b}, Trust: order.Trust{Control: []order.PublicKey{in.signer.Public()}}}
 		cfg.Name, cfg.Listen, cfg.Admin, cfg.Lease = name, "127.0.0.1:0", "127.0.0.1:0", time.Minute
 		cfg.Mode = cmp.Or(in.mode, cfg.Mode)
@@ -374,7 +382,7 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 
 	// The incident and requests for approval say so too, also of a correction that came later.
 	later := in.block("globex", `,"incident":"`+incident+`"`)
-	in.entries("surface help-desk bypassed", later+" effective") // at the gateway
+	in.awaitVerdict(later, api.VerdictFailed)
 	if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Bypassed || !strings.Contains(string(must(json.Marshal(i))), later+" is bypassed") {
 		t.Errorf("the incident: %+v", i)
 	}
@@ -399,7 +407,7 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 
 	public.leadTo(g)
 	in.verdict(id, verdict.Effective)
-	in.entries("surface help-desk bypassed", later+" effective", "surface help-desk effective")
+	in.entries("surface help-desk bypassed", "surface help-desk effective", later+" effective")
 	if finds("ANDON-PLAN-113") || finds("ANDON-PLAN-114") {
 		t.Error("the plan check does not see that a gateway answers")
 	}
