@@ -219,7 +219,8 @@ func (k *checker) matchesExplanation(x *exchange, predicted string) bool {
 	outcome := classify(x)
 	served := x.findServingModel()
 	if predicted == "refused" {
-		return outcome == "refused"
+		// If a failover has nowhere to go, the manual says that callers get whatever the failing model answers.
+		return outcome == "refused" || x.explained.Failover != "" && outcome != "substituted"
 	}
 	// These may refuse a request that is explained as served with restrictions.
 	limited := slices.ContainsFunc(k.corrections, func(c *correction) bool {
@@ -323,7 +324,8 @@ func (k *checker) canMeetGate(c *correction, opening restorationEntry, passed ti
 			// An error must count only if the gateway had already confirmed that the stage was open.
 			open := shown.isConfirmedBy(x.gateway) && shown.restoration != nil && shown.restoration.State == "running" &&
 				findOpening(shown.restoration.History).Entry == opening.Entry
-			if open && !x.gateway.observes && x.status >= http.StatusInternalServerError && x.hasProviderFailed() && k.isInStage(c, x, opening.Step) {
+			failed := x.listDeliveries()[0].status >= http.StatusInternalServerError // also if a fallback then served the client
+			if open && failed && !x.gateway.observes && k.isInStage(c, x, opening.Step) {
 				own.errors++
 			}
 			if passed.Sub(x.ended) > reportingDelay {
