@@ -61,8 +61,25 @@ func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 		}
 	}
 	in.Unmet = c.findHolds(s, r)
+	in.Guardrails = c.listGuardrails(s, r)
 	in.Sev1 = slices.ContainsFunc(append(s.IncidentsWith(r.Corrections...), r.Incident), func(id string) bool { return core.SeverityOfIncident(s, id) == 1 })
 	return in
+}
+
+// listGuardrails returns the gateways at which a restoration's requests can pass through only a LiteLLM guardrail.
+// The caller holds the core's lock.
+func (c *Service) listGuardrails(s *state.State, r *recovery.Record) (names []string) {
+	isGuardrail := func(e order.Endpoint) bool { return e.Type == order.EndpointGuardrail && !e.Precheck }
+	for _, p := range c.fleet.Ordered() {
+		if !slices.ContainsFunc(p.Endpoints, isGuardrail) {
+			continue
+		}
+		gateway := c.fleet.Abilities(p)
+		if slices.ContainsFunc(r.Corrections, func(id string) bool { return gateway.Serves(&s.Correction(id).Correction) }) {
+			names = append(names, p.Gateway)
+		}
+	}
+	return names
 }
 
 // reads returns the variables that matter now: those of the widest open stage, and of the next one if it is due.

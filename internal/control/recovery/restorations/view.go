@@ -320,6 +320,12 @@ func omitUserBlocks(s *state.State, r *recovery.Record, ids []string) []string {
 	})
 }
 
+// needsProviderFacts reports whether a stage passes only if the provider's errors or latency are known.
+func needsProviderFacts(x stage.Stage) bool {
+	gate, err := stage.Compile(x.Pass, stage.Pass)
+	return err == nil && slices.ContainsFunc(gate.Reads(), func(name string) bool { return slices.Contains(watch.ProviderFacts, name) })
+}
+
 // warnings names what will not work as the stages say. The caller holds the core's lock.
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	if ids := omitUserBlocks(s, r, c.otherRefusals(s, r)); len(ids) > 0 {
@@ -352,6 +358,9 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		if len(lacking[name]) > 0 {
 			out = append(out, "Detector "+name+" is not configured on "+few(lacking[name])+", so gates that count its matches (finds) cannot pass.")
 		}
+	}
+	if guardrails := c.listGuardrails(s, r); len(guardrails) > 0 && slices.ContainsFunc(r.Stages.Steps[r.Proven:], needsProviderFacts) {
+		out = append(out, "The LiteLLM guardrail of "+few(guardrails)+" does not see the provider's errors or latency, so gates on errors, error_rate or p95_ms cannot pass. Use another gate, or check LiteLLM's errors yourself and advance each stage.")
 	}
 	short := r.Stages.Short(0)
 	for i := r.Proven; i < len(r.Stages.Steps); i++ {

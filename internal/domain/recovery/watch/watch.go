@@ -52,6 +52,10 @@ type Input struct {
 	Sev1     bool        // its incident is of SEV-1
 
 	Unmet []recovery.Unmet // evals and criteria that keep every stage from opening or passing
+
+	// Guardrails names the gateways that allow the stage's requests without learning how the provider answers them.
+	// They count each such request as served.
+	Guardrails []string
 }
 
 // Finding is what a look has found.
@@ -186,7 +190,11 @@ func (w *Watch) measure(now time.Time, f *Finding) {
 // since that loss, and takes the worse reading of each term: the earlier counts may lack errors, so they must not dilute a rate.
 func (f *Finding) judge(r *recovery.Record, in *Input, gate string, role stage.Role) []stage.Reading {
 	read := func(n *order.StageCounts) []stage.Reading {
-		return evaluate(gate, role, f.facts(r, n, in.Facts), n.Served+n.Errors)
+		facts := f.facts(r, n, in.Facts)
+		if role == stage.Pass && len(in.Guardrails) > 0 { // The errors that are known can still breach a stage.
+			doubtProviderFacts(facts, n, in.Guardrails)
+		}
+		return evaluate(gate, role, facts, n.Served+n.Errors)
 	}
 	all := read(&f.Counts)
 	if f.Counts.Served == f.recent.Served && f.Counts.Adverse() == f.recent.Adverse() {
@@ -200,6 +208,18 @@ func (f *Finding) judge(r *recovery.Record, in *Input, gate string, role stage.R
 		}
 	}
 	return all
+}
+
+// ProviderFacts lists the variables that a guardrail cannot measure.
+var ProviderFacts = []string{stage.Errors, stage.ErrorRate, stage.P95}
+
+// doubtProviderFacts makes the variables unknown that a guardrail cannot measure.
+func doubtProviderFacts(facts stage.Facts, n *order.StageCounts, guardrails []string) {
+	why := "the LiteLLM guardrail of " + guardrails[0] + " does not see the provider's errors or latency"
+	for _, name := range ProviderFacts {
+		facts[name] = stage.Fact{Why: why}
+	}
+	facts[stage.Errors] = stage.Fact{Least: n.Errors, Why: why}
 }
 
 // facts adds the variables about the calls in n and the baseline to the others.
