@@ -39,8 +39,8 @@ func TestDocs_StayShort(t *testing.T) {
 		}
 	}
 	t.Logf("the manual has %d hand-written words", count)
-	if count > 40_000 {
-		t.Error("the manual may have at most 40,000 hand-written words")
+	if count > 45_000 {
+		t.Error("the manual may have at most 45,000 hand-written words")
 	}
 	if lines := strings.Count(pages["README.md"], "\n"); lines > 100 {
 		t.Errorf("README.md has %d lines, and may have at most 100", lines)

@@ -98,12 +98,13 @@ func TestAContainmentShowsItsNumbers(t *testing.T) {
 func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
 	c := silentFleet().Corrections[0]
 	c.Verified = &api.Verified{State: "effective", Warning: "there is no key k-99"}
+	c.Assessment = &api.Assessment{Verdict: api.VerdictDoubtful, Doubts: []api.Doubt{{Code: api.DoubtNeverMatched, Text: "There is no key k-99."}}}
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/corrections": api.CorrectionList{Corrections: []api.Correction{c}}, "/approvals": api.ApprovalList{}, "/requests": "{}", "/runs": api.RunList{}}
-	says(t, a.page(t, "/corrections/c-38"), "no key k-99")
-	says(t, a.page(t, "/corrections"), "no key k-99")
+	says(t, a.page(t, "/corrections/c-38"), "Doubtful", "no key k-99")
+	says(t, a.page(t, "/corrections"), "Doubtful", "It has matched no known caller")
 	c.State, c.LiftedAt = "lifted", night
 	a["/corrections/c-38"] = c
-	says(t, a.page(t, "/corrections/c-38"), "while the correction was active")
+	says(t, a.page(t, "/corrections/c-38"), "while the correction was active", "It was not verified when it ended")
 }
 
 func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {

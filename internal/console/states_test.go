@@ -84,7 +84,8 @@ func silentFleet() *api.Overview {
 		return api.Effect{Desired: 2, Enforcing: 1, Stale: 1, Points: []api.PointEffect{{Name: "gw-1", State: "synced"}, {Name: "gw-2", State: state}}}
 	}
 	one := func(id string, revision uint64, org, state string) api.Correction {
-		return api.Correction{Correction: correction.Correction{ID: id, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{org}}}, State: "active", Revision: revision, Effect: at(state)}
+		return api.Correction{Correction: correction.Correction{ID: id, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{org}}}, State: "active", Revision: revision, Effect: at(state),
+			Assessment: &api.Assessment{Verdict: api.VerdictDoubtful, Doubts: []api.Doubt{{Code: api.DoubtGatewayUnconfirmed, Text: "Gateway gw-2 is disconnected."}}}}
 	}
 	return &api.Overview{Revision: 841, Points: []api.Point{
 		{Name: "gw-1", State: "synced", Revision: 841, Live: 412, LastSeen: night, Lease: night.Add(12 * time.Second)},
@@ -101,7 +102,7 @@ func TestASilentGatewayOnItsPage(t *testing.T) {
 	says(t, page, "gw-2 has been disconnected for 4 min", "It refuses requests for sim-large.", "is 2 revisions behind", "Running requests 398 at 03:10", "Expired at 03:10", "Organization globex blocked Not received", "andon emergency sign", "--model sim-large", "When the gateway reconnects")
 	says(t, a.page(t, "/gateways/gw-1"), "gw-1 enforces revision 841")
 	says(t, a.page(t, "/gateways"), "1 of 2 gateways is not up to date", "Last seen 4m ago", "Disconnected 1")
-	says(t, a.page(t, "/"), "1 of 2 gateways is not up to date", "gw-2 Last seen 4m ago Disconnected", "On 1 of 2 gateways")
+	says(t, a.page(t, "/"), "1 of 2 gateways is not up to date", "gw-2 Last seen 4m ago Disconnected", "Doubtful", "Not every gateway has confirmed it")
 	says(t, a.page(t, "/gateways/gw-9"), "There is no gateway gw-9")
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -92,11 +93,14 @@ func payload(t testing.TB, r sink.Request) (m alerts.Message) {
 	return m
 }
 
-// told returns the alerts that a sink accepted, as "type says".
+// doubtSentence ends the alert about a hard stop, because these tests have no gateways.
+var doubtSentence = regexp.MustCompile(` Correction c-\d+ may not work, because not every gateway has confirmed it\.$`)
+
+// told returns the alerts that a sink accepted, as "type says", without doubtSentence.
 func (r *received) told(t testing.TB) (out []string) {
 	t.Helper()
 	for _, q := range r.Taken() {
-		out = append(out, q.Type+" "+payload(t, q).Data.Says)
+		out = append(out, q.Type+" "+doubtSentence.ReplaceAllString(payload(t, q).Data.Says, ""))
 	}
 	return out
 }
@@ -601,5 +605,16 @@ func TestAlertTest_FailureShowsInTheList(t *testing.T) {
 		if e := w.endpoint("pager"); e.State != tc.state || strings.Contains(e.Error, "503") != (tc.status == 503) {
 			t.Errorf("%s", jsonText(e))
 		}
+	}
+}
+
+func TestAlerts_HardStopSaysWhyItMayNotWork(t *testing.T) {
+	t.Parallel()
+	r := newReceived(t, "pager", state.AlertPull)
+	w := alerted(t, r)
+	w.create(stopLarge)
+	soon(t, "the alert has arrived", func() bool { return len(r.Taken()) == 1 })
+	if says := payload(t, r.Taken()[0]).Data.Says; !doubtSentence.MatchString(says) {
+		t.Error(says)
 	}
 }

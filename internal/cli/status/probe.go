@@ -55,7 +55,7 @@ Each gateway and API gets a result. The exit code is 1 unless every result is ef
 The control plane sends the probes. Use --from-here or --url to send them from this machine and see
 what callers on its network see. Those results are printed but not stored.
 
-The correction's verdict follows the results. It is "verified" only if Andon has no other doubt.`,
+A correction is called verified only if Andon has no other doubt. Otherwise, its doubts are listed.`,
 		Example: `  andon corrections probe c-12
   andon corrections probe --from-here
   andon corrections probe c-12 --url https://api.example.com`,
@@ -146,11 +146,14 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 // printVerified prints the result of a correction's probes, and then its assessment. That is nil if the control plane
 // is older.
 func (c *command) printVerified(id string, v *api.Verified, assessment *api.Assessment) {
-	c.Printf("%s  %s\n", id, verifiedWords(v, time.Time{}))
+	if assessment.IsVerified() && v.State == verdict.Effective {
+		c.Printf("%s  verified on %d of %s\n", id, v.Effective, term.Plural(int64(v.Gateways), "gateway"))
+	} else {
+		c.Printf("%s  %s\n", id, verifiedWords(v, time.Time{}))
+	}
 	c.printProbed(v.Points)
-	// The control plane does not know what probes from this machine have found.
-	if assessment != nil && (v.State == verdict.Effective || !assessment.IsVerified()) {
-		c.Printf("Verdict: %s\n", assessment.Verdict)
+	if assessment != nil && !assessment.IsVerified() {
+		c.Printf("The correction's verdict is %s.\n", assessment.Verdict)
 	}
 	for _, doubt := range assessment.ListDoubts() {
 		if doubt.Code != api.DoubtProbeFailed {

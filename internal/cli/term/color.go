@@ -25,7 +25,7 @@ var highlights = []struct {
 	{regexp.MustCompile(`^( *)([Ww]arning:|Needs your attention|Waiting\b)()`), yellow},
 	{regexp.MustCompile(`()\b(SEV-[12])\b()`), red},
 	{regexp.MustCompile(`(?im)(  )(failed|stopped|ineffective|overdue)(  |$)`), red},
-	{regexp.MustCompile(`(?im)(  )(waiting|pending|paused)(  |$)`), yellow},
+	{regexp.MustCompile(`(?im)(  )(waiting|pending|paused|doubtful)(  |$)`), yellow},
 	{regexp.MustCompile(`(?im)(  )(verified|passed)(  |$)`), green},
 }
 

@@ -179,7 +179,7 @@ func (c *Command) printOtherDoubts(v *api.Correction) {
 		switch {
 		case doubt.Code == api.DoubtGatewayUnconfirmed:
 		case doubt.Code == api.DoubtNeverMatched && len(v.Warnings) > 0:
-		case slices.ContainsFunc(explained, func(text string) bool { return strings.HasPrefix(doubt.Text, text) }):
+		case slices.Contains(explained, doubt.Text):
 		default:
 			c.Printf("warning: %s\n", Tidy(doubt.Text))
 		}
