@@ -65,8 +65,10 @@ func TestAnAppealTakesOneUserOffAListOfNames(t *testing.T) {
 	}
 	settled := func(reference, id string) {
 		t.Helper()
-		if got := in.standing(reference) + in.printed("status"); strings.Contains(got, "pending") || strings.Contains(got, id) {
-			t.Error(got)
+		standing := in.standing(reference)
+		status := in.printed("status")
+		if strings.Contains(standing, "pending") || strings.Contains(standing+status, id) {
+			t.Error(standing, status)
 		}
 	}
 
