@@ -122,7 +122,7 @@ func (c *Control) connect() {
 			c.evidence.EvidenceDue()
 		},
 	}
-	c.Guard = guard.New(c.Log, nil)
+	c.Guard = guard.New(c.Log)
 }
 
 // recall restores, after a restart, what was only in memory: gateways in the ledger are

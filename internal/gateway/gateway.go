@@ -156,7 +156,7 @@ func create(cfg Config) (*Gateway, error) {
 		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience,
 		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(decisions)}
 	rand.Read(g.uploads[:])
-	g.guard = guard.New(g.log, nil)
+	g.guard = guard.New(g.log)
 	if cfg.Bus != nil {
 		g.cfg.Bus = guardedBus{cfg.Bus, g.guard}
 	}

@@ -128,7 +128,7 @@ func (c *cache) keepFresh(ctx context.Context) {
 func (c *cache) fetch(ctx context.Context) (fresh *credential, err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	if panicked := guard.New(c.log, nil).Do("fetching cloud credentials", func() { fresh, err = c.cloud.fetch(ctx) }); panicked != nil {
+	if panicked := guard.New(c.log).Do("fetching cloud credentials", func() { fresh, err = c.cloud.fetch(ctx) }); panicked != nil {
 		return nil, panicked
 	}
 	if err == nil && !fresh.isValid() {

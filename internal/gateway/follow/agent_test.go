@@ -47,7 +47,7 @@ func openSeat(t *testing.T) (*ring, *seat) {
 	p := &seat{r: r, name: "gw-1", dir: t.TempDir(), gateway: &fake{}}
 	log := slog.New(slog.DiscardHandler)
 	p.a = must(Open(Config{Name: p.name, Boot: "b", Data: p.dir, Lease: ringLease, Trust: order.Trust{Control: []order.PublicKey{r.signer.Public()}},
-		Log: log, Guard: guard.New(log, nil), Gateway: p.gateway}))
+		Log: log, Guard: guard.New(log), Gateway: p.gateway}))
 	ctx, stop := context.WithCancel(t.Context())
 	p.running.Go(func() { p.a.run(ctx) })
 	t.Cleanup(func() { stop(); p.running.Wait() })

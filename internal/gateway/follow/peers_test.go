@@ -211,7 +211,7 @@ func (p *seat) start() {
 	p.r.mu.Unlock()
 	p.gateway = &fake{}
 	a, err := Open(Config{Name: p.name, Boot: "b", Data: p.dir, Lease: ringLease, Bus: p, Trust: order.Trust{Control: []order.PublicKey{p.r.signer.Public()}},
-		Log: slog.New(slog.DiscardHandler), Guard: guard.New(slog.New(slog.DiscardHandler), nil), Gateway: p.gateway})
+		Log: slog.New(slog.DiscardHandler), Guard: guard.New(slog.New(slog.DiscardHandler)), Gateway: p.gateway})
 	if err != nil {
 		p.r.t.Fatalf("%s does not come back: %v", p.name, err)
 	}

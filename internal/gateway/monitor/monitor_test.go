@@ -21,7 +21,7 @@ func (s scorer) Score(ctx context.Context, text string) (float64, error) { retur
 // start returns a monitor of all calls, and the channel of its findings.
 func start(t *testing.T, s scorer) (*Monitor, chan order.GatewaySignal) {
 	found := make(chan order.GatewaySignal, 16)
-	p := NewPool(func(s order.GatewaySignal) { found <- s }, guard.New(slog.New(slog.DiscardHandler), nil))
+	p := NewPool(func(s order.GatewaySignal) { found <- s }, guard.New(slog.New(slog.DiscardHandler)))
 	t.Cleanup(p.Close)
 	return p.Monitor(Config{Name: "guard", Share: 1, Direction: "both", Threshold: 0.5, Scorer: s}), found
 }

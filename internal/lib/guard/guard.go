@@ -33,15 +33,13 @@ const again = time.Second
 // Guard runs work that must not end the process. It is a [prometheus.Collector],
 // and safe for concurrent use.
 type Guard struct {
-	log   *slog.Logger
-	after func()
+	log *slog.Logger
 	*prometheus.CounterVec
 }
 
-// New returns a Guard that logs to log. It calls after, unless that is nil, for each panic, on
-// the goroutine that panicked.
-func New(log *slog.Logger, after func()) *Guard {
-	return &Guard{log, after, prometheus.NewCounterVec(prometheus.CounterOpts{
+// New returns a Guard that logs to log.
+func New(log *slog.Logger) *Guard {
+	return &Guard{log, prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "andon_panics_total", Help: "Panics that Andon recovered from, by the task that panicked. Each panic is a bug, and the log has its stack trace.",
 	}, []string{"doing"})}
 }
@@ -66,9 +64,6 @@ func (g *Guard) Caught(doing string, p any) error {
 	}
 	g.WithLabelValues(doing).Inc()
 	g.log.Error("an internal error stopped this task; the process keeps running", "doing", doing, "panic", fmt.Sprint(p), "stack", string(stack))
-	if g.after != nil {
-		g.after()
-	}
 	return fmt.Errorf("%s: %w (%v)", doing, ErrPanic, p)
 }
 

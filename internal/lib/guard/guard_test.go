@@ -35,7 +35,7 @@ func counted(t *testing.T, g *Guard, doing string) float64 {
 
 func TestAPanicIsLoggedCountedAndTold(t *testing.T) {
 	var log bytes.Buffer
-	g := New(slog.New(slog.NewTextHandler(&log, nil)), nil)
+	g := New(slog.New(slog.NewTextHandler(&log, nil)))
 	if err := g.Do("nothing", func() {}); err != nil || log.Len() > 0 {
 		t.Error(err, log.String())
 	}
@@ -50,7 +50,7 @@ func TestAPanicIsLoggedCountedAndTold(t *testing.T) {
 
 func TestAGroupBringsAPanicToWhoeverWaits(t *testing.T) {
 	var log bytes.Buffer
-	g := New(slog.New(slog.NewTextHandler(&log, nil)), nil)
+	g := New(slog.New(slog.NewTextHandler(&log, nil)))
 	done := make(chan bool, 1)
 	err := g.Do("share", func() {
 		var group Group
@@ -69,7 +69,7 @@ func TestAGroupBringsAPanicToWhoeverWaits(t *testing.T) {
 
 func TestAServiceIsStartedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := New(slog.New(slog.DiscardHandler), nil)
+		g := New(slog.New(slog.DiscardHandler))
 		runs, start := 0, time.Now()
 		g.Keep(nil, "watch", func() {
 			if runs++; runs < 3 {
