@@ -120,6 +120,9 @@ func listExports(packages []*types.Package) (lines []string) {
 func describe(name string, o types.Object) (lines []string) {
 	switch o := o.(type) {
 	case *types.Const:
+		if name == "ledger.Format" { // Its purpose is to grow.
+			return []string{name + " const " + text(o.Type())}
+		}
 		return []string{fmt.Sprintf("%s const %s = %s", name, text(o.Type()), o.Val().ExactString())}
 	case *types.Var, *types.Func:
 		return []string{name + " " + text(o.Type())}
