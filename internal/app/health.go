@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/internal/app/peer"
 	"andon/internal/control/monitoring/alerts"
+	"andon/internal/lib/store"
 )
 
 const (
@@ -98,7 +99,7 @@ func (a *App) findStartFailure(context.Context) alerts.Outage {
 // watchOutages sends alerts about the outages that find returns, until the App stops.
 func (a *App) watchOutages(ctx context.Context, find func(context.Context) alerts.Outage) {
 	watch := &alerts.OutageWatch{Endpoints: a.cfg.Control.Endpoints(), Find: find, Patience: cmp.Or(a.patience, outagePatience),
-		Dir: filepath.Dir(a.cfg.Layout().StateCache()), Log: a.log}
+		Notes: store.Dir(filepath.Dir(a.cfg.Layout().StateCache())), Log: a.log}
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan struct{})
 	go func() {

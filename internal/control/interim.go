@@ -43,6 +43,7 @@ type Interim struct {
 
 const (
 	gatewayWait = 3 * time.Second        // how long a stop waits for a gateway that has the last order
+	settleWait  = 2 * time.Second        // how long its response waits for gateways to confirm it
 	repeatPause = 200 * time.Millisecond // between two messages that heartbeats cause
 )
 
@@ -82,6 +83,7 @@ func (in *Interim) open() (err error) {
 	c.connect()
 	c.Hooks.CanSign = in.checkEntries
 	c.Hooks.Issue = in.issue
+	c.Hooks.Settle = in.settle
 	// These hooks belong to services that need the whole state.
 	c.Hooks.Heard = func([]core.Draft) bool { return true }
 	c.Hooks.Evidence = func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts }
@@ -158,6 +160,15 @@ func (in *Interim) issue(o *order.Order, durable time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.orders[o.Revision] = in.Last
+}
+
+// settle holds the response to a stop until gateways have confirmed it. The CLI would wait for that itself, but the
+// skim may have used up its time.
+func (in *Interim) settle(ctx context.Context, before uint64) {
+	if _, asked := ctx.Value(core.WaitKey{}).(time.Time); !asked && in.isChained() {
+		ctx = context.WithValue(ctx, core.WaitKey{}, time.Now().Add(settleWait))
+	}
+	in.fleet.Settle(ctx, before)
 }
 
 // onSync learns the last order from a gateway's request for the state.

@@ -5,17 +5,17 @@ import (
 	"crypto/rand"
 	"errors"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/lib/blob"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 )
 
@@ -32,7 +32,7 @@ type OutageWatch struct {
 	Endpoints []core.AlertEndpoint
 	Find      func(context.Context) Outage // returns the current outage
 	Patience  time.Duration                // how long an outage must last before it is reported
-	Dir       string                       // for notes of open alerts, so that the next process can end them
+	Notes     store.Store                  // on the local disk, for open alerts, so that the next process can end them
 	Log       *slog.Logger
 
 	mu       sync.Mutex
@@ -92,9 +92,11 @@ func (w *OutageWatch) settle(outage Outage) {
 // of the latest one.
 func (w *OutageWatch) keepInformed(ctx context.Context, endpoint string, h *hook) {
 	defer h.HTTP.CloseIdleConnections()
-	note := filepath.Join(w.Dir, "open-alert-"+blob.Digest([]byte(endpoint))[:16]+".json")
+	note := "open-alert-" + blob.Digest([]byte(endpoint))[:16] + ".json"
 	var open Outage
-	_ = durable.ReadJSON(note, &open) // Without a readable note, no alert is open.
+	if data, err := w.Notes.Read(note); err == nil {
+		_ = json.Unmarshal(data, &open) // Without a readable note, no alert is open.
+	}
 	for sent := 0; timex.Sleep(ctx, min(alertPace, w.Patience/4)) == nil; {
 		w.mu.Lock()
 		settled, current, reported, last := w.settled, w.current, w.reported, w.last
@@ -104,12 +106,10 @@ func (w *OutageWatch) keepInformed(ctx context.Context, endpoint string, h *hook
 		case open.Key != "" && open.Key != current.Key:
 			if w.deliver(ctx, endpoint, h, alertData{Key: open.Key, Over: true, Says: open.Ended}) {
 				open = Outage{}
-				_ = os.Remove(note) // A note that stays only repeats the end.
+				_ = w.Notes.Remove(note) // A note that stays only repeats the end.
 			}
 		case sent < reported:
-			if os.MkdirAll(w.Dir, 0o700) == nil {
-				_ = durable.WriteJSON(note, last) // The alert matters more than the note.
-			}
+			_ = w.Notes.Write(note, core.Body(last)) // The alert matters more than the note.
 			if w.deliver(ctx, endpoint, h, alertData{Key: last.Key, Says: last.Began}) {
 				open, sent = last, reported
 			}
