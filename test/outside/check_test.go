@@ -17,6 +17,9 @@ type violation struct {
 
 // The names under which checks are counted.
 const (
+	appliedCorrections  = "corrections that were applied/"
+	verifiedCorrections = "corrections that were shown as verified/"
+
 	verifiedChecks = "property 1: requests that test a verified correction/"
 	midwayChecks   = "property 1: other checks/running responses"
 	claimChecks    = "property 1: other checks/requests after an emergency order was reported as enforced"
@@ -133,9 +136,9 @@ func (k *checker) checkPromise(c *correction) {
 		}
 		workedAt[x.endpoint] = workedAt[x.endpoint] || x.namesCorrection(c.id)
 	}
-	k.counts.add("corrections/applied", 1)
+	k.counts.add(appliedCorrections+k.in.deployment.name, 1)
 	if wasVerified {
-		k.counts.add("corrections/shown as verified", 1)
+		k.counts.add(verifiedCorrections+k.in.deployment.name, 1)
 	}
 }
 

@@ -63,6 +63,7 @@ type exchange struct {
 	holdID        string
 	decision      string // the operator's first decision: allow, reject, or empty
 
+	paused bool
 	resume chan struct{} // The provider ends its response once this is closed.
 	done   chan struct{}
 	cancel context.CancelFunc

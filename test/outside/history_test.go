@@ -25,6 +25,7 @@ type history struct {
 	largeAPI, smallAPI *api
 	failsOver          bool // The large model has on_failing and on_withdrawn.
 	priced             bool
+	probesAgain        bool // It probes its corrections again after a fleet event. Probes cost more than requests.
 	steps              []step
 }
 
@@ -58,10 +59,10 @@ var historyEvents = []*historyEvent{
 	{name: "a correction is restored in one stage", weight: 1, fits: isRestorable, play: (*player).restoreInOneStage},
 	{name: "a correction is restored in two stages", weight: 1, fits: isRestorable, play: (*player).restoreInTwoStages},
 	{name: "a correction is restored while the provider fails", weight: 2, fits: isRestorable, play: (*player).restoreDuringOutage},
-	{name: "held calls are allowed", weight: 8, fits: isHold, play: (*player).allowHeld},
-	{name: "held calls are rejected", weight: 8, fits: isHold, play: (*player).rejectHeld},
-	{name: "a filter is lifted while calls are held", weight: 8, fits: isHold, play: (*player).liftWhileHeld},
-	{name: "a lift releases held calls", weight: 4, fits: isHold, play: (*player).liftAndRelease},
+	{name: "held calls are allowed", weight: 15, fits: isHold, play: (*player).allowHeld},
+	{name: "held calls are rejected", weight: 15, fits: isHold, play: (*player).rejectHeld},
+	{name: "a filter is lifted while calls are held", weight: 15, fits: isHold, play: (*player).liftWhileHeld},
+	{name: "a lift releases held calls", weight: 15, fits: isHold, play: (*player).liftAndRelease},
 }
 
 // generator draws one history.
@@ -90,6 +91,7 @@ func generateHistory(r *rand.Rand, s setup) history {
 	}
 	g.failsOver = s.deployment.hasProxy() && g.happens(75) && g.smallAPI.wire == g.largeAPI.wire
 	g.priced = g.happens(90)
+	g.probesAgain = g.happens(35)
 
 	plans := []*correctionPlan{g.planCorrection()}
 	phases := []int{pick(r, []int{1, 1, 1, 1, 2, 2, 3})}
@@ -202,6 +204,9 @@ func (g *generator) addEventsAndTraffic() {
 			r := g.planRequest(c, g.IntN(6))
 			r.content = content{offersTools: true, dangerousCall: true}
 			g.add([]request{r}, (*player).sendDangerous)
+			if g.happens(60) {
+				g.addEvent(c)
+			}
 		}
 	}
 	if g.happens(50) {

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -141,6 +142,23 @@ type shownCorrection struct {
 	restoration *shownRestoration
 }
 
+// findCorrection reads a correction's row of the list if it can guess its place. The correction's own page has the
+// same verdict, but also compares it with all others, which takes too long with so many.
+func (o *operator) findCorrection(id string) (*shownCorrection, error) {
+	number, err := strconv.Atoi(strings.TrimPrefix(id, "c-"))
+	if err == nil && number > 1 {
+		var page struct{ Corrections []*shownCorrection }
+		if err := o.call("GET", fmt.Sprint("/corrections?limit=1&after=c-", number-1), nil, &page); err != nil {
+			return nil, err
+		}
+		if len(page.Corrections) == 1 && page.Corrections[0].ID == id {
+			return page.Corrections[0], nil
+		}
+	}
+	shown := new(shownCorrection)
+	return shown, o.call("GET", "/corrections/"+id, nil, shown)
+}
+
 type doubt struct{ Code string }
 
 // describeVerdict returns the verdict. Releases without an assessment showed effective probes as verified.
@@ -159,6 +177,14 @@ func (s *shownCorrection) describeVerdict() string {
 }
 
 func (s *shownCorrection) isVerified() bool { return s.describeVerdict() == "verified" }
+
+// awaitsProbes reports whether successful probes may be all that the correction needs to be verified.
+func (s *shownCorrection) awaitsProbes() bool {
+	if s == nil || s.isVerified() || s.Status.Phase == "ended" {
+		return false
+	}
+	return !slices.ContainsFunc(s.listDoubts(), func(code string) bool { return code != "not_probed" && code != "never_matched" })
+}
 
 func (s *shownCorrection) listDoubts() (codes []string) {
 	if s == nil || s.Assessment == nil {

@@ -25,12 +25,12 @@ var (
 	historyCount = flag.Int("histories", 0, "the number of histories (default: 600 with -short, otherwise 10000)")
 	seedFlag     = flag.Uint64("seed", 0, "the seed of the histories (default: 1 with -short, otherwise random)")
 	onlyRound    = flag.Int("round", 0, "play only this round, as a failure suggests")
-	roundsAtOnce = flag.Int("installations", 12, "the number of rounds that run at the same time")
+	roundsAtOnce = flag.Int("installations", 8, "the number of rounds that run at the same time")
 	shortenCount = flag.Int("shorten", 3, "the number of kinds of failures whose histories are shortened")
 )
 
 // largestRound is the most histories that share an installation.
-const largestRound = 100
+const largestRound = 80
 
 func TestOutside_VerifiedIsTrue(t *testing.T) {
 	count, seed := cmp.Or(*historyCount, 10_000), cmp.Or(*seedFlag, rand.Uint64N(1e9)+1)
@@ -117,7 +117,7 @@ func describeFailure(err error) string {
 	if p, ok := errors.AsType[*problem](err); ok {
 		return p.Code
 	}
-	return "no answer"
+	return "no usable answer"
 }
 
 // checkCoverage fails the test if it could have passed without putting Andon to the test.
@@ -139,6 +139,9 @@ func checkCoverage(t *testing.T) {
 			}
 		}
 	}
+	for _, d := range deployments {
+		wanted = append(wanted, verifiedCorrections+d.name)
+	}
 	for _, e := range historyEvents {
 		wanted = append(wanted, "events of a history/"+e.name)
 	}
@@ -150,9 +153,11 @@ func checkCoverage(t *testing.T) {
 			t.Errorf("The histories never exercised %q.", name)
 		}
 	}
-	applied, verified := totals.get("corrections/applied"), totals.get("corrections/shown as verified")
+	// Other endpoints have gaps, and some events keep every correction from being verified.
+	applied := totals.get(appliedCorrections + proxyDeployment.name)
+	verified := totals.get(verifiedCorrections + proxyDeployment.name)
 	if verified*2 < applied {
-		t.Errorf("Only %d of %d corrections were ever shown as verified, so property 1 was hardly tested.", verified, applied)
+		t.Errorf("Only %d of %d corrections at a proxy were ever shown as verified, so property 1 was hardly tested.", verified, applied)
 	}
 	if n := totals.get(strayRequests); n > 0 {
 		t.Errorf("The provider got %d requests that no client sent.", n)

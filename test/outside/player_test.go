@@ -28,7 +28,7 @@ type player struct {
 	corrections []*correction
 	exchanges   []*exchange
 	last        view                   // the newest one
-	probed      map[*correction]uint64 // the revisions that were probed in this phase
+	probed      map[*correction]uint64 // the revisions that need no more probes
 	warmedUp    []request
 	warmedUpOn  []*gateway
 	previewed   *previewTrial
@@ -92,7 +92,9 @@ func (p *player) formatTranscript() string {
 func (p *player) playPhase(phase int) {
 	activePlayers <- struct{}{}
 	defer func() { <-activePlayers }()
-	p.probed = map[*correction]uint64{}
+	if p.probesAgain || phase == 0 {
+		p.probed = map[*correction]uint64{}
+	}
 	if phase == 0 {
 		p.err = p.createCallers()
 	}
@@ -141,27 +143,28 @@ func (p *player) findCorrection(plan *correctionPlan) *correction {
 func (p *player) look() (view, error) {
 	v := view{}
 	for _, c := range p.corrections {
-		shown := new(shownCorrection)
-		err := p.in.operator.call("GET", "/corrections/"+c.id, nil, shown)
+		shown, err := p.in.operator.findCorrection(c.id)
 		if c.action.emergency && hasCode(err, "not_found") { // No gateway has reported the order yet.
 			continue
-		}
-		if err == nil && c.restorationID != "" {
-			err = p.in.operator.call("GET", "/restorations/"+c.restorationID, nil, &shown.restoration)
 		}
 		if err != nil {
 			return nil, err
 		}
+		if c.restorationID != "" {
+			if err := p.in.operator.call("GET", "/restorations/"+c.restorationID, nil, &shown.restoration); err != nil {
+				return nil, err
+			}
+		}
 		v[c] = shown
 		if p.last[c].describeVerdict() != shown.describeVerdict() || !slices.Equal(p.last[c].listDoubts(), shown.listDoubts()) {
-			p.note("andon corrections show %s   # %s", c.id, strings.Join(append([]string{shown.describeVerdict()}, shown.listDoubts()...), " "))
+			p.note("andon corrections   # %s is %s", c.id, strings.Join(append([]string{shown.describeVerdict()}, shown.listDoubts()...), " "))
 		}
 	}
 	p.last = v
 	return v, nil
 }
 
-// probeAndLook probes the corrections that are not verified, instead of waiting for the next round of probes.
+// probeAndLook probes the corrections that lack only that to be verified, instead of waiting for Andon's own probes.
 func (p *player) probeAndLook() (view, error) {
 	v, err := p.look()
 	if err != nil {
@@ -169,7 +172,7 @@ func (p *player) probeAndLook() (view, error) {
 	}
 	probed := false
 	for _, c := range p.corrections {
-		if v[c] == nil || v[c].isVerified() || v[c].Status.Phase == "ended" || p.probed[c] == v[c].Revision {
+		if !v[c].awaitsProbes() || p.probed[c] == v[c].Revision {
 			continue
 		}
 		probed = true
@@ -204,6 +207,7 @@ func (p *player) start(r request, before view, paused bool) *exchange {
 	x.troubled = p.troubled
 	x.withdrawnAt = p.withdrawnAt
 	x.partitioned = p.in.isPartitioned()
+	x.paused = paused
 	if !paused {
 		close(x.resume)
 	}
@@ -333,9 +337,10 @@ func (p *player) startPaused(requests []request) error {
 // finishPaused lets the provider send the rest of the paused responses.
 func (p *player) finishPaused([]request) error {
 	for _, x := range p.exchanges {
-		if x.after != nil || x.dangerousCall {
+		if !x.paused {
 			continue
 		}
+		x.paused = false
 		midway, err := p.probeAndLook()
 		if err != nil {
 			return err

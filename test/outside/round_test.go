@@ -42,7 +42,7 @@ func generateSetup(seed uint64, round int) setup {
 	first := fleetEvents[round%len(fleetEvents)]
 	s := setup{deployment: deployments[round%len(deployments)], gatewayCount: pick(r, []int{2, 2, 2, 2, 3})}
 	s.backgroundProbes = r.IntN(6) == 0
-	s.postgres = first.store == "postgres" || first.store == "" && r.IntN(4) == 0
+	s.postgres = first.store == "postgres" || first.store == "" && r.IntN(8) == 0
 	second := pick(r, slices.DeleteFunc(slices.Clone(fleetEvents), func(e *fleetEvent) bool {
 		return e.store != "" && (e.store == "postgres") != s.postgres
 	}))
