@@ -56,6 +56,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	if len(rules) == 0 && len(shadows) == 0 {
 		return nil, ""
 	}
+	se.addNamesForAllProviders(c)
 	defer g.autonomy.MarkChanged()
 	if len(rules) > 0 {
 		se.awaitSession(c)

@@ -13,7 +13,7 @@ import (
 // sessionNames has the hashed IDs of a call's sessions: those from the provider, those from the caller,
 // and its first message if the provider knows of no session.
 type sessionNames struct {
-	hashes    [2*mostSessions + 1]uint64
+	hashes    [3*mostSessions + 1]uint64
 	count     int
 	begins    bool  // the call begins a conversation, and the last hash is that of its first message
 	announced bool  // the other gateways were told that it begins
@@ -44,6 +44,23 @@ func (se *sessionStage) collectNames(c *call, mono int64) {
 	if n.recent && n.begins {
 		x.g.sessions.recent.Restart(n.last(), mono)
 	}
+}
+
+// addNamesForAllProviders makes a capped session keep its usage when it moves to another provider's model. The names
+// for one provider stay, because earlier releases and their stored counts know only those.
+func (se *sessionStage) addNamesForAllProviders(c *call) {
+	n := &se.names
+	names := n.list()
+	at := len(names)
+	if len(se.x.env.Session) == 0 {
+		at-- // The hash of the first message stays last.
+	}
+	for _, id := range se.claims {
+		if name := se.claimHash(c, "", id); !slices.Contains(names, name) {
+			names = slices.Insert(names, at, name)
+		}
+	}
+	n.count = len(names)
 }
 
 // countRecent counts a call that has reached its provider, for session clamps that may come later.
