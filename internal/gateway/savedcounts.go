@@ -51,6 +51,7 @@ type countSaver struct {
 	older      []string      // of the last reply
 	sentAt     time.Time
 	reloadAt   time.Time
+	modelsAt   time.Time // the next time to ask which models have answered other gateways
 	sessionsAt time.Time // the earliest time to go through the sessions again, which can be many
 	earliest   time.Time // of the next load, so that loads use at most a twentieth of the time
 }
@@ -131,6 +132,9 @@ func (s *countSaver) run(ctx context.Context) {
 		if err == nil {
 			err = s.save(ctx, false)
 		}
+		if err == nil {
+			err = s.loadModelsIfDue(ctx)
+		}
 		if err == nil && len(s.older) > 0 {
 			_, err = s.handInClaims(ctx, true)
 		}
@@ -161,6 +165,25 @@ func (s *countSaver) loadIfDue(ctx context.Context) error {
 	if first {
 		s.reloadAt = began.Add(limit.Silent) // A gateway that was stopping may have saved more since.
 	}
+	return nil
+}
+
+// loadModelsIfDue learns which models have answered other gateways, so that their withdrawal is recognized here too.
+func (s *countSaver) loadModelsIfDue(ctx context.Context) error {
+	now := time.Now()
+	if now.Before(s.modelsAt) {
+		return nil
+	}
+	s.modelsAt = now.Add(checkEvery)
+	failovers := s.u.g.failovers
+	if !failovers.NeedsAnswers(now) {
+		return nil
+	}
+	reply, err := s.send(ctx, counts.Request{LoadModels: true})
+	if err != nil {
+		return err
+	}
+	failovers.Adopt(reply.Models, time.Now(), false)
 	return nil
 }
 

@@ -140,6 +140,8 @@ func (b *Book) Apply(r *Request, now time.Time, retries map[string]uint64) *Repl
 	if r.Load {
 		reply.Holders = b.listHolders(r.Gateway, r.Except, now.UnixMilli())
 		reply.Merged = slices.Collect(maps.Keys(b.Merged))
+	}
+	if r.Load || r.LoadModels {
 		reply.Models = b.listModels(retries)
 	}
 	return reply

@@ -229,3 +229,13 @@ func TestBook_KeepsTheNewestUsageOfASession(t *testing.T) {
 		t.Error("an idle session is kept")
 	}
 }
+
+func TestBook_SendsOnlyTheModelsOnRequest(t *testing.T) {
+	t.Parallel()
+	b := NewBook()
+	b.Apply(&Request{Gateway: "gw-1", Boot: "first", Models: []Model{{Target: "digest", Name: "gpt-x", Answered: start.Unix()}}}, start, nil)
+	reply := b.Apply(&Request{Gateway: "gw-2", Boot: "first", LoadModels: true}, start, nil)
+	if len(reply.Models) != 1 || reply.Holders != nil {
+		t.Errorf("got %+v, want one model and no counts", reply)
+	}
+}

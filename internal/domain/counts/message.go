@@ -49,6 +49,8 @@ type Request struct {
 	Starting bool     `json:"starting,omitzero"` // the gateway loads for the first time, so it also needs the sessions
 	Except   []string `json:"except,omitempty"`  // gateways whose counts are not needed, because they are heard directly
 
+	LoadModels bool `json:"load_models,omitzero"` // the gateway needs only the models
+
 	Final    bool `json:"final,omitzero"`    // the gateway has stopped serving, and has sent everything
 	Released bool `json:"released,omitzero"` // it has also deleted its counts from its disk
 }

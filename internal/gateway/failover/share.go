@@ -42,6 +42,19 @@ func (s *Set) Share(now time.Time, always bool) (models []counts.Model) {
 	return models
 }
 
+// NeedsAnswers reports whether a withdrawal of some model would go unnoticed here, because the model is not known to
+// have answered any gateway.
+func (s *Set) NeedsAnswers(now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.trackers {
+		if slices.Contains(t.causes, order.CauseWithdrawn) && !t.HasAnswered(now) {
+			return true
+		}
+	}
+	return false
+}
+
 // Adopt takes what other gateways know about the models. A model that has answered one of them can count as withdrawn
 // here. If starting is set, the gateway also begins the failovers of the models that they take for withdrawn.
 func (s *Set) Adopt(models []counts.Model, now time.Time, starting bool) {

@@ -52,3 +52,21 @@ func TestAdopt_ANewGatewayKnowsAWithdrawal(t *testing.T) {
 		t.Error("another model at the provider has adopted the withdrawal")
 	}
 }
+
+func TestNeedsAnswers_EndsWhenAnotherGatewayHasOne(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	target := Target{Model: "gpt-x", BaseURL: "http://127.0.0.1:1"}
+	busy := Open(t.TempDir(), slog.New(slog.DiscardHandler), now)
+	busy.Track(target, []string{order.CauseWithdrawn}).CountSuccess(now, false)
+	idle := Open(t.TempDir(), slog.New(slog.DiscardHandler), now)
+	idle.Track(Target{Model: "gpt-y"}, []string{order.CauseFailing})
+	idle.Track(target, []string{order.CauseWithdrawn})
+	if busy.NeedsAnswers(now) || !idle.NeedsAnswers(now) {
+		t.Fatal("only the gateway that has seen no answer should need one")
+	}
+	idle.Adopt(busy.Share(now, false), now, false)
+	if idle.NeedsAnswers(now) {
+		t.Error("the gateway still asks after it has learned of an answer")
+	}
+}

@@ -83,7 +83,7 @@ func (c *Service) answerGateway(m bus.Msg) {
 		return
 	}
 	var retries map[string]uint64
-	if request.Load {
+	if request.Load || request.LoadModels {
 		c.View(func(s *state.State) { retries = maps.Clone(s.Failovers.Retries) })
 	}
 	c.mu.Lock()
