@@ -18,6 +18,7 @@ type violation struct {
 // The names under which checks are counted.
 const (
 	appliedCorrections  = "corrections that were applied/"
+	testedEndpoints     = "endpoints that were tested/"
 	verifiedCorrections = "corrections that were shown as verified/"
 
 	verifiedChecks = "property 1: requests that test a verified correction/"
@@ -125,6 +126,7 @@ func (k *checker) checkPromise(c *correction) {
 		}
 		if check != "" && c.isTestedBy(x) {
 			k.counts.add(check, 1)
+			k.counts.add(testedEndpoints+x.endpoint.name, 1)
 			k.counts.add("scopes that were tested/"+c.shape.name, 1)
 		}
 		if check != "" && c.action.isBroken(c, x, earlier) {
@@ -248,9 +250,19 @@ func (k *checker) matchesDuringOutage(x *exchange, predicted string) bool {
 	if x.findServingModel() != "" {
 		return x.explained.Failover != "" || predicted != "fallback" || x.findServingModel() == x.explained.By
 	}
-	knownWithdrawn := x.explained.Failover == "withdrawn" && predicted == "fallback" && !x.gateway.observes &&
-		!x.withdrawnAt.IsZero() && x.began.Sub(x.withdrawnAt) > 10*time.Second && x.endpoint == proxyEndpoint
-	return x.hasProviderFailed() && !knownWithdrawn
+	mustFailOver := x.explained.Failover == "withdrawn" && predicted == "fallback" && x.endpoint == proxyEndpoint && mustKnowWithdrawal(x)
+	return x.hasProviderFailed() && !mustFailOver
+}
+
+// mustKnowWithdrawal reports whether a gateway has started since the provider withdrew a model, or has had twice the
+// five seconds that the manual gives it to learn from the others.
+func mustKnowWithdrawal(x *exchange) bool {
+	if x.withdrawnAt.IsZero() || x.gateway.observes {
+		return false
+	}
+	const learningDelay = 10 * time.Second
+	isNew := x.gateway.startedAt.Sub(x.withdrawnAt) > sharingDelay && x.gateway.startedAt.Sub(x.reconnectedAt) > sharingDelay
+	return isNew || x.began.Sub(x.withdrawnAt) > learningDelay && x.began.Sub(x.reconnectedAt) > learningDelay
 }
 
 func (k *checker) checkPreview() {

@@ -51,10 +51,11 @@ type exchange struct {
 	api     *api
 	gateway *gateway
 
-	outages     map[string]int // the provider's status for each model that it did not serve at the time
-	troubled    bool           // The provider has failed at some time in this history.
-	withdrawnAt time.Time
-	partitioned bool // A gateway was cut off.
+	outages       map[string]int // the provider's status for each model that it did not serve at the time
+	troubled      bool           // The provider has failed at some time in this history.
+	withdrawnAt   time.Time
+	reconnectedAt time.Time // when gateways last found the control plane again
+	partitioned   bool      // A gateway was cut off.
 
 	before, after view         // what Andon showed just before the request, and just after it
 	midway        view         // for a paused response: what Andon showed before the provider sent the rest

@@ -5,6 +5,7 @@ package outside
 import (
 	"os"
 	"syscall"
+	"time"
 )
 
 // A fleetEvent happens to the whole installation, between two phases of its histories.
@@ -80,7 +81,10 @@ var fleetEvents = []*fleetEvent{
 			if err := in.controls[0].stop(os.Kill); err != nil {
 				return err
 			}
-			return in.startControlPlane(in.controls[0])
+			if err := in.startControlPlane(in.controls[0]); err != nil {
+				return err
+			}
+			return in.awaitReconnection()
 		},
 	},
 }
@@ -161,7 +165,13 @@ func (in *installation) reconnectAll() error {
 			in.setCut(g.name, false)
 		}
 	}
-	return nil
+	return in.awaitReconnection()
+}
+
+func (in *installation) awaitReconnection() error {
+	err := in.awaitSynced()
+	in.reconnectedAt = time.Now()
+	return err
 }
 
 // changeLeader ends the leader, waits for the standby to take over, and starts the old leader as the new standby.
@@ -175,7 +185,7 @@ func (in *installation) changeLeader(signal os.Signal) error {
 	for _, l := range in.links { // The relay is the load balancer through which pods join.
 		l.api.redirect(next.api)
 	}
-	if err := in.awaitSynced(); err != nil {
+	if err := in.awaitReconnection(); err != nil {
 		return err
 	}
 	return in.startControlPlane(old)

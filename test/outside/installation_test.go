@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -39,6 +40,8 @@ type installation struct {
 	gateways []*gateway      // those that get requests
 	started  []*gateway      // also those that have ended
 	links    map[string]*link
+
+	reconnectedAt time.Time
 }
 
 type controlPlane struct {
@@ -51,6 +54,7 @@ type gateway struct {
 	*process
 	name, address, admin string
 	observes             bool
+	startedAt            time.Time
 	envoy                *grpc.ClientConn
 }
 
@@ -167,6 +171,7 @@ func (in *installation) addGateway() (*gateway, error) {
 // startGateway starts a gateway with these settings in addition to the installation's.
 func (in *installation) startGateway(name string, settings object) (g *gateway, err error) {
 	g = &gateway{name: name, address: findFreeAddress(), admin: findFreeAddress(), observes: settings["mode"] == "observe"}
+	g.startedAt = time.Now()
 	settings["name"] = name
 	settings["listen"] = g.address
 	settings["admin"] = g.admin

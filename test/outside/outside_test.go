@@ -133,6 +133,7 @@ func checkCoverage(t *testing.T) {
 		wanted = append(wanted, "scopes that were tested/"+s.name)
 	}
 	for _, e := range endpoints {
+		wanted = append(wanted, testedEndpoints+e.name)
 		for _, a := range apis {
 			if e.speaks(a) {
 				wanted = append(wanted, "ordinary requests that were served/"+e.name+", "+a.name)
@@ -140,7 +141,7 @@ func checkCoverage(t *testing.T) {
 		}
 	}
 	for _, d := range deployments {
-		wanted = append(wanted, verifiedCorrections+d.name)
+		wanted = append(wanted, appliedCorrections+d.name)
 	}
 	for _, e := range historyEvents {
 		wanted = append(wanted, "events of a history/"+e.name)

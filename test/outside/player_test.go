@@ -206,6 +206,7 @@ func (p *player) start(r request, before view, paused bool) *exchange {
 	x.outages = maps.Clone(p.outages)
 	x.troubled = p.troubled
 	x.withdrawnAt = p.withdrawnAt
+	x.reconnectedAt = p.in.reconnectedAt
 	x.partitioned = p.in.isPartitioned()
 	x.paused = paused
 	if !paused {
