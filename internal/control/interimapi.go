@@ -17,14 +17,14 @@ import (
 const (
 	rebuilding = "The control plane is starting, and must first rebuild its state cache from the audit log. That can take a few minutes. "
 
-	onlyStops      = rebuilding + "Until then, it only accepts stops: andon stop MODEL --reason TEXT. Repeat any other command when /healthz returns 200."
+	onlyStops      = rebuilding + "Until then, it only accepts stops. Repeat any other command when /healthz returns 200."
 	onlyPlainStops = rebuilding + "Until then, it only accepts stops of models, versions or organizations, without an incident, exceptions or break-glass. " +
 		"Nothing was changed. Send such a stop, use an emergency order (andon emergency --help), or repeat this command when /healthz returns 200."
 	noStops = rebuilding + "Until then, it accepts no commands, because it cannot be sure who may send them. Its server log has the details. " +
 		"To stop a model meanwhile, use an emergency order: andon emergency --help"
 
 	uncomparedStop = "The control plane is still starting, so it has not compared this stop with other corrections, and has taken no evidence snapshot. " +
-		"Check andon status when /healthz returns 200."
+		"When /healthz returns 200, run: andon status"
 )
 
 // RefuseWhileStarting tells a client that the control plane is rebuilding its state, and what works meanwhile.

@@ -99,6 +99,22 @@ tests:
       - {expr: 'count(ALERTS{alertname="AndonGatewayMissing",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
   - interval: 1m
     input_series:
+      - {series: 'andon_corrections_by_verdict{verdict="failed"}', values: 0x9 1x20}
+      - {series: 'andon_corrections_by_verdict{verdict="verified"}', values: 3x30}
+    alert_rule_test:
+      - {alertname: AndonCorrectionFailed, eval_time: 9m, exp_alerts: []}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="AndonCorrectionFailed",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'andon_corrections_by_verdict{verdict="doubtful"}', values: 0x9 1x20}
+      - {series: 'andon_corrections_by_verdict{verdict="verified"}', values: 3x30}
+    alert_rule_test:
+      - {alertname: AndonCorrectionDoubtful, eval_time: 9m, exp_alerts: []}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="AndonCorrectionDoubtful",alertstate="firing"})', eval_time: 20m, exp_samples: [{value: 1}]}
+  - interval: 1m
+    input_series:
       - {series: 'andon_control_leader{instance="a"}', values: 1x9 0x20}
       - {series: 'andon_control_leader{instance="b"}', values: 0x30}
     alert_rule_test:
