@@ -60,48 +60,54 @@ func (c *Service) ModelNames() *ModelNames {
 	if n := c.names.Load(); n != nil {
 		return n
 	}
-	return core.Read(c.Core, func(*state.State) *ModelNames { // those who reset c.names hold it for writing
-		n := &ModelNames{Models: map[string]api.Model{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
-			sources: map[string][]order.ModelSource{}, sold: map[string]bool{}}
-		for _, name := range slices.Sorted(maps.Keys(c.Points)) {
-			p := c.Points[name]
-			for _, m := range p.Models {
-				if _, known := n.Models[m]; !known {
-					n.Models[m] = api.Model{Name: m}
-				}
-			}
-			for i := range p.names {
-				n.add(&p.names[i], name)
-			}
-			for m, versions := range p.Versions {
-				n.know(m, "", versions...)
-			}
-		}
-		for _, m := range c.Cfg.Models {
-			names := order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, Fallback: m.Fallback, Wire: m.Wire, Aliases: m.Aliases, Versions: m.Versions}
-			told := n.Models[m.Name]
-			if m.SameAs = told.SameAs; m.SameAs != "" && m.Version == "" { // Gateways find a seller's version in its model ID.
-				names.Current = n.known[m.Name].Current[0]
-			}
-			n.add(&names, "")
-			m.Aliases, m.Versions, m.Wire = told.Aliases, told.Versions, cmp.Or(told.Wire, m.Wire)
-			if m.Aliases == nil && m.Versions == nil {
-				m.Aliases, m.Versions = names.Aliases, names.Versions
-			}
-			n.Models[m.Name] = m
-		}
-		n.addSoldModels()
-		onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
-		for name, m := range n.Models {
-			m.OnStale, m.Price = onStale[name], prices[name]
-			n.Models[name] = m
-		}
-		n.Catalog = effect.NewCatalog(n.listEntries(c.ordered))
-		n.linkSameModels()
-		n.indexSellers()
-		c.names.Store(n)
+	return core.Read(c.Core, func(*state.State) *ModelNames { return c.ModelNamesLocked() })
+}
+
+// ModelNamesLocked is ModelNames for a caller that holds mu. Whoever resets c.names holds it for writing.
+func (c *Service) ModelNamesLocked() *ModelNames {
+	if n := c.names.Load(); n != nil {
 		return n
-	})
+	}
+	n := &ModelNames{Models: map[string]api.Model{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
+		sources: map[string][]order.ModelSource{}, sold: map[string]bool{}}
+	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
+		p := c.Points[name]
+		for _, m := range p.Models {
+			if _, known := n.Models[m]; !known {
+				n.Models[m] = api.Model{Name: m}
+			}
+		}
+		for i := range p.names {
+			n.add(&p.names[i], name)
+		}
+		for m, versions := range p.Versions {
+			n.know(m, "", versions...)
+		}
+	}
+	for _, m := range c.Cfg.Models {
+		names := order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, Fallback: m.Fallback, Wire: m.Wire, Aliases: m.Aliases, Versions: m.Versions}
+		told := n.Models[m.Name]
+		if m.SameAs = told.SameAs; m.SameAs != "" && m.Version == "" { // Gateways find a seller's version in its model ID.
+			names.Current = n.known[m.Name].Current[0]
+		}
+		n.add(&names, "")
+		m.Aliases, m.Versions, m.Wire = told.Aliases, told.Versions, cmp.Or(told.Wire, m.Wire)
+		if m.Aliases == nil && m.Versions == nil {
+			m.Aliases, m.Versions = names.Aliases, names.Versions
+		}
+		n.Models[m.Name] = m
+	}
+	n.addSoldModels()
+	onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
+	for name, m := range n.Models {
+		m.OnStale, m.Price = onStale[name], prices[name]
+		n.Models[name] = m
+	}
+	n.Catalog = effect.NewCatalog(n.listEntries(c.ordered))
+	n.linkSameModels()
+	n.indexSellers()
+	c.names.Store(n)
+	return n
 }
 
 // staleSettings returns api.Model.OnStale by model.

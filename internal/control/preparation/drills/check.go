@@ -60,18 +60,20 @@ func (c *Service) postCheck(cl *core.Call, x api.NewConformanceRun) error {
 
 // checkTestModel returns an error unless the check's model is served, and its stop affects no other model.
 func (c *Service) checkTestModel() error {
+	names := c.fleet.ModelNames()
 	return core.Read(c.Core, func(*state.State) error {
 		serving := c.findServingLocked()
 		if len(serving) == 0 {
 			return refused("The check cannot start, because no connected gateway has a model named "+conformance.Model+".",
 				"Add "+conformance.Model+" to gateway.models in Andon's configuration. For instructions, run: andon gateways check --help")
 		}
-		stop, catalog := drill.CheckStop("", c.Cfg.Now()), c.fleet.Catalog()
+		stop := drill.CheckStop("", c.Cfg.Now())
+		catalog := names.Catalog
 		matcher, err := effect.NewMatcher(catalog.WidenStop(&stop), nil)
 		if err != nil {
 			return err
 		}
-		others := slices.Clone(c.fleet.Models()[conformance.Model].StoppedWith)
+		others := slices.Clone(names.Models[conformance.Model].StoppedWith)
 		for _, m := range catalog.Sorted() {
 			var q correction.Request
 			if m.Describe(&q); m.Name != conformance.Model && matcher.Applies(&q) != effect.None {
