@@ -26,12 +26,13 @@ const (
 	DoubtCountsLost         DoubtCode = "counts_lost"         // A limit has lost some of what it had counted.
 	DoubtNotProbed          DoubtCode = "not_probed"          // Neither a probe nor a real request has shown the effect somewhere.
 	DoubtGatewaySetup       DoubtCode = "gateway_setup"       // A gateway lacks a model, a price, a version or a detector.
+	DoubtFallbackBypass     DoubtCode = "fallback_bypass"     // Another correction sends requests to a fallback that it does not restrict.
 	DoubtPinMismatch        DoubtCode = "pin_mismatch"        // The provider has responded with another version than the pinned one.
 	DoubtProbeFailed        DoubtCode = "probe_failed"        // A probe has shown that the correction does not hold.
 )
 
 var doubtSummaries = map[DoubtCode]string{
-	DoubtNeverMatched:       "it has matched no known caller or tool",
+	DoubtNeverMatched:       "it has matched no known caller or request",
 	DoubtGatewayUnconfirmed: "not every gateway has confirmed it",
 	DoubtObserving:          "a gateway only observes requests",
 	DoubtEndpointGap:        "an endpoint cannot enforce it as it is written",
@@ -39,6 +40,7 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtCountsLost:         "some of its counts were lost",
 	DoubtNotProbed:          "no request has shown its effect on every endpoint",
 	DoubtGatewaySetup:       "a gateway's configuration does not support it",
+	DoubtFallbackBypass:     "it does not apply to a fallback model that serves its callers",
 	DoubtPinMismatch:        "the provider has responded with another version",
 	DoubtProbeFailed:        "test requests have shown that it does not work as intended",
 }
@@ -54,7 +56,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, pin_mismatch or probe_failed; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, pin_mismatch or probe_failed; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }

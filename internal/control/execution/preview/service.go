@@ -18,6 +18,7 @@ type Service struct {
 	fleet    *fleet.Service
 	lists    *namedlist.Service
 	sessions *sessions.Service
+	bypasses bypassCache
 }
 
 // New returns the service.

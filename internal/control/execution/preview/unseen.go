@@ -16,21 +16,40 @@ import (
 // a use case comes from a fixed list.
 const typedDims = correction.CallerDims &^ correction.DimCountries
 
-// NamesUnknownValues reports whether a correction names callers or tools that neither an API key nor a reported agent
+// NamesUnknownValues reports whether a correction has names or texts that neither an API key nor a reported agent
 // session shows to exist. The caller holds the core's lock.
 func NamesUnknownValues(s *state.State, cor *correction.Correction) bool {
-	return namesCallers(cor) && !areCallersKnown(s, cor) || len(cor.Tools()) > 0
+	return namesCallers(cor) && !areCallersKnown(s, cor) || namesContent(cor)
 }
 
 // namesCallers reports whether a correction restricts only the callers that have the values in its scope.
 func namesCallers(cor *correction.Correction) bool {
-	return cor.Scope.Has(typedDims) && cor.Action() != correction.ActionAllowOnly && cor.Scope.Unknown != "include"
+	hasValues := cor.Scope.Has(typedDims) || comparesCallers(cor.Scope.When)
+	return hasValues && cor.Action() != correction.ActionAllowOnly && cor.Scope.Unknown != "include"
+}
+
+// comparesCallers reports whether an expression compares the caller with a name.
+func comparesCallers(when string) bool {
+	if when == "" {
+		return false
+	}
+	return slices.ContainsFunc([]string{"orgs", "users", "keys", "tiers"}, func(name string) bool { return correction.WhenAsks(when, name) })
+}
+
+// namesContent reports whether a correction depends on a tool, a use case or a text that an operator has typed.
+func namesContent(cor *correction.Correction) bool {
+	p := &cor.Params
+	hasOwnUseCase := p.UseCase != "" && p.Basis != "inferred" && !correction.KnownUse(p.UseCase)
+	return len(cor.Tools())+len(cor.Scope.Tools) > 0 || hasOwnUseCase || p.Instruct != nil && len(p.Instruct.Replace) > 0
 }
 
 // areCallersKnown reports whether the control plane can tell without the gateways if a scope's callers exist. For the
 // values that API keys determine, MatchesNobody then does so.
 func areCallersKnown(s *state.State, cor *correction.Correction) bool {
 	scope := &cor.Scope
+	if comparesCallers(scope.When) {
+		return false
+	}
 	if len(scope.Sessions) > 0 {
 		return slices.ContainsFunc(cor.Reached, func(session correction.Session) bool { return slices.Contains(scope.Sessions, session.ID) })
 	}
@@ -42,7 +61,7 @@ func areCallersKnown(s *state.State, cor *correction.Correction) bool {
 }
 
 // FindUnseen says which of a correction's names no API key and no recorded request has. It returns "" if its callers
-// and its tools exist. isFinal is false if a gateway has not answered, so that asking again can change the result.
+// and its content exist. isFinal is false if a gateway has not answered, so that asking again can change the result.
 // The caller must not hold the core's lock.
 func (c *Service) FindUnseen(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
 	asksForCallers := false
@@ -54,15 +73,15 @@ func (c *Service) FindUnseen(ctx context.Context, cor *correction.Correction) (u
 			return unseen, isFinal
 		}
 	}
-	if len(cor.Tools()) > 0 {
-		return c.findMistypedTools(ctx, cor)
+	if namesContent(cor) {
+		return c.findUnseenContent(ctx, cor)
 	}
 	return "", true
 }
 
 // hasKeyOfUser reports whether an API key was issued to a user in a scope, in one of the scope's organizations.
 func hasKeyOfUser(s *state.State, scope *correction.Scope) bool {
-	if len(scope.Users) == 0 || len(scope.IPs)+len(scope.Sessions)+len(scope.Lists) > 0 {
+	if len(scope.Users) == 0 || len(scope.IPs)+len(scope.Sessions)+len(scope.Lists) > 0 || scope.When != "" {
 		return false
 	}
 	users := map[string]bool{}
@@ -82,6 +101,9 @@ func (c *Service) findUnseenCallers(ctx context.Context, cor *correction.Correct
 		return "No gateway has reported the agent session that this correction names." + advice, true
 	}
 	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: cor.Scope.Only(typedDims), Reason: cor.Reason}
+	if comparesCallers(cor.Scope.When) {
+		block.Scope.When = cor.Scope.When
+	}
 	v, err := c.Preview(ctx, &block)
 	if err == nil && hasCallers(&v) {
 		return "", true
@@ -102,9 +124,19 @@ func hasAllAnswers(v *api.Preview) bool {
 	return v.Coverage.Answered > 0 && v.Coverage.Answered >= v.Coverage.Points
 }
 
-// findMistypedTools looks for disabled tools that no request has offered, although one with a similar name is in use.
-// Without such a name there is no doubt, because it is normal to disable a tool before anybody uses it.
-func (c *Service) findMistypedTools(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
+// findUnseenContent looks for a use case, a text to replace or tools that no request has had.
+func (c *Service) findUnseenContent(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
+	if cor.Params.UseCase != "" {
+		if warnings := useWarnings(cor); len(warnings) > 0 && warnings[0].Field == "params.use_case" {
+			return warnings[0].Detail, true
+		}
+	}
+	if unseen, isFinal = c.findMistypedTools(ctx, cor.Scope.Tools); unseen != "" {
+		return unseen, isFinal
+	}
+	if cor.Params.Instruct == nil {
+		return c.findMistypedTools(ctx, cor.Tools())
+	}
 	asked := *cor
 	asked.ID = ""
 	asked.AppliedAt = time.Time{}
@@ -112,11 +144,32 @@ func (c *Service) findMistypedTools(ctx context.Context, cor *correction.Correct
 	if err != nil {
 		return "", false
 	}
+	notFound := slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Code != "text_not_found" })
+	if len(notFound) > 0 && len(notFound) == len(cor.Params.Instruct.Replace) {
+		return notFound[0].Detail, hasAllAnswers(&v)
+	}
+	return "", hasAllAnswers(&v)
+}
+
+// findMistypedTools looks for tools that no request has offered, although one with a similar name is in use. Without
+// such a name there is no doubt, because it is normal to disable a tool before anybody uses it.
+func (c *Service) findMistypedTools(ctx context.Context, tools []string) (unseen string, isFinal bool) {
+	if len(tools) == 0 {
+		return "", true
+	}
+	disable := correction.Correction{Kind: correction.Capability, Scope: correction.Scope{All: true}, Reason: "compare the names of tools"}
+	for _, name := range tools {
+		disable.Params.Disable = append(disable.Params.Disable, "tool:"+name)
+	}
+	v, err := c.Preview(ctx, &disable)
+	if err != nil {
+		return "", false
+	}
 	if slices.ContainsFunc(v.Tools, func(t order.ToolOffered) bool { return t.Requests > 0 }) {
 		return "", true
 	}
 	v.Tools = slices.DeleteFunc(v.Tools, func(t order.ToolOffered) bool { return len(t.Similar) == 0 })
-	if warnings := UnofferedTools(cor, &v); len(warnings) > 0 {
+	if warnings := UnofferedTools(&disable, &v); len(warnings) > 0 {
 		return warnings[0].Detail, hasAllAnswers(&v)
 	}
 	return "", true

@@ -92,6 +92,7 @@ func TestAssessment_OrdinaryCorrectionsHaveNoDoubt(t *testing.T) {
 	for _, c := range [][3]string{
 		{"stop", `{"level":"L3"}`, model},
 		{"access", `{"mode":"block"}`, `{"users":["u-1"]}`},
+		{"access", `{"mode":"block"}`, `{"when":"org == 'acme' && user == 'u-1'"}`},
 		{"access", `{"mode":"allow_only"}`, `{"orgs":["acme"]}`},
 		{"rate", `{"metric":"requests","limit":5,"window":"1m","per":"key"}`, `{"orgs":["acme"]}`},
 		{"capability", `{"disable":["tool:not_used_yet"]}`, model},
@@ -119,6 +120,10 @@ func TestAssessment_NamesThatMatchNobody(t *testing.T) {
 	in.expectDoubts(in.apply("access", `{"mode":"block"}`, `{"orgs":["acmee"]}`), api.DoubtNeverMatched)
 	in.expectDoubts(in.apply("access", `{"mode":"block"}`, `{"ips":["192.0.2.7"]}`), api.DoubtNeverMatched)
 	in.expectDoubts(in.apply("capability", `{"disable":["tool:send_emails"]}`, `{"all":true}`), api.DoubtNeverMatched)
+	in.expectDoubts(in.apply("access", `{"mode":"block"}`, `{"orgs":["acme"],"tools":["send_emial"]}`), api.DoubtNeverMatched)
+	in.expectDoubts(in.apply("access", `{"mode":"block"}`, `{"orgs":["acme"],"when":"user == 'u1'"}`), api.DoubtNeverMatched)
+	in.expectDoubts(in.apply("use", `{"use_case":"medicl"}`, `{"all":true}`), api.DoubtNeverMatched)
+	in.expectDoubts(in.apply("capability", `{"instruct":{"replace":[{"old":"Be helpfull","new":"Be careful"}]}}`, `{"all":true}`), api.DoubtNeverMatched)
 
 	listed := ask[api.CorrectionList](in, "GET", "/corrections?brief=true", nil).Corrections[0]
 	if !listed.Assessment.HasDoubt(api.DoubtNeverMatched) {
@@ -128,6 +133,37 @@ func TestAssessment_NamesThatMatchNobody(t *testing.T) {
 		t.Fatalf("the blocked user got status %d", status)
 	}
 	in.awaitVerdict(mistyped, api.VerdictVerified)
+
+	in.expectDoubts(in.apply("access", `{"mode":"allow_only"}`, `{"orgs":["acmee"]}`), api.DoubtNeverMatched)
+}
+
+func TestAssessment_FallbackBypassesARestriction(t *testing.T) {
+	t.Parallel()
+	in, _ := installServing(t)
+	in.gateways("gw-1")
+	before := in.apply("capability", `{"disable":["tool:send_email"]}`, `{"models":["sim-large"]}`)
+	in.expectDoubts(before)
+	stop := in.apply("stop", `{"level":"L3"}`, `{"models":["sim-large"]}`)
+	after := in.apply("rate", `{"metric":"requests","limit":1,"window":"1m"}`, `{"models":["sim-large"]}`)
+	for _, id := range []string{before, after} {
+		if a := in.assess(id); !a.HasDoubt(api.DoubtFallbackBypass) {
+			t.Errorf("%s: %+v", id, a)
+		}
+	}
+	in.expectDoubts(stop)
+
+	in.apply("stop", `{"level":"L3"}`, `{"models":["sim-small"]}`)
+	in.awaitVerdict(before, api.VerdictVerified)
+}
+
+func TestAssessment_OverlappingFilters(t *testing.T) {
+	t.Parallel()
+	in, _ := installServing(t)
+	in.gateways("gw-1")
+	for _, action := range []string{"block", "redact"} {
+		filter := `{"filter":{"direction":"both","detector":"patterns","patterns":["swordfish"],"action":"` + action + `"}}`
+		in.expectDoubts(in.apply("capability", filter, `{"models":["sim-large"]}`))
+	}
 }
 
 func TestAssessment_ObservingGateway(t *testing.T) {

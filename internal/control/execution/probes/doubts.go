@@ -24,6 +24,13 @@ func (c *Service) AddDoubts(found *fleet.Findings, r *state.Record, enforcing []
 	for _, w := range c.preview.ListSetupWarnings(&r.Correction, enforcing) {
 		found.Add(api.DoubtGatewaySetup, w.Detail, nil)
 	}
+	for _, b := range c.preview.ListBypasses(c.State, &r.Correction) {
+		found.Add(api.DoubtFallbackBypass, "Correction "+b.By+" sends requests for "+b.Model+" to the fallback model "+b.Fallback+
+			", which this correction does not restrict. To keep the restriction, apply it to "+b.Fallback+" too.", nil)
+	}
+	if c.fleet.AllowsNobody(&r.Correction) {
+		found.Add(api.DoubtNeverMatched, "This allowlist refuses every caller, because no valid API key was issued to anyone on it. Check the names in its scope.", words.ListKeys.With())
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(enforcing) > 0 {

@@ -29,7 +29,7 @@ const (
 	saveSeenEvery = 2 * time.Second
 )
 
-// addScopeDoubt adds a doubt if a correction names callers or tools that no real request has had. The caller holds
+// addScopeDoubt adds a doubt if a correction has a name or a text that no real request has had. The caller holds
 // both locks.
 func (c *Service) addScopeDoubt(found *fleet.Findings, r *state.Record) {
 	if !c.needsTrafficCheck(r) {
@@ -39,7 +39,7 @@ func (c *Service) addScopeDoubt(found *fleet.Findings, r *state.Record) {
 	switch {
 	case found.Has(api.DoubtNeverMatched):
 	case k != nil && k.unseen != "":
-		found.Add(api.DoubtNeverMatched, k.unseen, words.ListRequests.With())
+		found.Add(api.DoubtNeverMatched, k.unseen, nil)
 	case c.isProbeAwaited(nil, r):
 		found.MarkPending()
 	default:

@@ -52,6 +52,23 @@ func usersOutside(s *correction.Scope, users []string) []string {
 	return slices.DeleteFunc(slices.Clone(users), func(u string) bool { return named[correction.FoldUser(u)] })
 }
 
+// AllowsNobody reports whether a correction is an allowlist that no caller can be on, because only API keys identify
+// callers, and no valid key fits its scope. The caller holds mu.
+func (c *Service) AllowsNobody(cor *correction.Correction) bool {
+	if cor.Action() != correction.ActionAllowOnly || len(c.State.KeyList) == 0 || !c.onlyKeysConfirm() {
+		return false
+	}
+	scope := &cor.Scope
+	fits := func(values []string, value string) bool { return len(values) == 0 || slices.Contains(values, value) }
+	now := c.EarliestNow()
+	return !slices.ContainsFunc(c.State.KeyList, func(k *state.KeyRecord) bool {
+		if KeyEnded(k, now) || !fits(scope.Orgs, k.Org) || !fits(scope.Keys, k.ID) || !fits(scope.Tiers, k.Tier) {
+			return false
+		}
+		return len(scope.Users) == 0 || k.User != "" && len(usersOutside(scope, []string{k.User})) == 0
+	})
+}
+
 // onlyKeysConfirm reports whether it is known that no gateway takes users from a proxy.
 func (c *Service) onlyKeysConfirm() bool {
 	for _, p := range c.Points {

@@ -242,7 +242,8 @@ func (w *Want) withheld(path string, a *call.Answer) Outcome {
 	case a.Error != "":
 		return Outcome{State: verdict.Unknown, Text: a.Error}
 	case strings.Contains(a.Body, `"correction_id"`) || a.Status >= 400:
-		return Outcome{State: verdict.Unknown, Text: "result masked by another correction"}
+		by := first(w.others(a))
+		return Outcome{State: verdict.Unknown, Text: "result masked by " + cmp.Or(by, "another correction"), HiddenBy: by}
 	}
 	return Outcome{State: verdict.Effective, Text: "redacted"}
 }
