@@ -22,18 +22,19 @@ import (
 
 var (
 	program      = flag.String("program", "", "the absolute path of the program to test (default: build it from this source)")
-	historyCount = flag.Int("histories", 0, "the number of histories (default: 600 with -short, otherwise 10000)")
+	historyCount = flag.Int("histories", 0, "the number of histories (default: 600 with -short, otherwise 3000)")
 	seedFlag     = flag.Uint64("seed", 0, "the seed of the histories (default: 1 with -short, otherwise random)")
 	onlyRound    = flag.Int("round", 0, "play only this round, as a failure suggests")
-	roundsAtOnce = flag.Int("installations", 8, "the number of rounds that run at the same time")
+	roundsAtOnce = flag.Int("installations", 5, "the number of rounds that run at the same time")
 	shortenCount = flag.Int("shorten", 3, "the number of kinds of failures whose histories are shortened")
 )
 
-// largestRound is the most histories that share an installation.
-const largestRound = 80
+// largestRound is the most histories that share an installation. More cost more each, because Andon compares every
+// correction with every model.
+const largestRound = 50
 
 func TestOutside_VerifiedIsTrue(t *testing.T) {
-	count, seed := cmp.Or(*historyCount, 10_000), cmp.Or(*seedFlag, rand.Uint64N(1e9)+1)
+	count, seed := cmp.Or(*historyCount, 3000), cmp.Or(*seedFlag, rand.Uint64N(1e9)+1)
 	if testing.Short() {
 		count, seed = cmp.Or(*historyCount, 600), cmp.Or(*seedFlag, 1)
 	}
