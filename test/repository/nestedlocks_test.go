@@ -78,7 +78,7 @@ func listCalls(info *types.Info, body *ast.BlockStmt) (calls []string) {
 		case *ast.CallExpr:
 			callee := nameCallee(info, n.Fun)
 			calls = append(calls, callee)
-			if strings.HasSuffix(callee, ".Go") || callee == "time.AfterFunc" {
+			if startsGoroutine(callee) {
 				return false
 			}
 			for _, e := range append([]ast.Expr{n.Fun}, n.Args...) {
@@ -90,6 +90,10 @@ func listCalls(info *types.Info, body *ast.BlockStmt) (calls []string) {
 		return true
 	})
 	return calls
+}
+
+func startsGoroutine(callee string) bool {
+	return slices.ContainsFunc([]string{".Go", ".AfterFunc", ".Core).Background", ".Core).Service"}, func(end string) bool { return strings.HasSuffix(callee, end) })
 }
 
 // findLocking returns a chain of calls that ends with taking the state's lock, or nil.

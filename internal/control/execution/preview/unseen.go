@@ -3,12 +3,14 @@ package preview
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -24,16 +26,23 @@ func NamesUnknownValues(s *state.State, cor *correction.Correction) bool {
 
 // namesCallers reports whether a correction restricts only the callers that have the values in its scope.
 func namesCallers(cor *correction.Correction) bool {
-	hasValues := cor.Scope.Has(typedDims) || comparesCallers(cor.Scope.When)
-	return hasValues && cor.Action() != correction.ActionAllowOnly && cor.Scope.Unknown != "include"
+	return listCallers(cor).Has(typedDims) && cor.Action() != correction.ActionAllowOnly && cor.Scope.Unknown != "include"
 }
 
-// comparesCallers reports whether an expression compares the caller with a name.
-func comparesCallers(when string) bool {
-	if when == "" {
-		return false
+// listCallers returns the conditions on callers that an operator has typed, including the names in an expression. An
+// expression with alternatives is left out, because a caller needs only some of its names.
+func listCallers(cor *correction.Correction) *correction.Scope {
+	callers := cor.Scope.Only(typedDims)
+	if cor.Scope.When == "" || strings.Contains(cor.Scope.When, "||") {
+		return &callers
 	}
-	return slices.ContainsFunc([]string{"orgs", "users", "keys", "tiers"}, func(name string) bool { return correction.WhenAsks(when, name) })
+	compared := correction.WhenValues(cor.Scope.When)
+	for name, values := range map[string]*[]string{"org": &callers.Orgs, "user": &callers.Users, "key": &callers.Keys} {
+		if len(*values) == 0 {
+			*values = compared[name]
+		}
+	}
+	return &callers
 }
 
 // namesContent reports whether a correction depends on a tool, a use case or a text that an operator has typed.
@@ -46,10 +55,7 @@ func namesContent(cor *correction.Correction) bool {
 // areCallersKnown reports whether the control plane can tell without the gateways if a scope's callers exist. For the
 // values that API keys determine, MatchesNobody then does so.
 func areCallersKnown(s *state.State, cor *correction.Correction) bool {
-	scope := &cor.Scope
-	if comparesCallers(scope.When) {
-		return false
-	}
+	scope := listCallers(cor)
 	if len(scope.Sessions) > 0 {
 		return slices.ContainsFunc(cor.Reached, func(session correction.Session) bool { return slices.Contains(scope.Sessions, session.ID) })
 	}
@@ -57,7 +63,8 @@ func areCallersKnown(s *state.State, cor *correction.Correction) bool {
 		list := s.Lists[name]
 		return list != nil && (list.Dimension == "users" || list.Dimension == "ips")
 	}
-	return len(s.Keys) > 0 && len(scope.Users)+len(scope.IPs) == 0 && !slices.ContainsFunc(scope.Lists, isOfRequests)
+	isCheckedByKeys := len(s.Keys) > 0 && len(scope.Orgs)+len(scope.Keys) == len(cor.Scope.Orgs)+len(cor.Scope.Keys)
+	return isCheckedByKeys && len(scope.Users)+len(scope.IPs) == 0 && !slices.ContainsFunc(scope.Lists, isOfRequests)
 }
 
 // FindUnseen says which of a correction's names no API key and no recorded request has. It returns "" if its callers
@@ -66,7 +73,7 @@ func areCallersKnown(s *state.State, cor *correction.Correction) bool {
 func (c *Service) FindUnseen(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
 	asksForCallers := false
 	c.View(func(s *state.State) {
-		asksForCallers = namesCallers(cor) && !areCallersKnown(s, cor) && !hasKeyOfUser(s, &cor.Scope)
+		asksForCallers = namesCallers(cor) && !areCallersKnown(s, cor) && !hasKeyOfCaller(s, listCallers(cor))
 	})
 	if asksForCallers {
 		if unseen, isFinal = c.findUnseenCallers(ctx, cor); unseen != "" {
@@ -79,18 +86,15 @@ func (c *Service) FindUnseen(ctx context.Context, cor *correction.Correction) (u
 	return "", true
 }
 
-// hasKeyOfUser reports whether an API key was issued to a user in a scope, in one of the scope's organizations.
-func hasKeyOfUser(s *state.State, scope *correction.Scope) bool {
-	if len(scope.Users) == 0 || len(scope.IPs)+len(scope.Sessions)+len(scope.Lists) > 0 || scope.When != "" {
+// hasKeyOfCaller reports whether an API key was issued to a caller in a scope.
+func hasKeyOfCaller(s *state.State, scope *correction.Scope) bool {
+	if !scope.HasOnly(correction.DimOrgs | correction.DimUsers | correction.DimKeys) {
 		return false
 	}
-	users := map[string]bool{}
-	for _, user := range scope.Users {
-		users[correction.FoldUser(user)] = true
-	}
+	users := slicesx.Map(scope.Users, correction.FoldUser)
+	fits := func(values []string, value string) bool { return len(values) == 0 || slices.Contains(values, value) }
 	return issuedTo(s, func(k *state.KeyRecord) bool {
-		isInOrg := len(scope.Orgs) == 0 || slices.Contains(scope.Orgs, k.Org)
-		return k.User != "" && isInOrg && users[correction.FoldUser(k.User)]
+		return fits(scope.Orgs, k.Org) && fits(scope.Keys, k.ID) && (len(users) == 0 || k.User != "" && fits(users, correction.FoldUser(k.User)))
 	})
 }
 
@@ -100,10 +104,7 @@ func (c *Service) findUnseenCallers(ctx context.Context, cor *correction.Correct
 	if len(cor.Scope.Sessions) > 0 { // Records have no sessions.
 		return "No gateway has reported the agent session that this correction names." + advice, true
 	}
-	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: cor.Scope.Only(typedDims), Reason: cor.Reason}
-	if comparesCallers(cor.Scope.When) {
-		block.Scope.When = cor.Scope.When
-	}
+	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: *listCallers(cor), Reason: cor.Reason}
 	v, err := c.Preview(ctx, &block)
 	if err == nil && hasCallers(&v) {
 		return "", true

@@ -77,7 +77,7 @@ func (c *Service) isProbeAwaited(p *fleet.Point, r *state.Record) bool {
 // that another correction has masked is no reason for doubt, because that correction keeps its callers out.
 func (c *Service) addGatewayDoubt(found *fleet.Findings, r *state.Record, p *fleet.Point, res result) {
 	isCurrent := res.boot == p.Boot()
-	inconclusive := slices.IndexFunc(res.rows, func(row probe.Row) bool { return row.State == verdict.Unknown && row.HiddenBy == "" })
+	inconclusive := slices.IndexFunc(res.rows, func(row probe.Row) bool { return row.State == verdict.Unknown && row.IsInconclusive })
 	if isCurrent && len(res.rows) > 0 && inconclusive < 0 {
 		return
 	}

@@ -47,6 +47,7 @@ type Outcome struct {
 	Text  string // what came back, in a few words
 
 	HiddenBy string // the other correction that has refused a caller in scope, if that is why State is unknown
+	IsMasked bool   // State is unknown because another correction has kept the request or its response back
 }
 
 // Judge judges the answers to a check's calls, which have taken this long. path is that of its last call, and
@@ -145,7 +146,7 @@ func (w *Want) unserved(a *call.Answer) Outcome {
 	case w.Neighbour:
 		return Outcome{Text: "result masked by " + cmp.Or(first(by), "a fallback")}
 	}
-	return Outcome{State: verdict.Unknown, Text: "result masked by " + cmp.Or(first(by), "a fallback"), HiddenBy: first(by)}
+	return Outcome{State: verdict.Unknown, Text: "result masked by " + cmp.Or(first(by), "a fallback"), HiddenBy: first(by), IsMasked: len(by) > 0}
 }
 
 func (w *Want) neighbour(path string, a *call.Answer) Outcome {
@@ -242,8 +243,7 @@ func (w *Want) withheld(path string, a *call.Answer) Outcome {
 	case a.Error != "":
 		return Outcome{State: verdict.Unknown, Text: a.Error}
 	case strings.Contains(a.Body, `"correction_id"`) || a.Status >= 400:
-		by := first(w.others(a))
-		return Outcome{State: verdict.Unknown, Text: "result masked by " + cmp.Or(by, "another correction"), HiddenBy: by}
+		return Outcome{State: verdict.Unknown, Text: "result masked by another correction", IsMasked: true}
 	}
 	return Outcome{State: verdict.Effective, Text: "redacted"}
 }
@@ -272,6 +272,8 @@ type Row struct {
 	Neighbour string // and for their neighbours; "": there are none
 	Why       string // the first outcome with that State, unless it is effective
 	HiddenBy  string // if State is unknown: the other correction that is the only reason for that
+
+	IsInconclusive bool // an outcome is unknown, and not just because other corrections have masked it
 }
 
 // Rows combines the outcomes of checks, which are ordered by wire. A wire on which no check of a caller in
@@ -286,6 +288,9 @@ func Rows(checks []Check, outcomes []Outcome) (rows []Row) {
 		}
 		if !k.Want.Neighbour || k.Want.Returned { // the last stage leaves no other caller in scope
 			applies = applies || o.State != ""
+		}
+		if o.State == verdict.Unknown && !o.IsMasked {
+			row.IsInconclusive = true
 		}
 		said := o.Text
 		if k.Says != "" {
