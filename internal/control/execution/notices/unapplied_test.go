@@ -3,6 +3,7 @@ package notices_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 )
@@ -30,4 +31,17 @@ func TestNotices_WaitUntilAGatewayAppliesTheRestriction(t *testing.T) {
 	if m := w.hears("globex-desk", "first"); !strings.Contains(m.Text, "stopped") {
 		t.Error(m.Text)
 	}
+}
+
+func TestNotices_AnUnappliedRestrictionEndsNoThread(t *testing.T) {
+	w := newWorld(t)
+	w.observes.Store(true)
+	w.awaitGateway()
+	w.do(201, "POST /incidents", `{"title":"t","severity":"SEV-2"}`, nil)
+	w.send(`{"to":["press"],"incident":"i-1","text":"We are looking into it."}`)
+	w.hears("press", "first")
+
+	w.pull(`,"incident":"i-1"`)
+	time.Sleep(time.Second) // A last message would be written by now.
+	w.hears("press", "first")
 }

@@ -156,6 +156,8 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	}
 	hits := d.Offered(d.hits(&p, known), p)
 	switch {
+	case len(hits) == 0 && !d.Closed && d.awaitsGateway(&p, len(known) > 0):
+		return false // A last message would be wrong as soon as a gateway applies that restriction.
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
 		about := slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) })
 		reader := p

@@ -118,6 +118,13 @@ func (s *Situation) hits(p *Party, told []string) (out []*Restriction) {
 	})
 }
 
+// awaitsGateway reports whether a restriction will affect a party once a gateway applies it.
+func (s *Situation) awaitsGateway(p *Party, inThread bool) bool {
+	return slices.ContainsFunc(s.Restrictions, func(r *Restriction) bool {
+		return r.Unapplied && !r.Ended && !r.Foreign && s.affects(r, p, false, inThread)
+	})
+}
+
 func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool {
 	if len(p.Orgs) == 0 {
 		return r.With == ""
