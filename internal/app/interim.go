@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/ledger"
+	"andon/order"
 )
 
 // Rebuilding the state cache from a long ledger takes a minute or more. Meanwhile, a control.Interim takes stops, and
@@ -155,6 +156,9 @@ func (n *node) followWhileRebuilding(ctx context.Context) {
 			continue
 		}
 		n.followLeader(leader)
+		if leader != "" {
+			n.announceStart(ctx)
+		}
 		if leader == "" && len(*n.peers.Load()) == 0 && n.candidacy.Err() == nil {
 			if err := n.leadWhileRebuilding(ctx); err != nil && ctx.Err() == nil {
 				n.app.log.Warn("cannot accept stops while the state cache is being rebuilt; retrying", "error", err)
@@ -162,6 +166,14 @@ func (n *node) followWhileRebuilding(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// announceStart gives the leader this node's addresses, so that gateways find it if it has to take over.
+func (n *node) announceStart(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	self := order.Node{API: n.self.Address, Bus: n.self.Bus}
+	_ = n.router.Call(ctx, startingPath, self, new(struct{})) // The next round repeats it. An older leader lacks the route.
 }
 
 // leadWhileRebuilding runs a term that takes only stops. It ends with ctx, or when a node that is ready appears.

@@ -22,6 +22,7 @@ import (
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
+	"andon/order"
 )
 
 // A standby keeps copies of the leader's files that must work without the database: the records of erasures and
@@ -29,9 +30,10 @@ import (
 
 // Paths of the site peer.Internal.
 const (
-	pingPath   = "/ping"
-	mirrorPath = "/mirror"
-	busPath    = "/bus/"
+	pingPath     = "/ping"
+	mirrorPath   = "/mirror"
+	startingPath = "/starting"
+	busPath      = "/bus/"
 )
 
 // mirrorPause is the shortest time between two requests of a standby.
@@ -61,10 +63,22 @@ func (l *leadership) routeInternal() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc(pingPath, func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, l.control.FindObstacle()) })
 	mux.HandleFunc(mirrorPath, l.serveMirror)
+	mux.HandleFunc(startingPath, l.serveStarting)
 	if l.server != nil {
 		mux.HandleFunc(busPath+"{gateway}", l.serveBus)
 	}
 	return mux
+}
+
+// serveStarting takes the addresses of a control plane that is rebuilding its state.
+func (l *leadership) serveStarting(w http.ResponseWriter, r *http.Request) {
+	var starting order.Node
+	if json.UnmarshalRead(http.MaxBytesReader(w, r.Body, peer.MaxMessage), &starting) != nil {
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+	l.control.NoteStartingNode(starting)
+	json.MarshalWrite(w, struct{}{})
 }
 
 // serveBus connects the gateway in a standby's process to the embedded bus.

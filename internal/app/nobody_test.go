@@ -70,7 +70,9 @@ func TestCorrection_ListMatchesNobodyUntilItDoes(t *testing.T) {
 		return v
 	}
 	in.eventually("the list is in doubt", func() bool { v := probed(); return v.MatchesNobody && v.State == "unknown" })
-	in.eventually("the table says so", func() bool { return strings.Contains(in.printed("corrections"), "c-1: No API key matches an entry of the list") })
+	in.eventually("the table says so", func() bool {
+		return strings.Contains(in.printed("corrections"), "c-1: No API key matches an entry of the list")
+	})
 	in.key(`{"org":"acmee"}`)
 	in.eventually("the doubt ends", func() bool { v := probed(); return !v.MatchesNobody && v.State == "effective" })
 }

@@ -104,7 +104,7 @@ func TestWhoMay(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"scraping"}`, nil)
 	watcher.opens("/").reads("Organization initech blocked")
 	watcher.opens("/incidents").reads("Only a responder, a commander, an approver, an auditor or a reporter", "You are a viewer", "lead-1").misses("Nothing was changed").misses("lead-2") // who has no account
-	responder.opens("/corrections/c-1/lift").reads("commander", "lead-1")                                                                                                      // and has no button
+	responder.opens("/corrections/c-1/lift").reads("commander", "lead-1")                                                                                                                  // and has no button
 	responder.send(http.MethodPost, "/corrections/c-1/lift", "application/x-www-form-urlencoded", strings.NewReader("reason=please"))
 	responder.reads("Only a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
 

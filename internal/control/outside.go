@@ -108,3 +108,6 @@ func (c *Control) OperatorRemoved(name string) bool {
 		return operators.Removed(s, name)
 	})
 }
+
+// NoteStartingNode tells gateways of a control plane that is still rebuilding its state.
+func (c *Control) NoteStartingNode(n order.Node) { c.fleet.NoteStartingNode(n) }

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,7 +16,8 @@ import (
 // gateway would never find a new standby. So the leader has such gateways send a heartbeat at once.
 
 const (
-	announceTimeout = time.Second // It only passes if a gateway with a lease does not respond.
+	announceTimeout = time.Second      // It only passes if a gateway with a lease does not respond.
+	startingKept    = 10 * time.Second // A starting control plane repeats its address more often.
 	announcePoll    = 5 * time.Millisecond
 )
 
@@ -25,6 +27,8 @@ type announcements struct {
 	done    []string   // the buses of the last announcement; guarded by running
 
 	told sync.Map // by gateway: the []order.Node of its last lease
+
+	starting sync.Map // by order.Node: the time.Time until which leases name a control plane that is not listed yet
 }
 
 // AnnounceNodes makes sure that the connected gateways know the buses of all control planes. It returns at once
@@ -55,13 +59,28 @@ func (c *Service) AnnounceNodes(ctx context.Context) {
 	}
 }
 
+// NoteStartingNode makes leases name a control plane that is still rebuilding its state. It is not listed until it is
+// ready, but becomes the leader if no other control plane is left.
+func (c *Service) NoteStartingNode(n order.Node) {
+	c.announcements.starting.Store(n, c.Cfg.Now().Add(startingKept))
+}
+
 // listNodes returns the control planes as leases name them.
 func (c *Service) listNodes() (out []order.Node) {
-	nodes := c.Cfg.Nodes()
-	for _, n := range nodes[:min(len(nodes), order.MaxNodes)] {
+	for _, n := range c.Cfg.Nodes() {
 		out = append(out, order.Node{API: n.Address, Bus: n.Bus})
 	}
-	return out
+	listed := len(out)
+	c.announcements.starting.Range(func(key, until any) bool {
+		if n := key.(order.Node); c.Cfg.Now().After(until.(time.Time)) {
+			c.announcements.starting.Delete(key)
+		} else if !slices.Contains(out, n) {
+			out = append(out, n)
+		}
+		return true
+	})
+	slices.SortFunc(out[listed:], func(a, b order.Node) int { return strings.Compare(a.API, b.API) })
+	return out[:min(len(out), order.MaxNodes)]
 }
 
 // awaitsAddresses reports whether the last lease of a connected gateway lacked one of the buses.
