@@ -114,9 +114,24 @@ func (p *player) apply(c *correction, command string, fields object) error {
 	}
 	c.id = created.ID
 	c.expiresAt = created.ExpiresAt
-	p.corrections = append(p.corrections, c)
 	p.note("%s --reason test   # %s", command, c.id)
+	for _, earlier := range p.corrections {
+		if earlier.id == c.id { // Andon has added nothing, because the earlier correction does as much.
+			return nil
+		}
+		if c.replaces(earlier) && earlier.liftedAt.IsZero() {
+			earlier.liftedAt = c.appliedAt
+		}
+	}
+	p.corrections = append(p.corrections, c)
 	return nil
+}
+
+// replaces reports whether applying c ends an earlier correction. A pin replaces one with the same scope.
+func (c *correction) replaces(earlier *correction) bool {
+	isSamePin := c.action.name == "pin" && earlier.action == c.action
+	return isSamePin && c.shape.exempt == earlier.shape.exempt && c.shape.dimension == earlier.shape.dimension &&
+		slices.Equal(c.shape.callers, earlier.shape.callers) && (c.model == earlier.model || c.model == "" || earlier.model == "")
 }
 
 var emergencyIDPattern = regexp.MustCompile(`e-[0-9a-f]{16}`)

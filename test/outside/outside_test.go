@@ -47,6 +47,7 @@ func TestOutside_VerifiedIsTrue(t *testing.T) {
 	pgtest.URL(t) // Without PostgreSQL, this skips the test before any round has started.
 
 	began := time.Now()
+	t.Logf("The seed is %d.", seed)
 	failures := playRounds(t, seed, count)
 	t.Logf("Played %d histories with seed %d in %s.\n%s", totals.get(playedHistories), seed, time.Since(began).Round(time.Second), totals)
 	if *onlyRound == 0 {
@@ -84,6 +85,7 @@ func playRounds(t *testing.T, seed uint64, count int) map[string][]failure {
 			for i, r := range results {
 				for j, v := range r.violations {
 					if !(result{violations: r.violations[:j]}).has(v.kind) {
+						t.Logf("A history failed with %s: %s", origin, v.kind)
 						failures[v.kind] = append(failures[v.kind], failure{setup: s, history: histories[i], result: r, origin: origin, kind: v.kind})
 					}
 				}
