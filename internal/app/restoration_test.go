@@ -338,6 +338,7 @@ func TestAStageClosesWithoutTheControlPlaneAndOpensAfterItsRestart(t *testing.T)
 	f := newFleet(t, "gw-1", "gw-2")
 	f.correct(stopOfLarge)
 	f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","unwatched":"2s",`+slowStages+`}`, nil)
+	f.settled() // A gateway that lacks the stop would serve too.
 	served := func(want int) func() bool {
 		return func() bool {
 			return f.call("gw-1", f.key, "sim-large") == want && f.call("gw-2", f.key, "sim-large") == want
