@@ -199,6 +199,13 @@ func (c *command) reportNotAccepted(results []sendResult) error {
 	if failed == 0 {
 		return nil
 	}
+	if failed == adopted && failed < len(results) {
+		// The control plane can take the order from one gateway, and pass it on before this command reaches the next.
+		if c.Output != "json" {
+			c.Printf("The control plane has already recorded this order, so %d of %d gateways get it from there. To check that they enforce it, run: andon status\n", adopted, len(results))
+		}
+		return term.Exits(term.ExitPending, "not every gateway has confirmed the emergency order")
+	}
 	if c.Output != "json" {
 		next := "Send the order again, or copy the file to gateway/NAME/drop/stop.json in each gateway's data folder."
 		switch failed {
