@@ -131,13 +131,15 @@ func TestEmergencySendReachesEveryGatewayThatAnswers(t *testing.T) {
 	}
 	run(good).want(t, 0, good+" is enforcing...e-1...ended 4", `andon lift e-1-1`)
 	run(serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 1, "already taken over", "already recorded this order", "Sign a new order")
+	run(good, serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 4, "1 of 2 gateways get it from there")
+	run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"enforces":false,"gaps":["gw-1 is in observe mode."]}`)).want(t, 4, "does NOT enforce it", "observe mode")
 	run(full).want(t, 0, "could not save...to disk")
 	run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"unknown_models":["bgi"],"instead":[{"model":"big","by":"small"}],"warnings":["no key was issued to org \"ACME\""]}`)).
 		want(t, 1, "NO EFFECT on bgi...no such model", "big go to the fallback model small", `warning: no key was issued to org "ACME"`)
 	run(bad).want(t, 3, "not trusted here", "1 of 1 gateways did NOT accept...Sign the order with a key")
 	run(dead, bad, good).want(t, 1, good+" is enforcing", bad+" refused", "Could not reach the gateway at "+dead, "2 of 3 gateways did NOT accept")
-	if got.Load() != 7 {
-		t.Errorf("%d orders arrived, want 7", got.Load())
+	if got.Load() != 10 {
+		t.Errorf("%d orders arrived, want 10", got.Load())
 	}
 	runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", good, "-o", "json"}}).want(t, 0, `"cut":4`)
 
@@ -146,8 +148,8 @@ func TestEmergencySendReachesEveryGatewayThatAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(good).want(t, 2, "is not a signed emergency order", "andon emergency sign")
-	if got.Load() != 8 {
-		t.Errorf("%d orders arrived, want 8", got.Load())
+	if got.Load() != 11 {
+		t.Errorf("%d orders arrived, want 11", got.Load())
 	}
 }
 
