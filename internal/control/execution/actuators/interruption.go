@@ -1,6 +1,7 @@
 package actuators
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -26,9 +27,7 @@ func (c *Service) draftInterruptions(s *state.State, now time.Time) (drafts []co
 		switch {
 		case !configured && !r.Unconfigured && r.Desired == api.ActuatorDisabled:
 			add(actuator.TypeInterrupted, name, r.Desired, actuator.Unconfigured)
-		case configured && r.Unconfigured:
-			add(actuator.TypeResumed, name, r.Desired, actuator.Unconfigured)
-		case configured && r.Suspended && !r.SuspensionAlerted:
+		case configured && !r.Unconfigured && r.Suspended && !r.SuspensionAlerted:
 			add(actuator.TypeInterrupted, name, r.Desired, actuator.EntriesLost)
 		}
 	}
@@ -43,6 +42,16 @@ func (c *Service) draftInterruptions(s *state.State, now time.Time) (drafts []co
 		}
 	}
 	return drafts
+}
+
+// recordResumption records that the leader's settings have the actuator again, which begins a new attempt. The job
+// does this before it acts, because an action that came earlier would confirm an attempt that was never made.
+func (t *target) recordResumption(ctx context.Context) error {
+	_, err := t.core.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		resumed := actuator.Interruption{Name: t.Name, Desired: s.Actuators.Records[t.Name].Desired, Cause: actuator.Unconfigured}
+		return []core.Draft{{Kind: actuator.TypeResumed, Body: resumed}}, nil
+	})
+	return err
 }
 
 func (t *target) isSeenDisabled() bool {

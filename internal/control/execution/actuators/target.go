@@ -86,6 +86,9 @@ func (t *target) readRecord() actuator.Record {
 
 // reconcile is one round: it checks the target, acts if that is necessary, and checks again.
 func (t *target) reconcile(ctx, checks context.Context) error {
+	if t.readRecord().Unconfigured {
+		_ = t.recordResumption(ctx) // A full disk must not leave the target running, and the next round tries again.
+	}
 	r := t.readRecord()
 	// A check cannot see everything that an action changes, so each command acts at least once.
 	owed := r.Enforced() && !r.Pending.IsZero() && t.acted != r.Attempt && (r.Saved || r.Desired == api.ActuatorDisabled)
