@@ -125,7 +125,7 @@ func (t *target) reconcile(ctx, checks context.Context) error {
 func (t *target) observe(ctx context.Context, r *actuator.Record) observation {
 	seen := observation{command: r.Entry, began: t.core.Cfg.Now()}
 	var snapshot []byte
-	seen.state, snapshot, seen.err = t.driver.Observe(ctx)
+	seen.state, snapshot, seen.err = t.driver.Observe(ctx, r.Snapshot)
 	seen.ended = t.core.Cfg.Now()
 	if seen.err == nil || len(snapshot) > 0 {
 		t.snapshot = snapshot

@@ -39,7 +39,7 @@ func runProgram(ctx context.Context, args []string, input []byte, output io.Writ
 	}
 }
 
-func (p *program) Observe(ctx context.Context) (api.ActuatorState, []byte, error) {
+func (p *program) Observe(ctx context.Context, _ []byte) (api.ActuatorState, []byte, error) {
 	var output outputStart
 	if err := runProgram(ctx, p.settings.Check, nil, &output); err != nil {
 		return api.ActuatorUnknown, nil, err

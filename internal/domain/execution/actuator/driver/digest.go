@@ -19,6 +19,9 @@ func Digests(all []Settings) map[string]string {
 		for _, r := range []Request{h.Disable, h.Enable, h.Check} {
 			parts = append(parts, r.Method, r.URL, r.Body)
 		}
+		if k.StatefulSet != "" || k.LeaderWorkerSet != "" { // Other digests stay comparable with those of earlier releases.
+			parts = append(parts, k.StatefulSet, k.LeaderWorkerSet)
+		}
 		sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
 		digests[s.Name] = hex.EncodeToString(sum[:])
 	}

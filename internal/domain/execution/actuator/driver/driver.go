@@ -16,7 +16,8 @@ import (
 // action have the same key.
 type Driver interface {
 	// Observe returns the state, and the snapshot with which Enable restores it. With an error, the state is unknown.
-	Observe(ctx context.Context) (state api.ActuatorState, snapshot []byte, err error)
+	// saved is the snapshot from before the target was disabled, if there is one.
+	Observe(ctx context.Context, saved []byte) (state api.ActuatorState, snapshot []byte, err error)
 	Disable(ctx context.Context, key string) error
 	Enable(ctx context.Context, key string, snapshot []byte) error
 	// Describe says in a sentence how the driver reaches a state.
@@ -27,7 +28,7 @@ var (
 	// ErrNoSnapshot marks a failed check after which disabling could not be undone.
 	ErrNoSnapshot = errors.New("cannot read the current state")
 	// ErrIncomplete marks an action that must be repeated even if the desired state is observed.
-	ErrIncomplete = errors.New("cannot update the pause annotations")
+	ErrIncomplete = errors.New("the action is incomplete")
 )
 
 // callLimit is the timeout of one request or program.
@@ -37,7 +38,7 @@ const callLimit = 10 * time.Second
 func New(s *Settings) Driver {
 	switch s.Kind() {
 	case "kubernetes":
-		return &deployment{s.Kubernetes}
+		return newWorkload(s.Kubernetes)
 	case "http":
 		return &webhook{s.HTTP}
 	}

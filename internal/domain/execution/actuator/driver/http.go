@@ -4,27 +4,29 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 
 	"cel.dev/cel-go/cel"
 	"github.com/go-json-experiment/json/jsontext"
+	"golang.org/x/net/http/httpproxy"
 
 	"andon/api"
+	"andon/internal/lib/netproxy"
 )
 
 const maxResponse = 4 << 20
 
 // send returns the status and at most maxResponse+1 bytes of the body. Each request has a new connection, because
 // that is what a new user of the target would get.
-func send(ctx context.Context, r Request, key string, authorities *x509.CertPool) (int, []byte, error) {
+func send(ctx context.Context, r Request, key string, transport *http.Transport) (int, []byte, error) {
 	req, err := http.NewRequestWithContext(ctx, strings.ToUpper(r.Method), r.URL, strings.NewReader(r.Body))
 	if err != nil {
 		return 0, nil, errors.New("the URL or the method is not valid")
@@ -40,9 +42,12 @@ func send(ctx context.Context, r Request, key string, authorities *x509.CertPool
 		req.Header.Set("Idempotency-Key", key)
 	}
 	req.Host = cmp.Or(req.Header.Get("Host"), req.Host)
-	client := http.Client{Timeout: callLimit,
-		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: authorities}},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	transport.DisableKeepAlives = true
+	client := http.Client{
+		Timeout:       callLimit,
+		Transport:     transport,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 	resp, err := client.Do(req)
 	if err != nil {
 		return 0, nil, explainFailure(req.URL.Host, err)
@@ -53,6 +58,38 @@ func send(ctx context.Context, r Request, key string, authorities *x509.CertPool
 		return 0, nil, explainFailure(req.URL.Host, err)
 	}
 	return resp.StatusCode, body, nil
+}
+
+// proxyStatuses are those with which an outgoing proxy reports its own refusals and failures.
+var proxyStatuses = []int{http.StatusForbidden, http.StatusProxyAuthRequired, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+
+// sendThroughProxy is send with the outgoing proxy that the environment selects for the URL, if there is one.
+func sendThroughProxy(ctx context.Context, r Request, key string, transport *http.Transport) (int, []byte, error) {
+	target, err := url.Parse(r.URL)
+	if err != nil {
+		return 0, nil, errors.New("the URL is not valid")
+	}
+	proxy, err := netproxy.For(r.URL)
+	if err != nil {
+		return 0, nil, err
+	}
+	if proxy == nil {
+		return send(ctx, r, key, transport)
+	}
+	isForwarded := target.Scheme == "http" && proxy.SpeaksHTTP()
+	if isForwarded {
+		transport.Proxy = func(*http.Request) (*url.URL, error) { return httpproxy.FromEnvironment().ProxyFunc()(target) }
+	} else {
+		transport.DialContext = proxy.TunnelOr(new(net.Dialer).DialContext)
+	}
+	status, body, err := send(ctx, r, key, transport)
+	if err != nil {
+		return 0, nil, fmt.Errorf("%w%s", err, netproxy.Mention(r.URL))
+	}
+	if isForwarded && slices.Contains(proxyStatuses, status) { // The proxy's error page must not pass for a disabled target.
+		return 0, nil, fmt.Errorf("status %d may come from the proxy %s instead of %s, so use https or list the host in NO_PROXY", status, proxy, target.Host)
+	}
+	return status, body, nil
 }
 
 // explainFailure passes on only those causes that cannot quote the URL or the response.
@@ -100,8 +137,8 @@ func evaluateCondition(text string, variables map[string]any) (holds, ok bool) {
 
 type webhook struct{ settings HTTP }
 
-func (w *webhook) Observe(ctx context.Context) (api.ActuatorState, []byte, error) {
-	status, body, err := send(ctx, w.settings.Check, "", nil)
+func (w *webhook) Observe(ctx context.Context, _ []byte) (api.ActuatorState, []byte, error) {
+	status, body, err := sendThroughProxy(ctx, w.settings.Check, "", &http.Transport{})
 	if err != nil {
 		return api.ActuatorUnknown, nil, err
 	}
@@ -135,7 +172,7 @@ func (w *webhook) Enable(ctx context.Context, key string, _ []byte) error {
 
 func sendAction(ctx context.Context, r Request, key string) error {
 	r.Method = cmp.Or(r.Method, http.MethodPost)
-	status, _, err := send(ctx, r, key, nil)
+	status, _, err := sendThroughProxy(ctx, r, key, &http.Transport{})
 	switch {
 	case err != nil || status/100 == 2:
 		return err

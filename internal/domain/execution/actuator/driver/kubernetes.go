@@ -3,33 +3,53 @@ package driver
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
-	"net"
-	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/internal/lib/credential"
 )
 
-const serviceAccount = "/var/run/secrets/kubernetes.io/serviceaccount/"
+const (
+	kindLeaderWorkerSet = "LeaderWorkerSet"
 
-var errNoObject = errors.New("it does not exist (404 Not Found)")
+	// groupLabel is on all pods of a LeaderWorkerSet. The selector of its scale subresource matches only the leaders.
+	groupLabel = "leaderworkerset.sigs.k8s.io/name"
 
-type deployment struct{ settings Kubernetes }
+	podsPerPage = "20" // A pod can be large, and a response is limited to maxResponse.
+	maxPodPages = 100
+)
 
-// priorState is the snapshot of a Deployment. It is stored in the ledger.
+// workload is the driver for a Deployment, a StatefulSet or a LeaderWorkerSet.
+type workload struct {
+	settings *Kubernetes
+	kind     string
+	group    string // the API group and version of the kind
+	name     string
+}
+
+// listWorkloads returns the workloads that the settings name. Valid settings name exactly one.
+func (k *Kubernetes) listWorkloads() []workload {
+	all := []workload{
+		{settings: k, kind: "Deployment", group: "apps/v1", name: k.Deployment},
+		{settings: k, kind: "StatefulSet", group: "apps/v1", name: k.StatefulSet},
+		{settings: k, kind: kindLeaderWorkerSet, group: "leaderworkerset.x-k8s.io/v1", name: k.LeaderWorkerSet},
+	}
+	return slices.DeleteFunc(all, func(w workload) bool { return w.name == "" })
+}
+
+func newWorkload(settings Kubernetes) *workload { return &settings.listWorkloads()[0] }
+
+// priorState is the snapshot of a workload. It is stored in the ledger.
 type priorState struct {
 	Path     string        `json:"path"`
 	Replicas int           `json:"replicas"`
+	Selector string        `json:"selector,omitempty"` // of its pods; earlier releases did not save it
 	Paused   []annotations `json:"paused,omitempty"`
 }
 
@@ -65,166 +85,176 @@ func (s *labelSelector) String() string {
 	return strings.Join(terms, ",")
 }
 
-func (d *deployment) path() string {
-	return "/apis/apps/v1/namespaces/" + d.settings.Namespace + "/deployments/" + d.settings.Deployment
+func (w *workload) path() string {
+	return "/apis/" + w.group + "/namespaces/" + w.settings.Namespace + "/" + strings.ToLower(w.kind) + "s/" + w.name
 }
 
-// loadCredentials reads the files for every request, because Kubernetes rotates them.
-func (d *deployment) loadCredentials() (server, token string, authorities *x509.CertPool, err error) {
-	server, token, ca := d.settings.Server, d.settings.Token, d.settings.CA
-	if server == "" {
-		host := os.Getenv("KUBERNETES_SERVICE_HOST")
-		if host == "" {
-			return "", "", nil, errors.New("the control plane does not run in a pod, so set server, token and ca")
-		}
-		mounted, err := os.ReadFile(serviceAccount + "token")
-		if err != nil {
-			return "", "", nil, fmt.Errorf("the pod has no service account token, so mount it or set server, token and ca: %w", err)
-		}
-		server, token, ca = "https://"+net.JoinHostPort(host, os.Getenv("KUBERNETES_SERVICE_PORT")), string(mounted), serviceAccount+"ca.crt"
-	}
-	if ca != "" {
-		authorities, err = credential.ReadPool(ca)
-	}
-	return strings.TrimRight(server, "/"), token, authorities, err
+// parseSnapshot returns false if there is no snapshot, or if it belongs to another workload.
+func (w *workload) parseSnapshot(snapshot []byte) (prior priorState, ok bool) {
+	err := json.Unmarshal(snapshot, &prior)
+	return prior, err == nil && prior.Path == w.path()
 }
 
-// call sends a request that needs the permission verb: get, list or patch.
-func (d *deployment) call(ctx context.Context, verb, path, patch string, into any) error {
-	server, token, authorities, err := d.loadCredentials()
-	if err != nil {
-		return err
-	}
-	r := Request{URL: server + path, Headers: map[string]string{"Authorization": "Bearer " + token, "Accept": "application/json"}}
-	if patch != "" {
-		r.Method, r.Body, r.Headers["Content-Type"] = http.MethodPatch, patch, "application/merge-patch+json"
-	}
-	status, body, err := send(ctx, r, "", authorities)
-	switch {
-	case err != nil:
-		return err
-	case status == http.StatusUnauthorized:
-		err = errors.New("the API server rejected the token (401 Unauthorized), so replace it")
-	case status == http.StatusForbidden:
-		err = errors.New("the API server says that this is forbidden (403), so give Andon's account that permission")
-	case status == http.StatusNotFound:
-		err = errNoObject
-	case status != http.StatusOK:
-		err = fmt.Errorf("the API server responded with %d %s", status, http.StatusText(status))
-	case into != nil && json.Unmarshal(body, into) != nil:
-		err = errors.New("the response is not a Kubernetes object")
-	default:
-		return nil
-	}
-	path, _, _ = strings.Cut(path, "?")
-	return fmt.Errorf("cannot %s %s: %w", verb, path, err)
-}
-
-func (d *deployment) readDeployment(ctx context.Context) (replicas int, selector string, err error) {
+// readState returns what Enable would have to restore.
+func (w *workload) readState(ctx context.Context) (priorState, error) {
 	var object struct {
 		Spec struct {
 			Replicas *int          `json:"replicas"`
 			Selector labelSelector `json:"selector"`
 		} `json:"spec"`
 	}
-	if err := d.call(ctx, "get", d.path(), "", &object); err != nil {
-		return 0, "", err
+	if err := w.settings.call(ctx, "get", w.path(), "", &object); err != nil {
+		return priorState{}, err
 	}
 	if object.Spec.Replicas == nil {
-		return 0, "", errors.New("the response is not a Deployment, so check the server's URL")
+		return priorState{}, fmt.Errorf("the response is not a %s, so check the server's URL", w.kind)
 	}
-	return *object.Spec.Replicas, object.Spec.Selector.String(), nil
+	current := priorState{Path: w.path(), Replicas: *object.Spec.Replicas, Selector: object.Spec.Selector.String()}
+	if w.kind == kindLeaderWorkerSet {
+		current.Selector = groupLabel + "=" + w.name
+	}
+	for _, p := range w.settings.Pause {
+		values, err := w.readAnnotations(ctx, p)
+		if err != nil {
+			return priorState{}, err
+		}
+		current.Paused = append(current.Paused, values)
+	}
+	return current, nil
 }
 
-func (d *deployment) takeSnapshot(ctx context.Context, replicas int) ([]byte, error) {
-	prior := priorState{Path: d.path(), Replicas: replicas}
-	for _, p := range d.settings.Pause {
-		var object struct {
-			Metadata struct {
-				Annotations map[string]*string `json:"annotations"`
-			} `json:"metadata"`
-		}
-		if err := d.call(ctx, "get", p.Path, "", &object); err != nil && !errors.Is(err, errNoObject) {
-			return nil, err
-		}
-		values := map[string]*string{}
-		for name := range p.Annotations {
-			values[name] = object.Metadata.Annotations[name]
-		}
-		prior.Paused = append(prior.Paused, annotations{p.Path, values})
+// readAnnotations returns the present values of the annotations that a pause sets.
+func (w *workload) readAnnotations(ctx context.Context, p Pause) (annotations, error) {
+	var object struct {
+		Metadata struct {
+			Annotations map[string]*string `json:"annotations"`
+		} `json:"metadata"`
 	}
-	return json.Marshal(prior, json.Deterministic(true))
+	err := w.settings.call(ctx, "get", p.Path, "", &object)
+	if err != nil && !errors.Is(err, errNoObject) {
+		return annotations{}, err
+	}
+	values := map[string]*string{}
+	for name := range p.Annotations {
+		values[name] = object.Metadata.Annotations[name]
+	}
+	return annotations{Path: p.Path, Values: values}, nil
 }
 
-func (d *deployment) Observe(ctx context.Context) (_ api.ActuatorState, snapshot []byte, _ error) {
-	replicas, selector, err := d.readDeployment(ctx)
+func (w *workload) Observe(ctx context.Context, saved []byte) (api.ActuatorState, []byte, error) {
+	current, err := w.readState(ctx)
+	prior, isSaved := w.parseSnapshot(saved)
+	if errors.Is(err, errNoObject) && isSaved { // KServe deletes a stopped workload. Without a snapshot, the name may be a typo.
+		state, err := w.observePods(ctx, prior.Selector, "is deleted")
+		return state, saved, err
+	}
+	var snapshot []byte
 	if err == nil {
-		snapshot, err = d.takeSnapshot(ctx, replicas)
+		snapshot, err = json.Marshal(current, json.Deterministic(true))
 	}
 	if err != nil {
 		return api.ActuatorUnknown, nil, fmt.Errorf("%w: %w", ErrNoSnapshot, err)
 	}
-	if replicas > 0 {
+	if current.Replicas > 0 {
 		return api.ActuatorEnabled, snapshot, nil
 	}
-	var pods struct { // The Deployment's own status omits terminating pods, which can still answer.
-		Items    []struct{} `json:"items"`
+	state, err := w.observePods(ctx, current.Selector, "has 0 replicas")
+	return state, snapshot, err
+}
+
+// observePods returns the state of a workload that should have no pods. The workload's own status does not tell,
+// because it omits terminating pods, which can still answer. Pods that have ended, such as evicted ones, stay listed.
+func (w *workload) observePods(ctx context.Context, selector, condition string) (api.ActuatorState, error) {
+	query := url.Values{
+		"labelSelector": {selector},
+		"fieldSelector": {"status.phase!=Failed,status.phase!=Succeeded"},
+		"limit":         {podsPerPage},
+	}
+	for range maxPodPages {
+		var page podList
+		err := w.settings.call(ctx, "list", "/api/v1/namespaces/"+w.settings.Namespace+"/pods?"+query.Encode(), "", &page)
+		if err != nil {
+			return api.ActuatorUnknown, err
+		}
+		for _, p := range page.Items {
+			isOwn := selector != "" || strings.HasPrefix(p.Metadata.Name, w.name+"-")
+			if isOwn && p.Status.Phase != "Failed" && p.Status.Phase != "Succeeded" {
+				return api.ActuatorUnknown, fmt.Errorf("the %s %s, but some of its pods are still running or terminating", w.kind, condition)
+			}
+		}
+		if page.Metadata.Continue == "" {
+			return api.ActuatorDisabled, nil
+		}
+		query.Set("continue", page.Metadata.Continue)
+	}
+	return api.ActuatorUnknown, fmt.Errorf("the %s %s, but there are too many pods to check whether one of them is running", w.kind, condition)
+}
+
+type podList struct {
+	Items []struct {
 		Metadata struct {
-			Continue string `json:"continue"`
+			Name string `json:"name"`
 		} `json:"metadata"`
-	}
-	err = d.call(ctx, "list", "/api/v1/namespaces/"+d.settings.Namespace+"/pods?limit=1&labelSelector="+url.QueryEscape(selector), "", &pods)
-	if err == nil && (len(pods.Items) > 0 || pods.Metadata.Continue != "") {
-		err = errors.New("the Deployment has 0 replicas, but some of its pods are still running or terminating")
-	}
-	if err != nil {
-		return api.ActuatorUnknown, snapshot, err
-	}
-	return api.ActuatorDisabled, snapshot, nil
+		Status struct {
+			Phase string `json:"phase"`
+		} `json:"status"`
+	} `json:"items"`
+	Metadata struct {
+		Continue string `json:"continue"`
+	} `json:"metadata"`
 }
 
-func (d *deployment) scale(ctx context.Context, replicas int) error {
-	return d.call(ctx, "patch", d.path()+"/scale", fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas), nil)
+func (w *workload) scale(ctx context.Context, replicas int) error {
+	return w.settings.call(ctx, "patch", w.path()+"/scale", fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas), nil)
 }
 
-func (d *deployment) annotate(ctx context.Context, path string, values any) error {
+func (w *workload) annotate(ctx context.Context, path string, values any) error {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": values}})
 	if err == nil {
-		err = d.call(ctx, "patch", path, string(patch), nil)
+		err = w.settings.call(ctx, "patch", path, string(patch), nil)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return fmt.Errorf("%w, because Andon cannot update the pause annotations: %w", ErrIncomplete, err)
 	}
 	return nil
 }
 
 // Disable scales down even if an annotation fails, because stopping the target matters most.
-func (d *deployment) Disable(ctx context.Context, _ string) (failed error) {
-	for _, p := range d.settings.Pause {
-		failed = cmp.Or(failed, d.annotate(ctx, p.Path, p.Annotations))
+func (w *workload) Disable(ctx context.Context, _ string) error {
+	var failed error
+	for _, p := range w.settings.Pause {
+		failed = cmp.Or(failed, w.annotate(ctx, p.Path, p.Annotations))
 	}
-	return errors.Join(d.scale(ctx, 0), failed)
+	err := w.scale(ctx, 0)
+	if errors.Is(err, errNoObject) { // An annotation has made a controller delete the workload.
+		return failed
+	}
+	return errors.Join(err, failed)
 }
 
-func (d *deployment) Enable(ctx context.Context, _ string, snapshot []byte) error {
-	var prior priorState
-	if json.Unmarshal(snapshot, &prior) != nil || prior.Path != d.path() {
-		return errors.New("no earlier state of this Deployment is saved, so scale it up and remove its pause annotations yourself")
+func (w *workload) Enable(ctx context.Context, _ string, snapshot []byte) error {
+	prior, isSaved := w.parseSnapshot(snapshot)
+	if !isSaved {
+		return fmt.Errorf("no earlier state of this %s is saved, so scale it up and remove its pause annotations yourself", w.kind)
 	}
-	failed := errors.New("the Deployment already had 0 replicas when it was disabled, so scale it up yourself")
+	failed := fmt.Errorf("the %s already had 0 replicas when it was disabled, so scale it up yourself", w.kind)
 	if prior.Replicas > 0 {
-		failed = d.scale(ctx, prior.Replicas)
+		failed = w.scale(ctx, prior.Replicas)
+	}
+	if errors.Is(failed, errNoObject) {
+		failed = fmt.Errorf("%w, because the %s is deleted; Andon scales it when a controller or you have created it again", ErrIncomplete, w.kind)
 	}
 	for _, a := range prior.Paused {
-		if err := d.annotate(ctx, a.Path, a.Values); !errors.Is(err, errNoObject) {
+		err := w.annotate(ctx, a.Path, a.Values)
+		if !errors.Is(err, errNoObject) {
 			failed = errors.Join(failed, err)
 		}
 	}
 	return failed
 }
 
-func (d *deployment) Describe(desired api.ActuatorState) string {
-	name := "Deployment " + d.settings.Namespace + "/" + d.settings.Deployment
+func (w *workload) Describe(desired api.ActuatorState) string {
+	name := w.kind + " " + w.settings.Namespace + "/" + w.name
 	if desired == api.ActuatorDisabled {
 		return "Save the state unless one is saved, set any pause annotations, and scale " + name + " to 0 replicas."
 	}

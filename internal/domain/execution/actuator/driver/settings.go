@@ -23,7 +23,7 @@ type Settings struct {
 	Interval time.Duration `yaml:"interval"`
 	// How long an action can stay unconfirmed before Andon sends an alert, at least 1s. The default is 1m.
 	Timeout time.Duration `yaml:"timeout"`
-	// The driver that scales a Deployment to zero. Set exactly one driver.
+	// The driver that scales a Deployment, StatefulSet or LeaderWorkerSet to zero. Set exactly one driver.
 	Kubernetes Kubernetes `yaml:"kubernetes"`
 	// The driver that sends HTTP requests, for example to a feature flag service.
 	HTTP HTTP `yaml:"http"`
@@ -31,7 +31,7 @@ type Settings struct {
 	Command Command `yaml:"command"`
 }
 
-// Kubernetes names a Deployment.
+// Kubernetes names a workload.
 type Kubernetes struct {
 	// The URL of the API server. Omit `server`, `token` and `ca` to use the pod's service account.
 	Server string `yaml:"server"`
@@ -39,11 +39,15 @@ type Kubernetes struct {
 	Token string `yaml:"token"`
 	// A PEM file with the API server's certificate authority. The default is the system's authorities.
 	CA string `yaml:"ca"`
-	// The namespace of the Deployment. Required.
+	// The namespace of the workload. Required.
 	Namespace string `yaml:"namespace"`
-	// The name of the Deployment. Required.
+	// The name of a Deployment. Set exactly one of `deployment`, `statefulset` and `leaderworkerset`.
 	Deployment string `yaml:"deployment"`
-	// Annotations that keep KEDA, Flux or Argo CD from scaling the Deployment up while it is disabled.
+	// The name of a StatefulSet.
+	StatefulSet string `yaml:"statefulset"`
+	// The name of a LeaderWorkerSet.
+	LeaderWorkerSet string `yaml:"leaderworkerset"`
+	// Annotations that keep KEDA, KServe, Flux or Argo CD from scaling the workload up while it is disabled.
 	Pause []Pause `yaml:"pause"`
 }
 
@@ -155,7 +159,13 @@ func (s *Settings) Check(fail func(field, detail string)) {
 func (k *Kubernetes) check(require requirement) {
 	require(k.Server+k.Token+k.CA == "" || isWebURL(k.Server), "kubernetes.server", "the URL is missing or not valid. Use https://host:port, or omit server, token and ca to use the pod's service account")
 	require(objectPattern.MatchString(k.Namespace), "kubernetes.namespace", "the namespace is missing or not valid. Use a name such as serving")
-	require(objectPattern.MatchString(k.Deployment), "kubernetes.deployment", "the Deployment is missing or not valid. Use a name such as large")
+	named := k.listWorkloads()
+	require(len(named) > 0, "kubernetes.deployment", "the workload is missing. Set deployment, statefulset or leaderworkerset to a name such as large")
+	for i, w := range named {
+		at := "kubernetes." + strings.ToLower(w.kind)
+		require(i == 0, at, "an actuator scales only one workload. Add a second actuator for this "+w.kind)
+		require(objectPattern.MatchString(w.name), at, "the name of the "+w.kind+" is not valid. Use a name such as large")
+	}
 	for i, p := range k.Pause {
 		at := fmt.Sprintf("kubernetes.pause[%d]", i)
 		require(pathPattern.MatchString(p.Path), at+".path", "this is not the API path of an object. Use a path such as /apis/apps/v1/namespaces/serving/deployments/large")
