@@ -1,65 +1,9 @@
 package order
 
-import (
-	"cmp"
-	"math"
-)
+import "math"
 
 // MaxUsageRows limits the rows of a RecordedUsage.
 const MaxUsageRows = 2000
-
-// Price is what a model's tokens cost, in US dollars per million.
-type Price struct {
-	InputPerM  float64 `json:"input_per_m"`
-	OutputPerM float64 `json:"output_per_m"`
-
-	CachedPerM     *float64 `json:"cached_per_m,omitzero"`      // of input that is read from the provider's cache; default: input_per_m
-	CacheWritePerM *float64 `json:"cache_write_per_m,omitzero"` // of input that is written to it; default: input_per_m
-	PerRequest     *float64 `json:"per_request,omitzero"`       // of one request on a route that reports no tokens
-	OnlyPerRequest bool     `json:"only_per_request,omitzero"`  // the model has no token prices
-}
-
-// Consumption is what a provider charges for in one request.
-type Consumption struct {
-	Input, Output      int64 // tokens
-	Cached, CacheWrite int64 // the parts of Input that were read from the cache, and written to it
-	Tokenless          bool  // the route reports no tokens
-}
-
-// Charge returns the cost of a request in US dollars, and whether it can be priced. p may be nil.
-// Spend limits, session clamps, signals and the request history all use it.
-func (p *Price) Charge(u Consumption) (dollars float64, priced bool) {
-	switch {
-	case p == nil:
-		return 0, false
-	case u.Tokenless && p.PerRequest != nil:
-		return *p.PerRequest, true
-	case u.Tokenless || p.OnlyPerRequest:
-		return 0, p.IsFree()
-	}
-	cached := min(u.Cached, u.Input)
-	written := min(u.CacheWrite, u.Input-cached)
-	return (float64(u.Input-cached-written)*p.InputPerM + float64(u.Output)*p.OutputPerM +
-		float64(cached)*p.orInput(p.CachedPerM) + float64(written)*p.orInput(p.CacheWritePerM)) / 1e6, true
-}
-
-func (p *Price) orInput(perM *float64) float64 { return *cmp.Or(perM, &p.InputPerM) }
-
-// HighestPerM returns the price of the most expensive kind of token.
-func (p *Price) HighestPerM() float64 {
-	return max(p.InputPerM, p.OutputPerM, p.orInput(p.CachedPerM), p.orInput(p.CacheWritePerM))
-}
-
-// IsFree reports whether there are prices, and all of them are 0.
-func (p *Price) IsFree() bool {
-	return p != nil && p.HighestPerM() == 0 && (p.PerRequest == nil || *p.PerRequest == 0)
-}
-
-// Cost returns the cost of so many uncached tokens in US dollars.
-func (p *Price) Cost(input, output int64) float64 {
-	dollars, _ := p.Charge(Consumption{Input: input, Output: output})
-	return dollars
-}
 
 // UsageAsk asks for the sums of the requests that match a RequestsAsk, instead of a list.
 type UsageAsk struct {

@@ -253,23 +253,6 @@ func (e *Envelope) Deploy(rt Route) {
 // Region is a half-open range of bytes in a body.
 type Region = scan.Span
 
-// Usage is the usage of a call as the provider reports it.
-type Usage struct {
-	Input  int64 // tokens, cached ones included
-	Output int64 // tokens, reasoning included
-	Cached int64 // the part of Input that was read from the provider's cache
-	Tools  int64 // calls of tools that the provider has run, if it counts them
-
-	CacheWrite int64 // the part of Input that was written to that cache
-}
-
-// Most raises u's counts to those of v that are larger. Cached stays at most Input.
-func (u *Usage) Most(v *Usage) {
-	u.Input, u.Output, u.Tools = max(u.Input, v.Input), max(u.Output, v.Output), max(u.Tools, v.Tools)
-	u.Cached = min(max(u.Cached, v.Cached), u.Input)
-	u.CacheWrite = min(max(u.CacheWrite, v.CacheWrite), u.Input)
-}
-
 // Sum adds two non-negative counts, and returns the largest int64 on overflow.
 func Sum(a, b int64) int64 {
 	if a > math.MaxInt64-b {

@@ -113,6 +113,8 @@ func (p *page) section(title, path string, v reflect.Value) {
 			kind, set = "Boolean", "`false`"
 		case map[string]string:
 			kind = "map of strings"
+		case map[string]settings.Amount:
+			kind = "map of numbers"
 		case RoleMap:
 			kind = "map of lists"
 		default:

@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/gateway/settings"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 )
@@ -99,6 +100,7 @@ func (c *Config) lines(v reflect.Value, prefix string, indent int, out []line) [
 		f, path := v.Field(i), yamlfile.Join(prefix, tag)
 		switch {
 		case f.Kind() == reflect.Struct && f.IsZero() && isActuatorSetting(path): // a driver that is not used
+		case strings.Contains(path, ".price.") && f.IsZero() && tag != "input_per_m" && tag != "output_per_m": // Most rates are rarely set.
 		case f.Kind() == reflect.Struct:
 			out = append(out, line{indent: indent, key: tag})
 			out = c.lines(f, path, indent+1, out)
@@ -192,6 +194,12 @@ func shown(path string, f reflect.Value) any {
 		return x
 	case map[string]string:
 		return showMapping(path, x)
+	case map[string]settings.Amount:
+		amounts := map[string]string{}
+		for name, amount := range x {
+			amounts[name] = amount.String()
+		}
+		return amounts
 	case RoleMap:
 		return x
 	case time.Duration:

@@ -126,7 +126,7 @@ func (c *conversion) addModel(d *deployment) {
 		m.Base, c.reserved[m.Name] = cmp.Or(first.Base, first.Name), true
 		c.note(differs, d.entry, fmt.Sprintf("Andon does not balance load, so %s uses its first deployment. This deployment was imported as %s", d.name, m.Name))
 	} else if same := c.findModel(c.bySource[sourceID]); same != nil {
-		if same.Upstream == m.Upstream && same.Base == "" && (m.Price == same.Price || m.Price == settings.Price{}) {
+		if same.Upstream == m.Upstream && same.Base == "" && (m.Price.Equal(same.Price) || m.Price.IsZero()) {
 			same.Aliases, c.byName[m.Name] = append(same.Aliases, m.Name), c.byName[same.Name]
 			return
 		}

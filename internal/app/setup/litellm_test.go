@@ -78,7 +78,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 			t.Errorf("%s is missing", name)
 			continue
 		}
-		if m.Upstream != want.Upstream || m.UpstreamModel != want.UpstreamModel || m.Fallback != want.Fallback || m.Base != want.Base || !slices.Equal(m.Aliases, want.Aliases) || m.Price != want.Price {
+		if m.Upstream != want.Upstream || m.UpstreamModel != want.UpstreamModel || m.Fallback != want.Fallback || m.Base != want.Base || !slices.Equal(m.Aliases, want.Aliases) || !m.Price.Equal(want.Price) {
 			t.Errorf("%s is %+v", name, *m)
 		}
 	}

@@ -240,9 +240,7 @@ func (k *checker) models() {
 		} else if m.Upstream != "" && !slices.Contains(ups, m.Upstream) {
 			k.fail(at+".upstream", fmt.Sprintf("unknown upstream %q", m.Upstream), ups...)
 		}
-		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") || !in && m.Price.CachedPerM+m.Price.CacheWritePerM != "" {
-			k.fail(at+".price", "needs both input_per_m and output_per_m, in US dollars per million tokens")
-		}
+		k.checkPrice(at+".price", &m.Price)
 		if m.FallbackCapacity < 0 {
 			k.fail(at+".fallback_capacity", "must not be negative. Use 0 for no limit")
 		}

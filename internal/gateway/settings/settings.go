@@ -259,7 +259,7 @@ type Model struct {
 	Versions []Version `yaml:"versions"`
 	// The maximum number of concurrent requests that this model serves as a fallback. 0 means no limit.
 	FallbackCapacity int `yaml:"fallback_capacity"`
-	// The model's token prices. A `session_spend` clamp refuses requests to models without a price.
+	// The model's prices. Spend limits and `session_spend` clamps refuse models and request options without a price.
 	Price Price `yaml:"price"`
 }
 
@@ -279,20 +279,6 @@ type Version struct {
 	// The name of the upstream that serves this version. Set it if a server runs only one model,
 	// as llama.cpp does. The default is the model's upstream.
 	Upstream string `yaml:"upstream"`
-}
-
-// Price is what a model's tokens cost. The input and output prices are both given, or neither.
-type Price struct {
-	// The price in US dollars per million input tokens.
-	InputPerM Amount `yaml:"input_per_m"`
-	// The price in US dollars per million output tokens.
-	OutputPerM Amount `yaml:"output_per_m"`
-	// The price per million input tokens read from the provider's cache. The default is `input_per_m`.
-	CachedPerM Amount `yaml:"cached_per_m"`
-	// The price per million input tokens written to that cache. The default is `input_per_m`.
-	CacheWritePerM Amount `yaml:"cache_write_per_m"`
-	// The price of one request on a route that reports no tokens, such as speech.
-	PerRequest Amount `yaml:"per_request"`
 }
 
 // Detector is a classifier that content filters and monitors use to score text.

@@ -5,8 +5,6 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
-
-	"andon/order"
 )
 
 // Amount is an amount of US dollars from 0 to 1,000,000, as written in the file; "" means
@@ -26,17 +24,6 @@ func (a Amount) optional() *float64 {
 		return &n
 	}
 	return nil
-}
-
-// Parse returns the prices as numbers, or nil if there are none.
-func (p Price) Parse() *order.Price {
-	if p == (Price{}) {
-		return nil
-	}
-	in, tokens := p.InputPerM.Dollars()
-	out, _ := p.OutputPerM.Dollars()
-	return &order.Price{InputPerM: in, OutputPerM: out, OnlyPerRequest: !tokens,
-		CachedPerM: p.CachedPerM.optional(), CacheWritePerM: p.CacheWritePerM.optional(), PerRequest: p.PerRequest.optional()}
 }
 
 // UnmarshalText parses an amount.

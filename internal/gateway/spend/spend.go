@@ -35,6 +35,10 @@ func BasisOf(op wire.Op) Basis {
 type Tariff struct {
 	Price *order.Price // nil: the model has none
 	Basis Basis
+
+	// Asked holds the options that the request asks for, each with a count of at least 1. They decide the
+	// reservation, and whatever the response does not report. It may be nil.
+	Asked *order.Breakdown
 }
 
 // IsFree reports whether requests cost nothing, so that no spend limit refuses them.
@@ -46,16 +50,24 @@ func (t Tariff) IsKnown() bool {
 	return priced || t.IsFree()
 }
 
-// Cost returns the cost in US dollars of the reported usage, or else of the estimated input tokens.
+// Cost returns the cost in US dollars of the reported usage. If u has no input tokens, it is an estimate: the
+// request then costs the estimated input tokens and u's output, at the rates that it asks for.
 func (t Tariff) Cost(u wire.Usage, estimatedInput int64) (dollars float64, priced bool) {
 	if t.Basis == Nothing || t.Price == nil {
 		return 0, t.Price != nil
 	}
-	tokenless := t.Basis == Requests && t.Price.PerRequest != nil && (u.Input == 0 || t.Price.OnlyPerRequest)
+	return t.Price.Charge(t.measure(&u, estimatedInput))
+}
+
+// measure returns what the provider charges for.
+func (t Tariff) measure(u *wire.Usage, estimatedInput int64) order.Consumption {
+	used := order.Consumption{Input: u.Input, Output: u.Output, Cached: u.Cached, CacheWrite: u.CacheWrite, Breakdown: u.Breakdown}
+	used.MediaRoute = t.Basis == Requests
+	used.Tokenless = t.Basis == Requests && t.Price.PerRequest != nil && (u.Input == 0 || t.Price.OnlyPerRequest)
 	if u.Input == 0 {
-		u.Input = estimatedInput
+		used.Input = estimatedInput
 	}
-	return t.Price.Charge(order.Consumption{Input: u.Input, Output: u.Output, Cached: u.Cached, CacheWrite: u.CacheWrite, Tokenless: tokenless})
+	return used
 }
 
 // Count is Cost in millionths of a dollar. It rounds up, because tiny requests would otherwise be free.
@@ -79,15 +91,21 @@ func (t Tariff) Reserve(input, output int64, guessed bool) limit.Ask {
 }
 
 // ChargesOutput reports whether a longer response costs more.
-func (t Tariff) ChargesOutput() bool {
-	return t.Basis == Tokens && t.Price != nil && !t.Price.OnlyPerRequest && t.Price.OutputPerM > 0
+func (t Tariff) ChargesOutput() bool { return t.Basis == Tokens && t.priceOutput(1) > 0 }
+
+// priceOutput returns the price of a million output tokens after so many input tokens, at the rates that the
+// request asks for.
+func (t Tariff) priceOutput(input int64) float64 {
+	with, _ := t.Cost(wire.Usage{Output: 1e6 + 1}, input)
+	without, _ := t.Cost(wire.Usage{Output: 1}, input)
+	return with - without
 }
 
 // AffordableOutput returns how many output tokens an amount pays for, after the prompt. The amount is in
 // millionths of a dollar. The tariff must charge for output.
 func (t Tariff) AffordableOutput(amount, input int64) int64 {
 	left := amount - t.Count(wire.Usage{}, input)
-	tokens := int64(min(max(float64(left), 0)/t.Price.OutputPerM, 1<<40))
+	tokens := int64(min(max(float64(left), 0)/t.priceOutput(input), 1<<40))
 	if t.Count(wire.Usage{Output: tokens + 1}, input) <= amount { // The prompt's cost was rounded up.
 		tokens++
 	}
