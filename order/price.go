@@ -32,6 +32,8 @@ type Price struct {
 	PerContainer      *float64 `json:"per_container,omitzero"`
 	PerToolCall       *float64 `json:"per_tool_call,omitzero"` // of any other tool that the provider runs and counts
 
+	FileEntry string `json:"file_entry,omitempty"` // the entry of gateway.prices_file that it comes from; missing: the model's own price
+
 	// Options is a pointer so that Price stays a comparable type.
 	Options *PriceOptions `json:"options,omitzero"`
 }

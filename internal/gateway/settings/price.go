@@ -97,8 +97,8 @@ type PriceTier struct {
 	VideoOutputPerM Amount `yaml:"video_output_per_m"`
 }
 
-// maxPriceTiers limits the tiers and the multipliers of one price, which every heartbeat carries.
-const maxPriceTiers = 32
+// MaxPriceTiers limits the tiers and the multipliers of one price, which every heartbeat carries.
+const MaxPriceTiers = 32
 
 // IsZero reports whether no price is set.
 func (p Price) IsZero() bool { return reflect.ValueOf(p).IsZero() }
@@ -191,8 +191,8 @@ func (k *checker) checkPrice(at string, p *Price) {
 	if hasInput != (p.OutputPerM != "") || !hasInput && price != nil && price.HasTokenRates() {
 		k.fail(at, needsBoth)
 	}
-	if len(p.Tiers) > maxPriceTiers || len(p.Multipliers) > maxPriceTiers {
-		k.fail(at, fmt.Sprintf("a price can have at most %d tiers and %[1]d multipliers. Remove those that you do not use", maxPriceTiers))
+	if len(p.Tiers) > MaxPriceTiers || len(p.Multipliers) > MaxPriceTiers {
+		k.fail(at, fmt.Sprintf("a price can have at most %d tiers and %[1]d multipliers. Remove those that you do not use", MaxPriceTiers))
 		return
 	}
 	for i, written := range p.Tiers {

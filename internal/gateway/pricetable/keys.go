@@ -1,0 +1,120 @@
+package pricetable
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"andon/internal/gateway/settings"
+)
+
+// The keys of the two rates that every tier needs.
+const (
+	inputKey  = "input_cost_per_token"
+	outputKey = "output_cost_per_token"
+)
+
+// findRate returns the field for one of LiteLLM's token rates, or nil if the key is none.
+func findRate(tier *settings.PriceTier, key string) *settings.Amount {
+	switch key {
+	case inputKey:
+		return &tier.InputPerM
+	case outputKey:
+		return &tier.OutputPerM
+	case "cache_read_input_token_cost", "input_cost_per_token_cache_hit":
+		return &tier.CachedPerM
+	case "cache_creation_input_token_cost":
+		return &tier.CacheWritePerM
+	case "cache_creation_input_token_cost_above_1hr":
+		return &tier.CacheWrite1hPerM
+	case "output_cost_per_reasoning_token":
+		return &tier.ReasoningPerM
+	case "input_cost_per_audio_token":
+		return &tier.AudioInputPerM
+	case "output_cost_per_audio_token":
+		return &tier.AudioOutputPerM
+	case "cache_read_input_audio_token_cost":
+		return &tier.CachedAudioPerM
+	case "input_cost_per_image_token":
+		return &tier.ImageInputPerM
+	case "output_cost_per_image_token":
+		return &tier.ImageOutputPerM
+	case "cache_read_input_image_token_cost":
+		return &tier.CachedImagePerM
+	case "input_cost_per_video_token":
+		return &tier.VideoInputPerM
+	case "output_cost_per_video_token":
+		return &tier.VideoOutputPerM
+	}
+	return nil
+}
+
+// tierID names the requests to which some rates apply. The zero value stands for the standard rates.
+type tierID struct {
+	name        string // as LiteLLM spells it
+	aboveTokens int
+}
+
+var thresholdSuffix = regexp.MustCompile(`^(.+)_above_([0-9]{1,6})([km]?)_tokens$`)
+
+// splitRateKey splits a key of the form RATE, with an optional _above_200k_tokens and then an optional _TIER.
+func splitRateKey(key string) (rate string, id tierID, ok bool) {
+	if rate, id, ok = splitThreshold(key); ok {
+		return rate, id, true
+	}
+	at := strings.LastIndexByte(key, '_')
+	if at < 0 {
+		return "", tierID{}, false
+	}
+	rate, id, ok = splitThreshold(key[:at])
+	id.name = key[at+1:]
+	return rate, id, ok && id.name != ""
+}
+
+func splitThreshold(key string) (rate string, id tierID, ok bool) {
+	rate = key
+	if strings.HasSuffix(key, "_tokens") {
+		if match := thresholdSuffix.FindStringSubmatch(key); match != nil {
+			rate = match[1]
+			id.aboveTokens, _ = strconv.Atoi(match[2] + map[string]string{"k": "000", "m": "000000"}[match[3]])
+		}
+	}
+	return rate, id, findRate(&settings.PriceTier{}, rate) != nil
+}
+
+// IsPriceKey reports whether a key of an entry seems to affect what a request costs.
+func IsPriceKey(key string) bool {
+	for word := range strings.SplitSeq(strings.ToLower(key), "_") {
+		switch word {
+		case "cost", "costs", "price", "prices", "pricing", "multiplier", "fee", "fees", "surcharge", "uplift", "billing":
+			return true
+		}
+	}
+	return key == "provider_specific_entry"
+}
+
+// findUpliftRegion returns the region whose surcharge a key holds.
+func findUpliftRegion(key string) (region string, isUplift bool) {
+	if key == "regional_endpoint_uplift_multiplier" {
+		return regionalEndpoint, true
+	}
+	region, isUplift = strings.CutPrefix(key, "regional_processing_uplift_multiplier_")
+	return region, isUplift && region != ""
+}
+
+// neverRaisesCost reports whether a key holds a discount, or a price in a cloud's own currency.
+func neverRaisesCost(key string) bool {
+	switch key {
+	case "off_peak_pricing", "explicit_cache_read_input_token_cost", "cache_creation_input_audio_token_cost",
+		"input_dbu_cost_per_token", "output_dbu_cost_per_token":
+		return true
+	}
+	return false
+}
+
+// restatedPrice matches the prices per character, second or image that the table lists beside token rates. They
+// describe the same charge in another unit, except that embedding models charge for media separately.
+var restatedPrice = regexp.MustCompile(`^(?:in|out)put_cost_per_(character|image|(?:audio_per_|video_per_)?second)(?:_above_[0-9]+k_tokens)?$`)
+
+// embeddingName matches the names of models that produce no tokens. It applies only if an entry has no mode.
+var embeddingName = regexp.MustCompile(`(?i)embed|rerank|(^|[/_-])(bge|e5|gte|minilm|mpnet|voyage)([/_:-]|$)`)

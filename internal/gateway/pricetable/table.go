@@ -1,0 +1,161 @@
+// Package pricetable reads prices in LiteLLM's format: its public table, model_prices_and_context_window.json, and the
+// prices of one deployment in its configuration.
+//
+// A model gets no price from the table unless Andon understands all that its entry charges for, and a price of zero
+// counts as unknown. So a new kind of price makes spend limits refuse the model, with the reason, instead of counting
+// too little.
+package pricetable
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/bounded"
+	"andon/internal/lib/textfile"
+	"andon/order"
+)
+
+// MaxFileSize is the limit for a table, in bytes. It is about ten times the size of LiteLLM's.
+const MaxFileSize = 32 << 20
+
+// Table holds the prices of a file for the upstreams of one configuration. It never changes. A nil Table has no prices.
+type Table struct {
+	entries map[string]*entry
+	sellers map[string]*seller // by the name of the upstream
+	digest  [sha256.Size]byte
+}
+
+// entry is one model in the file. It has either a price or a problem.
+type entry struct {
+	key      string
+	price    *order.Price
+	regional map[string]*order.Price // for the regions that cost more
+	problem  string
+}
+
+// Read reads a table from a file. An error says what is wrong with the file.
+func Read(file string, upstreams []settings.Upstream) (*Table, error) {
+	data, err := bounded.ReadFile(file, MaxFileSize)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the prices: %w", err)
+	}
+	t, err := Parse(data, upstreams)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the prices in %s: %w. Use a complete copy of LiteLLM's model_prices_and_context_window.json", file, err)
+	}
+	return t, nil
+}
+
+// Parse is Read for the contents of a file.
+func Parse(data []byte, upstreams []settings.Upstream) (*Table, error) {
+	members, err := decodeObject(data)
+	if err != nil {
+		return nil, err
+	}
+	t := &Table{entries: map[string]*entry{}, sellers: map[string]*seller{}, digest: sha256.Sum256(data)}
+	hasPrices := false
+	for key, value := range members {
+		var fields map[string]any
+		if key == "sample_spec" || json.Unmarshal(value, &fields, allowDuplicates) != nil {
+			continue
+		}
+		if e := readEntry(key, fields); e != nil {
+			t.entries[key] = e
+			hasPrices = hasPrices || e.price != nil
+		}
+	}
+	if !hasPrices {
+		return nil, errors.New("the file has no model with a usable price, such as input_cost_per_token and output_cost_per_token")
+	}
+	providers := t.listProviders()
+	for i := range upstreams {
+		t.sellers[upstreams[i].Name] = identifySeller(&upstreams[i], providers)
+	}
+	return t, nil
+}
+
+// allowDuplicates lets the last of two members with one name count, as it does in LiteLLM.
+var allowDuplicates = jsontext.AllowDuplicateNames(true)
+
+func decodeObject(data []byte) (map[string]jsontext.Value, error) {
+	text, err := textfile.Decode(data)
+	if err != nil {
+		return nil, err
+	}
+	switch start := bytes.TrimSpace(text); {
+	case len(start) == 0:
+		return nil, errors.New("the file is empty")
+	case start[0] == '<':
+		return nil, errors.New("the file is a web page and not JSON, so download the raw file instead")
+	}
+	var members map[string]jsontext.Value
+	if json.Unmarshal(text, &members, allowDuplicates) == nil {
+		return members, nil
+	}
+	if err := textfile.CheckJSON(text); err != nil {
+		return nil, fmt.Errorf("the file is not valid JSON: %w", err)
+	}
+	return nil, errors.New("the file is not a JSON object with an entry for each model")
+}
+
+// readEntry returns nil for an entry that has no prices, or only prices of zero.
+func readEntry(key string, fields map[string]any) *entry {
+	source := Source{Model: key, Fields: fields, ZeroIsUnknown: true}
+	price, problems := source.Convert()
+	for _, problem := range problems {
+		if !problem.IsOption {
+			return &entry{key: key, problem: problem.Error()}
+		}
+	}
+	if price.IsZero() {
+		return nil
+	}
+	e := &entry{key: key, price: parsePrice(key, price)}
+	for field := range fields {
+		region, isUplift := findUpliftRegion(field)
+		if !isUplift {
+			continue
+		}
+		if e.regional == nil {
+			e.regional = map[string]*order.Price{}
+		}
+		source.Region = region
+		price, _ = source.Convert()
+		e.regional[region] = parsePrice(key, price)
+	}
+	return e
+}
+
+func parsePrice(key string, written settings.Price) *order.Price {
+	price := written.Parse()
+	if price != nil {
+		price.FileEntry = key
+	}
+	return price
+}
+
+// listProviders returns the prefixes that the table's keys have.
+func (t *Table) listProviders() map[string]bool {
+	providers := map[string]bool{}
+	for key := range t.entries {
+		if prefix, _, found := strings.Cut(key, "/"); found {
+			providers[prefix] = true
+		}
+	}
+	return providers
+}
+
+// Equal reports whether two tables were read from files with the same contents.
+func (t *Table) Equal(other *Table) bool {
+	if t == nil || other == nil {
+		return t == other
+	}
+	return t.digest == other.digest
+}

@@ -1,0 +1,96 @@
+package pricetable
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"andon/internal/gateway/settings"
+	"andon/order"
+)
+
+// addTiers puts the token rates into the price. The standard rates are complete.
+func (c *converter) addTiers() {
+	ids := slices.SortedFunc(maps.Keys(c.tiers), func(a, b tierID) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.aboveTokens, b.aboveTokens))
+	})
+	if len(ids) > settings.MaxPriceTiers || len(c.price.Multipliers) > settings.MaxPriceTiers {
+		c.fail(inputKey, "has too many tiers")
+		c.price = settings.Price{}
+		return
+	}
+	hearsAtTextRate := c.Fields["supports_audio_input"] == true && c.tiers[tierID{}].AudioInputPerM == ""
+	for _, id := range ids { // In this order, the tiers from which one derives its rates come before it.
+		tier := c.tiers[id]
+		tier.InputPerM = cmp.Or(tier.InputPerM, c.deriveRate(id, inputKey))
+		tier.OutputPerM = cmp.Or(tier.OutputPerM, c.deriveRate(id, outputKey))
+		if tier.InputPerM == "" || tier.OutputPerM == "" {
+			c.problems = append(c.problems, Problem{Key: inputKey + "_" + id.name, Why: "and the tier's output rate are not both given", IsOption: true})
+			delete(c.tiers, id)
+			continue
+		}
+		if hearsAtTextRate {
+			tier.AudioInputPerM = cmp.Or(tier.AudioInputPerM, tier.InputPerM)
+		}
+		if id == (tierID{}) {
+			c.setStandardRates(tier)
+			continue
+		}
+		tier.AboveTokens = id.aboveTokens
+		if id.name != "" {
+			tier.Name = order.NormalizeTier(id.name)
+		}
+		c.price.Tiers = append(c.price.Tiers, *tier)
+	}
+}
+
+// deriveRate returns the input or output rate for long prompts in a tier that only changes other rates, or "".
+func (c *converter) deriveRate(id tierID, rate string) settings.Amount {
+	shorter, found := c.findShorterTier(id)
+	if !found {
+		return ""
+	}
+	amount := *findRate(c.tiers[shorter], rate)
+	if id.name == "" {
+		return amount
+	}
+	// The service tier's rate rises as much as the standard one does.
+	short, _ := c.findShorterTier(tierID{aboveTokens: shorter.aboveTokens + 1})
+	long, _ := c.findShorterTier(tierID{aboveTokens: id.aboveTokens + 1})
+	before, after := toDollars(*findRate(c.tiers[short], rate)), toDollars(*findRate(c.tiers[long], rate))
+	if before == 0 {
+		return amount
+	}
+	return formatAmount(min(toDollars(amount)*after/before, maxAmount))
+}
+
+// findShorterTier returns the tier of the same name with the next lower threshold.
+func (c *converter) findShorterTier(id tierID) (shorter tierID, found bool) {
+	for other := range c.tiers {
+		if other.name == id.name && other.aboveTokens < id.aboveTokens && other.aboveTokens >= shorter.aboveTokens {
+			shorter = other
+			found = true
+		}
+	}
+	return shorter, found
+}
+
+func (c *converter) setStandardRates(rates *settings.PriceTier) {
+	p := &c.price
+	p.InputPerM = rates.InputPerM
+	p.OutputPerM = rates.OutputPerM
+	p.CachedPerM = rates.CachedPerM
+	p.CacheWritePerM = rates.CacheWritePerM
+	p.CacheWrite1hPerM = rates.CacheWrite1hPerM
+	p.AudioInputPerM = rates.AudioInputPerM
+	p.AudioOutputPerM = rates.AudioOutputPerM
+	p.CachedAudioPerM = rates.CachedAudioPerM
+	p.ImageInputPerM = rates.ImageInputPerM
+	p.ImageOutputPerM = rates.ImageOutputPerM
+	p.CachedImagePerM = rates.CachedImagePerM
+	p.VideoInputPerM = rates.VideoInputPerM
+	p.VideoOutputPerM = rates.VideoOutputPerM
+	if rates.ReasoningPerM != rates.OutputPerM { // Otherwise, reasoning follows the output rate of each tier.
+		p.ReasoningPerM = rates.ReasoningPerM
+	}
+}
