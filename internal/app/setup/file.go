@@ -5,6 +5,7 @@ package setup
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -158,8 +159,8 @@ func modelFields(m *settings.Model) []field {
 		names := slicesx.Map(m.Aliases, scalar)
 		out = append(out, field{"aliases", "[" + strings.Join(names, ", ") + "]"})
 	}
-	if m.Price.InputPerM != "" {
-		out = append(out, field{"price", fmt.Sprintf("{input_per_m: %s, output_per_m: %s}", m.Price.InputPerM, m.Price.OutputPerM)})
+	if !m.Price.IsZero() {
+		out = append(out, field{"price", formatPrice(reflect.ValueOf(m.Price))})
 	}
 	return out
 }

@@ -66,6 +66,7 @@ func FromLiteLLM(file string, lookup func(string) (string, bool)) (out *File, va
 	}
 	c.addAliases()
 	c.addFallbacks()
+	c.notePricesFile()
 	c.readSection("credential_list")
 	c.noteUnread(c.root)
 	c.out.Notes = append([]string{"Converted from " + oneLine(file) + "."},

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/yamlfile"
 )
@@ -240,24 +239,6 @@ func (c *conversion) readTimeout(d *deployment) {
 				"with or without streaming, to at most an hour. After that time, the request goes to the model's fallback")
 		}
 	}
-}
-
-// readPrice converts US dollars per token. There is no price unless both of its parts are given.
-func (c *conversion) readPrice(d *deployment) settings.Price {
-	perMillion := func(name string) settings.Amount {
-		dollars, ok := c.readNumber(cmp.Or(d.params.Get(name), d.entry.Get("model_info", name)))
-		text := strconv.FormatFloat(dollars*1e6, 'f', 6, 64)
-		var amount settings.Amount
-		if !ok || amount.UnmarshalText([]byte(strings.TrimSuffix(strings.TrimRight(text, "0"), "."))) != nil {
-			return ""
-		}
-		return amount
-	}
-	price := settings.Price{InputPerM: perMillion("input_cost_per_token"), OutputPerM: perMillion("output_cost_per_token")}
-	if price.InputPerM == "" || price.OutputPerM == "" {
-		return settings.Price{}
-	}
-	return price
 }
 
 // readNumber returns a number that is not negative. It reports whether there is one.
