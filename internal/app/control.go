@@ -187,7 +187,7 @@ func (a *App) startEmbeddedBus() error {
 func (a *App) models() []api.Model {
 	var out []api.Model
 	for _, m := range a.cfg.Gateway.Models {
-		i := api.Model{Name: m.Name, Version: m.Version, Wire: a.cfg.Gateway.Speaks(&m), Fallback: m.Fallback, Upstream: m.Upstream, Base: m.Base, Aliases: m.Aliases, Price: m.Price.Parse()}
+		i := api.Model{Name: m.Name, Version: m.Version, Wire: a.cfg.Gateway.Speaks(&m), Fallback: m.Fallback, Upstream: m.Upstream, Base: m.Base, Aliases: m.Aliases, Price: a.cfg.FindPrice(&m)}
 		for _, v := range m.Versions {
 			if i.Versions == nil {
 				i.Versions = map[string]string{}

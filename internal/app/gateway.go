@@ -114,6 +114,9 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	if a.sim != nil {
 		gc.Simulator = a.sim.URL()
 	}
+	if gc.Prices, err = a.cfg.Prices(); err != nil {
+		return nil, err
+	}
 	gc.Upstreams, gc.Authorities, err = a.providers(a.cfg)
 	return gc, err
 }

@@ -124,7 +124,7 @@ func hangups(ctx context.Context, ended func()) <-chan os.Signal {
 }
 
 // reload reads the configuration again and puts in effect what can change while the process runs:
-// providers, models, detectors, the links in refusals, and certificates. After an error nothing
+// providers, models, prices, detectors, the links in refusals, and certificates. After an error nothing
 // has changed. It runs on the goroutine that starts parts.
 func (a *App) reload(ctx context.Context, variables map[string]string) (out running.Reloaded, err error) {
 	next, err := a.loaded.Again(variables)
@@ -145,6 +145,9 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	if a.gateway != nil {
 		gc := &gateway.Config{Gateway: a.withLinks(next.Gateway)}
 		if gc.Upstreams, gc.Authorities, err = a.providers(next); err != nil {
+			return out, err
+		}
+		if gc.Prices, err = next.Prices(); err != nil {
 			return out, err
 		}
 		gc.Credentials = cloudauth.Open(gc.Upstreams, a.clouds, a.log)
@@ -176,6 +179,7 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	}
 	g, n := &a.cfg.Gateway, &next.Gateway
 	g.Upstreams, g.Models, g.Detectors = n.Upstreams, n.Models, n.Detectors
+	a.cfg.AdoptPrices(next)
 	if a.node != nil {
 		a.node.reconfigure()
 	}
@@ -230,5 +234,5 @@ func live(path string, certificates map[string]*credential.Files) bool {
 			return true
 		}
 	}
-	return slices.Contains([]string{"gateway.unknown_models", "gateway.notice_url", "gateway.appeal_url"}, path)
+	return slices.Contains([]string{"gateway.unknown_models", "gateway.notice_url", "gateway.appeal_url", config.PricesFile}, path)
 }

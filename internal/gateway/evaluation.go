@@ -13,7 +13,7 @@ import (
 // gateway itself decides, forwards and records it.
 func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evaluation) {
 	k, price := p.g.catalog(), signed.Price{}
-	if m := k.models[e.Model]; m != nil && m.price != nil && !m.price.OnlyPerRequest {
+	if m := k.findEvaluated(e); m != nil && m.price != nil && !m.price.OnlyPerRequest {
 		price = signed.Price{Known: true, Input: m.price.InputPerM, Output: m.price.OutputPerM}
 	}
 	if !probing.Assist(w, r, price, k.look) {
@@ -21,10 +21,11 @@ func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evalu
 	}
 }
 
-// evaluatedModel returns the model at the version that an evaluation names; nil if it is not served here.
-func (x *exchange) evaluatedModel() *model {
-	e := x.probe.Evaluation
-	m := x.catalog.models[e.Model]
+func (x *exchange) evaluatedModel() *model { return x.catalog.findEvaluated(x.probe.Evaluation) }
+
+// findEvaluated returns the model at the version that an evaluation names; nil if it is not served here.
+func (k *catalog) findEvaluated(e *order.Evaluation) *model {
+	m := k.models[e.Model]
 	if m == nil || e.Version == "" || e.Version == m.madeOf {
 		return m
 	}

@@ -47,6 +47,7 @@ func (c *Config) where(path string) yamlfile.Position {
 func (c *Config) Check() error {
 	k := &checker{c: c}
 	k.common()
+	k.checkPricesFile()
 	k.distinct("control.listen", "control.bus_listen", "control.reports.listen")
 	k.distinct("gateway.listen", "gateway.admin", "gateway.ext_proc.listen")
 	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "gateway.ext_proc.tls")
@@ -58,6 +59,7 @@ func (c *Config) CheckServe() error {
 	k := &checker{c: c}
 	k.common()
 	k.served()
+	k.checkPricesFile()
 	k.distinct("control.listen", "gateway.listen", "gateway.admin", "gateway.ext_proc.listen", "sim.listen", "control.bus_listen", "control.reports.listen")
 	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "gateway.ext_proc.tls", "sim.tls")
 	if c.Control.UsesPostgres() && !credential.NameValid(c.Gateway.Name) {
@@ -89,6 +91,7 @@ func (c *Config) CheckGateway() error {
 	k := &checker{c: c, alone: "gateway"}
 	k.common()
 	k.served()
+	k.checkPricesFile()
 	joins := c.Gateway.Join != "" || c.Gateway.Ephemeral() || c.JoinedAs() != ""
 	if c.Gateway.Bus == "" && !joins {
 		k.fail("gateway.bus", "the address of the control plane's message bus is missing. Set it to a URL such as nats://control:4222, or set gateway.join to a token from andon gateways join-tokens create")

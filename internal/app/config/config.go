@@ -35,6 +35,7 @@ type Config struct {
 	sources map[string]string         // path of a value → the variable or flag that set it
 	places  map[string]yamlfile.Place // path of a value → its place in the file
 	strays  []error                   // warnings for variables that have no effect
+	prices  *loadedPrices             // nil until Prices has read the file
 	from    Options                   // that it was read with
 }
 

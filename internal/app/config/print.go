@@ -154,6 +154,9 @@ func (c *Config) Changed(next *Config) (paths []string) {
 		delete(was, path)
 	}
 	paths = slices.AppendSeq(paths, maps.Keys(was))
+	if c.hasOtherPrices(next) {
+		paths = slicesx.AppendUnique(paths, PricesFile)
+	}
 	slices.Sort(paths)
 	return paths
 }

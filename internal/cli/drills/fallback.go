@@ -289,10 +289,9 @@ func (c *command) capacity(cmd *cobra.Command, model string) (most float64) {
 func (c *command) cost(model string, u wire.Usage) string {
 	text := term.Number(u.Input) + " input and " + term.Number(u.Output) + " output tokens"
 	if conf, err := c.Installation("", ""); err == nil {
-		for _, m := range conf.Gateway.Models {
-			in, priced := m.Price.InputPerM.Dollars()
-			if out, _ := m.Price.OutputPerM.Dollars(); m.Name == model && priced {
-				return fmt.Sprintf("%s, %.4f US dollars", text, (float64(u.Input)*in+float64(u.Output)*out)/1e6)
+		if m := conf.Gateway.Model(model); m != nil {
+			if price := conf.FindPrice(m); price != nil && !price.OnlyPerRequest {
+				return fmt.Sprintf("%s, %.4f US dollars", text, price.Cost(u.Input, u.Output))
 			}
 		}
 	}

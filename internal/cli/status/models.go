@@ -56,7 +56,7 @@ func (c *command) modelsCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.AddCommand(c.retryModelCmd())
+	cmd.AddCommand(c.retryModelCmd(), c.modelPricesCmd())
 	return cmd
 }
 

@@ -109,6 +109,9 @@ type Gateway struct {
 	Upstreams []Upstream `yaml:"upstreams"`
 	// The models that callers can use.
 	Models []Model `yaml:"models"`
+	// A copy of LiteLLM's `model_prices_and_context_window.json`, at most 32 MiB, for models without their own
+	// `price`. `andon config reload` reads it again.
+	PricesFile string `yaml:"prices_file"`
 	// The classifiers that content filters and monitors can use.
 	Detectors []Detector `yaml:"detectors"`
 }

@@ -1,0 +1,87 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+
+	"andon/internal/gateway/pricetable"
+	"andon/internal/gateway/settings"
+	"andon/order"
+)
+
+// PricesFile is the path of the setting that names a table of prices.
+const PricesFile = "gateway.prices_file"
+
+// loadedPrices is the result of reading the prices file.
+type loadedPrices struct {
+	table *pricetable.Table
+	err   error
+}
+
+// Prices returns the table in gateway.prices_file, or nil without that setting. It reads the file only once, so that
+// the gateway gets the prices that were checked.
+func (c *Config) Prices() (*pricetable.Table, error) {
+	if c.Gateway.PricesFile == "" {
+		return nil, nil
+	}
+	if c.prices == nil {
+		c.prices = &loadedPrices{}
+		c.prices.table, c.prices.err = pricetable.Read(c.Gateway.PricesFile, c.Gateway.Upstreams)
+	}
+	if err := c.prices.err; err != nil {
+		return nil, c.Fault(PricesFile, err.Error())
+	}
+	return c.prices.table, nil
+}
+
+// FindPrice returns a model's own price, or else the one in the prices file, or nil.
+func (c *Config) FindPrice(m *settings.Model) *order.Price {
+	table, _ := c.Prices() // A control plane runs without the file.
+	return cmp.Or(m.Price.Parse(), table.Find(m.Upstream, cmp.Or(m.UpstreamModel, m.Name)))
+}
+
+// AdoptPrices takes over the prices file of a configuration that was reloaded.
+func (c *Config) AdoptPrices(next *Config) {
+	c.Gateway.PricesFile = next.Gateway.PricesFile
+	next.Prices() // Copies of c then share the result, and none of them reads the file.
+	c.prices = next.prices
+}
+
+// hasOtherPrices reports whether the contents of the prices file differ in the next configuration.
+func (c *Config) hasOtherPrices(next *Config) bool {
+	before, _ := c.Prices()
+	after, _ := next.Prices()
+	return !before.Equal(after)
+}
+
+func (k *checker) checkPricesFile() {
+	if _, err := k.c.Prices(); err != nil {
+		k.errs = append(k.errs, err)
+	}
+}
+
+// warnOfMissingPrices names each model and version for which the prices file has no price.
+func (k *checker) warnOfMissingPrices() {
+	table, _ := k.c.Prices()
+	if table == nil {
+		return
+	}
+	warn := func(at, what, upstream, name string) {
+		if table.Find(upstream, name) == nil {
+			k.fail(at, fmt.Sprintf("spend limits will refuse %s, because it gets no price from %s: %s. Give the model a price of its own",
+				what, PricesFile, table.ExplainMissing(upstream, name)))
+		}
+	}
+	for i, m := range k.c.Gateway.Models {
+		if !m.Price.IsZero() {
+			continue
+		}
+		at := fmt.Sprintf("gateway.models[%d]", i)
+		warn(at, m.Name, m.Upstream, cmp.Or(m.UpstreamModel, m.Name))
+		for j, v := range m.Versions {
+			if v.Version != m.Version {
+				warn(fmt.Sprintf("%s.versions[%d]", at, j), "the version "+v.Version, cmp.Or(v.Upstream, m.Upstream), cmp.Or(v.UpstreamModel, v.Version))
+			}
+		}
+	}
+}
