@@ -56,8 +56,15 @@ func single(path, written string, into reflect.Value, lookup func(string) (strin
 	if missing != "" {
 		return unsetError(missing)
 	}
+	if text == "false" && acceptsOff.MatchString(path) {
+		text = "off"
+	}
 	return set(into, text)
 }
+
+// acceptsOff matches the settings that can have the value off. Tools that follow YAML 1.1, such as Helm and Ansible,
+// turn an unquoted off into false.
+var acceptsOff = regexp.MustCompile(`[._]tls\.mode$|^gateway\.(system_prompts|identity\.headers\.(org|user|key|tier|attributes))$`)
 
 // unsetError is the name of an environment variable that the configuration uses, and that is not set.
 type unsetError string
