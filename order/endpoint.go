@@ -28,7 +28,11 @@ const (
 	CanReroute    Capability = "reroute"     // sends a request to a fallback
 )
 
-// AllCapabilities returns every capability, in the order in which lists name them.
+// CanCheckEveryCall is the capability of a guardrail whose LiteLLM asks before every call to a deployment, which it
+// does with Andon's hook. Other endpoints see every call anyway, so they neither list nor lack it.
+const CanCheckEveryCall Capability = "check_every_call"
+
+// AllCapabilities returns the capabilities of a proxy, in the order in which lists name them.
 func AllCapabilities() []Capability {
 	return []Capability{CanRefuse, CanInspect, CanEndStreams, CanRewrite, CanReroute}
 }
@@ -42,13 +46,16 @@ const (
 // Endpoint is one way in which requests reach a gateway.
 type Endpoint struct {
 	Type         string       `json:"type" enum:"proxy,ext_proc,guardrail"`
-	Capabilities []Capability `json:"capabilities"`      // what it can do: refuse, inspect, end_streams, rewrite, reroute
+	Capabilities []Capability `json:"capabilities"`      // what it can do: refuse, inspect, end_streams, rewrite, reroute; for a guardrail, also check_every_call
 	Precheck     bool         `json:"precheck,omitzero"` // its requests also pass through a proxy, which enforces the rest
 }
 
 // Lacks reports whether requests through the endpoint miss a capability. A precheck lacks nothing as long as it
 // can refuse, because a proxy sees the same requests.
 func (e Endpoint) Lacks(c Capability) bool {
+	if c == CanCheckEveryCall && e.Type != EndpointGuardrail {
+		return false
+	}
 	if e.Precheck {
 		c = CanRefuse
 	}

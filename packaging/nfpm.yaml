@@ -24,6 +24,7 @@ contents:
   - {src: README.md, dst: /usr/share/doc/andon/README.md, file_info: {mode: 0644}}
   - {src: "docs/**", dst: /usr/share/doc/andon/docs, file_info: {mode: 0644}} # a tree would have the times of this checkout
   - {src: andon.example.yaml, dst: /usr/share/doc/andon/andon.example.yaml, file_info: {mode: 0644}}
+  - {src: internal/app/setup/litellmhook/andon_guardrail.py, dst: /usr/share/andon/litellm/andon_guardrail.py, file_info: {mode: 0644}}
 
   - {src: packaging/andon.service, dst: /usr/lib/systemd/system/andon.service, packager: deb, file_info: {mode: 0644}}
   - {src: packaging/andon.service, dst: /usr/lib/systemd/system/andon.service, packager: rpm, file_info: {mode: 0644}}

@@ -43,7 +43,7 @@ func (c *command) configCmd() *cobra.Command {
 		},
 	}
 	s.add(show)
-	return term.Group("config", "Create, check and reload the configuration", c.configInitCmd(), c.configReloadCmd(), term.Group("import", "Convert another gateway's configuration to andon.yaml", c.importLiteLLMCmd()), show)
+	return term.Group("config", "Create, check and reload the configuration", c.configInitCmd(), c.configReloadCmd(), term.Group("import", "Convert another gateway's configuration to andon.yaml", c.importLiteLLMCmd()), c.liteLLMHookCmd(), show)
 }
 
 func (c *command) configInitCmd() *cobra.Command {

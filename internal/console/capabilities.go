@@ -30,7 +30,8 @@ func nameEndpoint(e order.Endpoint) string {
 
 func describeCapabilities(e order.Endpoint) string {
 	phrases := map[order.Capability]string{order.CanRefuse: "refuses requests", order.CanInspect: "sees parameters and usage",
-		order.CanEndStreams: "ends streams", order.CanRewrite: "changes requests", order.CanReroute: "uses fallbacks"}
+		order.CanEndStreams: "ends streams", order.CanRewrite: "changes requests", order.CanReroute: "uses fallbacks",
+		order.CanCheckEveryCall: "checks every call to a deployment"}
 	all := slicesx.Map(e.Capabilities, func(c order.Capability) string { return cmp.Or(phrases[c], string(c)) })
 	return cmp.Or(words.Capital(strings.Join(all, ", ")), "Enforces nothing")
 }

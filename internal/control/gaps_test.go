@@ -20,7 +20,7 @@ const (
 	guardrailGap  = "gw-2 refuses new requests, but its LiteLLM guardrail cannot end running streams."
 )
 
-var onlyGuardrail = order.Endpoint{Type: order.EndpointGuardrail, Capabilities: []order.Capability{order.CanRefuse}}
+var onlyGuardrail = order.Endpoint{Type: order.EndpointGuardrail, Capabilities: []order.Capability{order.CanRefuse, order.CanCheckEveryCall}}
 
 func newLongLeaseWorld(t *testing.T) *world {
 	return newWorld(t, func(c *core.Config) { c.Lease, c.Models = time.Minute, nil })

@@ -15,7 +15,7 @@ import (
 // Endpoints implements follow.Enforcer.
 func (e enforcer) Endpoints() (mode string, endpoints []order.Endpoint) {
 	cfg := &e.g.cfg.Gateway
-	endpoints = listEndpoints(cfg, len(e.g.catalog().settings.Upstreams) > 0, e.g.agent.EnvoyObserves())
+	endpoints = listEndpoints(cfg, len(e.g.catalog().settings.Upstreams) > 0, e.g.agent.EnvoyObserves(), e.g.agent.LiteLLMLacksHook())
 	if cfg.Mode == settings.Observe {
 		return order.ModeObserve, endpoints
 	}
@@ -24,11 +24,14 @@ func (e enforcer) Endpoints() (mode string, endpoints []order.Endpoint) {
 
 // listEndpoints returns the ways in which requests reach a gateway, with the capabilities of each. A reload can
 // add or remove upstreams, whereas the other settings need a restart.
-func listEndpoints(cfg *settings.Gateway, hasUpstreams, envoyObserves bool) (endpoints []order.Endpoint) {
+func listEndpoints(cfg *settings.Gateway, hasUpstreams, envoyObserves, lacksHook bool) (endpoints []order.Endpoint) {
 	add := func(kind string, can upstream.Capabilities, ignored bool) {
 		e := order.Endpoint{Type: kind, Capabilities: []order.Capability{}, Precheck: kind == order.EndpointGuardrail && cfg.Guardrail.Precheck}
 		if !ignored && cfg.Mode != settings.Observe {
 			e.Capabilities = nameCapabilities(can)
+			if kind == order.EndpointGuardrail && !lacksHook {
+				e.Capabilities = append(e.Capabilities, order.CanCheckEveryCall)
+			}
 		}
 		endpoints = append(endpoints, e)
 	}
@@ -49,7 +52,7 @@ func listEndpoints(cfg *settings.Gateway, hasUpstreams, envoyObserves bool) (end
 func (g *Gateway) mostCapableChannel() effect.Channel {
 	cfg := g.cfg.Gateway
 	cfg.Mode = "" // In observe mode, it tells what the gateway would do if it enforced.
-	return effect.ChannelAt(listEndpoints(&cfg, len(g.catalog().settings.Upstreams) > 0, false)[0])
+	return effect.ChannelAt(listEndpoints(&cfg, len(g.catalog().settings.Upstreams) > 0, false, false)[0])
 }
 
 // nameCapabilities returns a transport's capabilities as heartbeats report them. Every transport can refuse.

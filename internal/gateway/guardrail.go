@@ -24,13 +24,14 @@ import (
 
 // A check from LiteLLM's guardrail goes through the same rounds as a chat request, but no provider is called.
 // The first check of a request is counted and recorded. The checks of its response are decided like a request
-// that is already running, and are recorded only if they block it.
+// that is already running, and are recorded only if they block it. For the checks of Andon's hook, see
+// guardraildeployment.go.
 
 // guardrailStage is the state of one check.
 type guardrailStage struct {
 	x       *exchange
 	check   *guardrail.Check
-	earlier *checkedRequest // nil: this is the first check of its request
+	earlier *checkedRequest // nil: the gateway remembers no earlier check of the request
 	refusal *wire.Problem   // set when the check ends; nil: LiteLLM may continue
 }
 
@@ -38,8 +39,10 @@ type guardrailStage struct {
 type checkedRequest struct {
 	id      string
 	began   time.Time
-	blocked bool   // its response has been blocked, and the record says so
-	model   string // as the caller named it; empty if it is not known
+	blocked bool     // its response has been blocked, and the record says so
+	model   string   // as the caller named it; empty if it is not known
+	asked   *model   // the model in the record
+	called  []string // the names of the deployment that LiteLLM has called last; only Andon's hook tells them
 	req     correction.Request
 	matched []string       // the filters in shadow mode that have reported a match
 	allowed filter.Allowed // the matches that an operator has let pass
@@ -56,8 +59,12 @@ func (g *Gateway) serveGuardrail(w http.ResponseWriter, r *http.Request) {
 		w.Write(openai.Wire.AppendError(nil, p))
 		return
 	}
+	if hasHook := r.Header[guardrail.HookHeader] != nil; hasHook || check.LiteLLMVersion != "" {
+		g.agent.NoteLiteLLMHook(hasHook) // Other clients, such as curl, show nothing about LiteLLM.
+	}
 	s := &guardrailStage{check: check}
-	if check.IsResponse() { // A request check always counts, because a client can repeat its call ID.
+	// A request check always counts, because a client can repeat its call ID.
+	if check.IsResponse() || check.IsRepeated() && !g.cfg.Guardrail.Precheck {
 		s.earlier, _ = g.checked.Get(check, time.Now())
 	}
 	if s.earlier == nil || !g.cfg.Guardrail.Precheck { // Otherwise the proxy checks the response.
@@ -101,7 +108,7 @@ func (g *Gateway) readCheck(w http.ResponseWriter, r *http.Request) (*guardrail.
 	check, err := guardrail.Read(body)
 	if err != nil {
 		return nil, &wire.Problem{Status: http.StatusBadRequest, Code: "invalid_request", Title: "Invalid guardrail check",
-			Detail: "The check cannot be read, because " + err.Error() + ". Use the guardrail generic_guardrail_api in LiteLLM."}
+			Detail: "The check cannot be read, because " + err.Error() + ". In LiteLLM, use the guardrail that this command prints: andon config litellm-hook"}
 	}
 	return check, nil
 }
@@ -154,8 +161,14 @@ func (s *guardrailStage) prepare(c *call) *wire.Problem {
 	x.g.describe(&c.req, x, c.caller)
 	c.req.InputTokens, c.req.Messages = 0, 0 // Those of the real request are not known.
 	if e := s.earlier; e != nil {
-		x.id, c.id, c.req, x.signals.matched = e.id, e.id, e.req, e.matched
-		c.req.Live, x.w.Header()["Andon-Request-Id"] = true, []string{e.id}
+		x.id = e.id
+		c.id = e.id
+		x.signals.matched = e.matched
+		x.w.Header()["Andon-Request-Id"] = []string{e.id}
+		if s.check.IsResponse() { // Another call to a deployment is decided like a new request instead.
+			c.req = e.req
+			c.req.Live = true
+		}
 	}
 	p := s.findModels(c)
 	if p == nil && s.earlier == nil {
@@ -166,13 +179,19 @@ func (s *guardrailStage) prepare(c *call) *wire.Problem {
 
 // findModels sets the models whose corrections apply to the check.
 func (s *guardrailStage) findModels(c *call) *wire.Problem {
-	x, k, name := s.x, s.x.catalog, s.check.Model
-	if s.earlier != nil {
+	x, k := s.x, s.x.catalog
+	name := s.check.Model
+	deployed := k.findNamedModels(s.check.OtherModels)
+	if s.earlier != nil && s.check.IsResponse() {
 		name = s.earlier.model
+		deployed = k.findNamedModels(s.earlier.called)
 	}
 	named := k.findOnAnyAPI(s.check.Model)
-	switch c.asked = cmp.Or(k.findOnAnyAPI(name), k.resolve(name)); {
+	c.asked = cmp.Or(k.findOnAnyAPI(name), k.resolve(name))
+	switch {
 	case c.asked != nil:
+	case len(deployed) > 0:
+		c.asked = deployed[0]
 	case s.check.IsResponse() || name == "":
 		if c.asked = k.unconfiguredModel("", nil); !x.g.cfg.Guardrail.Precheck && named == nil {
 			c.others = slices.Clip(k.order) // Any of them may have answered.
@@ -187,13 +206,18 @@ func (s *guardrailStage) findModels(c *call) *wire.Problem {
 	if name != s.check.Model && named != nil { // LiteLLM may have used a fallback of its own.
 		c.others = append(c.others, named)
 	}
+	for _, m := range deployed {
+		if m != c.asked {
+			c.others = append(c.others, m)
+		}
+	}
 	return nil
 }
 
 // counts reports whether the call is counted against limits, also those in shadow mode. s is nil for a request
 // that is no check.
 func (s *guardrailStage) counts() bool {
-	return s == nil || s.earlier == nil && !s.x.g.cfg.Guardrail.Precheck
+	return s == nil || s.earlier == nil && !s.check.IsRepeated() && !s.x.g.cfg.Guardrail.Precheck
 }
 
 // isRecorded reports whether the call goes into the record, the metrics and the signals of traffic.
@@ -201,12 +225,19 @@ func (s *guardrailStage) isRecorded() bool {
 	return s.counts() || s.earlier == nil && s.refusal != nil
 }
 
-// recordBlockedResponse corrects the record of an allowed request if this check has blocked its response.
+// recordBlockedResponse corrects the record of an allowed request if this check has blocked its response, or a call
+// to a deployment.
 func (s *guardrailStage) recordBlockedResponse(c *call) {
 	if s.earlier == nil || s.earlier.blocked || s.refusal == nil || c.asked == nil {
 		return
 	}
-	remembered, r := *s.earlier, s.x.summarize(c)
+	remembered := *s.earlier
+	if s.check.IsRepeated() { // The record stays with the model that the caller has asked for.
+		c.asked = remembered.asked
+		c.model = remembered.asked
+		c.req = remembered.req
+	}
+	r := s.x.summarize(c)
 	remembered.blocked = true
 	s.x.g.checked.Put(s.check, &remembered, time.Now())
 	r.Request.Live, r.Outcome, r.Code = false, record.Cut, record.ResponseBlocked
@@ -220,6 +251,9 @@ func (s *guardrailStage) admitUncounted(c *call, rl *ruleset) (*reason, string) 
 	if s.check.IsResponse() {
 		return nil, ""
 	}
+	if !s.x.g.cfg.Guardrail.Precheck {
+		return s.admitRepeated(c, rl)
+	}
 	v := &s.x.verdict
 	v.Filters = slices.DeleteFunc(v.Filters, func(r *correction.Rule) bool { return r.Filter().Action != "block" && r.Filter().Action != "cut" })
 	return s.x.prompt.screen(c, rl)
@@ -228,10 +262,14 @@ func (s *guardrailStage) admitUncounted(c *call, rl *ruleset) (*reason, string) 
 // allow takes the place of the provider. It runs the output filters on a response, and remembers the request.
 // It returns what forward returns.
 func (s *guardrailStage) allow(c *call, rl *ruleset) bool {
-	x, remembered := s.x, checkedRequest{id: s.x.id, began: c.began, model: s.check.Model, req: c.req}
+	x := s.x
+	remembered := checkedRequest{id: x.id, began: c.began, model: s.check.Model, asked: c.asked, req: c.req}
 	if e := s.earlier; e != nil {
-		remembered.began, remembered.blocked = e.began, e.blocked
-		remembered.model, x.answer.allowed = e.model, filter.Allowed{Text: e.allowed.Text, Calls: slices.Clip(e.allowed.Calls)}
+		remembered = *e
+		x.answer.allowed = filter.Allowed{Text: e.allowed.Text, Calls: slices.Clip(e.allowed.Calls)}
+	}
+	if !s.check.IsResponse() {
+		remembered.called = append([]string{s.check.Model}, s.check.OtherModels...)
 	}
 	if s.check.IsResponse() && !x.g.cfg.Guardrail.Precheck {
 		response := s.check.ChatResponse()

@@ -141,6 +141,11 @@ func (r *rounds) admit(rl *ruleset) (why *reason, fallback string) {
 	if !x.guardrail.counts() {
 		return x.guardrail.admitUncounted(c, rl)
 	}
+	return x.admitCall(c, rl)
+}
+
+// admitCall applies the filters and limits of the verdict.
+func (x *exchange) admitCall(c *call, rl *ruleset) (why *reason, fallback string) {
 	if why, fallback = x.prompt.screen(c, rl); why == nil && !c.can.Rewrite {
 		why = x.refuseRewrite(rl)
 	}

@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -99,13 +100,16 @@ func startLiteLLM(t *testing.T) *liteLLMSetup {
 	return s
 }
 
-// runLiteLLM starts LiteLLM with a configuration, the page's hook and liteLLMAuth, and returns its URL.
+// runLiteLLM starts LiteLLM with a configuration, both hooks and liteLLMAuth, and returns its URL.
 func runLiteLLM(t *testing.T, config string, env ...string) string {
 	bin := pythonEnvironment(t, "litellm", "litellm[proxy]==1.108.22")
 	dir, address := t.TempDir(), freeAddress(t)
 	config += "general_settings: {master_key: sk-master-of-this-test, custom_auth: auth.authenticate, forward_client_headers_to_llm_api: true}\n"
 	writeFile(t, filepath.Join(dir, "config.yaml"), config)
 	writeFile(t, filepath.Join(dir, "andon_hook.py"), pageBlock(t, "litellm.md", "hook"))
+	hook, err := exec.Command(andonProgram, "config", "litellm-hook").Output()
+	failOn(t, err)
+	writeFile(t, filepath.Join(dir, "andon_guardrail.py"), string(hook))
 	writeFile(t, filepath.Join(dir, "auth.py"), liteLLMAuth)
 	for _, list := range []string{"ANTHROPIC_BETA_HEADERS", "AUTOROUTER_PRESETS", "BLOG_POSTS", "POLICY_TEMPLATES"} {
 		env = append(env, "LITELLM_LOCAL_"+list+"=True") // LiteLLM would otherwise download these lists.

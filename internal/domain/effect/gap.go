@@ -144,12 +144,35 @@ func (g *Gateway) FindGap(c *correction.Correction) Gap {
 	if gap.Missing == nil {
 		gap = g.findFailoverGap(c)
 	}
-	return g.addRefusals(gap, c)
+	return g.addMissingHook(g.addRefusals(gap, c))
+}
+
+// addMissingHook adds the calls that LiteLLM makes without asking, if it does not have Andon's hook.
+func (g *Gateway) addMissingHook(gap Gap) Gap {
+	lacksHook := func(e order.Endpoint) bool { return e.Lacks(order.CanCheckEveryCall) }
+	if g.Observes || !slices.ContainsFunc(g.Endpoints, lacksHook) {
+		return gap
+	}
+	const (
+		clause = "is not asked about transcriptions, other requests without text, or LiteLLM's own fallbacks, " +
+			"so these still reach the model"
+		remedy = " To close this gap, install Andon's hook in LiteLLM, as \"andon config litellm-hook --help\" explains."
+	)
+	hookGap := g.newGap(CauseEndpoint, []order.Capability{order.CanCheckEveryCall}, clause)
+	hookGap.Text += remedy
+	if gap.Missing == nil {
+		return hookGap
+	}
+	gap.LetsThrough = true
+	gap.Missing = slices.Concat(gap.Missing, hookGap.Missing)
+	gap.Text += " " + hookGap.Text
+	gap.Why += "; it " + clause
+	return gap
 }
 
 // DescribeLimits returns a sentence about what the gateway cannot do for any correction, or "" if it is not limited.
 func (g *Gateway) DescribeLimits() string {
-	return g.findMissing(essential, "refuses new requests").Text
+	return g.addMissingHook(g.findMissing(essential, "refuses new requests")).Text
 }
 
 // Serves reports whether the gateway may get requests for a model in a correction's scope.

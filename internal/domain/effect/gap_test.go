@@ -22,8 +22,9 @@ func TestFindGap(t *testing.T) {
 		perCall = `{"kind":"rate","params":{"metric":"requests"}}`
 	)
 	proxy := order.Endpoint{Type: order.EndpointProxy, Capabilities: order.AllCapabilities()}
-	guardrail := order.Endpoint{Type: order.EndpointGuardrail, Capabilities: []order.Capability{order.CanRefuse}}
-	precheck := guardrail
+	guardrail := order.Endpoint{Type: order.EndpointGuardrail, Capabilities: []order.Capability{order.CanRefuse, order.CanCheckEveryCall}}
+	withoutHook := order.Endpoint{Type: order.EndpointGuardrail, Capabilities: []order.Capability{order.CanRefuse}}
+	precheck := withoutHook
 	precheck.Precheck = true
 	envoy := order.Endpoint{Type: order.EndpointExtProc, Capabilities: []order.Capability{order.CanRefuse, order.CanInspect, order.CanEndStreams, order.CanRewrite}}
 	big := []order.ModelNames{{Name: "big", Current: "big-2", Fallback: "small"}, {Name: "small"}}
@@ -58,6 +59,11 @@ func TestFindGap(t *testing.T) {
 		"LiteLLM, tool":            {behindLiteLLM, `{"kind":"capability","params":{"disable":["tool:send_email"]}}`, "[end_streams rewrite]"},
 		"LiteLLM, pin":             {behindLiteLLM, pin, "[end_streams rewrite]"},
 		"LiteLLM, only version":    {behindLiteLLM, `{"kind":"capability","scope":{"models":["big"]},"params":{"pin":"big-2"}}`, "[end_streams]"},
+		"no hook, limit":           {Gateway{Endpoints: []order.Endpoint{withoutHook}}, perCall, "[check_every_call]"},
+		"no hook, stop":            {Gateway{Endpoints: []order.Endpoint{proxy, withoutHook}}, stop, "[end_streams check_every_call]"},
+		"no hook, instruction":     {Gateway{Endpoints: []order.Endpoint{withoutHook}}, instruct, "[rewrite check_every_call]"},
+		"no hook, other model":     {Gateway{Endpoints: []order.Endpoint{withoutHook}, Models: big[1:]}, stop, "[]"},
+		"no hook, observes":        {Gateway{Endpoints: []order.Endpoint{withoutHook}, Observes: true}, gentle, "[refuse]"},
 		"precheck, instruction":    {Gateway{Endpoints: []order.Endpoint{proxy, precheck}}, instruct, "[]"},
 		"older gateway":            {Gateway{}, stop, "[]"},
 		"guardrail, hard stop":     {guarded, stop, "[end_streams]"},

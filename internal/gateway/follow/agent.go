@@ -49,20 +49,21 @@ type Agent struct {
 	undone   bool           // a job has panicked: what is in force may be incomplete until enforce has succeeded
 	cuts     map[uint64]int // for order.Beat.Cuts; replaced, never changed
 
-	envoy      envoyMode
-	modes      modeHistory
-	failedOver atomic.Bool   // the last heartbeat has reported a failover
-	unkept     int           // calls ended by an order in force that is not on disk yet; -1: the order is on disk
-	resync     chan struct{} // requests the full state
-	keys       chan struct{} // requests the successors of the trusted keys
-	beat       chan struct{} // requests a heartbeat ahead of time
-	handing    chan struct{} // requests that forgotten orders are sent to the control plane
-	descents   atomic.Bool   // the control plane reports whether its states continue the ones held here
-	ahead      bool          // the control plane does not know the revision held here, and has no later one
-	wake       *time.Timer   // fires when a verdict changes without a new order
-	last       Ordered       // what was last put in force, with all its clauses
-	restage    bool          // a stage has opened or closed since then
-	stageDue   *time.Timer   // fires when a stage may have to be closed
+	envoyObserves peerFault
+	hookMissing   peerFault
+	modes         modeHistory
+	failedOver    atomic.Bool   // the last heartbeat has reported a failover
+	unkept        int           // calls ended by an order in force that is not on disk yet; -1: the order is on disk
+	resync        chan struct{} // requests the full state
+	keys          chan struct{} // requests the successors of the trusted keys
+	beat          chan struct{} // requests a heartbeat ahead of time
+	handing       chan struct{} // requests that forgotten orders are sent to the control plane
+	descents      atomic.Bool   // the control plane reports whether its states continue the ones held here
+	ahead         bool          // the control plane does not know the revision held here, and has no later one
+	wake          *time.Timer   // fires when a verdict changes without a new order
+	last          Ordered       // what was last put in force, with all its clauses
+	restage       bool          // a stage has opened or closed since then
+	stageDue      *time.Timer   // fires when a stage may have to be closed
 
 	enforced []order.Position // the latest that were in force since the last full state, which may begin another history
 }
@@ -103,7 +104,7 @@ func Open(cfg Config) (*Agent, error) {
 		}
 	}
 	a.openWitness()
-	a.restoreEnvoyMode()
+	a.restorePeerFaults()
 	a.noteMode()
 	return a, nil
 }

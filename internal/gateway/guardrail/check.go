@@ -1,12 +1,15 @@
 // Package guardrail implements LiteLLM's generic guardrail protocol. It reads a check, presents it in the
 // form of OpenAI's chat API so that the gateway's readers and filters work on it, and remembers requests
 // until their responses are checked. It makes no decisions.
+//
+// Andon's hook for LiteLLM adds a third type of check, "deployment", which comes before each call to a provider.
 package guardrail
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -17,6 +20,12 @@ const Path = "/beta/litellm_basic_guardrail_api"
 
 // MaxName is the size limit, in bytes, of a call ID, a model name, and each part of a caller's identity.
 const MaxName = 512
+
+// MaxModels limits each list of models in a check.
+const MaxModels = 256
+
+// HookHeader is in every check that Andon's hook sends.
+const HookHeader = "Andon-Hook"
 
 // lenient accepts the unpaired surrogates that Python lets through from a prompt.
 var lenient = jsontext.AllowInvalidUTF8(true)
@@ -32,6 +41,12 @@ type Check struct {
 	Messages  []message  `json:"structured_messages"`
 	Tools     []tool     `json:"tools"`
 	ToolCalls []toolCall `json:"tool_calls"`
+
+	LiteLLMVersion string `json:"litellm_version"` // set by LiteLLM's own guardrail
+
+	// Only a deployment check has these.
+	OtherModels   []string `json:"other_models"`   // more names of the deployment, such as the provider's name for it
+	AllowedModels []string `json:"allowed_models"` // the names for which earlier checks have allowed the same request
 }
 
 // Caller is what LiteLLM knows about the API key of a request.
@@ -60,12 +75,21 @@ func Read(body []byte) (*Check, error) {
 		}
 		return nil, errors.New("the body " + where)
 	}
-	if c.InputType != "request" && c.InputType != "response" {
-		return nil, errors.New(`input_type must be "request" or "response"`)
+	switch c.InputType {
+	case "deployment":
+	case "request", "response":
+		c.OtherModels = nil
+		c.AllowedModels = nil
+	default:
+		return nil, errors.New(`input_type must be "request", "deployment" or "response"`)
 	}
-	for _, name := range [...]string{c.CallID, c.Model, c.Caller.Org(), c.Caller.Key(), c.Caller.User, c.Caller.EndUser} {
+	if len(c.OtherModels) > MaxModels || len(c.AllowedModels) > MaxModels {
+		return nil, fmt.Errorf("other_models and allowed_models may each have at most %d names", MaxModels)
+	}
+	names := []string{c.CallID, c.Model, c.Caller.Org(), c.Caller.Key(), c.Caller.User, c.Caller.EndUser}
+	for _, name := range slices.Concat(names, c.OtherModels, c.AllowedModels) {
 		if len(name) > MaxName {
-			return nil, fmt.Errorf("the call ID, the model and each field of request_data may have at most %d bytes", MaxName)
+			return nil, fmt.Errorf("the call ID, each model and each field of request_data may have at most %d bytes", MaxName)
 		}
 	}
 	return c, nil
@@ -73,6 +97,9 @@ func Read(body []byte) (*Check, error) {
 
 // IsResponse reports whether the check is about a response.
 func (c *Check) IsResponse() bool { return c.InputType == "response" }
+
+// IsRepeated reports whether the check is about a call for a request that an earlier check has allowed.
+func (c *Check) IsRepeated() bool { return len(c.AllowedModels) > 0 }
 
 // Allow returns the reply that lets LiteLLM continue.
 func Allow() []byte { return []byte(`{"action":"NONE"}`) }

@@ -1,0 +1,97 @@
+package follow
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/lib/durable"
+)
+
+// A peerFault remembers that Envoy or LiteLLM is set up in a way that lets forbidden requests through. Only their
+// requests show that. Silence changes nothing, because an idle program keeps its settings.
+type peerFault struct {
+	// file exists in the data folder while the fault does. Without it, a restarted gateway would report corrections
+	// as enforced until the next request.
+	file string
+
+	// quiet is how long no request must have shown the fault before another request shows that it is gone. Several
+	// instances can share a gateway, and they may change their settings one by one.
+	quiet time.Duration
+
+	seen   atomic.Int64 // the monotonic time of the last request with the fault, plus 1; 0: there is no fault
+	stored bool         // the file exists; only the agent's loop uses this while it runs
+}
+
+func (f *peerFault) exists() bool { return f.seen.Load() != 0 }
+
+// note records whether one request shows the fault, and reports whether that changes the result of exists.
+func (f *peerFault) note(isFaulty bool, mono int64) (changed bool) {
+	if isFaulty {
+		return f.seen.Swap(mono+1) == 0
+	}
+	last := f.seen.Load()
+	return last != 0 && time.Duration(mono-last) > f.quiet && f.seen.CompareAndSwap(last, 0)
+}
+
+// restore takes over a fault from before a restart. The first request without the fault then ends it.
+func (f *peerFault) restore(file string, quiet time.Duration) {
+	f.file = file
+	f.quiet = quiet
+	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
+		f.seen.Store(-int64(quiet) - 1)
+		f.stored = true
+	}
+}
+
+func (f *peerFault) store() (err error) {
+	exists := f.exists()
+	switch {
+	case exists == f.stored:
+	case exists:
+		err = durable.WriteFile(f.file, nil, 0o600)
+	default:
+		err = os.RemoveAll(f.file)
+	}
+	if err == nil {
+		f.stored = exists
+	}
+	return err
+}
+
+func (a *Agent) restorePeerFaults() {
+	a.envoyObserves.restore(filepath.Join(a.cfg.Data, "envoy-observes"), time.Minute)
+	a.hookMissing.restore(filepath.Join(a.cfg.Data, "litellm-without-hook"), 10*time.Minute)
+}
+
+func (a *Agent) storePeerFaults() {
+	if err := errors.Join(a.envoyObserves.store(), a.hookMissing.store()); err != nil {
+		a.log.Error("cannot store how Envoy or LiteLLM is set up, so the gateway may report it wrongly after a restart", "error", err)
+	}
+}
+
+// notePeerFault records what one request shows. The control plane learns of a change at once. It does not block.
+func (a *Agent) notePeerFault(fault *peerFault, isFaulty bool) {
+	if (isFaulty || fault.exists()) && fault.note(isFaulty, a.Clock.Mono()) {
+		a.ask(a.beat)
+		select {
+		case a.jobs <- a.storePeerFaults:
+		default: // Finish stores it.
+		}
+	}
+}
+
+// NoteEnvoyMode records whether a request from Envoy was in observability mode.
+func (a *Agent) NoteEnvoyMode(observes bool) { a.notePeerFault(&a.envoyObserves, observes) }
+
+// EnvoyObserves reports whether Envoy ignores the gateway's replies.
+func (a *Agent) EnvoyObserves() bool { return a.envoyObserves.exists() }
+
+// NoteLiteLLMHook records whether a check from LiteLLM was sent by Andon's hook.
+func (a *Agent) NoteLiteLLMHook(hasHook bool) { a.notePeerFault(&a.hookMissing, !hasHook) }
+
+// LiteLLMLacksHook reports whether a LiteLLM asks the gateway without Andon's hook.
+func (a *Agent) LiteLLMLacksHook() bool { return a.hookMissing.exists() }
