@@ -12,6 +12,7 @@ import (
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/gemini"
 	"andon/internal/wire/gemini/interactions"
+	"andon/internal/wire/jsonedit"
 	"andon/internal/wire/ollama"
 	"andon/internal/wire/openai"
 	"andon/internal/wire/scan"
@@ -79,23 +80,23 @@ func Apply(api string, body []byte, all ...*correction.Instruction) (changed []b
 	}
 	ed.added = strings.Join(added, "\n\n")
 	at := findLayout(api)
-	if at.parts && findMember(body, "system_instruction").End > 0 {
+	if at.parts && jsonedit.FindMember(body, "system_instruction").End > 0 {
 		at.member = "system_instruction"
 	}
 	if len(ed.replacements) > 0 {
-		body = editMember(body, at.member, ed.replaceInContent)
-		body = editMember(body, at.messages, func(list []byte) []byte { return editElements(list, ed.replaceInMessage) })
+		body = jsonedit.EditMember(body, at.member, ed.replaceInContent)
+		body = jsonedit.EditMember(body, at.messages, func(list []byte) []byte { return jsonedit.EditElements(list, ed.replaceInMessage) })
 	}
 	switch {
 	case ed.added == "":
 	case at.parts:
-		body = editMember(body, at.member, ed.addPart)
+		body = jsonedit.EditMember(body, at.member, ed.addPart)
 	case at.blocks:
-		body = editMember(body, at.member, ed.addBlock)
+		body = jsonedit.EditMember(body, at.member, ed.addBlock)
 	case at.member != "":
-		body = editMember(body, at.member, ed.addToContent)
+		body = jsonedit.EditMember(body, at.member, ed.addToContent)
 	default:
-		body = editMember(body, at.messages, ed.addToMessages)
+		body = jsonedit.EditMember(body, at.messages, ed.addToMessages)
 	}
 	return body, !ed.failed
 }
@@ -116,7 +117,7 @@ type editor struct {
 }
 
 func isSystemMessage(message []byte) bool {
-	role := readText(message, "role")
+	role := jsonedit.ReadText(message, "role")
 	return strings.EqualFold(role, "system") || strings.EqualFold(role, "developer")
 }
 
@@ -132,22 +133,22 @@ func (ed *editor) replaceInContent(value []byte) []byte {
 	const maxDepth = 6 // No API nests deeper, and each level reads the value again.
 	ed.depth++
 	defer func() { ed.depth-- }()
-	switch kind := readKind(value); {
+	switch kind := jsonedit.ReadKind(value); {
 	case ed.depth > maxDepth:
 		ed.failed = true
 	case kind == '"':
 		return ed.replaceInString(value)
 	case kind == '[':
-		return editElements(value, func(part []byte) []byte {
+		return jsonedit.EditElements(value, func(part []byte) []byte {
 			next := ed.replaceInContent(part)
-			if !bytes.Equal(next, part) && readText(part, "text") != "" && strings.TrimSpace(readText(next, "text")) == "" {
+			if !bytes.Equal(next, part) && jsonedit.ReadText(part, "text") != "" && strings.TrimSpace(jsonedit.ReadText(next, "text")) == "" {
 				return nil // Anthropic rejects a blank text block.
 			}
 			return next
 		})
 	case kind == '{':
 		for _, name := range [...]string{"content", "parts", "text", "guardContent"} {
-			value = editMember(value, name, func(old []byte) []byte {
+			value = jsonedit.EditMember(value, name, func(old []byte) []byte {
 				next := ed.replaceInContent(old)
 				switch {
 				case string(next) != "[]" || bytes.Equal(next, old):
@@ -201,13 +202,13 @@ func (ed *editor) wrapAdded(before, after string) []byte {
 
 // addToContent adds the text to a string or to a list of typed blocks.
 func (ed *editor) addToContent(value []byte) []byte {
-	switch kind := readKind(value); {
+	switch kind := jsonedit.ReadKind(value); {
 	case kind == 'n' || string(value) == `""`:
 		return ed.wrapAdded("", "")
 	case kind == '"':
 		return slices.Concat(value[:len(value)-1], escapeText("\n\n"+ed.added), []byte{'"'})
 	case kind == '[':
-		return appendItem(value, ed.wrapAdded(`{"type":"text","text":`, "}"))
+		return jsonedit.AppendItem(value, ed.wrapAdded(`{"type":"text","text":`, "}"))
 	}
 	ed.failed = true
 	return value
@@ -215,36 +216,36 @@ func (ed *editor) addToContent(value []byte) []byte {
 
 // addPart adds the text to Gemini's system instruction.
 func (ed *editor) addPart(content []byte) []byte {
-	if readKind(content) == 'n' {
+	if jsonedit.ReadKind(content) == 'n' {
 		content = []byte("{}")
 	}
-	ed.failed = ed.failed || readKind(content) != '{'
-	return editMember(content, "parts", func(parts []byte) []byte {
-		if kind := readKind(parts); kind == 'n' {
+	ed.failed = ed.failed || jsonedit.ReadKind(content) != '{'
+	return jsonedit.EditMember(content, "parts", func(parts []byte) []byte {
+		if kind := jsonedit.ReadKind(parts); kind == 'n' {
 			parts = []byte("[]")
 		} else if kind != '[' { // The API also accepts a single part.
-			parts = appendItem([]byte("[]"), parts)
+			parts = jsonedit.AppendItem([]byte("[]"), parts)
 		}
-		return appendItem(parts, ed.wrapAdded(`{"text":`, "}"))
+		return jsonedit.AppendItem(parts, ed.wrapAdded(`{"text":`, "}"))
 	})
 }
 
 // addBlock adds the text to the system prompt of Bedrock's Converse API.
 func (ed *editor) addBlock(list []byte) []byte {
-	if kind := readKind(list); kind == 'n' {
+	if kind := jsonedit.ReadKind(list); kind == 'n' {
 		list = []byte("[]")
 	} else if kind != '[' {
 		ed.failed = true
 		return list
 	}
-	return appendItem(list, ed.wrapAdded(`{"text":`, "}"))
+	return jsonedit.AppendItem(list, ed.wrapAdded(`{"text":`, "}"))
 }
 
 // addToMessages adds the text to the last leading system message, or else as a new first message.
 func (ed *editor) addToMessages(list []byte) []byte {
-	messages := listElements(list)
+	messages := jsonedit.ListElements(list)
 	if len(messages) == 0 { // Ollama then only loads the model, and other providers reject the request.
-		ed.failed = ed.failed || readKind(list) != '[' && readKind(list) != 'n'
+		ed.failed = ed.failed || jsonedit.ReadKind(list) != '[' && jsonedit.ReadKind(list) != 'n'
 		return list
 	}
 	var last scan.Span
@@ -257,5 +258,5 @@ func (ed *editor) addToMessages(list []byte) []byte {
 	if last.End == 0 {
 		return slices.Concat(ed.wrapAdded(`[{"role":"system","content":`, "},"), list[1:])
 	}
-	return slices.Concat(list[:last.Start], editMember(list[last.Start:last.End], "content", ed.addToContent), list[last.End:])
+	return slices.Concat(list[:last.Start], jsonedit.EditMember(list[last.Start:last.End], "content", ed.addToContent), list[last.End:])
 }
