@@ -23,6 +23,7 @@ type messagesRequest struct {
 		InputSchema jsontext.Value `json:"input_schema"`
 	} `json:"tools"`
 	ToolChoice jsontext.Value `json:"tool_choice"`
+	Thinking   thinkingOption `json:"thinking"`
 	MaxTokens  *int64         `json:"max_tokens"`
 	Output     struct {
 		Format outputFormat `json:"format"`
@@ -41,11 +42,14 @@ func (q *messagesRequest) prompt() (*prompt, error) {
 	if q.System.some {
 		p.input += tokensIn(q.System.s)
 	}
-	for i := range q.Messages {
-		p.take(q.Messages[i].Role, &q.Messages[i].Content)
-	}
 	for i := range q.Tools {
 		p.offer(q.Tools[i].Name, q.Tools[i].InputSchema)
+	}
+	p.history = q.Thinking.beginHistory(q.System.s, p.tools)
+	for i := range q.Messages {
+		m := &q.Messages[i]
+		p.take(m.Role, &m.Content)
+		p.history.addTurn(m.Role, &m.Content)
 	}
 	p.insist(q.ToolChoice)
 	p.format(&q.Format)
@@ -121,6 +125,9 @@ func (v *messageVoice) message(b []byte, content func([]byte) []byte, reason str
 func (v *messageVoice) plain(b []byte) []byte {
 	return v.message(b, func(b []byte) []byte {
 		a := v.a
+		if a.signature != "" {
+			b = add(b, `{"type":"thinking","thinking":"","signature":"`, a.signature, `"},`)
+		}
 		if a.tool == "" {
 			b = append(b, `{"type":"text","text":"`...)
 			b = a.says[0].appendAll(b)
@@ -143,7 +150,8 @@ func (v *messageVoice) begin(o *stream) {
 	o.buf = v.message(o.buf, func(b []byte) []byte { return b }, "", 1)
 	o.buf = append(o.buf, "}\n\n"...)
 	o.emit()
-	o.buf = append(o.buf, "event: content_block_start\ndata: {\"type\":\"content_block_start\",\"index\":0,\"content_block\":"...)
+	v.think(o)
+	o.buf = append(v.beginBlockEvent(o.buf, "content_block_start", v.a.index()), `,"content_block":`...)
 	if v.a.tool != "" {
 		o.buf = v.toolUse(o.buf, "{}")
 	} else {
@@ -155,8 +163,29 @@ func (v *messageVoice) begin(o *stream) {
 	o.emit()
 }
 
+// beginBlockEvent appends an event about a content block, up to its index.
+func (v *messageVoice) beginBlockEvent(b []byte, name, index string) []byte {
+	for _, part := range [...]string{"event: ", name, "\ndata: {\"type\":\"", name, `","index":`, index} {
+		b = append(b, part...)
+	}
+	return b
+}
+
+// think sends the thinking block, if the answer has one.
+func (v *messageVoice) think(o *stream) {
+	if v.a.signature == "" {
+		return
+	}
+	o.buf = add(v.beginBlockEvent(o.buf, "content_block_start", "0"), `,"content_block":{"type":"thinking","thinking":"","signature":""}}`, "\n\n")
+	o.emit()
+	o.buf = add(v.beginBlockEvent(o.buf, "content_block_delta", "0"), `,"delta":{"type":"signature_delta","signature":"`, v.a.signature, "\"}}\n\n")
+	o.emit()
+	o.buf = add(v.beginBlockEvent(o.buf, "content_block_stop", "0"), "}\n\n")
+	o.emit()
+}
+
 func (v *messageVoice) piece(o *stream, i int) {
-	o.buf = append(o.buf, "event: content_block_delta\ndata: {\"type\":\"content_block_delta\",\"index\":0,\"delta\":"...)
+	o.buf = append(v.beginBlockEvent(o.buf, "content_block_delta", v.a.index()), `,"delta":`...)
 	if v.a.tool != "" {
 		o.buf = append(o.buf, `{"type":"input_json_delta","partial_json":"`...)
 	} else {
@@ -168,7 +197,7 @@ func (v *messageVoice) piece(o *stream, i int) {
 }
 
 func (v *messageVoice) end(o *stream) {
-	o.buf = append(o.buf, "event: content_block_stop\ndata: {\"type\":\"content_block_stop\",\"index\":0}\n\n"...)
+	o.buf = append(v.beginBlockEvent(o.buf, "content_block_stop", v.a.index()), "}\n\n"...)
 	o.emit()
 	o.buf = add(o.buf, "event: message_delta\ndata: {\"type\":\"message_delta\",\"delta\":{\"stop_reason\":", quoted(v.reason()),
 		`,"stop_sequence":null,"stop_details":null,"container":null},"usage":{"input_tokens":`, v.a.input,

@@ -10,8 +10,13 @@ import (
 // Bedrock's Converse API, which has one format for the models of all vendors.
 
 type converseBlock struct {
-	Text       string         `json:"text"`
-	ToolUse    jsontext.Value `json:"toolUse"`
+	Text      string         `json:"text"`
+	ToolUse   jsontext.Value `json:"toolUse"`
+	Reasoning *struct {
+		Text struct {
+			Signature string `json:"signature"`
+		} `json:"reasoningText"`
+	} `json:"reasoningContent"`
 	ToolResult *struct {
 		Content text `json:"content"`
 	} `json:"toolResult"`
@@ -28,7 +33,8 @@ type converseRequest struct {
 	} `json:"inferenceConfig"`
 	ToolConfig *converseTools `json:"toolConfig"`
 	Additional struct {
-		MaxTokens *int64 `json:"max_tokens"`
+		MaxTokens *int64         `json:"max_tokens"`
+		Thinking  thinkingOption `json:"thinking"`
 	} `json:"additionalModelRequestFields"`
 	Output struct {
 		Format struct {
@@ -66,8 +72,9 @@ func (q *converseRequest) prompt(model string) (*prompt, error) {
 	if q.System.some {
 		p.input += tokensIn(q.System.s)
 	}
-	for _, m := range q.Messages {
-		var t text
+	turns := make([]text, len(q.Messages))
+	for i, m := range q.Messages {
+		t := &turns[i]
 		for _, block := range m.Content {
 			if q.ToolConfig == nil && (block.ToolUse != nil || block.ToolResult != nil) {
 				return nil, errors.New("The toolConfig field must be defined when using toolUse and toolResult content blocks.")
@@ -75,9 +82,12 @@ func (q *converseRequest) prompt(model string) (*prompt, error) {
 			if block.ToolResult != nil {
 				t.add(&part{Type: "tool_result", Content: block.ToolResult.Content})
 			}
+			if block.Reasoning != nil {
+				t.add(&part{Type: "thinking", Signature: block.Reasoning.Text.Signature})
+			}
 			t.add(&part{Text: block.Text})
 		}
-		p.take(m.Role, &t)
+		p.take(m.Role, t)
 	}
 	if config := q.ToolConfig; config != nil {
 		if len(config.Tools) == 0 {
@@ -91,6 +101,10 @@ func (q *converseRequest) prompt(model string) (*prompt, error) {
 		} else if p.must != "" && !p.offers(p.must) {
 			return nil, errors.New("The tool that toolConfig.toolChoice names is not in toolConfig.tools.")
 		}
+	}
+	p.history = q.Additional.Thinking.beginHistory(q.System.s, p.tools)
+	for i := range turns {
+		p.history.addTurn(q.Messages[i].Role, &turns[i])
 	}
 	if schema := q.Output.Format.Structure.JSON.Schema; schema != "" {
 		p.shape(jsontext.Value(schema))
@@ -132,6 +146,9 @@ func (v *converseVoice) appendUsage(b []byte) []byte {
 func (v *converseVoice) plain(b []byte) []byte {
 	a := v.a
 	b = append(b, `{"output":{"message":{"content":[`...)
+	if a.signature != "" {
+		b = add(b, `{"reasoningContent":{"reasoningText":{"signature":"`, a.signature, `","text":""}}},`)
+	}
 	if a.tool == "" {
 		b = append(a.says[0].appendAll(append(b, `{"text":"`...)), `"}`...)
 	} else {
@@ -149,8 +166,14 @@ func (v *converseVoice) plain(b []byte) []byte {
 func (v *converseVoice) begin(o *stream) {
 	o.buf = v.appendEvent(o.buf, "messageStart", `"role":"assistant"`)
 	o.emit()
+	if v.a.signature != "" {
+		o.buf = v.appendEvent(o.buf, "contentBlockDelta", `"contentBlockIndex":0,"delta":{"reasoningContent":{"signature":"`, v.a.signature, `"}}`)
+		o.emit()
+		o.buf = v.appendEvent(o.buf, "contentBlockStop", `"contentBlockIndex":0`)
+		o.emit()
+	}
 	if v.a.tool != "" {
-		o.buf = v.appendEvent(o.buf, "contentBlockStart", `"contentBlockIndex":0,"start":{"toolUse":{"name":`, quoted(v.a.tool), `,"toolUseId":"`, id{"tooluse_", v.a.seq}, `"}}`)
+		o.buf = v.appendEvent(o.buf, "contentBlockStart", `"contentBlockIndex":`, v.a.index(), `,"start":{"toolUse":{"name":`, quoted(v.a.tool), `,"toolUseId":"`, id{"tooluse_", v.a.seq}, `"}}`)
 		o.emit()
 	}
 }
@@ -160,12 +183,12 @@ func (v *converseVoice) piece(o *stream, i int) {
 	if v.a.tool != "" {
 		before, after = `{"toolUse":{"input":"`, `"}}`
 	}
-	o.buf = v.appendEvent(o.buf, "contentBlockDelta", `"contentBlockIndex":0,"delta":`, before, v.a.says[0].appendPiece(nil, i), after)
+	o.buf = v.appendEvent(o.buf, "contentBlockDelta", `"contentBlockIndex":`, v.a.index(), `,"delta":`, before, v.a.says[0].appendPiece(nil, i), after)
 	o.emit()
 }
 
 func (v *converseVoice) end(o *stream) {
-	o.buf = v.appendEvent(o.buf, "contentBlockStop", `"contentBlockIndex":0`)
+	o.buf = v.appendEvent(o.buf, "contentBlockStop", `"contentBlockIndex":`, v.a.index())
 	o.emit()
 	o.buf = v.appendEvent(o.buf, "messageStop", `"stopReason":`, v.reason())
 	o.emit()

@@ -66,6 +66,10 @@ type generationConfig struct {
 	CandidateCount   *int   `json:"candidateCount"`
 	CandidateCount2  *int   `json:"candidate_count"`
 
+	Thinking struct {
+		IncludeThoughts bool `json:"includeThoughts"`
+	} `json:"thinkingConfig"`
+
 	MimeType  string         `json:"responseMimeType"`
 	MimeType2 string         `json:"response_mime_type"`
 	Schema    jsontext.Value `json:"responseSchema"`
@@ -95,9 +99,13 @@ func (q *geminiRequest) prompt(model string) (*prompt, error) {
 			p.input += tokensIn(t.s)
 		}
 	}
+	if q.Generation.Thinking.IncludeThoughts {
+		p.history = &history{rejection: errThoughtSignature}
+	}
 	for i := range q.Contents {
 		role := cmp.Or(q.Contents[i].Role, "user")
 		p.take(role, &q.Contents[i].Parts)
+		p.history.addTurn(role, &q.Contents[i].Parts)
 	}
 	for _, t := range q.Tools {
 		for _, f := range append(t.Functions, t.Functions2...) {
@@ -260,7 +268,11 @@ func (v *geminiVoice) function(b []byte) []byte {
 	if !v.a.whole() {
 		return append(b, `{"text":""}`...)
 	}
-	return add(b, `{"functionCall":{"name":`, quoted(v.a.tool), `,"args":`, v.a.args, "}}")
+	b = add(b, `{"functionCall":{"name":`, quoted(v.a.tool), `,"args":`, v.a.args, "}")
+	if v.a.signature != "" {
+		b = add(b, `,"thoughtSignature":"`, v.a.signature, `"`)
+	}
+	return append(b, '}')
 }
 
 func (v *geminiVoice) plain(b []byte) []byte {

@@ -159,7 +159,7 @@ func (c *call) newInteraction() {
 	if c.bad(err) {
 		return
 	}
-	if q.Previous != "" && c.sim.storage.find("interactions", q.Previous) == nil {
+	if q.Previous != "" && !c.hasStored("interactions", q.Previous) {
 		c.refuse(http.StatusNotFound, "Interaction not found: "+shorten(q.Previous))
 		return
 	}
@@ -171,7 +171,7 @@ func (c *call) newInteraction() {
 	if q.Store == nil || *q.Store {
 		v.id = string(appendID(nil, "v1_", a.seq))
 		voice := *v
-		k := &kept{id: v.id, kind: "interactions", created: c.at, takes: a.dir.lasts(a.says[0].n), voice: &voice}
+		k := &kept{id: v.id, kind: "interactions", account: c.account(), created: c.at, takes: a.dir.lasts(a.says[0].n), voice: &voice}
 		k.show = func(k *kept, st objectState) any {
 			v := *k.voice // a copy, since there may be several requests at once
 			switch {

@@ -30,6 +30,8 @@ type prompt struct {
 	never  bool   // no tool may be called, although some are offered
 	form   form   // required format of the answer
 	turns  int    // number of answers with tool calls whose results follow the last user message
+
+	history *history // nil: the request asks for no signed reasoning
 }
 
 // answer is the answer to a prompt.
@@ -43,6 +45,8 @@ type answer struct {
 	tool    string // name of the tool called, "" if none
 	args    string // its arguments, a JSON object
 	dir     Directive
+
+	signature string // of its reasoning; "" if it has none
 }
 
 // output returns the number of tokens of all choices together.
@@ -56,7 +60,7 @@ func (a *answer) output() (n int64) {
 // whole reports whether a tool's arguments are complete, and not cut short by the token limit.
 func (a *answer) whole() bool { return a.why == finishTool }
 
-// plan determines the answer. It returns an error if a directive is invalid.
+// plan determines the answer. It returns an error if a directive or a signature is invalid.
 func plan(p *prompt, c *call) (*answer, error) {
 	d, err := ParseDirective(p.last)
 	if err != nil {
@@ -64,6 +68,10 @@ func plan(p *prompt, c *call) (*answer, error) {
 	}
 	d = c.sim.shares.narrow(d, p.model, p.last)
 	a := &answer{seq: c.seq, created: c.at, model: p.model, input: max(1, p.input), dir: d}
+	a.signature, err = p.history.verify(c)
+	if err != nil {
+		return nil, err
+	}
 	name := d.Tool
 	if p.never || p.turns >= max(1, d.Turns) || d.Turns > 0 && !p.offers(name) {
 		name = ""

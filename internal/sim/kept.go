@@ -20,6 +20,7 @@ const mostKept = 10_000
 type kept struct {
 	id      string
 	kind    string // as in its path: "files", "batches", "fine_tuning/jobs", "responses", "messages/batches"
+	account string // that alone can continue a response or an interaction
 	created time.Time
 	takes   time.Duration
 	show    func(k *kept, st objectState) any // returns the object in this state

@@ -267,7 +267,7 @@ func (c *call) keep(q *responsesRequest, a *answer) *kept {
 	if string(q.Store) == "false" && !q.Background {
 		return nil
 	}
-	k := &kept{id: string(appendID(nil, "resp_", a.seq)), kind: "responses", created: c.at, takes: a.dir.lasts(a.says[0].n)}
+	k := &kept{id: string(appendID(nil, "resp_", a.seq)), kind: "responses", account: c.account(), created: c.at, takes: a.dir.lasts(a.says[0].n)}
 	sim := c.sim
 	k.show = func(k *kept, st objectState) any {
 		v := &responseVoice{a: a, q: q, c: &call{sim: sim}}

@@ -2,14 +2,17 @@ package sim
 
 import (
 	"errors"
+	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 )
 
 // OpenAI's responses, https://platform.openai.com/docs/api-reference/responses. Responses are
-// stored (see kept). previous_response_id and conversation are accepted and repeated in the
-// answer, but have no effect.
+// stored (see kept). previous_response_id and conversation are repeated in the answer, but do not
+// change it. An ID in the simulator's own form must be that of a stored response.
 
 type responsesRequest struct {
 	Model           string         `json:"model"`
@@ -19,6 +22,7 @@ type responsesRequest struct {
 	Background      bool           `json:"background"`
 	ToolChoice      jsontext.Value `json:"tool_choice"`
 	Tools           jsontext.Value `json:"tools"`
+	Include         []string       `json:"include"`
 	Text            struct {
 		Format jsontext.Value `json:"format"`
 	} `json:"text"`
@@ -42,12 +46,17 @@ type responseItem struct {
 	Role    string `json:"role"`
 	Content text   `json:"content"`
 	Output  text   `json:"output"`
+
+	Encrypted string `json:"encrypted_content"` // of reasoning or a compaction
 }
 
 func (q *responsesRequest) prompt() (*prompt, error) {
 	p := &prompt{model: q.Model, stream: q.Stream, n: 1}
 	if q.Model == "" {
 		return nil, errNoModel
+	}
+	if slices.Contains(q.Include, "reasoning.encrypted_content") {
+		p.history = &history{rejection: errEncryptedContent}
 	}
 	switch {
 	case q.Input.Kind() == '"':
@@ -60,6 +69,7 @@ func (q *responsesRequest) prompt() (*prompt, error) {
 			return nil, errors.New("Invalid 'input': " + err.Error())
 		}
 		for i := range items {
+			p.history.addSignature(items[i].Encrypted)
 			if it := &items[i]; it.Type == "function_call_output" || it.Type == "custom_tool_call_output" {
 				p.take("tool", &it.Output)
 			} else {
@@ -99,6 +109,12 @@ func (q *responsesRequest) prompt() (*prompt, error) {
 func (c *call) responses() {
 	var q responsesRequest
 	if !c.read(&q) {
+		return
+	}
+	var previous string
+	json.Unmarshal(q.PreviousResponseID, &previous, reading)
+	if strings.HasPrefix(previous, "resp_sim") && !c.hasStored("responses", previous) {
+		c.refuseWithCode(http.StatusBadRequest, "Previous response with id '"+shorten(previous)+"' not found.", "previous_response_not_found")
 		return
 	}
 	a, ok := c.planAnswer(q.prompt())

@@ -68,6 +68,9 @@ func (v *responseVoice) response(b []byte, status string) []byte {
 		b = strconv.AppendInt(b, *q.MaxOutputTokens, 10)
 	}
 	b = add(b, `,"max_tool_calls":null,"model":`, quoted(a.model), `,"output":[`)
+	if over && a.signature != "" {
+		b = append(v.reasoning(b), ',')
+	}
 	if over {
 		b = v.item(b, status, true)
 	}
@@ -105,7 +108,25 @@ func (v *responseVoice) response(b []byte, status string) []byte {
 	return append(b, '}')
 }
 
-// itemID appends the id of the only output item.
+// reasoning appends the item with the encrypted reasoning.
+func (v *responseVoice) reasoning(b []byte) []byte {
+	return add(b, `{"id":"`, id{"rs_", v.a.seq}, `","type":"reasoning","summary":[],"encrypted_content":"`, v.a.signature, `"}`)
+}
+
+// think sends that item, if the answer has one.
+func (v *responseVoice) think(o *stream) {
+	if v.a.signature == "" {
+		return
+	}
+	for _, name := range []string{"response.output_item.added", "response.output_item.done"} {
+		v.event(o, name)
+		o.buf = v.reasoning(append(o.buf, `,"output_index":0,"item":`...))
+		v.sequence(o)
+		o.emit()
+	}
+}
+
+// itemID appends the id of the item with the text or the tool call.
 func (v *responseVoice) itemID(b []byte) []byte {
 	if v.a.tool != "" {
 		return appendID(b, "fc_", v.a.seq)
@@ -151,7 +172,7 @@ func (v *responseVoice) event(o *stream, name string) {
 func (v *responseVoice) place(b []byte) []byte {
 	b = append(b, `,"item_id":"`...)
 	b = v.itemID(b)
-	b = append(b, `","output_index":0`...)
+	b = add(b, `","output_index":`, v.a.index())
 	if v.a.tool == "" {
 		b = append(b, `,"content_index":0`...)
 	}
@@ -172,8 +193,9 @@ func (v *responseVoice) begin(o *stream) {
 		v.sequence(o)
 		o.emit()
 	}
+	v.think(o)
 	v.event(o, "response.output_item.added")
-	o.buf = append(o.buf, `,"output_index":0,"item":`...)
+	o.buf = add(o.buf, `,"output_index":`, v.a.index(), `,"item":`)
 	o.buf = v.item(o.buf, "in_progress", false)
 	v.sequence(o)
 	o.emit()
@@ -226,7 +248,7 @@ func (v *responseVoice) end(o *stream) {
 		o.emit()
 	}
 	v.event(o, "response.output_item.done")
-	o.buf = append(o.buf, `,"output_index":0,"item":`...)
+	o.buf = add(o.buf, `,"output_index":`, v.a.index(), `,"item":`)
 	o.buf = v.item(o.buf, status, true)
 	v.sequence(o)
 	o.emit()

@@ -25,8 +25,13 @@ func (c *call) unknown(path string) {
 		c.refuse(http.StatusNotFound, message)
 		return
 	}
+	c.refuseWithCode(http.StatusNotFound, message, "unknown_url")
+}
+
+// refuseWithCode refuses an invalid request in OpenAI's format.
+func (c *call) refuseWithCode(status int, message, code string) {
 	c.ended(endComplete)
-	c.send(http.StatusNotFound, typeJSON, appendOpenAIError(nil, message, "invalid_request_error", "unknown_url"))
+	c.send(status, typeJSON, appendOpenAIError(nil, message, "invalid_request_error", code))
 }
 
 // appendError appends an error body in the format of a wire.

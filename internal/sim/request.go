@@ -41,6 +41,10 @@ func (c *call) bad(err error) bool {
 	if err == nil {
 		return false
 	}
+	if errors.Is(err, errEncryptedContent) {
+		c.refuseWithCode(http.StatusBadRequest, err.Error(), "invalid_encrypted_content")
+		return true
+	}
 	c.refuse(http.StatusBadRequest, err.Error())
 	return true
 }
@@ -51,13 +55,20 @@ type text struct {
 	s      string
 	some   bool // it has text
 	result bool // a part is the result of a tool
+
+	signatures []string // of its reasoning
 }
 
 type part struct {
 	Type    string `json:"type"`
 	Text    string `json:"text"`
 	Content text   `json:"content"` // of an Anthropic tool_result
+
+	Signature string         `json:"signature"` // of Anthropic's thinking
+	Data      jsontext.Value `json:"data"`      // of its redacted thinking
+
 	// Gemini parts have no type.
+	ThoughtSignature string         `json:"thoughtSignature"`
 	FunctionResponse jsontext.Value `json:"functionResponse"`
 }
 
@@ -97,6 +108,9 @@ func (t *text) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 }
 
 func (t *text) add(p *part) {
+	if signature := p.findSignature(); signature != "" {
+		t.signatures = append(t.signatures, signature)
+	}
 	if p.Type == "tool_result" || p.FunctionResponse != nil {
 		t.result = true
 		if p.Content.s != "" {
