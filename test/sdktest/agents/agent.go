@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"andon/internal/lib/timex"
+	"andon/test/manual"
 )
 
 // agent is a coding agent from npm.
@@ -64,11 +65,11 @@ func newSession(w *world, a *agent, row string) (*session, error) {
 	if err := w.operate(&key, "keys", "create", "--org", a.name); err != nil {
 		return nil, err
 	}
-	p, err := readPage(filepath.Join(w.root, manual), a.name)
+	p, err := manual.ReadAgent(filepath.Join(w.root, agentsPage), a.name)
 	if err != nil {
 		return nil, err
 	}
-	for name, text := range p.files {
+	for name, text := range p.Files {
 		file := filepath.Join(s.home, name)
 		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 			return nil, err
@@ -79,7 +80,7 @@ func newSession(w *world, a *agent, row string) (*session, error) {
 	}
 	s.key = key.Secret
 	s.env = append(clean(s.home), "KEY="+s.key)
-	for _, e := range p.env {
+	for _, e := range p.Env {
 		s.env = append(s.env, strings.ReplaceAll(e, "$KEY", s.key))
 	}
 	s.env = append(s.env, a.env...)

@@ -26,10 +26,10 @@ import (
 )
 
 const (
-	here   = "test/sdktest/agents" // from the repository's root
-	manual = "docs/integrations/agents.md"
-	inside = "ANDON_AGENTS" // set in the namespace: the folder to work in
-	bound  = 30 * time.Minute
+	here       = "test/sdktest/agents" // from the repository's root
+	agentsPage = "docs/integrations/agents.md"
+	inside     = "ANDON_AGENTS" // set in the namespace: the folder to work in
+	bound      = 30 * time.Minute
 )
 
 // notHere says that this machine lacks what the agents need.

@@ -6,19 +6,21 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"andon/test/manual"
 )
 
 // Each agent's page sets it up: with the gateway's address, the caller's key and
 // the model that is measured.
 func TestPagesSetAgentsUp(t *testing.T) {
 	for _, a := range agents {
-		p, err := readPage(filepath.Join("..", "..", "..", manual), a.name)
+		p, err := manual.ReadAgent(filepath.Join("..", "..", "..", agentsPage), a.name)
 		if err != nil {
 			t.Error(err)
 			continue
 		}
-		all := strings.Join(p.env, "\n")
-		for _, text := range p.files {
+		all := strings.Join(p.Env, "\n")
+		for _, text := range p.Files {
 			all += text
 		}
 		for _, want := range append([]string{gateway, "=$KEY", a.model}, a.others...) {

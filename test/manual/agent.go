@@ -1,4 +1,4 @@
-package main
+package manual
 
 import (
 	"fmt"
@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// page is what a client's page tells its reader to do: files to write below
+// AgentSetup is what the manual tells an agent's user to do: files to write below
 // HOME, and variables to export.
-type page struct {
-	files map[string]string
-	env   []string
+type AgentSetup struct {
+	Files map[string]string
+	Env   []string
 }
 
 // findSection returns the text under an agent's heading, such as "Claude Code" for claude-code.
@@ -24,22 +24,22 @@ func findSection(text, agent string) string {
 	return ""
 }
 
-// readPage takes the first file of each name and the exports out of an agent's section. A
+// ReadAgent takes the first file of each name and the exports out of an agent's section. A
 // file's block follows a line that is its name alone: `~/.codex/config.toml`
-func readPage(name, agent string) (page, error) {
+func ReadAgent(name, agent string) (AgentSetup, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
-		return page{}, err
+		return AgentSetup{}, err
 	}
-	p := page{files: map[string]string{}}
+	p := AgentSetup{Files: map[string]string{}}
 	before, block, open := "", "", false
 	for line := range strings.Lines(findSection(string(data), agent)) {
 		text := strings.TrimSpace(line)
 		switch {
 		case strings.HasPrefix(text, "```") && open:
 			open = false
-			if file, is := strings.CutPrefix(strings.Trim(before, "`:"), "~/"); is && p.files[file] == "" {
-				p.files[file] = block
+			if file, is := strings.CutPrefix(strings.Trim(before, "`:"), "~/"); is && p.Files[file] == "" {
+				p.Files[file] = block
 			}
 			before = ""
 		case strings.HasPrefix(text, "```"):
@@ -48,13 +48,13 @@ func readPage(name, agent string) (page, error) {
 			block += line
 			if export, is := strings.CutPrefix(text, "export "); is {
 				value, _, _ := strings.Cut(export, " #")
-				p.env = append(p.env, strings.ReplaceAll(strings.TrimSpace(value), `"`, ""))
+				p.Env = append(p.Env, strings.ReplaceAll(strings.TrimSpace(value), `"`, ""))
 			}
 		case text != "":
 			before = text
 		}
 	}
-	if len(p.files)+len(p.env) == 0 {
+	if len(p.Files)+len(p.Env) == 0 {
 		return p, fmt.Errorf("%s: there are no setup steps for %s", name, agent)
 	}
 	return p, nil
