@@ -385,6 +385,8 @@ type Request struct {
 	Derivative  string // the fine-tune or deployment that was called, if it is not the model itself
 	BaseVersion string // the version of Model that a fine-tune was made from, or that Version (such as -latest) stands for, if known
 
+	Former *FormerName // what an earlier release called the model; nil for nearly all models
+
 	Generates     bool     // the call makes a model produce output
 	Brings        bool     // it brings in text that a model is or will be given: filters on prompts check it
 	Features      Features // what the request uses

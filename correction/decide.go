@@ -63,7 +63,7 @@ func (s *search) lookUp(d dim) {
 	s.baseDone.n, s.recentDone.n = 0, 0
 	if !d.multi() {
 		s.lookUpText(in, s.one(d))
-		if (d == dimModel || d == dimVersion) && (s.r.Derivative != "" || s.r.BaseVersion != "") {
+		if (d == dimModel || d == dimVersion) && (s.r.Derivative != "" || s.r.BaseVersion != "" || s.r.Former != nil) {
 			s.lookUpOtherNames(in, d)
 		}
 		return
@@ -91,6 +91,11 @@ func (s *search) lookUpOtherNames(in tables, d dim) {
 		s.lookUpText(in, withoutCheckpoint(s.r.Version))
 	}
 	s.lookUpText(in, s.r.BaseVersion)
+	if former := s.r.Former; former != nil {
+		s.lookUpText(in, former.Model)
+		s.lookUpText(in, former.Version)
+		s.lookUpText(in, former.BaseVersion)
+	}
 }
 
 // lookUpText judges the rules that are indexed under one value.
@@ -254,6 +259,9 @@ func (d *detail) reaches(c *Correction, q *query) bool {
 	}
 	if d.except != nil && d.except.spares(q, false) {
 		return false
+	}
+	if q.r.Former != nil {
+		q = q.underFormerName(c)
 	}
 	if d.when != nil && !d.when.may(true, q.r) {
 		return false

@@ -189,9 +189,9 @@ func (c *cond) any(q *query) bool {
 	case c.dim == dimIP:
 		return c.hasAddr(q.ip)
 	case c.dim == dimModel:
-		return c.has(q.r.Model) || c.has(q.r.Derivative) || c.has(q.r.BaseVersion)
+		return c.has(q.r.Model) || c.has(q.r.Derivative) || c.has(q.r.BaseVersion) || q.r.Former != nil && c.hasFormerName(q.r.Former)
 	case c.dim == dimVersion:
-		return c.has(q.r.Version) || c.has(q.r.BaseVersion) || c.has(withoutCheckpoint(q.r.Version))
+		return c.has(q.r.Version) || c.has(q.r.BaseVersion) || c.has(withoutCheckpoint(q.r.Version)) || q.r.Former != nil && c.hasFormerName(q.r.Former)
 	case c.dim == dimNode:
 		for _, u := range q.uses {
 			if covers(c.few[0], u) {
@@ -230,7 +230,7 @@ func (c *cond) all(q *query) bool {
 		return false
 	}
 	if c.dim == dimVersion { // by any of its names, but not with the fine-tunes that were made of it
-		return c.has(q.r.Version) || q.r.Derivative == "" && c.has(q.r.BaseVersion)
+		return c.has(q.r.Version) || q.r.Derivative == "" && c.has(q.r.BaseVersion) || q.r.Former != nil && c.has(q.r.Former.Version)
 	}
 	if !c.dim.multi() {
 		return c.any(q)

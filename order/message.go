@@ -2,6 +2,8 @@ package order
 
 import (
 	"time"
+
+	"andon/correction"
 )
 
 // The subjects on the bus, with sender, receiver and messages.
@@ -135,6 +137,8 @@ type ModelNames struct {
 	BaseVersion string `json:"base_version,omitempty"` // the version or fine-tune of SameAs that this entry serves
 	Format      string `json:"format,omitempty"`       // of request bodies on a cloud's routes that differ by maker
 	NoUpstream  bool   `json:"no_upstream,omitzero"`   // only Envoy or LiteLLM can reach it, and the proxy cannot
+
+	Former *correction.FormerName `json:"former,omitempty"` // what an earlier release derived from its ID, if that differs
 }
 
 // The phases of an Ack.

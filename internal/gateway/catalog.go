@@ -105,7 +105,7 @@ func (k *catalog) describeModels() {
 	var entries []effect.Entry
 	for i, m := range k.order {
 		m.sources = k.settings.Sources(&k.settings.Models[i])
-		entry := effect.Entry{Name: m.Name, Version: m.Version, Versions: map[string]string{}, TunedFrom: m.Base, SameAs: m.resells, BaseVersion: m.madeOf,
+		entry := effect.Entry{Name: m.Name, Version: m.Version, Versions: map[string]string{}, TunedFrom: m.Base, SameAs: m.resells, BaseVersion: m.madeOf, Former: m.former,
 			Fallback: m.Fallback, API: m.facts().API, Format: m.format, Upstream: m.Upstream, External: m.from == noUpstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers(), Sources: m.sources}
 		for _, v := range m.Versions {
 			entry.Versions[v.Version] = v.Upstream
@@ -118,6 +118,7 @@ func (k *catalog) describeModels() {
 		m.as, m.derivative, m.tuned = e.Base, e.Derivative, e.Tuned
 		m.Version, m.madeOf = e.Version, e.BaseVersion
 		m.Fallback = e.Fallback
+		m.former = e.Former
 	}
 }
 

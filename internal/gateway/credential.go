@@ -34,7 +34,7 @@ func (u *endpoint) addKey(req *upstream.Outbound, w wire.Wire, path string) {
 	name, api := u.KeyHeader, w.Traits()
 	if name == "" {
 		name = api.KeyHeader
-		if api.AzureKeyHeader != "" && (u.azure || strings.HasPrefix(path, "/openai/") && !req.Host.Translates(path)) { // the path is Azure's
+		if api.AzureKeyHeader != "" && req.Host.TakesAzureKey(path) {
 			name = api.AzureKeyHeader
 		}
 	}

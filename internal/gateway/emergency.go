@@ -40,7 +40,7 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 	for _, c := range correction.WithoutOlder(e.Corrections) {
 		answer.Corrections = append(answer.Corrections, c.ID)
 		for _, name := range c.Scope.Models {
-			if !g.catalog().knows(name) && !slices.Contains(answer.Unknown, name) {
+			if !g.catalog().isReachedBy(&c, name) && !slices.Contains(answer.Unknown, name) {
 				answer.Unknown = append(answer.Unknown, name)
 				if meant := correction.Nearest(name, slices.Sorted(maps.Keys(g.catalog().names))); meant != "" {
 					answer.Warnings = append(answer.Warnings, fmt.Sprintf("This gateway has no model named %q. Did you mean %q?", name, meant))

@@ -30,6 +30,8 @@ type storedModel struct {
 	Derivative  string `json:"derivative,omitempty"`
 	BaseVersion string `json:"base_version,omitempty"`
 	Tuned       bool   `json:"tuned,omitzero"`
+
+	Former correction.FormerName `json:"former,omitzero"`
 }
 
 // escape says that a correction applied to a provider's model before a restart, and not after it.
@@ -95,7 +97,11 @@ func (r *lastRun) listEscaped() []string {
 func (k *catalog) listStoredModels() (all []storedModel) {
 	for _, m := range k.order {
 		for _, v := range m.each() {
-			all = append(all, storedModel{v.sourceID(), v.as, v.Version, v.derivative, v.madeOf, v.tuned})
+			stored := storedModel{Source: v.sourceID(), Model: v.as, Version: v.Version, Derivative: v.derivative, BaseVersion: v.madeOf, Tuned: v.tuned}
+			if v.former != nil {
+				stored.Former = *v.former
+			}
+			all = append(all, stored)
 		}
 	}
 	return slices.Compact(all)
@@ -116,6 +122,9 @@ func (k *catalog) findEscapes(policy *correction.Policy, earlier []storedModel, 
 	suspects := slices.Clone(known)
 	for _, s := range earlier {
 		was := &model{Model: settings.Model{Version: s.Version}, as: s.Model, derivative: s.Derivative, madeOf: s.BaseVersion, tuned: s.Tuned, from: noUpstream}
+		if s.Former.Model != "" {
+			was.former = &s.Former
+		}
 		for _, id := range restricting(applies, was) {
 			suspects = append(suspects, escape{id, s.Source})
 		}

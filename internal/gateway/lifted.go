@@ -135,7 +135,7 @@ func (m *model) each() []*model {
 
 // seenAs reports whether corrections see both models alike.
 func (m *model) seenAs(o *model) bool {
-	return m.same(o) && m.Version == o.Version && m.madeOf == o.madeOf && m.tuned == o.tuned
+	return m.same(o) && m.Version == o.Version && m.madeOf == o.madeOf && m.tuned == o.tuned && reflect.DeepEqual(m.former, o.former)
 }
 
 // asksForModels reports whether it depends on the model or its version whether a correction

@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -24,6 +25,11 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 	switch {
 	case c.model.isDeniedToCaller(resp):
 		return nil
+	case x.ownKey(c) && c.model.lacksGoogleRole(resp.StatusCode, body):
+		code = codeKeyRefused
+		detail = "The provider does not allow this gateway's own account to use the model (status 403). Ask the gateway's operator to grant that permission."
+		wrong := "denies this gateway's account the permission " + string(predictPermission.Find(body)) + ", which is part of the role roles/aiplatform.user"
+		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
 	case c.model.from.credentials != nil && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		wrong := "rejects this gateway's cloud credentials"
@@ -94,6 +100,23 @@ func (x *exchange) isSafetyBlock(body []byte) bool { return x.wr.Trouble(x.rt, b
 // aboutRequest lists texts in a provider's refusal with status 403 which show that it is about an
 // object that the request names.
 var aboutRequest = [][]byte{[]byte("or it may not exist"), []byte("(or permission denied)")}
+
+var (
+	// predictPermission matches the permissions that Vertex AI requires for calling a model.
+	predictPermission = regexp.MustCompile(`aiplatform\.endpoints\.[a-zA-Z]+`)
+	// deniedEndpoint matches the resource in Vertex AI's error if that is a model which is deployed to an endpoint.
+	deniedEndpoint = regexp.MustCompile(`/endpoints/[0-9]+\b`)
+)
+
+// lacksGoogleRole reports whether Vertex AI denies calls to the model itself. It ends that error with "or it may not
+// exist", as it does for a stored object that the caller has named, so the permission and the resource decide.
+func (m *model) lacksGoogleRole(status int, body []byte) bool {
+	if status != http.StatusForbidden || !predictPermission.Match(body) {
+		return false
+	}
+	isCallersEndpoint := deniedEndpoint.Match(body) && !m.isConfiguredID(m.UpstreamModel)
+	return !isCallersEndpoint
+}
 
 // keyRefused reports whether a provider has refused the key of a request.
 func keyRefused(status int, body []byte) bool {

@@ -42,7 +42,8 @@ type model struct {
 	sources  []order.ModelSource // what it asks of which server, for each version
 	failover *modelFailover      // nil: it does not fail over
 
-	wrongRegion *wire.Problem // why UpstreamModel must not be sent, if the caller chose an ID of another region
+	former      *correction.FormerName // what an earlier release called it; nil if that is the same
+	wrongRegion *wire.Problem          // why UpstreamModel must not be sent, if the caller chose an ID of another region
 }
 
 // serves reports whether the model can be called with this API.
@@ -60,7 +61,7 @@ func (m *model) facts() effect.Model {
 	if m.from == noUpstream {
 		api = "" // Callers of any API can reach it.
 	}
-	return effect.Model{Name: m.Name, Version: m.Version, Base: m.as, Derivative: m.derivative, BaseVersion: m.madeOf, Tuned: m.tuned,
+	return effect.Model{Name: m.Name, Version: m.Version, Base: m.as, Derivative: m.derivative, BaseVersion: m.madeOf, Tuned: m.tuned, Former: m.former,
 		Fallback: m.Fallback, API: api, Format: m.format, Upstream: m.Upstream, External: m.from == noUpstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
 }
 
@@ -122,6 +123,7 @@ func (k *catalog) know(name string, m *model) {
 func (m *model) at(version, name string) *model {
 	v := *m
 	v.Version, v.UpstreamModel, v.madeOf = version, name, ""
+	v.former = m.former.AtVersion(version)
 	return &v
 }
 

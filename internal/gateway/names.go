@@ -22,6 +22,7 @@ func (k *catalog) modelNames() []order.ModelNames {
 		out[i] = order.ModelNames{Name: m.Name, Base: m.Base, Fallback: m.Fallback, Wire: m.wire, OnStale: m.OnStale, Others: m == k.unknown}
 		out[i].Sources, out[i].Price, out[i].SameAs = m.sources, m.price, m.resells
 		out[i].Format, out[i].NoUpstream = m.format, m.from == noUpstream
+		out[i].Former = m.former
 		if m.SameAs != "" {
 			out[i].BaseVersion = m.madeOf
 		}

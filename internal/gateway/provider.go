@@ -22,6 +22,7 @@ type endpoint struct {
 	bearer      string                 // the key as the value of an Authorization header
 	credentials upstream.Credentials   // nil: it has no auth setting
 	azure       bool                   // its address is one of Azure's
+	isAWS       bool                   // its address is one of AWS's
 	mayBeAzure  bool                   // or calls to it may be Azure's
 	servers     wire.ServerSet         // the self-hosted servers that it may be
 	wrong       atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
@@ -36,7 +37,7 @@ func newEndpoint(u settings.Upstream) (*endpoint, error) {
 	if err != nil {
 		return nil, fmt.Errorf("base_url is invalid: %w", err)
 	}
-	p := &endpoint{Upstream: u, azure: ofAzure(base.Hostname()), servers: u.Servers()}
+	p := &endpoint{Upstream: u, azure: ofAzure(base.Hostname()), isAWS: upstream.IsAWS(u.BaseURL), servers: u.Servers()}
 	p.KeyHeader = http.CanonicalHeaderKey(u.KeyHeader)
 	return p, p.settleKey()
 }

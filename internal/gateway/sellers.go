@@ -50,34 +50,73 @@ func (k *catalog) relateSellers() {
 		if m.SameAs == "" {
 			continue
 		}
-		family, date := effect.SplitDate(m.SameAs)
-		if inID, dateInID := effect.SplitDate(wires.NormalizeID(m.UpstreamModel)); date == "" && inID == family {
-			date = dateInID
-		}
-		original := k.models[family]
-		resellsFineTune := original != m && original != nil && original.Base != ""
-		if resellsFineTune {
-			m.resells = original.Base
-		} else if original != m {
-			m.resells = family
-		}
-		if dated := joinDate(family, date); date != "" {
-			if m.Version == "" {
-				m.Version = dated
-				if original != nil { // A pin has to find one spelling at all sellers.
-					m.Version = original.known.Means(correction.ModelName{Model: family, Version: dated})[0].Version
-				}
-			}
-			m.madeOf = dated
-		} else if m.Version == "" {
-			m.madeOf = correction.Latest(cmp.Or(m.resells, m.Name))
-		}
-		if resellsFineTune {
-			m.madeOf = original.Name // Corrections on that fine-tune apply too.
+		former := k.findFormerName(m)
+		k.relateSeller(m, m.SameAs, wires.NormalizeID(m.UpstreamModel))
+		if *former != *m.listNames() {
+			m.former = former
 		}
 		m.known.Current[0] = cmp.Or(m.Version, m.madeOf)
 		m.known.All[0] = m.known.Current[0]
 	}
+}
+
+// relateSeller sets the model and the version of one entry, from its same_as and the name within its ID.
+func (k *catalog) relateSeller(m *model, sameAs, nameInID string) {
+	family, date := effect.SplitDate(sameAs)
+	if inID, dateInID := effect.SplitDate(nameInID); date == "" && inID == family {
+		date = dateInID
+	}
+	original := k.models[family]
+	isItself := family == m.Name
+	resellsFineTune := !isItself && original != nil && original.Base != ""
+	if resellsFineTune {
+		m.resells = original.Base
+	} else if !isItself {
+		m.resells = family
+	}
+	if dated := joinDate(family, date); date != "" {
+		if m.Version == "" {
+			m.Version = dated
+			if original != nil { // A pin has to find one spelling at all sellers.
+				m.Version = original.known.Means(correction.ModelName{Model: family, Version: dated})[0].Version
+			}
+		}
+		m.madeOf = dated
+	} else if m.Version == "" {
+		m.madeOf = correction.Latest(cmp.Or(m.resells, m.Name))
+	}
+	if resellsFineTune {
+		m.madeOf = original.Name // Corrections on that fine-tune apply too.
+	}
+}
+
+// findFormerName returns what release 10272234 called an entry that has not been related to its model yet.
+func (k *catalog) findFormerName(m *model) *correction.FormerName {
+	legacy := wires.LegacyName(m.UpstreamModel)
+	sameAs := m.SameAs
+	if sameAs == wires.NormalizeID(m.UpstreamModel) { // It is the default.
+		sameAs = legacy
+	}
+	earlier := *m
+	k.relateSeller(&earlier, sameAs, legacy)
+	return earlier.listNames()
+}
+
+func (m *model) listNames() *correction.FormerName {
+	return &correction.FormerName{Model: cmp.Or(m.resells, m.Name), Version: m.Version, BaseVersion: m.madeOf}
+}
+
+// findFormerNameOfID returns what release 10272234 called an ID that has no entry, or nil if that has not changed.
+func findFormerNameOfID(id string) *correction.FormerName {
+	legacy := strings.Clone(wires.LegacyName(id))
+	if legacy == wires.NormalizeID(id) {
+		return nil
+	}
+	family, date := effect.SplitDate(legacy)
+	if date == "" {
+		return &correction.FormerName{Model: family, BaseVersion: correction.Latest(family)}
+	}
+	return &correction.FormerName{Model: family, Version: joinDate(family, date)}
 }
 
 // indexSellers fills k.sellers. It runs after all other entries have taken their names.
@@ -118,24 +157,31 @@ func (k *catalog) findSold(name string) (correction.ModelName, bool) {
 	return correction.FindModel(name, func(name string) (bool, bool) { return k.sellers.sold[name] != nil, false })
 }
 
+// isReachedBy reports whether a name in a correction's scope leads to one of the entries.
+func (k *catalog) isReachedBy(c *correction.Correction, name string) bool {
+	_, isSold := k.findSold(name)
+	isFormer := slices.ContainsFunc(k.order, func(m *model) bool { return m.former != nil && m.former.Model == name })
+	return k.knows(name) || isSold || isFormer || len(k.sellers.names.FindSpellings(c, name)) > 0
+}
+
 // findModel returns the model that a name means for callers of an API. On Vertex AI, it prefers the entries in the
 // caller's location, unless that is empty. Like resolve, it may return a model that the API does not reach, or nil.
 func (k *catalog) findModel(api, location, name string) *model {
 	serves := func(m *model) bool { return m != nil && m.serves(api) }
 	isLocal := func(m *model) bool {
-		return serves(m) && m.from.IsIn(location) && (api != wires.Bedrock || m.checkRegion(name) == nil)
+		return serves(m) && m.from.IsIn(location) && m.checkRegion(name) == nil
 	}
 	if m := k.names[name]; isLocal(m) {
 		return m
 	}
 	if len(k.sellers.byName) == 0 && !wires.IsCloud(api) {
-		return k.resolve(name)
+		return k.resolve(name).withRegionChecked(name)
 	}
 	if m := k.findOffered(api, name, isLocal); m != nil {
 		return m
 	}
 	if m := k.findOffered(api, name, serves); m != nil {
-		return m.withRegionChecked(api, name)
+		return m.withRegionChecked(name)
 	}
 	m := k.resolve(name)
 	if m != nil && !k.knows(name) { // It counts as the model in unknown_models, but its ID may show a known model.
@@ -146,7 +192,10 @@ func (k *catalog) findModel(api, location, name string) *model {
 				m.as = original.as
 			}
 		}
-		return m.withRegionChecked(api, name)
+		if m.from.UsesCloudIDs() {
+			m.former = cmp.Or(findFormerNameOfID(name), m.former)
+		}
+		return m.withRegionChecked(name)
 	}
 	return m
 }
@@ -168,7 +217,7 @@ func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *mode
 	for _, known := range [...]string{name, unqualified} {
 		if i := slices.IndexFunc(k.sellers.byName[known], accepts); i >= 0 {
 			m := k.sellers.byName[known][i]
-			if known != name && wires.NormalizeID(m.UpstreamModel) == known {
+			if known != name && wires.NormalizeID(m.UpstreamModel) == known && m.acceptsID(api, name) {
 				return m.calledAs(name)
 			}
 			return m
@@ -198,9 +247,9 @@ func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *mode
 			return m.calledAs(name)
 		}
 		return nil
-	case !wires.IsProviderID(api, name) && (bestScore > 1 || date == ""):
+	case !best.acceptsID(api, name) && (bestScore > 1 || date == ""):
 		return best
-	case !wires.IsProviderID(api, name):
+	case !best.acceptsID(api, name):
 		return nil
 	case bestScore > 1:
 		return best.calledAs(name)
@@ -209,7 +258,15 @@ func (k *catalog) findOffered(api, name string, accepts func(*model) bool) *mode
 	if other.madeOf = correction.Latest(best.as); date != "" {
 		other.Version, other.madeOf = strings.Clone(joinDate(family, date)), ""
 	}
+	other.former = cmp.Or(findFormerNameOfID(name), best.former.AtVersion(other.Version))
 	return other
+}
+
+// acceptsID reports whether a caller's name for the model can go to its provider unchanged. Otherwise the provider
+// would not know the name, or the name would choose a project and a location.
+func (m *model) acceptsID(api, name string) bool {
+	lacksSuffix := wires.IsOpenModelOnVertex(m.UpstreamModel) && !wires.IsOpenModelOnVertex(name)
+	return wires.IsProviderID(api, name) && !lacksSuffix && !vertex.NamesProject(name)
 }
 
 // calledAs returns the model under another of the provider's names for the same version.

@@ -7,12 +7,9 @@ import (
 	"strings"
 
 	"andon/correction"
-	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
-	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/wire/wires"
-	"andon/order"
 )
 
 // Warnings returns probable mistakes that do not keep the configuration from working.
@@ -32,29 +29,12 @@ func (c *Config) Warnings() []error {
 			}
 		}
 	}
-	k.warnOfUnlinkedEntries()
+	k.warnOfSellers()
 	if g.Passthrough != "" && g.Mode != settings.Observe {
 		k.fail("gateway.passthrough", "this setting applies only in observe mode, so this gateway refuses unknown models and routes. Remove the setting")
 	}
 	k.warnOfCluster()
 	return append(k.errs, c.strays...)
-}
-
-// warnOfUnlinkedEntries warns of entries that seem to serve the same model as a seller's entry, but have no same_as.
-// Linking them by default would change the meaning of configurations that are older than that setting.
-func (k *checker) warnOfUnlinkedEntries() {
-	g := &k.c.Gateway
-	entries := slicesx.Map(g.Models, func(m settings.Model) order.ModelNames {
-		model, _ := effect.SplitDate(g.SameAs(&m))
-		return order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, SameAs: model, Aliases: append(slices.Clip(m.Aliases), m.UpstreamModel)}
-	})
-	sellers := effect.NewSellerNames(entries)
-	for i, m := range entries {
-		if at := slices.IndexFunc(entries, func(o order.ModelNames) bool { return slices.Contains(sellers.Unlinked(o.SameAs), m.Name) }); at >= 0 {
-			k.fail(fmt.Sprintf("gateway.models[%d]", i), fmt.Sprintf("%s seems to serve the model %s, as %s does, but most corrections on %[2]s would not apply to it. "+
-				"Add same_as: %[2]s to this entry", m.Name, entries[at].SameAs, entries[at].Name))
-		}
-	}
 }
 
 // speaks warns if callers of a model cannot use its fallback because that has another API.

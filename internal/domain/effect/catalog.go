@@ -21,6 +21,8 @@ type Entry struct {
 	SameAs      string // The model that it resells, if that has another name.
 	BaseVersion string // For a reseller, the version or fine-tune that it resells, if that is known.
 
+	Former *correction.FormerName // What an earlier release derived from its ID, if that differs.
+
 	Fallback string // Empty if it has none of its own.
 	API      string
 	Format   string
@@ -42,7 +44,7 @@ func NewCatalog(entries []Entry) Catalog {
 	c := Catalog{}
 	for _, e := range entries {
 		m := &Model{
-			Name: e.Name, Version: e.Version, Base: e.Name, BaseVersion: e.BaseVersion,
+			Name: e.Name, Version: e.Version, Base: e.Name, BaseVersion: e.BaseVersion, Former: e.Former,
 			Versions: slices.Sorted(maps.Keys(e.Versions)), Upstreams: e.Versions,
 			Fallback: e.Fallback, API: e.API, Format: e.Format, Upstream: e.Upstream, External: e.External,
 			OnStale: e.OnStale, Servers: e.Servers, Sources: e.Sources, Channels: e.Channels,
@@ -67,6 +69,7 @@ func (m *Model) deriveFrom(name string, base Entry) {
 	m.Base, m.Derivative, m.Tuned = name, m.Name, true
 	m.Version = cmp.Or(m.Version, m.Name)
 	m.BaseVersion = ""
+	m.Former = base.Former.AtVersion(m.Version)
 	if base.SameAs != "" { // Corrections on that entry and on its model both apply.
 		m.Base, m.BaseVersion = base.SameAs, name
 	}

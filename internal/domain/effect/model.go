@@ -34,6 +34,8 @@ type Model struct {
 	BaseVersion string // The version that a fine-tune was made from, or another name of Version.
 	Tuned       bool   // Whether it is a fine-tune.
 
+	Former *correction.FormerName // What an earlier release called it; nil if that is the same.
+
 	Versions []string // The other versions that a pin can require.
 	Fallback string   // The model's own fallback; empty if it has none.
 	API      string   // The API through which callers reach it, or AllAPIs. Empty if it is not known.
@@ -51,6 +53,7 @@ type Model struct {
 // Describe makes q a request to this model.
 func (m *Model) Describe(q *correction.Request) {
 	q.Model, q.Version, q.Derivative, q.BaseVersion = m.Base, m.Version, m.Derivative, m.BaseVersion
+	q.Former = m.Former
 	if q.Features &^= correction.FineTuneServe; m.Tuned {
 		q.Features |= correction.FineTuneServe
 	}
@@ -60,6 +63,7 @@ func (m *Model) Describe(q *correction.Request) {
 func (m Model) AtVersion(version string) Model {
 	if version != m.Version {
 		m.Version, m.BaseVersion, m.Upstream = version, "", cmp.Or(m.Upstreams[version], m.Upstream)
+		m.Former = m.Former.AtVersion(version)
 	}
 	return m
 }

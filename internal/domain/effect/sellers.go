@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -47,11 +48,14 @@ func SplitDate(name string) (family, date string) {
 type SellerNames struct {
 	sameAs   map[string]string   // By entry.
 	unlinked map[string][]string // For each model with a seller: the entries that have one of its names, but no same_as.
+
+	spellings map[string][]spelledEntry // See indexSpellings.
+	disputed  map[string][]string       // By model: its entries that some gateway takes for another model.
 }
 
 // NewSellerNames returns the names of the sellers among some entries.
 func NewSellerNames(entries []order.ModelNames) SellerNames {
-	s := SellerNames{map[string]string{}, map[string][]string{}}
+	s := SellerNames{sameAs: map[string]string{}, unlinked: map[string][]string{}, spellings: indexSpellings(entries), disputed: map[string][]string{}}
 	for _, m := range entries {
 		if m.SameAs != "" {
 			s.sameAs[m.Name], s.unlinked[m.SameAs] = m.SameAs, nil
@@ -70,14 +74,17 @@ func NewSellerNames(entries []order.ModelNames) SellerNames {
 	return s
 }
 
+// Dispute notes that some gateway takes an entry for another model, as an earlier release does that derives another
+// name from the entry's ID. Corrections on the model then also name the entry, which all gateways know.
+func (s SellerNames) Dispute(model, entry string) {
+	s.disputed[model] = append(s.disputed[model], entry)
+}
+
 // IsSold reports whether an entry is the same as the model with this name.
 func (s SellerNames) IsSold(model string) bool {
 	_, ok := s.unlinked[model]
 	return ok
 }
-
-// Unlinked returns the entries that seem to serve a model with sellers, although they have no same_as.
-func (s SellerNames) Unlinked(model string) []string { return s.unlinked[model] }
 
 // findSold returns the model with sellers, or the version of it, that a name means.
 func (s SellerNames) findSold(name string) (correction.ModelName, bool) {
@@ -86,25 +93,36 @@ func (s SellerNames) findSold(name string) (correction.ModelName, bool) {
 }
 
 // NameModels is Correction.NameModels, except that a name in the scope always covers the sellers of the model that it
-// names, and that a stop of a whole model also covers its unlinked entries.
+// names, and that a stop also covers the model's unlinked entries and its other spellings.
 func (s SellerNames) NameModels(cor *correction.Correction, find func(string) []correction.ModelName, aliases func(string) []string) {
 	wide := correction.Correction{Scope: cor.Scope}
 	wide.NameModels(func(name string) []correction.ModelName {
-		means := slices.Clip(find(name))
-		sold, ok := s.findSold(name)
-		if !ok || s.sameAs[name] != "" { // The name of a seller's entry means only that entry.
-			return means
-		}
-		if !slices.ContainsFunc(means, func(m correction.ModelName) bool { return m.Model == sold.Model }) {
-			means = append(means, sold)
-		}
-		if cor.Kind == correction.Stop && sold.Version == "" {
-			for _, entry := range s.unlinked[sold.Model] {
-				means = append(means, correction.ModelName{Model: entry})
+		means := slices.Concat(s.findSellers(cor, name, find(name)), s.FindSpellings(cor, name))
+		for _, m := range means {
+			if cor.Params.Pin == "" { // A pin has only one model.
+				means = append(means, slicesx.Map(s.disputed[m.Model], nameEntry)...)
 			}
 		}
 		return means
 	}, aliases)
 	cor.NameModels(find, aliases)
 	cor.Scope = wide.Scope
+}
+
+func nameEntry(entry string) correction.ModelName { return correction.ModelName{Model: entry} }
+
+// findSellers adds the model with sellers that a name in a correction's scope means to the name's other meanings.
+func (s SellerNames) findSellers(cor *correction.Correction, name string, means []correction.ModelName) []correction.ModelName {
+	sold, ok := s.findSold(name)
+	if !ok || s.sameAs[name] != "" { // The name of a seller's entry means only that entry.
+		return means
+	}
+	means = slices.Clip(means)
+	if !slices.ContainsFunc(means, func(m correction.ModelName) bool { return m.Model == sold.Model }) {
+		means = append(means, sold)
+	}
+	if cor.Kind == correction.Stop && sold.Version == "" {
+		means = append(means, slicesx.Map(s.unlinked[sold.Model], nameEntry)...)
+	}
+	return means
 }

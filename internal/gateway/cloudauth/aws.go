@@ -1,7 +1,6 @@
 package cloudauth
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -76,7 +75,7 @@ func (a *awsCloud) sign(signer *v4.Signer, req *upstream.Outbound, keys aws.Cred
 		}
 	}
 	sum, now := sha256.Sum256(req.Body), time.Now().Add(time.Duration(a.skew.Load()))
-	if signer.SignHTTP(context.Background(), keys, signed, hex.EncodeToString(sum[:]), cmp.Or(a.auth.Service, "bedrock"), region, now) != nil {
+	if signer.SignHTTP(context.Background(), keys, signed, hex.EncodeToString(sum[:]), a.auth.Service, region, now) != nil {
 		return // The signer does no I/O and has no reason to fail. If it does, AWS rejects the request.
 	}
 	for _, name := range [...]string{"Authorization", "X-Amz-Date", "X-Amz-Security-Token"} {

@@ -28,8 +28,9 @@ func Open(upstreams []settings.Upstream, before Set, log *slog.Logger) Set {
 		if u.Auth.Type == "" {
 			continue
 		}
-		if u.Auth.Type == settings.AuthAWS && u.Auth.Region == "" {
+		if u.Auth.Type == settings.AuthAWS {
 			u.Auth.Region = u.AWSRegion()
+			u.Auth.Service = u.AWSService()
 		}
 		c, _ := before[u.Name].(*cache)
 		if c != nil && c.auth == u.Auth {

@@ -28,7 +28,8 @@ type Auth struct {
 	Region string `yaml:"region"`
 	// With type `aws`: the ARN of an IAM role to assume.
 	Role string `yaml:"role"`
-	// With type `aws`: the service for which requests are signed. The default is `bedrock`.
+	// With type `aws`: the service for which requests are signed. The default is the service in a `base_url` such as
+	// `https://bedrock-mantle.us-east-1.api.aws`, or else `bedrock`.
 	Service string `yaml:"service"`
 	// With type `google`: a JSON file with credentials. By default, Application Default Credentials are used.
 	CredentialsFile string `yaml:"credentials_file"`
@@ -61,6 +62,17 @@ func (u *Upstream) AWSRegion() string {
 		return match[1]
 	}
 	return ""
+}
+
+// serviceInHost matches the endpoints of AWS that serve other makers' APIs under a service name of their own.
+var serviceInHost = regexp.MustCompile(`^https?://(?:[^/]*\.)?(bedrock-mantle|aws-external-[a-z]+)(?:-fips)?\.`)
+
+// AWSService returns the service for which requests to the upstream are signed.
+func (u *Upstream) AWSService() string {
+	if match := serviceInHost.FindStringSubmatch(strings.ToLower(u.BaseURL)); match != nil {
+		return cmp.Or(u.Auth.Service, match[1])
+	}
+	return cmp.Or(u.Auth.Service, "bedrock")
 }
 
 // SameAs returns a model's setting same_as with its default, which may end in a date.
@@ -132,6 +144,11 @@ func (k *checker) checkProject(at string, u *Upstream) {
 	}
 }
 
+// hasLegacyName reports whether an entry has the name that release 10272234 derived from its ID.
+func hasLegacyName(m *Model) bool {
+	return m.SameAs == "" && strings.HasPrefix(wires.LegacyName(cmp.Or(m.UpstreamModel, m.Name)), m.Name)
+}
+
 // checkSameAs checks which model an entry is said to serve.
 func (k *checker) checkSameAs(m *Model, at string) {
 	if bedrock.IsChosenByAWS(cmp.Or(m.UpstreamModel, m.Name)) {
@@ -144,7 +161,7 @@ func (k *checker) checkSameAs(m *Model, at string) {
 		k.fail(at+".same_as", "cannot be combined with base, because a fine-tune is not the same as another model. Remove one of them")
 	case aliased >= 0:
 		k.fail(at+".same_as", fmt.Sprintf("%s is only an alias of the model %s. Use %[2]s instead, or add same_as: %[1]s to that model too", m.SameAs, k.Models[aliased].Name))
-	case other != nil && k.SameAs(other) != "" && !strings.HasPrefix(k.SameAs(other), other.Name):
+	case other != nil && k.SameAs(other) != "" && !strings.HasPrefix(k.SameAs(other), other.Name) && !hasLegacyName(other):
 		k.fail(at+".same_as", fmt.Sprintf("the model %s is itself the same as %s. Use %[2]s instead", other.Name, k.SameAs(other)))
 	}
 }

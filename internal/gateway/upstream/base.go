@@ -24,6 +24,11 @@ var (
 	// operation matches base URLs that include an operation, which does not belong there.
 	operation = regexp.MustCompile(`^(?:(.*` + version + `(?:/openai)?)/(?:chat/completions|completions|responses|messages|embeddings|moderations|images|audio|files|batches|models)(?:/.*)?|(.*?)/chat/completions)$`)
 	azure     = regexp.MustCompile(`(?i)\.(?:openai|cognitiveservices|services\.ai)\.azure\.(?:com|us|cn)(?::[0-9]+)?$`)
+	// azureProxy matches the hosts of Azure's API Management.
+	azureProxy = regexp.MustCompile(`(?i)\.azure-api\.(?:net|us|cn)(?::[0-9]+)?$`)
+	// bedrock matches the hosts of Bedrock, including its private endpoints.
+	bedrock = regexp.MustCompile(`(?i)(?:^|\.)bedrock-[a-z-]+\.[a-z0-9-]+\.(?:vpce\.)?(?:amazonaws\.|api\.aws)`)
+	groq    = regexp.MustCompile(`(?i)(?:^|\.)groq\.com(?::[0-9]+)?$`)
 )
 
 // called lists the versions in callers' paths, the longer ones first.
@@ -82,6 +87,36 @@ func (h *Host) settle(u *url.URL) {
 		h.root, h.version = "", "/openai/v1"
 	}
 	h.Azure = azure.MatchString(u.Host) || h.version == "/openai/v1" || h.version == "" && strings.HasSuffix(h.root, "/openai")
+	if groq.MatchString(u.Host) || bedrock.MatchString(u.Host) { // They have /openai/v1 too, but none of Azure's other paths.
+		h.Azure = false
+	}
+	h.isAzureHost = azure.MatchString(u.Host)
+	h.isAzureProxy = azureProxy.MatchString(u.Host)
+}
+
+// IsAzure reports whether a base URL has one of Azure's own hosts.
+func IsAzure(baseURL string) bool { return matchHost(azure, baseURL) }
+
+// IsAWS reports whether a base URL has one of Bedrock's hosts.
+func IsAWS(baseURL string) bool { return matchHost(bedrock, baseURL) }
+
+func matchHost(hosts *regexp.Regexp, baseURL string) bool {
+	u, err := url.Parse(baseURL)
+	return err == nil && hosts.MatchString(u.Host)
+}
+
+// TakesAzureKey reports whether the provider's key goes into Azure's own header for a caller's path. Behind an unknown
+// host, only Azure's dated paths show Azure. Others have /openai/v1 too, and all accept a bearer token there. h may be nil.
+func (h *Host) TakesAzureKey(path string) bool {
+	switch {
+	case h == nil:
+		return false
+	case h.isAzureHost:
+		return true
+	case !h.Azure || !strings.HasPrefix(path, azurePaths):
+		return false
+	}
+	return h.isAzureProxy || !strings.HasPrefix(path, "/openai/v1/")
 }
 
 // cutVersion splits a caller's path around its version. version is "" if there is none, as in

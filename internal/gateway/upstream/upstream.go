@@ -54,6 +54,9 @@ type Host struct {
 
 	Azure bool // it uses Azure's paths; for other hosts they are translated to OpenAI's
 
+	isAzureHost  bool // its name is one of Azure's own
+	isAzureProxy bool // or one of Azure's API Management
+
 	root    string // path of the base URL without the version at its end
 	version string // that version; "": callers' paths have it
 

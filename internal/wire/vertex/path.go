@@ -101,6 +101,9 @@ func Unqualified(model string) string {
 	return strings.TrimSuffix(model[strings.LastIndexByte(model, '/')+1:], "@default")
 }
 
+// NamesProject reports whether a model's name is a full resource name, which has a project and a location.
+func NamesProject(model string) bool { return strings.Contains(model, "projects/") }
+
 // IsEndpoint reports whether a model's name is that of an endpoint, which does not show the model behind it.
 func IsEndpoint(model string) bool {
 	_, ok := endpointID(model)

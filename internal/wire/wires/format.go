@@ -39,8 +39,8 @@ func FindFormat(wireName, id, sameAs string) string {
 	case rt.Op == wire.OpEmbed:
 		format = "embeddings"
 	}
-	if parts := bedrockID.FindStringSubmatch(WithoutARN(strings.ToLower(id))); parts != nil {
-		return format + "/" + parts[1]
+	if parsed, ok := parseBedrockID(strings.ToLower(id)); ok {
+		return format + "/" + parsed.vendor
 	}
 	return format
 }

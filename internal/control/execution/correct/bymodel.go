@@ -32,9 +32,13 @@ func (c *Service) getByModel(cl *core.Call) error {
 		if q.Has("model") && q.Get("model") != name {
 			continue
 		}
-		m, base := api.RestrictedModel{Model: name}, cmp.Or(models[name].Base, models[name].SameAs)
+		m := api.RestrictedModel{Model: name}
+		names := []string{name, cmp.Or(models[name].Base, models[name].SameAs, name)}
+		if former := catalog.Model(name).Former; former != nil {
+			names = append(names, former.Model)
+		}
 		for i, r := range enforced {
-			if named := scopes[i]; len(named) > 0 && !slices.Contains(named, name) && (base == "" || !slices.Contains(named, base)) {
+			if named := scopes[i]; len(named) > 0 && !slicesx.Overlap(named, names) {
 				continue
 			}
 			if m.Total++; m.Total <= limit {

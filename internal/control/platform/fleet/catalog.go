@@ -65,6 +65,7 @@ func (n *ModelNames) newEntry(m *api.Model) *effect.Entry {
 func addReported(e *effect.Entry, m *order.ModelNames, channels []effect.Channel) {
 	e.Format = cmp.Or(e.Format, m.Format)
 	e.BaseVersion = cmp.Or(e.BaseVersion, m.BaseVersion)
+	e.Former = cmp.Or(e.Former, m.Former)
 	e.Channels = slicesx.AppendUnique(e.Channels, channels...)
 	for _, version := range m.OwnUpstream {
 		e.Versions[version] = version // Gateways do not report the upstream's name, and any other than the model's will do.

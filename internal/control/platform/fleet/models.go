@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -32,6 +33,8 @@ type ModelNames struct {
 	sources map[string][]order.ModelSource       // by model, from all gateways
 	sold    map[string]bool                      // models that have no entry, but are named in the same_as of one
 	sellers effect.SellerNames
+
+	reported map[string][]*order.ModelNames // by entry: what each gateway says about it
 }
 
 // meaning is what a name refers to at one gateway, or in the configuration.
@@ -69,7 +72,7 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 		return n
 	}
 	n := &ModelNames{Models: map[string]api.Model{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
-		sources: map[string][]order.ModelSource{}, sold: map[string]bool{}}
+		sources: map[string][]order.ModelSource{}, sold: map[string]bool{}, reported: map[string][]*order.ModelNames{}}
 	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
 		p := c.Points[name]
 		for _, m := range p.Models {
@@ -79,6 +82,7 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 		}
 		for i := range p.names {
 			n.add(&p.names[i], name)
+			n.noteReport(&p.names[i])
 		}
 		for m, versions := range p.Versions {
 			n.know(m, "", versions...)
@@ -98,6 +102,7 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 		n.Models[m.Name] = m
 	}
 	n.addSoldModels()
+	n.addFormerNames()
 	onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
 	for name, m := range n.Models {
 		m.OnStale, m.Price = onStale[name], prices[name]
@@ -137,7 +142,7 @@ func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
 		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.SameAs == b.SameAs && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
 			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price) &&
-			a.BaseVersion == b.BaseVersion && a.Format == b.Format && a.NoUpstream == b.NoUpstream
+			a.BaseVersion == b.BaseVersion && a.Format == b.Format && a.NoUpstream == b.NoUpstream && reflect.DeepEqual(a.Former, b.Former)
 	})
 }
 
@@ -317,6 +322,12 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 	found := map[string][]correction.ModelName{}
 	look := func(field, name string, also ...string) error {
 		m, ok, err := names.Find(name)
+		if spelled := names.sellers.FindSpellings(cor, name); !ok && strings.HasPrefix(field, "scope") && len(spelled) > 0 {
+			for _, one := range spelled {
+				took = append(took, api.NamedModel{Name: name, Model: one.Model})
+			}
+			return nil
+		}
 		if !ok && field != "fallback" && c.isAbsentModel(name) {
 			m = correction.ModelName{Model: name}
 		} else if !ok {

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,34 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
+
+// noteReport stores what a gateway says about an entry. If gateways derive different names from the entry's ID, that of
+// the newer release counts.
+func (n *ModelNames) noteReport(m *order.ModelNames) {
+	n.reported[m.Name] = append(n.reported[m.Name], m)
+	if i := slices.IndexFunc(n.reported[m.Name], hasFormerName); i >= 0 {
+		info := n.Models[m.Name]
+		info.SameAs = n.reported[m.Name][i].SameAs
+		n.Models[m.Name] = info
+	}
+}
+
+func hasFormerName(m *order.ModelNames) bool { return m.Former != nil }
+
+// addFormerNames keeps the names that an earlier release derived usable in commands and playbooks.
+func (n *ModelNames) addFormerNames() {
+	for _, entry := range slices.Sorted(maps.Keys(n.reported)) {
+		for _, m := range n.reported[entry] {
+			if m.Former == nil {
+				continue
+			}
+			if _, hasEntry := n.Models[m.Former.Model]; !hasEntry {
+				n.sold[m.Former.Model] = true
+				n.know(m.Former.Model, cmp.Or(m.Former.Version, m.Former.BaseVersion))
+			}
+		}
+	}
+}
 
 // addSoldModels makes each model that only a same_as names known to corrections, with the versions of its sellers.
 func (n *ModelNames) addSoldModels() {
@@ -36,8 +65,24 @@ func (n *ModelNames) addSoldModels() {
 func (n *ModelNames) indexSellers() {
 	n.sellers = effect.NewSellerNames(slicesx.Map(n.Catalog.Sorted(), func(e *effect.Model) order.ModelNames {
 		m := n.Models[e.Name]
-		return order.ModelNames{Name: m.Name, Current: e.Version, Base: m.Base, SameAs: m.SameAs, Aliases: m.Aliases}
+		return order.ModelNames{Name: m.Name, Current: e.Version, Base: m.Base, SameAs: m.SameAs, Aliases: m.Aliases, Former: e.Former,
+			BaseVersion: n.findBaseVersion(m.Name)}
 	}))
+	for _, entry := range slices.Sorted(maps.Keys(n.reported)) {
+		sameAs := n.Models[entry].SameAs
+		differs := func(m *order.ModelNames) bool { return m.SameAs != sameAs }
+		if sameAs != "" && slices.ContainsFunc(n.reported[entry], differs) {
+			n.sellers.Dispute(sameAs, entry)
+		}
+	}
+}
+
+// findBaseVersion returns the version of its model that gateways report for an entry, or "" if it is no seller's entry.
+func (n *ModelNames) findBaseVersion(entry string) (version string) {
+	for _, m := range n.reported[entry] {
+		version = cmp.Or(version, m.BaseVersion)
+	}
+	return version
 }
 
 // linkSameModels shows in the list of models which entries the catalog has linked, and the fallbacks that it has settled.

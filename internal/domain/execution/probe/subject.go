@@ -84,6 +84,13 @@ func targets(g *Gateway, s *correction.Scope) (all []target) {
 
 func (t *target) describe(q *correction.Request) {
 	q.Model, q.Derivative, q.Version, q.BaseVersion = t.model, t.derivative, t.version, t.madeOf
+	q.Former = nil
+	if t.of != nil {
+		q.Former = t.of.Former
+		if t.version != t.of.Current {
+			q.Former = q.Former.AtVersion(t.version)
+		}
+	}
 	if t.tuned {
 		q.Features |= correction.FineTuneServe
 	} else if t.version == "" {

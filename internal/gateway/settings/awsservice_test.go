@@ -1,0 +1,23 @@
+package settings
+
+import "testing"
+
+func TestAWSService(t *testing.T) {
+	t.Parallel()
+	for host, want := range map[string]string{
+		"bedrock-runtime.us-east-1.amazonaws.com":                "bedrock",
+		"bedrock-mantle.us-east-1.api.aws/v1":                    "bedrock-mantle",
+		"vpce-1-a.bedrock-mantle.us-east-1.vpce.amazonaws.com":   "bedrock-mantle",
+		"aws-external-anthropic.us-west-2.api.aws":               "aws-external-anthropic",
+		"proxy.example/bedrock-mantle.us-east-1.api.aws/openai/": "bedrock",
+	} {
+		u := Upstream{BaseURL: "https://" + host}
+		if got := u.AWSService(); got != want {
+			t.Errorf("%s: got %s, want %s", host, got, want)
+		}
+		u.Auth.Service = "other"
+		if got := u.AWSService(); got != "other" {
+			t.Errorf("%s: auth.service is replaced by %s", host, got)
+		}
+	}
+}
