@@ -1,13 +1,10 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -79,30 +76,6 @@ func open(ctx context.Context, url, storeKey string, writable bool) (*DB, error)
 		return nil, fmt.Errorf("cannot use the database %s: %w", db, err)
 	}
 	return db, nil
-}
-
-func parseURL(url string) (*pgxpool.Config, error) {
-	// The parser's errors can quote the password. So can later errors, if an unescaped character has made a part
-	// of the password look like the host or the database.
-	_, rest, _ := strings.Cut(url, "://")
-	credentials := rest[:max(0, strings.LastIndex(rest, "@"))]
-	config, err := pgxpool.ParseConfig(url)
-	if err != nil || rest == "" || strings.ContainsAny(credentials, "/?#@") {
-		return nil, errors.New("the PostgreSQL URL is not valid; write it as postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
-			"percent-encode characters such as @ and / in its values, and check its options and the certificate files that they name")
-	}
-	config.MaxConns, config.MaxConnIdleTime, config.MaxConnLifetime = 8, 24*time.Hour, 24*time.Hour
-	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // A retry replaces the extra round trip.
-	config.BeforeConnect = new(hostPreference).reorderHosts
-	conn := config.ConnConfig
-	conn.ConnectTimeout = cmp.Or(conn.ConnectTimeout, attemptTimeout) // This applies to each host.
-	conn.DialFunc = (&net.Dialer{Timeout: conn.ConnectTimeout, KeepAlive: 15 * time.Second}).DialContext
-	conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // PgBouncer can lose named statements.
-	conn.RuntimeParams["application_name"] = cmp.Or(conn.RuntimeParams["application_name"], "andon")
-	conn.RuntimeParams["client_encoding"], conn.RuntimeParams["standard_conforming_strings"] = "UTF8", "on"
-	conn.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {} // The driver would otherwise keep them all.
-	conn.OnNotice = recordWarning
-	return config, nil
 }
 
 func requireWritable(ctx context.Context, conn *pgconn.PgConn) error {

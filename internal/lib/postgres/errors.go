@@ -41,6 +41,7 @@ var errorsByCode = map[string]error{
 	"28000": errors.New("PostgreSQL refused the login; check the user in control.store and the server's pg_hba.conf"),
 	"28P01": errors.New("PostgreSQL refused the login; check the user and the password in control.store or PGPASSWORD"),
 	"3D000": errors.New("the database does not exist; create it, or correct its name in control.store"),
+	"42704": errors.New("PostgreSQL does not know a name that it was sent; check the options in control.store, and remove those that are meant for other clients"),
 	"3F000": errors.New("the database user has no schema for Andon's tables; check its privileges and its search_path"),
 }
 
@@ -49,7 +50,8 @@ var transientClasses = []string{"08", "40", "53", "55", "57"}
 
 // explainError translates an error of the driver.
 func explainError(err error) error {
-	refusal, refused := errors.AsType[*pgconn.PgError](err)
+	refusal := findRefusal(err)
+	refused := refusal != nil
 	switch {
 	case err == nil:
 		return nil
@@ -65,6 +67,26 @@ func explainError(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w; check that it is running and reachable: %s", ErrUnavailable, strings.Join(strings.Fields(err.Error()), " "))
+}
+
+// findRefusal returns the server's error, or nil if there is none. The driver tries each host with and without TLS,
+// and pg_hba.conf may refuse one of these attempts although the other one fails for the reason that matters.
+func findRefusal(err error) *pgconn.PgError {
+	var found *pgconn.PgError
+	switch err := err.(type) {
+	case *pgconn.PgError:
+		return err
+	case interface{ Unwrap() error }:
+		return findRefusal(err.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, attempt := range err.Unwrap() {
+			refusal := findRefusal(attempt)
+			if found == nil || refusal != nil && found.Code == "28000" {
+				found = refusal
+			}
+		}
+	}
+	return found
 }
 
 // isRolledBack reports whether the server has answered that a transaction has failed. A fatal error does not

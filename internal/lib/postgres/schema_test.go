@@ -85,6 +85,11 @@ func TestOpen_RefusesBadInputAndChangesNothing(t *testing.T) {
 		{strings.Replace(empty, password, password+"x", 1), pgtest.Key, "refused the login"},
 		{strings.Replace(empty, password, "1/"+password, 1), pgtest.Key, "URL is not valid"},
 		{empty + "&connect_timeout=soon", pgtest.Key, "URL is not valid"},
+		{empty + "&gssencmode=require", pgtest.Key, "set gssencmode=disable"},
+		{empty + "&sslcrl=revoked.pem", pgtest.Key, "sslcrl is not supported"},
+		{empty + "&keepalives_idle=soon", pgtest.Key, "keepalives_idle must be a whole number"},
+		{empty + "&ssl_min_protocol_version=new", pgtest.Key, "must be TLSv1.2"},
+		{empty + "&pgbouncer=true", pgtest.Key, "check the options in control.store"},
 	} {
 		_, err := Open(t.Context(), c.url, c.key)
 		if t.Log(err); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), password) {
