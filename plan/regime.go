@@ -41,6 +41,8 @@ type RegimeDeadline struct {
 	Within RegimePeriod `json:"within" yaml:"within"`
 	From   string       `json:"from" yaml:"from"`                 // an incident time, sent.REPORT or last.REPORT
 	If     string       `json:"if,omitempty" yaml:"if,omitempty"` // a harm
+
+	UnlessLater string `json:"unless_later,omitempty" yaml:"unless_later,omitempty"` // an incident time that cancels the rule if it is after the deadline
 }
 
 // RegimeField is one item that the reports of a regime contain.

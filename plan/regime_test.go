@@ -15,7 +15,7 @@ func validateRegime(r Regime) error {
 
 func TestRegimes_BuiltInOnesAreValid(t *testing.T) {
 	t.Parallel()
-	if n := len(BuiltInRegimes()); n != 13 {
+	if n := len(BuiltInRegimes()); n != 14 {
 		t.Errorf("there are %d built-in regimes", n)
 	}
 	for _, r := range BuiltInRegimes() {

@@ -102,6 +102,7 @@ func (c *checker) checkReport(path string, r *Regime, report *RegimeReport, star
 		c.checkPeriod(path+".within", d.Within)
 		c.word(path+".from", d.From, true, starts...)
 		c.word(path+".if", d.If, false, harmNames...)
+		c.word(path+".unless_later", d.UnlessLater, false, incident.TimeNames...)
 	}
 }
 

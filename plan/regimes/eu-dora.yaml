@@ -1,16 +1,16 @@
 name: eu-dora
 title: Major ICT incident report under DORA
 source: >-
-  Regulation (EU) 2022/2554, Article 19, for financial entities. The fields are a general outline, not the
-  official form.
-checked: "2026-12-19"
-harms: [cyber_breach]
+  Regulation (EU) 2022/2554, Article 19, for financial entities. The deadlines are in Article 5 of Delegated
+  Regulation (EU) 2025/301. The fields are a general outline, not the official form.
+checked: "2026-12-29"
+harms: [cyber_breach, serious_outage, critical_infrastructure]
 reports:
   - name: initial
     to: Competent authority
     due:
       - {within: 4h, from: classified_major_at}
-      - {within: 24h, from: aware_at}
+      - {within: 24h, from: aware_at, unless_later: classified_major_at}
   - name: intermediate
     to: Competent authority
     due:

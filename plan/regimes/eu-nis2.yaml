@@ -4,7 +4,7 @@ source: >-
   Directive (EU) 2022/2555, Article 23, for essential and important entities. National law may differ. The
   fields are a general outline, not the official form.
 checked: "2026-12-19"
-harms: [cyber_breach]
+harms: [cyber_breach, serious_outage, critical_infrastructure]
 reports:
   - name: early-warning
     to: CSIRT or competent authority

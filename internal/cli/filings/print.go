@@ -92,7 +92,7 @@ func (c *command) printRegimes(list *api.RegimeList) error {
 			c.Printf("  For incidents since: %s\n", r.InForce.String())
 		}
 		for _, report := range r.Reports {
-			rules := slicesx.Map(report.Due, func(d plan.RegimeDeadline) string { return words.Join(" if ", string(d.Within)+" from "+d.From, d.If) })
+			rules := slicesx.Map(report.Due, describeRule)
 			if report.Every != "" {
 				rules = append(rules, words.Join(" until ", "every "+string(report.Every), report.Until))
 			}
@@ -103,4 +103,12 @@ func (c *command) printRegimes(list *api.RegimeList) error {
 	}
 	c.Printf("This list is not legal advice. Ask your lawyers which regimes apply to you.\n")
 	return nil
+}
+
+func describeRule(d plan.RegimeDeadline) string {
+	text := words.Join(" if ", string(d.Within)+" from "+d.From, d.If)
+	if d.UnlessLater != "" {
+		text += " unless " + d.UnlessLater + " is later"
+	}
+	return text
 }

@@ -60,7 +60,7 @@ var incidentVerbs = []recordVerb{
 
   SEV-1  death, serious_health, critical_infrastructure, catastrophic_risk, loss_of_control
   SEV-2  rights, serious_property, serious_environment, weight_exfiltration, deceptive_subversion,
-         personal_data, cyber_breach
+         personal_data, cyber_breach, serious_outage
   SEV-3  limited_harm
   SEV-4  near_miss, hazard
 

@@ -82,7 +82,11 @@ func (g *Group) applyRules(regime string, rules []plan.RegimeDeadline, harms []s
 		if start.IsZero() || rule.If != "" && !slices.Contains(harms, rule.If) {
 			continue
 		}
-		if at := rule.Within.AddTo(start); first.At.IsZero() || at.Before(first.At) || at.Equal(first.At) && !provisional {
+		at := rule.Within.AddTo(start)
+		if rule.UnlessLater != "" && g.findTime(rule.UnlessLater).Value.After(at) {
+			continue
+		}
+		if first.At.IsZero() || at.Before(first.At) || at.Equal(first.At) && !provisional {
 			first = Deadline{at, start, rule.From, provisional}
 		}
 	}

@@ -36,6 +36,7 @@ var harmWords = map[incident.Harm]string{
 	"serious_health": "serious harm to health", "critical_infrastructure": "disruption of critical infrastructure", "rights": "infringement of fundamental rights",
 	"serious_property": "serious harm to property", "serious_environment": "serious harm to the environment", "weight_exfiltration": "exfiltration of model weights",
 	"deceptive_subversion": "deceptive subversion of controls", "personal_data": "personal data breach", "cyber_breach": "cybersecurity breach",
+	"serious_outage": "serious outage of a service",
 }
 
 var timeLayouts = map[string]string{"year": "2006", "month": "2006-01", "day": time.DateOnly, "hour": "2006-01-02, in the hour from 15:04 UTC",

@@ -59,6 +59,9 @@ func (n *naive) listDeadlines(r plan.RegimeReport) (all []string) {
 		if slices.SortFunc(starts, time.Time.Compare); strings.HasPrefix(d.From, "last.") {
 			slices.Reverse(starts)
 		}
+		if later := n.collect(d.UnlessLater); len(starts) > 0 && len(later) > 0 && slices.MinFunc(later, time.Time.Compare).After(addNaively(starts[0], d.Within)) {
+			continue
+		}
 		if len(starts) > 0 && (d.If == "" || n.harms[d.If]) {
 			all = append(all, describeDue(r.Name, addNaively(starts[0], d.Within), provisional))
 		}

@@ -38,7 +38,7 @@ type Harm string
 var HarmOf = map[Harm]Severity{
 	"death": Sev1, "serious_health": Sev1, "critical_infrastructure": Sev1, "catastrophic_risk": Sev1, "loss_of_control": Sev1,
 	"rights": Sev2, "serious_property": Sev2, "serious_environment": Sev2, "weight_exfiltration": Sev2, "deceptive_subversion": Sev2,
-	"personal_data": Sev2, "cyber_breach": Sev2,
+	"personal_data": Sev2, "cyber_breach": Sev2, "serious_outage": Sev2,
 	"limited_harm": Sev3,
 	"near_miss":    Sev4, "hazard": Sev4,
 }
