@@ -72,12 +72,12 @@ func explainUsage(id, who string, data map[string]string) (title, text string) {
 		n, _ := strconv.ParseFloat(data[field], 64)
 		return FormatAmount(n, data["metric"])
 	}
-	const baseline = "\nThe baseline is the highest such level in the previous 14 days. A caller with little history gets the highest baseline of all."
+	const baseline = "\nThe baseline comes from the previous 14 days. A caller with little history is compared with typical callers."
 	switch data["rule"] {
 	case usage.Burst:
 		text = fmt.Sprintf("%s used %s in 10 minutes, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
 	case usage.Sustained:
-		text = fmt.Sprintf("%s used at least %s every 10 minutes for an hour, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
+		text = fmt.Sprintf("%s used at least %s every 10 minutes for an hour or longer, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
 	default:
 		who = "a user of " + who
 		text = fmt.Sprintf("%s used %s in an hour, against %s in their busiest hour of the past week. Signal %s identifies the user.", words.Capital(who), format("used"), format("usual"), id)

@@ -6,10 +6,12 @@ import (
 	"archive/tar"
 	"compress/gzip"
 	"encoding/csv"
+	"flag"
 	"io"
 	"math"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,102 +19,215 @@ import (
 	"time"
 )
 
-// readServeGen returns each client's requests per interval, for two weeks.
-func readServeGen(t *testing.T) (clients [][]int64) {
-	must := func(err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
+var serveGenFolder = flag.String("servegen", "", "a `folder` of ServeGen's repository to measure instead of m-small, such as data/language/m-mid")
+
+const (
+	publicData = "../../../../../shared/data/"
+	week       = 7 * perDay
+
+	// The price of a token, in millionths of a dollar.
+	inputPrice  = 3
+	outputPrice = 15
+)
+
+func failOn(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
-	file, err := os.Open("../../../../../shared/data/servegen/language-m-small-rates.tar.gz")
+}
+
+func openPublicData(t *testing.T, name string) io.Reader {
+	file, err := os.Open(publicData + name)
 	if err != nil {
 		t.Skip("../shared/data is missing")
 	}
-	defer file.Close()
-	unzipped, err := gzip.NewReader(file)
-	must(err)
-	for archive := tar.NewReader(unzipped); ; {
+	t.Cleanup(func() { file.Close() })
+	return file
+}
+
+func parseTrace(t *testing.T, file io.Reader) (requests []int64) {
+	rows, err := csv.NewReader(file).ReadAll()
+	failOn(t, err)
+	for _, row := range rows {
+		perSecond, err := strconv.ParseFloat(row[1], 64)
+		failOn(t, err)
+		requests = append(requests, int64(math.Round(perSecond*Interval.Seconds())))
+	}
+	return requests
+}
+
+// readServeGen returns each client's requests per interval, for two weeks.
+func readServeGen(t *testing.T) (clients [][]int64) {
+	if *serveGenFolder != "" {
+		names, _ := filepath.Glob(filepath.Join(*serveGenFolder, "*-trace.csv"))
+		for _, name := range names {
+			data, err := os.ReadFile(name)
+			failOn(t, err)
+			clients = append(clients, parseTrace(t, strings.NewReader(string(data))))
+		}
+		return clients
+	}
+	unzipped, err := gzip.NewReader(openPublicData(t, "servegen/language-m-small-rates.tar.gz"))
+	failOn(t, err)
+	archive := tar.NewReader(unzipped)
+	for {
 		h, err := archive.Next()
 		if err == io.EOF {
 			return clients
 		}
-		if must(err); !strings.HasSuffix(h.Name, "-trace.csv") {
-			continue
+		failOn(t, err)
+		if strings.HasSuffix(h.Name, "-trace.csv") {
+			clients = append(clients, parseTrace(t, archive))
 		}
-		rows, err := csv.NewReader(archive).ReadAll()
-		must(err)
-		requests := make([]int64, len(rows))
-		for i, row := range rows {
-			perSecond, err := strconv.ParseFloat(row[1], 64)
-			must(err)
-			requests[i] = int64(math.Round(perSecond * Interval.Seconds()))
-		}
-		clients = append(clients, requests)
 	}
 }
 
-// TestServeGen measures the second week. Each trial adds six hours of a multiple of one client's mean.
-// A false alarm is a key and day with signals in the unchanged data.
-func TestServeGen(t *testing.T) {
+// azureTrace has, for each n, the total usage of the first n requests of a service.
+type azureTrace []Amounts
+
+func readAzureTrace(t *testing.T, service string) azureTrace {
+	rows, err := csv.NewReader(openPublicData(t, "azure-llm-2023/AzureLLMInferenceTrace_"+service+".csv")).ReadAll()
+	failOn(t, err)
+	totals := azureTrace{{}}
+	for i, row := range rows[1:] {
+		input, err := strconv.ParseInt(row[1], 10, 64)
+		failOn(t, err)
+		output, err := strconv.ParseInt(row[2], 10, 64)
+		failOn(t, err)
+		totals = append(totals, totals[i].add(Amounts{1, input + output, input*inputPrice + output*outputPrice}))
+	}
+	return totals
+}
+
+// sum returns the usage of n consecutive requests. The trace starts again at its end.
+func (a azureTrace) sum(first, n int64) (used Amounts) {
+	length := int64(len(a) - 1)
+	last := first + n
+	for m := range used {
+		used[m] = (last/length-first/length)*a[length][m] + a[last%length][m] - a[first%length][m]
+	}
+	return used
+}
+
+func countActiveHours(requests []int64) (hours int) {
+	for hour := range slices.Chunk(requests, perHour) {
+		hours += int(min(slices.Max(hour), 1))
+	}
+	return hours
+}
+
+// measureDetection adds requests to one client for six hours, on a copy of the detector. It returns the delay of
+// the first signal, or 0 if there is none.
+func measureDetection(d *Detector, key string, requests []int64, start int, added int64) time.Duration {
+	trial := *d
+	trial.Pending = nil
+	trial.Callers = map[caller]*history{}
+	for who, h := range d.Callers {
+		clone := *h
+		clone.Days = slices.Clone(h.Days)
+		clone.Earlier = slices.Clone(h.Earlier)
+		trial.Callers[who] = &clone
+	}
+	for i := start; i < start+6*perHour; i++ {
+		trial.Add(timeOf(i), "", key, Amounts{requests[i] + added})
+	}
+	found := trial.Check(timeOf(start + 6*perHour))
+	if len(found) == 0 {
+		return 0
+	}
+	return found[0].At.Sub(timeOf(start))
+}
+
+// TestServeGen_Recall adds a multiple of each client's mean at random times of the second week.
+func TestServeGen_Recall(t *testing.T) {
 	t.Parallel()
-	const week, length, trials = 7 * perDay, 6 * perHour, 20
-	clients, random := readServeGen(t), rand.New(rand.NewPCG(1, 1))
+	const trials = 20
+	clients := readServeGen(t)
+	random := rand.New(rand.NewPCG(1, 1))
 	starts := map[int][]int{}
 	for k := range clients {
 		for range trials {
-			at := week + random.IntN(week-length)
+			at := week + random.IntN(week-6*perHour)
 			starts[at] = append(starts[at], k)
 		}
 	}
 	var d Detector
-	alarms, delays, steadyHits, steadyTrials := map[string]int{}, map[int64][]time.Duration{}, map[int64]int{}, 0
+	delays := map[int64][]time.Duration{}
+	steadyHits := map[int64]int{}
+	steadyTrials := 0
 	for i := range 2 * week {
 		for _, k := range starts[i] {
-			sum, hours := int64(0), 0
-			for _, n := range clients[k] {
-				sum += n
-			}
-			for hour := range slices.Chunk(clients[k], perHour) {
-				hours += int(min(slices.Max(hour), 1))
-			}
-			isSteady := hours*100 >= 80*14*24
+			isSteady := countActiveHours(clients[k])*100 >= 80*14*24
 			if isSteady {
 				steadyTrials++
 			}
+			var total int64
+			for _, n := range clients[k] {
+				total += n
+			}
 			for _, factor := range []int64{3, 10, 30} {
-				trial := Detector{Callers: map[caller]*history{}}
-				for who, h := range d.Callers {
-					trial.Callers[who] = &history{slices.Clone(h.Days), h.Last, h.Recent, h.NextReport}
+				delay := measureDetection(&d, strconv.Itoa(k), clients[k], i, factor*total/(2*week))
+				if delay > 0 {
+					delays[factor] = append(delays[factor], delay)
 				}
-				for j := i; j < i+length; j++ {
-					trial.Add(timeOf(j), "", strconv.Itoa(k), Amounts{clients[k][j] + factor*sum/(2*week)})
-				}
-				if found := trial.Check(timeOf(i + length)); len(found) > 0 {
-					if delays[factor] = append(delays[factor], found[0].At.Sub(timeOf(i))); isSteady {
-						steadyHits[factor]++
-					}
+				if delay > 0 && isSteady {
+					steadyHits[factor]++
 				}
 			}
 		}
 		for k := range clients {
 			d.Add(timeOf(i), "", strconv.Itoa(k), Amounts{clients[k][i]})
 		}
-		for _, f := range d.Check(timeOf(i + 1)) {
-			if i >= week {
-				alarms[f.Key+" "+timeOf(i).Format(time.DateOnly)]++
-			}
-		}
+		d.Check(timeOf(i + 1))
 	}
-	for factor, least := range map[int64][2]float64{3: {8, 15}, 10: {53, 92}, 30: {61, 95}} {
+	for factor, least := range map[int64][2]float64{3: {23, 41}, 10: {53, 95}, 30: {61, 100}} {
 		found := slices.Sorted(slices.Values(delays[factor]))
-		all, steady := 100*float64(len(found))/float64(trials*len(clients)), 100*float64(steadyHits[factor])/float64(steadyTrials)
+		all := 100 * float64(len(found)) / float64(trials*len(clients))
+		steady := 100 * float64(steadyHits[factor]) / float64(steadyTrials)
 		t.Logf("%d times: %.0f%% of all keys, %.0f%% of %d steady keys, median delay %v", factor, all, steady, steadyTrials/trials, found[len(found)/2])
-		if all < least[0] || steady < least[1] {
+		if *serveGenFolder == "" && (all < least[0] || steady < least[1]) {
 			t.Errorf("recall at %d times is below %v", factor, least)
 		}
 	}
-	t.Logf("%.1f false alarms per 100 keys per week: %v", 100*float64(len(alarms))/float64(len(clients)), alarms)
-	if len(alarms) > 2 {
-		t.Error("there are more than two false alarms")
+}
+
+// TestServeGen_FalseAlarms counts the keys and days with a signal in the second week. Each client's requests get the
+// token counts of consecutive requests to one of two Azure services, which is our own composition.
+func TestServeGen_FalseAlarms(t *testing.T) {
+	t.Parallel()
+	const rounds = 10
+	clients := readServeGen(t)
+	services := []azureTrace{readAzureTrace(t, "code"), readAzureTrace(t, "conv")}
+	random := rand.New(rand.NewPCG(1, 1))
+	alarms := map[string]int{}
+	for round := range rounds {
+		var d Detector
+		for k, requests := range clients {
+			service := services[(k+round)%2]
+			next := random.Int64N(int64(len(service)))
+			for i, n := range requests {
+				d.Add(timeOf(i), "", strconv.Itoa(k), service.sum(next, n))
+				next += n
+			}
+		}
+		days := map[string]bool{}
+		for _, f := range d.Check(timeOf(2 * week)) {
+			if f.At.After(timeOf(week)) {
+				days[f.Key+" "+f.At.Add(-Interval).Format(time.DateOnly)] = true
+			}
+		}
+		for day := range days {
+			alarms[day]++
+		}
+	}
+	total := 0
+	for _, n := range alarms {
+		total += n
+	}
+	rate := 100 * float64(total) / float64(rounds*len(clients))
+	t.Logf("%.1f false alarms per 100 keys per week, for %d keys; rounds with each alarm: %v", rate, len(clients), alarms)
+	if rate >= 5 {
+		t.Error("there are too many false alarms")
 	}
 }

@@ -40,7 +40,7 @@ func Replay(file io.Reader) (*Replayed, error) {
 	)
 	check := func(until time.Time) {
 		out.Signals = append(out.Signals, d.Check(until)...)
-		out.Established = out.Established || len(d.highest) > 0
+		out.Established = out.Established || len(d.peers) > 0
 	}
 	lines, n := bufio.NewScanner(textfile.NewReader(file)), 1
 	lines.Split(scanLine)

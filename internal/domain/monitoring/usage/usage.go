@@ -5,7 +5,6 @@ package usage
 import (
 	"cmp"
 	"maps"
-	"math/bits"
 	"slices"
 	"time"
 
@@ -15,12 +14,6 @@ import (
 // Interval is the period of the UTC clock over which usage is added up. Intervals and days are numbered from 1970.
 const Interval = 10 * time.Minute
 
-// The rules.
-const (
-	Sustained = "sustained"
-	Burst     = "burst"
-)
-
 const (
 	intervalSeconds = int64(Interval / time.Second)
 	perHour         = 6
@@ -29,8 +22,6 @@ const (
 	baselineDays     = 14
 	establishedDays  = 3
 	establishedHours = 24
-	sustainedFactor  = 2
-	burstFactor      = 5
 
 	// MaxCallers is how many API keys and organizations a Detector tracks.
 	MaxCallers = 1 << 17
@@ -77,70 +68,14 @@ func (c caller) kind() string {
 	return "key"
 }
 
-// levels are the busiest interval, and the highest amount that six consecutive intervals all reached.
-type levels struct{ Peak, Sustained Amounts }
-
-func (l levels) raise(to levels) levels {
-	for m := range metrics {
-		l.Peak[m], l.Sustained[m] = max(l.Peak[m], to.Peak[m]), max(l.Sustained[m], to.Sustained[m])
-	}
-	return l
-}
-
-type day struct {
-	Number int64
-	Hours  uint32 // one bit for each clock hour with usage
-	Levels levels
-}
-
-type history struct {
-	Days       []day            // only those with usage, oldest first
-	Last       int64            // the newest interval with usage
-	Recent     [perHour]Amounts // that interval and those before it, newest first
-	NextReport int64            // the first interval that may be reported
-}
-
-// record adds usage to an interval of the last hour or a later one, and returns the levels of the newest interval.
-func (h *history) record(interval int64, used Amounts) levels {
-	if shift := min(interval-h.Last, perHour); shift > 0 {
-		copy(h.Recent[shift:], h.Recent[:])
-		clear(h.Recent[:shift])
-		h.Last = interval
-	}
-	h.Recent[h.Last-interval] = h.Recent[h.Last-interval].add(used)
-	now := levels{h.Recent[0], h.Recent[0]}
-	for _, earlier := range h.Recent {
-		for m := range metrics {
-			now.Sustained[m] = min(now.Sustained[m], earlier[m])
-		}
-	}
-	if n := len(h.Days); n == 0 || h.Days[n-1].Number != h.Last/perDay {
-		h.Days = append(h.Days, day{Number: h.Last / perDay})
-	}
-	today := &h.Days[len(h.Days)-1]
-	today.Hours |= 1 << (h.Last % perDay / perHour)
-	today.Levels = today.Levels.raise(levels{h.Recent[h.Last-interval], now.Sustained})
-	return now
-}
-
-func (h *history) computeBaseline(today int64) (usual levels, established bool) {
-	days, hours := 0, 0
-	for _, d := range h.Days {
-		if d.Number < today && d.Number >= today-baselineDays {
-			usual, days, hours = usual.raise(d.Levels), days+1, hours+bits.OnesCount32(d.Hours)
-		}
-	}
-	return usual, days >= establishedDays && hours >= establishedHours
-}
-
 // Detector holds the baselines. Its zero value is empty, and its fields are exported only so that it can be stored.
 type Detector struct {
 	Callers map[caller]*history
 	Pending map[int64]map[caller]Amounts // usage that is not checked yet, by interval
 	Skipped int64                        // how often a caller's usage was ignored because of MaxCallers
 
-	today   int64
-	highest map[string]levels // the highest baseline of today's established callers, by kind
+	today int64
+	peers map[string]peerLevels // of today's established callers, by kind
 }
 
 // Add counts usage for an API key and for its organization. Either name may be empty.
@@ -185,7 +120,7 @@ func (d *Detector) checkInterval(interval, current int64) (found []Finding) {
 	d.makeRoom()
 	hasUnusualKey := map[string]bool{}
 	for _, kind := range []string{"key", "org"} {
-		highest, ready := d.highest[kind]
+		_, ready := d.peers[kind]
 		for who, used := range d.Pending[interval] {
 			if who.kind() != kind {
 				continue
@@ -195,9 +130,9 @@ func (d *Detector) checkInterval(interval, current int64) (found []Finding) {
 				continue
 			}
 			now := h.record(interval, used)
-			usual, established := h.computeBaseline(h.Last / perDay)
+			usual, established := h.computeCurrentBaseline()
 			if !established {
-				usual = usual.raise(highest)
+				usual = usual.raise(d.estimateBaseline(who))
 			}
 			f, unusual := applyRules(now, usual)
 			if !ready || !unusual || kind == "org" && hasUnusualKey[who.Org] {
@@ -211,19 +146,6 @@ func (d *Detector) checkInterval(interval, current int64) (found []Finding) {
 		}
 	}
 	return found
-}
-
-// applyRules returns the first metric for which a rule holds.
-func applyRules(now, usual levels) (f Finding, unusual bool) {
-	for m, name := range metrics {
-		switch {
-		case now.Sustained[m] > max(sustainedFactor*usual.Sustained[m], minimum[m]):
-			return Finding{Metric: name, Rule: Sustained, Used: float64(now.Sustained[m]) / units[m], Usual: float64(usual.Sustained[m]) / units[m]}, true
-		case now.Peak[m] > burstFactor*max(usual.Peak[m], minimum[m]):
-			return Finding{Metric: name, Rule: Burst, Used: float64(now.Peak[m]) / units[m], Usual: float64(usual.Peak[m]) / units[m]}, true
-		}
-	}
-	return f, false
 }
 
 // findHistory returns a caller's history, or nil if there is no room for a new one.
@@ -241,22 +163,40 @@ func (d *Detector) findHistory(who caller, current int64) *history {
 	return h
 }
 
+// estimateBaseline returns the baseline of a caller that is not established. A new API key may replace another one,
+// so it can use as much as its organization did.
+func (d *Detector) estimateBaseline(who caller) levels {
+	peers := d.peers[who.kind()]
+	estimate := peers.typical
+	if org := d.Callers[caller{Org: who.Org}]; org != nil && who.Key != "" {
+		usual, _ := org.computeBaseline(d.today)
+		estimate = estimate.raise(usual)
+	}
+	return estimate.lower(peers.highest)
+}
+
 // startDay forgets old days, and computes the baselines for callers that are not established.
 func (d *Detector) startDay(today int64) {
-	if d.highest != nil && d.today == today {
+	if d.peers != nil && d.today == today {
 		return
 	}
-	d.today, d.highest = today, map[string]levels{}
 	kept := map[caller]*history{}
+	baselines := map[string][]levels{}
 	for who, h := range d.Callers {
-		if h.Days = slices.DeleteFunc(h.Days, func(x day) bool { return x.Number < today-baselineDays }); len(h.Days) > 0 {
+		h.Days = slices.DeleteFunc(h.Days, func(x day) bool { return x.Number < today-baselineDays })
+		if len(h.Days) > 0 {
 			kept[who] = h
 		}
 		if usual, established := h.computeBaseline(today); established {
-			d.highest[who.kind()] = d.highest[who.kind()].raise(usual)
+			baselines[who.kind()] = append(baselines[who.kind()], usual)
 		}
 	}
 	d.Callers = kept
+	d.today = today
+	d.peers = map[string]peerLevels{}
+	for kind, all := range baselines {
+		d.peers[kind] = summarizePeers(all)
+	}
 }
 
 // makeRoom forgets new callers with little usage when the table is full, so that invented names displace nobody.

@@ -68,6 +68,74 @@ func TestRules(t *testing.T) {
 	}
 }
 
+func TestRules_UnevenCaller(t *testing.T) {
+	t.Parallel()
+	spike := load{"a", perDay, 1, Amounts{800}}  // The peak becomes 1,000.
+	batch := load{"a", perDay, 12, Amounts{600}} // The highest level of an hour becomes 800.
+	for name, c := range map[string]struct {
+		loads []load
+		want  string
+	}{
+		"ten times the peak":       {[]load{spike, {"a", day4, 1, Amounts{10_000}}}, ""},
+		"burst":                    {[]load{spike, {"a", day4, 1, Amounts{10_001}}}, "1 keya requests burst 10001/1000"},
+		"twice the peak":           {[]load{spike, {"a", day4, 29, Amounts{2000}}}, ""},
+		"an hour":                  {[]load{spike, {"a", day4, 6, Amounts{2001}}}, "6 keya requests sustained 2001/1000"},
+		"five hours":               {[]load{spike, {"a", day4, 30, Amounts{501}}}, "30 keya requests sustained 501/200"},
+		"five hours over midnight": {[]load{spike, {"a", day4 + perDay - 20, 30, Amounts{501}}, {"a", day4, perDay - 20, Amounts{200}}}, "154 keya requests sustained 501/200"},
+		"five hours, lower":        {[]load{spike, {"a", day4, 40, Amounts{500}}}, ""},
+		"five hours with a pause":  {[]load{spike, {"a", day4, 20, Amounts{501}}, {"a", day4 + 21, 29, Amounts{501}}}, ""},
+		"an hour's pause":          {[]load{spike, {"a", day4, 29, Amounts{501}}, {"a", day4 + 35, 29, Amounts{501}}}, ""},
+		"as high as its batch job": {[]load{batch, {"a", day4, 40, Amounts{800}}}, ""},
+	} {
+		var d Detector
+		for _, l := range append(c.loads, steady) {
+			l.addTo(&d)
+		}
+		if got := describe(d.Check(timeOf(5 * perDay))); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestRules_NewCallersAreComparedWithTypicalOnes(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		org, key string
+		requests int64
+		want     string
+	}{
+		{"initech", "new", 100_000, "1 keynew requests burst 100000/5000"},
+		{"initech", "", 100_000, "1 org requests burst 100000/5000"},
+		{"initech", "new", 25_000, ""},
+		{"globex", "new", 100_000, "1 keynew requests burst 100000/5000"},
+		{"acme", "new", 1_000_000, ""},
+	} {
+		var d Detector
+		for i := range day4 {
+			d.Add(timeOf(i), "acme", "large", Amounts{1_000_000})
+			d.Add(timeOf(i), "globex", "small", Amounts{500})
+		}
+		d.Add(timeOf(day4), c.org, c.key, Amounts{c.requests})
+		if got := describe(d.Check(timeOf(day4 + 1))); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
+
+func TestRules_BaselinesOfAnEarlierReleaseHaveNoLongLevel(t *testing.T) {
+	t.Parallel()
+	stored := &history{Last: timeOf(day4).Unix()/intervalSeconds - 1}
+	for n := range int64(3) {
+		stored.Days = append(stored.Days, day{Number: stored.Last/perDay - 2 + n, Hours: 1<<24 - 1, Levels: levels{Peak: Amounts{200}, Sustained: Amounts{200}}})
+	}
+	d := Detector{Callers: map[caller]*history{{"acme", "a"}: stored}}
+	load{"a", day4, perDay - 1, Amounts{250}}.addTo(&d)
+	load{"a", day4 + perDay - 1, 1, Amounts{1001}}.addTo(&d)
+	if got := describe(d.Check(timeOf(4 * perDay))); got != "144 keya requests burst 1001/200" {
+		t.Error(got)
+	}
+}
+
 func TestLateUsageAfterClockWasSetBack(t *testing.T) {
 	t.Parallel()
 	var d Detector
