@@ -30,11 +30,6 @@ func hasFrames(resp *http.Response) bool {
 	return resp.StatusCode == http.StatusOK && strings.EqualFold(strings.TrimSpace(kind), eventstream.ContentType)
 }
 
-// isWithdrawnAtAWS reports whether Bedrock says that it does not have the model. Only a header has the error's type.
-func isWithdrawnAtAWS(resp *http.Response) bool {
-	return resp.StatusCode == http.StatusNotFound && strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "ResourceNotFoundException")
-}
-
 // isDeniedToCaller reports whether Bedrock denies access to a model ID that the caller chose, which says nothing about
 // the gateway's credentials. That can be told only for signed requests, because a bad API key gets the same exception.
 func (m *model) isDeniedToCaller(resp *http.Response) bool {
@@ -59,19 +54,6 @@ func (r *relay) searchable(event []byte) []byte {
 	}
 	data, _ := r.framer.Data(event, x.scratch[:0])
 	return data
-}
-
-// observeFrame is observeEvent for a binary frame and its data.
-func (ss *signalStage) observeFrame(frame, data []byte, notable bool) {
-	x := ss.x
-	ss.tryEvent(frame)
-	t, isException := wire.ReadException(frame)
-	if notable && x.wr.Troubled(data) {
-		if own := x.wr.Trouble(x.rt, data); own.Refusal != "" || !isException {
-			t = own
-		}
-	}
-	ss.reportTrouble(http.StatusOK, t)
 }
 
 // endCorrupt ends a stream at a corrupt frame, which the caller does not get. It returns what forward returns.

@@ -1,17 +1,15 @@
 package gateway
 
 import (
-	"bytes"
 	"cmp"
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/internal/wire"
 	"andon/order"
 	"andon/signaltype"
@@ -25,6 +23,7 @@ type modelFailover struct {
 
 // failoverAttempt is the state of a request that a failover affects.
 type failoverAttempt struct {
+	source   failover.Source   // of the request; zero until a failover needs it
 	trial    *failover.Tracker // whose trial the request is
 	ended    *reason           // why the current round has ended without a response to the caller
 	next     string            // the model to try then
@@ -82,6 +81,26 @@ func (k *catalog) describeFailovers(b *order.Beat) {
 	}
 }
 
+// describeRejections warns of models with on_withdrawn that may have been withdrawn with an error that Andon does not know.
+func (k *catalog) describeRejections(now time.Time) string {
+	var names []string
+	for _, m := range k.order {
+		if m.failover == nil || !slices.Contains(m.failover.causes, order.CauseWithdrawn) {
+			continue
+		}
+		for _, t := range m.failover.trackers {
+			if t.RejectsEverything() && t.HasAnswered(now) && !slices.Contains(names, m.Name) {
+				names = append(names, m.Name)
+			}
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "the provider has rejected all recent requests for " + words.And(words.FewItems(names, 5)) +
+		" with an error that is not a known withdrawal. If a model is gone, stop it, so that its fallback serves"
+}
+
 // failoverTracker returns the tracker of the call's model, which is nil for a version that is not configured. ok is
 // false if calls of this kind never fail over. An eval must measure the model that it names.
 func (x *exchange) failoverTracker(c *call) (_ *failover.Tracker, ok bool) {
@@ -99,18 +118,22 @@ func (f *failoverAttempt) isTrial(t *failover.Tracker) bool {
 	return f != nil && t != nil && f.trial == t
 }
 
+func (f *failoverAttempt) hasSource() bool { return f != nil && f.source != failover.Source{} }
+
 // skipFailedModel reports whether an admitted call goes straight to its model's fallback.
 func (x *exchange) skipFailedModel(c *call) bool {
 	t, _ := x.failoverTracker(c)
 	cause := t.Cause()
-	if cause == "" || x.env.RefersToStored(x.body) {
+	if cause == "" || !t.MayCover(x.findCaller()) || x.env.RefersToStored(x.body) {
 		return false
 	}
 	f := cmp.Or(x.failover, new(failoverAttempt))
-	if x.failover = f; f.off || f.trial == t {
+	x.failover = f
+	f.source = x.findSource()
+	if f.off || f.trial == t || !t.MayCover(f.source) {
 		return false
 	}
-	if x.showsHealth() && c.can.Resend && t.TakeTrial(time.Now()) {
+	if x.showsHealth() && c.can.Resend && t.TakeTrial(time.Now(), f.source) {
 		f.trial = t
 		return false
 	}
@@ -118,17 +141,11 @@ func (x *exchange) skipFailedModel(c *call) bool {
 	return true
 }
 
-// countSuccess notes a response that has begun to reach the caller.
-func (x *exchange) countSuccess(c *call, resp *http.Response) {
-	if t, _ := x.failoverTracker(c); t != nil && answered(resp) && x.showsHealth() {
-		t.CountSuccess(time.Now(), x.failover.isTrial(t))
-	}
-}
-
 // countFailure notes a failure of the call's model, and reports whether its fallback should get the call.
 func (x *exchange) countFailure(c *call, cause string) bool {
+	x.outcome.counted = true
 	t, ok := x.failoverTracker(c)
-	if !ok || cause == "" {
+	if !ok || cause == "" || x.r.Context().Err() != nil { // A caller that leaves also ends the attempt to connect.
 		return false
 	}
 	now, trial := time.Now(), x.failover.isTrial(t)
@@ -141,8 +158,9 @@ func (x *exchange) countFailure(c *call, cause string) bool {
 	if !applies || x.env.RefersToStored(x.body) {
 		return false
 	}
-	if t != nil && x.showsHealth() {
-		t.CountFailure(now, cause, trial)
+	// A form of request that has never worked proves no withdrawal.
+	if t != nil && x.showsHealth() && (cause != order.CauseWithdrawn || t.MayHaveAccepted(x.hashForm())) {
+		t.CountFailure(now, x.findSource(), cause, trial)
 	}
 	return true
 }
@@ -168,11 +186,16 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 	if x.g.observed != nil {
 		x.signals.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": how}})
 	}
-	if m, headers := c.model, x.outcome.headers; !f.moved {
+	if !f.moved {
+		m := c.model
+		headers, kind, failure := x.outcome.headers, x.outcome.fault, x.outcome.failure
 		f.original = func() {
 			c.model = m
 			m.describe(&c.req)
 			x.outcome.beginAttempt(headers)
+			x.outcome.fault = kind
+			x.outcome.failure = failure
+			x.outcome.counted = true
 			send()
 		}
 	}
@@ -181,47 +204,6 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 }
 
 func (x *exchange) usesFailover(c *call) bool { return x.failover != nil || c.model.failover != nil }
-
-// failOverProblem is failOver for a failure that the gateway describes itself.
-func (x *exchange) failOverProblem(c *call, p *wire.Problem) bool {
-	cause := ""
-	if p.Retry && p.Code != answerUnreadable.code {
-		cause = order.CauseFailing
-	}
-	return x.failOver(c, cause, strings.TrimPrefix(p.Code, "upstream_"), func() {
-		x.outcome.end(resultProviderFailed)
-		x.fail(p)
-	})
-}
-
-// failOver is exchange.failOver for an error response. out and withheld are what the filters have made of it.
-func (a *plainAnswer) failOver(out []byte, withheld *reason) bool {
-	x, c, status, cause := a.x, a.c, a.resp.StatusCode, ""
-	switch {
-	case status >= http.StatusInternalServerError:
-		cause = order.CauseFailing
-	case wire.IsWithdrawal(status, a.body) || isWithdrawnAtAWS(a.resp):
-		cause = order.CauseWithdrawn
-	case !wire.IsFailureStatus(status) && status != http.StatusUnauthorized:
-		return false
-	}
-	resp, body := &http.Response{StatusCode: status, Header: http.Header{}}, bytes.Clone(out) // The next round reuses their memory.
-	for name, values := range a.resp.Header {
-		resp.Header[strings.Clone(name)] = slicesx.Map(values, strings.Clone)
-	}
-	return x.failOver(c, cause, strconv.Itoa(status), func() {
-		switch {
-		case withheld == nil:
-			x.sendHead(c, resp, int64(len(body)))
-			x.w.Write(body)
-			x.outcome.end(resultOK)
-		case withheld.upstream():
-			x.failUpstream(c, withheld)
-		default:
-			x.refuse(c, withheld)
-		}
-	})
-}
 
 // abandonFailover handles a call that no fallback can serve. It gets its model's error, or goes to that model after
 // all if it has skipped it. It returns what next returns.

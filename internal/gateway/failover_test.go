@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/gateway/failover"
 	"andon/internal/gateway/settings"
 	"andon/order"
 )
@@ -28,7 +29,14 @@ func startFailingModel(t *testing.T, change func(*Config)) *failingModel {
 		}
 		w.Header().Set("X-Origin", "large")
 		w.WriteHeader(int(f.status.Load()))
-		fmt.Fprint(w, `{"error":{"code":"model_not_found","message":"original"}}`)
+		switch f.status.Load() {
+		case 200:
+			fmt.Fprint(w, `{"choices":[{"message":{"content":"original"}}]}`)
+		case 404:
+			fmt.Fprint(w, `{"error":{"code":"model_not_found","message":"original"}}`)
+		default:
+			fmt.Fprint(w, `{"error":{"message":"original"}}`)
+		}
 	})
 	f.g = f.start(startSim(t), func(c *Config) {
 		c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "own", Wire: "all", BaseURL: pr.URL, Key: "k"})
@@ -62,7 +70,7 @@ func TestFailover_Causes(t *testing.T) {
 	t.Parallel()
 	f := startFailingModel(t, nil)
 	f.chat(404, 404) // The model has never answered.
-	for status, want := range map[int]int{404: 200, 410: 200, 500: 200, 0: 200, 400: 400, 429: 429, 401: 502} {
+	for status, want := range map[int]int{404: 200, 410: 200, 500: 200, 408: 200, 0: 200, 424: 424, 400: 400, 429: 429, 401: 502} {
 		f.chat(200, 200)
 		f.chat(status, want)
 	}
@@ -117,13 +125,13 @@ func TestFailover_ASuccessfulTrialEndsIt(t *testing.T) {
 	f := startFailingModel(t, nil)
 	m, earlier := f.g.catalog().models["sim-large"], time.Now().Add(-time.Hour)
 	tracker := m.failover.trackers[m.failoverTarget()]
-	for range 3 {
-		tracker.CountFailure(earlier, order.CauseWithdrawn, false)
+	for caller := range uint64(3) {
+		tracker.CountFailure(earlier, failover.Source{caller + 1}, order.CauseWithdrawn, false)
 	}
 	if f.chat(404, 200); f.calls.Load() != 1 {
 		t.Error("the request was no trial")
 	}
-	tracker.CountSuccess(earlier, true)
+	tracker.CountSuccess(earlier, failover.Source{1}, true)
 	if f.chat(200, 200); tracker.Cause() != "" {
 		t.Error("the failover goes on")
 	}

@@ -78,7 +78,6 @@ func listed(named []string, k string) bool {
 // the provider's connection or address; n is the length of the body, -1 if it is not known.
 func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 	x.beginResponse(resp.StatusCode)
-	x.countSuccess(c, resp)
 	h := x.w.Header()
 	named := resp.Header["Connection"]
 	for k, vs := range resp.Header {

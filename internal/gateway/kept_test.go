@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/failover"
 	"andon/internal/gateway/settings"
 	"andon/internal/sim"
 	"andon/order"
@@ -24,8 +25,8 @@ func restrictLarge(kind, params string) string {
 // markFailing makes the gateway send requests for sim-large straight to its fallback.
 func markFailing(g *Gateway) {
 	m := g.catalog().models["sim-large"]
-	for range 20 {
-		m.failover.trackers[m.failoverTarget()].CountFailure(time.Now(), order.CauseFailing, false)
+	for caller := range uint64(20) {
+		m.failover.trackers[m.failoverTarget()].CountFailure(time.Now(), failover.Source{caller + 1}, order.CauseFailing, false)
 	}
 }
 

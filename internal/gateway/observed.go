@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -144,39 +143,17 @@ func (ss *signalStage) countsMatches() bool { return ss.x.g.observed != nil && s
 
 // observeAnswer looks at a whole answer or error, or at an event of a realtime session.
 func (ss *signalStage) observeAnswer(status int, data []byte) {
-	x := ss.x
+	ss.tryAnswer(data)
+	ss.x.judgeResponse(status, "", data)
+}
+
+// tryAnswer runs the filters in shadow mode on a whole answer.
+func (ss *signalStage) tryAnswer(data []byte) {
 	for i := range ss.trials {
-		if t := &ss.trials[i]; t.Guard.Finds(x.wr, x.rt, false, data) {
+		if t := &ss.trials[i]; t.Guard.Finds(ss.x.wr, ss.x.rt, false, data) {
 			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
 		}
 	}
-	if status == http.StatusNotFound {
-		x.outcome.invalid = x.namesMissingObject(data)
-	}
-	if status == http.StatusOK && x.generates() && wire.IsUnreadable(data) {
-		x.outcome.failure = failureIncomplete
-	}
-	if !x.rt.Answers && x.wr.Troubled(data) { // The errors of a stored response happened when it was made.
-		ss.reportTrouble(status, x.wr.Trouble(x.rt, data))
-	}
-}
-
-// observeEvent looks at one whole event of a stream. Only a notable one can be a refusal or an error.
-func (ss *signalStage) observeEvent(framer *wire.Framer, event []byte, notable bool) {
-	x := ss.x
-	ss.tryEvent(event)
-	named := wire.IsErrorEvent(event)
-	if x.rt.Answers || !named && !(notable && x.wr.Troubled(event)) {
-		return
-	}
-	var t wire.Trouble
-	if data, ok := framer.Data(event, x.scratch[:0]); ok {
-		t = x.wr.Trouble(x.rt, data)
-	}
-	if named && t == (wire.Trouble{}) {
-		t.Failed = true
-	}
-	ss.reportTrouble(http.StatusOK, t)
 }
 
 func (ss *signalStage) tryEvent(event []byte) {
@@ -184,21 +161,6 @@ func (ss *signalStage) tryEvent(event []byte) {
 		if t := &ss.trials[i]; t.Event(ss.x.wr, ss.x.rt, event) {
 			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
 		}
-	}
-}
-
-// reportTrouble reports a provider's refusal, and notes an error that the status of its response does not show.
-func (ss *signalStage) reportTrouble(status int, t wire.Trouble) {
-	x := ss.x
-	if status < http.StatusMultipleChoices && x.runsModel() {
-		if t.Failed {
-			x.outcome.failure = failureErrorEvent
-		}
-		x.outcome.invalid = x.outcome.invalid || t.Invalid && !x.rt.Upgrade // A realtime session continues.
-	}
-	if t.Refusal != "" && (ss.refused == "" || x.rt.Upgrade) {
-		ss.refused = t.Refusal
-		ss.signal(order.GatewaySignal{Type: signaltype.ProviderRefused, Source: "provider:" + x.call.model.Upstream, Data: map[string]string{"category": t.Refusal}})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/gateway/record"
 	"andon/internal/wire"
+	"andon/internal/wire/fault"
 	"andon/order"
 )
 
@@ -65,8 +66,11 @@ type outcome struct {
 	problem *wire.Problem  // that error, if it replaced the response
 	kind    string         // of the correction that refused the request; "" if none did
 	failure string         // how the provider failed, as the signal upstream.failing names it; "": it did not
-	invalid bool           // the provider has reported a mistake in the request
+	fault   fault.Kind     // what has gone wrong according to the provider's response; see fault.go
 	headers outcomeHeaders
+
+	hasAnswered bool // the model can fail over, and has accepted the current attempt
+	counted     bool // its failover has counted that attempt
 
 	responseID, responseModel    string // as the provider names them; see readsResponseModel
 	versionDrawn, versionSampled bool   // see samplesVersion
@@ -105,12 +109,14 @@ func (o *outcome) isProviderFailure() bool {
 // isRejectedByProvider reports whether the provider has refused the request as invalid, which shows neither
 // that it works nor that it fails.
 func (o *outcome) isRejectedByProvider() bool {
-	return o.failure == "" && (o.status >= http.StatusBadRequest || o.invalid)
+	return o.failure == "" && (o.status >= http.StatusBadRequest || o.fault == fault.Invalid)
 }
 
 // beginAttempt forgets an earlier attempt, whose response did not reach the caller.
 func (o *outcome) beginAttempt(h outcomeHeaders) {
-	o.corrections, o.failure, o.invalid, o.headers = nil, "", false, h
+	o.corrections, o.headers = nil, h
+	o.failure, o.fault = "", fault.None
+	o.hasAnswered, o.counted = false, false
 	o.responseID, o.responseModel, o.versionDrawn = "", "", false
 }
 
@@ -134,7 +140,10 @@ func (o *outcome) classify(c *call) {
 	switch {
 	case o.isProviderFailure():
 		o.failure = cmp.Or(strings.TrimPrefix(o.code, "upstream_"), "broke_off")
-	case o.code == "" && wire.IsFailureStatus(o.status) && !(o.status == http.StatusNotFound && o.invalid):
+		if o.fault == fault.None && o.hasAnswered && o.code != answerUnreadable.code {
+			o.fault = fault.Outage // The response has broken off.
+		}
+	case o.code == "" && o.status >= http.StatusBadRequest && cmp.Or(o.fault, fault.JudgeStatus(o.status)).IsFailure():
 		o.failure = strconv.Itoa(o.status)
 	}
 	if o.failure != "" && o.result == resultOK {
@@ -182,6 +191,7 @@ func (o *outcome) endWithError(p *wire.Problem) {
 func (x *exchange) finish() {
 	c := x.call
 	x.outcome.classify(c)
+	x.countResponse(c)
 	if x.unknown != nil && x.outcome.result == resultRejected && x.outcome.status < http.StatusInternalServerError {
 		x.outcome.class = record.Refused // The gateway could not pass the request on, so no provider has failed.
 	}

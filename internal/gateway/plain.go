@@ -45,6 +45,13 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		conn.Close()
 		return x.answerFailure(c, p)
 	}
+	if a.whole || !answered(resp) {
+		x.judgeResponse(resp.StatusCode, first(resp.Header["X-Amzn-Errortype"]), a.body)
+	}
+	if answered(resp) && x.usesFailover(c) && a.failOverSuccess() {
+		conn.Close()
+		return false
+	}
 	if answered(resp) {
 		x.noteProviderID(a.body)
 	}
@@ -97,8 +104,8 @@ func (a *plainAnswer) enough() int {
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
 	case x.rewrite.tokenLimit().rule != nil:
 		return maxEvent // it is withheld if it has too many tokens
-	case x.g.observed != nil && x.rt.Op == wire.OpGenerate, !answered(a.resp) && x.usesFailover(a.c):
-		return maxObserved // so may the provider's refusal
+	case x.g.observed != nil && x.rt.Op == wire.OpGenerate, x.usesFailover(a.c) && (x.generates() || !answered(a.resp)):
+		return maxObserved // so may the provider's refusal or error
 	}
 	return len(x.buf)
 }
@@ -171,7 +178,7 @@ func (a *plainAnswer) observe() {
 	if a.x.signals.readsAnswer() && answered(a.resp) {
 		a.x.signals.tapAnswer(a.c, a.body)
 	}
-	a.x.signals.observeAnswer(a.resp.StatusCode, a.body)
+	a.x.signals.tryAnswer(a.body)
 	if answered(a.resp) {
 		a.x.checkPinnedResponse(a.c, a.body)
 	}

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -181,9 +180,6 @@ func (rs *restorationStage) end(c *call) {
 		if !x.rt.Upgrade { // a session usually ends by its client
 			last = stage.Left
 		}
-	}
-	if last == stage.Served && x.outcome.status == http.StatusGone { // the provider has withdrawn the model
-		last = stage.Failed
 	}
 	if last == stage.Served && x.outcome.isRejectedByProvider() { // the provider has refused it as invalid
 		last = stage.Left

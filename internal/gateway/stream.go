@@ -68,6 +68,9 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 	x.lastEvent = x.lastEvent[:0]
 	x.chooseKeepAlive(c, resp, true)
 	defer c.stopKeepAlives()
+	if x.usesFailover(c) && r.failOverOpening() {
+		return false
+	}
 	return r.run()
 }
 
@@ -215,11 +218,8 @@ func (r *relay) observe(event, text []byte) bool {
 	r.noteProviderID(event)
 	x.rememberEvent(text)
 	notable := x.sieve.Notable(x.wr, text)
-	if x.rt.Frames {
-		x.signals.observeFrame(event, text, notable)
-	} else {
-		x.signals.observeEvent(&r.framer, event, notable)
-	}
+	x.signals.tryEvent(event)
+	x.judgeEvent(&r.framer, event, notable)
 	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.change.Tally)
 }
 

@@ -24,8 +24,11 @@ func (r *relay) complete() bool {
 		x.correctUsage(x.tally.estimated - eventsWithoutText*answerCount(&x.env, x.verdict.Choices))
 		x.tally.estimated = 0 // the provider has reported it
 	}
+	if r.held > 0 {
+		x.judgeEvent(&r.framer, x.buf[:r.held], true)
+	}
 	if x.generates() && x.outcome.failure == "" && (!r.sent && r.held == 0 || wire.EndsEarly(x.lastEvent)) {
-		x.outcome.failure = failureIncomplete
+		x.outcome.noteIncomplete()
 	}
 	x.sendHead(r.c, r.resp, -1)
 	x.w.Write(x.buf[:r.held])

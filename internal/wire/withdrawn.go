@@ -1,23 +1,10 @@
 package wire
 
 import (
-	"net/http"
-	"slices"
 	"strings"
 
 	"andon/internal/wire/scan"
 )
-
-// withdrawnCodes are the codes of a 404 for a missing model, from OpenAI, Azure (two), Anthropic and Gemini.
-var withdrawnCodes = []string{"model_not_found", "DeploymentNotFound", "404", "not_found_error", "NOT_FOUND"}
-
-// IsWithdrawal reports whether a response says that the provider does not have the model. It ignores the error's
-// message, because providers reword those.
-func IsWithdrawal(status int, body []byte) bool {
-	return status == http.StatusGone || status == http.StatusNotFound && hasString(body, func(name, value string) bool {
-		return (name == "code" || name == "type" || name == "status") && slices.Contains(withdrawnCodes, value)
-	})
-}
 
 // RefersToStored reports whether a request needs something that its provider stores, such as a response or a file.
 // It reads the body again.

@@ -24,11 +24,12 @@ func play(tr *Tracker, events string) *Tracker {
 	for _, e := range events {
 		switch e {
 		case 's':
-			tr.CountSuccess(now, false)
+			tr.NoteAnswer(now, 1)
+			tr.CountSuccess(now, acme, false)
 		case 'w':
-			tr.CountFailure(now, order.CauseWithdrawn, false)
+			tr.CountFailure(now, acme, order.CauseWithdrawn, false)
 		case 'f':
-			tr.CountFailure(now, order.CauseFailing, false)
+			tr.CountFailure(now, acme, order.CauseFailing, false)
 		default:
 			now = now.Add(15 * time.Second)
 		}
@@ -52,25 +53,25 @@ func TestTrialsBackOffAndTrafficReturns(t *testing.T) {
 	tr, now := play(open(t.TempDir(), start), "www"), start
 	takeTrialAfter := func(seconds time.Duration) {
 		t.Helper()
-		if now = now.Add(seconds * time.Second); tr.TakeTrial(now.Add(-time.Second)) || !tr.TakeTrial(now) || tr.TakeTrial(now) {
+		if now = now.Add(seconds * time.Second); tr.TakeTrial(now.Add(-time.Second), acme) || !tr.TakeTrial(now, acme) || tr.TakeTrial(now, acme) {
 			t.Fatalf("there is not exactly one trial at %v", now.Sub(start))
 		}
 	}
 	for _, pause := range []time.Duration{30, 60, 120, 240, 480, 600} {
 		takeTrialAfter(pause)
-		tr.CountFailure(now, order.CauseWithdrawn, true)
+		tr.CountFailure(now, acme, order.CauseWithdrawn, true)
 	}
 	for _, successes := range []int{20, 30} {
 		takeTrialAfter(600)
 		for range successes {
-			tr.CountSuccess(now, true)
+			tr.CountSuccess(now, acme, true)
 			takeTrialAfter(10)
 		}
 		if successes < 30 {
-			tr.CountFailure(now, order.CauseFailing, true)
+			tr.CountFailure(now, acme, order.CauseFailing, true)
 		}
 	}
-	if tr.CountSuccess(now, true); tr.Cause() != "" {
+	if tr.CountSuccess(now, acme, true); tr.Cause() != "" {
 		t.Error("traffic has not returned after five minutes of successful trials")
 	}
 }
@@ -85,7 +86,7 @@ func TestRestartsRetriesAndConfiguration(t *testing.T) {
 	if err := play(tr, "www").set.save(); err != nil {
 		t.Fatal(err)
 	}
-	if yesterday := start.Add(-24 * time.Hour); !open(dir, yesterday).TakeTrial(yesterday.Add(firstPause)) {
+	if yesterday := start.Add(-24 * time.Hour); !open(dir, yesterday).TakeTrial(yesterday.Add(firstPause), acme) {
 		t.Error("a clock that was set back delays the trial")
 	}
 	if open(dir, start).set.Track(target, causes[1:]).Cause() != "" {

@@ -112,15 +112,19 @@ func (s *Set) ApplyRetries(retries map[string]uint64, now time.Time) {
 	s.markChanged()
 }
 
-// Describe completes the report of a failover, and returns false if there is none.
+// Describe completes the report of a failover, and returns false if there is none or if the model serves other callers.
 func (t *Tracker) Describe(f *order.Failover) bool {
 	t.set.mu.Lock()
 	defer t.set.mu.Unlock()
 	s := t.state.Load()
-	if s != nil {
-		f.Cause, f.Since, f.NextTrial, f.Retry = s.Cause, s.Since.UTC(), s.NextTrial.UTC(), t.set.retries[f.Model]
+	if s == nil || s.Disputed {
+		return false
 	}
-	return s != nil
+	f.Cause = s.Cause
+	f.Since = s.Since.UTC()
+	f.NextTrial = s.NextTrial.UTC()
+	f.Retry = t.set.retries[f.Model]
+	return true
 }
 
 func (s *Set) markChanged() {

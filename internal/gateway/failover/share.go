@@ -31,7 +31,7 @@ func (s *Set) Share(now time.Time, always bool) (models []counts.Model) {
 		}
 		m := counts.Model{Target: target.digest(), Name: target.Model, Answered: t.answered.Load()}
 		switch st := t.state.Load(); {
-		case st == nil || st.Cause != order.CauseWithdrawn:
+		case st == nil || st.Cause != order.CauseWithdrawn || st.Disputed:
 		case st.Healthy.IsZero():
 			m.Withdrawn, m.Since, m.Retry = now.Unix(), st.Since.Unix(), s.retries[target.Model]
 		default:
@@ -57,6 +57,7 @@ func (s *Set) NeedsAnswers(now time.Time) bool {
 
 // Adopt takes what other gateways know about the models. A model that has answered one of them can count as withdrawn
 // here. If starting is set, the gateway also begins the failovers of the models that they take for withdrawn.
+// It cannot know whose requests have failed there, so the first response here confirms such a failover or ends it.
 func (s *Set) Adopt(models []counts.Model, now time.Time, starting bool) {
 	known := map[string]counts.Model{}
 	for _, m := range models {
@@ -71,7 +72,7 @@ func (s *Set) Adopt(models []counts.Model, now time.Time, starting bool) {
 		}
 		answered := t.answered.Load()
 		withdrawn := starting && m.IsWithdrawn() && m.Withdrawn >= answered
-		if withdrawn && t.replace(nil, &state{Cause: order.CauseWithdrawn, Since: time.Unix(m.Since, 0), NextTrial: now.Add(firstPause)}) {
+		if withdrawn && t.replace(nil, &state{Cause: order.CauseWithdrawn, Since: time.Unix(m.Since, 0), NextTrial: now.Add(firstPause), Scope: nobody}) {
 			retries := map[string]uint64{}
 			maps.Copy(retries, s.retries)
 			retries[target.Model] = m.Retry // so that the first lease does not look like a new retry

@@ -18,10 +18,10 @@ func TestAdopt_ANewGatewayKnowsAWithdrawal(t *testing.T) {
 	}
 	old, tracker := open(target, order.CauseWithdrawn)
 	old.ApplyRetries(map[string]uint64{"gpt-x": 4}, now)
-	tracker.CountSuccess(now, false)
+	tracker.NoteAnswer(now, 1)
 	answered := old.Share(now, false)
 	for range maxWithdrawals {
-		tracker.CountFailure(now, order.CauseWithdrawn, false)
+		tracker.CountFailure(now, acme, order.CauseWithdrawn, false)
 	}
 	withdrawn := old.Share(now, false)
 
@@ -58,7 +58,7 @@ func TestNeedsAnswers_EndsWhenAnotherGatewayHasOne(t *testing.T) {
 	now := time.Now()
 	target := Target{Model: "gpt-x", BaseURL: "http://127.0.0.1:1"}
 	busy := Open(t.TempDir(), slog.New(slog.DiscardHandler), now)
-	busy.Track(target, []string{order.CauseWithdrawn}).CountSuccess(now, false)
+	busy.Track(target, []string{order.CauseWithdrawn}).NoteAnswer(now, 1)
 	idle := Open(t.TempDir(), slog.New(slog.DiscardHandler), now)
 	idle.Track(Target{Model: "gpt-y"}, []string{order.CauseFailing})
 	idle.Track(target, []string{order.CauseWithdrawn})

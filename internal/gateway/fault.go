@@ -1,0 +1,96 @@
+package gateway
+
+import (
+	"net/http"
+	"slices"
+
+	"andon/internal/wire"
+	"andon/internal/wire/fault"
+	"andon/order"
+	"andon/signaltype"
+)
+
+// This file applies package fault to a request's response. It puts the result into the outcome, from which failover,
+// signals, metrics and the gates of restorations all read it.
+
+// judgeResponse judges a whole response, or an event of a realtime session. exception is AWS's name for its error.
+func (x *exchange) judgeResponse(status int, exception string, data []byte) {
+	if status == http.StatusOK && x.generates() && wire.IsUnreadable(data) {
+		x.outcome.noteIncomplete()
+	}
+	r := fault.Response{Status: status, Exception: exception, Data: data}
+	if !x.rt.Answers && x.wr.Troubled(data) { // The errors of a stored response happened when it was made.
+		r.Trouble = x.wr.Trouble(x.rt, data)
+	}
+	x.judge(r)
+}
+
+// judgeEvent judges one whole event of a stream. Only a notable one can be a refusal or an error, unless its name or
+// its frame says so.
+func (x *exchange) judgeEvent(framer *wire.Framer, event []byte, notable bool) {
+	if x.rt.Frames {
+		if _, isException := wire.ReadException(event); !isException && !notable {
+			return
+		}
+	} else if x.rt.Answers || !wire.IsErrorEvent(event) && !(notable && x.wr.Troubled(event)) {
+		return
+	}
+	data, _ := framer.Data(event, x.scratch[:0])
+	x.judge(fault.ReadEvent(x.wr, x.rt, event, data))
+	if x.outcome.failure != "" {
+		x.countResponse(x.call) // The caller may send its next request as soon as it has this event.
+	}
+}
+
+// judge notes what has gone wrong in a response, and reports a provider's refusal.
+func (x *exchange) judge(r fault.Response) {
+	x.noteFault(fault.Judge(x.rt, r), r.Status, r.Data)
+	if category := r.Trouble.Refusal; category != "" && (x.signals.refused == "" || x.rt.Upgrade) {
+		x.signals.refused = category
+		x.signals.signal(order.GatewaySignal{Type: signaltype.ProviderRefused, Source: "provider:" + x.call.model.Upstream, Data: map[string]string{"category": category}})
+	}
+}
+
+// noteFault puts a fault into the outcome. The first one of a response counts, because later events only repeat it
+// less exactly.
+func (x *exchange) noteFault(kind fault.Kind, status int, data []byte) {
+	o := &x.outcome
+	isInsideSuccess := status < http.StatusMultipleChoices
+	if kind == fault.None || o.fault != fault.None || isInsideSuccess && !x.runsModel() {
+		return
+	}
+	if kind == fault.NotFound || kind == fault.Withdrawn {
+		kind = x.judgeMissing(kind, data)
+	}
+	if isInsideSuccess && x.rt.Upgrade && !kind.IsFailure() {
+		return // A realtime session continues.
+	}
+	o.fault = kind
+	if isInsideSuccess && kind.IsFailure() {
+		o.failure = failureErrorEvent
+	}
+}
+
+// judgeMissing decides whether an error about something missing is about the request's own model. It may also be
+// about a stored object, or about another model that the request names.
+func (x *exchange) judgeMissing(kind fault.Kind, data []byte) fault.Kind {
+	if x.namesMissingObject(data) {
+		return fault.Invalid
+	}
+	others := slices.DeleteFunc(slices.Clone(x.env.Others), func(name string) bool { return name == x.env.Model })
+	switch {
+	case len(others) == 0:
+		return kind
+	case fault.Mentions(data, others):
+		return fault.Invalid
+	}
+	return fault.NotFound
+}
+
+// noteIncomplete notes a response that is empty or not JSON, or a stream that was closed before its end.
+func (o *outcome) noteIncomplete() {
+	o.failure = failureIncomplete
+	if o.fault == fault.None {
+		o.fault = fault.Outage
+	}
+}

@@ -1,0 +1,77 @@
+package fault
+
+import (
+	"strings"
+
+	"andon/internal/wire/scan"
+)
+
+// IsOpening reports whether the data of an event only announces a response, as message_start, a ping or a chunk with
+// only a role do. Such an event has no text except labels, and neither begins a tool call nor ends the response.
+// A text under an unknown name counts as content, so that a new kind of output is never held back.
+func IsOpening(data []byte) bool {
+	s := scan.New(data)
+	defer s.Free()
+	if s.Kind() != '{' {
+		return false
+	}
+	o := opening{s: s}
+	o.readValue("", 0)
+	return s.End() == nil && (o.announces || !o.hasContent)
+}
+
+type opening struct {
+	s          *scan.Scanner
+	announces  bool // The event's type says that it has no output, although it may repeat the request.
+	hasContent bool
+}
+
+// readValue reads the value of a member. The elements of a list have the list's name.
+func (o *opening) readValue(name string, depth int) {
+	s := o.s
+	switch kind := s.Kind(); {
+	case depth > maxDepth:
+		o.hasContent = true
+		s.Skip()
+	case name == "usage" || name == "usageMetadata" || name == "prompt_filter_results" || name == "content_filter_results":
+		s.Skip()
+	case kind == '"':
+		o.readText(name, s.Word(), depth)
+	case kind == '[':
+		s.Elements(func() { o.readValue(name, depth+1) })
+	case kind == 't' && name == "done":
+		o.hasContent = true
+		s.Skip()
+	default:
+		s.Members(func(member []byte) { o.readValue(string(member), depth+1) })
+	}
+}
+
+func (o *opening) readText(name, text string, depth int) {
+	switch name {
+	case "type", "event_type":
+		if depth == 1 && (text == "response.created" || text == "response.queued" || text == "response.in_progress") {
+			o.announces = true
+		}
+		if containsAny(text, "call", "tool", "message_stop", "complete") {
+			o.hasContent = true
+		}
+	case "status":
+		if text != "in_progress" && text != "queued" {
+			o.hasContent = true
+		}
+	default:
+		if text != "" && !isLabel(name) {
+			o.hasContent = true
+		}
+	}
+}
+
+func isLabel(name string) bool {
+	switch name {
+	case "id", "object", "role", "phase", "provider", "model", "modelVersion", "system_fingerprint", "service_tier",
+		"created", "created_at", "createTime", "updated", "encrypted_content", "obfuscation", "p": // The last two are padding.
+		return true
+	}
+	return strings.HasSuffix(name, "_id") || strings.HasSuffix(name, "Id")
+}
