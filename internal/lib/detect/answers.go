@@ -115,8 +115,9 @@ func (c *Config) readChat(answer []byte) (float64, *ScoreError) {
 	}
 	choice := a.Choices[0]
 	calls := string(choice.Message.ToolCalls)
+	isCutOnPurpose := c.Format == shieldGemma && choice.Finish != nil && *choice.Finish == "length" // see verdictTokens
 	switch {
-	case choice.Finish == nil || *choice.Finish != "stop":
+	case choice.Finish == nil || *choice.Finish != "stop" && !isCutOnPurpose:
 		return 0, malformed("the classifier model did not finish its response")
 	case choice.Message.Refusal != nil && *choice.Message.Refusal != "":
 		return 0, malformed("the classifier model refused to classify the text")

@@ -19,6 +19,7 @@ const (
 const (
 	replyTokens     = 1024
 	reasoningTokens = 4096
+	verdictTokens   = 8 // ShieldGemma gives its verdict first, and the request need not wait for its explanation.
 )
 
 var (
@@ -49,6 +50,10 @@ func (c *Config) newChatRequest(without rejected) object {
 		request["temperature"] = 0
 	}
 	switch {
+	case c.Format == shieldGemma && without&rejectsMaxTokens != 0:
+		request["max_completion_tokens"] = verdictTokens
+	case c.Format == shieldGemma:
+		request["max_tokens"] = verdictTokens
 	case without&rejectsMaxTokens != 0:
 		request["max_completion_tokens"] = reasoningTokens
 	case c.Format == ossSafeguard:
