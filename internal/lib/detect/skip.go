@@ -2,6 +2,7 @@ package detect
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,7 +27,7 @@ const (
 
 // state is a set of active instructions, with the kind of the last character.
 type state struct {
-	quiet  bool // no instruction is active
+	quiet  uint8 // 1 if no instruction is active, and otherwise 0
 	prev   kind
 	next   [utf8.RuneSelf]atomic.Pointer[state] // nil: not known yet
 	active []uint32
@@ -52,7 +53,7 @@ type skipper struct {
 func (k *skipper) clear() {
 	k.states, k.active, k.misses = map[string]*state{}, 0, 0
 	for prev := range kinds {
-		k.start[prev].Store(&state{quiet: true, prev: prev})
+		k.start[prev].Store(&state{quiet: 1, prev: prev})
 	}
 }
 
@@ -117,20 +118,38 @@ func (p *program) folded(c byte) rune {
 func (s *regexpScan) skip(b []byte) (n, read int) {
 	k := &s.prog.skipper
 	st := k.start[s.prev].Load()
-	for busy := 0; read < len(b) && b[read] < utf8.RuneSelf; read++ {
-		next := st.next[b[read]].Load()
-		if next == nil {
-			next = k.after(s.prog, st, b[read])
+	for {
+		end := min(len(b), read+skipBlock)
+		var quiet uint64
+		st, quiet, read = k.readBlock(s.prog, st, b[:end], read)
+		if quiet != 0 {
+			n = read - bits.TrailingZeros64(quiet)
 		}
-		if next == nil || next == matched {
+		// idle is faster where nothing begins.
+		if read < end || read == len(b) || quiet == 1<<skipBlock-1 {
 			break
-		}
-		if st = next; !st.quiet {
-			busy = read
-		} else if n = read + 1; read-busy > 16 {
-			break // idle is faster where nothing begins
 		}
 	}
 	s.pass(b[:n])
 	return n, read
+}
+
+// skipBlock is how many bytes skip reads between its decisions.
+const skipBlock = 32
+
+// readBlock runs the automaton from b[read] to the end of b, or until regexpScan must take over. quiet has a bit for each
+// byte that led to a quiet state, the lowest for the last. A branch on that would be mispredicted in almost every word.
+func (k *skipper) readBlock(p *program, from *state, b []byte, read int) (st *state, quiet uint64, end int) {
+	for st = from; read < len(b) && b[read] < utf8.RuneSelf; read++ {
+		next := st.next[b[read]].Load()
+		if next == nil {
+			next = k.after(p, st, b[read])
+		}
+		if next == nil || next == matched {
+			break
+		}
+		st = next
+		quiet = quiet<<1 | uint64(st.quiet)
+	}
+	return st, quiet, read
 }
