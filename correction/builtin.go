@@ -25,13 +25,13 @@ func withoutBuiltin(c *Correction) string {
 		return ""
 	}
 	f := *c.Params.Filter
-	f.Regexps = sensitive.ListRegexps(f.Detector)
+	f.Regexps = sensitive.ListUnchecked(f.Detector)
 	beyond := "also matches invalid numbers of the same shape"
 	if f.Detector == sensitive.Secrets {
-		beyond = "also matches placeholders for secrets"
+		beyond = "also matches presigned links and placeholders for secrets"
 		if f.Action == redact { // Such a gateway cannot block a private key while it redacts other secrets.
-			f.Regexps = append(f.Regexps, sensitive.PrivateKeyLines)
-			beyond += " and any 64 Base64 characters in a row"
+			f.Regexps = append(f.Regexps, sensitive.SecretRests...)
+			beyond += ", and long runs of Base64 characters"
 		}
 	}
 	f.Detector, f.Exact, f.Threshold, f.OnError = DetectorPatterns, true, 0, ""

@@ -17,7 +17,8 @@ func compileLater(name string) func() *Set {
 			panic("detect: " + err.Error()) // cannot happen: the expressions are fixed
 		}
 		set.rules = sensitive.ListRules(name)
-		set.longest += 2 * sensitive.Context
+		set.longest += sensitive.Lookback + sensitive.Context
+		set.hasLeads = name == sensitive.Secrets
 		return set
 	})
 }
@@ -77,12 +78,69 @@ func (sc *Scanner) checkCandidates(end, margin int64) {
 	base := end - int64(len(text))
 	for ; n < len(s.candidates) && s.candidates[n].End+margin <= end; n++ {
 		m := s.candidates[n]
-		if from, to := m.Start-base, m.End-base; !sc.set.rules[m.Pattern].Check(text[:from], text[from:to], text[to:]) {
+		rule := &sc.set.rules[m.Pattern]
+		from, to := m.Start-base, m.End-base
+		if !rule.Check(text[max(0, from-sensitive.Lookback):from], text[from:to], text[to:]) {
 			continue
 		}
-		if s.found.add(m); sc.set.IsPartial(m.Pattern) { // It stays partial if it was joined to an earlier match.
-			s.found.list[len(s.found.list)-1].Pattern = m.Pattern
-		}
+		m.Start += int64(rule.FindStart(text[from:to]))
+		sc.extendValue(base, m.End)
+		sc.addValue(m)
+		sc.rest |= rule.Rest
 	}
 	s.candidates = slices.Delete(s.candidates, 0, n)
+	sc.extendValue(base, end-margin)
+}
+
+// addValue reports a value. Of several that overlap, it keeps the pattern that says most, or else the first.
+func (sc *Scanner) addValue(m Match) {
+	if last := sc.value; m.Start < last.End {
+		advantage := sc.set.rankPattern(last.Pattern) - sc.set.rankPattern(m.Pattern)
+		if advantage > 0 || advantage == 0 && last.Start < m.Start {
+			m.Pattern = last.Pattern
+		}
+	}
+	found := &sc.regs.found
+	found.add(m)
+	found.list[len(found.list)-1].Pattern = m.Pattern
+	sc.value = m
+}
+
+// rankPattern puts a private key first, because its match is partial, and a secret of an unknown issuer last.
+func (set *Set) rankPattern(pattern int) int {
+	switch set.rules[pattern].Category {
+	case sensitive.PrivateKey:
+		return 2
+	case sensitive.Credential:
+		return 0
+	}
+	return 1
+}
+
+// extendValue reports the rest of the last value, up to the offset limit. The window begins at the offset base.
+func (sc *Scanner) extendValue(base, limit int64) {
+	if sc.rest == 0 {
+		return
+	}
+	end := sc.value.End
+	for end < limit && sc.rest.Continues(sc.window[end-base:]) {
+		end++
+	}
+	if end < limit {
+		sc.rest = 0
+	}
+	if end > sc.value.End {
+		sc.addValue(Match{sc.value.End - 1, end, sc.value.Pattern}) // The overlap joins the two parts.
+	}
+}
+
+// holdValues moves settled back to where a value can begin or go on that no expression has matched yet.
+func (sc *Scanner) holdValues() {
+	if sc.set.hasLeads {
+		base := sc.n - int64(len(sc.window))
+		sc.settled -= int64(sensitive.CountLead(sc.window[:sc.settled-base]))
+	}
+	if sc.rest != 0 {
+		sc.settled = min(sc.settled, sc.value.End)
+	}
 }

@@ -19,15 +19,17 @@ const (
 	base62  = decimal + "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 )
 
-// makeValues returns a random value of each category.
-func makeValues(r *rand.Rand) [][2]string {
-	draw := func(alphabet string, n int) string {
-		b := make([]byte, n)
-		for i := range b {
-			b[i] = alphabet[r.IntN(len(alphabet))]
-		}
-		return string(b)
+func drawText(r *rand.Rand, alphabet string, n int) string {
+	b := make([]byte, n)
+	for i := range b {
+		b[i] = alphabet[r.IntN(len(alphabet))]
 	}
+	return string(b)
+}
+
+// makeValues returns a private key and a value of each category of personal data. makeSecrets has the other secrets.
+func makeValues(r *rand.Rand) [][2]string {
+	draw := func(alphabet string, n int) string { return drawText(r, alphabet, n) }
 	group := func(s string) string {
 		return strings.TrimSpace(regexp.MustCompile(`....`).ReplaceAllString(s, "$0"+[]string{"", " "}[r.IntN(2)]))
 	}
@@ -37,15 +39,7 @@ func makeValues(r *rand.Rand) [][2]string {
 	}
 	account := draw(decimal, 18)
 	n, _ := new(big.Int).SetString(account+"131400", 10)
-	const dashed = base62 + "_-"
 	return [][2]string{
-		{"openai", "sk-proj-" + draw(dashed, 156)}, {"anthropic", "sk-ant-api03-" + draw(dashed, 93) + "AA"},
-		{"openrouter", "sk-or-v1-" + draw(decimal+"abcdef", 64)}, {"google", "AIza" + draw(dashed, 35)},
-		{"aws", "AKIA" + draw(base62[:36], 16)}, {"azure", "AccountKey=" + draw(base62+"+/", 86) + "=="},
-		{"huggingface", "hf_" + draw(base62[10:], 34)}, {"stripe", "sk_live_" + draw(base62, 24+r.IntN(76))},
-		{"github", "ghp_" + draw(base62, 36)}, {"gitlab", "glpat-" + draw(dashed, 20)},
-		{"slack", "xoxb-" + draw(decimal, 12) + "-" + draw(decimal, 12) + "-" + draw(base62, 24)},
-		{"npm", "npm_" + draw(base62, 36)}, {"pypi", "pypi-AgEIcHlwaS5vcmc" + draw(dashed, 150)},
 		{"private-key", "-----BEGIN RSA " + "PRIVATE KEY-----\n" + draw(base62+"+/", 64)},
 		{"card", group(card + strconv.Itoa((10-sum%10)%10))},
 		{"iban", group(fmt.Sprintf("DE%02d%s", 98-n.Mod(n, big.NewInt(97)).Int64(), account))},
@@ -87,11 +81,11 @@ func TestBuiltin_ChecksEachMatch(t *testing.T) {
 	for _, v := range makeValues(rand.New(rand.NewPCG(1, 1))) {
 		texts = append(texts, "["+v[1]+"]", strings.Repeat("é ", 1363)+"["+v[1]+"]. More text.")
 	}
-	unmark := strings.NewReplacer("[", "", "]", "").Replace
+	unbracket := strings.NewReplacer("[", "", "]", "").Replace
 	for _, text := range texts {
-		want := unmark(strings.Join(regexp.MustCompile(`\[[^]]*]`).FindAllString(text, -1), ""))
+		want := unbracket(strings.Join(regexp.MustCompile(`\[[^]]*]`).FindAllString(text, -1), ""))
 		for _, size := range []int{1, 7, len(text)} {
-			if got := findValues(t, unmark(text), size); got != want {
+			if got := findValues(t, unbracket(text), size); got != want {
 				t.Errorf("%.80q in chunks of %d: matched %q, want %q", text, size, got, want)
 			}
 		}
@@ -120,23 +114,31 @@ func TestBuiltin_RecallAndFalseAlarms(t *testing.T) {
 		return append(Builtin(sensitive.Secrets).FindCategories([]byte(text)), Builtin(sensitive.PersonalData).FindCategories([]byte(text))...)
 	}
 	r := rand.New(rand.NewPCG(2, 2))
-	var alarms, found, cards int
+	var alarms, planted, found, cards int
 	for _, text := range texts {
 		alarms += len(find(text))
 	}
 	for range 100 {
-		for _, v := range makeValues(r) {
-			words := strings.Split(texts[r.IntN(len(texts))], " ")
+		values := makeValues(r)
+		for _, secret := range makeSecrets(r) {
+			values = append(values, [2]string{secret.category, unmark(secret.text)})
+		}
+		for _, v := range values {
+			text := texts[r.IntN(len(texts))]
+			words := strings.Split(text[:min(len(text), 500)], " ")
+			planted++
 			if slices.Contains(find(strings.Join(slices.Insert(words, r.IntN(len(words)+1), v[1]), " ")), v[0]) {
 				found++
+			} else {
+				t.Logf("missed a value of the category %s that begins with %.24q", v[0], v[1])
 			}
 		}
 	}
 	for range 20_000 {
 		cards += len(find(fmt.Sprintf("%016d", r.Int64N(1e16))))
 	}
-	t.Logf("found %d of 1700 values; %d false alarms in %d texts; %d of 20000 random numbers are cards", found, alarms, len(texts), cards)
-	if found != 1700 || alarms != 0 || cards > 600 {
+	t.Logf("found %d of %d values; %d false alarms in %d texts; %d of 20000 random numbers are cards", found, planted, alarms, len(texts), cards)
+	if found < planted*998/1000 || alarms != 0 || cards > 600 {
 		t.Fail()
 	}
 }

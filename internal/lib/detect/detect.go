@@ -78,6 +78,8 @@ type Set struct {
 	stacked bool       // a folded literal has several combining marks in a row
 	longest int
 	rules   []sensitive.Rule // of a built-in detector, by pattern
+
+	hasLeads bool // some rules find values that begin before their match
 }
 
 // Error says which entry of a Spec or a Config is invalid, and what is allowed.

@@ -1,5 +1,7 @@
 package detect
 
+import "andon/internal/lib/sensitive"
+
 // Match is a range of the text, as byte offsets.
 type Match struct {
 	Start, End int64
@@ -24,7 +26,11 @@ type Scanner struct {
 	reported int64 // end of the last match
 	lits     literalScan
 	regs     regexpScan
-	window   []byte // the end of the text, for a built-in detector
+
+	// The fields below are for a built-in detector.
+	window []byte             // the end of the text
+	value  Match              // the last value that was found
+	rest   sensitive.Alphabet // the characters with which that value may still go on
 }
 
 // Scanner returns a Scanner for one text.
@@ -38,6 +44,7 @@ func (set *Set) Scanner() *Scanner {
 func (sc *Scanner) Reset(set *Set) {
 	sc.set, sc.n, sc.settled, sc.reported = set, 0, 0, 0
 	sc.window = sc.window[:0]
+	sc.value, sc.rest = Match{}, 0
 	sc.lits.reset(set)
 	sc.regs.reset(set)
 }
@@ -58,6 +65,9 @@ func (sc *Scanner) Write(chunk []byte) (m Match, found bool) {
 			sc.regs.write(chunk)
 		}
 		sc.settled = min(sc.settled, sc.regs.settled())
+		if sc.regs.checked {
+			sc.holdValues()
+		}
 	}
 	return sc.Next()
 }

@@ -35,13 +35,13 @@ var cardIssuers = []struct {
 // listPersonalRules gives each layout its own rule, because the scanner checks only the longest of a
 // rule's matches that end at the same place.
 func listPersonalRules() []Rule {
-	rules := []Rule{{"ssn", `\b\d{3}-\d\d-\d{4}\b`, checkSSN}}
+	rules := []Rule{{Category: "ssn", Regexp: `\b\d{3}-\d\d-\d{4}\b`, Check: checkSSN}}
 	for _, layout := range []string{`\d{9,15}`, ` \d{4} \d{4} \d{1,4}`, ` \d{4} \d{4} \d{4} \d{1,3}`, ` \d{6} \d{4,5}`} {
-		rules = append(rules, Rule{"card", `\b[2-6]\d{3}` + strings.ReplaceAll(layout, " ", separator) + `\b`, checkCard})
+		rules = append(rules, Rule{Category: "card", Regexp: `\b[2-6]\d{3}` + strings.ReplaceAll(layout, " ", separator) + `\b`, Check: checkCard})
 	}
 	for length, countries := range ibanCountries {
 		if countries != "" {
-			rules = append(rules, Rule{"iban", fmt.Sprintf(`\b(?:%s)\d\d(?:%s?[A-Z0-9]){%d}\b`, countries, separator, length-4), checkIBAN})
+			rules = append(rules, Rule{Category: "iban", Regexp: fmt.Sprintf(`\b(?:%s)\d\d(?:%s?[A-Z0-9]){%d}\b`, countries, separator, length-4), Check: checkIBAN})
 		}
 	}
 	return rules

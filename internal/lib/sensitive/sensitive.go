@@ -2,6 +2,8 @@
 // bounded, case-sensitive expressions with a check on each match. Package detect runs them.
 package sensitive
 
+import "cmp"
+
 // The names of the built-in detectors.
 const (
 	Secrets      = "secrets"
@@ -14,8 +16,11 @@ var Names = []string{Secrets, PersonalData}
 // IsDetector reports whether a built-in detector has this name.
 func IsDetector(name string) bool { return name == Secrets || name == PersonalData }
 
-// Context is how many bytes a check needs on each side of a match.
-const Context = 6
+// Context is how many bytes a check needs after a match, and Lookback how many it gets before it.
+const (
+	Context  = 6
+	Lookback = 64
+)
 
 // Rule describes one format of a sensitive value.
 type Rule struct {
@@ -23,6 +28,20 @@ type Rule struct {
 	Regexp   string
 	// Check reports whether a match is a real value. before and after are the text around it.
 	Check func(before, match, after []byte) bool
+	// Rest has the characters with which a value goes on after its match, for any length.
+	Rest Alphabet
+
+	named     bool   // the match begins with a name, and only its last run of Rest is the value
+	lead      int    // bytes of the value before the match
+	unchecked string // replaces Regexp where neither Check nor Rest is used
+}
+
+// FindStart returns the offset of the value in a match. It is negative if the value begins before the match.
+func (r *Rule) FindStart(match []byte) int {
+	if r.named {
+		return r.Rest.findLastRun(match)
+	}
+	return -r.lead
 }
 
 // ListRules returns the rules of a built-in detector.
@@ -37,6 +56,22 @@ func ListRules(name string) []Rule {
 func ListRegexps(name string) (all []string) {
 	for _, r := range ListRules(name) {
 		all = append(all, r.Regexp)
+	}
+	return all
+}
+
+// ListUnchecked returns expressions that need no checks, for gateways without built-in detectors. They match every
+// value that the rules find, but only the beginning of a long secret. SecretRests matches the remainder.
+func ListUnchecked(name string) (all []string) {
+	for _, r := range ListRules(name) {
+		expression := cmp.Or(r.unchecked, r.Regexp)
+		if r.lead > 0 {
+			expression = formatRun(leadAlphabet, r.lead, r.lead) + "(?:" + expression + ")"
+		}
+		if r.Rest&base64 != 0 {
+			expression += "={0,2}"
+		}
+		all = append(all, expression)
 	}
 	return all
 }
@@ -61,5 +96,9 @@ func byteAt(b []byte, i int) byte {
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+func isUpper(c byte) bool { return 'A' <= c && c <= 'Z' }
+
+func isLower(c byte) bool { return 'a' <= c && c <= 'z' }
 
 func isAlphanumeric(c byte) bool { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'z' }
