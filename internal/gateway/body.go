@@ -191,6 +191,9 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 	}
 	x.env.Others = append(x.env.Others, x.r.Header[wires.ImageModelHeader]...)
 	for _, name := range x.env.Others {
+		if x.acceptProviderChoice(c, m, name) {
+			continue
+		}
 		o := x.findModel(name)
 		if o == nil || !o.serves(w) || o.Upstream != m.Upstream || o.UpstreamModel != name {
 			return nil, x.notBeside(m, name) // these names are sent unchanged: each must be the one that the provider knows

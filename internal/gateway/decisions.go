@@ -88,6 +88,8 @@ func (x *exchange) recordProblem(c *call, action string, status int, ids []strin
 	switch {
 	case why == nil && x.failoverCode() != "":
 		d.Detail = x.place.refused.detail
+	case why == nil && x.place.refused == &holderUnavailable:
+		d.Detail = "The request went to the model whose provider has stored this conversation."
 	case why == nil:
 	case len(ids) > 0:
 		d.Detail = why.Detail
@@ -144,6 +146,10 @@ func ownCause(code string) string {
 		return "The gateway could not connect to the provider, or got no valid response. Search the gateway's log for this request's ID to see the cause."
 	case "upstream_broke_off":
 		return "The provider closed the connection before its response was complete."
+	case repairedOnRetry.code:
+		return "The provider rejected the signed reasoning of earlier turns. This endpoint cannot resend a request, so the client was told to retry."
+	case holderUnavailable.code:
+		return "The conversation is stored with another model, which could not serve the request."
 	case answerLate.code:
 		return "The provider did not respond in time. See the upstream's answer_within setting."
 	case "upstream_" + failureErrorEvent:

@@ -26,6 +26,7 @@ import (
 //	limits       limits.go    reserves capacity under rate limits
 //	restoration  returned.go  checks a request that a staged restoration allows
 //	rewrite      clamps.go    applies clamps, and removes disabled features
+//	repair       repair.go    removes signed reasoning that the provider has rejected
 //	provider     provider.go  sends the request through its transport
 //	answer       screened.go  runs the output filters, while plain.go or stream.go passes the response on
 //	finish       outcome.go   settles limits, and reports the outcome to metrics, the record, traces and signals
@@ -64,6 +65,7 @@ type exchange struct {
 	late         *reason  // why the answer is withheld from a caller that has received nothing yet
 	lateFallback string
 	failover     *failoverAttempt // nil: no failover affects the request
+	carried      *carriedState    // nil: the state from its earlier turns has needed no attention
 
 	// The stages. The signals stage watches all the others.
 	job         jobStage

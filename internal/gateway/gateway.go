@@ -39,6 +39,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/conversation"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/front"
@@ -79,49 +80,51 @@ type Gateway struct {
 	anonymous         recentWarning // about a trusted proxy that sends no identity
 	wrongGuardrailKey recentWarning
 
-	countryHeader string // canonical; empty: no such header is trusted
-	clock         *follow.Clock
-	lease         *follow.Lease
-	stages        *stage.Set // nil in the sandbox of a probe
-	live          *registry
-	patience      time.Duration // see the constant
-	limits        *limit.Limiter
-	counted       usageKeeper
-	autonomy      autonomy.Table
-	deadlines     deadlines
-	sessions      *sessions
-	lineage       *lineage.Table
-	monitors      *monitor.Pool
-	jobs          *job.Store
-	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
-	holds         hold.Calls
-	heldCallers   hold.Callers
-	releases      hold.Releases
-	failovers     *failover.Set // nil in the sandbox of a probe
-	decisions     *decisions    // nil in the sandbox of a probe
-	pseudo        *record.Pseudonyms
-	recorder      *record.Recorder // nil: nothing is recorded
-	traits        *trait.Store     // nil if recorder is
-	metrics       *metrics
-	agent         *follow.Agent // follows the control plane
-	acknowledging turns
-	linked        linkedSeen
-	hits          hits.Counts
-	observed      *observe.Collector // nil: there is no control plane
-	probes        *probes            // nil in the sandbox of a probe
-	started       time.Time
-	silent        sync.Map     // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
-	bounds        sync.Map     // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
-	redacts       atomic.Bool  // whether a filter has redacted answers, or may have
-	promptRoom    atomic.Int64 // bytes of system prompts that can still be stored
-	blocked       *blocked.Store
-	promptChanges *sysprompt.Detector
-	versions      *served.Sampler // nil in the sandbox of a probe
-	captures      captures
-	checked       guardrail.Table[*checkedRequest]
-	unknownModels nameSet
-	unknownRoutes nameSet
-	uploads       [32]byte // encrypts upload URLs where there is no provider's key to do it with
+	countryHeader  string // canonical; empty: no such header is trusted
+	clock          *follow.Clock
+	lease          *follow.Lease
+	stages         *stage.Set // nil in the sandbox of a probe
+	live           *registry
+	patience       time.Duration // see the constant
+	limits         *limit.Limiter
+	counted        usageKeeper
+	autonomy       autonomy.Table
+	deadlines      deadlines
+	sessions       *sessions
+	lineage        *lineage.Table
+	monitors       *monitor.Pool
+	jobs           *job.Store
+	masked         atomic.Pointer[maskedPolicy] // for jobs from before the restart
+	holds          hold.Calls
+	heldCallers    hold.Callers
+	releases       hold.Releases
+	failovers      *failover.Set // nil in the sandbox of a probe
+	decisions      *decisions    // nil in the sandbox of a probe
+	pseudo         *record.Pseudonyms
+	recorder       *record.Recorder // nil: nothing is recorded
+	traits         *trait.Store     // nil if recorder is
+	metrics        *metrics
+	agent          *follow.Agent // follows the control plane
+	acknowledging  turns
+	linked         linkedSeen
+	hits           hits.Counts
+	observed       *observe.Collector // nil: there is no control plane
+	probes         *probes            // nil in the sandbox of a probe
+	started        time.Time
+	silent         sync.Map            // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
+	bounds         sync.Map            // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
+	repairs        conversation.Memory // of conversations whose signed reasoning a provider has rejected
+	changedPrompts conversation.Memory // marks the conversations that a correction has changed behind Envoy
+	redacts        atomic.Bool         // whether a filter has redacted answers, or may have
+	promptRoom     atomic.Int64        // bytes of system prompts that can still be stored
+	blocked        *blocked.Store
+	promptChanges  *sysprompt.Detector
+	versions       *served.Sampler // nil in the sandbox of a probe
+	captures       captures
+	checked        guardrail.Table[*checkedRequest]
+	unknownModels  nameSet
+	unknownRoutes  nameSet
+	uploads        [32]byte // encrypts upload URLs where there is no provider's key to do it with
 
 	data, admin net.Listener
 	callers     *front.Server // serves data

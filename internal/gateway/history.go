@@ -1,12 +1,10 @@
 package gateway
 
 import (
-	"bytes"
 	"slices"
 
 	"andon/correction"
 	"andon/internal/gateway/filter"
-	"andon/internal/wire"
 )
 
 // replaceBody replaces the call's body and parses it.
@@ -61,22 +59,15 @@ func (ps *promptStage) explainHistory(rl *ruleset, rule *correction.Rule, why *r
 // answer: the provider refuses signed text that was changed.
 func (ps *promptStage) dropRedactedThinking() {
 	x := ps.x
-	if !x.g.redacts.Load() || x.env.Form || !bytes.Contains(x.body, []byte(filter.Marker)) {
-		return
-	}
-	var scratch, out []byte
-	from := 0
-	for _, p := range x.wr.AppendInputs(nil, x.rt, x.body, &scratch) {
-		if (p.Instead == wire.Unthought || p.Instead == wire.UnthoughtBlock) && p.Signed.Start >= from && bytes.Contains(p.Text, []byte(filter.Marker)) {
-			out = append(append(out, x.body[from:p.Signed.Start]...), p.Instead...)
-			from = p.Signed.End
-		}
-	}
-	if from == 0 {
+	if !x.g.redacts.Load() || x.env.Form {
 		return
 	}
 	before := x.body
-	if x.replaceBody(append(out, x.body[from:]...)) != nil {
+	body := x.asConversation(before).DropRedactedThinking(filter.Marker)
+	if body == nil {
+		return
+	}
+	if x.replaceBody(body) != nil {
 		x.replaceBody(before)
 		return
 	}

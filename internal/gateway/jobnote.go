@@ -35,6 +35,7 @@ func (j *jobStage) begun(c *call, data []byte) {
 		Attributes: slices.Clone(c.req.Attributes), UseCases: cloneAll(c.req.UseCases), ClaimedUsers: c.req.ClaimedUsers, ClaimedUses: c.req.ClaimedUses}
 	w.Work = order.Work{ID: id, Kind: j.kind, Gateway: g.cfg.Name, Upstream: c.model.Upstream, API: x.rt.API, Org: c.req.Org, Key: c.req.Key,
 		RequestID: x.id, Created: now, Changed: now, State: order.WorkKept, Status: a.Status(), AnyModel: j.any}
+	w.StandIn = c.describeStandIn()
 	for _, u := range c.req.Users {
 		w.Names = append(w.Names, u)
 		w.Users = append(w.Users, g.pseudo.User(correction.FoldUser(u)))

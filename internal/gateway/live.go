@@ -44,6 +44,9 @@ type call struct {
 	can    upstream.Capabilities // of its transport
 	sent   bool                  // a provider may have received the request; only the call's goroutine uses it
 
+	providerChooses bool     // the caller lets the provider choose a fallback; see providerchoice.go
+	choices         []*model // what the provider may choose from; empty if the gateway removes that option
+
 	userAgent string // of the client, which decides how a stream is ended
 
 	state  atomic.Int32

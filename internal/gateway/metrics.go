@@ -23,6 +23,7 @@ type metrics struct {
 	requests       map[string]*[resultCount]prometheus.Counter // by wire
 	refusals       map[string]prometheus.Counter
 	fallbacks      prometheus.Counter
+	repairs        prometheus.Counter
 	full           prometheus.Counter
 	filtered       *prometheus.CounterVec
 	shadow         prometheus.Counter
@@ -61,6 +62,7 @@ func newMetrics(g *Gateway) *metrics {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, f))
 	}
 	m.fallbacks = counter("andon_fallbacks_total", "Requests that a fallback model served instead of the requested model.")
+	m.repairs = counter("andon_conversation_repairs_total", "Requests that were sent again without the signed reasoning that a provider had rejected.")
 	m.full = counter("andon_fallbacks_full_total", "Requests that a fallback model could not serve because it had reached its fallback_capacity.")
 	m.shadow = counter("andon_shadow_total", "Requests that corrections in shadow mode would have refused or changed.")
 	m.upstreamErrors = counter("andon_upstream_errors_total", "Requests for which the provider failed, reported an error of its own, or ended its response early.")

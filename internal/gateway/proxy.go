@@ -65,6 +65,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	if step.Kind == effect.RefuseStale {
 		return staleReason(rl), step.Fallback
 	}
+	x.decideProviderChoice(c, rl, now)
 	if x.rt.Op == wire.OpGenerate {
 		x.sessions.remember(c)
 	}
@@ -82,8 +83,12 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 // rules that refuse one of them. It adds what else restricts them to own, if that is not nil:
 // any of these models may answer.
 func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *correction.Verdict) []*correction.Rule {
+	others := c.others
+	if live && len(c.choices) > 0 { // A new request is sent without that choice instead.
+		others = slices.Concat(others, c.choices)
+	}
 	var v correction.Verdict
-	for _, o := range c.others {
+	for _, o := range others {
 		q := c.req
 		if live {
 			q = *c.asSent()
@@ -142,6 +147,7 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 	if x.tally.unused = err != nil; err != nil {
 		return x.deny(c, x.rewrite.unfit(rl, err), "")
 	}
+	body = x.repairBody(c, x.removeProviderChoice(c, body))
 	x.rewrite.noteSent(c)
 	x.noteSent(c)
 	if !x.g.cfg.Observes() {
@@ -160,6 +166,7 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 	} else {
 		req = x.newOutbound(c, body)
 	}
+	x.addBindingBeta(req)
 	conn, resp, err := x.provider.roundTrip(x.r.Context(), rl, req)
 	if err != nil {
 		if errors.Is(err, errMoved) || c.state.Load() != running {

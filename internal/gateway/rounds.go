@@ -78,7 +78,7 @@ func (r *rounds) next() bool {
 		return false
 	}
 	g.live.remove(c)
-	return r.unserved(why, fallback)
+	return r.seekHolder(why) || r.unserved(why, fallback)
 }
 
 // send lets an admitted call go to its provider. It returns what forward returns.
@@ -90,13 +90,16 @@ func (r *rounds) send(rl *ruleset) bool {
 	if c.model.wrongRegion != nil && c.can.Reroute { // This comes after the decision, so that a stop is reported as a stop.
 		return x.refuseRegion(c)
 	}
+	if x.leavesForHolder(c) {
+		return false
+	}
 	if x.skipFailedModel(c) {
 		x.restoration.noteSkip(c)
 		return false
 	}
 	x.annotate(c, rl, r.from)
 	x.signals.tapPrompt(c)
-	return x.forward(c, rl)
+	return x.forward(c, rl) || x.resendRepaired(c, rl)
 }
 
 // overtaken returns why a call may not go on to its fallback: an order has come into force since the
@@ -223,6 +226,9 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 func (r *rounds) startOver() bool {
 	r.model, r.from, r.route = r.asked, "", r.c.newRoute()
 	r.x.place.leave()
+	if s := r.x.carried; s != nil {
+		s.atHolder = false
+	}
 	if f := r.x.failover; f != nil {
 		f.moved, f.original = false, nil
 	}

@@ -273,7 +273,7 @@ func (s *sweeper) forbids(c *call) *reason {
 	c.spare(s.rl, q, v)
 	switch len(v.Refused) {
 	case 0:
-		if len(c.others) > 0 {
+		if len(c.others)+len(c.choices) > 0 {
 			if refused := c.decideOthers(s.rl, s.now, true, nil); refused != nil {
 				return &reason{ruleset: s.rl, refused: refused, swept: true}
 			}

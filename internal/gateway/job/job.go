@@ -39,6 +39,8 @@ type Job struct {
 	Facts    []Fact   `json:"facts"`
 	Screened []string `json:"screened,omitempty"` // corrections whose filters have checked its texts
 
+	StandIn *StandIn `json:"stand_in,omitempty"` // nil: the upstream of the requested model has the job
+
 	Tier       string   `json:"tier,omitempty"`
 	Surface    string   `json:"surface,omitempty"`
 	Country    string   `json:"country,omitempty"`
@@ -54,6 +56,13 @@ type Job struct {
 
 	busy bool // a cancellation or a question to the provider is running
 	next time.Time
+}
+
+// StandIn names a fallback or a pinned version that has served a request at another upstream.
+type StandIn struct {
+	For     string `json:"for"` // the model that the caller asked for
+	Model   string `json:"model"`
+	Version string `json:"version,omitempty"`
 }
 
 // Fact describes the requests that a job makes, as far as decisions depend on them. Equal

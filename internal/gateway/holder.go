@@ -1,0 +1,228 @@
+package gateway
+
+import (
+	"context"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/internal/gateway/conversation"
+	"andon/internal/gateway/job"
+	"andon/internal/wire/wires"
+)
+
+// Stored history, such as a previous response, can be read only by the provider that made it. After a fallback or a
+// pin has ended, that is not the provider of the model that the caller asks for. The request then goes to the
+// conversation's holder: the model that this gateway has recorded for the response, or else each model in turn that
+// can stand in for the requested one.
+//
+// Every such move starts at the requested model, which must allow the request. It is a failover to the evaluator, so
+// the request keeps that model's restrictions, and the holder's own corrections apply too.
+
+// holderQueue is the search for a conversation's holder.
+type holderQueue struct {
+	candidates []*model // still to try; after them, the request goes to the requested model
+	isGuess    bool     // the candidates are all possible holders, and not the recorded one
+	leaves     bool     // the current round has ended so that the request can go to the next candidate
+	atHolder   bool     // the request has moved to the first candidate
+	refusal    *reason  // why a likely holder did not get the request
+
+	fallbackAsked *model // whose fallback isBoundToModel has asked
+	fallbackHolds bool   // what it has answered
+}
+
+var holderUnavailable = reason{status: http.StatusServiceUnavailable, code: "conversation_unavailable",
+	detail: "This conversation is stored with another model, which cannot serve it now. Try again later, or start a new conversation."}
+
+// isWrongGuess reports whether a status shows that the model which is being tried does not even have the route.
+func (s *carriedState) isWrongGuess(status int) bool {
+	return s != nil && s.atHolder && s.isGuess && status == http.StatusNotFound
+}
+
+// leavesForHolder reports whether an admitted request has to go to another model, which holds its conversation.
+func (x *exchange) leavesForHolder(c *call) bool {
+	if x.carried == nil && !x.env.Continues || x.place.refused != nil || !x.canSeekHolder(c) {
+		return false
+	}
+	if x.carried == nil {
+		holder := x.findRecordedHolder(c)
+		if holder == nil {
+			return false
+		}
+		x.carry().candidates = []*model{holder}
+	}
+	s := x.carried
+	s.leaves = len(s.candidates) > 0 && !s.atHolder
+	return s.leaves
+}
+
+// canSeekHolder reports whether another model may serve the request. An eval must measure the model that it names.
+func (x *exchange) canSeekHolder(c *call) bool {
+	return x.mayCarryState() && x.probe == nil && c.canReroute() && c.can.Resend
+}
+
+// findRecordedHolder returns the model that made the request's previous response for the requested model at another
+// upstream. It returns nil if there is none, or if this gateway has not seen that response.
+func (x *exchange) findRecordedHolder(c *call) *model {
+	id := conversation.FindPreviousID(&x.env)
+	if id == "" || x.g.jobs.Find(c.model.Upstream, id) != nil {
+		return nil
+	}
+	for name := range x.catalog.endpoints {
+		made := x.g.jobs.Find(name, id)
+		if made == nil || made.StandIn == nil || made.StandIn.For != c.asked.Name {
+			continue
+		}
+		holder := x.catalog.models[made.StandIn.Model]
+		if holder != nil && holder.Version != made.StandIn.Version {
+			holder = holder.pinned(made.StandIn.Version)
+		}
+		if holder != nil && holder.Upstream == name {
+			return holder
+		}
+	}
+	return nil
+}
+
+// describeStandIn returns what findRecordedHolder needs to know about the call's response; nil if the requested model
+// has made it.
+func (c *call) describeStandIn() *job.StandIn {
+	if c.asked == nil || c.model.Upstream == c.asked.Upstream {
+		return nil
+	}
+	return &job.StandIn{For: c.asked.Name, Model: c.model.Name, Version: c.model.Version}
+}
+
+// listPossibleHolders returns the requested model's fallbacks, and its versions at other upstreams.
+func (x *exchange) listPossibleHolders(c *call) (holders []*model) {
+	route := c.newRoute()
+	for route.FailOver(x.catalog.evaluated, route.Model.Fallback) {
+		holders = append(holders, x.catalog.models[route.Model.Name])
+	}
+	root := c.asked.root
+	if root == nil || root.Version != c.asked.Version {
+		return holders
+	}
+	for _, listed := range root.Versions {
+		if version := root.atListed(listed); version.Upstream != c.model.Upstream {
+			holders = append(holders, version)
+		}
+	}
+	return holders
+}
+
+// leaveUnreadable handles a request whose state the provider has rejected, and that no repair can help. It returns
+// what plainAnswer.check returns.
+func (x *exchange) leaveUnreadable(c *call, q conversation.Request) (why *reason, again bool) {
+	s := x.carry()
+	switch {
+	case s.atHolder && x.canRepeat(c):
+		s.leaves = true
+		return nil, true
+	case x.place.refused != nil:
+		return &unreadableByFallback, false
+	case s.refusal != nil:
+		return s.refusal, false
+	case !s.isGuess && x.canSeekHolder(c) && x.canRepeat(c) && q.HasStoredHistory(&x.env) && !x.isMadeHere(c):
+		s.isGuess = true
+		s.candidates = x.listPossibleHolders(c)
+		if len(s.candidates) > 0 {
+			return nil, true
+		}
+	}
+	if len(x.verdict.Pins) > 0 && c.model.Upstream != c.asked.Upstream {
+		return &reason{ruleset: x.under, refused: slices.Clone(x.verdict.Pins[:1]),
+			detail: "This model is temporarily switched to another version, which cannot read the earlier turns of this conversation. Try again later, or start a new conversation."}, false
+	}
+	return nil, false
+}
+
+// isMadeHere reports whether the gateway has seen the call's upstream make the previous response.
+func (x *exchange) isMadeHere(c *call) bool {
+	return x.g.jobs.Find(c.model.Upstream, conversation.FindPreviousID(&x.env)) != nil
+}
+
+// seekHolder ends a round of the search, and reports whether it has prepared another. why is nil unless the round's
+// model has refused the request.
+func (r *rounds) seekHolder(why *reason) bool {
+	x, s := r.x, r.x.carried
+	if s == nil {
+		return false
+	}
+	endsHere := s.leaves || s.atHolder && why != nil
+	s.leaves = false
+	if !endsHere || r.c.state.Load() != running || x.outcome.hasResponded() {
+		return false
+	}
+	x.release()
+	if !s.atHolder {
+		if r.moveToHolder(s.candidates[0]) {
+			s.atHolder = true
+			return true
+		}
+		why = &holderUnavailable
+	}
+	if why != nil && (!s.isGuess || why.onlyThisCall()) {
+		s.refusal = why
+	}
+	s.candidates = s.candidates[1:]
+	return r.startOver()
+}
+
+// moveToHolder turns from the requested model to a fallback or to another version, and reports whether that can take the call.
+func (r *rounds) moveToHolder(holder *model) bool {
+	if holder.Name != r.asked.Name {
+		return r.fallBack(holder.Name, &holderUnavailable)
+	}
+	if r.route.KeepUpstream || len(r.x.verdict.Pins) > 0 {
+		return false
+	}
+	r.x.place.take(r.model)
+	r.x.place.failed = r.model
+	r.route.Kept = append(slices.Clip(r.route.Kept), r.route.Model)
+	r.route.Model = holder.facts()
+	r.model = holder
+	return true
+}
+
+// askHolderTime limits the question whether a fallback has a response.
+const askHolderTime = 3 * time.Second
+
+// plainID matches the IDs that are safe to use in a path.
+var plainID = regexp.MustCompile(`^[A-Za-z0-9_-]{1,512}$`)
+
+// isBoundToModel reports whether a request must not fail over, because it refers to objects at its model's provider.
+// Another gateway may have had the previous response from the fallback, so the fallback is asked for it. Sending the
+// request would not tell: some servers ignore an unknown ID, and answer without the earlier turns.
+func (x *exchange) isBoundToModel(c *call) bool {
+	if !x.env.RefersToStored(x.body) {
+		return false
+	}
+	id := conversation.FindPreviousID(&x.env)
+	route := c.newRoute()
+	route.Model = c.model.facts()
+	if !wires.KeepsAnswers(x.rt) || !plainID.MatchString(id) || x.isMadeHere(c) || !route.FailOver(x.catalog.evaluated, route.Model.Fallback) {
+		return true
+	}
+	s := x.carry()
+	if s.fallbackAsked != c.model {
+		s.fallbackAsked = c.model
+		s.fallbackHolds = route.Model.Upstream != c.model.Upstream && x.hasResponse(c, route.Model.Upstream, id)
+	}
+	return !s.fallbackHolds
+}
+
+// hasResponse asks an upstream whether it has stored a response.
+func (x *exchange) hasResponse(c *call, upstream, id string) bool {
+	ctx, stop := c.wait(x.r.Context())
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, askHolderTime)
+	defer cancel()
+	question := &job.Job{Wire: x.wr.Name(), Query: wires.WithoutKey(x.r.URL.RawQuery, x.secret)}
+	question.Upstream = upstream
+	collection := strings.TrimSuffix(x.r.URL.EscapedPath(), "/")
+	_, report, err := x.g.askAboutJob(ctx, question, http.MethodGet, x.wr.KeptPath(collection, id, ""))
+	return err == nil && report.ID() == id
+}
