@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/monitor"
+	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
@@ -35,6 +36,7 @@ type catalog struct {
 	watchers  map[string]*monitor.Monitor // by detector: they score the calls of restorations' stages
 	settings  settings.Gateway            // only what Reload can change
 	pools     map[string]*x509.CertPool
+	prices    *pricetable.Table
 	digests   map[string]string // see digestSettings
 
 	sellers     sellers
@@ -51,7 +53,7 @@ func (g *Gateway) catalog() *catalog { return g.offer.Load() }
 // of the same name remember from the catalog before, which may be nil.
 func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	k := &catalog{models: map[string]*model{}, names: map[string]*model{}, accounts: map[string]*model{}, hosts: map[string]*upstream.Host{},
-		endpoints: map[string]*endpoint{}, settings: cfg.Gateway, pools: cfg.Authorities, pinMismatches: new(sync.Map), lastRun: new(lastRun)}
+		endpoints: map[string]*endpoint{}, settings: cfg.Gateway, pools: cfg.Authorities, prices: cfg.Prices, pinMismatches: new(sync.Map), lastRun: new(lastRun)}
 	var err error
 	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
 		return nil, err
@@ -82,6 +84,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	for _, mc := range k.settings.Models {
 		m := newModel(mc, cmp.Or(k.endpoints[mc.Upstream], noUpstream))
 		m.host, m.root, m.catalog = k.hosts[mc.Upstream], m, k
+		m.lookUpPrice()
 		g.inherit(m, before)
 		g.trackFailovers(m)
 		k.models[m.Name] = m

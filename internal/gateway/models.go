@@ -124,6 +124,7 @@ func (m *model) at(version, name string) *model {
 	v := *m
 	v.Version, v.UpstreamModel, v.madeOf = version, name, ""
 	v.former = m.former.AtVersion(version)
+	v.lookUpPrice()
 	return &v
 }
 
@@ -138,6 +139,7 @@ func (m *model) atListed(listed settings.Version) *model {
 func (m *model) useUpstream(name string) {
 	if from := m.catalog.endpoints[name]; from != nil {
 		m.Upstream, m.from, m.key, m.host = name, from, from.Key, m.catalog.hosts[name]
+		m.lookUpPrice()
 	}
 }
 
@@ -147,7 +149,9 @@ func (m *model) exact() *model {
 	if m.versionModel == m.UpstreamModel {
 		return m
 	}
-	return m.at(m.Version, m.versionModel)
+	v := m.at(m.Version, m.versionModel)
+	v.lookUpPriceOfSynonym(m)
+	return v
 }
 
 // pinned returns the model at a version, with the provider's name for that version. It returns nil if the

@@ -82,7 +82,7 @@ func (p *probes) newSandbox() *Gateway {
 // simulate gives a sandbox the models of a catalog, all served by the simulated provider. Classifiers are
 // part of the ruleset, so filters ask them as for any call.
 func (p *probes) simulate(s *Gateway, k *catalog) error {
-	cfg := Config{Gateway: k.settings}
+	cfg := Config{Gateway: k.settings, Prices: k.prices}
 	cfg.Detectors, cfg.Upstreams, cfg.Models = nil, nil, slices.Clone(cfg.Models)
 	for _, u := range k.settings.Upstreams {
 		account := "refuse"

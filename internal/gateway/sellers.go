@@ -273,6 +273,7 @@ func (m *model) acceptsID(api, name string) bool {
 func (m *model) calledAs(name string) *model {
 	v := *m
 	v.UpstreamModel = strings.Clone(name) // The copy does not keep the request's body in memory.
+	v.lookUpPriceOfSynonym(m)
 	return &v
 }
 
