@@ -24,9 +24,10 @@ const chartNamespace = "/api/v1/namespaces/andon"
 
 // A pod has the fields of a Kubernetes pod that the chart uses.
 type pod struct {
-	Metadata struct{ Name string }
+	Metadata struct{ Name, UID string }
 	Spec     struct {
 		Hostname, Subdomain string
+		ServiceAccountName  string
 		SecurityContext     struct{ RunAsUser int }
 		Volumes             []struct {
 			Name              string
@@ -36,6 +37,7 @@ type pod struct {
 			}
 		}
 		Containers [1]struct {
+			Image   string
 			Args    []string
 			EnvFrom []struct{ SecretRef struct{ Name string } }
 			Env     []struct {
@@ -157,12 +159,18 @@ func (c *container) awaitProbe(t *testing.T, url string) {
 	})
 }
 
+// writeValues returns the name of a new file with values for the chart.
+func writeValues(t *testing.T, values string) string {
+	file := filepath.Join(t.TempDir(), "values.yaml")
+	writeFile(t, file, values)
+	return file
+}
+
 // installChart installs or upgrades the chart with the manual's values. A warning, such as one of Pod Security, fails.
 func (k *kubernetes) installChart(t *testing.T, args ...string) {
 	t.Helper()
-	values := filepath.Join(k.dir, "values.yaml")
-	writeFile(t, values, pageBlock(t, "../operations/kubernetes.md", "values"))
-	out, err := k.helm(t, append([]string{"upgrade", "--install", "andon", root + "/packaging/helm/andon", "-n", "andon", "-f", values, "--set", "gateway.shutdownDelaySeconds=1"}, args...)...)
+	values := writeValues(t, pageBlock(t, "../operations/kubernetes.md", "values"))
+	out, err := k.helm(t, append([]string{"upgrade", "--install", "andon", chart, "-n", "andon", "-f", values, "--set", "gateway.shutdownDelaySeconds=1"}, args...)...)
 	if err != nil || strings.Contains(strings.ToLower(out), "warn") {
 		t.Fatalf("helm: %v\n%s", err, out)
 	}
@@ -183,7 +191,7 @@ func TestHelmChart(t *testing.T) {
 	k.call(t, "POST", "/api/v1/namespaces", "metadata: {name: andon, labels: {pod-security.kubernetes.io/enforce: restricted, pod-security.kubernetes.io/warn: restricted}}")
 	k.call(t, "POST", chartNamespace+"/secrets", fmt.Sprintf("metadata: {name: andon-database}\nstringData: {uri: %q}", pgtest.URL(t)))
 	k.call(t, "POST", chartNamespace+"/secrets", "metadata: {name: providers}\nstringData: {OPENAI_API_KEY: test}")
-	if out, err := k.helm(t, "install", "andon", root+"/packaging/helm/andon", "-n", "andon"); err == nil || !strings.Contains(out, "Set ") {
+	if out, err := k.helm(t, "install", "andon", chart, "-n", "andon"); err == nil || !strings.Contains(out, "Set ") {
 		t.Fatalf("Without values, helm says: %v\n%s", err, out)
 	}
 	k.installChart(t)
@@ -251,6 +259,12 @@ func TestHelmChart(t *testing.T) {
 			t.Errorf("%s raised an alarm:\n%s", c.name, c.output())
 		}
 	}
+
+	t.Log("Revoked access stays revoked after a restore, even without the gateways' records.")
+	for _, gateway := range []*container{a, b, c} {
+		gateway.stop(t)
+	}
+	k.restoreDatabase(t, controlPods, first, second)
 	if out, err := k.helm(t, "uninstall", "andon", "-n", "andon"); err != nil || !maps.Equal(keys, k.readSecret(t, "andon-keys")) {
 		t.Errorf("The keys did not survive an upgrade and uninstalling: %v\n%s", err, out)
 	}

@@ -20,8 +20,15 @@ control:
   envSecret: ""
   # Secrets to mount at /etc/andon-secrets/NAME, such as the database's CA certificate.
   secretMounts: []
+  # These work like the gateways' settings below.
+  serviceAccount: {create: null, name: "", annotations: {}, mountToken: false}
+  # The namespaces in which Kubernetes actuators may scale workloads. The control planes then get their token.
+  actuatorNamespaces: []
+  # More RBAC rules for those namespaces, such as get and patch on an actuator's pause objects.
+  actuatorRules: []
   resources:
     requests: {cpu: 250m, memory: 256Mi}
+  podLabels: {}
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
@@ -29,7 +36,7 @@ control:
 gateway:
   # Use null if an autoscaler sets the number.
   replicas: 2
-  # Settings for the section "gateway" of andon.yaml. upstreams and models are required.
+  # Settings for the section "gateway" of andon.yaml. models is required, with upstreams, ext_proc or guardrail.
   config: {}
   # A Secret with your providers' API keys, which config can use as ${NAME}. Only gateways get it.
   envSecret: ""
@@ -40,8 +47,19 @@ gateway:
   # How long a stopping pod accepts requests, and how long they may then take to finish.
   shutdownDelaySeconds: 10
   drainTimeoutSeconds: 60
+  serviceAccount:
+    # Whether the chart creates the account. By default it does, unless you set name. An upgrade keeps the account
+    # that the pods already use, unless you set annotations.
+    create: null
+    # The default is RELEASE-gateway.
+    name: ""
+    # These link the account to a cloud identity.
+    annotations: {}
+    # Mounts the token for the Kubernetes API. Workload identities on EKS, GKE and AKS do not need it.
+    mountToken: false
   resources:
     requests: {cpu: 250m, memory: 128Mi}
+  podLabels: {}
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
@@ -58,5 +76,7 @@ networkPolicy:
   enabled: false
   # Who may send requests to models. The default is this namespace.
   callers: [{podSelector: {}}]
+  # Who may reach the port of gateway.config.ext_proc. The default is callers.
+  envoy: null
   # Who may reach the console, the API, the metrics and the port for emergency orders.
   operators: []

@@ -52,6 +52,19 @@ tls: {mode: "off"}
 {{- end }}
 {{- end }}
 
+{{/* The port on which gateways accept Envoy's connections from other pods. It is empty if they accept none. */}}
+{{- define "andon.extProcPort" -}}
+{{- $listen := (.Values.gateway.config.ext_proc | default dict).listen | default "" | toString }}
+{{- if and $listen (not (regexMatch `^(localhost|127\.[0-9.]+|\[::1\]):` $listen)) }}
+{{- regexFind ":[0-9]+$" $listen | trimPrefix ":" | required "The chart cannot find a port in gateway.config.ext_proc.listen. Use an address such as 0.0.0.0:8083." }}
+{{- end }}
+{{- end }}
+
+{{/* The Service with that port. A load balancer must never publish it, because gateways trust what Envoy says. */}}
+{{- define "andon.extProcService" -}}
+{{ eq .Values.gateway.serviceType "ClusterIP" | ternary "gateway" "ext-proc" }}
+{{- end }}
+
 {{/* A component's andon.yaml. */}}
 {{- define "andon.config" -}}
 {{- $root := first . }}{{ $component := last . }}
@@ -62,6 +75,12 @@ tls: {mode: "off"}
 {{- end }}
 {{- $_ := set $section $name $value }}
 {{- end }}
+{{- range list $section.tls ($section.ext_proc | default dict).tls | compact }}
+{{- if eq (toString .mode) "false" }}{{ $_ := set . "mode" "off" }}{{ end }}{{/* Helm reads an unquoted off as false. */}}
+{{- end }}
+{{- if and (eq $component "control") (eq (toString ($section.tls | default dict).mode) "off") }}
+{{- fail "Gateways and probes reach the control planes over HTTPS. Remove control.config.tls, or give it a certificate." }}
+{{- end }}
 {{- $shared := dict "data" "/var/lib/andon/data" "gateway" (pick $root.Values.gateway.config "lease" "emergency_trust") }}
 {{- set $shared $component $section | toYaml }}
 {{- end }}
@@ -69,12 +88,18 @@ tls: {mode: "off"}
 {{/* A component's pod template. It ends in the container's variables, so that the caller can continue there. */}}
 {{- define "andon.pod" -}}
 {{- $root := first . }}{{ $component := last . }}{{ $values := get $root.Values $component }}
-{{- $secrets := append $values.secretMounts $values.tlsSecret | compact | uniq -}}
+{{- $secrets := append $values.secretMounts $values.tlsSecret | compact | uniq }}
+{{- $account := include "andon.account" . | fromYaml }}
+{{- $checksums := dict "checksum/config" (include "andon.config" . | sha256sum) }}
+{{- with $account.annotations }}{{/* A cloud applies a new identity only to new pods. */}}
+{{- $_ := set $checksums "checksum/account" (toJson . | sha256sum) }}
+{{- end -}}
 metadata:
-  labels: {{- include "andon.selector" . | nindent 4 }}
-  annotations: {{ merge (dict "checksum/config" (include "andon.config" . | sha256sum)) $values.podAnnotations | toJson }}
+  labels: {{ merge (include "andon.selector" . | fromYaml) ($values.podLabels | default dict) | include "andon.strings" }}
+  annotations: {{ merge $checksums $values.podAnnotations | include "andon.strings" }}
 spec:
-  automountServiceAccountToken: false
+  serviceAccountName: {{ quote $account.name }}
+  automountServiceAccountToken: {{ $account.mountToken }}
   enableServiceLinks: false
   terminationGracePeriodSeconds: {{ add 20 $values.shutdownDelaySeconds $values.drainTimeoutSeconds }}
   imagePullSecrets: {{ toJson $root.Values.imagePullSecrets }}

@@ -1,6 +1,9 @@
 {{- $gateway := list . "gateway" }}
-{{- if not (and .Values.gateway.config.upstreams .Values.gateway.config.models) }}
-{{- fail "The gateways have nothing to serve. Set gateway.config.upstreams and gateway.config.models." }}
+{{- $config := .Values.gateway.config }}
+{{- $extProcPort := include "andon.extProcPort" . }}
+{{- $extProcService := include "andon.extProcService" . }}
+{{- if not (and $config.models (or $config.upstreams $config.ext_proc $config.guardrail)) }}
+{{- fail "The gateways have nothing to serve. Set gateway.config.models, and one of upstreams, ext_proc and guardrail." }}
 {{- end }}
 apiVersion: apps/v1
 kind: Deployment
@@ -17,6 +20,9 @@ spec:
           ports:
             - {name: requests, containerPort: 8080}
             - {name: admin, containerPort: 8081}
+            {{- with $extProcPort }}
+            - {name: ext-proc, containerPort: {{ . }}}
+            {{- end }}
           startupProbe: {httpGet: {path: /healthz, port: admin}, periodSeconds: 2, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /healthz, port: admin}, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: admin}, periodSeconds: 2, timeoutSeconds: 2}
@@ -29,6 +35,18 @@ spec:
   selector: {{- include "andon.selector" $gateway | nindent 4 }}
   ports:
     - {name: requests, port: 8080, targetPort: requests}
+{{- if $extProcPort }}
+{{- if ne $extProcService "gateway" }}
+---
+apiVersion: v1
+kind: Service
+metadata: {{- include "andon.metadata" (list . $extProcService) | nindent 2 }}
+spec:
+  selector: {{- include "andon.selector" $gateway | nindent 4 }}
+  ports:
+{{- end }}
+    - {name: ext-proc, port: {{ $extProcPort }}, targetPort: ext-proc}
+{{- end }}
 ---
 # The admin port has its own Service, so that a load balancer never publishes it.
 apiVersion: v1

@@ -20,5 +20,11 @@ spec:
     - from: {{ toJson $.Values.networkPolicy.callers }}
       ports: [{port: requests}]
     {{- end }}
+    {{- $envoy := $.Values.networkPolicy.envoy }}
+    {{- if kindIs "invalid" $envoy }}{{ $envoy = $.Values.networkPolicy.callers }}{{ end }}
+    {{- if and (eq $component "gateway") $envoy (include "andon.extProcPort" $) }}
+    - from: {{ toJson $envoy }}
+      ports: [{port: ext-proc}]
+    {{- end }}
 {{- end }}
 {{- end }}

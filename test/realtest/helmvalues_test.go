@@ -1,0 +1,184 @@
+//go:build real
+
+package realtest
+
+import (
+	"errors"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const chart = root + "/packaging/helm/andon"
+
+// renderChart runs helm template with the manual's values and these ones. It returns each object by kind and name.
+func renderChart(t *testing.T, values string) (map[string]string, error) {
+	t.Helper()
+	k := &kubernetes{dir: t.TempDir()}
+	out, err := k.helm(t, "template", "andon", chart, "-n", "andon", "-f", writeValues(t, pageBlock(t, "../operations/kubernetes.md", "values")), "-f", writeValues(t, values))
+	objects := map[string]string{"output": out}
+	for object := range strings.SplitSeq(out, "\n---\n") {
+		read := func(label string) string {
+			_, rest, _ := strings.Cut(object, label)
+			value, _, _ := strings.Cut(rest, "\n")
+			return strings.Trim(value, `"`)
+		}
+		objects[read("\nkind: ")+"/"+read("\n  name: ")] = object
+	}
+	return objects, err
+}
+
+func TestHelmChart_Values(t *testing.T) {
+	const (
+		gateways = "Deployment/andon-gateway"
+		controls = "StatefulSet/andon-control"
+		extProc  = `config: {upstreams: null, tls: {mode: off}, ext_proc: {listen: "0.0.0.0:8083", tls: {mode: off}}}`
+		port     = "{name: ext-proc, port: 8083, targetPort: ext-proc}"
+	)
+	type texts map[string][]string // by object
+	for name, c := range map[string]struct {
+		values       string
+		want, absent texts
+		fails        bool
+	}{
+		"defaults": {
+			want: texts{
+				gateways:                       {`serviceAccountName: "andon-gateway"`, "automountServiceAccountToken: false"},
+				controls:                       {`serviceAccountName: "andon-control"`, "automountServiceAccountToken: false"},
+				"ServiceAccount/andon-gateway": {"component: gateway"}, "ServiceAccount/andon-control": {"component: control"},
+			},
+			absent: texts{"output": {"ext-proc", "kind: Role"}},
+		},
+		"the manual's cloud identity": {
+			values: pageBlock(t, "../operations/kubernetes.md", "identity"),
+			want: texts{
+				"ServiceAccount/andon-gateway": {"eks.amazonaws.com/role-arn", "iam.gke.io/gcp-service-account", "azure.workload.identity/client-id"},
+				gateways:                       {`"azure.workload.identity/use":"true"`, "checksum/account"},
+			},
+			absent: texts{"ServiceAccount/andon-control": {"role-arn"}, controls: {"azure"}},
+		},
+		"an existing account": {
+			values: "gateway: {serviceAccount: {name: models, mountToken: true}, podLabels: {team: 7, app.kubernetes.io/name: other}}",
+			want:   texts{gateways: {`serviceAccountName: "models"`, "automountServiceAccountToken: true", `"team":"7"`, `"app.kubernetes.io/name":"andon"`}},
+			absent: texts{"ServiceAccount/models": {"kind"}, "ServiceAccount/andon-gateway": {"kind"}},
+		},
+		"a new account with a name": {
+			values: "gateway: {serviceAccount: {name: models, create: true}}",
+			want:   texts{"ServiceAccount/models": {"component: gateway"}},
+		},
+		"annotations that would be ignored": {
+			values: "gateway: {serviceAccount: {name: models, annotations: {a: b}}}",
+			want:   texts{"output": {"cannot annotate"}}, fails: true,
+		},
+		"rights for the account default": {
+			values: "control: {serviceAccount: {create: false}, actuatorNamespaces: [models]}",
+			want:   texts{"output": {"Other pods would get the rights"}}, fails: true,
+		},
+		"Envoy": {
+			values: "networkPolicy: {enabled: true}\ngateway: {" + extProc + "}",
+			want: texts{"ConfigMap/andon-gateway": {`mode: "off"`}, gateways: {"{name: ext-proc, containerPort: 8083}"},
+				"Service/andon-gateway": {port}, "NetworkPolicy/andon-gateway": {"[{\"podSelector\":{}}]\n      ports: [{port: ext-proc}]"}},
+			absent: texts{"ConfigMap/andon-gateway": {"false"}, "NetworkPolicy/andon-control": {"ext-proc"}},
+		},
+		"Envoy and a load balancer": {
+			values: "networkPolicy: {enabled: true, envoy: []}\ngateway: {serviceType: LoadBalancer, " + extProc + "}",
+			want:   texts{"Service/andon-ext-proc": {port}},
+			absent: texts{"Service/andon-gateway": {"ext-proc"}, "Service/andon-ext-proc": {"LoadBalancer"}, "NetworkPolicy/andon-gateway": {"ext-proc"}},
+		},
+		"Envoy in the same pod": {
+			values: `gateway: {config: {ext_proc: {listen: "127.0.0.1:8083"}}}`,
+			absent: texts{"output": {"ext-proc"}},
+		},
+		"control planes without TLS": {
+			values: "control: {config: {tls: {mode: off}}}",
+			want:   texts{"output": {"over HTTPS"}}, fails: true,
+		},
+	} {
+		objects, err := renderChart(t, c.values)
+		if (err != nil) != c.fails {
+			t.Errorf("%s: %v\n%.1000s", name, err, objects["output"])
+			continue
+		}
+		for isWanted, all := range map[bool]texts{true: c.want, false: c.absent} {
+			for object, list := range all {
+				for _, text := range list {
+					if strings.Contains(objects[object], text) != isWanted {
+						t.Errorf("%s: %s should have %q: %v\n%.3000s", name, object, text, isWanted, objects[object])
+					}
+				}
+			}
+		}
+	}
+}
+
+// TestHelmChart_Upgrade starts with the chart of a release that had no service accounts.
+func TestHelmChart_Upgrade(t *testing.T) {
+	k := startKubernetes(t)
+	k.call(t, "POST", "/api/v1/namespaces", "metadata: {name: andon}")
+	k.call(t, "POST", "/api/v1/namespaces", "metadata: {name: models}")
+	released := filepath.Join(k.dir, "released.tgz")
+	if out, err := exec.Command("git", "-C", root, "archive", "-o", released, "--prefix=andon/", "10272234:packaging/helm/andon").CombinedOutput(); err != nil {
+		t.Fatalf("git archive: %v\n%s", err, out)
+	}
+	runHelm := func(args ...string) string {
+		t.Helper()
+		out, err := k.helm(t, append(args, "-n", "andon")...)
+		if err != nil {
+			t.Fatalf("helm %q: %v\n%s", args, err, out)
+		}
+		return out
+	}
+	expectAccounts := func(want string) {
+		t.Helper()
+		var got []string
+		for _, workload := range []string{"statefulsets/andon-control", "deployments/andon-gateway"} {
+			name := decode[struct{ Spec struct{ Template pod } }](t, k.call(t, "GET", "/apis/apps/v1/namespaces/andon/"+workload, "")).Spec.Template.Spec.ServiceAccountName
+			if name != "default" {
+				k.call(t, "GET", chartNamespace+"/serviceaccounts/"+name, "")
+			}
+			got = append(got, name)
+		}
+		if strings.Join(got, " ") != want {
+			t.Fatalf("the pods use the accounts %v, want %s", got, want)
+		}
+	}
+	runHelm("install", "andon", released, "-f", writeValues(t, pageBlock(t, "../operations/kubernetes.md", "values")))
+
+	t.Log("An upgrade keeps the account default, which may have a cloud role.")
+	if notes := runHelm("upgrade", "andon", chart, "--reuse-values"); !strings.Contains(notes, "gateway.serviceAccount.create=true") {
+		t.Errorf("The notes do not say how to get an account:\n%s", notes)
+	}
+	expectAccounts("default default")
+	k.installChart(t)
+	expectAccounts("default default")
+
+	t.Log("Each component moves to an account of its own, and stays there.")
+	k.installChart(t, "--set", "gateway.serviceAccount.create=true")
+	expectAccounts("default andon-gateway")
+	k.installChart(t, "--set", "control.actuatorNamespaces={models}")
+	expectAccounts("andon-control andon-gateway")
+
+	t.Log("Only the control planes may scale workloads, and only in that namespace.")
+	for question, want := range map[string]bool{
+		"andon-control models patch apps deployments scale":                          true,
+		"andon-control models patch apps statefulsets scale":                         true,
+		"andon-control models patch leaderworkerset.x-k8s.io leaderworkersets scale": true,
+		"andon-control models get apps deployments ":                                 true,
+		"andon-control models list  pods ":                                           true,
+		"andon-control models patch apps deployments ":                               false,
+		"andon-control andon patch apps deployments scale":                           false,
+		"andon-gateway models patch apps deployments scale":                          false,
+	} {
+		q := strings.Split(question, " ")
+		review := `spec: {user: "system:serviceaccount:andon:` + q[0] + `", resourceAttributes: {namespace: ` + q[1] + `, verb: ` + q[2] +
+			`, group: "` + q[3] + `", resource: ` + q[4] + `, subresource: "` + q[5] + `"}}`
+		eventually(t, question, func() error {
+			answer := k.call(t, "POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
+			if decode[struct{ Status struct{ Allowed bool } }](t, answer).Status.Allowed != want {
+				return errors.New(answer)
+			}
+			return nil
+		})
+	}
+}
