@@ -124,7 +124,7 @@ func (f *failoverAttempt) hasSource() bool { return f != nil && f.source != fail
 func (x *exchange) skipFailedModel(c *call) bool {
 	t, _ := x.failoverTracker(c)
 	cause := t.Cause()
-	if cause == "" || !t.MayCover(x.findCaller()) || x.env.RefersToStored(x.body) {
+	if cause == "" || !t.MayCover(x.findCaller()) || x.isBoundToModel(c) {
 		return false
 	}
 	f := cmp.Or(x.failover, new(failoverAttempt))
@@ -155,7 +155,7 @@ func (x *exchange) countFailure(c *call, cause string) bool {
 	} else if trial { // The gateway chose to risk this request.
 		applies = true
 	}
-	if !applies || x.env.RefersToStored(x.body) {
+	if !applies || x.isBoundToModel(c) {
 		return false
 	}
 	// A form of request that has never worked proves no withdrawal.

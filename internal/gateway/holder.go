@@ -200,6 +200,9 @@ func (x *exchange) isBoundToModel(c *call) bool {
 	if !x.env.RefersToStored(x.body) {
 		return false
 	}
+	if !x.canRepeat(c) || c.state.Load() != running {
+		return true
+	}
 	id := conversation.FindPreviousID(&x.env)
 	route := c.newRoute()
 	route.Model = c.model.facts()

@@ -141,6 +141,11 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 	if x.rewrite.rebound(c, a.resp, a.body, a.whole) && x.canRepeat(c) {
 		return nil, true
 	}
+	if x.tally.unused {
+		if why, again := x.checkRejection(c, a.resp.StatusCode, a.body); why != nil || again {
+			return why, again
+		}
+	}
 	if why := x.rewrite.misfit(a.body); why != nil {
 		return why, false
 	}

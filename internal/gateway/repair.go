@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -8,9 +9,11 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"andon/internal/gateway/conversation"
+	"andon/internal/gateway/job"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
+	"andon/internal/wire/fault"
 )
 
 // A provider rejects signed reasoning that a correction or a fallback has made stale. The gateway then sends the
@@ -32,6 +35,9 @@ var (
 	// repairedOnRetry answers a request that the endpoint cannot send again. Clients retry it by themselves.
 	repairedOnRetry = reason{status: http.StatusServiceUnavailable, code: "conversation_repaired",
 		detail: "The provider rejected the signed reasoning of earlier turns. Send the same request again, and the gateway will leave that reasoning out."}
+
+	// streamRejected ends a stream whose request is sent again. No caller sees it.
+	streamRejected = reason{code: "stream_rejected"}
 
 	// unreadableByFallback ends a fallback's attempt. The caller learns why the model that it asked for does not serve it.
 	unreadableByFallback = reason{status: http.StatusServiceUnavailable, code: "conversation_unavailable",
@@ -134,6 +140,33 @@ func (x *exchange) checkRejection(c *call, status int, body []byte) (why *reason
 	if !conversation.MayReject(status) || !x.mayCarryState() || x.isSafetyBlock(body) {
 		return nil, false
 	}
+	why, again = x.answerRejection(c, status, body)
+	if why != nil || again {
+		x.outcome.fault = fault.None // The error says nothing about the provider's health.
+	}
+	return why, again
+}
+
+// checkRejectedStream is checkRejection for an error event, as some routers send it, while the caller has received
+// nothing. It returns streamRejected if another attempt follows.
+func (r *relay) checkRejectedStream(event []byte) *reason {
+	x := r.x
+	hasStarted := x.job.work != nil && x.job.kind != job.Response
+	if !x.canRepeat(r.c) || hasStarted || x.tally.usage.Output > 0 {
+		return nil
+	}
+	why, again := x.checkRejection(r.c, http.StatusBadRequest, event)
+	if why == nil && !again {
+		return nil
+	}
+	x.tally = tally{unused: true}
+	x.job.work = nil
+	x.providerID = x.providerID[:0]
+	return cmp.Or(why, &streamRejected)
+}
+
+// answerRejection chooses between a repair, another model and an error.
+func (x *exchange) answerRejection(c *call, status int, body []byte) (why *reason, again bool) {
 	rejection := conversation.ReadRejection(status, body)
 	// A fallback's provider may have a wording that ReadRejection does not know, so any invalid request gets a second attempt there.
 	isSuspect := c.model.Upstream != c.asked.Upstream && status == http.StatusBadRequest && !rejection.Missing
@@ -181,6 +214,7 @@ func (x *exchange) resendRepaired(c *call, rl *ruleset) bool {
 	served := false
 	if x.canRepeat(c) && c.state.Load() == running && x.g.current.Load() == rl {
 		x.g.metrics.repairs.Inc()
+		x.answer.discard()
 		served = x.forward(c, rl)
 	}
 	s.planned = conversation.Repair{}

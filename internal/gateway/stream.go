@@ -12,6 +12,7 @@ import (
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
+	"andon/internal/wire/fault"
 	"andon/internal/wire/openai"
 	"andon/internal/wire/wires"
 )
@@ -117,6 +118,10 @@ func (r *relay) run() bool {
 		if n > 0 {
 			before := r.framer
 			ready, end, why, bad := r.frame(r.held + n)
+			if why == &streamRejected {
+				r.conn.Close()
+				return false
+			}
 			if why != nil {
 				return r.refuse(why, "")
 			}
@@ -227,6 +232,11 @@ func (r *relay) observe(event, text []byte) bool {
 // the event; nil if it may.
 func (r *relay) check(event, text []byte) (why *reason) {
 	x, c := r.x, r.c
+	if !r.sent && x.outcome.fault == fault.Invalid {
+		if why := r.checkRejectedStream(event); why != nil {
+			return why
+		}
+	}
 	if r.limit.rule != nil && x.rewrite.eventExceeds(r.limit, &r.framer, event) {
 		if x.rt.API == openai.Chat && x.rewrite.change.OutputTokens > 0 {
 			x.g.bounds.Store(c.model, true)
