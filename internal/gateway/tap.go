@@ -30,13 +30,14 @@ func (g *Gateway) newMonitors(k *catalog, list []settings.Detector) (all []*moni
 
 func (g *Gateway) pseudonymize(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }
 
-// tapPrompt passes on a call that is about to be sent to its provider, and lets monitors draw it.
+// tapPrompt passes on a call that is about to be sent to its provider, and lets monitors draw it. They get
+// the requests that filters on prompts check, which include embeddings and reranking.
 func (ss *signalStage) tapPrompt(c *call) {
 	x := ss.x
 	if len(x.verdict.Returned) > 0 || x.restoration.staged.Load() != nil {
 		x.restoration.send(c)
 	}
-	if ss.drawn || len(x.catalog.monitors) == 0 || !c.req.Generates || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
+	if ss.drawn || len(x.catalog.monitors) == 0 || !c.req.Brings || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
 		return
 	}
 	ss.drawn = true
@@ -51,7 +52,8 @@ func (ss *signalStage) tapPrompt(c *call) {
 	}
 	about := order.GatewaySignal{Model: q.Model, Org: q.Org, Key: q.Key, User: x.g.pseudonymize(r.User), Session: first(q.Sessions), Request: x.id}
 	s := monitor.NewSample(drawn, about, x.wr, x.rt)
-	if s.Prompt(x.body); s.Answers() {
+	s.Prompt(x.body)
+	if q.Generates && s.Answers() {
 		ss.sample = s
 	}
 }
