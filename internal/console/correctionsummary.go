@@ -72,9 +72,14 @@ func (s *correctionSummary) Consequences() (all []string) {
 		}
 	}
 	if f := p.Filter; f != nil {
-		sets, regexps := ready.Split(f)
+		sets, regexps := ready.Label(f)
 		add(f.UsesFingerprint(), "Matches the prompt of request "+short(f.Like)+".")
 		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
+		for _, name := range sets {
+			if set := ready.Find(name); set != nil {
+				add(true, "Patterns for "+name+": "+set.Describe()+".")
+			}
+		}
 		add(f.Arguments != nil, "Checks only these tool arguments: "+strings.Join(f.Arguments, ", ")+".")
 		add(f.Action == "hold", "A match is refused unless an operator allows it within "+correction.Duration(f.HoldTime()).String()+".")
 		for _, text := range words.FewItems(slices.Concat(f.Patterns, regexps), listed) {

@@ -216,12 +216,13 @@ Use --action to choose what happens on a match:
   hold     Wait for an operator, and refuse after --hold-for. See "andon approvals held".
 
 With --in tool-calls, the client gets each tool call whole or not at all. --ready adds built-in
-patterns, and limits the filter to the arguments command, cmd, script, sql, query and statement:
+patterns for these accidents:
 
-  sql      DROP, TRUNCATE, and DELETE FROM without WHERE
-  shell    rm -rf of /, ~ or *, mkfs, dd to a device, and decoded text piped into a shell
-  cloud    terraform destroy, and deleting namespaces, volumes, buckets or backups
-  git      Force pushes, reset --hard, clean -fd, and deleting branches
+` + ready.FormatHelp() + `
+
+Unless you set --arguments, --ready checks only free-form input and these arguments:
+
+` + ready.FormatArguments() + `
 
 --like matches the prompt of a recorded request and its close variants, without storing the text.
 It can block, hold or reroute. --for then defaults to 7d and is at most 30d, and --exact leaves out

@@ -84,7 +84,7 @@ func (p correctionPage) terms() {
 	if f := v.Params.Filter; f != nil {
 		p.row("Prompt from", f.Like)
 		p.filterTexts("pattern", f.Patterns)
-		sets, regexps := ready.Split(f)
+		sets, regexps := ready.Label(f)
 		p.filterTexts("regexp", regexps)
 		p.row("Built-in patterns", strings.Join(sets, ", "))
 		p.row("Arguments", strings.Join(f.Arguments, ", "))

@@ -60,23 +60,33 @@ func (t *collector) readJSON(v jsontext.Value, wanted bool) bool {
 	return true
 }
 
-// readValue reads one valid value, and returns its text unless it is an object or a list.
+// readValue reads one valid value, and returns its text unless it is an object. The text of a list is its words.
 func (t *collector) readValue(d *jsontext.Decoder, wanted bool) (text string) {
 	token, _ := d.ReadToken()
 	switch token.Kind() {
 	case '{':
+		var words []word
 		for d.PeekKind() == '"' {
 			name := t.readValue(d, wanted)
-			t.readValue(d, wanted || t.isNamed(name))
+			isList := d.PeekKind() == '['
+			isNamed := wanted || t.isNamed(name)
+			words = appendWord(words, name, t.readValue(d, isNamed), isList, isNamed)
 		}
 		d.ReadToken()
+		t.joinCommands(words)
 	case '[': // A command may be a list of words.
 		var words []string
 		for d.PeekKind() != ']' {
-			words = append(words, t.readValue(d, wanted))
+			isList := d.PeekKind() == '['
+			element := t.readValue(d, wanted)
+			if !isList { // Joining every level would copy a deeply nested text again and again.
+				words = append(words, element)
+			}
 		}
-		if d.ReadToken(); wanted {
-			t.texts = append(t.texts, strings.Join(words, " "))
+		d.ReadToken()
+		text = strings.Join(words, " ")
+		if wanted {
+			t.texts = append(t.texts, text)
 		}
 	default:
 		if text = token.String(); wanted {

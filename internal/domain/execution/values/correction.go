@@ -150,7 +150,7 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
 	rows.addText("Prompt of request", f.Like)
 	rows.addLiterals("Patterns", f.Patterns)
-	sets, regexps := ready.Split(f)
+	sets, regexps := ready.Label(f)
 	rows.addLiterals("Regular expressions", regexps)
 	rows.addText("Built-in patterns", strings.Join(sets, ", "))
 	rows.addText("Response parts", strings.Join(f.In, ", "))
