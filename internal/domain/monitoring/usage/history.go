@@ -119,3 +119,18 @@ func (h *history) computeCurrentBaseline() (usual levels, established bool) {
 	}
 	return usual, established
 }
+
+// measureUnevenness returns, for each metric, the ratio of the highest daily peak to the lowest one.
+func (h *history) measureUnevenness() (ratios [len(metrics)]float64) {
+	for m := range metrics {
+		lowest, highest := int64(maxAmount), minimum[m]
+		for _, d := range h.Days {
+			if d.Number < h.Last/perDay {
+				lowest = min(lowest, max(d.Levels.Peak[m], minimum[m]))
+				highest = max(highest, d.Levels.Peak[m])
+			}
+		}
+		ratios[m] = max(1, float64(highest)/float64(lowest))
+	}
+	return ratios
+}

@@ -27,26 +27,25 @@ const (
 //
 // An hour is compared with the peak, because a caller that has had a short peak often has a longer one later. A
 // lower level is unusual only once it has lasted much longer than a batch job typically does.
-func applyRules(now, usual levels) (f Finding, unusual bool) {
+func applyRules(now, usual levels, unevenness [len(metrics)]float64) (f Finding, unusual bool) {
 	for m, name := range metrics {
 		describe := func(rule string, used, baseline int64) Finding {
 			return Finding{Metric: name, Rule: rule, Used: float64(used) / units[m], Usual: float64(baseline) / units[m]}
 		}
 		peak := float64(max(usual.Peak[m], minimum[m]))
-		long := float64(max(usual.Long[m], minimum[m]))
 		switch {
 		case now.Sustained[m] > max(hourFactor*usual.Peak[m], minimum[m]):
 			return describe(Sustained, now.Sustained[m], usual.Peak[m]), true
 		case now.Long[m] > max(int64(longFactor*float64(usual.Long[m])), usual.Sustained[m], minimum[m]):
 			return describe(Sustained, now.Long[m], usual.Long[m]), true
-		case float64(now.Peak[m]) > chooseBurstFactor(peak/long)*peak:
+		case float64(now.Peak[m]) > chooseBurstFactor(unevenness[m])*peak:
 			return describe(Burst, now.Peak[m], usual.Peak[m]), true
 		}
 	}
 	return f, false
 }
 
-// chooseBurstFactor gives more room to a caller whose peak is further above its long level.
+// chooseBurstFactor gives more room to a caller whose peak differs from day to day.
 func chooseBurstFactor(unevenness float64) float64 {
 	return min(minBurstFactor*unevenness*unevenness, maxBurstFactor)
 }

@@ -134,7 +134,7 @@ func (d *Detector) checkInterval(interval, current int64) (found []Finding) {
 			if !established {
 				usual = usual.raise(d.estimateBaseline(who))
 			}
-			f, unusual := applyRules(now, usual)
+			f, unusual := applyRules(now, usual, h.measureUnevenness())
 			if !ready || !unusual || kind == "org" && hasUnusualKey[who.Org] {
 				continue
 			}
@@ -203,7 +203,7 @@ func (d *Detector) startDay(today int64) {
 func (d *Detector) makeRoom() {
 	if len(d.Callers) >= MaxCallers {
 		maps.DeleteFunc(d.Callers, func(_ caller, h *history) bool {
-			_, busy := applyRules(levels{Sustained: h.Recent[0]}, levels{})
+			busy := findLowest(h.Recent[0], minimum) != h.Recent[0]
 			return len(h.Days) < establishedDays && !busy
 		})
 	}
