@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// FeaturePriceOptions is in Beat.Features of a gateway that charges by a Breakdown, and that refuses options without
+// a price under a spend limit.
+const FeaturePriceOptions = "price_options"
+
 // UnpricedOption is something that a request can use, and for which a Price has no rate.
 type UnpricedOption struct {
 	Name    string `json:"name"`    // such as "web search"
@@ -49,6 +53,41 @@ func (p *Price) FindUnpriced(u Consumption) []UnpricedOption {
 	b := bill{price: p, listsUnpriced: true}
 	b.addRequest(&u)
 	return b.unpriced
+}
+
+// ListUnpricedOptions returns the common options of a request for which the price has no rate. p may be nil.
+func (p *Price) ListUnpricedOptions() []UnpricedOption {
+	const tokens = 10 // They leave room for each kind.
+	options := Breakdown{Tier: TierFast, Region: "us", AudioInput: 1, AudioOutput: 1, ImageOutput: 1,
+		Searches: 1, FileSearches: 1, Containers: 1}
+	unpriced := p.FindUnpriced(Consumption{Input: tokens, Output: tokens, Breakdown: options})
+	for i, option := range unpriced {
+		if option.Setting == "tiers" {
+			unpriced[i].Name = "the priority and fast tiers"
+		}
+	}
+	return unpriced
+}
+
+// minPlausiblePerM is far below the price of any model, and far above the price of one of its tokens.
+const minPlausiblePerM = 0.001
+
+// LooksPerToken reports whether a token rate is so small that it is probably the price of one token, and not of a
+// million. p may be nil.
+func (p *Price) LooksPerToken() bool {
+	if p == nil {
+		return false
+	}
+	for kind, rate := range p.listRates() {
+		limit := minPlausiblePerM
+		if tokenKind(kind) == cachedText {
+			limit /= 10
+		}
+		if isPositive(rate) && *rate < limit {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.listTiers(), func(tier PriceTier) bool { return tier.Rates.LooksPerToken() })
 }
 
 // bill adds up the cost of one request.
@@ -108,7 +147,7 @@ func (b *bill) addImages(u *Consumption) bool {
 func (b *bill) addTokens(u *Consumption, tokens *[tokenKinds]int64) {
 	tier, factor := b.resolveTier(u)
 	factor *= b.findRegionFactor(u.Region)
-	rates := b.price.selectRates(tier, u.Input)
+	rates := b.price.selectRates(tier, u.measurePrompt())
 	var millionths float64
 	for kind := range tokenKinds {
 		if tokens[kind] == 0 {
@@ -132,15 +171,15 @@ func (b *bill) resolveTier(u *Consumption) (tier string, factor float64) {
 	if u.Tier == "" || u.Tier == TierStandard {
 		return "", 1
 	}
-	factor, found := b.price.findTierFactor(u.Tier, u.Input)
+	factor, found := b.price.findTierFactor(u.Tier, u.measurePrompt())
 	if found {
 		return u.Tier, factor
 	}
-	switch u.Tier {
-	case TierFlex, TierBatch: // These never cost more than the standard tier.
+	if !IsPremiumTier(u.Tier) {
 		return "", 1
-	case TierFast:
-		factor, found = b.price.findTierFactor(TierPriority, u.Input)
+	}
+	if u.Tier == TierFast {
+		factor, found = b.price.findTierFactor(TierPriority, u.measurePrompt())
 		if found {
 			return TierPriority, factor
 		}

@@ -1,6 +1,9 @@
 package order
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // Consumption is what a provider charges for in one request.
 type Consumption struct {
@@ -12,8 +15,13 @@ type Consumption struct {
 	// input and output rates, so they need no rates of their own.
 	MediaRoute bool
 
+	// LongestPrompt selects the rates for long prompts if Input is the sum of several prompts. 0 means Input.
+	LongestPrompt int64
+
 	Breakdown
 }
+
+func (u *Consumption) measurePrompt() int64 { return cmp.Or(u.LongestPrompt, u.Input) }
 
 // Breakdown holds the parts of a request's usage that can have their own price.
 type Breakdown struct {
@@ -57,28 +65,36 @@ const RegionGlobal = "global"
 const maxOptionName = 40
 
 // NormalizeTier returns the name under which a provider's service tier is priced. Capacity that is paid in advance
-// counts as the standard tier.
+// counts as the standard tier. The result does not share memory with name, and the standard tier needs no allocation.
 func NormalizeTier(name string) string {
+	if name == "ON_DEMAND" { // Vertex AI sends this in every response.
+		return TierStandard
+	}
 	name = normalizeOption(name)
 	name = strings.TrimPrefix(name, "service_tier_")
 	name = strings.TrimPrefix(name, "on_demand_")
 	switch name {
-	case "auto", "default", "standard_only", "on_demand", "unspecified", "traffic_type_unspecified",
+	case TierStandard, "auto", "default", "standard_only", "on_demand", "unspecified", "traffic_type_unspecified",
 		"scale", "reserved", "provisioned_throughput":
 		return TierStandard
-	case "batches":
+	case TierBatch, "batches":
 		return TierBatch
 	}
-	return name
+	return strings.Clone(name)
 }
 
-// NormalizeRegion returns the name under which a region is priced.
+// NormalizeRegion is NormalizeTier for a region.
 func NormalizeRegion(name string) string {
 	name = normalizeOption(name)
-	if name == "not_available" {
+	if name == RegionGlobal || name == "not_available" {
 		return RegionGlobal
 	}
-	return name
+	return strings.Clone(name)
+}
+
+// IsPremiumTier reports whether a service tier may cost more than the standard one. Unknown tiers may.
+func IsPremiumTier(tier string) bool {
+	return tier != "" && tier != TierStandard && tier != TierFlex && tier != TierBatch
 }
 
 // normalizeOption makes a name from a request or a response safe to store and to show.

@@ -65,6 +65,10 @@ func (e *Envelope) readExtension(s *scan.Scanner, name []byte, nextStep int) {
 	switch field.kind {
 	case harmless:
 		s.Skip()
+	case serviceTier:
+		e.ReadTier(s)
+	case inferenceRegion:
+		e.readRegion(s)
 	case fieldGroup:
 		e.readGroup(s, field.step, onPath)
 	case reasoningBudget:

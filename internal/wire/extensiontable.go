@@ -24,6 +24,8 @@ const (
 	featureSwitch                            // uses a feature, unless it is null, false, 0 or ""
 	logprobCount                             // uses log probabilities, even if it is 0
 	responseFormat                           // like response_format
+	serviceTier                              // chooses a service tier, which has its own price
+	inferenceRegion                          // chooses where the model runs, which can cost more
 	fieldGroup                               // an object with further extension fields
 )
 
@@ -48,6 +50,8 @@ var extensions = indexExtensions(map[extension]string{
 	{kind: reasoningBudget}: "reasoning_budget_tokens thinking_budget_tokens thinking_token_budget",
 	{kind: reasoningSwitch}: "think thinking enable_thinking reasoning reasoning_effort thinking_level thinkinglevel reasoning_config reasoningconfig",
 	{kind: logprobCount}:    "prompt_logprobs logprobs",
+	{kind: serviceTier}:     "service_tier servicetier speed",
+	{kind: inferenceRegion}: "inference_geo",
 	{kind: responseFormat}:  "response_format",
 	{kind: fieldGroup}:      "options chat_template_kwargs custom_params sampling_params inferenceconfig textgenerationconfig",
 
@@ -65,8 +69,8 @@ var extensions = indexExtensions(map[extension]string{
 	{kind: reasoningBudget, step: 4}: "thinking_budget thinkingbudget",
 
 	{kind: harmless}: `access_programs cache_control compaction context_management diagnostics echo fallback_credit_token
-		frequency_penalty inference_geo logit_bias max_tool_calls moderation prediction presence_penalty prompt_cache_key
-		prompt_cache_options prompt_cache_retention seed service_tier speed stop stop_sequences stream_options suffix top_k
+		frequency_penalty logit_bias max_tool_calls moderation prediction presence_penalty prompt_cache_key
+		prompt_cache_options prompt_cache_retention seed stop stop_sequences stream_options suffix top_k
 		top_p truncation verbosity
 
 		add_generation_prompt add_special_tokens cache_prompt cache_salt continue_final_message dynatemp_exponent

@@ -39,6 +39,8 @@ type followers struct {
 
 	quiet quiet
 
+	options options
+
 	oldNull Region // max_tokens if its value is null; zero if it is missing
 
 	inline int      // bytes of media in the body

@@ -39,15 +39,36 @@ type Tariff struct {
 	// Asked holds the options that the request asks for, each with a count of at least 1. They decide the
 	// reservation, and whatever the response does not report. It may be nil.
 	Asked *order.Breakdown
+
+	// Second is the price of the most expensive other model that the request names, such as an advisor. It may be nil.
+	Second *order.Price
+
+	// Models prices the steps that other models have run. It may be nil.
+	Models PriceFinder `json:"-"`
+}
+
+// PriceFinder knows the prices of a provider's models.
+type PriceFinder interface {
+	// FindPrice returns the price of the model that the provider calls name, or nil.
+	FindPrice(name string) *order.Price
 }
 
 // IsFree reports whether requests cost nothing, so that no spend limit refuses them.
-func (t Tariff) IsFree() bool { return t.Basis == Nothing || t.Price.IsFree() }
+func (t Tariff) IsFree() bool {
+	return t.Basis == Nothing || t.Price.IsFree() && (t.Second == nil || t.Second.IsFree())
+}
 
 // IsKnown reports whether every request can be priced, whatever its response reports.
 func (t Tariff) IsKnown() bool {
-	_, priced := t.Price.Charge(order.Consumption{Tokenless: t.Basis == Requests})
-	return priced || t.IsFree()
+	switch {
+	case t.Basis == Nothing || t.Price.IsFree():
+		return true
+	case t.Price == nil:
+		return false
+	case t.Basis == Tokens:
+		return !t.Price.OnlyPerRequest
+	}
+	return t.Price.PerRequest != nil || t.countImages() > 0 && (t.Price.PerImage != nil || t.Price.ImageOutputPerM != nil)
 }
 
 // Cost returns the cost in US dollars of the reported usage. If u has no input tokens, it is an estimate: the
@@ -56,24 +77,33 @@ func (t Tariff) Cost(u wire.Usage, estimatedInput int64) (dollars float64, price
 	if t.Basis == Nothing || t.Price == nil {
 		return 0, t.Price != nil
 	}
-	return t.Price.Charge(t.measure(&u, estimatedInput))
+	used := t.measure(&u, estimatedInput)
+	if u.Steps != nil && t.Basis == Tokens {
+		return t.chargeSteps(used, *u.Steps), t.IsKnown()
+	}
+	dollars, priced = t.Price.Charge(used)
+	if u.Input == 0 && t.Second != nil {
+		second, _ := t.Second.Charge(order.Consumption{Input: used.Input, Output: used.Output})
+		dollars = max(dollars, second)
+	}
+	return dollars, priced
 }
 
-// measure returns what the provider charges for.
-func (t Tariff) measure(u *wire.Usage, estimatedInput int64) order.Consumption {
-	used := order.Consumption{Input: u.Input, Output: u.Output, Cached: u.Cached, CacheWrite: u.CacheWrite, Breakdown: u.Breakdown}
-	used.MediaRoute = t.Basis == Requests
-	used.Tokenless = t.Basis == Requests && t.Price.PerRequest != nil && (u.Input == 0 || t.Price.OnlyPerRequest)
-	if u.Input == 0 {
-		used.Input = estimatedInput
-	}
-	return used
+// CountBatch is Count for the requests of a batch, which have so many tokens in all.
+func (t Tariff) CountBatch(input, output, longestPrompt int64) int64 {
+	dollars, _ := t.Price.Charge(order.Consumption{Input: input, Output: output, LongestPrompt: longestPrompt,
+		Breakdown: order.Breakdown{Tier: order.TierBatch}})
+	return countMillionths(dollars)
 }
 
 // Count is Cost in millionths of a dollar. It rounds up, because tiny requests would otherwise be free.
 func (t Tariff) Count(u wire.Usage, estimatedInput int64) int64 {
-	const floatError = 1e-6
 	dollars, _ := t.Cost(u, estimatedInput)
+	return countMillionths(dollars)
+}
+
+func countMillionths(dollars float64) int64 {
+	const floatError = 1e-6
 	return int64(math.Ceil(min(dollars, 1e9)*1e6 - floatError))
 }
 

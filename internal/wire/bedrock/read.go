@@ -98,8 +98,11 @@ func (r *converseReader) readRequest() {
 			r.readVendorFields()
 		case "outputConfig":
 			r.readOutputConfig()
-		case "additionalModelResponseFieldPaths", "guardrailConfig", "performanceConfig", "projectIdentifier", "promptVariables",
-			"requestMetadata", "serviceTier":
+		case "serviceTier":
+			s.Field("type", func() { e.ReadTier(s) })
+		case "performanceConfig":
+			s.Field("latency", func() { e.ReadTier(s) })
+		case "additionalModelResponseFieldPaths", "guardrailConfig", "projectIdentifier", "promptVariables", "requestMetadata":
 			s.Skip()
 		default:
 			e.ReadExtension(s, name, bodyNames)

@@ -9,6 +9,7 @@ import (
 	"andon/internal/wire/anthropic"
 	"andon/internal/wire/openai"
 	"andon/internal/wire/scan"
+	"andon/order"
 )
 
 // metricsMember is what Bedrock adds to the last of a vendor's own events.
@@ -25,12 +26,65 @@ func (api) Usage(rt wire.Route, data []byte, u *wire.Usage) (found bool) {
 	if vendor, own := findVendorAPI(rt); vendor != nil && rt.API == Invoke {
 		found = vendor.Usage(own, data, u)
 	} else if bytes.Contains(data, []byte(`"usage"`)) {
-		found = wire.ReadUsage(data, "metadata", "usage", u, readCounts) // Amazon's own models use this form on both APIs.
+		found = readConverseUsage(data, u) // Amazon's own models use this form on both APIs.
 	}
 	if rt.API == Invoke && bytes.Contains(data, []byte(metricsMember)) {
 		found = wire.ReadUsage(data, "", metricsMember, u, readCounts) || found
 	}
 	return found
+}
+
+// readConverseUsage reads "usage" and the service tier beside it, in a response or in the last event of a stream.
+func readConverseUsage(data []byte, u *wire.Usage) (found bool) {
+	s := scan.New(data)
+	defer s.Free()
+	var tier string
+	readTier := func() { tier = wire.ChooseTier(tier, order.NormalizeTier(s.Word())) }
+	readMember := func(name []byte) {
+		switch string(name) {
+		case "usage":
+			found = readCounts(s, u) || found
+		case "serviceTier":
+			s.Field("type", readTier)
+		case "performanceConfig":
+			s.Field("latency", readTier)
+		default:
+			s.Skip()
+		}
+	}
+	s.Members(func(name []byte) {
+		if string(name) == "metadata" {
+			s.Members(readMember)
+		} else {
+			readMember(name)
+		}
+	})
+	if found && tier != "" {
+		u.Tier = tier
+	}
+	return found
+}
+
+// readHourlyWrites reads the cache writes by duration, and returns the tokens that are kept for an hour.
+func readHourlyWrites(s *scan.Scanner) (hourly int64) {
+	s.Elements(func() {
+		var duration string
+		var tokens int64
+		s.Members(func(name []byte) {
+			switch string(name) {
+			case "ttl":
+				duration = s.Word()
+			case "inputTokens":
+				tokens = s.Number()
+			default:
+				s.Skip()
+			}
+		})
+		if duration == "1h" {
+			hourly = wire.Sum(hourly, tokens)
+		}
+	})
+	return hourly
 }
 
 // readCounts reads "usage" or the metrics. Neither includes cached tokens in its number of input tokens.
@@ -46,6 +100,8 @@ func readCounts(s *scan.Scanner, u *wire.Usage) (found bool) {
 			counts.Cached = max(counts.Cached, s.Number())
 		case "cacheWriteInputTokens", "cacheWriteInputTokenCount":
 			counts.CacheWrite = max(counts.CacheWrite, s.Number())
+		case "cacheDetails":
+			counts.CacheWrite1h = readHourlyWrites(s)
 		default:
 			s.Skip()
 		}

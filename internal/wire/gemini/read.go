@@ -148,6 +148,8 @@ func (r *reader) generate(counting bool) {
 				r.e.Features |= correction.StoredConversations
 				r.e.Store = wire.Fix{At: scan.Span{Start: from, End: s.Offset()}, Text: "false"}
 			}
+		case "serviceTier", "service_tier":
+			r.e.ReadTier(s)
 		case "labels": // for Vertex AI
 			r.e.ReadLabels(s)
 		case "generateContentRequest", "generate_content_request":

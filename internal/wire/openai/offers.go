@@ -119,6 +119,9 @@ func (r *reader) tool(n, depth int) (t wire.Tool) {
 			r.callers(n)
 		case "defer_loading":
 			t.Deferred = s.Flag()
+		case "external_web_access":
+			s.Skip()
+			e.NoteDefaultSearch()
 		case "execution":
 			v, _, _ := s.Text()
 			hosted = v != "client"

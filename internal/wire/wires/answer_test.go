@@ -187,7 +187,7 @@ func TestUsage(t *testing.T) {
 	} {
 		w, rt := target(t, c.target)
 		var u wire.Usage
-		if found := w.Usage(rt, []byte(c.data), &u); found != c.found || u != c.want {
+		if found := w.Usage(rt, []byte(c.data), &u); found != c.found || keepTotals(u) != c.want {
 			t.Errorf("%s: %v %+v, want %v %+v", c.data, found, u, c.found, c.want)
 		}
 		more := wire.Usage{Input: 100, Output: 100}

@@ -226,7 +226,7 @@ func TestRecordedExchanges(t *testing.T) {
 				w.Usage(rt, answer, &use)
 				plainUsage(rt.API, answer, &wantUse)
 			}
-			if use != wantUse {
+			if keepTotals(use) != wantUse {
 				t.Errorf("%s: usage %+v, want %+v", filepath.Base(file), use, wantUse)
 			}
 			if use.Input > 0 {
@@ -292,7 +292,7 @@ func TestRecordedStreams(t *testing.T) {
 		}
 		if !whole {
 			broken = append(broken, filepath.Base(file)) // this fixture lacks its last brace
-		} else if use != wantUse {
+		} else if keepTotals(use) != wantUse {
 			t.Errorf("%s: usage %+v, want %+v", file, use, wantUse)
 		}
 		checkLength(t, file, w, rt, data, use)

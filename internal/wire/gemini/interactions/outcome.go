@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/wire"
 	"andon/internal/wire/scan"
+	"andon/order"
 )
 
 // Usage reads "usage" of an interaction, or of an event of its stream. Reasoning is output,
@@ -16,6 +17,7 @@ func Usage(data []byte, u *wire.Usage) (found bool) {
 	}
 	s := scan.New(data)
 	defer s.Free()
+	var tier string
 	var read func(name []byte)
 	read = func(name []byte) {
 		switch string(name) {
@@ -23,11 +25,16 @@ func Usage(data []byte, u *wire.Usage) (found bool) {
 			s.Members(read)
 		case "usage", "total_usage":
 			found = counts(s, u) || found
+		case "service_tier":
+			tier = s.Word()
 		default:
 			s.Skip()
 		}
 	}
 	s.Members(read)
+	if found && tier != "" {
+		u.Tier = order.NormalizeTier(tier)
+	}
 	return found
 }
 
@@ -40,16 +47,17 @@ func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
 			n.Input = wire.Sum(n.Input, s.Number())
 		case "total_cached_tokens": // part of the prompt
 			n.Cached = s.Number()
-		case "total_output_tokens", "total_thought_tokens":
+		case "total_output_tokens":
 			n.Output = wire.Sum(n.Output, s.Number())
+		case "total_thought_tokens":
+			n.Reasoning = s.Number()
+			n.Output = wire.Sum(n.Output, n.Reasoning)
 		case "total_tokens":
 			total = s.Number()
 		case "grounding_tool_count":
-			s.Elements(func() {
-				s.Field("count", func() { n.Tools = wire.Sum(n.Tools, s.Number()) })
-			})
+			s.Elements(func() { countGrounding(s, &n) })
 		default:
-			s.Skip()
+			readModalities(s, name, &n)
 			return
 		}
 		found = true
@@ -60,6 +68,38 @@ func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
 	n.Output = max(n.Output, total-n.Input)
 	u.Most(&n)
 	return true
+}
+
+// countGrounding reads how often one tool was used.
+func countGrounding(s *scan.Scanner, u *wire.Usage) {
+	var tool string
+	var calls int64
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "type":
+			tool = s.Word()
+		case "count":
+			calls = s.Number()
+		default:
+			s.Skip()
+		}
+	})
+	u.Tools = wire.Sum(u.Tools, calls)
+	u.CountToolCalls(tool, calls)
+}
+
+// readModalities reads a member that splits tokens by modality, and skips any other.
+func readModalities(s *scan.Scanner, name []byte, u *wire.Usage) {
+	switch string(name) {
+	case "input_tokens_by_modality":
+		u.SetInputMedia(wire.ReadModalityTokens(s))
+	case "cached_tokens_by_modality":
+		u.SetCachedMedia(wire.ReadModalityTokens(s))
+	case "output_tokens_by_modality":
+		u.SetOutputMedia(wire.ReadModalityTokens(s))
+	default:
+		s.Skip()
+	}
 }
 
 // Outcome reads an interaction, or an event of its stream. It counts a tool call when its step

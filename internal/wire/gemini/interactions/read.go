@@ -137,6 +137,8 @@ func (r *reader) body() {
 				e.Stored = true
 				e.Use(wire.StoredPrompt | correction.StoredConversations)
 			}
+		case "service_tier", "serviceTier":
+			e.ReadTier(s)
 		case "labels":
 			e.ReadLabels(s)
 		case "environment":
