@@ -74,10 +74,11 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	}
 	input, output := x.limits.estimate("output_tokens")
 	expected, priced := x.tariff(c.model).Cost(wire.Usage{Output: output}, input)
+	unpriced := x.findUnpricedOptions(c.model)
 	se.input = input
 	var would []string
 	for _, w := range jobs {
-		as := autonomy.Call{At: mono, Priced: priced, Caller: w.parallel}
+		as := autonomy.Call{At: mono, Priced: priced && len(unpriced) == 0, Caller: w.parallel}
 		for _, r := range shadows {
 			if w.of.Exceeds(r, as) {
 				would = append(would, r.Correction.ID)
@@ -88,6 +89,9 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		}
 		if by, clamp := w.of.Enter(rules, as, w.expected); by != nil {
 			se.leave(false)
+			if clamp == autonomy.Spend && priced && len(unpriced) > 0 {
+				return refuseUnpricedOptions(rl, by, c.model.Name, unpriced), c.model.fallbackFor(by)
+			}
 			return beyondSession(c, rl, by, clamp, priced), c.model.fallbackFor(by)
 		}
 		se.work = append(se.work, w)

@@ -178,7 +178,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.versions = served.New()
 	g.blocked = g.newBlockedPrompts()
 	g.promptChanges = sysprompt.NewDetector(cfg.SystemPrompts, g.pseudo.Key())
-	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Mode: cfg.Mode, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover), Trust: cfg.Trust,
+	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Mode: cfg.Mode, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
 		return nil, fmt.Errorf("cannot create the gateway: %w", err)

@@ -94,6 +94,9 @@ func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 			if why = j.refuses(rl, o, &asked, &v); why == nil {
 				why = refuseUnknownField(rl, now, o, nil, e, &q, nil)
 			}
+			if why == nil && o == m {
+				why = checkLineOptions(rl, &v, m, l.Route, e)
+			}
 			if why == nil {
 				why = j.screenLine(c, rl, &v, &l, data[l.Body.Start:l.Body.End])
 			}
@@ -105,6 +108,19 @@ func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 		return nil
 	})
 	return why
+}
+
+// checkLineOptions returns why a spend limit refuses the options of a batch's request, or nil.
+func checkLineOptions(rl *ruleset, v *correction.Verdict, m *model, rt wire.Route, e *wire.Envelope) *reason {
+	i := slices.IndexFunc(v.Limits, func(r *correction.Rule) bool { return r.Correction.IsSpendLimit() })
+	if i < 0 || rt.Op != wire.OpGenerate {
+		return nil
+	}
+	asked := e.ListOptions(rt, nil)
+	if unpriced := (spend.Tariff{Price: m.price, Asked: &asked}).FindUnpricedOptions(); len(unpriced) > 0 {
+		return refuseUnpricedOptions(rl, v.Limits[i], m.Name, unpriced)
+	}
+	return nil
 }
 
 // at adds the number of the refused line to the reason.
@@ -257,11 +273,11 @@ func (j *jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correct
 		case "total_tokens":
 			a.N = f.Input + f.Output
 		case correction.MetricSpend:
-			tariff := spend.Tariff{Price: j.x.g.priceOf(q.Model, q.Derivative)}
+			tariff := j.x.g.findTariff(q.Model, q.Derivative, q.Version)
 			if !tariff.IsKnown() && !f.Unknown {
 				return refuseUnpriced(rl, r, q.Model)
 			}
-			a.N = tariff.Count(wire.Usage{Output: f.Output}, f.Input)
+			a.N = tariff.CountBatch(f.Input, f.Output, f.Context)
 		case "distinct_users", "distinct_apps":
 			a.N, a.Each = 1, true
 		}

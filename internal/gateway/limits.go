@@ -22,8 +22,9 @@ type limitStage struct {
 	outputLeft   tokenLimit   // what the limits on tokens leave for the response
 	covered      int64        // the output tokens that all grants have reserved; see coverOutput
 	tariff       spend.Tariff // of the model for which the grants were taken
-	failed       bool         // the provider has failed, although the outcome does not say so yet
-	patience     int64        // monotonic time until which the call waits in a queue; 0: it has not waited
+	pricing      pricing
+	failed       bool  // the provider has failed, although the outcome does not say so yet
+	patience     int64 // monotonic time until which the call waits in a queue; 0: it has not waited
 }
 
 func (l *limitStage) emptied() limitStage {
@@ -65,6 +66,7 @@ const counting = "\x00counting tokens"
 // count expires a little later.
 func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	x := l.x
+	x.noteOptions(c)
 	if why, fallback := x.sessions.enter(c, rl); why != nil {
 		return why, fallback
 	}

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +34,8 @@ type metrics struct {
 	forced         atomic.Int64
 	sweep          prometheus.Histogram
 	genai          *genai.Metrics
+	assumedRates   *prometheus.CounterVec
+	loggedRates    sync.Map // the labels of assumedRates that the log has named
 }
 
 func newMetrics(g *Gateway) *metrics {
@@ -74,6 +77,8 @@ func newMetrics(g *Gateway) *metrics {
 	m.filtered = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_filtered_total", Help: "Requests and responses that a content filter or a disabled tool ended, by cause: pattern, classifier, tool, failed (classifier error), unreadable or too_much (buffer limit)."}, []string{"cause"})
 	m.workCancels = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_work_cancels_total", Help: "Attempts to cancel a background job at a provider, by result: the provider's HTTP status, or unreachable."}, []string{"result"})
 	reg.MustRegister(m.filtered, m.workCancels)
+	m.assumedRates = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_assumed_prices_total", Help: "Responses whose usage was charged at an assumed rate, by model and by the setting that its price lacks."}, []string{"model", "setting"})
+	reg.MustRegister(m.assumedRates)
 	gauge("andon_works_running", "Background jobs that are running at providers: batches, fine-tuning jobs and background responses.", func() float64 { return float64(g.jobs.Count()) })
 	gauge("andon_live_requests", "Requests that the gateway is handling right now.", func() float64 { return float64(g.live.len()) })
 	gauge("andon_revision", "Revision of the policy that the gateway enforces, or -1 if it has none. Compare it with andon_control_revision.", func() float64 {

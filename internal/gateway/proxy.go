@@ -174,6 +174,7 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		}
 		return x.answerUnreachable(c, err, "The provider may have received the request, but the gateway got no valid response.")
 	}
+	x.limits.pricing.noteResponseHeaders(resp)
 	if x.unknown.isUnread() {
 		return x.relayUnread(c, conn, resp)
 	}

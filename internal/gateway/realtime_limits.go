@@ -51,7 +51,10 @@ func (s *socket) ask(rl *ruleset) *reason {
 // and when to try again if other gateways may have left capacity.
 func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bool) (*reason, time.Duration) {
 	x, c := s.x, s.c
-	if rule := s.step(v); rule != nil {
+	x.limits.pricing.noteAudio(c.req.Features)
+	x.limits.tariff.Asked = x.tariff(c.model).Asked
+	unpriced := x.limits.tariff.FindUnpricedOptions()
+	if rule := s.step(v, len(unpriced) == 0); rule != nil {
 		return limitReason(rl, rule), 0
 	}
 	now := x.g.limits.Now(x.g.clock.Mono())
@@ -85,6 +88,11 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 				s.unstep()
 				return refuseUnpriced(rl, r, c.req.Model), 0
 			}
+			if len(unpriced) > 0 {
+				freeAll(t.grants, now)
+				s.unstep()
+				return refuseUnpricedOptions(rl, r, c.req.Model, unpriced), 0
+			}
 			a = x.limits.tariff.Reserve(input, most, guessed)
 			a.Last = last
 		case "tool_calls":
@@ -114,9 +122,9 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 
 // step counts one more step under the clamps on sessions. It returns the rule that allows
 // none; nil if the step is allowed.
-func (s *socket) step(v *correction.Verdict) *correction.Rule {
+func (s *socket) step(v *correction.Verdict, optionsPriced bool) *correction.Rule {
 	x := s.x
-	as := autonomy.Call{At: x.g.clock.Mono(), Priced: x.limits.tariff.IsKnown()}
+	as := autonomy.Call{At: x.g.clock.Mono(), Priced: optionsPriced && x.limits.tariff.IsKnown()}
 	for _, w := range x.sessions.work {
 		if w.parallel {
 			continue
@@ -275,10 +283,7 @@ func (s *socket) count(rl *ruleset, v *correction.Verdict, u wire.Usage) *reason
 
 // use adds to the session's usage.
 func (s *socket) use(u wire.Usage, calls int64) {
-	s.total.Input += u.Input
-	s.total.Output += u.Output
-	s.total.Cached += u.Cached
-	s.total.CacheWrite += u.CacheWrite
+	s.total.Add(&u)
 	cost, _ := s.x.limits.tariff.Cost(u, 0)
 	s.spent += cost
 	s.addUse(autonomy.Use{ToolCalls: calls, Spend: cost})

@@ -24,18 +24,9 @@ func (g *Gateway) startRecord() {
 	g.pseudo = g.newPseudonyms()
 	if g.cfg.Record.Requests > 0 {
 		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep, Disk: int64(g.cfg.Record.Disk),
-			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Price: g.priceOf}, g.pseudo)
+			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Tariff: g.findTariff}, g.pseudo)
 		g.traits = g.newTraits()
 	}
-}
-
-// priceOf returns the price of a derivative if it is configured, or else of its model; nil if there is none.
-func (g *Gateway) priceOf(model, derivative string) *order.Price {
-	models := g.catalog().models
-	if m := cmp.Or(models[derivative], models[model]); m != nil {
-		return m.price
-	}
-	return nil
 }
 
 // newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared
@@ -120,6 +111,7 @@ func (r *relay) noteProviderID(event []byte) {
 
 // reportRequest records a request that has ended, if it was decided or is part of the report, and passes it to telemetry in any case.
 func (x *exchange) reportRequest(c *call) {
+	x.reportAssumedRates(c.model)
 	recorded, exported := (c.asked != nil || x.unknown != nil) && x.g.recorder != nil, x.g.cfg.Telemetry.On()
 	if !recorded && !exported {
 		return
@@ -137,10 +129,11 @@ func (x *exchange) reportRequest(c *call) {
 // summarize returns the facts of a request that has ended, for the record, its span and the access log.
 func (x *exchange) summarize(c *call) record.Call {
 	now := time.Now()
+	used := x.completeUsage()
 	r := record.Call{Request: c.req, At: c.began, Took: now.Sub(c.began), Outcome: x.outcome.class,
 		ID: x.id, TraceID: x.trace.id, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
 		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached, CacheWrite: x.tally.usage.CacheWrite,
-		Basis: x.tariff(nil).Basis, ProviderID: record.NewProviderID(x.providerID),
+		Basis: x.tariff(nil).Basis, Billing: record.NewBilling(&used, x.tariff(c.model).Asked), ProviderID: record.NewProviderID(x.providerID),
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens, Channel: record.PackChannel(c.channel())}
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.isProviderFailure() {
 		r.Code = x.cause()

@@ -11,18 +11,9 @@ import (
 	"andon/internal/wire"
 )
 
-// tariff returns how the request is priced if m serves it. m may be nil.
-func (x *exchange) tariff(m *model) spend.Tariff {
-	t := spend.Tariff{Basis: spend.BasisOf(x.rt.Op)}
-	if m != nil {
-		t.Price = m.price
-	}
-	return t
-}
-
 // billedUsage returns the usage that the provider charges for, and false if it only returned an error.
 func (x *exchange) billedUsage() (wire.Usage, bool) {
-	u := x.tally.usage
+	u := x.completeUsage()
 	failed := x.tally.estimated == 0 && (x.limits.failed || x.outcome.failure != "" || x.outcome.status >= http.StatusBadRequest && x.call.state.Load() != gone) ||
 		x.tally.estimated == 1 && x.outcome.failure == failureErrorEvent
 	billed := u != wire.Usage{} || !failed
@@ -71,6 +62,9 @@ func (l *limitStage) checkSpend(rl *ruleset, r *correction.Rule) *reason {
 	x, params := l.x, &r.Correction.Params
 	if !x.tariff(x.call.model).IsKnown() {
 		return refuseUnpriced(rl, r, x.call.req.Model)
+	}
+	if unpriced := x.findUnpricedOptions(x.call.model); len(unpriced) > 0 {
+		return refuseUnpricedOptions(rl, r, x.call.req.Model, unpriced)
 	}
 	if l.askSpend().Least <= params.Maximum() {
 		return nil

@@ -19,6 +19,7 @@ func (t *tail) add(b []byte) {
 // ended reads the usage from the end of an answer. In a text of the answer, the quotes of
 // these names would be escaped.
 func (x *exchange) ended(t tail) {
+	x.limits.pricing.onlyEnd = true
 	for _, name := range [...]string{`"usage":`, `"usageMetadata":`, `"prompt_eval_count":`} {
 		if i := bytes.LastIndex(t, []byte(name)); i >= 0 && x.wr.Usage(x.rt, append([]byte{'{'}, t[i:]...), &x.tally.usage) {
 			x.tally.estimated = 0 // no estimate is needed

@@ -123,8 +123,11 @@ func findFeeCount(b *order.Breakdown, toolType string) *int64 {
 	return nil
 }
 
-// SearchesUnreported reports whether a request runs a web search that its response does not count. Chat
-// completions search once if they ask for it, and always with a search model.
-func SearchesUnreported(rt Route, asked *order.Breakdown, model string) bool {
-	return rt.API == "openai.chat" && (asked.Searches > 0 || strings.Contains(model, "-search-"))
+// SearchesUnreported reports whether a request has run a web search that its usage may not count. Chat completions
+// search once if they ask for it, and always with a search model. A streamed interaction only shows a tool call.
+func SearchesUnreported(rt Route, asked *order.Breakdown, model string, toolCalls int64) bool {
+	if rt.API == "openai.chat" {
+		return asked.Searches > 0 || strings.Contains(model, "-search-")
+	}
+	return asked.Searches > 0 && toolCalls > 0 && rt.API == "gemini.interactions"
 }

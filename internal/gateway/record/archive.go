@@ -134,7 +134,7 @@ func (s *segment) erase(users map[uint64]bool) bool {
 			x.users, x.names, x.ip, x.trace, x.idLen = [4]uint64{}, 0, [16]byte{}, [16]byte{}, 0
 			x.flags &= flagContinues | flagUnused
 		}
-		s.setProviderID(&x, old.providerID(&x))
+		s.setTexts(&x, old.providerID(&x), old.billing(&x))
 		s.rows = append(s.rows, x)
 	}
 	return true

@@ -180,6 +180,9 @@ func (w *worker) segment(at int, s *segment) {
 		if e == reached && x.calls > 0 && len(w.p.c.Params.Disable) > 0 {
 			e = undecided // the answer called tools, and their names were not recorded
 		}
+		if e == limited && w.lacksOptionPrice(s, x, p) {
+			e = refused
+		}
 		if e == limited {
 			if !w.getsToLimit(p, x) {
 				e = reached

@@ -44,8 +44,8 @@ type Config struct {
 	Log      *slog.Logger
 	Now      func() time.Time // default time.Now
 
-	// Price returns the current price of a model, or nil. Costs are computed when calls are read.
-	Price func(model, derivative string) *order.Price
+	// Tariff returns the current prices of a model at a version. Costs are computed when calls are read.
+	Tariff func(model, derivative, version string) spend.Tariff
 }
 
 // Limits and defaults of Config.
@@ -95,6 +95,7 @@ type Call struct {
 	Counts        bool  // it only counted tokens; limits count such calls separately
 
 	Basis      spend.Basis
+	Billing    Billing
 	Channel    Channel
 	ProviderID ProviderID
 
@@ -245,7 +246,7 @@ func (r *Recorder) takeLocked(c *Call) {
 		return
 	}
 	x := r.rowLocked(c, at)
-	s.setProviderID(&x, c.ProviderID.bytes())
+	s.setTexts(&x, c.ProviderID.bytes(), c.Billing.bytes())
 	s.rows = append(s.rows, x)
 	r.total++
 	if len(s.rows) == cap(s.rows) {

@@ -275,7 +275,7 @@ func (w *worker) bucket(segments []segment, limiter *limit.Limiter, arrivals []a
 		ask, used := asks(params.Metric, x, p)
 		ask.Least = limit.PromptNeeds(params.Metric, int64(x.in))
 		if w.p.c.IsSpendLimit() {
-			ask, used = w.askSpend(x, p)
+			ask, used = w.askSpend(s, x, p)
 		}
 		grants, a.refused = takeAll(limiter, grants[:0], keys, x, spec, now, ask)
 		if !a.refused && used >= 0 && (params.Metric == "output_tokens" || params.Metric == "total_tokens") {
@@ -370,14 +370,25 @@ func asks(metric string, x *row, p *profile) (a limit.Ask, used int64) {
 	return a, used
 }
 
-// askSpend is asks for a spend limit.
-func (w *worker) askSpend(x *row, p *profile) (a limit.Ask, used int64) {
+// lacksOptionPrice reports whether a spend limit refuses a call because one of its options has no price.
+func (w *worker) lacksOptionPrice(s *segment, x *row, p *profile) bool {
+	if x.billingLen == 0 || !w.p.c.IsSpendLimit() {
+		return false
+	}
 	tariff := w.p.tariff(p)
+	s.applyOptions(&tariff, x)
+	return len(tariff.FindUnpricedOptions()) > 0
+}
+
+// askSpend is asks for a spend limit.
+func (w *worker) askSpend(s *segment, x *row, p *profile) (a limit.Ask, used int64) {
+	tariff := w.p.tariff(p)
+	usage := s.applyOptions(&tariff, x)
 	output, _ := asks("output_tokens", x, p)
 	a = tariff.Reserve(int64(x.in), output.N, x.asked == 0)
 	switch {
 	case x.usedIn > 0 || x.usedOut > 0:
-		return a, tariff.Count(x.usage(), int64(x.in))
+		return a, tariff.Count(usage, int64(x.in))
 	case x.outcome == Failed || x.flags&flagUnused != 0:
 		return a, 0
 	}

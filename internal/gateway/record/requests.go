@@ -126,7 +126,7 @@ func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 
 func (r *Recorder) describePriced(f found) order.RecordedRequest {
 	d := f.s.describe(f.x)
-	if cost, known := r.costOf(f.s.profiles[f.x.profile], f.x); known {
+	if cost, known := r.costOf(f.s.profiles[f.x.profile], f); known {
 		d.Cost = &cost
 	}
 	return d

@@ -47,6 +47,7 @@ type row struct {
 	cached, cacheWrite uint32 // the exact parts of usedIn
 	idAt               uint32 // of the provider's ID in its segment's ids
 	idLen              uint16
+	billingLen         uint16 // of its packed Billing, which follows that ID
 	added              uint16 // latency in addedTick; 0: it was not sent
 }
 
@@ -79,7 +80,7 @@ type segment struct {
 	rows     []row
 	profiles []*profile
 	places   map[*profile]uint32 // nil when the segment is full
-	ids      []byte              // the providers' response IDs
+	ids      []byte              // the providers' response IDs, each with the row's Billing
 	sealed   bool
 	boot     string // beginning of the calls' ids
 	file     uint64 // number of the segment and of its file

@@ -6,21 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"andon/correction"
 	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/order"
 )
-
-// priceOf returns the current price of the model that served a profile's calls, or nil.
-func (r *Recorder) priceOf(p *profile) *order.Price {
-	switch {
-	case r.cfg.Price == nil:
-		return nil
-	case p.served != "":
-		return r.cfg.Price(p.served, p.derivative)
-	}
-	return r.cfg.Price(p.name, p.req.Derivative)
-}
 
 // billable reports whether a model worked on the call. Counting tokens and reading a stored
 // response report tokens without using any.
@@ -41,20 +31,42 @@ func (x *row) billable(p *profile) bool {
 
 // costOf returns the cost of a call in US dollars. It is unknown without a price, or if the
 // provider did not report the input tokens.
-func (r *Recorder) costOf(p *profile, x *row) (cost float64, known bool) {
-	if t := r.tariffOf(p); x.billable(p) && (x.usedIn > 0 || p.basis == spend.Requests && t.IsKnown()) {
-		return t.Cost(x.usage(), 0)
+func (r *Recorder) costOf(p *profile, f found) (cost float64, known bool) {
+	if !f.x.billable(p) {
+		return 0, false
+	}
+	tariff := r.tariffOf(p)
+	used := f.s.applyOptions(&tariff, f.x)
+	if f.x.usedIn > 0 || p.basis == spend.Requests && tariff.IsKnown() {
+		return tariff.Cost(used, 0)
 	}
 	return 0, false
 }
 
-func (r *Recorder) tariffOf(p *profile) spend.Tariff {
-	return spend.Tariff{Price: r.priceOf(p), Basis: p.basis}
+// oneImage stands for the options of a request for images whose number is not known.
+var oneImage = order.Breakdown{Images: 1}
+
+// tariffOf returns the current prices of the model that served a profile's calls.
+func (r *Recorder) tariffOf(p *profile) (tariff spend.Tariff) {
+	switch {
+	case r.cfg.Tariff == nil:
+	case p.served != "":
+		tariff = r.cfg.Tariff(p.served, p.derivative, p.servedVersion)
+	default:
+		tariff = r.cfg.Tariff(p.name, p.req.Derivative, p.req.Version)
+	}
+	tariff.Basis = p.basis
+	if p.basis == spend.Requests && p.req.Features&correction.ImageOutput != 0 {
+		tariff.Asked = &oneImage
+	}
+	return tariff
 }
 
-func (x *row) usage() wire.Usage {
-	in, out, cached := x.used()
-	return wire.Usage{Input: in, Output: out, Cached: cached, CacheWrite: int64(x.cacheWrite)}
+// applyOptions gives the tariff the options that a call asked for, and returns the call's usage.
+func (s *segment) applyOptions(tariff *spend.Tariff, x *row) wire.Usage {
+	used, asked := s.readUsage(x)
+	tariff.Asked = cmp.Or(asked, tariff.Asked)
+	return used
 }
 
 // sumUsage adds up the calls that match a search.
@@ -75,12 +87,12 @@ func (r *Recorder) sumUsage(w *search, segments []segment) *order.RecordedUsage 
 		}
 		switch bySlot := sums[p.usageName(ask.By)]; {
 		case bySlot == nil:
-			r.addUsage(&usage.Total, p, f.x)
+			r.addUsage(&usage.Total, p, f)
 		case ask.Slot > 0:
 			slot := int((f.end-w.since)/int64(time.Second)) / ask.Slot
-			r.addUsage(&bySlot[min(max(slot, 0), slots-1)], p, f.x)
+			r.addUsage(&bySlot[min(max(slot, 0), slots-1)], p, f)
 		default:
-			r.addUsage(&bySlot[0], p, f.x)
+			r.addUsage(&bySlot[0], p, f)
 		}
 	})
 	for _, name := range names {
@@ -117,7 +129,8 @@ func (p *profile) usageName(by string) string {
 	return ""
 }
 
-func (r *Recorder) addUsage(sum *order.UsageSum, p *profile, x *row) {
+func (r *Recorder) addUsage(sum *order.UsageSum, p *profile, f found) {
+	x := f.x
 	if sum.Outcomes == nil {
 		sum.Outcomes = make([]int64, kinds)
 	}
@@ -131,7 +144,7 @@ func (r *Recorder) addUsage(sum *order.UsageSum, p *profile, x *row) {
 	in, out, _ := x.used()
 	sum.Input += in
 	sum.Output += out
-	if cost, known := r.costOf(p, x); known {
+	if cost, known := r.costOf(p, f); known {
 		sum.Cost += cost
 		sum.Priced++
 	} else {

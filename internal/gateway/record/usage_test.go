@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"andon/correction"
+	"andon/internal/gateway/spend"
 	"andon/order"
 )
 
@@ -37,7 +38,7 @@ func TestUsage_UnknownCosts(t *testing.T) {
 		"rejected by the provider": {Call{Unused: true}, 0, 0},
 		"counts tokens":            {Call{Counts: true, Input: 5}, 0, 0},
 	} {
-		r := New(Config{Boot: "r-1-", Now: fixed, Price: func(string, string) *order.Price { return &order.Price{InputPerM: 1} }}, names)
+		r := New(Config{Boot: "r-1-", Now: fixed, Tariff: func(_, _, _ string) spend.Tariff { return spend.Tariff{Price: &order.Price{InputPerM: 1}} }}, names)
 		c := tc.call
 		c.ID, c.Name, c.At, c.Request = "r-1-1", "large", noon, correction.Request{Generates: true, Brings: true}
 		fill(r, []Call{c})

@@ -5,9 +5,9 @@ import (
 	"andon/order"
 )
 
-// assumedSecondModel prices a second model that has no price. It has the highest list prices of Anthropic, whose
+// AssumedSecondModel prices a second model that has no price. It has the highest list prices of Anthropic, whose
 // API reports such models.
-var assumedSecondModel = order.Price{InputPerM: 15, OutputPerM: 75, CacheWritePerM: new(18.75)}
+var AssumedSecondModel = order.Price{InputPerM: 15, OutputPerM: 75, CacheWritePerM: new(18.75)}
 
 // chargeSteps prices each step by itself, because it has its own model and its own size of prompt. The last step
 // of the request's own model gets whatever the other steps leave of the total, including the fees for tools.
@@ -50,7 +50,7 @@ func (t Tariff) chargeStep(model string, used order.Consumption) float64 {
 		return dollars
 	}
 	own, _ := t.Price.Charge(used)
-	assumed, _ := assumedSecondModel.Charge(used)
+	assumed, _ := AssumedSecondModel.Charge(used)
 	return max(own, assumed)
 }
 

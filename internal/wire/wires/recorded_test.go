@@ -333,7 +333,7 @@ func TestRecordedAnswers(t *testing.T) {
 		var use, want wire.Usage
 		found := w.Usage(rt, raw, &use)
 		plainUsage(rt.API, raw, &want)
-		if use != want {
+		if keepTotals(use) != want {
 			t.Errorf("%s: usage %+v, want %+v", file, use, want)
 		}
 		if found {

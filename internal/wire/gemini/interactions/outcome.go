@@ -18,6 +18,7 @@ func Usage(data []byte, u *wire.Usage) (found bool) {
 	s := scan.New(data)
 	defer s.Free()
 	var tier string
+	var searches int64
 	var read func(name []byte)
 	read = func(name []byte) {
 		switch string(name) {
@@ -27,15 +28,41 @@ func Usage(data []byte, u *wire.Usage) (found bool) {
 			found = counts(s, u) || found
 		case "service_tier":
 			tier = s.Word()
+		case "steps", "outputs":
+			s.Elements(func() { searches += countQueries(s) })
 		default:
 			s.Skip()
 		}
 	}
 	s.Members(read)
-	if found && tier != "" {
-		u.Tier = order.NormalizeTier(tier)
+	if found {
+		u.Most(&wire.Usage{Breakdown: order.Breakdown{Tier: order.NormalizeTier(tier), Searches: searches}})
 	}
 	return found
+}
+
+// countQueries returns the number of web searches in a step.
+func countQueries(s *scan.Scanner) (queries int64) {
+	var kind string
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "type":
+			kind = s.Word()
+		case "arguments":
+			s.Field("queries", func() {
+				s.Elements(func() {
+					s.Skip()
+					queries++
+				})
+			})
+		default:
+			s.Skip()
+		}
+	})
+	if kind != "google_search_call" {
+		return 0
+	}
+	return max(queries, 1)
 }
 
 func counts(s *scan.Scanner, u *wire.Usage) (found bool) {

@@ -1,0 +1,192 @@
+package gateway
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"andon/correction"
+	"andon/internal/gateway/spend"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+// pricing holds what the cost of an attempt depends on, besides its model and the usage in its response.
+type pricing struct {
+	asked      order.Breakdown // see spend.Tariff.Asked
+	hasOptions bool            // asked is not empty
+	named      []*model        // the second models that the request names
+	headerTier string          // the service tier that the response's headers name
+	onlyEnd    bool            // the response was too large to read, except for its end
+}
+
+// tariff returns how the request is priced if m serves it. m may be nil.
+func (x *exchange) tariff(m *model) spend.Tariff {
+	t := spend.Tariff{Basis: spend.BasisOf(x.rt.Op)}
+	if m == nil {
+		return t
+	}
+	p := &x.limits.pricing
+	t.Price = m.price
+	t.Models = m
+	if p.hasOptions {
+		t.Asked = &p.asked
+	}
+	for _, other := range p.named {
+		price := cmp.Or(other.price, &spend.AssumedSecondModel)
+		if t.Second == nil || price.OutputPerM > t.Second.OutputPerM {
+			t.Second = price
+		}
+	}
+	return t
+}
+
+// noteOptions finds the options with their own price in a request that has been decided.
+func (x *exchange) noteOptions(c *call) {
+	p := &x.limits.pricing
+	*p = pricing{}
+	switch {
+	case x.probe != nil: // It tests its own correction, and must not be refused for a missing rate.
+		return
+	case x.rt.Op == wire.OpImage:
+		p.asked.Images = answerCount(&x.env, x.verdict.Choices)
+	case x.rt.Op != wire.OpGenerate:
+		return
+	case len(x.verdict.Strips) > 0:
+		removal := without(&x.verdict)
+		p.asked = x.env.ListOptions(x.rt, &removal)
+	default:
+		p.asked = x.env.ListOptions(x.rt, nil)
+	}
+	if tier := wires.FindTier(x.r.Header); tier != order.TierStandard {
+		p.asked.Tier = wire.ChooseTier(p.asked.Tier, tier)
+	}
+	p.hasOptions = p.asked != order.Breakdown{}
+	for _, other := range c.others {
+		if slices.Contains(x.env.Others, other.UpstreamModel) {
+			p.named = append(p.named, other)
+		}
+	}
+}
+
+// noteAudio records which audio a realtime session with these features uses.
+func (p *pricing) noteAudio(features correction.Features) {
+	p.asked = order.Breakdown{}
+	if features&correction.AudioInput != 0 {
+		p.asked.AudioInput = 1
+	}
+	if features&correction.AudioOutput != 0 {
+		p.asked.AudioOutput = 1
+	}
+	p.hasOptions = p.asked != order.Breakdown{}
+}
+
+// noteResponseHeaders finds the tier that has served a request which asked for one.
+func (p *pricing) noteResponseHeaders(resp *http.Response) {
+	if p.asked.Tier != "" {
+		p.headerTier = wires.FindTier(resp.Header)
+	}
+}
+
+// completeUsage returns the reported usage, with what only the request or another part of the response shows.
+func (x *exchange) completeUsage() wire.Usage {
+	u, p, m := x.tally.usage, &x.limits.pricing, x.call.model
+	if u.Input == 0 || m == nil {
+		return u
+	}
+	u.Tier = cmp.Or(u.Tier, p.headerTier)
+	if wire.SearchesUnreported(x.rt, &p.asked, m.UpstreamModel, x.tally.parsed.ToolCalls) {
+		u.Searches = max(u.Searches, 1)
+	}
+	if p.onlyEnd {
+		spend.AssumeToolCalls(&u.Breakdown, &p.asked)
+	}
+	if u.Steps != nil {
+		return u
+	}
+	for _, other := range p.named { // A router has fallen back to one of the request's other models.
+		if other.UpstreamModel == x.tally.parsed.Model && other.UpstreamModel != m.UpstreamModel {
+			u.Steps = &[]wire.Step{u.ToStep(other.UpstreamModel)}
+		}
+	}
+	return u
+}
+
+// FindPrice implements spend.PriceFinder. It prefers a model of m's own upstream.
+func (m *model) FindPrice(name string) *order.Price {
+	if m.catalog == nil {
+		return nil
+	}
+	for _, other := range m.catalog.hosted {
+		if other.Upstream == m.Upstream && other.UpstreamModel == name {
+			return other.price
+		}
+	}
+	if other := m.catalog.resolve(name); other != nil {
+		return other.price
+	}
+	return nil
+}
+
+// findTariff returns the current prices for a recorded request. The derivative counts if it is configured.
+func (g *Gateway) findTariff(name, derivative, version string) spend.Tariff {
+	k := g.catalog()
+	m := cmp.Or(k.models[derivative], k.models[name])
+	if m == nil {
+		return spend.Tariff{}
+	}
+	if version != "" && version != m.Version {
+		m = cmp.Or(m.findVersion(version), m)
+	}
+	return spend.Tariff{Price: m.price, Models: m}
+}
+
+// findVersion returns a configured model at a listed version or a dated snapshot, or nil.
+func (m *model) findVersion(version string) *model {
+	if listed := m.pinned(version); listed != nil {
+		return listed
+	}
+	if named := m.catalog.resolve(version); named != nil && named.as == m.as {
+		return named
+	}
+	return nil
+}
+
+// findUnpricedOptions returns the options and the second models of the request that have no price if m serves it.
+func (x *exchange) findUnpricedOptions(m *model) []order.UnpricedOption {
+	unpriced := x.tariff(m).FindUnpricedOptions()
+	for _, other := range x.limits.pricing.named {
+		if other.price == nil {
+			unpriced = append(unpriced, spend.NameSecondModel(other.Name))
+		}
+	}
+	return unpriced
+}
+
+// refuseUnpricedOptions returns why a cap on spending refuses a request with these options.
+func refuseUnpricedOptions(rl *ruleset, r *correction.Rule, model string, unpriced []order.UnpricedOption) *reason {
+	names := slicesx.Map(unpriced, func(option order.UnpricedOption) string { return option.Name })
+	settings := slicesx.Map(unpriced, func(option order.UnpricedOption) string { return option.Setting })
+	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_no_price",
+		detail: "A spend limit applies, and this gateway has no price for " + words.And(names) + " with the model " + strconv.Quote(model) +
+			". Send the request without that option, or ask the gateway's operator to set " + words.And(slices.Compact(settings)) + "."}
+}
+
+// reportAssumedRates counts a response that was charged at an assumed rate, and logs the first for each missing setting.
+func (x *exchange) reportAssumedRates(m *model) {
+	if m == nil || m.price == nil || x.rt.Answers {
+		return
+	}
+	u := x.completeUsage()
+	for _, option := range x.tariff(m).FindAssumedRates(&u) {
+		x.g.metrics.assumedRates.WithLabelValues(m.Name, option.Setting).Inc()
+		if _, logged := x.g.metrics.loggedRates.LoadOrStore([2]string{m.Name, option.Setting}, true); !logged {
+			x.g.log.Warn("a response reports usage that has no price, so it is charged at a high assumed rate; add the setting to the model's price",
+				"model", m.Name, "usage", printable(option.Name), "setting", option.Setting, "request", x.id)
+		}
+	}
+}
