@@ -14,7 +14,9 @@ LiteLLM skips its guardrail for transcriptions, other requests without text, and
 
 Save the file next to LiteLLM's config.yaml. In that configuration, replace generic_guardrail_api
 with andon_guardrail.Andon, and then restart LiteLLM. Upgrade your gateways first, because LiteLLM
-refuses every request if a gateway does not know the hook.`,
+refuses every request if a gateway does not know the hook.
+
+A gateway stops reporting the gap once only the hook has asked it for 10 minutes.`,
 		Example: "  andon config litellm-hook > " + litellmhook.FileName,
 		RunE: func(*cobra.Command, []string) error {
 			if c.Output == "json" {

@@ -103,7 +103,7 @@ type hookedSetup struct {
 }
 
 func (s *hookedSetup) serveProvider(w http.ResponseWriter, r *http.Request) {
-	if r.Method != http.MethodPost { // LiteLLM also lists the models of its deployments.
+	if r.Method != http.MethodPost && r.Header.Get("Upgrade") == "" { // LiteLLM also lists the models of its deployments.
 		http.NotFound(w, r)
 		return
 	}
@@ -214,7 +214,7 @@ func TestLiteLLM_Hook(t *testing.T) {
 	t.Run("a limit counts each request once", s.testLimit)
 	t.Run("filters see texts that LiteLLM skips, and apply to fallbacks", s.testFilter)
 	t.Run("a retry is refused after a stop", s.testRetry)
-	t.Run("health checks ask too", s.testHealthCheck)
+	t.Run("health checks, realtime sessions and batches ask too", s.testOtherCalls)
 	t.Run("the manual's curl command works", s.testCurl)
 	t.Run("it fails closed", s.testFailure)
 }
@@ -307,19 +307,35 @@ func (s *hookedSetup) testRetry(t *testing.T) {
 	s.andon.lift(t, decode[struct{ ID string }](t, <-stopped).ID)
 }
 
-func (s *hookedSetup) testHealthCheck(t *testing.T) {
-	check := func() []string {
-		send(t, http.MethodGet, s.url+"/health?model=sim-large", "", bearer("sk-acme"))
-		return s.takeCalls()
+// testOtherCalls judges only by the provider's calls, because the provider has no valid responses for most of them.
+func (s *hookedSetup) testOtherCalls(t *testing.T) {
+	upgrade := map[string]string{"Authorization": "Bearer sk-acme", "Connection": "Upgrade", "Upgrade": "websocket",
+		"Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "AAAAAAAAAAAAAAAAAAAAAA=="}
+	const batch = `{"model":"sim-large","input_file_id":"file-1","endpoint":"/v1/chat/completions","completion_window":"24h"}`
+	expectCalls := func(isStopped bool) {
+		for _, c := range []struct {
+			method, path, body string
+			header             map[string]string
+			runsModel          bool
+		}{
+			{http.MethodGet, "/health?model=sim-large", "", bearer("sk-acme"), true},
+			{http.MethodGet, "/v1/realtime?model=sim-large", "", upgrade, true},
+			{http.MethodPost, "/v1/batches", batch, bearer("sk-acme"), true},
+			{http.MethodPost, "/v1/batches/batch_1/cancel", `{"model":"sim-large"}`, bearer("sk-acme"), false},
+		} {
+			r, err := openRequest(c.method, s.url+c.path, c.body, c.header)
+			failOn(t, err)
+			r.Body.Read(make([]byte, 1)) // LiteLLM accepts a WebSocket first, and writes to it once the call has ended.
+			r.Body.Close()
+			if called := s.takeCalls(); (len(called) == 0) != (isStopped && c.runsModel) {
+				t.Errorf("%s (stopped: %v): status %d after calls to %v", c.path, isStopped, r.StatusCode, called)
+			}
+		}
 	}
-	if called := check(); len(called) != 1 {
-		t.Errorf("a health check has called %v", called)
-	}
+	expectCalls(false)
 	id := s.andon.correctPartly(t, "stop", "sim-large", "--fallback", "none")
 	defer s.andon.lift(t, id)
-	if called := check(); len(called) != 0 {
-		t.Errorf("during a stop, a health check has called %v", called)
-	}
+	expectCalls(true)
 }
 
 func (s *hookedSetup) testCurl(t *testing.T) {

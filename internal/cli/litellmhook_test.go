@@ -1,0 +1,10 @@
+package cli
+
+import "testing"
+
+func TestConfigPrintsTheLiteLLMHook(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.run(t, "config", "litellm-hook").want(t, 0, "\nclass Andon(CustomGuardrail):\n")
+	f.run(t, "config", "litellm-hook", "-o", "json").want(t, 0, `"andon_guardrail.py"`, "class Andon(")
+}
