@@ -206,11 +206,11 @@ func TestSecrets_HarmlessTextsPass(t *testing.T) {
 		link + `Expires=1\u0026AWSAccessKeyId=` + keyID, `"x-amz-credential": "` + keyID + `/20260101/us-east-1/s3/aws4_request"`,
 		"https://acme.blob.core.windows.net/a/b?sv=2024-11-04&sig=" + draw(base62, 43) + "%3D",
 
-		"AWS_SECRET_ACCESS_KEY=wJalrXUtnFEMI/K7MDENG/bPxRfiCY" + "EXAMPLEKEY", "api_key = settings.AZURE_OPENAI_API_KEY_V2", "apiKey: process.env.NEXT_PUBLIC_OPENAI_API_KEY",
+		"AWS_SECRET_ACCESS_KEY=wJalrXUtnFEMI" + "/K7MDENG/bPxRfiCYEXAMPLEKEY", "api_key = settings.AZURE_OPENAI_API_KEY_V2", "apiKey: process.env.NEXT_PUBLIC_OPENAI_API_KEY",
 		"API_KEY=your-mistral-api-key-goes-here-123", "API_KEY=1234567890abcdef1234567890abcdef", "api_key: a1b2c3d4e5f6a7b8c9d0e1f2a3b4c5d6",
 		"accessToken = getOAuth2AccessTokenForS3Bucket(user)", "secret_key: /run/secrets/production/django_secret_key", "API_KEY=" + strings.Repeat("x", 32),
 		"client_secret: projects/123456/secrets/oauth-client/versions/2", "Authorization: Bearer eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9...",
-		"Bearer eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9" + ".eyJzdWIiOiIxMjM0NTY3ODkwIiwibmFtZSI6IkpvaG4gRG9lIn0." + draw(dashed, 43),
+		"Bearer " + "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9" + ".eyJzdWIiOiIxMjM0NTY3ODkwIiwibmFtZSI6IkpvaG4gRG9lIn0." + draw(dashed, 43),
 		"cache_key: " + draw(hexDigits, 32), "GPG_KEY=" + draw(hexDigits, 40), "nextPageToken: " + draw(base62, 60), "Idempotency-Key: " + draw(hexDigits, 32),
 		"public_key = " + draw(base64Text, 44), "api_key_id: " + draw(hexDigits, 32), "Rotate the API key\n" + draw(hexDigits, 40), "STRIPE_SECRET_KEY=sk_test_" + draw(base62, 24),
 		"AccountKey=Eby8vdM02xNOcqFl" + draw(base64Text, 70) + "==",
