@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/job"
 	"andon/internal/wire"
 )
 
@@ -38,7 +39,9 @@ type ending struct {
 func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	x := se.x
 	se.leave(false) // ends an earlier attempt of this call
-	x.tally.parsed, se.tied, x.tally.usage, x.tally.estimated = wire.Outcome{}, [3]string{}, wire.Usage{}, 0
+	x.tally.reset()
+	c.usageWait.Store(0)
+	se.tied = [3]string{}
 	x.providerID = x.providerID[:0]
 	rules := x.verdict.Sessions
 	var shadows []*correction.Rule
@@ -73,8 +76,12 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		x.setProbeUsage(jobs, mono)
 	}
 	input, output := x.limits.estimate("output_tokens")
+	if x.job.kind == job.Background { // Many can be queued before the first is charged.
+		_, output = x.limits.estimateWith("output_tokens", x.limits.findOutputCap())
+	}
 	expected, priced := x.tariff(c.model).Cost(wire.Usage{Output: output}, input)
 	unpriced := x.findUnpricedOptions(c.model)
+	priced = priced || x.fetchesOutput()
 	se.input = input
 	var would []string
 	for _, w := range jobs {
@@ -134,7 +141,7 @@ func (se *sessionStage) follow(data []byte) {
 	x := se.x
 	o := &x.tally.parsed
 	x.wr.Outcome(x.rt, data, o)
-	if len(se.work) == 0 {
+	if len(se.work) == 0 || x.fetchesOutput() { // A fetched response stays in the session that made it.
 		return
 	}
 	for i, id := range [...]struct{ kind, id string }{{"response:", o.ID}, {"conversation:", o.Conversation}, {"container:", o.Container}} {
@@ -166,9 +173,11 @@ func (se *sessionStage) leave(counted bool) {
 	for _, w := range se.work {
 		var more autonomy.Use
 		switch {
-		case w.parallel:
+		case w.parallel, x.tally.billedLater:
 		case counted:
 			more = autonomy.Use{ToolCalls: x.tally.parsed.ToolCalls, Spend: spent - w.expected.Spend}
+		case x.wasCutAtProvider():
+			more = autonomy.Use{Steps: -1, Spend: spent - w.expected.Spend}
 		default:
 			more = autonomy.Use{Steps: -1, Spend: -w.expected.Spend}
 		}

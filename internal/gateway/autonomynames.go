@@ -67,7 +67,7 @@ func (se *sessionStage) addNamesForAllProviders(c *call) {
 func (se *sessionStage) countRecent(c *call) {
 	x, n := se.x, &se.names
 	recent := &x.g.sessions.recent
-	used := autonomy.Use{Steps: 1, ToolCalls: x.tally.parsed.ToolCalls, Spend: x.cost(x.tariff(c.model), se.input)}
+	used := autonomy.Use{Steps: 1, ToolCalls: x.tally.parsed.ToolCalls, Spend: x.cost(x.tariff(c.model), x.estimateInput(c))}
 	for _, name := range n.list() {
 		recent.Add(name, n.at, used)
 	}

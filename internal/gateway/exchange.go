@@ -148,23 +148,17 @@ func (x *exchange) settle() {
 		return
 	}
 	x.tally.parsed.ToolCalls = x.tally.toolCalls()
+	x.assumeUnseenOutput()
 	x.sessions.leave(true)
 	x.limits.settle()
 }
 
 // release returns what was reserved for an attempt that did not reach its caller.
+// If a correction has ended the attempt at the provider, its prompt still counts.
 func (x *exchange) release() {
+	if x.wasCutAtProvider() {
+		x.limits.settleTokens()
+	}
 	x.sessions.leave(false)
 	x.limits.release()
 }
-
-// tally is what a request has used at its provider, as far as the response has arrived.
-type tally struct {
-	usage     wire.Usage   // as the provider reports it
-	estimated int64        // output tokens, for responses that report no usage
-	parsed    wire.Outcome // the IDs and tool calls in the response
-	unused    bool         // the provider refused the call before a model ran, so it counts in no limit
-}
-
-func (t *tally) outputTokens() int64 { return max(t.usage.Output, min(t.estimated, 1<<31)) }
-func (t *tally) toolCalls() int64    { return max(t.parsed.ToolCalls, t.usage.Tools) }

@@ -86,6 +86,7 @@ type Gateway struct {
 	stages         *stage.Set // nil in the sandbox of a probe
 	live           *registry
 	patience       time.Duration // see the constant
+	heldLooks      int           // likewise
 	limits         *limit.Limiter
 	counted        usageKeeper
 	autonomy       autonomy.Table
@@ -113,6 +114,7 @@ type Gateway struct {
 	started        time.Time
 	silent         sync.Map            // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
 	bounds         sync.Map            // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
+	outputCaps     sync.Map            // *model → the most output tokens that its provider accepts as a maximum; Reload forgets them, too
 	repairs        conversation.Memory // of conversations whose signed reasoning a provider has rejected
 	changedPrompts conversation.Memory // marks the conversations that a correction has changed behind Envoy
 	redacts        atomic.Bool         // whether a filter has redacted answers, or may have
@@ -156,7 +158,7 @@ func create(cfg Config) (*Gateway, error) {
 	var id [4]byte
 	rand.Read(id[:])
 	g := &Gateway{cfg: cfg, started: time.Now().UTC(), log: cfg.Logger.With("gateway", cfg.Name), boot: "r-" + hex.EncodeToString(id[:]) + "-",
-		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience,
+		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience, heldLooks: heldLooks,
 		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(decisions)}
 	rand.Read(g.uploads[:])
 	g.guard = guard.New(g.log)
@@ -189,6 +191,8 @@ func create(cfg Config) (*Gateway, error) {
 	}
 	g.jobs = job.Open(cfg.Data, g.log)
 	g.counted.open(g)
+	g.jobs.Charge = g.chargeBill
+	g.jobs.ResumeBills(g.limits, g.limits.Now(g.clock.Mono()))
 	g.metrics = newMetrics(g)
 	g.metrics.registry.MustRegister(g.guard, g.monitors)
 	g.agent.Register(g.metrics.registry)

@@ -48,8 +48,10 @@ type plane struct {
 	news   chan struct{}
 
 	patience time.Duration // of its gateways; a slow machine does not reach callers within the real one
-	gateways []*Gateway
-	rates    bool // whether rate corrections were applied
+
+	heldLooks int // of its gateways; by default a request does not wait for what others have reserved
+	gateways  []*Gateway
+	rates     bool // whether rate corrections were applied
 }
 
 func newPlane(t testing.TB) *plane {
@@ -290,6 +292,7 @@ func (p *plane) launch(s *sim.Sim, change func(*Config)) (*Gateway, func()) {
 		p.t.Fatal(err)
 	}
 	g.patience = p.patience
+	g.heldLooks = p.heldLooks
 	if err := g.Start(context.Background()); err != nil {
 		p.t.Fatal(err)
 	}

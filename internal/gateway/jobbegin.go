@@ -30,6 +30,8 @@ type jobStage struct {
 
 	work  *job.Job // what has started; nil: not known yet
 	about *job.Job // the job that the route names
+
+	endedAtOnce bool // the provider's first answer says that work has ended
 }
 
 // fact is a fact with its model.

@@ -79,6 +79,10 @@ func (j *jobStage) begun(c *call, data []byte) {
 			w.State = order.WorkKept // it can be run, but does not run now
 		}
 	}
+	j.endedAtOnce = w.HasEnded(&a)
+	if j.kind == job.Background && !j.endedAtOnce {
+		w.Bill = j.openBill(data)
+	}
 	j.work = w
 	g.jobs.Add(w)
 }
@@ -130,6 +134,9 @@ func (j *jobStage) seen(data []byte) {
 	if a, ok := job.ReadReport(data); ok && a.About(w) {
 		x.g.jobs.Update(w, &a)
 	}
+	if x.g.jobs.HasBill(w) {
+		x.g.jobs.ChargeResponse(w, data)
+	}
 }
 
 // beginTime is how long a provider may take to answer what it has started.
@@ -164,6 +171,11 @@ func (j *jobStage) noteEvent(c *call, framer *wire.Framer, event []byte) {
 	if data, ok := framer.Data(event, j.x.scratch[:0]); ok {
 		j.begun(c, data)
 	}
+}
+
+// isRunning reports whether the call has started a background response that has no result yet.
+func (j *jobStage) isRunning() bool {
+	return j.kind == job.Background && j.work != nil && !j.endedAtOnce
 }
 
 // over marks a background response as ended if the caller has received it to its end.

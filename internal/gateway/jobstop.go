@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -22,11 +23,12 @@ import (
 const (
 	tendEvery   = 100 * time.Millisecond
 	cancelTime  = 30 * time.Second // for one request to a provider
-	answerLimit = 1 << 20          // bytes of an answer about a job
+	answerLimit = maxEvent         // bytes of an answer about a job, which has all the output of a response
 )
 
 // runJobs decides on the running jobs whenever the active policy changes, cancels what is
-// forbidden, stores jobs on disk and reports their changes. No request waits for it.
+// forbidden, asks for the usage of background responses, stores jobs on disk and reports their changes. No request
+// waits for it.
 func (g *Gateway) runJobs(ctx context.Context) {
 	s := g.jobs
 	t := time.NewTicker(tendEvery)
@@ -52,6 +54,9 @@ func (g *Gateway) runJobs(ctx context.Context) {
 		}
 		s.CancelDue(ctx, g.askAboutJob, func(cancel func()) {
 			g.running.Go(func() { g.guard.Do("cancellation at a provider", cancel) })
+		})
+		s.PollBills(ctx, g.askAboutJob, func(poll func()) {
+			g.running.Go(func() { g.guard.Do("usage of a background response", poll) })
 		})
 		s.Flush()
 		g.reportJobs()
@@ -167,7 +172,7 @@ func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path stri
 	defer cancel()
 	req := upstream.NewOutbound()
 	defer req.Free()
-	req.Host, req.Method, req.Path, req.Query = host, method, host.AppendPath(req.Path, path), host.Query(path, w.Query)
+	req.Host, req.Method, req.Path, req.Query = host, method, host.AppendPath(req.Path, path), host.Query(path, withoutStream(w.Query))
 	req.AddHeader("Accept", "application/json")
 	req.AddHeader("User-Agent", "andon-gateway")
 	api := wr.Traits()
@@ -185,6 +190,12 @@ func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path stri
 		a, _ = job.ReadReport(data)
 	}
 	return status, a, err
+}
+
+// withoutStream returns the query of the request that started a job, without the option that asks for events.
+func withoutStream(query string) string {
+	isStream := func(option string) bool { return option == "alt=sse" || option == "stream=true" }
+	return strings.Join(slices.DeleteFunc(strings.Split(query, "&"), isStream), "&")
 }
 
 // listenJobs answers the control plane's questions about jobs.

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"time"
 
@@ -23,8 +25,11 @@ type limitStage struct {
 	covered      int64        // the output tokens that all grants have reserved; see coverOutput
 	tariff       spend.Tariff // of the model for which the grants were taken
 	pricing      pricing
-	failed       bool  // the provider has failed, although the outcome does not say so yet
-	patience     int64 // monotonic time until which the call waits in a queue; 0: it has not waited
+	failed       bool      // the provider has failed, although the outcome does not say so yet
+	patience     int64     // monotonic time until which the call waits in a queue; 0: it has not waited
+	reservedAt   int64     // the limiter's time at which the grants were taken
+	largeMaximum int64     // the maximum that chooseLargeMaximum has added to the request; 0: none
+	capRetry     *capRetry // nil: no provider has refused such a maximum
 }
 
 func (l *limitStage) emptied() limitStage {
@@ -72,6 +77,7 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	}
 	l.rules, l.outputLeft, l.tariff = x.verdict.Limits, tokenLimit{}, x.tariff(c.model)
 	l.failed = false
+	l.largeMaximum = 0
 	if len(x.verdict.Limits) == 0 {
 		return nil, ""
 	}
@@ -83,12 +89,14 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		}
 	}
 	var share int64
+	heldLooks := x.g.heldLooks
 	last, waited := false, false
 	for {
 		mono := x.g.clock.Mono()
 		rule, no := l.reserve(c, mono, last)
 		if rule == nil {
-			l.boundAnswer(x.g.limits.Now(mono))
+			l.reservedAt = x.g.limits.Now(mono)
+			l.boundAnswer(l.reservedAt)
 			return nil, ""
 		}
 		if why := l.refuseLargePrompt(rl, rule); why != nil {
@@ -106,6 +114,9 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 			last = mono+int64(wait) >= share
 		case no.Due && wait <= longestDue && !waited:
 			waited = true
+		case no.Held && !queues && rule.Correction.IsSpendLimit() && heldLooks > 0:
+			heldLooks--
+			wait = heldLookEvery
 		case !queues:
 			return l.limited(c, rl, rule, no)
 		default:
@@ -236,7 +247,7 @@ func (l *limitStage) spares(r *correction.Rule) bool {
 	case wire.OpCountTokens, wire.OpFile, wire.OpListModels, wire.OpGetModel, wire.OpFineTune, wire.OpAccount:
 		return tokens(r.Correction.Params.Metric)
 	}
-	return false
+	return l.x.fetchesOutput() && tokens(r.Correction.Params.Metric)
 }
 
 func (g *grant) metric() string { return g.rule.Correction.Params.Metric }
@@ -317,7 +328,19 @@ func (l *limitStage) settle() {
 	for i := range l.grants {
 		l.settleGrant(&l.grants[i], now)
 	}
+	l.rememberOutputCap()
 	l.grants = l.grants[:0]
+}
+
+// settleTokens is settle for the limits that count usage. The other reservations stay.
+func (l *limitStage) settleTokens() {
+	now := l.x.g.limits.Now(l.x.g.clock.Mono())
+	l.grants = slices.DeleteFunc(l.grants, func(g grant) bool {
+		if tokens(g.metric()) {
+			l.settleGrant(&g, now)
+		}
+		return tokens(g.metric())
+	})
 }
 
 // release returns the reservations unused.
@@ -335,31 +358,32 @@ func freeAll(grants []grant, now int64) []grant {
 	return grants[:0]
 }
 
-// settle replaces the estimate by what was used. If a stream reports no usage, or was ended
-// before it could, each event counts as one output token. Tool calls count when they begin in
-// the answer, or as the provider reports those that it has run. An answer that exceeds its
-// limit on tool calls is not ended, since the client has them already: the next call is
-// refused.
-func (g *grant) settle(now int64, u wire.Usage, events, toolCalls int64) {
-	input, output := u.Input, u.Output
-	if input == 0 {
-		input = g.input
-	}
-	output = max(output, min(events, 1<<31))
-	switch g.metric() {
-	case "concurrent":
+// settle replaces the reservation by what was used, under a limit on anything but spend.
+func (g *grant) settle(now int64, u wire.Usage, toolCalls int64) {
+	switch metric := g.metric(); {
+	case metric == "concurrent":
 		g.Free(now)
-	case "input_tokens":
-		g.Settle(now, input)
-	case "uncached_input_tokens":
-		g.Settle(now, max(0, input-u.Cached))
-	case "output_tokens":
-		g.Settle(now, output)
-	case "total_tokens":
-		g.Settle(now, input+output)
-	case "tool_calls":
-		g.Settle(now, max(toolCalls, u.Tools))
+	case tokens(metric):
+		g.Settle(now, countUsage(metric, u, g.input, toolCalls))
 	}
+}
+
+// countUsage returns what a call counts under a limit on tokens or tool calls. Tool calls count when they begin in
+// the answer, or as the provider reports those that it has run. An answer that exceeds its limit on tool calls is
+// not ended, since the client has them already: the next call is refused.
+func countUsage(metric string, u wire.Usage, estimatedInput, toolCalls int64) int64 {
+	input := cmp.Or(u.Input, estimatedInput)
+	switch metric {
+	case "input_tokens":
+		return input
+	case "uncached_input_tokens":
+		return max(0, input-u.Cached)
+	case "output_tokens":
+		return u.Output
+	case "total_tokens":
+		return wire.Sum(input, u.Output)
+	}
+	return max(toolCalls, u.Tools)
 }
 
 // metered reports whether the usage of this call's answer counts for a correction.

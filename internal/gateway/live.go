@@ -56,6 +56,8 @@ type call struct {
 	cancel atomic.Pointer[context.CancelCauseFunc] // ends waiting: for a connection, or for a limit
 	client http.ResponseController
 
+	usageWait atomic.Int64 // nanoseconds for which the stream is read on if its client leaves now; see chooseUsageWait
+
 	began time.Time
 	asked *model // the model that the caller asked for; nil: not decided
 
@@ -170,7 +172,7 @@ func (c *call) mark(to int32, why *reason) (waker, bool) {
 // depart ends the call because its client has disconnected.
 func (c *call) depart() {
 	if w, ok := c.mark(gone, nil); ok {
-		w.wake()
+		c.wakeAfterUsageWait(w)
 	}
 }
 

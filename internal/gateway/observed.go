@@ -184,7 +184,9 @@ func (ss *signalStage) observeEnd(c *call) {
 		ended.Model = c.asked.as // not the last fallback that was tried
 	}
 	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
-		ended.Tokens, ended.Spend = x.tally.usage.Input+output, x.cost(x.tariff(c.model), 0)
+		prompt := x.estimateInput(c)
+		ended.Tokens = cmp.Or(x.tally.usage.Input, prompt) + output
+		ended.Spend = x.cost(x.tariff(c.model), prompt)
 	}
 	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {
 		ended.Session.Answer = "response:" + id

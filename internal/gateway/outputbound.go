@@ -3,15 +3,18 @@ package gateway
 import (
 	"math"
 	"sort"
+	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/job"
 	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 )
 
 // A response gets only output tokens that its request has reserved, so that concurrent requests cannot each use
 // what is left of a limit. A stream reserves more while it grows, and ends when nothing is left. Any other
-// response cannot be ended early, so its maximum is lowered to its reservation.
+// response cannot be ended early, so its maximum is lowered to its reservation. Under a spend limit, such a response
+// first reserves all that it could use, because withholding it would save no money. So does a background response.
 
 const (
 	smallBound    = 4096    // a maximum of output tokens that every model accepts
@@ -19,9 +22,16 @@ const (
 	coverStep     = 32      // tokens that a growing response reserves in advance
 )
 
+// One running request can hold all that is left of a spend limit, and other gateways learn of its end a moment later.
+// So a request that finds the rest reserved looks again for a second before it is refused.
+const (
+	heldLookEvery = 20 * time.Millisecond
+	heldLooks     = int(time.Second / heldLookEvery)
+)
+
 // guessOutput returns the output tokens to reserve for a request that sets no maximum.
 func (l *limitStage) guessOutput() int64 {
-	if l.x.env.Stream {
+	if l.x.env.Stream || l.x.job.kind == job.Background {
 		return unboundedAsks
 	}
 	return smallBound
@@ -72,13 +82,21 @@ func (l *limitStage) boundAnswer(now int64) {
 		if !l.countsOutput(g) {
 			continue
 		}
+		isSpend := g.rule.Correction.IsSpendLimit()
+		isBackground := x.job.kind == job.Background
+		canEnd := x.env.Stream && !isBackground
+		if isBackground || isSpend && !canEnd {
+			l.reserveLongestResponse(g, now)
+		}
 		left := l.convertToOutput(g, g.Room(now))
 		reserved := l.convertToOutput(g, g.Reserved())
-		isSpend := g.rule.Correction.IsSpendLimit()
-		if x.env.Stream || isSpend && (x.env.MaxTokens > 0 || reserved >= smallBound) {
-			l.lowerMaximum(g.rule, left)
-		} else {
-			l.lowerMaximum(g.rule, reserved)
+		allowed := reserved
+		if canEnd || reserved >= wire.Product(longestOutput, answerCount(&x.env, 0)) {
+			allowed = left
+		}
+		l.lowerMaximum(g.rule, allowed, isSpend || isBackground)
+		if isBackground {
+			continue // Its bill takes the grants.
 		}
 		if isSpend && (!x.env.Stream || left > longestOutput) {
 			continue // Withholding a finished response would save no money.
@@ -90,16 +108,37 @@ func (l *limitStage) boundAnswer(now int64) {
 	}
 }
 
+// reserveLongestResponse raises a reservation to all that the response could use, as far as the limit allows. Under a
+// limit on tokens, a request without a maximum leaves half of the rest to others.
+func (l *limitStage) reserveLongestResponse(g *grant, now int64) {
+	x := l.x
+	_, tokens := l.estimateWith("output_tokens", l.findOutputCap())
+	tokens = min(tokens, wire.Product(longestOutput, answerCount(&x.env, 0)))
+	if !g.rule.Correction.IsSpendLimit() && x.env.MaxTokens == 0 {
+		tokens = min(tokens, l.convertToOutput(g, g.Room(now))/2)
+	}
+	g.Widen(now, l.convertFromOutput(g, tokens))
+}
+
 // lowerMaximum makes the request ask for at most so many output tokens in all its choices. A request without a
-// maximum gets one only if it is small, because some models refuse larger values.
-func (l *limitStage) lowerMaximum(rule *correction.Rule, tokens int64) {
+// maximum gets a large one only if addsLarge is set, because some models refuse large values.
+func (l *limitStage) lowerMaximum(rule *correction.Rule, tokens int64, addsLarge bool) {
 	env, v := &l.x.env, &l.x.verdict
 	each := max(tokens/answerCount(env, 0), 1)
-	if env.MaxTokens > each || env.MaxTokens == 0 && each < smallBound {
-		if v.OutputTokens == 0 || each < v.OutputTokens {
-			v.OutputTokens = each
-			v.Clamps = append(v.Clamps, rule)
-		}
+	isLarge := env.MaxTokens == 0 && each >= smallBound
+	if env.MaxTokens > 0 && env.MaxTokens <= each || isLarge && !addsLarge {
+		return
+	}
+	if isLarge {
+		each = l.chooseLargeMaximum(each)
+	}
+	if each == 0 || v.OutputTokens > 0 && v.OutputTokens <= each {
+		return
+	}
+	v.OutputTokens = each
+	v.Clamps = append(v.Clamps, rule)
+	if isLarge {
+		l.largeMaximum = each
 	}
 }
 

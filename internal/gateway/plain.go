@@ -138,6 +138,9 @@ func (a *plainAnswer) read() (err error) {
 // that the call has to be repeated in another form.
 func (a *plainAnswer) check() (why *reason, again bool) {
 	x, c := a.x, a.c
+	if x.limits.retriesWithSmallerMaximum(a.resp.StatusCode, a.body) && x.canRepeat(c) {
+		return nil, true
+	}
 	if x.rewrite.rebound(c, a.resp, a.body, a.whole) && x.canRepeat(c) {
 		return nil, true
 	}
@@ -223,11 +226,15 @@ func (a *plainAnswer) count() {
 	x := a.x
 	reported := x.wr.Usage(x.rt, a.body, &x.tally.usage)
 	if !reported && x.rt.API == bedrock.Invoke {
-		reported = bedrock.ReadUsageHeaders(a.resp.Header, &x.tally.usage)
+		bedrock.ReadUsageHeaders(a.resp.Header, &x.tally.usage)
 	}
-	if !reported {
-		x.estimated(len(a.body))
-	} else if x.generates() && answerCount(&x.env, x.verdict.Choices) > 1 {
+	switch {
+	case !x.generates():
+	case x.tally.usage.Output == 0 && x.job.isRunning():
+		_, x.tally.assumed = x.limits.estimate("output_tokens") // for the history; limits get the final usage
+	case x.tally.usage.Output == 0:
+		x.tally.text.AddBody(x.wr, x.rt, a.body)
+	case answerCount(&x.env, x.verdict.Choices) > 1:
 		x.correctUsage(x.rewrite.length.CountWords(x.wr, x.rt, a.body))
 	}
 }
@@ -237,6 +244,9 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 	x, c := a.x, a.c
 	if !c.state.CompareAndSwap(running, done) {
 		a.conn.Close()
+		if c.state.Load() == gone && answered(a.resp) {
+			a.count()
+		}
 		return false
 	}
 	a.conn.Release()
@@ -266,8 +276,10 @@ func (a *plainAnswer) sendInPieces() {
 	tallied := x.limits.tallies(a.metered) && answered(a.resp)
 	for n := len(a.body); ; {
 		if tallied {
-			x.estimated(n)
 			last.add(x.buf[:n])
+		}
+		if tallied && x.generates() {
+			x.tally.text.AddBytes(n)
 		}
 		x.deadline(c)
 		if _, err := x.w.Write(x.buf[:n]); err != nil {
@@ -306,18 +318,6 @@ func (a *plainAnswer) broken() {
 		x.outcome.end(resultClientGone)
 	default:
 		x.outcome.end(resultProviderFailed)
-	}
-}
-
-// estimated counts output tokens for n bytes of an answer that reports no usage. A background
-// response, which has no text yet, counts as much as was reserved for it.
-func (x *exchange) estimated(n int) {
-	if x.job.kind == job.Background && x.job.work != nil {
-		_, x.tally.estimated = x.limits.estimate("output_tokens")
-		return
-	}
-	if x.rt.Op == wire.OpGenerate {
-		x.tally.estimated += int64(n)/bytesPerToken + 1
 	}
 }
 

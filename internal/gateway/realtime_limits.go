@@ -1,13 +1,12 @@
 package gateway
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/estimate"
 	"andon/internal/gateway/limit"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -27,7 +26,7 @@ func (s *socket) ask(rl *ruleset) *reason {
 		why, wait := s.reserve(rl, &s.verdict, s.event.MaxTokens, time.Since(began) >= longestShare)
 		if why == nil {
 			if len(s.turns)-s.began > mostTurns {
-				s.settle(s.turns[s.began], wire.Usage{}, 0, 0) // the provider has ignored the request for it
+				s.settle(s.turns[s.began], wire.Usage{}, 0) // the provider has ignored the request for it
 				s.turns = slices.Delete(s.turns, s.began, s.began+1)
 			}
 		}
@@ -149,17 +148,36 @@ func (s *socket) addUse(u autonomy.Use) {
 	}
 }
 
-func (s *socket) settle(t reply, u wire.Usage, events, calls int64) {
+func (s *socket) settle(t reply, u wire.Usage, calls int64) {
 	now := s.x.g.limits.Now(s.x.g.clock.Mono())
 	for i := range t.grants {
 		if g := &t.grants[i]; g.rule.Correction.IsSpendLimit() {
-			billed := u
-			billed.Output = cmp.Or(u.Output, events)
-			g.Settle(now, s.x.limits.tariff.Count(billed, g.input))
+			g.Settle(now, s.x.limits.tariff.Count(u, g.input))
 		} else {
-			g.settle(now, u, events, calls)
+			g.settle(now, u, calls)
 		}
 	}
+}
+
+// measureOutput counts the text or audio in an event of the running response.
+func (s *socket) measureOutput(e *openai.ServerEvent, data []byte) {
+	switch {
+	case e.Input:
+	case e.Sound:
+		s.sounds++
+	case !s.output.AddSimilarEvent(data):
+		s.output.AddEvent(s.x.wr, s.x.rt, data, data)
+	}
+}
+
+// completeUsage returns the usage of the response that has ended, with an estimate if it has no output.
+func (s *socket) completeUsage(reported wire.Usage) wire.Usage {
+	if reported.Output == 0 {
+		reported.Output = s.output.Tokens() + s.sounds
+	}
+	s.output = estimate.Text{}
+	s.sounds = 0
+	return reported
 }
 
 // follow counts what an event from the provider reports, and what it adds to the session. It
@@ -174,16 +192,14 @@ func (s *socket) follow(e *openai.ServerEvent) *reason {
 			}
 		}
 		s.began++
-		s.deltas = 0
-	case strings.HasSuffix(e.Type, ".delta"):
-		s.deltas++
 	case e.Type == "response.done":
 		s.calls += e.Calls
-		s.use(e.Usage, e.Calls)
+		used := s.completeUsage(e.Usage)
+		s.use(used, e.Calls)
 		if s.began == 0 {
 			break
 		}
-		s.settle(s.turns[0], e.Usage, s.deltas, e.Calls)
+		s.settle(s.turns[0], used, e.Calls)
 		s.turns = slices.Delete(s.turns, 0, 1)
 		if s.began--; len(s.turns) == 0 && !s.asking {
 			s.turn = facts{}
@@ -312,7 +328,9 @@ func (s *socket) account() {
 	now := x.g.limits.Now(x.g.clock.Mono())
 	for i, t := range s.turns {
 		if i < s.began {
-			s.settle(t, wire.Usage{}, s.deltas, 0)
+			used := s.completeUsage(wire.Usage{})
+			s.use(used, 0)
+			s.settle(t, used, 0)
 			continue
 		}
 		freeAll(t.grants, now)

@@ -12,6 +12,7 @@ import (
 	"github.com/coder/websocket"
 
 	"andon/correction"
+	"andon/internal/gateway/estimate"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 )
@@ -63,9 +64,10 @@ type socket struct {
 	stale       bool // facts have changed since the filters on the answer were chosen
 	bytes       int64
 	items       int64
-	turns       []reply // responses that were requested or have begun, oldest first
-	began       int     // how many of turns have begun
-	deltas      int64   // events of the running response
+	turns       []reply       // responses that were requested or have begun, oldest first
+	began       int           // how many of turns have begun
+	output      estimate.Text // of the running response
+	sounds      int64         // its events with audio
 	total       wire.Usage
 	calls       int64 // of tools
 	spent       float64
@@ -159,6 +161,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	case !known && filtered:
 		why = &reason{ruleset: x.answer.under, refused: looked(x.answer.verdict), detail: "The provider sent an event that an active content filter cannot check."}
 	case known:
+		s.measureOutput(&e, data)
 		why = s.follow(&e)
 	}
 	s.mu.Unlock()

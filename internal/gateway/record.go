@@ -102,7 +102,7 @@ func (x *exchange) noteProviderID(data []byte) {
 // noteProviderID looks for the provider's ID in the first events of a stream.
 func (r *relay) noteProviderID(event []byte) {
 	const firstEvents = 32 // Pings may come before the ID.
-	if x := r.x; len(x.providerID) == 0 && x.g.recorder != nil && x.tally.estimated < firstEvents {
+	if x := r.x; len(x.providerID) == 0 && x.g.recorder != nil && x.tally.events < firstEvents {
 		if data, ok := r.framer.Data(event, x.scratch[:0]); ok {
 			x.noteProviderID(data)
 		}

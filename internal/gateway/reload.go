@@ -54,6 +54,7 @@ func (g *Gateway) reload(cfg *Config) error {
 	g.offer.Store(next)
 	g.silent.Clear()
 	g.bounds.Clear()
+	g.outputCaps.Clear()
 	if was != nil { // classifiers may have changed
 		rl := *was
 		rl.over, rl.screens = make(chan struct{}), g.newScreens(&rl, was.withoutClassifiers())

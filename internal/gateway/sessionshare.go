@@ -32,9 +32,14 @@ func (se *sessionStage) share(w work, change autonomy.Use, issued ...uint64) {
 			names = append(names, name)
 		}
 	}
-	if g.counted.updates.TryEnqueue(w.of.EncodeUpdate(names, begins, change, g.clock.Mono())) {
+	g.counted.spreadUpdate(w.of.EncodeUpdate(names, begins, change, g.clock.Mono()))
+}
+
+// spreadUpdate sends the update of a session to the other gateways, or drops it if too many wait.
+func (u *usageKeeper) spreadUpdate(update []byte) {
+	if u.updates.TryEnqueue(update) {
 		select {
-		case g.counted.updated <- struct{}{}:
+		case u.updated <- struct{}{}:
 		default:
 		}
 	}

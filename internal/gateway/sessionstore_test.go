@@ -94,6 +94,7 @@ func TestRecentSessions_CountedWithoutAllocating(t *testing.T) {
 	x.g, x.rt.Op = &Gateway{sessions: newSessions()}, wire.OpGenerate
 	x.env.First, x.sessions.claims = []byte(`{"role":"user","content":"x"}`), []string{"run-1"}
 	c := &call{model: &model{}}
+	x.call = c
 	allocations := testing.AllocsPerRun(100, func() {
 		x.sessions.fingerprint = 0
 		x.sessions.collectNames(c, 1)

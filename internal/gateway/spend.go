@@ -13,12 +13,15 @@ import (
 
 // billedUsage returns the usage that the provider charges for, and false if it only returned an error.
 func (x *exchange) billedUsage() (wire.Usage, bool) {
+	t := &x.tally
 	u := x.completeUsage()
-	failed := x.tally.estimated == 0 && (x.limits.failed || x.outcome.failure != "" || x.outcome.status >= http.StatusBadRequest && x.call.state.Load() != gone) ||
-		x.tally.estimated == 1 && x.outcome.failure == failureErrorEvent
-	billed := u != wire.Usage{} || !failed
-	u.Output = x.tally.outputTokens()
-	return u, billed
+	u.Output = t.outputTokens()
+	failed := x.limits.failed || x.outcome.failure != "" || x.outcome.status >= http.StatusBadRequest && x.call.state.Load() != gone
+	hasOutput := t.text.HasText() || t.events > 1 && x.outcome.failure != failureErrorEvent
+	if failed && !hasOutput && t.usage == (wire.Usage{}) {
+		return wire.Usage{}, false
+	}
+	return u, true
 }
 
 // cost returns what the request has cost in US dollars. input is its estimated input tokens.
@@ -34,11 +37,9 @@ func (l *limitStage) settleGrant(g *grant, now int64) {
 	x := l.x
 	switch u, billed := x.billedUsage(); {
 	case !g.rule.Correction.IsSpendLimit():
-		g.settle(now, x.tally.usage, x.tally.estimated, x.tally.parsed.ToolCalls)
+		g.settle(now, u, x.tally.parsed.ToolCalls)
 	case !billed:
 		g.Free(now)
-	case u == wire.Usage{}:
-		g.Keep(now) // For example, the client has left, and the provider may still finish the response.
 	default:
 		g.Settle(now, l.tariff.Count(u, g.input))
 	}

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"net/http"
@@ -61,8 +60,9 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 	*r = relay{x: x, c: c, conn: conn, resp: resp, framer: wire.NewFramer(x.rt)}
 	r.stands = r.framer
 	r.flusher, _ = x.w.(http.Flusher)
-	metered := x.limits.metered()
-	r.tallied, r.calls = x.limits.tallies(metered), metered || c.offersTools() || x.env.Continues
+	r.metered = x.limits.metered()
+	r.tallied = x.limits.tallies(r.metered)
+	r.calls = r.metered || c.offersTools() || x.env.Continues
 	r.limit = x.rewrite.tokenLimit()
 	x.rewrite.length.Reset()
 	x.sieve.Reset()
@@ -87,6 +87,7 @@ type relay struct {
 	stands   wire.Framer // its state where the caller's copy of the stream ends
 	held     int         // bytes of an incomplete event at the start of x.buf
 	limit    tokenLimit
+	metered  bool // a correction counts the tokens
 	tallied  bool // tokens are counted
 	calls    bool // tool calls are counted, too
 	filtered bool // events reach the caller through x.answer.out
@@ -225,7 +226,10 @@ func (r *relay) observe(event, text []byte) bool {
 	notable := x.sieve.Notable(x.wr, text)
 	x.signals.tryEvent(event)
 	x.judgeEvent(&r.framer, event, notable)
-	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.change.Tally)
+	if notable {
+		x.job.chargeEvent(&r.framer, event)
+	}
+	return !(r.tallied && r.meter(event, text, notable) && x.rewrite.change.Tally)
 }
 
 // check notes the tool calls and jobs that an event begins. It returns why the caller must not get
@@ -362,25 +366,4 @@ func (x *exchange) keepOnly(c *call, resp *http.Response) {
 		x.body, x.env = nil, wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts}
 	}
 	x.rewrite.body, x.head, resp.Header = nil, nil, nil
-}
-
-// meter counts the tokens of one event and, if calls is set, the tool calls that begin in it.
-// It reports whether the event holds only the usage. Only a notable event can have usage.
-func (x *exchange) meter(framer *wire.Framer, event []byte, notable, calls bool) (alone bool) {
-	if !calls && (!notable || !x.rt.Lines && !x.rt.Frames && !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
-		x.tally.estimated++
-		return false
-	}
-	data, ok := framer.Data(event, x.scratch[:0])
-	if !ok {
-		return false
-	}
-	if x.wr.Usage(x.rt, data, &x.tally.usage) && (bytes.Contains(data, []byte(`"choices":[]`)) || bytes.Contains(data, []byte(`"choices": []`))) {
-		return true
-	}
-	x.tally.estimated++
-	if calls {
-		x.sessions.follow(data)
-	}
-	return false
 }

@@ -21,11 +21,10 @@ func (r *relay) complete() bool {
 	x.job.over()
 	if x.tally.usage.Output > 0 {
 		const eventsWithoutText = 3 // At most so many begin and end each choice.
-		x.correctUsage(x.tally.estimated - eventsWithoutText*answerCount(&x.env, x.verdict.Choices))
-		x.tally.estimated = 0 // the provider has reported it
+		x.correctUsage(x.tally.events - eventsWithoutText*answerCount(&x.env, x.verdict.Choices))
 	}
-	if r.held > 0 {
-		x.judgeEvent(&r.framer, x.buf[:r.held], true)
+	if x.tally.usage.Output > 0 && !wire.EndsEarly(x.lastEvent) {
+		x.tally.text.Clear() // The provider has reported all of it.
 	}
 	if x.generates() && x.outcome.failure == "" && (!r.sent && r.held == 0 || wire.EndsEarly(x.lastEvent)) {
 		x.outcome.noteIncomplete()
@@ -86,6 +85,7 @@ func (r *relay) broken(err error) bool {
 		x.g.log.Warn("the upstream closed the connection in the middle of a stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		panic(http.ErrAbortHandler)
 	case c.state.Load() == gone:
+		r.awaitUsage(err)
 		conn.Close()
 		x.outcome.end(resultClientGone)
 		panic(http.ErrAbortHandler)

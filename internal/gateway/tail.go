@@ -22,7 +22,7 @@ func (x *exchange) ended(t tail) {
 	x.limits.pricing.onlyEnd = true
 	for _, name := range [...]string{`"usage":`, `"usageMetadata":`, `"prompt_eval_count":`} {
 		if i := bytes.LastIndex(t, []byte(name)); i >= 0 && x.wr.Usage(x.rt, append([]byte{'{'}, t[i:]...), &x.tally.usage) {
-			x.tally.estimated = 0 // no estimate is needed
+			x.tally.text.Clear() // No estimate is needed.
 			return
 		}
 	}

@@ -89,6 +89,11 @@ func Open(dir string, log *slog.Logger) *Store {
 	for _, j := range s.Running() {
 		s.changed[j] = true
 	}
+	for _, e := range s.byID {
+		if j := e.Value.(*Job); j.Bill != nil {
+			s.billed[j] = true
+		}
+	}
 	s.fresh.Store(true)
 	return s
 }
@@ -99,22 +104,29 @@ func (s *Store) Flush() { s.disk.flush(s, time.Now()) }
 // Close writes what is pending, and closes the file. Later changes are not stored.
 func (s *Store) Close() { s.disk.close() }
 
-// save writes the state of a job.
+// save writes the state of a job. It reads that state under the file's lock, so that an older state never follows
+// a newer one.
 func (d *file) save(s *Store, j *Job) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	s.mu.Lock()
 	line, err := follow.Encode(j)
-	urgent := !j.over()
+	urgent := !j.over() || j.Kind == Background // It may have a bill, or have closed one.
 	s.mu.Unlock()
 	if err != nil {
 		d.log.Error("cannot store a background job", "error", err)
 		return
 	}
-	d.append(line, urgent)
+	d.appendLocked(line, urgent)
 }
 
 func (d *file) append(line []byte, urgent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.appendLocked(line, urgent)
+}
+
+func (d *file) appendLocked(line []byte, urgent bool) {
 	d.buf = append(append(d.buf, line...), '\n')
 	d.lines++
 	if urgent || len(d.buf) > 1<<20 {

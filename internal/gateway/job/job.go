@@ -9,6 +9,8 @@
 // caller has disconnected: the gateway waits for the answer, so that it knows of everything
 // that runs at the provider.
 //
+// A background response is charged when its usage is known: see [Bill].
+//
 // For each kind, the newest 100,000 are stored; those that have ended are deleted first. Only
 // the gateway that forwarded the call knows of the job.
 //
@@ -38,6 +40,7 @@ type Job struct {
 	Own      bool     `json:"own"`            // whether this gateway has credentials for its account
 	Facts    []Fact   `json:"facts"`
 	Screened []string `json:"screened,omitempty"` // corrections whose filters have checked its texts
+	Bill     *Bill    `json:"bill,omitempty"`     // nil: no correction waits for its usage
 
 	StandIn *StandIn `json:"stand_in,omitempty"` // nil: the upstream of the requested model has the job
 

@@ -13,7 +13,10 @@ import (
 
 // Report is what an answer says about what has started, or about its current state: the
 // members that OpenAI, Anthropic and Google use.
-type Report struct{ m members }
+type Report struct {
+	m      members
+	object []byte // the JSON that they were read from
+}
 
 type members struct {
 	ID         jsontext.Value `json:"id"`
@@ -44,6 +47,7 @@ func ReadReport(data []byte) (a Report, ok bool) {
 			return ReadReport(inner)
 		}
 	}
+	a.object = data
 	return a, true
 }
 

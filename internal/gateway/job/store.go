@@ -13,13 +13,18 @@ import (
 
 // Store holds the jobs of one gateway. It is safe for concurrent use.
 type Store struct {
-	Pace time.Duration // the delay before the first retry of a cancellation
+	Pace time.Duration // the delay before the first retry of a cancellation, and before the first question about usage
+
+	// Charge is called once for each bill, when it is closed. use is nil if the usage cannot be learned.
+	Charge func(bill *Bill, use *Use)
 
 	mu      sync.Mutex
 	byID    map[key]*list.Element // of *Job
 	kinds   map[string]*ofKind
 	changed map[*Job]bool // not reported yet
 	ending  map[*Job]bool // those to cancel, or to ask the provider about
+	billed  map[*Job]bool // those with a bill, even if they were deleted
+	polls   int           // questions about bills that are running
 	running int
 
 	fresh  atomic.Bool   // whether a job has begun since the last decision on all jobs
@@ -37,7 +42,8 @@ type ofKind struct{ open, over list.List }
 const maxJobs = 100_000
 
 func newStore() *Store {
-	return &Store{byID: map[key]*list.Element{}, kinds: map[string]*ofKind{}, changed: map[*Job]bool{}, ending: map[*Job]bool{}, Pace: time.Second, slots: make(chan struct{}, 4)}
+	return &Store{byID: map[key]*list.Element{}, kinds: map[string]*ofKind{}, changed: map[*Job]bool{}, ending: map[*Job]bool{},
+		billed: map[*Job]bool{}, Pace: time.Second, slots: make(chan struct{}, 4)}
 }
 
 func (k *ofKind) list(over bool) *list.List {
@@ -57,6 +63,9 @@ func (s *Store) put(j *Job) {
 	s.mu.Lock()
 	s.putLocked(j)
 	s.changed[j] = true
+	if j.Bill != nil {
+		s.billed[j] = true
+	}
 	over := j.over()
 	s.mu.Unlock()
 	if !over {

@@ -131,6 +131,7 @@ func (l *Limiter) Restore(data []byte, mono int64) (wall int64, err error) {
 		l.hashed.Store(b.hash, b)
 	}
 	l.offset.Store(now - mono)
+	l.restored = now
 	return wall, nil
 }
 

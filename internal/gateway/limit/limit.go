@@ -111,17 +111,18 @@ type Spec struct {
 
 // Limiter holds the buckets of one gateway.
 type Limiter struct {
-	buckets *xsync.Map[Key, *bucket]
-	hashed  *xsync.Map[Hash, *bucket] // the same buckets, and those that only other gateways or an earlier process have counted
-	offset  atomic.Int64              // Now minus the monotonic time
-	turn    atomic.Pointer[turn]      // nil: no other gateway was ever known
-	alive   atomic.Int64              // monotonic time of the last call of its Fleet
-	dirty   atomic.Pointer[bucket]    // buckets that were changed since the last round
-	waiting chan struct{}             // receives a value when a call waits for the next round
-	changed atomic.Bool               // since the last call of Changed
-	unsaved atomic.Bool               // since the last call of TakeUnsaved
-	mixed   atomic.Bool               // see Mixed
-	lacking atomic.Bool               // counts of other gateways are missing: see Fleet.Expect
+	buckets  *xsync.Map[Key, *bucket]
+	hashed   *xsync.Map[Hash, *bucket] // the same buckets, and those that only other gateways or an earlier process have counted
+	offset   atomic.Int64              // Now minus the monotonic time
+	restored int64                     // the time at which the restored counts were stored
+	turn     atomic.Pointer[turn]      // nil: no other gateway was ever known
+	alive    atomic.Int64              // monotonic time of the last call of its Fleet
+	dirty    atomic.Pointer[bucket]    // buckets that were changed since the last round
+	waiting  chan struct{}             // receives a value when a call waits for the next round
+	changed  atomic.Bool               // since the last call of Changed
+	unsaved  atomic.Bool               // since the last call of TakeUnsaved
+	mixed    atomic.Bool               // see Mixed
+	lacking  atomic.Bool               // counts of other gateways are missing: see Fleet.Expect
 }
 
 // New returns an empty limiter.
