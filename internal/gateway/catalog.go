@@ -143,6 +143,7 @@ func (k *catalog) addUpstream(configured settings.Upstream, mode string, before 
 		}
 	}
 	u.mayBeAzure = azure
+	u.account = newAccount(&configured, mode)
 	k.hosts[u.Name], k.endpoints[u.Name] = h, u
 	if !u.passesAccount(mode) {
 		return nil

@@ -11,11 +11,12 @@ import (
 	"andon/internal/gateway/extproc"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
+	"andon/internal/wire/vertex"
 	"andon/internal/wire/wires"
 )
 
 // envoyEndpoint answers Envoy's ext_proc filter. Envoy chooses the provider and adds its credentials, so the
-// settings of an upstream do not apply.
+// settings of an upstream do not apply, except for Vertex AI's project and location.
 type envoyEndpoint struct {
 	listener net.Listener // nil: gateway.ext_proc is off
 	server   *extproc.Server
@@ -96,7 +97,7 @@ func (x *exchange) filterProblem() *wire.Problem {
 }
 
 // findPrivateHeaders returns the headers of a request that Envoy must not send to the provider: the caller's Andon
-// key and identity, and those that would keep the gateway from reading the response.
+// key and identity, its choice of an account, and those that would keep the gateway from reading the response.
 func (g *Gateway) findPrivateHeaders(r *http.Request) (names []string) {
 	issuesKeys, secret := g.cfg.Identity.Mode == "keys", ""
 	if issuesKeys {
@@ -106,7 +107,7 @@ func (g *Gateway) findPrivateHeaders(r *http.Request) (names []string) {
 	for name, values := range r.Header {
 		describesBody := name == "Content-Length" || name == "Content-Encoding"
 		if upstream.IsNeverForwarded(name) && !describesBody && (issuesKeys || !wires.IsKeyHeader(name)) ||
-			name == g.countryHeader || slices.Contains(g.identityHeaders.configured, name) || slices.ContainsFunc(values, hasSecret) {
+			g.accountBehindEnvoy().Withholds(name) || name == g.countryHeader || slices.Contains(g.identityHeaders.configured, name) || slices.ContainsFunc(values, hasSecret) {
 			names = append(names, name)
 		}
 	}
@@ -127,9 +128,13 @@ func (x *exchange) newOutboundForEnvoy(c *call, body []byte) *upstream.Outbound 
 		name = ""
 	}
 	req.Method, req.Body = x.r.Method, body
-	req.Path = append(req.Path, x.rt.Path(url.EscapedPath(), name)...)
+	path := x.rt.Path(url.EscapedPath(), name)
+	if from := c.model.from; x.wr.Name() == wires.Vertex && from.Project != "" && !x.g.cfg.Observes() {
+		path = vertex.Path(x.rt, url.EscapedPath(), from.Project, from.Location, name)
+	}
+	req.Path = append(req.Path, path...)
 	if url.RawQuery != "" {
-		req.Query = x.rt.Query(url.RawQuery, name)
+		req.Query = x.rt.Query(x.g.accountBehindEnvoy().CleanQuery(&x.rt, url.RawQuery), name)
 	}
 	if x.secret != "" { // Otherwise a key in the query is the provider's.
 		req.Query = wires.WithoutKey(req.Query, x.secret)

@@ -20,6 +20,7 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	req := upstream.NewOutbound()
 	req.Host, req.Method, req.Body, req.Upgrade = m.host, r.Method, body, x.rt.Upgrade
 	req.Credentials = m.from.credentials
+	account := &m.from.account
 	name := x.providersName(c) // empty: the request has it already
 	if x.env.Model == name {
 		name = ""
@@ -32,13 +33,13 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 		req.Path = m.host.AppendPath(req.Path, x.rt.Path(path, name))
 	}
 	if q := r.URL.RawQuery; q != "" {
-		req.Query = m.host.Query(r.URL.Path, x.rt.Query(wires.WithoutKey(q, x.secret), name))
+		req.Query = m.host.Query(r.URL.Path, x.rt.Query(account.CleanQuery(&x.rt, wires.WithoutKey(q, x.secret)), name))
 	}
 	named, own := r.Header["Connection"], m.hasCredentials()
 	rules := upstream.HeaderRules{Pass: m.from.PassHeaders, Drop: m.from.DropHeaders}
 	x.trace.addHeaders(req, rules)
 	for k, vs := range r.Header {
-		if x.trace.replacesHeader(k) {
+		if x.trace.replacesHeader(k) || account.Withholds(k) {
 			continue
 		}
 		if !rules.Forwards(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
@@ -51,6 +52,7 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 			}
 		}
 	}
+	account.AddHeaders(req, x.wr, &x.rt)
 	if r.Header["Content-Type"] == nil && len(body) > 0 && x.rt.Body != wire.BodyAny {
 		req.AddHeader("Content-Type", "application/json")
 	}

@@ -19,6 +19,7 @@ import (
 // endpoint is a configured upstream, with its key in the form that is sent.
 type endpoint struct {
 	settings.Upstream
+	account     upstream.Account       // what the operator, and not a caller, chooses there
 	bearer      string                 // the key as the value of an Authorization header
 	credentials upstream.Credentials   // nil: it has no auth setting
 	azure       bool                   // its address is one of Azure's

@@ -148,6 +148,10 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		return x.deny(c, x.rewrite.unfit(rl, err), "")
 	}
 	body = x.repairBody(c, x.removeProviderChoice(c, body))
+	body, misplaced := x.cleanBody(c, body)
+	if misplaced != nil {
+		return x.refuseRegion(c, misplaced)
+	}
 	x.rewrite.noteSent(c)
 	x.noteSent(c)
 	if !x.g.cfg.Observes() {

@@ -86,12 +86,21 @@ func (m *model) withRegionChecked(id string) *model {
 	return &misplaced
 }
 
+// findWrongRegion returns why one of the model IDs that the provider would get is of another region, or nil.
+func (c *call) findWrongRegion() *wire.Problem {
+	p := c.model.wrongRegion
+	for _, other := range c.others {
+		p = cmp.Or(p, other.wrongRegion)
+	}
+	return p
+}
+
 // refuseRegion refuses a call that asks for another region. It returns what forward returns.
-func (x *exchange) refuseRegion(c *call) bool {
+func (x *exchange) refuseRegion(c *call, p *wire.Problem) bool {
 	if !c.state.CompareAndSwap(running, done) {
 		return false
 	}
 	x.tally.unused = true
-	x.fail(c.model.wrongRegion)
+	x.fail(p)
 	return true
 }

@@ -87,8 +87,8 @@ func (r *rounds) send(rl *ruleset) bool {
 	if x.guardrail != nil {
 		return x.guardrail.allow(c, rl)
 	}
-	if c.model.wrongRegion != nil && c.can.Reroute { // This comes after the decision, so that a stop is reported as a stop.
-		return x.refuseRegion(c)
+	if p := c.findWrongRegion(); p != nil && !x.g.cfg.Observes() { // This comes after the decision, so that a stop is reported as a stop.
+		return x.refuseRegion(c, p)
 	}
 	if x.leavesForHolder(c) {
 		return false

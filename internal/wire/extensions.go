@@ -21,6 +21,9 @@ type overrides struct {
 	// request, and the gateway neither reads nor rewrites them.
 	HasFallbackSettings bool
 
+	// HasSelector means that a field may choose an account or a region at the provider. See Selector.
+	HasSelector bool
+
 	clamped []override
 
 	geminiBudget    quiet // where Gemini's budget is missing inside extra_body; zero if there is no extra_body

@@ -29,6 +29,7 @@ func (e *Envelope) ReadRouterMember(s *scan.Scanner, name []byte) bool {
 	case "lora_path": // SGLang's adapter, or one for each prompt of a batch.
 		e.ReadModelNames(s)
 	default:
+		e.NoteSelector(name)
 		return e.readModelList(s, name)
 	}
 	return true

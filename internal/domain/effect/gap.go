@@ -184,6 +184,9 @@ func (g *Gateway) Serves(c *correction.Correction) bool {
 // IncludesModel reports whether a correction's scope may include a gateway's model.
 func IncludesModel(c *correction.Correction, m *order.ModelNames) bool {
 	models := c.Scope.Models
+	if m.Former != nil && slices.Contains(models, m.Former.Model) {
+		return true
+	}
 	return len(models) == 0 || m.Others || slicesx.Overlap(models, []string{m.Name, m.Base, m.SameAs}) || slicesx.Overlap(models, m.Aliases)
 }
 

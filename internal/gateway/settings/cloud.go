@@ -3,10 +3,12 @@ package settings
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
+	"andon/internal/gateway/upstream"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/wires"
 )
@@ -88,6 +90,8 @@ var (
 	cloudName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,62}$`)
 	// projectName matches a Google Cloud project's ID or number. Old IDs start with a domain and a colon.
 	projectName = regexp.MustCompile(`^[a-z0-9][a-z0-9.:-]{0,99}$`)
+	// projectID matches a project or a workspace at other providers.
+	projectID = regexp.MustCompile(`^[\w:/.-]{1,256}$`)
 )
 
 // checkAuth checks an upstream's cloud credentials.
@@ -128,11 +132,22 @@ func (k *checker) checkAuth(at string, u *Upstream) {
 	}
 }
 
-// checkProject checks the project and the location of an upstream.
+// checkProject checks what an upstream chooses within its provider's account.
 func (k *checker) checkProject(at string, u *Upstream) {
+	if u.InferenceGeo != "" && (u.Wire != "anthropic" || !cloudName.MatchString(u.InferenceGeo)) {
+		k.fail(at+".inference_geo", "applies only to the wire anthropic, and must be a geography such as us or global")
+	}
+	for _, name := range slices.Sorted(maps.Keys(u.AccountHeaders)) {
+		if err := upstream.CheckAccountHeader(name, u.AccountHeaders[name]); err != nil {
+			k.fail(at+".account_headers."+name, err.Error())
+		}
+	}
 	if u.Wire != wires.Vertex {
-		if u.Project != "" || u.Location != "" {
-			k.fail(at+".wire", "the settings project and location apply only to Vertex AI. Remove them, or set wire: vertex")
+		if u.Location != "" {
+			k.fail(at+".wire", "the setting location applies only to Vertex AI. Remove it, or set wire: vertex")
+		}
+		if u.Project != "" && !projectID.MatchString(u.Project) {
+			k.fail(at+".project", "must be the ID or the ARN of a project or a workspace, such as proj_abc")
 		}
 		return
 	}

@@ -193,11 +193,18 @@ type Upstream struct {
 	KeyHeader string `yaml:"key_header"`
 	// Cloud credentials that the gateway fetches and refreshes by itself, instead of a `key`.
 	Auth Auth `yaml:"auth"`
-	// With wire `vertex`: the Google Cloud project that is billed. It replaces the project in a caller's path.
+	// The project that is billed at OpenAI, Google or Bedrock, or the ID of the workspace at Anthropic. It replaces
+	// the one that a caller names. Wire `vertex` requires it.
 	Project string `yaml:"project"`
 	// With wire `vertex`: the location that serves requests, such as `europe-west4` or `global`. A request
 	// for another location is refused.
 	Location string `yaml:"location"`
+	// With wire `anthropic`: where Anthropic runs requests, such as `us`. A request for another place is refused, unless
+	// this is `global`. By default, the workspace's own default applies, and callers cannot replace it with `global`.
+	InferenceGeo string `yaml:"inference_geo"`
+	// Other headers that select an account or a region, with the values that the provider gets, such as
+	// `openai-organization: org-1`.
+	AccountHeaders map[string]string `yaml:"account_headers"`
 	// A file with the CA certificates to trust for this upstream. By default, the gateway trusts the
 	// system's CAs and those in `ANDON_EXTRA_CA_CERTS`.
 	CA string `yaml:"ca"`
@@ -205,7 +212,7 @@ type Upstream struct {
 	// A name can end in `*`, as in `x-acme-*`.
 	DropHeaders []string `yaml:"drop_headers"`
 	// Request headers to forward that the gateway would otherwise remove, such as `x-forwarded-for`.
-	// A name can end in `*`.
+	// A name can end in `*`. It also lets a query parameter or a field of that name select an account or a region.
 	PassHeaders []string `yaml:"pass_headers"`
 	// The timeout for the provider to start its response, 1s to 1h. After that, the model's fallback
 	// serves the request, or the caller gets a 504. By default, the gateway waits as long as the

@@ -26,9 +26,9 @@ var (
 	azure     = regexp.MustCompile(`(?i)\.(?:openai|cognitiveservices|services\.ai)\.azure\.(?:com|us|cn)(?::[0-9]+)?$`)
 	// azureProxy matches the hosts of Azure's API Management.
 	azureProxy = regexp.MustCompile(`(?i)\.azure-api\.(?:net|us|cn)(?::[0-9]+)?$`)
-	// bedrock matches the hosts of Bedrock, including its private endpoints.
-	bedrock = regexp.MustCompile(`(?i)(?:^|\.)bedrock-[a-z-]+\.[a-z0-9-]+\.(?:vpce\.)?(?:amazonaws\.|api\.aws)`)
-	groq    = regexp.MustCompile(`(?i)(?:^|\.)groq\.com(?::[0-9]+)?$`)
+	// bedrockHost matches the hosts of Bedrock, including its private endpoints.
+	bedrockHost = regexp.MustCompile(`(?i)(?:^|\.)bedrock-[a-z-]+\.[a-z0-9-]+\.(?:vpce\.)?(?:amazonaws\.|api\.aws)`)
+	groq        = regexp.MustCompile(`(?i)(?:^|\.)groq\.com(?::[0-9]+)?$`)
 )
 
 // called lists the versions in callers' paths, the longer ones first.
@@ -87,7 +87,7 @@ func (h *Host) settle(u *url.URL) {
 		h.root, h.version = "", "/openai/v1"
 	}
 	h.Azure = azure.MatchString(u.Host) || h.version == "/openai/v1" || h.version == "" && strings.HasSuffix(h.root, "/openai")
-	if groq.MatchString(u.Host) || bedrock.MatchString(u.Host) { // They have /openai/v1 too, but none of Azure's other paths.
+	if groq.MatchString(u.Host) || bedrockHost.MatchString(u.Host) { // They have /openai/v1 too, but none of Azure's other paths.
 		h.Azure = false
 	}
 	h.isAzureHost = azure.MatchString(u.Host)
@@ -98,7 +98,7 @@ func (h *Host) settle(u *url.URL) {
 func IsAzure(baseURL string) bool { return matchHost(azure, baseURL) }
 
 // IsAWS reports whether a base URL has one of Bedrock's hosts.
-func IsAWS(baseURL string) bool { return matchHost(bedrock, baseURL) }
+func IsAWS(baseURL string) bool { return matchHost(bedrockHost, baseURL) }
 
 func matchHost(hosts *regexp.Regexp, baseURL string) bool {
 	u, err := url.Parse(baseURL)

@@ -85,6 +85,7 @@ func (r *converseReader) readRequest() {
 	}
 	e.Into = wire.Into{At: scan.Span{Start: s.Offset(), End: s.Offset()}, Key: `"inferenceConfig":`, Top: true}
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		e.NoteSelector(name)
 		switch string(name) {
 		case "messages":
 			e.ReadTurns(s, messageNames, "assistant", r.readMessageMember)
