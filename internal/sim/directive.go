@@ -3,6 +3,8 @@ package sim
 import (
 	"encoding/base64"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -39,6 +41,8 @@ const (
 //	turns=N       act like an agent's model: call the tool in N consecutive answers, if it is
 //	              offered, and answer with text after their results have arrived
 //	error=STATUS  an error in the wire's format with this status, 400 to 599
+//	error=NAME    one provider's error from namedErrors, such as a withdrawal
+//	status=200    the error comes with status 200, and in a stream after the opening events
 //	after=N       the error comes after N tokens, inside the stream
 //	cut=N         close the connection abruptly after N tokens
 //	stall=N       send nothing more after N tokens until the client disconnects
@@ -62,6 +66,8 @@ type Directive struct {
 	Args     string // "": generated from the schema
 	Turns    int    // 0: one call, even if the tool is not offered
 	Status   int    // 0: no error
+	Error    string // the name in namedErrors; "": the wire's own error
+	Inside   bool   // the error comes with status 200
 	After    int    // -1: before the first token
 	Cut      int    // -1: never
 	Stall    int    // -1: never
@@ -132,7 +138,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 }
 
 func unknown(word string) error {
-	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, after, cut, stall, only or share", shorten(word))
+	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, status, after, cut, stall, only or share", shorten(word))
 }
 
 // cutName splits "name=…". ok is false if s does not begin with letters and '='.
@@ -186,7 +192,7 @@ func cutValue(s string) (value, rest string, err error) {
 
 func known(name string) bool {
 	switch name {
-	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "after", "cut", "stall", "only", "share":
+	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "status", "after", "cut", "stall", "only", "share":
 		return true
 	}
 	return false
@@ -226,9 +232,11 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 	case "turns":
 		d.Turns, err = count(value)
 	case "error":
-		n, e := strconv.Atoi(value)
-		if d.Status = n; e != nil || n < 400 || n > 599 {
-			err = fmt.Errorf("the value must be an HTTP status from 400 to 599")
+		err = d.setError(value)
+	case "status":
+		d.Inside = value == "200"
+		if !d.Inside {
+			err = fmt.Errorf("the value must be 200; use error for other statuses")
 		}
 	case "after":
 		d.After, err = count(value)
@@ -240,6 +248,21 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 		return false, nil
 	}
 	return true, err
+}
+
+func (d *Directive) setError(value string) error {
+	if named, found := namedErrors[value]; found {
+		d.Status = named.status
+		d.Error = value
+		return nil
+	}
+	status, err := strconv.Atoi(value)
+	if err != nil || status < 400 || status > 599 {
+		return fmt.Errorf("the value must be an HTTP status from 400 to 599, or one of %s", strings.Join(slices.Sorted(maps.Keys(namedErrors)), ", "))
+	}
+	d.Status = status
+	d.Error = ""
+	return nil
 }
 
 // events decodes the value of the directive events.

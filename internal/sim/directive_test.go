@@ -93,8 +93,13 @@ func render(d Directive) string {
 			s += fmt.Sprintf(" %s=%d", name, n)
 		}
 	}
-	if d.Status != 0 {
+	if d.Error != "" {
+		s += " error=" + d.Error
+	} else if d.Status != 0 {
 		s += fmt.Sprintf(" error=%d", d.Status)
+	}
+	if d.Inside {
+		s += " status=200"
 	}
 	return s
 }

@@ -128,7 +128,7 @@ func (c *call) behave(text string) bool {
 		}
 	}
 	if d.Status != 0 {
-		c.refuse(d.Status, "")
+		c.fail(&d)
 		return false
 	}
 	return true

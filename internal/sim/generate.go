@@ -160,9 +160,12 @@ func (o *stream) last(end uint32) {
 // client has disconnected.
 func (c *call) speak(a *answer, v voice, streaming bool) {
 	d := &a.dir
+	if d.Inside && streaming {
+		d.After = max(d.After, 0)
+	}
 	if d.Status != 0 && d.After < 0 {
 		if c.sleepUntil(c.from.Add(d.First)) {
-			c.refuse(d.Status, "")
+			c.fail(d)
 		}
 		return
 	}
@@ -197,7 +200,7 @@ func (c *call) answerPlain(a *answer, v voice) {
 		c.sleepUntil(time.Time{})
 		return
 	case d.Status != 0 && d.After <= says:
-		c.refuse(d.Status, "")
+		c.fail(d)
 		return
 	}
 	buf := buffers.Get().(*[]byte)
