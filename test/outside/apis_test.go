@@ -308,11 +308,13 @@ func streamConverse(r reply) (string, string) {
 	return formatFrame("messageStart", object{"role": "assistant"}) + first, rest
 }
 
-// formatFrame returns one message of an AWS event stream.
-func formatFrame(event string, data object) string {
+func formatFrame(event string, data object) string { return formatMessage("event", event, data) }
+
+// formatMessage returns one message of an AWS event stream. Its kind is event or exception.
+func formatMessage(kind, name string, data object) string {
 	const stringType, overhead = 7, 16
 	var headers []byte
-	for _, h := range [][2]string{{":event-type", event}, {":content-type", "application/json"}, {":message-type", "event"}} {
+	for _, h := range [][2]string{{":" + kind + "-type", name}, {":content-type", "application/json"}, {":message-type", kind}} {
 		headers = append(headers, byte(len(h[0])))
 		headers = append(headers, h[0]...)
 		headers = append(headers, stringType)

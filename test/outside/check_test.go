@@ -54,6 +54,9 @@ func checkHistory(p *player) []violation {
 		k.checkExplanation(x)
 		k.checkOrdinaryRequest(x)
 	}
+	for _, d := range p.drills {
+		k.checkDrill(d)
+	}
 	k.checkPreview()
 	return k.violations
 }

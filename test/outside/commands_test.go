@@ -168,6 +168,7 @@ func (p *player) sendEmergencyOrder(c *correction, flags []string) error {
 
 func (p *player) setOutages(outages map[string]int) {
 	p.outages = outages
+	p.outageForm = nil
 	p.troubled = true
 	p.withdrawnAt = time.Time{}
 }

@@ -132,6 +132,9 @@ func sendThroughLiteLLM(ctx context.Context, in *installation, x *exchange) (int
 	if answer.status != http.StatusOK {
 		return answer.status, received, nil
 	}
+	if strings.Contains(received, providerError) { // LiteLLM raises an error that comes with status 200.
+		return http.StatusInternalServerError, received, nil
+	}
 	var completion struct {
 		Choices []struct{ Message map[string]json.RawMessage }
 	}

@@ -52,6 +52,7 @@ type exchange struct {
 	gateway *gateway
 
 	outages       map[string]int // the provider's status for each model that it did not serve at the time
+	outageForm    *outageForm    // nil: the provider sends that status
 	troubled      bool           // The provider has failed at some time in this history.
 	withdrawnAt   time.Time
 	reconnectedAt time.Time // when gateways last found the control plane again

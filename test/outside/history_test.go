@@ -49,8 +49,20 @@ func isHold(c *correctionPlan) bool { return c.action.holds }
 // isRestorable needs a model in the scope, because only one restoration of all models can run at a time.
 func isRestorable(c *correctionPlan) bool { return c.shape.model && !c.action.emergency }
 
+// Histories with a failover end with one of these, because few random events meet the conditions of property 4.
+var (
+	hiddenOutageEvent = &historyEvent{name: "the provider fails inside a 200, before any content", weight: 1, play: playDrill(errorBeforeContent)}
+	oneCallerEvent    = &historyEvent{name: "one organization's requests fail", weight: 1, play: (*player).failForOneCaller}
+)
+
 var historyEvents = []*historyEvent{
-	{name: "the provider fails for one model", weight: 6, play: (*player).failLargeModel},
+	{name: "the provider fails for one model", weight: 3, play: (*player).failLargeModel},
+	hiddenOutageEvent,
+	{name: "the provider fails inside a 200, after some content", weight: 1, play: playDrill(errorAfterContent)},
+	{name: "the provider fails with 408 or 424", weight: 1, play: playDrill(modelTimeout)},
+	{name: "the provider withdraws a model with 400", weight: 1, play: playDrill(withdrawalAs400)},
+	{name: "the provider withdraws a model with 404", weight: 1, play: playDrill(withdrawalAs404)},
+	oneCallerEvent,
 	{name: "the provider fails for all models", weight: 1, play: (*player).failAllModels},
 	{name: "the provider withdraws a model", weight: 3, play: (*player).withdrawModel},
 	{name: "the provider recovers", weight: 2, play: (*player).recoverProvider},
@@ -59,6 +71,7 @@ var historyEvents = []*historyEvent{
 	{name: "a correction is restored in one stage", weight: 1, fits: isRestorable, play: (*player).restoreInOneStage},
 	{name: "a correction is restored in two stages", weight: 1, fits: isRestorable, play: (*player).restoreInTwoStages},
 	{name: "a correction is restored while the provider fails", weight: 2, fits: isRestorable, play: (*player).restoreDuringOutage},
+	{name: "a correction is restored while the provider fails inside a 200", weight: 1, fits: isRestorable, play: (*player).restoreDuringHiddenOutage},
 	{name: "held calls are allowed", weight: 15, fits: isHold, play: (*player).allowHeld},
 	{name: "held calls are rejected", weight: 15, fits: isHold, play: (*player).rejectHeld},
 	{name: "a filter is lifted while calls are held", weight: 15, fits: isHold, play: (*player).liftWhileHeld},
@@ -110,6 +123,10 @@ func generateHistory(r *rand.Rand, s setup) history {
 		if len(g.applied) > 0 {
 			g.addEventsAndTraffic()
 		}
+	}
+	if g.failsOver {
+		g.phase = phaseCount - 1
+		g.addChosenEvent(plans[0], pick(r, []*historyEvent{hiddenOutageEvent, oneCallerEvent, oneCallerEvent}))
 	}
 	return g.history
 }
@@ -225,7 +242,10 @@ func (g *generator) addEvent(c *correctionPlan) {
 			candidates = append(candidates, slices.Repeat([]*historyEvent{e}, e.weight)...)
 		}
 	}
-	e := pick(g.Rand, candidates)
+	g.addChosenEvent(c, pick(g.Rand, candidates))
+}
+
+func (g *generator) addChosenEvent(c *correctionPlan, e *historyEvent) {
 	plain := request{gatewayIndex: g.IntN(6)}
 	if c.action.invertScope {
 		plain.callerIndex = 2

@@ -126,6 +126,7 @@ func describeFailure(err error) string {
 // checkCoverage fails the test if it could have passed without putting Andon to the test.
 func checkCoverage(t *testing.T) {
 	wanted := []string{midwayChecks, claimChecks, previewChecks, refusedChecks, heldChecks, allowedCalls, stageChecks, closedStages}
+	wanted = append(wanted, failoverChecks, oneCallerChecks)
 	for _, outcome := range []string{"served", "restricted", "fallback", "refused"} {
 		wanted = append(wanted, explainChecks+outcome)
 	}
@@ -136,7 +137,7 @@ func checkCoverage(t *testing.T) {
 		wanted = append(wanted, "scopes that were tested/"+s.name)
 	}
 	for _, e := range endpoints {
-		wanted = append(wanted, testedEndpoints+e.name)
+		wanted = append(wanted, testedEndpoints+e.name, passedErrorChecks+e.name)
 		for _, a := range apis {
 			if e.speaks(a) {
 				wanted = append(wanted, "ordinary requests that were served/"+e.name+", "+a.name)

@@ -22,6 +22,8 @@ type player struct {
 	large, small string
 	callers      []*caller
 	outages      map[string]int
+	outageForm   *outageForm
+	drills       []*drill
 	troubled     bool
 	withdrawnAt  time.Time
 
@@ -204,6 +206,7 @@ func (p *player) start(r request, before view, paused bool) *exchange {
 		x.inSession = false
 	}
 	x.outages = maps.Clone(p.outages)
+	x.outageForm = p.outageForm
 	x.troubled = p.troubled
 	x.withdrawnAt = p.withdrawnAt
 	x.reconnectedAt = p.in.reconnectedAt

@@ -78,7 +78,7 @@ func startProvider() *provider {
 }
 
 func respondWithError(status int, code string) response {
-	body := encode(object{"error": object{"code": code, "type": code, "message": "The provider cannot serve this model."}})
+	body := encode(object{"error": object{"code": code, "type": code, "message": providerError}})
 	return response{status: status, contentType: "application/json", rest: func() string { return body }}
 }
 
@@ -103,6 +103,9 @@ func (p *provider) receive(ctx context.Context, path, body string) response {
 		d.tokens = min(responseTokens, cmp.Or(d.maxTokens, responseTokens))
 	}
 	x.addDelivery(d)
+	if d.status != http.StatusOK && x.outageForm != nil {
+		return x.outageForm.respond(x, d, apis[format])
+	}
 	switch d.status {
 	case http.StatusOK:
 		return generate(ctx, x, d, apis[format])
