@@ -19,7 +19,10 @@ const defaultFallbacks = `{"model":"sim-large","max_tokens":999,"fallbacks":"def
 func TestProviderChoice_CannotEvadeACorrection(t *testing.T) {
 	t.Parallel()
 	p, s := newPlane(t), startSim(t)
-	g := p.start(s, func(c *Config) { c.Models[0].Versions = []settings.Version{{Version: "sim-large-0"}} })
+	g := p.start(s, func(c *Config) {
+		c.Models[0].Versions = []settings.Version{{Version: "sim-large-0"}}
+		c.Models[0].Price = settings.Price{InputPerM: "2", OutputPerM: "10"}
+	})
 	expect := func(when string, isKept bool) {
 		t.Helper()
 		a := send(t, g, "/v1/messages", defaultFallbacks)
@@ -32,6 +35,7 @@ func TestProviderChoice_CannotEvadeACorrection(t *testing.T) {
 	for change, isKept := range map[string]bool{
 		stopSmall: false, stopToFallback: false, pinToVersionZero: false, clampOutputTo7: true, instructLarge: true,
 		strings.Replace(instructLarge, "sim-large", "sim-small", 1): false,
+		spendLimit: false,
 	} {
 		id := p.apply(1, change)
 		expect(change, isKept)

@@ -199,6 +199,16 @@ func TestConversation_ClientThatWantsTheErrorGetsIt(t *testing.T) {
 	}
 }
 
+func TestConversation_ObserveModeRepairsNothing(t *testing.T) {
+	t.Parallel()
+	s := startSim(t)
+	g := newPlane(t).start(s, func(c *Config) { c.Mode = settings.Observe })
+	a := send(t, g, signedItems.path, fmt.Sprintf(signedItems.body, fmt.Sprintf(signedItems.model, "foreign")))
+	if !strings.Contains(a.body, "invalid_encrypted_content") || len(received(t, s)) != 1 {
+		t.Errorf("got %d %s", a.status, a.body)
+	}
+}
+
 func TestConversation_ResendsOnceAndNotPastAStop(t *testing.T) {
 	t.Parallel()
 	var m *memoryGateway
