@@ -39,7 +39,6 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
-	"andon/internal/gateway/conversation"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/front"
@@ -59,6 +58,7 @@ import (
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"
 	"andon/internal/lib/guard"
+	"andon/internal/wire/conversation"
 	"andon/order"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/gateway/conversation"
 	"andon/internal/gateway/job"
+	"andon/internal/wire/conversation"
 	"andon/internal/wire/wires"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"andon/correction"
-	"andon/internal/gateway/conversation"
+	"andon/internal/wire/conversation"
 )
 
 // With `fallbacks: "default"`, Anthropic chooses another of its models after a refusal. The gateway cannot know which,

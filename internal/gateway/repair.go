@@ -8,11 +8,11 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"andon/internal/gateway/conversation"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
+	"andon/internal/wire/conversation"
 	"andon/internal/wire/fault"
 )
 

@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"andon/internal/gateway/conversation"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/sim"
+	"andon/internal/wire/conversation"
 )
 
 // twoProviders has sim-large, its fallback sim-small and its version sim-large-0 in three accounts of the simulator, so
