@@ -63,7 +63,7 @@ func (p *Price) ListUnpricedOptions() []UnpricedOption {
 	unpriced := p.FindUnpriced(Consumption{Input: tokens, Output: tokens, Breakdown: options})
 	for i, option := range unpriced {
 		if option.Setting == "tiers" {
-			unpriced[i].Name = "the priority and fast tiers"
+			unpriced[i].Name = "priority or fast mode"
 		}
 	}
 	return unpriced

@@ -31,6 +31,7 @@ func (c *Config) Warnings() []error {
 	}
 	k.warnOfSellers()
 	k.warnOfMissingPrices()
+	k.warnOfPricesPerToken()
 	if g.Passthrough != "" && g.Mode != settings.Observe {
 		k.fail("gateway.passthrough", "this setting applies only in observe mode, so this gateway refuses unknown models and routes. Remove the setting")
 	}

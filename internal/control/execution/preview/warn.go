@@ -17,7 +17,6 @@ import (
 	"andon/internal/lib/detect"
 	"andon/internal/lib/sensitive"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -75,6 +74,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		out = append(out, untold(s, cor, live)...)
 		out = append(out, featureWarnings(cor, live)...)
 		out = append(out, priceWarnings(cor, live)...)
+		out = append(out, optionWarnings(cor, live)...)
 		out = append(out, c.detectorWarnings(&cor.Params, live)...)
 		return append(out, pinWarnings(cor, live)...)
 	})
@@ -255,29 +255,6 @@ func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warn
 		return nil
 	}
 	return []api.Warning{warn("not_enforced", "kind", "This correction is not enforced on %s, which lacks support for %s. Update the gateway.", names, needs)}
-}
-
-// priceWarnings names the models without a price that a limit or a clamp on spending reaches.
-func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
-	field := "params.clamp.session_spend"
-	if cor.IsSpendLimit() {
-		field = "params.amount"
-	} else if _, spend := cor.Params.Clamp["session_spend"]; !spend {
-		return nil
-	}
-	for _, pt := range live {
-		var models []string
-		for _, m := range pt.Unpriced {
-			isInScope := len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, m)
-			if isInScope && pt.CountsSpend(m) {
-				models = append(models, m)
-			}
-		}
-		if models != nil {
-			out = append(out, warn("no_price", field, "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models.", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
-		}
-	}
-	return out
 }
 
 // detectorWarnings says where a filter or an inferred use cannot work as it is written.
