@@ -120,6 +120,16 @@ func (l *limitStage) reserveLongestResponse(g *grant, now int64) {
 	g.Widen(now, l.convertFromOutput(g, tokens))
 }
 
+// holdUntilUsage reserves all that a finished answer could have cost. Otherwise a client could start many more
+// requests before the usage shows its hidden reasoning.
+func (l *limitStage) holdUntilUsage() {
+	for i := range l.grants {
+		if g := &l.grants[i]; g.rule.Correction.IsSpendLimit() && l.countsOutput(g) {
+			l.reserveLongestResponse(g, l.x.g.limits.Now(l.x.g.clock.Mono()))
+		}
+	}
+}
+
 // lowerMaximum makes the request ask for at most so many output tokens in all its choices. A request without a
 // maximum gets a large one only if addsLarge is set, because some models refuse large values.
 func (l *limitStage) lowerMaximum(rule *correction.Rule, tokens int64, addsLarge bool) {

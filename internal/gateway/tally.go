@@ -20,6 +20,7 @@ type tally struct {
 	parsed  wire.Outcome  // the IDs and tool calls in the response
 
 	unused      bool // the provider refused the call before a model ran, so it counts in no limit
+	finished    bool // the stream has said why its answer ended, and its usage is still to come
 	billedLater bool // the bill of a background response has the reservations; see openBill
 }
 
@@ -118,6 +119,9 @@ func (r *relay) chooseUsageWait(hasNewText bool) {
 		wait = 0
 	case hasNewText && !r.x.hasFinishReason():
 		wait = usageWaitAfterText
+	case r.x.hasFinishReason() && !t.finished:
+		t.finished = true
+		r.x.limits.holdUntilUsage()
 	}
 	if int64(wait) != r.c.usageWait.Load() {
 		r.c.usageWait.Store(int64(wait))

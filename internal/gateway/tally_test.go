@@ -119,6 +119,19 @@ func TestTally_WaitsForTheUsageOfACompleteAnswer(t *testing.T) {
 	}
 }
 
+func TestTally_NoRequestSlipsInBeforeTheUsage(t *testing.T) {
+	t.Parallel()
+	b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+		sendEvents(w, `{"choices":[{"delta":{"content":"42"},"finish_reason":"stop"}]}`)
+		<-r.Context().Done()
+	}), "1")
+	request := chat("sim-large", "hi", `,"stream":true`)
+	openStream(t, b.g, "/v1/chat/completions", request).next(t)
+	if status := openStream(t, b.g, "/v1/chat/completions", request).resp.StatusCode; status != 429 {
+		t.Errorf("the next request got status %d", status)
+	}
+}
+
 func TestTally_EstimatesFromTheDeliveredText(t *testing.T) {
 	t.Parallel()
 	const deltas, tokens = 70, 70 * 180 / 4
