@@ -94,10 +94,11 @@ func (p *pricing) noteResponseHeaders(resp *http.Response) {
 
 // completeUsage returns the reported usage, with what only the request or another part of the response shows.
 func (x *exchange) completeUsage() wire.Usage {
-	u, p, m := x.tally.usage, &x.limits.pricing, x.call.model
-	if u.Input == 0 || m == nil {
+	u := x.tally.usage
+	if u.Input == 0 || x.call.model == nil {
 		return u
 	}
+	p, m := &x.limits.pricing, x.call.model
 	u.Tier = cmp.Or(u.Tier, p.headerTier)
 	if wire.SearchesUnreported(x.rt, &p.asked, m.UpstreamModel, x.tally.parsed.ToolCalls) {
 		u.Searches = max(u.Searches, 1)
