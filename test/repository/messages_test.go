@@ -45,6 +45,7 @@ var allowedSearches = map[string][]string{
 		"internal/gateway/head/request.go Request",
 		"internal/gateway/snapshot.go maskBucket",
 		"internal/lib/detect/guards.go guardReplies",
+		"internal/lib/sensitive/privatekey.go checkPrivateKey",
 		"ledger/proof.go parseProof",
 	},
 	"it reads what a person has typed": {

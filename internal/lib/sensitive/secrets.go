@@ -7,59 +7,76 @@ const (
 	maxUnchecked = 256 // characters of a token that an expression without a check matches
 )
 
-// secretRules covers the providers and clouds that Andon supports, and services that coding agents use. Mistral, DeepInfra
-// and others issue keys without a prefix, which namedRule finds.
+// tokenFormat describes tokens that consist of a prefix and at least some characters of an alphabet. Issuers lengthen
+// their tokens, so there is no maximum.
+type tokenFormat struct {
+	category, prefix string
+	alphabet         Alphabet
+	least            int
+	kind             prefixKind
+}
+
+type prefixKind uint8
+
+const (
+	distinctive prefixKind = iota
+	ambiguous              // It also occurs in names and in encoded data, so the token must look random.
+)
+
+// tokenFormats and secretRules cover the providers and clouds that Andon supports, and services that coding agents use.
+// Mistral, DeepInfra and others issue keys without a prefix, which namedRule finds.
 //
 // The rules of Gitleaks and Betterleaks (https://github.com/betterleaks/betterleaks) are the reference for most formats.
-// Issuers lengthen their tokens, so a rule with a distinctive prefix has no maximum length.
-var secretRules = []Rule{
-	newTokenRule("openai", `sk-(?:proj|svcacct|admin|None)-`, dashes, 40),
-	{Category: "openai", Regexp: `sk-[A-Za-z0-9]{48}|ek_[0-9a-f]{32}`, Check: checkToken},
-	newTokenRule("anthropic", `sk-ant-[a-z]{2,10}\d\d-`, dashes, 40),
-	newTokenRule("openrouter", `sk-or-v\d-`, alphanumeric, 64),
-	newTokenRule("groq", `gsk_`, alphanumeric, 40),
-	newAmbiguousRule("xai", `xai-`, dashes, 60),
-	newTokenRule("perplexity", `pplx-`, alphanumeric, 40),
-	newTokenRule("cerebras", `csk-`, alphanumeric, 40),
-	newTokenRule("together", `tgp_v\d_`, dashes, 40),
-	newTokenRule("nvidia", `nvapi-`, dashes, 60),
-	newTokenRule("wandb", `wandb_v\d_`, dashes, 60),
-	newTokenRule("huggingface", `(?:hf_(?:oauth_)?|api_org_)`, alphanumeric, 34),
-	newAmbiguousRule("fireworks", `fw_`, alphanumeric, 22),
-	newAmbiguousRule("friendli", `flp_`, alphanumeric, 40),
-	newAmbiguousRule("vercel", `vc[aikpr]_`, dashes, 50),
-	newAmbiguousRule("andon", `ak_`, dashes, 26),
-	newAmbiguousRule("andon", `o[pt]_`, dashes, 43),
+var tokenFormats = []tokenFormat{
+	{"openai", `sk-(?:proj|svcacct|admin|None)-`, dashes, 40, distinctive},
+	{"anthropic", `sk-ant-[a-z]{2,10}\d\d-`, dashes, 40, distinctive},
+	{"openrouter", `sk-or-v\d-`, alphanumeric, 64, distinctive},
+	{"groq", `gsk_`, alphanumeric, 40, distinctive},
+	{"xai", `xai-`, dashes, 60, ambiguous},
+	{"perplexity", `pplx-`, alphanumeric, 40, distinctive},
+	{"cerebras", `csk-`, alphanumeric, 40, distinctive},
+	{"together", `tgp_v\d_`, dashes, 40, distinctive},
+	{"nvidia", `nvapi-`, dashes, 60, distinctive},
+	{"wandb", `wandb_v\d_`, dashes, 60, distinctive},
+	{"huggingface", `(?:hf_(?:oauth_)?|api_org_)`, alphanumeric, 34, distinctive},
+	{"fireworks", `fw_`, alphanumeric, 22, ambiguous},
+	{"friendli", `flp_`, alphanumeric, 40, ambiguous},
+	{"vercel", `vc[aikpr]_`, dashes, 50, ambiguous},
+	{"andon", `ak_`, dashes, 26, ambiguous},
+	{"andon", `o[pt]_`, dashes, 43, ambiguous},
 	// DeepSeek, DashScope, MiniMax, Novita, LiteLLM and many other servers imitate OpenAI's prefix.
-	newAmbiguousRule(Credential, `sk[-_]`, dashes, 22),
-	newTokenRule(Credential, `whsec_`, base64, 32),
+	{Credential, `sk[-_]`, dashes, 22, ambiguous},
+	{Credential, `whsec_`, base64, 32, distinctive},
+	{"google", `AQ\.`, dashes, 48, ambiguous},
+	{"google", `ya29\.`, dashes | dots, 40, distinctive}, // access tokens
+	{"google", `1//0`, dashes, 40, ambiguous},            // refresh tokens
+	{"aws", `ABSK`, base64, 100, ambiguous},              // Bedrock's long-term API keys
+	{"aws", `bedrock-api-key-`, base64, 60, distinctive},
+	{"aws", `(?:IQoJb3JpZ2luX2V|F[Qw]oGZXIvYXdz)`, base64, 100, distinctive}, // session tokens
+	// Entra ID's access tokens are JWTs with x5t or nonce in their header.
+	{"azure", `eyJ0eXAiOiJKV1QiLCJ(?:hbGciOiJSUzI1NiIsIng1dCI6|ub25jZSI6)`, dashes | dots, 100, distinctive},
+	{"github", `gh[pousr]_`, alphanumeric, 36, distinctive},
+	{"github", `gh[pousr]_\d{1,20}_`, dashes | dots, 36, distinctive}, // an app's ID and a JWT
+	{"github", `github_pat_`, dashes, 82, distinctive},
+	{"gitlab", `gl(?:pat|dt|rt|ptt|cbt|oas|soat|agent)-`, dashes | dots, 20, distinctive},
+	{"slack", `(?:xox[abceprs]|xapp)-\d`, dashes, 20, distinctive},
+	{"stripe", `[sr]k_live_`, alphanumeric, 20, distinctive},
+	{"npm", `npm_`, alphanumeric, 36, distinctive},
+	{"pypi", `pypi-AgE`, dashes, 50, distinctive},
+}
 
+var secretRules = append(listTokenRules(), otherRules...)
+
+// otherRules find secrets of a fixed length, and those without a prefix.
+var otherRules = []Rule{
+	{Category: "openai", Regexp: `sk-[A-Za-z0-9]{48}|ek_[0-9a-f]{32}`, Check: checkToken},
 	{Category: "google", Regexp: `AIza[\w-]{35}|GOCSPX-[\w-]{28}`, Check: checkToken},
-	newAmbiguousRule("google", `AQ\.`, dashes, 48),
-	newTokenRule("google", `ya29\.`, dashes|dots, 40), // access tokens
-	newAmbiguousRule("google", `1//0`, dashes, 40),    // refresh tokens
-
 	{Category: "aws", Regexp: awsKeyID, Check: checkAWSKeyID},
 	{Category: "aws", Regexp: awsKeyID + `[\t ,:"']{1,4}[A-Za-z0-9+/]{40}`, Check: checkAWSKeyPair, Rest: base64, named: true},
-	newAmbiguousRule("aws", `ABSK`, base64, 100), // Bedrock's long-term API keys
-	newTokenRule("aws", `bedrock-api-key-`, base64, 60),
-	newTokenRule("aws", `(?:IQoJb3JpZ2luX2V|F[Qw]oGZXIvYXdz)`, base64, 100), // session tokens
-
 	{Category: "azure", Regexp: `AccountKey=[A-Za-z0-9+/]{86}`, Check: checkStorageKey, Rest: base64, named: true},
 	// Keys of Azure OpenAI, Foundry and other services, and client secrets of Entra ID, have their marks in the middle.
 	{Category: "azure", Regexp: `JQQJ9[A-Za-z0-9]{27}`, Check: checkLead(maxLead), Rest: base64, lead: maxLead},
 	{Category: "azure", Regexp: `7Q~[\w~.-]{31}|[89]Q~[\w~.-]{34}`, Check: checkLead(3), lead: 3},
-	// Entra ID's access tokens are JWTs with x5t or nonce in their header.
-	newTokenRule("azure", `eyJ0eXAiOiJKV1QiLCJ(?:hbGciOiJSUzI1NiIsIng1dCI6|ub25jZSI6)`, dashes|dots, 100),
-
-	newTokenRule("github", `gh[pousr]_`, alphanumeric, 36),
-	newTokenRule("github", `gh[pousr]_\d{1,20}_`, dashes|dots, 36), // an app's ID and a JWT
-	newTokenRule("github", `github_pat_`, dashes, 82),
-	newTokenRule("gitlab", `gl(?:pat|dt|rt|ptt|cbt|oas|soat|agent)-`, dashes|dots, 20),
-	newTokenRule("slack", `(?:xox[abceprs]|xapp)-\d`, dashes, 20),
-	newTokenRule("stripe", `[sr]k_live_`, alphanumeric, 20),
-	newTokenRule("npm", `npm_`, alphanumeric, 36),
-	newTokenRule("pypi", `pypi-AgE`, dashes, 50),
 	namedRule,
 	privateKeyRule,
 }
@@ -74,33 +91,35 @@ var SecretRests = []string{
 // wordStart is beginsWord as an expression.
 const wordStart = `(?:\b|_|\\\w|%\w\w|\\u\w{4})`
 
-// newTokenRule returns the rule for a prefix and at least this many characters of an alphabet.
-func newTokenRule(category, prefix string, a Alphabet, least int) Rule {
-	check := func(before, match, after []byte) bool {
-		isJudged := len(match) >= judgedToken || a.endsBefore(match, after)
-		return isJudged && beginsWord(before) && !isPlaceholder(match) && !isInSignedLink(before)
+func listTokenRules() (rules []Rule) {
+	for _, f := range tokenFormats {
+		rules = append(rules, Rule{
+			Category:  f.category,
+			Regexp:    f.prefix + formatRun(f.alphabet, f.least, judgedToken),
+			Check:     f.checkMatch,
+			Rest:      f.alphabet,
+			unchecked: wordStart + f.prefix + formatRun(f.alphabet, f.least, maxUnchecked),
+		})
 	}
-	return Rule{
-		Category:  category,
-		Regexp:    prefix + formatRun(a, least, judgedToken),
-		Check:     check,
-		Rest:      a,
-		unchecked: wordStart + prefix + formatRun(a, least, maxUnchecked),
-	}
+	return rules
 }
 
 // elementID matches the IDs in the HTML that scikit-learn writes into notebooks.
 var elementID = regexp.MustCompile(`^sk-[0-9a-f]{8}-[0-9a-f]{4}-`)
 
-// newAmbiguousRule is newTokenRule for a short prefix, which also occurs in names and in encoded data.
-func newAmbiguousRule(category, prefix string, a Alphabet, least int) Rule {
-	rule := newTokenRule(category, prefix, a, least)
-	isToken := rule.Check
-	rule.Check = func(before, match, after []byte) bool {
-		isInData := a.has(byteAt(before, -1)) && a.has(byteAt(before, -2)) && !endsWithEscape(before)
-		return !isInData && isToken(before, match, after) && isGenerated(match) && !elementID.Match(match)
+// checkMatch accepts a token where it ends, or once it is long enough to be judged.
+func (f tokenFormat) checkMatch(before, match, after []byte) bool {
+	if len(match) < judgedToken && !f.alphabet.endsBefore(match, after) {
+		return false
 	}
-	return rule
+	if !beginsWord(before) || isPlaceholder(match) || isInSignedLink(before) {
+		return false
+	}
+	if f.kind == distinctive {
+		return true
+	}
+	isInData := f.alphabet.has(byteAt(before, -1)) && f.alphabet.has(byteAt(before, -2)) && !endsWithEscape(before)
+	return !isInData && isGenerated(match) && !elementID.Match(match)
 }
 
 // endsWithEscape reports whether a text ends with an escape such as \n, %3D or \u003d.
