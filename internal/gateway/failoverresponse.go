@@ -197,6 +197,9 @@ func (r *relay) failOverOpening() bool {
 		return false
 	case opening.Ended && x.generates():
 		x.outcome.noteIncomplete()
+		if opening.BrokeOff() {
+			x.outcome.failure = "broke_off"
+		}
 	case opening.Fault == fault.None:
 		x.noteAnswer(c)
 	}

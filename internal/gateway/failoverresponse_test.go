@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -193,6 +194,36 @@ func TestFailover_CountsErrorsAfterContent(t *testing.T) {
 	}
 }
 
+func TestFailover_IgnoresRateLimitsAfterContent(t *testing.T) {
+	t.Parallel()
+	m := startScriptedModel(t, newPlane(t), nil)
+	limited := cannedReply{status: 200, kind: eventsType, body: textChunk + "{\"error\":{\"code\":429}}\n"} // Gemini does not frame its errors.
+	for range 20 {
+		m.ask(limited, chatPath, chat("sim-large", "a", withStream))
+	}
+	if !m.reachesModel() {
+		t.Error("rate limits have started a failover")
+	}
+}
+
+func TestFailover_IgnoresCallersThatLeave(t *testing.T) {
+	t.Parallel()
+	m := startScriptedModel(t, newPlane(t), nil)
+	for i := range int64(20) {
+		m.reply.Store(&cannedReply{status: 200, kind: eventsType, body: roleChunk, wait: make(chan struct{})})
+		ctx, leave := context.WithCancel(t.Context())
+		request := must(http.NewRequestWithContext(ctx, "POST", "http://"+m.g.Addr()+chatPath, strings.NewReader(chat("sim-large", "a", withStream))))
+		request.Header.Set("Authorization", "Bearer "+secret)
+		go http.DefaultClient.Do(request) // Leaving closes the response.
+		m.await("the request at the provider", func() bool { return m.calls.Load() > i })
+		leave()
+	}
+	m.await("the end of the requests", func() bool { return m.g.live.len() == 0 })
+	if m.tracker().Cause() != "" {
+		t.Error("callers that left have started a failover")
+	}
+}
+
 func TestFailover_AFailedStreamIsNoSuccessfulTrial(t *testing.T) {
 	t.Parallel()
 	m := startScriptedModel(t, newPlane(t), nil)
@@ -285,7 +316,7 @@ func TestFailover_WarnsOfAnUnknownWithdrawal(t *testing.T) {
 	for range 20 {
 		m.ask(cannedReply{status: 400, body: `{"error":{"code":"E1042"}}`}, chatPath, chat("sim-large", "a"))
 	}
-	if notice := m.g.catalog().describeRejections(time.Now()); !strings.Contains(notice, "rejected all recent requests for sim-large") {
+	if notice := m.g.notice(); !strings.Contains(notice, "rejected all recent requests for sim-large") {
 		t.Errorf("the gateway reports %q", notice)
 	}
 	if !m.reachesModel() || m.g.catalog().describeRejections(time.Now()) != "" {

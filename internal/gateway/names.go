@@ -181,7 +181,8 @@ const littleRoom = 64 << 20
 // notice describes a problem that does not keep the gateway from enforcing orders; "" if there
 // is none.
 func (g *Gateway) notice() string {
-	return words.Join(". ", g.describeOwnProblem(), g.catalog().describeUnreachable(time.Now()))
+	k, now := g.catalog(), time.Now()
+	return words.Join(". ", g.describeOwnProblem(), k.describeUnreachable(now), k.describeRejections(now))
 }
 
 // describeOwnProblem returns the most important problem with the gateway or its configuration.

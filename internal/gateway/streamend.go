@@ -26,6 +26,9 @@ func (r *relay) complete() bool {
 	if x.tally.usage.Output > 0 && !wire.EndsEarly(x.lastEvent) {
 		x.tally.text.Clear() // The provider has reported all of it.
 	}
+	if r.held > 0 {
+		x.judgeEvent(&r.framer, x.buf[:r.held], true)
+	}
 	if x.generates() && x.outcome.failure == "" && (!r.sent && r.held == 0 || wire.EndsEarly(x.lastEvent)) {
 		x.outcome.noteIncomplete()
 	}

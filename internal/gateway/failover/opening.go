@@ -125,6 +125,9 @@ func (o *Opening) addChunk(c chunk) {
 	o.pending = nil
 }
 
+// BrokeOff reports whether the connection has failed.
+func (o *Opening) BrokeOff() bool { return o.err != nil && o.err != io.EOF }
+
 // Held returns what has been read ahead.
 func (o *Opening) Held() []byte { return o.held }
 

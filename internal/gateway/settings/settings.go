@@ -249,12 +249,12 @@ type Model struct {
 	// The model that serves requests while this one is stopped. It can serve only callers of the
 	// same API, so its upstream needs the same `wire`, or `all`.
 	Fallback string `yaml:"fallback"`
-	// What happens when the provider withdraws the model: `pass` (default) returns its 404 or 410, and
+	// What happens when the provider withdraws the model: `pass` (default) returns its error, and
 	// `fallback` sends requests to the fallback model. The model must have answered under the
 	// upstream's `key` within the last seven days.
 	OnWithdrawn string `yaml:"on_withdrawn"`
-	// What happens when the provider answers 5xx or cannot be reached: `pass` (default) returns the
-	// error, and `fallback` sends requests to the fallback model.
+	// What happens when the provider answers 5xx or 408, reports an error inside a 200, or cannot be reached:
+	// `pass` (default) returns the error, and `fallback` sends requests to the fallback model.
 	OnFailing string `yaml:"on_failing"`
 	// Other names that callers may use for this model.
 	Aliases []string `yaml:"aliases"`
