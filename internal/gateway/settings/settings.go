@@ -308,12 +308,12 @@ type Detector struct {
 	Model string `yaml:"model"`
 	// With type `moderation`: the category whose score is used. The default is the highest
 	// score of all. With type `classification`: the label to find, or for `/classify` its index.
-	// With the format `llama-guard`, `qwen3guard` or `granite-guardian`: the category to find.
+	// With the format `llama-guard`, `qwen3guard` or those of Granite Guardian: the category to find.
 	Category string `yaml:"category"`
 	// With type `chat`: the reply format of a guard model, which is `llama-guard`, `qwen3guard`, `shieldgemma`,
-	// `granite-guardian` or `gpt-oss-safeguard`. Omit it for a general chat model.
+	// `granite-guardian` (3.0 to 3.3), `granite-guardian-4` (4.1) or `gpt-oss-safeguard`. Omit it for a general chat model.
 	Format string `yaml:"format"`
-	// For a general chat model, `gpt-oss-safeguard` and optionally `shieldgemma`: what the model should look for.
+	// For a general chat model, `gpt-oss-safeguard` and optionally `shieldgemma` or `granite-guardian-4`: what the model should look for.
 	Policy string `yaml:"policy"`
 	// The timeout for the classifier's response, 50ms to 60s. The default is 2s.
 	Timeout time.Duration `yaml:"timeout"`
