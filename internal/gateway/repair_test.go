@@ -185,6 +185,27 @@ func TestConversation_LaterTurnsKeepNewReasoningAndCountOnce(t *testing.T) {
 	}
 }
 
+func TestConversation_AResendIsChargedOnce(t *testing.T) {
+	t.Parallel()
+	p, s := newPlane(t), startSim(t)
+	g := p.start(s, func(c *Config) {
+		c.Models[0].Price = settings.Price{InputPerM: "2", OutputPerM: "10"}
+	})
+	id := p.apply(1, spendLimit)
+	a := send(t, g, signedMessages.path, fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, "foreign")+","+claudeUser))
+	if !strings.Contains(a.body, `"input_tokens":11,`) || !strings.Contains(a.body, `"output_tokens":16,`) || len(received(t, s)) != 2 {
+		t.Fatalf("got %d %s", a.status, a.body)
+	}
+	const millionths = 11*2 + 16*10
+	p.await("the charge for one attempt", func() bool {
+		var spent int64
+		for _, u := range g.limits.Used(g.limits.Now(g.clock.Mono()), func(rule string) bool { return rule == id }, 1) {
+			spent += u.Used
+		}
+		return spent == millionths
+	})
+}
+
 func TestConversation_ClientThatWantsTheErrorGetsIt(t *testing.T) {
 	p := startTwoProviders(t, "all")
 	d := &dialog{signedAPI: signedMessages, t: t}
