@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"andon/correction"
 	"andon/internal/gateway/spend"
@@ -174,7 +175,7 @@ func refuseUnpricedOptions(rl *ruleset, r *correction.Rule, model string, unpric
 	settings := slicesx.Map(unpriced, func(option order.UnpricedOption) string { return option.Setting })
 	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_no_price",
 		detail: "A spend limit applies, and this gateway has no price for " + words.And(names) + " with the model " + strconv.Quote(model) +
-			". Send the request without that option, or ask the gateway's operator to set " + words.And(slices.Compact(settings)) + "."}
+			". Send the request without that option, or ask the gateway's operator to add a price for it (" + strings.Join(slices.Compact(settings), ", ") + ")."}
 }
 
 // reportAssumedRates counts a response that was charged at an assumed rate, and logs the first for each missing setting.

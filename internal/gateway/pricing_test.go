@@ -15,6 +15,9 @@ import (
 
 const largeSpendLimit = `{"kind":"rate","params":{"metric":"spend","amount":"1000","window":"1d"},"scope":{"all":true},"reason":"t"}`
 
+// spendCaps are the two kinds of correction that need prices.
+var spendCaps = []string{`{"kind":"capability","params":{"clamp":{"session_spend":100}},"scope":{"all":true},"reason":"t"}`, largeSpendLimit}
+
 // usePricedModels adds a model with every rate, one with a plain price, and second models.
 func usePricedModels(c *Config) {
 	for name, price := range map[string]settings.Price{
@@ -179,7 +182,7 @@ func TestPrices_CapsRefuseOptionsWithoutAPrice(t *testing.T) {
 		t.Errorf("the preview has %d refused requests, want at least %d", preview.Refused, withOptions)
 	}
 
-	for _, correction := range []string{`{"kind":"capability","params":{"clamp":{"session_spend":100}},"scope":{"all":true},"reason":"t"}`, largeSpendLimit} {
+	for _, correction := range spendCaps {
 		id := p.apply(1, correction)
 		for _, tc := range cases {
 			a := send(t, g, tc.path, tc.request)
@@ -223,12 +226,15 @@ func TestPrices_RealtimeAudioNeedsAPrice(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) { c.Models[1].Price = settings.Price{InputPerM: "4", OutputPerM: "16"} })
-	p.apply(1, largeSpendLimit)
-	session := openRealtime(t, g, "?model=sim-small", nil)
-	session.send(`{"type":"response.create","response":{"output_modalities":["text"]}}`)
-	session.want("response.done")
-	session.send(`{"type":"response.create","response":{"output_modalities":["audio"]}}`)
-	if refusal := session.want("error"); !strings.Contains(refusal, "audio_output_per_m") {
-		t.Errorf("the refusal does not name the missing rate: %s", refusal)
+	for _, correction := range spendCaps {
+		id := p.apply(1, correction)
+		session := openRealtime(t, g, "?model=sim-small", nil)
+		session.send(`{"type":"response.create","response":{"output_modalities":["text"]}}`)
+		session.want("response.done")
+		session.send(`{"type":"response.create","response":{"output_modalities":["audio"]}}`)
+		if refusal := session.want("error"); !strings.Contains(refusal, "audio_output_per_m") {
+			t.Errorf("the refusal does not name the missing rate: %s", refusal)
+		}
+		p.lift(1, id)
 	}
 }

@@ -54,6 +54,9 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 	x.limits.tariff.Asked = x.tariff(c.model).Asked
 	unpriced := x.limits.tariff.FindUnpricedOptions()
 	if rule := s.step(v, len(unpriced) == 0); rule != nil {
+		if _, capsSpend := rule.Correction.Params.Clamp[autonomy.Spend]; capsSpend && len(unpriced) > 0 {
+			return refuseUnpricedOptions(rl, rule, c.req.Model, unpriced), 0
+		}
 		return limitReason(rl, rule), 0
 	}
 	now := x.g.limits.Now(x.g.clock.Mono())
