@@ -14,11 +14,12 @@ import (
 // A response gets only output tokens that its request has reserved, so that concurrent requests cannot each use
 // what is left of a limit. A stream reserves more while it grows, and ends when nothing is left. Any other
 // response cannot be ended early, so its maximum is lowered to its reservation. Under a spend limit, such a response
-// first reserves all that it could use, because withholding it would save no money. So does a background response.
+// first reserves what it could use, because withholding it would save no money. So does a background response.
 
 const (
 	smallBound    = 4096    // a maximum of output tokens that every model accepts
 	longestOutput = 1 << 17 // no model returns more tokens in one response
+	longAnswer    = 1 << 15 // few responses are longer
 	coverStep     = 32      // tokens that a growing response reserves in advance
 )
 
@@ -86,7 +87,7 @@ func (l *limitStage) boundAnswer(now int64) {
 		isBackground := x.job.kind == job.Background
 		canEnd := x.env.Stream && !isBackground
 		if isBackground || isSpend && !canEnd {
-			l.reserveLongestResponse(g, now)
+			l.reserveLongestResponse(g, now, l.chooseShare(g, now))
 		}
 		left := l.convertToOutput(g, g.Room(now))
 		reserved := l.convertToOutput(g, g.Reserved())
@@ -108,15 +109,28 @@ func (l *limitStage) boundAnswer(now int64) {
 	}
 }
 
-// reserveLongestResponse raises a reservation to all that the response could use, as far as the limit allows. Under a
-// limit on tokens, a request without a maximum leaves half of the rest to others.
-func (l *limitStage) reserveLongestResponse(g *grant, now int64) {
-	x := l.x
-	_, tokens := l.estimateWith("output_tokens", l.findOutputCap())
-	tokens = min(tokens, wire.Product(longestOutput, answerCount(&x.env, 0)))
-	if !g.rule.Correction.IsSpendLimit() && x.env.MaxTokens == 0 {
-		tokens = min(tokens, l.convertToOutput(g, g.Room(now))/2)
+// chooseShare returns the most output tokens that a request may reserve. One without a maximum leaves room for other
+// requests, because most responses are short, and a few reservations would otherwise hold the whole limit.
+func (l *limitStage) chooseShare(g *grant, now int64) int64 {
+	isSpend := g.rule.Correction.IsSpendLimit()
+	if l.x.env.MaxTokens > 0 || isSpend && l.x.job.kind == job.Background {
+		return math.MaxInt64
 	}
+	left := l.convertToOutput(g, g.Room(now))
+	switch {
+	case !isSpend:
+		return left / 2
+	case g.IsAlone():
+		return max(left/2, longAnswer)
+	}
+	return max(left/8, smallBound)
+}
+
+// reserveLongestResponse raises a reservation to all that the response could use, up to so many tokens and as far as
+// the limit allows.
+func (l *limitStage) reserveLongestResponse(g *grant, now, share int64) {
+	_, tokens := l.estimateWith("output_tokens", l.findOutputCap())
+	tokens = min(tokens, share, wire.Product(longestOutput, answerCount(&l.x.env, 0)))
 	g.Widen(now, l.convertFromOutput(g, tokens))
 }
 
@@ -125,7 +139,7 @@ func (l *limitStage) reserveLongestResponse(g *grant, now int64) {
 func (l *limitStage) holdUntilUsage() {
 	for i := range l.grants {
 		if g := &l.grants[i]; g.rule.Correction.IsSpendLimit() && l.countsOutput(g) {
-			l.reserveLongestResponse(g, l.x.g.limits.Now(l.x.g.clock.Mono()))
+			l.reserveLongestResponse(g, l.x.g.limits.Now(l.x.g.clock.Mono()), math.MaxInt64)
 		}
 	}
 }

@@ -110,6 +110,40 @@ func TestOutputCap_ConcurrentRequestsCannotEachBuyTheRest(t *testing.T) {
 	}
 }
 
+func TestOutputCap_RequestsWithoutAMaximumRunTogether(t *testing.T) {
+	t.Parallel()
+	const requests, affordable = 16, 200_000
+	arrived, release := make(chan struct{}, requests), make(chan struct{})
+	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+		arrived <- struct{}{}
+		<-release
+		io.WriteString(w, `{"choices":[],"usage":{"prompt_tokens":1,"completion_tokens":1}}`)
+	})
+	g := startBilling(t, pr, "10").g
+	statuses := make(chan int, requests)
+	for i := range requests {
+		go func() { statuses <- send(t, g, "/v1/chat/completions", chat("sim-large", "hi")).status }()
+		select {
+		case <-arrived:
+		case status := <-statuses:
+			close(release)
+			t.Fatalf("request %d got status %d", i+1, status)
+		}
+	}
+	close(release)
+	for range requests {
+		<-statuses
+	}
+	total := 0
+	maximums := listMaximums(pr)
+	for _, tokens := range maximums {
+		total += tokens
+	}
+	if total > affordable || slices.Min(maximums) < smallBound || maximums[0] < longAnswer {
+		t.Errorf("the maximums are %d, and the limit pays for %d tokens", maximums, affordable)
+	}
+}
+
 func TestOutputCap_ARequestWaitsBrieflyForAReservation(t *testing.T) {
 	t.Parallel()
 	arrived, release := make(chan struct{}, 2), make(chan struct{})

@@ -31,6 +31,16 @@ func (g *Grant) Widen(now, want int64) {
 	g.l.touchLocked(b)
 }
 
+// IsAlone reports whether no other call on this gateway has an unsettled reservation under the same limit.
+func (g *Grant) IsAlone() bool {
+	if g.b == nil {
+		return true
+	}
+	g.b.mu.Lock()
+	defer g.b.mu.Unlock()
+	return g.b.held <= 1
+}
+
 // countedInLocked returns how much of n is counted in a step.
 func (b *bucket) countedInLocked(step, n int64) int64 {
 	if b.ring == nil || step < 0 || step > b.step || b.step-step >= steps {
