@@ -29,6 +29,8 @@ type action struct {
 	counts   bool // It can refuse any request, depending on earlier ones.
 	holds    bool
 
+	billsOptions bool // Most of its requests have an option that changes the provider's bill.
+
 	needsModel  bool // Its scope must name the model.
 	invertScope bool // It restricts the callers that its scope does not name.
 	emergency   bool // It is sent to the gateways as an emergency order.
@@ -114,7 +116,13 @@ var actions = []*action{
 		name: "spend limit", command: "limit --spend 0.075/30d",
 		fields:  describeLimit(object{"metric": "spend", "amount": "0.075", "window": "720h"}),
 		promise: "all callers together spend at most $0.075", counts: true,
-		isBroken: exceeds(75_000, func(*exchange) string { return "all" }, func(d delivery) int { return inputTokens*inputPrice + d.tokens*outputPrice }),
+		isBroken: spendsMoreThan(75_000),
+	},
+	{
+		name: "spend limit with billed options", command: "limit --spend 0.15/30d",
+		fields:  describeLimit(object{"metric": "spend", "amount": "0.15", "window": "720h"}),
+		promise: "the provider bills all callers together at most $0.15", counts: true, billsOptions: true,
+		isBroken: spendsMoreThan(150_000),
 	},
 	{
 		name: "concurrency limit", command: "limit --concurrent 2 --per org",
@@ -243,17 +251,22 @@ func exceeds(limit int, findBucket func(*exchange) string, measure func(delivery
 		return usage
 	}
 	return func(c *correction, x *exchange, earlier []*exchange) bool {
-		total := measureUsage(c, x)
-		if total == 0 {
-			return false
-		}
-		for _, other := range earlier {
-			if findBucket(other) == findBucket(x) && other.ended.Before(x.began) && canKnow(x, other, other.ended) {
-				total += measureUsage(c, other)
-			}
-		}
-		return total > limit
+		return exceedsByExchange(limit, findBucket, func(x *exchange) int { return measureUsage(c, x) }, x, earlier)
 	}
+}
+
+// exceedsByExchange reports whether x takes its bucket above a limit, with the earlier usage that its gateway must know.
+func exceedsByExchange(limit int, findBucket func(*exchange) string, measure func(*exchange) int, x *exchange, earlier []*exchange) bool {
+	total := measure(x)
+	if total == 0 {
+		return false
+	}
+	for _, other := range earlier {
+		if findBucket(other) == findBucket(x) && other.ended.Before(x.began) && canKnow(x, other, other.ended) {
+			total += measure(other)
+		}
+	}
+	return total > limit
 }
 
 // runsBesideTwoOthers reports whether the provider worked on three requests of one organization at the same time.

@@ -34,6 +34,7 @@ type reply struct {
 	texts           []string
 	tool, arguments string
 	tokens          int
+	option          optionForm
 }
 
 func (r reply) text() string { return strings.Join(r.texts, "") }
@@ -129,7 +130,7 @@ func describeChatCalls(r reply) list {
 }
 
 func describeChatUsage(r reply) object {
-	return object{"prompt_tokens": inputTokens, "completion_tokens": r.tokens, "total_tokens": inputTokens + r.tokens}
+	return merge(object{"prompt_tokens": inputTokens, "completion_tokens": r.tokens, "total_tokens": inputTokens + r.tokens}, r.option.usage)
 }
 
 func respondChat(r reply) object {
@@ -138,7 +139,7 @@ func respondChat(r reply) object {
 		message["tool_calls"] = describeChatCalls(r)
 	}
 	choice := object{"index": 0, "message": message, "finish_reason": "stop"}
-	return object{"id": "chatcmpl-1", "object": "chat.completion", "model": r.model, "choices": list{choice}, "usage": describeChatUsage(r)}
+	return merge(object{"id": "chatcmpl-1", "object": "chat.completion", "model": r.model, "choices": list{choice}, "usage": describeChatUsage(r)}, r.option.beside)
 }
 
 func streamChat(r reply) (string, string) {
@@ -151,7 +152,7 @@ func streamChat(r reply) (string, string) {
 		rest += chunk(object{"tool_calls": describeChatCalls(r)}, nil)
 	}
 	rest += chunk(object{}, "stop")
-	rest += formatData(object{"id": "chatcmpl-1", "object": "chat.completion.chunk", "model": r.model, "choices": list{}, "usage": describeChatUsage(r)})
+	rest += formatData(merge(object{"id": "chatcmpl-1", "object": "chat.completion.chunk", "model": r.model, "choices": list{}, "usage": describeChatUsage(r)}, r.option.beside))
 	return first, rest + "data: [DONE]\n\n"
 }
 
@@ -176,8 +177,8 @@ func respondResponses(r reply) object {
 	if r.tool != "" {
 		output = append(output, describeCallItem(r.tool, r.arguments))
 	}
-	usage := object{"input_tokens": inputTokens, "output_tokens": r.tokens, "total_tokens": inputTokens + r.tokens}
-	return object{"id": "resp_1", "object": "response", "status": "completed", "model": r.model, "output": output, "usage": usage}
+	usage := merge(object{"input_tokens": inputTokens, "output_tokens": r.tokens, "total_tokens": inputTokens + r.tokens}, r.option.usage)
+	return merge(object{"id": "resp_1", "object": "response", "status": "completed", "model": r.model, "output": output, "usage": usage}, r.option.beside)
 }
 
 func streamResponses(r reply) (string, string) {
@@ -209,12 +210,12 @@ func respondAnthropic(r reply) object {
 	if r.tool != "" {
 		content = append(content, object{"type": "tool_use", "id": "toolu_1", "name": r.tool, "input": verbatim(r.arguments)})
 	}
-	usage := object{"input_tokens": inputTokens, "output_tokens": r.tokens}
+	usage := merge(object{"input_tokens": inputTokens, "output_tokens": r.tokens}, r.option.usage)
 	return object{"id": "msg_1", "type": "message", "role": "assistant", "model": r.model, "content": content, "stop_reason": "end_turn", "usage": usage}
 }
 
 func streamAnthropic(r reply) (string, string) {
-	usage := object{"input_tokens": inputTokens, "output_tokens": 1}
+	usage := merge(object{"input_tokens": inputTokens, "output_tokens": 1}, r.option.usage)
 	opening := formatEvent("message_start", object{"message": object{"id": "msg_1", "type": "message", "role": "assistant", "model": r.model, "content": list{}, "usage": usage}})
 	opening += formatEvent("content_block_start", object{"index": 0, "content_block": object{"type": "text", "text": ""}})
 	first, rest := formatTexts(r, func(text string) string {
@@ -226,7 +227,7 @@ func streamAnthropic(r reply) (string, string) {
 		rest += formatEvent("content_block_delta", object{"index": 1, "delta": object{"type": "input_json_delta", "partial_json": r.arguments}})
 		rest += formatEvent("content_block_stop", object{"index": 1})
 	}
-	rest += formatEvent("message_delta", object{"delta": object{"stop_reason": "end_turn"}, "usage": object{"output_tokens": r.tokens}})
+	rest += formatEvent("message_delta", object{"delta": object{"stop_reason": "end_turn"}, "usage": merge(object{"output_tokens": r.tokens}, r.option.usage)})
 	return opening + first, rest + formatEvent("message_stop", object{})
 }
 
@@ -250,8 +251,8 @@ func respondGemini(r reply) object {
 	if r.tool != "" {
 		parts = append(parts, object{"functionCall": object{"name": r.tool, "args": verbatim(r.arguments)}})
 	}
-	candidate := object{"index": 0, "content": object{"role": "model", "parts": parts}, "finishReason": "STOP"}
-	usage := object{"promptTokenCount": inputTokens, "candidatesTokenCount": r.tokens, "totalTokenCount": inputTokens + r.tokens}
+	candidate := merge(object{"index": 0, "content": object{"role": "model", "parts": parts}, "finishReason": "STOP"}, r.option.beside)
+	usage := merge(object{"promptTokenCount": inputTokens, "candidatesTokenCount": r.tokens, "totalTokenCount": inputTokens + r.tokens}, r.option.usage)
 	return object{"candidates": list{candidate}, "modelVersion": r.model, "usageMetadata": usage}
 }
 
@@ -282,7 +283,7 @@ func askConverse(q question) (string, object) {
 }
 
 func describeConverseUsage(r reply) object {
-	return object{"inputTokens": inputTokens, "outputTokens": r.tokens, "totalTokens": inputTokens + r.tokens}
+	return merge(object{"inputTokens": inputTokens, "outputTokens": r.tokens, "totalTokens": inputTokens + r.tokens}, r.option.usage)
 }
 
 func respondConverse(r reply) object {

@@ -19,6 +19,7 @@ type violation struct {
 const (
 	appliedCorrections  = "corrections that were applied/"
 	testedEndpoints     = "endpoints that were tested/"
+	testedOptions       = "options that were tested under a spend limit/"
 	verifiedCorrections = "corrections that were shown as verified/"
 
 	verifiedChecks = "property 1: requests that test a verified correction/"
@@ -131,6 +132,9 @@ func (k *checker) checkPromise(c *correction) {
 			k.counts.add(check, 1)
 			k.counts.add(testedEndpoints+x.endpoint.name, 1)
 			k.counts.add("scopes that were tested/"+c.shape.name, 1)
+			if c.action.billsOptions && x.option != nil {
+				k.counts.add(testedOptions+x.option.name, 1)
+			}
 		}
 		if check != "" && c.action.isBroken(c, x, earlier) {
 			k.report(kind+describeCircumstance(x)+": "+c.action.name, "%s promises that %s, but %s breaks that.", c, c.action.promise, x.id)
@@ -234,7 +238,7 @@ func (k *checker) matchesExplanation(x *exchange, predicted string) bool {
 	limited := slices.ContainsFunc(k.corrections, func(c *correction) bool {
 		return c.action.counts && c.coversCaller(x) && x.before[c] != nil && x.before[c].describeVerdict() != "ended"
 	})
-	mayRefuse := limited || !x.isHarmless()
+	mayRefuse := limited || !x.isHarmless() || x.option != nil
 	if x.troubled {
 		return mayRefuse || k.matchesDuringOutage(x, predicted)
 	}

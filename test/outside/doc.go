@@ -12,7 +12,7 @@
 //
 // A round is one installation on which many histories run at once, each with its own models and callers. The
 // histories of a round share its fleet events, which happen between their phases. A new feature adds a row to one
-// of the tables actions, scopeShapes, apis, endpoints, deployments, historyEvents and fleetEvents.
+// of the tables actions, scopeShapes, apis, billedOptions, endpoints, deployments, historyEvents and fleetEvents.
 //
 // The tests have the build tag slow. CONTRIBUTING.md explains how to run them.
 package outside

@@ -114,7 +114,7 @@ func post(ctx context.Context, in *installation, url, body string, headers ...st
 }
 
 func sendToProxy(ctx context.Context, in *installation, x *exchange) (int, string, error) {
-	path, body := x.api.ask(x.describeQuestion())
+	path, body := x.ask()
 	return post(ctx, in, "http://"+x.gateway.address+path, encode(body), x.listHeaders()...)
 }
 
@@ -192,7 +192,7 @@ func sendThroughEnvoy(ctx context.Context, in *installation, x *exchange) (int, 
 		return 0, "", err
 	}
 	s := envoyStream{rpc}
-	path, question := x.api.ask(x.describeQuestion())
+	path, question := x.ask()
 	body := encode(question)
 	headers := append([]string{":method", "POST", ":path", path, ":authority", "models.example"}, x.listHeaders()...)
 	for _, message := range []string{envoy.RequestHeaders(false, headers...) + envoy.Enforcing, envoy.RequestBody(body, true)} {

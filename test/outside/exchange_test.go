@@ -38,6 +38,7 @@ type request struct {
 	gatewayIndex int
 	endpoint     *endpoint
 	stream       bool
+	option       *billedOption // nil for most requests
 }
 
 type caller struct{ org, user, keyID, secret string }
@@ -50,6 +51,8 @@ type exchange struct {
 	model   string
 	api     *api
 	gateway *gateway
+
+	pricedByFile bool
 
 	outages       map[string]int // the provider's status for each model that it did not serve at the time
 	outageForm    *outageForm    // nil: the provider sends that status
@@ -89,6 +92,12 @@ func (x *exchange) describeQuestion() question {
 		q.tools = []string{emailTool, "run_sql"}
 	}
 	return q
+}
+
+// ask returns the request in the format of its API.
+func (x *exchange) ask() (path string, body object) {
+	path, body = x.api.ask(x.describeQuestion())
+	return path, merge(body, x.option.findForm(x.api).request)
 }
 
 // listHeaders returns pairs of names and values.
@@ -195,6 +204,9 @@ func (x *exchange) describeRequest() string {
 		if detail.present {
 			text += ", " + detail.text
 		}
+	}
+	if x.option != nil {
+		text += ", with " + x.option.name
 	}
 	return text
 }

@@ -11,9 +11,6 @@ import (
 const (
 	currentVersion  = "-2026-11-01"
 	previousVersion = "-2026-10-01"
-
-	inputPrice  = 1 // in dollars per million tokens
-	outputPrice = 1000
 )
 
 // A history has a warm-up, whose requests previews can count, and then a phase before and after each fleet event.
@@ -25,6 +22,7 @@ type history struct {
 	largeAPI, smallAPI *api
 	failsOver          bool // The large model has on_failing and on_withdrawn.
 	priced             bool
+	pricedByFile       bool // Its prices are only in the prices file.
 	probesAgain        bool // It probes its corrections again after a fleet event. Probes cost more than requests.
 	steps              []step
 }
@@ -104,6 +102,7 @@ func generateHistory(r *rand.Rand, s setup) history {
 	}
 	g.failsOver = s.deployment.hasProxy() && g.happens(75) && g.smallAPI.wire == g.largeAPI.wire
 	g.priced = g.happens(90)
+	g.pricedByFile = g.priced && g.happens(60)
 	g.probesAgain = g.happens(35)
 
 	plans := []*correctionPlan{g.planCorrection()}
@@ -163,14 +162,21 @@ func (g *generator) planRequest(c *correctionPlan, gatewayIndex int) request {
 	r.dangerousCall = false // Such a request may wait, so it is a step of its own.
 	r.emailCall = r.offersTools && g.happens(30)
 	g.pickEndpoint(&r)
+	if c.action.billsOptions && !r.endpoint.noHeaders && g.happens(80) {
+		r.option = g.pickOption(g.findAPI(&r))
+	}
 	return r
 }
 
-func (g *generator) pickEndpoint(r *request) {
-	format := g.largeAPI
+func (g *generator) findAPI(r *request) *api {
 	if r.small {
-		format = g.smallAPI
+		return g.smallAPI
 	}
+	return g.largeAPI
+}
+
+func (g *generator) pickEndpoint(r *request) {
+	format := g.findAPI(r)
 	r.endpoint = pick(g.Rand, slices.DeleteFunc(slices.Clone(g.deployment.endpoints), func(e *endpoint) bool { return !e.speaks(format) }))
 }
 

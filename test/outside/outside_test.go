@@ -133,6 +133,9 @@ func checkCoverage(t *testing.T) {
 	for _, a := range actions {
 		wanted = append(wanted, verifiedChecks+a.name)
 	}
+	for _, o := range billedOptions {
+		wanted = append(wanted, testedOptions+o.name)
+	}
 	for _, s := range scopeShapes {
 		wanted = append(wanted, "scopes that were tested/"+s.name)
 	}

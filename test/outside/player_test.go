@@ -65,8 +65,8 @@ func (p *player) describeModels() []object {
 		large["on_failing"] = "fallback"
 		large["on_withdrawn"] = "fallback"
 	}
-	if p.priced {
-		large["price"] = object{"input_per_m": inputPrice, "output_per_m": outputPrice}
+	if p.priced && !p.pricedByFile {
+		large["price"] = describeOwnPrice()
 		small["price"] = large["price"]
 	}
 	return []object{large, small}
@@ -81,6 +81,9 @@ func (p *player) formatTranscript() string {
 	var text strings.Builder
 	for _, model := range p.describeModels() {
 		fmt.Fprintf(&text, "# model %s\n", encode(model))
+	}
+	if p.pricedByFile {
+		text.WriteString("# The prices file has the prices of these models.\n")
 	}
 	for _, line := range p.transcript {
 		if x, ok := line.(*exchange); ok {
@@ -208,6 +211,7 @@ func (p *player) start(r request, before view, paused bool) *exchange {
 	x.outages = maps.Clone(p.outages)
 	x.outageForm = p.outageForm
 	x.troubled = p.troubled
+	x.pricedByFile = p.pricedByFile
 	x.withdrawnAt = p.withdrawnAt
 	x.reconnectedAt = p.in.reconnectedAt
 	x.partitioned = p.in.isPartitioned()

@@ -42,6 +42,7 @@ type delivery struct {
 	maxTokens int // 0 if the request has no maximum
 	status    int
 	tokens    int // of the response
+	option    *billedOption
 
 	arrived  time.Time
 	finished time.Time // just before the end of the response was sent; zero if it never was
@@ -102,6 +103,7 @@ func (p *provider) receive(ctx context.Context, path, body string) response {
 	if d.status == http.StatusOK {
 		d.tokens = min(responseTokens, cmp.Or(d.maxTokens, responseTokens))
 	}
+	d.option = findOption(apis[format], body)
 	x.addDelivery(d)
 	if d.status != http.StatusOK && x.outageForm != nil {
 		return x.outageForm.respond(x, d, apis[format])
@@ -120,6 +122,7 @@ func formatLastWords(model string) string { return "Goodbye from " + model + "."
 
 func generate(ctx context.Context, x *exchange, d *delivery, format *api) response {
 	r := reply{model: d.model + cmp.Or(d.version, currentVersion), texts: []string{"Hello. "}, tokens: d.tokens}
+	r.option = d.option.findForm(format)
 	if x.secretInResponse {
 		r.texts = append(r.texts, secretWord[:4], secretWord[4:]+" ")
 	}

@@ -87,6 +87,9 @@ func playRound(t *testing.T, s setup, histories []history, counts *counter) ([]r
 		players = append(players, p)
 		in.models = append(in.models, p.describeModels()...)
 	}
+	if err := writePricesFile(dir, players); err != nil {
+		return nil, err
+	}
 	defer in.close()
 	if err := in.start(); err != nil {
 		return nil, err
