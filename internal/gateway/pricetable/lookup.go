@@ -132,7 +132,7 @@ func (t *Table) ExplainMissing(upstream, name string) string {
 	if e := t.findEntry(s, name); e != nil {
 		return fmt.Sprintf("the entry %q cannot be used: %s", e.key, e.problem)
 	}
-	return fmt.Sprintf("it has no price above zero for %q or %q", s.prefixes[0]+name, name)
+	return fmt.Sprintf("the file has no price for %q or %q", s.prefixes[0]+name, name)
 }
 
 func (t *Table) findEntry(s *seller, name string) *entry {

@@ -105,7 +105,7 @@ func decodeObject(data []byte) (map[string]jsontext.Value, error) {
 	return nil, errors.New("the file is not a JSON object with an entry for each model")
 }
 
-// readEntry returns nil for an entry that has no prices, or only prices of zero.
+// readEntry returns nil for an entry that has no prices.
 func readEntry(key string, fields map[string]any) *entry {
 	source := Source{Model: key, Fields: fields, ZeroIsUnknown: true}
 	price, problems := source.Convert()
@@ -113,6 +113,9 @@ func readEntry(key string, fields map[string]any) *entry {
 		if !problem.IsOption {
 			return &entry{key: key, problem: problem.Error()}
 		}
+	}
+	if price.IsZero() && fields[inputKey] != nil { // Another seller's price for that name would only be a guess.
+		return &entry{key: key, problem: "its price is zero, which counts as unknown"}
 	}
 	if price.IsZero() {
 		return nil

@@ -31,6 +31,7 @@ func TestFind_PrefersTheProvidersEntry(t *testing.T) {
 		bedrock/eu-west-2/acme.m acme.m ft:m vertex_ai/acme/large`) {
 		entries = append(entries, `"`+key+`": {`+ordinary+`}`)
 	}
+	entries = append(entries, `"groq/ordinary": {"input_cost_per_token": 0, "output_cost_per_token": 0}`)
 	const local = "http://127.0.0.1:8000"
 	for _, tc := range []struct{ upstream, wire, url, model, want string }{
 		{"u", "openai", "https://api.groq.com/openai/v1", "m", "groq/m"},
@@ -40,6 +41,7 @@ func TestFind_PrefersTheProvidersEntry(t *testing.T) {
 		{"u", "openai", "https://acme.openai.azure.com", "m", "azure/m"},
 		{"u", "openai", "https://generativelanguage.googleapis.com/v1beta/openai", "models/m", "gemini/m"},
 		{"groq-compatible", "openai", local, "m", "groq/m"},
+		{"groq", "openai", local, "ordinary", ""},
 		{"u", "gemini", local, "m", "gemini/m"},
 		{"u", "anthropic", local, "m", "m"},
 		{"u", "all", local, "only", "anthropic/only"},
@@ -86,12 +88,12 @@ func TestFind_DoesNotAllocate(t *testing.T) {
 func TestParse_GivesNoPriceInDoubt(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ key, entry, reason string }{
-		{"sample_spec", `{` + ordinary + `}`, "no price above zero"},
-		{"m", `[1, 2]`, "no price above zero"},
-		{"m", `"text"`, "no price above zero"},
-		{"m", `null`, "no price above zero"},
-		{"m", `{"rules": [{"pattern": "x"}]}`, "no price above zero"},
-		{"m", `{"input_cost_per_token": 0, "output_cost_per_token": 0.0}`, "no price above zero"},
+		{"sample_spec", `{` + ordinary + `}`, "has no price for"},
+		{"m", `[1, 2]`, "has no price for"},
+		{"m", `"text"`, "has no price for"},
+		{"m", `null`, "has no price for"},
+		{"m", `{"rules": [{"pattern": "x"}]}`, "has no price for"},
+		{"m", `{"input_cost_per_token": 0, "output_cost_per_token": 0.0}`, "its price is zero"},
 		{"m", `{"mode": "chat", "input_cost_per_token": 1e-07, "output_cost_per_token": 0}`, `"output_cost_per_token" is missing or zero`},
 		{"m", `{"mode": "chat", "output_cost_per_token": 1e-07}`, `"input_cost_per_token" is missing or zero`},
 		{"m", `{"input_cost_per_token": -1e-06, "output_cost_per_token": 1e-06}`, "not a plausible amount"},
@@ -140,6 +142,7 @@ func TestParse_ConvertsEveryRate(t *testing.T) {
 		"a new tier":          {tiered, use(1000, million, order.Breakdown{Tier: "turbo", Reasoning: million}), 30.006},
 		"a tier's long rates": {tiered, use(million, million, order.Breakdown{Tier: "turbo"}), 7 + 45},
 		"a batch":             {tiered, use(1000, million, order.Breakdown{Tier: order.TierBatch}), 5.001},
+		"half a discount":     {ordinary + `, "input_cost_per_token_flex": 1e-06`, use(million, million, order.Breakdown{Tier: order.TierFlex}), 11},
 		"ranges": {`"tiered_pricing": [{` + ordinary + `, "range": [0, 32000.0]},
 			{"input_cost_per_token": 3e-06, "output_cost_per_token": 2e-05, "range": [32000.0, 128000]}]`, plain, 23},
 		"multipliers": {ordinary + `, "provider_specific_entry": {"fast": 2, "us": 1.1, "free_input_images": 5}`,

@@ -44,9 +44,13 @@ func (c *converter) addTiers() {
 	}
 }
 
-// deriveRate returns the input or output rate for long prompts in a tier that only changes other rates, or "".
+// deriveRate returns the input or output rate of a tier that only changes other rates, or "" if it is unknown.
 func (c *converter) deriveRate(id tierID, rate string) settings.Amount {
 	shorter, found := c.findShorterTier(id)
+	if !found && (id.name == order.TierFlex || id.name == "batches") { // These never cost more than the standard tier.
+		standard, _ := c.findShorterTier(tierID{aboveTokens: id.aboveTokens + 1})
+		return *findRate(c.tiers[standard], rate)
+	}
 	if !found {
 		return ""
 	}
