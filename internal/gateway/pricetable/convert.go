@@ -248,9 +248,8 @@ func (c *converter) readSearchPrice(key string) {
 			highest = amount
 		}
 	}
-	provider := c.readText("litellm_provider")
-	isGemini := provider == "gemini" || provider == "vertex_ai-language-models" || provider == "vertex_ai" && strings.Contains(c.Model, "gemini")
-	if unit := c.readText("web_search_billing_unit"); unit == "per_prompt" || unit == "" && isGemini {
+	unit := cmp.Or(c.readText("web_search_billing_unit"), defaultSearchUnits[c.readText("litellm_provider")])
+	if unit == "per_prompt" {
 		c.price.PerGroundedPrompt = highest
 	} else {
 		c.price.PerSearch = highest

@@ -116,5 +116,9 @@ func neverRaisesCost(key string) bool {
 // describe the same charge in another unit, except that embedding models charge for media separately.
 var restatedPrice = regexp.MustCompile(`^(?:in|out)put_cost_per_(character|image|(?:audio_per_|video_per_)?second)(?:_above_[0-9]+k_tokens)?$`)
 
+// defaultSearchUnits has the web_search_billing_unit of entries that name none, by their litellm_provider. All other
+// entries charge for each query.
+var defaultSearchUnits = map[string]string{"gemini": "per_prompt", "vertex_ai-language-models": "per_prompt"}
+
 // embeddingName matches the names of models that produce no tokens. It applies only if an entry has no mode.
 var embeddingName = regexp.MustCompile(`(?i)embed|rerank|(^|[/_-])(bge|e5|gte|minilm|mpnet|voyage)([/_:-]|$)`)
