@@ -256,7 +256,7 @@ func (d *dialling) RoundTrip(r *http.Request) (*http.Response, error) {
 const headBytes = 64 << 10 // of an answer that does not open a session
 
 // protocols returns the subprotocols that are forwarded: without keys of this gateway and, if
-// the gateway uses its own credential, without the caller's organization and project.
+// callers share the provider's account, without the caller's organization and project.
 func (x *exchange) protocols(m *model) (on []string) {
 	for _, v := range x.r.Header["Sec-Websocket-Protocol"] {
 		for p := range strings.SplitSeq(v, ",") {
@@ -264,7 +264,7 @@ func (x *exchange) protocols(m *model) (on []string) {
 			switch {
 			case p == "" || x.secret != "" && strings.Contains(p, x.secret):
 			case strings.HasPrefix(p, keyProtocol) && (m.hasCredentials() || x.g.cfg.Identity.Mode == "keys"):
-			case m.hasCredentials() && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
+			case m.from.account.IsShared && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
 			default:
 				on = append(on, p)
 			}

@@ -36,6 +36,12 @@ func New(providers []Provider) *File {
 			f.Models = append(f.Models, settings.Model{Name: name, Upstream: p.Name})
 		}
 	}
+	for i, m := range f.Models { // Groq's openai/gpt-oss-120b is gpt-oss-120b at others.
+		_, bare, _ := strings.Cut(m.Name, "/")
+		if slices.ContainsFunc(f.Models, func(other settings.Model) bool { return other.Name == bare }) {
+			f.Models[i].SameAs = bare
+		}
+	}
 	return f
 }
 
@@ -150,7 +156,7 @@ func upstreamFields(u *settings.Upstream) []field {
 
 func modelFields(m *settings.Model) []field {
 	out := []field{{"name", scalar(m.Name)}, {"upstream", scalar(m.Upstream)}}
-	for _, f := range []field{{"upstream_model", m.UpstreamModel}, {"base", m.Base}, {"fallback", m.Fallback}} {
+	for _, f := range []field{{"upstream_model", m.UpstreamModel}, {"base", m.Base}, {"same_as", m.SameAs}, {"fallback", m.Fallback}} {
 		if f.value != "" {
 			out = append(out, field{f.key, scalar(f.value)})
 		}

@@ -28,8 +28,8 @@ var (
 	spelledDot = regexp.MustCompile(`([0-9])p([0-9])`)
 	// nameWord matches a word or a number. A size such as 1.7b keeps its dot, which tells it from version 1 with 7b.
 	nameWord = regexp.MustCompile(`[0-9]+(?:\.[0-9]+)?b\b|[0-9]+|[^-_.:@ 0-9]+`)
-	// firstVersion matches an ending that only some sellers write, as in embed-v4.0 and nova-pro-v1.
-	firstVersion = regexp.MustCompile(`-0$|-v-1(?:-0)?$`)
+	// optionalEnding matches what only some sellers write, as in embed-v4.0, nova-pro-v1 and llama-4-fp8.
+	optionalEnding = regexp.MustCompile(`-0$|-v-1(?:-0)?$|-(?:fp|bf)-(?:8|16)$`)
 )
 
 // Spell returns the spelling of a name or a seller's ID.
@@ -39,7 +39,7 @@ func Spell(name string) Spelling {
 	}
 	family, date := SplitDate(BareName(strings.ToLower(name)))
 	words := nameWord.FindAllString(spelledDot.ReplaceAllString(family, "$1.$2"), -1)
-	model := firstVersion.ReplaceAllString(strings.Join(words, "-"), "")
+	model := optionalEnding.ReplaceAllString(strings.Join(words, "-"), "")
 	model = strings.ReplaceAll(strings.Replace(model, "meta-llama", "llama", 1), "-v-", "-")
 	return Spelling{Model: model, Date: strings.ReplaceAll(date, "-", "")}
 }

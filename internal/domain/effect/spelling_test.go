@@ -6,7 +6,7 @@ func TestSpell(t *testing.T) {
 	t.Parallel()
 	models := [][]string{
 		{"Llama-3.3-70B-Instruct", "us.meta.llama3-3-70b-instruct-v1:0", "meta-llama/llama-3.3-70b-instruct:free",
-			"meta/llama-3.3-70b-instruct-maas", "accounts/fireworks/models/llama-v3p3-70b-instruct"},
+			"meta/llama-3.3-70b-instruct-maas", "Meta-Llama-3.3-70B-Instruct-FP8", "accounts/fireworks/models/llama-v3p3-70b-instruct"},
 		{"claude-x-4-5", "anthropic/claude-x-4.5", "claude-x-4-5@20260101"},
 		{"claude-x-4", "claude-x-4-0"},
 		{"gpt-oss-120b", "openai/gpt-oss-120b", "gpt-oss:120b", "openai.gpt-oss-120b-1:0"},

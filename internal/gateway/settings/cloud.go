@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"andon/internal/gateway/upstream"
+	"andon/internal/wire/anthropic"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/wires"
 )
@@ -134,7 +135,7 @@ func (k *checker) checkAuth(at string, u *Upstream) {
 
 // checkProject checks what an upstream chooses within its provider's account.
 func (k *checker) checkProject(at string, u *Upstream) {
-	if u.InferenceGeo != "" && (u.Wire != "anthropic" || !cloudName.MatchString(u.InferenceGeo)) {
+	if u.InferenceGeo != "" && (u.Wire != anthropic.Wire.Name() || !cloudName.MatchString(u.InferenceGeo)) {
 		k.fail(at+".inference_geo", "applies only to the wire anthropic, and must be a geography such as us or global")
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.AccountHeaders)) {

@@ -70,7 +70,7 @@ func (id bedrockID) releaseIsPartOf(name string) bool {
 		return false
 	case !strings.Contains(name, "-"): // One word, as in claude-v2 or embed-v4, names a whole series.
 		return true
-	case id.vendor == "amazon" && id.revision == "":
+	case id.revision == "" && (id.vendor == "amazon" || id.vendor == "stability"): // Their makers count like that.
 		return true
 	}
 	return id.release != "-v1" && id.vendor != "anthropic"
