@@ -131,8 +131,30 @@ func (rt Route) Path(escapedPath, model string) string {
 	if rt.Frames || strings.IndexByte(at, '/') < 0 { // The slashes in a Bedrock ID are part of the name.
 		return before + escapeSegment(model) + after
 	}
+	if strings.HasPrefix(at, "publishers/") || strings.HasPrefix(at, vertexEndpoints) {
+		return before + renameVertexResource(at, model) + after
+	}
 	collection, id, _ := strings.Cut(resource(model), "/")
 	return before + collection + "/" + escapeSegment(id) + after
+}
+
+const vertexEndpoints = "endpoints/"
+
+// renameVertexResource returns publishers/PUBLISHER/models/ID or endpoints/ID for another model. The publisher
+// decides the format of the body, so it stays.
+func renameVertexResource(old, model string) string {
+	collection := old[:strings.LastIndexByte(old, '/')+1]
+	if IsVertexEndpoint(model) {
+		collection = vertexEndpoints
+	} else if collection == vertexEndpoints {
+		collection = "publishers/google/models/"
+	}
+	return collection + url.PathEscape(model[strings.LastIndexByte(model, '/')+1:])
+}
+
+// IsVertexEndpoint reports whether a model's name means an endpoint of Vertex AI: endpoints/ID, or only a number.
+func IsVertexEndpoint(model string) bool {
+	return strings.HasPrefix(model, vertexEndpoints) || strings.Trim(model, "0123456789") == ""
 }
 
 // resource returns a model's name in the form collection/id.

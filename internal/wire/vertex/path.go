@@ -1,7 +1,6 @@
 package vertex
 
 import (
-	"net/url"
 	"strings"
 
 	"andon/internal/wire"
@@ -68,23 +67,8 @@ func Path(rt wire.Route, escapedPath, project, location, model string) string {
 	if !ok && t.location == "" {
 		return escapedPath
 	}
-	resource := escapedPath[t.start:]
-	if model != "" && rt.ModelPath.End > 0 {
-		collection := t.collection
-		if id, isEndpoint := endpointID(model); isEndpoint {
-			collection, model = endpoints, id
-		} else if collection == endpoints {
-			collection = googleModels
-		}
-		resource = collection + url.PathEscape(model[strings.LastIndexByte(model, '/')+1:]) + escapedPath[rt.ModelPath.End:]
-	}
+	resource := rt.Path(escapedPath, model)[t.start:]
 	return t.version + "projects/" + project + "/locations/" + location + "/" + resource
-}
-
-// endpointID returns the ID of the endpoint that a model's name means. The name is endpoints/ID, or only a number.
-func endpointID(model string) (id string, ok bool) {
-	id, ok = strings.CutPrefix(model, endpoints)
-	return id, ok || strings.Trim(id, "0123456789") == ""
 }
 
 // ModelInBody returns a model's name as the body of a request on w has to give it. OpenAI's API needs the publisher
@@ -105,10 +89,7 @@ func Unqualified(model string) string {
 func NamesProject(model string) bool { return strings.Contains(model, "projects/") }
 
 // IsEndpoint reports whether a model's name is that of an endpoint, which does not show the model behind it.
-func IsEndpoint(model string) bool {
-	_, ok := endpointID(model)
-	return ok
-}
+func IsEndpoint(model string) bool { return wire.IsVertexEndpoint(model) }
 
 // IsClaude reports whether a model is one of Anthropic's, which have other paths and bodies than Google's.
 func IsClaude(model string) bool { return strings.HasPrefix(Unqualified(model), "claude") }

@@ -162,6 +162,14 @@ func TestPathOfAnotherModel(t *testing.T) {
 		{"/v1/models/m:countTokens", "tunedModels/t", "/v1/tunedModels/t:countTokens"},
 		{"/v1/models/m:countTokens", "", "/v1/models/m:countTokens"},
 		{"/v1/messages", "m", "/v1/messages"},
+		{"/v1/projects/p/locations/l/publishers/google/models/a:generateContent", "b", "/v1/projects/p/locations/l/publishers/google/models/b:generateContent"},
+		{"/v1/publishers/anthropic/models/a@1:streamRawPredict", "a@2", "/v1/publishers/anthropic/models/a@2:streamRawPredict"},
+		{"/v1beta1/publishers/google/models/a:predict", "publishers/google/models/b", "/v1beta1/publishers/google/models/b:predict"},
+		{"/v1/publishers/google/models/a:generateContent", "12", "/v1/endpoints/12:generateContent"},
+		{"/v1/projects/p/locations/l/endpoints/12:generateContent", "endpoints/13", "/v1/projects/p/locations/l/endpoints/13:generateContent"},
+		{"/v1/projects/p/locations/l/endpoints/12:generateContent", "b", "/v1/projects/p/locations/l/publishers/google/models/b:generateContent"},
+		{"/model/arn:aws:bedrock:us-east-1:1:inference-profile%2Fa/converse", "us.b-v1:0", "/model/us.b-v1%3A0/converse"},
+		{"/openai/deployments/a/chat/completions", "b", "/openai/deployments/b/chat/completions"},
 	} {
 		_, rt, ok := Match("POST", c.path, "", nil)
 		if got := rt.Path(c.path, c.model); !ok || got != c.want {
