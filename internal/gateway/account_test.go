@@ -12,7 +12,7 @@ import (
 
 // callersSelectors are headers and their values, in pairs.
 var callersSelectors = []string{"OpenAI-Project", "globex", "OpenAI-Organization", "globex", "anthropic-workspace-id", "globex",
-	"X-Amzn-Bedrock-ProjectIdentifier", "globex", "X-Goog-User-Project", "globex", "X-Future-Tenant-Id", "globex"}
+	"X-Amzn-Bedrock-ProjectIdentifier", "globex", "X-Goog-User-Project", "globex", "Future-Tenant-Id", "globex", "X-Ms-Future-Project", "globex"}
 
 const (
 	bodySelectors = `,"project\u0049dentifier":"globex","workspace_id":"globex","extra_body":{"vertex_project":"globex"}`
@@ -51,6 +51,15 @@ func TestAccount_OnlyTheOperatorChoosesIt(t *testing.T) {
 				t.Errorf("%s lacks the organization: %v", tc.path, got.Header)
 			}
 		}
+	}
+}
+
+func TestAccount_CustomHeadersStillReachTheProvider(t *testing.T) {
+	t.Parallel()
+	k := startClouds(t, func(c *Config) { c.Upstreams[2].AccountHeaders = map[string]string{"x-acme-project": "acme-1"} })
+	got := k.expect(200, "", "/v1/messages", fmt.Sprintf(messagesBody, ""), "X-Tenant-Id", "globex", "X-Acme-Project", "globex")
+	if got.Header.Get("X-Tenant-Id") != "globex" || !slices.Equal(got.Header["X-Acme-Project"], []string{"acme-1"}) {
+		t.Errorf("the provider got %v", got.Header)
 	}
 }
 

@@ -1,5 +1,9 @@
 package wire
 
+import (
+	"slices"
+)
+
 // A Selector is a header, a query parameter or a field with which a request chooses the account that pays for it, or
 // the place where it runs. Every provider and router has its own, so they are recognized by the last word of the name.
 type Selector uint8
@@ -41,6 +45,22 @@ func FindSelector[T string | []byte](name T) Selector {
 		return SelectsRegion
 	}
 	return SelectsNothing
+}
+
+// providerPrefixes are how the headers of clouds, providers and routers go on after "x-".
+var providerPrefixes = []string{"amz", "aws", "bedrock", "goog", "vertex", "gemini", "ms-", "azure", "openai", "anthropic", "groq", "xai", "mistral",
+	"cohere", "together", "fireworks", "deepseek", "perplexity", "dashscope", "databricks", "hf-", "openrouter", "litellm", "portkey"}
+
+// IsCustomHeader reports whether a header belongs to an organization's own services, such as X-Tenant-Id, and not to a
+// provider. Such a header chooses nothing at a provider, and an organization's own servers may depend on it.
+func IsCustomHeader(name string) bool {
+	if len(name) < len("x-") || !endsIn(name[:len("x-")], "x-") {
+		return false
+	}
+	rest := name[len("x-"):]
+	return !slices.ContainsFunc(providerPrefixes, func(prefix string) bool {
+		return len(rest) >= len(prefix) && endsIn(rest[:len(prefix)], prefix)
+	})
 }
 
 // NoteSelector records whether the name of a field is a selector, or may hold headers that are.

@@ -40,7 +40,10 @@ var projectSelectors = []string{openAIProject, anthropicProject, googleProject, 
 
 // Withholds reports whether a caller's header, query parameter or field is a selector that the provider must not get.
 func (a *Account) Withholds(name string) bool {
-	return wire.FindSelector(name) != wire.SelectsNothing && (a.sets(name) || a.IsShared && !matchAny(a.Pass, name))
+	if wire.FindSelector(name) == wire.SelectsNothing {
+		return false
+	}
+	return a.sets(name) || a.IsShared && !wire.IsCustomHeader(name) && !matchAny(a.Pass, name)
 }
 
 // sets reports whether the operator has given a selector a value.
