@@ -19,7 +19,7 @@ type violation struct {
 const (
 	appliedCorrections  = "corrections that were applied/"
 	testedEndpoints     = "endpoints that were tested/"
-	testedOptions       = "options that were tested under a spend limit/"
+	testedOptions       = "options that were sent under a spend limit/"
 	verifiedCorrections = "corrections that were shown as verified/"
 
 	verifiedChecks = "property 1: requests that test a verified correction/"
