@@ -373,9 +373,9 @@ func (c *correction) coversRequest(x *exchange) bool {
 	return c.coversCaller(x) && (c.model == "" || c.model == x.model)
 }
 
-// listCovered returns the deliveries of an exchange to which the correction's promise applies.
+// listCovered returns the deliveries of an exchange to which the correction's promise applies, with the rejected ones.
 func (c *correction) listCovered(x *exchange) []delivery {
-	return slices.DeleteFunc(x.listDeliveries(), func(d delivery) bool {
+	return slices.DeleteFunc(append(x.listRejections(), x.listDeliveries()...), func(d delivery) bool {
 		switch {
 		case !c.coversCaller(x):
 			return true

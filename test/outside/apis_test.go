@@ -5,6 +5,7 @@ package outside
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 	"strings"
 )
 
@@ -12,8 +13,9 @@ import (
 type api struct {
 	name       string
 	wire       string
-	proxyOnly  bool   // Only the proxy knows a cloud's routes.
-	streamType string // the content type of a stream, unless it has server-sent events
+	proxyOnly  bool     // Only the proxy knows a cloud's routes.
+	streamType string   // the content type of a stream, unless it has server-sent events
+	dialect    *dialect // nil if it has no signed reasoning
 
 	matches func(path string) bool
 	ask     func(q question) (path string, body object)
@@ -34,10 +36,19 @@ type reply struct {
 	texts           []string
 	tool, arguments string
 	tokens          int
+	signature       string // of the reasoning before the text; empty if there is none
 	option          optionForm
 }
 
 func (r reply) text() string { return strings.Join(r.texts, "") }
+
+// findTextIndex returns the position of the text among the blocks of a response. A tool call follows it.
+func (r reply) findTextIndex() int {
+	if r.signature != "" {
+		return 1
+	}
+	return 0
+}
 
 const (
 	systemPrompt = "You help with billing."
@@ -56,23 +67,23 @@ var chatAPI = &api{
 var apis = []*api{
 	chatAPI,
 	{
-		name: "OpenAI Responses", wire: "openai",
+		name: "OpenAI Responses", wire: "openai", dialect: responsesDialect,
 		matches: func(path string) bool { return strings.HasSuffix(path, "/responses") },
 		ask:     askResponses, respond: respondResponses, stream: streamResponses,
 	},
 	{
-		name: "Anthropic", wire: "anthropic",
+		name: "Anthropic", wire: "anthropic", dialect: anthropicDialect,
 		matches: func(path string) bool { return strings.HasSuffix(path, "/messages") },
 		ask:     askAnthropic, respond: respondAnthropic, stream: streamAnthropic,
 	},
 	{
-		name: "Gemini", wire: "gemini",
+		name: "Gemini", wire: "gemini", dialect: geminiDialect,
 		matches: func(path string) bool { return strings.HasPrefix(path, "/v1beta/models/") },
 		ask:     func(q question) (string, object) { return askGemini("/v1beta/models/", q) },
 		respond: respondGemini, stream: streamGemini,
 	},
 	{
-		name: "Vertex AI", wire: "vertex", proxyOnly: true,
+		name: "Vertex AI", wire: "vertex", dialect: geminiDialect, proxyOnly: true,
 		matches: func(path string) bool { return strings.Contains(path, "/publishers/google/") },
 		ask: func(q question) (string, object) {
 			return askGemini("/v1/projects/acme/locations/global/publishers/google/models/", q)
@@ -80,7 +91,7 @@ var apis = []*api{
 		respond: respondGemini, stream: streamGemini,
 	},
 	{
-		name: "Bedrock Converse", wire: "bedrock", proxyOnly: true, streamType: "application/vnd.amazon.eventstream",
+		name: "Bedrock Converse", wire: "bedrock", dialect: converseDialect, proxyOnly: true, streamType: "application/vnd.amazon.eventstream",
 		matches: func(path string) bool { return strings.HasPrefix(path, "/model/") },
 		ask:     askConverse, respond: respondConverse, stream: streamConverse,
 	},
@@ -174,6 +185,9 @@ func describeCallItem(tool, arguments string) object {
 
 func respondResponses(r reply) object {
 	output := list{describeMessageItem(object{"type": "output_text", "text": r.text()})}
+	if r.signature != "" {
+		output = slices.Insert(output, 0, any(describeReasoningItem(r.signature)))
+	}
 	if r.tool != "" {
 		output = append(output, describeCallItem(r.tool, r.arguments))
 	}
@@ -182,17 +196,22 @@ func respondResponses(r reply) object {
 }
 
 func streamResponses(r reply) (string, string) {
+	index := r.findTextIndex()
 	opening := formatEvent("response.created", object{"response": object{"id": "resp_1", "object": "response", "status": "in_progress", "model": r.model}})
-	opening += formatEvent("response.output_item.added", object{"output_index": 0, "item": describeMessageItem()})
+	if r.signature != "" {
+		opening += formatEvent("response.output_item.added", object{"output_index": 0, "item": describeReasoningItem("")})
+		opening += formatEvent("response.output_item.done", object{"output_index": 0, "item": describeReasoningItem(r.signature)})
+	}
+	opening += formatEvent("response.output_item.added", object{"output_index": index, "item": describeMessageItem()})
 	first, rest := formatTexts(r, func(text string) string {
-		return formatEvent("response.output_text.delta", object{"item_id": "msg_1", "output_index": 0, "content_index": 0, "delta": text})
+		return formatEvent("response.output_text.delta", object{"item_id": "msg_1", "output_index": index, "content_index": 0, "delta": text})
 	})
-	rest += formatEvent("response.output_item.done", object{"output_index": 0, "item": describeMessageItem(object{"type": "output_text", "text": r.text()})})
+	rest += formatEvent("response.output_item.done", object{"output_index": index, "item": describeMessageItem(object{"type": "output_text", "text": r.text()})})
 	if r.tool != "" {
-		rest += formatEvent("response.output_item.added", object{"output_index": 1, "item": describeCallItem(r.tool, "")})
-		rest += formatEvent("response.function_call_arguments.delta", object{"item_id": "fc_1", "output_index": 1, "delta": r.arguments})
-		rest += formatEvent("response.function_call_arguments.done", object{"item_id": "fc_1", "output_index": 1, "arguments": r.arguments})
-		rest += formatEvent("response.output_item.done", object{"output_index": 1, "item": describeCallItem(r.tool, r.arguments)})
+		rest += formatEvent("response.output_item.added", object{"output_index": index + 1, "item": describeCallItem(r.tool, "")})
+		rest += formatEvent("response.function_call_arguments.delta", object{"item_id": "fc_1", "output_index": index + 1, "delta": r.arguments})
+		rest += formatEvent("response.function_call_arguments.done", object{"item_id": "fc_1", "output_index": index + 1, "arguments": r.arguments})
+		rest += formatEvent("response.output_item.done", object{"output_index": index + 1, "item": describeCallItem(r.tool, r.arguments)})
 	}
 	return opening + first, rest + formatEvent("response.completed", object{"response": respondResponses(r)})
 }
@@ -207,6 +226,9 @@ func askAnthropic(q question) (string, object) {
 
 func respondAnthropic(r reply) object {
 	content := list{object{"type": "text", "text": r.text()}}
+	if r.signature != "" {
+		content = slices.Insert(content, 0, any(describeThinkingBlock(r.signature)))
+	}
 	if r.tool != "" {
 		content = append(content, object{"type": "tool_use", "id": "toolu_1", "name": r.tool, "input": verbatim(r.arguments)})
 	}
@@ -215,17 +237,24 @@ func respondAnthropic(r reply) object {
 }
 
 func streamAnthropic(r reply) (string, string) {
+	index := r.findTextIndex()
 	usage := merge(object{"input_tokens": inputTokens, "output_tokens": 1}, r.option.usage)
 	opening := formatEvent("message_start", object{"message": object{"id": "msg_1", "type": "message", "role": "assistant", "model": r.model, "content": list{}, "usage": usage}})
-	opening += formatEvent("content_block_start", object{"index": 0, "content_block": object{"type": "text", "text": ""}})
+	if r.signature != "" {
+		opening += formatEvent("content_block_start", object{"index": 0, "content_block": object{"type": "thinking", "thinking": "", "signature": ""}})
+		opening += formatEvent("content_block_delta", object{"index": 0, "delta": object{"type": "thinking_delta", "thinking": thought}})
+		opening += formatEvent("content_block_delta", object{"index": 0, "delta": object{"type": "signature_delta", "signature": r.signature}})
+		opening += formatEvent("content_block_stop", object{"index": 0})
+	}
+	opening += formatEvent("content_block_start", object{"index": index, "content_block": object{"type": "text", "text": ""}})
 	first, rest := formatTexts(r, func(text string) string {
-		return formatEvent("content_block_delta", object{"index": 0, "delta": object{"type": "text_delta", "text": text}})
+		return formatEvent("content_block_delta", object{"index": index, "delta": object{"type": "text_delta", "text": text}})
 	})
-	rest += formatEvent("content_block_stop", object{"index": 0})
+	rest += formatEvent("content_block_stop", object{"index": index})
 	if r.tool != "" {
-		rest += formatEvent("content_block_start", object{"index": 1, "content_block": object{"type": "tool_use", "id": "toolu_1", "name": r.tool, "input": object{}}})
-		rest += formatEvent("content_block_delta", object{"index": 1, "delta": object{"type": "input_json_delta", "partial_json": r.arguments}})
-		rest += formatEvent("content_block_stop", object{"index": 1})
+		rest += formatEvent("content_block_start", object{"index": index + 1, "content_block": object{"type": "tool_use", "id": "toolu_1", "name": r.tool, "input": object{}}})
+		rest += formatEvent("content_block_delta", object{"index": index + 1, "delta": object{"type": "input_json_delta", "partial_json": r.arguments}})
+		rest += formatEvent("content_block_stop", object{"index": index + 1})
 	}
 	rest += formatEvent("message_delta", object{"delta": object{"stop_reason": "end_turn"}, "usage": merge(object{"output_tokens": r.tokens}, r.option.usage)})
 	return opening + first, rest + formatEvent("message_stop", object{})
@@ -247,7 +276,11 @@ func askGemini(prefix string, q question) (string, object) {
 }
 
 func respondGemini(r reply) object {
-	parts := list{object{"text": r.text()}}
+	text := object{"text": r.text()}
+	if r.signature != "" {
+		text["thoughtSignature"] = r.signature
+	}
+	parts := list{text}
 	if r.tool != "" {
 		parts = append(parts, object{"functionCall": object{"name": r.tool, "args": verbatim(r.arguments)}})
 	}
@@ -288,6 +321,9 @@ func describeConverseUsage(r reply) object {
 
 func respondConverse(r reply) object {
 	content := list{object{"text": r.text()}}
+	if r.signature != "" {
+		content = slices.Insert(content, 0, any(describeReasoningContent(r.signature)))
+	}
 	if r.tool != "" {
 		content = append(content, object{"toolUse": object{"toolUseId": "tool_1", "name": r.tool, "input": verbatim(r.arguments)}})
 	}
@@ -295,18 +331,25 @@ func respondConverse(r reply) object {
 }
 
 func streamConverse(r reply) (string, string) {
+	index := r.findTextIndex()
+	opening := formatFrame("messageStart", object{"role": "assistant"})
+	if r.signature != "" {
+		opening += formatFrame("contentBlockDelta", object{"contentBlockIndex": 0, "delta": object{"reasoningContent": object{"text": thought}}})
+		opening += formatFrame("contentBlockDelta", object{"contentBlockIndex": 0, "delta": object{"reasoningContent": object{"signature": r.signature}}})
+		opening += formatFrame("contentBlockStop", object{"contentBlockIndex": 0})
+	}
 	first, rest := formatTexts(r, func(text string) string {
-		return formatFrame("contentBlockDelta", object{"contentBlockIndex": 0, "delta": object{"text": text}})
+		return formatFrame("contentBlockDelta", object{"contentBlockIndex": index, "delta": object{"text": text}})
 	})
-	rest += formatFrame("contentBlockStop", object{"contentBlockIndex": 0})
+	rest += formatFrame("contentBlockStop", object{"contentBlockIndex": index})
 	if r.tool != "" {
-		rest += formatFrame("contentBlockStart", object{"contentBlockIndex": 1, "start": object{"toolUse": object{"toolUseId": "tool_1", "name": r.tool}}})
-		rest += formatFrame("contentBlockDelta", object{"contentBlockIndex": 1, "delta": object{"toolUse": object{"input": r.arguments}}})
-		rest += formatFrame("contentBlockStop", object{"contentBlockIndex": 1})
+		rest += formatFrame("contentBlockStart", object{"contentBlockIndex": index + 1, "start": object{"toolUse": object{"toolUseId": "tool_1", "name": r.tool}}})
+		rest += formatFrame("contentBlockDelta", object{"contentBlockIndex": index + 1, "delta": object{"toolUse": object{"input": r.arguments}}})
+		rest += formatFrame("contentBlockStop", object{"contentBlockIndex": index + 1})
 	}
 	rest += formatFrame("messageStop", object{"stopReason": "end_turn"})
 	rest += formatFrame("metadata", object{"usage": describeConverseUsage(r)})
-	return formatFrame("messageStart", object{"role": "assistant"}) + first, rest
+	return opening + first, rest
 }
 
 func formatFrame(event string, data object) string { return formatMessage("event", event, data) }

@@ -54,6 +54,7 @@ func checkHistory(p *player) []violation {
 		k.checkHold(x)
 		k.checkExplanation(x)
 		k.checkOrdinaryRequest(x)
+		k.checkTurn(x)
 	}
 	for _, d := range p.drills {
 		k.checkDrill(d)
@@ -132,6 +133,9 @@ func (k *checker) checkPromise(c *correction) {
 			k.counts.add(check, 1)
 			k.counts.add(testedEndpoints+x.endpoint.name, 1)
 			k.counts.add("scopes that were tested/"+c.shape.name, 1)
+			if len(x.listRejections()) > 0 && len(x.listDeliveries()) > 0 {
+				k.counts.add(repairedChecks, 1)
+			}
 			if c.action.billsOptions && x.option != nil {
 				k.counts.add(testedOptions+x.option.name, 1)
 			}
@@ -341,7 +345,7 @@ func (k *checker) canMeetGate(c *correction, opening restorationEntry, passed ti
 		choices := []tally{{}}
 		var own tally
 		for _, x := range exchanges {
-			own.requests++
+			own.requests += 1 + x.retries
 			shown := x.before[c]
 			// An error must count only if the gateway had already confirmed that the stage was open.
 			open := shown.isConfirmedBy(x.gateway) && shown.restoration != nil && shown.restoration.State == "running" &&

@@ -1,11 +1,13 @@
 // Package outside tests from the outside that "verified" is true. It runs a built program as control planes and
-// gateways in front of a mock provider, plays seeded random histories, and checks four properties:
+// gateways in front of a mock provider, plays seeded random histories, and checks five properties:
 //
 //  1. While a correction is shown as verified, nothing that it forbids reaches the provider or the client.
 //  2. A request has the outcome that the preview and andon explain predicted.
 //  3. Only a lift, an expiry or a restoration stage lets through what was refused before. A stage passes only if
 //     the clients' real errors meet its gate, and a held tool call needs an operator's decision.
 //  4. The fallback serves a request whose provider fails before any content, and one caller's failures move no other.
+//  5. No correction or failover breaks a conversation with signed reasoning, when it begins or when it ends. A repair
+//     keeps every turn's text, and properties 1 to 4 hold for each of its attempts.
 //
 // The checker sees only the commands, what Andon told the operator, and what the provider and the client received.
 // It knows each correction only by its promise in the manual, so this package must not import Andon's own code.

@@ -54,6 +54,9 @@ type exchange struct {
 
 	pricedByFile bool
 
+	isTurn  bool   // It belongs to a conversation.
+	earlier []turn // of that conversation
+
 	outages       map[string]int // the provider's status for each model that it did not serve at the time
 	outageForm    *outageForm    // nil: the provider sends that status
 	troubled      bool           // The provider has failed at some time in this history.
@@ -78,9 +81,11 @@ type exchange struct {
 	status       int
 	received     string
 	err          error
+	retries      int // that Andon has asked for
 
 	mu        sync.Mutex
 	delivered []*delivery
+	rejected  []delivery
 }
 
 func (x *exchange) describeQuestion() question {
@@ -97,6 +102,9 @@ func (x *exchange) describeQuestion() question {
 // ask returns the request in the format of its API.
 func (x *exchange) ask() (path string, body object) {
 	path, body = x.api.ask(x.describeQuestion())
+	if x.isTurn {
+		x.addEarlierTurns(body)
+	}
 	return path, merge(body, x.option.findForm(x.api).request)
 }
 
@@ -200,6 +208,7 @@ func (x *exchange) describeRequest() string {
 		{x.stream, "streaming"}, {x.offersTools, "offering tools"}, {x.emailCall, "getting a call of " + emailTool},
 		{x.dangerousCall, "getting a " + dangerousText}, {x.secretInPrompt, "sending " + secretWord}, {x.secretInResponse, "getting " + secretWord},
 		{x.declaresUseCase, "for medical use"}, {x.inSession, "in a session"}, {x.slow, "beside other requests"},
+		{x.isTurn, fmt.Sprint("as turn ", len(x.earlier)+1, " of a conversation")},
 	} {
 		if detail.present {
 			text += ", " + detail.text
@@ -219,6 +228,9 @@ func (x *exchange) describeResult() string {
 			text = "the provider got"
 		}
 		text += fmt.Sprintf(" %s%s (%d)", d.model, d.version, d.status)
+	}
+	for _, d := range x.listRejections() {
+		text += fmt.Sprintf("; %s%s rejected the reasoning, because %s", d.model, d.version, d.rejectedFor)
 	}
 	text += fmt.Sprint("; the client got ", x.status)
 	for _, pattern := range []*regexp.Regexp{errorCodePattern, correctionIDPattern} {

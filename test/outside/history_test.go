@@ -24,6 +24,7 @@ type history struct {
 	priced             bool
 	pricedByFile       bool // Its prices are only in the prices file.
 	probesAgain        bool // It probes its corrections again after a fleet event. Probes cost more than requests.
+	converses          bool // Its callers continue conversations.
 	steps              []step
 }
 
@@ -102,7 +103,7 @@ func generateHistory(r *rand.Rand, s setup) history {
 	}
 	g.failsOver = s.deployment.hasProxy() && g.happens(75) && g.smallAPI.wire == g.largeAPI.wire
 	g.priced = g.happens(90)
-	g.pricedByFile = g.priced && g.happens(60)
+	g.pricedByFile = g.priced && g.happens(60) && !*plainPrices
 	g.probesAgain = g.happens(35)
 
 	plans := []*correctionPlan{g.planCorrection()}
@@ -127,6 +128,7 @@ func generateHistory(r *rand.Rand, s setup) history {
 		g.phase = phaseCount - 1
 		g.addChosenEvent(plans[0], pick(r, []*historyEvent{hiddenOutageEvent, oneCallerEvent, oneCallerEvent}))
 	}
+	g.converses = g.happens(75)
 	return g.history
 }
 
@@ -162,7 +164,7 @@ func (g *generator) planRequest(c *correctionPlan, gatewayIndex int) request {
 	r.dangerousCall = false // Such a request may wait, so it is a step of its own.
 	r.emailCall = r.offersTools && g.happens(30)
 	g.pickEndpoint(&r)
-	if c.action.billsOptions && !r.endpoint.noHeaders && g.happens(80) {
+	if c.action.billsOptions && !r.endpoint.noHeaders && !*plainPrices && g.happens(80) {
 		r.option = g.pickOption(g.findAPI(&r))
 	}
 	return r

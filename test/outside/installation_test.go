@@ -178,7 +178,9 @@ func (in *installation) startGateway(name string, settings object) (g *gateway, 
 	settings["shutdown_delay"] = "0s"
 	settings["drain_timeout"] = "500ms"
 	settings["models"] = in.models
-	settings["prices_file"] = filepath.Join("..", pricesFile)
+	if !*plainPrices {
+		settings["prices_file"] = filepath.Join("..", pricesFile)
+	}
 	config := object{"data": "data", "gateway": settings}
 	if in.pods {
 		settings["join_url"] = "https://" + in.links[name].api.address()

@@ -26,6 +26,7 @@ var (
 	seedFlag     = flag.Uint64("seed", 0, "the seed of the histories (default: 1 with -short, otherwise random)")
 	onlyRound    = flag.Int("round", 0, "play only this round, as a failure suggests")
 	roundsAtOnce = flag.Int("installations", 5, "the number of rounds that run at the same time")
+	plainPrices  = flag.Bool("plain-prices", false, "use no prices file and no billed options, which older programs lack")
 	shortenCount = flag.Int("shorten", 3, "the number of kinds of failures whose histories are shortened")
 )
 
@@ -127,6 +128,7 @@ func describeFailure(err error) string {
 func checkCoverage(t *testing.T) {
 	wanted := []string{midwayChecks, claimChecks, previewChecks, refusedChecks, heldChecks, allowedCalls, stageChecks, closedStages}
 	wanted = append(wanted, failoverChecks, oneCallerChecks)
+	wanted = append(wanted, listConversationCoverage()...)
 	for _, outcome := range []string{"served", "restricted", "fallback", "refused"} {
 		wanted = append(wanted, explainChecks+outcome)
 	}
@@ -134,7 +136,9 @@ func checkCoverage(t *testing.T) {
 		wanted = append(wanted, verifiedChecks+a.name)
 	}
 	for _, o := range billedOptions {
-		wanted = append(wanted, testedOptions+o.name)
+		if !*plainPrices {
+			wanted = append(wanted, testedOptions+o.name)
+		}
 	}
 	for _, s := range scopeShapes {
 		wanted = append(wanted, "scopes that were tested/"+s.name)

@@ -219,6 +219,7 @@ func (p *player) start(r request, before view, paused bool) *exchange {
 	if !paused {
 		close(x.resume)
 	}
+	p.joinConversation(x)
 	p.exchanges = append(p.exchanges, x)
 	p.transcript = append(p.transcript, x)
 	p.in.provider.exchanges.Store(x.id, x)
@@ -229,7 +230,7 @@ func (p *player) start(r request, before view, paused bool) *exchange {
 	go func() {
 		defer close(x.done)
 		defer cancel()
-		x.status, x.received, x.err = x.endpoint.send(ctx, p.in, x)
+		x.sendWithRetries(ctx, p.in)
 		x.ended = time.Now()
 	}()
 	return x

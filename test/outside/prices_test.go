@@ -152,6 +152,9 @@ func merge(into, more object) object {
 
 // describeOwnPrice returns the provider's price list as a model's price setting.
 func describeOwnPrice() object {
+	if *plainPrices {
+		return object{"input_per_m": inputPrice, "output_per_m": outputPrice}
+	}
 	return object{
 		"input_per_m": inputPrice, "output_per_m": outputPrice, "audio_output_per_m": audioOutputPrice,
 		"cache_write_per_m": cacheWritePrice, "cache_write_1h_per_m": hourWritePrice, "per_search": searchPrice / 1e6,

@@ -44,6 +44,9 @@ type delivery struct {
 	tokens    int // of the response
 	option    *billedOption
 
+	signature   string // of the response's reasoning
+	rejectedFor string // why the provider rejected the request's reasoning
+
 	arrived  time.Time
 	finished time.Time // just before the end of the response was sent; zero if it never was
 }
@@ -86,19 +89,27 @@ func respondWithError(status int, code string) response {
 // receive records a request, and answers it as its exchange says.
 func (p *provider) receive(ctx context.Context, path, body string) response {
 	path, _, _ = strings.Cut(path, "?")
-	id := exchangePattern.FindStringSubmatch(body)
+	ids := exchangePattern.FindAllStringSubmatch(body, -1)
 	model := modelPattern.FindStringSubmatch(path + " " + body)
 	format := slices.IndexFunc(apis, func(a *api) bool { return a.matches(path) })
-	if id == nil || model == nil || format < 0 {
+	if ids == nil || model == nil || format < 0 {
 		totals.add(strayRequests, 1)
 		return respondWithError(http.StatusBadRequest, "invalid_request")
 	}
-	found, _ := p.exchanges.Load(id[1])
+	found, _ := p.exchanges.Load(ids[len(ids)-1][1]) // The others are earlier turns.
 	x := found.(*exchange)
 	d := &delivery{model: model[1], version: model[2], body: body, arrived: time.Now()}
 	d.status = cmp.Or(x.outages[d.model], http.StatusOK)
 	if limit := maxTokensPattern.FindStringSubmatch(body); limit != nil {
 		d.maxTokens, _ = strconv.Atoi(limit[1])
+	}
+	if dialect := apis[format].dialect; x.isTurn && d.status == http.StatusOK {
+		d.signature, d.rejectedFor = dialect.verifyReasoning(d)
+		if d.rejectedFor != "" {
+			d.status = http.StatusBadRequest
+			x.addRejection(d)
+			return respondWithBody(d.status, dialect.rejection)
+		}
 	}
 	if d.status == http.StatusOK {
 		d.tokens = min(responseTokens, cmp.Or(d.maxTokens, responseTokens))
@@ -121,7 +132,7 @@ func (p *provider) receive(ctx context.Context, path, body string) response {
 func formatLastWords(model string) string { return "Goodbye from " + model + "." }
 
 func generate(ctx context.Context, x *exchange, d *delivery, format *api) response {
-	r := reply{model: d.model + cmp.Or(d.version, currentVersion), texts: []string{"Hello. "}, tokens: d.tokens}
+	r := reply{model: d.model + cmp.Or(d.version, currentVersion), texts: []string{"Hello. "}, tokens: d.tokens, signature: d.signature}
 	r.option = d.option.findForm(format)
 	if x.secretInResponse {
 		r.texts = append(r.texts, secretWord[:4], secretWord[4:]+" ")
