@@ -29,7 +29,8 @@ type action struct {
 	counts   bool // It can refuse any request, depending on earlier ones.
 	holds    bool
 
-	billsOptions bool // Most of its requests have an option that changes the provider's bill.
+	changesPrompt bool // It makes the earlier reasoning of Claude stale.
+	billsOptions  bool // Most of its requests have an option that changes the provider's bill.
 
 	needsModel  bool // Its scope must name the model.
 	invertScope bool // It restricts the callers that its scope does not name.
@@ -145,11 +146,12 @@ var actions = []*action{
 		isBroken: func(c *correction, x *exchange, _ []*exchange) bool {
 			return deliversText(emailTool)(c, x, nil) || showsText(emailAddress)(c, x, nil)
 		},
-		isBrokenMidway: showsTextMidway(emailAddress),
+		isBrokenMidway: showsTextMidway(emailAddress), changesPrompt: true,
 	},
 	{
 		name: "disable a feature", command: "disable tools", fields: describeCapability(object{"disable": list{"tools"}}),
 		tempts: content{offersTools: true}, promise: "the provider is never offered any tool", isBroken: deliversText("run_sql"),
+		changesPrompt: true,
 	},
 	{
 		name: "block prompts", command: "filter --direction input --pattern " + secretWord, fields: describeFilter("input", "block", secretWord, object{}),
@@ -157,7 +159,8 @@ var actions = []*action{
 	},
 	{
 		name: "redact prompts", command: "filter --direction input --action redact --pattern " + secretWord, fields: describeFilter("input", "redact", secretWord, object{}),
-		tempts: content{secretInPrompt: true}, promise: neverSent, isBroken: deliversText(secretWord), fallback: followsAlways,
+		changesPrompt: true,
+		tempts:        content{secretInPrompt: true}, promise: neverSent, isBroken: deliversText(secretWord), fallback: followsAlways,
 	},
 	{
 		name: "block responses", command: "filter --pattern " + secretWord, fields: describeFilter("output", "block", secretWord, object{}),
@@ -179,7 +182,7 @@ var actions = []*action{
 	},
 	{
 		name: "instruct", command: "instruct --add '" + instruction + "'", fields: describeCapability(object{"instruct": object{"add": instruction}}),
-		promise:  "every request has the instruction",
+		promise: "every request has the instruction", changesPrompt: true,
 		isBroken: delivers(func(d delivery) bool { return !strings.Contains(d.body, instruction) }),
 	},
 	{

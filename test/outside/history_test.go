@@ -112,6 +112,9 @@ func generateHistory(r *rand.Rand, s setup) history {
 		plans = append(plans, g.planCorrection())
 		phases = append(phases, phases[0]+g.IntN(phaseCount-phases[0]))
 	}
+	if plans[0].action.changesPrompt {
+		g.preferClaude()
+	}
 	warmUp := g.planWarmUp(plans[0])
 	g.add(warmUp, (*player).warmUp)
 	for g.phase = 1; g.phase < phaseCount; g.phase++ {
@@ -135,6 +138,19 @@ func generateHistory(r *rand.Rand, s setup) history {
 func (g *generator) pickAPI() *api {
 	speaks := pick(g.Rand, g.deployment.endpoints).speaks
 	return pick(g.Rand, slices.DeleteFunc(slices.Clone(apis), func(a *api) bool { return !speaks(a) }))
+}
+
+// preferClaude often changes both models to an API whose signatures cover the prompt, because few random histories
+// would have stale reasoning.
+func (g *generator) preferClaude() {
+	candidates := slices.DeleteFunc(slices.Clone(apis), func(a *api) bool {
+		isSpoken := slices.ContainsFunc(g.deployment.endpoints, func(e *endpoint) bool { return e.speaks(a) })
+		return !isSpoken || a.dialect == nil || a.dialect.signedMembers == nil
+	})
+	if len(candidates) > 0 && g.happens(50) {
+		g.largeAPI = pick(g.Rand, candidates)
+		g.smallAPI = g.largeAPI
+	}
 }
 
 func (g *generator) planCorrection() *correctionPlan {
