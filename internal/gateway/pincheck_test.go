@@ -32,7 +32,7 @@ func TestAnswersAs_OrdinaryProviderBehavior(t *testing.T) {
 		{"big-2026-01-01", "big", "big-2026-03-01", false, false},
 		{"big-1", "big-1", "big-2", false, false},
 	} {
-		root := &model{Model: settings.Model{Name: "big", UpstreamModel: "big", Version: "big-2026-06-01"}, from: &endpoint{azure: tc.azure}}
+		root := &model{Model: settings.Model{Name: "big", UpstreamModel: "big", Version: "big-2026-06-01"}, from: &endpoint{azure: tc.azure}, catalog: &catalog{}}
 		root.root = root
 		if got := root.at(tc.version, tc.upstreamModel).answersAs(tc.answered); got != tc.want {
 			t.Errorf("%+v: got %t", tc, got)
