@@ -136,9 +136,9 @@ func (k *checker) checkPromise(c *correction) {
 			if len(x.listRejections()) > 0 && len(x.listDeliveries()) > 0 {
 				k.counts.add(repairedChecks, 1)
 			}
-			if c.action.billsOptions && x.option != nil {
-				k.counts.add(testedOptions+x.option.name, 1)
-			}
+		}
+		if c.action.billsOptions && x.option != nil { // Its bill also counts in the checks of later requests.
+			k.counts.add(testedOptions+x.option.name, 1)
 		}
 		if check != "" && c.action.isBroken(c, x, earlier) {
 			k.report(kind+describeCircumstance(x)+": "+c.action.name, "%s promises that %s, but %s breaks that.", c, c.action.promise, x.id)
