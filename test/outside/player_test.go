@@ -148,6 +148,13 @@ func (p *player) findCorrection(plan *correctionPlan) *correction {
 func (p *player) look() (view, error) {
 	v := view{}
 	for _, c := range p.corrections {
+		// The restoration comes first, so that a gateway's confirmation of the correction includes the stage that it shows.
+		var restoration *shownRestoration
+		if c.restorationID != "" {
+			if err := p.in.operator.call("GET", "/restorations/"+c.restorationID, nil, &restoration); err != nil {
+				return nil, err
+			}
+		}
 		shown, err := p.in.operator.findCorrection(c.id)
 		if c.action.emergency && hasCode(err, "not_found") { // No gateway has reported the order yet.
 			continue
@@ -155,11 +162,7 @@ func (p *player) look() (view, error) {
 		if err != nil {
 			return nil, err
 		}
-		if c.restorationID != "" {
-			if err := p.in.operator.call("GET", "/restorations/"+c.restorationID, nil, &shown.restoration); err != nil {
-				return nil, err
-			}
-		}
+		shown.restoration = restoration
 		v[c] = shown
 		if p.last[c].describeVerdict() != shown.describeVerdict() || !slices.Equal(p.last[c].listDoubts(), shown.listDoubts()) {
 			p.note("andon corrections   # %s is %s", c.id, strings.Join(append([]string{shown.describeVerdict()}, shown.listDoubts()...), " "))
