@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -377,9 +378,10 @@ func (f *fleet) steal(n *node) string {
 		return "nothing to steal"
 	}
 	synctest.Wait()
-	old := f.keys[f.pick(len(f.keys)-1)]
-	for _, k := range n.g.agent.Trust().Control {
-		if k == old.Public() {
+	stolen := f.pick(len(f.keys) - 1)
+	old := f.keys[stolen]
+	for _, k := range f.keys[:stolen+1] { // A gateway that trusts an earlier key may be about to learn of the stolen one.
+		if slices.Contains(n.g.agent.Trust().Control, k.Public()) {
 			return "not heard yet"
 		}
 	}
