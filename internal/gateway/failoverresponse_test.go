@@ -113,6 +113,9 @@ func TestFailover_ErrorsInsideASuccess(t *testing.T) {
 	anthropicError := func(kind string) string {
 		return messageStart + "event: error\ndata: {\"type\":\"error\",\"error\":{" + kind + "}}\n\n"
 	}
+	finishWith := func(reason string) string {
+		return `data: {"choices":[{"index":0,"delta":{"content":""},"finish_reason":"` + reason + "\"}]}\n\ndata: [DONE]\n\n"
+	}
 	exception := func(name string) string {
 		start := eventstream.AppendEvent(nil, "messageStart", []byte(`{"role":"assistant"}`))
 		return string(eventstream.AppendException(start, name, []byte(`{"message":"x"}`)))
@@ -132,6 +135,10 @@ func TestFailover_ErrorsInsideASuccess(t *testing.T) {
 	}{
 		{chatPath, streamed, eventsType, roleChunk + outageChunk, true},
 		{chatPath, streamed, eventsType, roleChunk, true},
+		{chatPath, streamed, eventsType, roleChunk + finishWith("insufficient_system_resource"), true},
+		{chatPath, streamed, eventsType, roleChunk + finishWith("error"), true},
+		{chatPath, streamed, eventsType, roleChunk + finishWith("length"), false},
+		{chatPath, streamed, eventsType, textChunk + finishWith("insufficient_system_resource"), false},
 		{chatPath, streamed, eventsType, roleChunk + textChunk + outageChunk, false},
 		{chatPath, chat("sim-large", "a"), "", ` {"error":{"code":502}}`, true},
 		{chatPath, chat("sim-large", "a"), "", `upstream connect error`, true},
@@ -162,7 +169,7 @@ func TestFailover_ErrorsInsideASuccess(t *testing.T) {
 	}
 	all := signals(m.stop)
 	m.stop = func() {}
-	wantCounts(t, all, signaltype.UpstreamFailing, map[string]int64{"provider:large error_event": 10, "provider:large incomplete": 2})
+	wantCounts(t, all, signaltype.UpstreamFailing, map[string]int64{"provider:large error_event": 12, "provider:large incomplete": 2})
 }
 
 func TestFailover_GivesTheOriginalStreamIfTheFallbackIsStopped(t *testing.T) {

@@ -48,7 +48,7 @@ func readError(data []byte) *wire.ProviderError {
 		case "choices":
 			s.Elements(func() { s.Members(member) })
 		case "finish_reason":
-			if reason := s.Word(); reason == "error" {
+			if reason := s.Word(); reason == "error" || reason == "insufficient_system_resource" { // OpenRouter and DeepSeek
 				nested.AddCode(reason)
 			}
 		case "type", "object":
