@@ -97,13 +97,19 @@ func (x *exchange) describeHiddenFailure() *reason {
 		detail: "The provider accepted the request, but then failed. Send the request again."}
 }
 
+// cloneHead copies the status and the headers of a response, whose memory the next round reuses.
+func cloneHead(resp *http.Response) *http.Response {
+	head := &http.Response{StatusCode: resp.StatusCode, Header: http.Header{}}
+	for name, values := range resp.Header {
+		head.Header[strings.Clone(name)] = slicesx.Map(values, strings.Clone)
+	}
+	return head
+}
+
 // failOverResponse is failOver for a response in which the provider has failed. If no fallback can serve the call,
 // its caller gets resp with this body, or the error withheld if that is set.
 func (x *exchange) failOverResponse(c *call, cause string, resp *http.Response, body []byte, withheld *reason) bool {
-	saved := &http.Response{StatusCode: resp.StatusCode, Header: http.Header{}} // The next round reuses the memory.
-	for name, values := range resp.Header {
-		saved.Header[strings.Clone(name)] = slicesx.Map(values, strings.Clone)
-	}
+	saved := cloneHead(resp)
 	body = bytes.Clone(body)
 	how := x.outcome.failure
 	if how == "" {

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/job"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/conversation"
 	"andon/internal/wire/wires"
 )
@@ -28,6 +30,8 @@ type holderQueue struct {
 	leaves     bool     // the current round has ended so that the request can go to the next candidate
 	atHolder   bool     // the request has moved to the first candidate
 	refusal    *reason  // why a likely holder did not get the request
+
+	rejection *savedRejection // the error that has started the guessing
 
 	fallbackAsked *model // whose fallback isBoundToModel has asked
 	fallbackHolds bool   // what it has answered
@@ -95,22 +99,39 @@ func (c *call) describeStandIn() *job.StandIn {
 	return &job.StandIn{For: c.asked.Name, Model: c.model.Name, Version: c.model.Version}
 }
 
-// listPossibleHolders returns the requested model's fallbacks, and its versions at other upstreams.
+// listPossibleHolders returns the requested model's fallbacks and versions, at most one for each provider account.
+// Every model of an account can read that account's responses. So a model proves nothing by accepting the request if
+// it shares its account with one that was asked before it, or with a version that a pin forbids.
+//
+// The list does not depend on past corrections and outages, because a gateway that has just started knows none of them.
 func (x *exchange) listPossibleHolders(c *call) (holders []*model) {
+	var candidates []*model
 	route := c.newRoute()
 	for route.FailOver(x.catalog.evaluated, route.Model.Fallback) {
-		holders = append(holders, x.catalog.models[route.Model.Name])
+		candidates = append(candidates, x.catalog.models[route.Model.Name])
 	}
-	root := c.asked.root
-	if root == nil || root.Version != c.asked.Version {
-		return holders
+	excluded := []*model{c.asked, c.model}
+	switch root := c.asked.root; {
+	case root == nil:
+	case len(x.verdict.Pins) > 0:
+		excluded = append(excluded, root.configuredVersions()...)
+	case root.Version == c.asked.Version:
+		candidates = append(candidates, slicesx.Map(root.Versions, root.atListed)...)
 	}
-	for _, listed := range root.Versions {
-		if version := root.atListed(listed); version.Upstream != c.model.Upstream {
-			holders = append(holders, version)
+	for _, candidate := range candidates {
+		if !slices.ContainsFunc(excluded, candidate.sharesAccount) {
+			holders = append(holders, candidate)
+			excluded = append(excluded, candidate)
 		}
 	}
 	return holders
+}
+
+// sharesAccount reports whether the configuration shows that two models are at the same account of one provider.
+func (m *model) sharesAccount(other *model) bool {
+	a, b := m.from, other.from
+	return a.BaseURL == b.BaseURL && a.Key == b.Key && a.Auth == b.Auth && a.Project == b.Project &&
+		a.Location == b.Location && maps.Equal(a.AccountHeaders, b.AccountHeaders)
 }
 
 // leaveUnreadable handles a request whose state the provider has rejected, and that no repair can help. It returns
@@ -125,7 +146,7 @@ func (x *exchange) leaveUnreadable(c *call, q conversation.Request) (why *reason
 		return &unreadableByFallback, false
 	case s.refusal != nil:
 		return s.refusal, false
-	case !s.isGuess && x.canSeekHolder(c) && x.canRepeat(c) && q.HasStoredHistory(&x.env) && !x.isMadeHere(c):
+	case !s.isGuess && x.canSeekHolder(c) && x.canRepeat(c) && q.HasStoredHistory(&x.env) && !x.isMadeAt(c.model) && !x.isMadeAt(c.asked):
 		s.isGuess = true
 		s.candidates = x.listPossibleHolders(c)
 		if len(s.candidates) > 0 {
@@ -139,9 +160,9 @@ func (x *exchange) leaveUnreadable(c *call, q conversation.Request) (why *reason
 	return nil, false
 }
 
-// isMadeHere reports whether the gateway has seen the call's upstream make the previous response.
-func (x *exchange) isMadeHere(c *call) bool {
-	return x.g.jobs.Find(c.model.Upstream, conversation.FindPreviousID(&x.env)) != nil
+// isMadeAt reports whether the gateway has seen a model's upstream make the previous response.
+func (x *exchange) isMadeAt(m *model) bool {
+	return x.g.jobs.Find(m.Upstream, conversation.FindPreviousID(&x.env)) != nil
 }
 
 // seekHolder ends a round of the search, and reports whether it has prepared another. why is nil unless the round's
@@ -206,7 +227,7 @@ func (x *exchange) isBoundToModel(c *call) bool {
 	id := conversation.FindPreviousID(&x.env)
 	route := c.newRoute()
 	route.Model = c.model.facts()
-	if !wires.KeepsAnswers(x.rt) || !plainID.MatchString(id) || x.isMadeHere(c) || !route.FailOver(x.catalog.evaluated, route.Model.Fallback) {
+	if !wires.KeepsAnswers(x.rt) || !plainID.MatchString(id) || x.isMadeAt(c.model) || !route.FailOver(x.catalog.evaluated, route.Model.Fallback) {
 		return true
 	}
 	s := x.carry()

@@ -146,6 +146,7 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 	}
 	if x.tally.unused {
 		if why, again := x.checkRejection(c, a.resp.StatusCode, a.body); why != nil || again {
+			x.carried.saveRejection(c.model, a.resp, a.body)
 			return why, again
 		}
 	}

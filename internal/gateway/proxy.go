@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net/http"
@@ -151,6 +152,9 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 	body, misplaced := x.cleanBody(c, body)
 	if misplaced != nil {
 		return x.refuseRegion(c, misplaced)
+	}
+	if saved := x.carried.findRejection(c.model); saved != nil {
+		return x.plain(c, savedBody{bytes.NewReader(saved.body)}, saved.head)
 	}
 	x.rewrite.noteSent(c)
 	x.noteSent(c)
