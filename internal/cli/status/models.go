@@ -43,7 +43,8 @@ func (c *command) modelsCmd() *cobra.Command {
 				term.Table(c.Stdout, rows)
 				for _, m := range l.Models {
 					if f := m.Failover; f != nil {
-						c.Printf("Model %s has failed over to %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
+						c.Printf("Affected requests for model %s try the fallback %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
+						c.Printf("To see whether they are served, run: %s\n", words.Command("requests", "--model", m.Name))
 					}
 					if m.SameAs != "" {
 						c.Printf("%s is the same model as %s, so corrections on %[2]s apply to it too.\n", term.Tidy(m.Name), term.Tidy(m.SameAs))

@@ -23,7 +23,7 @@ type RetriedBody struct {
 
 // DescribeBeginning returns the text of a TypeFailoverBegan entry.
 func (b FailoverBody) DescribeBeginning() string {
-	return "model " + b.Model + " failed over to " + b.Fallback + ", because " + order.DescribeCause(b.Cause)
+	return "affected requests for model " + b.Model + " try the fallback " + b.Fallback + ", because " + order.DescribeCause(b.Cause)
 }
 
 // DescribeEnd returns the text of a TypeFailoverEnded entry.

@@ -23,8 +23,10 @@ func (m *maker) failovers() (out []api.WaitingItem, err error) {
 		if f.NextTrial.After(m.now) {
 			trial = "is at " + f.NextTrial.UTC().Format("15:04:05 UTC")
 		}
+		says := "Affected requests for model " + words.Join(" version ", f.Model, f.Version) + " try the fallback " + f.Fallback +
+			", because " + order.DescribeCause(f.Cause) + `. "` + words.Command("requests", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
 		out = append(out, api.WaitingItem{Kind: "failover", ID: f.Model, Late: true, Yours: m.may("model.retry"),
-			Says:    "Model " + words.Join(" version ", f.Model, f.Version) + " has failed over to " + f.Fallback + ", because " + order.DescribeCause(f.Cause) + ". The next trial " + trial,
+			Says:    says,
 			Details: "Gateways: " + strings.Join(words.FewItems(f.Gateways, 5), ", "),
 			Action:  words.RetryModel.On(f.Model), Route: "POST /api/v1/models/" + url.PathEscape(f.Model) + "/retry"})
 	}

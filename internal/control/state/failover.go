@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"andon/internal/control/entry"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
@@ -23,7 +24,8 @@ var failoverEvents = []declared{
 			return func() { s.Failovers.Open = copyWith(s.Failovers.Open, b.Model, b) }, nil
 		},
 		Alert: func(_ *State, _ ledger.Entry, b entry.FailoverBody) []Alert {
-			return []Alert{{Event: AlertFailover, Key: b.Model, Text: makeSentence(b.DescribeBeginning()), Failover: b}}
+			text := makeSentence(b.DescribeBeginning()) + " To see whether they are served, run: " + words.Command("requests", "--model", b.Model)
+			return []Alert{{Event: AlertFailover, Key: b.Model, Text: text, Failover: b}}
 		}},
 	Event[entry.FailoverBody]{Type: entry.TypeFailoverEnded, Text: entry.FailoverBody.DescribeEnd,
 		Fold: func(s *State, _ ledger.Entry, b entry.FailoverBody, _ *order.Order) (func(), error) {
