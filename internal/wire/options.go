@@ -102,6 +102,16 @@ func (e *Envelope) listToolOptions(asked *order.Breakdown, removal *Change) {
 	}
 }
 
+// OffersAdvisor reports whether the request lets its model consult a second model, whose work costs extra.
+func (e *Envelope) OffersAdvisor() bool {
+	for i := range e.parts {
+		if tool := &e.parts[i]; tool.tool() && strings.HasPrefix(tool.typ, "advisor") {
+			return true
+		}
+	}
+	return false
+}
+
 // findFeeCount returns the count in b for the calls of a tool that has a fee, or nil for any other tool. It
 // recognizes a tool by the words in its type, such as web_search_20250305, google_search or x_search.
 func findFeeCount(b *order.Breakdown, toolType string) *int64 {

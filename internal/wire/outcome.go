@@ -1,6 +1,10 @@
 package wire
 
-import "strings"
+import (
+	"strings"
+
+	"andon/order"
+)
 
 // Outcome is what an answer says about itself, apart from its content and usage.
 type Outcome struct {
@@ -11,6 +15,41 @@ type Outcome struct {
 	Status       string // status of a response that has one ("completed", "queued", …); else why the answer ended
 	ToolCalls    int64  // tool calls that were begun: functions, custom tools, and tools that the provider runs
 	Refusal      bool   // the model or the provider's filter refused to answer
+
+	Paid PaidCalls // what the answer has shown so far, for the case that its usage never arrives
+}
+
+// PaidCalls counts the generated images, and the calls of the provider's tools that have a fee.
+type PaidCalls struct{ Images, Searches, MapsSearches, FileSearches, Containers int64 }
+
+// Count counts one call of a tool that the provider runs, if the tool has a fee.
+func (p *PaidCalls) Count(tool string) {
+	var call order.Breakdown
+	count := findFeeCount(&call, tool)
+	if count == nil {
+		return
+	}
+	*count = 1
+	p.Add(PaidCalls{Images: call.Images, Searches: call.Searches, MapsSearches: call.MapsSearches,
+		FileSearches: call.FileSearches, Containers: call.Containers})
+}
+
+// Add adds more calls. All code of one answer runs in the same container.
+func (p *PaidCalls) Add(more PaidCalls) {
+	p.Images += more.Images
+	p.Searches += more.Searches
+	p.MapsSearches += more.MapsSearches
+	p.FileSearches += more.FileSearches
+	p.Containers = max(p.Containers, more.Containers)
+}
+
+// RaiseUsage raises the counts in u to those of p.
+func (p *PaidCalls) RaiseUsage(u *Usage) {
+	u.Images = max(u.Images, p.Images)
+	u.Searches = max(u.Searches, p.Searches)
+	u.MapsSearches = max(u.MapsSearches, p.MapsSearches)
+	u.FileSearches = max(u.FileSearches, p.FileSearches)
+	u.Containers = max(u.Containers, p.Containers)
 }
 
 // Keep sets one of o's strings to a copy of v, unless v is empty or the same.

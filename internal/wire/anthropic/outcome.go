@@ -26,6 +26,7 @@ func (api) Outcome(rt wire.Route, data []byte, o *wire.Outcome) {
 	r.message(true)
 	if s.Err() == nil {
 		o.ToolCalls += r.calls
+		o.Paid.Add(r.paid)
 		o.Refusal = o.Refusal || r.no
 	}
 }
@@ -48,6 +49,7 @@ type outcome struct {
 	o *wire.Outcome
 
 	calls int64
+	paid  wire.PaidCalls
 	no    bool // the model refuses
 }
 
@@ -100,9 +102,21 @@ func (r *outcome) container() {
 // MCP server.
 func (r *outcome) block() {
 	s := r.s
-	s.Field("type", func() {
-		if strings.HasSuffix(s.Word(), "tool_use") {
-			r.calls++
+	var kind, tool string
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "type":
+			kind = s.Word()
+		case "name":
+			tool = s.Word()
+		default:
+			s.Skip()
 		}
 	})
+	if strings.HasSuffix(kind, "tool_use") {
+		r.calls++
+	}
+	if kind == "server_tool_use" {
+		r.paid.Count(tool)
+	}
 }

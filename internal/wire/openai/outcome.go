@@ -65,6 +65,7 @@ type outcome struct {
 
 	typ   string // type of the event; "" for an answer
 	calls int64
+	paid  wire.PaidCalls
 	no    bool // the model refuses
 }
 
@@ -88,6 +89,7 @@ func (r *outcome) chat() {
 func (r *outcome) end() {
 	if r.s.Err() == nil {
 		r.o.ToolCalls += r.calls
+		r.o.Paid.Add(r.paid)
 		r.o.Refusal = r.o.Refusal || r.no
 	}
 }
@@ -177,6 +179,9 @@ func (r *outcome) event() {
 	case "response.output_item.added":
 		r.calls = added
 	}
+	if r.typ != "" && r.typ != "response.output_item.done" { // Only a finished item shows whether it has a fee.
+		r.paid = wire.PaidCalls{}
+	}
 	r.end()
 }
 
@@ -205,12 +210,13 @@ func (r *outcome) response(name []byte) bool {
 
 // item reads one item of the output. The types of tool calls end in "_call".
 func (r *outcome) item() {
+	var kind, action string
 	r.s.Members(func(name []byte) {
 		switch string(name) {
 		case "type":
-			if strings.HasSuffix(r.s.Word(), "_call") {
-				r.calls++
-			}
+			kind = r.s.Word()
+		case "action":
+			r.s.Field("type", func() { action = r.s.Word() })
 		case "container_id":
 			wire.Keep(&r.o.Container, r.s.Word())
 		case "environment":
@@ -221,6 +227,10 @@ func (r *outcome) item() {
 			r.s.Skip()
 		}
 	})
+	if strings.HasSuffix(kind, "_call") {
+		r.calls++
+		countPaidItem(&r.paid, kind, action)
+	}
 }
 
 // part reads one part of a message.

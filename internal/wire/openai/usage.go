@@ -47,7 +47,7 @@ func readResponseUsage(s *scan.Scanner, u *wire.Usage, isOutermost bool) (found 
 
 // countToolFees counts the items of a response's output for which the provider charges a fee.
 func countToolFees(s *scan.Scanner, u *wire.Usage) {
-	var seen wire.Usage
+	var seen wire.PaidCalls
 	s.Elements(func() {
 		var kind, action string
 		s.Members(func(name []byte) {
@@ -60,20 +60,25 @@ func countToolFees(s *scan.Scanner, u *wire.Usage) {
 				s.Skip()
 			}
 		})
-		switch kind {
-		case "web_search_call", "x_search_call":
-			if action != "open_page" && action != "find_in_page" { // Reading a result is free.
-				seen.Searches++
-			}
-		case "file_search_call":
-			seen.FileSearches++
-		case "code_interpreter_call":
-			seen.Containers = 1
-		case "image_generation_call":
-			seen.Images++
-		}
+		countPaidItem(&seen, kind, action)
 	})
-	u.Most(&seen)
+	seen.RaiseUsage(u)
+}
+
+// countPaidItem counts an output item of this type if the provider charges a fee for it.
+func countPaidItem(paid *wire.PaidCalls, kind, action string) {
+	switch kind {
+	case "web_search_call", "x_search_call":
+		if action != "open_page" && action != "find_in_page" { // Reading a result is free.
+			paid.Searches++
+		}
+	case "file_search_call":
+		paid.FileSearches++
+	case "code_interpreter_call":
+		paid.Containers = 1
+	case "image_generation_call":
+		paid.Images++
+	}
 }
 
 // counts reads a usage object. The totals include the cached, audio and reasoning tokens in

@@ -171,13 +171,20 @@ func TestOutcomeOfRecordedAnswers(t *testing.T) {
 			events = strings.Split(strings.TrimSpace(string(raw)), "\n")
 		}
 		var o, want wire.Outcome
+		var used wire.Usage
 		for _, e := range events {
 			if !jsontext.Value(e).IsValid() {
 				continue // this fixture lacks its last brace
 			}
 			w.Outcome(rt, []byte(e), &o)
 			plainOutcome(rt.API, []byte(e), &want)
+			w.Usage(rt, []byte(e), &used)
 		}
+		showsEachSearch := rt.API == "anthropic.messages" || rt.API == "openai.responses"
+		if showsEachSearch && o.Paid.Searches < used.Searches || o.Paid.Searches > o.ToolCalls {
+			t.Errorf("%s: %d searches in %d tool calls, and the usage has %d", file, o.Paid.Searches, o.ToolCalls, used.Searches)
+		}
+		want.Paid = o.Paid // plainOutcome does not count fees.
 		if o != want {
 			t.Errorf("%s:\ngot  %+v\nwant %+v", strings.TrimPrefix(file, recorded), o, want)
 		}
@@ -220,7 +227,7 @@ func TestOutcome(t *testing.T) {
 			`{"item":{"type":"code_interpreter_call","id":"ci","container_id":"cntr"},"type":"response.output_item.added"}`,
 			`{"type":"response.output_item.done","item":{"type":"web_search_call","id":"ws_1"}}`,
 			`{"type":"response.completed","response":{"id":"r","status":"completed","output":[{"type":"web_search_call"},{"type":"code_interpreter_call"}]}}`},
-			wire.Outcome{ID: "r", Model: "m", Status: "completed", Conversation: "conv", Container: "cntr", ToolCalls: 2}},
+			wire.Outcome{ID: "r", Model: "m", Status: "completed", Conversation: "conv", Container: "cntr", ToolCalls: 2, Paid: wire.PaidCalls{Searches: 1}}},
 		{responses, []string{`{"type":"response.refusal.delta","delta":"I"}`}, wire.Outcome{Refusal: true}},
 		{responses, []string{`{"type":"response.refusal.done","refusal":"I will not"}`}, wire.Outcome{Refusal: true}},
 		{responses, []string{`{"id":"r","object":"response","status":"queued","model":"m","conversation":null,"output":[{"type":"function_call"},{"type":"message","content":[{"type":"refusal"}]},{"type":"mcp_call"}]}`},
@@ -228,7 +235,7 @@ func TestOutcome(t *testing.T) {
 		{messages, []string{`{"type":"message_start","message":{"id":"msg","model":"m","content":[]}}`, `{"type":"content_block_start","content_block":{"type":"server_tool_use","id":"s","name":"web_search"}}`,
 			`{"type":"content_block_delta","delta":{"type":"text_delta","text":"\"message\""}}`, `{"type":"content_block_start","content_block":{"type":"tool_use","id":"toolu"}}`,
 			`{"type":"message_delta","delta":{"stop_reason":"refusal","container":{"id":"cont"}}}`},
-			wire.Outcome{ID: "msg", Model: "m", Container: "cont", Status: "refusal", ToolCalls: 2, Refusal: true}},
+			wire.Outcome{ID: "msg", Model: "m", Container: "cont", Status: "refusal", ToolCalls: 2, Refusal: true, Paid: wire.PaidCalls{Searches: 1}}},
 		{messages, []string{`{"id":"msg","model":"m","content":[{"type":"mcp_tool_use"},{"type":"text"}],"stop_reason":"tool_use","container":{"id":"c"}}`}, wire.Outcome{ID: "msg", Model: "m", Container: "c", Status: "tool_use", ToolCalls: 1}},
 		{gen, []string{`{"responseId":"g","modelVersion":"m","candidates":[{"content":{"parts":[{"functionCall":{"name":"f"}},{"functionCall":{"partialArgs":[]}},{"executableCode":{}}]},"finishReason":"STOP"}]}`},
 			wire.Outcome{ID: "g", Model: "m", Status: "STOP", ToolCalls: 2}},

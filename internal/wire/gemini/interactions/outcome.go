@@ -142,7 +142,9 @@ func Outcome(data []byte, o *wire.Outcome) {
 	if s.Err() == nil {
 		if r.events {
 			r.calls = r.begun
+			r.paid = r.paidBegun
 		}
+		o.Paid.Add(r.paid)
 		o.ToolCalls += r.calls
 		o.Refusal = o.Refusal || r.no
 	}
@@ -167,6 +169,8 @@ type outcome struct {
 	begun  int64 // tool calls that it begins
 	calls  int64 // tool calls in the steps of an interaction
 	no     bool  // the model refuses
+
+	paidBegun, paid wire.PaidCalls // the parts of begun and calls that have a fee
 }
 
 func (r *outcome) member(name []byte) {
@@ -186,9 +190,9 @@ func (r *outcome) member(name []byte) {
 	case "environment_id":
 		wire.Keep(&o.Container, s.Word())
 	case "steps":
-		s.Elements(func() { r.calls += r.step() })
+		s.Elements(func() { r.calls += r.step(&r.paid) })
 	case "step":
-		r.begun += r.step()
+		r.begun += r.step(&r.paidBegun)
 	case "error":
 		s.Members(r.error)
 	case "errors":
@@ -198,13 +202,16 @@ func (r *outcome) member(name []byte) {
 	}
 }
 
-// step reads one step, and returns 1 if it is a tool call.
-func (r *outcome) step() (calls int64) {
+// step reads one step, and returns 1 if it is a tool call. It counts a call with a fee in paid.
+func (r *outcome) step(paid *wire.PaidCalls) (calls int64) {
 	r.s.Members(func(name []byte) {
 		switch string(name) {
 		case "type":
 			if typ := r.s.Word(); strings.HasSuffix(typ, "_call") && toolOf(typ) != 0 {
 				calls = 1
+				if typ != "file_search_call" { // Google charges for the tokens that a file search finds.
+					paid.Count(typ)
+				}
 			}
 		case "error":
 			r.s.Members(r.error)
