@@ -96,6 +96,7 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		rule, no := l.reserve(c, mono, last)
 		if rule == nil {
 			l.reservedAt = x.g.limits.Now(mono)
+			l.reserveHiddenCosts(l.reservedAt)
 			l.boundAnswer(l.reservedAt)
 			return nil, ""
 		}
@@ -270,6 +271,7 @@ func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, l
 	a := limit.Ask{N: n, Least: l.promptNeeds(r), AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
 	if r.Correction.IsSpendLimit() {
 		a = l.askSpend()
+		in += l.pricing.stored.tokens
 	}
 	buckets := x.listBuckets(r, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {

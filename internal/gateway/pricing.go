@@ -20,6 +20,7 @@ import (
 type pricing struct {
 	asked      order.Breakdown // see spend.Tariff.Asked
 	hasOptions bool            // asked is not empty
+	stored     storedPrompt    // the earlier turns that the provider adds to the prompt
 	named      []*model        // the second models that the request names
 	headerTier string          // the service tier that the response's headers name
 	onlyEnd    bool            // the response was too large to read, except for its end
@@ -67,6 +68,7 @@ func (x *exchange) noteOptions(c *call) {
 		p.asked.Tier = wire.ChooseTier(p.asked.Tier, tier)
 	}
 	p.hasOptions = p.asked != order.Breakdown{}
+	p.stored = x.findStoredPrompt()
 	for _, other := range c.others {
 		if slices.Contains(x.env.Others, other.UpstreamModel) {
 			p.named = append(p.named, other)
@@ -96,13 +98,16 @@ func (p *pricing) noteResponseHeaders(resp *http.Response) {
 // completeUsage returns the reported usage, with what only the request or another part of the response shows.
 func (x *exchange) completeUsage() wire.Usage {
 	u := x.tally.usage
+	if x.lacksFinalUsage() {
+		x.tally.parsed.Paid.RaiseUsage(&u)
+	}
 	if u.Input == 0 || x.call.model == nil {
 		return u
 	}
 	p, m := &x.limits.pricing, x.call.model
 	u.Tier = cmp.Or(u.Tier, p.headerTier)
 	if wire.SearchesUnreported(x.rt, &p.asked, m.UpstreamModel, x.tally.parsed.ToolCalls) {
-		u.Searches = max(u.Searches, 1)
+		u.Searches = max(u.Searches, x.tally.parsed.Paid.Searches, 1)
 	}
 	if p.onlyEnd {
 		spend.AssumeToolCalls(&u.Breakdown, &p.asked)
@@ -116,6 +121,11 @@ func (x *exchange) completeUsage() wire.Usage {
 		}
 	}
 	return u
+}
+
+// lacksFinalUsage reports whether the response has no usage, or only that of a stream's beginning.
+func (x *exchange) lacksFinalUsage() bool {
+	return x.tally.usage.Input == 0 || x.env.Stream && x.tally.parsed.Status == ""
 }
 
 // FindPrice implements spend.PriceFinder. It prefers a model of m's own upstream.

@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/limit"
+	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -30,6 +31,7 @@ type sessions struct {
 	nameSeed uint64 // of the hashes that identify sessions; see sessionStore.restore
 	slots    [1 << 15]atomic.Uint64
 	recent   autonomy.Recent
+	sizes    spend.ConversationSizes
 }
 
 func newSessions() *sessions { return &sessions{seed: maphash.MakeSeed()} }

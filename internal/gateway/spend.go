@@ -3,12 +3,14 @@ package gateway
 import (
 	"net/http"
 	"strconv"
+	"strings"
 
 	"andon/correction"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/spend"
 	"andon/internal/wire"
+	"andon/internal/wire/wires"
 )
 
 // billedUsage returns the usage that the provider charges for, and false if it only returned an error.
@@ -42,6 +44,7 @@ func (l *limitStage) settleGrant(g *grant, now int64) {
 		g.Free(now)
 	default:
 		g.Settle(now, l.tariff.Count(u, g.input))
+		x.rememberStoredPrompt(&u)
 	}
 }
 
@@ -52,7 +55,65 @@ func (l *limitStage) askSpend() limit.Ask {
 		return limit.Ask{N: 1, AtMost: true} // A probe tests the last millionth of a limit.
 	}
 	input, output := l.estimateWith("output_tokens", l.guessOutput())
+	input += l.pricing.stored.tokens
 	return x.tariff(x.call.model).Reserve(input, output, x.env.MaxTokens == 0 && x.verdict.OutputTokens == 0)
+}
+
+// reserveHiddenCosts adds to the reservations of an admitted request, as far as its spend limits allow. These costs
+// are guesses, so they keep parallel requests out but need not fit into a limit.
+func (l *limitStage) reserveHiddenCosts(now int64) {
+	if l.x.rt.Op != wire.OpGenerate || l.x.probe != nil {
+		return
+	}
+	for i := range l.grants {
+		if g := &l.grants[i]; g.rule.Correction.IsSpendLimit() {
+			g.Widen(now, g.Reserved()+l.guessHiddenCosts(g.input))
+		}
+	}
+}
+
+// guessHiddenCosts returns what a request may cost beyond its prompt and its text, in millionths of a dollar.
+func (l *limitStage) guessHiddenCosts(input int64) int64 {
+	_, output := l.estimateWith("output_tokens", smallBound)
+	hidden := l.tariff.GuessImages(input, output)
+	if l.pricing.stored.unknown {
+		hidden += l.tariff.GuessStoredPrompt(input)
+	}
+	if l.tariff.Second != nil && l.x.env.OffersAdvisor() {
+		hidden += l.tariff.GuessAdvice(input)
+	}
+	return hidden
+}
+
+// storedPrompt describes the conversation at the provider that a request continues.
+type storedPrompt struct {
+	tokens  int64
+	unknown bool // the gateway has not seen its size
+}
+
+// findStoredPrompt returns the size of the stored conversation that the request continues, if a limit applies.
+func (x *exchange) findStoredPrompt() (stored storedPrompt) {
+	if !x.env.Continues || len(x.verdict.Limits)+len(x.verdict.Shadow) == 0 {
+		return stored
+	}
+	for _, name := range x.env.Session {
+		if strings.HasPrefix(name, "response:") || strings.HasPrefix(name, "conversation:") {
+			tokens, known := x.g.sessions.sizes.Find(name)
+			stored.tokens = max(stored.tokens, tokens)
+			stored.unknown = stored.unknown || !known
+		}
+	}
+	return stored
+}
+
+// rememberStoredPrompt records the size of the conversation for the requests that continue from this response.
+func (x *exchange) rememberStoredPrompt(u *wire.Usage) {
+	if u.Input == 0 || !wires.KeepsAnswers(x.rt) {
+		return
+	}
+	tokens := wire.Sum(u.Input, u.Output)
+	x.g.sessions.sizes.Remember("response:", x.tally.parsed.ID, tokens)
+	x.g.sessions.sizes.Remember("conversation:", x.tally.parsed.Conversation, tokens)
 }
 
 // checkSpend returns why a spend limit refuses the request however long it waits, or nil.
@@ -71,7 +132,23 @@ func (l *limitStage) checkSpend(rl *ruleset, r *correction.Rule) *reason {
 		return nil
 	}
 	return &reason{ruleset: rl, refused: []*correction.Rule{r},
-		detail: "This request could cost more than the whole " + refusal.Limit(params) + ". Send a shorter prompt, or lower the maximum of output tokens."}
+		detail: "This request could cost more than the whole " + refusal.Limit(params) + ". " + l.suggestCheaperRequest()}
+}
+
+// suggestCheaperRequest tells the caller how to make the request fit into a spend limit.
+func (l *limitStage) suggestCheaperRequest() string {
+	x := l.x
+	switch {
+	case l.pricing.asked.Images > 1:
+		return "Ask for fewer images."
+	case spend.BasisOf(x.rt.Op) == spend.Requests:
+		return "Use a cheaper model, or ask the gateway's operator to raise the limit."
+	case x.rt.Op == wire.OpEmbed:
+		return "Send less input."
+	case l.pricing.stored.tokens > x.env.InputTokens(len(x.body)):
+		return "The stored conversation counts as input. Start a new conversation, or lower the maximum of output tokens."
+	}
+	return "Send a shorter prompt, or lower the maximum of output tokens."
 }
 
 func refuseUnpriced(rl *ruleset, r *correction.Rule, model string) *reason {

@@ -64,6 +64,7 @@ func (t Tariff) assumeOptions(used *order.Consumption) {
 	case asked.ImageOutput > 0 && t.Price.ImageOutputPerM == nil && t.Price.VideoOutputPerM != nil:
 		used.VideoOutput = used.Output // Requests for images and for video have the same feature.
 	case asked.ImageOutput > 0:
+		used.Output = wire.Sum(used.Output, wire.Product(used.Images, tokensPerImage)) // the delivered images
 		used.ImageOutput = used.Output
 	case asked.AudioOutput > 0:
 		used.AudioOutput = used.Output
