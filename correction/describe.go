@@ -168,10 +168,15 @@ func (s *Scope) join(and string, write func(*strings.Builder, *dimension, []stri
 	if s.Unknown == include {
 		b.WriteString(" or unknown")
 	}
-	if s.When != "" {
+	when, added := splitWhen(s.When)
+	for _, phrase := range added {
+		sep()
+		b.WriteString(phrase)
+	}
+	if when != "" {
 		sep()
 		b.WriteString("when ")
-		b.WriteString(s.When)
+		b.WriteString(when)
 	}
 	if b.Len() == 0 {
 		return "nothing"

@@ -249,7 +249,9 @@ func (d describer) describeConditions() (text string) {
 	if d.Scope.Unknown == include {
 		text += ", also if these values are unknown"
 	}
-	text += addPrefix(", only when ", hide(d.Scope.When, "a condition is met"))
+	when, added := splitWhen(d.Scope.When)
+	text += addPrefix(", with ", strings.Join(added, " and "))
+	text += addPrefix(", only when ", hide(when, "a condition is met"))
 	if d.Except != nil {
 		text += ", except " + hide(d.Except.Spared(), "some requests")
 	}

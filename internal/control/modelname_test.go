@@ -87,6 +87,17 @@ func TestAScopeThatReachesNobodyIsSaid(t *testing.T) {
 	}
 }
 
+func TestStop_AddedConditionCausesNoWarning(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) { c.Models = nil })
+	w.gate("gw-1", true).beatNames(order.ModelNames{Name: "big", Versions: map[string]string{"big-2407": "big-2407"}}, order.ModelNames{Name: "mid"})
+	var v api.Correction
+	w.ok(201, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["mid","big-2407"]},"reason":"r"}`, &v)
+	if v.Scope.When == "" || len(v.Warnings) > 0 || !strings.HasSuffix(v.Scope.String(), "big only in version big-2407") {
+		t.Errorf("the scope is %s, with the warnings %+v", v.Scope.String(), v.Warnings)
+	}
+}
+
 // Operators can use the same names for models as callers do.
 func TestACorrectionNamesModelsAsCallersDo(t *testing.T) {
 	t.Parallel()

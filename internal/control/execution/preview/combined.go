@@ -30,7 +30,7 @@ func combined(s *correction.Scope) string {
 			words = append(words, "has "+d.Flag()+" "+strings.Join(values[:min(len(values), 3)], " or "))
 		}
 	}
-	if s.When != "" {
+	if s.GivenWhen() != "" {
 		words = append(words, "matches the --when expression")
 	}
 	if len(words) == 1 {

@@ -40,7 +40,7 @@ func whenWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Wa
 		warn := func(variable, value, write string) {
 			out = append(out, api.Warning{Code: "unknown_value", Field: field + ".when", Detail: fmt.Sprintf("In the --when expression, %s never equals %q. %s.", variable, api.Short(value), write)})
 		}
-		values := correction.WhenValues(s.When)
+		values := correction.WhenValues(s.GivenWhen())
 		for _, v := range values["model"] {
 			m, ok, err := n.Find(v)
 			switch {
