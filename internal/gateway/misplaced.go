@@ -15,11 +15,17 @@ import (
 // URL.
 const mostPrefixes = 5
 
+// maxExplainedParameters is how many parameters of a refused query are searched for the cause.
+const maxExplainedParameters = 32
+
 // unknownRoute refuses a path that is not served. If the path is served without its first
 // segments, or with a version in front, the client's base URL is wrong, and the answer states
 // the right one.
 func (x *exchange) unknownRoute(path string, header func(string) string) *wire.Problem {
 	r := x.r
+	if p := x.explainRefusedQuery(path, header); p != nil {
+		return p
+	}
 	if why := wires.WhyUnserved(path); why != "" {
 		return &wire.Problem{Status: http.StatusNotFound, Code: "route_not_served", Title: "Route not served",
 			Detail: "This gateway does not serve " + printable(r.Method+" "+path) + ", because " + why + "."}
@@ -49,6 +55,34 @@ func (x *exchange) unknownRoute(path string, header func(string) string) *wire.P
 			break
 		}
 		at += 1 + next
+	}
+	return p
+}
+
+// explainRefusedQuery returns the error for a route that is served without its query, or nil for any other request.
+func (x *exchange) explainRefusedQuery(path string, header func(string) string) *wire.Problem {
+	r := x.r
+	isServed := func(query string) bool {
+		_, _, ok := wires.Match(r.Method, path, query, header)
+		return ok && !strings.Contains(query, " ")
+	}
+	if path == "/" || !isServed("") {
+		return nil
+	}
+	refused := "this query string"
+	parameters := strings.SplitN(r.URL.RawQuery, "&", maxExplainedParameters+1)
+	for _, parameter := range parameters[:min(len(parameters), maxExplainedParameters)] {
+		if !isServed(parameter) {
+			name, _, _ := strings.Cut(parameter, "=") // The value may be a secret.
+			refused = "the query parameter " + strconv.Quote(printable(name))
+			break
+		}
+	}
+	p := &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unsupported query parameter",
+		Detail: "This gateway serves " + printable(r.Method+" "+path) + ", but does not accept " + refused +
+			" as it was sent, because the gateway cannot tell how that changes the request. Remove it from the URL."}
+	if wires.WhyUnserved(path) != "" { // Clients know this code for all refusals below such a path.
+		p.Code = "route_not_served"
 	}
 	return p
 }

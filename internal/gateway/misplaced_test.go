@@ -87,3 +87,21 @@ func TestAModelOfAnotherUpstreamIsRefusedWithTheCause(t *testing.T) {
 		t.Errorf("a fallback in the body: %d %s; want %s", a.status, a.body, want)
 	}
 }
+
+func TestUnknownRoute_NamesTheRefusedQueryParameter(t *testing.T) {
+	t.Parallel()
+	g := newPlane(t).start(startSim(t), nil)
+	const vertex = "/v1/projects/p/locations/global/publishers/google/models/sim-large:generateContent"
+	for _, c := range []struct{ path, parameter, code string }{
+		{"/model/sim-large/converse?a=private", "a", "unknown_route"},
+		{"/model/sim-large/converse?beta=true&b=private", "b", "unknown_route"},
+		{"/v1beta/models/sim-large:generateContent?alt=json&fields=private", "fields", "unknown_route"},
+		{vertex + "?$userProject=private", "$userProject", "route_not_served"},
+	} {
+		a := send(t, g, c.path, "{}")
+		namesParameter := strings.Contains(a.body, `the query parameter \"`+c.parameter+`\"`)
+		if a.status != 404 || !namesParameter || !strings.Contains(a.body, c.code) || strings.Contains(a.body, "private") {
+			t.Errorf("%s: %d %s", c.path, a.status, a.body)
+		}
+	}
+}
