@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/detect"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/wire/wires"
 )
@@ -32,11 +33,22 @@ func (c *Config) Warnings() []error {
 	k.warnOfSellers()
 	k.warnOfMissingPrices()
 	k.warnOfPricesPerToken()
+	k.warnOfGuardCategories()
 	if g.Passthrough != "" && g.Mode != settings.Observe {
 		k.fail("gateway.passthrough", "this setting applies only in observe mode, so this gateway refuses unknown models and routes. Remove the setting")
 	}
 	k.warnOfCluster()
 	return append(k.errs, c.strays...)
+}
+
+// warnOfGuardCategories warns about each category that its detector's guard model does not have.
+func (k *checker) warnOfGuardCategories() {
+	for i, d := range k.c.Gateway.Detectors {
+		warning := detect.Config{Format: d.Format, Category: d.Category}.ExplainUnknownCategory()
+		if warning != "" {
+			k.fail(fmt.Sprintf("gateway.detectors[%d].category", i), warning)
+		}
+	}
 }
 
 // speaks warns if callers of a model cannot use its fallback because that has another API.
