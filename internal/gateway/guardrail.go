@@ -159,6 +159,8 @@ func (s *guardrailStage) prepare(c *call) *wire.Problem {
 		return p
 	}
 	x.g.describe(&c.req, x, c.caller)
+	// Filters cannot read a form either. After a precheck, the proxy sees the input itself.
+	x.env.Form = s.check.Unreadable && !x.g.cfg.Guardrail.Precheck
 	c.req.InputTokens, c.req.Messages = 0, 0 // Those of the real request are not known.
 	if e := s.earlier; e != nil {
 		x.id = e.id

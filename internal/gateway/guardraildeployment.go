@@ -24,7 +24,9 @@ func (k *catalog) findNamedModels(names []string) (models []*model) {
 func (s *guardrailStage) admitRepeated(c *call, rl *ruleset) (*reason, string) {
 	x := s.x
 	passed := s.findPassedRules(c, rl)
-	x.verdict.Filters = removeRules(x.verdict.Filters, passed.Filters)
+	if !s.check.Unreadable { // Otherwise the filters have seen only a part of the input.
+		x.verdict.Filters = removeRules(x.verdict.Filters, passed.Filters)
+	}
 	x.verdict.Limits = removeRules(x.verdict.Limits, passed.Limits)
 	return x.admitCall(c, rl)
 }

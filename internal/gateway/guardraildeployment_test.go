@@ -82,6 +82,26 @@ func TestGuardrail_FallbackPassesItsOwnFilters(t *testing.T) {
 	s.expect("", checkOf("deployment", "2", "sim-large", "a forbidden phrase", `,"allowed_models":["sim-large"]`))
 }
 
+func TestGuardrail_PromptFilterRefusesUnreadableInput(t *testing.T) {
+	t.Parallel()
+	const unreadable = `,"unreadable":true`
+	s := startGuardrail(t, nil)
+	s.apply(1, phraseFilter("output", "block"))
+	s.expect("", checkOf("deployment", "1", "sim-large", "", unreadable))
+
+	s = startGuardrail(t, nil)
+	filter := s.apply(1, phraseFilter("input", "block"))
+	s.expect(filter, checkOf("deployment", "1", "sim-large", "", unreadable))
+	s.expect("", checkOf("deployment", "2", "sim-small", "", unreadable))
+	s.expect(filter, checkOf("deployment", "2", "sim-large", "", unreadable, afterSmall))
+	s.expect("", checkOf("request", "3", "sim-large", "hello"))
+	s.expect(filter, checkOf("deployment", "3", "sim-large", "hello", unreadable, `,"allowed_models":["sim-large"]`))
+
+	precheck := startGuardrail(t, func(c *Config) { c.Guardrail.Precheck = true })
+	precheck.apply(1, phraseFilter("input", "block"))
+	precheck.expect("", checkOf("deployment", "1", "sim-large", "", unreadable))
+}
+
 func TestGuardrail_DeploymentWithPrecheckOrObserving(t *testing.T) {
 	t.Parallel()
 	check := checkOf("deployment", "1", "sim-large", "hello", afterSmall)

@@ -291,6 +291,14 @@ func (s *hookedSetup) testFilter(t *testing.T) {
 	s.expectRefused(t, "acme", onlyToolOutput, id)
 	s.expectRefused(t, "acme", hookedCall{"a moderation", "sim-large", "/v1/moderations", `"input":"one tangerine"`, ""}, id)
 	s.expectRefused(t, "acme", hookedCall{"a fallback", "failing", "/v1/chat/completions", `"messages":[{"role":"user","content":"one tangerine"}]`, ""}, id)
+	for _, c := range slices.Concat(hookedCalls, listFallbackCalls()) {
+		switch {
+		case c.upload != "" || strings.Contains(c.name, "token IDs"):
+			s.expectRefused(t, "acme", c, "cannot check this kind of request")
+		case c.fields != toolOutput:
+			s.expectServed(t, "acme", c, strings.Replace(c.model, "failing", "sim-large", 1))
+		}
+	}
 }
 
 func (s *hookedSetup) testRetry(t *testing.T) {
@@ -333,6 +341,22 @@ func (s *hookedSetup) testOtherCalls(t *testing.T) {
 		}
 	}
 	expectCalls(false)
+	filter := s.andon.correct(t, "filter", "--direction", "input", "--pattern", "tangerine", "model=sim-large")
+	s.takeCalls()
+	for path, body := range map[string]string{"/v1/batches": batch, "/v1/realtime?model=sim-large": ""} {
+		method, header := http.MethodPost, bearer("sk-acme")
+		if body == "" {
+			method, header = http.MethodGet, upgrade
+		}
+		r, err := openRequest(method, s.url+path, body, header)
+		failOn(t, err)
+		r.Body.Read(make([]byte, 1))
+		r.Body.Close()
+		if called := s.takeCalls(); len(called) > 0 {
+			t.Errorf("%s has passed a prompt filter, and called %v", path, called)
+		}
+	}
+	s.andon.lift(t, filter)
 	id := s.andon.correctPartly(t, "stop", "sim-large", "--fallback", "none")
 	defer s.andon.lift(t, id)
 	expectCalls(true)

@@ -47,6 +47,7 @@ type Check struct {
 	// Only a deployment check has these.
 	OtherModels   []string `json:"other_models"`   // more names of the deployment, such as the provider's name for it
 	AllowedModels []string `json:"allowed_models"` // the names for which earlier checks have allowed the same request
+	Unreadable    bool     `json:"unreadable"`     // the call has input that is not in the check, such as token IDs or a recording
 }
 
 // Caller is what LiteLLM knows about the API key of a request.
@@ -80,6 +81,7 @@ func Read(body []byte) (*Check, error) {
 	case "request", "response":
 		c.OtherModels = nil
 		c.AllowedModels = nil
+		c.Unreadable = false
 	default:
 		return nil, errors.New(`input_type must be "request", "deployment" or "response"`)
 	}

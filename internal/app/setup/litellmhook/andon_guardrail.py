@@ -39,6 +39,9 @@ RUNS_NO_MODEL = re.compile(
     r"|video_content|run_code|code_interpreter|send_message"
 )
 
+# The input of these calls is in an upload, in a stored file, or in a session's later messages.
+HIDES_INPUT = re.compile(r"transcription|image_edit|image_variation|realtime|websocket|create_batch")
+
 
 class Request:
     """What is known about one request of a client, through all its retries and fallbacks."""
@@ -104,7 +107,7 @@ class Andon(CustomGuardrail):
         models = list_model_names(kwargs)
         content = request.content or extract_content(kwargs)
         await self.ask(request, "deployment", model=models[0], other_models=models[1:],
-                       allowed_models=request.allowed_models, **content)
+                       allowed_models=request.allowed_models, unreadable=has_unreadable_input(kind, kwargs), **content)
         request.note_allowed(models)
         return None
 
@@ -152,6 +155,15 @@ def list_model_names(kwargs):
         names = [d["model_name"] for d in llm_router.model_list if d["litellm_params"]["model"] == model]
     names += [model, model.partition("/")[2], model.rpartition("/")[2]]
     return list(dict.fromkeys(name for name in names if name and "*" not in name)) or [""]
+
+
+def has_unreadable_input(kind, kwargs):
+    """Reports whether a call has input that a prompt filter cannot check."""
+    return bool(HIDES_INPUT.search(kind)) or any(has_token_ids(kwargs.get(name)) for name in ("prompt", "input"))
+
+
+def has_token_ids(value):
+    return isinstance(value, list) and any(isinstance(item, (int, float, list)) for item in value)
 
 
 def extract_content(kwargs):
