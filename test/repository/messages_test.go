@@ -34,6 +34,9 @@ var allowedSearches = map[string][]string{
 	},
 	"it reads a protocol, a file format, or a key of the state that contains a space": {
 		"api/openapi/texts.go readFields",
+		"correction/addedwhen.go addedCondition",
+		"correction/addedwhen.go listNamedVersions",
+		"correction/addedwhen.go splitWhen",
 		"correction/snapshot.go versionsOf",
 		"internal/app/restored.go isCopy",
 		"internal/console/attention.go place",
