@@ -22,6 +22,7 @@ type model struct {
 	known          correction.KnownVersions
 	versionModel   string       // the name sent for callers who ask for Version by its own name
 	price          *order.Price // of its tokens; nil: unknown, and limits on the spend of sessions refuse it
+	ownPrice       *order.Price // as configured, without the prices file
 	host           *upstream.Host
 	wire           string // the API of its upstream; "all" for every API
 	format         string // of request bodies on a cloud's routes that differ by maker
@@ -108,7 +109,8 @@ func newModel(c settings.Model, from *endpoint) *model {
 	for _, v := range c.Versions {
 		m.known.All = append(m.known.All, v.Version)
 	}
-	m.price = c.Price.Parse()
+	m.ownPrice = c.Price.Parse()
+	m.price = m.ownPrice
 	return m
 }
 

@@ -1,10 +1,12 @@
 package gateway
 
-// lookUpPrice gives a model the price that the prices file has for its upstream and its name there, unless the model
-// has a price of its own. A version, a fine-tune or an unknown model that the file lacks has no price.
+import "andon/internal/gateway/pricetable"
+
+// lookUpPrice combines a model's own price with the entry that the prices file has for its upstream and its name
+// there. Without a complete own price, a version, a fine-tune or an unknown model that the file lacks has no price.
 func (m *model) lookUpPrice() {
-	if m.price == nil || m.price.FileEntry != "" {
-		m.price = m.catalog.prices.Find(m.Upstream, m.UpstreamModel)
+	if !pricetable.ReplacesEntry(m.ownPrice) {
+		m.price = pricetable.Combine(m.ownPrice, m.catalog.prices.Find(m.Upstream, m.UpstreamModel))
 	}
 }
 
@@ -12,7 +14,7 @@ func (m *model) lookUpPrice() {
 // file lacks that name.
 func (m *model) lookUpPriceOfSynonym(original *model) {
 	m.lookUpPrice()
-	if m.price == nil {
+	if m.price == nil || m.price.FileEntry == "" {
 		m.price = original.price
 	}
 }

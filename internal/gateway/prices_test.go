@@ -19,7 +19,8 @@ func TestPricesFile_PricesEachVersionByItsOwnName(t *testing.T) {
 		other.Name = "groq"
 		c.Upstreams = append(c.Upstreams, other)
 		c.Models = []settings.Model{
-			{Name: "m", Upstream: "sim", Version: "m-new", Versions: []settings.Version{{Version: "m-old"}, {Version: "m-older", Upstream: "groq"}, {Version: "m-oldest"}}},
+			{Name: "m", Upstream: "sim", Version: "m-new", Versions: []settings.Version{{Version: "m-old"}, {Version: "m-older", Upstream: "groq"}, {Version: "m-oldest"}},
+				Price: settings.Price{PerFileSearch: "0.0025"}},
 			{Name: "own", Upstream: "sim", Price: settings.Price{InputPerM: "9", OutputPerM: "9"}},
 		}
 		c.Prices = must(pricetable.Parse([]byte(table), c.Upstreams))
@@ -35,6 +36,9 @@ func TestPricesFile_PricesEachVersionByItsOwnName(t *testing.T) {
 		if got := readInputRate(k.resolve(name)); got != want {
 			t.Errorf("%s costs %v, want %v", name, got, want)
 		}
+	}
+	if k.resolve("m-old").price.PerFileSearch == nil {
+		t.Error("a version lacks the model's own fee")
 	}
 	if got := readInputRate(k.models["m"].pinned("m-old")); got != 3 {
 		t.Errorf("a pinned version costs %v, want 3", got)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/spend"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -106,7 +107,11 @@ func (x *exchange) completeUsage() wire.Usage {
 	}
 	p, m := &x.limits.pricing, x.call.model
 	u.Tier = cmp.Or(u.Tier, p.headerTier)
-	if wire.SearchesUnreported(x.rt, &p.asked, m.UpstreamModel, x.tally.parsed.ToolCalls) {
+	asked := p.asked
+	if pricetable.SearchesUnasked(m.price, m.UpstreamModel) {
+		asked.Searches = 1
+	}
+	if wire.SearchesUnreported(x.rt, &asked, m.UpstreamModel, x.tally.parsed.ToolCalls) {
 		u.Searches = max(u.Searches, x.tally.parsed.Paid.Searches, 1)
 	}
 	if p.onlyEnd {

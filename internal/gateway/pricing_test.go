@@ -30,6 +30,7 @@ func usePricedModels(c *Config) {
 		"small":    {InputPerM: "1", OutputPerM: "5"},
 		"dear":     {InputPerM: "10", OutputPerM: "50"},
 		"free":     {InputPerM: "0", OutputPerM: "0"},
+		"sonar":    {InputPerM: "2", OutputPerM: "12", PerSearch: "0.012"},
 		"painter":  {PerRequest: "0.2"},
 		"unpriced": {},
 	} {
@@ -86,7 +87,8 @@ func TestPrices_LimitAndHistoryChargeWhatTheProviderBills(t *testing.T) {
 			`{"usageMetadata":{"promptTokenCount":300,"candidatesTokenCount":10000,"candidatesTokensDetails":[{"modality":"IMAGE","tokenCount":10000}]}}`, 1.2006},
 		"audio": {completions, chat("full", "hi"), `{"usage":{"prompt_tokens":20000,"completion_tokens":10000,` +
 			`"prompt_tokens_details":{"audio_tokens":20000},"completion_tokens_details":{"audio_tokens":10000}}}`, 1.28},
-		"chat-search": {completions, chat("full", "hi", `,"web_search_options":{}`), `{` + tokens + `}`, 0.61},
+		"unasked-search": {completions, chat("sonar", "hi"), `{` + tokens + `}`, 0.612},
+		"chat-search":    {completions, chat("full", "hi", `,"web_search_options":{}`), `{` + tokens + `}`, 0.61},
 		"codex-search": {"/v1/responses", `{"model":"small","input":"hi","tools":[{"type":"web_search","external_web_access":false}]}`,
 			`{"output":[{"type":"web_search_call"}],"usage":{"input_tokens":1000}}`, 0.036},
 	}

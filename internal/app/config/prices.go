@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -34,10 +35,10 @@ func (c *Config) Prices() (*pricetable.Table, error) {
 	return c.prices.table, nil
 }
 
-// FindPrice returns a model's own price, or else the one in the prices file, or nil.
+// FindPrice returns a model's price from its own setting and the prices file, or nil.
 func (c *Config) FindPrice(m *settings.Model) *order.Price {
 	table, _ := c.Prices() // A control plane runs without the file.
-	return cmp.Or(m.Price.Parse(), table.Find(m.Upstream, cmp.Or(m.UpstreamModel, m.Name)))
+	return pricetable.Combine(m.Price.Parse(), table.Find(m.Upstream, cmp.Or(m.UpstreamModel, m.Name)))
 }
 
 // AdoptPrices takes over the prices file of a configuration that was reloaded.
@@ -60,7 +61,8 @@ func (k *checker) checkPricesFile() {
 	}
 }
 
-// warnOfMissingPrices names each model and version for which the prices file has no price.
+// warnOfMissingPrices names each model and version for which the prices file has no price, and each own
+// price that lacks the higher rates of its entry.
 func (k *checker) warnOfMissingPrices() {
 	table, _ := k.c.Prices()
 	if table == nil {
@@ -68,20 +70,31 @@ func (k *checker) warnOfMissingPrices() {
 	}
 	warn := func(at, what, upstream, name string) {
 		if table.Find(upstream, name) == nil {
-			k.fail(at, fmt.Sprintf("spend limits will refuse %s, because it gets no price from %s: %s. Give the model a price of its own",
+			k.fail(at, fmt.Sprintf("spend limits will refuse %s, because it gets no price from %s: %s. Give the model a price with input_per_m and output_per_m, or with per_request",
 				what, PricesFile, table.ExplainMissing(upstream, name)))
 		}
 	}
 	for i, m := range k.c.Gateway.Models {
-		if !m.Price.IsZero() {
+		at := fmt.Sprintf("gateway.models[%d]", i)
+		own := m.Price.Parse()
+		k.warnOfLostSurcharges(at+".price", own, table.Find(m.Upstream, cmp.Or(m.UpstreamModel, m.Name)))
+		if pricetable.Combine(own, nil) != nil { // It needs no entry.
 			continue
 		}
-		at := fmt.Sprintf("gateway.models[%d]", i)
 		warn(at, m.Name, m.Upstream, cmp.Or(m.UpstreamModel, m.Name))
 		for j, v := range m.Versions {
 			if v.Version != m.Version {
 				warn(fmt.Sprintf("%s.versions[%d]", at, j), "the version "+v.Version, cmp.Or(v.Upstream, m.Upstream), cmp.Or(v.UpstreamModel, v.Version))
 			}
 		}
+	}
+}
+
+// warnOfLostSurcharges warns if an own price replaces an entry that has higher rates for some requests.
+func (k *checker) warnOfLostSurcharges(at string, own, entry *order.Price) {
+	lost := pricetable.ListLostSurcharges(own, entry)
+	if len(lost) > 0 {
+		k.fail(at, fmt.Sprintf("this price replaces the entry %q of %s, and lacks its higher rates for %s. "+
+			"Add them under tiers, or remove input_per_m, output_per_m and per_request to keep the entry's rates", entry.FileEntry, PricesFile, words.And(lost)))
 	}
 }

@@ -188,7 +188,8 @@ func (k *checker) checkPrice(at string, p *Price) {
 	const needsBoth = "needs both input_per_m and output_per_m, in US dollars per million tokens"
 	price := p.Parse()
 	hasInput := p.InputPerM != ""
-	if hasInput != (p.OutputPerM != "") || !hasInput && price != nil && price.HasTokenRates() {
+	addsToEntry := k.PricesFile != "" && p.PerRequest == ""
+	if hasInput != (p.OutputPerM != "") || !hasInput && !addsToEntry && price != nil && price.HasTokenRates() {
 		k.fail(at, needsBoth)
 	}
 	if len(p.Tiers) > MaxPriceTiers || len(p.Multipliers) > MaxPriceTiers {

@@ -109,8 +109,8 @@ type Gateway struct {
 	Upstreams []Upstream `yaml:"upstreams"`
 	// The models that callers can use.
 	Models []Model `yaml:"models"`
-	// A copy of LiteLLM's `model_prices_and_context_window.json`, at most 32 MiB, for models without their own
-	// `price`. `andon config reload` reads it again.
+	// A copy of LiteLLM's `model_prices_and_context_window.json`, at most 32 MiB. A model's `price` adds to its
+	// entry, or replaces it if it has `input_per_m` or `per_request`. `andon config reload` reads the file again.
 	PricesFile string `yaml:"prices_file"`
 	// The classifiers that content filters and monitors can use.
 	Detectors []Detector `yaml:"detectors"`
