@@ -13,8 +13,10 @@ func TestSpendLimit_WarnsOfUnpricedOptionsAndPricesPerToken(t *testing.T) {
 	names := []order.ModelNames{
 		{Name: "sim-large", Price: &order.Price{InputPerM: 2, OutputPerM: 10, PerSearch: new(0.01)}},
 		{Name: "sim-small", Price: &order.Price{InputPerM: 0.000003, OutputPerM: 0.000015}},
+		{Name: "embedder", Price: &order.Price{InputPerM: 0.02}},
+		{Name: "painter", Price: &order.Price{InputPerM: 5, OutputPerM: 40, ImageOutputPerM: new(40.0)}},
 	}
-	models := []string{"sim-large", "sim-small"}
+	models := []string{"sim-large", "sim-small", "embedder", "painter"}
 	w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: models, Names: names, Features: []string{order.FeaturePriceOptions}})
 	w.gate("gw-2", true).beatWith(order.Beat{Gateway: "gw-2", Boot: "boot-1", Nonce: "n", Models: models, Names: names[:1]})
 	collectWarnings := func(scope string) string {
@@ -27,7 +29,7 @@ func TestSpendLimit_WarnsOfUnpricedOptionsAndPricesPerToken(t *testing.T) {
 
 	all := collectWarnings(`{"all":true}`)
 	for _, want := range []string{"price_per_token: On gateway gw-1, the price of sim-small is", "per million tokens",
-		"priority or fast mode, the region us, audio input", "code interpreter (sim-large, sim-small); web search (sim-small).", "An earlier release runs on gw-2."} {
+		"Requests to sim-large, sim-small will be refused", "such as code interpreter, file search or image output.", "An earlier release runs on gw-2."} {
 		if !strings.Contains(all, want) {
 			t.Errorf("the warnings lack %q:\n%s", want, all)
 		}

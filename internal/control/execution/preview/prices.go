@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,6 +14,9 @@ import (
 
 // maxNamedModels limits the models that one warning about prices names.
 const maxNamedModels = 10
+
+// maxExamples limits the models and the options in the warning about options, which most spend limits get.
+const maxExamples = 3
 
 // findSpendField returns the field in which a correction caps spending, or "" if it does not.
 func findSpendField(cor *correction.Correction) string {
@@ -80,15 +84,15 @@ func optionWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.
 			switch {
 			case m.Price == nil || m.Price.IsFree() || !countsSpend(cor, pt, m.Name, m.Base):
 			case slices.Contains(pt.Features, order.FeaturePriceOptions):
-				missing.add(m.Name, m.Price.ListUnpricedOptions())
+				missing.add(m.Name, listUsableUnpricedOptions(m.Price))
 			case !slices.Contains(older, pt.Gateway):
 				older = append(older, pt.Gateway)
 			}
 		}
 	}
 	if len(missing.options) > 0 {
-		out = append(out, warn("no_option_price", field, "Requests will be refused if they use an option that has no price: %s. To allow an option, add its rate to the model's price in gateway.models.",
-			missing.describe()))
+		out = append(out, warn("no_option_price", field, "Requests to %s will be refused if they use an option that has no price, such as %s. The refusal names the rate to add to the model's price.",
+			words.Few(missing.models, maxExamples), words.Either(missing.pickExamples())))
 	}
 	if older != nil {
 		out = append(out, warn("no_option_price", field, "An earlier release runs on %s. It counts service tiers, audio and second models at the plain token prices, and does not count searches. Upgrade to count what the provider bills.",
@@ -97,41 +101,41 @@ func optionWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.
 	return out
 }
 
-// missingRates collects the models that lack a price for each option.
+// listUsableUnpricedOptions leaves out the models whose price shows that they write no text, and so take no such
+// options: those for embeddings have no output rate, and those for images have only that of images.
+func listUsableUnpricedOptions(price *order.Price) []order.UnpricedOption {
+	onlyDraws := price.ImageOutputPerM != nil && *price.ImageOutputPerM == price.OutputPerM
+	if price.OutputPerM == 0 || onlyDraws {
+		return nil
+	}
+	return price.ListUnpricedOptions()
+}
+
+// missingRates collects the models that lack a price for some option.
 type missingRates struct {
-	options []string            // in the order in which they were found
-	models  map[string][]string // by option
+	models  []string
+	options []string       // in the order in which they were found
+	counts  map[string]int // of models, by option
 }
 
 func (r *missingRates) add(model string, options []order.UnpricedOption) {
-	if r.models == nil {
-		r.models = map[string][]string{}
+	if len(options) == 0 || slices.Contains(r.models, model) {
+		return
 	}
-	for _, option := range options {
-		models := r.models[option.Name]
-		if models == nil {
+	if r.counts == nil {
+		r.counts = map[string]int{}
+	}
+	r.models = append(r.models, model)
+	for _, option := range slices.Backward(options) { // Tools come last there, and make the best examples.
+		if r.counts[option.Name] == 0 {
 			r.options = append(r.options, option.Name)
 		}
-		if !slices.Contains(models, model) {
-			r.models[option.Name] = append(models, model)
-		}
+		r.counts[option.Name]++
 	}
 }
 
-// describe lists the options with their models. Options that the same models lack are listed together.
-func (r *missingRates) describe() string {
-	var lists []string
-	optionsOf := map[string][]string{}
-	for _, option := range r.options {
-		models := listModels(slices.Sorted(slices.Values(r.models[option])))
-		if optionsOf[models] == nil {
-			lists = append(lists, models)
-		}
-		optionsOf[models] = append(optionsOf[models], option)
-	}
-	var parts []string
-	for _, models := range lists {
-		parts = append(parts, words.And(optionsOf[models])+" ("+models+")")
-	}
-	return strings.Join(parts, "; ")
+// pickExamples returns the options that most models lack.
+func (r *missingRates) pickExamples() []string {
+	slices.SortStableFunc(r.options, func(a, b string) int { return cmp.Compare(r.counts[b], r.counts[a]) })
+	return r.options[:min(len(r.options), maxExamples)]
 }
