@@ -162,17 +162,6 @@ type providerRow struct {
 // Unhealthy reports whether more than 5% of the requests failed.
 func (p *providerRow) Unhealthy() bool { return 20*p.Failed > p.Requests }
 
-// Price formats the prices of a million input and output tokens.
-func (*providersData) Price(p *order.Price) string {
-	if p == nil {
-		return "–"
-	}
-	if p.OnlyPerRequest {
-		return dollars(p.PerRequest) + " per request"
-	}
-	return dollars(&p.InputPerM) + " / " + dollars(&p.OutputPerM)
-}
-
 func (v *visit) showProviders() error {
 	list, err := get[api.ModelList](v, "/models")
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/pricetext"
 	"andon/internal/lib/words"
 )
 
@@ -14,6 +15,7 @@ import (
 func (s *site) trafficFunctions() template.FuncMap {
 	return template.FuncMap{
 		"segment": url.PathEscape, // of an address
+		"price":   pricetext.Describe,
 		"lacks":   lacks,
 		"took":    func(ms int64) string { return words.Span(time.Duration(ms) * time.Millisecond) },
 		"second":  func(t time.Time) string { return second(t, s.Now()) },

@@ -1,29 +1,30 @@
 package status
 
 import (
-	"strconv"
-
 	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/pricetext"
 )
 
 func (c *command) modelPricesCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "prices", Short: "List the price of each model, and where it comes from", Args: cobra.NoArgs,
-		Long: `List what each model costs, in US dollars per million tokens. A price comes from the model's own
-price setting, or from an entry of gateway.prices_file. Add -o json to see all rates.`,
+		Long: `List what each model costs, in US dollars. Token rates are per million, as input / output. A price comes
+from the model's own price setting, or from an entry of gateway.prices_file, to which that setting can add
+rates. Add -o json to see all rates.`,
 		Example: "  andon models prices",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/models", func(l *api.ModelList) error {
-				rows := [][]string{{"MODEL", "INPUT", "OUTPUT", "SOURCE"}}
+				rows := [][]string{{"MODEL", "PRICE", "SOURCE", "OTHER RATES"}}
 				isAnyMissing := false
 				for _, m := range l.Models {
 					rows = append(rows, describePrice(&m))
 					isAnyMissing = isAnyMissing || m.Price == nil
 				}
 				term.Table(c.Stdout, rows)
+				c.Printf("Token rates are per million, as input / output. Add -o json to see all rates.\n")
 				if isAnyMissing {
 					c.Printf("A dash means that the model has no price, or that gateways differ. Spend limits refuse models without a price.\n")
 				}
@@ -34,7 +35,6 @@ price setting, or from an entry of gateway.prices_file. Add -o json to see all r
 }
 
 func describePrice(m *api.Model) []string {
-	format := func(dollars float64) string { return "$" + strconv.FormatFloat(dollars, 'f', -1, 64) }
 	p := m.Price
 	if p == nil {
 		return []string{m.Name, term.Dash(""), term.Dash(""), term.Dash("")}
@@ -43,8 +43,6 @@ func describePrice(m *api.Model) []string {
 	if p.FileEntry != "" {
 		source = p.FileEntry + " in the prices file"
 	}
-	if p.OnlyPerRequest {
-		return []string{m.Name, "no token price", "no token price", source}
-	}
-	return []string{m.Name, format(p.InputPerM), format(p.OutputPerM), source}
+	text := pricetext.Describe(p)
+	return []string{m.Name, text.Main, source, term.Dash(text.Brief())}
 }
