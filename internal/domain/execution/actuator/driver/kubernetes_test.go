@@ -27,7 +27,7 @@ func (c *cluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"spec":{"replicas":%s,"selector":{"matchLabels":{"app":"large"}}}}`, c.replicas)
 	case r.URL.Path == c.path+"/scale" && c.replicas != "":
 		patch, _ := io.ReadAll(r.Body)
-		c.replicas = strings.Trim(string(patch), `{"spec:replicas}`)
+		c.replicas = strings.TrimSuffix(strings.TrimPrefix(string(patch), `{"spec":{"replicas":`), "}}")
 	case r.URL.Path == "/api/v1/namespaces/serving/pods":
 		page, _ := strconv.Atoi(r.FormValue("continue"))
 		if page == len(c.pods) || cmp.Or(r.FormValue("labelSelector"), c.selector) != c.selector {
