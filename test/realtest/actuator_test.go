@@ -149,7 +149,10 @@ func TestKubernetes_ActuatorsForEachKind(t *testing.T) {
 			k.call(t, "POST", servingPods, metadata+podSpec)
 			k.call(t, "PUT", servingPods+"/"+pod+"/status", metadata+podSpec+"\nstatus: {qosClass: BestEffort, phase: "+phase+"}")
 		}
-		a := startAndon(t, fmt.Sprintf(`control:
+		a := startAndon(t, fmt.Sprintf(`gateway:
+  upstreams: [{name: sim, wire: all, base_url: "sim:"}]
+  models: [{name: sim-large, upstream: sim}]
+control:
   actuators: [{name: large, interval: 1s, kubernetes: {server: %q, token: "${K8S_TOKEN}", ca: %q, namespace: serving, %s: %[3]s}}]
 `, k.url, k.caFile, name), "K8S_TOKEN="+token)
 		await := func(state api.ActuatorState, failure string) {
