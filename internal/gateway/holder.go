@@ -17,8 +17,8 @@ import (
 
 // Stored history, such as a previous response, can be read only by the provider that made it. After a fallback or a
 // pin has ended, that is not the provider of the model that the caller asks for. The request then goes to the
-// conversation's holder: the model that this gateway has recorded for the response, or else each model in turn that
-// can stand in for the requested one.
+// conversation's holder: the model that this gateway has recorded for the response, or else each fallback and version
+// of the requested model in turn.
 //
 // Every such move starts at the requested model, which must allow the request. It is a failover to the evaluator, so
 // the request keeps that model's restrictions, and the holder's own corrections apply too.

@@ -94,7 +94,7 @@ func setMember(object []byte, name, value string) []byte {
 
 // removeMember removes a member that holds state, if r takes it.
 func (r *remover) removeMember(object []byte, name string) []byte {
-	if r.take(jsonedit.ReadMember(object, name)) {
+	if r.markForRemoval(jsonedit.ReadMember(object, name)) {
 		return jsonedit.RemoveMember(object, name)
 	}
 	return object
@@ -112,12 +112,12 @@ func identify(block []byte, names ...string) []byte {
 func (r *remover) editMessagesBlock(block []byte) []byte {
 	switch jsonedit.ReadText(block, "type") {
 	case "thinking", "redacted_thinking":
-		if r.take(identify(block, "signature", "data")) {
+		if r.markForRemoval(identify(block, "signature", "data")) {
 			return nil
 		}
 	case "compaction": // Unlike OpenAI's, it has its summary as plain text, which every provider can read.
 		summary := jsonedit.ReadMember(block, "content")
-		if r.compaction && jsonedit.ReadKind(summary) == '"' && r.take(identify(block, "signature")) {
+		if r.compaction && jsonedit.ReadKind(summary) == '"' && r.markForRemoval(identify(block, "signature")) {
 			return slices.Concat([]byte(`{"type":"text","text":`), summary, []byte("}"))
 		}
 	}
@@ -125,7 +125,7 @@ func (r *remover) editMessagesBlock(block []byte) []byte {
 }
 
 func (r *remover) editConverseBlock(block []byte) []byte {
-	if r.take(jsonedit.ReadMember(block, "reasoningContent")) {
+	if r.markForRemoval(jsonedit.ReadMember(block, "reasoningContent")) {
 		return nil
 	}
 	return block
@@ -136,7 +136,7 @@ func (r *remover) editConverseBlock(block []byte) []byte {
 func (r *remover) editResponsesItem(item []byte) []byte {
 	switch jsonedit.ReadText(item, "type") {
 	case "reasoning":
-		if r.take(identify(item, "id", "encrypted_content")) {
+		if r.markForRemoval(identify(item, "id", "encrypted_content")) {
 			return nil
 		}
 		return item
@@ -165,7 +165,7 @@ func (r *remover) editChatMessage(message []byte) []byte {
 			return r.removeMember(call, "extra_content")
 		}
 		signature := jsonedit.ReadMember(call, "extra_content", "google", "thought_signature")
-		if string(signature) != unverified && r.take(identify(call, "id", "extra_content")) {
+		if string(signature) != unverified && r.markForRemoval(identify(call, "id", "extra_content")) {
 			return setMember(call, "extra_content", `{"google":{"thought_signature":`+unverified+`}}`)
 		}
 		return call
@@ -183,12 +183,12 @@ func (r *remover) editGeminiPart(part []byte) []byte {
 	call := slices.Concat(jsonedit.ReadMember(part, "functionCall"), jsonedit.ReadMember(part, "function_call"))
 	if len(call) > 0 {
 		needsPlaceholder := string(signature) != unverified && (len(signature) > 0 || r.fromGemini)
-		if needsPlaceholder && r.take(slices.Concat(signature, call)) {
+		if needsPlaceholder && r.markForRemoval(slices.Concat(signature, call)) {
 			return setMember(part, name, unverified)
 		}
 		return part
 	}
-	if !r.take(signature) {
+	if !r.markForRemoval(signature) {
 		return part
 	}
 	part = jsonedit.RemoveMember(part, name)
@@ -201,7 +201,7 @@ func (r *remover) editGeminiPart(part []byte) []byte {
 
 func (r *remover) editInteractionStep(step []byte) []byte {
 	if jsonedit.ReadText(step, "type") == "thought" {
-		if r.take(identify(step, "signature")) {
+		if r.markForRemoval(identify(step, "signature")) {
 			return nil
 		}
 		return step

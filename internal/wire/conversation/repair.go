@@ -70,9 +70,9 @@ func newRemover(limit int, about subject) *remover {
 	return &remover{limit: limit, pieces: xxhash.New(), subject: about}
 }
 
-// take reports whether a piece of state is to be removed. identity is a part of it that clients never change, and is
-// empty if the piece is absent.
-func (r *remover) take(identity []byte) bool {
+// markForRemoval counts a piece of state as removed, and reports false if it has to stay. identity is a part of the
+// piece that clients never change, and is empty if the piece is absent.
+func (r *remover) markForRemoval(identity []byte) bool {
 	if len(identity) == 0 || r.count == r.limit {
 		return false
 	}
