@@ -8,10 +8,12 @@ import (
 	"andon/internal/wire"
 )
 
-// The quick search for calls misses no function in recorded streams, and finds few other events.
-func TestCallsInRecordedStreams(t *testing.T) {
+// The quick search for calls misses no function in a stream, and finds few other events.
+func TestCallsInStreams(t *testing.T) { runOnStreams(t, testCallsInStreams) }
+
+func testCallsInStreams(t *testing.T, c corpus) {
 	events, read, found := 0, 0, 0
-	for _, r := range streams(t) {
+	for _, r := range c.responses {
 		var all, quick Calls
 		var scratch []byte
 		seen, noted := &all, &quick
@@ -36,7 +38,7 @@ func TestCallsInRecordedStreams(t *testing.T) {
 		}
 		found += len(seen.list)
 	}
-	if found < 20 || read > events/2 {
+	if found < c.minimum(20) || read > events/2 {
 		t.Errorf("%d calls found; %d of %d events were read", found, read, events)
 	}
 	t.Logf("%d calls; %d of %d events were read", found, read, events)

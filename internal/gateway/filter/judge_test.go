@@ -140,7 +140,11 @@ func TestAClassifierIsAskedLongTextsInPieces(t *testing.T) {
 }
 
 func TestWhatWasJudgedIsNotJudgedAgain(t *testing.T) {
-	for _, r := range streams(t) {
+	runOnStreams(t, testWhatWasJudgedIsNotJudgedAgain)
+}
+
+func testWhatWasJudgedIsNotJudgedAgain(t *testing.T, c corpus) {
+	for _, r := range c.responses {
 		if !strings.Contains(r.name, "openai-text") && !strings.Contains(r.name, "lmstudio-basic") && !strings.Contains(r.name, "code-interpreter") && !strings.Contains(r.name, "azure-text") {
 			continue
 		}
@@ -248,9 +252,11 @@ func TestUpdate(t *testing.T) {
 
 // Replacing the guard at any place, any number of times, does not change what the remaining
 // rules match.
-func TestUpdatesDoNotLoosen(t *testing.T) {
+func TestUpdatesDoNotLoosen(t *testing.T) { runOnStreams(t, testUpdatesDoNotLoosen) }
+
+func testUpdatesDoNotLoosen(t *testing.T, c corpus) {
 	n := 0
-	for k, r := range streams(t) {
+	for k, r := range c.responses {
 		rnd := rand.New(rand.NewPCG(uint64(k), 13))
 		all := client(r.events)
 		for _, word := range all.words(rnd, 3) {

@@ -92,9 +92,11 @@ func TestInputIsJudgedOnce(t *testing.T) {
 	}
 }
 
-func TestRecordedAnswers(t *testing.T) {
+func TestCompleteAnswers(t *testing.T) { runOnAnswers(t, testCompleteAnswers) }
+
+func testCompleteAnswers(t *testing.T, c corpus) {
 	n, found := 0, 0
-	for _, r := range answers(t) {
+	for _, r := range c.responses {
 		w, rt := r.w, r.rt
 		ctx := context.Background()
 		body := r.events[0]
@@ -131,7 +133,7 @@ func TestRecordedAnswers(t *testing.T) {
 		})
 	}
 	t.Logf("%d answers, %d texts in them", n, found)
-	if n < 40 || found < 200 {
+	if n < c.minimum(40) || found < c.minimum(200) {
 		t.Error("too few")
 	}
 }

@@ -15,13 +15,10 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/publicdata"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
-
-// recordings is a folder with recorded exchanges with real providers. It is outside the
-// repository.
-const recordings = "../../../../shared/data"
 
 // recorded is one recorded stream or complete answer, split into events.
 type recorded struct {
@@ -65,15 +62,12 @@ func routeOf(file string) string {
 	return "/v1/chat/completions"
 }
 
-// streams returns the recorded streams, each in its provider's format, and those of Gemini as
+// readStreams returns the recorded streams, each in its provider's format, and those of Gemini as
 // an array as well.
-func streams(t testing.TB) (all []recorded) {
+func readStreams(t testing.TB) (all []recorded) {
 	t.Helper()
-	if _, err := os.Stat(recordings); err != nil {
-		t.Skip("../shared/data is not there")
-	}
 	for _, pattern := range []string{"vercel-ai-fixtures/*/*.chunks.txt", "vercel-ai-fixtures/*/*/*.chunks.txt"} {
-		for _, file := range must(filepath.Glob(recordings + "/" + pattern)) {
+		for _, file := range must(filepath.Glob(publicdata.Path(t, pattern))) {
 			raw := string(must(os.ReadFile(file)))
 			name := filepath.Base(file)
 			lines := strings.Split(strings.TrimSpace(raw), "\n")
@@ -106,7 +100,7 @@ func streams(t testing.TB) (all []recorded) {
 		}
 	}
 	for _, pattern := range []string{"envoy-ai-gateway-cassettes/*.yaml", "anthropic-sdk-cassettes/*.yaml"} {
-		for _, file := range must(filepath.Glob(recordings + "/" + pattern)) {
+		for _, file := range must(filepath.Glob(publicdata.Path(t, pattern))) {
 			var c struct {
 				Interactions []struct {
 					Request  struct{ Body, URL string }
@@ -136,14 +130,11 @@ func streams(t testing.TB) (all []recorded) {
 	return all
 }
 
-// answers returns the recorded complete answers, as one event each.
-func answers(t testing.TB) (all []recorded) {
+// readAnswers returns the recorded complete answers, as one event each.
+func readAnswers(t testing.TB) (all []recorded) {
 	t.Helper()
-	if _, err := os.Stat(recordings); err != nil {
-		t.Skip("../shared/data is not there")
-	}
 	for _, pattern := range []string{"vercel-ai-fixtures/*/*.json", "vercel-ai-fixtures/*/*/*.json"} {
-		for _, file := range must(filepath.Glob(recordings + "/" + pattern)) {
+		for _, file := range must(filepath.Glob(publicdata.Path(t, pattern))) {
 			if strings.Contains(file, "skills") || strings.Contains(file, "embedding") {
 				continue
 			}
@@ -217,9 +208,13 @@ func near(t testing.TB) *detect.Set {
 }
 
 func TestNothingIsChangedWhereNothingIsFound(t *testing.T) {
+	runOnStreams(t, testNothingIsChangedWhereNothingIsFound)
+}
+
+func testNothingIsChangedWhereNothingIsFound(t *testing.T, c corpus) {
 	g := guard(t, Rule{ID: "near", Set: near(t)}, Rule{ID: "other", Set: near(t), Action: Redact}, Rule{ID: "tool", ToolNames: []string{"weather\x01", "no"}})
 	n := 0
-	for k, r := range streams(t) {
+	for k, r := range c.responses {
 		for seed := range uint64(3) {
 			out, hit := filter(g.Stream(r.w, r.rt), r.rt, r.body(), rand.New(rand.NewPCG(uint64(k), seed)))
 			if hit != nil || out != r.body() {
@@ -387,9 +382,11 @@ func (x *texts) words(rnd *rand.Rand, n int) (all []string) {
 	return all
 }
 
-func TestWhatIsForbiddenNeverComes(t *testing.T) {
+func TestWhatIsForbiddenNeverComes(t *testing.T) { runOnStreams(t, testWhatIsForbiddenNeverComes) }
+
+func testWhatIsForbiddenNeverComes(t *testing.T, c corpus) {
 	exact, tried := 0, 0
-	for k, r := range streams(t) {
+	for k, r := range c.responses {
 		rnd := rand.New(rand.NewPCG(uint64(k), 7))
 		all := client(r.events)
 		for _, word := range all.words(rnd, 6) {
@@ -455,8 +452,12 @@ func redacted(s string, words []string) string {
 }
 
 func TestRedactedTextIsThatOfTheWhole(t *testing.T) {
+	runOnStreams(t, testRedactedTextIsThatOfTheWhole)
+}
+
+func testRedactedTextIsThatOfTheWhole(t *testing.T, c corpus) {
 	whole, ended := 0, 0
-	for k, r := range streams(t) {
+	for k, r := range c.responses {
 		rnd := rand.New(rand.NewPCG(uint64(k), 9))
 		all := client(r.events)
 		for range 4 {
@@ -488,7 +489,7 @@ func TestRedactedTextIsThatOfTheWhole(t *testing.T) {
 		}
 	}
 	t.Logf("%d streams redacted to their end, %d ended at what cannot be redacted", whole, ended)
-	if whole < 100 || ended < 10 {
+	if whole < c.minimum(100) || ended < c.minimum(10) {
 		t.Error("too few")
 	}
 }
@@ -529,7 +530,9 @@ func calls(v any, name string) bool {
 	return false
 }
 
-func TestDeniedToolsAreNeverCalled(t *testing.T) {
+func TestDeniedToolsAreNeverCalled(t *testing.T) { runOnStreams(t, testDeniedToolsAreNeverCalled) }
+
+func testDeniedToolsAreNeverCalled(t *testing.T, c corpus) {
 	kinds := map[string]correction.Features{
 		`"type":"function_call"`: correction.FunctionTools, `"tool_calls":[{`: correction.FunctionTools, `"functionCall":`: correction.FunctionTools, `"type":"tool_use"`: correction.FunctionTools,
 		`"type":"mcp_call"`: correction.MCP, `"type":"mcp_tool_use"`: correction.MCP, `"type":"web_search_call"`: correction.WebSearch, `"type":"code_interpreter_call"`: correction.CodeExecution,
@@ -537,7 +540,7 @@ func TestDeniedToolsAreNeverCalled(t *testing.T) {
 		`"type":"apply_patch_call"`: correction.ComputerUse, `"type":"custom_tool_call"`: correction.FunctionTools,
 	}
 	named, typed := 0, map[string]int{}
-	for k, r := range streams(t) {
+	for k, r := range c.responses {
 		rnd := rand.New(rand.NewPCG(uint64(k), 11))
 		names := map[string]bool{}
 		for _, e := range r.events {
@@ -578,7 +581,7 @@ func TestDeniedToolsAreNeverCalled(t *testing.T) {
 		}
 	}
 	t.Logf("%d by name, by kind %v", named, typed)
-	if named < 25 || len(typed) < 12 {
+	if named < c.minimum(25) || len(typed) < c.minimum(12) {
 		t.Error("too few tools were tried")
 	}
 }
