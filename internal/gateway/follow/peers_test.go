@@ -550,7 +550,9 @@ func TestAForkIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(t, 3, dirs)
 		defer r.end()
+		r.mu.Lock()
 		r.named = false // checkpoints of equal size can be compared without keys
+		r.mu.Unlock()
 		time.Sleep(ringLease)
 		r.part()
 		r.mu.Lock()
