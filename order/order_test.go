@@ -301,6 +301,14 @@ func TestReminderAsksForTheState(t *testing.T) {
 	if !reminder.Empty() {
 		t.Error("it changes something")
 	}
+
+	follower := reopen(t, t.TempDir())
+	signed := sign(t, reminder, control)
+	if _, err := follower.Offer(signed); !errors.Is(err, ErrMismatch) {
+		t.Errorf("a gateway that missed the revision got %v, want ErrMismatch", err)
+	}
+	offer(t, follower, sign(t, o, control), Applied)
+	offer(t, follower, signed, Duplicate)
 }
 
 func TestStateForFeatures(t *testing.T) {

@@ -65,7 +65,8 @@ func (b *browser) usable(name, options string) {
 	b.t.Helper()
 	script, missing := axe.Source(root)
 	if missing != "" {
-		b.t.Log("axe-core did not run:", missing)
+		// The skipped subtest appears in the test summary, and the other checks of the page still run.
+		b.t.Run("accessibility", func(t *testing.T) { t.Skip("the accessibility check needs axe-core:", missing) })
 		return
 	}
 	if !evaluate[bool](b, "'axe' in window") {

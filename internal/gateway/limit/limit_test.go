@@ -139,6 +139,9 @@ func TestForgottenBucketIsTakenAnew(t *testing.T) {
 	if _, _, ok := l.Reserve(k, s, 1, 1, false); !ok {
 		t.Error("the first is refused")
 	}
+	if current := l.bucket(k); current == old || current.sum != 1 || old.sum != 0 {
+		t.Errorf("the call was not counted in a new bucket: the key's bucket has %d, and the deleted one %d", current.sum, old.sum)
+	}
 	if _, _, ok := l.Reserve(k, s, 1, 1, false); ok {
 		t.Error("the second is admitted")
 	}

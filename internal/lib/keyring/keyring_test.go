@@ -173,10 +173,19 @@ func TestAnAgentThatLies(t *testing.T) {
 func TestAnAgentThatHangs(t *testing.T) {
 	path := socket(t)
 	serve(t, path, nil)
-	start := time.Now()
-	_, err := (Config{Agent: path, Timeout: 200 * time.Millisecond}).Open("agent:SHA256:x")
-	if took := time.Since(start); !errors.Is(err, ErrTimeout) || !errors.Is(err, ErrAway) || took > 30*time.Second {
-		t.Fatal(err, took)
+	endsBeforeTheDefault := func() bool {
+		start := time.Now()
+		_, err := (Config{Agent: path, Timeout: 200 * time.Millisecond}).Open("agent:SHA256:x")
+		if !errors.Is(err, ErrTimeout) || !errors.Is(err, ErrAway) {
+			t.Fatal(err)
+		}
+		return time.Since(start) < Timeout
+	}
+	// A busy machine can delay an attempt, but with the default timeout none can end early.
+	for attempt := 1; !endsBeforeTheDefault(); attempt++ {
+		if attempt == 3 {
+			t.Fatalf("with a timeout of 200 ms, every attempt took at least the default of %v", Timeout)
+		}
 	}
 	t.Setenv("SSH_AUTH_SOCK", "")
 	if _, err := (Config{}).Open("agent:SHA256:x"); !errors.Is(err, ErrAway) || !strings.Contains(err.Error(), "SSH_AUTH_SOCK") {
