@@ -69,3 +69,27 @@ func refuses(t *testing.T, c Correction, r *Request) bool {
 	p.Decide(r, Span{}, &v)
 	return !v.Allowed()
 }
+
+func TestNameModels_ReachesLatestOnlyWithTheCurrentVersion(t *testing.T) {
+	t.Parallel()
+	find := func(name string) []ModelName {
+		if name == "mid" {
+			return []ModelName{{Model: "mid"}}
+		}
+		return []ModelName{{Model: "big", Version: name, Current: name == "big-003"}}
+	}
+	for _, c := range []struct {
+		models []string
+		want   bool
+	}{
+		{[]string{"big-001", "big-002", "mid"}, false},
+		{[]string{"big-001", "big-003", "mid"}, true},
+		{[]string{"big-003", "big-001", "mid"}, true},
+	} {
+		stop := Correction{ID: "c-1", Kind: Stop, Params: Params{Level: "L3"}, Scope: Scope{Models: c.models}, Reason: "test"}
+		stop.NameModels(find, noAliases)
+		if got := refuses(t, stop, &Request{Model: "big", Version: "big-latest"}); got != c.want {
+			t.Errorf("a stop of %v reaches big-latest: %v, want %v", c.models, got, c.want)
+		}
+	}
+}

@@ -286,6 +286,8 @@ func TestVerifyTampered(t *testing.T) {
 			i := s.patch(t, `"n":1234}`, `"n":1234}`)
 			s.smash(t, int64(i/4096*4096), 64)
 		}, ledger.FaultDatabase, anyEntry, "cannot be read"},
+		{"the count of free pages damaged", func(t *testing.T, s sample) { s.smash(t, 36, 4) },
+			ledger.FaultDatabase, -1, "every audit log entry is intact"},
 		{"the file's header overwritten", func(t *testing.T, s sample) { s.smash(t, 0, 100) },
 			ledger.FaultDatabase, -1, "not a database"},
 		{"the file cut in half", func(t *testing.T, s sample) {

@@ -180,3 +180,34 @@ func TestBrokenEmergencyFile(t *testing.T) {
 		t.Fatal(f.Emergencies(), f.Damage())
 	}
 }
+
+func TestEmergency_L2StopLetsRunningCallsDrain(t *testing.T) {
+	t.Parallel()
+	const drain = 5 * time.Minute
+	gentle := stop("")
+	gentle.Params = correction.Params{Level: "L2", Drain: correction.Duration(drain)}
+	e, err := NewEmergency("ops@acme", t0, time.Hour, gentle)
+	if err != nil {
+		t.Fatal(err)
+	}
+	policy, err := correction.Compile(e.Corrections)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		isRunning bool
+		after     time.Duration
+		allowed   bool
+	}{
+		"a new call":                      {false, time.Second, false},
+		"a running call during the drain": {true, drain - time.Second, true},
+		"a running call after the drain":  {true, drain, false},
+	} {
+		var verdict correction.Verdict
+		request := correction.Request{Model: "sim-large", Live: c.isRunning}
+		policy.Decide(&request, correction.At(t0.Add(c.after)), &verdict)
+		if verdict.Allowed() != c.allowed {
+			t.Errorf("%s: allowed is %v, want %v", name, verdict.Allowed(), c.allowed)
+		}
+	}
+}

@@ -75,6 +75,8 @@ func TestFindGap(t *testing.T) {
 		"guardrail, feature":       {guarded, `{"kind":"capability","mode":"shadow","params":{"disable":["web_search"]}}`, "[inspect]"},
 		"guardrail, input":         {guarded, `{"kind":"capability","params":{"filter":{"direction":"input"}}}`, "[]"},
 		"guardrail, output":        {guarded, `{"kind":"capability","params":{"filter":{"direction":"output"}}}`, "[end_streams]"},
+		"guardrail, declared use":  {guarded, `{"kind":"use","mode":"shadow","params":{"basis":"declared"}}`, "[inspect]"},
+		"guardrail, inferred use":  {guarded, `{"kind":"use","mode":"shadow","params":{"basis":"inferred"}}`, "[]"},
 		"guardrail, address":       {guarded, `{"kind":"access","scope":{"ips":["192.0.2.1"]}}`, "[inspect end_streams]"},
 		"precheck":                 {Gateway{Endpoints: []order.Endpoint{proxy, precheck}}, stop, "[]"},
 		"other model":              {Gateway{Endpoints: guarded.Endpoints, Models: []order.ModelNames{{Name: "small"}}}, stop, "[]"},

@@ -225,3 +225,29 @@ func BenchmarkHash(b *testing.B) {
 		Hash("correct horse battery staple", Standard, make([]byte, SaltBytes))
 	}
 }
+
+func TestThrottle_SuccessesNeitherLockNorForgive(t *testing.T) {
+	t.Parallel()
+	const address = "192.0.2.1"
+	now := time.Unix(1e9, 0)
+	for earlierFailures := range 3 {
+		throttle := &Throttle{Free: 3, First: time.Second, Most: time.Minute, Room: 10}
+		for range earlierFailures {
+			throttle.Try(address, now)
+		}
+		for i := range 100 {
+			if wait := throttle.Try(address, now); wait != 0 {
+				t.Fatalf("after %d failures, successful login %d has to wait %v", earlierFailures, i+1, wait)
+			}
+			throttle.Reset(address)
+		}
+		for i := earlierFailures; i <= throttle.Free; i++ {
+			if wait := throttle.Try(address, now); wait != 0 {
+				t.Fatalf("failure %d has to wait %v", i+1, wait)
+			}
+		}
+		if throttle.Try(address, now) == 0 {
+			t.Errorf("the successful logins have erased some of the %d earlier failures", earlierFailures)
+		}
+	}
+}

@@ -298,3 +298,47 @@ func TestAuthorities_StandbyFollowsRotation(t *testing.T) {
 		t.Error("after an interrupted promotion, the new authority is not the only one")
 	}
 }
+
+// The control plane's HTTPS certificate may come from the company's own authority, which the system does not know.
+func TestJoined_TrustsAPrivateAuthorityAfterARestart(t *testing.T) {
+	t.Parallel()
+	own := newCA(t, nil)
+	private := newCA(t, nil)
+	unrelated := newCA(t, nil)
+	dir := t.TempDir()
+	key, err := OpenKey(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	certificate, _, err := own.Issue(Identity{RoleGateway, "gw-2", "cr-1"}, key.Public(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	grant := Grant{Gateway: "gw-2", Credential: "cr-1", Certificate: string(certificate), CA: string(own.PEM())}
+	token := NewToken("https://control:7070", Fingerprint(private.Certificate()), "gw-2")
+	joined, err := Keep(dir, grant, key, token, []*x509.Certificate{private.Certificate()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	restarted, err := OpenJoined(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	connect := func(gateway *Joined, issuer *CA) error {
+		source, err := NewIssued(issuer, Identity{Role: RoleControl}, []string{"127.0.0.1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = dial(serve(t, Server(source, 0, nil)), gateway.Client())
+		return err
+	}
+	for when, gateway := range map[string]*Joined{"after joining": joined, "after a restart": restarted} {
+		if err := connect(gateway, private); err != nil {
+			t.Errorf("%s, the gateway cannot connect: %v", when, err)
+		}
+		if connect(gateway, unrelated) == nil {
+			t.Errorf("%s, the gateway trusts an unrelated authority", when)
+		}
+	}
+}
