@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/order"
 )
@@ -53,8 +54,8 @@ func openIsKnown(s *state.State) error {
 	for _, d := range s.Decision.All.List() {
 		add(state.OpenDecision, d.State == incident.DecisionOpen, d.Overdue != "", d.ID, d.Deadline)
 	}
-	for id := range s.Playbook.List.All() {
-		add(state.OpenRun, s.Playbook.Runs.Get(id).Live(), true, id, time.Time{})
+	for id := range paged.All(&s.Playbook.List) {
+		add(state.OpenRun, paged.Get(&s.Playbook.Runs, id).Live(), true, id, time.Time{})
 	}
 	for _, id := range s.CaseList {
 		k, due := s.Cases[id], time.Time{}

@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
@@ -169,8 +170,8 @@ func startBody(again bool) string {
 // and the one that completed it is its own and is sealed.
 func (s *stage) check() {
 	owned := map[string]string{}
-	for id := range s.c.State.Playbook.List.All() {
-		r := s.c.State.Playbook.Runs.Get(id)
+	for id := range paged.All(&s.c.State.Playbook.List) {
+		r := paged.Get(&s.c.State.Playbook.Runs, id)
 		for i := range r.Steps {
 			st := &r.Steps[i]
 			if (st.State == playbook.Done && st.Kind == playbook.KindCorrection) != (st.Correction != "") {
@@ -191,7 +192,7 @@ func (s *stage) check() {
 	taken := map[state.StepID]bool{}
 	for _, x := range s.c.State.Evidence.List {
 		at := state.StepID{Run: x.Run, Step: x.Step}
-		r := s.c.State.Playbook.Runs.Get(x.Run)
+		r := paged.Get(&s.c.State.Playbook.Runs, x.Run)
 		if r == nil || taken[at] {
 			s.t.Fatal("a snapshot of no step, or a second one: ", x.ID, at)
 		}
@@ -214,7 +215,7 @@ func (s *stage) check() {
 func story(s *stage) {
 	act := func(done func(r *playbook.Run) bool, op, path, body string) {
 		for try := 0; ; try++ {
-			if r := s.c.State.Playbook.Runs.Get("r-1"); r != nil && done(r) {
+			if r := paged.Get(&s.c.State.Playbook.Runs, "r-1"); r != nil && done(r) {
 				return
 			}
 			if try > 6 {
@@ -260,7 +261,7 @@ func (s *stage) killed(err error) bool { return errors.Is(err, errKilled) }
 
 // picture describes a run without times and operators.
 func (s *stage) picture() string {
-	r := s.c.State.Playbook.Runs.Get("r-1")
+	r := paged.Get(&s.c.State.Playbook.Runs, "r-1")
 	var out []string
 	for i := range r.Steps {
 		out = append(out, r.Steps[i].Name+" "+r.Steps[i].State+" "+r.Steps[i].Choice+r.Steps[i].Evidence)
@@ -312,12 +313,12 @@ func TestRunModel(t *testing.T) {
 		names := []string{"one", "two", "look", "pause", "keep", "ask", "three", "four", "tell", "nowhere"}
 		for range rapid.IntRange(20, 120).Draw(t, "steps") {
 			op := fmt.Sprintf("op-%d", rapid.IntRange(1, 3).Draw(t, "op"))
-			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, s.c.State.Playbook.List.Len())).Draw(t, "run"))
+			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, paged.Len(&s.c.State.Playbook.List))).Draw(t, "run"))
 			name := rapid.SampledFrom(names).Draw(t, "step")
 			before := s.c.State.CountCorrections()
 			paused := map[string]int{}
-			for id := range s.c.State.Playbook.List.All() {
-				if r := s.c.State.Playbook.Runs.Get(id); r.State != playbook.Running {
+			for id := range paged.All(&s.c.State.Playbook.List) {
+				if r := paged.Get(&s.c.State.Playbook.Runs, id); r.State != playbook.Running {
 					paused[id] = len(r.Corrections())
 				}
 			}
@@ -405,13 +406,13 @@ func TestRunModel(t *testing.T) {
 			}
 			s.check()
 			for id, n := range paused {
-				if r := s.c.State.Playbook.Runs.Get(id); r.State != playbook.Running && len(r.Corrections()) != n {
+				if r := paged.Get(&s.c.State.Playbook.Runs, id); r.State != playbook.Running && len(r.Corrections()) != n {
 					t.Fatal(id, "applied a correction while it was", r.State)
 				}
 			}
-			for id := range s.c.State.Playbook.List.All() {
-				for i := range s.c.State.Playbook.Runs.Get(id).Steps {
-					st := &s.c.State.Playbook.Runs.Get(id).Steps[i]
+			for id := range paged.All(&s.c.State.Playbook.List) {
+				for i := range paged.Get(&s.c.State.Playbook.Runs, id).Steps {
+					st := &paged.Get(&s.c.State.Playbook.Runs, id).Steps[i]
 					if st.Held != "" {
 						reached["held"]++
 					}

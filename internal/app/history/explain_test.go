@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/playbook"
 )
@@ -29,8 +30,8 @@ func TestAContainmentThatStaysSaysSo(t *testing.T) {
 	for _, then := range []string{"stay", playbook.Lapse} {
 		h := &History{state: state.New(), lines: []line{{LogEntry: api.LogEntry{Type: entry.TypeCreated, Text: "c-1 in force until 2026-11-21T14:00:00Z: block"}}}}
 		h.lines[0].about.Corrections = []string{"c-1"}
-		h.state.Playbook.Runs.Set("r-1", &playbook.Run{ID: "r-1", Gap: &playbook.Gap{Then: then, Corrections: []string{"c-1"}}})
-		h.state.Playbook.List.Append("r-1")
+		paged.Set(&h.state.Playbook.Runs, "r-1", &playbook.Run{ID: "r-1", Gap: &playbook.Gap{Then: then, Corrections: []string{"c-1"}}})
+		paged.Append(&h.state.Playbook.List, "r-1")
 		if h.explainContainments(); strings.Contains(h.lines[0].Text, "r-1 is decided") == (then == playbook.Lapse) {
 			t.Errorf("%s: %s", then, h.lines[0].Text)
 		}

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -58,7 +59,7 @@ func (s *State) incidentsOfRecord(id string) []string {
 	if r := s.Restorations.Get(id); r != nil {
 		return append(s.IncidentsWith(r.Corrections...), r.Incident)
 	}
-	if r := s.Playbook.Runs.Get(id); r != nil {
+	if r := paged.Get(&s.Playbook.Runs, id); r != nil {
 		return []string{r.Incident}
 	}
 	if d := s.Decision.All.Get(id); d != nil {

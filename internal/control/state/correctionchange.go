@@ -44,7 +44,7 @@ var startedEvent = Event[entry.ChangedBody]{Type: entry.TypeStarted, About: abou
 
 func (cc *correctionChanges) add(e ledger.Entry, id, change string) {
 	delete(cc.Scheduled, id)
-	paged.Append(&cc.ByEntry, e.Seq, CorrectionChange{id, change})
+	paged.AppendTo(&cc.ByEntry, e.Seq, CorrectionChange{id, change})
 }
 
 func (cc *correctionChanges) isScheduled(id string) bool { return !cc.Scheduled[id].IsZero() }
@@ -96,7 +96,7 @@ type ChangedCorrection struct {
 
 // ChangedBy returns the corrections that an entry has begun, changed or ended, as they were then.
 func (s *State) ChangedBy(seq uint64) (out []ChangedCorrection) {
-	for _, change := range s.CorrectionChanges.ByEntry.Value(seq) {
+	for _, change := range paged.Value(&s.CorrectionChanges.ByEntry, seq) {
 		c := s.ForAnyReader(cmp.Or(s.Past.CorrectionAt(change.ID, seq+1), s.Past.CorrectionAt(change.ID, seq)))
 		out = append(out, ChangedCorrection{change, CorrectionWords(c), c.Kind, &c.Scope, c.Except, c.ExpiresAt})
 	}

@@ -1,15 +1,19 @@
 package state
 
-import "iter"
+import (
+	"iter"
+
+	"andon/internal/lib/paged"
+)
 
 // Correction returns a correction by its ID, even one that has ended; nil if there is none.
-func (s *State) Correction(id string) *Record { return s.corrections.Get(id) }
+func (s *State) Correction(id string) *Record { return paged.Get(&s.corrections, id) }
 
 // CountCorrections returns how many corrections were ever accepted.
-func (s *State) CountCorrections() int { return s.list.Len() }
+func (s *State) CountCorrections() int { return paged.Len(&s.list) }
 
 // CorrectionAt returns the correction at a position from 0 to CountCorrections()-1.
-func (s *State) CorrectionAt(position int) *Record { return s.Correction(s.list.At(position)) }
+func (s *State) CorrectionAt(position int) *Record { return s.Correction(paged.At(&s.list, position)) }
 
 // Position returns how many corrections were accepted before this one.
 func (r *Record) Position() int { return r.place }
@@ -33,11 +37,11 @@ func (s *State) CorrectionsBackward() iter.Seq[*Record] {
 
 // Insert adds a new correction. Only folds and tests call it.
 func (s *State) Insert(r *Record) {
-	s.corrections.Set(r.ID, r)
-	r.place = s.list.Len()
-	s.list.Append(r.ID)
-	if r.Incident != "" && s.Summary.FirstNamed.Get(r.Incident) == nil {
-		s.Summary.FirstNamed.Set(r.Incident, new(s.Size))
+	paged.Set(&s.corrections, r.ID, r)
+	r.place = paged.Len(&s.list)
+	paged.Append(&s.list, r.ID)
+	if r.Incident != "" && paged.Get(&s.Summary.FirstNamed, r.Incident) == nil {
+		paged.Set(&s.Summary.FirstNamed, r.Incident, new(s.Size))
 	}
 	s.index(r)
 }

@@ -53,7 +53,7 @@ func (s *State) removeGateway(name string, at time.Time) {
 	}
 	h := &s.Fleet
 	h.noteServed(before.Models, at)
-	h.Departures.Append(Departure{Gateway: name, Joined: h.joined[name], Left: at})
+	paged.Append(&h.Departures, Departure{Gateway: name, Joined: h.joined[name], Left: at})
 	delete(h.joined, name)
 	delete(s.Points, name)
 	s.noteAbilities(name, entry.Abilities{}, at)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/internal/control/entry"
+	"andon/internal/lib/paged"
 )
 
 func TestDeparture_IsRememberedOnce(t *testing.T) {
@@ -14,8 +15,8 @@ func TestDeparture_IsRememberedOnce(t *testing.T) {
 	s.describeGateway(&entry.PointBody{Name: "pod", Models: []string{"m-own"}, Abilities: entry.Abilities{Observes: true}}, joined)
 	s.removeGateway("pod", left)
 	s.removeGateway("pod", left.Add(time.Minute)) // Its credential is forgotten after an operator has deleted it.
-	if h := &s.Fleet; h.Departures.Len() != 1 || h.Departures.At(0) != (Departure{"pod", joined, left}) {
-		t.Errorf("there are %d departures, and the first is %+v", h.Departures.Len(), h.Departures.At(0))
+	if h := &s.Fleet; paged.Len(&h.Departures) != 1 || paged.At(&h.Departures, 0) != (Departure{"pod", joined, left}) {
+		t.Errorf("there are %d departures, and the first is %+v", paged.Len(&h.Departures), paged.At(&h.Departures, 0))
 	}
 	if !s.Fleet.WasServed("m-own", left.Add(time.Hour)) || s.Fleet.WasServed("m-own", left.Add(ServedRecently)) {
 		t.Error("the model is not remembered for exactly ServedRecently")

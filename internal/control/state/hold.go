@@ -39,10 +39,10 @@ type holdState struct {
 }
 
 // Get returns the record of a hold, or nil. The caller must not change it.
-func (h *holdState) Get(id string) *HoldRecord { return h.byID.Get(id) }
+func (h *holdState) Get(id string) *HoldRecord { return paged.Get(&h.byID, id) }
 
 // OfRequest returns the IDs of a request's recorded holds. The caller must not change them.
-func (h *holdState) OfRequest(requestID string) []string { return h.byRequest.Value(requestID) }
+func (h *holdState) OfRequest(requestID string) []string { return paged.Value(&h.byRequest, requestID) }
 
 // update changes the record of a hold. If there is none, it starts from initial.
 func (h *holdState) update(initial HoldRecord, change func(*HoldRecord)) {
@@ -50,10 +50,10 @@ func (h *holdState) update(initial HoldRecord, change func(*HoldRecord)) {
 	if known := h.Get(initial.ID); known != nil {
 		r = *known
 	} else {
-		paged.Append(&h.byRequest, r.RequestID, r.ID)
+		paged.AppendTo(&h.byRequest, r.RequestID, r.ID)
 	}
 	change(&r)
-	h.byID.Set(r.ID, &r)
+	paged.Set(&h.byID, r.ID, &r)
 	if r.Outcome != "" {
 		delete(h.Unended, r.ID)
 		return

@@ -7,6 +7,7 @@ import (
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/order"
 )
@@ -109,7 +110,7 @@ func (s *State) Timelines(about Subject) []string {
 	for _, id := range about.Corrections {
 		ids = append(ids, s.Book().IncidentOf(id))
 	}
-	if r := s.Playbook.Runs.Get(about.Run); r != nil {
+	if r := paged.Get(&s.Playbook.Runs, about.Run); r != nil {
 		ids = append(ids, r.Incident)
 	}
 	decision := about.Decision

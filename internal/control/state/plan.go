@@ -38,7 +38,7 @@ func (s *State) PlanOf(r *Record) *plan.Plan {
 	if r.planVersion == 0 {
 		return nil
 	}
-	return s.Plan.byVersion.Get(uint64(r.planVersion))
+	return paged.Get(&s.Plan.byVersion, uint64(r.planVersion))
 }
 
 // ThreatsAt returns a plan with only the threats that were in force at a time, or with those of today
@@ -109,7 +109,7 @@ func foldPlan(s *State, e ledger.Entry, b entry.PlanBody, _ *order.Order) (func(
 	return func() {
 		s.Plan.Current, s.Plan.Versions, s.Plan.Limited, s.Plan.Acts = &p, append(s.Plan.Versions, v), limited, b.Acts
 		s.Plan.Served = b.Served
-		s.Plan.byVersion.Set(uint64(b.Version), &p)
+		paged.Set(&s.Plan.byVersion, uint64(b.Version), &p)
 		s.Plan.threats = append(s.Plan.threats, p.Threats)
 	}, nil
 }

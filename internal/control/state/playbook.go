@@ -44,7 +44,7 @@ func (p *playbookState) All() iter.Seq[*playbook.Run] { return paged.Values(&p.R
 func (s *State) FindRuns(incidents []string, corrections ...*Record) []*playbook.Run {
 	var ids []string
 	for _, id := range incidents {
-		ids = append(ids, s.Playbook.byIncident.Value(id)...)
+		ids = append(ids, paged.Value(&s.Playbook.byIncident, id)...)
 	}
 	for _, r := range corrections {
 		if r != nil {
@@ -52,7 +52,7 @@ func (s *State) FindRuns(incidents []string, corrections ...*Record) []*playbook
 		}
 	}
 	slices.SortFunc(ids, func(a, b string) int { return Number(a, "r-") - Number(b, "r-") })
-	return slicesx.Map(slices.Compact(ids), s.Playbook.Runs.Get)
+	return slicesx.Map(slices.Compact(ids), func(id string) *playbook.Run { return paged.Get(&s.Playbook.Runs, id) })
 }
 
 // storeRun adds or replaces a run, and updates the indexes.
@@ -61,7 +61,7 @@ func (s *State) storeRun(r *playbook.Run) {
 	if p.live == nil {
 		p.live, p.Drilled = map[string]*playbook.Run{}, map[string]time.Time{}
 	}
-	p.Runs.Set(r.ID, r)
+	paged.Set(&p.Runs, r.ID, r)
 	s.Open.run(r)
 	if p.live[r.ID] = r; !r.Live() {
 		delete(p.live, r.ID)
@@ -108,7 +108,7 @@ func tellRun(kind string, b playbook.Event) incident.Told {
 }
 
 func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order) (func(), error) {
-	if s.Playbook.Runs.Get(b.ID) != nil {
+	if paged.Get(&s.Playbook.Runs, b.ID) != nil {
 		return nil, fmt.Errorf("playbook run %q already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	if b.Gap != nil {
@@ -124,15 +124,15 @@ func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order
 	}
 	return func() {
 		s.storeRun(r)
-		s.Playbook.List.Append(r.ID)
+		paged.Append(&s.Playbook.List, r.ID)
 		if r.Incident != "" {
-			paged.Append(&s.Playbook.byIncident, r.Incident, r.ID)
+			paged.AppendTo(&s.Playbook.byIncident, r.Incident, r.ID)
 		}
 	}, nil
 }
 
 func foldRunEvent(s *State, e ledger.Entry, b playbook.Event, _ *order.Order) (func(), error) {
-	r := s.Playbook.Runs.Get(b.Run)
+	r := paged.Get(&s.Playbook.Runs, b.Run)
 	if r == nil {
 		return nil, fmt.Errorf("there is no playbook run %q: %w", b.Run, api.ErrInconsistent)
 	}

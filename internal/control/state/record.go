@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/order"
 )
@@ -65,7 +66,7 @@ func (r *Record) AsApplied() bool {
 }
 
 // FindAnswer returns what an operator's earlier command with an idempotency key has done; nil if there was none.
-func (s *State) FindAnswer(actor, key string) *Answered { return s.requests.Get(actor + " " + key) }
+func (s *State) FindAnswer(actor, key string) *Answered { return paged.Get(&s.requests, actor+" "+key) }
 
 // Answered is a command that had an idempotency key.
 type Answered struct {
@@ -140,7 +141,7 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 			s.Insert(r)
 		}
 		if idem != nil {
-			s.requests.Set(e.Actor+" "+idem.Key, &Answered{idem.Request, records[0].ID})
+			paged.Set(&s.requests, e.Actor+" "+idem.Key, &Answered{idem.Request, records[0].ID})
 		}
 	}, nil
 }

@@ -77,8 +77,8 @@ func (r *restoredState) Has(p order.Position) bool {
 	if p.Revision == 0 {
 		return true
 	}
-	at := r.heads.Search(func(h order.Position) bool { return h.Revision >= p.Revision })
-	if at < r.heads.Len() && r.heads.At(at) == p {
+	at := paged.Search(&r.heads, func(h order.Position) bool { return h.Revision >= p.Revision })
+	if at < paged.Len(&r.heads) && paged.At(&r.heads, at) == p {
 		return true
 	}
 	_, ok := r.Taken[p]
@@ -256,9 +256,9 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Restored.First = [2]int{s.NCorrections + 1, s.NKeys + 1}
 		s.Evidence.Numbers.Reserve(len(s.Evidence.List))
 		s.Retention.Numbers.Reserve(len(s.Retention.Holds))
-		s.Bundles.Numbers.Reserve(s.Bundles.IDs.Len())
+		s.Bundles.Numbers.Reserve(paged.Len(&s.Bundles.IDs))
 		s.Readiness.Numbers.Reserve(len(s.Readiness.Waivers))
-		s.Playbook.Numbers.Reserve(s.Playbook.List.Len())
+		s.Playbook.Numbers.Reserve(paged.Len(&s.Playbook.List))
 		s.Join.TokenNumbers.Reserve(len(s.Join.TokenList))
 		s.Join.CredNumbers.Reserve(len(s.Join.CredList))
 		s.Authority.ActNumbers.Reserve(len(s.Authority.ActList))

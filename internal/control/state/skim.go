@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/order"
 )
@@ -130,5 +131,5 @@ func (k *Skim) Compare(issued time.Time) Recency {
 func (k *Skim) Continue(from order.Position, issued time.Time) {
 	s := k.State
 	s.Revision, s.Head, s.Issued = from.Revision, from.Head, issued
-	s.Restored.heads.Append(from)
+	paged.Append(&s.Restored.heads, from)
 }

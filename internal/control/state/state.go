@@ -138,7 +138,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 			return nil, err
 		}
 		s.Revision, s.Head, s.Issued, s.LastOrder = o.Revision, head, o.IssuedAt, o
-		s.Restored.heads.Append(order.Position{Revision: s.Revision, Head: s.Head})
+		paged.Append(&s.Restored.heads, order.Position{Revision: s.Revision, Head: s.Head})
 	}
 	apply()
 	s.Authority.executed(e, o)

@@ -95,14 +95,14 @@ func (m *Summary) count(c counted, effect *measure.Effect, n int) {
 }
 
 func (m *Summary) addEnd(r *Record) {
-	if m.ends.Append(r.end()); m.ends.Len() > endsKept {
-		m.forgotten = m.ends.At(m.ends.Len() - endsKept - 1)
+	if paged.Append(&m.ends, r.end()); paged.Len(&m.ends) > endsKept {
+		m.forgotten = paged.At(&m.ends, paged.Len(&m.ends)-endsKept-1)
 	}
 	for len(m.lapsed) > 0 && r.Changed.Sub(m.lapsed[0].At) > 2*LapsedKept { // twice, in case the clock is set back
 		m.lapsed = m.lapsed[1:]
 	}
 	if r.Params.Filter.UsesFingerprint() {
-		m.fingerprinted.Append(r.end())
+		paged.Append(&m.fingerprinted, r.end())
 	}
 	if r.Lapsed() {
 		m.lapsed = append(m.lapsed, r.end())
@@ -137,13 +137,13 @@ func (s *State) countLateChange(of incident.Names) {
 // UnendedOr returns the corrections that have not ended, and those whose end is recent, oldest first. If isRecent
 // holds for one end, it must hold for all later ones.
 func (s *State) UnendedOr(isRecent func(End) bool) []*Record {
-	return SortCorrections(append(s.readEnded(s.Summary.ends.Backward(), isRecent), s.Unended...))
+	return SortCorrections(append(s.readEnded(paged.Backward(&s.Summary.ends), isRecent), s.Unended...))
 }
 
 // FingerprintsUsed returns the fingerprints of the filters that have not ended, or have ended after a time.
 // It reads no other correction from history.
 func (s *State) FingerprintsUsed(since time.Time) map[string]bool {
-	ended := s.readEnded(s.Summary.fingerprinted.Backward(), func(e End) bool { return e.At.After(since) })
+	ended := s.readEnded(paged.Backward(&s.Summary.fingerprinted), func(e End) bool { return e.At.After(since) })
 	used := map[string]bool{}
 	for _, r := range append(ended, s.Unended...) {
 		if f := r.Params.Filter; f.UsesFingerprint() {
@@ -178,8 +178,8 @@ func SortCorrections(records []*Record) []*Record {
 // RecentIDs returns the IDs of the corrections that have not ended, and of the last n that have ended since a time.
 func (s *State) RecentIDs(n int, since time.Time) map[string]bool {
 	ids := map[string]bool{}
-	for i, e := range s.Summary.ends.Backward() {
-		if e.At.Before(since) || i < s.Summary.ends.Len()-n {
+	for i, e := range paged.Backward(&s.Summary.ends) {
+		if e.At.Before(since) || i < paged.Len(&s.Summary.ends)-n {
 			break
 		}
 		ids[e.ID] = true

@@ -39,7 +39,7 @@ func (b *Book) Live() (out []*Record) {
 func (b *Book) Of(correction string) *Record { return b.byID[b.latest[correction]] }
 
 // Baseline returns what was recorded when a correction took effect; nil if nothing was.
-func (b *Book) Baseline(correction string) *Baseline { return b.before.Get(correction) }
+func (b *Book) Baseline(correction string) *Baseline { return paged.Get(&b.before, correction) }
 
 // NextID returns the id of the next restoration.
 func (b *Book) NextID() string { return "rs-" + strconv.Itoa(b.numbers.Number(len(b.all)+1)) }
@@ -70,7 +70,7 @@ func (b *Book) Fold(m incident.Meta, e *Event) (next *Record, apply func(), err 
 		if len(e.Corrections) != 1 || e.Before == nil {
 			return nil, nil, errors.New("a baseline entry in the audit log must name one correction and the error rate and latency before it")
 		}
-		return nil, func() { b.before.Set(e.Corrections[0], e.Before) }, nil
+		return nil, func() { paged.Set(&b.before, e.Corrections[0], e.Before) }, nil
 	}
 	was := b.byID[e.ID]
 	for _, id := range e.Corrections {

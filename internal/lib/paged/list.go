@@ -16,29 +16,33 @@ type List[T any] struct {
 }
 
 // Len returns the number of elements.
-func (l *List[T]) Len() int { return l.full*pageLength + len(l.tail) }
+func Len[T any](l *List[T]) int { return l.full*pageLength + len(l.tail) }
 
 // Append adds an element at the end.
-func (l *List[T]) Append(element T) {
+func Append[T any](l *List[T], element T) {
 	if len(l.tail) == pageLength {
-		l.pages.Set(uint64(l.full), new(l.tail))
-		l.full, l.tail = l.full+1, nil
+		Set(&l.pages, uint64(l.full), new(l.tail))
+		l.full++
+		l.tail = nil
 	}
 	l.tail = append(l.tail, element)
 }
 
-// At returns the element at a position from 0 to Len()-1. It can panic like Map.Get.
-func (l *List[T]) At(i int) T {
+// At returns the element at a position from 0 to Len(l)-1. It can panic like Get.
+func At[T any](l *List[T], i int) T {
 	if page := i / pageLength; page < l.full {
-		return l.pages.Value(uint64(page))[i%pageLength]
+		return Value(&l.pages, uint64(page))[i%pageLength]
 	}
 	return l.tail[i-l.full*pageLength]
 }
 
 // All yields the elements, oldest first.
-func (l *List[T]) All() iter.Seq[T] {
+func All[T any](l *List[T]) iter.Seq[T] {
 	return func(yield func(T) bool) {
-		for i := 0; i < l.Len() && yield(l.At(i)); i++ {
+		for i := 0; i < Len(l); i++ {
+			if !yield(At(l, i)) {
+				return
+			}
 		}
 	}
 }
@@ -46,24 +50,31 @@ func (l *List[T]) All() iter.Seq[T] {
 // Values yields the values of a Map for the keys in a List.
 func Values[K Key, T any](m *Map[K, T], keys *List[K]) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		keys.All()(func(key K) bool { return yield(m.Get(key)) })
+		for key := range All(keys) {
+			if !yield(Get(m, key)) {
+				return
+			}
+		}
 	}
 }
 
 // Backward yields the positions and elements, newest first.
-func (l *List[T]) Backward() iter.Seq2[int, T] {
+func Backward[T any](l *List[T]) iter.Seq2[int, T] {
 	return func(yield func(int, T) bool) {
-		for i := l.Len() - 1; i >= 0 && yield(i, l.At(i)); i-- {
+		for i := Len(l) - 1; i >= 0; i-- {
+			if !yield(i, At(l, i)) {
+				return
+			}
 		}
 	}
 }
 
 // Search returns the first position from which all elements match, like sort.Search. It reads no row
 // if that position is among the newest.
-func (l *List[T]) Search(matches func(T) bool) int {
+func Search[T any](l *List[T], matches func(T) bool) int {
 	from := 0
 	if len(l.tail) > 0 && !matches(l.tail[0]) {
 		from = l.full * pageLength
 	}
-	return from + sort.Search(l.Len()-from, func(i int) bool { return matches(l.At(from + i)) })
+	return from + sort.Search(Len(l)-from, func(i int) bool { return matches(At(l, from+i)) })
 }

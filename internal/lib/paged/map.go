@@ -10,9 +10,17 @@
 //   - A value of a Map changes only during a step. It stays in memory while the rest of the root points to it.
 //
 // The package does no I/O. Package rowfile stores the rows.
+//
+// # Why Map and List have no methods
+//
+// You write paged.Get(&s.corrections, id) instead of s.corrections.Get(id). Go compiles all methods of a generic
+// type again, for each type argument, in every package that can reach that type. Nearly every package of the control
+// plane can reach the dozens of Maps and Lists in its state. A generic function is compiled only where it is called.
+// For the same reason, the code that pages values in and out has no type parameters.
 package paged
 
 import (
+	"encoding/binary"
 	"reflect"
 	"unsafe"
 )
@@ -24,31 +32,37 @@ type Key interface{ string | uint64 }
 // not during a step.
 type Map[K Key, T any] struct {
 	plain map[K]*T // used without a Pager
-	table *table[K]
+	table *table
 }
+
+// Positions of the fields of a Map, for reflection.
+const (
+	plainField = iota
+	tableField
+)
 
 // Get returns the value of a key, or nil if there is none. As long as anyone holds the pointer, Get returns
 // the same one. Get panics if the value's row cannot be read, so that a failure never looks like a missing key.
-func (m *Map[K, T]) Get(key K) *T {
+func Get[K Key, T any](m *Map[K, T], key K) *T {
 	if m.table != nil {
-		return (*T)(m.table.get(key))
+		return (*T)(m.table.get(encodeKey(key)))
 	}
 	return m.plain[key]
 }
 
 // Value returns a copy of the value of a key, or the zero value if there is none.
-func (m *Map[K, T]) Value(key K) (value T) {
-	if p := m.Get(key); p != nil {
+func Value[K Key, T any](m *Map[K, T], key K) (value T) {
+	if p := Get(m, key); p != nil {
 		value = *p
 	}
 	return value
 }
 
 // Set adds or replaces a value, which must not be nil.
-func (m *Map[K, T]) Set(key K, value *T) {
+func Set[K Key, T any](m *Map[K, T], key K, value *T) {
 	switch {
 	case m.table != nil:
-		m.table.set(key, unsafe.Pointer(value))
+		m.table.set(encodeKey(key), unsafe.Pointer(value))
 	case m.plain == nil:
 		m.plain = map[K]*T{key: value}
 	default:
@@ -56,12 +70,31 @@ func (m *Map[K, T]) Set(key K, value *T) {
 	}
 }
 
-// Append adds an element to the slice that a Map has for a key.
-func Append[K Key, S ~[]E, E any](m *Map[K, S], key K, element E) {
-	m.Set(key, new(append(m.Value(key), element)))
+// AppendTo adds an element to the slice that a Map has for a key.
+func AppendTo[K Key, S ~[]E, E any](m *Map[K, S], key K, element E) {
+	Set(m, key, new(append(Value(m, key), element)))
 }
 
-func (m *Map[K, T]) attach(p *Pager, prefix string) anyTable {
-	m.plain, m.table = nil, newTable[K](p, prefix, reflect.ValueOf(m.plain))
-	return m.table
+// IsMap reports whether a type is a Map, with any type arguments.
+func IsMap(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && t.NumField() == tableField+1 && t.Field(tableField).Type == reflect.TypeFor[*table]()
+}
+
+// GetByReflection is Get for an addressable Map whose type arguments the caller does not know.
+func GetByReflection(m, key reflect.Value) reflect.Value {
+	t := openField(m, tableField).Interface().(*table)
+	if t == nil {
+		return openField(m, plainField).MapIndex(key)
+	}
+	return reflect.NewAt(t.elem, t.get(encodeKey(key.Interface())))
+}
+
+// encodeKey returns the form in which a table holds a Key. Numbers keep their order.
+func encodeKey(key any) string {
+	if text, ok := key.(string); ok {
+		return text
+	}
+	var number [8]byte
+	binary.BigEndian.PutUint64(number[:], key.(uint64))
+	return string(number[:])
 }

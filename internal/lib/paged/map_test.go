@@ -23,12 +23,12 @@ func TestMap_RemembersRecentReadsWithinItsBound(t *testing.T) {
 		t.Helper()
 		runtime.GC()
 		reads = 0
-		if found := root.Texts.Get(key) != nil; found != wantFound || reads != wantReads {
+		if found := Get(&root.Texts, key) != nil; found != wantFound || reads != wantReads {
 			t.Errorf("key %d: found is %t after %d reads, want %t after %d", key, found, reads, wantFound, wantReads)
 		}
 	}
-	root.Texts.Set(2, new(strings.Repeat("a", recentBytes/2)))
-	root.Texts.Set(3, new(strings.Repeat("b", recentBytes/2)))
+	Set(&root.Texts, 2, new(strings.Repeat("a", recentBytes/2)))
+	Set(&root.Texts, 3, new(strings.Repeat("b", recentBytes/2)))
 	moveToRows()
 	expect(2, true, 1)
 	expect(2, true, 0)
@@ -37,7 +37,7 @@ func TestMap_RemembersRecentReadsWithinItsBound(t *testing.T) {
 
 	expect(1, false, 1)
 	expect(1, false, 0)
-	root.Texts.Set(1, new("added later"))
+	Set(&root.Texts, 1, new("added later"))
 	moveToRows()
 	expect(1, true, 1)
 }
@@ -54,7 +54,7 @@ func TestPager_BoundsTheMemoryOfAllMapsTogether(t *testing.T) {
 	pager.RecentBytes = room * int(unsafe.Sizeof(record{}))
 	for _, m := range all {
 		for key := range uint64(each) {
-			m.Set(key, &record{})
+			Set(m, key, &record{})
 		}
 	}
 	stored, err := pager.Save(1)
@@ -68,7 +68,7 @@ func TestPager_BoundsTheMemoryOfAllMapsTogether(t *testing.T) {
 	var read []weak.Pointer[record]
 	for _, m := range all {
 		for key := range uint64(each) {
-			read = append(read, weak.Make(m.Get(key)))
+			read = append(read, weak.Make(Get(m, key)))
 		}
 	}
 	runtime.GC()

@@ -13,16 +13,6 @@ func (Unsaved) unsaved() {}
 
 var unsavedType = reflect.TypeFor[interface{ unsaved() }]()
 
-type anyMap interface {
-	attach(p *Pager, prefix string) anyTable
-}
-
-type anyTable interface {
-	save(snapshot *encoder, to *Image)
-	restore(snapshot *decoder)
-	evict(stored *Image)
-}
-
 // Pager moves the contents of a root's Maps and Lists between memory and rows.
 type Pager struct {
 	Unsaved
@@ -33,7 +23,7 @@ type Pager struct {
 
 	recent recentValues
 	root   any
-	tables []anyTable
+	tables []*table
 	step   atomic.Uint64 // the running one; 0 between steps
 }
 
@@ -55,8 +45,8 @@ func Attach(root any) *Pager {
 }
 
 func (p *Pager) attachFields(v reflect.Value) {
-	if m, ok := v.Addr().Interface().(anyMap); ok {
-		p.tables = append(p.tables, m.attach(p, string(binary.AppendUvarint(nil, uint64(len(p.tables))))))
+	if IsMap(v.Type()) {
+		p.attachMap(v)
 		return
 	}
 	for i := range v.NumField() {
@@ -64,6 +54,16 @@ func (p *Pager) attachFields(v reflect.Value) {
 			p.attachFields(f)
 		}
 	}
+}
+
+// attachMap moves the contents of a Map into a new table.
+func (p *Pager) attachMap(m reflect.Value) {
+	prefix := binary.AppendUvarint(nil, uint64(len(p.tables)))
+	plain := openField(m, plainField)
+	t := newTable(p, string(prefix), plain)
+	plain.SetZero()
+	openField(m, tableField).Set(reflect.ValueOf(t))
+	p.tables = append(p.tables, t)
 }
 
 // Restore is Attach for a zero root, which it fills from a snapshot that the same build has saved.

@@ -11,20 +11,19 @@ import (
 // missingKeys is how many keys without a value a table remembers.
 const missingKeys = 16 << 10
 
-// table holds the contents of a Map that has a Pager. The type of its values is not a type parameter, because Go
-// compiles a generic type again in every package that can reach it, which doubles the time to build a service.
-type table[K Key] struct {
+// table holds the contents of a Map that has a Pager. Its keys come from encodeKey.
+type table struct {
 	Unsaved
 	pager  *Pager
 	prefix string       // of its row keys
 	elem   reflect.Type // what the values point to
 
 	mu       sync.Mutex
-	resident map[K]resident           // values that may differ from their rows
-	lent     map[K]weak.Pointer[byte] // other values that someone may still hold
-	sweepAt  int                      // the size of lent at which freed values are removed from it
-	missing  map[K]bool               // some keys that have no value
-	lastRow  string                   // no evicted value has a greater row key, so looking up a new ID reads nothing
+	resident map[string]resident           // values that may differ from their rows
+	lent     map[string]weak.Pointer[byte] // other values that someone may still hold
+	sweepAt  int                           // the size of lent at which freed values are removed from it
+	missing  map[string]bool               // some keys that have no value
+	lastRow  string                        // no evicted value has a greater row key, so looking up a new ID reads nothing
 }
 
 type resident struct {
@@ -32,19 +31,19 @@ type resident struct {
 	step  uint64 // the last one that used the value
 }
 
-// newTable returns a table with the contents of a map from K to pointers.
-func newTable[K Key](p *Pager, prefix string, contents reflect.Value) *table[K] {
-	t := &table[K]{
+// newTable returns a table with the contents of a map from a Key to pointers.
+func newTable(p *Pager, prefix string, contents reflect.Value) *table {
+	t := &table{
 		pager: p, prefix: prefix, elem: contents.Type().Elem().Elem(),
-		resident: map[K]resident{}, lent: map[K]weak.Pointer[byte]{}, missing: map[K]bool{},
+		resident: map[string]resident{}, lent: map[string]weak.Pointer[byte]{}, missing: map[string]bool{},
 	}
 	for it := contents.MapRange(); it.Next(); {
-		t.resident[it.Key().Interface().(K)] = resident{value: it.Value().UnsafePointer()}
+		t.resident[encodeKey(it.Key().Interface())] = resident{value: it.Value().UnsafePointer()}
 	}
 	return t
 }
 
-func (t *table[K]) set(key K, value unsafe.Pointer) {
+func (t *table) set(key string, value unsafe.Pointer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.missing, key)
@@ -52,21 +51,18 @@ func (t *table[K]) set(key K, value unsafe.Pointer) {
 }
 
 // decodeValue reads a pointer to one of the table's values.
-func (t *table[K]) decodeValue(d *decoder) unsafe.Pointer {
+func (t *table) decodeValue(d *decoder) unsafe.Pointer {
 	value := reflect.New(reflect.PointerTo(t.elem)).Elem()
 	d.readValue(value)
 	return value.UnsafePointer()
 }
 
 // makeRowKey returns a key that sorts "c-9" before "c-10".
-func (t *table[K]) makeRowKey(key K) string {
-	if text, ok := any(key).(string); ok {
-		return string(binary.BigEndian.AppendUint16([]byte(t.prefix), uint16(len(text)))) + text
-	}
-	return string(binary.BigEndian.AppendUint64([]byte(t.prefix), any(key).(uint64)))
+func (t *table) makeRowKey(key string) string {
+	return string(binary.BigEndian.AppendUint16([]byte(t.prefix), uint16(len(key)))) + key
 }
 
-func (t *table[K]) get(key K) unsafe.Pointer {
+func (t *table) get(key string) unsafe.Pointer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	value := t.resident[key].value
@@ -82,7 +78,7 @@ func (t *table[K]) get(key K) unsafe.Pointer {
 	return value
 }
 
-func (t *table[K]) readRow(key K) unsafe.Pointer {
+func (t *table) readRow(key string) unsafe.Pointer {
 	row := t.makeRowKey(key)
 	if row > t.lastRow {
 		return nil
@@ -105,7 +101,7 @@ func (t *table[K]) readRow(key K) unsafe.Pointer {
 	return value
 }
 
-func (t *table[K]) lend(key K, value unsafe.Pointer) {
+func (t *table) lend(key string, value unsafe.Pointer) {
 	if len(t.lent) >= t.sweepAt {
 		t.sweep()
 	}
@@ -113,8 +109,8 @@ func (t *table[K]) lend(key K, value unsafe.Pointer) {
 }
 
 // sweep removes freed values from lent. It makes a new map, so that one long report does not leave a large one behind.
-func (t *table[K]) sweep() {
-	held := map[K]weak.Pointer[byte]{}
+func (t *table) sweep() {
+	held := map[string]weak.Pointer[byte]{}
 	for key, p := range t.lent {
 		if p.Value() != nil {
 			held[key] = p
@@ -124,13 +120,13 @@ func (t *table[K]) sweep() {
 }
 
 // savedTable is a table's part of the snapshot. The values of the pinned keys follow it.
-type savedTable[K Key] struct {
-	pinned  []K
+type savedTable struct {
+	pinned  []string
 	lastRow string
 }
 
-func (t *table[K]) save(snapshot *encoder, to *Image) {
-	saved := savedTable[K]{lastRow: t.lastRow}
+func (t *table) save(snapshot *encoder, to *Image) {
+	saved := savedTable{lastRow: t.lastRow}
 	e := newEncoder()
 	for key, r := range t.resident {
 		row, value := t.makeRowKey(key), reflect.NewAt(t.elem, r.value)
@@ -149,8 +145,8 @@ func (t *table[K]) save(snapshot *encoder, to *Image) {
 	}
 }
 
-func (t *table[K]) restore(snapshot *decoder) {
-	var saved savedTable[K]
+func (t *table) restore(snapshot *decoder) {
+	var saved savedTable
 	snapshot.read(&saved)
 	t.lastRow = saved.lastRow
 	for _, key := range saved.pinned {
@@ -158,11 +154,11 @@ func (t *table[K]) restore(snapshot *decoder) {
 	}
 }
 
-func (t *table[K]) evict(stored *Image) {
+func (t *table) evict(stored *Image) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.sweep()
-	kept := map[K]resident{} // a new map, because maps never shrink
+	kept := map[string]resident{} // a new map, because maps never shrink
 	for key, r := range t.resident {
 		if row := t.makeRowKey(key); r.step > stored.step || stored.pinned[row] {
 			kept[key] = r

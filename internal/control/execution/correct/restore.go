@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/past"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 )
 
 // InForce returns the active and scheduled corrections as operators set them, without what
@@ -84,7 +85,7 @@ func firstOf(s *state.State, name string) (uint64, error) {
 		}
 		return seq, nil
 	}
-	first, found := s.Summary.FirstNamed.Value(name), s.Summary.FirstNamed.Get(name) != nil
+	first, found := paged.Value(&s.Summary.FirstNamed, name), paged.Get(&s.Summary.FirstNamed, name) != nil
 	if in := s.Book().Incident(name); in != nil {
 		for _, linked := range in.Corrections {
 			if r := s.Correction(linked.ID); r != nil && (!found || r.History[0].Entry < first) {

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/playbook"
 )
 
@@ -121,7 +122,7 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 		}
 	}
 	for _, x := range c.openChoices(op, "") {
-		if r := s.Playbook.Runs.Get(x.Run); casework.Sees(s, op, r) && m.shares(matterOfRun(r)) {
+		if r := paged.Get(&s.Playbook.Runs, x.Run); casework.Sees(s, op, r) && m.shares(matterOfRun(r)) {
 			other(x.ID, x.Question)
 		}
 	}

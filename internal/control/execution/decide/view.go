@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/playbook"
 )
 
@@ -149,7 +150,7 @@ func (c *Service) lineOf(d *incident.Decision) api.DecisionLine {
 func (c *Service) openChoices(op *state.Operator, in string) []api.DecisionInRun {
 	out := []api.DecisionInRun{}
 	for _, id := range c.State.Open[state.OpenRun].IDs() {
-		r := c.State.Playbook.Runs.Get(id)
+		r := paged.Get(&c.State.Playbook.Runs, id)
 		if !casework.Sees(c.State, op, r) || in != "" && r.Incident != in || r.State != playbook.Running {
 			continue
 		}

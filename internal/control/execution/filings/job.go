@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/filing"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -46,10 +47,10 @@ func (c *Service) watchDeadlines(ctx context.Context) {
 func (c *Service) queueChanges() {
 	c.View(func(s *state.State) {
 		if !c.started {
-			c.started, c.changesSeen = true, max(0, s.Filings.Changes.Len()-changesAtStart)
+			c.started, c.changesSeen = true, max(0, paged.Len(&s.Filings.Changes)-changesAtStart)
 		}
-		for ; c.changesSeen < s.Filings.Changes.Len(); c.changesSeen++ {
-			c.queue = append(c.queue, s.Filings.Changes.At(c.changesSeen))
+		for ; c.changesSeen < paged.Len(&s.Filings.Changes); c.changesSeen++ {
+			c.queue = append(c.queue, paged.At(&s.Filings.Changes, c.changesSeen))
 		}
 		if c.planSeen != s.Plan.Version() && len(s.Plan.Current.Regimes) > 0 {
 			c.planSeen, c.queue = s.Plan.Version(), append(c.queue, filing.Change{Incident: filing.NoIncident})
@@ -105,7 +106,7 @@ func (c *Service) listIncidents(unfinished bool) []string {
 		if unfinished {
 			return s.Filings.ListUnfinished()
 		}
-		return slices.Collect(s.Filings.Incidents.All())
+		return slices.Collect(paged.All(&s.Filings.Incidents))
 	})
 }
 

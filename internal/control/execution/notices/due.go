@@ -14,6 +14,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/paged"
 )
 
 const (
@@ -170,7 +171,7 @@ func (c *Service) signOf(s *state.State, root string, records int) sign {
 	}
 	if in := s.Book().Incident(root); in != nil {
 		x.timeline = len(in.Entries)
-	} else if run := s.Playbook.Runs.Get(root); run != nil {
+	} else if run := paged.Get(&s.Playbook.Runs, root); run != nil {
 		x.closed = !run.Live()
 	}
 	return x

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
@@ -57,7 +58,7 @@ func (c *Service) steps(ctx context.Context) (err error) {
 // eachReady visits the notice steps that are ready, with the notices that were written for them.
 func eachReady(s *state.State, visit func(*playbook.Run, *playbook.StepState, *playbook.Step, []*notice.Notice)) {
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		r := s.Playbook.Runs.Get(id)
+		r := paged.Get(&s.Playbook.Runs, id)
 		for i := range r.Steps {
 			if st := &r.Steps[i]; r.State == playbook.Running && st.State == playbook.Ready && st.Kind == playbook.KindNotice {
 				visit(r, st, &r.Playbook.Steps[i], s.Notices.Steps[[2]string{id, st.Name}])

@@ -19,6 +19,7 @@ import (
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
 	"andon/order"
@@ -50,7 +51,7 @@ func rootOf(s *state.State, id string) string {
 // members returns the corrections of a thread, and the names that it has had.
 func members(s *state.State, root string) (corrections, threads []string) {
 	threads = []string{root}
-	if run := s.Playbook.Runs.Get(root); run != nil {
+	if run := paged.Get(&s.Playbook.Runs, root); run != nil {
 		return run.Corrections(), threads
 	}
 	if s.Correction(root) != nil {
@@ -123,7 +124,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		}
 	}
 	slices.SortStableFunc(t.notices, func(a, b *notice.Notice) int { return state.Number(a.ID, "n-") - state.Number(b.ID, "n-") })
-	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs.Get(t.Thread)
+	in, run := s.Book().Incident(t.Thread), paged.Get(&s.Playbook.Runs, t.Thread)
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
 		t.facts = readIncidentFacts(s.Book(), in)

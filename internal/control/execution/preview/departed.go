@@ -3,6 +3,7 @@ package preview
 import (
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -17,7 +18,7 @@ func (c *Service) noteDeparted(cov *api.Coverage) {
 	}
 	var names []string
 	c.View(func(s *state.State) {
-		for _, d := range s.Fleet.Departures.Backward() {
+		for _, d := range paged.Backward(&s.Fleet.Departures) {
 			if d.Left.Before(cov.Since) || len(names) == maxDeparted {
 				break
 			}

@@ -7,6 +7,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
+	"andon/internal/lib/paged"
 	"andon/playbook"
 )
 
@@ -15,7 +16,7 @@ import (
 func (c *Service) playbookClock(s *state.State, early time.Time) []core.Draft {
 	var out []core.Draft
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		r := s.Playbook.Runs.Get(id)
+		r := paged.Get(&s.Playbook.Runs, id)
 		if end := casework.EndRun(s, r, nil); end != nil {
 			out = append(out, end...)
 			continue

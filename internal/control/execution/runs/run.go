@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/playbook"
@@ -199,7 +200,7 @@ func openRun(s *state.State, op *state.Operator, o *playbook.Opening, again bool
 		return api.NewProblem("run_exists", fmt.Sprintf("%d playbook runs are active, and the limit is %d. End or abort a run first.", len(live), maxRuns))
 	}
 	for _, id := range live {
-		r := s.Playbook.Runs.Get(id)
+		r := paged.Get(&s.Playbook.Runs, id)
 		if !again && r.Digest == o.Digest && (r.Gap != nil) == (o.Gap != nil) && r.Incident == o.Incident && maps.Equal(r.Vars, o.Vars) {
 			what := "Playbook " + r.Playbook.Name
 			if r.Gap != nil {
@@ -210,13 +211,13 @@ func openRun(s *state.State, op *state.Operator, o *playbook.Opening, again bool
 			return p
 		}
 	}
-	o.ID = "r-" + strconv.Itoa(s.Playbook.Numbers.Number(s.Playbook.List.Len()+1))
+	o.ID = "r-" + strconv.Itoa(s.Playbook.Numbers.Number(paged.Len(&s.Playbook.List)+1))
 	return nil
 }
 
 // run returns a run by its id.
 func run(s *state.State, id string) (*playbook.Run, error) {
-	r := s.Playbook.Runs.Get(id)
+	r := paged.Get(&s.Playbook.Runs, id)
 	if r == nil {
 		return nil, api.NewProblem("not_found", "Playbook run "+strconv.Quote(api.Short(id))+" was not found.")
 	}
@@ -225,7 +226,7 @@ func run(s *state.State, id string) (*playbook.Run, error) {
 
 // RunFor returns a run that an operator may see.
 func RunFor(s *state.State, op *state.Operator, id string) (*playbook.Run, error) {
-	r := s.Playbook.Runs.Get(id)
+	r := paged.Get(&s.Playbook.Runs, id)
 	if r == nil || !casework.Sees(s, op, r) {
 		return nil, api.NewProblem("not_found", "Playbook run "+strconv.Quote(api.Short(id))+" was not found.")
 	}
@@ -412,7 +413,7 @@ func (c *Service) holding(s *state.State, op *state.Operator, r *playbook.Run, s
 func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Operator, unfit error) error {
 	var actor string
 	c.View(func(s *state.State) {
-		actor = s.Playbook.Runs.Get(id).By
+		actor = paged.Get(&s.Playbook.Runs, id).By
 		if !s.Operators[actor].Active() {
 			actor = core.System // records that the step is held
 		}
@@ -423,7 +424,7 @@ func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Opera
 	applied := ""
 	_, err := c.Execute(ctx, actor, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		applied = ""
-		r := s.Playbook.Runs.Get(id)
+		r := paged.Get(&s.Playbook.Runs, id)
 		who := op
 		if who == nil {
 			who = runner(s, r)

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/paged"
 	"andon/playbook"
 )
 
@@ -175,7 +176,7 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
 	}
 	steps := core.Read(c.Core, func(s *state.State) []playbook.Step {
-		r := s.Playbook.Runs.Get(v.ID)
+		r := paged.Get(&s.Playbook.Runs, v.ID)
 		if r != nil && r.Gap != nil {
 			for _, text := range r.Gap.LeftOut {
 				v.Warnings = append(v.Warnings, api.Warning{Code: "refuses_instead", Detail: text})
@@ -226,7 +227,7 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 	out := api.RunList{Runs: []api.Run{}, Pending: []api.RunPending{}}
 	return core.ReadPair(c.Core, func(s *state.State) (api.RunList, error) {
 		list := &s.Playbook.List
-		from := list.Len()
+		from := paged.Len(list)
 		listed := func(r *playbook.Run) bool {
 			if incident != "" && r.Incident != incident {
 				if in := s.Book().Root(r.Incident); in == nil || in.ID != incident {
@@ -237,14 +238,15 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 		}
 		if after != "" {
 			n := s.Playbook.Numbers.Place(state.Number(after, "r-"))
-			if n < 1 || n > list.Len() {
+			if n < 1 || n > paged.Len(list) {
 				p := api.NewProblem("invalid_query", strconv.Quote(api.Short(after))+" is not the ID of a playbook run, so the list cannot continue after it.")
 				p.Field = "after"
 				return out, p
 			}
 			from = n - 1
 		}
-		count, idAt := from, list.At
+		count := from
+		idAt := func(i int) string { return paged.At(list, i) }
 		if want == "live" || want == playbook.Running || want == playbook.OnHold {
 			ids := s.Open[state.OpenRun].IDs()
 			count, idAt = len(ids), func(i int) string { return ids[i] }
@@ -254,7 +256,7 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 		}
 		for i := count - 1; i >= 0; i-- {
 			c.YieldReadLock()
-			r := s.Playbook.Runs.Get(idAt(i))
+			r := paged.Get(&s.Playbook.Runs, idAt(i))
 			if s.Playbook.Numbers.Place(state.Number(r.ID, "r-")) > from || want != "" && r.State != want && !(want == "live" && r.Live()) || !listed(r) {
 				continue
 			}
@@ -266,7 +268,7 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 		}
 		now := c.Cfg.Now()
 		for _, id := range s.Open[state.OpenRun].IDs() {
-			if r := s.Playbook.Runs.Get(id); listed(r) {
+			if r := paged.Get(&s.Playbook.Runs, id); listed(r) {
 				out.Pending = append(out.Pending, c.Pending(r, now)...)
 			}
 		}
@@ -277,7 +279,7 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 func runsOf(s *state.State, op *state.Operator, name string) []string {
 	out := []string{}
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		if r := s.Playbook.Runs.Get(id); r.Playbook.Name == name && casework.Sees(s, op, r) {
+		if r := paged.Get(&s.Playbook.Runs, id); r.Playbook.Name == name && casework.Sees(s, op, r) {
 			out = append(out, id)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/playbook"
 )
 
@@ -21,7 +22,7 @@ func EndRun(s *state.State, r *playbook.Run, closing *incident.Incident) []core.
 // endRuns drafts the end of the runs of an incident that is being closed.
 func endRuns(s *state.State, in *incident.Incident) (out []core.Draft) {
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		out = append(out, EndRun(s, s.Playbook.Runs.Get(id), in)...)
+		out = append(out, EndRun(s, paged.Get(&s.Playbook.Runs, id), in)...)
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 )
 
@@ -43,7 +44,7 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 		in := b.Incident(id)
 		return in != nil && !(b.Sees(r, in) && in.Reads(r, e.Seq))
 	}
-	run := s.Playbook.Runs.Get(about.Run)
+	run := paged.Get(&s.Playbook.Runs, about.Run)
 	switch {
 	case err != nil,
 		slices.ContainsFunc(about.Incidents, hidden),

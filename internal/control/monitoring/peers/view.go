@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
@@ -59,11 +60,11 @@ func (c *Service) getBundles(cl *core.Call) error {
 	var page core.Page
 	var err error
 	c.View(func(s *state.State) {
-		ids := &s.Bundles.IDs
-		page, err = cl.Query().Page(ids.Len(), ids.At)
+		idAt := func(i int) string { return paged.At(&s.Bundles.IDs, i) }
+		page, err = cl.Query().Page(paged.Len(&s.Bundles.IDs), idAt)
 		for i := page.Below - 1; err == nil && i >= 0 && next == ""; i-- {
 			c.YieldReadLock()
-			switch b, hidden := findBundle(s, cl.Op, ids.At(i)); {
+			switch b, hidden := findBundle(s, cl.Op, idAt(i)); {
 			case hidden != nil:
 			case len(found) == limit:
 				next = found[limit-1].ID

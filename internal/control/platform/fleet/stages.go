@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/paged"
 	"andon/order"
 	"andon/playbook"
 )
@@ -96,7 +97,7 @@ func EndMoves(s *state.State, r *state.Record) bool {
 	}
 	due, _ := decideBy(s, r)
 	return !due.IsZero() || slices.ContainsFunc(s.Open[state.OpenRun].IDs(), func(id string) bool {
-		from := s.Playbook.Runs.Get(s.Playbook.Runs.Get(id).From)
+		from := paged.Get(&s.Playbook.Runs, paged.Get(&s.Playbook.Runs, id).From)
 		return from != nil && from.Gap != nil && from.Gap.Then != playbook.Lapse && slices.Contains(from.Gap.Corrections, r.ID)
 	})
 }
@@ -107,7 +108,7 @@ func decideBy(s *state.State, r *state.Record) (due time.Time, run string) {
 	if r.EndRecorded() || r.ExpiresAt.IsZero() {
 		return time.Time{}, ""
 	}
-	if run := s.Playbook.Runs.Get(ContainmentOf(s, r.ID)); run != nil && run.Gap.Then != playbook.Lapse {
+	if run := paged.Get(&s.Playbook.Runs, ContainmentOf(s, r.ID)); run != nil && run.Gap.Then != playbook.Lapse {
 		return run.Gap.DecideBy, run.ID
 	}
 	return time.Time{}, ""
@@ -116,7 +117,7 @@ func decideBy(s *state.State, r *state.Record) (due time.Time, run string) {
 // ContainmentOf returns the run of the undecided temporary containment that has applied a correction, or "".
 func ContainmentOf(s *state.State, correction string) string {
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		if g := s.Playbook.Runs.Get(id).Gap; g != nil && slices.Contains(g.Corrections, correction) {
+		if g := paged.Get(&s.Playbook.Runs, id).Gap; g != nil && slices.Contains(g.Corrections, correction) {
 			return id
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -59,7 +60,7 @@ func (c *Service) findDeparted(p period, recordsSince map[string]time.Time) (gap
 
 func listDeparted(s *state.State, p period, recordsSince map[string]time.Time) (gaps []api.MissingRecord) {
 	named := map[string]bool{}
-	for i, d := range s.Fleet.Departures.Backward() {
+	for i, d := range paged.Backward(&s.Fleet.Departures) {
 		if d.Left.Before(p.since) {
 			break
 		}
@@ -69,7 +70,7 @@ func listDeparted(s *state.State, p period, recordsSince map[string]time.Time) (
 			continue
 		}
 		if len(gaps) == maxDeparted {
-			first := s.Fleet.Departures.Search(func(d state.Departure) bool { return !d.Left.Before(p.since) })
+			first := paged.Search(&s.Fleet.Departures, func(d state.Departure) bool { return !d.Left.Before(p.since) })
 			why := "up to " + words.Plural(int64(i+1-first), "more gateway") + " left before that time"
 			return append(gaps, api.MissingRecord{Gateway: "(others)", Why: why, Until: d.Left})
 		}

@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/guard"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
@@ -312,7 +313,7 @@ func (d *Doc) open(s *state.State, b *entry.EvidenceBody) {
 		d.Incidents = append(d.Incidents, docOpen{ID: in.ID, State: string(in.Status)})
 	}
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		if r := s.Playbook.Runs.Get(id); r != nil && about[r.Incident] {
+		if r := paged.Get(&s.Playbook.Runs, id); r != nil && about[r.Incident] {
 			d.Runs = append(d.Runs, docOpen{ID: id, State: r.State, Of: r.Incident})
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
@@ -56,7 +57,7 @@ func (c *Service) stepEvidence(s *state.State) []core.Draft {
 	var out []core.Draft
 	fresh := 0
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		r := s.Playbook.Runs.Get(id)
+		r := paged.Get(&s.Playbook.Runs, id)
 		for _, name := range r.Snapshots() {
 			st, step := r.Step(name)
 			switch x := s.Evidence.Steps[state.StepID{Run: id, Step: name}]; {
@@ -100,7 +101,7 @@ func stepModels(s *state.State, r *playbook.Run, step *playbook.Step) []string {
 // settleStep drafts the completion of the step that a snapshot was taken for. Runs that are
 // paused or over are not changed.
 func settleStep(s *state.State, x *state.Evidence, b *entry.EvidenceSealedBody, now time.Time) []core.Draft {
-	r := s.Playbook.Runs.Get(x.Run)
+	r := paged.Get(&s.Playbook.Runs, x.Run)
 	if r == nil {
 		return nil
 	}
@@ -114,7 +115,7 @@ func settleStep(s *state.State, x *state.Evidence, b *entry.EvidenceSealedBody, 
 // holdStep drafts the reason why a step's snapshot was not taken, unless a failure is already
 // recorded. It compares codes, because releases word the reason differently. The step is retried.
 func holdStep(s *state.State, x *state.Evidence, why string) []core.Draft {
-	r := s.Playbook.Runs.Get(x.Run)
+	r := paged.Get(&s.Playbook.Runs, x.Run)
 	if r == nil {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"andon/internal/control/state"
+	"andon/internal/lib/paged"
 	"andon/playbook"
 )
 
@@ -17,7 +18,7 @@ func TestHoldStep_IgnoresWording(t *testing.T) {
 		"recorded by an older release": {"the disk refused it", "evidence_missing", 0},
 	} {
 		var s state.State
-		s.Playbook.Runs.Set("r-1", &playbook.Run{
+		paged.Set(&s.Playbook.Runs, "r-1", &playbook.Run{
 			State:    playbook.Running,
 			Playbook: &playbook.Playbook{Steps: make([]playbook.Step, 1)},
 			Steps:    []playbook.StepState{{Name: "keep", State: playbook.Ready, Held: c.held, Code: c.code}},

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state/concern"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -224,7 +225,7 @@ func needsAt(s *state.State, at time.Time) *needs {
 		put("decision "+id+" is open", s.Decision.All.Get(id).Incident)
 	}
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		put("playbook run "+id+" is open", s.Playbook.Runs.Get(id).Incident)
+		put("playbook run "+id+" is open", paged.Get(&s.Playbook.Runs, id).Incident)
 	}
 	for _, id := range s.Open[state.OpenReview].IDs() {
 		subject := s.Authority.Reviews[id].Subject

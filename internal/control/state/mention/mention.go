@@ -62,10 +62,10 @@ type command struct {
 }
 
 // Of returns the ids that an entry mentions. The caller must not change them.
-func (x *Index) Of(seq uint64) []string { return x.ids.Value(seq) }
+func (x *Index) Of(seq uint64) []string { return paged.Value(&x.ids, seq) }
 
 // Entries returns the entries that mention an id. The caller must not change them.
-func (x *Index) Entries(id string) []uint64 { return x.entries.Value(id) }
+func (x *Index) Entries(id string) []uint64 { return paged.Value(&x.entries, id) }
 
 // See reads the next entry, with its mentions, the corrections that it is about, and its order. refs and
 // o may be nil. It calls found for each mention, which may be one of an earlier entry.
@@ -75,9 +75,9 @@ func (x *Index) See(e ledger.Entry, refs *Refs, corrections []string, o *order.O
 			if id == "" {
 				continue
 			}
-			if !slices.Contains(x.ids.Value(seq), id) {
-				paged.Append(&x.ids, seq, id)
-				paged.Append(&x.entries, id, seq)
+			if !slices.Contains(paged.Value(&x.ids, seq), id) {
+				paged.AppendTo(&x.ids, seq, id)
+				paged.AppendTo(&x.entries, id, seq)
 			}
 			found(id, seq) // again, since break-glass may precede the correction that it creates
 		}
@@ -101,10 +101,10 @@ func (x *Index) See(e ledger.Entry, refs *Refs, corrections []string, o *order.O
 		add(e.Seq, x.command.touched...)
 	}
 	if refs.Opens != "" {
-		x.opened.Set(refs.Opens, new(e.Seq))
+		paged.Set(&x.opened, refs.Opens, new(e.Seq))
 	}
-	if first := x.opened.Get(refs.Continues); first != nil {
-		add(e.Seq, x.ids.Value(*first)...)
+	if first := paged.Get(&x.opened, refs.Continues); first != nil {
+		add(e.Seq, paged.Value(&x.ids, *first)...)
 	}
 	if v := reviews[refs.Review]; v != nil {
 		add(e.Seq, x.OfReview(v)...)
@@ -114,7 +114,7 @@ func (x *Index) See(e ledger.Entry, refs *Refs, corrections []string, o *order.O
 // OfReview returns the ids of everything that a reviewed act concerned. Break-glass for a restoration, or
 // for several corrections, has only one of them as its subject.
 func (x *Index) OfReview(v *api.Review) []string {
-	return append([]string{entry.SubjectID(v.Subject)}, x.ids.Value(v.Entry)...)
+	return append([]string{entry.SubjectID(v.Subject)}, paged.Value(&x.ids, v.Entry)...)
 }
 
 // changed returns the corrections that an order changes.

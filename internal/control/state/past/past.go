@@ -46,8 +46,8 @@ type version[T any] struct {
 	value T
 }
 
-// at returns the value at a size; the zero value if there was none yet.
-func (h history[T]) at(size uint64) (value T) {
+// valueAt returns the value at a size; the zero value if there was none yet.
+func valueAt[T any](h history[T], size uint64) (value T) {
 	n, _ := slices.BinarySearchFunc(h, size, func(v version[T], size uint64) int { return cmp.Compare(v.entry, size) })
 	if n > 0 {
 		value = h[n-1].value
@@ -62,30 +62,30 @@ func set[T any](v *Versions, all *map[string]history[T], name string, value T) {
 	(*all)[name] = append((*all)[name], version[T]{v.size() - 1, value})
 }
 
-func (v *Versions) size() uint64 { return uint64(v.times.Len()) }
+func (v *Versions) size() uint64 { return uint64(paged.Len(&v.times)) }
 
 func (v *Versions) timeOf(entry uint64) time.Time {
-	m := v.times.At(int(entry))
+	m := paged.At(&v.times, int(entry))
 	return time.Unix(0, m.latest-m.behind).UTC()
 }
 
 // Next begins the next entry, after which the state has this revision. The Set methods then record
 // what it has changed.
 func (v *Versions) Next(at time.Time, revision uint64) {
-	if n := v.revisions.Len(); revision > 0 && (n == 0 || v.revisions.At(n-1).value != revision) {
-		v.revisions.Append(version[uint64]{v.size(), revision})
+	if n := paged.Len(&v.revisions); revision > 0 && (n == 0 || paged.At(&v.revisions, n-1).value != revision) {
+		paged.Append(&v.revisions, version[uint64]{v.size(), revision})
 	}
 	latest := at.UnixNano()
-	if n := v.times.Len(); n > 0 {
-		latest = max(latest, v.times.At(n-1).latest)
+	if n := paged.Len(&v.times); n > 0 {
+		latest = max(latest, paged.At(&v.times, n-1).latest)
 	}
-	v.times.Append(moment{latest, latest - at.UnixNano()})
+	paged.Append(&v.times, moment{latest, latest - at.UnixNano()})
 }
 
 // SetCorrection records a correction; nil if it has ended. c must not be changed afterwards.
 func (v *Versions) SetCorrection(id string, c *correction.Correction) {
 	entry := v.size() - 1
-	paged.Append(&v.corrections, id, version[*correction.Correction]{entry, c})
+	paged.AppendTo(&v.corrections, id, version[*correction.Correction]{entry, c})
 	if v.unended == nil {
 		v.unended = map[string]uint64{}
 	}
@@ -94,13 +94,13 @@ func (v *Versions) SetCorrection(id string, c *correction.Correction) {
 		v.unended[id] = entry
 	case c == nil && begun:
 		delete(v.unended, id)
-		v.ended.Append(span{id, from, entry})
+		paged.Append(&v.ended, span{id, from, entry})
 	}
 }
 
 // First returns the first version of a correction, which must not be changed; nil if there is none.
 func (v *Versions) First(id string) *correction.Correction {
-	if h := v.corrections.Value(id); len(h) > 0 {
+	if h := paged.Value(&v.corrections, id); len(h) > 0 {
 		return h[0].value
 	}
 	return nil
@@ -108,7 +108,7 @@ func (v *Versions) First(id string) *correction.Correction {
 
 // CorrectionAt returns a correction at a size, which must not be changed; nil if it was not in the policy then.
 func (v *Versions) CorrectionAt(id string, size uint64) *correction.Correction {
-	return v.corrections.Value(id).at(size)
+	return valueAt(paged.Value(&v.corrections, id), size)
 }
 
 // Version is a correction from a time on.
@@ -119,7 +119,7 @@ type Version struct {
 
 // Of returns the versions of a correction, oldest first.
 func (v *Versions) Of(id string) (out []Version) {
-	for _, x := range v.corrections.Value(id) {
+	for _, x := range paged.Value(&v.corrections, id) {
 		out = append(out, Version{v.timeOf(x.entry), x.value})
 	}
 	return out
@@ -141,16 +141,16 @@ func (v *Versions) SetList(name string, digest order.Hash) { set(v, &v.lists, na
 
 // SizeOf returns the size at which a revision was made. ok is false if the ledger does not have it.
 func (v *Versions) SizeOf(revision uint64) (size uint64, ok bool) {
-	i := v.revisions.Search(func(r version[uint64]) bool { return r.value >= revision })
-	if i == v.revisions.Len() || v.revisions.At(i).value != revision {
+	i := paged.Search(&v.revisions, func(r version[uint64]) bool { return r.value >= revision })
+	if i == paged.Len(&v.revisions) || paged.At(&v.revisions, i).value != revision {
 		return 0, revision == 0
 	}
-	return v.revisions.At(i).entry + 1, true
+	return paged.At(&v.revisions, i).entry + 1, true
 }
 
 // SizeAt returns the size before the first entry that is later than t.
 func (v *Versions) SizeAt(t time.Time) uint64 {
-	return uint64(v.times.Search(func(m moment) bool { return time.Unix(0, m.latest).After(t) }))
+	return uint64(paged.Search(&v.times, func(m moment) bool { return time.Unix(0, m.latest).After(t) }))
 }
 
 // State is an earlier state, as far as a restore compares it with the present.
@@ -164,27 +164,27 @@ type State struct {
 // At returns the state at a size, which must not be larger than the ledger.
 func (v *Versions) At(size uint64) *State {
 	s := &State{Size: size, Corrections: map[string]correction.Correction{}, Keys: map[string]bool{}, Lists: map[string]order.Hash{}}
-	if n := v.revisions.Search(func(r version[uint64]) bool { return r.entry >= size }); n > 0 {
-		s.Revision = v.revisions.At(n - 1).value
+	if n := paged.Search(&v.revisions, func(r version[uint64]) bool { return r.entry >= size }); n > 0 {
+		s.Revision = paged.At(&v.revisions, n-1).value
 	}
 	ids := slices.Collect(maps.Keys(v.unended))
-	for i := v.ended.Search(func(e span) bool { return e.until >= size }); i < v.ended.Len(); i++ {
-		if e := v.ended.At(i); e.from < size {
+	for i := paged.Search(&v.ended, func(e span) bool { return e.until >= size }); i < paged.Len(&v.ended); i++ {
+		if e := paged.At(&v.ended, i); e.from < size {
 			ids = append(ids, e.id)
 		}
 	}
 	for _, id := range ids {
-		if c := v.corrections.Value(id).at(size); c != nil && (c.ExpiresAt.IsZero() || v.timeOf(size-1).Before(c.ExpiresAt)) {
+		if c := valueAt(paged.Value(&v.corrections, id), size); c != nil && (c.ExpiresAt.IsZero() || v.timeOf(size-1).Before(c.ExpiresAt)) {
 			s.Corrections[id] = *c
 		}
 	}
 	for id, h := range v.keys {
-		if h.at(size) {
+		if valueAt(h, size) {
 			s.Keys[id] = true
 		}
 	}
 	for name, h := range v.lists {
-		if digest := h.at(size); !digest.IsZero() {
+		if digest := valueAt(h, size); !digest.IsZero() {
 			s.Lists[name] = digest
 		}
 	}

@@ -87,16 +87,16 @@ func (b *Book) NextID(n int) string { return "f-" + strconv.Itoa(b.numbers.Numbe
 func (b *Book) Reserve() { b.numbers.Reserve(b.count) }
 
 // IncidentOf returns the incident for which a filing was opened, or "" if there is no such filing.
-func (b *Book) IncidentOf(id string) string { return b.incidentOf.Value(id) }
+func (b *Book) IncidentOf(id string) string { return paged.Value(&b.incidentOf, id) }
 
 // IncidentOfText returns the incident for whose filing a text was written, or "" if it is no such text.
 func (b *Book) IncidentOfText(commitment string) string {
-	return b.IncidentOf(b.filingOfText.Value(commitment))
+	return b.IncidentOf(paged.Value(&b.filingOfText, commitment))
 }
 
 // Find returns a filing, or nil.
 func (b *Book) Find(id string) *Filing {
-	return slicesx.Find(b.dossiers.Value(b.IncidentOf(id)).Filings, func(f *Filing) bool { return f.ID == id })
+	return slicesx.Find(paged.Value(&b.dossiers, b.IncidentOf(id)).Filings, func(f *Filing) bool { return f.ID == id })
 }
 
 // ListUnfinished returns the incidents with a filing that still needs a sending, a reference or the end of an alert.
@@ -107,12 +107,12 @@ func (b *Book) ListUnfinished() []string {
 // Follow updates what depends on an incident, after an entry has changed the incident or its filings.
 func (b *Book) Follow(incidents *incident.Book, id string, p *plan.Plan, planVersion int) {
 	hasRegimes := p != nil && len(p.Regimes) > 0
-	if !hasRegimes && b.Incidents.Len() == 0 {
+	if !hasRegimes && paged.Len(&b.Incidents) == 0 {
 		return
 	}
 	g := b.Group(incidents, id)
 	if harms := g.listSuggestingHarms(); len(g.dossiers) > 0 || hasRegimes && len(harms) > 0 {
-		b.Changes.Append(Change{g.ID, harms, planVersion})
+		paged.Append(&b.Changes, Change{g.ID, harms, planVersion})
 	}
 	for _, d := range g.dossiers {
 		for _, x := range d.Decisions {

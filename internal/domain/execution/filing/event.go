@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -39,11 +40,11 @@ func (b *Book) prepareChange(id string, change func(*Filing)) (func(), error) {
 }
 
 func (b *Book) ensureDossier(id string) *Dossier {
-	if b.dossiers.Get(id) == nil {
-		b.dossiers.Set(id, &Dossier{Incident: id})
-		b.Incidents.Append(id)
+	if paged.Get(&b.dossiers, id) == nil {
+		paged.Set(&b.dossiers, id, &Dossier{Incident: id})
+		paged.Append(&b.Incidents, id)
 	}
-	return b.dossiers.Get(id)
+	return paged.Get(&b.dossiers, id)
 }
 
 // Decided suggests a regime for an incident, or says whether it applies.
@@ -106,7 +107,7 @@ func (x Opened) Fold(b *Book, incidents *incident.Book, m incident.Meta) (func()
 		d := b.ensureDossier(x.Incident)
 		alerts := alertHistory{active: !b.Group(incidents, x.Incident).isExercise(), at: m.At, due: x.Deadline.At}
 		d.Filings = append(d.Filings, &Filing{Opened: x, Entry: m.Seq, Texts: map[string]string{}, alerts: alerts})
-		b.incidentOf.Set(x.ID, new(x.Incident))
+		paged.Set(&b.incidentOf, x.ID, new(x.Incident))
 		b.count++
 		if in := incidents.Incident(x.Incident); in != nil {
 			in.SetFilingTask(incident.Task{Filing: x.ID, Text: "Submit filing " + x.ID + ", " + x.Describe(), Owner: x.Regime.Owner, By: m.Actor, At: m.At})
@@ -133,7 +134,7 @@ func (x Written) Fold(b *Book, _ *incident.Book, _ incident.Meta) (func(), error
 		f.Texts[x.Field] = x.Commitment
 		f.Revision++
 		if x.Commitment != "" {
-			b.filingOfText.Set(x.Commitment, new(x.ID))
+			paged.Set(&b.filingOfText, x.Commitment, new(x.ID))
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/redact"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
@@ -32,7 +33,7 @@ func (b *Book) Group(incidents *incident.Book, id string) *Group {
 		g.ID, g.Family, ids = g.Root.ID, incidents.Family(g.Root.ID), incidents.ListFamilyIDs(g.Root.ID)
 	}
 	for _, id := range ids {
-		if d := b.dossiers.Get(id); d != nil {
+		if d := paged.Get(&b.dossiers, id); d != nil {
 			g.dossiers, g.Filings = append(g.dossiers, d), append(g.Filings, d.Filings...)
 		}
 	}

@@ -109,25 +109,25 @@ type Book struct {
 }
 
 // NextID returns the ID of the next new bundle.
-func (k *Book) NextID() string { return "x-" + strconv.Itoa(k.Numbers.Number(k.IDs.Len()+1)) }
+func (k *Book) NextID() string { return "x-" + strconv.Itoa(k.Numbers.Number(paged.Len(&k.IDs)+1)) }
 
 // Get returns a bundle, or nil.
-func (k *Book) Get(id string) *Bundle { return k.bundles.Get(id) }
+func (k *Book) Get(id string) *Bundle { return paged.Get(&k.bundles, id) }
 
 // FindSent returns a sent bundle by its STIX ID, or nil.
-func (k *Book) FindSent(report string) *Bundle { return k.Get(k.byReport.Value(report)) }
+func (k *Book) FindSent(report string) *Bundle { return k.Get(paged.Value(&k.byReport, report)) }
 
 // FindReceived returns a peer's bundle by its STIX ID, or nil. One peer cannot name another's bundle.
 func (k *Book) FindReceived(peer, report string) *Bundle {
-	return k.Get(k.byReport.Value(peer + " " + report))
+	return k.Get(paged.Value(&k.byReport, peer+" "+report))
 }
 
 // FindByCase returns the bundle that opened a case, or nil.
 func (k *Book) FindByCase(id string) *Bundle {
-	if k.IDs.Len() == 0 {
+	if paged.Len(&k.IDs) == 0 {
 		return nil
 	}
-	return k.Get(k.byCase.Value(id))
+	return k.Get(paged.Value(&k.byCase, id))
 }
 
 // FoldFile records a stored file.
@@ -144,22 +144,22 @@ func (k *Book) FoldHeader(e ledger.Entry, h Header) (apply func(), err error) {
 	return func() {
 		b := &Bundle{Header: h, Contents: h.File, At: e.At.UTC(), Entry: e.Seq, ChangedAt: e.At.UTC()}
 		if old == nil {
-			k.IDs.Append(h.ID)
+			paged.Append(&k.IDs, h.ID)
 		} else {
 			b.At, b.Case, b.Corrections = old.At, old.Case, old.Corrections
 			if h.Revoked {
 				b.Contents = old.Contents
 			}
 		}
-		k.bundles.Set(h.ID, b)
+		paged.Set(&k.bundles, h.ID, b)
 		if h.IsSent() {
-			k.byReport.Set(h.Report, new(h.ID))
+			paged.Set(&k.byReport, h.Report, new(h.ID))
 			k.setDelivery(b, h.Delivery)
 			return
 		}
-		k.byReport.Set(h.Peer+" "+h.Report, new(h.ID))
-		if k.byCase.Get(h.Case) == nil {
-			k.byCase.Set(h.Case, new(h.ID))
+		paged.Set(&k.byReport, h.Peer+" "+h.Report, new(h.ID))
+		if paged.Get(&k.byCase, h.Case) == nil {
+			paged.Set(&k.byCase, h.Case, new(h.ID))
 		}
 	}, nil
 }

@@ -145,7 +145,7 @@ func (o *On[S]) now(b *Book, m Meta, facts func(*Incident) Facts) error {
 	if x, ok := any(o.Step).(interface {
 		now(b *Book, in *Incident, m Meta, facts func(*Incident) Facts) error
 	}); ok {
-		return x.now(b, b.incidents.Get(o.Incident), m, facts)
+		return x.now(b, paged.Get(&b.incidents, o.Incident), m, facts)
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (b *Book) Done(e Event) bool {
 }
 
 func (o *On[S]) done(b *Book) bool {
-	in := b.incidents.Get(o.Incident)
+	in := paged.Get(&b.incidents, o.Incident)
 	x, ok := any(o.Step).(interface{ done(*Book, *Incident) bool })
 	return ok && in != nil && in.MergedInto == "" && x.done(b, in)
 }
@@ -182,7 +182,7 @@ type On[S Step] struct {
 func (o *On[S]) Type() string { return o.Step.kind() }
 
 func (o *On[S]) take(b *Book, m Meta) (func(), error) {
-	in := b.incidents.Get(o.Incident)
+	in := paged.Get(&b.incidents, o.Incident)
 	if in == nil {
 		return nil, notFound("incident", o.Incident)
 	}
@@ -222,20 +222,20 @@ func (in *Incident) entry(m Meta) {
 // Concern adds an entry of another kind to the timeline of an incident. It does nothing if
 // there is no such incident.
 func (b *Book) Concern(id string, m Meta) {
-	if in := b.incidents.Get(id); in != nil {
+	if in := paged.Get(&b.incidents, id); in != nil {
 		in.entry(m)
 		for _, k := range in.Cases {
-			b.cases.Get(k).looked(m)
+			paged.Get(&b.cases, k).looked(m)
 		}
 	}
 }
 
 // ConcernCase adds an entry of another kind to the timeline of a case, which has to exist.
-func (b *Book) ConcernCase(id string, m Meta) { b.cases.Get(id).entry(m) }
+func (b *Book) ConcernCase(id string, m Meta) { paged.Get(&b.cases, id).entry(m) }
 
 // Happened adds earlier entries to the timeline of an incident.
 func (b *Book) Happened(id string, entries []uint64) {
-	if in := b.incidents.Get(id); in != nil {
+	if in := paged.Get(&b.incidents, id); in != nil {
 		in.Entries = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Entries, entries))))
 	}
 }
@@ -243,7 +243,7 @@ func (b *Book) Happened(id string, entries []uint64) {
 // Decided records that a decision was made for an incident, which counts as containment. It
 // also adds the entry to the timeline.
 func (b *Book) Decided(id string, m Meta) {
-	if in := b.incidents.Get(id); in != nil {
+	if in := paged.Get(&b.incidents, id); in != nil {
 		in.Decisions++
 		in.entry(m)
 	}
@@ -252,14 +252,14 @@ func (b *Book) Decided(id string, m Meta) {
 // Corrected records that a correction of an incident was created or changed, and adds the entry
 // to the timeline. It ignores texts that are not the id of an incident.
 func (b *Book) Corrected(incident, correction string, m Meta) {
-	if moved := b.of.Value(correction); moved != "" {
+	if moved := paged.Value(&b.of, correction); moved != "" {
 		incident = moved
 	}
-	in := b.incidents.Get(incident)
+	in := paged.Get(&b.incidents, incident)
 	if in == nil {
 		return
 	}
-	b.of.Set(correction, &incident)
+	paged.Set(&b.of, correction, &incident)
 	if !slices.ContainsFunc(in.Corrections, func(c LinkedCorrection) bool { return c.ID == correction }) {
 		in.Corrections = append(in.Corrections, LinkedCorrection{ID: correction})
 	}
@@ -267,15 +267,15 @@ func (b *Book) Corrected(incident, correction string, m Meta) {
 }
 
 // IncidentOf returns the id of the incident that a correction belongs to, or "".
-func (b *Book) IncidentOf(correction string) string { return b.of.Value(correction) }
+func (b *Book) IncidentOf(correction string) string { return paged.Value(&b.of, correction) }
 
 // Incident returns the incident with this id, or nil. The caller must not change it.
-func (b *Book) Incident(id string) *Incident { return b.incidents.Get(id) }
+func (b *Book) Incident(id string) *Incident { return paged.Get(&b.incidents, id) }
 
 // Root returns the incident into which an incident was finally merged, or the incident itself;
 // nil if there is none.
 func (b *Book) Root(id string) *Incident {
-	in := b.incidents.Get(id)
+	in := paged.Get(&b.incidents, id)
 	if in == nil {
 		return nil
 	}
@@ -284,7 +284,7 @@ func (b *Book) Root(id string) *Incident {
 
 func (b *Book) root(in *Incident) *Incident {
 	for in.MergedInto != "" { // only into incidents that were not merged, so there is no cycle
-		in = b.incidents.Get(in.MergedInto)
+		in = paged.Get(&b.incidents, in.MergedInto)
 	}
 	return in
 }
@@ -299,13 +299,13 @@ func (b *Book) Incidents() (all []*Incident) {
 }
 
 // Case returns the triage case with this id, or nil. The caller must not change it.
-func (b *Book) Case(id string) *Case { return b.cases.Get(id) }
+func (b *Book) Case(id string) *Case { return paged.Get(&b.cases, id) }
 
 // Cases yields all cases, oldest first. It loads every closed case, so prefer OpenCasePositions or CaseAt.
 func (b *Book) Cases() iter.Seq[*Case] { return paged.Values(&b.cases, &b.caseList) }
 
 // Signal returns the signal with this id, or nil. The caller must not change it.
-func (b *Book) Signal(id string) *Signal { return b.signals.Get(id) }
+func (b *Book) Signal(id string) *Signal { return paged.Get(&b.signals, id) }
 
 // Signals yields all signals, oldest first. It loads every signal, so prefer SearchSignals or SignalAt.
 func (b *Book) Signals() iter.Seq[*Signal] { return paged.Values(&b.signals, &b.signalList) }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -48,10 +49,12 @@ func (c *current) close(position int, at time.Time) {
 func (in *Incident) Position() int { return in.position }
 
 // CountIncidents returns how many incidents were ever opened.
-func (b *Book) CountIncidents() int { return b.incidentList.Len() }
+func (b *Book) CountIncidents() int { return paged.Len(&b.incidentList) }
 
 // IncidentAt returns the incident at a position from 0 to CountIncidents()-1.
-func (b *Book) IncidentAt(position int) *Incident { return b.Incident(b.incidentList.At(position)) }
+func (b *Book) IncidentAt(position int) *Incident {
+	return b.Incident(paged.At(&b.incidentList, position))
+}
 
 // Unclosed returns the incidents that are not closed, oldest first.
 func (b *Book) Unclosed() []*Incident { return slices.Clone(b.current.unclosed) }
@@ -92,7 +95,7 @@ func (c *current) trackCase(k *Case) {
 func (b *Book) OpenCasePositions() []int { return slices.Clone(b.current.openCases) }
 
 // CountCases returns how many cases were ever opened.
-func (b *Book) CountCases() int { return b.caseList.Len() }
+func (b *Book) CountCases() int { return paged.Len(&b.caseList) }
 
 // CaseAt returns the case at a position from 0 to CountCases()-1.
-func (b *Book) CaseAt(position int) *Case { return b.Case(b.caseList.At(position)) }
+func (b *Book) CaseAt(position int) *Case { return b.Case(paged.At(&b.caseList, position)) }

@@ -3,6 +3,8 @@ package incident
 import (
 	"slices"
 	"time"
+
+	"andon/internal/lib/paged"
 )
 
 // FieldChange says who changed a field of an incident last. Notes and other things that are only
@@ -75,7 +77,7 @@ func (b *Book) ChangedSince(e Event, read uint64) *FieldChange {
 		return nil
 	}
 	id, step := x.on()
-	in := b.incidents.Get(id)
+	in := paged.Get(&b.incidents, id)
 	if in == nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -213,7 +214,7 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 	in := x.make(x.Incident, m)
 	var cases []*Case
 	for i, id := range x.Cases {
-		k := b.cases.Get(id)
+		k := paged.Get(&b.cases, id)
 		if k == nil {
 			return nil, notFound("case", id)
 		}
@@ -254,12 +255,12 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 func (b *Book) OpenedFrom(x *OpenSpec) (in *Incident, same bool) {
 	same = reflect.DeepEqual(*x, OpenSpec{Title: x.Title, Kind: x.Kind, Cases: x.Cases})
 	for _, id := range x.Cases {
-		k := b.cases.Get(id)
+		k := paged.Get(&b.cases, id)
 		if k == nil || k.Incident == "" {
 			same = false
 			continue
 		}
-		of := b.root(b.incidents.Get(k.Incident))
+		of := b.root(paged.Get(&b.incidents, k.Incident))
 		same = same && (in == nil || in == of)
 		in = of
 	}
@@ -291,7 +292,7 @@ func (x *OpenSpec) make(id string, m Meta) *Incident {
 func (b *Book) include(in *Incident, corrections []string) {
 	for _, id := range corrections {
 		if b.IncidentOf(id) == "" {
-			b.of.Set(id, new(in.ID))
+			paged.Set(&b.of, id, new(in.ID))
 			in.Corrections = append(in.Corrections, LinkedCorrection{ID: id})
 		}
 	}
@@ -299,10 +300,10 @@ func (b *Book) include(in *Incident, corrections []string) {
 
 // add adds a new incident to the book.
 func (b *Book) add(in *Incident, m Meta) {
-	b.incidents.Set(in.ID, in)
+	paged.Set(&b.incidents, in.ID, in)
 	in.position = b.CountIncidents()
 	b.current.unclosed = append(b.current.unclosed, in)
-	b.incidentList.Append(in.ID)
+	paged.Append(&b.incidentList, in.ID)
 	in.entry(m)
 }
 
@@ -462,7 +463,7 @@ func (in *Incident) Reads(r Reader, seq uint64) bool {
 // Tells is Reads for readers who may not see all incidents: they can read an entry that names
 // another incident, such as a merge, only if they may see that incident, too.
 func (b *Book) Tells(r Reader, in *Incident, seq uint64) bool {
-	other := b.incidents.Get(in.names[seq])
+	other := paged.Get(&b.incidents, in.names[seq])
 	return in.Reads(r, seq) && (other == nil || b.Sees(r, other))
 }
 

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/paged"
 )
 
 // Key is what the signals of a case have in common: their group, or else their type, source and
@@ -64,9 +66,9 @@ func (k Key) Models() []string {
 // Collecting returns the newest case of a key, also a closed one, or nil. For a duplicate it returns
 // the case that it duplicates, unless more operators can see that one.
 func (b *Book) Collecting(key Key) *Case {
-	k := b.Case(b.group.Value(key.encode()))
-	for k != nil && k.Of != "" && b.cases.Get(k.Of).Marking.narrower(k.Marking) {
-		k = b.cases.Get(k.Of)
+	k := b.Case(paged.Value(&b.group, key.encode()))
+	for k != nil && k.Of != "" && paged.Get(&b.cases, k.Of).Marking.narrower(k.Marking) {
+		k = paged.Get(&b.cases, k.Of)
 	}
 	return k
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/authority"
+	"andon/internal/lib/paged"
 )
 
 // TLP is a label of the Traffic Light Protocol 2.0. It says how far information may be passed
@@ -136,11 +137,11 @@ func (b *Book) Sees(r Reader, in *Incident) bool {
 // SeesCase reports whether a reader may see a triage case. If it became an incident, the reader
 // must be permitted to see that, too.
 func (b *Book) SeesCase(r Reader, k *Case) bool {
-	return k != nil && k.Marking.Allows(r) && (k.Incident == "" || b.Sees(r, b.incidents.Get(k.Incident)))
+	return k != nil && k.Marking.Allows(r) && (k.Incident == "" || b.Sees(r, paged.Get(&b.incidents, k.Incident)))
 }
 
 // SeesSignal reports whether a reader may see a signal. The reader must be permitted to see its
 // case, too, unless they have sent the signal.
 func (b *Book) SeesSignal(r Reader, s *Signal) bool {
-	return s != nil && (s.By == r.ID || s.Marking.Allows(r) && b.SeesCase(r, b.cases.Get(s.Case)))
+	return s != nil && (s.By == r.ID || s.Marking.Allows(r) && b.SeesCase(r, paged.Get(&b.cases, s.Case)))
 }

@@ -3,6 +3,8 @@ package incident
 import (
 	"fmt"
 	"slices"
+
+	"andon/internal/lib/paged"
 )
 
 // Merged merges an incident into another. Both keep their history, and later changes belong to
@@ -20,7 +22,7 @@ func (*Merged) Type() string { return "incident.merged" }
 const maxMerged = 100 // incidents that can be merged into one
 
 func (x *Merged) take(b *Book, m Meta) (func(), error) {
-	from, into := b.incidents.Get(x.Incident), b.incidents.Get(x.Into)
+	from, into := paged.Get(&b.incidents, x.Incident), paged.Get(&b.incidents, x.Into)
 	if from == nil {
 		return nil, notFound("incident", x.Incident)
 	}
@@ -113,7 +115,7 @@ func (*Split) Type() string { return "incident.split" }
 const maxSplitEntries = 10_000
 
 func (x *Split) take(b *Book, m Meta) (func(), error) {
-	from := b.incidents.Get(x.From)
+	from := paged.Get(&b.incidents, x.From)
 	if from == nil {
 		return nil, notFound("incident", x.From)
 	}
@@ -166,7 +168,7 @@ func (x *Split) take(b *Book, m Meta) (func(), error) {
 				return false
 			}
 			in.Corrections = append(in.Corrections, c)
-			b.of.Set(c.ID, new(in.ID))
+			paged.Set(&b.of, c.ID, new(in.ID))
 			return true
 		})
 		from.Splits = append(from.Splits, in.ID)

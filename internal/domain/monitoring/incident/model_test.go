@@ -8,6 +8,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"pgregory.net/rapid"
+
+	"andon/internal/lib/paged"
 )
 
 // desk holds a book with a ledger.
@@ -194,7 +196,7 @@ func TestModel(t *testing.T) {
 				}
 				op := who.Draw(t, "who")
 				d.do(op, &Opened{id, spec})
-				model[id] = &shadow{StatusOpen, d.b.incidents.Get(id).Kind, []string{op}}
+				model[id] = &shadow{StatusOpen, paged.Get(&d.b.incidents, id).Kind, []string{op}}
 			},
 			"status": func(t *rapid.T) {
 				id, to := pick(t), rapid.SampledFrom(Statuses).Draw(t, "to")

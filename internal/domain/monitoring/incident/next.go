@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -230,7 +231,7 @@ func (f *Facts) restored(in *Incident) string {
 func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 	switch {
 	case k.Status == CasePromoted:
-		in := b.root(b.incidents.Get(k.Incident))
+		in := b.root(paged.Get(&b.incidents, k.Incident))
 		f := facts(in)
 		return f.Next(b, in)
 	case !k.open():

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -388,7 +389,7 @@ func (x Detached) step(_ *Book, in *Incident, m Meta) (func(), error) {
 // does nothing if there is no such file. It also applies to merged and closed incidents, since
 // it is not a change by an operator.
 func (b *Book) Expired(id, attachment, under string, m Meta) {
-	in := b.incidents.Get(id)
+	in := paged.Get(&b.incidents, id)
 	if in == nil {
 		return
 	}

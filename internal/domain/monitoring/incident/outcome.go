@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -30,7 +31,7 @@ const (
 func (b *Book) Verdict(k *Case) Verdict {
 	reason, opened := k.Closing, false
 	if k.Status == CasePromoted {
-		reason, opened = b.root(b.incidents.Get(k.Incident)).Closing, Meta{Actor: b.incidents.Get(k.Incident).OpenedBy}.ByOperator()
+		reason, opened = b.root(paged.Get(&b.incidents, k.Incident)).Closing, Meta{Actor: paged.Get(&b.incidents, k.Incident).OpenedBy}.ByOperator()
 	}
 	switch {
 	case k.Exercise:
@@ -95,11 +96,11 @@ func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 		}
 		reason := k.Closing
 		if k.Status == CasePromoted {
-			reason = b.root(b.incidents.Get(k.Incident)).Closing
+			reason = b.root(paged.Get(&b.incidents, k.Incident)).Closing
 		}
 		seen := map[key]bool{}
 		for _, id := range k.Signals {
-			s := b.signals.Get(id)
+			s := paged.Get(&b.signals, id)
 			at := key{s.Source, s.Type}
 			o := by[at]
 			if o == nil {

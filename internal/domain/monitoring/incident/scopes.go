@@ -3,6 +3,7 @@ package incident
 import (
 	"slices"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -69,8 +70,8 @@ func (b *Book) Scopes(in *Incident) []Subject {
 	var told Subject
 	for _, part := range b.family(in) {
 		for _, id := range part.Cases {
-			for _, signal := range b.cases.Get(id).Signals {
-				of := &b.signals.Get(signal).Subject
+			for _, signal := range paged.Get(&b.cases, id).Signals {
+				of := &paged.Get(&b.signals, signal).Subject
 				if s := of.filter(&in.Subject, true); s.narrowest() == of.narrowest() {
 					all = append(all, s)
 					told.Add(s)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/paged"
 )
 
 // SignalSpec is an observation from another system or a person.
@@ -210,7 +212,7 @@ type SignalRepeated struct {
 func (*SignalRepeated) Type() string { return "signal.repeated" }
 
 func (x *SignalRepeated) take(b *Book, m Meta) (func(), error) {
-	s := b.signals.Get(x.Signal)
+	s := paged.Get(&b.signals, x.Signal)
 	if s == nil {
 		return nil, notFound("signal", x.Signal)
 	}
@@ -240,13 +242,13 @@ type SignalEnded struct {
 func (*SignalEnded) Type() string { return "signal.ended" }
 
 func (x *SignalEnded) take(b *Book, m Meta) (func(), error) {
-	s := b.signals.Get(x.Signal)
+	s := paged.Get(&b.signals, x.Signal)
 	if s == nil {
 		return nil, notFound("signal", x.Signal)
 	}
 	return func() {
 		s.EndedAt, s.LastAt = x.At.UTC(), m.At
-		b.cases.Get(s.Case).entry(m)
+		paged.Get(&b.cases, s.Case).entry(m)
 	}, nil
 }
 
@@ -265,7 +267,7 @@ func (s *Signal) update(b *Book, x *SignalSpec, m Meta) {
 	if x.hasWords() {
 		s.Entry, s.words = m.Seq, x.words()
 	}
-	k := b.cases.Get(s.Case)
+	k := paged.Get(&b.cases, s.Case)
 	if x.Severity.Worse(s.Severity) {
 		k.noteWorse(b, x.Severity, m)
 		s.Severity = x.Severity
@@ -274,7 +276,7 @@ func (s *Signal) update(b *Book, x *SignalSpec, m Meta) {
 		}
 	}
 	k.entry(m)
-	if in := b.incidents.Get(k.Incident); in != nil {
+	if in := paged.Get(&b.incidents, k.Incident); in != nil {
 		in.Subject.Add(x.Subject)
 		in.entry(m)
 	}
@@ -310,7 +312,7 @@ func (s *Signal) Matches(x *SignalSpec) bool {
 
 // Keyed returns the newest signal of a sender with a dedup key, or nil. An empty source means any.
 func (b *Book) Keyed(sender, source, key string) *Signal {
-	return b.Signal(b.dedup.Value(joinKey(sender, source, key)))
+	return b.Signal(paged.Value(&b.dedup, joinKey(sender, source, key)))
 }
 
 // Receive returns the event for one signal that has to be an entry: a new one, or the repetition of
@@ -319,7 +321,7 @@ func (b *Book) Keyed(sender, source, key string) *Signal {
 func (b *Book) Receive(x SignalSpec, m Meta) Event {
 	if s := b.Keyed(m.Actor, x.Source, x.Dedup); s.Matches(&x) {
 		switch {
-		case b.Active(b.cases.Get(s.Case)):
+		case b.Active(paged.Get(&b.cases, s.Case)):
 			return s.Repetition(&x)
 		case !x.ObservedAt.IsZero() && x.ObservedAt.Equal(s.ObservedAt):
 			return &SignalRepeated{Signal: s.ID}
@@ -347,7 +349,7 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 	if err := b.next("signal", x.Signal, b.NextSignal()); err != nil {
 		return nil, err
 	}
-	k := b.cases.Get(x.Case)
+	k := paged.Get(&b.cases, x.Case)
 	if k == nil {
 		if err := b.next("case", x.Case, b.NextCase()); err != nil {
 			return nil, err
@@ -364,14 +366,14 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 				k.Key, k.Marking = x.OverflowKey(m.Actor)
 			}
 			b.addCase(k)
-			b.group.Set(k.Key.encode(), new(k.ID))
+			paged.Set(&b.group, k.Key.encode(), new(k.ID))
 		} else {
 			k.noteWorse(b, x.Severity, m)
 		}
 		b.addSignal(s)
 		k.take(s)
 		k.entry(m)
-		if in := b.incidents.Get(k.Incident); in != nil {
+		if in := paged.Get(&b.incidents, k.Incident); in != nil {
 			in.entry(m)
 			in.firstSignal(b, m)
 		}

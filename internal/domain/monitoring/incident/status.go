@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -126,7 +127,7 @@ func (b *Book) family(in *Incident) []*Incident {
 	out := []*Incident{in}
 	for i := 0; i < len(out); i++ {
 		for _, id := range out[i].Merged {
-			out = append(out, b.incidents.Get(id))
+			out = append(out, paged.Get(&b.incidents, id))
 		}
 	}
 	return out
@@ -134,7 +135,7 @@ func (b *Book) family(in *Incident) []*Incident {
 
 // Family returns an incident with all that were merged into it, itself first.
 func (b *Book) Family(id string) []*Incident {
-	if in := b.incidents.Get(id); in != nil {
+	if in := paged.Get(&b.incidents, id); in != nil {
 		return b.family(in)
 	}
 	return nil
@@ -262,14 +263,14 @@ func (x *Closed) fits(b *Book, in *Incident) error {
 			return &Error{Code: CodeState, Field: "reason", Detail: "To close an incident as a near miss, first record what prevented the harm.", Hint: "andon incidents near-miss " + in.ID + " PATTERN --barrier TEXT"}
 		}
 	case CloseDuplicate:
-		o := b.incidents.Get(x.Of)
+		o := paged.Get(&b.incidents, x.Of)
 		if o == nil {
 			return &Error{Code: CodeNotFound, Field: "of", Detail: DescribeMissing("incident", x.Of)}
 		}
 		if o.Kind != in.Kind {
 			return wrong("of", "An exercise and a real incident cannot be duplicates of each other.")
 		}
-		for o = b.root(o); o != nil; o = b.incidents.Get(o.DuplicateOf) {
+		for o = b.root(o); o != nil; o = paged.Get(&b.incidents, o.DuplicateOf) {
 			if o == in {
 				return wrong("of", "Incident "+in.ID+" cannot be a duplicate of "+quote(x.Of)+", because that would make it a duplicate of itself.")
 			}
@@ -332,7 +333,7 @@ func (x Reopened) step(b *Book, in *Incident, m Meta) (func(), error) {
 	}
 	who := cmp.Or(x.Commander, m.Actor)
 	return func() {
-		if into := b.incidents.Get(in.MergedInto); into != nil {
+		if into := paged.Get(&b.incidents, in.MergedInto); into != nil {
 			into.Merged = slices.DeleteFunc(into.Merged, func(id string) bool { return id == in.ID })
 			into.entry(m)
 			in.MergedInto = ""

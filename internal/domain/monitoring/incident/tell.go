@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"andon/internal/lib/paged"
 )
 
 // Told is the text of a ledger entry for a timeline.
@@ -282,7 +284,9 @@ func (o *On[S]) Names() Names {
 // about incidents that are exercises. Ids may be empty or unknown.
 func (b *Book) MarkExercise(text, signal, kase string, incidents []string) string {
 	s, k := b.Signal(signal), b.Case(kase)
-	isReal := func(id string) bool { return b.incidents.Get(id) == nil || b.incidents.Get(id).Kind != Exercise }
+	isReal := func(id string) bool {
+		return paged.Get(&b.incidents, id) == nil || paged.Get(&b.incidents, id).Kind != Exercise
+	}
 	if s != nil && s.Exercise || k != nil && k.Exercise || len(incidents) > 0 && !slices.ContainsFunc(incidents, isReal) {
 		return "[exercise] " + text
 	}

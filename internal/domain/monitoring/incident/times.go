@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"andon/internal/lib/paged"
 )
 
 // TimeNames lists the times that are recorded for an incident. Deadlines for reports count from
@@ -216,8 +218,8 @@ func (in *Incident) auto(name string, at time.Time, status, reason string, m Met
 func (in *Incident) firstSignal(b *Book, m Meta) {
 	var first time.Time
 	for _, id := range in.Cases {
-		for _, s := range b.cases.Get(id).Signals {
-			if t := b.signals.Get(s).ObservedAt; first.IsZero() || t.Before(first) {
+		for _, s := range paged.Get(&b.cases, id).Signals {
+			if t := paged.Get(&b.signals, s).ObservedAt; first.IsZero() || t.Before(first) {
 				first = t
 			}
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"andon/internal/lib/paged"
 )
 
 // Case is a triage case (t-1): signals that an operator assesses together. Custody cases are
@@ -41,9 +43,9 @@ func (b *Book) Headline(k *Case) string {
 	if !k.named || len(k.Signals) == 0 {
 		return k.Title
 	}
-	worst := b.signals.Get(k.Signals[0])
+	worst := paged.Get(&b.signals, k.Signals[0])
 	for _, id := range k.Signals {
-		if s := b.signals.Get(id); s.Severity.Worse(worst.Severity) {
+		if s := paged.Get(&b.signals, id); s.Severity.Worse(worst.Severity) {
 			worst = s
 		}
 	}
@@ -54,7 +56,7 @@ func (b *Book) Headline(k *Case) string {
 // the case again. It is called before the signal changes the case.
 func (k *Case) noteWorse(b *Book, at Severity, m Meta) {
 	for _, id := range k.Signals {
-		if !at.Worse(b.signals.Get(id).Severity) {
+		if !at.Worse(paged.Get(&b.signals, id).Severity) {
 			return
 		}
 	}
@@ -101,15 +103,15 @@ func (b *Book) takesIn(k *Case) bool {
 // an incident, while that is open.
 func (b *Book) Active(k *Case) bool {
 	if k.Status == CasePromoted {
-		return b.root(b.incidents.Get(k.Incident)).Status != StatusClosed
+		return b.root(paged.Get(&b.incidents, k.Incident)).Status != StatusClosed
 	}
 	return k.open()
 }
 
 func (b *Book) addCase(k *Case) {
-	b.cases.Set(k.ID, k)
+	paged.Set(&b.cases, k.ID, k)
 	k.position = b.CountCases()
-	b.caseList.Append(k.ID)
+	paged.Append(&b.caseList, k.ID)
 	b.current.trackCase(k)
 }
 
@@ -127,7 +129,7 @@ func (k *Case) become(b *Book, in *Incident) {
 	b.current.trackCase(k)
 	in.Cases = append(in.Cases, k.ID)
 	for _, id := range k.Signals {
-		in.Subject.Add(b.signals.Get(id).Subject)
+		in.Subject.Add(paged.Get(&b.signals, id).Subject)
 	}
 }
 
@@ -192,7 +194,7 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 		return nil, &Error{Code: CodeFull, Field: "signals", Detail: fmt.Sprintf("Case %s would have %d signals, but the limit is %d. Move fewer signals.", k.ID, len(k.Signals)+len(ids), MaxCaseSignals)}
 	}
 	for i, id := range ids {
-		at, s := fmt.Sprintf("signals[%d]", i), b.signals.Get(id)
+		at, s := fmt.Sprintf("signals[%d]", i), paged.Get(&b.signals, id)
 		if s == nil {
 			return nil, &Error{Code: CodeNotFound, Field: at, Detail: DescribeMissing("signal", id)}
 		}
@@ -202,7 +204,7 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 		if s.Case == k.ID {
 			return nil, wrong(at, "Signal "+id+" is already in case "+k.ID+".")
 		}
-		if old := b.cases.Get(s.Case); !old.open() {
+		if old := paged.Get(&b.cases, s.Case); !old.open() {
 			return nil, &Error{Code: CodeState, Field: at, Detail: "Signal " + id + " belongs to case " + old.ID + ", which is " + old.Status + ". You can move signals only out of open cases."}
 		}
 		if !k.Marking.narrower(s.Marking) {
@@ -211,8 +213,8 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 	}
 	return func(m Meta) {
 		for _, id := range ids {
-			s := b.signals.Get(id)
-			old := b.cases.Get(s.Case)
+			s := paged.Get(&b.signals, id)
+			old := paged.Get(&b.cases, s.Case)
 			old.Signals = slices.DeleteFunc(old.Signals, func(o string) bool { return o == id })
 			if n := len(old.Entries); n == 0 || old.Entries[n-1] != m.Seq {
 				old.entry(m)
@@ -224,7 +226,7 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 
 // openCase returns an open case.
 func (b *Book) openCase(id string) (*Case, error) {
-	k := b.cases.Get(id)
+	k := paged.Get(&b.cases, id)
 	if k == nil {
 		return nil, notFound("case", id)
 	}
@@ -333,14 +335,14 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 		return nil, wrong("of", "To close a case as a duplicate, name the original case in \"of\". For any other reason, omit \"of\".")
 	}
 	if x.Of != "" {
-		o := b.cases.Get(x.Of)
+		o := paged.Get(&b.cases, x.Of)
 		if o == nil {
 			return nil, &Error{Code: CodeNotFound, Field: "of", Detail: DescribeMissing("case", x.Of)}
 		}
 		if o.Exercise != k.Exercise {
 			return nil, wrong("of", "An exercise and a real case cannot be duplicates of each other.")
 		}
-		for ; o != nil; o = b.cases.Get(o.Of) {
+		for ; o != nil; o = paged.Get(&b.cases, o.Of) {
 			if o == k {
 				return nil, wrong("of", "Case "+k.ID+" cannot be a duplicate of "+quote(x.Of)+", because that would make it a duplicate of itself.")
 			}
@@ -364,7 +366,7 @@ type CaseReopened struct {
 func (*CaseReopened) Type() string { return "triage.reopened" }
 
 func (x *CaseReopened) take(b *Book, m Meta) (func(), error) {
-	k := b.cases.Get(x.Case)
+	k := paged.Get(&b.cases, x.Case)
 	if k == nil {
 		return nil, notFound("case", x.Case)
 	}
@@ -396,7 +398,7 @@ func (x *CaseJoined) take(b *Book, m Meta) (func(), error) {
 	if err != nil {
 		return nil, err
 	}
-	in := b.incidents.Get(x.Incident)
+	in := paged.Get(&b.incidents, x.Incident)
 	if in == nil {
 		return nil, &Error{Code: CodeNotFound, Field: "incident", Detail: DescribeMissing("incident", x.Incident)}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/trigger"
 )
 
@@ -30,7 +31,7 @@ type recurrence struct {
 func (s *State) Fired(b *incident.Book, trigger, incidentID string, reached time.Time) {
 	for _, in := range b.Family(b.Root(incidentID).ID) {
 		for _, id := range in.Cases {
-			w := s.cases.Get(id)
+			w := paged.Get(&s.cases, id)
 			if w == nil || !w.again.firing || w.kinds[0].Trigger() != trigger {
 				continue
 			}
@@ -52,7 +53,7 @@ func (s *State) Updated(b *incident.Book, u trigger.Updated, at time.Time) {
 	}
 	for _, in := range b.Family(b.Root(u.Incident).ID) {
 		for _, id := range in.Cases {
-			if w := s.cases.Get(id); w != nil && !w.again.firedAt.IsZero() && w.kinds[0].Trigger() == u.Trigger {
+			if w := paged.Get(&s.cases, id); w != nil && !w.again.firedAt.IsZero() && w.kinds[0].Trigger() == u.Trigger {
 				w.again.since, w.again.resumed, w.changed = at, true, at
 			}
 		}
@@ -108,7 +109,7 @@ func (s *State) Again(b *incident.Book, in *incident.Incident) string {
 	var last *watch
 	for _, x := range b.Family(in.ID) {
 		for _, id := range x.Cases {
-			if w := s.cases.Get(id); w != nil && in.MovedBefore(w.again.entry) && (last == nil || w.again.entry > last.again.entry) {
+			if w := paged.Get(&s.cases, id); w != nil && in.MovedBefore(w.again.entry) && (last == nil || w.again.entry > last.again.entry) {
 				last = w
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/timex"
 	"andon/plan"
 )
@@ -30,7 +31,7 @@ type Detection struct {
 // Detection measures a case by the plan p, which may be nil. A breach that the ledger has recorded
 // stays, whatever later plans say. ok is false if no threat with detect_within fits the case.
 func (s *State) Detection(p *plan.Plan, k *incident.Case, now time.Time) (d Detection, ok bool) {
-	w := s.cases.Get(k.ID)
+	w := paged.Get(&s.cases, k.ID)
 	if w == nil {
 		return d, false
 	}

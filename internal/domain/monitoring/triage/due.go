@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/timex"
 	"andon/plan"
 )
@@ -59,7 +60,7 @@ func (s *State) Due(x *Situation) (out []Event) {
 		if tally.Signals == 0 {
 			continue
 		}
-		if w := s.cases.Get(id); w != nil && !told[id] && tally.Signals > w.logged && (s.open[id] == nil || x.Now.Sub(tally.Last) >= quietAfter) {
+		if w := paged.Get(&s.cases, id); w != nil && !told[id] && tally.Signals > w.logged && (s.open[id] == nil || x.Now.Sub(tally.Last) >= quietAfter) {
 			out = append(out, &Told{Case: id, Signals: w.signals + tally.Signals, Logged: tally.Signals})
 		}
 	}

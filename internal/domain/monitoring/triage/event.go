@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 )
 
@@ -95,10 +96,10 @@ func (s *State) Fold(b *incident.Book, m incident.Meta, e Event) (apply func(), 
 
 // Ends returns the messages that say which pages and alerts about unseen cases an entry of any type has ended.
 func (s *State) Ends(entry uint64) (out []Message) {
-	for _, id := range s.seen.Value(entry) {
+	for _, id := range paged.Value(&s.seen, entry) {
 		out = append(out, Message{Event: EventCase, Key: id, Over: true, Text: "The incident for case " + id + " no longer needs triage."})
 	}
-	for _, key := range s.ends.Value(entry) {
+	for _, key := range paged.Value(&s.ends, entry) {
 		id, _, _ := strings.Cut(key, "/")
 		out = append(out, Message{Event: EventPage, Key: key, About: id, Over: true, Text: "Case " + id + " was triaged."})
 	}

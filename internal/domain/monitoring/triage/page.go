@@ -10,6 +10,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -177,7 +178,7 @@ func without(all []candidate, name string) []candidate {
 
 // address adds the pages to a message, and reports whether there is a roster to page.
 func (r *round) address(t *Told) bool {
-	w := r.cases.Get(t.Case)
+	w := paged.Get(&r.cases, t.Case)
 	d := r.duty(w.owner(r.Plan))
 	if d == nil {
 		return false
@@ -231,7 +232,7 @@ func (r *round) pagedAlready(t *Told, d *Duty) bool {
 	}
 	r.incidents[key] = t.Level
 	return slices.ContainsFunc(in.Cases, func(id string) bool {
-		w := r.cases.Get(id)
+		w := paged.Get(&r.cases, id)
 		return w != nil && id != t.Case && w.lastPage.Roster == d.Roster && r.Now.Sub(w.pagedAt) < samePage && !t.Level.Worse(w.pagedLevel)
 	})
 }

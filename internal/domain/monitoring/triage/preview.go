@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 )
 
@@ -26,7 +27,7 @@ type Preview struct {
 
 // MatchOf returns the narrowest match for a case. The error is an *incident.Error.
 func (s *State) MatchOf(k *incident.Case) (Match, error) {
-	w := s.cases.Get(k.ID)
+	w := paged.Get(&s.cases, k.ID)
 	switch {
 	case w == nil || len(w.kinds) == 0:
 		return Match{}, wrong("case", "Case %s sends no alerts to mute, because it is an exercise or has no signals.", k.ID)
@@ -60,7 +61,7 @@ func (s *State) Preview(x *Situation, match *Match) (Preview, error) {
 	since, hours := x.Now.Add(-week), map[int64]bool{}
 	var severe *watch
 	for _, id := range s.findCasesSince(x, since) {
-		k, w := x.Book.Case(id), s.cases.Get(id)
+		k, w := x.Book.Case(id), paged.Get(&s.cases, id)
 		if w == nil || len(w.kinds) == 0 || w.kinds[0].Type != match.Type {
 			continue
 		}

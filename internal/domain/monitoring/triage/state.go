@@ -96,7 +96,7 @@ func (s *State) init() {
 func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	if x, ok := e.(*incident.Opened); ok && opensUnseen(m, x) {
 		for _, id := range x.Cases {
-			if w := s.cases.Get(id); w != nil {
+			if w := paged.Get(&s.cases, id); w != nil {
 				w.unseen = true
 			}
 		}
@@ -111,11 +111,11 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 		return
 	}
 	s.init()
-	w := s.cases.Get(k.ID)
+	w := paged.Get(&s.cases, k.ID)
 	opened := w == nil
 	if opened {
 		w = &watch{id: k.ID}
-		s.cases.Set(k.ID, w)
+		paged.Set(&s.cases, k.ID, w)
 	}
 	w.unseen = w.unseen && !looksAt(e) // which ends its alert
 	switch e := e.(type) {
@@ -152,10 +152,10 @@ func (s *State) Concerned(b *incident.Book, m incident.Meta, incidentID string) 
 	}
 	for _, in := range b.Family(root.ID) {
 		for _, id := range in.Cases {
-			if w := s.cases.Get(id); w != nil {
+			if w := paged.Get(&s.cases, id); w != nil {
 				if m.ByOperator() || root.Status == incident.StatusClosed {
 					if w.unseen {
-						paged.Append(&s.seen, m.Seq, id)
+						paged.AppendTo(&s.seen, m.Seq, id)
 					}
 					w.unseen = false
 					s.answer(w, m)
@@ -192,7 +192,7 @@ func (s *State) heard(k *incident.Case, w *watch, x *incident.Signal, weight int
 			mute.risen = k.ID
 		} else if s.hides(mute, w, w.subject, m.At) {
 			if mute.count(k.ID, weight, m.At); opened && !s.Muted(m.Seq) {
-				s.muted.Set(m.Seq, new(true))
+				paged.Set(&s.muted, m.Seq, new(true))
 				w.news = ""
 				mute.hide(k.ID)
 			}
@@ -237,7 +237,7 @@ func reachOf(x incident.Subject) int { return len(x.Models) + len(x.Orgs) }
 // answer ends the pages about a case.
 func (s *State) answer(w *watch, m incident.Meta) {
 	for _, key := range w.pages {
-		paged.Append(&s.ends, m.Seq, key)
+		paged.AppendTo(&s.ends, m.Seq, key)
 	}
 	w.pages, w.news = nil, ""
 	w.again.since, w.again.actedAt = time.Time{}, m.At
@@ -261,11 +261,11 @@ func (s *State) settle(b *incident.Book, k *incident.Case, w *watch) {
 func restricted(m *incident.Marking) bool { return m != nil && m.Need != nil }
 
 // Muted reports whether a mute hides the alert about the signal of an entry.
-func (s *State) Muted(entry uint64) bool { return s.muted.Value(entry) }
+func (s *State) Muted(entry uint64) bool { return paged.Value(&s.muted, entry) }
 
 // Kinds returns the types and sources of a real case's signals. The caller must not change them.
 func (s *State) Kinds(caseID string) []Kind {
-	if w := s.cases.Get(caseID); w != nil {
+	if w := paged.Get(&s.cases, caseID); w != nil {
 		return w.kinds
 	}
 	return nil

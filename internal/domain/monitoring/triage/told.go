@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 )
 
@@ -55,7 +56,7 @@ func (t *Told) mild(b *incident.Book) bool {
 }
 
 func (t *Told) fold(s *State, b *incident.Book, m incident.Meta) (func(), error) {
-	w, mute := s.cases.Get(t.Case), s.Mute(t.Mute)
+	w, mute := paged.Get(&s.cases, t.Case), s.Mute(t.Mute)
 	switch {
 	case w == nil:
 		return nil, notFound("Case %q was not found.", t.Case)

@@ -59,8 +59,8 @@ type Book struct {
 
 // AddEffect records the effect of a correction, unless it has one: later ones are those of changes.
 func (b *Book) AddEffect(correction string, e Effect) {
-	if b.effects.Get(correction) == nil {
-		b.effects.Set(correction, &e)
+	if paged.Get(&b.effects, correction) == nil {
+		paged.Set(&b.effects, correction, &e)
 	}
 }
 
@@ -77,7 +77,7 @@ func (b *Book) FoldExposure(e ledger.Entry, x Exposure) (apply func(), err error
 }
 
 // Effect returns the effect of a correction, or nil.
-func (b *Book) Effect(correction string) *Effect { return b.effects.Get(correction) }
+func (b *Book) Effect(correction string) *Effect { return paged.Get(&b.effects, correction) }
 
 // Exposure returns the exposure of an incident, or nil.
 func (b *Book) Exposure(incident string) *Exposure { return b.exposures[incident] }

@@ -4,9 +4,10 @@ package pagedtest
 import (
 	"fmt"
 	"reflect"
-	"strings"
 	"time"
 	"unsafe"
+
+	"andon/internal/lib/paged"
 )
 
 var timeType = reflect.TypeFor[time.Time]()
@@ -67,9 +68,8 @@ func (c compared) diff(a, b reflect.Value) string {
 	case a.IsZero() && b.IsZero(), kind == reflect.Pointer && t.Elem().Kind() == reflect.Struct && isUnsaved(t.Elem()):
 	case t == timeType:
 		return c.diff(reflect.ValueOf(a.Interface().(time.Time).Format(time.RFC3339Nano)), reflect.ValueOf(b.Interface().(time.Time).Format(time.RFC3339Nano)))
-	case strings.HasPrefix(t.String(), "paged.Map["):
-		get := b.Addr().MethodByName("Get")
-		return c.diffMap(openField(a, 0), func(key reflect.Value) reflect.Value { return get.Call([]reflect.Value{key})[0] })
+	case paged.IsMap(t):
+		return c.diffMap(openField(a, 0), func(key reflect.Value) reflect.Value { return paged.GetByReflection(b, key) })
 	case kind == reflect.Struct:
 		for i := range a.NumField() {
 			if d := c.diff(openField(a, i), openField(b, i)); d != "" {

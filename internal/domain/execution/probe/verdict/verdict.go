@@ -111,7 +111,7 @@ func (b *Book) Fold(e ledger.Entry, c Change) (func(), error) {
 		return nil, fmt.Errorf("%q is not a known probe result", c.State)
 	}
 	return func() {
-		b.last.Set(c.Subject(), &Recorded{c, e.At.UTC(), e.Seq})
+		paged.Set(&b.last, c.Subject(), &Recorded{c, e.At.UTC(), e.Seq})
 		if b.failed = slices.DeleteFunc(b.failed, func(s string) bool { return s == c.Subject() }); Failed(c.State) {
 			b.failed = append(b.failed, c.Subject())
 		}
@@ -119,11 +119,11 @@ func (b *Book) Fold(e ledger.Entry, c Change) (func(), error) {
 }
 
 // Of returns the last verdict about a subject; its State is "" if there is none.
-func (b *Book) Of(subject string) Recorded { return b.last.Value(subject) }
+func (b *Book) Of(subject string) Recorded { return paged.Value(&b.last, subject) }
 
 // Failing returns the last verdicts that say that something is wrong, the oldest first.
 func (b *Book) Failing() (all []Recorded) {
-	return slicesx.Map(b.failed, func(subject string) Recorded { return b.last.Value(subject) })
+	return slicesx.Map(b.failed, func(subject string) Recorded { return paged.Value(&b.last, subject) })
 }
 
 // NoIssuedKey is why the verdict is unknown although probes, which state their key, were refused.
