@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/core"
 	gateways "andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/preparation/drill"
 	"andon/order"
 	"andon/plan"
@@ -231,7 +232,7 @@ func TestThePlanSchedulesDrills(t *testing.T) {
 	}))
 	defer endpoint.Close()
 	in := install(t, func(c *config.Config) {
-		c.Control.Alerts = []config.Alert{{URL: endpoint.URL, Secret: "whsec_" + strings.Repeat("a", 32), Events: []string{state.AlertDrill}}}
+		c.Control.Alerts = []config.Alert{{URL: endpoint.URL, Secret: "whsec_" + strings.Repeat("a", 32), Events: []string{alertevent.Drill}}}
 	})
 	in.team(func(p *plan.Plan) {
 		month := correction.Duration(30 * 24 * time.Hour)

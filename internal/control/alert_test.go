@@ -26,8 +26,10 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/words/wordstest"
 	"andon/internal/sim/sink"
 	"andon/ledger"
@@ -37,7 +39,7 @@ import (
 // received is a sink with the endpoint that sends to it.
 type received struct {
 	*sink.Sink
-	core.AlertEndpoint
+	controlconfig.AlertEndpoint
 	server *httptest.Server
 	clock  atomic.Pointer[clock] // nil: the real clock
 	hold   chan struct{}         // nil: it answers at once; otherwise only once this is closed
@@ -45,7 +47,7 @@ type received struct {
 
 func newReceived(t testing.TB, name string, events ...string) *received {
 	t.Helper()
-	r := &received{AlertEndpoint: core.AlertEndpoint{Name: name, Secret: sink.NewSecret(), Events: events}}
+	r := &received{AlertEndpoint: controlconfig.AlertEndpoint{Name: name, Secret: sink.NewSecret(), Events: events}}
 	var err error
 	r.Sink, err = sink.New(r.Secret, func() time.Time {
 		if c := r.clock.Load(); c != nil {
@@ -180,7 +182,7 @@ func TestTheSpecificationsOwnLibraryVerifies(t *testing.T) {
 		seen <- err
 	}))
 	defer server.Close()
-	w := newWorld(t, func(c *core.Config) { c.Alerts = []core.AlertEndpoint{{URL: server.URL, Secret: secret}} })
+	w := newWorld(t, func(c *core.Config) { c.Alerts = []controlconfig.AlertEndpoint{{URL: server.URL, Secret: secret}} })
 	w.create(stopLarge)
 	if err := <-seen; err != nil {
 		t.Error(err)
@@ -259,7 +261,7 @@ func TestANewEndpointBeginsAtNow(t *testing.T) {
 	file := ""
 	w.config = func(c *core.Config) {
 		file = filepath.Join(w.dir, "alerts.json")
-		c.Alerts, c.AlertRetry = []core.AlertEndpoint{r.AlertEndpoint}, time.Millisecond
+		c.Alerts, c.AlertRetry = []controlconfig.AlertEndpoint{r.AlertEndpoint}, time.Millisecond
 	}
 	w.restart()
 	w.create(stopLarge)
@@ -471,31 +473,31 @@ func TestCheckAlerts(t *testing.T) {
 	short := "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 23))
 	long := "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 65))
 	for name, tc := range map[string]struct {
-		e           core.AlertEndpoint
+		e           controlconfig.AlertEndpoint
 		field, says string
 	}{
-		"https":          {core.AlertEndpoint{URL: "https://hooks.example.com/x", Secret: good}, "", ""},
-		"loopback":       {core.AlertEndpoint{URL: "http://127.0.0.1:9/x", Secret: good, Events: []string{"pull", "glass"}}, "", ""},
-		"localhost":      {core.AlertEndpoint{URL: "http://localhost:9", Secret: good}, "", ""},
-		"v6":             {core.AlertEndpoint{URL: "http://[::1]:9", Secret: good, Name: "v6"}, "", ""},
-		"plain":          {core.AlertEndpoint{URL: "http://hooks.example.com/x", Secret: good}, "url", "loopback"},
-		"like loopback":  {core.AlertEndpoint{URL: "http://127.0.0.1.example.com/x", Secret: good}, "url", "loopback"},
-		"metadata":       {core.AlertEndpoint{URL: "https://169.254.169.254/x", Secret: good}, "url", "link-local"},
-		"mapped":         {core.AlertEndpoint{URL: "https://[::ffff:169.254.169.254]/x", Secret: good, Name: "n"}, "url", "link-local"},
-		"file":           {core.AlertEndpoint{URL: "file:///etc/passwd", Secret: good, Name: "n"}, "url", "must be an https://"},
-		"nothing":        {core.AlertEndpoint{Secret: good, Name: "n"}, "url", "must be an https://"},
-		"user":           {core.AlertEndpoint{URL: "https://u:p@hooks.example.com/", Secret: good}, "url", "user name or password"},
-		"fragment":       {core.AlertEndpoint{URL: "https://hooks.example.com/#x", Secret: good}, "url", "fragment"},
-		"no secret":      {core.AlertEndpoint{URL: "https://hooks.example.com/"}, "secret", "missing"},
-		"no prefix":      {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good[6:]}, "secret", "whsec_"},
-		"no base64":      {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: "whsec_???"}, "secret", "base64"},
-		"short":          {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: short}, "secret", "23 bytes"},
-		"long":           {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: long}, "secret", "65 bytes"},
-		"event":          {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good, Events: []string{"pul"}}, "events", "not an event"},
-		"name":           {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good, Name: "a/b"}, "name", "without"},
-		"name of a path": {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good, Name: ".."}, "name", "without"},
+		"https":          {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/x", Secret: good}, "", ""},
+		"loopback":       {controlconfig.AlertEndpoint{URL: "http://127.0.0.1:9/x", Secret: good, Events: []string{"pull", "glass"}}, "", ""},
+		"localhost":      {controlconfig.AlertEndpoint{URL: "http://localhost:9", Secret: good}, "", ""},
+		"v6":             {controlconfig.AlertEndpoint{URL: "http://[::1]:9", Secret: good, Name: "v6"}, "", ""},
+		"plain":          {controlconfig.AlertEndpoint{URL: "http://hooks.example.com/x", Secret: good}, "url", "loopback"},
+		"like loopback":  {controlconfig.AlertEndpoint{URL: "http://127.0.0.1.example.com/x", Secret: good}, "url", "loopback"},
+		"metadata":       {controlconfig.AlertEndpoint{URL: "https://169.254.169.254/x", Secret: good}, "url", "link-local"},
+		"mapped":         {controlconfig.AlertEndpoint{URL: "https://[::ffff:169.254.169.254]/x", Secret: good, Name: "n"}, "url", "link-local"},
+		"file":           {controlconfig.AlertEndpoint{URL: "file:///etc/passwd", Secret: good, Name: "n"}, "url", "must be an https://"},
+		"nothing":        {controlconfig.AlertEndpoint{Secret: good, Name: "n"}, "url", "must be an https://"},
+		"user":           {controlconfig.AlertEndpoint{URL: "https://u:p@hooks.example.com/", Secret: good}, "url", "user name or password"},
+		"fragment":       {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/#x", Secret: good}, "url", "fragment"},
+		"no secret":      {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/"}, "secret", "missing"},
+		"no prefix":      {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good[6:]}, "secret", "whsec_"},
+		"no base64":      {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: "whsec_???"}, "secret", "base64"},
+		"short":          {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: short}, "secret", "23 bytes"},
+		"long":           {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: long}, "secret", "65 bytes"},
+		"event":          {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good, Events: []string{"pul"}}, "events", "not an event"},
+		"name":           {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good, Name: "a/b"}, "name", "without"},
+		"name of a path": {controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good, Name: ".."}, "name", "without"},
 	} {
-		faults := alerts.CheckAlerts([]core.AlertEndpoint{tc.e})
+		faults := controlconfig.CheckAlerts([]controlconfig.AlertEndpoint{tc.e})
 		if tc.field == "" {
 			if len(faults) != 0 {
 				t.Errorf("%s: %+v", name, faults)
@@ -509,14 +511,14 @@ func TestCheckAlerts(t *testing.T) {
 			t.Errorf("%s: the secret is said", name)
 		}
 	}
-	twice := core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good}
-	if f := alerts.CheckAlerts([]core.AlertEndpoint{twice, twice}); len(f) != 1 || f[0].Index != 1 || f[0].Field != "name" {
+	twice := controlconfig.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good}
+	if f := controlconfig.CheckAlerts([]controlconfig.AlertEndpoint{twice, twice}); len(f) != 1 || f[0].Index != 1 || f[0].Field != "name" {
 		t.Errorf("%+v", f)
 	}
-	if f := alerts.CheckAlerts(slices.Repeat([]core.AlertEndpoint{twice}, alerts.MaxAlerts+1)); len(f) == 0 || f[0].Index != alerts.MaxAlerts {
+	if f := controlconfig.CheckAlerts(slices.Repeat([]controlconfig.AlertEndpoint{twice}, controlconfig.MaxAlerts+1)); len(f) == 0 || f[0].Index != controlconfig.MaxAlerts {
 		t.Errorf("%+v", f)
 	}
-	if _, err := New(core.Config{Log: nothingWritten(t), Alerts: []core.AlertEndpoint{{URL: "http://example.com", Secret: good}}, Signer: mustSigner(t)}); err == nil || !strings.Contains(err.Error(), "url") {
+	if _, err := New(core.Config{Log: nothingWritten(t), Alerts: []controlconfig.AlertEndpoint{{URL: "http://example.com", Secret: good}}, Signer: mustSigner(t)}); err == nil || !strings.Contains(err.Error(), "url") {
 		t.Error(err)
 	}
 }
@@ -587,7 +589,7 @@ func alertOf(s *state.State, e ledger.Entry) state.Alert {
 func TestAnAlertOfBreakGlassLeadsToTheReviews(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Pages = func(api http.Handler) (http.Handler, error) { return api, nil } })
-	if link := w.c.alerts.LinkTo(&state.Alert{Event: state.AlertGlass}, 1); !strings.HasSuffix(link, "/reviews") {
+	if link := w.c.alerts.LinkTo(&state.Alert{Event: alertevent.Glass}, 1); !strings.HasSuffix(link, "/reviews") {
 		t.Error(link)
 	}
 }
@@ -610,7 +612,7 @@ func TestAlertTest_FailureShowsInTheList(t *testing.T) {
 
 func TestAlerts_HardStopSaysWhyItMayNotWork(t *testing.T) {
 	t.Parallel()
-	r := newReceived(t, "pager", state.AlertPull)
+	r := newReceived(t, "pager", alertevent.Pull)
 	w := alerted(t, r)
 	w.create(stopLarge)
 	soon(t, "the alert has arrived", func() bool { return len(r.Taken()) == 1 })

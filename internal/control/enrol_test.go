@@ -10,7 +10,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/records/retention"
-	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 )
 
@@ -163,7 +163,7 @@ func TestWhoMadeTheOneThatAsksIsShown(t *testing.T) {
 func (w *world) alarmsAbout(ids ...string) (said []string) {
 	must(w.t, w.log.Read(w.t.Context(), 0, w.c.State.Size, func(e ledger.Entry) error {
 		a := alertOf(w.c.State, e)
-		if a.Event == state.AlertAlarm && slices.ContainsFunc(strings.Fields(a.Text), func(word string) bool { return slices.Contains(ids, word) }) {
+		if a.Event == alertevent.Alarm && slices.ContainsFunc(strings.Fields(a.Text), func(word string) bool { return slices.Contains(ids, word) }) {
 			said = append(said, a.Text)
 		}
 		return nil

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/preparation/drill/conformance"
 	"andon/ledger"
 	"andon/order"
@@ -120,7 +121,7 @@ func TestGaps_ObserveModeIsRecordedAndStaysInTheHistory(t *testing.T) {
 	}))
 	w.c.View(func(s *state.State) {
 		for _, e := range changes {
-			if alerts := s.Alerts(e); len(alerts) != 1 || alerts[0].Event != state.AlertGateway {
+			if alerts := s.Alerts(e); len(alerts) != 1 || alerts[0].Event != alertevent.Gateway {
 				t.Errorf("alerts for %s: %+v", e.Body, alerts)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/bus"
 	"andon/ledger"
 	"andon/order"
@@ -137,7 +138,7 @@ func TestHolds_EndWithoutADecisionClosesTheAlert(t *testing.T) {
 	w.eventually(func() bool { return len(w.entriesOf(entry.TypeHoldAlert)) == 1 })
 	g.end(h, order.HoldTimedOut)
 	alerts := w.awaitHoldEnded(h, order.HoldTimedOut)
-	if len(alerts) != 1 || !alerts[0].Over || alerts[0].Event != state.AlertHold || alerts[0].Key != h.ID {
+	if len(alerts) != 1 || !alerts[0].Over || alerts[0].Event != alertevent.Hold || alerts[0].Key != h.ID {
 		t.Errorf("%+v", alerts)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/people"
 	"andon/ledger"
@@ -622,7 +623,7 @@ func TestStepUpBeforeWhatCannotBeUndone(t *testing.T) {
 	if op.Factor() || asked(w.token, "plan.apply") != nil || asked(w.token, custody.TypeSealed) == nil {
 		t.Fatal("a fresh installation's first operator applies a plan, and destroys nothing")
 	}
-	w.c.Cfg.StepUp = operators.StepUpAlways
+	w.c.Cfg.StepUp = controlconfig.StepUpAlways
 	if asked(w.token, "plan.apply") == nil {
 		t.Fatal("always is not always")
 	}

@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/operators"
+	"andon/internal/domain/controlconfig"
 	oidcsim "andon/internal/sim/issuer"
 )
 
@@ -51,7 +52,7 @@ func newOffice(t *testing.T) *office {
 	id, secret := iss.Client()
 	w := newWorld(t, func(c *core.Config) {
 		c.Listen = addr
-		c.OIDC = &core.OIDC{Issuer: iss.URL(), ClientID: id, ClientSecret: secret, RedirectURL: "http://" + addr + "/api/v1/oidc/callback", RoleClaim: "realm_access.roles", Roles: map[string][]string{
+		c.OIDC = &controlconfig.OIDC{Issuer: iss.URL(), ClientID: id, ClientSecret: secret, RedirectURL: "http://" + addr + "/api/v1/oidc/callback", RoleClaim: "realm_access.roles", Roles: map[string][]string{
 			"andon-administrators": {"administrator"}, "andon-commanders": {"commander"}, "andon-approvers": {"approver"}, "andon-responders": {"responder"}}}
 	})
 	return &office{w, iss, addr}

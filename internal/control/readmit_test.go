@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 )
 
@@ -52,7 +53,7 @@ func TestReadmitted(t *testing.T) {
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
 		if e.Type == entry.TypeReadmitted {
 			a := alertOf(w.c.State, e)
-			alarmed = a.Event == state.AlertAlarm && strings.Contains(a.Text, "credentials of operator com were reset")
+			alarmed = a.Event == alertevent.Alarm && strings.Contains(a.Text, "credentials of operator com were reset")
 			if strings.Contains(string(e.Body), token) {
 				t.Error("the secret is in the ledger")
 			}

@@ -11,6 +11,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/execution/runs"
+	"andon/internal/domain/controlconfig"
 	"andon/ledger"
 )
 
@@ -76,7 +77,7 @@ func TestStorage_LowSpaceAlertsOnce(t *testing.T) {
 	free.Store(99 << 20)
 	pager, other := newReceived(t, "pager"), newReceived(t, "other", "pull")
 	w := newWorld(t, func(c *core.Config) {
-		c.Alerts = []core.AlertEndpoint{pager.AlertEndpoint, other.AlertEndpoint}
+		c.Alerts = []controlconfig.AlertEndpoint{pager.AlertEndpoint, other.AlertEndpoint}
 		c.FreeSpace = func() uint64 { reads.Add(1); return free.Load() }
 	})
 	pager.awaitAlert(t, "alert.alarm", "alarm:disk_space")
@@ -101,7 +102,7 @@ func TestStorage_AlertEndsAfterARestart(t *testing.T) {
 	free.Store(99 << 20)
 	pager := newReceived(t, "pager")
 	w := newWorld(t, func(c *core.Config) {
-		c.Alerts = []core.AlertEndpoint{pager.AlertEndpoint}
+		c.Alerts = []controlconfig.AlertEndpoint{pager.AlertEndpoint}
 		c.FreeSpace = func() uint64 { reads.Add(1); return free.Load() }
 	})
 	pager.awaitAlert(t, "alert.alarm", "alarm:disk_space")

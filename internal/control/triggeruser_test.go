@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/domain/controlconfig"
 	"andon/plan"
 )
 
@@ -63,7 +64,7 @@ func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
 	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case"}} {
 		all, pager := newReceived(t, "all", "incident", "case"), newReceived(t, "pager", "page")
 		w := triggerWorld(t, func(t *plan.Trigger) { t.Severity = severity }, func(c *core.Config) {
-			c.Alerts = []core.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}
+			c.Alerts = []controlconfig.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}
 		})
 		all.clock.Store(w.clock)
 		pager.clock.Store(w.clock)

@@ -13,7 +13,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/audit"
-	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 	"andon/order"
@@ -117,7 +117,7 @@ func TestTheLedgerForks(t *testing.T) {
 				if e.Type == entry.TypeWitnessForked {
 					n++
 					a := alertOf(w.c.State, e)
-					if a.Event == state.AlertSplitView && strings.HasPrefix(a.Text, "The"+strings.TrimPrefix(says, "the")) {
+					if a.Event == alertevent.SplitView && strings.HasPrefix(a.Text, "The"+strings.TrimPrefix(says, "the")) {
 						list++
 					}
 				}

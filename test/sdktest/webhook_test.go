@@ -11,13 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/anthropics/anthropic-sdk-go"
 	anthropicoption "github.com/anthropics/anthropic-sdk-go/option"
 	openaioption "github.com/openai/openai-go/v3/option"
 	"github.com/openai/openai-go/v3/webhooks"
 
-	"andon/internal/control/core"
 	"andon/internal/control/monitoring/intake"
+	"andon/internal/domain/execution/delivery/channel"
 )
 
 // TestWebhooksAreVerifiedAsByTheSDKs gives the same requests to Andon and to both providers' verifiers.
@@ -25,7 +24,7 @@ func TestWebhooksAreVerifiedAsByTheSDKs(t *testing.T) {
 	const body = `{"type":"event","id":"whe_1","created_at":"2026-03-15T10:00:00Z","data":{"type":"user_profile.enforcement_action_opened"}}`
 	raw := []byte("the 32 bytes of a test's secret.")
 	secret := "whsec_" + base64.StdEncoding.EncodeToString(raw)
-	key, err := core.WebhookKey(secret)
+	key, err := channel.Key(secret)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,22 +4,21 @@ import (
 	"fmt"
 	"strings"
 
-	"andon/internal/control/core"
-	"andon/internal/control/monitoring/alerts"
+	"andon/internal/domain/controlconfig"
 )
 
 // Endpoints returns control.alerts in the form that the control plane uses.
-func (c *Control) Endpoints() []core.AlertEndpoint {
-	var out []core.AlertEndpoint
+func (c *Control) Endpoints() []controlconfig.AlertEndpoint {
+	var out []controlconfig.AlertEndpoint
 	for _, a := range c.Alerts {
-		out = append(out, core.AlertEndpoint{Name: a.Name, URL: a.URL, Secret: a.Secret, Events: a.Events})
+		out = append(out, controlconfig.AlertEndpoint{Name: a.Name, URL: a.URL, Secret: a.Secret, Events: a.Events})
 	}
 	return out
 }
 
 // alerts checks control.alerts.
 func (k *checker) alerts() {
-	for _, f := range alerts.CheckAlerts(k.c.Control.Endpoints()) {
+	for _, f := range controlconfig.CheckAlerts(k.c.Control.Endpoints()) {
 		k.fail(fmt.Sprintf("control.alerts[%d].%s", f.Index, f.Field), f.Detail, f.Allowed...)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"fmt"
 	"time"
 
-	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/gateway/settings"
@@ -211,7 +211,7 @@ func Default() *Config {
 		Data: "./andon-data",
 		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor", DefaultCases: true,
 			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30},
-			HistoryMemory: state.DefaultCacheMemory, Probes: Probes{Every: time.Minute}},
+			HistoryMemory: controlconfig.DefaultCacheMemory, Probes: Probes{Every: time.Minute}},
 		Gateway: settings.Default(),
 		sources: map[string]string{},
 		places:  map[string]yamlfile.Place{},

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/control/core"
+	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/gateway/settings"
 )
@@ -68,7 +68,7 @@ func (w *Webhooks) Keys() map[string][][]byte {
 	keys := map[string][][]byte{}
 	for name, secrets := range w.byProvider() {
 		for _, secret := range secrets {
-			if key, err := core.WebhookKey(secret); err == nil {
+			if key, err := channel.Key(secret); err == nil {
 				keys[name] = append(keys[name], key)
 			}
 		}
@@ -84,7 +84,7 @@ func (k *checker) intake() {
 	c := &k.c.Control
 	for name, secrets := range c.Webhooks.byProvider() {
 		for i, secret := range secrets {
-			if _, err := core.WebhookKey(secret); err != nil {
+			if _, err := channel.Key(secret); err != nil {
 				k.fail("control.webhooks."+name, fmt.Sprintf("secret %d is not valid: %v. Copy it again from the provider's webhook settings", i+1, err))
 			}
 		}

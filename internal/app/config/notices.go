@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"andon/internal/control/core"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/netproxy"
@@ -74,9 +74,9 @@ type NamedSecret struct {
 }
 
 // Notices returns the settings of notices in the form that the control plane uses.
-func (c *Config) Notices() core.Notices {
+func (c *Config) Notices() controlconfig.Notices {
 	n := &c.Control.Notices
-	out := core.Notices{Enabled: true, URL: strings.TrimRight(n.URL, "/"), Private: settings.Networks(c.Control.PrivateNetworks), Secrets: map[string]string{}, Paused: n.Paused}
+	out := controlconfig.Notices{Enabled: true, URL: strings.TrimRight(n.URL, "/"), Private: settings.Networks(c.Control.PrivateNetworks), Secrets: map[string]string{}, Paused: n.Paused}
 	for _, s := range n.Secrets {
 		out.Secrets[s.Name] = s.Value
 	}

@@ -8,8 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/control/core"
-	"andon/internal/control/platform/operators"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/people"
 	"andon/internal/gateway/settings"
 )
@@ -78,12 +77,12 @@ func (c *Control) Redirect() string {
 
 // Issuer returns the OpenID Connect settings in the form that the control plane uses, or nil if
 // there are none.
-func (c *Control) Issuer() *core.OIDC {
+func (c *Control) Issuer() *controlconfig.OIDC {
 	o := &c.OIDC
 	if o.Issuer == "" {
 		return nil
 	}
-	return &core.OIDC{Issuer: o.Issuer, ClientID: o.ClientID, ClientSecret: o.ClientSecret, RedirectURL: c.Redirect(), RoleClaim: o.RoleClaim, Roles: o.Roles, Scopes: o.Scopes,
+	return &controlconfig.OIDC{Issuer: o.Issuer, ClientID: o.ClientID, ClientSecret: o.ClientSecret, RedirectURL: c.Redirect(), RoleClaim: o.RoleClaim, Roles: o.Roles, Scopes: o.Scopes,
 		NameDomains: o.NameDomains, StepUpACR: o.StepUpACR}
 }
 
@@ -94,7 +93,7 @@ func (c *Control) Proxies() []netip.Prefix { return settings.Networks(c.TrustedP
 func (k *checker) people() {
 	c := &k.c.Control
 	if i := c.Issuer(); i != nil {
-		wrong := operators.CheckOIDC(i)
+		wrong := controlconfig.CheckOIDC(i)
 		for _, field := range slices.Sorted(maps.Keys(wrong)) {
 			k.fail("control.oidc."+field, wrong[field].Error())
 		}
@@ -112,8 +111,8 @@ func (k *checker) people() {
 			k.fail(s.path, "the duration "+span(s.value)+" is out of range", span(s.least)+" to "+span(s.most))
 		}
 	}
-	if c.StepUp != operators.StepUpFactor && c.StepUp != operators.StepUpAlways {
-		k.fail("control.step_up", fmt.Sprintf("unknown value %q", c.StepUp), operators.StepUpFactor, operators.StepUpAlways)
+	if c.StepUp != controlconfig.StepUpFactor && c.StepUp != controlconfig.StepUpAlways {
+		k.fail("control.step_up", fmt.Sprintf("unknown value %q", c.StepUp), controlconfig.StepUpFactor, controlconfig.StepUpAlways)
 	}
 	for i, text := range c.TrustedProxies {
 		if _, err := settings.ParseNetwork(text); err != nil {

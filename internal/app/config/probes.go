@@ -6,17 +6,17 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/control/core"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/gateway/settings"
 )
 
 // Settings returns control.probes in the form that the control plane uses.
-func (p *Probes) Settings() core.Probes {
+func (p *Probes) Settings() controlconfig.Probes {
 	networks := p.Networks
 	if len(networks) == 0 {
 		networks = []string{"127.0.0.0/8", "::1/128"}
 	}
-	s := core.Probes{Points: map[string]string{}, Networks: settings.Networks(networks), Every: p.Every}
+	s := controlconfig.Probes{Points: map[string]string{}, Networks: settings.Networks(networks), Every: p.Every}
 	for _, point := range p.Points {
 		s.Points[point.Name] = strings.TrimRight(point.URL, "/")
 	}

@@ -4,12 +4,9 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,67 +14,15 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/actuator/driver"
-	"andon/internal/domain/execution/delivery/channel"
-	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/people"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/bus"
-	"andon/internal/lib/netproxy"
 	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 )
-
-// AlertEndpoint is a URL that alerts are sent to, as Standard Webhooks 1.0.
-type AlertEndpoint struct {
-	Name   string   // unique; "": the host of URL
-	URL    string   // https://…, or http:// on a loopback address
-	Secret string   // whsec_ and 24 to 64 bytes in base64; signs each alert
-	Events []string // of state.AlertEvents; none: all
-}
-
-// Label returns the endpoint's name, or the host of its URL.
-func (e *AlertEndpoint) Label() string {
-	if e.Name != "" {
-		return e.Name
-	}
-	u, err := url.Parse(e.URL)
-	if err != nil {
-		return ""
-	}
-	return u.Host
-}
-
-// Address returns the endpoint's URL, checked. Plain HTTP is allowed on loopback addresses
-// only.
-func (e *AlertEndpoint) Address() (*url.URL, error) {
-	u, err := url.Parse(e.URL)
-	switch {
-	case err != nil || u.Host == "" || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https":
-		return nil, errors.New("must be an https:// URL, or an http:// URL on a loopback address")
-	case u.User != nil:
-		return nil, errors.New("must not contain a user name or password; set secret to have requests signed instead")
-	case u.Fragment != "":
-		return nil, errors.New("must not contain a #fragment")
-	case u.Scheme == "http" && !netproxy.IsLoopback(u.Hostname()):
-		return nil, errors.New("must use https://, because http:// is allowed only on a loopback address")
-	}
-	if a, err := netip.ParseAddr(u.Hostname()); err == nil && NeverSent(a) {
-		return nil, fmt.Errorf("must not point to %s, because Andon does not send to link-local, multicast or unspecified addresses", a)
-	}
-	return u, nil
-}
-
-// NeverSent reports whether an address is refused as a destination: cloud metadata services
-// answer on link-local addresses, and no single intended host on the others.
-func NeverSent(a netip.Addr) bool { return egress.Never(a) }
-
-// Key returns the secret's bytes.
-func (e *AlertEndpoint) Key() ([]byte, error) { return WebhookKey(e.Secret) }
-
-// WebhookKey returns the bytes of a secret of Standard Webhooks.
-func WebhookKey(secret string) ([]byte, error) { return channel.Key(secret) }
 
 // Config configures a control plane.
 type Config struct {
@@ -131,10 +76,10 @@ type Config struct {
 	Joining *Joining // nil: gateways can connect only with the shared token
 	Local   string   // name of the gateway in this process; "": none, or it connects over the bus
 
-	OIDC     *OIDC          // identity provider for log-in; nil: none
-	Sessions people.Span    // how long sessions last; default people.DefaultSpan
-	StepUp   string         // StepUpFactor (default) or StepUpAlways
-	Proxies  []netip.Prefix // whose X-Forwarded-For and X-Forwarded-Proto are trusted
+	OIDC     *controlconfig.OIDC // identity provider for log-in; nil: none
+	Sessions people.Span         // how long sessions last; default people.DefaultSpan
+	StepUp   string              // controlconfig.StepUpFactor (default) or controlconfig.StepUpAlways
+	Proxies  []netip.Prefix      // whose X-Forwarded-For and X-Forwarded-Proto are trusted
 
 	Hashing people.Params // of passwords; default people.Standard
 
@@ -152,15 +97,15 @@ type Config struct {
 
 	Actuators []driver.Settings // checked, and with their defaults
 
-	Alerts []AlertEndpoint // receive alarms and hard stops; optional
-	URL    string          // base of links in alerts; "": the address it listens on
+	Alerts []controlconfig.AlertEndpoint // receive alarms and hard stops; optional
+	URL    string                        // base of links in alerts; "": the address it listens on
 
-	Notices Notices
+	Notices controlconfig.Notices
 
 	Webhooks   map[string][][]byte // keys that sign the webhooks of providers, by provider; none: they are refused
 	Thresholds measure.Thresholds  // of the metrics; default measure.DefaultThresholds
 
-	Probes Probes // the zero value: probes are sent on request only, and each gateway calls itself
+	Probes controlconfig.Probes // the zero value: probes are sent on request only, and each gateway calls itself
 
 	AlertRetry time.Duration // default alertRetry
 	Hearing    time.Duration // default HearingTime
@@ -212,19 +157,6 @@ func UTC(t time.Time) time.Time {
 // one.
 func ModelDecidedAs(m *api.Model) string {
 	return cmp.Or(m.Base, m.SameAs, m.Name)
-}
-
-// OIDC configures an identity provider whose users may log in.
-type OIDC struct {
-	Issuer       string // its URL, exactly as in its tokens
-	ClientID     string
-	ClientSecret string              // "": a public client
-	RedirectURL  string              // of GET /api/v1/oidc/callback, as browsers reach it and as registered with the issuer
-	RoleClaim    string              // the claim with the user's roles, in the ID token or else from UserInfo; dots reach into objects: realm_access.roles
-	Roles        map[string][]string // value of the claim → roles in Andon
-	Scopes       []string            // requested in addition to openid
-	NameDomains  []string            // email domains whose addresses can give a name that is in the plan
-	StepUpACR    string              // authentication class that a step-up needs; "": any recent log-in
 }
 
 // Bounds of what gateways can make the control plane store.

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -55,7 +56,7 @@ func (c *Core) alert(e ledger.Entry, a state.Alert) {
 		c.Sound(a.Text, "detail", a.Detail, "entry", e.Seq, "by", e.Actor)
 	case a.Alarm:
 		c.Sound(a.Text, "entry", e.Seq, "by", e.Actor)
-	case a.Event == state.AlertPull:
+	case a.Event == alertevent.Pull:
 		c.Log.Warn("ALERT: "+a.Text, "entry", e.Seq, "by", e.Actor)
 	}
 }

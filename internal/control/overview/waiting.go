@@ -10,8 +10,8 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
-	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/words"
 )
 
@@ -250,7 +250,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		}
 		out = append(out, t)
 	}
-	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, state.AlertPage) }) {
+	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, alertevent.Page) }) {
 		if people := m.withoutContact(); len(people) > 0 {
 			summary := "Andon may be unable to page " + strings.Join(people, ", ") + " (on call)"
 			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "alerts", Action: words.ListAlerts.With("--help"), Route: "GET /api/v1/alerts",

@@ -12,6 +12,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/entry"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/people"
 	"andon/ledger"
@@ -173,7 +174,7 @@ var peopleEvents = []declared{
 			return "operator " + b.ID + " was given new credentials through the control plane's data folder"
 		},
 		Alert: func(s *State, _ ledger.Entry, b entry.ReadmittedBody) []Alert {
-			return []Alert{{Event: AlertAlarm, Text: "The credentials of operator " + s.NameOf(b.ID) + " were reset by someone with access to the control plane's data folder. Check that this was intended.", Correction: b.ID, Alarm: true}}
+			return []Alert{{Event: alertevent.Alarm, Text: "The credentials of operator " + s.NameOf(b.ID) + " were reset by someone with access to the control plane's data folder. Check that this was intended.", Correction: b.ID, Alarm: true}}
 		}},
 	Event[entry.APITokenBody]{Type: entry.TypeAPIToken, Fold: foldAPIToken,
 		About: func(b entry.APITokenBody) Subject { return Subject{Credential: b.ID} },

@@ -6,13 +6,10 @@ import (
 	"andon/api"
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/execution/actuator"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 	"andon/order"
 )
-
-// AlertActuator says that a target has not reached its desired state in time, that it has left it, or that Andon
-// no longer acts on it. Its key is the actuator's name.
-const AlertActuator = "actuator"
 
 var actuatorEvents = []declared{
 	Event[actuator.Commanded]{Type: actuator.TypeCommanded, Fold: foldActuatorCommand,
@@ -29,7 +26,7 @@ var actuatorEvents = []declared{
 		}},
 	Event[actuator.Interruption]{Type: actuator.TypeInterrupted, Fold: foldActuatorInterruption, Text: actuator.Interruption.Explain,
 		Alert: func(_ *State, _ ledger.Entry, b actuator.Interruption) []Alert {
-			return []Alert{{Event: AlertActuator, Key: b.Name, Alarm: true, Text: makeSentence(b.Explain()) + " " + b.Advise()}}
+			return []Alert{{Event: alertevent.Actuator, Key: b.Name, Alarm: true, Text: makeSentence(b.Explain()) + " " + b.Advise()}}
 		}},
 	Event[actuator.Interruption]{Type: actuator.TypeResumed, Fold: foldActuatorInterruption,
 		Text: func(b actuator.Interruption) string { return "actuator " + b.Name + " is in control.actuators again" }},
@@ -61,7 +58,7 @@ func foldActuatorCommand(s *State, e ledger.Entry, b actuator.Commanded, _ *orde
 }
 
 func alertOnActuator(_ *State, e ledger.Entry, b actuator.Progress) []Alert {
-	a := Alert{Event: AlertActuator, Key: b.Name, Over: b.Resolves, Alarm: !b.Resolves}
+	a := Alert{Event: alertevent.Actuator, Key: b.Name, Over: b.Resolves, Alarm: !b.Resolves}
 	switch {
 	case b.Resolves:
 		a.Text = fmt.Sprintf("Actuator %s is confirmed as %s.", b.Name, b.State)

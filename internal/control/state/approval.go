@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
@@ -120,7 +121,7 @@ func agreedByRelated(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
 	if len(who) == 0 {
 		return nil
 	}
-	return []Alert{{Event: AlertAlarm, Text: "Approval request " + p.ID + " by " + s.NameOf(p.By) + " was approved by " + strings.Join(who, ", ") + ". Check that these accounts belong to different people."}}
+	return []Alert{{Event: alertevent.Alarm, Text: "Approval request " + p.ID + " by " + s.NameOf(p.By) + " was approved by " + strings.Join(who, ", ") + ". Check that these accounts belong to different people."}}
 }
 
 // tally says which of the approvals of a request an entry is: " (1 of 2)".

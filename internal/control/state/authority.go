@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/ledger"
@@ -33,7 +34,7 @@ var authorityEvents = []declared{
 		Mentions: func(b entry.OverdueBody) mention.Refs { return mentionCorrections(b.ID) },
 		Text:     entry.OverdueBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.OverdueBody) []Alert {
-			return []Alert{{Event: AlertOverdue, Text: makeSentence(b.Text()), Correction: b.ID, Alarm: true}}
+			return []Alert{{Event: alertevent.Overdue, Text: makeSentence(b.Text()), Correction: b.ID, Alarm: true}}
 		}},
 	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked,
 		Mentions: func(b entry.AskedBody) mention.Refs { return mention.Refs{Opens: b.ID, Subjects: b.SubjectIDs()} },
@@ -46,7 +47,7 @@ var authorityEvents = []declared{
 		if p == nil {
 			return nil
 		}
-		return []Alert{{Event: AlertOverdue, Text: "Approval request " + b.ID + ", in which " + s.NameOf(p.By) + " asked to " + s.AsksTo(&p.AskedBody) + ", was not approved in time.", About: b.ID, Alarm: true}}
+		return []Alert{{Event: alertevent.Overdue, Text: "Approval request " + b.ID + ", in which " + s.NameOf(p.By) + " asked to " + s.AsksTo(&p.AskedBody) + ", was not approved in time.", About: b.ID, Alarm: true}}
 	}),
 	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass,
 		Mentions: func(b entry.BreakGlassBody) mention.Refs {
@@ -54,7 +55,7 @@ var authorityEvents = []declared{
 		},
 		Text: entry.BreakGlassBody.Text,
 		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
-			return []Alert{{Event: AlertGlass, Text: "Operator " + s.NameOf(e.Actor) + " used break-glass to bypass the approval rules and " + s.AsksTo(b.Asked()) + ".", Detail: b.Says, Alarm: true}}
+			return []Alert{{Event: alertevent.Glass, Text: "Operator " + s.NameOf(e.Actor) + " used break-glass to bypass the approval rules and " + s.AsksTo(b.Asked()) + ".", Detail: b.Says, Alarm: true}}
 		}},
 	Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed,
 		Mentions: func(b entry.ReviewedBody) mention.Refs { return mention.Refs{Review: b.ID} },
@@ -75,7 +76,7 @@ var authorityEvents = []declared{
 			if v.Of != "pull" {
 				what = s.NameOf(v.By) + " used break-glass"
 			}
-			return []Alert{{Event: AlertOverdue, Text: "Review " + b.ID + " is overdue. Another operator must decide whether this action was justified: " + what + ".", About: b.ID, Alarm: true}}
+			return []Alert{{Event: alertevent.Overdue, Text: "Review " + b.ID + " is overdue. Another operator must decide whether this action was justified: " + what + ".", About: b.ID, Alarm: true}}
 		}},
 }
 
@@ -93,7 +94,7 @@ func answer(kind, how string) declared {
 			if kind == entry.TypeGiven || s.isAboutExerciseFiling(b.ID) {
 				return nil
 			}
-			return []Alert{{Event: AlertApproval, Text: "Approval request " + b.ID + " was " + how + " by " + s.NameOf(e.Actor) + ".", Key: b.ID, Over: true}}
+			return []Alert{{Event: alertevent.Approval, Text: "Approval request " + b.ID + " was " + how + " by " + s.NameOf(e.Actor) + ".", Key: b.ID, Over: true}}
 		}}
 }
 
@@ -110,7 +111,7 @@ func outcome(kind, how string, alert func(*State, ledger.Entry, entry.EndedBody)
 				out = alert(s, e, b)
 			}
 			if !b.Overdue {
-				out = append(out, Alert{Event: AlertApproval, Text: "Approval request " + b.ID + " " + how + ".", Key: b.ID, Over: true})
+				out = append(out, Alert{Event: alertevent.Approval, Text: "Approval request " + b.ID + " " + how + ".", Key: b.ID, Over: true})
 			}
 			return out
 		}}

@@ -10,20 +10,18 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"andon/internal/domain/controlconfig"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/paged/rowfile"
 	"andon/ledger"
 )
-
-// DefaultCacheMemory is how many bytes of recently read history stay in memory unless the operator sets a limit.
-const DefaultCacheMemory = 32 << 20
 
 // CacheOptions says where and how a State is saved.
 type CacheOptions struct {
 	Path     string           // of a local file that no other State uses
 	Logger   *slog.Logger     // default: no log
 	Interval uint64           // entries between two saves, and so about the most that a start replays; default: 1,000
-	Memory   int              // bytes of recently read history that stay in memory; default: DefaultCacheMemory
+	Memory   int              // bytes of recently read history that stay in memory; default: controlconfig.DefaultCacheMemory
 	HasRoom  func() bool      // reports whether the file may grow without taking space that the ledger needs; default: always
 	OnRead   func(key string) // is called for each row of history that is read after Open; for tests
 }
@@ -79,7 +77,7 @@ func Open(ctx context.Context, log ledger.Log, options CacheOptions) (*State, er
 		return nil, err
 	}
 	s := r.state
-	s.cache, s.pager.Read, s.pager.RecentBytes = c, c.readRow, cmp.Or(c.Memory, DefaultCacheMemory)
+	s.cache, s.pager.Read, s.pager.RecentBytes = c, c.readRow, cmp.Or(c.Memory, controlconfig.DefaultCacheMemory)
 	c.pager, c.saved = s.pager, r.saved
 	c.file.Store(r.file)
 	c.folded.Store(s.Size)

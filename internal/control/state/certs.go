@@ -3,6 +3,7 @@ package state
 import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state/certs"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/credential"
 	"andon/ledger"
 	"andon/order"
@@ -61,10 +62,10 @@ var caEvents = []declared{
 	}},
 	Event[entry.CAOverdue]{Type: entry.TypeCAOverdue, Fold: into(authorities, (*certs.Authorities).MarkOverdue), Text: entry.CAOverdue.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.CAOverdue) []Alert {
-			return []Alert{{Event: AlertOverdue, Text: b.Text(), Alarm: true}}
+			return []Alert{{Event: alertevent.Overdue, Text: b.Text(), Alarm: true}}
 		}},
 	Event[entry.CAEnding]{Type: entry.TypeCAEnding, Fold: into(authorities, (*certs.Authorities).WarnOfEnd), Text: entry.CAEnding.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.CAEnding) []Alert {
-			return []Alert{{Event: AlertAlarm, Text: b.Text(), Alarm: true}}
+			return []Alert{{Event: alertevent.Alarm, Text: b.Text(), Alarm: true}}
 		}},
 }

@@ -13,9 +13,6 @@ import (
 	"andon/order"
 )
 
-// AlertCorrection reports each CorrectionChange. It includes the scope, so an endpoint has to ask for it by name.
-const AlertCorrection = "correction"
-
 // The values of CorrectionChange.Change.
 const (
 	ChangeBegan   = "began"

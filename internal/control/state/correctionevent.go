@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -40,7 +41,7 @@ var correctionEvents = []declared{
 		Text: func(b entry.ChangedBody) string { return "correction " + b.ID + " was lifted" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
 			if b.With == "" && e.Actor == System && b.IsUnratified() { // by the control plane itself, which loosens
-				out = append(out, Alert{Event: AlertOverdue, Text: "Correction " + b.ID + " was lifted automatically, because it was " + b.Reason + ".", Correction: b.ID, Key: b.ID + " lapsed"})
+				out = append(out, Alert{Event: alertevent.Overdue, Text: "Correction " + b.ID + " was lifted automatically, because it was " + b.Reason + ".", Correction: b.ID, Key: b.ID + " lapsed"})
 			}
 			return append(out, s.over(b.ID, "was lifted by "+s.DoneBy(e))...)
 		}},
@@ -66,7 +67,7 @@ var correctionEvents = []declared{
 			return "stop " + b.ID + " was raised to level " + b.Level + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
-			return []Alert{{Event: AlertPull, Text: "Stop " + b.ID + " was raised to level " + b.Level + " by " + s.DoneBy(e) + ".", Correction: b.ID}}
+			return []Alert{{Event: alertevent.Pull, Text: "Stop " + b.ID + " was raised to level " + b.Level + " by " + s.DoneBy(e) + ".", Correction: b.ID}}
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeShared, Fold: foldChanged, About: aboutChanged,
 		Text: func(b entry.ChangedBody) string {
@@ -161,7 +162,7 @@ var pointEvents = []declared{
 	}},
 	Event[entry.ModeBody]{Type: entry.TypeModeChanged, Fold: foldModeChanged, Text: entry.ModeBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.ModeBody) []Alert {
-			return []Alert{{Event: AlertGateway, Key: b.Mode + " " + b.Name, Text: makeSentence(b.Text())}}
+			return []Alert{{Event: alertevent.Gateway, Key: b.Mode + " " + b.Name, Text: makeSentence(b.Text())}}
 		}},
 	Event[entry.RemovedBody]{Type: entry.TypeRemoved, Fold: foldPointRemoved, Text: func(b entry.RemovedBody) string {
 		return "gateway " + b.Name + " was deleted from the list of gateways" + because(b.Reason)
@@ -183,7 +184,7 @@ func hardStops(how string, cs ...correction.Correction) []Alert {
 	if n := len(hard) - 1; n > 0 {
 		text += fmt.Sprintf(" and %d more", n)
 	}
-	return []Alert{{Event: AlertPull, Text: text + ".", Correction: hard[0].ID}}
+	return []Alert{{Event: alertevent.Pull, Text: text + ".", Correction: hard[0].ID}}
 }
 
 // over ends the alerts about a correction that is no longer in force.
@@ -193,14 +194,14 @@ func (s *State) over(id, how string) (out []Alert) {
 		return nil
 	}
 	if HardStop(&r.Correction) {
-		out = append(out, Alert{Event: AlertPull, Text: "Correction " + id + " (" + CorrectionWords(&r.Correction) + ") " + how + ".", Correction: id, Over: true})
+		out = append(out, Alert{Event: alertevent.Pull, Text: "Correction " + id + " (" + CorrectionWords(&r.Correction) + ") " + how + ".", Correction: id, Over: true})
 	}
 	return append(out, s.settled(r, how, false)...)
 }
 
 // revoked returns the alert about a revocation.
 func (s *State) revoked(e ledger.Entry, what string) []Alert {
-	return []Alert{{Event: AlertRevoked, Text: makeSentence(what + " was revoked by " + s.DoneBy(e))}}
+	return []Alert{{Event: alertevent.Revoked, Text: makeSentence(what + " was revoked by " + s.DoneBy(e))}}
 }
 
 // alertRatified alerts if the operator who ratifies had created the account of the correction's
@@ -211,7 +212,7 @@ func alertRatified(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) 
 		return nil
 	}
 	if note := s.RelationshipsWith(s.Operators[e.Actor], r.CreatedBy, e.At); note != "" && b.With == "" {
-		out = append(out, Alert{Event: AlertAlarm, Text: "Correction " + b.ID + " was confirmed by " + s.NameOf(e.Actor) + " (" + api.NoteInWords(note) + "). Check that this is not the same person who applied it.", Correction: b.ID})
+		out = append(out, Alert{Event: alertevent.Alarm, Text: "Correction " + b.ID + " was confirmed by " + s.NameOf(e.Actor) + " (" + api.NoteInWords(note) + "). Check that this is not the same person who applied it.", Correction: b.ID})
 	}
 	if b.With == "" {
 		out = append(out, s.settled(r, "was confirmed by "+s.NameOf(e.Actor), true)...)

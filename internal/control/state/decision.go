@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
 	"andon/order"
@@ -38,7 +39,7 @@ var decisionEvents = func() (out []declared) {
 		if t == incident.TypeDecisionOverdue {
 			d.Alert = func(_ *State, _ ledger.Entry, b incident.DecisionEvent) []Alert {
 				id, _ := b.Of()
-				return []Alert{{Event: AlertOverdue, Text: "Decision " + id + " is overdue, and its default option was not applied. An operator needs to decide.", About: id, Detail: b.(*incident.DecisionOverdue).Why, Alarm: true}}
+				return []Alert{{Event: alertevent.Overdue, Text: "Decision " + id + " is overdue, and its default option was not applied. An operator needs to decide.", About: id, Detail: b.(*incident.DecisionOverdue).Why, Alarm: true}}
 			}
 		}
 		out = append(out, d)

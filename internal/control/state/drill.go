@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/internal/control/state/mention"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/preparation/drill"
 	"andon/ledger"
@@ -40,19 +41,19 @@ var drillEvents = []declared{
 			if d := s.Drills.Get(b.ID); d != nil && d.What == drill.Conformance { // the operator who ran it sees the result
 				return nil
 			}
-			return []Alert{{Event: AlertDrill, Text: s.Drills.Report(b.ID), About: b.ID}}
+			return []Alert{{Event: alertevent.Drill, Text: s.Drills.Report(b.ID), About: b.ID}}
 		}},
 	Event[drill.Injected]{Type: drill.TypeInjected, Fold: into(drills, (*drill.Book).Inject),
 		Mentions: func(b drill.Injected) mention.Refs { return mention.Refs{Cases: []string{b.Case}} },
 		Text:     drill.Injected.Says,
 		About:    func(b drill.Injected) Subject { return Subject{Incidents: b.Incidents} },
 		Alert: func(_ *State, _ ledger.Entry, b drill.Injected) []Alert {
-			return []Alert{{Event: AlertDrill, Text: b.Says(), About: b.ID}}
+			return []Alert{{Event: alertevent.Drill, Text: b.Says(), About: b.ID}}
 		}},
 	Event[drill.Scored]{Type: drill.TypeScored, Fold: into(drills, (*drill.Book).Score), Text: drill.Scored.Text},
 	Event[drill.Detour]{Type: drill.TypeDetour, Fold: into(drills, (*drill.Book).AddDetour), Text: drill.Detour.Text},
 	Event[drill.Reminded]{Type: drill.TypeReminded, Fold: into(drills, (*drill.Book).Remind), Text: drill.Reminded.Text,
 		Alert: func(_ *State, _ ledger.Entry, b drill.Reminded) []Alert {
-			return []Alert{{Event: AlertDrill, Text: b.Text()}}
+			return []Alert{{Event: alertevent.Drill, Text: b.Text()}}
 		}},
 }

@@ -50,7 +50,7 @@ func into[Part, Body any](part func(*State) *Part, fold func(*Part, ledger.Entry
 
 // Alert is what recipients of alerts learn about an entry.
 type Alert struct {
-	Event      string // one of AlertEvents
+	Event      string // a constant of package alertevent
 	Text       string // it may leave the company: no customers, titles, reasons or texts of errors
 	Over       bool   // it ends the earlier alert with the same Event and Key
 	Correction string // id, if it is about one
@@ -58,43 +58,14 @@ type Alert struct {
 	Filing     string // id, if it is about one
 	About      string // what to look at, if neither Correction nor Key names it: a-1, d-1, i-1 or v-1
 
-	Page  *triage.Page // whom it is for, with AlertPage
-	Count int          // of held requests, with AlertHold
+	Page  *triage.Page // whom it is for, with alertevent.Page
+	Count int          // of held requests, with alertevent.Hold
 
-	Failover entry.FailoverBody // with AlertFailover
+	Failover entry.FailoverBody // with alertevent.Failover
 
 	Alarm  bool   // a person has to look at it, and the log does not say so yet
 	Detail string // for the log only: not all recipients of alerts may read it
 }
-
-// Events that an alert endpoint can subscribe to.
-const (
-	AlertPull      = "pull"       // a stop of L3 or higher, however it was applied
-	AlertGlass     = "glass"      // break-glass was used
-	AlertOverdue   = "overdue"    // not ratified, approved or reviewed in time
-	AlertGateway   = "gateway"    // a gateway refused an order, is ahead of this control plane, or runs twice
-	AlertSplitView = "split_view" // a gateway has seen another history of the ledger
-	AlertRosterGap = "roster_gap" // no one is on call, or soon will not be
-	AlertProbe     = "probe"      // a correction is ineffective or too wide, or a surface is bypassed
-	AlertRevoked   = "revoked"    // a key, token, credential or signing key was revoked
-	AlertEndpoint  = "endpoint"   // another endpoint was disabled
-	AlertIncident  = "incident"   // an incident of severity SEV-1 or SEV-2
-	AlertCase      = "case"       // a triage case that is new, worse, larger or late
-	AlertApproval  = "approval"   // a request for approval
-	AlertDecision  = "decision"   // a decision that has to be made
-	AlertDrill     = "drill"      // a drill has ended or is due, or an exercise has given an inject
-	AlertFiling    = "filing"     // a filing was created, or its deadline is near
-	AlertEnding    = "ending"     // a timed restriction ends soon, or has ended
-	AlertAlarm     = "alarm"      // any other alarm
-
-	AlertRestoration = "restoration"        // a stage was breached, has no data, or does not pass
-	AlertPage        = triage.EventPage     // a message about a triage case for the person on call
-	AlertDetector    = triage.EventDetector // a source of signals is mostly wrong
-)
-
-// AlertEvents are the events that an endpoint gets by default: all except AlertCorrection.
-var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertFailover, AlertActuator, AlertRestoration, AlertRevoked, AlertEndpoint,
-	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertFiling, AlertHold, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
 type declared interface {

@@ -4,13 +4,11 @@ import (
 	"maps"
 
 	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
-
-// AlertFailover reports that gateways send a model's requests to its fallback because of the provider's errors.
-const AlertFailover = "failover"
 
 // failoverState is what the ledger says about failovers, by model.
 type failoverState struct {
@@ -25,14 +23,14 @@ var failoverEvents = []declared{
 		},
 		Alert: func(_ *State, _ ledger.Entry, b entry.FailoverBody) []Alert {
 			text := makeSentence(b.DescribeBeginning()) + " To see whether they are served, run: " + words.Command("requests", "--model", b.Model)
-			return []Alert{{Event: AlertFailover, Key: b.Model, Text: text, Failover: b}}
+			return []Alert{{Event: alertevent.Failover, Key: b.Model, Text: text, Failover: b}}
 		}},
 	Event[entry.FailoverBody]{Type: entry.TypeFailoverEnded, Text: entry.FailoverBody.DescribeEnd,
 		Fold: func(s *State, _ ledger.Entry, b entry.FailoverBody, _ *order.Order) (func(), error) {
 			return func() { delete(s.Failovers.Open, b.Model) }, nil
 		},
 		Alert: func(_ *State, _ ledger.Entry, b entry.FailoverBody) []Alert {
-			return []Alert{{Event: AlertFailover, Key: b.Model, Text: makeSentence(b.DescribeEnd()), Failover: b, Over: true}}
+			return []Alert{{Event: alertevent.Failover, Key: b.Model, Text: makeSentence(b.DescribeEnd()), Failover: b, Over: true}}
 		}},
 	Event[entry.RetriedBody]{Type: entry.TypeModelRetried,
 		Text: func(b entry.RetriedBody) string {

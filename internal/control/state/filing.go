@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/control/entry"
 	"andon/internal/domain/execution/filing"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 	"andon/order"
 )
@@ -45,9 +46,9 @@ func (s *State) alertFiling(event filing.Event) []Alert {
 	if !ok || s.InExercise(x.Incident) {
 		return nil
 	}
-	due := Alert{Event: AlertFiling, Text: makeSentence(x.Text()), Filing: x.ID, Key: x.ID, Over: x.Stage == filing.StageOver}
+	due := Alert{Event: alertevent.Filing, Text: makeSentence(x.Text()), Filing: x.ID, Key: x.ID, Over: x.Stage == filing.StageOver}
 	overdue := due
-	overdue.Event, overdue.Alarm = AlertOverdue, !due.Over
+	overdue.Event, overdue.Alarm = alertevent.Overdue, !due.Over
 	switch {
 	case x.Stage == filing.StageOverdue:
 		return []Alert{overdue}

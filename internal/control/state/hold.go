@@ -7,14 +7,12 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
-
-// AlertHold is the event for a request that waits for an operator.
-const AlertHold = "hold"
 
 // holdAlertPause is the shortest time between two alerts for one caller and correction.
 const holdAlertPause = 10 * time.Minute
@@ -104,10 +102,10 @@ func describeHoldEnd(b entry.HoldEndedBody) string {
 func makeHoldEndAlerts(_ *State, _ ledger.Entry, b entry.HoldEndedBody) (alerts []Alert) {
 	text := "A request that filter " + b.Correction + " held " + api.DescribeHoldOutcome(b.Outcome) + "."
 	if b.ClosesAlert {
-		alerts = append(alerts, Alert{Event: AlertHold, Over: true, Text: text, Correction: b.Correction, Key: b.ID})
+		alerts = append(alerts, Alert{Event: alertevent.Hold, Over: true, Text: text, Correction: b.Correction, Key: b.ID})
 	}
 	if b.Outcome == order.HoldEscaped {
-		alerts = append(alerts, Alert{Event: AlertAlarm, Text: text + " Upgrade gateway " + b.Gateway + ".", Correction: b.Correction, Alarm: true})
+		alerts = append(alerts, Alert{Event: alertevent.Alarm, Text: text + " Upgrade gateway " + b.Gateway + ".", Correction: b.Correction, Alarm: true})
 	}
 	return alerts
 }
@@ -115,12 +113,12 @@ func makeHoldEndAlerts(_ *State, _ ledger.Entry, b entry.HoldEndedBody) (alerts 
 var holdAlerted = Event[entry.HoldAlertBody]{Type: entry.TypeHoldAlert, Fold: foldHoldAlert, Text: describeHoldAlert,
 	Mentions: func(b entry.HoldAlertBody) mention.Refs { return mentionCorrections(b.Correction) },
 	Alert: func(_ *State, _ ledger.Entry, b entry.HoldAlertBody) []Alert {
-		return []Alert{{Event: AlertHold, Text: makeSentence(describeHoldAlert(b)), Correction: b.Correction, Key: b.ID, Count: b.Count}}
+		return []Alert{{Event: alertevent.Hold, Text: makeSentence(describeHoldAlert(b)), Correction: b.Correction, Key: b.ID, Count: b.Count}}
 	}}
 
 // endHoldAlert lets a pager close the alert about a request once an operator has decided on it.
 func endHoldAlert(_ *State, _ ledger.Entry, b entry.HoldBody) []Alert {
-	return []Alert{{Event: AlertHold, Over: true, Text: "An operator has decided on a request that filter " + b.Correction + " held.", Correction: b.Correction, Key: b.ID}}
+	return []Alert{{Event: alertevent.Hold, Over: true, Text: "An operator has decided on a request that filter " + b.Correction + " held.", Correction: b.Correction, Key: b.ID}}
 }
 
 func describeHoldAlert(b entry.HoldAlertBody) string {

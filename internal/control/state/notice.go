@@ -2,6 +2,7 @@ package state
 
 import (
 	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 	"andon/order"
 )
@@ -15,7 +16,7 @@ var noticeEvents = func() (out []declared) {
 			},
 			Alert: func(_ *State, _ ledger.Entry, b notice.Event) []Alert {
 				if w, ok := b.(*notice.Written); ok && w.Reminds != "" && !w.Exercise {
-					return []Alert{{Event: AlertOverdue, Text: w.Says(), Key: w.Reminds, About: w.Incident, Over: w.Kind == notice.Last}}
+					return []Alert{{Event: alertevent.Overdue, Text: w.Says(), Key: w.Reminds, About: w.Incident, Over: w.Kind == notice.Last}}
 				}
 				return nil
 			}})

@@ -2,6 +2,7 @@ package state
 
 import (
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 )
 
@@ -46,5 +47,5 @@ func alertUndeliveredBundle(_ *State, _ ledger.Entry, c advisory.Change) []Alert
 	if c.Delivery != advisory.Failed {
 		return nil
 	}
-	return []Alert{{Event: AlertAlarm, Alarm: true, Text: "Bundle " + c.ID + " could not be delivered to its peer. To see why: andon peers bundles " + c.ID}}
+	return []Alert{{Event: alertevent.Alarm, Alarm: true, Text: "Bundle " + c.ID + " could not be delivered to its peer. To see why: andon peers bundles " + c.ID}}
 }

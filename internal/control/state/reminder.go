@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 	"andon/order"
 )
@@ -79,7 +80,7 @@ func (s *State) ended(r *Record) {
 // together, and of those that are still overdue, there is one alert.
 func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert) {
 	add := func(event, text, id, key string) {
-		out = append(out, Alert{Event: event, Text: text, Correction: id, Key: key, Alarm: event == AlertOverdue})
+		out = append(out, Alert{Event: event, Text: text, Correction: id, Key: key, Alarm: event == alertevent.Overdue})
 	}
 	words := func(id string) string {
 		if r := s.Correction(id); r != nil {
@@ -89,29 +90,29 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 	}
 	const apart = 3
 	if len(b.Ending)+len(b.Ended) > apart {
-		add(AlertEnding, makeSentence(entry.RemindedBody{Ending: b.Ending, Ended: b.Ended}.Text()), "", "")
+		add(alertevent.Ending, makeSentence(entry.RemindedBody{Ending: b.Ending, Ended: b.Ended}.Text()), "", "")
 	} else {
 		for _, x := range b.Ending {
-			add(AlertEnding, "Correction "+x.ID+words(x.ID)+" expires at "+x.At.UTC().Format("15:04 UTC")+". Extend it if it is still needed.", x.ID, "")
+			add(alertevent.Ending, "Correction "+x.ID+words(x.ID)+" expires at "+x.At.UTC().Format("15:04 UTC")+". Extend it if it is still needed.", x.ID, "")
 		}
 		for _, id := range b.Ended {
-			add(AlertEnding, "Correction "+id+words(id)+" has ended.", id, id+" ended")
+			add(alertevent.Ending, "Correction "+id+words(id)+" has ended.", id, id+" ended")
 		}
 	}
 	for _, id := range b.Ratify {
 		if r := s.Correction(id); r != nil && r.Ratification != nil {
-			add(AlertApproval, "Correction "+id+words(id)+" needs confirmation from "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+formatDeadline(r.Ratification.Until)+".", id, "")
+			add(alertevent.Approval, "Correction "+id+words(id)+" needs confirmation from "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+formatDeadline(r.Ratification.Until)+".", id, "")
 		}
 	}
 	for _, item := range b.Overdue {
 		if id, ok := strings.CutPrefix(item, "correction "); ok {
-			add(AlertOverdue, "Correction "+id+" is past its reminder date"+b.Whom(s.NameOf, item)+". Extend it if it is still needed, or lift it.", id, "")
+			add(alertevent.Overdue, "Correction "+id+" is past its reminder date"+b.Whom(s.NameOf, item)+". Extend it if it is still needed, or lift it.", id, "")
 		} else {
-			add(AlertOverdue, makeSentence(entry.ItemWords(item)+" is overdue"+b.Whom(s.NameOf, item)), "", item)
+			add(alertevent.Overdue, makeSentence(entry.ItemWords(item)+" is overdue"+b.Whom(s.NameOf, item)), "", item)
 		}
 	}
 	if len(b.Still) > 0 {
-		add(AlertOverdue, "These items are "+entry.RemindedBody{Still: b.Still}.Text()+b.Whom(s.NameOf, b.Still...)+".", "", fmt.Sprintf("entry %d", e.Seq))
+		add(alertevent.Overdue, "These items are "+entry.RemindedBody{Still: b.Still}.Text()+b.Whom(s.NameOf, b.Still...)+".", "", fmt.Sprintf("entry %d", e.Seq))
 	}
 	return out
 }
@@ -123,19 +124,19 @@ func (s *State) settled(r *Record, how string, ratified bool) (out []Alert) {
 		out = append(out, Alert{Event: event, Text: "Correction " + r.ID + " " + how + ".", Correction: r.ID, Over: true})
 	}
 	if !r.EndTold.IsZero() && (r.EndRecorded() || !r.EndTold.Equal(r.ExpiresAt)) {
-		over(AlertEnding)
+		over(alertevent.Ending)
 	}
 	if u := r.Ratification; u != nil && (ratified && !u.Pending() || r.EndRecorded() && u.Pending()) { // else it was settled before, or is not yet
 		if u.Told {
-			over(AlertApproval)
+			over(alertevent.Approval)
 		}
 		if u.Overdue {
-			over(AlertOverdue)
+			over(alertevent.Overdue)
 			return out
 		}
 	}
 	if s.Reminder.Sent["correction "+r.ID].Times > 0 {
-		over(AlertOverdue)
+		over(alertevent.Overdue)
 	}
 	return out
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"reflect"
 
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -27,7 +28,7 @@ var restorationEvents = func() (out []declared) {
 func makeRestorationAlert(b *recovery.Event) Alert {
 	bare := *b
 	bare.Reason, bare.Whom = b.DescribePause(), "its callers"
-	return Alert{Event: AlertRestoration, Text: words.Capital(bare.Says()), Detail: b.Reason, Key: b.ID, Over: b.Settles, Alarm: b.Alarms()}
+	return Alert{Event: alertevent.Restoration, Text: words.Capital(bare.Says()), Detail: b.Reason, Key: b.ID, Over: b.Settles, Alarm: b.Alarms()}
 }
 
 // foldRestoration puts a restoration's clauses into its corrections. It gives none to one that another command has set back.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
 	"andon/order"
@@ -28,11 +29,11 @@ var triggerEvents = []declared{
 			return func() { s.Triggers.Update(b, e.At.UTC()); s.Triage().Updated(s.Book(), b, e.At) }, s.firedFor(b.Trigger, b.Incident)
 		},
 		Alert: func(s *State, _ ledger.Entry, b trigger.Updated) []Alert {
-			in, event := s.Book().Root(b.Incident), AlertIncident
+			in, event := s.Book().Root(b.Incident), alertevent.Incident
 			if !b.Tenfold || in.Kind == incident.Exercise {
 				return s.alertContained(b.Trigger, b.Incident, b.Containment)
 			} else if incident.Sev2.Worse(in.Severity) {
-				event = AlertCase
+				event = alertevent.Case
 			}
 			return []Alert{{Event: event, About: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has grown tenfold, according to its trigger. Check whether its severity and corrections still fit."}}
 		}},
@@ -46,9 +47,9 @@ func (s *State) alertContained(name, id string, c trigger.Containment) []Alert {
 	}
 	text := "Trigger " + name + " automatically applied the temporary correction " + c.Correction + " to contain " + string(in.Severity) + " incident " + in.ID + "."
 	if incident.Sev2.Worse(in.Severity) {
-		return []Alert{{Event: AlertCase, About: in.ID, Text: text}}
+		return []Alert{{Event: alertevent.Case, About: in.ID, Text: text}}
 	}
-	return []Alert{{Event: AlertIncident, Key: in.ID, Text: text}}
+	return []Alert{{Event: alertevent.Incident, Key: in.ID, Text: text}}
 }
 
 func (s *State) firedFor(trigger, id string) error {

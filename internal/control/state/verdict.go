@@ -2,6 +2,7 @@ package state
 
 import (
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 )
 
@@ -10,7 +11,7 @@ var verdictEvents = []declared{
 		About: func(b verdict.Change) Subject { return Subject{Corrections: b.Corrections()} },
 		Alert: func(_ *State, _ ledger.Entry, b verdict.Change) []Alert {
 			if failed := verdict.Failed(b.State); failed || verdict.Failed(b.Was) {
-				return []Alert{{Event: AlertProbe, Text: b.Headline(), Detail: b.Why, Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
+				return []Alert{{Event: alertevent.Probe, Text: b.Headline(), Detail: b.Why, Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
 			}
 			return nil
 		}},

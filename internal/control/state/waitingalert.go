@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 	"andon/ledger"
@@ -40,11 +41,11 @@ func incidentAlerts(s *State, e ledger.Entry, in *incident.Incident) []Alert {
 		if e.Actor != System {
 			text += " by " + s.DoneBy(e)
 		}
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: text + "."}}
+		return []Alert{{Event: alertevent.Incident, Key: in.ID, Text: text + "."}}
 	case e.Type == "incident.severity":
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: "Incident " + in.ID + " is now " + string(in.Severity) + ".", Over: true}}
+		return []Alert{{Event: alertevent.Incident, Key: in.ID, Text: "Incident " + in.ID + " is now " + string(in.Severity) + ".", Over: true}}
 	case over && (e.Type == "incident.closed" || e.Type == "incident.merged"):
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: "Incident " + in.ID + " was closed or merged by " + s.DoneBy(e) + ".", Over: true}}
+		return []Alert{{Event: alertevent.Incident, Key: in.ID, Text: "Incident " + in.ID + " was closed or merged by " + s.DoneBy(e) + ".", Over: true}}
 	}
 	return nil
 }
@@ -57,14 +58,14 @@ func alertDecision(s *State, _ ledger.Entry, b incident.DecisionEvent) []Alert {
 		return nil
 	}
 	if made, ok := b.(*incident.DecisionMadeBody); ok {
-		return []Alert{{Event: AlertDecision, Text: "Decision " + id + " was made by " + s.NameOf(made.By) + ".", Key: id, Over: true}}
+		return []Alert{{Event: alertevent.Decision, Text: "Decision " + id + " was made by " + s.NameOf(made.By) + ".", Key: id, Over: true}}
 	}
 	text := "Decision " + id
 	if d.Incident != "" {
 		text += " for incident " + d.Incident
 	}
 	text += " must be made" + formatDeadline(d.Deadline) + "."
-	return []Alert{{Event: AlertDecision, Text: text, Key: id}}
+	return []Alert{{Event: alertevent.Decision, Text: text, Key: id}}
 }
 
 func (s *State) exercises(id string) bool {
@@ -77,5 +78,5 @@ func alertAsked(s *State, e ledger.Entry, b entry.AskedBody) []Alert {
 	if d := s.Decision.All.Get(b.Subject); d != nil && s.exercises(d.Incident) || s.isAboutExerciseFiling(b.ID) {
 		return nil
 	}
-	return []Alert{{Event: AlertApproval, Key: b.ID, Text: "Operator " + s.NameOf(e.Actor) + " asks to " + s.AsksTo(&b) + ". Request " + b.ID + " needs approval from " + entry.OthersOf(b.Takes.Approvals, b.Takes.Approvers) + formatDeadline(b.Until) + "."}}
+	return []Alert{{Event: alertevent.Approval, Key: b.ID, Text: "Operator " + s.NameOf(e.Actor) + " asks to " + s.AsksTo(&b) + ". Request " + b.ID + " needs approval from " + entry.OthersOf(b.Takes.Approvals, b.Takes.Approvers) + formatDeadline(b.Until) + "."}}
 }

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
@@ -43,11 +44,11 @@ var witnessEvents = []declared{
 	}},
 	Event[entry.AlarmedBody]{Type: entry.TypeWitnessAlarmed, Fold: foldAlarmed, Text: entry.AlarmedBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.AlarmedBody) []Alert {
-			return []Alert{{Event: AlertSplitView, Text: makeSentence(b.Text())}}
+			return []Alert{{Event: alertevent.SplitView, Text: makeSentence(b.Text())}}
 		}},
 	Event[entry.ForkedBody]{Type: entry.TypeWitnessForked, Fold: foldForked, Text: func(b entry.ForkedBody) string { return b.Says() },
 		Alert: func(_ *State, _ ledger.Entry, b entry.ForkedBody) []Alert {
-			return []Alert{{Event: AlertSplitView, Text: makeSentence(b.Says() + " (" + b.Evidence().Error() + ")")}}
+			return []Alert{{Event: alertevent.SplitView, Text: makeSentence(b.Says() + " (" + b.Evidence().Error() + ")")}}
 		}},
 }
 

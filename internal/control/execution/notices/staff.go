@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
 	"andon/ledger"
@@ -111,7 +112,7 @@ func (c *Service) pagesOf(e ledger.Entry) (out []state.Alert) {
 		if !strings.HasPrefix(e.Type, "paging.") && len(s.Triage().Ends(e.Seq)) == 0 {
 			return nil
 		}
-		return slicesx.Filter(s.Alerts(e), func(a state.Alert) bool { return a.Event == state.AlertPage })
+		return slicesx.Filter(s.Alerts(e), func(a state.Alert) bool { return a.Event == alertevent.Page })
 	})
 }
 

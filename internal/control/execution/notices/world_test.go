@@ -24,6 +24,7 @@ import (
 	"andon/internal/control"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
@@ -100,7 +101,7 @@ func newWorld(t *testing.T) *world {
 	must(t, err)
 	w.signer, err = note.NewSigner(key)
 	must(t, err)
-	w.cfg = core.Config{Listen: "127.0.0.1:0", Models: []api.Model{{Name: "large"}}, Hearing: time.Millisecond, Store: store.Dir(w.dir), Notices: core.Notices{Enabled: true, Secrets: map[string]string{"pager": "routing-key"}},
+	w.cfg = core.Config{Listen: "127.0.0.1:0", Models: []api.Model{{Name: "large"}}, Hearing: time.Millisecond, Store: store.Dir(w.dir), Notices: controlconfig.Notices{Enabled: true, Secrets: map[string]string{"pager": "routing-key"}},
 		Now: func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }}
 	w.cfg.Signer, err = order.GenerateSigner()
 	must(t, err)

@@ -13,14 +13,14 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
-	"andon/internal/control/core"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/gateway"
 	"andon/internal/gateway/settings"
 )
 
 // installServing returns an installation whose provider answers, and an API key of acme.
 func installServing(t *testing.T) (in *installation, key string) {
-	in = install(t, core.Probes{Every: time.Second})
+	in = install(t, controlconfig.Probes{Every: time.Second})
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, `{"choices":[{"message":{"role":"assistant","content":"hi"}}]}`)

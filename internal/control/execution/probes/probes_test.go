@@ -27,6 +27,7 @@ import (
 	"andon/api/client"
 	"andon/internal/control"
 	"andon/internal/control/core"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/gateway"
@@ -65,7 +66,7 @@ type installation struct {
 
 var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 
-func install(t testing.TB, probes core.Probes) *installation {
+func install(t testing.TB, probes controlconfig.Probes) *installation {
 	provider := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the provider got %s", r.URL) }))
 	t.Cleanup(provider.Close)
 	in := &installation{t: t, signer: must(order.GenerateSigner()), server: must(bus.Embedded(bus.Options{})), provider: provider.URL,
@@ -196,7 +197,7 @@ func (in *installation) entries(want ...string) {
 func TestEachGatewayIsProbedAfterACorrection(t *testing.T) {
 	t.Parallel()
 	for via, networks := range map[string][]netip.Prefix{"announced": loopback, "itself": nil} {
-		in := install(t, core.Probes{Every: time.Second, Networks: networks})
+		in := install(t, controlconfig.Probes{Every: time.Second, Networks: networks})
 		in.gateways("gw-1", "gw-2")
 		id := in.block("acme", "")
 		in.verdict(id, verdict.Effective)
@@ -217,7 +218,7 @@ func TestEachGatewayIsProbedAfterACorrection(t *testing.T) {
 
 func TestAnOlderEndedCorrectionKeepsItsVerdictWithoutDetails(t *testing.T) {
 	t.Parallel()
-	in := install(t, core.Probes{Every: time.Second, Networks: loopback})
+	in := install(t, controlconfig.Probes{Every: time.Second, Networks: loopback})
 	in.gateways("gw-1", "gw-2")
 	lift := func(id string) { ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"}) }
 	active, older, newer := in.block("initech", ""), in.block("acme", ""), in.block("globex", "")
@@ -270,7 +271,7 @@ func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 	t.Parallel()
 	var in *installation
 	f := newFault(t, func() order.Signer { return in.signer })
-	in = install(t, core.Probes{Every: time.Second, Networks: loopback, Points: map[string]string{"gw-2": f.URL}})
+	in = install(t, controlconfig.Probes{Every: time.Second, Networks: loopback, Points: map[string]string{"gw-2": f.URL}})
 	f.leadTo(in.gateways("gw-1", "gw-2")[1])
 	incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
 	id := in.block("acme", `,"incident":"`+incident+`"`)
@@ -305,7 +306,7 @@ func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 // The ledger's last verdict stays effective when another correction hides the result.
 func TestAnIncidentShowsTheCurrentVerdict(t *testing.T) {
 	t.Parallel()
-	in := install(t, core.Probes{Every: time.Second})
+	in := install(t, controlconfig.Probes{Every: time.Second})
 	in.gateways("gw-1")
 	incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
 	id := ask[api.Correction](in, "POST", "/corrections", jsontext.Value(
@@ -322,7 +323,7 @@ func TestProbesRunBeforeAccessIsRestored(t *testing.T) {
 	t.Parallel()
 	var in *installation
 	f := newFault(t, func() order.Signer { return in.signer })
-	in = install(t, core.Probes{Every: time.Hour, Points: map[string]string{"gw-1": f.URL}})
+	in = install(t, controlconfig.Probes{Every: time.Hour, Points: map[string]string{"gw-1": f.URL}})
 	f.leadTo(in.gateways("gw-1")[0])
 	for _, restore := range []func(id string){
 		func(id string) {
@@ -354,7 +355,7 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 	defer provider.Close()
 	public := newFault(t, nil)
 	public.to.Store(must(url.Parse(provider.URL)))
-	in := install(t, core.Probes{Every: time.Second, Points: map[string]string{"gw-1": public.URL}})
+	in := install(t, controlconfig.Probes{Every: time.Second, Points: map[string]string{"gw-1": public.URL}})
 	g := in.gateways("gw-1")[0]
 	files := fstest.MapFS{}
 	for name, data := range must(plan.Example("company", time.Now())) {
@@ -412,7 +413,7 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 		t.Error("the plan check does not see that a gateway answers")
 	}
 
-	public.leadTo(install(t, core.Probes{}).gateways("gw-1")[0]) // of another installation, with the same name
+	public.leadTo(install(t, controlconfig.Probes{}).gateways("gw-1")[0]) // of another installation, with the same name
 	in.verdict(id, verdict.Bypassed)
 }
 
@@ -421,7 +422,7 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 func BenchmarkVerdictOf100Gateways(b *testing.B) {
 	for via, networks := range map[string][]netip.Prefix{"announced": loopback, "itself": nil} {
 		b.Run(via, func(b *testing.B) {
-			in := install(b, core.Probes{Every: time.Hour, Networks: networks})
+			in := install(b, controlconfig.Probes{Every: time.Hour, Networks: networks})
 			var names []string
 			for i := range 100 {
 				names = append(names, fmt.Sprintf("gw-%03d", i))

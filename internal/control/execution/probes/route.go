@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/execution/probe/arrival"
 	"andon/internal/domain/execution/probe/call"
 	"andon/order"
@@ -150,7 +151,7 @@ func announced(p *fleet.Point) (all []listener) {
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" {
 			continue
 		}
-		if at, err := netip.ParseAddrPort(u.Host); err == nil && !core.NeverSent(at.Addr()) {
+		if at, err := netip.ParseAddrPort(u.Host); err == nil && !egress.Never(at.Addr()) {
 			all = append(all, listener{u.Scheme + "://" + at.String(), at.Addr()})
 		}
 	}
@@ -181,7 +182,7 @@ func (c *Service) signer() order.Signer {
 // the installation's own, and uses no proxy.
 func (c *Service) newClient() *http.Client {
 	dial := arrival.Dial(&net.Dialer{Control: func(_, to string, _ syscall.RawConn) error {
-		if at, err := netip.ParseAddrPort(to); err != nil || core.NeverSent(at.Addr()) {
+		if at, err := netip.ParseAddrPort(to); err != nil || egress.Never(at.Addr()) {
 			return fmt.Errorf("cannot send test requests to %s, because link-local, multicast and unspecified addresses are not allowed", to)
 		}
 		return nil

@@ -10,10 +10,11 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
 )
 
-func (e *alertEnd) followsCorrections() bool { return slices.Contains(e.Events, state.AlertCorrection) }
+func (e *alertEnd) followsCorrections() bool { return slices.Contains(e.Events, alertevent.Correction) }
 
 // correctionAlerts returns a message for each correction that an entry has begun, changed or ended. It describes
 // the correction as it was then, however late it is delivered.
@@ -21,7 +22,7 @@ func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued
 	return core.Read(c.Core, func(s *state.State) (out []queued) {
 		seq := x.Seq
 		for i, cor := range s.ChangedBy(seq) {
-			a := state.Alert{Event: state.AlertCorrection, Correction: cor.ID}
+			a := state.Alert{Event: alertevent.Correction, Correction: cor.ID}
 			data := alertData{Entry: &seq, Key: keyOf(&a, seq), By: x.Actor, Correction: cor.ID, Link: c.LinkTo(&a, seq),
 				Says:   "Correction " + cor.ID + " (" + cor.Title + ") " + cor.Change + ".",
 				Change: cor.Change, Kind: cor.Kind, Scope: cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/core"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 )
@@ -56,7 +56,7 @@ type hook struct {
 }
 
 // NewHook returns a hook for a valid endpoint. Package egress says where it connects.
-func NewHook(e *core.AlertEndpoint) (*hook, error) {
+func NewHook(e *controlconfig.AlertEndpoint) (*hook, error) {
 	u, err := e.Address()
 	if err != nil {
 		return nil, err

@@ -12,8 +12,9 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
-	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
@@ -29,7 +30,7 @@ type Outage struct {
 // OutageWatch alerts the team while a process cannot take stops, and when it can again. It needs neither the database
 // nor a running control plane.
 type OutageWatch struct {
-	Endpoints []core.AlertEndpoint
+	Endpoints []controlconfig.AlertEndpoint
 	Find      func(context.Context) Outage // returns the current outage
 	Patience  time.Duration                // how long an outage must last before it is reported
 	Notes     store.Store                  // on the local disk, for open alerts, so that the next process can end them
@@ -48,7 +49,7 @@ func (w *OutageWatch) Run(ctx context.Context) {
 	defer senders.Wait()
 	watched := false
 	for _, e := range w.Endpoints {
-		if len(e.Events) > 0 && !slices.Contains(e.Events, state.AlertAlarm) {
+		if len(e.Events) > 0 && !slices.Contains(e.Events, alertevent.Alarm) {
 			continue
 		}
 		h, err := NewHook(&e)
@@ -120,7 +121,7 @@ func (w *OutageWatch) keepInformed(ctx context.Context, endpoint string, h *hook
 // deliver repeats a message until the endpoint has accepted it or is gone. It returns false if ctx ends first.
 func (w *OutageWatch) deliver(ctx context.Context, endpoint string, h *hook, data alertData) bool {
 	data.By = core.System
-	m := Message{Type: "alert." + state.AlertAlarm, Timestamp: time.Now().UTC().Round(0), Data: data}
+	m := Message{Type: "alert." + alertevent.Alarm, Timestamp: time.Now().UTC().Round(0), Data: data}
 	if data.Over {
 		m.Type += ".over"
 	}

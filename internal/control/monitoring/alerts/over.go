@@ -13,6 +13,7 @@ import (
 
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/recovery/afteraction"
 )
 
@@ -35,21 +36,21 @@ func (c *Service) LinkTo(a *state.Alert, entry uint64) string {
 	case a.Correction != "" && !page:
 		at = "/api/v1/corrections/" + a.Correction
 	case !page:
-	case a.Event == state.AlertHold:
+	case a.Event == alertevent.Hold:
 		at = "/holds?hold=" + url.QueryEscape(a.Key)
 	case a.Correction != "":
 		at = "/corrections/" + a.Correction
-	case a.Event == state.AlertActuator:
+	case a.Event == alertevent.Actuator:
 		at = "/actuators"
-	case a.Event == state.AlertPage && a.About != "":
+	case a.Event == alertevent.Page && a.About != "":
 		at = "/triage/" + a.About
-	case a.Event == state.AlertPage, a.Event == state.AlertDetector, strings.HasPrefix(a.Key, "m-"):
+	case a.Event == alertevent.Page, a.Event == alertevent.Detector, strings.HasPrefix(a.Key, "m-"):
 		at = "/triage"
-	case a.Event == state.AlertFailover:
+	case a.Event == alertevent.Failover:
 		at = "/models/" + url.PathEscape(a.Key)
-	case a.Event == state.AlertGlass:
+	case a.Event == alertevent.Glass:
 		at = "/reviews"
-	case a.Event == state.AlertGateway:
+	case a.Event == alertevent.Gateway:
 		at = "/gateways"
 	default:
 		at = pageOf(cmp.Or(a.About, a.Key))

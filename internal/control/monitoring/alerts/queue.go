@@ -16,7 +16,9 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
@@ -44,7 +46,7 @@ type alerts struct {
 
 // alertEnd is an endpoint with its deliveries. Only its own goroutine writes to it.
 type alertEnd struct {
-	core.AlertEndpoint
+	controlconfig.AlertEndpoint
 	host    string // the only part of its address that is shown
 	digest  string // of its address
 	hook    *hook
@@ -84,7 +86,7 @@ type alertProgress struct {
 
 // OpenAlerts reads the configured endpoints. A new one gets alerts from now on.
 func (c *Service) OpenAlerts() error {
-	if faults := CheckAlerts(c.Cfg.Alerts); len(faults) > 0 {
+	if faults := controlconfig.CheckAlerts(c.Cfg.Alerts); len(faults) > 0 {
 		f := faults[0]
 		return fmt.Errorf("alert endpoint %d: %s: %s", f.Index, f.Field, f.Detail)
 	}
@@ -105,7 +107,7 @@ func (c *Service) OpenAlerts() error {
 			return err
 		}
 		if e.host = u.Scheme + "://" + u.Host; len(e.Events) == 0 {
-			e.Events = state.AlertEvents
+			e.Events = alertevent.Default
 		}
 		if e.hook, err = NewHook(&cfg); err != nil {
 			return err
@@ -335,17 +337,17 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		}
 		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Filing: a.Filing, Link: c.LinkTo(&a, seq)}
 		data.Model, data.Fallback, data.Cause = a.Failover.Model, a.Failover.Fallback, a.Failover.Cause
-		if a.Event == state.AlertPull && !a.Over {
+		if a.Event == alertevent.Pull && !a.Over {
 			c.View(func(s *state.State) { data.Says += c.describeDoubts(s.Correction(a.Correction)) })
 		}
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += c.containment(a.About) + data.Page.call()
 		}
-		if a.Event == state.AlertHold {
+		if a.Event == alertevent.Hold {
 			data.Hold, data.Count = a.Key, a.Count
 		}
-		if a.Event == state.AlertActuator {
+		if a.Event == alertevent.Actuator {
 			data.Actuator = a.Key
 		}
 		out = append(out, queued{id, seq, Message{name, x.At.UTC(), data}})

@@ -8,7 +8,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/timex"
 )
 
@@ -16,8 +16,8 @@ import (
 // because they must be sent when nothing can be written.
 
 const (
-	keyLowSpace   = state.AlertAlarm + ":disk_space"
-	keyUnwritable = state.AlertAlarm + ":cannot_write"
+	keyLowSpace   = alertevent.Alarm + ":disk_space"
+	keyUnwritable = alertevent.Alarm + ":cannot_write"
 
 	// spaceMargin is how far the free space must rise above the limit before its alert ends, so that
 	// a disk at the limit does not page again and again.
@@ -41,7 +41,7 @@ type storageAlert struct {
 // WatchStorage alerts an endpoint while the disk is nearly full or the ledger cannot be written, until the
 // control plane stops. After a restart, a problem that continues is reported again, and one that is over is ended.
 func (c *Service) WatchStorage(ctx context.Context, e *alertEnd) {
-	if !slices.Contains(e.Events, state.AlertAlarm) {
+	if !slices.Contains(e.Events, alertevent.Alarm) {
 		return
 	}
 	unwritable := storageAlert{key: keyUnwritable, ended: "The control plane can write to its disk again."}
@@ -85,7 +85,7 @@ func (a *storageAlert) update(present bool, problem string, now time.Time) {
 	if a.pending != nil || present == a.open && !a.unsure {
 		return
 	}
-	m := Message{Type: "alert." + state.AlertAlarm, Timestamp: now, Data: alertData{Key: a.key, Says: problem, By: core.System}}
+	m := Message{Type: "alert." + alertevent.Alarm, Timestamp: now, Data: alertData{Key: a.key, Says: problem, By: core.System}}
 	if !present {
 		m.Type, m.Data.Over, m.Data.Says = m.Type+".over", true, a.ended
 	}

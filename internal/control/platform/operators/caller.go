@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -110,7 +111,7 @@ func (c *Service) ResolveToken(s *state.State, hash [sha256.Size]byte) *state.Op
 	as := *op
 	as.Roles &= k.Roles
 	as.Roles |= k.Lent & op.Lends()
-	as.Via = &state.Caller{Late: c.LatestNow, Always: c.Cfg.StepUp == StepUpAlways, Cred: *k, Self: &as}
+	as.Via = &state.Caller{Late: c.LatestNow, Always: c.Cfg.StepUp == controlconfig.StepUpAlways, Cred: *k, Self: &as}
 	return &as
 }
 

@@ -24,12 +24,6 @@ import (
 	"andon/internal/domain/people"
 )
 
-// When a step-up is needed, in addition to irreversible actions.
-const (
-	StepUpFactor = "factor" // for accounts with more than a token
-	StepUpAlways = "always"
-)
-
 // Rate limit of one credential. A person never reaches it; it protects the control plane
 // from a runaway program. Creating corrections is counted separately.
 const (

@@ -19,8 +19,8 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/lib/netproxy"
 	"andon/internal/lib/slicesx"
 )
@@ -43,7 +43,7 @@ var signatures = []string{oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.E
 // issuer is an OpenID Connect provider. Its configuration is fetched when it is first
 // needed, so the control plane can start without it.
 type issuer struct {
-	core.OIDC
+	controlconfig.OIDC
 	http *http.Client
 
 	mu       sync.Mutex
@@ -59,40 +59,8 @@ type discovery struct {
 	AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
 }
 
-// CheckOIDC returns what is wrong with the settings of an identity provider, by field.
-func CheckOIDC(o *core.OIDC) map[string]error {
-	out := map[string]error{}
-	for field, raw := range map[string]string{"issuer": o.Issuer, "redirect_url": o.RedirectURL} {
-		u, err := url.Parse(raw)
-		switch {
-		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.RawQuery != "" || u.Scheme != "https" && u.Scheme != "http":
-			out[field] = errors.New("must be an https:// URL without credentials, a query or a fragment")
-		case u.Scheme == "http" && !netproxy.IsLoopback(u.Hostname()):
-			out[field] = errors.New("must use https://, because http:// is allowed only on a loopback address")
-		}
-	}
-	if u, err := url.Parse(o.RedirectURL); out["redirect_url"] == nil && err == nil && u.Path != "/api/v1/oidc/callback" {
-		out["redirect_url"] = errors.New("must end in /api/v1/oidc/callback")
-	}
-	if o.ClientID == "" {
-		out["client_id"] = errors.New("is required; set it to the client ID that your identity provider assigned to Andon")
-	}
-	if o.RoleClaim == "" {
-		out["role_claim"] = errors.New("is required; set it to the token claim that lists a user's roles, such as groups")
-	}
-	if len(o.Roles) == 0 {
-		out["roles"] = errors.New("is required; map each value of the role claim to Andon roles")
-	}
-	for value, roles := range o.Roles {
-		if _, err := authority.ParseRoles(roles...); err != nil || value == "" {
-			out["roles"] = fmt.Errorf("%q: %w", value, errors.Join(err))
-		}
-	}
-	return out
-}
-
-func newIssuer(o *core.OIDC) (*issuer, error) {
-	for field, err := range CheckOIDC(o) {
+func newIssuer(o *controlconfig.OIDC) (*issuer, error) {
+	for field, err := range controlconfig.CheckOIDC(o) {
 		return nil, fmt.Errorf("the single sign-on setting %s is not valid: %w", field, err)
 	}
 	return &issuer{OIDC: *o, http: &http.Client{

@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/domain/preparation/drill/halt"
 	"andon/order"
@@ -64,10 +65,10 @@ func (c *Service) readEmergency(x *api.DrillEmergency) (*emergencyOrder, error) 
 }
 
 // adminURL reports whether text is an origin that the control plane may send to: without a path, and
-// not at an address that core.NeverSent refuses.
+// not at an address that egress.Never refuses.
 func adminURL(text string) bool {
 	scheme, rest, _ := strings.Cut(strings.TrimSuffix(text, "/"), "://")
-	_, err := (&core.AlertEndpoint{URL: "https://" + rest}).Address()
+	_, err := (&controlconfig.AlertEndpoint{URL: "https://" + rest}).Address()
 	return err == nil && (scheme == "http" || scheme == "https") && !strings.ContainsAny(rest, "/?#")
 }
 

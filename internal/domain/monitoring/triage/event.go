@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
@@ -39,11 +40,11 @@ type Message struct {
 
 // The events of alerts that this package causes.
 const (
-	EventCase     = "case"
-	EventIncident = "incident"
-	EventEnding   = "ending"
-	EventPage     = "page"
-	EventDetector = "detector"
+	EventCase     = alertevent.Case
+	EventIncident = alertevent.Incident
+	EventEnding   = alertevent.Ending
+	EventPage     = alertevent.Page
+	EventDetector = alertevent.Detector
 )
 
 var bodies = map[string]func() Event{

@@ -1,4 +1,4 @@
-package core
+package controlconfig
 
 import (
 	"net/netip"
@@ -8,7 +8,7 @@ import (
 
 // Notices configures the messages to the contacts of the plan.
 type Notices struct {
-	Enabled bool              // notices are written; it needs Config.Store
+	Enabled bool              // notices are written; it needs a store
 	URL     string            // base of the links that acknowledge a notice; "": that of the API
 	Private []netip.Prefix    // private networks that addresses of the plan may lead to
 	Mail    *channel.SMTP     // nil: no mail is sent

@@ -1,4 +1,4 @@
-package core
+package controlconfig
 
 import (
 	"net/netip"
