@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"andon/internal/lib/words"
 )
 
 // Policy is a compiled set of corrections. It is immutable and safe for concurrent use. It
@@ -87,7 +89,7 @@ func compileAll(cs []*Correction, lists Lists) (*Policy, error) {
 	}
 	for i := range cs {
 		if err := cs[i].check(false); err != nil {
-			return nil, fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", quote(cs[i].ID), err)
+			return nil, fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", words.QuoteInput(cs[i].ID), err)
 		}
 	}
 	sorted, err := arrange(cs)
@@ -123,7 +125,7 @@ func arrange(cs []*Correction) ([]*Correction, error) {
 		seen := make(map[string]struct{}, len(cs))
 		for i := range cs {
 			if _, ok := seen[cs[i].ID]; ok {
-				return nil, fmt.Errorf("more than one correction has the ID %s", quote(cs[i].ID))
+				return nil, fmt.Errorf("more than one correction has the ID %s", words.QuoteInput(cs[i].ID))
 			}
 			seen[cs[i].ID] = struct{}{}
 		}
@@ -178,7 +180,7 @@ func (l *layer) build(lists Lists) error {
 			continue
 		}
 		if err := r.compile(best.dim, ls, lists); err != nil {
-			return fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", quote(r.Correction.ID), err)
+			return fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", words.QuoteInput(r.Correction.ID), err)
 		}
 	}
 	for d, n := range sizes {
@@ -190,7 +192,7 @@ func (l *layer) build(lists Lists) error {
 	ips := make([]listed, 0, sizes[dimIP])
 	for i := range l.rules {
 		if ips, err = l.ix.put(&l.rules[i], uint32(i), ips); err != nil {
-			return fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", quote(l.rules[i].Correction.ID), err)
+			return fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", words.QuoteInput(l.rules[i].Correction.ID), err)
 		}
 	}
 	l.ix.link(ips)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"andon/internal/lib/words"
 )
 
 // Duration is a length of time that is written as text: "90s", "15m", "2h", "7d", "1h30m",
@@ -43,7 +45,7 @@ func unitOf(name string) (time.Duration, bool) {
 // years.
 func ParseDuration(s string) (Duration, error) {
 	bad := func(why string) (Duration, error) {
-		return 0, fmt.Errorf("%s is not a valid duration, because %s; use a value such as 90s, 15m, 2h, 7d or 1h30m", quote(s), why)
+		return 0, fmt.Errorf("%s is not a valid duration, because %s; use a value such as 90s, 15m, 2h, 7d or 1h30m", words.QuoteInput(s), why)
 	}
 	rest := strings.TrimSpace(s)
 	if rest == "" {

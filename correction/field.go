@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // FieldError says which field of a correction is wrong, why, and what is allowed instead.
@@ -46,10 +46,5 @@ func oneOf(field, what, got string, allowed []string) *FieldError {
 	if got == "" {
 		return wrong(field, "The "+what+" is missing.", allowed...)
 	}
-	return &FieldError{Field: field, Detail: quote(got) + " is not a valid " + what + ".", Allowed: allowed, Value: got}
-}
-
-// quote returns s in quotes, escaped and cut after 64 bytes.
-func quote(s string) string {
-	return field.Quote(s)
+	return &FieldError{Field: field, Detail: words.QuoteInput(got) + " is not a valid " + what + ".", Allowed: allowed, Value: got}
 }

@@ -71,7 +71,7 @@ func (f *Filter) checkParts() *FieldError {
 			return err
 		}
 		if slices.Contains(f.In[:i], part) {
-			return wrong(field, quote(part)+" is listed twice. Remove the duplicate.")
+			return wrong(field, words.QuoteInput(part)+" is listed twice. Remove the duplicate.")
 		}
 	}
 	for i, name := range f.Arguments {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"andon/internal/lib/words"
 )
 
 // NeedsInstruct is the feature of gateways that can change system prompts.
@@ -76,7 +78,7 @@ func (in *Instruction) check() *FieldError {
 			return err
 		}
 		if slices.ContainsFunc(in.Replace[:i], func(earlier Replacement) bool { return earlier.Old == r.Old }) {
-			return wrong(at+".old", quote(r.Old)+" is replaced twice. Remove one of the replacements.")
+			return wrong(at+".old", words.QuoteInput(r.Old)+" is replaced twice. Remove one of the replacements.")
 		}
 	}
 	return nil

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"andon/internal/lib/words"
 )
 
 // List is a named list as a policy uses it: up to millions of values that are kept outside the
@@ -54,7 +56,7 @@ func newListCond(names []string, lists Lists, unknown bool) (cond, error) {
 		if !n.lost {
 			d, ok := listDims[l.Dimension()]
 			if !ok {
-				return c, fmt.Errorf("list %s has entries of type %s, which lists do not support", quote(name), quote(l.Dimension()))
+				return c, fmt.Errorf("list %s has entries of type %s, which lists do not support", words.QuoteInput(name), words.QuoteInput(l.Dimension()))
 			}
 			n.dim = d
 		}

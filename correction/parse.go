@@ -69,7 +69,7 @@ func shapeError(data []byte, err error) *FieldError {
 	if errors.Is(sem.Err, json.ErrUnknownName) {
 		name := sem.JSONPointer.LastToken()
 		allowed := namesAt(data, sem.JSONPointer.Parent())
-		return &FieldError{Field: field, Detail: "The correction has the unknown field " + quote(name) + ".", Allowed: allowed, Value: name, Code: "unknown_field"}
+		return &FieldError{Field: field, Detail: "The correction has the unknown field " + words.QuoteInput(name) + ".", Allowed: allowed, Value: name, Code: "unknown_field"}
 	}
 	numeral := sem.GoType == reflect.TypeFor[Duration]() && sem.JSONKind != '"'
 	if sem.Err != nil && !numeral {

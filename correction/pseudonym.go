@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"andon/internal/lib/words"
 )
 
 // A pseudonym stands for an end user in what gateways record and report: "~" and 16 hexadecimal
@@ -89,7 +91,7 @@ func (c *Correction) checkSpared() *FieldError {
 		if i < 0 {
 			return nil
 		}
-		return wrong(fmt.Sprintf("%s.users[%d]", field, i), quote(users[i])+" is a pseudonym, which can be used to restrict a user but not to exempt or allow one. Use the user's name or API key.")
+		return wrong(fmt.Sprintf("%s.users[%d]", field, i), words.QuoteInput(users[i])+" is a pseudonym, which can be used to restrict a user but not to exempt or allow one. Use the user's name or API key.")
 	}
 	if c.allowOnly() {
 		if err := find("scope", c.Scope.Users); err != nil {

@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 // NeedsReturned is the feature of gateways that know Correction.Returned. Any other gateway
@@ -151,7 +153,7 @@ func (c *Correction) checkReturned() *FieldError {
 		cl := &c.Returned[i]
 		err := cl.check()
 		if err == nil && slices.ContainsFunc(c.Returned[:i], func(o Clause) bool { return o.Stage == cl.Stage }) {
-			err = wrong("stage", quote(cl.Stage)+" is the name of more than one restoration stage. Give each stage its own name.")
+			err = wrong("stage", words.QuoteInput(cl.Stage)+" is the name of more than one restoration stage. Give each stage its own name.")
 		}
 		if err != nil {
 			err.Field = fmt.Sprintf("returned[%d].%s", i, err.Field)

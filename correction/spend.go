@@ -40,7 +40,7 @@ func (p *Params) checkMaximum() *FieldError {
 	case spend && p.Limit != nil:
 		return wrong("params.limit", "A spend limit takes an amount in US dollars instead of a limit.")
 	case spend && (!amountPattern.MatchString(p.Amount) || p.Maximum() == 0):
-		return wrong("params.amount", quote(p.Amount)+" is not an amount in US dollars. Use a number from 0.000001 to 999999999, such as 50 or 0.25.")
+		return wrong("params.amount", words.QuoteInput(p.Amount)+" is not an amount in US dollars. Use a number from 0.000001 to 999999999, such as 50 or 0.25.")
 	case spend:
 	case p.Amount != "":
 		return wrong("params.amount", "Only the metric spend takes an amount. Use a limit instead.")

@@ -8,6 +8,7 @@ import (
 
 	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // A gateway refuses an order with a JSON member that it does not know, and an earlier release
@@ -76,7 +77,7 @@ func NeedsOf(c *Correction) []string {
 func (c *Correction) checkNeeds() *FieldError {
 	for i, name := range c.Needs {
 		if !slices.ContainsFunc(meanings, func(m meaning) bool { return m.name == name }) {
-			return wrong(fmt.Sprintf("needs[%d]", i), quote(name)+" is a feature that the correction needs, but this release does not support it. Update this gateway.")
+			return wrong(fmt.Sprintf("needs[%d]", i), words.QuoteInput(name)+" is a feature that the correction needs, but this release does not support it. Update this gateway.")
 		}
 	}
 	return nil

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"andon/internal/lib/words"
 )
 
 // checkName checks a short text that names something.
@@ -46,10 +48,10 @@ func (c *Correction) checkAccess() *FieldError {
 			return err
 		}
 		if strings.Contains(name, "=") {
-			return wrong(field, quote(name)+` includes a value. To link callers, give only "org" or the name of an attribute, such as "device".`)
+			return wrong(field, words.QuoteInput(name)+` includes a value. To link callers, give only "org" or the name of an attribute, such as "device".`)
 		}
 		if slices.Contains(p.Linked[:i], name) {
-			return wrong(field, quote(name)+" is listed twice. Remove the duplicate.")
+			return wrong(field, words.QuoteInput(name)+" is listed twice. Remove the duplicate.")
 		}
 	}
 	return nil

@@ -90,7 +90,7 @@ func (s *Scope) checkLists(field string, bounded bool) *FieldError {
 	}
 	for i, name := range s.Lists {
 		if !isListName(name) {
-			return wrong(fmt.Sprintf("%s[%d]", field, i), quote(name)+" is not a valid list name. Use 1 to 64 lowercase letters, digits, dots, underscores or hyphens.")
+			return wrong(fmt.Sprintf("%s[%d]", field, i), words.QuoteInput(name)+" is not a valid list name. Use 1 to 64 lowercase letters, digits, dots, underscores or hyphens.")
 		}
 	}
 	return nil
@@ -141,15 +141,15 @@ func checkValue(path string, d dim, v string) *FieldError {
 		}
 	case dimCountry:
 		if country(v) == "" {
-			return wrong(path, quote(v)+` is not a two-letter country code (ISO 3166-1 alpha-2), such as "DE".`)
+			return wrong(path, words.QuoteInput(v)+` is not a two-letter country code (ISO 3166-1 alpha-2), such as "DE".`)
 		}
 	case dimAttribute:
 		if name, value, _ := strings.Cut(v, "="); name == "" || value == "" {
-			return wrong(path, quote(v)+` is not a valid attribute. Use the form "name=value".`)
+			return wrong(path, words.QuoteInput(v)+` is not a valid attribute. Use the form "name=value".`)
 		}
 	case dimNode, dimUseCase:
 		if strings.HasPrefix(v, "/") || strings.HasSuffix(v, "/") || strings.Contains(v, "//") {
-			return wrong(path, quote(v)+` is not a valid use case, because it has an empty segment. Use a form such as "legal" or "legal/advice".`)
+			return wrong(path, words.QuoteInput(v)+` is not a valid use case, because it has an empty segment. Use a form such as "legal" or "legal/advice".`)
 		}
 		if strings.Count(v, "/") >= MaxUseCaseDepth {
 			return wrong(path, fmt.Sprintf("A use case can have at most %d segments separated by slashes.", MaxUseCaseDepth))

@@ -11,6 +11,8 @@ import (
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
+
+	"andon/internal/lib/words"
 )
 
 // whenCost limits one evaluation, in CEL's cost units. An evaluation that exceeds it fails, and
@@ -139,11 +141,7 @@ func celError(iss *cel.Issues) error {
 }
 
 func oneLine(s string) string {
-	s = strings.Join(strings.Fields(s), " ")
-	if len(s) > 256 {
-		s = strings.ToValidUTF8(s[:256], "") + "…"
-	}
-	return s
+	return words.Clip(strings.Join(strings.Fields(s), " "), 256)
 }
 
 // facts provides a request's values to a CEL expression. It holds a copy, so that the caller's

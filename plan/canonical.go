@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -31,7 +32,7 @@ func Parse(data []byte) (*Plan, error) {
 		f.Path = dotted(sem.JSONPointer)
 		switch {
 		case errors.Is(sem.Err, json.ErrUnknownName):
-			f.Detail = "unknown field " + quote(sem.JSONPointer.LastToken())
+			f.Detail = "unknown field " + words.QuoteInput(sem.JSONPointer.LastToken())
 		case sem.Err != nil:
 			f.Detail = sem.Err.Error()
 		default:

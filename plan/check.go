@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"andon/internal/lib/words"
 )
 
 // Level is the severity of a finding.
@@ -260,9 +258,6 @@ func (g *gate) over(d Date) bool { return !d.IsZero() && !g.now.Before(d.AddDate
 
 // old reports whether a day is longer ago than age. A missing day is not.
 func (g *gate) old(d Date, age time.Duration) bool { return !d.IsZero() && g.now.Sub(d.Time) > age }
-
-// few returns the names for a sentence, but only the first ones.
-func few(all []string) string { return words.Few(all, shownNames) }
 
 // shownNames is how many names a message lists.
 const shownNames = 4

@@ -109,7 +109,7 @@ func (g *gate) authority() {
 	holders := g.holdersOf
 	for _, role := range authority.Roles {
 		if rules := named[role]; len(rules) > 0 {
-			g.ask(ruleNobodyHolds, "role/"+string(role), "authority", len(holders(authority.SetOf(role))) == 0, "No operator has the role %s, which is used in these approval rules: %s", role, few(rules))
+			g.ask(ruleNobodyHolds, "role/"+string(role), "authority", len(holders(authority.SetOf(role))) == 0, "No operator has the role %s, which is used in these approval rules: %s", role, words.Few(rules, shownNames))
 		}
 	}
 	alone := []string{}
@@ -131,7 +131,7 @@ func (g *gate) authority() {
 		q.proposers |= authority.SetOf(a.Roles...)
 		q.rules = slicesx.AppendUnique(q.rules, a.Rules...)
 	}
-	g.ask(ruleOwnLoosening, "act/loosen", "authority", len(alone) > 0, "One operator can lift a correction without anyone's approval, under these rules: %s", few(alone))
+	g.ask(ruleOwnLoosening, "act/loosen", "authority", len(alone) > 0, "One operator can lift a correction without anyone's approval, under these rules: %s", words.Few(alone, shownNames))
 	for _, q := range quorums {
 		g.quorum(q)
 	}
@@ -167,10 +167,10 @@ func (g *gate) quorum(q *quorum) {
 		}
 	}
 	none := len(short) == len(proposers)
-	takes := fmt.Sprintf("To %s, an operator needs %s from the role %s (rule %s)", actText(q.act), words.Plural(int64(q.others), "approval"), strings.Join(q.approvers.Names(), " or "), few(q.rules))
+	takes := fmt.Sprintf("To %s, an operator needs %s from the role %s (rule %s)", actText(q.act), words.Plural(int64(q.others), "approval"), strings.Join(q.approvers.Names(), " or "), words.Few(q.rules, shownNames))
 	g.ask(ruleNoQuorum, subject, path, none, "%s. Operators cannot approve their own requests, and %s such a role", takes, holds(len(pool)))
 	if !none {
-		g.ask(ruleTightQuorum, subject, path, len(short) > 0, "%s. Too few other operators can approve a request from %s", takes, few(short))
+		g.ask(ruleTightQuorum, subject, path, len(short) > 0, "%s. Too few other operators can approve a request from %s", takes, words.Few(short, shownNames))
 	}
 }
 
@@ -232,7 +232,7 @@ func (g *gate) holes() {
 			}
 		}
 		cases := open[act]
-		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "No approval rule in the plan says who may %s, so the built-in rule applies to these cases: %s", actText(act), few(cases))
+		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "No approval rule in the plan says who may %s, so the built-in rule applies to these cases: %s", actText(act), words.Few(cases, shownNames))
 	}
 }
 

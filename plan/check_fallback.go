@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // fallbacks checks that fallbacks can replace their models.
@@ -30,8 +31,8 @@ func (g *gate) fallbackReady(i int) {
 	f, subject := &g.p.Fallbacks[i], "fallback/"+g.p.Fallbacks[i].Name
 	path := func(field string) string { return ref("fallbacks", i, field) }
 	flaws, maybe := g.flaws(f)
-	g.ask(ruleSharesFlaw, subject, path("shares_with"), len(flaws) > 0, "Fallback %s has the same flaw as a model that it replaces (%s)", f.Name, few(flaws))
-	g.ask(ruleMayShare, subject, path("shares_with"), len(maybe) > 0, "Fallback %s and a model that it replaces are both listed under the threat %s, so they may share a flaw", f.Name, few(maybe))
+	g.ask(ruleSharesFlaw, subject, path("shares_with"), len(flaws) > 0, "Fallback %s has the same flaw as a model that it replaces (%s)", f.Name, words.Few(flaws, shownNames))
+	g.ask(ruleMayShare, subject, path("shares_with"), len(maybe) > 0, "Fallback %s and a model that it replaces are both listed under the threat %s, so they may share a flaw", f.Name, words.Few(maybe, shownNames))
 	g.load(i)
 	g.checkFallbackDrill(i)
 	g.ask(ruleNoDifferences, subject, path("differences"), strings.TrimSpace(f.Differences) == "", "The plan does not say how fallback %s behaves differently from the models that it replaces", f.Name)
@@ -43,7 +44,7 @@ func (g *gate) fallbackReady(i int) {
 				same = append(same, name)
 			}
 		}
-		g.ask(ruleSameUpstream, subject, path("model"), len(same) > 0, "Fallback %s uses the same provider (%s) as %s, so one outage would affect both", f.Name, own.Upstream, few(same))
+		g.ask(ruleSameUpstream, subject, path("model"), len(same) > 0, "Fallback %s uses the same provider (%s) as %s, so one outage would affect both", f.Name, own.Upstream, words.Few(same, shownNames))
 	}
 }
 
@@ -117,5 +118,5 @@ func (g *gate) load(i int) {
 		}
 	}
 	g.ask(ruleOverload, subject, ref("fallbacks", i, "capacity"), float64(need) > f.Capacity,
-		"Fallback %s can handle %g requests per second, but would get up to %d at peak times (%s)", f.Name, f.Capacity, need, few(parts))
+		"Fallback %s can handle %g requests per second, but would get up to %d at peak times (%s)", f.Name, f.Capacity, need, words.Few(parts, shownNames))
 }

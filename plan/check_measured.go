@@ -35,7 +35,7 @@ func (g *gate) checkReview() {
 		}
 	}
 	texts := slicesx.Map(changes, func(c ModelChange) string { return c.Text })
-	g.ask(ruleReviewReopened, "plan", "models", len(changes) > 0, "The plan is due for review, because %s", few(texts))
+	g.ask(ruleReviewReopened, "plan", "models", len(changes) > 0, "The plan is due for review, because %s", words.Few(texts, shownNames))
 }
 
 // checkSurfaceProbe checks what probes have found at the public address of a surface that goes through gateways.
@@ -124,7 +124,7 @@ func (g *gate) checkExampleAddresses() {
 			names = append(names, c.Name)
 		}
 	}
-	g.ask(ruleExampleAddress, "contacts", "contacts", len(names) > 0, "These contacts still have example addresses, which cannot receive messages: %s", few(names))
+	g.ask(ruleExampleAddress, "contacts", "contacts", len(names) > 0, "These contacts still have example addresses, which cannot receive messages: %s", words.Few(names, shownNames))
 }
 
 // hasExampleAddress reports whether a channel's URL or mail address is in a domain that is reserved for examples.

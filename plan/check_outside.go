@@ -117,7 +117,7 @@ func (g *gate) terms() {
 					stuck = append(stuck, row.Threat)
 				}
 			}
-			g.ask(ruleTermsForbid, "org/"+org, ref("terms", i, "orgs")+index(j), len(stuck) > 0, "The contract terms of %s (%s) forbid every correction that mitigates the threat %s", org, t.Name, few(stuck))
+			g.ask(ruleTermsForbid, "org/"+org, ref("terms", i, "orgs")+index(j), len(stuck) > 0, "The contract terms of %s (%s) forbid every correction that mitigates the threat %s", org, t.Name, words.Few(stuck, shownNames))
 		}
 	}
 	under := map[string]bool{}

@@ -7,6 +7,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // demand says that someone with any of these roles must always be on call.
@@ -135,7 +136,7 @@ func (g *gate) roster(i int) {
 		people = slicesx.AppendUnique(people, s.people()...)
 		g.ask(ruleNoDeputy, subject+"/shift"+index(j), ref("rosters", i, "shifts")+index(j), len(s.people()) == 1, "Shift %d of roster %s has only one person on call, with no deputy", j+1, r.Name)
 	}
-	g.ask(ruleOnePerson, subject, ref("rosters", i, "shifts"), len(people) == 1, "On-call roster %s depends on one person, %s", r.Name, few(people))
+	g.ask(ruleOnePerson, subject, ref("rosters", i, "shifts"), len(people) == 1, "On-call roster %s depends on one person, %s", r.Name, words.Few(people, shownNames))
 	for _, p := range people {
 		roles, has := g.roles[p]
 		g.ask(ruleNoAccount, subject+"/"+p, ref("rosters", i, "shifts"), !has, "On-call roster %s lists %s, who has no operator account", r.Name, p)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 const (
@@ -29,7 +30,7 @@ func (g *gate) head() {
 	g.ask(ruleOwnerChecks, "plan", "assurance", p.Assurance == p.Owner, "Team %s both owns and audits the plan", p.Owner)
 	if a, b := g.teams[p.Owner], g.teams[p.Assurance]; a != nil && b != nil && a != b {
 		both := slicesx.Filter(a.Members, func(m string) bool { return slices.Contains(b.Members, m) })
-		g.ask(ruleSharedPeople, "plan", "assurance", len(both) > 0, "These people are in both the team that owns the plan and the team that audits it: %s", few(both))
+		g.ask(ruleSharedPeople, "plan", "assurance", len(both) > 0, "These people are in both the team that owns the plan and the team that audits it: %s", words.Few(both, shownNames))
 	}
 }
 
@@ -119,8 +120,8 @@ func (g *gate) playbooksReady() {
 			if r.Enforced == CanUnknown && g.seen.Made() {
 				continue // none of its models' gateways is there, which is a finding of other rules
 			}
-			g.ask(ruleNotEnforceable, step, r.path, r.Enforced == CanNo, "Playbook %s has a correction (%s) that cannot be enforced, because %s", b.Name, r.Class, few(r.Lacks))
-			g.ask(rulePartnerCannot, step, r.path, len(r.Partners) > 0, "Playbook %s has a correction of the kind %q, which partner %s has not agreed to apply", b.Name, r.Kind, few(r.Partners))
+			g.ask(ruleNotEnforceable, step, r.path, r.Enforced == CanNo, "Playbook %s has a correction (%s) that cannot be enforced, because %s", b.Name, r.Class, words.Few(r.Lacks, shownNames))
+			g.ask(rulePartnerCannot, step, r.path, len(r.Partners) > 0, "Playbook %s has a correction of the kind %q, which partner %s has not agreed to apply", b.Name, r.Kind, words.Few(r.Partners, shownNames))
 		}
 		drilled := g.drilled(b)
 		g.ask(ruleNeverDrilled, subject, path("tested_at"), drilled.IsZero(), "Playbook %s has never been rehearsed in an exercise%s", b.Name, declaredNote(b.TestedAt))

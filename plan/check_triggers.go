@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/report"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/signaltype"
 	"andon/trigger"
 )
@@ -61,7 +62,7 @@ func (p *Plan) unknownType(t *Trigger) (field, why string) {
 		if _, known := p.SignalType(name); known || name == "" {
 			return ""
 		}
-		return fmt.Sprintf("the signal type %s is neither built in nor declared in the plan%s", quote(name),
+		return fmt.Sprintf("the signal type %s is neither built in nor declared in the plan%s", words.QuoteInput(name),
 			meant(signaltype.Nearest(name, p.SignalNames()...)))
 	}
 	steps, prefixes := t.steps()
@@ -80,12 +81,12 @@ func (o *Observed) unknownCaller(t *Trigger) (field, why string) {
 	steps, prefixes := t.steps()
 	for i, step := range steps {
 		if org := step.Where["org"]; org != "" && len(orgs) > 0 && !slices.Contains(orgs, org) {
-			return prefixes[i] + "where.org", "organization " + quote(org) + " has no valid API key" + meant(correction.Nearest(org, orgs))
+			return prefixes[i] + "where.org", "organization " + words.QuoteInput(org) + " has no valid API key" + meant(correction.Nearest(org, orgs))
 		}
 		if key := step.Where["key"]; key != "" && o.LastKey > 0 {
 			digits, isID := strings.CutPrefix(key, "k-")
 			if number, _ := strconv.Atoi(digits); !isID || number < 1 || number > o.LastKey {
-				return prefixes[i] + "where.key", "no API key has the ID " + quote(key)
+				return prefixes[i] + "where.key", "no API key has the ID " + words.QuoteInput(key)
 			}
 		}
 	}
@@ -96,7 +97,7 @@ func meant(nearest string) string {
 	if nearest == "" {
 		return ""
 	}
-	return "; did you mean " + quote(nearest) + "?"
+	return "; did you mean " + words.QuoteInput(nearest) + "?"
 }
 
 // unknownField returns the first field of a trigger that reads what its signals do not have, and says so.
@@ -121,14 +122,14 @@ func (p *Plan) unknownField(t *Trigger) (field, why string) {
 		fields := slices.Concat(trigger.Fields, kind.Fields)
 		for _, name := range slices.Sorted(maps.Keys(step.Where)) {
 			if !slices.Contains(fields, name) {
-				return prefixes[i] + "where." + name, kind.Name + " signals have no field " + quote(name) + meant(correction.Nearest(name, fields))
+				return prefixes[i] + "where." + name, kind.Name + " signals have no field " + words.QuoteInput(name) + meant(correction.Nearest(name, fields))
 			}
 		}
 		switch {
 		case i == 0 && t.Distinct != "" && !slices.Contains(fields, t.Distinct):
-			return "distinct", kind.Name + " signals have no field " + quote(t.Distinct) + meant(correction.Nearest(t.Distinct, fields))
+			return "distinct", kind.Name + " signals have no field " + words.QuoteInput(t.Distinct) + meant(correction.Nearest(t.Distinct, fields))
 		case i == 0 && t.Sum != "" && !slices.Contains(kind.Amounts, t.Sum):
-			return "sum", kind.Name + " signals have no amount " + quote(t.Sum) + meant(correction.Nearest(t.Sum, kind.Amounts))
+			return "sum", kind.Name + " signals have no amount " + words.QuoteInput(t.Sum) + meant(correction.Nearest(t.Sum, kind.Amounts))
 		}
 	}
 	return "", ""

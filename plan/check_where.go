@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/signaltype"
 )
 
@@ -46,15 +47,15 @@ func (p *Plan) impossibleValue(kind signaltype.Type, name, value string) string 
 		allowed = []string{kind.Name}
 	case "model":
 		if len(p.Models) > 0 && p.Model(value) == nil {
-			return "the plan has no model " + quote(value) + meant(correction.Nearest(value, p.ModelNames()))
+			return "the plan has no model " + words.QuoteInput(value) + meant(correction.Nearest(value, p.ModelNames()))
 		}
 	case "network":
 		if _, err := field.ParsePrefix(value); err != nil && kind.From == signaltype.Gateway {
-			return quote(value) + " is not an IP address or a CIDR range"
+			return words.QuoteInput(value) + " is not an IP address or a CIDR range"
 		}
 	}
 	if allowed == nil || slices.Contains(allowed, value) {
 		return ""
 	}
-	return fmt.Sprintf("the %s of %s signals is never %s (possible values: %s)", name, kind.Name, quote(value), strings.Join(allowed, ", "))
+	return fmt.Sprintf("the %s of %s signals is never %s (possible values: %s)", name, kind.Name, words.QuoteInput(value), strings.Join(allowed, ", "))
 }

@@ -123,7 +123,7 @@ func (s *DrillSchedule) slot() (day string, minute int, err error) {
 		day, clock = "", day
 	}
 	if minute, err = Minute(clock); err != nil || minute == 24*60 || weekly && !slices.Contains(Days, day) {
-		return "", 0, fmt.Errorf(`%s is not a valid time for a drill; write "Tue 10:00", or "10:00" for any day`, quote(s.At))
+		return "", 0, fmt.Errorf(`%s is not a valid time for a drill; write "Tue 10:00", or "10:00" for any day`, words.QuoteInput(s.At))
 	}
 	return day, minute, nil
 }
@@ -134,7 +134,7 @@ func (c *checker) drills() {
 	for i := range c.p.Drills {
 		s, path := &c.p.Drills[i], func(field string) string { return at("drills", i, field) }
 		if c.word(path("what"), s.What, true, DrillKinds...) && seen[s.What] {
-			c.wrong(path("what"), quote(s.What)+" is listed twice, but each kind of drill can have only one schedule")
+			c.wrong(path("what"), words.QuoteInput(s.What)+" is listed twice, but each kind of drill can have only one schedule")
 		}
 		seen[s.What] = true
 		c.length(path("every"), s.Every, day, 366*day, true)

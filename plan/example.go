@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 //go:embed example
@@ -23,7 +25,7 @@ var Examples = []string{"company", "frontier"}
 // tests, and is not ready until its addresses are replaced and its contacts and fallbacks are tested.
 func Example(name string, today time.Time) (map[string][]byte, error) {
 	if !slices.Contains(Examples, name) {
-		return nil, fmt.Errorf("there is no example plan named %s; use company or frontier", quote(name))
+		return nil, fmt.Errorf("there is no example plan named %s; use company or frontier", words.QuoteInput(name))
 	}
 	out := map[string][]byte{SchemaFile: Schema()}
 	err := fs.WalkDir(examples, "example/"+name, func(file string, e fs.DirEntry, err error) error {

@@ -113,6 +113,3 @@ func (fs *faults) err() error {
 func Near(name string, names []string) string {
 	return correction.Nearest(name, names)
 }
-
-// quote returns s in quotes, escaped and shortened.
-func quote(s string) string { return yamlfile.Quote(s) }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -28,7 +29,7 @@ func (c *checker) peers() {
 		if err != nil { // The error does not quote the value, which may be a private key.
 			c.wrong(at("peers", i, "key"), `this is not a valid public key; ask the peer for the key that "andon peers" prints, which starts with andon-ed25519:`)
 		} else if owner, taken := owners[key]; taken {
-			c.wrong(at("peers", i, "key"), "the peer "+quote(owner)+" has the same key, so Andon could not tell who sent a bundle; list each key once")
+			c.wrong(at("peers", i, "key"), "the peer "+words.QuoteInput(owner)+" has the same key, so Andon could not tell who sent a bundle; list each key once")
 		}
 		owners[key] = peer.Name
 		c.value(at("peers", i, "url"), peer.URL, maxLine*2, false)

@@ -8,6 +8,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 	"andon/playbook"
 	"andon/recovery/stage"
@@ -78,7 +79,7 @@ const dateForm = "2006-01-02"
 func ParseDate(s string) (Date, error) {
 	t, err := time.Parse(dateForm, s)
 	if err != nil || t.Year() < 2000 || t.Year() > 2199 {
-		return Date{}, fmt.Errorf("%s is not a valid date between 2000 and 2199; use the format 2027-01-31", quote(s))
+		return Date{}, fmt.Errorf("%s is not a valid date between 2000 and 2199; use the format 2027-01-31", words.QuoteInput(s))
 	}
 	return Date{t}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/internal/lib/words"
 	"andon/recovery/stage"
 	"andon/signaltype"
 )
@@ -70,9 +71,9 @@ func (c *checker) unknownSignal(name string) string {
 		return ""
 	}
 	if near := signaltype.Nearest(name, c.p.SignalNames()...); near != "" {
-		return "there is no signal type " + quote(name) + "; did you mean " + near + "?"
+		return "there is no signal type " + words.QuoteInput(name) + "; did you mean " + near + "?"
 	}
-	return "there is no signal type " + quote(name) + "; declare it in the plan's signals section"
+	return "there is no signal type " + words.QuoteInput(name) + "; declare it in the plan's signals section"
 }
 
 // restorations checks that each stage can see the calls that it needs, by its cap and the recorded traffic.

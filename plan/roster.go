@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Gap is a period in which nobody is on call.
@@ -26,7 +27,7 @@ type span struct{ from, to int }
 func (s *Shift) spans() ([]span, error) {
 	from, err := Minute(s.From)
 	if err != nil || from == 24*60 {
-		return nil, fmt.Errorf("from: %s is not a valid start time for a shift; write 00:00 to 23:59", quote(s.From))
+		return nil, fmt.Errorf("from: %s is not a valid start time for a shift; write 00:00 to 23:59", words.QuoteInput(s.From))
 	}
 	to, err := Minute(s.To)
 	if err != nil {
@@ -49,7 +50,7 @@ func (s *Shift) spans() ([]span, error) {
 	}
 	for _, d := range s.Days {
 		if d != Daily && !slices.Contains(Days, d) {
-			return nil, fmt.Errorf("days: %s is not a day of the week; write %s or %s", quote(d), strings.Join(Days, ", "), Daily)
+			return nil, fmt.Errorf("days: %s is not a day of the week; write %s or %s", words.QuoteInput(d), strings.Join(Days, ", "), Daily)
 		}
 	}
 	return out, nil

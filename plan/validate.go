@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // Limits of a plan's values.
@@ -134,7 +135,7 @@ func (c *checker) entries(section string, n int, name func(int) string) {
 	for i := range n {
 		path, s := at(section, i, "name"), name(i)
 		if !goodName.MatchString(s) && (s != "" || c.missing(path)) {
-			c.wrong(path, quote(s)+fmt.Sprintf(" is not a valid name; use 1 to %d letters, digits, dots, underscores or hyphens, starting with a letter or digit", maxName))
+			c.wrong(path, words.QuoteInput(s)+fmt.Sprintf(" is not a valid name; use 1 to %d letters, digits, dots, underscores or hyphens, starting with a letter or digit", maxName))
 		}
 		c.once(path, s, seen, i, section)
 	}
@@ -148,7 +149,7 @@ func (c *checker) missing(path string) bool {
 
 func (c *checker) once(path, name string, seen map[string]int, i int, section string) {
 	if first, twice := seen[name]; twice && name != "" {
-		why := quote(name) + " is already the name of " + at(section, first, "")
+		why := words.QuoteInput(name) + " is already the name of " + at(section, first, "")
 		if p := c.p.Pos(at(section, first, "name")); !p.IsZero() {
 			why += ", at " + p.String()
 		}
@@ -174,7 +175,7 @@ func (c *checker) ref(path, section, name string, required bool) bool {
 		return false
 	}
 	names := slices.Sorted(maps.Keys(c.names[section]))
-	detail := quote(name) + " is not one of the plan's " + section
+	detail := words.QuoteInput(name) + " is not one of the plan's " + section
 	if len(names) == 0 {
 		detail += "; add that section to the plan first"
 	}
@@ -200,7 +201,7 @@ func (c *checker) distinct(path string, list []string) {
 	seen := map[string]bool{}
 	for i, s := range list {
 		if seen[s] {
-			c.wrong(at(path, i, ""), quote(s)+" is listed twice; remove the duplicate")
+			c.wrong(at(path, i, ""), words.QuoteInput(s)+" is listed twice; remove the duplicate")
 		}
 		seen[s] = true
 	}
@@ -217,7 +218,7 @@ func (c *checker) word(path, s string, required bool, allowed ...string) bool {
 		}
 		return false
 	}
-	c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(s) + " is not a valid value for this field", Allowed: allowed, meant: s})
+	c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: words.QuoteInput(s) + " is not a valid value for this field", Allowed: allowed, meant: s})
 	return false
 }
 
@@ -233,7 +234,7 @@ func (c *checker) value(path, s string, most int, required bool) {
 	case detail != "":
 		c.wrong(path, detail)
 	case field.Name(s, most) != "", strings.ContainsFunc(s, notLine):
-		c.wrong(path, quote(s)+" must be one line, without leading or trailing spaces")
+		c.wrong(path, words.QuoteInput(s)+" must be one line, without leading or trailing spaces")
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -62,7 +63,7 @@ func (c *checker) signal(path, s string) {
 	if s == "" {
 		c.wrong(path, "the signal type is missing; enter a type such as filter.matched")
 	} else if !goodName.MatchString(s) {
-		c.wrong(path, quote(s)+" is not a valid signal type; use only letters, digits, dots, underscores and hyphens")
+		c.wrong(path, words.QuoteInput(s)+" is not a valid signal type; use only letters, digits, dots, underscores and hyphens")
 	}
 }
 
@@ -140,6 +141,6 @@ func (c *checker) version(path, version string, models []string) {
 	}
 	if !slices.Contains(known, version) {
 		known = slicesx.SortUnique(known)
-		c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(version) + " is not a version that the plan lists for the correction's models", Allowed: known, meant: version})
+		c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: words.QuoteInput(version) + " is not a version that the plan lists for the correction's models", Allowed: known, meant: version})
 	}
 }

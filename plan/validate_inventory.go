@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // Values of routes, and of models without a fallback.
@@ -35,7 +36,7 @@ func (c *checker) models() {
 	once := func(path, name string) {
 		c.value(path, name, correction.MaxValueBytes, true)
 		if other := seen[name]; other != "" && name != "" {
-			c.wrong(path, quote(name)+" is already the name of "+other+"; give each model and derivative a unique name")
+			c.wrong(path, words.QuoteInput(name)+" is already the name of "+other+"; give each model and derivative a unique name")
 			return
 		}
 		seen[name] = strings.TrimSuffix(path, ".name")
@@ -70,9 +71,9 @@ func (c *checker) modelFallback(m *Model, path func(string) string) {
 	}
 	f := c.p.Fallback(m.Fallback)
 	if f.Model == m.Name {
-		c.wrong(path("fallback"), quote(m.Fallback)+" uses this same model, and a model cannot be its own fallback; choose another fallback")
+		c.wrong(path("fallback"), words.QuoteInput(m.Fallback)+" uses this same model, and a model cannot be its own fallback; choose another fallback")
 	} else if !slices.Contains(f.For, m.Name) {
-		c.wrong(path("fallback"), fmt.Sprintf("fallback %s does not list this model; add the model to fallbacks[%s].for", quote(m.Fallback), m.Fallback))
+		c.wrong(path("fallback"), fmt.Sprintf("fallback %s does not list this model; add the model to fallbacks[%s].for", words.QuoteInput(m.Fallback), m.Fallback))
 	}
 }
 
@@ -95,7 +96,7 @@ func (c *checker) derivatives(m *Model, path string, once func(path, name string
 				names = append(names, n)
 			}
 			c.add(Fault{Position: c.p.Pos(at(path, i, "of")), Path: at(path, i, "of"), Near: Near(d.Of, names),
-				Detail: quote(d.Of) + " is neither this model nor one of its derivatives; name the one that this derivative is based on"})
+				Detail: words.QuoteInput(d.Of) + " is neither this model nor one of its derivatives; name the one that this derivative is based on"})
 			continue
 		}
 		if way := cycle(d.Name, func(n string) string { return of[n] }); way != nil && way[0] == d.Name {
@@ -199,7 +200,7 @@ func (c *checker) fallbacks() {
 		c.ref(path("model"), "models", f.Model, true)
 		c.refs(path("for"), "models", f.For, true)
 		if slices.Contains(f.For, f.Model) && f.Model != "" {
-			c.wrong(path("for"), quote(f.Model)+" cannot be its own fallback; remove it from this list")
+			c.wrong(path("for"), words.QuoteInput(f.Model)+" cannot be its own fallback; remove it from this list")
 		}
 		if !(f.Capacity > 0 && f.Capacity <= 1e9) {
 			c.wrong(path("capacity"), fmt.Sprintf("the capacity %v is out of range; enter the requests per second that the fallback can handle, above 0 and at most 1e9", f.Capacity))

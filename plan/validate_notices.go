@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // contactAudiences lists the audiences that a contact can name. The others follow from the plan.
@@ -55,7 +56,7 @@ func (c *checker) templates() {
 		c.word(path("audience"), t.Audience, true, notice.Audiences...)
 		c.word(path("kind"), t.Kind, true, notice.Kinds...)
 		if first := c.p.Template(t.Audience, t.Kind); first != t {
-			c.wrong(path("kind"), "template "+quote(first.Name)+" already covers this audience and kind of notice; remove one of the two templates")
+			c.wrong(path("kind"), "template "+words.QuoteInput(first.Name)+" already covers this audience and kind of notice; remove one of the two templates")
 		}
 		c.line(path("subject"), t.Subject, false)
 		c.text(path("text"), t.Text, true)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // Values of terms and criticality.
@@ -33,7 +34,7 @@ func (c *checker) dependants() {
 	for i := range c.p.Dependants {
 		d, path := &c.p.Dependants[i], func(field string) string { return at("dependants", i, field) }
 		if c.names["contacts"][d.Name] {
-			c.wrong(path("name"), quote(d.Name)+" is also the name of a contact, so notices to it would be ambiguous; rename one of them")
+			c.wrong(path("name"), words.QuoteInput(d.Name)+" is also the name of a contact, so notices to it would be ambiguous; rename one of them")
 		}
 		c.values(path("orgs"), d.Orgs, correction.MaxValueBytes, true)
 		c.refs(path("models"), "models", d.Models, true)
@@ -41,7 +42,7 @@ func (c *checker) dependants() {
 		if c.ref(path("fallback"), "fallbacks", d.Fallback, false) {
 			for _, m := range d.Models {
 				if f := c.p.Fallback(d.Fallback); !slices.Contains(f.For, m) && f.Model != m {
-					c.wrong(path("fallback"), quote(d.Fallback)+" is not a fallback for the model "+quote(m)+", which this system uses; add the model to the fallback's \"for\" list")
+					c.wrong(path("fallback"), words.QuoteInput(d.Fallback)+" is not a fallback for the model "+words.QuoteInput(m)+", which this system uses; add the model to the fallback's \"for\" list")
 				}
 			}
 		}
@@ -58,7 +59,7 @@ func (c *checker) terms() {
 		c.values(path("orgs"), t.Orgs, correction.MaxValueBytes, true)
 		for j, org := range t.Orgs {
 			if other, twice := whose[org]; twice && other != t.Name {
-				c.wrong(at(path("orgs"), j, ""), quote(org)+" is already listed under the terms "+quote(other)+", and an organization can have only one set of terms")
+				c.wrong(at(path("orgs"), j, ""), words.QuoteInput(org)+" is already listed under the terms "+words.QuoteInput(other)+", and an organization can have only one set of terms")
 			}
 			whose[org] = t.Name
 		}
@@ -78,7 +79,7 @@ func (c *checker) clause(path string, t *TermClause) {
 	c.count(path+".kinds", len(t.Kinds), 20)
 	for i, k := range t.Kinds {
 		if !slices.Contains(Kinds, k) && !levelWord.MatchString(k) {
-			c.add(Fault{Position: c.p.Pos(at(path+".kinds", i, "")), Path: at(path+".kinds", i, ""), Detail: quote(k) + " is neither a kind of correction nor a stop level", Allowed: kindWords, Near: Near(k, Kinds)})
+			c.add(Fault{Position: c.p.Pos(at(path+".kinds", i, "")), Path: at(path+".kinds", i, ""), Detail: words.QuoteInput(k) + " is neither a kind of correction nor a stop level", Allowed: kindWords, Near: Near(k, Kinds)})
 		}
 	}
 	c.distinct(path+".kinds", t.Kinds)
@@ -152,7 +153,7 @@ func (c *checker) retention() {
 		r, path := &c.p.Retention[i], func(field string) string { return at("retention", i, field) }
 		c.word(path("class"), r.Class, true, RetentionClasses...)
 		if seen[r.Class] {
-			c.wrong(path("class"), quote(r.Class)+" is listed twice, but each class of records can have only one retention period")
+			c.wrong(path("class"), words.QuoteInput(r.Class)+" is listed twice, but each class of records can have only one retention period")
 		}
 		seen[r.Class] = true
 		c.length(path("keep"), r.Keep, correction.Duration(3600e9), 36525*day, true)

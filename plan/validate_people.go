@@ -37,7 +37,7 @@ func (c *checker) teams() {
 	for i := range c.p.Teams {
 		t, path := &c.p.Teams[i], func(field string) string { return at("teams", i, field) }
 		if authority.SetOf(authority.Role(t.Name)) != 0 {
-			c.wrong(path("name"), quote(t.Name)+" is the name of a role, so tasks assigned to it would be ambiguous; rename the team")
+			c.wrong(path("name"), words.QuoteInput(t.Name)+" is the name of a role, so tasks assigned to it would be ambiguous; rename the team")
 		}
 		c.values(path("members"), t.Members, maxLine, true)
 		c.roles(path("roles"), t.Roles)
@@ -65,7 +65,7 @@ func (c *checker) rosters() {
 			team := c.p.Team(r.Team)
 			members = team.Members
 			if c.word(path("role"), string(r.Role), true, authority.All.Names()...) && !slices.Contains(team.Roles, r.Role) {
-				c.wrong(path("role"), fmt.Sprintf("team %s does not list the role %s; add it to the team's roles, or choose another team for this roster", quote(r.Team), r.Role))
+				c.wrong(path("role"), fmt.Sprintf("team %s does not list the role %s; add it to the team's roles, or choose another team for this roster", words.QuoteInput(r.Team), r.Role))
 			}
 		}
 		if _, err := Zone(r.TimeZone); err != nil {
@@ -96,15 +96,15 @@ func (c *checker) shift(path string, s *Shift, team string, members []string) {
 		}
 	}
 	if _, err := Minute(s.From); err != nil || s.From == "24:00" {
-		c.wrong(path+".from", quote(s.From)+` is not a time of day; write "00:00" to "23:59", in quotes`)
+		c.wrong(path+".from", words.QuoteInput(s.From)+` is not a time of day; write "00:00" to "23:59", in quotes`)
 	}
 	if _, err := Minute(s.To); err != nil {
-		c.wrong(path+".to", quote(s.To)+` is not a time of day; write "00:00" to "24:00", in quotes`)
+		c.wrong(path+".to", words.QuoteInput(s.To)+` is not a time of day; write "00:00" to "24:00", in quotes`)
 	}
 	c.values(path+".people", s.People, maxLine, true)
 	who := func(path, name string) {
 		if members != nil && name != "" && !slices.Contains(members, name) {
-			c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(name) + " is not a member of team " + quote(team), Allowed: members, meant: name})
+			c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: words.QuoteInput(name) + " is not a member of team " + words.QuoteInput(team), Allowed: members, meant: name})
 		}
 	}
 	for i, p := range s.People[:min(len(s.People), maxRefs)] {
@@ -112,7 +112,7 @@ func (c *checker) shift(path string, s *Shift, team string, members []string) {
 	}
 	who(path+".deputy", s.Deputy)
 	if s.Deputy != "" && slices.Contains(s.People, s.Deputy) {
-		c.wrong(path+".deputy", quote(s.Deputy)+" is already on call in this shift; choose another person as the deputy")
+		c.wrong(path+".deputy", words.QuoteInput(s.Deputy)+" is already on call in this shift; choose another person as the deputy")
 	}
 }
 
@@ -124,7 +124,7 @@ func Minute(s string) (int, error) {
 		return 24 * 60, nil
 	}
 	if !timeOfDay.MatchString(s) {
-		return 0, fmt.Errorf(`%s is not a time of day; write "00:00" to "24:00"`, quote(s))
+		return 0, fmt.Errorf(`%s is not a time of day; write "00:00" to "24:00"`, words.QuoteInput(s))
 	}
 	return (int(s[0]-'0')*10+int(s[1]-'0'))*60 + int(s[3]-'0')*10 + int(s[4]-'0'), nil
 }
@@ -143,7 +143,7 @@ func Zone(name string) (*time.Location, error) {
 	}
 	loc, err := time.LoadLocation(name)
 	if err != nil || strings.EqualFold(name, "local") || len(name) > maxName {
-		return nil, fmt.Errorf(`%s is not a time zone; write an IANA name, such as "Europe/Berlin" or "UTC"`, quote(name))
+		return nil, fmt.Errorf(`%s is not a time zone; write an IANA name, such as "Europe/Berlin" or "UTC"`, words.QuoteInput(name))
 	}
 	if path.Clean(name) == name { // other spellings of a path are without number
 		zones.Store(name, loc)

@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Limits of a regime.
@@ -35,7 +36,7 @@ func (c *checker) regimes() {
 			c.checkRegime(path, &r)
 		} else if r.Name != "" && findBuiltInRegime(r.Name).Name == "" {
 			c.add(Fault{Position: c.p.Pos(path + ".name"), Path: path + ".name", meant: r.Name,
-				Detail:  quote(r.Name) + " is not a built-in regime; to define your own, add title, source, checked, reports and fields",
+				Detail:  words.QuoteInput(r.Name) + " is not a built-in regime; to define your own, add title, source, checked, reports and fields",
 				Allowed: slicesx.Map(loadRegimes(), func(r Regime) string { return r.Name })})
 		}
 	}
@@ -108,7 +109,7 @@ func (c *checker) checkReport(path string, r *Regime, report *RegimeReport, star
 
 func (c *checker) checkPeriod(path string, p RegimePeriod) {
 	if _, _, ok := p.parse(); !ok {
-		c.wrong(path, quote(string(p))+" is not a period between one second and ten years; use a value such as 72h, 15d, 4w or 1mo")
+		c.wrong(path, words.QuoteInput(string(p))+" is not a period between one second and ten years; use a value such as 72h, 15d, 4w or 1mo")
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/signaltype"
 	"andon/trigger"
 )
@@ -67,7 +68,7 @@ func (c *checker) match(path string, m NextSignal) {
 
 func (c *checker) field(path, name string) {
 	if !goodName.MatchString(name) {
-		c.wrong(path, quote(name)+" is not a valid field name; use only letters, digits, dots, underscores and hyphens")
+		c.wrong(path, words.QuoteInput(name)+" is not a valid field name; use only letters, digits, dots, underscores and hyphens")
 	}
 }
 
@@ -116,8 +117,8 @@ func (c *checker) kind(t *Trigger, path func(string) string) {
 func (c *checker) ceiling(t *Trigger, path func(string) string) {
 	gap := c.p.Playbook(t.Playbook).StopGap
 	if gap == nil {
-		c.wrong(path("stop_gap"), "playbook "+quote(t.Playbook)+" has no containment for the trigger to apply; add a containment section to the playbook, or remove this field")
+		c.wrong(path("stop_gap"), "playbook "+words.QuoteInput(t.Playbook)+" has no containment for the trigger to apply; add a containment section to the playbook, or remove this field")
 	} else if level := t.above(gap); level != "" {
-		c.wrong(path("ceiling"), fmt.Sprintf("the containment of playbook %s includes a stop at level %s, above the trigger's ceiling of %s; raise the ceiling or lower the stop level", quote(t.Playbook), quote(level), t.ceiling()))
+		c.wrong(path("ceiling"), fmt.Sprintf("the containment of playbook %s includes a stop at level %s, above the trigger's ceiling of %s; raise the ceiling or lower the stop level", words.QuoteInput(t.Playbook), words.QuoteInput(level), t.ceiling()))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // Point is a gateway as it describes itself.
@@ -69,7 +70,7 @@ func Lacks(c *correction.Correction, points []Point) []string {
 		if v := c.Params.Pin; v != "" && len(uses(v)) == 0 {
 			for _, m := range models {
 				if have := p.Versions[m]; len(have) > 0 && !slices.Contains(have, v) {
-					lacks = append(lacks, "version "+short(v)+" of "+short(m))
+					lacks = append(lacks, "version "+words.Clip(v, shownBytes)+" of "+words.Clip(m, shownBytes))
 				}
 			}
 		}

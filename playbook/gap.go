@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // The choices about a temporary containment.
@@ -131,7 +132,7 @@ func (r *Run) takeGap(kind string, e Event, at time.Time, by string) error {
 			}
 			g.ExpiresAt = e.Expires
 		default:
-			return disorder("%s is not a known alert for a temporary containment", strconv.Quote(short(e.Choice)))
+			return disorder("%s is not a known alert for a temporary containment", strconv.Quote(words.Clip(e.Choice, shownBytes)))
 		}
 		return nil
 	}
@@ -150,7 +151,7 @@ func (r *Run) takeGap(kind string, e Event, at time.Time, by string) error {
 			g.ExpiresAt = e.Expires
 		}
 	default:
-		return disorder("%s is not a valid choice for a temporary containment; use extend, replace or lapse", strconv.Quote(short(e.Choice)))
+		return disorder("%s is not a valid choice for a temporary containment; use extend, replace or lapse", strconv.Quote(words.Clip(e.Choice, shownBytes)))
 	}
 	g.Choice = e.Choice
 	r.close(Over, e, at, by)

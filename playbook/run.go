@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // The events of a run, by the names of their ledger entries.
@@ -199,11 +200,11 @@ func (p *Playbook) sound() error {
 	for i := range p.Steps {
 		for _, a := range p.After(i) {
 			if _, ok := index[a]; !ok {
-				return disorder("step %d of the playbook waits for step %s, which does not exist", i, strconv.Quote(short(a)))
+				return disorder("step %d of the playbook waits for step %s, which does not exist", i, strconv.Quote(words.Clip(a, shownBytes)))
 			}
 		}
 		if c := p.Steps[i].If; c != nil && p.Step(c.Step).Decision == nil {
-			return disorder("step %d of the playbook depends on the choice in step %s, which is not a decision step", i, strconv.Quote(short(c.Step)))
+			return disorder("step %d of the playbook depends on the choice in step %s, which is not a decision step", i, strconv.Quote(words.Clip(c.Step, shownBytes)))
 		}
 	}
 	if loop := p.cycle(index); loop != nil {
@@ -314,7 +315,7 @@ func (r *Run) shift(d time.Duration) {
 func (r *Run) takeStep(kind string, e Event, at time.Time, by string) error {
 	st, step := r.Step(e.Step)
 	if st == nil {
-		return disorder("playbook run %s has no step named %s", r.ID, strconv.Quote(short(e.Step)))
+		return disorder("playbook run %s has no step named %s", r.ID, strconv.Quote(words.Clip(e.Step, shownBytes)))
 	}
 	if r.State != Running {
 		return disorder("playbook run %s is paused; resume it first", r.ID)
@@ -354,7 +355,7 @@ func (r *Run) takeStep(kind string, e Event, at time.Time, by string) error {
 			return disorder("step %s has the kind %s, but only evidence steps can save evidence", strconv.Quote(st.Name), st.Kind)
 		}
 		if st.Kind == KindDecision && !slices.Contains(step.Decision.Options, e.Choice) {
-			return disorder("%s is not one of the options of decision step %s", strconv.Quote(short(e.Choice)), strconv.Quote(st.Name))
+			return disorder("%s is not one of the options of decision step %s", strconv.Quote(words.Clip(e.Choice, shownBytes)), strconv.Quote(st.Name))
 		}
 		if st.Kind == KindWait && at.Before(st.Due) {
 			return disorder("step %s is a waiting period that lasts until %s", strconv.Quote(st.Name), st.Due.Format(time.RFC3339))

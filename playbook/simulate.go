@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 )
 
 // Scenario holds the assumptions of a simulation.
@@ -38,9 +39,9 @@ func (p *Playbook) Simulate(sc Scenario) (*Walk, []Fault) {
 		s := p.Step(step)
 		switch {
 		case s == nil || s.Decision == nil:
-			faults = append(faults, Fault{Field: "choices." + short(step), Detail: "the playbook has no decision step with this name"})
+			faults = append(faults, Fault{Field: "choices." + words.Clip(step, shownBytes), Detail: "the playbook has no decision step with this name"})
 		case !slices.Contains(s.Decision.Options, choice):
-			faults = append(faults, Fault{Field: "choices." + step, Detail: strconv.Quote(short(choice)) + " is not an option of this decision step", Allowed: s.Decision.Options, Value: choice})
+			faults = append(faults, Fault{Field: "choices." + step, Detail: strconv.Quote(words.Clip(choice, shownBytes)) + " is not an option of this decision step", Allowed: s.Decision.Options, Value: choice})
 		}
 	}
 	if len(faults) > 0 {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // Limits of times.
@@ -29,7 +30,7 @@ func (c *checker) stopGap(p, filled *Playbook) {
 	}
 	c.within("stop_gap.for", g.For, minGap, maxGap)
 	if g.Then != "" && g.Then != Stay && g.Then != Lapse {
-		c.add("stop_gap.then", strconv.Quote(short(g.Then))+" is not a valid value for this field", Stay, Lapse)
+		c.add("stop_gap.then", strconv.Quote(words.Clip(g.Then, shownBytes))+" is not a valid value for this field", Stay, Lapse)
 	}
 	for i := range g.Corrections {
 		c.correction(fmt.Sprintf("stop_gap.corrections[%d]", i), "the temporary containment", &g.Corrections[i], &filled.StopGap.Corrections[i])
@@ -45,7 +46,7 @@ func (c *checker) steps(p, filled *Playbook) {
 			c.add(at+".name", `the step name "start" is reserved; choose another name`)
 		}
 		if j, twice := index[s.Name]; twice {
-			c.add(at+".name", fmt.Sprintf("%s is already the name of steps[%d]; rename one of the steps", strconv.Quote(short(s.Name)), j))
+			c.add(at+".name", fmt.Sprintf("%s is already the name of steps[%d]; rename one of the steps", strconv.Quote(words.Clip(s.Name, shownBytes)), j))
 		}
 		index[s.Name] = i
 	}
@@ -61,10 +62,10 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 	s, at := &p.Steps[i], fmt.Sprintf("steps[%d]", i)
 	switch k := s.kinds(); len(k) {
 	case 0:
-		c.add(at, "step "+strconv.Quote(short(s.Name))+" has no action; add exactly one", Kinds...)
+		c.add(at, "step "+strconv.Quote(words.Clip(s.Name, shownBytes))+" has no action; add exactly one", Kinds...)
 	case 1:
 	default:
-		c.add(at, "step "+strconv.Quote(short(s.Name))+" combines "+strings.Join(k, " and ")+", but a step can have only one action", Kinds...)
+		c.add(at, "step "+strconv.Quote(words.Clip(s.Name, shownBytes))+" combines "+strings.Join(k, " and ")+", but a step can have only one action", Kinds...)
 		return
 	}
 	for j, a := range s.After {
@@ -77,9 +78,9 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 		case a == s.Name:
 			c.add(field, "the step waits for itself; remove its own name from this list")
 		case !ok:
-			c.add(field, "the playbook has no step named "+strconv.Quote(short(a)), slices.Collect(keysOf(p))...)
+			c.add(field, "the playbook has no step named "+strconv.Quote(words.Clip(a, shownBytes)), slices.Collect(keysOf(p))...)
 		case slices.Contains(s.After[:j], a):
-			c.add(field, strconv.Quote(short(a))+" is a duplicate; remove it from the list")
+			c.add(field, strconv.Quote(words.Clip(a, shownBytes))+" is a duplicate; remove it from the list")
 		}
 	}
 	if s.If != nil {
@@ -96,12 +97,12 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 	}
 	switch {
 	case s.Correction != nil:
-		c.correction(at+".correction", "step "+strconv.Quote(short(s.Name)), s.Correction, filled.Steps[i].Correction)
+		c.correction(at+".correction", "step "+strconv.Quote(words.Clip(s.Name, shownBytes)), s.Correction, filled.Steps[i].Correction)
 	case s.Task != nil:
 		c.text(at+".task.do", s.Task.Do, true)
 		c.line(at+".task.who", s.Task.Who, false)
 		if w := s.Task.Who; w != "" && c.known.Teams != nil && !slices.Contains(c.known.Teams, w) {
-			c.add(at+".task.who", strconv.Quote(short(w))+" is not a team or a role in the plan", c.known.Teams...)
+			c.add(at+".task.who", strconv.Quote(words.Clip(w, shownBytes))+" is not a team or a role in the plan", c.known.Teams...)
 		}
 		if s.Task.Within != 0 {
 			c.within(at+".task.within", s.Task.Within, minDecision, maxWait)
@@ -141,7 +142,7 @@ func (c *checker) condition(p *Playbook, s *Step, at string) {
 				decisions = append(decisions, p.Steps[i].Name)
 			}
 		}
-		c.add(at+".if.step", strconv.Quote(short(s.If.Step))+" is not the name of another decision step in this playbook", decisions...)
+		c.add(at+".if.step", strconv.Quote(words.Clip(s.If.Step, shownBytes))+" is not the name of another decision step in this playbook", decisions...)
 		return
 	}
 	if len(s.If.Is) == 0 || len(s.If.Is) > MaxOptions {
@@ -150,7 +151,7 @@ func (c *checker) condition(p *Playbook, s *Step, at string) {
 	}
 	for i, o := range s.If.Is {
 		if !slices.Contains(d.Decision.Options, o) {
-			c.add(fmt.Sprintf("%s.if.is[%d]", at, i), strconv.Quote(short(o))+" is not an option of the decision step "+s.If.Step, d.Decision.Options...)
+			c.add(fmt.Sprintf("%s.if.is[%d]", at, i), strconv.Quote(words.Clip(o, shownBytes))+" is not an option of the decision step "+s.If.Step, d.Decision.Options...)
 		}
 	}
 }
@@ -164,11 +165,11 @@ func (c *checker) choice(at string, d *Choice) {
 	for i, o := range d.Options {
 		c.line(fmt.Sprintf("%s.options[%d]", at, i), o, true)
 		if slices.Contains(d.Options[:i], o) {
-			c.add(fmt.Sprintf("%s.options[%d]", at, i), strconv.Quote(short(o))+" is a duplicate; remove it from the list")
+			c.add(fmt.Sprintf("%s.options[%d]", at, i), strconv.Quote(words.Clip(o, shownBytes))+" is a duplicate; remove it from the list")
 		}
 	}
 	if !slices.Contains(d.Options, d.Default) {
-		c.add(at+".default", strconv.Quote(short(d.Default))+" is not one of the decision's options; set the default to the option that applies if nobody decides in time", d.Options...)
+		c.add(at+".default", strconv.Quote(words.Clip(d.Default, shownBytes))+" is not one of the decision's options; set the default to the option that applies if nobody decides in time", d.Options...)
 	}
 	c.within(at+".within", d.Within, minDecision, maxDecision)
 }
@@ -241,7 +242,7 @@ func (c *checker) escalation(p *Playbook) {
 			o := &p.Steps[j]
 			if before[i][j] && o.Correction != nil && Narrowness(o.Correction) > Narrowness(s.Correction) {
 				c.warn(fmt.Sprintf("steps[%d].correction", i), fmt.Sprintf("corrections should go from narrow to broad, but step %s is less restrictive than the earlier step %s",
-					strconv.Quote(short(s.Name)), strconv.Quote(short(o.Name))))
+					strconv.Quote(words.Clip(s.Name, shownBytes)), strconv.Quote(words.Clip(o.Name, shownBytes))))
 				break
 			}
 		}

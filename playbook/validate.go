@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // Fault is something that is wrong with a playbook.
@@ -71,15 +72,15 @@ func (p *Playbook) Validate(known Known) []Fault {
 	c.line("version", p.Version, false)
 	c.line("owner", p.Owner, false)
 	if p.Release != "" && !slices.Contains(Releases, p.Release) {
-		c.add("release", strconv.Quote(short(p.Release))+" is not a valid value for this field", Releases...).Value = p.Release
+		c.add("release", strconv.Quote(words.Clip(p.Release, shownBytes))+" is not a valid value for this field", Releases...).Value = p.Release
 	}
 	c.names("threats", p.Threats, known.Threats, "threat")
 	if known.Teams != nil && p.Owner != "" && !slices.Contains(known.Teams, p.Owner) {
-		c.add("owner", strconv.Quote(short(p.Owner))+" is not a team in the plan", known.Teams...).Value = p.Owner
+		c.add("owner", strconv.Quote(words.Clip(p.Owner, shownBytes))+" is not a team in the plan", known.Teams...).Value = p.Owner
 	}
 	if p.TestedAt != "" {
 		if _, err := time.Parse(time.DateOnly, p.TestedAt); err != nil {
-			c.add("tested_at", strconv.Quote(short(p.TestedAt))+" is not a valid date; use the format 2026-10-01")
+			c.add("tested_at", strconv.Quote(words.Clip(p.TestedAt, shownBytes))+" is not a valid date; use the format 2026-10-01")
 		}
 	}
 	c.vars(p)
@@ -121,7 +122,7 @@ func (p *Playbook) Validate(known Known) []Fault {
 	for i, e := range p.Exit[:min(len(p.Exit), MaxExit)] {
 		c.text(fmt.Sprintf("exit[%d]", i), e, true)
 		if slices.Contains(p.Exit[:i], e) {
-			c.add(fmt.Sprintf("exit[%d]", i), strconv.Quote(short(e))+" is a duplicate; remove it from the list")
+			c.add(fmt.Sprintf("exit[%d]", i), strconv.Quote(words.Clip(e, shownBytes))+" is a duplicate; remove it from the list")
 		}
 	}
 	return c.faults
@@ -129,7 +130,7 @@ func (p *Playbook) Validate(known Known) []Fault {
 
 func (c *checker) name(field, s string) {
 	if !playbookName.MatchString(s) {
-		c.add(field, strconv.Quote(short(s))+" is not a valid playbook name; use 1 to 64 lowercase letters, digits, dots, underscores or hyphens, starting with a letter or digit")
+		c.add(field, strconv.Quote(words.Clip(s, shownBytes))+" is not a valid playbook name; use 1 to 64 lowercase letters, digits, dots, underscores or hyphens, starting with a letter or digit")
 	}
 }
 
@@ -159,10 +160,10 @@ func (c *checker) names(field string, list, known []string, what string) {
 		at := fmt.Sprintf("%s[%d]", field, i)
 		c.line(at, n, true)
 		if known != nil && len(uses(n)) == 0 && !slices.Contains(known, n) {
-			c.add(at, strconv.Quote(short(n))+" is not a "+what+" in the plan", known...).Value = n
+			c.add(at, strconv.Quote(words.Clip(n, shownBytes))+" is not a "+what+" in the plan", known...).Value = n
 		}
 		if slices.Contains(list[:i], n) {
-			c.add(at, strconv.Quote(short(n))+" is a duplicate; remove it from the list")
+			c.add(at, strconv.Quote(words.Clip(n, shownBytes))+" is a duplicate; remove it from the list")
 		}
 	}
 }
@@ -183,10 +184,10 @@ func (c *checker) vars(p *Playbook) {
 	for i, v := range p.Vars {
 		at := fmt.Sprintf("vars[%d]", i)
 		if !varName.MatchString(v.Name) {
-			c.add(at+".name", strconv.Quote(short(v.Name))+" is not a valid variable name; use 1 to 64 letters, digits, underscores or hyphens, starting with a letter or underscore")
+			c.add(at+".name", strconv.Quote(words.Clip(v.Name, shownBytes))+" is not a valid variable name; use 1 to 64 letters, digits, underscores or hyphens, starting with a letter or underscore")
 		}
 		if declared[v.Name] {
-			c.add(at+".name", strconv.Quote(short(v.Name))+" is a duplicate; give each variable a unique name")
+			c.add(at+".name", strconv.Quote(words.Clip(v.Name, shownBytes))+" is a duplicate; give each variable a unique name")
 		}
 		declared[v.Name], list[v.Name] = true, v.List
 		c.text(at+".description", v.Description, false)
@@ -214,9 +215,9 @@ func (c *checker) vars(p *Playbook) {
 				c.add(path, "the variable "+name+" is a list, so you can use it only as a whole item of a list in a correction's scope")
 			case declared[name]:
 			case what == "prose": // people read the text and see that it is not a value
-				c.warn(path, "__"+short(name)+"__:value is not a variable of this playbook, so it will appear in the text unchanged", names...)
+				c.warn(path, "__"+words.Clip(name, shownBytes)+"__:value is not a variable of this playbook, so it will appear in the text unchanged", names...)
 			default:
-				c.add(path, "__"+short(name)+"__:value is not a variable of this playbook; declare it under vars", names...)
+				c.add(path, "__"+words.Clip(name, shownBytes)+"__:value is not a variable of this playbook; declare it under vars", names...)
 			}
 		}
 	}
@@ -306,7 +307,7 @@ func (c *checker) modelsOf(at string, raw *correction.Correction) {
 	check := func(field string, list []string) {
 		for i, m := range list {
 			if len(uses(m)) == 0 && !slices.Contains(c.known.Models, m) {
-				c.add(fmt.Sprintf("%s.%s[%d]", at, field, i), strconv.Quote(short(m))+" is not a model in the plan", c.known.Models...).Value = m
+				c.add(fmt.Sprintf("%s.%s[%d]", at, field, i), strconv.Quote(words.Clip(m, shownBytes))+" is not a model in the plan", c.known.Models...).Value = m
 			}
 		}
 	}
@@ -315,6 +316,6 @@ func (c *checker) modelsOf(at string, raw *correction.Correction) {
 		check("except"+or+".models", s.Models)
 	}
 	if f := raw.Fallback; f != "" && f != correction.NoFallback && len(uses(f)) == 0 && !slices.Contains(c.known.Models, f) {
-		c.add(at+".fallback", strconv.Quote(short(f))+" is not a model in the plan", append(slices.Clone(c.known.Models), correction.NoFallback)...).Value = f
+		c.add(at+".fallback", strconv.Quote(words.Clip(f, shownBytes))+" is not a model in the plan", append(slices.Clone(c.known.Models), correction.NoFallback)...).Value = f
 	}
 }

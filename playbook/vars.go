@@ -214,7 +214,7 @@ func (p *Playbook) fill(vars map[string]string, part bool) (*Playbook, []Fault) 
 	}
 	for name := range vars {
 		if !slices.Contains(names, name) {
-			faults = append(faults, Fault{Field: "vars." + short(name), Detail: "there is no such variable in playbook " + p.Name, Allowed: names})
+			faults = append(faults, Fault{Field: "vars." + words.Clip(name, shownBytes), Detail: "there is no such variable in playbook " + p.Name, Allowed: names})
 		}
 	}
 	slices.SortFunc(faults, func(a, b Fault) int { return strings.Compare(a.Field, b.Field) })
@@ -238,9 +238,10 @@ func badValue(s string) string {
 	case !utf8.ValidString(s), strings.ContainsFunc(s, func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) }):
 		return "the variable's value must be one line of plain text"
 	case len(uses(s)) > 0:
-		return strconv.Quote(short(s)) + " refers to a variable, which is not allowed inside a variable's value"
+		return strconv.Quote(words.Clip(s, shownBytes)) + " refers to a variable, which is not allowed inside a variable's value"
 	}
 	return ""
 }
 
-func short(s string) string { return words.Clip(s, 64) }
+// shownBytes is how much of an input a message repeats.
+const shownBytes = 64

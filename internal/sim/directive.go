@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
 )
 
 // Limits of directives. They are far above any useful value, so that a typing error gives an
@@ -127,7 +129,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 		}
 		switch ok, err := d.set(name, value); {
 		case err != nil:
-			return "", fmt.Errorf("%s=%s: %w", name, shorten(value), err)
+			return "", fmt.Errorf("%s=%s: %w", name, words.Clip(value, shownBytes), err)
 		case !ok && first && !whole:
 			return after, nil
 		case !ok:
@@ -138,7 +140,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 }
 
 func unknown(word string) error {
-	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, status, after, cut, stall, only or share", shorten(word))
+	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, status, after, cut, stall, only or share", words.Clip(word, shownBytes))
 }
 
 // cutName splits "name=…". ok is false if s does not begin with letters and '='.
@@ -293,15 +295,5 @@ func pause(s string) (time.Duration, error) {
 	return d, nil
 }
 
-// shorten limits the length of a text for error messages.
-func shorten(s string) string {
-	const most = 40
-	if len(s) <= most {
-		return s
-	}
-	i := most
-	for i > 0 && !utf8.RuneStart(s[i]) {
-		i--
-	}
-	return s[:i] + "…"
-}
+// shownBytes is how much of a directive an error repeats.
+const shownBytes = 40

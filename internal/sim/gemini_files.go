@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/words"
 )
 
 // Files of the Gemini API, https://ai.google.dev/api/files. A file is uploaded with Google's
@@ -44,7 +46,7 @@ func (c *call) googleFile(path string) bool {
 	k := c.sim.storage.find("google/files", "files"+c.segment(name))
 	switch {
 	case k == nil:
-		c.refuse(http.StatusNotFound, "File not found: "+shorten(name))
+		c.refuse(http.StatusNotFound, "File not found: "+words.Clip(name, shownBytes))
 	case c.r.Method == http.MethodGet:
 		c.reply(k.show(k, objectState{}))
 	case c.r.Method == http.MethodDelete:

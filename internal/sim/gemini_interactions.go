@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
 )
 
 // Gemini's Interactions API, https://ai.google.dev/api/interactions-api. Interactions are
@@ -124,7 +126,7 @@ func (c *call) interaction(path string) bool {
 	}
 	k := c.sim.storage.find("interactions", c.segment(id))
 	if k == nil {
-		c.refuse(http.StatusNotFound, "Interaction not found: "+shorten(id))
+		c.refuse(http.StatusNotFound, "Interaction not found: "+words.Clip(id, shownBytes))
 		return true
 	}
 	switch {
@@ -160,7 +162,7 @@ func (c *call) newInteraction() {
 		return
 	}
 	if q.Previous != "" && !c.hasStored("interactions", q.Previous) {
-		c.refuse(http.StatusNotFound, "Interaction not found: "+shorten(q.Previous))
+		c.refuse(http.StatusNotFound, "Interaction not found: "+words.Clip(q.Previous, shownBytes))
 		return
 	}
 	a, err := plan(p, c)

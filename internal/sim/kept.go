@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
 )
 
 // mostKept limits how many objects of each kind are stored. Beyond it the oldest is removed.
@@ -170,7 +172,7 @@ func (c *call) one(kind, id, verb string) bool {
 	}
 	k := c.sim.storage.find(kind, c.segment(id))
 	if k == nil {
-		c.refuse(http.StatusNotFound, "No such object: "+shorten(id))
+		c.refuse(http.StatusNotFound, "No such object: "+words.Clip(id, shownBytes))
 		return true
 	}
 	st := k.at(c.at)

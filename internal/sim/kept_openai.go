@@ -12,6 +12,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
 )
 
 // OpenAI's files, batches and fine-tuning jobs,
@@ -205,7 +207,7 @@ func (c *call) whole(path string, body []byte) ([]byte, time.Duration, error) {
 		}
 		speaks = func(a *answer) voice { return &messageVoice{a: a} }
 	default:
-		err = errors.New("the simulated provider does not support batches for " + shorten(path))
+		err = errors.New("the simulated provider does not support batches for " + words.Clip(path, shownBytes))
 	}
 	if err != nil {
 		return nil, 0, err

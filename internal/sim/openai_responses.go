@@ -8,6 +8,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
 )
 
 // OpenAI's responses, https://platform.openai.com/docs/api-reference/responses. Responses are
@@ -114,7 +116,7 @@ func (c *call) responses() {
 	var previous string
 	json.Unmarshal(q.PreviousResponseID, &previous, reading)
 	if strings.HasPrefix(previous, "resp_sim") && !c.hasStored("responses", previous) {
-		c.refuseWithCode(http.StatusBadRequest, "Previous response with id '"+shorten(previous)+"' not found.", "previous_response_not_found")
+		c.refuseWithCode(http.StatusBadRequest, "Previous response with id '"+words.Clip(previous, shownBytes)+"' not found.", "previous_response_not_found")
 		return
 	}
 	a, ok := c.planAnswer(q.prompt())

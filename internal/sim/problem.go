@@ -3,6 +3,8 @@ package sim
 import (
 	"net/http"
 	"strconv"
+
+	"andon/internal/lib/words"
 )
 
 // refuse sends an error in the wire's format. An empty message is replaced by the default one
@@ -20,7 +22,7 @@ func (c *call) refuse(status int, message string) {
 
 // unknown refuses a route that the simulation does not have.
 func (c *call) unknown(path string) {
-	message := "The simulated provider does not support " + c.r.Method + " " + shorten(path) + ". See docs/reference/simulator.md for the routes that it supports."
+	message := "The simulated provider does not support " + c.r.Method + " " + words.Clip(path, shownBytes) + ". See docs/reference/simulator.md for the routes that it supports."
 	if c.wire != openai {
 		c.refuse(http.StatusNotFound, message)
 		return

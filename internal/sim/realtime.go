@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 )
 
 // OpenAI's realtime sessions, https://platform.openai.com/docs/guides/realtime, over a
@@ -190,7 +191,7 @@ func (r *realtime) take(data []byte) {
 		r.quiet()
 	case "input_audio_buffer.clear", "conversation.item.delete", "conversation.item.truncate", "conversation.item.retrieve", "output_audio_buffer.clear":
 	default:
-		r.fault(e.EventID, "Invalid value: '"+shorten(e.Type)+"'")
+		r.fault(e.EventID, "Invalid value: '"+words.Clip(e.Type, shownBytes)+"'")
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"andon/correction"
 	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // MaxGate is the length of the longest expression, in bytes. Gates have no loops, so it bounds their time, too.
@@ -206,7 +207,7 @@ func (t *term) call(c ast.CallExpr) error {
 		}
 		return t.read(args[0].AsIdent(), string(key))
 	case c.IsMemberFunction() || !slices.Contains(functions, name):
-		return fmt.Errorf("a gate expression cannot use %s; the available functions are under, double and int", field.Quote(strings.Trim(name, "_")))
+		return fmt.Errorf("a gate expression cannot use %s; the available functions are under, double and int", words.QuoteInput(strings.Trim(name, "_")))
 	case name == underName:
 		var p types.Double
 		if len(args) == 3 {
@@ -265,17 +266,17 @@ func (t *term) read(name, key string) error {
 	case variables[name] == nil:
 		names := slices.Sorted(maps.Keys(variables))
 		if near := correction.Nearest(name, names); near != "" {
-			return fmt.Errorf("there is no variable %s in gate expressions; did you mean %s?", field.Quote(name), near)
+			return fmt.Errorf("there is no variable %s in gate expressions; did you mean %s?", words.QuoteInput(name), near)
 		}
-		return fmt.Errorf("there is no variable %s in gate expressions; use one of %s", field.Quote(name), strings.Join(names, ", "))
+		return fmt.Errorf("there is no variable %s in gate expressions; use one of %s", words.QuoteInput(name), strings.Join(names, ", "))
 	case keyed && key == "":
 		return fmt.Errorf("the variable %s needs a name in brackets, as in %s", name, Key(name, "name"))
 	case !keyed && key != "":
 		return fmt.Errorf("the variable %s is a single value; remove the brackets after it", name)
 	case strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`'"\`, r) }):
-		return fmt.Errorf("the name %s is invalid; use only ASCII characters, without spaces, quotes or backslashes", field.Quote(key))
+		return fmt.Errorf("the name %s is invalid; use only ASCII characters, without spaces, quotes or backslashes", words.QuoteInput(key))
 	case name == Eval && field.Label(key) != "":
-		return fmt.Errorf("no eval can be named %s, because an eval's name %s", field.Quote(key), field.Label(key))
+		return fmt.Errorf("no eval can be named %s, because an eval's name %s", words.QuoteInput(key), field.Label(key))
 	case keyed:
 		name = Key(name, key)
 	}

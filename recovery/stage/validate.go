@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // Bounds of stages.
@@ -49,7 +49,7 @@ func (s *Stages) Validate(signal func(name string) string) []*correction.FieldEr
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Every)) {
 		if !slices.Contains(reads, Key(Signals, name)) {
-			c.add("every", "this setting has no effect, because no gate expression uses the signal type "+field.Quote(name), Keys(Signals, reads)...).Value = name
+			c.add("every", "this setting has no effect, because no gate expression uses the signal type "+words.QuoteInput(name), Keys(Signals, reads)...).Value = name
 			break
 		}
 		c.length("every."+name, s.Every[name])
@@ -91,7 +91,7 @@ func (c *checker) stage(path string, x *Stage) {
 		c.add(path+"share", fmt.Sprintf("the share %g is out of range; use a fraction above 0 and up to 1, such as 0.1 for 10%%", *x.Share))
 	}
 	if x.By != "" && !slices.Contains(Bys, x.By) {
-		c.add(path+"by", "a stage cannot select callers by "+field.Quote(x.By), Bys...).Value = x.By
+		c.add(path+"by", "a stage cannot select callers by "+words.QuoteInput(x.By), Bys...).Value = x.By
 	}
 	if x.Samples != nil && (*x.Samples < 0 || *x.Samples > 1e12) {
 		c.add(path+"samples", "the number of requests that a stage needs must be from 0 to 1000000000000")

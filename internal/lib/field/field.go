@@ -7,7 +7,6 @@ package field
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -49,12 +48,4 @@ func Name(s string, limit int) string {
 		return "must not start or end with a space"
 	}
 	return wrong
-}
-
-// Quote returns s for a message: in quotes, escaped, and cut after 64 bytes.
-func Quote(s string) string {
-	if len(s) > 64 {
-		return strconv.Quote(strings.ToValidUTF8(s[:64], "")) + "…"
-	}
-	return strconv.Quote(s)
 }

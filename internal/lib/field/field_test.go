@@ -1,9 +1,6 @@
 package field
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
 func TestEachCheckIsStricterThanTheOneBefore(t *testing.T) {
 	checks := []func(string, int) string{Size, Text, Line, Name}
@@ -13,12 +10,5 @@ func TestEachCheckIsStricterThanTheOneBefore(t *testing.T) {
 				t.Errorf("check %d of %q: %q", i, text, wrong)
 			}
 		}
-	}
-}
-
-func TestQuoteCutsBetweenCharacters(t *testing.T) {
-	begin := strings.Repeat("a", 63)
-	if got := Quote(begin + "ü"); got != `"`+begin+`"…` {
-		t.Error(got)
 	}
 }

@@ -2,6 +2,7 @@ package words
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -36,4 +37,13 @@ func Clip(text string, n int) string {
 		return text
 	}
 	return strings.ToValidUTF8(text[:n], "") + "…"
+}
+
+// QuoteInput returns a piece of input for a message: in double quotes, escaped, and cut after 64 bytes.
+func QuoteInput(text string) string {
+	const limit = 64
+	if len(text) <= limit {
+		return strconv.Quote(text)
+	}
+	return strconv.Quote(strings.ToValidUTF8(text[:limit], "")) + "…"
 }

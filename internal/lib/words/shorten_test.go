@@ -24,3 +24,10 @@ func TestShortening_AtAndOverTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestQuoteInput_CutsBetweenCharacters(t *testing.T) {
+	begin := strings.Repeat("a", 63)
+	if got := QuoteInput(begin + "ü"); got != `"`+begin+`"…` {
+		t.Error(got)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // maxValues bounds the values of all files, with each alias counted as what it
@@ -106,7 +107,7 @@ func (d *decoder) pairs(n ast.Node, path string) (pairs []*ast.MappingValueNode,
 			continue
 		}
 		if !d.isName(kv.Key) {
-			d.wrong(t, path, "a field name must be plain text, but "+Quote(t.Value)+" is not")
+			d.wrong(t, path, "a field name must be plain text, but "+words.QuoteInput(t.Value)+" is not")
 			continue
 		}
 		key := keyOf(kv)
@@ -150,7 +151,7 @@ func (d *decoder) fields(n ast.Node, v reflect.Value, path string, depth int) {
 		f, ok := fieldOf(v, key, d.Tag)
 		if !ok {
 			d.Lost = true
-			f := Fault{Position: d.at(kv.Key.GetToken()), Path: at, Detail: "unknown field " + Quote(key), Allowed: FieldNames(v.Type(), d.Tag), Unknown: true}
+			f := Fault{Position: d.at(kv.Key.GetToken()), Path: at, Detail: "unknown field " + words.QuoteInput(key), Allowed: FieldNames(v.Type(), d.Tag), Unknown: true}
 			if len(d.Faults) < MaxFaults {
 				f.Near = correction.Nearest(key, f.Allowed)
 			}
@@ -329,11 +330,11 @@ func written(n ast.Node) (text string, ok bool) {
 func what(n ast.Node) string {
 	switch n := n.(type) {
 	case *ast.StringNode:
-		return "the text " + Quote(n.Value)
+		return "the text " + words.QuoteInput(n.Value)
 	case *ast.LiteralNode:
 		return "a block of text"
 	case *ast.IntegerNode, *ast.FloatNode, *ast.InfinityNode, *ast.NanNode:
-		return "the number " + Quote(n.GetToken().Value)
+		return "the number " + words.QuoteInput(n.GetToken().Value)
 	case *ast.BoolNode:
 		return n.GetToken().Value
 	case *ast.NullNode:

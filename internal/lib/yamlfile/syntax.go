@@ -12,6 +12,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 )
 
 // Bounds of one file. They keep the parser's time and stack small whatever is
@@ -167,7 +168,7 @@ func (d *decoder) bounds(tokens token.Tokens) *Fault {
 				return fault("the file has more than %d aliases; write out the values instead", maxAliases)
 			}
 		case token.TagType:
-			return fault("the YAML tag %s is not supported; remove it", Quote(t.Value))
+			return fault("the YAML tag %s is not supported; remove it", words.QuoteInput(t.Value))
 		}
 		if len(open) > maxDepth {
 			return fault("lists and maps are nested more than %d levels deep", maxDepth)

@@ -143,19 +143,9 @@ func (r *Reader) Add(f Fault) {
 	r.Faults = append(r.Faults, f)
 }
 
-// Quote shows a piece of the input, escaped and bounded.
-func Quote(s string) string {
-	if len(s) > 64 {
-		return strconv.Quote(s[:64]) + "…"
-	}
-	return strconv.Quote(s)
-}
-
 // Join adds a name to a path.
 func Join(path, name string) string {
-	if len(name) > 64 {
-		name = strings.ToValidUTF8(name[:64], "") + "…"
-	}
+	name = words.Clip(name, 64)
 	if path == "" {
 		return name
 	}

@@ -74,14 +74,6 @@ func (c *Service) fallbackWords(cor *correction.Correction) string {
 	return strings.Join(out, ", ")
 }
 
-// saidBriefly shortens a text for a table.
-func saidBriefly(text string) string {
-	if len(text) <= 300 {
-		return text
-	}
-	return strings.ToValidUTF8(text[:300], "") + "…"
-}
-
 // optionSeen is an option as it would be carried out now.
 type optionSeen struct {
 	cors   []correction.Correction // corrections that it applies, validated and with their final values
@@ -319,3 +311,6 @@ func takes(s *state.State, d *incident.DecisionOpened, o *incident.Option, seen 
 	}
 	return incident.NewTakes(before, after...)
 }
+
+// cellBytes is how much of a text a cell of the comparison has.
+const cellBytes = 300

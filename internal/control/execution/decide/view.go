@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -178,7 +179,7 @@ func says(c *correction.Correction, at time.Time) string {
 		what = c.Does()
 	}
 	full := what + ": " + c.Reaches()
-	text := saidBriefly(full)
+	text := words.Clip(full, cellBytes)
 	if text != full && (c.Except != nil || c.Share > 0 && c.Share < 1) {
 		text += " (some of these requests are exempt)"
 	}

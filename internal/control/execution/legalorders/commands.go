@@ -14,7 +14,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 	"andon/ledger"
 )
 
@@ -142,7 +142,7 @@ func (c *Service) link(ctx context.Context, op *state.Operator, id, correctionID
 		case len(r.Returned) > 0:
 			return nil, api.BadField("correction", "Correction "+r.ID+" cannot enforce a legal order, because it is being lifted in stages. Omit the correction to apply a new one.")
 		case r.LegalOrder == "":
-			return nil, api.BadField("correction", "Correction "+r.ID+" does not cite a legal order to refused callers. Apply a new correction with --legal-order "+field.Quote(s.LegalOrders.Get(id).Cite)+".")
+			return nil, api.BadField("correction", "Correction "+r.ID+" does not cite a legal order to refused callers. Apply a new correction with --legal-order "+words.QuoteInput(s.LegalOrders.Get(id).Cite)+".")
 		}
 		return []core.Draft{{Kind: legalorder.TypeComplied, Body: legalorder.Complied{ID: id, Correction: r.ID}}}, nil
 	})

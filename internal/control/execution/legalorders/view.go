@@ -13,7 +13,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // The states of an order.
@@ -29,7 +29,7 @@ func find(s *state.State, id string) (*legalorder.Order, error) {
 	if o := s.LegalOrders.Get(id); o != nil {
 		return o, nil
 	}
-	return nil, api.NewProblem("not_found", "Legal order "+field.Quote(id)+" was not found.")
+	return nil, api.NewProblem("not_found", "Legal order "+words.QuoteInput(id)+" was not found.")
 }
 
 func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {

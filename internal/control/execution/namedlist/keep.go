@@ -30,7 +30,7 @@ func keepAddedByHand(old *state.ListRecord, was, loaded *named.Set) (set *named.
 func keptWarning(name string, kept int64) api.Warning {
 	return api.Warning{Code: "list_kept", Field: "body", Detail: fmt.Sprintf(
 		"The list keeps %s that operators added manually and that the file lacks. To remove such entries, load the file with --drop-added (API: drop_added=true), or run: %s",
-		entryCount(kept), words.Command("callers", "lists", "remove", name, "ENTRY"))}
+		words.Plural(kept, "entry"), words.Command("callers", "lists", "remove", name, "ENTRY"))}
 }
 
 // recordSpellings notes in b which of the added users were not given in their canonical spelling, so that each

@@ -257,7 +257,7 @@ func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *name
 			if _, err = c.changeList(cl, name, next, has, first); err != nil {
 				return b, "", err
 			}
-			if done = entryCount(first.Changed) + map[bool]string{true: " was ", false: " were "}[first.Changed == 1] + first.Action; grows {
+			if done = words.Plural(first.Changed, "entry") + map[bool]string{true: " was ", false: " were "}[first.Changed == 1] + first.Action; grows {
 				b.Removed = 0
 			} else {
 				b.Added = 0
@@ -429,16 +429,14 @@ func listSays(b *entry.ListBody, old *state.ListRecord) string {
 	added, removed := changeOf(b)
 	switch {
 	case b.Action == "added":
-		return fmt.Sprintf("add %s to the list %s", entryCount(added), b.List.Name)
+		return fmt.Sprintf("add %s to the list %s", words.Plural(added, "entry"), b.List.Name)
 	case b.Action == "removed":
-		return fmt.Sprintf("remove %s from the list %s", entryCount(removed), b.List.Name)
+		return fmt.Sprintf("remove %s from the list %s", words.Plural(removed, "entry"), b.List.Name)
 	case !b.Compared:
 		return fmt.Sprintf("replace the unreadable list %s, which had %d entries, with %d entries", b.List.Name, old.Names(), b.Names)
 	}
 	return fmt.Sprintf("load the list %s from a file: +%d −%d", b.List.Name, added, removed)
 }
-
-func entryCount(n int64) string { return words.Plural(n, "entry") }
 
 // changeOf returns how many entries a version adds and removes.
 func changeOf(b *entry.ListBody) (added, removed int64) {

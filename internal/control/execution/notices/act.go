@@ -16,7 +16,7 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // What operators and recipients do with a notice that exists.
@@ -148,7 +148,7 @@ func (c *Service) postAnswer(cl *core.Call, b api.NoticeAnswer) error {
 		found = true
 	}
 	if !found {
-		return api.BadField("contact", field.Quote(b.Contact)+" is not a recipient of notice "+n.ID+".", names[:min(len(names), maxListed)]...).WithNear(b.Contact)
+		return api.BadField("contact", words.QuoteInput(b.Contact)+" is not a recipient of notice "+n.ID+".", names[:min(len(names), maxListed)]...).WithNear(b.Contact)
 	}
 	return c.reply(cl, http.StatusOK, n.ID)
 }

@@ -13,9 +13,9 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -81,7 +81,7 @@ func (c *Service) contact(name string) (*directory, *plan.Contact, error) {
 	if k := dir.contacts[name]; k != nil {
 		return dir, k, nil
 	}
-	p := api.NewProblem("not_found", "The active plan has no contact named "+field.Quote(name)+".")
+	p := api.NewProblem("not_found", "The active plan has no contact named "+words.QuoteInput(name)+".")
 	names := slices.Sorted(maps.Keys(dir.contacts))
 	if p.Allowed = names[:min(len(names), maxListed)]; dir.plan == nil {
 		p.Detail, p.Hint = "There are no contacts because no incident response plan has been applied.", "To start from an example plan: andon plan init plan"
@@ -128,7 +128,7 @@ func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
 	}
 	d := draftTest(dir, names, b.Channel)
 	if len(d.to) == 0 {
-		return api.BadField("channel", "None of these contacts has a "+field.Quote(b.Channel)+" channel. Choose another kind of channel.")
+		return api.BadField("channel", "None of these contacts has a "+words.QuoteInput(b.Channel)+" channel. Choose another kind of channel.")
 	}
 	d.Needs, d.Agreed = 1, true
 	if err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d}); err != nil {

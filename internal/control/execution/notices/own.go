@@ -18,7 +18,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -106,9 +106,9 @@ func (t *topic) contactsNamed(name string) (contacts []string, known bool) {
 
 func (t *topic) unknownName(name string) error {
 	names := slices.Concat(slices.Sorted(maps.Keys(t.dir.contacts)), notice.Addressable)
-	p := api.NewProblem("invalid_field", field.Quote(name)+" is not an audience, and the active plan has no contact, dependent system or partner with that name.")
+	p := api.NewProblem("invalid_field", words.QuoteInput(name)+" is not an audience, and the active plan has no contact, dependent system or partner with that name.")
 	if near := plan.Near(name, names); near != "" {
-		p.Detail += " Did you mean " + field.Quote(near) + "?"
+		p.Detail += " Did you mean " + words.QuoteInput(near) + "?"
 	}
 	p.Field, p.Allowed, p.Hint = "to", names[max(0, len(names)-maxListed):], "andon plan contacts list"
 	return p
@@ -208,7 +208,7 @@ func checkNew(b *api.NewNotice) error {
 	case strings.TrimSpace(b.Text) == "" && (b.Incident == "" || b.Text != ""):
 		return api.BadField("text", "The notice needs text. Write your own, or name an incident so that Andon can fill in a template.")
 	case b.Kind != "" && !slices.Contains(notice.Kinds, b.Kind):
-		return api.BadField("kind", field.Quote(b.Kind)+" is not a kind of notice. Use first, update or last.", notice.Kinds...).WithNear(b.Kind)
+		return api.BadField("kind", words.QuoteInput(b.Kind)+" is not a kind of notice. Use first, update or last.", notice.Kinds...).WithNear(b.Kind)
 	case in != 0 && (in < time.Minute || in > 30*24*time.Hour):
 		return api.BadField("next_update_in", "The time until the next update must be between 1m and 30d.")
 	case in != 0 && b.Kind == notice.Last:
@@ -218,7 +218,7 @@ func checkNew(b *api.NewNotice) error {
 	}
 	for _, name := range b.Redact {
 		if !slices.Contains(notice.FieldNames, name) {
-			return api.BadField("redact", field.Quote(name)+" is not a field of notice templates, so it cannot be redacted.", notice.FieldNames...).WithNear(name)
+			return api.BadField("redact", words.QuoteInput(name)+" is not a field of notice templates, so it cannot be redacted.", notice.FieldNames...).WithNear(name)
 		}
 	}
 	return nil

@@ -16,7 +16,7 @@ import (
 	"andon/internal/domain/execution/delivery"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 const (
@@ -44,7 +44,7 @@ func (c *Service) seen(cl *core.Call, id string) (*notice.Notice, error) {
 		if n := s.Notices.Get(id); n != nil && c.outbox != nil && sees(s, cl.Op, n) {
 			return snapshot(n), nil
 		}
-		p := api.NewProblem("not_found", "Notice "+field.Quote(id)+" was not found.")
+		p := api.NewProblem("not_found", "Notice "+words.QuoteInput(id)+" was not found.")
 		p.Hint = "andon notices list"
 		return nil, p
 	})

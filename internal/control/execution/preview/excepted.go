@@ -8,6 +8,8 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Exceptions apply within the scope. One that covers the whole scope leaves no effect of
@@ -40,7 +42,7 @@ func uselessExceptions(models effect.Catalog, cor *correction.Correction) (out [
 		for d := range correction.AllDims.Each() {
 			scoped := *scope.Values(d)
 			if outside := models.OutsideScope(d, scope, s); len(outside) > 0 {
-				why := fmt.Sprintf("The correction applies only to %s %s, so the exception for %s has no effect.", strings.ReplaceAll(d.Flag(), "-", " "), few(scoped), few(outside))
+				why := fmt.Sprintf("The correction applies only to %s %s, so the exception for %s has no effect.", strings.ReplaceAll(d.Flag(), "-", " "), words.Few(slicesx.Map(scoped, api.Short), shownLinked), words.Few(slicesx.Map(outside, api.Short), shownLinked))
 				out = append(out, uselessException{"except" + at + "." + d.Name(), why, exceptAdvice(d, slices.Concat(outside, scoped))})
 			}
 		}

@@ -11,6 +11,8 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -202,20 +204,7 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 	if len(keys) == 1 {
 		noun = "key"
 	}
-	return append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("Because they share %s, this block also affects %d API %s outside its scope: %s.", few(by), len(keys), noun, few(keys))})
-}
-
-// few joins the first names of a list and the number of others.
-func few(names []string) string {
-	shown := make([]string, 0, shownLinked)
-	for _, n := range names[:min(len(names), shownLinked)] {
-		shown = append(shown, api.Short(n))
-	}
-	text := strings.Join(shown, ", ")
-	if more := len(names) - len(shown); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("Because they share %s, this block also affects %d API %s outside its scope: %s.", words.Few(slicesx.Map(by, api.Short), shownLinked), len(keys), noun, words.Few(slicesx.Map(keys, api.Short), shownLinked))})
 }
 
 // linkedByNobody warns about attributes for links that no key has.

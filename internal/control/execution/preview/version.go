@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -121,7 +122,7 @@ func versionWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api
 		have = slices.Compact(have)
 		for i, v := range s.Versions {
 			if len(have) > 0 && len(n.VersionMeant(s, &cor.Scope, v)) == 0 {
-				out = append(out, api.Warning{Code: "unknown_version", Field: fmt.Sprintf("%s.versions[%d]", field, i), Detail: fmt.Sprintf("No model has a version %q, so no requests match it. Available versions: %s.", api.Short(v), few(have))})
+				out = append(out, api.Warning{Code: "unknown_version", Field: fmt.Sprintf("%s.versions[%d]", field, i), Detail: fmt.Sprintf("No model has a version %q, so no requests match it. Available versions: %s.", api.Short(v), words.Few(slicesx.Map(have, api.Short), shownLinked))})
 			}
 		}
 	}

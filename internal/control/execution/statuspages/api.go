@@ -11,7 +11,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/statuspage"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // Bounds of answers.
@@ -62,7 +62,7 @@ func (c *Service) getPage(cl *core.Call) error {
 	id, all := cl.R.PathValue("id"), c.seen(cl.Op)
 	at := slices.IndexFunc(all, func(t *history) bool { return t.id == id })
 	if at < 0 {
-		p := api.NewProblem("not_found", "There is no status page for "+field.Quote(id)+" because no notice about it has been published to the public or to customers.")
+		p := api.NewProblem("not_found", "There is no status page for "+words.QuoteInput(id)+" because no notice about it has been published to the public or to customers.")
 		p.Hint = "andon notices list"
 		return p
 	}

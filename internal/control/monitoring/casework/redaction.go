@@ -9,9 +9,9 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/lib/field"
 	"andon/internal/lib/redact"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -48,11 +48,11 @@ func checkRedactedNames(p *plan.Plan, rule redact.Rule) error {
 		recipients = append(recipients, slicesx.Map(p.Peers, func(peer plan.Peer) string { return peer.Name })...)
 	}
 	if rule.Field != "" && !(redact.Set{rule}).Hides(fields...) {
-		return api.BadField("field", field.Quote(rule.Field)+" is not a field of any filing, export, peer bundle or notice. Use a field of a filing, or a common one.", sharedFields...).WithNear(rule.Field)
+		return api.BadField("field", words.QuoteInput(rule.Field)+" is not a field of any filing, export, peer bundle or notice. Use a field of a filing, or a common one.", sharedFields...).WithNear(rule.Field)
 	}
 	for _, name := range rule.Recipients {
 		if !slices.Contains(recipients, name) {
-			return api.BadField("recipients", field.Quote(name)+" is neither a regime nor a peer in the active plan. Check the name, or redact for all recipients.", recipients...).WithNear(name)
+			return api.BadField("recipients", words.QuoteInput(name)+" is neither a regime nor a peer in the active plan. Check the name, or redact for all recipients.", recipients...).WithNear(name)
 		}
 	}
 	return nil

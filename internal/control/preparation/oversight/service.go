@@ -18,7 +18,7 @@ import (
 	"andon/internal/control/preparation/readiness"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/recovery/measures"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // Service is this package's part of a control plane.
@@ -82,5 +82,5 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 	if at, err := time.Parse(time.RFC3339, text); err == nil && !at.After(now) {
 		return at.UTC(), nil
 	}
-	return time.Time{}, core.BadQuery("since", field.Quote(text)+" is neither a duration nor a time in the past. Use a value such as 90d or 2026-11-20T12:00:00Z.")
+	return time.Time{}, core.BadQuery("since", words.QuoteInput(text)+" is neither a duration nor a time in the past. Use a value such as 90d or 2026-11-20T12:00:00Z.")
 }

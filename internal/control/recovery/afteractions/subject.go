@@ -10,7 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // subject is what a review is about: an incident, a correction or a use of break-glass. The functions of
@@ -64,7 +64,7 @@ func (x subject) seenBy(s *state.State, r incident.Reader) bool {
 func seen(s *state.State, op *state.Operator, id string) (subject, error) {
 	x, ok := subjectOf(s, id)
 	if !ok || !x.seenBy(s, s.ReaderOf(op)) {
-		p := api.NewProblem("not_found", "There is no postmortem with the ID "+field.Quote(id)+".")
+		p := api.NewProblem("not_found", "There is no postmortem with the ID "+words.QuoteInput(id)+".")
 		p.Hint = "Use the ID of an incident, or of a correction that has no incident. To list postmortems: andon postmortems list"
 		return x, p
 	}

@@ -17,8 +17,8 @@ import (
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
-	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/ledger"
 )
 
@@ -67,7 +67,7 @@ func (c *Service) postAction(cl *core.Call, b api.ActionChange) error {
 		if r := s.AfterActions.Get(x.id); b.ID == "" {
 			e.ID = r.NextAction()
 		} else if r.Action(b.ID) == nil {
-			return nil, api.NewProblem("not_found", "The postmortem of "+x.id+" has no action item "+field.Quote(b.ID)+".")
+			return nil, api.NewProblem("not_found", "The postmortem of "+x.id+" has no action item "+words.QuoteInput(b.ID)+".")
 		}
 		if !b.Due.IsZero() && (!b.Due.After(now) || b.Due.Sub(now) > 2*year) {
 			return nil, api.BadField("due", "The due date must be in the future, and at most two years away.")
@@ -115,7 +115,7 @@ func checkEvidence(s *state.State, op *state.Operator, evidence string) error {
 	case regression != nil && (regression.Incident == "" || b.Sees(reader, b.Incident(regression.Incident))):
 	case err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil && !strings.Contains(evidence, " "):
 	default:
-		return api.BadField("evidence", field.Quote(evidence)+" is not valid evidence for an action item. Use plan:N for a version of the plan that you have applied, the ID of an existing drill, eval or case, or an HTTP(S) URL without a password.")
+		return api.BadField("evidence", words.QuoteInput(evidence)+" is not valid evidence for an action item. Use plan:N for a version of the plan that you have applied, the ID of an existing drill, eval or case, or an HTTP(S) URL without a password.")
 	}
 	return nil
 }

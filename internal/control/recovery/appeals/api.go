@@ -10,11 +10,11 @@ import (
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 func notFound(id string) error {
-	return api.NewProblem("not_found", "There is no appeal with the ID "+field.Quote(id)+".")
+	return api.NewProblem("not_found", "There is no appeal with the ID "+words.QuoteInput(id)+".")
 }
 
 func view(s *state.State, a *appeal.Appeal, now time.Time, k known) api.Appeal {
@@ -41,7 +41,7 @@ func (c *Service) list(op *state.Operator, q core.Query) (api.AppealList, error)
 		k := c.known()
 		limit, after := q.Number("limit", 50), s.Appeals.Get(q.Get("after"))
 		if after == nil && q.Get("after") != "" {
-			return list, core.BadQuery("after", field.Quote(q.Get("after"))+" is not the ID of an appeal. Use the \"after\" value from the previous page of results.")
+			return list, core.BadQuery("after", words.QuoteInput(q.Get("after"))+" is not the ID of an appeal. Use the \"after\" value from the previous page of results.")
 		}
 		status, about, unremedied := q.Get("status"), q.Get("correction"), q.Get("remedies") == "true"
 		all := slices.Backward(s.Appeals.All())

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // maxOrigins bounds the detectors and triggers for which one appeal counts.
@@ -46,7 +47,7 @@ func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
 		b := appeal.Decided{ID: id, Outcome: x.Outcome, Reason: x.Reason, Answer: strings.TrimSpace(x.Answer), Corrections: a.Corrections()}
 		switch {
 		case x.Correction != "" && s.Correction(x.Correction) == nil:
-			return nil, api.BadField("correction", "There is no correction with the ID "+field.Quote(x.Correction)+".")
+			return nil, api.BadField("correction", "There is no correction with the ID "+words.QuoteInput(x.Correction)+".")
 		case x.Correction != "":
 			b.Corrections = []string{x.Correction}
 		case len(b.Corrections) == 0 && x.Outcome == appeal.Overturned:

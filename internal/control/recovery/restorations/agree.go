@@ -41,7 +41,7 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 	what := strings.Join(says, " and ")
 	switch next := r.Step() + 1; {
 	case a.Override != nil:
-		w.Says = fmt.Sprintf("let restoration %s lift %s although %s", r.ID, few(r.Corrections), recovery.ListUnmet(a.Override))
+		w.Says = fmt.Sprintf("let restoration %s lift %s although %s", r.ID, words.Few(r.Corrections, shownNames), recovery.ListUnmet(a.Override))
 	case a.Stages != nil:
 		w.Says = fmt.Sprintf("%s %s in %s from %s (%s, digest %.12s)", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), cmp.Or(a.Source, r.Source), r.ID, a.Stages.Digest(r.Corrections))
 	case next > len(r.Stages.Steps):

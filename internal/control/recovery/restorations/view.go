@@ -216,7 +216,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		return v
 	}
 	if v.StillRefusing = c.otherRefusals(s, r); len(v.StillRefusing) > 0 && r.Step() > 0 {
-		v.Says += "; the restored callers may still be refused by " + few(v.StillRefusing)
+		v.Says += "; the restored callers may still be refused by " + words.Few(v.StillRefusing, shownNames)
 	}
 	in, found := c.look(s, r)
 	if n := &found.Counts; r.Step() > 0 {
@@ -332,7 +332,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		for i, id := range ids {
 			ids[i] += " (" + s.Describe(&s.Correction(id).Correction) + ")"
 		}
-		out = append(out, "This restoration does not lift "+few(ids)+". The affected callers stay refused or on a fallback model, so their requests cannot help a stage pass.")
+		out = append(out, "This restoration does not lift "+words.Few(ids, shownNames)+". The affected callers stay refused or on a fallback model, so their requests cannot help a stage pass.")
 	}
 	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
 		out = append(out, "No stage covers all callers. When the last stage passes, the remaining callers get access all at once, with no further checks.")
@@ -352,15 +352,15 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		}
 	}
 	if len(old) > 0 {
-		out = append(out, "Some gateways are too old to restore access in stages ("+few(old)+"). They keep restricting all affected callers until the corrections are lifted.")
+		out = append(out, "Some gateways are too old to restore access in stages ("+words.Few(old, shownNames)+"). They keep restricting all affected callers until the corrections are lifted.")
 	}
 	for _, name := range r.Stages.Watch {
 		if len(lacking[name]) > 0 {
-			out = append(out, "Detector "+name+" is not configured on "+few(lacking[name])+", so gates that count its matches (finds) cannot pass.")
+			out = append(out, "Detector "+name+" is not configured on "+words.Few(lacking[name], shownNames)+", so gates that count its matches (finds) cannot pass.")
 		}
 	}
 	if guardrails := c.listGuardrails(s, r); len(guardrails) > 0 && slices.ContainsFunc(r.Stages.Steps[r.Proven:], needsProviderFacts) {
-		out = append(out, "The LiteLLM guardrail of "+few(guardrails)+" does not see the provider's errors or latency, so gates on errors, error_rate or p95_ms cannot pass. Use another gate, or check LiteLLM's errors yourself and advance each stage.")
+		out = append(out, "The LiteLLM guardrail of "+words.Few(guardrails, shownNames)+" does not see the provider's errors or latency, so gates on errors, error_rate or p95_ms cannot pass. Use another gate, or check LiteLLM's errors yourself and advance each stage.")
 	}
 	short := r.Stages.Short(0)
 	for i := r.Proven; i < len(r.Stages.Steps); i++ {
@@ -384,4 +384,5 @@ func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []strin
 	return ids
 }
 
-func few(names []string) string { return words.Few(names, 5) }
+// shownNames is how many names a message lists.
+const shownNames = 5

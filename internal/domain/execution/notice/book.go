@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // Book has all notices. The zero value is ready to use. Only Fold and Restored change it; callers
@@ -83,7 +84,7 @@ func notNow(format string, args ...any) error {
 func (b *Book) find(id string, released bool) (*Notice, error) {
 	switch n := b.byID[id]; {
 	case n == nil:
-		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: "Notice " + field.Quote(id) + " was not found."}
+		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: "Notice " + words.QuoteInput(id) + " was not found."}
 	case n.WithdrawnBy != "":
 		return nil, notNow("Notice %s was withdrawn and can no longer be sent or changed. Reason: %s", id, n.WithdrawnAs)
 	case n.Released() && !released:
@@ -99,9 +100,9 @@ func (b *Book) find(id string, released bool) (*Notice, error) {
 func (e *Written) Check() error {
 	switch {
 	case e.Kind != Test && !slices.Contains(Kinds, e.Kind):
-		return wrong("kind", field.Quote(e.Kind)+" is not a kind of notice. Use first, update or last.", Kinds...).WithValue(e.Kind)
+		return wrong("kind", words.QuoteInput(e.Kind)+" is not a kind of notice. Use first, update or last.", Kinds...).WithValue(e.Kind)
 	case !slices.Contains(Audiences, e.Audience):
-		return wrong("audience", field.Quote(e.Audience)+" is not an audience that can receive notices.", Audiences...).WithValue(e.Audience)
+		return wrong("audience", words.QuoteInput(e.Audience)+" is not an audience that can receive notices.", Audiences...).WithValue(e.Audience)
 	case e.Text == "" && e.Commitment == "":
 		return wrong("text", "missing")
 	case field.Text(e.Text, MaxText) != "":
@@ -116,7 +117,7 @@ func (e *Written) Check() error {
 
 func (e *Written) fold(b *Book, m incident.Meta) (func(), error) {
 	if e.ID == "" || b.byID[e.ID] != nil {
-		return nil, wrong("id", field.Quote(e.ID)+" cannot be the ID of a new notice, because it is empty or already in use.")
+		return nil, wrong("id", words.QuoteInput(e.ID)+" cannot be the ID of a new notice, because it is empty or already in use.")
 	}
 	if err := e.Check(); err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"text/template"
 	"text/template/parse"
 
-	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // Fields is what a template can read. A field that is not known is empty. None but Title can hold
@@ -201,7 +201,7 @@ func (s scope) value(p *parse.PipeNode) *TemplateError {
 	case name == "":
 		return s.fault(p, oneField)
 	case !slices.Contains(FieldNames, name):
-		fault := s.fault(p, field.Quote("."+name)+" is not a field of notice templates")
+		fault := s.fault(p, words.QuoteInput("."+name)+" is not a field of notice templates")
 		fault.Unknown = name
 		return fault
 	}

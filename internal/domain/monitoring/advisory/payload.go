@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
 	"andon/internal/lib/stix"
+	"andon/internal/lib/words"
 )
 
 // object is a STIX report, indicator or course of action.
@@ -107,7 +108,7 @@ func parseTime(text string) time.Time {
 func (o *object) checkTimes(now time.Time) error {
 	for i, text := range []string{o.Expires, o.Created, o.Modified, o.Published} {
 		if at := parseTime(text); text != "" && at.IsZero() {
-			return refusePayload(field.Quote(text) + " is not a timestamp in UTC")
+			return refusePayload(words.QuoteInput(text) + " is not a timestamp in UTC")
 		} else if i > 0 && at.After(now.Add(time.Hour)) {
 			return refusePayload("its timestamp " + at.Format(time.RFC3339) + " is more than an hour ahead of the receiver's clock")
 		}

@@ -7,6 +7,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // States of a decision.
@@ -262,7 +263,7 @@ func checkOptions(options []Option) error {
 			return err
 		}
 		if titles[o.Title] {
-			return wrong(field+".title", quote(o.Title)+" is the title of two options. Give each option its own title.")
+			return wrong(field+".title", words.QuoteInput(o.Title)+" is the title of two options. Give each option its own title.")
 		}
 		titles[o.Title] = true
 		for _, t := range []struct{ name, text string }{{".why", o.Why}, {".leaves_open", o.LeavesOpen}} {

@@ -12,6 +12,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // DecisionEvent is the body of an entry about a decision.
@@ -123,7 +124,7 @@ func (*DecisionOpened) Type() string { return TypeDecisionOpened }
 
 func (e *DecisionOpened) take(b *Decisions, m Meta) (func(), error) {
 	if e.ID != b.NextID() {
-		return nil, wrong("id", "The new decision has the ID "+quote(e.ID)+", but the next ID in sequence is "+b.NextID()+".")
+		return nil, wrong("id", "The new decision has the ID "+words.QuoteInput(e.ID)+", but the next ID in sequence is "+b.NextID()+".")
 	}
 	if b.open >= MaxOpen {
 		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("Cannot create another decision, because %d are already open. Settle some of them first.", b.open), Hint: "andon incidents decisions list"}
@@ -243,7 +244,7 @@ func (e *DecisionMadeBody) take(b *Decisions, m Meta) (func(), error) {
 	}
 	for i, id := range e.Applied {
 		if b.of[id] != nil || slices.Contains(e.Applied[:i], id) {
-			return nil, wrong("applied", "Correction "+quote(id)+" already belongs to another decision.")
+			return nil, wrong("applied", "Correction "+words.QuoteInput(id)+" already belongs to another decision.")
 		}
 	}
 	return func() {

@@ -3,6 +3,8 @@ package incident
 import (
 	"fmt"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 // option describes an option of a decision. d may be nil.
@@ -50,7 +52,7 @@ func (e *CriterionTicked) Tell(d *Decision) Told {
 	}
 	text := fmt.Sprint(e.Criterion)
 	if d != nil && e.Criterion <= len(d.Criteria) {
-		text = quote(d.Criteria[e.Criterion-1].Text)
+		text = words.QuoteInput(d.Criteria[e.Criterion-1].Text)
 	}
 	return Told{Refs: []string{e.ID}, Text: "criterion " + text + " of decision " + e.ID + " is " + what + ": " + e.Evidence}
 }

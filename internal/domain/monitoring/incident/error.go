@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // The codes of an Error.
@@ -47,16 +48,12 @@ func notFound(what, id string) *Error {
 
 // DescribeMissing returns the message for an ID that names no record of a kind, or none that the reader may see.
 func DescribeMissing(kind, id string) string {
-	return "There is no " + kind + " " + quote(id) + ". Check the ID."
+	return "There is no " + kind + " " + words.QuoteInput(id) + ". Check the ID."
 }
 
 // refuseClosed returns the error for a change to a closed incident.
 func refuseClosed(field, id string) *Error {
 	return &Error{Code: CodeState, Field: field, Detail: "Incident " + id + " is closed, so it cannot be changed.", Hint: "Reopen the incident first: andon incidents reopen " + id}
-}
-
-func quote(s string) string {
-	return field.Quote(s)
 }
 
 // Limits of texts, in bytes.
@@ -106,7 +103,7 @@ func lines(field string, list []string, most, limit int) error {
 			return err
 		}
 		if seen[s] {
-			return wrong(at, quote(s)+" is listed twice. Remove the duplicate.")
+			return wrong(at, words.QuoteInput(s)+" is listed twice. Remove the duplicate.")
 		}
 		seen[s] = true
 	}
@@ -125,5 +122,5 @@ func oneOf[S ~string](field string, s S, allowed []S) error {
 	if s == "" {
 		return wrong(field, "This field is required.", names...)
 	}
-	return wrong(field, quote(string(s))+" is not a valid value.", names...).WithValue(string(s))
+	return wrong(field, words.QuoteInput(string(s))+" is not a valid value.", names...).WithValue(string(s))
 }

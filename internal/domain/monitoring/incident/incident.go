@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Incident is the header of an incident: the data that lists and rules need. Its texts are in
@@ -310,7 +311,7 @@ func (b *Book) add(in *Incident, m Meta) {
 // next checks the id of something new.
 func (b *Book) next(field, got, want string) error {
 	if got != want {
-		return wrong(field, quote(got)+" is not the next ID in sequence for a new record.", want)
+		return wrong(field, words.QuoteInput(got)+" is not the next ID in sequence for a new record.", want)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // The type of an attachment is determined from its content. Two kinds are accepted: known
@@ -113,13 +114,13 @@ func Media(claimed string, content []byte) (string, error) {
 	}
 	name, _, err := mime.ParseMediaType(claimed)
 	if err != nil {
-		return "", wrong("content_type", quote(claimed)+" is not a valid media type.", MediaTypes()...).WithValue(claimed)
+		return "", wrong("content_type", words.QuoteInput(claimed)+" is not a valid media type.", MediaTypes()...).WithValue(claimed)
 	}
 	switch {
 	case name == Opaque:
 		return Opaque, nil // the sender declares no format
 	case !Keeps(name):
-		return "", wrong("content_type", "Attachments cannot have the media type "+quote(name)+". This file's content looks like "+is+".", MediaTypes()...).WithValue(name)
+		return "", wrong("content_type", "Attachments cannot have the media type "+words.QuoteInput(name)+". This file's content looks like "+is+".", MediaTypes()...).WithValue(name)
 	case name == is:
 		return is, nil
 	case slices.Contains(textual, name):

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/internal/lib/paged"
+	"andon/internal/lib/words"
 )
 
 // Merged merges an incident into another. Both keep their history, and later changes belong to
@@ -150,7 +151,7 @@ func (x *Split) take(b *Book, m Meta) (func(), error) {
 	}
 	for i, id := range x.Corrections {
 		if !slices.ContainsFunc(from.Corrections, func(c LinkedCorrection) bool { return c.ID == id }) {
-			return nil, wrong(fmt.Sprintf("corrections[%d]", i), "Correction "+quote(id)+" does not belong to incident "+from.ID+", so the split cannot move it.")
+			return nil, wrong(fmt.Sprintf("corrections[%d]", i), "Correction "+words.QuoteInput(id)+" does not belong to incident "+from.ID+", so the split cannot move it.")
 		}
 	}
 	in := x.make(x.Incident, m)

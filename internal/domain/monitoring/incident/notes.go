@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Note is a text on the timeline. A text with personal data is stored outside the entry, which
@@ -166,7 +167,7 @@ func (x HypothesisChange) target(in *Incident, m Meta) (Hypothesis, int, error) 
 	if x.ID != "" {
 		at := slices.IndexFunc(in.Hypotheses, func(h Hypothesis) bool { return h.ID == x.ID })
 		if at < 0 {
-			return Hypothesis{}, 0, &Error{Code: CodeNotFound, Field: "id", Detail: "Incident " + in.ID + " has no hypothesis " + quote(x.ID) + ". Check the ID."}
+			return Hypothesis{}, 0, &Error{Code: CodeNotFound, Field: "id", Detail: "Incident " + in.ID + " has no hypothesis " + words.QuoteInput(x.ID) + ". Check the ID."}
 		}
 		return in.Hypotheses[at], at, nil
 	}
@@ -247,7 +248,7 @@ func (x TaskChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	t, at := Task{ID: fmt.Sprintf("k-%d", len(in.Tasks)+1), Status: TaskOpen, By: m.Actor, At: m.At}, len(in.Tasks)
 	if x.ID != "" {
 		if at = slices.IndexFunc(in.Tasks, func(t Task) bool { return t.ID == x.ID }); at < 0 {
-			return nil, &Error{Code: CodeNotFound, Field: "id", Detail: "Incident " + in.ID + " has no task " + quote(x.ID) + ". Check the ID."}
+			return nil, &Error{Code: CodeNotFound, Field: "id", Detail: "Incident " + in.ID + " has no task " + words.QuoteInput(x.ID) + ". Check the ID."}
 		}
 		t = in.Tasks[at]
 	} else if at >= maxTasks {
@@ -331,7 +332,7 @@ func (x Attached) step(b *Book, in *Incident, m Meta) (func(), error) {
 		return nil, err
 	}
 	if strings.ContainsAny(x.Name, `/\`) || strings.HasPrefix(x.Name, ".") {
-		return nil, wrong("name", quote(x.Name)+" is not a valid attachment name. Use a file name without slashes or a leading dot.")
+		return nil, wrong("name", words.QuoteInput(x.Name)+" is not a valid attachment name. Use a file name without slashes or a leading dot.")
 	}
 	if err := optional("text", x.Text, MaxReason); err != nil {
 		return nil, err
@@ -343,7 +344,7 @@ func (x Attached) step(b *Book, in *Incident, m Meta) (func(), error) {
 		return nil, wrong("sha256", "The attachment's SHA-256 hash must be 64 lower-case hexadecimal digits.")
 	}
 	if !Keeps(x.Media) {
-		return nil, wrong("media_type", quote(x.Media)+" is not an accepted media type for attachments.", MediaTypes()...).WithValue(x.Media)
+		return nil, wrong("media_type", words.QuoteInput(x.Media)+" is not an accepted media type for attachments.", MediaTypes()...).WithValue(x.Media)
 	}
 	if x.Size < 1 || x.Size > MaxAttachment {
 		return nil, wrong("size", fmt.Sprintf("The file has %d bytes, but an attachment must have between 1 and %d.", x.Size, MaxAttachment))
@@ -371,7 +372,7 @@ func (Detached) kind() string { return "incident.detached" }
 func (x Detached) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	a := in.Attachment(x.Attachment)
 	if a == nil {
-		return nil, &Error{Code: CodeNotFound, Detail: "Incident " + in.ID + " has no attachment " + quote(x.Attachment) + ". Check the ID."}
+		return nil, &Error{Code: CodeNotFound, Detail: "Incident " + in.ID + " has no attachment " + words.QuoteInput(x.Attachment) + ". Check the ID."}
 	}
 	if !a.RemovedAt.IsZero() {
 		return nil, &Error{Code: CodeState, Detail: "Attachment " + x.Attachment + " has already been deleted."}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 // Role is an operator's role in an incident. It gives no permissions except to see the
@@ -57,7 +59,7 @@ func (x RoleChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if x.End {
 		switch {
 		case held < 0:
-			return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("Operator %s does not have the role %s in incident %s, so there is no role to end.", quote(x.Operator), x.Role.describe(), in.ID), Allowed: in.holders(x.Role), Value: x.Operator}
+			return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("Operator %s does not have the role %s in incident %s, so there is no role to end.", words.QuoteInput(x.Operator), x.Role.describe(), in.ID), Allowed: in.holders(x.Role), Value: x.Operator}
 		case x.Role == Commander:
 			return nil, &Error{Code: CodeState, Field: "role", Detail: "Incident " + in.ID + " must have a lead until it is closed.", Hint: "Hand over to another operator instead: andon incidents role " + in.ID + " lead OPERATOR"}
 		}

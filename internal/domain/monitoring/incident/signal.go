@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/lib/paged"
+	"andon/internal/lib/words"
 )
 
 // SignalSpec is an observation from another system or a person.
@@ -131,7 +132,7 @@ func (x *SignalSpec) checkNumbers() error {
 	}
 	for name, n := range x.Amounts {
 		if line("amounts", name, 64) != nil {
-			return wrong("amounts", quote(name)+" is not a valid name for a signal's amount. Use one line of 1 to 64 bytes.")
+			return wrong("amounts", words.QuoteInput(name)+" is not a valid name for a signal's amount. Use one line of 1 to 64 bytes.")
 		}
 		if !(n >= 0 && n <= maxAmount) {
 			return wrong("amounts."+name, fmt.Sprintf("The amount is %g, but it must be between 0 and %g.", n, maxAmount))

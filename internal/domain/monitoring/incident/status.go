@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Status is the status of an incident.
@@ -215,7 +216,7 @@ func (x Closed) now(b *Book, in *Incident, _ Meta, facts func(*Incident) Facts) 
 	f := facts(in)
 	for c := range x.Owners {
 		if !f.stands(c) {
-			return wrong("owners", quote(c)+" is not an active correction of incident "+in.ID+", so it needs no owner.")
+			return wrong("owners", words.QuoteInput(c)+" is not an active correction of incident "+in.ID+", so it needs no owner.")
 		}
 	}
 	if missing := b.Open(in, x.Owners, f); len(missing) > 0 {
@@ -272,7 +273,7 @@ func (x *Closed) fits(b *Book, in *Incident) error {
 		}
 		for o = b.root(o); o != nil; o = paged.Get(&b.incidents, o.DuplicateOf) {
 			if o == in {
-				return wrong("of", "Incident "+in.ID+" cannot be a duplicate of "+quote(x.Of)+", because that would make it a duplicate of itself.")
+				return wrong("of", "Incident "+in.ID+" cannot be a duplicate of "+words.QuoteInput(x.Of)+", because that would make it a duplicate of itself.")
 			}
 		}
 		return nil

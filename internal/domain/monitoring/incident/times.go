@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/lib/paged"
+	"andon/internal/lib/words"
 )
 
 // TimeNames lists the times that are recorded for an incident. Deadlines for reports count from
@@ -92,7 +93,7 @@ func ParseTime(s string) (t time.Time, precision string, err error) {
 	for _, p := range precisions {
 		examples = append(examples, p.example)
 	}
-	return time.Time{}, "", wrong("value", quote(s)+" is not a valid time. Use one of the allowed formats, and include a time zone if you give the hour.", examples...)
+	return time.Time{}, "", wrong("value", words.QuoteInput(s)+" is not a valid time. Use one of the allowed formats, and include a time zone if you give the hour.", examples...)
 }
 
 // begin cuts a time to a precision, in UTC.
@@ -162,7 +163,7 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 				for _, p := range precisions[:level(precision)+1] {
 					allowed = append(allowed, p.name)
 				}
-				return nil, wrong("precision", quote(x.Precision)+" is not a valid precision for this time. The precision cannot be finer than the value that you gave.", allowed...).WithValue(x.Precision)
+				return nil, wrong("precision", words.QuoteInput(x.Precision)+" is not a valid precision for this time. The precision cannot be finer than the value that you gave.", allowed...).WithValue(x.Precision)
 			}
 			precision = x.Precision
 		}

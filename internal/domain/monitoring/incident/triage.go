@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/lib/paged"
+	"andon/internal/lib/words"
 )
 
 // Case is a triage case (t-1): signals that an operator assesses together. Custody cases are
@@ -344,7 +345,7 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 		}
 		for ; o != nil; o = paged.Get(&b.cases, o.Of) {
 			if o == k {
-				return nil, wrong("of", "Case "+k.ID+" cannot be a duplicate of "+quote(x.Of)+", because that would make it a duplicate of itself.")
+				return nil, wrong("of", "Case "+k.ID+" cannot be a duplicate of "+words.QuoteInput(x.Of)+", because that would make it a duplicate of itself.")
 			}
 		}
 	}

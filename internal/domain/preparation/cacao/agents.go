@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -28,10 +29,10 @@ type party struct {
 func (s scope) describeParty(id string, definition []byte) (text string, hasDetails bool) {
 	var p party
 	if err := json.Unmarshal(definition, &p); err != nil {
-		s.imp.note("The definition of the agent or target %s is missing or partly unreadable.", short(id))
+		s.imp.note("The definition of the agent or target %s is missing or partly unreadable.", words.Clip(id, shownBytes))
 	}
 	if len(p.Other) > 0 {
-		s.imp.note("These fields of %s were not imported: %s.", short(id), short(strings.Join(slices.Sorted(maps.Keys(p.Other)), ", ")))
+		s.imp.note("These fields of %s were not imported: %s.", words.Clip(id, shownBytes), words.Clip(strings.Join(slices.Sorted(maps.Keys(p.Other)), ", "), shownBytes))
 	}
 	details := []string{cmp.Or(p.Type, "not defined")}
 	for _, kind := range slices.Sorted(maps.Keys(p.Address)) {
@@ -96,7 +97,7 @@ func (imp *Import) FitPlan(owner string, assignees []string) {
 			continue
 		}
 		task.Who = ""
-		imp.note("The agent %q is not a team or a role in the plan, so its tasks have no assignee. Set task.who to assign them.", short(agent))
+		imp.note("The agent %q is not a team or a role in the plan, so its tasks have no assignee. Set task.who to assign them.", words.Clip(agent, shownBytes))
 		if text := "To be carried out by " + agent + "."; len(task.Do)+len(text) < playbook.MaxText {
 			task.Do += "\n" + text
 		}

@@ -13,6 +13,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -69,7 +70,7 @@ func (r *reader) read() error {
 		return bad(d.WorkflowStart, "workflow_start does not name a start step of the workflow")
 	}
 	if d.WorkflowException != "" {
-		r.imp.note("The workflow_exception %s was not imported. In Andon, a failed step waits until an operator retries or skips it.", short(d.WorkflowException))
+		r.imp.note("The workflow_exception %s was not imported. In Andon, a failed step waits until an operator retries or skips it.", words.Clip(d.WorkflowException, shownBytes))
 	}
 	r.noteLeftOut("the playbook", map[string]bool{"authentication_info_definitions": len(d.AuthenticationInfo) > 0,
 		"markings": len(d.Markings) > 0, "playbook_extensions": len(d.PlaybookExtensions) > 0, "external_references": len(d.ExternalReferences) > 0})
@@ -111,7 +112,7 @@ func (r *reader) walk(in []edge, at, from string) ([]edge, error) {
 	s := r.d.Workflow[at]
 	switch {
 	case s == nil:
-		return nil, bad(cmp.Or(from, r.d.WorkflowStart), "this step leads to %s, which is not in the workflow", short(at))
+		return nil, bad(cmp.Or(from, r.d.WorkflowStart), "this step leads to %s, which is not in the workflow", words.Clip(at, shownBytes))
 	case s.Type == typeEnd:
 		return in, nil
 	case r.active[at]:
@@ -216,7 +217,7 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 	case typeWhile:
 		return nil, bad(at, "while-conditions are not supported; write out the repeated steps, or use a task that people repeat")
 	}
-	return nil, bad(at, "the step type %q is not known; use start, end, action, playbook-action, parallel, if-condition or switch-condition", short(s.Type))
+	return nil, bad(at, "the step type %q is not known; use start, end, action, playbook-action, parallel, if-condition or switch-condition", words.Clip(s.Type, shownBytes))
 }
 
 // branch is an option of a choice, and the step that it leads to; "" leads to the step that
@@ -296,9 +297,9 @@ func (r *reader) command(at string, s *Step, i int) playbook.Step {
 		if !errors.Is(err, errNoCorrection) {
 			err = fmt.Errorf("the correction is invalid: %w", err)
 		}
-		r.imp.note("Command %d of step %s was imported as a manual task (%s).", i+1, at, short(err.Error()))
+		r.imp.note("Command %d of step %s was imported as a manual task (%s).", i+1, at, words.Clip(err.Error(), shownBytes))
 	} else if c.Type != "manual" {
-		r.imp.note("Command %d of step %s (%s) was imported as a manual task. Andon does not execute it.", i+1, at, short(c.Type))
+		r.imp.note("Command %d of step %s (%s) was imported as a manual task. Andon does not execute it.", i+1, at, words.Clip(c.Type, shownBytes))
 	}
 	r.noteLeftOut("a command of "+at, map[string]bool{"headers": len(c.Headers) > 0, "type-specific fields": len(c.Other) > len("{}")})
 	out.Task = &playbook.Task{Do: c.text(vars, s), Who: line(vars.label(r.d.AgentDefinitions[vars.label(s.Agent)].Name), playbook.MaxLine)}

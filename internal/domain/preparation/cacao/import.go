@@ -44,7 +44,7 @@ func (e *Error) Error() string {
 }
 
 func bad(step, format string, args ...any) error {
-	return &Error{short(step), fmt.Sprintf(format, args...)}
+	return &Error{words.Clip(step, shownBytes), fmt.Sprintf(format, args...)}
 }
 
 const exampleUUID = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
@@ -88,10 +88,10 @@ func parse(data []byte) (*Document, error) {
 		SpecVersion string `json:"spec_version"`
 	}
 	if err := json.Unmarshal(data, &head); err != nil || head.Type != "playbook" {
-		return nil, bad("", "the document's type is %q, but it must be playbook", short(head.Type))
+		return nil, bad("", "the document's type is %q, but it must be playbook", words.Clip(head.Type, shownBytes))
 	}
 	if head.SpecVersion != SpecVersion {
-		return nil, bad("", "the document's spec_version is %q, but Andon supports only %s", short(head.SpecVersion), SpecVersion)
+		return nil, bad("", "the document's spec_version is %q, but Andon supports only %s", words.Clip(head.SpecVersion, shownBytes), SpecVersion)
 	}
 	d := &Document{}
 	if err := json.Unmarshal(data, d, json.RejectUnknownMembers(true)); err != nil {
@@ -100,16 +100,16 @@ func parse(data []byte) (*Document, error) {
 			if sem.Err != nil {
 				why = sem.Err.Error()
 			}
-			return nil, bad("", "%s: %s", short(string(sem.JSONPointer)), short(why))
+			return nil, bad("", "%s: %s", words.Clip(string(sem.JSONPointer), shownBytes), words.Clip(why, shownBytes))
 		}
 		return nil, bad("", "%v", err)
 	}
 	if !identifier.MatchString(d.ID) || !strings.HasPrefix(d.ID, "playbook--") {
-		return nil, bad("", "the id %q is not a valid playbook identifier; use the form playbook--%s", short(d.ID), exampleUUID)
+		return nil, bad("", "the id %q is not a valid playbook identifier; use the form playbook--%s", words.Clip(d.ID, shownBytes), exampleUUID)
 	}
 	for name, at := range map[string]string{"created": d.Created, "modified": d.Modified} {
 		if _, err := time.Parse(time.RFC3339Nano, at); err != nil {
-			return nil, bad("", "%s is %q, which is not an RFC 3339 timestamp", name, short(at))
+			return nil, bad("", "%s is %q, which is not an RFC 3339 timestamp", name, words.Clip(at, shownBytes))
 		}
 	}
 	if len(d.Workflow) > MaxWorkflow {
@@ -120,7 +120,7 @@ func parse(data []byte) (*Document, error) {
 			return nil, bad(at, "this is not a valid step identifier; use the step's type, two hyphens and a UUID, such as action--%s", exampleUUID)
 		}
 		if kind, _, _ := strings.Cut(at, "--"); kind != s.Type {
-			return nil, bad(at, "the step's type is %q, but its identifier starts with %q; make them match", short(s.Type), short(kind))
+			return nil, bad(at, "the step's type is %q, but its identifier starts with %q; make them match", words.Clip(s.Type, shownBytes), words.Clip(kind, shownBytes))
 		}
 	}
 	return d, nil
@@ -143,7 +143,7 @@ func Read(data []byte, now time.Time) (*Import, error) {
 			continue
 		}
 		if t, err := time.Parse(time.RFC3339Nano, b.at); err != nil || b.out(t) {
-			return nil, bad("", "the playbook is outside its validity period, because %s is %s", b.name, short(b.at))
+			return nil, bad("", "the playbook is outside its validity period, because %s is %s", b.name, words.Clip(b.at, shownBytes))
 		}
 	}
 	imp := &Import{ID: d.ID, Modified: d.Modified}
@@ -210,8 +210,6 @@ func (r *reader) noteLeftOut(where string, present map[string]bool) {
 	}
 }
 
-func short(s string) string { return words.Clip(s, 96) }
-
 // line converts untrusted text into one line of limited length.
 func line(s string, most int) string {
 	s = strings.Map(func(r rune) rune {
@@ -270,3 +268,6 @@ func (r *reader) name(want string) string {
 	r.names[out] = true
 	return out
 }
+
+// shownBytes is how much of an input a message repeats.
+const shownBytes = 96

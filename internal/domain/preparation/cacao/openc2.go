@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/preparation/openc2"
+	"andon/internal/lib/words"
 )
 
 // targetCorrection is our OpenC2 target: a complete correction. The action expresses the same
@@ -111,7 +112,7 @@ func (c *Command) read(step string) (*correction.Correction, correction.Duration
 		r = m.Body.OpenC2.Request
 	} else if json.Unmarshal(data, &p, json.RejectUnknownMembers(true)) == nil && p.Content != nil {
 		if r = p.Content; p.MsgType != "command" && p.MsgType != "request" { // release 4d5ee7b wrote request
-			return no("the OpenC2 message is a %s instead of a command", short(p.MsgType))
+			return no("the OpenC2 message is a %s instead of a command", words.Clip(p.MsgType, shownBytes))
 		}
 	} else if err := json.Unmarshal(data, r, json.RejectUnknownMembers(true)); err != nil {
 		return no("the content is not a supported OpenC2 command")
@@ -137,18 +138,18 @@ func (c *Command) read(step string) (*correction.Correction, correction.Duration
 				return no("the OpenC2 target is invalid: %v", err)
 			}
 			if want := openc2.Action(&cor); r.Action != want {
-				return no("the OpenC2 action is %s, but its target needs %s", short(r.Action), want)
+				return no("the OpenC2 action is %s, but its target needs %s", words.Clip(r.Action, shownBytes), want)
 			}
 			return &cor, stands, nil
 		case "ipv4_net", "ipv6_net":
 			var prefix string
 			if err := json.Unmarshal(raw, &prefix); err != nil || r.Action != "deny" && r.Action != "contain" {
-				return no("the OpenC2 action %s is not supported for %s", short(r.Action), name)
+				return no("the OpenC2 action %s is not supported for %s", words.Clip(r.Action, shownBytes), name)
 			}
 			return &correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{IPs: []string{prefix}},
 				Reason: "imported step: " + step}, stands, nil
 		}
-		return no("the OpenC2 target %s is not supported", short(name))
+		return no("the OpenC2 target %s is not supported", words.Clip(name, shownBytes))
 	}
 	return no("the OpenC2 command has no target")
 }

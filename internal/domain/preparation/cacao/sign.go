@@ -15,6 +15,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
 )
 
 // Signature is a JSS signature, section 10.15 of CACAO.
@@ -162,19 +164,19 @@ func verify(doc []byte, raw jsontext.Value, d *Document, now time.Time, trusted 
 	}
 	switch {
 	case s.Type != "jss":
-		return Signed{}, fmt.Errorf("the signature's type is %q, but only jss is supported", short(s.Type))
+		return Signed{}, fmt.Errorf("the signature's type is %q, but only jss is supported", words.Clip(s.Type, shownBytes))
 	case s.Algorithm != "Ed25519":
-		return Signed{}, fmt.Errorf("the signature algorithm %q is not supported; use Ed25519", short(s.Algorithm))
+		return Signed{}, fmt.Errorf("the signature algorithm %q is not supported; use Ed25519", words.Clip(s.Algorithm, shownBytes))
 	case s.PublicKey == "":
 		return Signed{}, errors.New("the signature has no public_key, and certificates and thumbprints are not supported")
 	case len(s.Signature) > 0:
 		return Signed{}, errors.New("the signature is countersigned, which is not supported")
 	case s.Revoked:
-		return Signed{}, fmt.Errorf("the signature was revoked by %s", short(s.Signee))
+		return Signed{}, fmt.Errorf("the signature was revoked by %s", words.Clip(s.Signee, shownBytes))
 	case s.RelatedTo != "" && s.RelatedTo != d.ID:
-		return Signed{}, fmt.Errorf("the signature is for another playbook, %s", short(s.RelatedTo))
+		return Signed{}, fmt.Errorf("the signature is for another playbook, %s", words.Clip(s.RelatedTo, shownBytes))
 	case s.RelatedVersion != "" && s.RelatedVersion != d.Modified:
-		return Signed{}, fmt.Errorf("the signature is for another version of the playbook, modified at %s", short(s.RelatedVersion))
+		return Signed{}, fmt.Errorf("the signature is for another version of the playbook, modified at %s", words.Clip(s.RelatedVersion, shownBytes))
 	}
 	for _, bound := range []struct {
 		name, at string
@@ -185,7 +187,7 @@ func verify(doc []byte, raw jsontext.Value, d *Document, now time.Time, trusted 
 		}
 		t, err := time.Parse(time.RFC3339Nano, bound.at)
 		if err != nil || bound.out(t) {
-			return Signed{}, fmt.Errorf("the signature is outside its validity period, because %s is %s", bound.name, short(bound.at))
+			return Signed{}, fmt.Errorf("the signature is outside its validity period, because %s is %s", bound.name, words.Clip(bound.at, shownBytes))
 		}
 	}
 	over, err := signed(doc, raw)
@@ -224,12 +226,12 @@ func (s *Signature) over(over []byte) (ed25519.PublicKey, error) {
 		sum := sha512.Sum512(over)
 		digest = sum[:]
 	default:
-		return nil, fmt.Errorf("the signature's hash_algorithm %q is not supported; use sha-256 or sha-512", short(s.HashAlgorithm))
+		return nil, fmt.Errorf("the signature's hash_algorithm %q is not supported; use sha-256 or sha-512", words.Clip(s.HashAlgorithm, shownBytes))
 	}
 	// X.590 is ambiguous: its example signs the hex digits of the digest, as we do, while its
 	// text says the digest itself. Both are valid for the same document.
 	if !ed25519.Verify(key, []byte(hex.EncodeToString(digest)), value) && !ed25519.Verify(key, digest, value) {
-		return nil, fmt.Errorf("the signature is invalid, because the playbook differs from the one that %s signed", short(s.Signee))
+		return nil, fmt.Errorf("the signature is invalid, because the playbook differs from the one that %s signed", words.Clip(s.Signee, shownBytes))
 	}
 	return key, nil
 }

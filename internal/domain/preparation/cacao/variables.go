@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -37,7 +38,7 @@ func (r *reader) declare(name string, v Variable) {
 func (r *reader) variables() {
 	for _, name := range slices.Sorted(maps.Keys(r.d.Variables)) {
 		if r.declare(name, r.d.Variables[name]); !r.declared[name] && r.d.Variables[name].Value == nil {
-			r.imp.note("The variable %s was not imported, because it has no value until the playbook runs.", short(name))
+			r.imp.note("The variable %s was not imported, because it has no value until the playbook runs.", words.Clip(name, shownBytes))
 		}
 	}
 	for _, at := range slices.Sorted(maps.Keys(r.d.Workflow)) {
@@ -70,7 +71,7 @@ func (s scope) insert(text string, keepDeclared bool, depth int) string {
 		case keepDeclared && s.declared[name] && s.local[name].Value == nil:
 			return ref
 		case value == nil || depth == maxNesting:
-			s.imp.note("The variable %s has no value that can be imported, so it appears unchanged in the playbook's text.", short(ref))
+			s.imp.note("The variable %s has no value that can be imported, so it appears unchanged in the playbook's text.", words.Clip(ref, shownBytes))
 			return ref
 		}
 		if s.inserted += len(*value) + len(ref); s.inserted > MaxDocument {

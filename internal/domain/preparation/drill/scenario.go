@@ -13,6 +13,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -191,7 +192,7 @@ func (s *Scenario) checkInject(i int, wrong wrong) {
 		wrong(path+".say", field.Text(x.Say, maxText))
 		if x.To != "" && !slices.Contains(incident.Roles, x.To) {
 			roles := slicesx.Strings(incident.Roles)
-			wrong(path+".to", yamlfile.Quote(string(x.To))+" is not a role in an incident", roles...)
+			wrong(path+".to", words.QuoteInput(string(x.To))+" is not a role in an incident", roles...)
 		}
 	case x.To != "":
 		wrong(path+".to", "only a message (\"say\") has a recipient, because signals go to the triage queue; remove this field")

@@ -84,10 +84,10 @@ func wrong(name, why string) error {
 func among(name string, given []string, all Choices) error {
 	for i, x := range given {
 		if !slices.Contains(all.Names(), x) {
-			return api.BadField(name, field.Quote(x)+" is not a valid choice for this part of the postmortem.", all.Names()...).WithNear(x)
+			return api.BadField(name, words.QuoteInput(x)+" is not a valid choice for this part of the postmortem.", all.Names()...).WithNear(x)
 		}
 		if slices.Contains(given[:i], x) {
-			return api.BadField(name, field.Quote(x)+" is listed twice. List each choice only once.")
+			return api.BadField(name, words.QuoteInput(x)+" is listed twice. List each choice only once.")
 		}
 	}
 	return nil
@@ -160,7 +160,7 @@ func (x *ActionSet) fold(b *Book, _ ledger.Entry) (func(), error) {
 	switch {
 	case was != nil:
 	case x.ID != r.NextAction():
-		return nil, api.NewProblem("not_found", "The postmortem of "+x.Review+" has no action item "+field.Quote(x.ID)+".")
+		return nil, api.NewProblem("not_found", "The postmortem of "+x.Review+" has no action item "+words.QuoteInput(x.ID)+".")
 	case len(r.Actions) >= MaxActions:
 		return nil, api.NewProblem("incident_full", fmt.Sprintf("A postmortem can have at most %d action items. Update an existing item instead.", MaxActions))
 	default:
@@ -174,7 +174,7 @@ func (x *ActionSet) fold(b *Book, _ ledger.Entry) (func(), error) {
 	case a.Text == "":
 		return nil, api.BadField("text", "An action item needs a description of the work.")
 	case !slices.Contains(statuses, a.Status):
-		return nil, api.BadField("status", field.Quote(a.Status)+" is not a valid status for an action item.", statuses...).WithNear(a.Status)
+		return nil, api.BadField("status", words.QuoteInput(a.Status)+" is not a valid status for an action item.", statuses...).WithNear(a.Status)
 	case a.Status == ActionDone && IsIdea(&a):
 		return nil, api.BadField("owner", "An action item needs an owner and a due date before you can mark it as done.")
 	case a.Status == ActionDone && a.Evidence == "":

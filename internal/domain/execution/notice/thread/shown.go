@@ -12,6 +12,7 @@ import (
 
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Show records which fields a new notice shows. A template of the plan can leave fields out, and an operator
@@ -21,7 +22,7 @@ func Show(audience string, about []*Restriction, f *notice.Fields, text string) 
 	listed := slices.DeleteFunc(slices.Clone(about), func(r *Restriction) bool { return r.Ended })
 	all := items(audience, listed)
 	lines := slicesx.Map(all, func(x item) string { return x.text })
-	for i, line := range atMost(lines) {
+	for i, line := range words.FewItems(lines, shownItems) {
 		switch {
 		case !strings.Contains(text, line):
 		case i == maxListed: // it only counts the others

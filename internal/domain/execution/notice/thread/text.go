@@ -262,9 +262,6 @@ func items(audience string, all []*Restriction) (out []item) {
 // maxListed is how many items a list in a message has, before one that counts the rest.
 const maxListed = 20
 
-// atMost shortens a list for a message.
-func atMost(all []string) []string { return words.FewItems(all, 20) }
-
 // whole returns when any of the restrictions applied.
 func whole(all []*Restriction) *effect.Applied {
 	each := slicesx.Map(all, (*Restriction).applied)
@@ -330,7 +327,7 @@ func reason(all []*Restriction) string {
 		return reasons[0] + " (this is the reason for only some of the restrictions)"
 	}
 	for i := 0; len(reasons) > 1 && i < len(reasons); i++ {
-		reasons[i] += ` (for "` + strings.Join(atMost(slicesx.Union(of[reasons[i]])), `" and "`) + `")`
+		reasons[i] += ` (for "` + strings.Join(words.FewItems(slicesx.Union(of[reasons[i]]), shownItems), `" and "`) + `")`
 	}
 	return strings.Join(reasons, "; ")
 }
@@ -391,7 +388,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	if apart && builtin {
 		f.Since, f.Until = "", ""
 	}
-	f.What, f.Changes = atMost(f.What), atMost(append(f.Changes, s.changes(audience, listed, &f, before)...))
+	f.What, f.Changes = words.FewItems(f.What, shownItems), words.FewItems(append(f.Changes, s.changes(audience, listed, &f, before)...), shownItems)
 	f.WhatChanged = s.announcements(kind, about, before)
 	return f
 }
@@ -421,3 +418,6 @@ func commonEnd(all []*Restriction) (end time.Time) {
 	}
 	return end
 }
+
+// shownItems is how many items of a list a message has.
+const shownItems = 20

@@ -20,6 +20,7 @@ import (
 	"andon/correction"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/wire/sample"
 )
@@ -192,7 +193,7 @@ func (f *File) checkRequest(at string, r Request, wrong wrong) {
 	case !ok:
 		wrong(at+".body", "the body is not a valid request for this path; write the JSON as a YAML text block, after \"body: |\"")
 	case q.Model != f.Model:
-		wrong(at+".body", "the request names the model "+yamlfile.Quote(q.Model)+"; use the eval's model, "+f.Model+", which Andon replaces with each version that it tests")
+		wrong(at+".body", "the request names the model "+words.QuoteInput(q.Model)+"; use the eval's model, "+f.Model+", which Andon replaces with each version that it tests")
 	case q.Features&correction.Streaming != 0:
 		wrong(at+".body", "an eval's requests cannot use streaming, because the whole response is judged at once; turn streaming off")
 	case q.OutputTokens < 1 || q.OutputTokens > maxTokens || q.Choices > maxRuns:
