@@ -48,6 +48,16 @@ func (t *ErrorTypes) For(status int) string {
 	return cmp.Or(t.ByStatus[status], t.Client)
 }
 
+// AppendModels appends the models between a prefix and a suffix, or for OpGetModel only the first model.
+func AppendModels(dst []byte, rt Route, names []string, prefix, suffix string, appendModel func(dst []byte, name string) []byte) []byte {
+	if rt.Op == OpGetModel {
+		return AppendJoined(dst, names[:min(len(names), 1)], appendModel)
+	}
+	dst = append(dst, prefix...)
+	dst = AppendJoined(dst, names, appendModel)
+	return append(dst, suffix...)
+}
+
 // AppendJoined appends an item for each name, separated by commas.
 func AppendJoined(dst []byte, names []string, appendItem func(dst []byte, name string) []byte) []byte {
 	for i, name := range names {

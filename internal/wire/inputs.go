@@ -11,14 +11,17 @@ import (
 // inputText identifies the running text of a message.
 var inputText = Name("input")
 
-// AppendInputs reads the texts of request bodies for all wires, as all of them have the same
+// CommonInputs gives AppendInputs to the wires that embed it.
+type CommonInputs struct{}
+
+// AppendInputs reads the texts of request bodies for several wires, as all of them have the same
 // structure of messages, parts and tools in this respect. The names below are all that the
 // APIs use for lists of messages, instructions, and the texts in them. A string with any other
 // name is a separate text.
 //
 // Base64 data of a text type is decoded. Prompts given as token numbers cannot be checked, and
 // make the body unreadable.
-func AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]byte) []Piece {
+func (CommonInputs) AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]byte) []Piece {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return dst
 	}

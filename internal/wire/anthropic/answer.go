@@ -45,15 +45,11 @@ func (w api) AppendStreamEnd(dst []byte, _ wire.Route, p *wire.Problem) []byte {
 func (api) AppendAfterEnd(dst []byte, _ wire.Route, _ *wire.Problem) []byte { return dst }
 
 func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
+	dst = wire.AppendModels(dst, rt, names, `{"data":[`, `]`, appendModel)
 	if rt.Op == wire.OpGetModel {
-		if len(names) == 0 {
-			return dst
-		}
-		return appendModel(dst, names[0])
+		return dst
 	}
-	dst = append(dst, `{"data":[`...)
-	dst = wire.AppendJoined(dst, names, appendModel)
-	dst = append(dst, `],"has_more":false,"first_id":`...)
+	dst = append(dst, `,"has_more":false,"first_id":`...)
 	if len(names) == 0 {
 		return append(dst, `null,"last_id":null}`...)
 	}

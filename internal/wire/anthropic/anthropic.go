@@ -19,7 +19,7 @@ const (
 	Batches     = "anthropic.batches"
 )
 
-type api struct{}
+type api struct{ wire.CommonInputs }
 
 func (api) Name() string { return "anthropic" }
 

@@ -33,11 +33,6 @@ func (api) AppendPieces(dst []wire.Piece, rt wire.Route, data []byte, scratch *[
 	return r.Done(scratch)
 }
 
-// AppendInputs is wire.AppendInputs.
-func (api) AppendInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[]byte) []wire.Piece {
-	return wire.AppendInputs(dst, rt, body, scratch)
-}
-
 // message reads a message or an event. No member name has a different meaning in the two.
 func (r *pieces) message() {
 	s := r.S

@@ -10,16 +10,6 @@ import (
 // was generated; a test compares the table with it. The query ?beta=true selects the beta form
 // of the same route.
 
-// kept returns a route for objects that the provider stores.
-func kept(api string, f correction.Features) wire.Route {
-	return wire.Route{API: api, Op: wire.OpStored, Features: f}
-}
-
-// answers is kept for a route whose response has output of a model.
-func answers(api string, f correction.Features) wire.Route {
-	return wire.Route{API: api, Op: wire.OpStored, Features: f, Answers: true}
-}
-
 var table = route.NewTable(
 	route.On(wire.Route{API: Messages, Op: wire.OpGenerate, ModelIn: wire.ModelInBody, Named: true, SSE: true}, `POST:json /messages`),
 	route.On(wire.Route{API: CountTokens, Op: wire.OpCountTokens, ModelIn: wire.ModelInBody, Named: true}, `POST:json /messages/count_tokens`),
@@ -29,24 +19,24 @@ var table = route.NewTable(
 
 	// The requests of a batch are in its body: BatchLines reads them.
 	route.On(wire.Route{API: Batches, Op: wire.OpBatch, Features: correction.Batch}, `POST:json /messages/batches`),
-	route.On(kept(Batches, 0), `
+	route.On(wire.StoredRoute(Batches, 0), `
 		GET        /messages/batches
 		GET,DELETE /messages/batches/{message_batch}
 		POST:none  /messages/batches/{message_batch}/cancel
 	`),
-	route.On(answers(Batches, 0), `GET /messages/batches/{message_batch}/results`),
+	route.On(wire.StoredOutputRoute(Batches, 0), `GET /messages/batches/{message_batch}/results`),
 
 	route.On(wire.Route{API: "anthropic.files", Op: wire.OpFile, Features: correction.Files}, `POST:form /files`),
-	route.On(kept("anthropic.files", 0), `
+	route.On(wire.StoredRoute("anthropic.files", 0), `
 		GET        /files
 		GET,DELETE /files/{file}
 	`),
-	route.On(answers("anthropic.files", correction.Files), `GET /files/{file}/content`),
+	route.On(wire.StoredOutputRoute("anthropic.files", correction.Files), `GET /files/{file}/content`),
 	route.On(wire.Route{API: "anthropic.skills", Op: wire.OpFile, Features: correction.Files}, `
 		POST:form /skills
 		POST:form /skills/{skill}/versions
 	`),
-	route.On(kept("anthropic.skills", 0), `
+	route.On(wire.StoredRoute("anthropic.skills", 0), `
 		GET        /skills
 		GET,DELETE /skills/{skill}
 		GET        /skills/{skill}/versions
@@ -57,7 +47,7 @@ var table = route.NewTable(
 	// An agent that is defined here runs later, with the model that it names.
 	route.On(wire.Route{API: "anthropic.agents", Op: wire.OpRun, ModelIn: wire.ModelInBody, Named: true}, `POST:json /agents`),
 	route.On(wire.Route{API: "anthropic.agents", Op: wire.OpRun, ModelIn: wire.ModelInBody}, `POST:json /agents/{agent}`),
-	route.On(kept("anthropic.agents", 0), `
+	route.On(wire.StoredRoute("anthropic.agents", 0), `
 		GET       /agents
 		GET       /agents/{agent}
 		POST:none /agents/{agent}/archive
@@ -69,7 +59,7 @@ var table = route.NewTable(
 		POST:none /deployments/{deployment}/run
 		POST:none /deployments/{deployment}/unpause
 	`),
-	route.On(kept("anthropic.deployments", 0), `
+	route.On(wire.StoredRoute("anthropic.deployments", 0), `
 		GET       /deployments
 		GET       /deployments/{deployment}
 		POST:none /deployments/{deployment}/archive
@@ -86,7 +76,7 @@ var table = route.NewTable(
 		GET /sessions/{session}/events/stream
 		GET /sessions/{session}/threads/{thread}/stream
 	`),
-	route.On(answers("anthropic.sessions", correction.StoredConversations), `
+	route.On(wire.StoredOutputRoute("anthropic.sessions", correction.StoredConversations), `
 		GET /sessions
 		GET /sessions/{session}
 		GET /sessions/{session}/events
@@ -94,7 +84,7 @@ var table = route.NewTable(
 		GET /sessions/{session}/threads/{thread}
 		GET /sessions/{session}/threads/{thread}/events
 	`),
-	route.On(kept("anthropic.sessions", 0), `
+	route.On(wire.StoredRoute("anthropic.sessions", 0), `
 		DELETE               /sessions/{session}
 		POST:none            /sessions/{session}/archive
 		POST:none            /sessions/{session}/threads/{thread}/archive
@@ -105,7 +95,7 @@ var table = route.NewTable(
 		POST:json /environments
 		POST:json /environments/{environment}
 	`),
-	route.On(kept("anthropic.environments", 0), `
+	route.On(wire.StoredRoute("anthropic.environments", 0), `
 		GET           /environments
 		GET,DELETE    /environments/{environment}
 		POST:none     /environments/{environment}/archive
@@ -118,13 +108,13 @@ var table = route.NewTable(
 		POST:json     /environments/{environment}/work/{work}/stop
 	`),
 	route.On(wire.Route{API: "anthropic.dreams", Op: wire.OpRun, ModelIn: wire.ModelInBody, Named: true}, `POST:json /dreams`),
-	route.On(answers("anthropic.dreams", 0), `
+	route.On(wire.StoredOutputRoute("anthropic.dreams", 0), `
 		GET       /dreams
 		GET       /dreams/{dream}
 		POST:none /dreams/{dream}/archive
 		POST:none /dreams/{dream}/cancel
 	`),
-	route.On(answers("anthropic.memory_stores", correction.StoredConversations), `
+	route.On(wire.StoredOutputRoute("anthropic.memory_stores", correction.StoredConversations), `
 		GET,POST:json        /memory_stores
 		GET,POST:json,DELETE /memory_stores/{memory_store}
 		GET,POST:json        /memory_stores/{memory_store}/memories
@@ -132,7 +122,7 @@ var table = route.NewTable(
 		GET                  /memory_stores/{memory_store}/memory_versions
 		GET                  /memory_stores/{memory_store}/memory_versions/{memory_version}
 	`),
-	route.On(kept("anthropic.memory_stores", 0), `
+	route.On(wire.StoredRoute("anthropic.memory_stores", 0), `
 		POST:none /memory_stores/{memory_store}/archive
 		POST:none /memory_stores/{memory_store}/memory_versions/{memory_version}/redact
 	`),
@@ -150,7 +140,7 @@ var table = route.NewTable(
 		GET       /tunnels/{tunnel}/certificates/{certificate}
 		POST:none /tunnels/{tunnel}/certificates/{certificate}/archive
 	`),
-	route.On(kept("anthropic.vaults", 0), `
+	route.On(wire.StoredRoute("anthropic.vaults", 0), `
 		GET,POST:json        /vaults
 		GET,POST:json,DELETE /vaults/{vault}
 		POST:none            /vaults/{vault}/archive

@@ -123,15 +123,7 @@ func (w api) AppendAfterEnd(dst []byte, rt wire.Route, p *wire.Problem) []byte {
 }
 
 func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
-	if rt.Op == wire.OpGetModel {
-		if len(names) == 0 {
-			return dst
-		}
-		return appendModel(dst, names[0])
-	}
-	dst = append(dst, `{"models":[`...)
-	dst = wire.AppendJoined(dst, names, appendModel)
-	return append(dst, `]}`...)
+	return wire.AppendModels(dst, rt, names, `{"models":[`, `]}`, appendModel)
 }
 
 func appendModel(dst []byte, name string) []byte {

@@ -30,7 +30,7 @@ const (
 	Decisions   = "gemini.decisions"
 )
 
-type api struct{}
+type api struct{ wire.CommonInputs }
 
 func (api) Name() string { return "gemini" }
 

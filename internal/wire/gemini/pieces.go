@@ -43,11 +43,6 @@ func (api) AppendPieces(dst []wire.Piece, rt wire.Route, data []byte, scratch *[
 	return r.Done(scratch)
 }
 
-// AppendInputs is wire.AppendInputs.
-func (api) AppendInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[]byte) []wire.Piece {
-	return wire.AppendInputs(dst, rt, body, scratch)
-}
-
 func (r *pieces) answer() {
 	s := r.S
 	s.Object()

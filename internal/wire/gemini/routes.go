@@ -11,16 +11,6 @@ import (
 // and those that google.golang.org/genai v1.77.0 and Python's google-genai 3.12.0 call. The
 // routes of models and tuned models with a method after the model are in methods.
 
-// kept returns a route for objects that the provider stores.
-func kept(api string, f correction.Features) wire.Route {
-	return wire.Route{API: api, Op: wire.OpStored, Features: f}
-}
-
-// answers is kept for a route whose response has output of a model.
-func answers(api string, f correction.Features) wire.Route {
-	return wire.Route{API: api, Op: wire.OpStored, Features: f, Answers: true}
-}
-
 var table = route.NewTable(
 	route.On(wire.Route{API: Models, Op: wire.OpListModels}, `GET /models`),
 
@@ -28,11 +18,11 @@ var table = route.NewTable(
 		POST:json /files
 		POST:json /files:register
 	`),
-	route.On(kept("gemini.files", 0), `
+	route.On(wire.StoredRoute("gemini.files", 0), `
 		GET        /files
 		GET,DELETE /files/{file}
 	`),
-	route.On(answers("gemini.files", correction.Files), `
+	route.On(wire.StoredOutputRoute("gemini.files", correction.Files), `
 		GET /files/{file}:download
 		GET /generatedFiles
 		GET /generatedFiles/{generated_file}
@@ -42,16 +32,16 @@ var table = route.NewTable(
 	route.On(wire.Route{API: "gemini.cachedContents", Op: wire.OpStored, ModelIn: wire.ModelInBody, Named: true, Features: correction.StoredConversations}, `
 		POST:json /cachedContents
 	`),
-	route.On(kept("gemini.cachedContents", 0), `
+	route.On(wire.StoredRoute("gemini.cachedContents", 0), `
 		GET                   /cachedContents
 		GET,PATCH:json,DELETE /cachedContents/{cached_content}
 	`),
 
-	route.On(answers(Batches, 0), `
+	route.On(wire.StoredOutputRoute(Batches, 0), `
 		GET        /batches
 		GET,DELETE /batches/{batch}
 	`),
-	route.On(kept(Batches, 0), `
+	route.On(wire.StoredRoute(Batches, 0), `
 		POST:none  /batches/{batch}:cancel
 		PATCH:json /batches/{batch}:updateGenerateContentBatch
 		PATCH:json /batches/{batch}:updateEmbedContentBatch
@@ -60,7 +50,7 @@ var table = route.NewTable(
 	route.On(wire.Route{API: "gemini.tunedModels", Op: wire.OpFineTune, ModelIn: wire.ModelInBody, Features: correction.FineTuneCreate}, `
 		POST:json /tunedModels
 	`),
-	route.On(kept("gemini.tunedModels", 0), `
+	route.On(wire.StoredRoute("gemini.tunedModels", 0), `
 		GET                   /tunedModels
 		GET,PATCH:json,DELETE /tunedModels/{model}
 		POST:none             /tunedModels/{model}:cancel
@@ -74,19 +64,19 @@ var table = route.NewTable(
 		POST:json /tunedModels/{model}/permissions
 		POST:json /tunedModels/{model}:transferOwnership
 	`),
-	route.On(answers("gemini.operations", 0), `
+	route.On(wire.StoredOutputRoute("gemini.operations", 0), `
 		GET        /models/{model}/operations
 		GET        /models/{model}/operations/{operation}
 		GET        /operations
 		GET,DELETE /operations/{operation}
 	`),
-	route.On(kept("gemini.operations", 0), `POST:none /operations/{operation}:cancel`),
+	route.On(wire.StoredRoute("gemini.operations", 0), `POST:none /operations/{operation}:cancel`),
 
-	route.On(kept("gemini.fileSearchStores", correction.FileSearch), `
+	route.On(wire.StoredRoute("gemini.fileSearchStores", correction.FileSearch), `
 		POST:json /fileSearchStores
 		POST:json /fileSearchStores/{file_search_store}:importFile
 	`),
-	route.On(kept("gemini.fileSearchStores", 0), `
+	route.On(wire.StoredRoute("gemini.fileSearchStores", 0), `
 		GET        /fileSearchStores
 		GET,DELETE /fileSearchStores/{file_search_store}
 		GET        /fileSearchStores/{file_search_store}/documents
@@ -94,11 +84,11 @@ var table = route.NewTable(
 		GET        /fileSearchStores/{file_search_store}/operations/{operation}
 		GET        /fileSearchStores/{file_search_store}/upload/operations/{operation}
 	`),
-	route.On(kept("gemini.corpora", correction.FileSearch), `
+	route.On(wire.StoredRoute("gemini.corpora", correction.FileSearch), `
 		POST:json /corpora
 		POST:json /corpora/{corpus}/permissions
 	`),
-	route.On(kept("gemini.corpora", 0), `
+	route.On(wire.StoredRoute("gemini.corpora", 0), `
 		GET                   /corpora
 		GET,DELETE            /corpora/{corpus}
 		GET                   /corpora/{corpus}/operations/{operation}
@@ -110,7 +100,7 @@ var table = route.NewTable(
 	route.On(wire.Route{API: interactions.API, Op: wire.OpStored, Answers: true, SSE: true, Breaks: true, Features: correction.StoredConversations}, `
 		GET,DELETE /interactions/{interaction}
 	`),
-	route.On(answers(interactions.API, 0), `POST:none /interactions/{interaction}/cancel`),
+	route.On(wire.StoredOutputRoute(interactions.API, 0), `POST:none /interactions/{interaction}/cancel`),
 	route.On(wire.Route{API: "gemini.live", Op: wire.OpRealtime, Upgrade: true, Features: correction.Realtime}, `GET /interactions/live`),
 	route.On(wire.Route{API: Decisions, Op: wire.OpGenerate, ModelIn: wire.ModelInBody, Named: true}, `POST:json /decisions`),
 	route.On(wire.Route{API: "gemini.agents", Op: wire.OpRun}, `
@@ -122,7 +112,7 @@ var table = route.NewTable(
 		PATCH:json           /triggers/{trigger}
 		POST:json            /triggers/{trigger}/executions
 	`),
-	route.On(kept("gemini.agents", 0), `
+	route.On(wire.StoredRoute("gemini.agents", 0), `
 		GET        /agents
 		GET,DELETE /agents/{agent}
 		GET        /agents/templates
@@ -131,14 +121,14 @@ var table = route.NewTable(
 		GET,DELETE /triggers/{trigger}
 		GET        /triggers/{trigger}/executions
 	`),
-	route.On(kept("gemini.environments", correction.CodeExecution), `POST:json /environments`),
-	route.On(kept("gemini.environments", 0), `
+	route.On(wire.StoredRoute("gemini.environments", correction.CodeExecution), `POST:json /environments`),
+	route.On(wire.StoredRoute("gemini.environments", 0), `
 		GET        /environments
 		GET,DELETE /environments/{environment}
 	`),
-	route.On(answers("gemini.environments", correction.Files), `GET /environments/{environment}/files/{file}`),
-	route.On(kept("gemini.voices", correction.AudioOutput), `POST:json /voices`),
-	route.On(kept("gemini.voices", 0), `
+	route.On(wire.StoredOutputRoute("gemini.environments", correction.Files), `GET /environments/{environment}/files/{file}`),
+	route.On(wire.StoredRoute("gemini.voices", correction.AudioOutput), `POST:json /voices`),
+	route.On(wire.StoredRoute("gemini.voices", 0), `
 		GET        /voices
 		GET,DELETE /voices/{voice}
 	`),
@@ -154,7 +144,7 @@ var table = route.NewTable(
 		POST:json /auth_tokens
 		POST:json /interactions/{interaction}/auth_tokens
 	`),
-	route.On(kept("gemini.auth_tokens", 0), `DELETE /interactions/{interaction}/auth_tokens/{auth_token}`),
+	route.On(wire.StoredRoute("gemini.auth_tokens", 0), `DELETE /interactions/{interaction}/auth_tokens/{auth_token}`),
 )
 
 // uploads are the routes below /upload and the version. Their bodies are a file or a part of

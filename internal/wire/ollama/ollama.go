@@ -33,7 +33,7 @@ const (
 // answers that route itself, because it may stand for several servers.
 const testedVersion = "0.24.0"
 
-type api struct{}
+type api struct{ wire.CommonInputs }
 
 var traits = wire.Traits{GenAIProvider: "ollama", GenAIGenerate: "chat", KeyHeader: "Authorization"}
 

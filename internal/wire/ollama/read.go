@@ -214,8 +214,3 @@ func (r *reader) readOptions() {
 		}
 	}
 }
-
-// AppendInputs is wire.AppendInputs.
-func (api) AppendInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[]byte) []wire.Piece {
-	return wire.AppendInputs(dst, rt, body, scratch)
-}

@@ -98,15 +98,7 @@ func appendFailed(dst []byte, p *wire.Problem) []byte {
 func (api) AppendAfterEnd(dst []byte, _ wire.Route, _ *wire.Problem) []byte { return dst }
 
 func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
-	if rt.Op == wire.OpGetModel {
-		if len(names) == 0 {
-			return dst
-		}
-		return appendModel(dst, names[0])
-	}
-	dst = append(dst, `{"object":"list","data":[`...)
-	dst = wire.AppendJoined(dst, names, appendModel)
-	return append(dst, `]}`...)
+	return wire.AppendModels(dst, rt, names, `{"object":"list","data":[`, `]}`, appendModel)
 }
 
 func appendModel(dst []byte, name string) []byte {

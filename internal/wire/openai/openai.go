@@ -30,7 +30,7 @@ const (
 	Decisions       = "openai.decisions"
 )
 
-type api struct{}
+type api struct{ wire.CommonInputs }
 
 func (api) Name() string { return "openai" }
 

@@ -492,8 +492,3 @@ func (r *pieces) call(ch wire.Channel, inner bool) (index uint32, indexed bool) 
 	r.Tool(typ, f)
 	return index, indexed
 }
-
-// AppendInputs is wire.AppendInputs.
-func (api) AppendInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[]byte) []wire.Piece {
-	return wire.AppendInputs(dst, rt, body, scratch)
-}

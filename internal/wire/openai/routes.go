@@ -23,16 +23,6 @@ func as(rt wire.Route, api string, op wire.Op, f correction.Features) wire.Route
 	return rt
 }
 
-// kept returns a route for objects that the provider stores.
-func kept(api string, f correction.Features) wire.Route {
-	return wire.Route{API: api, Op: wire.OpStored, Features: f}
-}
-
-// answers is kept for a route whose response has output of a model.
-func answers(api string, f correction.Features) wire.Route {
-	return wire.Route{API: api, Op: wire.OpStored, Features: f, Answers: true}
-}
-
 var table = route.NewTable(
 	route.On(as(streams, Chat, wire.OpGenerate, 0), `POST:json /chat/completions`),
 	route.On(as(streams, Responses, wire.OpGenerate, 0), `POST:json /responses`),
@@ -40,7 +30,7 @@ var table = route.NewTable(
 	route.On(as(needsModel, Embeddings, wire.OpEmbed, correction.Embeddings), `POST:json /embeddings`),
 	route.On(wire.Route{API: Models, Op: wire.OpListModels}, `GET /models`),
 	route.On(wire.Route{API: Models, Op: wire.OpGetModel}, `GET /models/{model}`),
-	route.On(kept(Models, 0), `DELETE /models/{model}`),
+	route.On(wire.StoredRoute(Models, 0), `DELETE /models/{model}`),
 	route.On(as(asksModel, InputTokens, wire.OpCountTokens, 0), `POST:json /responses/input_tokens`),
 	route.On(as(needsModel, Compact, wire.OpGenerate, 0), `POST:json /responses/compact`),
 	route.On(as(needsModel, Decisions, wire.OpGenerate, 0), `POST:json /decisions`),
@@ -60,7 +50,7 @@ var table = route.NewTable(
 		POST:either /videos/{video}/remix
 		POST:form   /videos/characters
 	`),
-	route.On(answers("openai.videos", 0), `
+	route.On(wire.StoredOutputRoute("openai.videos", 0), `
 		GET        /videos
 		GET,DELETE /videos/{video}
 		GET        /videos/{video}/content
@@ -72,7 +62,7 @@ var table = route.NewTable(
 		POST:form /audio/voices
 		POST:form /audio/voice_consents
 	`),
-	route.On(kept("openai.audio.voices", 0), `
+	route.On(wire.StoredRoute("openai.audio.voices", 0), `
 		DELETE               /audio/voices/{voice}
 		GET                  /audio/voice_consents
 		GET,POST:json,DELETE /audio/voice_consents/{consent}
@@ -106,7 +96,7 @@ var table = route.NewTable(
 		POST:json /live/sessions/{session}/accept
 		POST:json /live/sessions/{session}/fork
 	`),
-	route.On(kept("openai.realtime.calls", 0), `
+	route.On(wire.StoredRoute("openai.realtime.calls", 0), `
 		POST:none /realtime/calls/{call}/hangup
 		POST:json /realtime/calls/{call}/refer
 		POST:json /realtime/calls/{call}/reject
@@ -114,9 +104,9 @@ var table = route.NewTable(
 		POST:json /live/sessions/{session}/refer
 		POST:json /live/sessions/{session}/reject
 	`),
-	route.On(answers("openai.realtime.calls", 0), `GET /live/sessions/{session}/content`),
+	route.On(wire.StoredOutputRoute("openai.realtime.calls", 0), `GET /live/sessions/{session}/content`),
 
-	route.On(answers("openai.chat.stored", correction.StoredConversations), `
+	route.On(wire.StoredOutputRoute("openai.chat.stored", correction.StoredConversations), `
 		GET                  /chat/completions
 		GET,POST:json,DELETE /chat/completions/{completion}
 		GET                  /chat/completions/{completion}/messages
@@ -124,17 +114,17 @@ var table = route.NewTable(
 	route.On(wire.Route{API: "openai.responses.stored", Op: wire.OpStored, Answers: true, SSE: true, Features: correction.StoredConversations}, `
 		GET,DELETE /responses/{response}
 	`),
-	route.On(answers("openai.responses.stored", correction.StoredConversations), `GET /responses/{response}/input_items`),
-	route.On(answers("openai.responses.stored", 0), `POST:none /responses/{response}/cancel`),
-	route.On(kept("openai.conversations", correction.StoredConversations), `POST:json /conversations`),
-	route.On(answers("openai.conversations", correction.StoredConversations), `
+	route.On(wire.StoredOutputRoute("openai.responses.stored", correction.StoredConversations), `GET /responses/{response}/input_items`),
+	route.On(wire.StoredOutputRoute("openai.responses.stored", 0), `POST:none /responses/{response}/cancel`),
+	route.On(wire.StoredRoute("openai.conversations", correction.StoredConversations), `POST:json /conversations`),
+	route.On(wire.StoredOutputRoute("openai.conversations", correction.StoredConversations), `
 		GET,POST:json,DELETE /conversations/{conversation}
 		GET,POST:json        /conversations/{conversation}/items
 		GET,DELETE           /conversations/{conversation}/items/{item}
 	`),
 
 	route.On(wire.Route{API: "openai.batches", Op: wire.OpBatch, Features: correction.Batch}, `POST:json /batches`),
-	route.On(kept("openai.batches", 0), `
+	route.On(wire.StoredRoute("openai.batches", 0), `
 		GET       /batches
 		GET       /batches/{batch}
 		POST:none /batches/{batch}/cancel
@@ -145,17 +135,17 @@ var table = route.NewTable(
 		POST:json /uploads/{upload}/complete
 		POST:form /uploads/{upload}/parts
 	`),
-	route.On(kept("openai.files", 0), `
+	route.On(wire.StoredRoute("openai.files", 0), `
 		GET        /files
 		GET,DELETE /files/{file}
 		POST:none  /uploads/{upload}/cancel
 	`),
-	route.On(answers("openai.files", correction.Files), `GET /files/{file}/content`),
+	route.On(wire.StoredOutputRoute("openai.files", correction.Files), `GET /files/{file}/content`),
 	route.On(as(needsModel, "openai.fine_tuning", wire.OpFineTune, correction.FineTuneCreate), `POST:json /fine_tuning/jobs`),
 	route.On(wire.Route{API: "openai.fine_tuning", Op: wire.OpFineTune, Features: correction.FineTuneCreate}, `
 		POST:none /fine_tuning/jobs/{fine_tuning_job}/resume
 	`),
-	route.On(kept("openai.fine_tuning", 0), `
+	route.On(wire.StoredRoute("openai.fine_tuning", 0), `
 		GET       /fine_tuning/jobs
 		GET       /fine_tuning/jobs/{fine_tuning_job}
 		POST:none /fine_tuning/jobs/{fine_tuning_job}/cancel
@@ -177,21 +167,21 @@ var table = route.NewTable(
 		POST:json /evals
 		POST:json /evals/{eval}/runs
 	`),
-	route.On(kept("openai.evals", 0), `
+	route.On(wire.StoredRoute("openai.evals", 0), `
 		GET                  /evals
 		GET,POST:json,DELETE /evals/{eval}
 		GET                  /evals/{eval}/runs
 		POST:none,DELETE     /evals/{eval}/runs/{run}
 		POST:none            /evals/{eval}/runs/{run}/cancel
 	`),
-	route.On(answers("openai.evals", 0), `
+	route.On(wire.StoredOutputRoute("openai.evals", 0), `
 		GET /evals/{eval}/runs/{run}
 		GET /evals/{eval}/runs/{run}/output_items
 		GET /evals/{eval}/runs/{run}/output_items/{output_item}
 	`),
 	route.On(as(needsModel, "openai.assistants", wire.OpRun, 0), `POST:json /assistants`),
 	route.On(as(asksModel, "openai.assistants", wire.OpRun, 0), `POST:json /assistants/{assistant}`),
-	route.On(kept("openai.assistants", 0), `
+	route.On(wire.StoredRoute("openai.assistants", 0), `
 		GET        /assistants
 		GET,DELETE /assistants/{assistant}
 	`),
@@ -202,8 +192,8 @@ var table = route.NewTable(
 	route.On(wire.Route{API: "openai.threads.runs", Op: wire.OpRun, SSE: true, Features: correction.StoredConversations}, `
 		POST:json /threads/{thread}/runs/{run}/submit_tool_outputs
 	`),
-	route.On(kept("openai.threads.runs", 0), `POST:none /threads/{thread}/runs/{run}/cancel`),
-	route.On(answers("openai.threads", correction.StoredConversations), `
+	route.On(wire.StoredRoute("openai.threads.runs", 0), `POST:none /threads/{thread}/runs/{run}/cancel`),
+	route.On(wire.StoredOutputRoute("openai.threads", correction.StoredConversations), `
 		POST:json            /threads
 		GET,POST:json,DELETE /threads/{thread}
 		GET,POST:json        /threads/{thread}/messages
@@ -218,18 +208,18 @@ var table = route.NewTable(
 	route.On(wire.Route{API: "openai.containers", Op: wire.OpFile, Features: correction.CodeExecution | correction.Files}, `
 		POST:either /containers/{container}/files
 	`),
-	route.On(kept("openai.containers", 0), `
+	route.On(wire.StoredRoute("openai.containers", 0), `
 		GET        /containers
 		GET,DELETE /containers/{container}
 		GET        /containers/{container}/files
 		GET,DELETE /containers/{container}/files/{file}
 	`),
-	route.On(answers("openai.containers", correction.Files), `GET /containers/{container}/files/{file}/content`),
+	route.On(wire.StoredOutputRoute("openai.containers", correction.Files), `GET /containers/{container}/files/{file}/content`),
 	route.On(wire.Route{API: "openai.skills", Op: wire.OpFile, Features: correction.Files}, `
 		POST:either /skills
 		POST:either /skills/{skill}/versions
 	`),
-	route.On(kept("openai.skills", 0), `
+	route.On(wire.StoredRoute("openai.skills", 0), `
 		GET                  /skills
 		GET,POST:json,DELETE /skills/{skill}
 		GET                  /skills/{skill}/content
@@ -237,7 +227,7 @@ var table = route.NewTable(
 		GET,DELETE           /skills/{skill}/versions/{version}
 		GET                  /skills/{skill}/versions/{version}/content
 	`),
-	route.On(kept("openai.vector_stores", correction.FileSearch), `
+	route.On(wire.StoredRoute("openai.vector_stores", correction.FileSearch), `
 		POST:json /vector_stores
 		POST:json /vector_stores/{vector_store}
 		POST:json /vector_stores/{vector_store}/file_batches
@@ -245,7 +235,7 @@ var table = route.NewTable(
 		POST:json /vector_stores/{vector_store}/files/{file}
 		POST:json /vector_stores/{vector_store}/search
 	`),
-	route.On(kept("openai.vector_stores", 0), `
+	route.On(wire.StoredRoute("openai.vector_stores", 0), `
 		GET        /vector_stores
 		GET,DELETE /vector_stores/{vector_store}
 		GET        /vector_stores/{vector_store}/file_batches/{batch}
@@ -257,11 +247,11 @@ var table = route.NewTable(
 	`),
 
 	route.On(wire.Route{API: "openai.chatkit", Op: wire.OpRun, Features: correction.StoredConversations}, `POST:json /chatkit/sessions`),
-	route.On(kept("openai.chatkit", 0), `
+	route.On(wire.StoredRoute("openai.chatkit", 0), `
 		POST:none  /chatkit/sessions/{session}/cancel
 		DELETE     /chatkit/threads/{thread}
 	`),
-	route.On(answers("openai.chatkit", correction.StoredConversations), `
+	route.On(wire.StoredOutputRoute("openai.chatkit", correction.StoredConversations), `
 		GET /chatkit/threads
 		GET /chatkit/threads/{thread}
 		GET /chatkit/threads/{thread}/items
@@ -278,7 +268,7 @@ var table = route.NewTable(
 	route.On(wire.Route{API: "openai.agents.sessions", Op: wire.OpStored, Answers: true, SSE: true, Features: correction.StoredConversations}, `
 		GET /agents/sessions/{session}/events
 	`),
-	route.On(answers("openai.agents.sessions", correction.StoredConversations), `
+	route.On(wire.StoredOutputRoute("openai.agents.sessions", correction.StoredConversations), `
 		GET        /agents/sessions
 		GET,DELETE /agents/sessions/{session}
 		GET        /agents/sessions/{session}/artifacts
@@ -302,7 +292,7 @@ var table = route.NewTable(
 		POST:json   /agents/environments/templates/{environment_template}
 		POST:either /agents/environments/{environment}/files
 	`),
-	route.On(kept("openai.agents", 0), `
+	route.On(wire.StoredRoute("openai.agents", 0), `
 		GET        /agents
 		GET,DELETE /agents/{agent}
 		GET        /agents/environments
@@ -311,7 +301,7 @@ var table = route.NewTable(
 		GET        /agents/environments/{environment}
 		GET        /agents/environments/{environment}/files
 	`),
-	route.On(kept("openai.vaults", 0), `
+	route.On(wire.StoredRoute("openai.vaults", 0), `
 		GET,POST:json        /vaults
 		GET,POST:json,DELETE /vaults/{vault}
 		GET,POST:json        /vaults/{vault}/credentials
