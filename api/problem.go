@@ -17,6 +17,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/ledger"
 )
 
@@ -29,12 +30,8 @@ var ErrLedger = errors.New("cannot write to the audit log")
 // MaxReason limits the reason of a lift, an extension and similar commands, in bytes.
 const MaxReason = 4096
 
-func Short(s string) string {
-	if len(s) > 64 {
-		return s[:64] + "…"
-	}
-	return s
-}
+// Short cuts a piece of input after 64 bytes, without splitting a character, so that a message can repeat it.
+func Short(s string) string { return words.Clip(s, 64) }
 
 func ReasonGiven(reason string) error {
 	if strings.TrimSpace(reason) == "" {
