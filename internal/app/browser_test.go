@@ -45,7 +45,7 @@ func startChromium() {
 
 // browser is a window of Chromium, as a person uses it.
 type browser struct {
-	t   *testing.T
+	t   testing.TB
 	ctx context.Context
 	url string // of the control plane
 	how string // it is used in one of the ways below
@@ -64,7 +64,7 @@ const patience = time.Minute
 
 // openBrowser opens a window of a width in pixels. Tests that need one are skipped where there is no
 // browser.
-func openBrowser(t *testing.T, url string, width int64) *browser {
+func openBrowser(t testing.TB, url string, width int64) *browser {
 	t.Helper()
 	if _, err := exec.LookPath("chromium"); err != nil {
 		t.Skip("the console's tests need chromium (Debian: apt-get install chromium)")
@@ -87,7 +87,7 @@ func openBrowser(t *testing.T, url string, width int64) *browser {
 }
 
 // person opens a window and logs in with a link. how is one of the ways above.
-func person(t *testing.T, url, link string, how ...string) *browser {
+func person(t testing.TB, url, link string, how ...string) *browser {
 	t.Helper()
 	b := openBrowser(t, url, 1440)
 	for _, how := range how {

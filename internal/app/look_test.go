@@ -66,7 +66,9 @@ func (b *browser) usable(name, options string) {
 	script, missing := axe.Source(root)
 	if missing != "" {
 		// The skipped subtest appears in the test summary, and the other checks of the page still run.
-		b.t.Run("accessibility", func(t *testing.T) { t.Skip("the accessibility check needs axe-core:", missing) })
+		if t, isTest := b.t.(*testing.T); isTest {
+			t.Run("accessibility", func(t *testing.T) { t.Skip("the accessibility check needs axe-core:", missing) })
+		}
 		return
 	}
 	if !evaluate[bool](b, "'axe' in window") {
