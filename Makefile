@@ -4,13 +4,14 @@ GO      ?= go
 FUZZTIME ?= 20s
 PREFIX  ?= /usr/local
 
-# All targets compile alike, so that they share the build cache, also between clones. Leaving out
-# the debugger's tables saves a fifth of the time; `go build` and `go test` keep them.
+# Every target leaves out the debugger's tables, which saves a fifth of the time, and trims paths, so that
+# clones share the build cache. `go build` and `go test` keep both.
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 # Like the releases, they need no C compiler. Go's own linker is also faster.
 export CGO_ENABLED ?= 0
 
 # Without optimization, these packages compile in half the time. No test counts their allocations.
+# The targets that use this list therefore share only the other packages with make build.
 UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook recovery signaltype test trigger) \
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
 	$(addprefix github.com/,antlr4-go aws Azure AzureAD golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri) \
@@ -18,10 +19,13 @@ UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook reco
 test test-slow test-sdks test-real golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages golden docs screenshots shots suites agents lint check bench soak fuzz
+.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages test-suites test-agents
+.PHONY: golden docs screenshots lint check bench soak fuzz shots suites agents
 
 help: ## list the targets
-	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@echo
+	@echo "As root, make test and the other targets that need a database, a browser, Node.js or a proxy install it from Debian."
 
 run: build ## control plane, gateway, ledger, bus and a simulated provider in one process
 	@exec ./bin/andon dev
@@ -56,7 +60,7 @@ TEST_PACKAGES = ./internal/app ./internal/control ./internal/gateway ./internal/
 	./order ./trigger ./test/repository \
 	$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 
-test: ## all but the slow tests, the long ones with fewer rounds; ends with what ran and how long it took
+test: ## all but the slow tests, the long ones with fewer rounds; may install the Debian packages postgresql and softhsm2
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(TEST_PACKAGES)" sh .ci/test.sh -short -timeout 12m
 	@echo "not run  $(words $(subst |, ,$(SLOW_TESTS))) (in make test-slow), the providers' Go and Python SDKs (in make test-sdks)"
 
@@ -73,6 +77,17 @@ test-real: ## installs model servers, proxies and monitoring systems, and runs A
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER)" sh .ci/test.sh -tags gosdk,slow -count=1 -timeout 60m
 
+test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
+	@GO="$(GO)" sh .ci/test-packages.sh
+
+test-suites: ## the providers' own SDK test suites, directly and through a gateway; takes minutes
+	@sh .ci/want.sh $(NODE)
+	@$(GO) run ./test/sdktest/suites
+
+test-agents: build ## coding agents from npm through a gateway, and what their users see of a stop; takes minutes; ONLY=codex,opencode ROWS=stop,tool SHOW=1
+	@sh .ci/want.sh $(NODE)
+	@$(GO) run ./test/sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
+
 GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/.andon\/internal\/lib\/golden/ { print $$1 }')
 
 golden: ## rewrite the golden files, which hold the wording that tests expect; review the result with git diff
@@ -81,26 +96,15 @@ golden: ## rewrite the golden files, which hold the wording that tests expect; r
 docs: ## rewrite the generated pages in docs/reference
 	@$(GO) test -vet=off -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./plan -update
 
-screenshots: ## follow the tutorial in a browser, and retake the pictures in docs/images
+screenshots: ## follow the tutorial in a browser, and retake the pictures in docs/images; PAGES=1 instead saves every page of the console in shots/
 	@sh .ci/want.sh $(BROWSER)
-	@$(GO) test -vet=off -tags slow -count=1 -timeout 20m -run '^TestTutorial_WorksAsWritten$$' ./internal/app -update
-
-test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
-	@GO="$(GO)" sh .ci/test-packages.sh
-
-shots: ## pictures of every page of the console, dark, light and on a phone, into shots/
-	@sh .ci/want.sh $(BROWSER)
+ifdef PAGES
 	@rm -rf shots && mkdir shots
 	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -tags slow -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./internal/app
 	@ls shots | wc -l | sed 's/$$/ pictures in shots/'
-
-suites: ## the providers' own SDK test suites, directly and through a gateway; takes minutes
-	@sh .ci/want.sh $(NODE)
-	@$(GO) run ./test/sdktest/suites
-
-agents: build ## coding agents from npm through a gateway, and what their users see of a stop; takes minutes; ONLY=codex,opencode ROWS=stop,tool SHOW=1
-	@sh .ci/want.sh $(NODE)
-	@$(GO) run ./test/sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
+else
+	@$(GO) test -vet=off -tags slow -count=1 -timeout 20m -run '^TestTutorial_WorksAsWritten$$' ./internal/app -update
+endif
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
 	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow,real ./...
@@ -117,3 +121,9 @@ soak: $(if $(PROGRAM),,build) ## an hour of mixed load, under which memory, goro
 
 fuzz: ## every fuzz target for FUZZTIME each (default 20s)
 	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" sh .ci/fuzz.sh
+
+# Earlier names of targets.
+suites: test-suites
+agents: test-agents
+shots:
+	@$(MAKE) --no-print-directory screenshots PAGES=1

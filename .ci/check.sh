@@ -1,6 +1,6 @@
 #!/bin/sh
 # What CI runs: formatting, vet, staticcheck, every test, and a tree that is as it was. The
-# providers' SDK suites (make suites) take minutes to compile, and run apart.
+# providers' SDK suites (make test-suites) take minutes to compile, and run apart.
 set -u
 GO=${GO:-go}
 before=$(git status --porcelain 2>/dev/null)

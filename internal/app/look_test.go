@@ -17,12 +17,12 @@ import (
 	"andon/test/sdktest/axe"
 )
 
-// shots is the folder for pictures; "": none are wanted. `make shots` sets it.
+// shots is the folder for pictures; "": none are wanted. `make screenshots PAGES=1` sets it.
 var shots = os.Getenv("ANDON_SHOTS")
 
 // look checks the page in its present state: axe-core finds no violation in dark and in light, it
 // fits a desktop and a phone, and a screen reader reads it in the order in which it is seen. With
-// `make shots` it saves a picture of each. Windows that are used in another way than by mouse repeat
+// `make screenshots PAGES=1` it saves a picture of each. Windows that are used in another way than by mouse repeat
 // the states of one that is, and are left out.
 func (b *browser) look(name string) {
 	b.t.Helper()

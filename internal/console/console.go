@@ -6,8 +6,8 @@
 //
 // A page is a handler in this package, a template in pages/, and a line each in routes.go and
 // consoletest/pages.go. By that list, tests open it in Chromium with axe-core, with hostile text and
-// at the width of a phone, and a benchmark measures it (docs/reference/benchmarks.md). "make shots" saves a
-// picture of each page and state in shots/.
+// at the width of a phone, and a benchmark measures it (docs/reference/benchmarks.md). To save a picture
+// of each page and state in shots/, run "make screenshots PAGES=1".
 package console
 
 import (

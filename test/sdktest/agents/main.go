@@ -83,7 +83,7 @@ func outside(ctx context.Context, o *options) (good bool, err error) {
 		}
 	}
 	if _, err := os.Stat("bin/andon"); err != nil {
-		return false, fmt.Errorf("bin/andon is needed, from the repository's root (make agents builds it): %w", err)
+		return false, fmt.Errorf("bin/andon is needed, from the repository's root (make test-agents builds it): %w", err)
 	}
 	if err := install(ctx); err != nil {
 		return false, err
