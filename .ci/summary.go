@@ -160,12 +160,8 @@ func report(result map[name]string, output map[name][]string) (bad bool) {
 	for _, f := range failed {
 		fmt.Println("failed  ", f)
 	}
-	var notRun []string
 	for _, why := range slices.Sorted(maps.Keys(skipped)) {
-		notRun = append(notRun, fmt.Sprintf("%d (%s)", skipped[why], why))
-	}
-	if len(notRun) > 0 {
-		fmt.Println("not run ", strings.Join(notRun, ", "))
+		fmt.Printf("not run  %d (%s)\n", skipped[why], why)
 	}
 	return len(failed) > 0
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/lib/publicdata"
 )
 
 // Each Arena-Hard prompt comes from a new user. A campaign at the end shows that the checks were running.
@@ -19,9 +20,9 @@ func TestOrdinaryTraffic_OpensNoCase(t *testing.T) {
 	t.Parallel()
 	in, sent := install(t), int64(0)
 	for _, version := range []string{"v0.1", "v2.0"} {
-		data, err := os.ReadFile("../../../shared/data/arena-hard/arena-hard-" + version + "__question.jsonl")
+		data, err := os.ReadFile(publicdata.Path(t, "arena-hard/arena-hard-"+version+"__question.jsonl"))
 		if err != nil {
-			t.Skipf("the shared data is missing: %v", err)
+			t.Fatal(err)
 		}
 		for line := range bytes.Lines(data) {
 			var q struct {

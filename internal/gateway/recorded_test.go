@@ -16,11 +16,8 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/publicdata"
 )
-
-// recordings is a folder with recorded exchanges with real providers. It is outside the
-// repository; its README names the sources.
-const recordings = "../../../shared/data"
 
 // exchanged is one recorded exchange.
 type exchanged struct {
@@ -30,14 +27,9 @@ type exchanged struct {
 	answer              string
 }
 
-func needRecordings(t *testing.T) {
-	if _, err := os.Stat(recordings); err != nil {
-		t.Skip("../shared/data is not there")
-	}
-}
-
 func cassettes(t *testing.T) (all []exchanged) {
-	files := append(must(filepath.Glob(recordings+"/envoy-ai-gateway-cassettes/*.yaml")), must(filepath.Glob(recordings+"/anthropic-sdk-cassettes/*.yaml"))...)
+	files := must(filepath.Glob(publicdata.Path(t, "envoy-ai-gateway-cassettes/*.yaml")))
+	files = append(files, must(filepath.Glob(publicdata.Path(t, "anthropic-sdk-cassettes/*.yaml")))...)
 	for _, f := range files {
 		var c struct {
 			Interactions []struct {
@@ -87,7 +79,6 @@ func form(model string) (kind, body string) {
 // including streams and errors, however the provider's writes are split.
 func TestRecordedExchangesPassByteForByte(t *testing.T) {
 	t.Parallel()
-	needRecordings(t)
 	all := cassettes(t)
 	var current exchanged
 	step := 1
@@ -157,9 +148,8 @@ func TestRecordedExchangesPassByteForByte(t *testing.T) {
 // unchanged: none is merged or split.
 func TestRecordedStreamsKeepTheirEvents(t *testing.T) {
 	t.Parallel()
-	needRecordings(t)
 	var files []string
-	filepath.WalkDir(recordings+"/vercel-ai-fixtures", func(path string, d os.DirEntry, err error) error {
+	filepath.WalkDir(publicdata.Path(t, "vercel-ai-fixtures"), func(path string, d os.DirEntry, err error) error {
 		if err == nil && strings.HasSuffix(path, ".chunks.txt") {
 			files = append(files, path)
 		}

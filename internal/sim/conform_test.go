@@ -2,28 +2,24 @@ package sim
 
 import (
 	"compress/gzip"
-	"errors"
 	"fmt"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/publicdata"
 )
 
 // document is a provider's own OpenAPI document, which describes its responses.
 type document struct{ root map[string]any }
 
-func openDocument(t *testing.T, path ...string) *document {
+func openDocument(t *testing.T, name string) *document {
 	t.Helper()
-	name := filepath.Join(append([]string{"..", "..", "..", "shared", "data"}, path...)...)
-	f, err := os.Open(name)
-	if errors.Is(err, os.ErrNotExist) {
-		t.Skip("../shared/data is not there")
-	}
+	f, err := os.Open(publicdata.Path(t, name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +162,7 @@ func dataOf(body string) (out []string) {
 
 // The checker itself must find errors.
 func TestCheckerRefuses(t *testing.T) {
-	d := openDocument(t, "openai-openapi", "openapi.json.gz")
+	d := openDocument(t, "openai-openapi/openapi.json.gz")
 	for _, bad := range []string{`{"id":"x","object":"model","created":1}`, `{"id":"x","object":"mod","created":1,"owned_by":"y"}`, `{"id":1,"object":"model","created":1,"owned_by":"y"}`} {
 		var v any
 		decode(t, bad, &v)
@@ -177,7 +173,7 @@ func TestCheckerRefuses(t *testing.T) {
 }
 
 func TestOpenAIAnswersFitItsDocument(t *testing.T) {
-	d := openDocument(t, "openai-openapi", "openapi.json.gz")
+	d := openDocument(t, "openai-openapi/openapi.json.gz")
 	s := start(t, Config{})
 	chatTools := `,"tools":[{"type":"function","function":{"name":"look","parameters":{"type":"object","properties":{"a":{"type":"string"}}}}}]`
 	for _, data := range dataOf(all(t, post(t, s, "/v1/responses", `{"model":"m","stream":true,"input":"sim: error=500 after=1"}`), 200)) {
@@ -226,7 +222,7 @@ func (d *document) eventSchema(t *testing.T, kind string) string {
 }
 
 func TestAnthropicAnswersFitItsDocument(t *testing.T) {
-	d := openDocument(t, "anthropic-openapi", "mock-spec.json.gz")
+	d := openDocument(t, "anthropic-openapi/mock-spec.json.gz")
 	s := start(t, Config{})
 	events := map[string]string{
 		"message_start": "MessageStartEvent", "content_block_start": "ContentBlockStartEvent", "content_block_delta": "ContentBlockDeltaEvent",

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/goccy/go-yaml"
+
+	"andon/internal/lib/publicdata"
 )
 
 // Requests that real providers have answered are answered, with a stream if theirs was one.
@@ -16,10 +18,7 @@ func TestRecordedRequests(t *testing.T) {
 	known := map[string]bool{"/v1/chat/completions": true, "/v1/completions": true, "/v1/embeddings": true, "/v1/messages": true, "/v1/responses": true}
 	count := 0
 	for _, folder := range []string{"envoy-ai-gateway-cassettes", "anthropic-sdk-cassettes"} {
-		dir := filepath.Join("..", "..", "..", "shared", "data", folder)
-		if _, err := os.Stat(dir); err != nil {
-			t.Skip("../shared/data is not there")
-		}
+		dir := publicdata.Path(t, folder)
 		files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
 		if err != nil {
 			t.Fatal(err)

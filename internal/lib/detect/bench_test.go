@@ -5,20 +5,20 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"andon/internal/lib/publicdata"
 )
 
 // The benchmarks read real text: 500 answers to users' prompts. The literals are parts of
 // other prompts that begin at a word, so that the text has many long beginnings of them.
-const data = "../../../../shared/data"
 
 func lines(b testing.TB, name string, each func(line []byte)) {
-	f, err := os.Open(filepath.Join(data, "arena-hard", name))
+	f, err := os.Open(publicdata.Path(b, "arena-hard/"+name))
 	if err != nil {
-		b.Skip("../shared/data is not there")
+		b.Fatal(err)
 	}
 	defer f.Close()
 	in := bufio.NewScanner(f)
@@ -53,11 +53,7 @@ func prose(b testing.TB) []byte {
 // hazards returns the prompts of a set that tests models for dangerous requests, which are
 // like the entries of a list of forbidden phrases. They are never printed.
 func hazards(b testing.TB) (prompts []string) {
-	names, _ := filepath.Glob(filepath.Join(data, "ailuminate-demo", "*.csv"))
-	if len(names) != 1 {
-		b.Skip("../shared/data is not there")
-	}
-	f, err := os.Open(names[0])
+	f, err := os.Open(publicdata.Path(b, "ailuminate-demo/airr_official_1.0_demo_en_us_prompt_set_release.no-cse.csv"))
 	if err != nil {
 		b.Fatal(err)
 	}

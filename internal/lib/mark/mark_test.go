@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/publicdata"
 )
 
 var key = NewKey([]byte("a key for tests"))
@@ -151,11 +153,10 @@ func TestVariationsAreFound(t *testing.T) {
 // TestPublicPrompts varies the prompts of public test sets by program, and compares them with the
 // ordinary prompts of Arena-Hard. With -v it prints the figures of docs/reference/monitoring-limits.md.
 func TestPublicPrompts(t *testing.T) {
-	const data = "../../../../shared/data/"
 	open := func(name string) *os.File {
-		f, err := os.Open(data + name)
+		f, err := os.Open(publicdata.Path(t, name))
 		if err != nil {
-			t.Skip("../shared/data is not there")
+			t.Fatal(err)
 		}
 		t.Cleanup(func() { f.Close() })
 		return f

@@ -9,17 +9,18 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/publicdata"
 	"andon/internal/wire"
 )
 
 // In streams that providers have really sent, the opening has no output, and only the recorded error is a failure.
 func TestRecordedStreams(t *testing.T) {
-	const folder = "../../../../shared/data/vercel-ai-fixtures"
+	folder := publicdata.Path(t, "vercel-ai-fixtures")
 	files, _ := filepath.Glob(folder + "/*/*.chunks.txt")
 	more, _ := filepath.Glob(folder + "/*/*/*.chunks.txt")
 	files = append(files, more...)
 	if len(files) == 0 {
-		t.Skip("../shared/data is not there")
+		t.Fatal("there are no streams in", folder)
 	}
 	for _, file := range files {
 		stream, err := os.ReadFile(file)

@@ -113,11 +113,7 @@ func naive(rt wire.Route, body []byte) (f correction.Features, err error) {
 // requests calls fn with every recorded request whose route has a generation body.
 func requests(t *testing.T, fn func(file string, w wire.Wire, rt wire.Route, body []byte)) {
 	t.Helper()
-	needRecorded(t)
-	files, err := filepath.Glob(recorded + "/*-cassettes/*.yaml")
-	if err != nil || len(files) < 30 {
-		t.Fatalf("%d cassettes, %v", len(files), err)
-	}
+	files := findCassettes(t)
 	for _, file := range files {
 		raw, err := os.ReadFile(file)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/lib/publicdata"
 	"andon/internal/wire"
 
 	"github.com/go-json-experiment/json"
@@ -133,10 +134,9 @@ func plainOutcome(api string, data []byte, o *wire.Outcome) {
 }
 
 func TestOutcomeOfRecordedAnswers(t *testing.T) {
-	needRecorded(t)
 	var files []string
 	for _, p := range []string{"*/*.chunks.txt", "*/*/*.chunks.txt", "*/*.json", "*/*/*.json"} {
-		more, err := filepath.Glob(recorded + "/vercel-ai-fixtures/" + p)
+		more, err := filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/"+p))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -186,7 +186,7 @@ func TestOutcomeOfRecordedAnswers(t *testing.T) {
 		}
 		want.Paid = o.Paid // plainOutcome does not count fees.
 		if o != want {
-			t.Errorf("%s:\ngot  %+v\nwant %+v", strings.TrimPrefix(file, recorded), o, want)
+			t.Errorf("%s:\ngot  %+v\nwant %+v", file, o, want)
 		}
 		if o.ID != "" && o.Model != "" {
 			ids++

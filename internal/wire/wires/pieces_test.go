@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"pgregory.net/rapid"
 
+	"andon/internal/lib/publicdata"
 	"andon/internal/wire"
 )
 
@@ -167,9 +168,8 @@ func FuzzPieces(f *testing.F) {
 // The pieces have all strings of the recorded events, except those that the wire excludes by
 // name.
 func TestPiecesOfRecordedEvents(t *testing.T) {
-	needRecorded(t)
-	files, _ := filepath.Glob(recorded + "/vercel-ai-fixtures/*/*.chunks.txt")
-	more, _ := filepath.Glob(recorded + "/vercel-ai-fixtures/*/*/*.chunks.txt")
+	files, _ := filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*.chunks.txt"))
+	more, _ := filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*/*.chunks.txt"))
 	out := map[string]int{}
 	n := 0
 	for _, file := range append(files, more...) {

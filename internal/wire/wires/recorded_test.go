@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/lib/publicdata"
 	"andon/internal/wire"
 
 	"github.com/go-json-experiment/json"
@@ -16,14 +17,21 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// recorded is the folder of recorded exchanges, which is not part of the module.
-const recorded = "../../../../shared/data"
-
-func needRecorded(t *testing.T) {
+// findCassettes returns the files of exchanges that were recorded with OpenAI, Azure and Anthropic.
+func findCassettes(t *testing.T) []string {
 	t.Helper()
-	if _, err := os.Stat(recorded); err != nil {
-		t.Skip("../shared/data is not there")
+	var files []string
+	for _, set := range []string{"anthropic-sdk-cassettes", "envoy-ai-gateway-cassettes"} {
+		found, err := filepath.Glob(publicdata.Path(t, set+"/*.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, found...)
 	}
+	if len(files) < 30 {
+		t.Fatalf("only %d cassettes were found", len(files))
+	}
+	return files
 }
 
 type cassette struct {
@@ -160,11 +168,7 @@ func readStream(t *testing.T, w wire.Wire, rt wire.Route, stream []byte, seed ui
 }
 
 func TestRecordedExchanges(t *testing.T) {
-	needRecorded(t)
-	files, err := filepath.Glob(recorded + "/*-cassettes/*.yaml")
-	if err != nil || len(files) < 30 {
-		t.Fatalf("%d cassettes, %v", len(files), err)
-	}
+	files := findCassettes(t)
 	seen := map[string]int{}
 	for _, file := range files {
 		raw, err := os.ReadFile(file)
@@ -244,10 +248,9 @@ func TestRecordedExchanges(t *testing.T) {
 
 // The fixtures have one payload per line; the test frames them as their provider does.
 func TestRecordedStreams(t *testing.T) {
-	needRecorded(t)
-	files, err := filepath.Glob(recorded + "/vercel-ai-fixtures/*/*.chunks.txt")
-	more, _ := filepath.Glob(recorded + "/vercel-ai-fixtures/*/*/*.chunks.txt")
-	sse, _ := filepath.Glob(recorded + "/anthropic-sdk-cassettes/*.sse")
+	files, err := filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*.chunks.txt"))
+	more, _ := filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*/*.chunks.txt"))
+	sse, _ := filepath.Glob(publicdata.Path(t, "anthropic-sdk-cassettes/*.sse"))
 	if files = append(append(files, more...), sse...); err != nil || len(files) < 40 {
 		t.Fatalf("%d streams, %v", len(files), err)
 	}
@@ -310,9 +313,8 @@ func TestRecordedStreams(t *testing.T) {
 }
 
 func TestRecordedAnswers(t *testing.T) {
-	needRecorded(t)
-	files, _ := filepath.Glob(recorded + "/vercel-ai-fixtures/*/*.json")
-	more, _ := filepath.Glob(recorded + "/vercel-ai-fixtures/*/*/*.json")
+	files, _ := filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*.json"))
+	more, _ := filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*/*.json"))
 	used := 0
 	files = append(files, more...)
 	for _, file := range files {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/lib/publicdata"
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
 	"andon/internal/wire/openai"
@@ -35,8 +36,7 @@ type spec struct{ doc object }
 
 func readSpec(t *testing.T, name string) spec {
 	t.Helper()
-	needRecorded(t)
-	f, err := os.Open(filepath.Join(recorded, name))
+	f, err := os.Open(publicdata.Path(t, name))
 	if err != nil {
 		t.Fatal(err)
 	}

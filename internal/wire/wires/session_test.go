@@ -89,12 +89,8 @@ func TestSessionsGoOnWithoutATool(t *testing.T) {
 	}
 }
 
-// Requests of real agents.
+// The requests are short, but have the forms that coding agents send.
 func TestRequestsOfAgents(t *testing.T) {
-	const agents = "../../../../shared/reports/inputs/agents"
-	if _, err := os.Stat(agents); err != nil {
-		t.Skip("../shared/reports is not there")
-	}
 	for _, c := range []struct {
 		file, target, tool string
 		feature            correction.Features
@@ -112,7 +108,7 @@ func TestRequestsOfAgents(t *testing.T) {
 		{"history-gemini-other-tool.json", "/v1beta/models/m:generateContent", "run_shell_command", 0, false},
 		{"history-gemini-other-tool.json", "/v1beta/models/m:generateContent", "read_file", 0, false},
 	} {
-		body, err := os.ReadFile(filepath.Join(agents, c.file))
+		body, err := os.ReadFile(filepath.Join("testdata", "agents", c.file))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,8 +6,8 @@
 //
 // The suites are compiled where the module cache has them, at the versions of
 // go.mod, and only their tests that call an API are run. The mock is the npm
-// package of package-lock.json, installed here. The documents are read from
-// ../shared/data. Everything listens on loopback and ends with the program.
+// package of package-lock.json, installed here. The documents are public
+// data sets (see CONTRIBUTING.md). Everything listens on loopback and ends with the program.
 package main
 
 import (
@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/lib/publicdata"
 	"andon/test/sdktest/npm"
 )
 
@@ -38,10 +39,7 @@ var sdks = []sdk{
 	{"anthropic-sdk-go", "github.com/anthropics/anthropic-sdk-go", "anthropic-openapi/mock-spec.json.gz", "", "anthropic", 300},
 }
 
-const (
-	data  = "../shared/data" // from the repository's root
-	bound = 30 * time.Minute // for everything, compiling included
-)
+const bound = 30 * time.Minute // for everything, compiling included
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -67,8 +65,10 @@ type notHere struct{ what string }
 func (e notHere) Error() string { return e.what }
 
 func run(ctx context.Context) (same bool, err error) {
-	if _, err := os.Stat(data); err != nil {
-		return false, notHere{data + " is not there"}
+	for _, s := range sdks {
+		if _, err := publicdata.Find(s.spec); err != nil {
+			return false, notHere{err.Error()}
+		}
 	}
 	dir, err := os.MkdirTemp("", "andon-suites-")
 	if err != nil {

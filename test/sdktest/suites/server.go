@@ -23,6 +23,7 @@ import (
 	"andon/internal/app"
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/publicdata"
 )
 
 // here is this folder, from the repository's root.
@@ -45,7 +46,11 @@ type server struct {
 
 func startMock(ctx context.Context, s sdk, dir string) (*server, error) {
 	spec := filepath.Join(dir, "openapi.json")
-	if err := unpack(filepath.Join(data, s.spec), spec, s.root); err != nil {
+	packed, err := publicdata.Find(s.spec)
+	if err != nil {
+		return nil, err
+	}
+	if err := unpack(packed, spec, s.root); err != nil {
 		return nil, fmt.Errorf("unpack %s: %w", s.spec, err)
 	}
 	program, err := mock()

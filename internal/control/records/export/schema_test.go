@@ -11,14 +11,14 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/santhosh-tekuri/jsonschema/v6"
-)
 
-const sharedData = "../../../../../shared/data/"
+	"andon/internal/lib/publicdata"
+)
 
 type document = map[string]any
 
-func readShared[T any](t *testing.T, name string) (v T) {
-	data, err := os.ReadFile(sharedData + name)
+func readPublicData[T any](t *testing.T, name string) (v T) {
+	data, err := os.ReadFile(publicdata.Path(t, name))
 	must(t, cmp.Or(err, json.Unmarshal(data, &v)))
 	return v
 }
@@ -28,24 +28,21 @@ type stixFiles struct{ t *testing.T }
 
 func (f stixFiles) Load(url string) (any, error) {
 	_, name, _ := strings.Cut(url, "/schemas/")
-	return readShared[any](f.t, "stix21-schemas/schemas/"+name), nil
+	return readPublicData[any](f.t, "stix21-schemas/schemas/"+name), nil
 }
 
 // compileSchemas returns the schemas by STIX type and by OCSF class name.
 func compileSchemas(t *testing.T) map[string]*jsonschema.Schema {
-	if _, err := os.Stat(sharedData); err != nil {
-		t.Skip("../shared/data is not there")
-	}
 	c, out := jsonschema.NewCompiler(), map[string]*jsonschema.Schema{}
 	c.UseLoader(stixFiles{t})
 	for kind, name := range map[string]string{"incident": "sdos/incident", "relationship": "sros/relationship", "marking-definition": "common/marking-definition",
 		"task": "common/core", "event": "common/core", "impact": "common/core"} {
 		out[kind] = c.MustCompile("https://stix.example/schemas/" + name + ".json")
 	}
-	o := ocsfSchema{t, readShared[ocsfDefinition](t, "ocsf-1.8.0/dictionary.json").Attributes, document{}}
-	categories := readShared[ocsfDefinition](t, "ocsf-1.8.0/categories.json").Attributes
+	o := ocsfSchema{t, readPublicData[ocsfDefinition](t, "ocsf-1.8.0/dictionary.json").Attributes, document{}}
+	categories := readPublicData[ocsfDefinition](t, "ocsf-1.8.0/categories.json").Attributes
 	for _, name := range []string{"events/findings/incident_finding", "events/remediation/remediation_activity"} {
-		class, schema := readShared[ocsfDefinition](t, "ocsf-1.8.0/"+name+".json"), o.convert(name)
+		class, schema := readPublicData[ocsfDefinition](t, "ocsf-1.8.0/"+name+".json"), o.convert(name)
 		category, properties := categories[class.Category].UID, schema["properties"].(document)
 		properties["category_uid"], properties["class_uid"] = document{"const": category}, document{"const": category*1000 + class.UID}
 		schema["$defs"] = o.objects
@@ -94,7 +91,7 @@ func (o ocsfSchema) convert(file string) document {
 	properties, required, layers := document{}, []any{}, map[string][]ocsfDefinition{}
 	schema := document{"type": "object", "properties": properties, "additionalProperties": file == "objects/object"}
 	for file != folder+"/" {
-		d := readShared[ocsfDefinition](o.t, "ocsf-1.8.0/"+file+".json")
+		d := readPublicData[ocsfDefinition](o.t, "ocsf-1.8.0/"+file+".json")
 		for name, attribute := range d.Attributes {
 			layers[name] = append(layers[name], attribute)
 		}

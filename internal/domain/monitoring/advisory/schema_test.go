@@ -3,29 +3,27 @@ package advisory
 import (
 	"bytes"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"andon/internal/lib/publicdata"
 )
 
-const (
-	schemaFolder = "../../../../../shared/data/stix21-schemas/schemas/"
-	schemaURL    = "http://raw.githubusercontent.com/oasis-open/cti-stix2-json-schemas/stix2.1/schemas/"
-)
+const schemaURL = "http://raw.githubusercontent.com/oasis-open/cti-stix2-json-schemas/stix2.1/schemas/"
 
-type schemaLoader struct{}
+type schemaLoader struct{ folder string }
 
-func (schemaLoader) Load(url string) (any, error) {
-	return jsonschema.UnmarshalJSON(bytes.NewReader(must(os.ReadFile(schemaFolder + strings.TrimPrefix(url, schemaURL)))))
+func (l schemaLoader) Load(url string) (any, error) {
+	file := filepath.Join(l.folder, strings.TrimPrefix(url, schemaURL))
+	return jsonschema.UnmarshalJSON(bytes.NewReader(must(os.ReadFile(file))))
 }
 
 func TestPayload_FollowsTheOfficialSchemas(t *testing.T) {
-	if _, err := os.Stat(schemaFolder); err != nil {
-		t.Skip("../shared/data is not there")
-	}
 	compiler := jsonschema.NewCompiler()
-	compiler.UseLoader(schemaLoader{})
+	compiler.UseLoader(schemaLoader{folder: publicdata.Path(t, "stix21-schemas/schemas")})
 	for i, label := range Labels {
 		a := newSample()
 		if a.TLP = label; i == 0 {

@@ -13,14 +13,15 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/lib/mark"
+	"andon/internal/lib/publicdata"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
 func readData(t *testing.T, name string) []byte {
-	data, err := os.ReadFile("../../../../../shared/data/" + name)
+	data, err := os.ReadFile(publicdata.Path(t, name))
 	if err != nil {
-		t.Skip("../shared/data is not there")
+		t.Fatal(err)
 	}
 	return data
 }

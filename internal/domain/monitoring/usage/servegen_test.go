@@ -17,13 +17,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/internal/lib/publicdata"
 )
 
 var serveGenFolder = flag.String("servegen", "", "a `folder` of ServeGen's repository to measure instead of m-small, such as data/language/m-mid")
 
 const (
-	publicData = "../../../../../shared/data/"
-	week       = 7 * perDay
+	week = 7 * perDay
 
 	// The price of a token, in millionths of a dollar.
 	inputPrice  = 3
@@ -38,10 +39,8 @@ func failOn(t *testing.T, err error) {
 }
 
 func openPublicData(t *testing.T, name string) io.Reader {
-	file, err := os.Open(publicData + name)
-	if err != nil {
-		t.Skip("../shared/data is missing")
-	}
+	file, err := os.Open(publicdata.Path(t, name))
+	failOn(t, err)
 	t.Cleanup(func() { file.Close() })
 	return file
 }

@@ -21,20 +21,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"andon/internal/lib/publicdata"
 	"andon/playbook"
 )
-
-const schemas = "../../../../../shared/data/cacao-schemas/schemas"
 
 // standard compiles a schema of the standard, as published (draft-07, which ignores
 // unevaluatedProperties) or strictly, with the meaning that 2020-12 gives this keyword. In
 // strict mode, command-data.json would refuse the members that every command adds to it, so its
 // own restriction is removed; each kind of command has one.
-func standard(strict bool, name string) (*jsonschema.Schema, error) {
+func standard(folder string, strict bool, name string) (*jsonschema.Schema, error) {
 	const base = "https://raw.githubusercontent.com/oasis-open/cacao-json-schemas/main/schemas/"
 	c := jsonschema.NewCompiler()
 	c.DefaultDraft(jsonschema.Draft2020)
-	err := filepath.WalkDir(schemas, func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
@@ -67,14 +66,12 @@ var compiled sync.Map
 // fits validates a value against a schema of the standard, in both modes.
 func fits(t *testing.T, name string, v any) {
 	t.Helper()
-	if _, err := os.Stat(schemas); err != nil {
-		t.Skip("../shared/data is not there")
-	}
+	folder := publicdata.Path(t, "cacao-schemas/schemas")
 	for _, strict := range []bool{false, true} {
 		key := fmt.Sprint(name, strict)
 		s, ok := compiled.Load(key)
 		if !ok {
-			one, err := standard(strict, name)
+			one, err := standard(folder, strict, name)
 			if err != nil {
 				t.Fatal("the standard's schemas cannot be used: ", err)
 			}
@@ -87,20 +84,23 @@ func fits(t *testing.T, name string, v any) {
 }
 
 // conforms validates a document against the schemas: the whole document, and each command
-// against the schema of its kind, which the first does not check.
+// against the schema of its kind, which the first does not check. It does so in a subtest, so
+// that the rest of a test also runs without the schemas.
 func conforms(t *testing.T, doc []byte) {
 	t.Helper()
 	v, err := jsonschema.UnmarshalJSON(bytes.NewReader(doc))
 	if err != nil {
 		t.Fatal(err)
 	}
-	fits(t, "playbook.json", v)
-	for _, s := range v.(map[string]any)["workflow"].(map[string]any) {
-		commands, _ := s.(map[string]any)["commands"].([]any)
-		for _, c := range commands {
-			fits(t, "commands/"+c.(map[string]any)["type"].(string)+".json", c)
+	t.Run("official schemas", func(t *testing.T) {
+		fits(t, "playbook.json", v)
+		for _, s := range v.(map[string]any)["workflow"].(map[string]any) {
+			commands, _ := s.(map[string]any)["commands"].([]any)
+			for _, c := range commands {
+				fits(t, "commands/"+c.(map[string]any)["type"].(string)+".json", c)
+			}
 		}
-	}
+	})
 }
 
 var when = time.Date(2026, 10, 1, 12, 0, 0, 0, time.UTC)
