@@ -67,7 +67,7 @@ func (g *stream) next() []*Signal {
 		binary.BigEndian.PutUint64(number[:], uint64(user)*0x9e3779b97f4a7c15)
 		s.Users[0] = string(hex.AppendEncode(append(make([]byte, 0, 17), '~'), number[:])) // a new string, as from the log
 		g.now = g.now.Add(10 * time.Microsecond)
-		s.Received, s.At, s.Source = g.now, g.now.Add(-time.Duration(g.rnd.IntN(100))*step), g.sources[g.rnd.IntN(len(g.sources))]
+		s.Received, s.At, s.Source = g.now, g.now.Add(-time.Duration(g.rnd.IntN(100))*tick), g.sources[g.rnd.IntN(len(g.sources))]
 	}
 	return g.batch
 }

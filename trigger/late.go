@@ -6,51 +6,58 @@ import (
 	"time"
 )
 
-// Late is signals that arrived later than the windows of some rules. The engine has forgotten what was
-// around them, so Look counts that again from the stored signals.
+// Late describes signals that arrived more than a window after they were observed. The engine no longer has the
+// counts for that time, so Look counts again from the stored signals.
 type Late struct {
 	rules    []Rule
-	from, to int64                // when the first and the last of them were observed
-	subjects map[Subject]struct{} // whom they are about; nil: too many to tell
+	from, to int64                // These are the times when the first and the last signal were observed.
+	subjects map[Subject]struct{} // subjects is nil if there were too many subjects to remember.
 }
 
-// lateSubjects is how many subjects of late signals an engine remembers, for all its counters together.
-const lateSubjects = 20_000
+// maxLateSubjects is how many subjects of late signals an engine remembers, for all its counters together.
+const maxLateSubjects = 20_000
 
-// lateness collects the late signals of a counter.
-type lateness struct {
+// lateCollector collects the late signals of one counter.
+type lateCollector struct {
 	Late
-	most    int64 // how late the latest was; 0: there is none
-	arrived int64 // when the last one arrived
+	maxDelay    int64 // maxDelay is 0 if there is no late signal.
+	lastArrival int64
 }
 
-func (l *lateness) note(e *Engine, who *Subject, at, by, now int64) {
-	if l.most == 0 {
+// addSignal records a late signal that was observed at the time at and has arrived now.
+func (l *lateCollector) addSignal(e *Engine, subject *Subject, at, delay, now int64) {
+	if l.maxDelay == 0 {
 		l.Late = Late{from: at, to: at, subjects: map[Subject]struct{}{}}
 	}
-	l.from, l.to, l.most, l.arrived = min(l.from, at), max(l.to, at), max(l.most, by), now
-	if _, known := l.subjects[*who]; known || l.subjects == nil {
+	l.from = min(l.from, at)
+	l.to = max(l.to, at)
+	l.maxDelay = max(l.maxDelay, delay)
+	l.lastArrival = now
+	if _, known := l.subjects[*subject]; known || l.subjects == nil {
 		return
 	}
-	if l.subjects[*who] = struct{}{}; e.lateSubjects < lateSubjects {
+	l.subjects[*subject] = struct{}{}
+	if e.lateSubjects < maxLateSubjects {
 		e.lateSubjects++
 	} else {
 		l.subjects = nil
 	}
 }
 
-// take returns what was collected, for the rules for which it is late, and starts empty.
-func (l *lateness) take(rules []Rule) (Late, bool) {
+// takeSignals returns the collected signals and resets the collector. rules are the rules for which the signals were
+// late. The second result is false if there are no such rules.
+func (l *lateCollector) takeSignals(rules []Rule) (Late, bool) {
 	late := l.Late
-	late.rules, *l = rules, lateness{}
+	late.rules = rules
+	*l = lateCollector{}
 	return late, len(rules) > 0
 }
 
-// Late returns the signals that arrived later than a window since the last call.
+// Late returns the signals that have arrived more than a window late since the last call.
 func (e *Engine) Late() (out []Late) {
 	e.lateSubjects = 0
 	for _, c := range e.counters {
-		if l, ok := c.overdue(); ok {
+		if l, ok := c.takeLate(); ok {
 			out = append(out, l)
 		}
 	}
@@ -60,20 +67,23 @@ func (e *Engine) Late() (out []Late) {
 // Types returns the types of the signals that Look needs.
 func (l Late) Types() []string { return l.rules[0].Types() }
 
-// Reader calls each for the stored signals that arrived from a time on, always in the same order, until it
-// returns an error. each may keep the signal.
+// Reader calls each for every stored signal that arrived at or after from, always in the same order. It stops when
+// each returns an error. each may keep the signal.
 type Reader func(from time.Time, each func(*Signal) error) error
 
-// lookSignals is how many signals Look sorts at once. It reads again for more.
-const lookSignals = 100_000
+// maxSortedSignals is how many signals Look sorts at once. If there are more, Look reads the stored signals again.
+const maxSortedSignals = 100_000
 
-// Look counts the signals around the late ones in the order in which they were observed, and returns the
-// firings that they can have caused. The error is that of read.
+// Look counts the signals around the late ones in the order in which they were observed. It returns the firings that
+// the late signals may have caused, or the error from read.
 func (l Late) Look(cfg Config, read Reader) ([]Firing, error) {
-	rules, windows, longest := slices.Clone(l.rules), map[string]time.Duration{}, int64(0)
+	rules := slices.Clone(l.rules)
+	windows := map[string]time.Duration{}
+	longest := int64(0)
 	for i := range rules {
 		rules[i].Since = time.Time{}
-		windows[rules[i].Name], longest = rules[i].Window, max(longest, int64(rules[i].Window/step))
+		windows[rules[i].Name] = rules[i].Window
+		longest = max(longest, int64(rules[i].Window/tick))
 	}
 	e, err := New(cfg, rules)
 	if err != nil {
@@ -82,24 +92,32 @@ func (l Late) Look(cfg Config, read Reader) ([]Firing, error) {
 	var out []Firing
 	collect := func(all []Firing) {
 		for _, f := range all {
-			_, ours := l.subjects[f.Subject]
-			if !f.Again && (ours || l.subjects == nil || f.Shared) && steps(f.At) >= l.from && !f.At.After(timeOf(l.to).Add(windows[f.Trigger])) {
+			_, isLateSubject := l.subjects[f.Subject]
+			isRelevant := isLateSubject || l.subjects == nil || f.Shared
+			inPeriod := toTicks(f.At) >= l.from && !f.At.After(toTime(l.to).Add(windows[f.Trigger]))
+			if !f.Again && isRelevant && inPeriod {
 				f.Late = true
 				out = append(out, f)
 			}
 		}
 	}
-	// Two windows before a signal say whether a firing goes on at it.
-	s := sorter{from: max(l.from-2*longest, 0), until: l.to + longest, most: cmp.Or(cfg.times, lookSignals)}
+	// It takes the two windows before a signal to tell whether a firing is new or ongoing.
+	s := signalSorter{
+		from:      max(l.from-2*longest, 0),
+		until:     l.to + longest,
+		batchSize: cmp.Or(cfg.batchLimit, maxSortedSignals),
+	}
 	for more := true; more; {
-		var next []stored
-		if next, more, err = s.next(read, func(x *Signal) bool { return e.Reads(x.Type) && l.about(x) }); err != nil {
+		var next []storedSignal
+		next, more, err = s.readBatch(read, func(x *Signal) bool { return e.Reads(x.Type) && l.matchesSubject(x) })
+		if err != nil {
 			return nil, err
 		}
 		for _, x := range next {
-			collect(e.Advance(timeOf(x.at - 1)))
+			collect(e.Advance(toTime(x.at - 1)))
 			onTime := *x.Signal
-			onTime.At, onTime.Received = timeOf(x.at), timeOf(x.at)
+			onTime.At = toTime(x.at)
+			onTime.Received = toTime(x.at)
 			found := e.Take(&onTime)
 			for i := range found {
 				found[i].Signal = x.Signal
@@ -107,61 +125,65 @@ func (l Late) Look(cfg Config, read Reader) ([]Firing, error) {
 			collect(found)
 		}
 	}
-	collect(e.Advance(timeOf(s.until)))
+	collect(e.Advance(toTime(s.until)))
 	return out, nil
 }
 
-// about reports whether a signal is about one of the subjects of the late ones.
-func (l *Late) about(s *Signal) bool {
-	return l.subjects == nil || slices.ContainsFunc(s.subjects(nil, l.rules[0].Per), func(who Subject) bool {
-		_, ok := l.subjects[who]
+// matchesSubject reports whether a signal is about one of the subjects of the late signals.
+func (l *Late) matchesSubject(s *Signal) bool {
+	return l.subjects == nil || slices.ContainsFunc(s.appendSubjects(nil, l.rules[0].Per), func(subject Subject) bool {
+		_, ok := l.subjects[subject]
 		return ok
 	})
 }
 
-// stored is a signal and the time at which it counts.
-type stored struct {
+// storedSignal is a signal and the time at which it counts.
+type storedSignal struct {
 	at int64
 	*Signal
 }
 
-// sorter reads signals in the order of their observation, a bounded number at a time.
-type sorter struct {
+// signalSorter reads signals in the order in which they were observed, in batches of a bounded size.
+type signalSorter struct {
 	from, until int64
-	done        int // so many of those that were observed at the time from have been returned
-	most        int
+	returned    int // This many signals with the time from have already been returned.
+	batchSize   int
 }
 
-// next returns the next signals that are wanted, and whether there are more.
-func (s *sorter) next(read Reader, wanted func(*Signal) bool) (out []stored, more bool, err error) {
-	cut := func() {
-		slices.SortStableFunc(out, func(a, b stored) int { return cmp.Compare(a.at, b.at) })
-		if len(out) > s.most {
-			out, more = out[:s.most], true
+// readBatch returns the next signals for which wanted is true, and reports whether there are more.
+func (s *signalSorter) readBatch(read Reader, wanted func(*Signal) bool) (out []storedSignal, more bool, err error) {
+	sortAndTruncate := func() {
+		slices.SortStableFunc(out, func(a, b storedSignal) int { return cmp.Compare(a.at, b.at) })
+		if len(out) > s.batchSize {
+			out = out[:s.batchSize]
+			more = true
 		}
 	}
-	same := 0
-	err = read(timeOf(s.from), func(x *Signal) error {
-		at := x.observed()
+	seenAtStart := 0
+	err = read(toTime(s.from), func(x *Signal) error {
+		at := x.observedTick()
 		if at < s.from || at > s.until || !wanted(x) {
 			return nil
 		}
 		if at == s.from {
-			if same++; same <= s.done {
+			seenAtStart++
+			if seenAtStart <= s.returned {
 				return nil
 			}
 		}
-		if out = append(out, stored{at: at, Signal: x}); len(out) >= 2*s.most {
-			cut()
+		out = append(out, storedSignal{at: at, Signal: x})
+		if len(out) >= 2*s.batchSize {
+			sortAndTruncate()
 		}
 		return nil
 	})
-	cut()
+	sortAndTruncate()
 	for _, x := range out {
 		if x.at != s.from {
-			s.from, s.done = x.at, 0
+			s.from = x.at
+			s.returned = 0
 		}
-		s.done++
+		s.returned++
 	}
 	return out, more, err
 }

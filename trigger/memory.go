@@ -2,47 +2,50 @@ package trigger
 
 import "math/bits"
 
-// How Config.Memory is divided, in 32nds. All counters together take new subjects up to forNew, and let their
-// subjects grow up to forGrowth; one counter gets half of each at most. The last 32nd is for the engine's buffers.
+// These constants divide Config.Memory, in 32nds. All counters together accept new subjects up to newSubjectShare,
+// and let known subjects grow up to growthShare. A single counter gets at most half of either. The last 32nd is for
+// the engine's buffers.
 const (
-	forNew    = 26
-	forGrowth = 28
-	forFloors = 2 // divided among the counters: what each gets, whatever the others take
-	forPools  = 1 // divided among the counters: the counts that subjects without room share
+	newSubjectShare = 26
+	growthShare     = 28
+	reservedShare   = 2 // Each counter is guaranteed an equal part of this, whatever the others use.
+	poolShare       = 1 // Each counter gets an equal part of this for its pools.
 )
 
-func (u *usage) grow(bytes int64) {
-	u.bytes += bytes
-	u.e.bytes += bytes
+func (c *counterBase) addBytes(bytes int64) {
+	c.bytes += bytes
+	c.engine.bytes += bytes
 }
 
-// fits reports whether a counter may take so many more bytes. limit is forNew or forGrowth.
-func (u *usage) fits(bytes, limit int64) bool {
-	room := u.e.cfg.Memory / 32 * limit
-	return u.e.bytes+bytes <= room && u.bytes+bytes <= room/2 || u.bytes+bytes <= u.e.part(forFloors)
+// hasRoom reports whether the counter may use this many more bytes. limit is newSubjectShare or growthShare.
+func (c *counterBase) hasRoom(bytes, limit int64) bool {
+	room := c.engine.cfg.Memory / 32 * limit
+	return c.engine.bytes+bytes <= room && c.bytes+bytes <= room/2 || c.bytes+bytes <= c.engine.divideMemory(reservedShare)
 }
 
-// part returns what one counter gets of so many 32nds of the memory.
-func (e *Engine) part(n int64) int64 { return e.cfg.Memory / 32 * n / int64(len(e.counters)) }
+// divideMemory returns one counter's part of n 32nds of the memory, in bytes.
+func (e *Engine) divideMemory(n int64) int64 { return e.cfg.Memory / 32 * n / int64(len(e.counters)) }
 
-// Bounds of the pools of a table.
+// These constants limit the pools of a table.
 const (
-	poolPeriods = 16 // into which a pool of signals or amounts divides the longest window
-	poolTimes   = 32 // replaces sequenceTimes
-	hiddenPools = 16 // for exercises and marked signals: one for each marking
+	poolPeriods            = 16 // A pool of counts or sums divides the longest window into this many periods.
+	maxPoolSequenceSamples = 32 // A pool uses this instead of maxSequenceSamples.
+	maxHiddenPools         = 16 // Exercises and each marking have a separate pool, up to this many.
 )
 
-// poolMask returns one less than the number of pools of a table: a power of two up to 65,536, and so few that they
-// fit in the table's part of forPools when each is as large as it can get.
-func (t *table) poolMask() uint64 {
-	moments := int64(2*poolPeriods + 2)
-	switch then := int64(t.then); {
+// computePoolMask returns the number of a table's pools minus one. The number is a power of two up to 65,536. It is
+// small enough that the pools fit into the table's part of poolShare even when all of them are full.
+func (t *table) computePoolMask() uint64 {
+	samples := int64(2*poolPeriods + 2)
+	then := int64(t.laterSteps)
+	switch {
 	case then > 0:
-		moments = poolTimes + (then+1)*(t.most+then+1) // see trimSequence
+		samples = maxPoolSequenceSamples + (then+1)*(t.maxCount+then+1) // See trimSequence.
 	case t.distinct != "":
-		moments = 2 * t.most * 10 // see trim: two in each of at most five of the shortest windows
+		// trimSamples keeps two samples of a value in each of at most five of the shortest windows.
+		samples = 2 * t.maxCount * 10
 	}
-	largest := placeBytes + moments*3/2*momentBytes + 2*int64(len(t.rules))*markBytes
-	pools := max(t.e.part(forPools)/largest-hiddenPools, 1)
+	largest := trackerBytes + samples*3/2*sampleBytes + 2*int64(len(t.rules))*firingBytes
+	pools := max(t.engine.divideMemory(poolShare)/largest-maxHiddenPools, 1)
 	return 1<<min(bits.Len64(uint64(pools))-1, 16) - 1
 }

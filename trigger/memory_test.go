@@ -32,7 +32,7 @@ func TestSubjectsCannotGrowBeyondTheBound(t *testing.T) {
 		before := heapBytes()
 		e, most := newEngine(t, Config{Memory: memory}, rules...), int64(0)
 		for i := range 120 * users {
-			s := by(fmt.Sprint("u-", i%users), noon.Add(time.Duration(i)*step))
+			s := by(fmt.Sprint("u-", i%users), noon.Add(time.Duration(i)*tick))
 			s.Sessions, s.Amounts = []string{fmt.Sprint(i)}, map[string]int64{"spend": Unit}
 			e.Take(s)
 			most = max(most, e.Bytes())
@@ -81,7 +81,7 @@ func crowd(rnd *rand.Rand, now time.Time, users int) Signal {
 }
 
 func crowdRules(rnd *rand.Rand) []Rule {
-	rules := randomRules(rnd, step, 20, growing...)
+	rules := randomRules(rnd, tick, 20, growing...)
 	for i := range rules {
 		rules[i].Per = "user"
 	}
@@ -108,11 +108,11 @@ func TestManySubjectsFireAsDefined(t *testing.T) {
 		var want []string
 		for i := range 4000 {
 			if rnd.IntN(pick(rnd, 1000, 1000, 1+i%1000/10)) == 0 {
-				now = now.Add(time.Duration(rnd.IntN(8)) * step)
+				now = now.Add(time.Duration(rnd.IntN(8)) * tick)
 			}
 			s := crowd(rnd, now, 3000)
-			s.At = now.Add(-time.Duration(rnd.IntN(4)*rnd.IntN(8)) * step)
-			if batch, want = append(batch, &s), append(want, o.take(&s)...); rnd.IntN(20) == 0 {
+			s.At = now.Add(-time.Duration(rnd.IntN(4)*rnd.IntN(8)) * tick)
+			if batch, want = append(batch, &s), append(want, o.countSignal(&s)...); rnd.IntN(20) == 0 {
 				c.same(seed, rules, e.TakeAll(batch), want)
 				batch, want = nil, nil
 			}
@@ -133,18 +133,18 @@ func TestAFullEngineIsNeverTooLate(t *testing.T) {
 		e, o, now := newEngine(t, Config{Memory: pick[int64](rnd, 8<<10, 32<<10)}, rules...), newOracle(rules, start), start
 		for range 1500 {
 			if rnd.IntN(20) == 0 {
-				now = now.Add(time.Duration(rnd.IntN(4)) * step)
+				now = now.Add(time.Duration(rnd.IntN(4)) * tick)
 			}
 			s := crowd(rnd, now, 300)
 			e.AskAgain()
-			got, want := e.Take(&s), o.take(&s)
+			got, want := e.Take(&s), o.countSignal(&s)
 			for _, f := range got {
 				if f.Shared {
 					shared++
-				} else if named++; o.last[ruleFor{f.Trigger, f.Subject}] != steps(now) {
+				} else if named++; o.last[ruleFor{f.Trigger, f.Subject}] != toTicks(now) {
 					t.Fatalf("seed %d: %+v is not reached", seed, f)
 				}
-				who := s.subjects(nil, "user")[0]
+				who := s.appendSubjects(nil, "user")[0]
 				want = slices.DeleteFunc(want, func(w string) bool { return w == describe(f.Trigger, who, f.At) })
 			}
 			if len(want) > 0 {

@@ -78,16 +78,16 @@ func readings(r *Rule, s *Signal, at int64) (out []seen) {
 	return out
 }
 
-func (o *oracle) take(s *Signal) (out []string) {
-	now := steps(s.Received)
-	at := min(steps(s.At), now)
+func (o *oracle) countSignal(s *Signal) (out []string) {
+	now := toTicks(s.Received)
+	at := min(toTicks(s.At), now)
 	for i := range o.rules {
-		r, w := &o.rules[i], int64(o.rules[i].Window/step)
+		r, w := &o.rules[i], int64(o.rules[i].Window/tick)
 		read := readings(r, s, at)
 		if len(read) == 0 {
 			continue
 		}
-		for _, who := range s.subjects(nil, r.Per) {
+		for _, who := range s.appendSubjects(nil, r.Per) {
 			key := ruleFor{r.Name, who}
 			o.had[key] = append(o.had[key], read...)
 			if o.first[r.Name] == 0 && !s.Exercise {
@@ -157,7 +157,7 @@ func endsBy(r *Rule, period []seen, step int, until int64) bool {
 
 func (o *oracle) reached(out []string, key ruleFor, at, window int64) []string {
 	if last, ok := o.last[key]; !ok || at > last+window {
-		out = append(out, describe(key.rule, key.who, timeOf(at)))
+		out = append(out, describe(key.rule, key.who, toTime(at)))
 	}
 	o.last[key] = max(o.last[key], at)
 	return out
@@ -167,12 +167,12 @@ func describe(rule string, who Subject, at time.Time) string {
 	return fmt.Sprint(rule, " ", who, " ", who.Exercise, " ", at.Format("04:05.00"))
 }
 
-func (o *oracle) advance(complete time.Time) (out []string) {
+func (o *oracle) advanceTo(complete time.Time) (out []string) {
 	for ; o.asked < complete.Unix(); o.asked++ {
-		t := (o.asked + 1) * second
+		t := (o.asked + 1) * ticksPerSecond
 		for i := range o.rules {
-			r, w := &o.rules[i], int64(o.rules[i].Window/step)
-			if !r.Periodic() || t < steps(r.Since) {
+			r, w := &o.rules[i], int64(o.rules[i].Window/tick)
+			if !r.Periodic() || t < toTicks(r.Since) {
 				continue
 			}
 			keys := slices.Collect(maps.Keys(o.had))
@@ -300,17 +300,17 @@ func TestFiresAsDefined(t *testing.T) {
 	c := compare(t)
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
-		rules := randomRules(rnd, step, 40, growing...)
-		rules[0].Since = pick(rnd, time.Time{}, start.Add(50*step))
+		rules := randomRules(rnd, tick, 40, growing...)
+		rules[0].Since = pick(rnd, time.Time{}, start.Add(50*tick))
 		e, o := newEngine(t, Config{}, rules...), newOracle(rules, start)
 		now, pause := start, 2+rnd.IntN(12)
 		for range 150 {
-			now = now.Add(time.Duration(rnd.IntN(pause)) * step)
+			now = now.Add(time.Duration(rnd.IntN(pause)) * tick)
 			s := randomSignal(rnd, now)
 			if rnd.IntN(3) == 0 {
-				s.At = now.Add(-time.Duration(rnd.IntN(60)-3) * step) // late, or from the future
+				s.At = now.Add(-time.Duration(rnd.IntN(60)-3) * tick) // late, or from the future
 			}
-			c.same(seed, rules, e.Take(&s), o.take(&s))
+			c.same(seed, rules, e.Take(&s), o.countSignal(&s))
 		}
 	}
 	c.enough(growing...)
@@ -321,13 +321,13 @@ func TestLongSequencesFireAsDefined(t *testing.T) {
 	c := compare(t)
 	for seed := range uint64(60) {
 		rnd := rand.New(rand.NewPCG(seed, 2))
-		rules := randomRules(rnd, step, 60, "sequence")
-		e, o := newEngine(t, Config{times: 3}, rules...), newOracle(rules, start)
+		rules := randomRules(rnd, tick, 60, "sequence")
+		e, o := newEngine(t, Config{batchLimit: 3}, rules...), newOracle(rules, start)
 		now := start
 		for range 150 {
-			now = now.Add(time.Duration(rnd.IntN(5)) * step)
+			now = now.Add(time.Duration(rnd.IntN(5)) * tick)
 			s := randomSignal(rnd, now)
-			c.same(seed, rules, e.Take(&s), o.take(&s))
+			c.same(seed, rules, e.Take(&s), o.countSignal(&s))
 		}
 	}
 	c.enough("sequence")
@@ -345,17 +345,17 @@ func TestSharesAndAbsencesFireAsDefined(t *testing.T) {
 		e.Advance(start.Add(-time.Second))
 		now, pause := start, 1+rnd.IntN(300)
 		for range 100 {
-			now = now.Add(time.Duration(rnd.IntN(pause)) * step)
+			now = now.Add(time.Duration(rnd.IntN(pause)) * tick)
 			s := randomSignal(rnd, now)
-			s.At = now.Add(-time.Duration(pick(rnd, 0, 0, 0, 70, 900)) * step)
-			c.same(seed, rules, e.Take(&s), o.take(&s))
+			s.At = now.Add(-time.Duration(pick(rnd, 0, 0, 0, 70, 900)) * tick)
+			c.same(seed, rules, e.Take(&s), o.countSignal(&s))
 			if name := pick(rnd, rules...).Name; rnd.IntN(25) == 0 {
-				from := now.Add(-time.Duration(rnd.IntN(300)) * step)
+				from := now.Add(-time.Duration(rnd.IntN(300)) * tick)
 				e.Gap(name, from, now)
-				o.gaps[name] = append(o.gaps[name], [2]int64{steps(from), steps(now)})
+				o.gaps[name] = append(o.gaps[name], [2]int64{toTicks(from), toTicks(now)})
 			}
-			if complete := now.Add(-time.Duration(rnd.IntN(200)) * step); rnd.IntN(2) == 0 {
-				c.same(seed, rules, e.Advance(complete), o.advance(complete))
+			if complete := now.Add(-time.Duration(rnd.IntN(200)) * tick); rnd.IntN(2) == 0 {
+				c.same(seed, rules, e.Advance(complete), o.advanceTo(complete))
 			}
 		}
 	}
@@ -377,14 +377,14 @@ func firedFor(e *Engine, signals []Signal) map[ruleFor]bool {
 func delayed(rnd *rand.Rand, signals []Signal, most int) []Signal {
 	out := slices.Clone(signals)
 	for i := range out {
-		out[i].Received = out[i].At.Add(time.Duration(rnd.IntN(most+1)) * step)
+		out[i].Received = out[i].At.Add(time.Duration(rnd.IntN(most+1)) * tick)
 	}
 	slices.SortStableFunc(out, func(a, b Signal) int { return a.Received.Compare(b.Received) })
 	return out
 }
 
 func randomSignals(rnd *rand.Rand, n, pause int) (out []Signal) {
-	for now := start; len(out) < n; now = now.Add(time.Duration(rnd.IntN(pause)) * step) {
+	for now := start; len(out) < n; now = now.Add(time.Duration(rnd.IntN(pause)) * tick) {
 		out = append(out, randomSignal(rnd, now))
 	}
 	return out
@@ -394,7 +394,7 @@ func randomSignals(rnd *rand.Rand, n, pause int) (out []Signal) {
 func TestOrderMakesNoDifference(t *testing.T) {
 	for seed := range uint64(150) {
 		rnd := rand.New(rand.NewPCG(seed, 4))
-		rules, signals := randomRules(rnd, 10*step, 4, growing...), randomSignals(rnd, 60, 15)
+		rules, signals := randomRules(rnd, 10*tick, 4, growing...), randomSignals(rnd, 60, 15)
 		want, got := firedFor(newEngine(t, Config{}, rules...), signals), firedFor(newEngine(t, Config{}, rules...), delayed(rnd, signals, 10))
 		if !maps.Equal(got, want) {
 			t.Fatalf("seed %d: fired for %v, and in order for %v", seed, got, want)
@@ -408,11 +408,11 @@ func TestLateSignalsFireAsIfInTime(t *testing.T) {
 	c := compare(t)
 	for seed := range uint64(50) {
 		rnd := rand.New(rand.NewPCG(seed, 5))
-		rules, signals := randomRules(rnd, step, 40, growing...), randomSignals(rnd, 100, 10)
+		rules, signals := randomRules(rnd, tick, 40, growing...), randomSignals(rnd, 100, 10)
 		e, o := newEngine(t, Config{}, rules...), newOracle(rules, start)
 		var want []string
 		for i := range signals {
-			want = append(want, o.take(&signals[i])...)
+			want = append(want, o.countSignal(&signals[i])...)
 			signals[i].Received = start.Add(time.Hour)
 		}
 		rnd.Shuffle(len(signals), func(i, j int) { signals[i], signals[j] = signals[j], signals[i] })
@@ -421,7 +421,7 @@ func TestLateSignalsFireAsIfInTime(t *testing.T) {
 		}
 		var got []Firing
 		for _, late := range e.Late() {
-			found, err := late.Look(Config{times: pick(rnd, 0, 7)}, func(_ time.Time, each func(*Signal) error) (err error) {
+			found, err := late.Look(Config{batchLimit: pick(rnd, 0, 7)}, func(_ time.Time, each func(*Signal) error) (err error) {
 				for i := 0; i < len(signals) && err == nil; i++ {
 					err = each(&signals[i])
 				}
@@ -446,7 +446,7 @@ func TestLateSignalsFireAsIfInTime(t *testing.T) {
 func TestThreeWindowsAreEnough(t *testing.T) {
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 6))
-		rules, signals := randomRules(rnd, step, 20, growing...), delayed(rnd, randomSignals(rnd, 150, 6), 25)
+		rules, signals := randomRules(rnd, tick, 20, growing...), delayed(rnd, randomSignals(rnd, 150, 6), 25)
 		whole, restarted, restart := newEngine(t, Config{}, rules...), newEngine(t, Config{}, rules...), signals[100].Received
 		c := compare(t)
 		for i := range signals {
@@ -456,7 +456,7 @@ func TestThreeWindowsAreEnough(t *testing.T) {
 					want = append(want, describe(f.Trigger, f.Subject, f.At))
 				}
 			}
-			if s := &signals[i]; !s.Received.Before(restart.Add(-3 * 20 * step)) {
+			if s := &signals[i]; !s.Received.Before(restart.Add(-3 * 20 * tick)) {
 				if got := restarted.Take(s); s.Received.After(restart) {
 					c.same(seed, rules, got, want)
 				}

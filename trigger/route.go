@@ -12,30 +12,34 @@ import (
 
 // counter counts the signals of one or more rules.
 type counter interface {
-	// take counts a signal that was observed at a time. input says which of the counter's matches it has.
-	take(s *taken, at int64, input int)
-	// advance says that the signals up to a time are complete.
-	advance(complete int64)
-	status(now int64, into map[string]Status)
-	firsts(into map[string]time.Time)
-	overdue() (Late, bool)
+	// countSignal counts a signal that was observed at the time at. input is the index of the Match that selected the
+	// signal: 0 for the rule's own, and higher for a later step of a sequence or the denominator of a share.
+	countSignal(s *pendingSignal, at int64, input int)
+	// advanceTo tells the counter that it has received all signals up to a time.
+	advanceTo(complete int64)
+	// collectStatus adds the status of each of the counter's rules to a map.
+	collectStatus(now int64, into map[string]Status)
+	// collectFirsts adds the time of each rule's first signal to a map.
+	collectFirsts(into map[string]time.Time)
+	// takeLate returns the signals that have arrived late since the last call, and reports whether there are any.
+	takeLate() (Late, bool)
 }
 
-// route leads the signals of a match to a counter.
+// route sends the signals that a Match selects to a counter.
 type route struct {
-	where  []condition // without the one under which the route is found
-	when   cel.Program // or nil
-	to     counter
-	input  int
-	usage  *usage
-	absent bool // its rule waits for signals to stop
+	where   []condition // where leaves out the condition by which the route is indexed.
+	when    cel.Program // when is nil if the Match has no When.
+	counter counter
+	input   int
+	base    *counterBase
+	absent  bool // The rule fires when signals stop.
 }
 
 type condition struct{ field, value string }
 
-// routes are the routes of one type of signal. Those with conditions are found by the value of one of
-// them, so that a signal costs nothing for the rules that it does not match.
-type routes struct {
+// routeIndex holds the routes for one type of signal. A route with conditions is indexed by the value of one of them,
+// so that a signal costs nothing for the rules that it does not match.
+type routeIndex struct {
 	always []*route
 	fields []routesByValue
 }
@@ -45,28 +49,31 @@ type routesByValue struct {
 	routes map[string][]*route
 }
 
-// route adds a route.
-func (e *Engine) route(m Match, r *route) (err error) {
+// addRoute adds a route for a Match to the index. It returns an error if the When condition is invalid.
+func (e *Engine) addRoute(m Match, r *route) (err error) {
 	if m.When != "" {
-		if r.when, err = compileWhen(m.When); err != nil {
+		r.when, err = compileWhen(m.When)
+		if err != nil {
 			return fmt.Errorf("the \"when\" condition is invalid: %w", err)
 		}
 	}
-	all := e.routes[m.Signal]
-	if all == nil {
-		all = &routes{}
-		e.routes[m.Signal] = all
+	index := e.routes[m.Signal]
+	if index == nil {
+		index = &routeIndex{}
+		e.routes[m.Signal] = index
 	}
 	if len(m.Where) == 0 {
-		all.always = append(all.always, r)
+		index.always = append(index.always, r)
 		return nil
 	}
-	var best map[string][]*route // of the field whose value the fewest routes have
+	// The route is indexed by the field whose value the fewest other routes have.
+	var best map[string][]*route
 	bestField := ""
 	fields := slices.Sorted(maps.Keys(m.Where))
 	for _, field := range fields {
-		if by := all.by(field); best == nil || len(by[m.Where[field]]) < len(best[m.Where[bestField]]) {
-			best, bestField = by, field
+		if by := index.indexField(field); best == nil || len(by[m.Where[field]]) < len(best[m.Where[bestField]]) {
+			best = by
+			bestField = field
 		}
 	}
 	for _, field := range fields {
@@ -78,31 +85,32 @@ func (e *Engine) route(m Match, r *route) (err error) {
 	return nil
 }
 
-func (all *routes) by(field string) map[string][]*route {
-	i := slices.IndexFunc(all.fields, func(f routesByValue) bool { return f.field == field })
+// indexField returns the routes by the values of a field. It adds the field to the index if necessary.
+func (index *routeIndex) indexField(field string) map[string][]*route {
+	i := slices.IndexFunc(index.fields, func(f routesByValue) bool { return f.field == field })
 	if i < 0 {
-		i = len(all.fields)
-		all.fields = append(all.fields, routesByValue{field, map[string][]*route{}})
+		i = len(index.fields)
+		index.fields = append(index.fields, routesByValue{field, map[string][]*route{}})
 	}
-	return all.fields[i].routes
+	return index.fields[i].routes
 }
 
-// match appends the routes that a signal matches.
-func (all *routes) match(out []*route, s *Signal) []*route {
-	for _, r := range all.always {
-		if r.matches(s) {
+// appendMatches appends the routes that a signal matches.
+func (index *routeIndex) appendMatches(out []*route, s *Signal) []*route {
+	for _, r := range index.always {
+		if r.matchesSignal(s) {
 			out = append(out, r)
 		}
 	}
 	var one [1]string
-	for _, f := range all.fields {
+	for _, f := range index.fields {
 		values := s.Values(f.field, &one)
 		for i, v := range values {
 			if slices.Contains(values[:i], v) {
 				continue
 			}
 			for _, r := range f.routes[v] {
-				if r.matches(s) {
+				if r.matchesSignal(s) {
 					out = append(out, r)
 				}
 			}
@@ -111,7 +119,7 @@ func (all *routes) match(out []*route, s *Signal) []*route {
 	return out
 }
 
-func (r *route) matches(s *Signal) bool {
+func (r *route) matchesSignal(s *Signal) bool {
 	if s.Repeated && !r.absent {
 		return false
 	}
@@ -126,18 +134,19 @@ func (r *route) matches(s *Signal) bool {
 	}
 	v, _, err := r.when.Eval(variables{s})
 	if err != nil {
-		r.usage.skip(s)
+		r.base.countSkipped(s)
 	}
 	return v == types.True
 }
 
-// Counts reports whether a signal counts for a subject of r, which has to be the engine's only rule. Of a sequence
-// that is a signal of its first step, and of a share one of the part. It changes no count.
-func (e *Engine) Counts(r *Rule, s *Signal, who Subject) bool {
+// Counts reports whether a signal counts for a subject of r, which must be the engine's only rule. For a sequence,
+// only the signals of the first step count, and for a share only those of the numerator. It changes no count.
+func (e *Engine) Counts(r *Rule, s *Signal, subject Subject) bool {
 	var one [1]string
-	all := e.routes[s.Type]
-	if all == nil || r.Sum != "" && s.Amounts[r.Sum] <= 0 || r.Distinct != "" && len(s.Values(r.Distinct, &one)) == 0 {
+	index := e.routes[s.Type]
+	if index == nil || r.Sum != "" && s.Amounts[r.Sum] <= 0 || r.Distinct != "" && len(s.Values(r.Distinct, &one)) == 0 {
 		return false
 	}
-	return slices.Contains(s.subjects(nil, r.Per), who) && slices.ContainsFunc(all.match(nil, s), func(to *route) bool { return to.input == 0 })
+	return slices.Contains(s.appendSubjects(nil, r.Per), subject) &&
+		slices.ContainsFunc(index.appendMatches(nil, s), func(to *route) bool { return to.input == 0 })
 }

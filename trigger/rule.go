@@ -8,49 +8,62 @@ import (
 	"time"
 )
 
-// Limits of a Rule.
+// These are the limits of a Rule.
 const (
 	MaxCount    = 1e12
-	MaxDistinct = 1000 // Count of a rule with Distinct or Then
-	MaxThen     = 4    // steps of a sequence after the first
+	MaxDistinct = 1000 // This limits the Count of a rule with Distinct or Then.
+	MaxThen     = 4    // This limits the steps of a sequence after the first.
 )
 
-// Unit is one whole of an amount. Amounts are integers, so that the order of signals cannot change a sum.
+// Unit is the value of an amount of 1. Amounts are integers in millionths, so that the order of signals cannot change
+// a sum.
 const Unit = 1_000_000
 
 // Match selects signals.
 type Match struct {
-	Signal string            // their type
-	Where  map[string]string // values that they must have; see Signal.Values
-	When   string            // a condition that must hold as well; see CheckWhen
+	Signal string            // Signal is the type of the signals.
+	Where  map[string]string // Where has the values that fields must have. See Signal.Values.
+	When   string            // When is an additional condition. See CheckWhen.
 }
 
-// Rule is a trigger: what it counts, and when it is reached. At most one of Distinct, Sum, Then, Of and
-// Absent is set; with none, it is reached with Count signals.
+// Rule describes what a trigger counts, and its threshold. At most one of Distinct, Sum, Then, Of and Absent is set.
+// If none is set, the rule fires when Count signals are within Window.
 type Rule struct {
 	Name string
 	Match
-	Count  int64 // 1 to MaxCount
+	Count  int64 // Count is between 1 and MaxCount.
 	Window time.Duration
-	Per    string // count separately for each "model", "org", "user" or "key"; "": all together
+	Per    string // Per is "model", "org", "user" or "key" to count each separately, or "" for one count.
 
-	Distinct string  // Count different values of this field
-	Sum      string  // amounts of this name that add up to Count wholes
-	Then     []Match // Count signals, then one of each of these, in order. Equal times are in order, and a signal counts for each step that it matches
-	Of       string  // Count signals that are also at least Share of the signals of this type; see Rule.whole
-	Share    float64 // above 0, at most 1
-	Absent   bool    // fewer than Count signals
+	// Distinct is a field. The rule fires at Count different values of it.
+	Distinct string
+	// Sum is the name of an amount. The rule fires when the amounts add up to Count whole units.
+	Sum string
+	// Then makes the rule a sequence: Count signals, followed by one signal for each of these steps, in order.
+	// Signals with equal times count as being in order, and a signal counts for every step that it matches.
+	Then []Match
+	// Of is a type of signal, and makes the rule a share. The rule fires at Count signals that are also at least
+	// Share of the signals of this type for the same model and callers.
+	Of string
+	// Share is greater than 0 and at most 1.
+	Share float64
+	// Absent makes the rule fire when there are fewer than Count signals.
+	Absent bool
 
-	Names []string  // with Absent and Per: the models or orgs for which signals are expected
-	Since time.Time // signals that arrived earlier count, but do not make it fire
-	First time.Time // when its first signal ever was observed, if that is not among those that the engine gets
+	// Names lists the models or organizations from which a rule with Absent and Per expects signals.
+	Names []string
+	// Since is when the rule takes effect. Signals that arrived earlier count, but do not make it fire.
+	Since time.Time
+	// First is when the rule's first signal was observed. Set it if the engine will not receive that signal.
+	First time.Time
 }
 
-// Periodic reports whether the rule is a share or an absence, which Engine.Advance asks.
+// Periodic reports whether the rule is a share or an absence. Engine.Advance evaluates such rules.
 func (r *Rule) Periodic() bool { return r.Absent || r.Of != "" }
 
-// whole selects the signals of which a share is a part: those of the type Of, about the same model and callers.
-func (r *Rule) whole() Match {
+// matchWhole returns the Match for the denominator of a share: the signals of the type Of for the same model and
+// callers.
+func (r *Rule) matchWhole() Match {
 	m := Match{Signal: r.Of, Where: map[string]string{}}
 	for _, field := range []string{"model", "org", "user", "key"} {
 		if v, ok := r.Where[field]; ok {
@@ -60,7 +73,7 @@ func (r *Rule) whole() Match {
 	return m
 }
 
-// Types returns the types of the signals that a rule reads, each once.
+// Types returns the types of the signals that a rule reads, without duplicates.
 func (r *Rule) Types() []string {
 	types := []string{r.Signal}
 	for _, m := range append(slices.Clip(r.Then), Match{Signal: r.Of}) {
@@ -71,39 +84,40 @@ func (r *Rule) Types() []string {
 	return types
 }
 
-// Digest identifies a rule by its name and by when it is reached. It leaves out Names, Since and First.
+// Digest identifies a rule by its name and its condition. It leaves out Names, Since and First.
 func (r *Rule) Digest() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %d %q %q %q %q %q %v %v", r.Name, r.Match, r.Count, r.Window, r.Per, r.Distinct, r.Sum, r.Then, r.Of, r.Share, r.Absent))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %d %d %q %q %q %q %q %v %v",
+		r.Name, r.Match, r.Count, r.Window, r.Per, r.Distinct, r.Sum, r.Then, r.Of, r.Share, r.Absent))
 	return hex.EncodeToString(sum[:8])
 }
 
-// Signal is what the engine needs to know of a signal.
+// Signal holds the fields of a signal that the engine needs.
 type Signal struct {
-	ID       string // the caller's name for it; the engine does not look at it
+	ID       string // ID is for the code that uses the engine. The engine ignores it.
 	Type     string
 	Source   string
 	Severity string
 	Title    string
-	At       time.Time // when it was observed
-	Received time.Time // when it arrived
-	Count    int64     // how many alike it stands for; 0 means 1
+	At       time.Time // At is when the signal was observed.
+	Received time.Time // Received is when the signal arrived.
+	Count    int64     // Count is how many similar signals this one represents. 0 means 1.
 	Score    float64
 	Data     map[string]string
-	Amounts  map[string]int64 // in millionths; negative ones count as 0
-	Repeated bool             // it repeats an earlier signal, so only rules with Absent count it
+	Amounts  map[string]int64 // Amounts are in millionths. A negative amount counts as 0.
+	Repeated bool             // Repeated marks a repetition, which only rules with Absent count.
 
 	Models, Orgs, Users, Keys, Sessions, Networks []string
 
-	// Signals of exercises and of different markings are never counted together with others.
+	// The signals of exercises, and those of each marking, are counted separately from all others.
 	Exercise bool
 	Marking  string
 }
 
-// Fields are what each signal can have, whatever its type.
+// Fields lists the fields that a signal of any type can have.
 var Fields = []string{"type", "source", "severity", "title", "model", "org", "user", "key", "session", "network"}
 
-// Values returns what a signal has for one of Fields, and otherwise the member of Data with that name.
-// one is room for a single value.
+// Values returns a signal's values for one of Fields. If there are none, it returns the member of Data with that
+// name. one is a buffer for a single value, which avoids an allocation.
 func (s *Signal) Values(field string, one *[1]string) []string {
 	var all []string
 	one[0] = ""
@@ -133,30 +147,31 @@ func (s *Signal) Values(field string, one *[1]string) []string {
 		return all
 	}
 	if one[0] == "" {
-		if one[0] = s.Data[field]; one[0] == "" {
+		one[0] = s.Data[field]
+		if one[0] == "" {
 			return nil
 		}
 	}
 	return one[:]
 }
 
-// observed returns the time at which a signal counts: never later than its arrival.
-func (s *Signal) observed() int64 {
+// observedTick returns the time at which a signal counts, which is never later than its arrival.
+func (s *Signal) observedTick() int64 {
 	if s.At.After(s.Received) {
-		return steps(s.Received)
+		return toTicks(s.Received)
 	}
 	if s.At.Unix() < 0 {
 		return 0
 	}
-	return steps(s.At)
+	return toTicks(s.At)
 }
 
-// Subject is whom a trigger fired for: the value that it counts by, or nothing. A user is always
-// named together with the org, since two orgs may both have a user 1.
+// Subject is the model or caller for which a trigger fired. It is empty if the rule has no Per. A user always comes
+// with the organization, because two organizations may use the same user ID.
 type Subject struct {
 	Model string `json:"model,omitempty"`
 	Org   string `json:"org,omitempty"`
-	User  string `json:"user,omitempty"` // a pseudonym, if a gateway reported it
+	User  string `json:"user,omitempty"` // User is a pseudonym if a gateway reported it.
 	Key   string `json:"key,omitempty"`
 
 	Exercise bool   `json:"exercise,omitempty"`
@@ -166,7 +181,7 @@ type Subject struct {
 // Unnamed returns the subject without its model or caller.
 func (s Subject) Unnamed() Subject { return Subject{Exercise: s.Exercise, Marking: s.Marking} }
 
-// Value returns the model, org, user or key; "" for any other name.
+// Value returns the field with the name "model", "org", "user" or "key". It returns "" for any other name.
 func (s Subject) Value(name string) string {
 	switch name {
 	case "model":
@@ -198,51 +213,50 @@ func (s Subject) String() string {
 	return "all callers"
 }
 
-// subjects appends whom a signal is about, each once.
-func (s *Signal) subjects(out []Subject, per string) []Subject {
-	who := Subject{Exercise: s.Exercise, Marking: s.Marking}
-	each := func(values []string, field *string) {
+// appendSubjects appends the subjects of a signal for a value of Rule.Per, without duplicates.
+func (s *Signal) appendSubjects(out []Subject, per string) []Subject {
+	subject := Subject{Exercise: s.Exercise, Marking: s.Marking}
+	appendEach := func(values []string, field *string) {
 		for i, v := range values {
 			if v != "" && !slices.Contains(values[:i], v) {
 				*field = v
-				out = append(out, who)
+				out = append(out, subject)
 			}
 		}
 	}
 	switch per {
 	case "":
-		out = append(out, who)
+		out = append(out, subject)
 	case "model":
-		each(s.Models, &who.Model)
+		appendEach(s.Models, &subject.Model)
 	case "org":
-		each(s.Orgs, &who.Org)
+		appendEach(s.Orgs, &subject.Org)
 	case "key":
-		each(s.Keys, &who.Key)
+		appendEach(s.Keys, &subject.Key)
 	case "user":
 		if len(s.Orgs) == 0 {
-			each(s.Users, &who.User)
+			appendEach(s.Users, &subject.User)
 		}
 		for i, org := range s.Orgs {
 			if !slices.Contains(s.Orgs[:i], org) {
-				who.Org = org
-				each(s.Users, &who.User)
+				subject.Org = org
+				appendEach(s.Users, &subject.User)
 			}
 		}
 	}
 	return out
 }
 
-// step is the unit of time: 10 ms.
-const step = 10 * time.Millisecond
+// tick is the engine's unit of time. Times of the type int64 are ticks since 1970, unless a comment says otherwise.
+const tick = 10 * time.Millisecond
 
-// second is a second, in steps.
-const second = int64(time.Second / step)
+const ticksPerSecond = int64(time.Second / tick)
 
-func steps(t time.Time) int64 {
+func toTicks(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
 	}
-	return t.UnixNano() / int64(step)
+	return t.UnixNano() / int64(tick)
 }
 
-func timeOf(steps int64) time.Time { return time.Unix(0, steps*int64(step)).UTC() }
+func toTime(ticks int64) time.Time { return time.Unix(0, ticks*int64(tick)).UTC() }

@@ -6,68 +6,80 @@ import (
 	"slices"
 )
 
-// sequenceTimes is how many moments of a subject a sequence keeps completely. Of older ones, it keeps
-// those that can still become part of a sequence.
-const sequenceTimes = 2048
+// maxSequenceSamples is how many of a subject's newest samples a sequence keeps in full. It keeps older samples only
+// if they can still become part of a sequence.
+const maxSequenceSamples = 2048
 
-// stepBits is how many bits of a moment's n say which step of a sequence it is.
+// stepBits is how many of the low bits of sample.n hold the step of a sequence.
 const stepBits = 3
 
-// stepMoment returns the n of a moment of a sequence.
-func stepMoment(step int, n int64) int64 { return n<<stepBits | int64(step) }
+// encodeStep returns the value of sample.n for n signals of a step.
+func encodeStep(step int, n int64) int64 { return n<<stepBits | int64(step) }
 
-func (m moment) step() (step int, n int64) { return int(m.n & (1<<stepBits - 1)), m.n >> stepBits }
+// decodeStep is the inverse of encodeStep.
+func (s sample) decodeStep() (step int, n int64) {
+	return int(s.n & (1<<stepBits - 1)), s.n >> stepBits
+}
 
-// insertStep inserts a moment before index i, which is the first of a later time. Moments of equal times
-// are in the order of their steps.
-func (t *table) insertStep(p *place, i int, m moment) {
-	step, n := m.step()
-	p.total |= 1 << step
-	for ; i > 0 && p.moments[i-1].at == m.at; i-- {
-		other, had := p.moments[i-1].step()
+// insertStep inserts a sample of a sequence before index i, where the samples with later times start. Samples with
+// equal times are sorted by their step.
+func (t *table) insertStep(tr *tracker, i int, s sample) {
+	step, n := s.decodeStep()
+	tr.total |= 1 << step
+	for ; i > 0 && tr.samples[i-1].at == s.at; i-- {
+		other, had := tr.samples[i-1].decodeStep()
 		if other == step {
-			p.moments[i-1].n = stepMoment(step, min(had+n, t.most))
+			tr.samples[i-1].n = encodeStep(step, min(had+n, t.maxCount))
 			return
 		}
 		if other < step {
 			break
 		}
 	}
-	p.moments = slices.Insert(p.moments, i, m)
+	tr.samples = slices.Insert(tr.samples, i, s)
 }
 
-// askSequence reports the table's rule if it is reached at a moment.
-func (t *table) askSequence(a *asked) {
-	r, p, m, now := &t.rules[0], a.p, a.m, a.now
-	if m.at < p.looked {
-		t.late.note(t.e, a.who, m.at, math.MaxInt64, now)
+// evaluateSequence reports a firing if the evaluation's sample is part of a complete sequence.
+func (t *table) evaluateSequence(eval *evaluation) {
+	r := &t.rules[0]
+	tr := eval.tracker
+	s := eval.sample
+	now := eval.now
+	if s.at < tr.evaluatedFrom {
+		t.late.addSignal(t.engine, eval.subject, s.at, math.MaxInt64, now)
 	}
-	if p.total == 1<<(t.then+1)-1 && now-m.at <= r.window && now >= r.since && t.inOrder(p.moments, m.at) {
-		t.reached(a, 0, r.count)
+	if tr.total == 1<<(t.laterSteps+1)-1 && now-s.at <= r.window && now >= r.since && t.containsSequence(tr.samples, s.at) {
+		t.reportFiring(eval, 0, r.count)
 	}
 }
 
-// inOrder reports whether a period that holds a time also holds the whole sequence.
-func (t *table) inOrder(all []moment, at int64) bool {
-	all = all[from(all, at-t.longest):from(all, at+t.longest+1)]
+// containsSequence reports whether some window that contains the time at also contains the whole sequence.
+func (t *table) containsSequence(samples []sample, at int64) bool {
+	samples = samples[searchSamples(samples, at-t.maxWindow):searchSamples(samples, at+t.maxWindow+1)]
 	const never = math.MinInt64
-	var begins [MaxThen + 1]int64 // for each step: the latest beginning of a sequence that has come so far
+	// For each step, begins has the latest start of a sequence that has reached the step.
+	var begins [MaxThen + 1]int64
 	for i := range begins {
 		begins[i] = never
 	}
-	oldest, have := 0, int64(0) // the newest moments of the first step that are enough begin at oldest
-	for _, m := range all {
-		step, n := m.step()
+	// oldest is the index of the oldest sample that is needed to reach the count of the first step.
+	oldest := 0
+	have := int64(0)
+	for _, s := range samples {
+		step, n := s.decodeStep()
 		if step > 0 {
-			if begins[step] = begins[step-1]; step == t.then && begins[step] >= m.at-t.longest && begins[step] != never {
-				return true // it is no longer than a window, and neither end is more than a window from the time
+			begins[step] = begins[step-1]
+			if step == t.laterSteps && begins[step] >= s.at-t.maxWindow && begins[step] != never {
+				// The sequence fits into one window, and both its ends are within a window of at.
+				return true
 			}
 			continue
 		}
-		for have += n; have >= t.most; oldest++ {
-			if step, n := all[oldest].step(); step == 0 {
-				if have-n < t.most {
-					begins[0] = all[oldest].at
+		have += n
+		for ; have >= t.maxCount; oldest++ {
+			if step, n := samples[oldest].decodeStep(); step == 0 {
+				if have-n < t.maxCount {
+					begins[0] = samples[oldest].at
 					break
 				}
 				have -= n
@@ -77,22 +89,24 @@ func (t *table) inOrder(all []moment, at int64) bool {
 	return false
 }
 
-// trimSequence keeps the newest moments, and of those before them the latest that make each beginning of
-// the sequence. A period that reaches into the newest ones holds a sequence of these if it holds any.
-func (t *table) trimSequence(p *place, all []moment) []moment {
-	times := cmp.Or(t.e.cfg.times, sequenceTimes)
-	if p.pooled() {
-		times = min(times, poolTimes)
+// trimSequence keeps the newest samples. Of the older ones, it keeps the latest samples that form each prefix of the
+// sequence. If a window that overlaps the newest samples contained a sequence before, it still contains one.
+func (t *table) trimSequence(tr *tracker, samples []sample) []sample {
+	limit := cmp.Or(t.engine.cfg.batchLimit, maxSequenceSamples)
+	if tr.isPool() {
+		limit = min(limit, maxPoolSequenceSamples)
 	}
-	if len(all) > times {
-		p.looked = max(p.looked, all[len(all)-times].at)
-		old := from(all, p.looked)
+	if len(samples) > limit {
+		tr.evaluatedFrom = max(tr.evaluatedFrom, samples[len(samples)-limit].at)
+		old := searchSamples(samples, tr.evaluatedFrom)
 		keep := make([]bool, old)
-		for last := range t.then + 1 {
-			want, missing := last, t.most
+		for last := range t.laterSteps + 1 {
+			want := last
+			missing := t.maxCount
 			for i := old - 1; i >= 0 && missing > 0; i-- {
-				if step, n := all[i].step(); step == want {
-					if keep[i] = true; want > 0 {
+				if step, n := samples[i].decodeStep(); step == want {
+					keep[i] = true
+					if want > 0 {
 						want--
 					} else {
 						missing -= n
@@ -101,12 +115,15 @@ func (t *table) trimSequence(p *place, all []moment) []moment {
 			}
 		}
 		i := 0
-		all = slices.DeleteFunc(all, func(moment) bool { i++; return i <= old && !keep[i-1] })
+		samples = slices.DeleteFunc(samples, func(sample) bool {
+			i++
+			return i <= old && !keep[i-1]
+		})
 	}
-	p.total = 0
-	for _, m := range all {
-		step, _ := m.step()
-		p.total |= 1 << step
+	tr.total = 0
+	for _, s := range samples {
+		step, _ := s.decodeStep()
+		tr.total |= 1 << step
 	}
-	return all
+	return samples
 }

@@ -5,124 +5,132 @@ import (
 	"math/bits"
 )
 
-// shards is how many shards a table has. Each is rebuilt by itself, so that no signal waits for all.
-const shards = 64
+// shardCount is how many shards a table has. Each shard is rebuilt separately, so that no signal waits for a rebuild
+// of the whole table.
+const shardCount = 64
 
-// shard has the subjects of a table whose ids end alike, in a hash table with linear probing.
+// shard is a hash table with linear probing. It holds the subjects of a table whose IDs have the same low bits.
 //
-// Most subjects are far from any count, and all there is to know of them is a few moments. Those are packed, without
-// pointers: one into the slot itself, several into a record. Only the other subjects have a place. Nothing is
-// removed one by one: table.rebuild leaves out what has expired.
+// Most subjects are far from any threshold and have only a few samples. Their samples are packed without pointers: a
+// single sample into the slot itself, and several into a record. Only the other subjects have a tracker. Expired
+// subjects are not removed one by one. Instead, table.rebuildShard leaves them out.
 type shard struct {
-	slots   []slot
-	records []byte
-	places  []*place
-	used    int // slots
-	open    int // subjects that are not hidden
+	slots    []slot
+	records  []byte
+	trackers []*tracker
+	used     int // used counts the slots that are not free.
+	visible  int // visible counts the subjects that are not hidden.
 }
 
-// slot is a subject.
+// slot is the entry of one subject in a shard.
 type slot struct {
-	id   uint64
-	word uint64 // from the top: the time of the newest packed moment, the form, and a value; 0: the slot is free
+	id uint64
+	// From its highest bits down, word holds the time of the newest packed sample, the form and a value. It is 0 if
+	// the slot is free.
+	word uint64
 }
 
-// The forms of a slot, and what its value is.
+// The form of a slot says what its value means.
 const (
-	formNone   = iota // the subject has nothing here
-	formSingle        // the n of its only moment
-	formRecord        // where its record begins, in recordUnits
-	formPlace         // an index into places
+	formNone    = iota // The slot holds no samples.
+	formSingle         // The value is the n of the only sample.
+	formRecord         // The value is the offset of the record, in multiples of recordUnit.
+	formTracker        // The value is an index into shard.trackers.
 )
 
 const (
-	valueBits  = 22
-	maxValue   = 1<<valueBits - 1
-	slotBytes  = 16
-	recordUnit = 16  // a record takes a multiple of so many bytes,
-	maxRecord  = 256 // and at most so many
+	valueBits      = 22
+	maxValue       = 1<<valueBits - 1
+	slotBytes      = 16
+	recordUnit     = 16 // The size of a record is a multiple of this many bytes.
+	maxRecordBytes = 256
 
-	maxRecords = maxValue * recordUnit / 2 // bytes in a shard, from which on it gets no more room for them
+	// A shard whose records exceed maxShardRecordBytes gets no more memory for them.
+	maxShardRecordBytes = maxValue * recordUnit / 2
 )
 
-func (s *slot) set(newest int64, form, value int) {
-	s.word = uint64(newest)<<(valueBits+2) | uint64(form)<<valueBits | uint64(value)
+func (sl *slot) setWord(newest int64, form, value int) {
+	sl.word = uint64(newest)<<(valueBits+2) | uint64(form)<<valueBits | uint64(value)
 }
 
-func (s *slot) newest() int64 { return int64(s.word >> (valueBits + 2)) }
-func (s *slot) form() int     { return int(s.word >> valueBits & 3) }
-func (s *slot) value() int    { return int(s.word & maxValue) }
+func (sl *slot) newest() int64 { return int64(sl.word >> (valueBits + 2)) }
+func (sl *slot) form() int     { return int(sl.word >> valueBits & 3) }
+func (sl *slot) value() int    { return int(sl.word & maxValue) }
 
-// hidden reports whether an id is that of an exercise or of marked signals.
-func hidden(id uint64) bool { return id>>63 != 0 }
+// isHidden reports whether a subject's ID belongs to an exercise or to marked signals.
+func isHidden(id uint64) bool { return id>>63 != 0 }
 
-// home returns the index of the slot at which the search for an id begins.
-func (sh *shard) home(id uint64) int {
+// findHomeIndex returns the index of the slot at which the search for an ID starts.
+func (sh *shard) findHomeIndex(id uint64) int {
 	i, _ := bits.Mul64(id<<1, uint64(len(sh.slots)))
 	return int(i)
 }
 
-// find returns the slot of an id, or else the free one that it would get; nil if the shard has no slots.
-func (sh *shard) find(id uint64) *slot {
+// findSlot returns the slot of an ID, or the free slot that the ID would get. It returns nil if the shard has no
+// slots.
+func (sh *shard) findSlot(id uint64) *slot {
 	if len(sh.slots) == 0 {
 		return nil
 	}
-	for i := sh.home(id); ; i++ {
+	for i := sh.findHomeIndex(id); ; i++ {
 		if i == len(sh.slots) {
 			i = 0
 		}
-		if s := &sh.slots[i]; s.word == 0 || s.id == id {
-			return s
+		if sl := &sh.slots[i]; sl.word == 0 || sl.id == id {
+			return sl
 		}
 	}
 }
 
-// claim makes a slot that find has returned the subject's own. The caller sets it.
-func (sh *shard) claim(s *slot, id uint64) {
-	if s.word == 0 {
+// occupySlot assigns a slot from findSlot to a subject. The caller must then call setWord.
+func (sh *shard) occupySlot(sl *slot, id uint64) {
+	if sl.word == 0 {
 		sh.used++
 	}
-	if s.id = id; s.form() == formNone && !hidden(id) {
-		sh.open++
+	sl.id = id
+	if sl.form() == formNone && !isHidden(id) {
+		sh.visible++
 	}
 }
 
-// vacate removes the subject of a slot. The slot stays in use, so that those behind it are still found.
-func (sh *shard) vacate(s *slot) {
-	if s.form() == formPlace {
-		sh.places[s.value()] = nil
+// vacateSlot removes the subject from a slot. The slot does not become free, so that a search still finds the slots
+// after it.
+func (sh *shard) vacateSlot(sl *slot) {
+	if sl.form() == formTracker {
+		sh.trackers[sl.value()] = nil
 	}
-	if s.set(0, formNone, 1); !hidden(s.id) {
-		sh.open--
+	sl.setWord(0, formNone, 1)
+	if !isHidden(sl.id) {
+		sh.visible--
 	}
 }
 
-// crowded reports whether the shard has to be rebuilt before it takes another subject.
-func (sh *shard) crowded() bool { return sh.used >= len(sh.slots)*7/8 }
+// isCrowded reports whether the shard must be rebuilt before it accepts another subject.
+func (sh *shard) isCrowded() bool { return sh.used >= len(sh.slots)*7/8 }
 
-// bytes returns what the shard takes, without its places.
-func (sh *shard) bytes() int64 { return int64(len(sh.slots)*slotBytes + cap(sh.records)) }
+// countBytes returns the memory that the shard uses, without its trackers.
+func (sh *shard) countBytes() int64 { return int64(len(sh.slots)*slotBytes + cap(sh.records)) }
 
-// record returns the record of a slot, with the room that it has behind it.
-func (sh *shard) record(s *slot) []byte {
-	r := sh.records[s.value()*recordUnit:]
+// readRecord returns the record of a slot, including its padding.
+func (sh *shard) readRecord(sl *slot) []byte {
+	r := sh.records[sl.value()*recordUnit:]
 	return r[:(int(r[0])/recordUnit+1)*recordUnit]
 }
 
-// unpack appends the packed moments of a slot that are not before a time.
-func (sh *shard) unpack(out []moment, s *slot, since int64) []moment {
+// unpackSamples appends the packed samples of a slot whose time is at or after since.
+func (sh *shard) unpackSamples(out []sample, sl *slot, since int64) []sample {
 	switch {
-	case s.newest() < since:
-	case s.form() == formSingle:
-		out = append(out, moment{s.newest(), int64(s.value())})
-	case s.form() == formRecord:
-		r := sh.record(s)
+	case sl.newest() < since:
+	case sl.form() == formSingle:
+		out = append(out, sample{sl.newest(), int64(sl.value())})
+	case sl.form() == formRecord:
+		r := sh.readRecord(sl)
 		r = r[1 : 1+int(r[0])]
 		for len(r) > 0 {
 			age, i := binary.Uvarint(r)
 			n, j := binary.Uvarint(r[i:])
-			if at := s.newest() - int64(age); at >= since {
-				out = append(out, moment{at, int64(n)})
+			if at := sl.newest() - int64(age); at >= since {
+				out = append(out, sample{at, int64(n)})
 			}
 			r = r[i+j:]
 		}
@@ -130,25 +138,28 @@ func (sh *shard) unpack(out []moment, s *slot, since int64) []moment {
 	return out
 }
 
-// single reports whether moments fit in a slot.
-func single(all []moment) bool { return len(all) == 1 && uint64(all[0].n) <= maxValue }
+// fitsInSlot reports whether the samples can be stored in a slot without a record.
+func fitsInSlot(samples []sample) bool { return len(samples) == 1 && uint64(samples[0].n) <= maxValue }
 
-// appendRecord appends the record of some moments: a byte for the length of the rest, and for each moment how much
-// older it is than the last, and its n. The record is valid only if it is no longer than maxRecord.
-func appendRecord(out []byte, all []moment) []byte {
-	begin, newest := len(out), all[len(all)-1].at
+// appendRecord encodes samples as a record and appends it. The first byte is the length of the rest. Each sample is
+// then two varints: its age relative to the newest sample, and its n. The record is valid only if it is no longer
+// than maxRecordBytes.
+func appendRecord(out []byte, samples []sample) []byte {
+	begin := len(out)
+	newest := samples[len(samples)-1].at
 	out = append(out, 0)
-	for _, m := range all {
-		out = binary.AppendUvarint(binary.AppendUvarint(out, uint64(newest-m.at)), uint64(m.n))
+	for _, s := range samples {
+		out = binary.AppendUvarint(binary.AppendUvarint(out, uint64(newest-s.at)), uint64(s.n))
 	}
 	out[begin] = byte(len(out) - begin - 1)
 	return append(out, make([]byte, -(len(out)-begin)&(recordUnit-1))...)
 }
 
-// refill gives the shard these slots and records. It keeps its memory if that is about the right size, and takes
-// more than it needs only if it may grow. next is the size of a record that is about to be added.
-func (sh *shard) refill(slots []slot, records []byte, mayGrow bool, next int) {
-	size := func(have, need, want int) int {
+// replaceContents fills the shard with these slots and records. It reuses the shard's memory if that has about the
+// right size, and allocates spare room only if mayGrow is set. nextRecordBytes is the size of a record that is about
+// to be added.
+func (sh *shard) replaceContents(slots []slot, records []byte, mayGrow bool, nextRecordBytes int) {
+	chooseSize := func(have, need, want int) int {
 		if have < need+(want-need)*3/4 && mayGrow || have > want+want/4 {
 			return want
 		}
@@ -158,22 +169,25 @@ func (sh *shard) refill(slots []slot, records []byte, mayGrow bool, next int) {
 		*sh = shard{}
 		return
 	}
-	if n := size(len(sh.slots), len(slots)+1, len(slots)*7/4+8); n == len(sh.slots) {
+	if n := chooseSize(len(sh.slots), len(slots)+1, len(slots)*7/4+8); n == len(sh.slots) {
 		clear(sh.slots)
 	} else {
 		sh.slots = make([]slot, n)
 	}
-	need, want := len(records)+next, 0
-	if need > 0 { // the more slots, the more a rebuild costs
+	need := len(records) + nextRecordBytes
+	want := 0
+	if need > 0 { // A rebuild costs more with more slots, so a larger shard gets more spare room.
 		want = min(need+need/4+len(sh.slots), maxValue*recordUnit)
 	}
-	if n := size(cap(sh.records), need, want); n != cap(sh.records) {
+	if n := chooseSize(cap(sh.records), need, want); n != cap(sh.records) {
 		sh.records = make([]byte, 0, n)
 	}
-	sh.records, sh.used, sh.open = append(sh.records[:0], records...), 0, 0
-	for _, s := range slots {
-		to := sh.find(s.id)
-		sh.claim(to, s.id)
-		*to = s
+	sh.records = append(sh.records[:0], records...)
+	sh.used = 0
+	sh.visible = 0
+	for _, sl := range slots {
+		to := sh.findSlot(sl.id)
+		sh.occupySlot(to, sl.id)
+		*to = sl
 	}
 }

@@ -5,146 +5,158 @@ import (
 	"time"
 )
 
-// Status is what the engine knows of a rule. Signals of exercises and marked ones are in none of its
-// numbers.
+// Status is the current state of a rule. Its numbers leave out exercises and marked signals.
 type Status struct {
-	Subjects int       // for how many it keeps counts
-	Reached  int       // for how many it was reached within the last window
-	Skipped  int64     // signals without a value for Per, Distinct or Sum, or for which When cannot be evaluated
-	Full     bool      // within the last window, subjects had to share a count
-	First    time.Time // when its first signal was observed; zero: there was none
+	Subjects int       // Subjects is how many subjects have a count.
+	Reached  int       // Reached is how many subjects reached the threshold within the last window.
+	Skipped  int64     // Skipped counts signals that lack a value for Per, Distinct or Sum, or that make When fail.
+	Full     bool      // Full means that subjects had to share a count within the last window.
+	First    time.Time // First is when the first signal was observed, or zero if there was none.
 	Chart    Chart
 }
 
-// Chart is what a rule counted over its last window, for all subjects together: signals, or the wholes of a sum.
+// Chart shows what a rule counted over its last window, for all subjects together. The values are numbers of signals,
+// or whole units for a sum.
 type Chart struct {
 	From   time.Time
 	Step   time.Duration
-	Values []int64 // at most 61, oldest first
+	Values []int64 // There are at most 61 values, oldest first.
 }
 
 // Status returns the status of each rule by its name.
 func (e *Engine) Status(now time.Time) map[string]Status {
 	out := map[string]Status{}
 	for _, c := range e.counters {
-		c.status(steps(now), out)
+		c.collectStatus(toTicks(now), out)
 	}
 	return out
 }
 
-// Firsts returns Status.First of each rule that had a signal, by its name.
+// Firsts returns Status.First for each rule that has had a signal, by the rule's name.
 func (e *Engine) Firsts() map[string]time.Time {
 	out := map[string]time.Time{}
 	for _, c := range e.counters {
-		c.firsts(out)
+		c.collectFirsts(out)
 	}
 	return out
 }
 
-// usage is what each counter notes about its signals and its memory.
-type usage struct {
-	e       *Engine
-	per     int // index into pers
-	bytes   int64
-	shared  int64 // when a subject last had to share a count
-	first   int64 // when the first signal was observed; 0: never
-	skipped int64
+// counterBase holds what both kinds of counter record about their signals and their memory.
+type counterBase struct {
+	engine     *Engine
+	grouping   int // grouping is an index into groupings.
+	bytes      int64
+	lastPooled int64 // lastPooled is when a subject last had to share a count.
+	first      int64 // first is when the first signal was observed, or 0 if there was none.
+	skipped    int64
 
-	charts  map[int64]*chart // by window
-	pending [4]moment        // the last seconds, which are not in the charts yet
+	charts  map[int64]*chart // The key is the length of the window.
+	pending [4]sample        // pending holds the last few seconds, which are not in the charts yet.
 }
 
-// open reports whether each operator may know of a signal, and it is real.
-func (s *Signal) open() bool { return !s.Exercise && s.Marking == "" }
+// isVisible reports whether a signal is real and has no marking, so that every operator may know about it.
+func (s *Signal) isVisible() bool { return !s.Exercise && s.Marking == "" }
 
-func (u *usage) skip(s *Signal) {
-	if s.open() {
-		u.skipped++
+func (c *counterBase) countSkipped(s *Signal) {
+	if s.isVisible() {
+		c.skipped++
 	}
 }
 
-// note notes that a signal counted for so much.
-func (u *usage) note(s *taken, at, n int64) {
-	if !s.open() {
+// addToCharts records for the status that a signal counted as n at the time at.
+func (c *counterBase) addToCharts(s *pendingSignal, at, n int64) {
+	if !s.isVisible() {
 		return
 	}
-	if u.first == 0 {
-		u.first = max(at, s.now-maxFirstAge, 1)
+	if c.first == 0 {
+		c.first = max(at, s.now-maxFirstAge, 1)
 	}
-	m := &u.pending[at/second%int64(len(u.pending))]
-	if m.at != at/second {
-		u.flush(m)
-		m.at = at / second
+	pending := &c.pending[at/ticksPerSecond%int64(len(c.pending))]
+	if pending.at != at/ticksPerSecond {
+		c.flushPending(pending)
+		pending.at = at / ticksPerSecond
 	}
-	m.n = plus(m.n, n)
+	pending.n = addSaturating(pending.n, n)
 }
 
-// maxFirstAge is how long before its arrival a first signal counts as observed at most. Otherwise one with a
-// wrong date would begin an absence that is long over.
-const maxFirstAge = 3600 * second
+// maxFirstAge limits how long before its arrival a first signal counts as observed. Without the limit, a signal with
+// a wrong date would start an absence in the distant past.
+const maxFirstAge = 3600 * ticksPerSecond
 
-func (u *usage) flush(m *moment) {
-	if m.n > 0 {
-		for _, c := range u.charts {
-			c.add(*m)
+// flushPending moves the count of a pending second into the charts.
+func (c *counterBase) flushPending(s *sample) {
+	if s.n > 0 {
+		for _, chart := range c.charts {
+			chart.addSample(*s)
 		}
 	}
-	m.n = 0
+	s.n = 0
 }
 
-// chartOf makes sure that there is a chart for a window.
-func (u *usage) chartOf(window int64) {
-	if u.charts == nil {
-		u.charts = map[int64]*chart{}
+// ensureChart makes sure that there is a chart for a window.
+func (c *counterBase) ensureChart(window int64) {
+	if c.charts == nil {
+		c.charts = map[int64]*chart{}
 	}
-	if u.charts[window] == nil {
-		u.charts[window] = &chart{width: max((window/second+chartBars-1)/chartBars, 1)}
+	if c.charts[window] == nil {
+		c.charts[window] = &chart{width: max((window/ticksPerSecond+chartBars-1)/chartBars, 1)}
 	}
 }
 
-// firstOf returns Status.First of a rule.
-func (u *usage) firstOf(r *Rule) time.Time {
-	if u.first == 0 || !r.First.IsZero() {
+// findFirstSignal returns Status.First for a rule.
+func (c *counterBase) findFirstSignal(r *Rule) time.Time {
+	if c.first == 0 || !r.First.IsZero() {
 		return r.First
 	}
-	return timeOf(u.first)
+	return toTime(c.first)
 }
 
-// statusOf returns the part of a rule's status that all counters have. unit is one whole of what it counts.
-func (u *usage) statusOf(r *Rule, now, unit int64) Status {
-	for i := range u.pending {
-		u.flush(&u.pending[i])
+// buildStatus returns the fields of a rule's status that both kinds of counter have. The chart's values are divided
+// by unit.
+func (c *counterBase) buildStatus(r *Rule, now, unit int64) Status {
+	for i := range c.pending {
+		c.flushPending(&c.pending[i])
 	}
-	window := int64(r.Window / step)
-	c := u.charts[window]
-	from, to := (now-window)/second/c.width, now/second/c.width
-	v := Chart{From: timeOf(from * c.width * second), Step: time.Duration(c.width) * time.Second, Values: make([]int64, to-from+1)}
-	for _, bar := range c.bars {
+	window := int64(r.Window / tick)
+	chart := c.charts[window]
+	from := (now - window) / ticksPerSecond / chart.width
+	to := now / ticksPerSecond / chart.width
+	v := Chart{
+		From:   toTime(from * chart.width * ticksPerSecond),
+		Step:   time.Duration(chart.width) * time.Second,
+		Values: make([]int64, to-from+1),
+	}
+	for _, bar := range chart.bars {
 		if bar.at >= from && bar.at <= to {
 			v.Values[bar.at-from] = bar.n / unit
 		}
 	}
-	return Status{Skipped: u.skipped, Full: u.shared > 0 && now <= u.shared+window, First: u.firstOf(r), Chart: v}
+	return Status{
+		Skipped: c.skipped,
+		Full:    c.lastPooled > 0 && now <= c.lastPooled+window,
+		First:   c.findFirstSignal(r),
+		Chart:   v,
+	}
 }
 
 const chartBars = 60
 
-// chart is a ring of sums over equal periods.
+// chart is a ring buffer of sums over equal periods.
 type chart struct {
-	width int64                 // of a bar, in seconds
-	bars  [chartBars + 4]moment // at is the number of the bar since 1970
+	width int64                 // width is the width of a bar in seconds.
+	bars  [chartBars + 4]sample // A bar's field at is the number of its period since 1970.
 }
 
-func (c *chart) add(m moment) {
-	n := m.at / c.width
+func (c *chart) addSample(s sample) {
+	n := s.at / c.width
 	bar := &c.bars[n%int64(len(c.bars))]
 	if bar.at < n {
-		*bar = moment{at: n}
+		*bar = sample{at: n}
 	}
 	if bar.at == n {
-		bar.n = plus(bar.n, m.n)
+		bar.n = addSaturating(bar.n, s.n)
 	}
 }
 
-// plus adds two numbers that are not negative, up to the largest int64.
-func plus(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }
+// addSaturating adds two numbers that are not negative. It returns the largest int64 instead of overflowing.
+func addSaturating(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }

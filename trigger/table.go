@@ -9,76 +9,91 @@ import (
 	"time"
 )
 
-// table has the counts that several rules share: signals, amounts or values, or the steps of one sequence.
+// table holds the counts that several rules share. It counts signals, amounts, distinct values, or the steps of one
+// sequence.
 type table struct {
-	usage
-	distinct, sum     string
-	then              int    // steps of a sequence after the first
-	unit              int64  // one whole of what is counted
-	rules             []rule // by window
-	least, most       int64  // the smallest and the largest count of a rule
-	shortest, longest int64  // windows, in steps
+	counterBase
+	distinct, sum        string
+	laterSteps           int         // laterSteps is the number of steps of a sequence after the first.
+	unit                 int64       // unit is Unit for a sum, and 1 otherwise.
+	rules                []tableRule // The rules are sorted by their window.
+	minCount, maxCount   int64       // These are the smallest and the largest threshold of the rules.
+	minWindow, maxWindow int64       // These are the shortest and the longest window of the rules.
 
-	shards        [shards]shard
-	next          int               // the shard that is swept next,
-	sweepAt       int64             // and when
-	pools         map[uint64]*place // by poolID
-	hiddenPools   int               // so many of them are of exercises and marked signals
-	sharedMask    uint64            // of a subject's id: its pool
-	late          lateness
-	tally, before tally // room for sums
+	shards          [shardCount]shard
+	nextSweep       int                 // nextSweep is the index of the shard that is swept next.
+	sweepAt         int64               // sweepAt is the time of the next sweep.
+	pools           map[uint64]*tracker // The key comes from findPoolID.
+	hiddenPools     int                 // hiddenPools counts the pools of exercises and marked signals.
+	poolMask        uint64              // These bits of a subject's ID select its pool.
+	late            lateCollector
+	tally, trailing tally // These are reused for each evaluation.
 }
 
-type rule struct {
-	count, window, since int64 // in units and steps
+// tableRule is a rule with its threshold in the table's unit and its times in ticks.
+type tableRule struct {
+	count, window, since int64
 	*Rule
 }
 
-// mark is the latest firing of a rule for a subject.
-type mark struct {
-	rule   int
-	last   int64 // when it was last reached
-	total  int64
-	grown  int64              // the total from which it has grown tenfold again
-	values map[int64]struct{} // of a rule that counts different values: those in total
-	told   int64              // when it was last reported,
-	round  int                // and in which round of the engine
+// firingState describes the latest firing of one rule for one subject.
+type firingState struct {
+	rule         int // rule is an index into table.rules.
+	lastReached  int64
+	total        int64              // See Firing.Total.
+	nextTenfold  int64              // At this total, the firing has grown tenfold again.
+	values       map[int64]struct{} // For a rule with Distinct, these are the values that total includes.
+	lastReported int64
+	round        int // round is Engine.round at the time of the last report.
 }
 
-// moment is something that was counted: when, in steps, and how much. Where different values are
-// counted, n is the hash of the value; for a sequence see stepMoment.
-type moment struct{ at, n int64 }
+// sample is something that was counted: at is its time, and n is its count or amount. In a table of distinct values,
+// n is the hash of the value. In a sequence, n comes from encodeStep.
+type sample struct{ at, n int64 }
 
 const (
-	markBytes  = 56
-	valueBytes = 40
-	maxValues  = 1 << 17 // of one mark: more than 100 times MaxDistinct
+	firingBytes     = 56
+	valueBytes      = 40
+	maxFiringValues = 1 << 17 // maxFiringValues limits firingState.values. It is more than 100 times MaxDistinct.
 )
 
 func newTable(e *Engine, r Rule) *table {
-	t := &table{usage: usage{e: e, per: slices.Index(pers[:], r.Per)}, distinct: r.Distinct, sum: r.Sum, then: len(r.Then), unit: 1,
-		least: math.MaxInt64, shortest: math.MaxInt64}
+	t := &table{
+		counterBase: counterBase{engine: e, grouping: slices.Index(groupings[:], r.Per)},
+		distinct:    r.Distinct,
+		sum:         r.Sum,
+		laterSteps:  len(r.Then),
+		unit:        1,
+		minCount:    math.MaxInt64,
+		minWindow:   math.MaxInt64,
+	}
 	if t.distinct != "" {
-		t.tally.seen, t.before.seen = map[int64]int{}, map[int64]int{}
+		t.tally.seen = map[int64]int{}
+		t.trailing.seen = map[int64]int{}
 	}
 	if t.sum != "" {
 		t.unit = Unit
 	}
-	t.add(r)
+	t.addRule(r)
 	return t
 }
 
-func (t *table) add(r Rule) {
-	x := rule{r.Count * t.unit, int64(r.Window / step), steps(r.Since), &r}
-	t.least, t.most = min(t.least, x.count), max(t.most, x.count)
-	t.shortest, t.longest = min(t.shortest, x.window), max(t.longest, x.window)
-	i, _ := slices.BinarySearchFunc(t.rules, x.window+1, func(r rule, w int64) int { return cmp.Compare(r.window, w) })
-	t.rules = slices.Insert(t.rules, i, x)
-	t.chartOf(x.window)
+func (t *table) addRule(r Rule) {
+	added := tableRule{r.Count * t.unit, int64(r.Window / tick), toTicks(r.Since), &r}
+	t.minCount = min(t.minCount, added.count)
+	t.maxCount = max(t.maxCount, added.count)
+	t.minWindow = min(t.minWindow, added.window)
+	t.maxWindow = max(t.maxWindow, added.window)
+	i, _ := slices.BinarySearchFunc(t.rules, added.window+1, func(r tableRule, w int64) int {
+		return cmp.Compare(r.window, w)
+	})
+	t.rules = slices.Insert(t.rules, i, added)
+	t.ensureChart(added.window)
 }
 
-func (t *table) take(s *taken, at int64, input int) {
-	about, n := t.e.subjects(s, t.per), max(s.Count, 1)
+func (t *table) countSignal(s *pendingSignal, at int64, input int) {
+	set := t.engine.resolveSubjects(s, t.grouping)
+	n := max(s.Count, 1)
 	var one [1]string
 	var values []string
 	if t.sum != "" {
@@ -86,231 +101,263 @@ func (t *table) take(s *taken, at int64, input int) {
 	} else if t.distinct != "" {
 		values = s.Values(t.distinct, &one)
 	}
-	if len(about.subjects) == 0 || n <= 0 || t.distinct != "" && len(values) == 0 {
-		t.skip(s.Signal)
+	if len(set.subjects) == 0 || n <= 0 || t.distinct != "" && len(values) == 0 {
+		t.countSkipped(s.Signal)
 		return
 	}
 	if input == 0 {
-		t.note(s, at, n)
+		t.addToCharts(s, at, n)
 	}
-	if t.then > 0 {
-		n = stepMoment(input, min(n, t.most))
+	if t.laterSteps > 0 {
+		n = encodeStep(input, min(n, t.maxCount))
 	}
-	a := asked{s: s.Signal, m: moment{at, n}, now: s.now}
-	t.sweep(a.now)
-	for i := range about.subjects {
-		if a.who, a.id = &about.subjects[i], about.ids[i]; t.distinct == "" {
-			t.count(&a)
+	eval := evaluation{signal: s.Signal, sample: sample{at, n}, now: s.now}
+	t.sweepShards(eval.now)
+	for i := range set.subjects {
+		eval.subject = &set.subjects[i]
+		eval.id = set.ids[i]
+		if t.distinct == "" {
+			t.countSample(&eval)
 		}
 		for _, v := range values {
-			a.m.n = t.hash(s.Signal, v)
-			t.count(&a)
+			eval.sample.n = t.hashValue(s.Signal, v)
+			t.countSample(&eval)
 		}
 	}
 }
 
-// hash returns what stands for a value. Users of different orgs are different.
-func (t *table) hash(s *Signal, value string) int64 {
-	h := maphash.String(t.e.seed, value)
+// hashValue returns the hash that represents a distinct value. Users of different organizations get different hashes.
+func (t *table) hashValue(s *Signal, value string) int64 {
+	h := maphash.String(t.engine.seed, value)
 	if t.distinct == "user" && len(s.Orgs) > 0 {
-		h += 31 * maphash.String(t.e.seed, s.Orgs[0])
+		h += 31 * maphash.String(t.engine.seed, s.Orgs[0])
 	}
 	return int64(h)
 }
 
-// look reports the rules that are reached at a moment which a place has just taken. p may be nil.
-func (t *table) look(p *place, a *asked) {
-	switch a.p, a.next = p, 0; {
-	case p == nil:
-	case t.then > 0:
-		t.askSequence(a)
-	case p.total >= t.least && (p.slack <= 0 || a.m.at < p.looked):
-		t.ask(a)
+// evaluateIfNeeded evaluates the rules for a sample that was just added to a tracker, unless the tracker's total or
+// slack shows that no threshold can be reached. tr may be nil.
+func (t *table) evaluateIfNeeded(tr *tracker, eval *evaluation) {
+	eval.tracker = tr
+	eval.firingIndex = 0
+	switch {
+	case tr == nil:
+	case t.laterSteps > 0:
+		t.evaluateSequence(eval)
+	case tr.total >= t.minCount && (tr.slack <= 0 || eval.sample.at < tr.evaluatedFrom):
+		t.evaluateRules(eval)
 	}
 }
 
-// ask looks at each rule, and notes how much more there must be before any of them can be reached, so that until
-// then a signal costs the same however many rules there are.
+// evaluateRules reports each rule whose threshold the evaluation's sample reaches. It also stores the slack, which is
+// how much more must be counted before any threshold can be reached. Until the slack is used up, the cost of a signal
+// does not depend on the number of rules.
 //
-// A period around the moment holds at most what the one that ends at it holds, and all that is newer. Only if that
-// leaves the answer open are the periods compared.
-func (t *table) ask(a *asked) {
-	p, m, now := a.p, a.m, a.now
-	left, newer := len(p.moments), int64(0)
-	for ; left > 0 && p.moments[left-1].at > m.at; left-- {
+// The window that ends at the sample gives a lower bound for the count, and adding all newer samples gives an upper
+// bound. The windows around the sample are compared only if the threshold is between these bounds.
+func (t *table) evaluateRules(eval *evaluation) {
+	tr := eval.tracker
+	s := eval.sample
+	now := eval.now
+	left := len(tr.samples)
+	newer := int64(0)
+	for ; left > 0 && tr.samples[left-1].at > s.at; left-- {
 		if t.distinct == "" {
-			newer = plus(newer, p.moments[left-1].n)
+			newer = addSaturating(newer, tr.samples[left-1].n)
 		} else {
 			newer++
 		}
 	}
-	t.before.reset()
-	p.slack, p.looked = math.MaxInt64, m.at
-	var least, fullest int64 // of the periods of this window; fullest may still be that of a shorter one
+	t.trailing.reset()
+	tr.slack = math.MaxInt64
+	tr.evaluatedFrom = s.at
+	// Both counts are for the current window length, but fullest may still be that of a shorter window.
+	var lower, fullest int64
 	compared := false
 	for i := range t.rules {
 		r := &t.rules[i]
 		if i == 0 || r.window != t.rules[i-1].window {
-			for ; left > 0 && p.moments[left-1].at >= m.at-r.window; left-- {
-				t.before.add(p.moments[left-1].n)
+			for ; left > 0 && tr.samples[left-1].at >= s.at-r.window; left-- {
+				t.trailing.addValue(tr.samples[left-1].n)
 			}
-			least, compared = t.before.total(), false
+			lower = t.trailing.total()
+			compared = false
 		}
-		most := plus(least, newer)
-		if p.slack = min(p.slack, r.count-most); most < r.count || now-m.at > r.window || now < r.since {
+		upper := addSaturating(lower, newer)
+		tr.slack = min(tr.slack, r.count-upper)
+		if upper < r.count || now-s.at > r.window || now < r.since {
 			continue
 		}
-		if max(least, fullest) < r.count && !compared {
-			fullest, compared = t.fullest(p.moments, m.at, r.window), true
+		if max(lower, fullest) < r.count && !compared {
+			fullest = t.findMaxInWindow(tr.samples, s.at, r.window)
+			compared = true
 		}
-		if n := max(least, fullest); n >= r.count {
-			t.reached(a, i, n)
+		if n := max(lower, fullest); n >= r.count {
+			t.reportFiring(eval, i, n)
 		}
 	}
 }
 
-// fullest returns the most that a period of this length around a moment holds.
-func (t *table) fullest(all []moment, at, window int64) (most int64) {
+// findMaxInWindow returns the highest count of any window of the given length around the time at.
+func (t *table) findMaxInWindow(samples []sample, at, window int64) (highest int64) {
 	t.tally.reset()
-	first := from(all, at-window)
-	for i := first; i < len(all) && all[i].at <= at+window; i++ {
-		for ; all[first].at < all[i].at-window; first++ {
-			t.tally.drop(all[first].n)
+	first := searchSamples(samples, at-window)
+	for i := first; i < len(samples) && samples[i].at <= at+window; i++ {
+		for ; samples[first].at < samples[i].at-window; first++ {
+			t.tally.removeValue(samples[first].n)
 		}
-		t.tally.add(all[i].n)
-		most = max(most, t.tally.total())
+		t.tally.addValue(samples[i].n)
+		highest = max(highest, t.tally.total())
 	}
-	return most
+	return highest
 }
 
-// from returns the index of the first moment that is not before a time.
-func from(all []moment, at int64) int {
-	return sort.Search(len(all), func(i int) bool { return all[i].at >= at })
+// searchSamples returns the index of the first sample whose time is at or after at.
+func searchSamples(samples []sample, at int64) int {
+	return sort.Search(len(samples), func(i int) bool { return samples[i].at >= at })
 }
 
-// asked is a signal for one subject, while it is counted and the rules are asked in their order.
-type asked struct {
-	who  *Subject
-	id   uint64
-	s    *Signal
-	m    moment
-	now  int64
-	p    *place
-	next int // into its marks
+// evaluation is one signal for one subject, while a table counts it and evaluates its rules in order.
+type evaluation struct {
+	subject     *Subject
+	id          uint64
+	signal      *Signal
+	sample      sample
+	now         int64
+	tracker     *tracker
+	firingIndex int // firingIndex is the current position in tracker.firings.
 }
 
-// reached notes that rule i is reached with n, and reports it if that is news.
-func (t *table) reached(a *asked, i int, n int64) {
-	r, p := &t.rules[i], a.p
-	for a.next < len(p.marks) && p.marks[a.next].rule < i {
-		a.next++
+// reportFiring records that rule i has reached its threshold with the count n. It always reports a new firing. It
+// reports an ongoing one at most once a second, unless its total has grown tenfold or AskAgain was called.
+func (t *table) reportFiring(eval *evaluation, i int, n int64) {
+	r := &t.rules[i]
+	tr := eval.tracker
+	for eval.firingIndex < len(tr.firings) && tr.firings[eval.firingIndex].rule < i {
+		eval.firingIndex++
 	}
-	known := a.next < len(p.marks) && p.marks[a.next].rule == i
+	known := eval.firingIndex < len(tr.firings) && tr.firings[eval.firingIndex].rule == i
 	if !known {
-		before := cap(p.marks)
-		p.marks = slices.Insert(p.marks, a.next, mark{})
-		t.grow(int64(cap(p.marks)-before) * markBytes)
+		before := cap(tr.firings)
+		tr.firings = slices.Insert(tr.firings, eval.firingIndex, firingState{})
+		t.addBytes(int64(cap(tr.firings)-before) * firingBytes)
 	}
-	k := &p.marks[a.next]
-	again := known && a.m.at <= k.last+r.window
+	state := &tr.firings[eval.firingIndex]
+	again := known && eval.sample.at <= state.lastReached+r.window
 	if again {
-		t.extend(k, a.m)
-		k.last = max(k.last, a.m.at)
-		if (k.total < k.grown || k.grown == math.MaxInt64) && k.round == t.e.round && a.m.at < k.told+second {
+		t.addToFiring(state, eval.sample)
+		state.lastReached = max(state.lastReached, eval.sample.at)
+		if (state.total < state.nextTenfold || state.nextTenfold == math.MaxInt64) && state.round == t.engine.round &&
+			eval.sample.at < state.lastReported+ticksPerSecond {
 			return
 		}
 	} else {
-		t.grow(-int64(len(k.values)) * valueBytes)
-		*k = mark{rule: i, last: a.m.at}
-		if t.distinct != "" && !p.pooled() {
-			k.values = map[int64]struct{}{}
-			for _, m := range p.moments[from(p.moments, a.m.at-r.window):] {
-				t.extend(k, m)
+		t.addBytes(-int64(len(state.values)) * valueBytes)
+		*state = firingState{rule: i, lastReached: eval.sample.at}
+		if t.distinct != "" && !tr.isPool() {
+			state.values = map[int64]struct{}{}
+			for _, s := range tr.samples[searchSamples(tr.samples, eval.sample.at-r.window):] {
+				t.addToFiring(state, s)
 			}
 		}
-		k.total = n
+		state.total = n
 	}
-	if k.total >= k.grown {
-		k.grown = nextTenfold(k.total, r.count)
+	if state.total >= state.nextTenfold {
+		state.nextTenfold = nextTenfold(state.total, r.count)
 	}
-	k.told, k.round = max(k.told, a.m.at), t.e.round
-	f := Firing{Trigger: r.Name, Subject: *a.who, At: timeOf(a.m.at), Count: n / t.unit, Total: k.total / t.unit, Again: again, Rough: a.now <= p.rough, Signal: a.s}
-	if a.now <= p.mixed {
-		f.Subject, f.Shared = a.who.Unnamed(), true
+	state.lastReported = max(state.lastReported, eval.sample.at)
+	state.round = t.engine.round
+	f := Firing{
+		Trigger: r.Name,
+		Subject: *eval.subject,
+		At:      toTime(eval.sample.at),
+		Count:   n / t.unit,
+		Total:   state.total / t.unit,
+		Again:   again,
+		Rough:   eval.now <= tr.inexactUntil,
+		Signal:  eval.signal,
 	}
-	t.e.out = append(t.e.out, f)
+	if eval.now <= tr.sharedUntil {
+		f.Subject = eval.subject.Unnamed()
+		f.Shared = true
+	}
+	t.engine.firings = append(t.engine.firings, f)
 }
 
-// nextTenfold returns the least total with more Tenfolds than this one, or else the largest int64.
+// nextTenfold returns the smallest total for which Tenfolds is higher than for this one. It returns the largest int64
+// if there is none.
 func nextTenfold(total, count int64) int64 {
 	for count <= math.MaxInt64/10 {
-		if count *= 10; count > total {
+		count *= 10
+		if count > total {
 			return count
 		}
 	}
 	return math.MaxInt64
 }
 
-// extend adds a moment to the total of a firing.
-func (t *table) extend(k *mark, m moment) {
+// addToFiring adds a sample to the total of a firing.
+func (t *table) addToFiring(state *firingState, s sample) {
 	switch {
-	case t.then > 0:
-		if step, n := m.step(); step == 0 {
-			k.total += n
+	case t.laterSteps > 0:
+		if step, n := s.decodeStep(); step == 0 {
+			state.total += n
 		}
 	case t.distinct == "":
-		k.total = plus(k.total, m.n)
-	case k.values != nil && len(k.values) < maxValues && t.fits(valueBytes, forNew):
-		if _, known := k.values[m.n]; !known {
-			k.values[m.n] = struct{}{}
-			k.total++
-			t.grow(valueBytes)
+		state.total = addSaturating(state.total, s.n)
+	case state.values != nil && len(state.values) < maxFiringValues && t.hasRoom(valueBytes, newSubjectShare):
+		if _, known := state.values[s.n]; !known {
+			state.values[s.n] = struct{}{}
+			state.total++
+			t.addBytes(valueBytes)
 		}
 	}
 }
 
-// advance makes room in a table whose signals have stopped.
-func (t *table) advance(complete int64) { t.sweep(complete) }
+// advanceTo releases the memory of expired subjects, even if the table gets no more signals.
+func (t *table) advanceTo(complete int64) { t.sweepShards(complete) }
 
-func (t *table) status(now int64, into map[string]Status) {
-	subjects, reached := len(t.pools)-t.hiddenPools, make([]int, len(t.rules))
-	note := func(p *place) {
-		for i := 0; p != nil && !p.hidden && i < len(p.marks); i++ {
-			if k := &p.marks[i]; now <= k.last+t.rules[k.rule].window {
-				reached[k.rule]++
+func (t *table) collectStatus(now int64, into map[string]Status) {
+	subjects := len(t.pools) - t.hiddenPools
+	reached := make([]int, len(t.rules))
+	countReached := func(tr *tracker) {
+		for i := 0; tr != nil && !tr.hidden && i < len(tr.firings); i++ {
+			if state := &tr.firings[i]; now <= state.lastReached+t.rules[state.rule].window {
+				reached[state.rule]++
 			}
 		}
 	}
 	for i := range t.shards {
-		subjects += t.shards[i].open
-		for _, p := range t.shards[i].places {
-			note(p)
+		subjects += t.shards[i].visible
+		for _, tr := range t.shards[i].trackers {
+			countReached(tr)
 		}
 	}
-	for _, p := range t.pools {
-		note(p)
+	for _, tr := range t.pools {
+		countReached(tr)
 	}
 	for i := range t.rules {
-		v := t.statusOf(t.rules[i].Rule, now, t.unit)
-		v.Subjects, v.Reached = subjects, reached[i]
+		v := t.buildStatus(t.rules[i].Rule, now, t.unit)
+		v.Subjects = subjects
+		v.Reached = reached[i]
 		into[t.rules[i].Name] = v
 	}
 }
 
-func (t *table) firsts(into map[string]time.Time) {
+func (t *table) collectFirsts(into map[string]time.Time) {
 	for _, r := range t.rules {
-		if first := t.firstOf(r.Rule); !first.IsZero() {
+		if first := t.findFirstSignal(r.Rule); !first.IsZero() {
 			into[r.Name] = first
 		}
 	}
 }
 
-func (t *table) overdue() (Late, bool) {
+func (t *table) takeLate() (Late, bool) {
 	var rules []Rule
 	for _, r := range t.rules {
-		if t.late.most > r.window && t.late.arrived >= r.since {
+		if t.late.maxDelay > r.window && t.late.lastArrival >= r.since {
 			rules = append(rules, *r.Rule)
 		}
 	}
-	return t.late.take(rules)
+	return t.late.takeSignals(rules)
 }

@@ -1,22 +1,24 @@
-// Package trigger counts signals and says when a trigger of the plan is reached.
+// Package trigger counts signals and reports when a trigger of the plan reaches its threshold.
 //
-// A count, a sum, a number of different values and a sequence stay reached whatever comes later, so
-// they are asked with each signal: a rule is reached at a signal if some period as long as its window,
-// both ends included, holds that signal and what the rule asks for. A share and an absence can be undone
-// by signals that are still under way, so they are asked at each whole second up to which the signals
-// are complete (Engine.Advance), over the window that ends there. Where a rule is reached it fires,
-// unless it was reached for the same subject within one window before.
+// Later signals cannot undo a count, a sum, a number of distinct values or a sequence, so these rules are evaluated
+// with each signal. Such a rule reaches its threshold at a signal if some period as long as its window, with both
+// ends included, contains that signal and everything that the rule requires.
+//
+// Signals that have not arrived yet can undo a share or an absence. These rules are therefore evaluated at each whole
+// second up to which all signals have arrived (see Engine.Advance), over the window that ends at that second.
+//
+// A rule fires when it reaches its threshold, unless it already did so for the same subject within the previous
+// window.
 //
 // Guarantees:
-//   - The order in which signals arrive makes no difference to which subjects fire, if none
-//     arrives later than its window. A later one is counted and makes nothing fire; see Late.
-//   - Times are those at which things were observed, in steps of 10 ms. A signal from the future
-//     counts as observed at its arrival. For an absence, so do a repetition and an alert that fires.
-//   - The counts never take more memory than Config.Memory. A subject for which there is no room is
-//     counted together with others, and their firings say so (Firing.Shared). Nothing that was counted
-//     before is forgotten for it.
+//   - The order in which signals arrive does not change which subjects fire, as long as no signal is more than a
+//     window late. A later signal is counted, but makes nothing fire. See Late.
+//   - A signal counts at the time when it was observed, with a resolution of 10 ms. A signal from the future counts
+//     at its arrival. For an absence, a repeated signal and a firing alert also count at their arrival.
+//   - The counts never use more memory than Config.Memory. A subject for which there is no room is counted together
+//     with others, and their firings have Firing.Shared set. No earlier count is dropped to make room.
 //
-// An Engine does no input or output, and reads no clock. It is not safe for concurrent use.
+// An Engine does no I/O and reads no clock. It is not safe for concurrent use.
 package trigger
 
 import (
@@ -30,28 +32,37 @@ import (
 	"andon/signaltype"
 )
 
-// Firing says that a trigger is reached.
+// Firing reports that a trigger has reached its threshold.
 type Firing struct {
 	Trigger string
 	Subject Subject
-	At      time.Time // when the signal was observed that reached it; for a share or an absence, the end of the window
-	Count   int64     // what a window around that time holds, at least; of a sum, in wholes
-	Whole   int64     // of a share: the signals of which Count is a part
-	Total   int64     // Count when it fired, and all that was added at signals that reached it again
-	Again   bool      // it goes on: it was reached for this subject within one window before. See Engine.AskAgain
-	Shared  bool      // the count may include other subjects, so Subject names none
-	Rough   bool      // the count may include signals from just outside the window, or signals were lost in it
-	Late    bool      // it was found by Late.Look
-	Signal  *Signal   // the signal at which it is reached; nil for a share or an absence
+	// At is when the deciding signal was observed. For a share or an absence, it is the end of the window.
+	At time.Time
+	// Count is a lower bound for the count in a window around At. For a sum, it is in whole units.
+	Count int64
+	// Whole is the denominator of a share, whose numerator is Count.
+	Whole int64
+	// Total is the Count of the first firing, plus what later signals added while the firing went on.
+	Total int64
+	// Again means that the subject also reached the threshold within the previous window. See Engine.AskAgain.
+	Again bool
+	// Shared means that the count may include other subjects, so Subject names no model or caller.
+	Shared bool
+	// Rough means that the count may include signals from just outside the window, or that signals were lost.
+	Rough bool
+	// Late means that Late.Look found the firing.
+	Late bool
+	// Signal is the deciding signal. It is nil for a share or an absence.
+	Signal *Signal
 }
 
-// Config is the size of an engine.
+// Config sets the size of an engine.
 type Config struct {
-	// Memory is how many bytes the counts may take; 0 means DefaultMemory. Rules that count the same get
-	// half of it at most. Each such set needs some kilobytes, however little it is.
+	// Memory is how many bytes the counts may use. 0 means DefaultMemory. A set of rules that count the same thing
+	// gets at most half of it. Each such set needs a few kilobytes, however low Memory is.
 	Memory int64
 
-	times int // for tests: replaces sequenceTimes and lookSignals
+	batchLimit int // Tests set this to replace maxSequenceSamples and maxSortedSignals.
 }
 
 // DefaultMemory is 1 GiB.
@@ -60,20 +71,20 @@ const DefaultMemory = 1 << 30
 // Engine counts signals for a set of rules.
 type Engine struct {
 	cfg      Config
-	routes   map[string]*routes // by type of signal
+	routes   map[string]*routeIndex // The key is the type of signal.
 	counters []counter
-	gauges   map[string]*gauge // by rule
+	periodic map[string]*periodicCounter // The key is the name of the rule.
 	seed     maphash.Seed
-	bytes    int64 // taken by all counters
-	round    int   // how often AskAgain was called
+	bytes    int64 // bytes is the memory that all counters use.
+	round    int   // round counts the calls of AskAgain.
 
-	lateSubjects int // so many are remembered
+	lateSubjects int // lateSubjects counts the subjects of late signals that the counters remember.
 
-	taken [ahead]taken
-	out   []Firing
+	batch   [preloadBatch]pendingSignal
+	firings []Firing
 
-	// Buffers: for the subject that is being counted, and for the shard that is being rebuilt.
-	unpacked place
+	// These buffers are reused for the subject that is being counted and the shard that is being rebuilt.
+	unpacked tracker
 	record   []byte
 	slots    []slot
 	records  []byte
@@ -81,138 +92,153 @@ type Engine struct {
 	preloader preloader
 }
 
-// New returns an engine for these rules. Rules that count the same by the same subject share their
-// counts, so that a signal costs little more with a thousand of them. The error names a rule whose
-// condition or Per is wrong.
+// New returns an engine for these rules. Rules that count the same thing with the same Per share their counts, so a
+// thousand such rules cost little more than one. The error names a rule whose condition or Per is invalid.
 func New(cfg Config, rules []Rule) (*Engine, error) {
 	cfg.Memory = cmp.Or(cfg.Memory, DefaultMemory)
-	e := &Engine{cfg: cfg, routes: map[string]*routes{}, gauges: map[string]*gauge{}, seed: maphash.MakeSeed()}
+	e := &Engine{
+		cfg:      cfg,
+		routes:   map[string]*routeIndex{},
+		periodic: map[string]*periodicCounter{},
+		seed:     maphash.MakeSeed(),
+	}
 	tables := map[string]*table{}
 	for _, r := range rules {
-		if err := e.add(r, tables); err != nil {
+		if err := e.addRule(r, tables); err != nil {
 			return nil, fmt.Errorf("trigger %s: %w", r.Name, err)
 		}
 	}
 	for _, t := range tables {
-		t.sharedMask = t.poolMask()
+		t.poolMask = t.computePoolMask()
 	}
 	return e, nil
 }
 
-// add adds a rule to the table that counts the same, or to a counter of its own.
-func (e *Engine) add(r Rule, tables map[string]*table) error {
-	if !slices.Contains(pers[:], r.Per) {
+// addRule adds a rule to the table that already counts the same thing, or creates a counter for it.
+func (e *Engine) addRule(r Rule, tables map[string]*table) error {
+	if !slices.Contains(groupings[:], r.Per) {
 		return fmt.Errorf("cannot count signals per %q; use model, org, user or key", r.Per)
 	}
 	var c counter
-	var u *usage
+	var base *counterBase
 	matches := append([]Match{r.Match}, r.Then...)
 	if r.Periodic() {
-		g := newGauge(e, r)
-		c, u, e.gauges[r.Name] = g, &g.usage, g
+		periodic := newPeriodicCounter(e, r)
+		c = periodic
+		base = &periodic.counterBase
+		e.periodic[r.Name] = periodic
 		if r.Of != "" {
-			matches = append(matches, r.whole())
+			matches = append(matches, r.matchWhole())
 		}
 	} else {
-		id := r.counts()
+		id := r.makeTableKey()
 		if t := tables[id]; t != nil {
-			t.add(r)
+			t.addRule(r)
 			return nil
 		}
 		t := newTable(e, r)
-		c, u, tables[id] = t, &t.usage, t
+		c = t
+		base = &t.counterBase
+		tables[id] = t
 	}
 	e.counters = append(e.counters, c)
 	for i, m := range matches {
-		if err := e.route(m, &route{to: c, input: i, usage: u, absent: r.Absent}); err != nil {
+		if err := e.addRoute(m, &route{counter: c, input: i, base: base, absent: r.Absent}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// counts identifies what a rule counts, and by whom.
-func (r *Rule) counts() string {
+// makeTableKey returns a key that is equal for rules that can share a table.
+func (r *Rule) makeTableKey() string {
 	id := fmt.Sprintf("%q %q %q %q", r.Match, r.Per, r.Distinct, r.Sum)
 	switch {
-	case r.Distinct != "": // see table.trim
-		id += fmt.Sprint(bits.Len64(uint64(r.Window / step)))
+	case r.Distinct != "": // trimSamples needs windows that differ by less than a factor of two.
+		id += fmt.Sprint(bits.Len64(uint64(r.Window / tick)))
 	case len(r.Then) > 0:
 		id += r.Digest()
 	}
 	return id
 }
 
-// Take counts a signal, and returns the rules that are reached at it. Signals are taken in the order
-// of their arrival. The result is valid until the next call of Take, TakeAll or Advance.
+// Take counts a signal, and returns the firings that it causes. Pass signals in the order of their arrival. The
+// result is valid until the next call of Take, TakeAll or Advance.
 func (e *Engine) Take(s *Signal) []Firing {
 	return e.TakeAll([]*Signal{s})
 }
 
-// ahead is for how many signals at once an engine loads the counts.
-const ahead = 16
+// preloadBatch is the number of signals whose counts an engine preloads at once.
+const preloadBatch = 16
 
-// TakeAll is Take for several signals, in their order, and faster.
+// TakeAll counts several signals in order. It is faster than calling Take for each.
 func (e *Engine) TakeAll(signals []*Signal) []Firing {
-	e.out = e.out[:0]
-	for some := range slices.Chunk(signals, ahead) {
-		all := e.taken[:len(some)]
-		for i, s := range some {
-			x := &all[i]
-			x.Signal, x.now, x.known, x.matched = s, steps(s.Received), [len(pers)]bool{}, x.matched[:0]
+	e.firings = e.firings[:0]
+	for chunk := range slices.Chunk(signals, preloadBatch) {
+		all := e.batch[:len(chunk)]
+		for i, s := range chunk {
+			pending := &all[i]
+			pending.Signal = s
+			pending.now = toTicks(s.Received)
+			pending.known = [len(groupings)]bool{}
+			pending.matched = pending.matched[:0]
 			if routes := e.routes[s.Type]; routes != nil {
-				x.matched = routes.match(x.matched, s)
+				pending.matched = routes.appendMatches(pending.matched, s)
 			}
 		}
-		e.preload(all)
+		e.preloadCounts(all)
 		for i := range all {
-			x, at := &all[i], all[i].observed()
-			for _, r := range x.matched {
-				if r.absent && (x.Repeated || x.Type == signaltype.AlertFiring) { // it still goes on, however long ago it began
-					r.to.take(x, x.now, r.input)
+			pending := &all[i]
+			at := all[i].observedTick()
+			for _, r := range pending.matched {
+				if r.absent && (pending.Repeated || pending.Type == signaltype.AlertFiring) {
+					// The condition still holds, however long ago it began, so the signal counts at its arrival.
+					r.counter.countSignal(pending, pending.now, r.input)
 				} else {
-					r.to.take(x, at, r.input)
+					r.counter.countSignal(pending, at, r.input)
 				}
 			}
 		}
 	}
-	return e.out
+	return e.firings
 }
 
-// taken is a signal while it is counted.
-type taken struct {
+// pendingSignal is a signal while it is being counted.
+type pendingSignal struct {
 	*Signal
-	now     int64 // when it arrived
-	matched []*route
-	known   [len(pers)]bool // which of about are set
-	about   [len(pers)]about
+	now      int64 // now is when the signal arrived.
+	matched  []*route
+	known    [len(groupings)]bool // known says which elements of subjects have been computed.
+	subjects [len(groupings)]subjectSet
 }
 
-// pers are the values of Rule.Per.
-var pers = [...]string{"", "model", "org", "user", "key"}
+// groupings lists the valid values of Rule.Per.
+var groupings = [...]string{"", "model", "org", "user", "key"}
 
-// about is whom a signal is about, for one of pers.
-type about struct {
+// subjectSet holds the subjects of a signal for one of groupings, and their hashes.
+type subjectSet struct {
 	subjects []Subject
 	ids      []uint64
 }
 
-// subjects returns whom a signal is about. per is an index into pers.
-func (e *Engine) subjects(s *taken, per int) *about {
-	a := &s.about[per]
+// resolveSubjects returns the subjects of a signal, and computes them only once. per is an index into groupings.
+func (e *Engine) resolveSubjects(s *pendingSignal, per int) *subjectSet {
+	a := &s.subjects[per]
 	if !s.known[per] {
-		s.known[per], a.subjects, a.ids = true, s.subjects(a.subjects[:0], pers[per]), a.ids[:0]
-		for _, who := range a.subjects {
-			a.ids = append(a.ids, e.id(who))
+		s.known[per] = true
+		a.subjects = s.appendSubjects(a.subjects[:0], groupings[per])
+		a.ids = a.ids[:0]
+		for _, subject := range a.subjects {
+			a.ids = append(a.ids, e.hashSubject(subject))
 		}
 	}
 	return a
 }
 
-// id returns the hash of a subject. Its highest bit is set for exercises and marked signals.
-func (e *Engine) id(who Subject) uint64 {
-	id := maphash.Comparable(e.seed, who) >> 1
-	if who.Exercise || who.Marking != "" {
+// hashSubject returns the ID of a subject. Its highest bit is set for exercises and marked signals.
+func (e *Engine) hashSubject(subject Subject) uint64 {
+	id := maphash.Comparable(e.seed, subject) >> 1
+	if subject.Exercise || subject.Marking != "" {
 		id |= 1 << 63
 	}
 	return id
@@ -221,34 +247,37 @@ func (e *Engine) id(who Subject) uint64 {
 // Reads reports whether a rule counts signals of a type.
 func (e *Engine) Reads(signal string) bool { return e.routes[signal] != nil }
 
-// Advance says that the signals that were observed up to a time have been taken, and returns the shares
-// and absences that are reached up to then. The result is valid until the next call of Take or Advance.
+// Advance tells the engine that it has received all signals that were observed up to a time. It returns the firings
+// of shares and absences up to that time. The result is valid until the next call of Take or Advance.
 func (e *Engine) Advance(complete time.Time) []Firing {
-	e.out = e.out[:0]
+	e.firings = e.firings[:0]
 	for _, c := range e.counters {
-		c.advance(steps(complete))
+		c.advanceTo(toTicks(complete))
 	}
-	return e.out
+	return e.firings
 }
 
-// AskAgain has each firing that goes on reported at its next signal. Without it, that is reported at
-// most once a second, and when its total has grown tenfold.
+// AskAgain makes the engine report each ongoing firing at its next signal. Otherwise, an ongoing firing is reported
+// at most once a second, and whenever its total has grown tenfold.
 func (e *Engine) AskAgain() { e.round++ }
 
-// Gap says that signals for a rule may have been lost in a period. An absence is not reached while its
-// window overlaps the period, and a share is Rough then. Other rules stay reached whatever was lost.
+// Gap tells the engine that signals for a rule may have been lost in a period. While the rule's window overlaps the
+// period, an absence does not fire, and the firings of a share are Rough. Other rules are not affected, because lost
+// signals cannot undo their firings.
 func (e *Engine) Gap(rule string, from, to time.Time) {
-	if g := e.gauges[rule]; g != nil {
-		g.gap(steps(from), steps(to))
+	if c := e.periodic[rule]; c != nil {
+		c.addGap(toTicks(from), toTicks(to))
 	}
 }
 
-// Bytes returns how much memory the counts take.
+// Bytes returns how much memory the counts use.
 func (e *Engine) Bytes() int64 { return e.bytes }
 
-// Tenfolds returns how often a total is ten times a rule's count: 0 below 10 × count, 1 below 100 × count.
+// Tenfolds returns how many times a total has grown tenfold from a rule's count. The result is 0 below 10 × count, 1
+// below 100 × count, and so on.
 func Tenfolds(total, count int64) (n int) {
-	for total /= 10; total >= max(count, 1); total /= 10 {
+	total /= 10
+	for ; total >= max(count, 1); total /= 10 {
 		n++
 	}
 	return n

@@ -71,14 +71,14 @@ func TestMemoryStands(t *testing.T) {
 	e.Take(by("mallory", noon))
 	shared := 0
 	for i := range 200_000 {
-		for _, f := range e.Take(by(fmt.Sprint("u-", i), noon.Add(time.Duration(i)*step))) {
+		for _, f := range e.Take(by(fmt.Sprint("u-", i), noon.Add(time.Duration(i)*tick))) {
 			if !f.Shared || f.Subject.User != "" {
 				t.Fatalf("%+v fired after one signal", f)
 			}
 			shared++
 		}
 	}
-	end := noon.Add(200_000 * step)
+	end := noon.Add(200_000 * tick)
 	if shared == 0 || !e.Status(end)["hits"].Full {
 		t.Error("no count was shared: the test does not reach the bound")
 	}

@@ -6,99 +6,108 @@ import (
 	"slices"
 )
 
-// trim drops what cannot change whether a rule is reached.
+// trimSamples drops the samples that cannot change whether a rule reaches its threshold.
 //
-// What is older than two windows is in no period around a signal that is asked about: such a signal
-// is at most one window old.
+// Rules are evaluated only for signals that are at most one window old. A sample that is older than two windows
+// cannot share a window with such a signal.
 //
-// Of the rest, the newest that make twice the largest count are enough. Take a signal at t, at most
-// one window old, and something dropped, d, in a period around it. What was kept is newer than d and
-// not newer than now. Either half of it lies between d and t, and the period that ends at t holds
-// it; or half of it lies after t, and the period that begins at t holds it. So the rule is reached
-// without d.
+// Of the remaining samples, it is enough to keep the newest ones that add up to twice the largest threshold. To see
+// why, take a signal at time t that is at most one window old, and a dropped sample d in a window around t. All kept
+// samples are between d and now. If half of them are between d and t, the window that ends at t contains that half.
+// Otherwise, half of them are after t, and the window that starts at t contains that half. In both cases, the rule
+// reaches its threshold without d.
 //
-// Where different values are counted, of three moments with the same value within the shortest
-// window the middle one is dropped: a period that holds it holds one of the others. The windows of
-// such a table differ by less than a factor of two, so that a value keeps a few moments only.
-func (t *table) trim(p *place, now int64) {
-	all := t.live(p, now)
-	if t.then > 0 {
-		all = t.trimSequence(p, all)
+// If a table of distinct values has three samples with the same value within its shortest window, the middle one is
+// dropped, because any window that contains it also contains one of the others. The windows of such a table differ by
+// less than a factor of two, so only a few samples of each value remain.
+func (t *table) trimSamples(tr *tracker, now int64) {
+	samples := t.listLiveSamples(tr, now)
+	if t.laterSteps > 0 {
+		samples = t.trimSequence(tr, samples)
 	} else {
-		all = t.newest(p, all)
+		samples = t.keepNewest(tr, samples)
 	}
-	most, periods := maxMoments, int64(maxMoments/4)
-	if p.pooled() {
-		most, periods = 2*poolPeriods, poolPeriods
+	limit := maxSamples
+	periods := int64(maxSamples / 4)
+	if tr.isPool() {
+		limit = 2 * poolPeriods
+		periods = poolPeriods
 	}
-	if t.then == 0 && t.distinct == "" && len(all) > most {
-		all, p.rough, p.slack = merged(all, t.longest/periods+1), now+2*t.longest, 0
+	if t.laterSteps == 0 && t.distinct == "" && len(samples) > limit {
+		samples = mergeSamples(samples, t.maxWindow/periods+1)
+		tr.inexactUntil = now + 2*t.maxWindow
+		tr.slack = 0
 	}
-	crowded := len(all) > cap(p.moments)*7/8 || len(all) == cap(p.moments)
-	if room := len(all) + len(all)/4 + 2; crowded || room < cap(p.moments)/2 { // so that the next signals need no trimming
-		p.moments = slices.Grow([]moment(nil), room)
+	crowded := len(samples) > cap(tr.samples)*7/8 || len(samples) == cap(tr.samples)
+	// The spare room lets the next signals in without another trim.
+	if room := len(samples) + len(samples)/4 + 2; crowded || room < cap(tr.samples)/2 {
+		tr.samples = slices.Grow([]sample(nil), room)
 	}
-	p.moments = append(p.moments[:0], all...)
+	tr.samples = append(tr.samples[:0], samples...)
 }
 
-// maxMoments is how many moments of signals or amounts a subject has before neighbours are merged.
-const maxMoments = 1 << 16
+// maxSamples is how many samples of counts or amounts a subject may have before adjacent ones are merged.
+const maxSamples = 1 << 16
 
-// newest returns the newest moments that make twice the largest count.
-func (t *table) newest(p *place, all []moment) []moment {
+// keepNewest returns the newest samples that add up to twice the largest threshold, and updates the tracker's total.
+func (t *table) keepNewest(tr *tracker, samples []sample) []sample {
 	if t.distinct != "" {
-		all = t.thin(all)
+		samples = t.dropRedundantValues(samples)
 	}
 	t.tally.reset()
-	keep := len(all)
-	for keep > 0 && t.tally.total() < 2*t.most {
+	keep := len(samples)
+	for keep > 0 && t.tally.total() < 2*t.maxCount {
 		keep--
-		t.tally.add(all[keep].n)
+		t.tally.addValue(samples[keep].n)
 	}
-	p.total = t.tally.total()
-	return all[keep:]
+	tr.total = t.tally.total()
+	return samples[keep:]
 }
 
-// thin drops each moment between two others of the same value within the shortest window.
-func (t *table) thin(all []moment) []moment {
+// dropRedundantValues drops each sample that lies between two others with the same value within the shortest window.
+func (t *table) dropRedundantValues(samples []sample) []sample {
 	const none = -1
-	kept := map[int64][2]int{} // the last two of each value that are kept
-	drop := make([]bool, len(all))
-	for i, m := range all {
-		two, seen := kept[m.n]
+	kept := map[int64][2]int{} // This has the indexes of the last two kept samples of each value.
+	drop := make([]bool, len(samples))
+	for i, s := range samples {
+		two, seen := kept[s.n]
 		switch {
 		case !seen:
 			two[1] = none
-		case two[0] != none && m.at-all[two[0]].at <= t.shortest:
+		case two[0] != none && s.at-samples[two[0]].at <= t.minWindow:
 			drop[two[1]] = true
 			two[1] = two[0]
 		}
-		kept[m.n] = [2]int{two[1], i}
+		kept[s.n] = [2]int{two[1], i}
 	}
 	i := 0
-	return slices.DeleteFunc(all, func(moment) bool { i++; return drop[i-1] })
+	return slices.DeleteFunc(samples, func(sample) bool {
+		i++
+		return drop[i-1]
+	})
 }
 
-// merged joins the moments of each period of this length at the time of its last.
-func merged(all []moment, period int64) []moment {
-	out := all[:1]
-	for _, m := range all[1:] {
-		if last := &out[len(out)-1]; last.at/period == m.at/period {
-			*last = moment{m.at, plus(last.n, m.n)}
+// mergeSamples merges the samples in each period of the given length into one, which has the time of the last of
+// them.
+func mergeSamples(samples []sample, period int64) []sample {
+	out := samples[:1]
+	for _, s := range samples[1:] {
+		if last := &out[len(out)-1]; last.at/period == s.at/period {
+			*last = sample{s.at, addSaturating(last.n, s.n)}
 		} else {
-			out = append(out, m)
+			out = append(out, s)
 		}
 	}
 	return out
 }
 
-// tally adds up moments: their sum, or the number of their different values.
+// tally computes the sum of samples, or the number of their distinct values.
 type tally struct {
-	high, low uint64        // the sum, which can be beyond an int64
-	seen      map[int64]int // nil: sums
+	high, low uint64        // The sum has 128 bits, because it can exceed an int64.
+	seen      map[int64]int // seen counts the samples of each value. It is nil for a sum.
 }
 
-// total returns the result, up to the largest int64.
+// total returns the result, or the largest int64 if the result is higher.
 func (t *tally) total() int64 {
 	switch {
 	case t.seen != nil:
@@ -109,7 +118,7 @@ func (t *tally) total() int64 {
 	return int64(min(t.low, math.MaxInt64))
 }
 
-func (t *tally) add(n int64) {
+func (t *tally) addValue(n int64) {
 	if t.seen != nil {
 		t.seen[n]++
 		return
@@ -119,17 +128,21 @@ func (t *tally) add(n int64) {
 	t.high += carry
 }
 
-func (t *tally) drop(n int64) {
+func (t *tally) removeValue(n int64) {
 	if t.seen == nil {
 		var borrow uint64
 		t.low, borrow = bits.Sub64(t.low, uint64(n), 0)
 		t.high -= borrow
-	} else if t.seen[n]--; t.seen[n] == 0 {
+		return
+	}
+	t.seen[n]--
+	if t.seen[n] == 0 {
 		delete(t.seen, n)
 	}
 }
 
 func (t *tally) reset() {
-	t.high, t.low = 0, 0
+	t.high = 0
+	t.low = 0
 	clear(t.seen)
 }

@@ -9,29 +9,34 @@ import (
 	"cel.dev/cel-go/common/types"
 )
 
-// Limits of a condition.
+// These are the limits of a When condition.
 const (
 	maxWhenBytes = 1024
-	whenCost     = 10_000 // of one evaluation, in CEL's cost units
+	whenCost     = 10_000 // whenCost limits one evaluation, in CEL's cost units.
 )
 
-// whenTexts are the variables of a condition that are texts: the first of Signal.Values, or "". The name
-// type is one of CEL's own.
-var whenTexts = Fields[1:]
+// whenStrings lists the string variables of a condition. Each has the first result of Signal.Values, or "". The field
+// "type" is left out because CEL reserves that name.
+var whenStrings = Fields[1:]
 
 var whenEnv = sync.OnceValues(func() (*cel.Env, error) {
-	opts := []cel.EnvOption{cel.CrossTypeNumericComparisons(true), cel.Variable("count", cel.IntType), cel.Variable("score", cel.DoubleType),
-		cel.Variable("data", cel.MapType(cel.StringType, cel.StringType)), cel.Variable("amounts", cel.MapType(cel.StringType, cel.DoubleType))}
-	for _, name := range whenTexts {
+	opts := []cel.EnvOption{
+		cel.CrossTypeNumericComparisons(true),
+		cel.Variable("count", cel.IntType),
+		cel.Variable("score", cel.DoubleType),
+		cel.Variable("data", cel.MapType(cel.StringType, cel.StringType)),
+		cel.Variable("amounts", cel.MapType(cel.StringType, cel.DoubleType)),
+	}
+	for _, name := range whenStrings {
 		opts = append(opts, cel.Variable(name, cel.StringType))
 	}
 	return cel.NewEnv(opts...)
 })
 
-// CheckWhen returns what is wrong with a condition on signals. It is a CEL expression over the texts
-// source, severity, title, model, org, user, key, session and network, the numbers count and score, and
-// the maps data (of texts) and amounts (of numbers, in wholes). A signal for which it cannot be
-// evaluated, such as one without a member of data that it reads, does not count.
+// CheckWhen returns an error if a condition on signals is invalid. A condition is a CEL expression over the strings
+// source, severity, title, model, org, user, key, session and network, the numbers count and score, and the maps data
+// (strings) and amounts (numbers in whole units). A signal does not count if the condition cannot be evaluated for
+// it, for example because it lacks a member of data that the condition reads.
 func CheckWhen(expr string) error {
 	_, err := compileWhen(expr)
 	return err
@@ -47,11 +52,13 @@ func compileWhen(expr string) (cel.Program, error) {
 	}
 	ast, issues := env.Compile(expr)
 	if errs := issues.Errors(); len(errs) > 0 {
-		why, _, _ := strings.Cut(errs[0].Message, " (in container")
-		if strings.HasPrefix(why, "undeclared reference") {
-			why += "; the available fields are " + strings.Join(whenTexts, ", ") + ", count, score, data.NAME and amounts.NAME"
+		message, _, _ := strings.Cut(errs[0].Message, " (in container")
+		if strings.HasPrefix(message, "undeclared reference") {
+			message += "; the available fields are " + strings.Join(whenStrings, ", ") +
+				", count, score, data.NAME and amounts.NAME"
 		}
-		return nil, fmt.Errorf("the condition has an error at column %d: %s", max(errs[0].Location.Column(), 0)+1, strings.Join(strings.Fields(why), " "))
+		return nil, fmt.Errorf("the condition has an error at column %d: %s",
+			max(errs[0].Location.Column(), 0)+1, strings.Join(strings.Fields(message), " "))
 	}
 	if !ast.OutputType().IsExactType(cel.BoolType) {
 		return nil, fmt.Errorf("the condition must be true or false, but is of type %s", ast.OutputType())
@@ -63,7 +70,7 @@ func compileWhen(expr string) (cel.Program, error) {
 	return program, nil
 }
 
-// variables gives a condition the values of a signal.
+// variables provides the fields of a signal to a condition.
 type variables struct{ *Signal }
 
 // ResolveName returns the value of a variable.
@@ -89,5 +96,5 @@ func (v variables) ResolveName(name string) (any, bool) {
 	return types.String(""), true
 }
 
-// Parent returns nil, since there is no outer scope.
+// Parent returns nil, because there is no outer scope.
 func (variables) Parent() cel.Activation { return nil }
