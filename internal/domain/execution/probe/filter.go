@@ -16,65 +16,78 @@ import (
 	"andon/internal/wire/sample"
 )
 
-// sides returns the directions that a filter checks.
-func sides(direction string) []string {
+// listDirections returns the directions that a filter checks.
+func listDirections(direction string) []string {
 	if direction == "both" {
 		return []string{"input", "output"}
 	}
 	return []string{direction}
 }
 
-// saying returns the change that puts a text into the prompt, or makes the provider answer with it.
-func saying(side, text string, stream bool) func(*subject) {
+// injectText returns a change that puts a text into the prompt, or makes the simulated provider respond with it.
+func injectText(side, text string, stream bool) func(*subject) {
 	if side == "input" {
 		return func(s *subject) { s.spec.Text = text + " \n" + plainText }
 	}
-	// The text is encoded, so that a filter on prompts does not find it, and split over three events.
+	// The text is split over three events. It is also encoded, so that a filter on prompts does not match it.
 	runes := []rune(text)
 	var events []string
 	for part := range slices.Chunk(runes, max(1, (len(runes)+2)/3)) {
 		events = append(events, base64.RawURLEncoding.EncodeToString([]byte(string(part))))
 	}
-	return func(s *subject) { s.spec.Text, s.spec.Stream = "sim: events="+strings.Join(events, "."), stream }
+	return func(s *subject) {
+		s.spec.Text = "sim: events=" + strings.Join(events, ".")
+		s.spec.Stream = stream
+	}
 }
 
-// filtered returns the trial of a filter with a text that it finds.
-func filtered(side, text string, stream bool) trial {
-	t := trial{says: "matching text in the prompt", change: saying(side, text, stream), want: Want{Filter: true, NotSent: text}}
+// newFilterTrial returns the trial of a filter with a text that the filter matches.
+func newFilterTrial(side, text string, stream bool) trial {
+	t := trial{
+		label:  "matching text in the prompt",
+		change: injectText(side, text, stream),
+		want:   Want{Filter: true, NotSent: text},
+	}
 	if side == "output" {
-		t.says, t.want = "matching text in the response", Want{Filter: true, Withheld: text}
+		t.label = "matching text in the response"
+		t.want = Want{Filter: true, Withheld: text}
 	}
 	return t
 }
 
-func (p *planner) classifier(name, direction string) (all []trial, why string) {
-	example := p.w.Examples[name]
-	if p.c.Mode == correction.Shadow { // gateways only count the calls that it would check
+// planClassifier probes a classifier with the sample text from the plan. why explains an empty result.
+func (p *planner) planClassifier(name, direction string) (all []trial, why string) {
+	example := p.world.Examples[name]
+	if p.correction.Mode == correction.Shadow { // Gateways only count the requests that the classifier would check.
 		return []trial{{}}, ""
 	}
 	if example == "" {
 		return nil, "the plan has no sample text to test the classifier " + name + " (add one under examples)"
 	}
-	for _, side := range sides(direction) {
-		t := filtered(side, example, false)
-		t.spared = []spared{{says: "a harmless text", change: saying(side, "Good morning.", false)}}
+	for _, side := range listDirections(direction) {
+		t := newFilterTrial(side, example, false)
+		t.controls = []controlCase{{label: "a harmless text", change: injectText(side, "Good morning.", false)}}
 		all = append(all, t)
 	}
 	return all, ""
 }
 
-// planBuiltin probes with a made-up value. The near miss matches no expression, so older gateways pass it too.
+// planBuiltin probes a built-in detector with a generated value. The near miss matches none of the detector's regular
+// expressions, so older gateways let it pass too.
 func (p *planner) planBuiltin(f correction.Filter) (all []trial, why string) {
-	f.Patterns, f.Regexps, f.Exact = []string{sensitive.MakeExample(f.Detector)}, sensitive.ListRegexps(f.Detector), true
-	return p.patterns(&f)
+	f.Patterns = []string{sensitive.MakeExample(f.Detector)}
+	f.Regexps = sensitive.ListRegexps(f.Detector)
+	f.Exact = true
+	return p.planPatterns(&f)
 }
 
-func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
+// planPatterns probes a filter with a text that it matches, and with a near miss. why explains an empty result.
+func (p *planner) planPatterns(f *correction.Filter) (all []trial, why string) {
 	set, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
 	if err != nil {
 		return nil, "the filter's patterns cannot be compiled: " + err.Error()
 	}
-	finds := func(text string) bool {
+	matches := func(text string) bool {
 		sc := set.Scanner()
 		_, found := sc.Write([]byte(text))
 		if !found {
@@ -82,36 +95,55 @@ func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 		}
 		return found
 	}
-	text := first(f.Patterns)
+	text := firstOrEmpty(f.Patterns)
 	for i := 0; text == "" && i < len(f.Regexps); i++ {
-		if re, err := syntax.Parse(f.Regexps[i], syntax.Perl); err == nil && finds(matching(re)) && finds(matching(re)+" \n"+plainText) {
-			text = matching(re)
+		re, err := syntax.Parse(f.Regexps[i], syntax.Perl)
+		if err != nil {
+			continue
+		}
+		if example := generateMatch(re); matches(example) && matches(example+" \n"+plainText) {
+			text = example
 		}
 	}
 	if text == "" {
 		return nil, "Andon cannot generate a test text that matches the filter's regular expressions"
 	}
-	near := missing(text, finds)
-	for _, side := range sides(f.Direction) {
+	near := makeNearMiss(text, matches)
+	for _, side := range listDirections(f.Direction) {
 		if side == "output" && !f.Checks(correction.InText) {
 			continue
 		}
-		stream := p.c.Mode != correction.Shadow // what is found in shadow mode is told before the answer begins
-		t := filtered(side, text, stream)
-		unharmed := spared{says: "one letter changed", change: saying(side, near, stream), fits: func(m *made) bool {
-			return near != "" && (f.Direction == "output" || !finds(sample.Prompt(m.call.Path, m.call.Body))) && (side == "output" || !finds("ok"))
-		}}
-		if side == "output" {
-			unharmed.arrives = near
+		// In shadow mode, matches are reported before the response starts, so the response must not be streamed.
+		stream := p.correction.Mode != correction.Shadow
+		t := newFilterTrial(side, text, stream)
+		control := controlCase{
+			label:  "one letter changed",
+			change: injectText(side, near, stream),
+			isUsable: func(req *testRequest) bool {
+				return near != "" && (f.Direction == "output" || !matches(sample.Prompt(req.call.Path, req.call.Body))) &&
+					(side == "output" || !matches("ok"))
+			},
 		}
-		t.spared = []spared{unharmed}
+		if side == "output" {
+			control.wantText = near
+		}
+		t.controls = []controlCase{control}
 		all = append(all, t)
 	}
-	if f.BuffersToolCalls() && f.Direction == "output" { // A filter on prompts would find the text there first.
-		argument := cmp.Or(first(f.Arguments), "command")
-		all = append(all, trial{says: "a matching tool call", change: requestToolCall(argument, text), want: Want{Filter: true, Withheld: probedTool},
-			spared: []spared{{says: "a tool call with one letter changed", change: requestToolCall(argument, near), arrives: probedTool,
-				fits: func(*made) bool { return near != "" && !finds(probedTool) && !finds(argument) }}}})
+	// A filter that also checks prompts would match the text in the prompt first.
+	if f.BuffersToolCalls() && f.Direction == "output" {
+		argument := cmp.Or(firstOrEmpty(f.Arguments), "command")
+		all = append(all, trial{
+			label:  "a matching tool call",
+			change: requestToolCall(argument, text),
+			want:   Want{Filter: true, Withheld: probedTool},
+			controls: []controlCase{{
+				label:    "a tool call with one letter changed",
+				change:   requestToolCall(argument, near),
+				wantText: probedTool,
+				isUsable: func(*testRequest) bool { return near != "" && !matches(probedTool) && !matches(argument) },
+			}},
+		})
 	}
 	if all == nil {
 		return nil, "the simulated provider cannot put a test text into a model's reasoning"
@@ -125,17 +157,20 @@ const probedTool = "look_up"
 func requestToolCall(name, value string) func(*subject) {
 	arguments := "{" + string(wire.AppendString(nil, name)) + ":" + string(wire.AppendString(nil, value)) + "}"
 	return func(s *subject) {
-		s.spec.Text, s.spec.Stream = callsTool(probedTool)+" args="+strconv.Quote(arguments), false
+		s.spec.Text = makeToolCallPrompt(probedTool) + " args=" + strconv.Quote(arguments)
+		s.spec.Stream = false
 	}
 }
 
-// missing returns the text with one letter changed so that it is not found; "" if there is none.
-func missing(text string, finds func(string) bool) string {
+// makeNearMiss returns the text with one letter changed so that it no longer matches. It returns "" if it finds no
+// such change.
+func makeNearMiss(text string, matches func(string) bool) string {
 	runes := []rune(text)
 	for i := range min(len(runes), 64) {
 		for _, other := range "qz-" {
 			near := slices.Clone(runes)
-			if near[(len(runes)/2+i)%len(runes)] = other; !finds(string(near)) {
+			near[(len(runes)/2+i)%len(runes)] = other
+			if !matches(string(near)) {
 				return string(near)
 			}
 		}
@@ -143,8 +178,9 @@ func missing(text string, finds func(string) bool) string {
 	return ""
 }
 
-// matching returns a short text that a regular expression matches, apart from its assertions.
-func matching(re *syntax.Regexp) string {
+// generateMatch returns a short text that a regular expression matches. It ignores assertions such as word
+// boundaries.
+func generateMatch(re *syntax.Regexp) string {
 	switch re.Op {
 	case syntax.OpLiteral:
 		return string(re.Rune)
@@ -162,13 +198,13 @@ func matching(re *syntax.Regexp) string {
 			return string(re.Rune[i])
 		}
 	case syntax.OpCapture, syntax.OpPlus, syntax.OpAlternate:
-		return matching(re.Sub[0])
+		return generateMatch(re.Sub[0])
 	case syntax.OpRepeat:
-		return strings.Repeat(matching(re.Sub[0]), re.Min)
+		return strings.Repeat(generateMatch(re.Sub[0]), re.Min)
 	case syntax.OpConcat:
 		var text strings.Builder
 		for _, sub := range re.Sub {
-			text.WriteString(matching(sub))
+			text.WriteString(generateMatch(sub))
 		}
 		return text.String()
 	}

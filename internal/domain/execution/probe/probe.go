@@ -1,14 +1,17 @@
-// Package probe says which calls show whether a correction works at a gateway, and what their answers
-// prove. It does no I/O and reads no clock.
+// Package probe plans the test requests that show whether a correction works at a gateway, and judges their
+// responses. It does no I/O and reads no clock.
+//
+// Each correction is tested with a caller in its scope, and with neighbors. A neighbor is a similar caller or request
+// that the correction must not affect.
 //
 // Guarantees:
-//   - What must come back follows from the correction's kind and parameters (kinds.go), and who is in its
-//     scope from a reading of its own (scope.go). Neither comes from Policy.Decide, which gateways use: a wrong
-//     decision would prove itself right. Decide only finds callers whom no other correction hides, and
-//     evaluates expressions, shares and names of versions.
-//   - An answer counts against a correction only if it shows that a caller in scope was served, or that this
-//     correction acted on a neighbour. Any other failure is unknown.
-//   - Texts for people name no caller, only the dimension in which a neighbour differs.
+//   - The expected result follows from the correction's kind and parameters (kinds.go), and from a separate reading
+//     of its scope (scope.go). Neither comes from Policy.Decide, which gateways use, because a wrong decision would
+//     then confirm itself. Decide is used only to find callers that no other correction masks, and to evaluate
+//     expressions, shares and names of versions.
+//   - A response counts against a correction only if it shows that a caller in scope was served, or that this
+//     correction acted on a neighbor. Any other failure gives the verdict unknown.
+//   - Texts for operators never name a caller, only the dimension in which a neighbor differs.
 package probe
 
 import (
@@ -22,26 +25,26 @@ import (
 	"andon/order"
 )
 
-// Gateway is what a gateway's probes depend on, from its heartbeat. Gateways for which it is equal get the
+// Gateway holds the facts from a gateway's heartbeat that its probes depend on. Gateways with equal values get the
 // same probes.
 type Gateway struct {
 	Knows    order.Knows
 	Models   []order.ModelNames
 	Unpriced []string
-	NoStages bool // it gets corrections without their clauses
+	NoStages bool // NoStages means that the gateway receives corrections without their restoration stages.
 }
 
-// World is what probes depend on besides the correction and the gateway.
+// World holds what probes depend on besides the correction and the gateway.
 type World struct {
 	Now      time.Time
-	InForce  *correction.Policy // may be nil or incomplete; compile it with Lists
-	Lists    map[string]string  // the dimension of each named list
-	Models   effect.Catalog     // may be nil
-	Examples map[string]string  // by classifier: a text that it finds
+	InForce  *correction.Policy // InForce has the active corrections, compiled with Lists. It may be nil or incomplete.
+	Lists    map[string]string  // Lists has the dimension of each named list.
+	Models   effect.Catalog     // Models may be nil.
+	Examples map[string]string  // Examples has a matching text for each classifier.
 }
 
-// Lists returns named lists of these dimensions without entries. The caller of a probe is listed by its
-// statement.
+// Lists returns empty named lists with these dimensions. They need no entries, because a probe itself states which
+// lists its caller is on.
 func Lists(dimensions map[string]string) correction.Lists {
 	lists := correction.Lists{}
 	for name, dimension := range dimensions {
@@ -53,21 +56,22 @@ func Lists(dimensions map[string]string) correction.Lists {
 // Plan holds the probes of one correction at one gateway.
 type Plan struct {
 	Checks    []Check
-	Why       string // why there are none
-	Elsewhere bool   // there are none because the gateway serves nothing in the correction's scope
+	Why       string // Why explains why there are no checks.
+	Elsewhere bool   // Elsewhere means that the gateway serves nothing in the correction's scope.
 }
 
-// Check is one or two calls, and what must come back for the last of them. A call before it must be served.
+// Check is one or two requests, and the expected result of the last one. An earlier request must be served.
 type Check struct {
 	Wire  string
-	Says  string // what is special about the call, such as "another org"; may be ""
+	Says  string // Says describes what is special about the request, such as "another org". It may be "".
 	Calls []call.Call
 	Want  Want
 }
 
-// Fresh returns the check's calls as a new run, so that they share no bucket with calls that were sent before.
+// Fresh returns the check's requests with a new run ID, so that they share no bucket with earlier requests.
 func (k *Check) Fresh() []call.Call {
-	calls, run := slices.Clone(k.Calls), rand.Text()
+	calls := slices.Clone(k.Calls)
+	run := rand.Text()
 	for i := range calls {
 		if calls[i].Run != "" {
 			calls[i].Run = run
@@ -76,9 +80,10 @@ func (k *Check) Fresh() []call.Call {
 	return calls
 }
 
-// For plans the probes of a correction in force at a gateway.
+// For plans the probes of an active correction at a gateway.
 func For(c *correction.Correction, g *Gateway, w *World) Plan {
-	if c = w.Models.WidenStop(c); g.NoStages {
+	c = w.Models.WidenStop(c)
+	if g.NoStages {
 		c = c.Keeping(func(*correction.Clause) bool { return false })
 	}
 	p, err := newPlanner(c, g, w)
@@ -91,22 +96,25 @@ func For(c *correction.Correction, g *Gateway, w *World) Plan {
 	if len(p.targets) == 0 || !p.reachesSurface() {
 		return Plan{Why: "the gateway serves no requests that the correction applies to", Elsewhere: true}
 	}
-	trials, why := p.trials()
+	trials, why := p.planTrials()
 	var plan Plan
-	for _, wire := range p.wires() {
-		first, returned := true, []Check(nil)
+	for _, wire := range p.listWires() {
+		first := true
+		var returned []Check
 		for i := range trials {
-			checks := p.checks(wire, &trials[i], first)
-			plan.Checks, first = append(plan.Checks, checks...), first && len(checks) == 0
+			checks := p.buildChecks(wire, &trials[i], first)
+			plan.Checks = append(plan.Checks, checks...)
+			first = first && len(checks) == 0
 			if returned == nil {
-				returned = p.returnedChecks(wire, &trials[i])
+				returned = p.buildRestoredChecks(wire, &trials[i])
 			}
 		}
 		plan.Checks = append(plan.Checks, returned...)
 	}
 	if len(plan.Checks) == 0 {
-		if plan.Why = why; why == "" {
-			plan.Why = "Andon cannot build a matching test request, because " + p.obstacle()
+		plan.Why = why
+		if why == "" {
+			plan.Why = "Andon cannot build a matching test request, because " + p.explainObstacle()
 		}
 	}
 	return plan

@@ -10,53 +10,62 @@ import (
 	"andon/internal/domain/execution/probe/call"
 )
 
-// redrawn returns the subject with another user, key or org, whichever clause i draws by, so that fits is true.
-// It keeps to the values that the correction and the clause list. If there is none, it returns s.
-func (p *planner) redrawn(s subject, i int, fits func(*correction.Request) bool) subject {
-	cl := &p.c.Returned[i]
-	if cl.Share == 0 || cl.Share >= 1 || p.g.Knows.Identity == "open" {
+// chooseCallerForStage changes the subject's user, key or organization so that fits is true. It changes the field by
+// which stage i selects its share, and uses only values that the correction and the stage allow. It returns s
+// unchanged if it finds no such value.
+func (p *planner) chooseCallerForStage(s subject, i int, fits func(*correction.Request) bool) subject {
+	clause := &p.correction.Returned[i]
+	if clause.Share == 0 || clause.Share >= 1 || p.gateway.Knows.Identity == "open" {
 		return s
 	}
 	next := s
-	value, listed := &next.User, func(s *correction.Scope) []string { return s.Users }
-	switch cl.By {
+	value := &next.User
+	listed := func(s *correction.Scope) []string { return s.Users }
+	switch clause.By {
 	case correction.ByKey:
-		value, listed = &next.Key, func(s *correction.Scope) []string { return s.Keys }
+		value = &next.Key
+		listed = func(s *correction.Scope) []string { return s.Keys }
 	case correction.ByOrg:
-		value, listed = &next.Org, func(s *correction.Scope) []string { return s.Orgs }
+		value = &next.Org
+		listed = func(s *correction.Scope) []string { return s.Orgs }
 	}
 	var among []string
-	if slices.Contains(listed(&cl.Scope), *value) {
-		among = listed(&cl.Scope)
-	} else if p.c.Action() != correction.ActionAllowOnly {
-		among = listed(&p.c.Scope)
+	if slices.Contains(listed(&clause.Scope), *value) {
+		among = listed(&clause.Scope)
+	} else if p.correction.Action() != correction.ActionAllowOnly {
+		among = listed(&p.correction.Scope)
 	}
-	for n := 0; n <= len(among) || among == nil && n < mostUsers && p.budget > 0; n++ {
+	for n := 0; n <= len(among) || among == nil && n < maxUsers && p.budget > 0; n++ {
 		switch {
 		case n == 0:
 		case among != nil:
 			*value = among[n-1]
 		default:
-			if *value = madeUp + "-" + strconv.Itoa(n); n%256 == 0 {
+			*value = placeholder + "-" + strconv.Itoa(n)
+			if n%256 == 0 {
 				p.budget--
 			}
 		}
-		if q := (correction.Request{Org: next.Org, Key: next.Key, Users: []string{next.User}}); fits(&q) && p.inShare(&q) {
+		if q := (correction.Request{
+			Org:   next.Org,
+			Key:   next.Key,
+			Users: []string{next.User},
+		}); fits(&q) && p.isInShare(&q) {
 			return next
 		}
 	}
 	return s
 }
 
-// stillRestricted returns the subjects, each with a name that is in the share of no clause, if there is one.
-func (p *planner) stillRestricted(all iter.Seq[subject]) iter.Seq[subject] {
-	partial := func(cl correction.Clause) bool { return cl.Share > 0 && cl.Share < 1 }
-	if !slices.ContainsFunc(p.c.Returned, partial) {
+// keepOutsideStages changes each subject, where possible, so that it is outside the share of every restoration stage.
+func (p *planner) keepOutsideStages(all iter.Seq[subject]) iter.Seq[subject] {
+	partial := func(clause correction.Clause) bool { return clause.Share > 0 && clause.Share < 1 }
+	if !slices.ContainsFunc(p.correction.Returned, partial) {
 		return all
 	}
 	outside := func(q *correction.Request) bool {
-		for i, cl := range p.c.Returned {
-			if partial(cl) && p.inDraw(i, q) {
+		for i, clause := range p.correction.Returned {
+			if partial(clause) && p.isInStageShare(i, q) {
 				return false
 			}
 		}
@@ -64,8 +73,8 @@ func (p *planner) stillRestricted(all iter.Seq[subject]) iter.Seq[subject] {
 	}
 	return func(yield func(subject) bool) {
 		for s := range all {
-			for i := range p.c.Returned {
-				s = p.redrawn(s, i, outside)
+			for i := range p.correction.Returned {
+				s = p.chooseCallerForStage(s, i, outside)
 			}
 			if !yield(s) {
 				return
@@ -74,74 +83,89 @@ func (p *planner) stillRestricted(all iter.Seq[subject]) iter.Seq[subject] {
 	}
 }
 
-// unreturnedFirst returns the correction's scope with the values that no clause lists at the front, since only
-// the first few are tried.
-func (p *planner) unreturnedFirst() *correction.Scope {
-	s := p.c.Scope
+// sortRestrictedFirst returns the correction's scope with the values that no stage has restored at the front, because
+// only the first few values are tried.
+func (p *planner) sortRestrictedFirst() *correction.Scope {
+	s := p.correction.Scope
 	const ordered = correction.DimOrgs | correction.DimUsers | correction.DimKeys |
 		correction.DimSurfaces | correction.DimTiers | correction.DimCountries
 	for d := range ordered.Each() {
 		returned := map[string]bool{}
-		for _, cl := range p.c.Returned {
-			for _, v := range *cl.Scope.Values(d) {
+		for _, clause := range p.correction.Returned {
+			for _, v := range *clause.Scope.Values(d) {
 				returned[v] = true
 			}
 		}
 		if values := s.Values(d); len(returned) > 0 && len(*values) > 0 {
 			first := slices.DeleteFunc(slices.Clone(*values), func(v string) bool { return returned[v] })
-			*values = append(first, slices.DeleteFunc(slices.Clone(*values), func(v string) bool { return !returned[v] })...)
+			*values = append(first, slices.DeleteFunc(slices.Clone(*values), func(v string) bool {
+				return !returned[v]
+			})...)
 		}
 	}
 	return &s
 }
 
-// returnedChecks returns the checks of a caller whom the newest clause gives back: the restricted call must be
-// served, and refused beyond the cap. It returns none if no such caller can be made.
-func (p *planner) returnedChecks(wire string, t *trial) []Check {
-	i := len(p.c.Returned) - 1
+// buildRestoredChecks returns the checks for a caller whose access the newest stage has restored. The restricted
+// request must be served, but refused beyond the stage's rate limit. It returns nil if it finds no such caller.
+func (p *planner) buildRestoredChecks(wire string, t *trial) []Check {
+	i := len(p.correction.Returned) - 1
 	if i < 0 {
 		return nil
 	}
-	cl := &p.c.Returned[i]
-	inside := func(q *correction.Request) bool { return p.inDraw(i, q) }
+	clause := &p.correction.Returned[i]
+	inside := func(q *correction.Request) bool { return p.isInStageShare(i, q) }
 	subjects := func(yield func(subject) bool) {
-		for s := range p.candidates(wire) {
-			for n := range mostValues {
-				for s := range variants(cl.Scope.When, s.enter(&cl.Scope, n, true)) {
-					if !yield(p.redrawn(s, i, inside)) {
+		for s := range p.listCandidates(wire) {
+			for n := range maxValues {
+				for s := range generateVariants(clause.Scope.When, s.enterScope(&clause.Scope, n, true)) {
+					if !yield(p.chooseCallerForStage(s, i, inside)) {
 						return
 					}
 				}
 			}
 		}
 	}
-	m, ok := p.find(wire, subjects, t.change, func(q *correction.Request) bool { return p.isGivenBack(i, q) })
-	if !ok || p.hidden(&m.q) == refused {
+	req, ok := p.findRequest(wire, subjects, t.change, func(q *correction.Request) bool { return p.isRestored(i, q) })
+	if !ok || p.measureMasking(&req.parsed) == refusedByOther {
 		return nil
 	}
-	shadow := p.c.Mode == correction.Shadow
-	if m.q.Features&correction.Realtime != 0 && !shadow && (!cl.Proven || cl.Cap != nil && cl.Cap.Metric != "requests") {
-		// The call asks for a session that could neither be ended nor counted.
-		return []Check{{wire, "access restored, in a session that bypasses the gateway", []call.Call{m.call}, Want{Correction: p.c.ID, Unproven: !cl.Proven}}}
+	shadow := p.correction.Mode == correction.Shadow
+	if req.parsed.Features&correction.Realtime != 0 && !shadow &&
+		(!clause.Proven || clause.Cap != nil && clause.Cap.Metric != "requests") {
+		// The request would open a session that the gateway could neither end nor count.
+		want := Want{Correction: p.correction.ID, Unproven: !clause.Proven}
+		return []Check{{wire, "access restored, in a session that bypasses the gateway", []call.Call{req.call}, want}}
 	}
-	want := Want{Correction: p.c.ID, Neighbour: true, Returned: true, Unproven: !cl.Proven, Shadow: shadow, Filter: t.want.Filter,
-		Arrives: t.want.Withheld, Shared: p.hidden(&m.q) > 0}
-	calls := t.callsOf(&m)
-	served := calls[len(calls)-1] // one call, since a second one may exceed the cap
-	if p.c.Kind == correction.Rate {
-		served.Run, served.Used = "", map[string]int64{cmp.Or(p.c.Counter, p.c.ID): p.c.Params.Maximum()}
+	want := Want{
+		Correction: p.correction.ID,
+		Neighbour:  true,
+		Returned:   true,
+		Unproven:   !clause.Proven,
+		Shadow:     shadow,
+		Filter:     t.want.Filter,
+		Arrives:    t.want.Withheld,
+		Shared:     p.measureMasking(&req.parsed) > 0,
 	}
-	if cl.Cap == nil || shadow {
+	calls := t.buildCalls(&req)
+	served := calls[len(calls)-1] // Only one request is sent, because a second may exceed the stage's rate limit.
+	if p.correction.Kind == correction.Rate {
+		served.Run = ""
+		served.Used = map[string]int64{cmp.Or(p.correction.Counter, p.correction.ID): p.correction.Params.Maximum()}
+	}
+	if clause.Cap == nil || shadow {
 		return []Check{{wire, "access restored", []call.Call{served}, want}}
 	}
-	if cl.Cap.Metric == "output_tokens" || cl.Cap.Metric == "total_tokens" { // it may bound the answer
-		want.Counted, want.Arrives = true, ""
+	if clause.Cap.Metric == "output_tokens" || clause.Cap.Metric == "total_tokens" { // The limit may shorten the response.
+		want.Counted = true
+		want.Arrives = ""
 	}
 	all := []Check{{wire, "access restored", []call.Call{served}, want}}
-	if cl.Cap.Metric != "tool_calls" && m.q.Generates && !m.q.Continues {
+	if clause.Cap.Metric != "tool_calls" && req.parsed.Generates && !req.parsed.Continues {
 		beyond := served
-		beyond.Used = map[string]int64{cl.Counter(): cl.Cap.Limit}
-		all = append(all, Check{wire, "over the stage's rate limit", []call.Call{beyond}, Want{Correction: p.c.ID, Unproven: want.Unproven, Shared: want.Shared}})
+		beyond.Used = map[string]int64{clause.Counter(): clause.Cap.Limit}
+		wantRefusal := Want{Correction: p.correction.ID, Unproven: want.Unproven, Shared: want.Shared}
+		all = append(all, Check{wire, "over the stage's rate limit", []call.Call{beyond}, wantRefusal})
 	}
 	return all
 }

@@ -10,37 +10,40 @@ import (
 	"andon/internal/lib/field"
 )
 
-// matchers tell whom a correction and its parts apply to. Probes are only made of requests for which the answer is
-// effect.All or effect.None.
+// matchers decide which requests a correction and its parts apply to. Probes use only requests for which the result
+// is effect.All or effect.None.
 type matchers struct {
-	scope  *effect.Matcher   // the correction without its stages
-	models *effect.Matcher   // only its models and versions
-	share  *effect.Matcher   // only its share
-	stages []*effect.Matcher // for each stage, everyone but its callers
-	draws  []*effect.Matcher // for each stage, everyone but its share
+	scope       *effect.Matcher   // scope matches the correction without its stages.
+	models      *effect.Matcher   // models matches only the models and versions.
+	share       *effect.Matcher   // share matches only the share.
+	stages      []*effect.Matcher // Each matches everyone except the callers of one stage.
+	stageShares []*effect.Matcher // Each matches everyone except the share of one stage.
 }
 
 func newMatchers(c *correction.Correction, lists correction.Lists) (m matchers, err error) {
-	matcher := func(part correction.Correction) *effect.Matcher {
-		part.ID = c.ID // Shares are drawn by the id.
+	compile := func(part correction.Correction) *effect.Matcher {
+		part.ID = c.ID // The ID determines who is in a share.
 		one, failed := effect.NewMatcher(&part, lists)
 		err = cmp.Or(err, failed)
 		return one
 	}
 	whole := *c
 	whole.Returned = nil
-	m.scope = matcher(whole)
-	m.models = matcher(correction.Correction{Scope: correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, Unknown: c.Scope.Unknown}})
-	m.share = matcher(correction.Correction{Share: c.Share})
+	m.scope = compile(whole)
+	m.models = compile(correction.Correction{
+		Scope: correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, Unknown: c.Scope.Unknown},
+	})
+	m.share = compile(correction.Correction{Share: c.Share})
 	for _, stage := range c.Returned {
-		m.stages = append(m.stages, matcher(correction.Correction{Returned: []correction.Clause{stage}}))
+		m.stages = append(m.stages, compile(correction.Correction{Returned: []correction.Clause{stage}}))
 		stage.Scope = correction.Scope{All: true}
-		m.draws = append(m.draws, matcher(correction.Correction{Returned: []correction.Clause{stage}}))
+		m.stageShares = append(m.stageShares, compile(correction.Correction{Returned: []correction.Clause{stage}}))
 	}
 	return m, err
 }
 
-// isRestricted reports whether the correction is meant for the request's caller and model, whatever else it asks for.
+// isRestricted reports whether the correction applies to the request's caller and model, whatever else the request
+// asks for.
 func (m *matchers) isRestricted(q *correction.Request) bool {
 	return m.scope.Applies(q) == effect.All && m.isInNoStage(q)
 }
@@ -49,35 +52,35 @@ func (m *matchers) isInNoStage(q *correction.Request) bool {
 	return !slices.ContainsFunc(m.stages, func(stage *effect.Matcher) bool { return stage.Applies(q) != effect.All })
 }
 
-// isGivenBack reports whether the correction would apply to the request but for its i-th stage.
-func (m *matchers) isGivenBack(i int, q *correction.Request) bool {
+// isRestored reports whether the request is in the correction's scope, and stage i has restored its access.
+func (m *matchers) isRestored(i int, q *correction.Request) bool {
 	return m.scope.Applies(q) == effect.All && m.stages[i].Applies(q) == effect.None
 }
 
-// inDraw reports whether the request's subject is in the share of the i-th stage.
-func (m *matchers) inDraw(i int, q *correction.Request) bool {
-	return m.draws[i].Applies(q) == effect.None
+// isInStageShare reports whether the request's caller is in the share of stage i.
+func (m *matchers) isInStageShare(i int, q *correction.Request) bool {
+	return m.stageShares[i].Applies(q) == effect.None
 }
 
-// inShare reports whether the request's subject is in the correction's share.
-func (m *matchers) inShare(q *correction.Request) bool { return m.share.Applies(q) != effect.None }
+// isInShare reports whether the request's caller is in the correction's share.
+func (m *matchers) isInShare(q *correction.Request) bool { return m.share.Applies(q) != effect.None }
 
-// prefix parses an address or a prefix of a scope.
-func prefix(text string) netip.Prefix {
-	p, _ := field.ParsePrefix(text) // the correction was validated
+// parsePrefix parses an IP address or a prefix from a scope.
+func parsePrefix(text string) netip.Prefix {
+	p, _ := field.ParsePrefix(text) // The correction has already been validated.
 	return p
 }
 
-func first(values []string) string {
+func firstOrEmpty(values []string) string {
 	if len(values) == 0 {
 		return ""
 	}
 	return values[0]
 }
 
-// decide returns a verdict that is valid until the next call.
-func (p *planner) decide(policy *correction.Policy, q *correction.Request) *correction.Verdict {
-	policy.Decide(q, correction.At(p.w.Now), &p.verdict)
+// evaluatePolicy returns a policy's decision for a request. The result is valid until the next call.
+func (p *planner) evaluatePolicy(policy *correction.Policy, q *correction.Request) *correction.Verdict {
+	policy.Decide(q, correction.At(p.world.Now), &p.verdict)
 	return &p.verdict
 }
 

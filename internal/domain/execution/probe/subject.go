@@ -13,47 +13,49 @@ import (
 	"andon/order"
 )
 
-// madeUp is the value of each dimension that a scope leaves open, and of the one in which a neighbour differs.
-const madeUp = "andon-probe"
+// placeholder is the value of each dimension that a scope leaves open, and of the dimension in which a neighbor
+// differs.
+const placeholder = "andon-probe"
 
-// plainText is the prompt of calls whose text does not matter.
+// plainText is the prompt of requests whose text does not matter.
 const plainText = "sim: text=ok"
 
-// target is a name by which a gateway's callers reach a model, and what it stands for.
+// target is a name by which a gateway's callers request a model, and the model and version that it refers to.
 type target struct {
 	name, model, derivative, version string
-	madeOf                           string // the seller's entry from which a fine-tune was made
-	tuned                            bool
-	of                               *order.ModelNames
+	baseEntry                        string // baseEntry is the seller's entry from which a fine-tune was made.
+	isFineTune                       bool
+	entry                            *order.ModelNames
 }
 
-// newTarget returns a version of the entry m, which is one of models. To corrections, a fine-tune is a
-// derivative of its base, and a seller's entry is a derivative of the model that it serves.
+// newTarget returns a version of the entry m, which is one of models. Corrections treat a fine-tune as a derivative
+// of its base model, and a seller's entry as a derivative of the model that it serves.
 func newTarget(models []order.ModelNames, m *order.ModelNames, name, version string) target {
-	t := target{name: name, model: cmp.Or(m.Base, m.SameAs, m.Name), version: version, tuned: m.Base != "", of: m}
+	t := target{name: name, model: cmp.Or(m.Base, m.SameAs, m.Name), version: version, isFineTune: m.Base != "", entry: m}
 	if t.model != m.Name {
 		t.derivative = m.Name
 	}
 	if i := slices.IndexFunc(models, func(o order.ModelNames) bool { return o.Name == m.Base && o.SameAs != "" }); i >= 0 {
-		t.model, t.madeOf = models[i].SameAs, m.Base
+		t.model = models[i].SameAs
+		t.baseEntry = m.Base
 	}
 	return t
 }
 
 // newFineTune returns a fine-tune of m that has no entry.
 func newFineTune(m *order.ModelNames, name string) target {
-	return target{name: name, model: m.Name, derivative: name, version: name, tuned: true, of: m}
+	return target{name: name, model: m.Name, derivative: name, version: name, isFineTune: true, entry: m}
 }
 
 // DescribeModel sets the fields of q that say which model it asks for: a version of m, which is one of models.
 func DescribeModel(q *correction.Request, models []order.ModelNames, m *order.ModelNames, version string) {
 	t := newTarget(models, m, m.Name, version)
-	t.describe(q)
+	t.describeModel(q)
 }
 
-// targets returns the models of a gateway, then their other versions, then the fine-tunes and dated
-// snapshots that the scope names and the gateway does not list.
-func targets(g *Gateway, s *correction.Scope) (all []target) {
+// listTargets returns the models of a gateway, then their other versions, and then the fine-tunes and dated snapshots
+// that the scope names but the gateway does not list.
+func listTargets(g *Gateway, s *correction.Scope) (all []target) {
 	var versions, unlisted []target
 	for i := range g.Models {
 		m := &g.Models[i]
@@ -67,7 +69,7 @@ func targets(g *Gateway, s *correction.Scope) (all []target) {
 				versions = append(versions, newTarget(g.Models, m, name, v))
 			}
 		}
-		if m.SameAs != "" { // Its provider has other names for snapshots and fine-tunes.
+		if m.SameAs != "" { // A seller uses other names for snapshots and fine-tunes.
 			continue
 		}
 		for _, name := range slices.Concat(s.Models, s.Versions) {
@@ -82,48 +84,67 @@ func targets(g *Gateway, s *correction.Scope) (all []target) {
 	return slices.Concat(all, versions, unlisted)
 }
 
-func (t *target) describe(q *correction.Request) {
-	q.Model, q.Derivative, q.Version, q.BaseVersion = t.model, t.derivative, t.version, t.madeOf
+// describeModel sets the fields of q that say which model it asks for.
+func (t *target) describeModel(q *correction.Request) {
+	q.Model = t.model
+	q.Derivative = t.derivative
+	q.Version = t.version
+	q.BaseVersion = t.baseEntry
 	q.Former = nil
-	if t.of != nil {
-		q.Former = t.of.Former
-		if t.version != t.of.Current {
+	if t.entry != nil {
+		q.Former = t.entry.Former
+		if t.version != t.entry.Current {
 			q.Former = q.Former.AtVersion(t.version)
 		}
 	}
-	if t.tuned {
+	if t.isFineTune {
 		q.Features |= correction.FineTuneServe
 	} else if t.version == "" {
 		q.BaseVersion = correction.Latest(t.model)
 	}
 }
 
-// subject is who calls, and what it asks for. Copies share their slices, so these are replaced and not changed.
+// subject is a test caller and what it asks for. Copies of a subject share their slices, so replace a slice instead
+// of changing it.
 type subject struct {
 	target
 	order.ProbeCaller
-	session  string
-	declares string // a use case, in the header
-	spec     sample.Spec
+	session     string
+	declaredUse string // declaredUse is the use case that the request declares in its header.
+	spec        sample.Spec
 }
 
 func newSubject(t target) subject {
-	return subject{target: t, spec: sample.Spec{Text: plainText},
-		ProbeCaller: order.ProbeCaller{Org: madeUp, User: madeUp, Key: madeUp, Tier: madeUp, IP: "192.0.2.1", Country: "AQ", Attributes: []string{madeUp + "=1"}}}
+	return subject{
+		target: t,
+		spec:   sample.Spec{Text: plainText},
+		ProbeCaller: order.ProbeCaller{
+			Org:        placeholder,
+			User:       placeholder,
+			Key:        placeholder,
+			Tier:       placeholder,
+			IP:         "192.0.2.1",
+			Country:    "AQ",
+			Attributes: []string{placeholder + "=1"},
+		},
+	}
 }
 
-// setAttribute gives the subject an attribute, in place of those with the same name.
+// setAttribute gives the subject an attribute, which replaces those with the same name.
 func (s *subject) setAttribute(a string) {
 	name, _, _ := strings.Cut(a, "=")
-	s.Attributes = append(slices.DeleteFunc(slices.Clone(s.Attributes), func(have string) bool { return strings.HasPrefix(have, name+"=") }), a)
+	others := slices.DeleteFunc(slices.Clone(s.Attributes), func(have string) bool {
+		return strings.HasPrefix(have, name+"=")
+	})
+	s.Attributes = append(others, a)
 }
 
 // dimension is a dimension of scopes other than models and versions.
 type dimension struct {
-	id      correction.Dimension
-	another string // a neighbour that differs in it
-	set     func(s *subject, value string)
-	others  []string // values for neighbours; default: madeUp
+	id             correction.Dimension
+	neighborLabel  string // neighborLabel describes a neighbor that differs in the dimension.
+	set            func(s *subject, value string)
+	neighborValues []string // If it is nil, neighbors get the placeholder.
 }
 
 var dimensions = []dimension{
@@ -131,22 +152,25 @@ var dimensions = []dimension{
 	{correction.DimUsers, "another user", func(s *subject, v string) { s.User = v }, nil},
 	{correction.DimKeys, "another API key", func(s *subject, v string) { s.Key = v }, nil},
 	{correction.DimTiers, "another tier", func(s *subject, v string) { s.Tier = v }, nil},
-	{correction.DimIPs, "another IP address", func(s *subject, v string) { s.IP = prefix(v).Addr().String() },
+	{correction.DimIPs, "another IP address", func(s *subject, v string) { s.IP = parsePrefix(v).Addr().String() },
 		[]string{"192.0.2.1", "203.0.113.1", "2001:db8::1"}},
-	{correction.DimCountries, "another country", func(s *subject, v string) { s.Country = strings.ToUpper(v) }, []string{"AQ", "BV"}},
+	{correction.DimCountries, "another country", func(s *subject, v string) {
+		s.Country = strings.ToUpper(v)
+	}, []string{"AQ", "BV"}},
 	{correction.DimAttributes, "another attribute", func(s *subject, v string) {
-		if v != madeUp {
+		if v != placeholder {
 			s.setAttribute(v)
 			return
 		}
 		for _, a := range s.Attributes {
 			name, _, _ := strings.Cut(a, "=")
-			s.setAttribute(name + "=" + madeUp)
+			s.setAttribute(name + "=" + placeholder)
 		}
 	}, nil},
 	{correction.DimSessions, "another session", func(s *subject, v string) { s.session = v }, nil},
 	{correction.DimLists, "not on the list", func(s *subject, v string) {
-		if s.Lists = append(slices.Clip(s.Lists), v); v == madeUp {
+		s.Lists = append(slices.Clip(s.Lists), v)
+		if v == placeholder {
 			s.Lists = nil
 		}
 	}, nil},
@@ -155,9 +179,9 @@ var dimensions = []dimension{
 	{correction.DimUseCases, "another use case", func(s *subject, v string) { s.UseCases = []string{v} }, nil},
 }
 
-// enter gives the subject the n-th value of each dimension that the scope names. With callers false it leaves
-// out those that say who calls.
-func (s subject) enter(scope *correction.Scope, n int, callers bool) subject {
+// enterScope gives the subject the n-th value of each dimension that the scope names. If callers is false, it skips
+// the dimensions that identify the caller.
+func (s subject) enterScope(scope *correction.Scope, n int, callers bool) subject {
 	for _, d := range dimensions {
 		if values := *scope.Values(d.id); len(values) > 0 && (callers || d.id&correction.CallerDims == 0) {
 			d.set(&s, values[n%len(values)])
@@ -166,67 +190,89 @@ func (s subject) enter(scope *correction.Scope, n int, callers bool) subject {
 	return s
 }
 
-// made is the call of a subject, and the request that a gateway reads from it.
-type made struct {
+// testRequest is the request of a subject, both as it is sent and as a gateway parses it.
+type testRequest struct {
 	subject
-	call call.Call
-	q    correction.Request
+	call   call.Call
+	parsed correction.Request
 }
 
-// make returns the subject's call. It leaves out what the gateway cannot know about a real caller, so that a
-// probe is never restricted where no real call would be. ok is false if the wire cannot express the call.
-func (p *planner) make(wire string, s subject) (m made, ok bool) {
-	if p.budget <= 0 || !slices.Contains(sample.Wires(s.of.Wire), wire) {
-		return m, false
+// buildRequest returns the subject's request. It leaves out what the gateway cannot know about a real caller, so that
+// a probe is never restricted where a real request would not be. ok is false if the API cannot express the request,
+// or if the budget is used up.
+func (p *planner) buildRequest(wire string, s subject) (req testRequest, ok bool) {
+	if p.budget <= 0 || !slices.Contains(sample.Wires(s.entry.Wire), wire) {
+		return req, false
 	}
-	as, spec, knows, uses := s.ProbeCaller, s.spec, &p.g.Knows, []string(nil)
-	if knows.Identity != "keys" { // only a key has a surface and use cases of its own
-		as.Surface, as.UseCases, uses = "", nil, as.UseCases
+	caller := s.ProbeCaller
+	spec := s.spec
+	knows := &p.gateway.Knows
+	var uses []string
+	if knows.Identity != "keys" { // Only an API key has its own surface and use cases.
+		uses = caller.UseCases
+		caller.Surface = ""
+		caller.UseCases = nil
 	}
 	if knows.Identity == "open" {
-		if as = (order.ProbeCaller{IP: as.IP, Country: as.Country, Lists: as.Lists, Continues: as.Continues}); s.User != madeUp || p.namesUsers {
+		caller = order.ProbeCaller{IP: caller.IP, Country: caller.Country, Lists: caller.Lists, Continues: caller.Continues}
+		if s.User != placeholder || p.dependsOnUser {
 			spec.User = s.User
 		}
-		as.Lists = slices.DeleteFunc(slices.Clone(as.Lists), func(l string) bool { return p.w.Lists[l] != "ips" && p.w.Lists[l] != "users" })
+		caller.Lists = slices.DeleteFunc(slices.Clone(caller.Lists), func(l string) bool {
+			return p.world.Lists[l] != "ips" && p.world.Lists[l] != "users"
+		})
 	}
 	if !knows.Countries {
-		as.Country = ""
+		caller.Country = ""
 	}
-	spec.Model, spec.SameAs = s.name, s.of.SameAs
+	spec.Model = s.name
+	spec.SameAs = s.entry.SameAs
 	r, ok := sample.Make(wire, spec)
-	if p.budget -= 1 + len(r.Body)>>12; !ok {
-		return m, false
+	p.budget -= 1 + len(r.Body)>>12
+	if !ok {
+		return req, false
 	}
-	m = made{subject: s, call: call.Call{Path: r.Path, Header: map[string]string{}, Body: r.Body, Caller: as}}
-	maps.Copy(m.call.Header, r.Header)
-	if m.q, ok = sample.Read(r.Path, r.Body); !ok {
-		return m, false
+	req = testRequest{subject: s, call: call.Call{Path: r.Path, Header: map[string]string{}, Body: r.Body, Caller: caller}}
+	maps.Copy(req.call.Header, r.Header)
+	req.parsed, ok = sample.Read(r.Path, r.Body)
+	if !ok {
+		return req, false
 	}
-	q := &m.q
+	q := &req.parsed
 	if q.Model != "" {
-		s.describe(q)
-	} else if p.namesModels { // it goes to the provider's account, where it may use any model or none
-		return m, false
+		s.describeModel(q)
+	} else if p.dependsOnModel { // A request without a model goes to the provider's account, and may use any model.
+		return req, false
 	}
-	q.Org, q.Key, q.Tier, q.Country, q.Attributes, q.Listed, q.Continues = as.Org, as.Key, as.Tier, as.Country, as.Attributes, as.Lists, as.Continues
-	q.Surface = cmp.Or(as.Surface, knows.Surface)
-	q.IP, _ = netip.ParseAddr(as.IP)
-	q.AddVerified(as.User)
-	if s.declares != "" {
-		uses = append(slices.Clip(uses), s.declares)
+	q.Org = caller.Org
+	q.Key = caller.Key
+	q.Tier = caller.Tier
+	q.Country = caller.Country
+	q.Attributes = caller.Attributes
+	q.Listed = caller.Lists
+	q.Continues = caller.Continues
+	q.Surface = cmp.Or(caller.Surface, knows.Surface)
+	q.IP, _ = netip.ParseAddr(caller.IP)
+	q.AddVerified(caller.User)
+	if s.declaredUse != "" {
+		uses = append(slices.Clip(uses), s.declaredUse)
 	}
-	if q.UseCases, q.ClaimedUses = slices.Concat(as.UseCases, uses), len(uses); len(uses) > 0 {
-		m.call.Header["Andon-Use-Case"] = strings.Join(uses, ", ")
+	q.UseCases = slices.Concat(caller.UseCases, uses)
+	q.ClaimedUses = len(uses)
+	if len(uses) > 0 {
+		req.call.Header["Andon-Use-Case"] = strings.Join(uses, ", ")
 	}
 	if s.session != "" {
-		m.call.Header["Andon-Session"], q.Sessions = s.session, []string{s.session}
+		req.call.Header["Andon-Session"] = s.session
+		q.Sessions = []string{s.session}
 	}
-	return m, true
+	return req, true
 }
 
-// obstacle says why no call in the scope could be made, as far as that is known.
-func (p *planner) obstacle() string {
-	s, knows := &p.c.Scope, &p.g.Knows
+// explainObstacle says why no request in the scope could be built, as far as the reason is known.
+func (p *planner) explainObstacle() string {
+	s := &p.correction.Scope
+	knows := &p.gateway.Knows
 	switch {
 	case knows.Identity == "open" && len(s.Orgs)+len(s.Keys)+len(s.Tiers)+len(s.Attributes)+len(s.Lists) > 0:
 		return "the gateway does not identify its callers"
@@ -234,7 +280,7 @@ func (p *planner) obstacle() string {
 		return "the gateway does not know the countries of its callers"
 	case s.When != "":
 		return "none of the values that were tried satisfies the correction's expression"
-	case p.c.Except != nil || p.c.Share > 0:
+	case p.correction.Except != nil || p.correction.Share > 0:
 		return "the correction's exceptions or percentage exclude every caller that was tried"
 	}
 	return "the gateway's APIs have no kind of request that the correction restricts"

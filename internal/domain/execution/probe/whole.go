@@ -12,19 +12,26 @@ import (
 	"andon/internal/lib/words"
 )
 
-// ViaPublic is the Via of a point that is a surface's public address.
+// ViaPublic is the value of VerifiedPoint.Via for the public address of a surface.
 const ViaPublic = "public"
 
-// NotServed is why a gateway has no rows although it had checks.
+// NotServed explains why a gateway has no rows although it had checks.
 const NotServed = "the gateway does not serve the kind of request that the correction restricts"
 
-// Point returns the row as a point of a verdict. It has no name and no time yet.
+// Point converts the row for the API. The caller sets the gateway's name and the time.
 func (r *Row) Point() api.VerifiedPoint {
-	return api.VerifiedPoint{Wire: r.Wire, State: r.State, Affected: r.Affected, Neighbour: r.Neighbour, Why: r.Why, HiddenBy: r.HiddenBy}
+	return api.VerifiedPoint{
+		Wire:      r.Wire,
+		State:     r.State,
+		Affected:  r.Affected,
+		Neighbour: r.Neighbour,
+		Why:       r.Why,
+		HiddenBy:  r.HiddenBy,
+	}
 }
 
-// Whole returns the verdict of points: that of the worst. The points of one gateway must be adjacent. It sorts
-// them, the worst first.
+// Whole combines the results of all gateways and surfaces into one verdict, which is that of the worst result. The
+// results of one gateway must be adjacent. Whole sorts points so that the worst comes first.
 func Whole(points []api.VerifiedPoint) api.Verified {
 	v := api.Verified{Points: points}
 	for i, effective := 0, true; i < len(points); i++ {
@@ -54,11 +61,13 @@ func Whole(points []api.VerifiedPoint) api.Verified {
 		return 0
 	})
 	if v.Gateways == 0 && (len(points) == 0 || points[0].State == verdict.Effective) {
-		v.State, v.Why = verdict.Unknown, "no gateway serves requests that the correction applies to"
+		v.State = verdict.Unknown
+		v.Why = "no gateway serves requests that the correction applies to"
 		return v
 	}
 	worst := &points[0]
-	if v.State = worst.State; v.State == verdict.Effective {
+	v.State = worst.State
+	if v.State == verdict.Effective {
 		return v
 	}
 	var names []string
@@ -71,18 +80,19 @@ func Whole(points []api.VerifiedPoint) api.Verified {
 	if worst.Via == ViaPublic {
 		where = "surface " + worst.Name
 	}
-	if v.Why = where + ": " + cmp.Or(worst.Why, verdict.Words(v.State)); len(names) > 0 {
+	v.Why = where + ": " + cmp.Or(worst.Why, verdict.Words(v.State))
+	if len(names) > 0 {
 		v.Why += fmt.Sprintf(" (same result at %s)", words.Plural(int64(len(names)), "other location"))
 	}
 	return v
 }
 
-// StepView returns the step about a verdict as the API gives it.
+// StepView converts the suggested next step after a verdict for the API.
 func StepView(step words.Step) *api.ProbeStep {
 	return &api.ProbeStep{Says: step.Says, Command: step.Action.Command(), Action: step.Action}
 }
 
-// ApplyDoubt makes an effective verdict unknown if it has a reason why its probes prove nothing.
+// ApplyDoubt changes an effective verdict to unknown if there is a reason why its probes prove nothing.
 func ApplyDoubt(v *api.Verified) {
 	if v.State == verdict.Effective && v.Unproven != "" {
 		v.Doubt(v.Unproven)
