@@ -316,7 +316,7 @@ func TestFiresAsDefined(t *testing.T) {
 	c.enough(growing...)
 }
 
-// TestLongSequencesFireAsDefined has sequences keep three moments completely, instead of thousands.
+// TestLongSequencesFireAsDefined has sequences keep three samples completely, instead of thousands.
 func TestLongSequencesFireAsDefined(t *testing.T) {
 	c := compare(t)
 	for seed := range uint64(60) {

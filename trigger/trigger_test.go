@@ -89,7 +89,7 @@ func TestMemoryStands(t *testing.T) {
 		t.Errorf("a user who was counted before the flood: %+v", got)
 	}
 	count := 0
-	for i := range 200_000 { // what is old makes room, and a user who began in a shared place is not forgotten
+	for i := range 200_000 { // what is old makes room, and a user who began in a pool is not forgotten
 		end = noon.Add(3*time.Hour + time.Duration(i)*time.Millisecond)
 		if i != 0 && i != 100_000 && i != 199_999 {
 			e.Take(by(fmt.Sprint("v-", i%10), end))

@@ -9,42 +9,53 @@ import (
 	"andon/internal/lib/timex"
 )
 
-// When a case is quiet, and how long it still takes signals then.
+// These durations say when a case becomes quiet, and how long a quiet case still accepts signals.
 const (
 	quietAfter        = time.Hour
-	reportsQuietAfter = 24 * time.Hour // people write less often than monitors
+	reportsQuietAfter = 24 * time.Hour // People send reports less often than monitors send signals.
 	resumesWithin     = 24 * time.Hour
 )
 
-// Level returns the severity by which people are told: what has none counts as SEV-2.
+// Level returns the severity that decides who is alerted. A missing severity counts as SEV-2.
 func Level(s incident.Severity) incident.Severity { return cmp.Or(s, incident.Sev2) }
 
-// Activity sums up the signals of a case, in the ledger and in the signal log.
+// Activity summarizes the signals of a case, both in the ledger and in the signal log.
 type Activity struct {
-	Signals int64     // observations
-	Repeats int64     // how often a signal was received again
-	Logged  int64     // the part of Signals that is in the signal log
-	First   time.Time // when the first signal was observed
-	Last    time.Time // when the last one was received
-	QuietAt time.Time // from when on the case is quiet, unless another signal comes; zero: it has no signals
+	Signals int64     // Signals counts the observations.
+	Repeats int64     // Repeats counts how often a signal was received again.
+	Logged  int64     // Logged is the part of Signals that is in the signal log.
+	First   time.Time // First is when the first signal was observed.
+	Last    time.Time // Last is when the last signal was received.
+	QuietAt time.Time // QuietAt is when the case becomes quiet without more signals. It is zero if there are none.
 
-	entries, repeated int               // signals and repetitions in the ledger
-	worst             incident.Severity // the highest Level of its signals
+	entries, repeated int               // These count the signals and the repetitions in the ledger.
+	maxLevel          incident.Severity // maxLevel is the most severe Level among the signals.
 }
 
 // Activity returns the activity of a case.
 func (c *Counts) Activity(b *incident.Book, k *incident.Case) Activity {
 	t := c.Of(k.ID)
-	a := Activity{Signals: t.Signals, Repeats: t.Repeats, Logged: t.Signals, First: t.First, Last: t.Last, entries: len(k.Signals)}
-	pause, ends, allEnd := quietAfter, time.Time{}, t.Signals == 0
+	a := Activity{
+		Signals: t.Signals,
+		Repeats: t.Repeats,
+		Logged:  t.Signals,
+		First:   t.First,
+		Last:    t.Last,
+		entries: len(k.Signals),
+	}
+	pause := quietAfter
+	lastEnd := time.Time{}
+	allEnded := t.Signals == 0
 	for _, id := range k.Signals {
 		s := c.Current(b.Signal(id))
 		a.Signals += s.Weight
 		a.repeated += b.Signal(id).Count - 1
-		a.First, a.Last, ends = timex.EarlierNonZero(a.First, s.ObservedAt), timex.Later(a.Last, s.LastAt), timex.Later(ends, s.EndedAt)
-		allEnd = allEnd && !s.EndedAt.IsZero()
-		if Level(s.Severity).Worse(a.worst) {
-			a.worst = Level(s.Severity)
+		a.First = timex.EarlierNonZero(a.First, s.ObservedAt)
+		a.Last = timex.Later(a.Last, s.LastAt)
+		lastEnd = timex.Later(lastEnd, s.EndedAt)
+		allEnded = allEnded && !s.EndedAt.IsZero()
+		if Level(s.Severity).Worse(a.maxLevel) {
+			a.maxLevel = Level(s.Severity)
 		}
 		if strings.HasPrefix(s.Type, "report.") {
 			pause = reportsQuietAfter
@@ -54,14 +65,15 @@ func (c *Counts) Activity(b *incident.Book, k *incident.Case) Activity {
 	if !a.Last.IsZero() {
 		a.QuietAt = a.Last.Add(pause)
 	}
-	if allEnd {
-		a.QuietAt = timex.EarlierNonZero(a.QuietAt, timex.Later(ends, a.Last))
+	if allEnded {
+		a.QuietAt = timex.EarlierNonZero(a.QuietAt, timex.Later(lastEnd, a.Last))
 	}
 	return a
 }
 
-// Quiet reports whether all signals have ended, or none has come for an hour (reports: a day).
+// Quiet reports whether all signals have ended, or none has arrived for an hour. For a case with reports, the time is
+// a day.
 func (a *Activity) Quiet(now time.Time) bool { return !a.QuietAt.IsZero() && !now.Before(a.QuietAt) }
 
-// over reports whether the case has been quiet for so long that a signal opens a new one.
-func (a *Activity) over(now time.Time) bool { return a.Quiet(now.Add(-resumesWithin)) }
+// hasExpired reports whether the case has been quiet for so long that the next signal opens a new case.
+func (a *Activity) hasExpired(now time.Time) bool { return a.Quiet(now.Add(-resumesWithin)) }

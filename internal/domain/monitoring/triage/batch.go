@@ -8,22 +8,22 @@ import (
 	"andon/internal/lib/timex"
 )
 
-// What signals may cost in the ledger. Beyond it they go to the signal log.
+// These limits bound the ledger entries that signals can cause. Further signals go to the signal log.
 const (
-	EntriesPerCase = 100   // signals of a case; as many again for repetitions
-	CasesPerHour   = 200   // that one sender opens; further keys share the sender's overflow case
-	EntriesPerHour = 2_000 // of one sender, except those that open a case or raise its severity
+	EntriesPerCase = 100   // A case has this many entries for signals, and as many for repetitions.
+	CasesPerHour   = 200   // One sender opens this many cases. Further ones share its overflow case.
+	EntriesPerHour = 2_000 // This is per sender. A signal that opens a case or raises its severity is exempt.
 )
 
-// spending is what a sender's signals have cost within an hour.
-type spending struct {
+// senderUsage counts the cases and entries that a sender has caused in the hour that starts at since.
+type senderUsage struct {
 	since          time.Time
 	cases, entries int
 }
 
-// Batch decides where the signals of one request go: to which case, and whether into the ledger or
-// the signal log. It changes neither the book nor the counts. Its events are valid if they are
-// applied in order to the book as it was; only one batch may be in use at a time.
+// Batch decides for each signal of one request which case it joins, and whether it goes to the ledger or the signal
+// log. It changes neither the book nor the counts. Its events are valid only if they are applied in order to the
+// unchanged book, so only one batch may be in use at a time.
 type Batch struct {
 	Events []incident.Event
 	Logged []Logged
@@ -31,105 +31,116 @@ type Batch struct {
 	book     *incident.Book
 	counts   *Counts
 	meta     incident.Meta
-	spent    spending
-	received int // new signals among Events
-	opened   int // new cases
-	byKey    map[incident.Key]*target
-	byID     map[string]*target
-	signals  map[[2]string]*incident.Signal // by source and dedup key, as the events leave them
-	keys     map[uint64]time.Time           // dedup keys in Logged, with their ends
+	usage    senderUsage
+	received int // received counts the new signals among Events.
+	opened   int // opened counts the new cases.
+	byKey    map[incident.Key]*batchCase
+	byID     map[string]*batchCase
+	signals  map[[2]string]*incident.Signal // signals holds the updated signals, by source and dedup key.
+	keys     map[uint64]time.Time           // keys maps the dedup keys in Logged to the ends of their signals.
 }
 
-// target is a case as the events of a batch leave it.
-type target struct {
-	id     string
-	active bool // it takes signals
+// batchCase is a case as it will be after the events of the batch.
+type batchCase struct {
+	id             string
+	acceptsSignals bool
 	Activity
 }
 
 // Placement says where a signal went.
 type Placement struct {
 	Case     string
-	Signal   string // its id in the ledger; "" if only the signal log has it
+	Signal   string // Signal is the ID in the ledger, or "" if only the signal log has the signal.
 	Repeated bool
-	Logged   int // its place in Batch.Logged; -1: none
+	Logged   int // Logged is the index in Batch.Logged, or -1.
 }
 
-// NewBatch returns an empty batch of a sender.
+// NewBatch returns an empty batch for a sender.
 func NewBatch(b *incident.Book, c *Counts, sender string, now time.Time) *Batch {
-	x := &Batch{book: b, counts: c, meta: incident.Meta{At: now, Actor: sender}, spent: spending{since: now},
-		byKey: map[incident.Key]*target{}, byID: map[string]*target{}, signals: map[[2]string]*incident.Signal{}, keys: map[uint64]time.Time{}}
+	batch := &Batch{
+		book:    b,
+		counts:  c,
+		meta:    incident.Meta{At: now, Actor: sender},
+		usage:   senderUsage{since: now},
+		byKey:   map[incident.Key]*batchCase{},
+		byID:    map[string]*batchCase{},
+		signals: map[[2]string]*incident.Signal{},
+		keys:    map[uint64]time.Time{},
+	}
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if s := c.spending[sender]; now.Sub(s.since).Abs() < time.Hour {
-		x.spent = s
+	if s := c.usage[sender]; now.Sub(s.since).Abs() < time.Hour {
+		batch.usage = s
 	}
-	return x
+	return batch
 }
 
-// Written records that the events of the batch are in the ledger.
+// Written records that the batch's events are in the ledger, so that they count toward the sender's limits.
 func (b *Batch) Written() {
 	b.counts.mu.Lock()
 	defer b.counts.mu.Unlock()
-	b.counts.spending[b.meta.Actor] = b.spent
+	b.counts.usage[b.meta.Actor] = b.usage
 }
 
-// Add places a signal that has passed its Check. The batch keeps x.
-func (b *Batch) Add(x *incident.SignalSpec) Placement {
-	if s := b.earlier(x.Source, x.Dedup); s.Matches(x) && !b.endedBefore(s.EndedAt, x) {
-		sameObservation := !x.ObservedAt.IsZero() && x.ObservedAt.Equal(s.ObservedAt)
-		if t := b.target(s.Case); t.active || sameObservation {
-			return b.repeat(s, t, x)
+// Add places a signal that has passed its Check. The batch keeps spec.
+func (b *Batch) Add(spec *incident.SignalSpec) Placement {
+	if s := b.findByDedupKey(spec.Source, spec.Dedup); s.Matches(spec) && !b.isNewAfterEnd(s.EndedAt, spec) {
+		sameObservation := !spec.ObservedAt.IsZero() && spec.ObservedAt.Equal(s.ObservedAt)
+		if target := b.loadCase(s.Case); target.acceptsSignals || sameObservation {
+			return b.addRepetition(s, target, spec)
 		}
 	}
-	key, overflow := x.Key(), false
-	t := b.collecting(key)
-	if !t.active && b.spent.cases >= CasesPerHour {
-		key, _ = x.OverflowKey(b.meta.Actor)
-		t, overflow = b.collecting(key), true
+	key := spec.Key()
+	overflow := false
+	target := b.findCaseByKey(key)
+	if !target.acceptsSignals && b.usage.cases >= CasesPerHour {
+		key, _ = spec.OverflowKey(b.meta.Actor)
+		target = b.findCaseByKey(key)
+		overflow = true
 	}
-	if !t.active {
-		follows := t.id
-		t = &target{id: nth(b.book.NextCase(), b.opened), active: true}
+	if !target.acceptsSignals {
+		follows := target.id
+		target = &batchCase{id: offsetID(b.book.NextCase(), b.opened), acceptsSignals: true}
 		b.opened++
-		b.spent.cases++
-		b.byKey[key], b.byID[t.id] = t, t
-		return b.enter(t, &incident.SignalReceived{SignalSpec: *x, Follows: follows, Overflow: overflow})
+		b.usage.cases++
+		b.byKey[key] = target
+		b.byID[target.id] = target
+		return b.addToLedger(target, &incident.SignalReceived{SignalSpec: *spec, Follows: follows, Overflow: overflow})
 	}
-	worse := Level(x.Severity).Worse(t.worst) && t.entries < incident.MaxCaseSignals
-	repeats := b.repeatsLogged(t, x)
-	if worse || repeats == "" && t.entries < EntriesPerCase && b.spent.entries < EntriesPerHour {
-		return b.enter(t, &incident.SignalReceived{SignalSpec: *x})
+	worse := Level(spec.Severity).Worse(target.maxLevel) && target.entries < incident.MaxCaseSignals
+	repeats := b.findLoggedRepeat(target, spec)
+	if worse || repeats == "" && target.entries < EntriesPerCase && b.usage.entries < EntriesPerHour {
+		return b.addToLedger(target, &incident.SignalReceived{SignalSpec: *spec})
 	}
-	return b.log(t, x, repeats)
+	return b.addToSignalLog(target, spec, repeats)
 }
 
-// Count places a signal that only triggers have to see: it goes to the signal log, without a case.
-func (b *Batch) Count(x *incident.SignalSpec) Placement {
-	return b.log(none, x, b.repeatsLogged(none, x))
+// Count places a signal that only triggers need. The signal goes to the signal log and joins no case.
+func (b *Batch) Count(spec *incident.SignalSpec) Placement {
+	return b.addToSignalLog(noCase, spec, b.findLoggedRepeat(noCase, spec))
 }
 
-// repeatsLogged returns RepeatsLogged if the signal log has the signal already, else "".
-func (b *Batch) repeatsLogged(t *target, x *incident.SignalSpec) string {
-	if x.Dedup == "" {
+// findLoggedRepeat returns RepeatsLogged if the signal log already has the signal, and "" otherwise.
+func (b *Batch) findLoggedRepeat(target *batchCase, spec *incident.SignalSpec) string {
+	if spec.Dedup == "" {
 		return ""
 	}
-	hash := b.counts.hash(b.meta.Actor, t.id, x)
+	hash := b.counts.hashDedupKey(b.meta.Actor, target.id, spec)
 	end, known := b.keys[hash]
 	if !known {
-		end, known = b.counts.known(hash)
+		end, known = b.counts.findDedupKey(hash)
 	}
-	if known && !b.endedBefore(end, x) {
+	if known && !b.isNewAfterEnd(end, spec) {
 		return RepeatsLogged
 	}
 	return ""
 }
 
-// End ends the sender's signal with a dedup key at a time, or now if that is zero or in the future.
-// An empty source means any. It does nothing if the ledger has no such signal, or if that has ended
-// or began later.
+// End ends the sender's signal that has a dedup key. If at is zero or in the future, the signal ends now. An empty
+// source matches any source. End does nothing if the ledger has no such signal, or if the signal has already ended or
+// was observed after at.
 func (b *Batch) End(source, key string, at time.Time) Placement {
-	s := b.earlier(source, key)
+	s := b.findByDedupKey(source, key)
 	if s == nil {
 		return Placement{Logged: -1}
 	}
@@ -138,29 +149,39 @@ func (b *Batch) End(source, key string, at time.Time) Placement {
 	if !s.EndedAt.IsZero() && !s.EndedAt.After(b.meta.At) || at.Before(s.ObservedAt) {
 		return p
 	}
-	b.change(s).EndedAt = at
-	if b.spent.entries < EntriesPerHour {
-		b.write(&incident.SignalEnded{Signal: s.ID, At: at.UTC()})
+	b.copyForUpdate(s).EndedAt = at
+	if b.usage.entries < EntriesPerHour {
+		b.appendEvent(&incident.SignalEnded{Signal: s.ID, At: at.UTC()})
 		return p
 	}
-	// A sender can end a signal and take that back again and again.
-	end := &incident.SignalSpec{Type: s.Type, Source: s.Source, Title: s.Title, Dedup: s.Dedup, Marking: s.Marking, Exercise: s.Exercise, EndedAt: at}
-	p.Logged = b.log(b.target(s.Case), end, s.ID).Logged
+	// A sender could end and resume a signal without limit, so further ends go to the signal log.
+	end := &incident.SignalSpec{
+		Type:     s.Type,
+		Source:   s.Source,
+		Title:    s.Title,
+		Dedup:    s.Dedup,
+		Marking:  s.Marking,
+		Exercise: s.Exercise,
+		EndedAt:  at,
+	}
+	p.Logged = b.addToSignalLog(b.loadCase(s.Case), end, s.ID).Logged
 	return p
 }
 
-// endedBefore reports whether x is a new observation after the end of an earlier signal.
-func (b *Batch) endedBefore(end time.Time, x *incident.SignalSpec) bool {
+// isNewAfterEnd reports whether spec is a new observation after the end of an earlier signal.
+func (b *Batch) isNewAfterEnd(end time.Time, spec *incident.SignalSpec) bool {
 	switch {
-	case end.IsZero() || end.After(b.meta.At) || x.EndedAt.Equal(end):
+	case end.IsZero() || end.After(b.meta.At) || spec.EndedAt.Equal(end):
 		return false
-	case x.ObservedAt.IsZero():
+	case spec.ObservedAt.IsZero():
 		return true
 	}
-	return x.ObservedAt.After(end)
+	return spec.ObservedAt.After(end)
 }
 
-func (b *Batch) earlier(source, key string) *incident.Signal {
+// findByDedupKey returns the sender's signal in the ledger or the batch that has a dedup key, or nil if there is
+// none.
+func (b *Batch) findByDedupKey(source, key string) *incident.Signal {
 	if key == "" {
 		return nil
 	}
@@ -170,92 +191,105 @@ func (b *Batch) earlier(source, key string) *incident.Signal {
 	return b.counts.Current(b.book.Keyed(b.meta.Actor, source, key))
 }
 
-// change returns a copy of a signal, which the later signals of the batch see.
-func (b *Batch) change(s *incident.Signal) *incident.Signal {
-	x := *s
-	b.signals[[2]string{s.Source, s.Dedup}], b.signals[[2]string{"", s.Dedup}] = &x, &x
-	return &x
+// copyForUpdate returns a copy of a signal that the caller may change. Later signals of the batch see the copy.
+func (b *Batch) copyForUpdate(s *incident.Signal) *incident.Signal {
+	signal := *s
+	b.signals[[2]string{s.Source, s.Dedup}] = &signal
+	b.signals[[2]string{"", s.Dedup}] = &signal
+	return &signal
 }
 
-func (b *Batch) target(id string) *target {
-	t := b.byID[id]
-	if t == nil {
+// loadCase returns the batch's view of a case, and reads it from the book on first use.
+func (b *Batch) loadCase(id string) *batchCase {
+	target := b.byID[id]
+	if target == nil {
 		k := b.book.Case(id)
-		t = &target{id: id, Activity: b.counts.Activity(b.book, k)}
-		t.active = b.book.Active(k) && !t.over(b.meta.At)
-		b.byID[id] = t
+		target = &batchCase{id: id, Activity: b.counts.Activity(b.book, k)}
+		target.acceptsSignals = b.book.Active(k) && !target.hasExpired(b.meta.At)
+		b.byID[id] = target
 	}
-	return t
+	return target
 }
 
-// none is the target of a key that never had a case.
-var none = &target{}
+// noCase is the result of findCaseByKey for a key that never had a case.
+var noCase = &batchCase{}
 
-func (b *Batch) collecting(key incident.Key) *target {
-	if t := b.byKey[key]; t != nil {
-		return t
+// findCaseByKey returns the latest case that groups signals with this key, or noCase.
+func (b *Batch) findCaseByKey(key incident.Key) *batchCase {
+	if target := b.byKey[key]; target != nil {
+		return target
 	}
 	if k := b.book.Collecting(key); k != nil {
-		return b.target(k.ID)
+		return b.loadCase(k.ID)
 	}
-	return none
+	return noCase
 }
 
-func (b *Batch) write(e incident.Event) {
+func (b *Batch) appendEvent(e incident.Event) {
 	b.Events = append(b.Events, e)
-	b.spent.entries++
+	b.usage.entries++
 }
 
-// enter makes a new signal an entry.
-func (b *Batch) enter(t *target, e *incident.SignalReceived) Placement {
-	e.Signal, e.Case = nth(b.book.NextSignal(), b.received), t.id
-	if ahead := e.ObservedAt.Sub(b.meta.At); ahead > 0 { // it counts as now
-		e.ObservedAt, e.AheadMS = b.meta.At, ahead.Milliseconds()
+// addToLedger adds the entry for a new signal.
+func (b *Batch) addToLedger(target *batchCase, e *incident.SignalReceived) Placement {
+	e.Signal = offsetID(b.book.NextSignal(), b.received)
+	e.Case = target.id
+	if ahead := e.ObservedAt.Sub(b.meta.At); ahead > 0 { // A time in the future counts as now.
+		e.ObservedAt = b.meta.At
+		e.AheadMS = ahead.Milliseconds()
 	}
-	b.write(e)
+	b.appendEvent(e)
 	b.received++
-	if t.entries++; Level(e.Severity).Worse(t.worst) {
-		t.worst = Level(e.Severity)
+	target.entries++
+	if Level(e.Severity).Worse(target.maxLevel) {
+		target.maxLevel = Level(e.Severity)
 	}
 	if e.Dedup != "" {
-		b.change(e.Header(b.meta))
+		b.copyForUpdate(e.Header(b.meta))
 	}
-	return Placement{Case: t.id, Signal: e.Signal, Logged: -1}
+	return Placement{Case: target.id, Signal: e.Signal, Logged: -1}
 }
 
-// repeat places the repetition of a signal of the ledger.
-func (b *Batch) repeat(s *incident.Signal, t *target, x *incident.SignalSpec) Placement {
-	worse := t.active && x.Severity.Worse(s.Severity)
-	e := &incident.SignalRepeated{Signal: s.ID, EndedAt: x.EndedAt}
-	if worse || !x.EndedAt.IsZero() {
-		next := b.change(s)
+// addRepetition places the repetition of a signal that is in the ledger.
+func (b *Batch) addRepetition(s *incident.Signal, target *batchCase, spec *incident.SignalSpec) Placement {
+	worse := target.acceptsSignals && spec.Severity.Worse(s.Severity)
+	e := &incident.SignalRepeated{Signal: s.ID, EndedAt: spec.EndedAt}
+	if worse || !spec.EndedAt.IsZero() {
+		next := b.copyForUpdate(s)
 		if worse {
-			next.Severity = x.Severity
+			next.Severity = spec.Severity
 		}
-		if !x.EndedAt.IsZero() {
-			next.EndedAt = x.EndedAt
+		if !spec.EndedAt.IsZero() {
+			next.EndedAt = spec.EndedAt
 		}
 	}
-	if !worse && (t.repeated >= EntriesPerCase || b.spent.entries >= EntriesPerHour) {
-		p := b.log(t, x, s.ID)
+	if !worse && (target.repeated >= EntriesPerCase || b.usage.entries >= EntriesPerHour) {
+		p := b.addToSignalLog(target, spec, s.ID)
 		p.Signal = s.ID
 		return p
 	}
-	if t.active {
-		e = s.Repetition(x)
+	if target.acceptsSignals {
+		e = s.Repetition(spec)
 	}
-	b.write(e)
-	t.repeated++
-	return Placement{Case: t.id, Signal: s.ID, Repeated: true, Logged: -1}
+	b.appendEvent(e)
+	target.repeated++
+	return Placement{Case: target.id, Signal: s.ID, Repeated: true, Logged: -1}
 }
 
-func (b *Batch) log(t *target, x *incident.SignalSpec, repeats string) Placement {
-	if x.Dedup != "" && (repeats == "" || repeats == RepeatsLogged && !x.EndedAt.IsZero()) {
-		b.keys[b.counts.hash(b.meta.Actor, t.id, x)] = x.EndedAt
+// addToSignalLog places a signal in the signal log. repeats is the value for Logged.Repeats.
+func (b *Batch) addToSignalLog(target *batchCase, spec *incident.SignalSpec, repeats string) Placement {
+	if spec.Dedup != "" && (repeats == "" || repeats == RepeatsLogged && !spec.EndedAt.IsZero()) {
+		b.keys[b.counts.hashDedupKey(b.meta.Actor, target.id, spec)] = spec.EndedAt
 	}
-	b.Logged = append(b.Logged, Logged{SignalSpec: x, Sender: b.meta.Actor, Case: t.id, Repeats: repeats, At: b.meta.At})
-	return Placement{Case: t.id, Repeated: repeats != "", Logged: len(b.Logged) - 1}
+	b.Logged = append(b.Logged, Logged{
+		SignalSpec: spec,
+		Sender:     b.meta.Actor,
+		Case:       target.id,
+		Repeats:    repeats,
+		At:         b.meta.At,
+	})
+	return Placement{Case: target.id, Repeated: repeats != "", Logged: len(b.Logged) - 1}
 }
 
-// nth returns the id that comes n after one such as "s-7".
-func nth(id string, n int) string { return id[:2] + strconv.Itoa(incident.Number(id)+n) }
+// offsetID adds n to the number in an ID such as "s-7".
+func offsetID(id string, n int) string { return id[:2] + strconv.Itoa(incident.Number(id)+n) }

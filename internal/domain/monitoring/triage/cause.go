@@ -2,24 +2,26 @@ package triage
 
 import "andon/internal/domain/monitoring/incident"
 
-// Cause says which trigger opened the first of the cases and for what kind of caller, in words that
-// may leave the company: "trigger key-hits-filters fired for a key". It is "" if no trigger did, and if
-// the case or its incident is marked.
+// Cause says which trigger opened the first of the cases and for what kind of caller, such as "trigger
+// key-hits-filters fired for an API key". The text is safe to send outside the company. It is "" if no trigger opened
+// the case, or if the case or its incident has a marking.
 func Cause(b *incident.Book, cases ...string) string {
 	if len(cases) == 0 {
 		return ""
 	}
 	k := b.Case(cases[0])
-	if k == nil || k.Marking != nil || len(k.Signals) == 0 || (incident.Meta{Actor: k.OpenedBy}).ByOperator() { // senders choose their source freely
+	// A sender can claim any source, so a case that an operator opened never counts as a trigger's.
+	if k == nil || k.Marking != nil || len(k.Signals) == 0 || (incident.Meta{Actor: k.OpenedBy}).ByOperator() {
 		return ""
 	}
-	x := b.Signal(k.Signals[0])
-	name := Kind{Source: x.Source}.Trigger()
+	signal := b.Signal(k.Signals[0])
+	name := Kind{Source: signal.Source}.Trigger()
 	if in := b.Root(k.Incident); name == "" || in != nil && in.Marking != nil {
 		return ""
 	}
 	text := "trigger " + name + " fired"
-	switch who := &x.Subject; {
+	who := &signal.Subject
+	switch {
 	case len(who.Keys) > 0:
 		return text + " for an API key"
 	case len(who.Users) > 0:
@@ -40,13 +42,13 @@ func WithCause(b *incident.Book, caseID, text string) string {
 	return text
 }
 
-// NeverAlerts reports whether a case has had no alert that could be ended: it is of an exercise, or a trigger has
-// opened it with a severe incident, which has an alert of its own.
+// NeverAlerts reports whether a case has had no alert that could be ended. That is true for an exercise, and for a
+// case that a trigger opened together with a severe incident, which has its own alert.
 func NeverAlerts(b *incident.Book, k *incident.Case) bool {
 	if k.Exercise || len(k.Signals) == 0 {
 		return k.Exercise
 	}
-	x := b.Signal(k.Signals[0])
-	byTrigger := !(incident.Meta{Actor: k.OpenedBy}).ByOperator() && Kind{Source: x.Source}.Trigger() != ""
-	return byTrigger && k.Incident != "" && len(k.Worse) == 0 && !incident.Sev2.Worse(x.Severity)
+	signal := b.Signal(k.Signals[0])
+	byTrigger := !(incident.Meta{Actor: k.OpenedBy}).ByOperator() && Kind{Source: signal.Source}.Trigger() != ""
+	return byTrigger && k.Incident != "" && len(k.Worse) == 0 && !incident.Sev2.Worse(signal.Severity)
 }

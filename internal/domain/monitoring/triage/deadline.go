@@ -11,82 +11,89 @@ import (
 	"andon/plan"
 )
 
-// Deadline is by when an operator has to have looked at a case: detect_within of a threat, from when
-// the first signal was observed.
+// Deadline is the time by which an operator must have triaged a case. It is a threat's detect_within, counted from
+// when the first signal was observed.
 type Deadline struct {
 	Threat string              `json:"threat"`
 	Within correction.Duration `json:"within"`
 	Due    time.Time           `json:"due"`
 }
 
-func (d *Deadline) half() time.Time { return d.Due.Add(-time.Duration(d.Within) / 2) }
+func (d *Deadline) computeHalfway() time.Time { return d.Due.Add(-time.Duration(d.Within) / 2) }
 
-// Detection says how a case stands against its deadline.
+// Detection says whether a case was triaged before its deadline.
 type Detection struct {
 	Deadline
-	Took     time.Duration // until an operator looked at the case, or until now
+	Took     time.Duration // Took is the time until an operator triaged the case, or until now.
 	Breached bool
 }
 
-// Detection measures a case by the plan p, which may be nil. A breach that the ledger has recorded
-// stays, whatever later plans say. ok is false if no threat with detect_within fits the case.
+// Detection compares a case with its deadline in the plan p, which may be nil. A breach that the ledger has recorded
+// stays a breach, whatever later plans say. ok is false if no threat with detect_within matches the case.
 func (s *State) Detection(p *plan.Plan, k *incident.Case, now time.Time) (d Detection, ok bool) {
-	w := paged.Get(&s.cases, k.ID)
-	if w == nil {
+	cs := paged.Get(&s.cases, k.ID)
+	if cs == nil {
 		return d, false
 	}
-	if w.breach != nil {
-		d.Deadline = *w.breach
-	} else if d.Deadline, _ = w.deadline(p); d.Threat == "" {
-		return d, false
+	if cs.breach != nil {
+		d.Deadline = *cs.breach
+	} else {
+		d.Deadline, _ = cs.findDeadline(p)
+		if d.Threat == "" {
+			return d, false
+		}
 	}
 	end := timex.EarlierNonZero(k.LookedAt, now)
 	d.Took = max(0, end.Sub(d.Due.Add(-time.Duration(d.Within))))
-	d.Breached = w.breach != nil || end.After(d.Due)
+	d.Breached = cs.breach != nil || end.After(d.Due)
 	return d, true
 }
 
-// deadline returns the nearest deadline of the threats that the case indicates, with that threat; nil
-// if there is none.
-func (w *watch) deadline(p *plan.Plan) (d Deadline, threat *plan.Threat) {
-	if p == nil || w.first.IsZero() {
+// findDeadline returns the earliest deadline among the threats that the case indicates, and that threat. The threat
+// is nil if there is no deadline.
+func (cs *caseState) findDeadline(p *plan.Plan) (d Deadline, threat *plan.Threat) {
+	if p == nil || cs.firstObserved.IsZero() {
 		return d, nil
 	}
 	for i := range p.Threats {
-		if t := &p.Threats[i]; t.Detect > 0 && (threat == nil || t.Detect < threat.Detect) && w.indicates(t) {
-			threat, d = t, Deadline{Threat: t.Name, Within: t.Detect, Due: w.first.Add(time.Duration(t.Detect))}
+		if t := &p.Threats[i]; t.Detect > 0 && (threat == nil || t.Detect < threat.Detect) && cs.indicatesThreat(t) {
+			threat = t
+			d = Deadline{Threat: t.Name, Within: t.Detect, Due: cs.firstObserved.Add(time.Duration(t.Detect))}
 		}
 	}
 	return d, threat
 }
 
-// indicates reports whether the case's signals name a threat, or are a sign of it for one of its models.
-func (w *watch) indicates(t *plan.Threat) bool {
-	if slices.Contains(w.subject.Threats, t.Name) {
+// indicatesThreat reports whether the case's signals name a threat, or are an indicator of it for one of the threat's
+// models.
+func (cs *caseState) indicatesThreat(t *plan.Threat) bool {
+	if slices.Contains(cs.subject.Threats, t.Name) {
 		return true
 	}
-	if len(t.Models) > 0 && len(w.subject.Models) > 0 && !slices.ContainsFunc(w.subject.Models, func(m string) bool { return slices.Contains(t.Models, m) }) {
+	if len(t.Models) > 0 && len(cs.subject.Models) > 0 &&
+		!slices.ContainsFunc(cs.subject.Models, func(m string) bool { return slices.Contains(t.Models, m) }) {
 		return false
 	}
-	return slices.ContainsFunc(w.kinds, func(k Kind) bool { return k.indicates(t) })
+	return slices.ContainsFunc(cs.kinds, func(k Kind) bool { return k.indicatesThreat(t) })
 }
 
-func (k Kind) indicates(t *plan.Threat) bool {
+func (k Kind) indicatesThreat(t *plan.Threat) bool {
 	return k.Trigger() != "" && slices.Contains(t.Triggers, k.Trigger()) ||
-		slices.ContainsFunc(t.Indicators, func(i plan.Indicator) bool { return i.Signal == k.Type && (i.Source == "" || i.Source == k.Source) })
+		slices.ContainsFunc(t.Indicators, func(i plan.Indicator) bool {
+			return i.Signal == k.Type && (i.Source == "" || i.Source == k.Source)
+		})
 }
 
-// owner returns the team that answers for signals of a kind: that of the trigger that sends them, else
-// that of the most severe threat that they indicate, else that of a trigger that counts them; "" if
-// there is none.
-func (k Kind) owner(p *plan.Plan) string {
+// findOwner returns the team that is responsible for signals of a kind, or "" if there is none. It tries the trigger
+// that sends the signals, then the most severe threat that they indicate, and then a trigger that counts them.
+func (k Kind) findOwner(p *plan.Plan) string {
 	if p == nil {
 		return ""
 	}
 	if t := p.Trigger(k.Trigger()); t != nil {
 		return t.Owner
 	}
-	if team := ownerOfWorst(p, k.indicates); team != "" {
+	if team := findOwnerOfWorstThreat(p, k.indicatesThreat); team != "" {
 		return team
 	}
 	for i := range p.Triggers {
@@ -97,18 +104,18 @@ func (k Kind) owner(p *plan.Plan) string {
 	return ""
 }
 
-// owner returns the team that answers for a case; "" if there is none.
-func (w *watch) owner(p *plan.Plan) string {
-	if p == nil || len(w.kinds) == 0 {
+// findOwner returns the team that is responsible for a case, or "" if there is none.
+func (cs *caseState) findOwner(p *plan.Plan) string {
+	if p == nil || len(cs.kinds) == 0 {
 		return ""
 	}
-	if team := ownerOfWorst(p, w.indicates); team != "" && w.kinds[0].Trigger() == "" {
+	if team := findOwnerOfWorstThreat(p, cs.indicatesThreat); team != "" && cs.kinds[0].Trigger() == "" {
 		return team
 	}
-	return w.kinds[0].owner(p)
+	return cs.kinds[0].findOwner(p)
 }
 
-func ownerOfWorst(p *plan.Plan, fits func(*plan.Threat) bool) string {
+func findOwnerOfWorstThreat(p *plan.Plan, fits func(*plan.Threat) bool) string {
 	var worst *plan.Threat
 	for i := range p.Threats {
 		if t := &p.Threats[i]; (worst == nil || t.Severity < worst.Severity) && fits(t) {

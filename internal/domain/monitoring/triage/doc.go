@@ -1,18 +1,17 @@
-// Package triage decides what becomes of signals from outside, and who is told about their cases.
+// Package triage groups incoming signals into cases, and decides who is alerted about them.
 //
-// [Batch] places signals in cases, and [Counts] counts those that go to the signal log. [State] is
-// folded from the ledger, and [State.Due] returns the entries that tell people.
+// [Batch] places signals in cases, and [Counts] counts those that go to the signal log. [State] is built from the
+// ledger, and [State.Due] returns the entries that send alerts and pages.
 //
-// It guarantees:
+// Guarantees:
+//   - A burst causes a bounded number of ledger entries, even if every signal has a new key. Every signal is counted
+//     exactly once.
+//   - A signal that is more severe than the others in its case always becomes a ledger entry.
+//   - Alerts are about cases, never about single signals.
+//   - The limit on pages at night moves a page to another person or to the morning, but never drops it.
+//   - A mute suppresses only alerts, and lasts at most seven days. It never applies to SEV-1, SEV-2 or a case without
+//     a severity.
+//   - Exercises page nobody, and do not count toward the precision of a source.
 //
-//   - A burst costs a bounded number of ledger entries, also if every signal has a new key, and
-//     every signal is counted once.
-//   - A signal that is more severe than the others of its case is always a ledger entry.
-//   - People are told about cases, never about single signals.
-//   - The limit on wakings moves a page to another person, or to the morning. It drops none.
-//   - A mute hides messages only, for seven days at most, and never about SEV-1, SEV-2 or what has no
-//     severity.
-//   - Exercises page no one, and count for no precision.
-//
-// The package does no I/O and has no clock.
+// The package does no I/O and reads no clock.
 package triage

@@ -11,101 +11,131 @@ import (
 	"andon/plan"
 )
 
-// Situation is what State needs beside itself to decide what is due.
+// Situation holds the other inputs that State needs to decide what is due.
 type Situation struct {
 	Book   *incident.Book
 	Counts *Counts
-	Plan   *plan.Plan    // nil: none is in force
-	Duties func() []Duty // who is on call now, by roster; called only if a page is due
+	Plan   *plan.Plan    // Plan is nil if no plan is active.
+	Duties func() []Duty // Duties returns who is on call in each roster. It is called only if a page is due.
 	Now    time.Time
 
-	// Restricted reports whether a correction of an incident restricted a subject when it began again. nil: none did.
+	// Restricted reports whether one of an incident's corrections restricted a subject at the time when it recurred.
+	// If Restricted is nil, no subject counts as restricted.
 	Restricted func(in *incident.Incident, who *incident.Subject, at time.Time) bool
 }
 
 const (
-	// News that is older is not told: it is from before an upgrade, or before the plan had rosters.
+	// A change that is older than staleAfter causes no alert. Such a change dates from before an upgrade, or from
+	// before the plan had rosters.
 	staleAfter = 24 * time.Hour
 
-	// That a case reaches another model or org is told at once so often, and then with pauses.
-	widerAtOnce = 3
-	widerPause  = 10 * time.Minute
+	// When a case spreads to another model or organization, the first few alerts are sent at once. Later ones are at
+	// least widerAlertInterval apart.
+	immediateWiderAlerts = 3
+	widerAlertInterval   = 10 * time.Minute
 
-	mostTold = 100 // cases in one call of Due; the others follow
+	// One call of Due alerts about at most this many cases. Later calls handle the rest.
+	maxAlertsPerRound = 100
 )
 
-// Due returns the events that have to be written now, in one transaction and in this order.
-func (s *State) Due(x *Situation) (out []Event) {
-	if out = s.endedMutes(x); len(out) > 0 {
-		return out // first, since what a mute no longer hides has to be told
+// Due returns the events that must be written now, in one transaction and in this order.
+func (s *State) Due(situation *Situation) (out []Event) {
+	out = s.listEndedMutes(situation)
+	if len(out) > 0 {
+		return out // These come first, because the end of a mute can make other alerts due.
 	}
 	var due []*Told
-	for _, w := range s.open {
-		if t := s.news(x, w); t != nil {
+	for _, cs := range s.open {
+		if t := s.buildDueAlert(situation, cs); t != nil {
 			due = append(due, t)
 		}
 	}
 	slices.SortFunc(due, func(a, b *Told) int {
 		return cmp.Or(cmp.Compare(a.Level, b.Level), cmp.Compare(incident.Number(a.Case), incident.Number(b.Case)))
 	})
-	r := &round{State: s, Situation: x, woken: map[string]int{}, incidents: map[[2]string]incident.Severity{}}
-	told := map[string]bool{}
+	r := &pagingRound{
+		State:       s,
+		Situation:   situation,
+		woken:       map[string]int{},
+		pagedLevels: map[[2]string]incident.Severity{},
+	}
+	alerted := map[string]bool{}
 	for _, t := range due {
-		if len(out) < mostTold && (t.Mute != "" || r.address(t) || t.grown()) {
-			out, told[t.Case] = append(out, t), true
+		if len(out) < maxAlertsPerRound && (t.Mute != "" || r.addPages(t) || t.needsOwnAlert()) {
+			out = append(out, t)
+			alerted[t.Case] = true
 		}
 	}
-	for _, id := range x.Counts.Cases() {
-		tally := x.Counts.Of(id)
+	for _, id := range situation.Counts.Cases() {
+		tally := situation.Counts.Of(id)
 		if tally.Signals == 0 {
 			continue
 		}
-		if w := paged.Get(&s.cases, id); w != nil && !told[id] && tally.Signals > w.logged && (s.open[id] == nil || x.Now.Sub(tally.Last) >= quietAfter) {
-			out = append(out, &Told{Case: id, Signals: w.signals + tally.Signals, Logged: tally.Signals})
+		cs := paged.Get(&s.cases, id)
+		if cs == nil || alerted[id] || tally.Signals <= cs.logged {
+			continue
+		}
+		// The burst has ended, so the ledger records its final count.
+		if s.open[id] == nil || situation.Now.Sub(tally.Last) >= quietAfter {
+			out = append(out, &Told{Case: id, Signals: cs.signals + tally.Signals, Logged: tally.Signals})
 		}
 	}
-	return slices.Concat(out, r.mornings(), s.flagged(x.Plan))
+	return slices.Concat(out, r.listMorningSummaries(), s.listNewTasks(situation.Plan))
 }
 
-// news returns what people have to be told about a case, without the pages; nil if there is nothing.
-func (s *State) news(x *Situation, w *watch) *Told {
-	tally := x.Counts.Of(w.id)
-	subject := w.subject
+// buildDueAlert returns the alert that is due for a case, without its pages. It returns nil if none is due.
+func (s *State) buildDueAlert(situation *Situation, cs *caseState) *Told {
+	tally := situation.Counts.Of(cs.id)
+	subject := cs.subject
 	if !tally.Last.IsZero() {
 		subject.Add(tally.Subject)
 	}
-	signals, reach, changed := w.signals+tally.Signals, reachOf(subject), timex.Later(w.changed, tally.Last)
-	k := x.Book.Case(w.id)
+	signals := cs.signals + tally.Signals
+	breadth := countModelsAndOrgs(subject)
+	changed := timex.Later(cs.lastReceived, tally.Last)
+	k := situation.Book.Case(cs.id)
 	var why []string
-	if x.Now.Sub(changed) < staleAfter {
-		if w.news != "" && x.Plan != nil && len(x.Plan.Rosters) > 0 {
-			why = append(why, w.news)
+	if situation.Now.Sub(changed) < staleAfter {
+		if cs.pendingReason != "" && situation.Plan != nil && len(situation.Plan.Rosters) > 0 {
+			why = append(why, cs.pendingReason)
 		}
-		if w.beganAgain(x, k, &tally) {
+		if cs.isRecurrenceDue(situation, k, &tally) {
 			why = append(why, WhyAgain)
 		}
-		if signals >= w.tenfold {
+		if signals >= cs.nextTenfold {
 			why = append(why, WhyTenfold)
 		}
-		if reach > w.reach && (len(why) > 0 || w.widened < widerAtOnce || x.Now.Sub(w.widerAt) >= widerPause) {
+		if breadth > cs.breadth &&
+			(len(why) > 0 || cs.widerAlerts < immediateWiderAlerts || situation.Now.Sub(cs.widerAt) >= widerAlertInterval) {
 			why = append(why, WhyWider)
 		}
 	}
 	var deadline *Deadline
-	if k.LookedAt.IsZero() && w.breach == nil {
-		switch d, threat := w.deadline(x.Plan); {
-		case threat == nil || x.Now.Sub(timex.Later(d.Due, changed)) >= staleAfter:
-		case x.Now.After(d.Due):
-			why, deadline = append(why, WhyOverdue), &d
-		case !w.reminded && !x.Now.Before(d.half()):
-			why, deadline = append(why, WhyReminder), &d
+	if k.LookedAt.IsZero() && cs.breach == nil {
+		d, threat := cs.findDeadline(situation.Plan)
+		switch {
+		case threat == nil || situation.Now.Sub(timex.Later(d.Due, changed)) >= staleAfter:
+		case situation.Now.After(d.Due):
+			why = append(why, WhyOverdue)
+			deadline = &d
+		case !cs.reminded && !situation.Now.Before(d.computeHalfway()):
+			why = append(why, WhyReminder)
+			deadline = &d
 		}
 	}
 	if len(why) == 0 {
 		return nil
 	}
-	t := &Told{Case: w.id, Why: why, Level: w.level, Signals: signals, Logged: tally.Signals, Reach: reach, Deadline: deadline}
-	if m := s.muting(k, w, subject, x.Now); m != nil {
+	t := &Told{
+		Case:     cs.id,
+		Why:      why,
+		Level:    cs.level,
+		Signals:  signals,
+		Logged:   tally.Signals,
+		Reach:    breadth,
+		Deadline: deadline,
+	}
+	if m := s.findMute(k, cs, subject, situation.Now); m != nil {
 		t.Mute = m.ID
 	}
 	return t

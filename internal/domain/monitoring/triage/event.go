@@ -15,30 +15,30 @@ import (
 	"andon/internal/lib/words"
 )
 
-// Event is the body of an entry of this package.
+// Event is the body of one of this package's ledger entries.
 type Event interface {
 	// Kind returns the entry's type.
 	Kind() string
 	// Text describes what happened, for those who may read the entry.
 	Text() string
-	// Messages returns its alerts. They can leave the company, so they have no titles and name no
-	// customers.
+	// Messages returns the entry's alerts. They can be sent outside the company, so they contain no titles and name
+	// no customers.
 	Messages(b *incident.Book) []Message
-	// fold checks the event, and returns apply, which changes the state and cannot fail.
-	fold(s *State, b *incident.Book, m incident.Meta) (apply func(), err error)
+	// prepareChange checks the event and returns apply, which changes the state and cannot fail.
+	prepareChange(s *State, b *incident.Book, m incident.Meta) (apply func(), err error)
 }
 
 // Message is an alert.
 type Message struct {
-	Event string // one of the following
-	Key   string // the same until the matter is over
-	About string // id of a case, an incident or a mute
+	Event string // Event is one of the constants below.
+	Key   string // Key is the same for all messages about one matter.
+	About string // About is the ID of a case, an incident or a mute.
 	Text  string
-	Over  bool
+	Over  bool // Over means that the message ends the alert with this Key.
 	Page  *Page
 }
 
-// The events of alerts that this package causes.
+// These are the values of Message.Event.
 const (
 	EventCase     = alertevent.Case
 	EventIncident = alertevent.Incident
@@ -47,22 +47,22 @@ const (
 	EventDetector = alertevent.Detector
 )
 
-var bodies = map[string]func() Event{
+var eventConstructors = map[string]func() Event{
 	"paging.told": func() Event { return new(Told) }, "paging.morning": func() Event { return new(Morning) },
 	"mute.created": func() Event { return new(Muted) }, "mute.ended": func() Event { return new(MuteEnded) },
 	"detector.flagged": func() Event { return new(Flagged) }, "detector.reviewed": func() Event { return new(Reviewed) },
 }
 
 // Types returns the types of the entries that a State folds.
-func Types() []string { return slices.Sorted(maps.Keys(bodies)) }
+func Types() []string { return slices.Sorted(maps.Keys(eventConstructors)) }
 
 // Read parses the body of an entry of one of Types.
 func Read(kind string, raw jsontext.Value) (Event, error) {
-	e := bodies[kind]()
+	e := eventConstructors[kind]()
 	return e, json.Unmarshal(raw, e, json.RejectUnknownMembers(true))
 }
 
-// CaseOf returns the id of the case that an event is about; "" if it is about none, or several.
+// CaseOf returns the ID of the case that an event is about. It returns "" if the event is about no case or several.
 func CaseOf(e Event) string {
 	if t, ok := e.(*Told); ok {
 		return t.Case
@@ -70,7 +70,7 @@ func CaseOf(e Event) string {
 	return ""
 }
 
-// MentionedCases returns the cases to whose record an event belongs, although it is not about them.
+// MentionedCases returns the cases in whose history an event appears, although it is not about them.
 func MentionedCases(e Event) []string {
 	switch e := e.(type) {
 	case *Morning:
@@ -85,35 +85,43 @@ func MentionedCases(e Event) []string {
 	return nil
 }
 
-// Fold checks an event, and returns apply, which changes the state and cannot fail. The error is an
-// *incident.Error.
+// Fold checks an event and returns apply, which changes the state and cannot fail. The error is an *incident.Error.
 func (s *State) Fold(b *incident.Book, m incident.Meta, e Event) (apply func(), err error) {
-	change, err := e.fold(s, b, m)
+	change, err := e.prepareChange(s, b, m)
 	if err != nil {
 		return nil, err
 	}
-	return func() { s.init(); change() }, nil
+	return func() {
+		s.initMaps()
+		change()
+	}, nil
 }
 
-// Ends returns the messages that say which pages and alerts about unseen cases an entry of any type has ended.
+// Ends returns the messages that end the pages, and the alerts about unattended cases, that a ledger entry has
+// resolved. The entry may have any type.
 func (s *State) Ends(entry uint64) (out []Message) {
-	for _, id := range paged.Value(&s.seen, entry) {
-		out = append(out, Message{Event: EventCase, Key: id, Over: true, Text: "The incident for case " + id + " no longer needs triage."})
+	for _, id := range paged.Value(&s.endedAlerts, entry) {
+		out = append(out, Message{
+			Event: EventCase,
+			Key:   id,
+			Over:  true,
+			Text:  "The incident for case " + id + " no longer needs triage.",
+		})
 	}
-	for _, key := range paged.Value(&s.ends, entry) {
+	for _, key := range paged.Value(&s.endedPages, entry) {
 		id, _, _ := strings.Cut(key, "/")
 		out = append(out, Message{Event: EventPage, Key: key, About: id, Over: true, Text: "Case " + id + " was triaged."})
 	}
 	return out
 }
 
-func wrong(field, format string, args ...any) *incident.Error {
+func newFieldError(field, format string, args ...any) *incident.Error {
 	return &incident.Error{Code: incident.CodeField, Field: field, Detail: fmt.Sprintf(format, args...)}
 }
 
-func notFound(format string, args ...any) error {
+func newNotFoundError(format string, args ...any) error {
 	return &incident.Error{Code: incident.CodeNotFound, Detail: fmt.Sprintf(format, args...)}
 }
 
-// someOf lists the first ten ids.
-func someOf(ids []string) string { return words.Few(ids, 10) }
+// formatIDs lists the first ten IDs for a message.
+func formatIDs(ids []string) string { return words.Few(ids, 10) }

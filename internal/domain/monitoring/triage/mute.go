@@ -12,15 +12,15 @@ import (
 	"andon/internal/lib/words"
 )
 
-// Limits of mutes.
+// These are the limits of mutes.
 const (
-	LongestMute = week
-	mostMutes   = 100  // at a time
-	matureAfter = week // a type, a source or a model that is younger is never muted
-	SpikeFactor = 10   // times the usual count of an hour ends a mute
+	LongestMute    = week
+	maxActiveMutes = 100
+	minAgeToMute   = week // A type, source or model that was first seen more recently cannot be muted.
+	SpikeFactor    = 10   // A mute ends when an hour has this many times the usual number of signals.
 )
 
-// Match says which cases a mute is about: those whose signals all have these exact values.
+// Match selects the cases of a mute. A case matches if all its signals have exactly these values.
 type Match struct {
 	Type   string   `json:"type"`
 	Source string   `json:"source,omitempty"`
@@ -30,93 +30,109 @@ type Match struct {
 }
 
 // String describes the match: "drift from monitor about sim-large".
-func (x *Match) String() string {
-	text := x.Type
-	if x.Source != "" {
-		text += " from " + x.Source
+func (match *Match) String() string {
+	text := match.Type
+	if match.Source != "" {
+		text += " from " + match.Source
 	}
-	if x.Group != "" {
-		text += " in group " + x.Group
+	if match.Group != "" {
+		text += " in group " + match.Group
 	}
-	if about := slices.Concat(x.Models, x.Orgs); len(about) > 0 {
+	if about := slices.Concat(match.Models, match.Orgs); len(about) > 0 {
 		text += " about " + strings.Join(about, ", ")
 	}
 	return text
 }
 
-// covers reports whether a case has the values. One with a marking never has: all readers see mutes.
-func (x *Match) covers(k *incident.Case, w *watch, subject incident.Subject) bool {
+// coversCase reports whether a case matches. A case with a marking never matches, because every reader can see mutes.
+func (match *Match) coversCase(k *incident.Case, cs *caseState, subject incident.Subject) bool {
 	within := func(got, allowed []string) bool {
-		return len(allowed) == 0 || len(got) > 0 && !slices.ContainsFunc(got, func(v string) bool { return !slices.Contains(allowed, v) })
+		return len(allowed) == 0 ||
+			len(got) > 0 && !slices.ContainsFunc(got, func(v string) bool { return !slices.Contains(allowed, v) })
 	}
-	return k.Marking == nil && k.Key.Overflow == "" && len(w.kinds) > 0 && (x.Group == "" || x.Group == k.Key.Group) && within(subject.Models, x.Models) && within(subject.Orgs, x.Orgs) &&
-		!slices.ContainsFunc(w.kinds, func(kind Kind) bool { return kind.Type != x.Type || x.Source != "" && kind.Source != x.Source })
+	if k.Marking != nil || k.Key.Overflow != "" || len(cs.kinds) == 0 {
+		return false
+	}
+	if match.Group != "" && match.Group != k.Key.Group {
+		return false
+	}
+	if !within(subject.Models, match.Models) || !within(subject.Orgs, match.Orgs) {
+		return false
+	}
+	return !slices.ContainsFunc(cs.kinds, func(kind Kind) bool {
+		return kind.Type != match.Type || match.Source != "" && kind.Source != match.Source
+	})
 }
 
 // Muted records a new mute.
 type Muted struct {
 	ID string `json:"id"`
 	Match
-	Reason string            `json:"reason"`
-	Until  time.Time         `json:"until"`
-	Level  incident.Severity `json:"level"`            // the worst that it hides: SEV-3 or SEV-4
-	Usual  int64             `json:"usual"`            // signals in an hour that has any
-	Logged map[string]int64  `json:"logged,omitempty"` // by open case that it covers: what the signal log had then
+	Reason string    `json:"reason"`
+	Until  time.Time `json:"until"`
+	// Level is the highest severity that the mute suppresses, which is SEV-3 or SEV-4.
+	Level incident.Severity `json:"level"`
+	// Usual is the average number of signals in an hour that has any.
+	Usual int64 `json:"usual"`
+	// Logged has the count in the signal log for each matching open case, when the mute was created.
+	Logged map[string]int64 `json:"logged,omitempty"`
 }
 
-// Mute is a mute with what it has hidden. Only a State changes it.
+// Mute is a mute together with what it has suppressed. Only a State changes it.
 type Mute struct {
 	Muted
 	By      string
 	At      time.Time
-	Ended   *MuteEnded // nil: its end is not in the ledger
+	Ended   *MuteEnded // Ended is nil until the ledger records the end.
 	EndedAt time.Time
-	Hidden  int      // messages
-	Cases   []string // that those were about
+	Hidden  int      // Hidden counts the suppressed alerts.
+	Cases   []string // Cases lists the cases of those alerts.
 
-	risen        string          // the case whose severity has ended it
-	covered      map[string]bool // cases whose signals it counts
-	signals      int64           // in the ledger
-	hour, inHour int64           // the hour of the last of them, and how many came in it
+	escalatedCase string          // escalatedCase is the case whose severity ended the mute.
+	covered       map[string]bool // The mute counts the signals of these cases.
+	signals       int64           // signals counts the matching signals in the ledger.
+	hour, inHour  int64           // These are the hour of the last such signal, and the count in that hour.
 }
 
-// Active reports whether the mute hides messages at a time.
+// Active reports whether the mute suppresses alerts at a time.
 func (m *Mute) Active(now time.Time) bool {
-	return m.Ended == nil && m.risen == "" && now.Before(m.Until)
+	return m.Ended == nil && m.escalatedCase == "" && now.Before(m.Until)
 }
 
 // Kind returns the entry's type.
 func (*Muted) Kind() string { return "mute.created" }
 
 // Text describes what happened.
-func (x *Muted) Text() string {
-	return "muted alerts for " + x.Match.String() + " as " + x.ID + " until " + x.Until.UTC().Format(time.RFC3339) + ": " + x.Reason
+func (e *Muted) Text() string {
+	return "muted alerts for " + e.Match.String() + " as " + e.ID + " until " + e.Until.UTC().Format(time.RFC3339) +
+		": " + e.Reason
 }
 
-// Messages returns none.
+// Messages returns nil, because creating a mute causes no alert.
 func (*Muted) Messages(*incident.Book) []Message { return nil }
 
-func (x *Muted) fold(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
+func (e *Muted) prepareChange(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
 	switch {
-	case x.ID != s.nextMute():
-		return nil, wrong("id", "The mute has ID %q, but the next ID should be %s.", x.ID, s.nextMute())
-	case !x.Until.After(m.At) || x.Until.Sub(m.At) > LongestMute:
-		return nil, wrong("for", "A mute must last more than 0s and at most 7d.")
-	case x.Level != incident.Sev3 && x.Level != incident.Sev4:
-		return nil, wrong("level", "Only alerts about SEV-3 and SEV-4 cases can be muted.")
+	case e.ID != s.nextMuteID():
+		return nil, newFieldError("id", "The mute has ID %q, but the next ID should be %s.", e.ID, s.nextMuteID())
+	case !e.Until.After(m.At) || e.Until.Sub(m.At) > LongestMute:
+		return nil, newFieldError("for", "A mute must last more than 0s and at most 7d.")
+	case e.Level != incident.Sev3 && e.Level != incident.Sev4:
+		return nil, newFieldError("level", "Only alerts about SEV-3 and SEV-4 cases can be muted.")
 	}
 	return func() {
-		mute := &Mute{Muted: *x, By: m.Actor, At: m.At, covered: map[string]bool{}}
-		for id := range x.Logged {
+		mute := &Mute{Muted: *e, By: m.Actor, At: m.At, covered: map[string]bool{}}
+		for id := range e.Logged {
 			mute.covered[id] = true
 		}
-		s.Mutes, s.live = append(s.Mutes, mute), append(s.live, mute)
+		s.Mutes = append(s.Mutes, mute)
+		s.unendedMutes = append(s.unendedMutes, mute)
 	}, nil
 }
 
-func (s *State) nextMute() string { return "m-" + strconv.Itoa(len(s.Mutes)+1) }
+func (s *State) nextMuteID() string { return "m-" + strconv.Itoa(len(s.Mutes)+1) }
 
-// Mute returns the mute with an id, or nil.
+// Mute returns the mute with an ID, or nil if there is none.
 func (s *State) Mute(id string) *Mute {
 	if n := incident.Number(id); n > 0 && n <= len(s.Mutes) && s.Mutes[n-1].ID == id {
 		return s.Mutes[n-1]
@@ -124,86 +140,89 @@ func (s *State) Mute(id string) *Mute {
 	return nil
 }
 
-// Muting returns the mute that hides the messages about a case now, or nil.
+// Muting returns the mute that currently suppresses the alerts about a case, or nil if there is none.
 func (s *State) Muting(c *Counts, k *incident.Case, now time.Time) *Mute {
-	w := s.open[k.ID]
-	if w == nil || len(s.live) == 0 {
+	cs := s.open[k.ID]
+	if cs == nil || len(s.unendedMutes) == 0 {
 		return nil
 	}
-	subject := w.subject
+	subject := cs.subject
 	subject.Add(c.Of(k.ID).Subject)
-	return s.muting(k, w, subject, now)
+	return s.findMute(k, cs, subject, now)
 }
 
-func (s *State) muting(k *incident.Case, w *watch, subject incident.Subject, now time.Time) *Mute {
-	return slicesx.Find(s.live, func(m *Mute) bool {
-		return m.Active(now) && m.covers(k, w, subject) && s.hides(m, w, subject, now)
+func (s *State) findMute(k *incident.Case, cs *caseState, subject incident.Subject, now time.Time) *Mute {
+	return slicesx.Find(s.unendedMutes, func(m *Mute) bool {
+		return m.Active(now) && m.coversCase(k, cs, subject) && s.maySuppress(m, cs, subject, now)
 	})
 }
 
-// hides reports whether a mute that covers a case may hide its messages.
-func (s *State) hides(m *Mute, w *watch, subject incident.Subject, now time.Time) bool {
-	return !w.level.Worse(m.Level) && s.known(w, subject, now)
+// maySuppress reports whether a mute may suppress the alerts about a case that it matches.
+func (s *State) maySuppress(m *Mute, cs *caseState, subject incident.Subject, now time.Time) bool {
+	return !cs.level.Worse(m.Level) && s.isOldEnoughToMute(cs, subject, now)
 }
 
-// known reports whether the sources and models of a case are old enough to be muted.
-func (s *State) known(w *watch, subject incident.Subject, now time.Time) bool {
-	return !slices.ContainsFunc(w.kinds, func(k Kind) bool { return s.young(name{"source", k.Source}, now) }) &&
-		!slices.ContainsFunc(subject.Models, func(model string) bool { return s.young(name{"model", model}, now) })
+// isOldEnoughToMute reports whether all sources and models of a case have been known for at least minAgeToMute.
+func (s *State) isOldEnoughToMute(cs *caseState, subject incident.Subject, now time.Time) bool {
+	return !slices.ContainsFunc(cs.kinds, func(k Kind) bool { return s.isTooNew(fieldValue{"source", k.Source}, now) }) &&
+		!slices.ContainsFunc(subject.Models, func(model string) bool { return s.isTooNew(fieldValue{"model", model}, now) })
 }
 
-func (s *State) young(n name, now time.Time) bool {
-	first, seen := s.first[n]
-	return !seen || now.Sub(first) < matureAfter
+func (s *State) isTooNew(n fieldValue, now time.Time) bool {
+	first, seen := s.firstSeen[n]
+	return !seen || now.Sub(first) < minAgeToMute
 }
 
-// count counts a signal of the ledger.
-func (m *Mute) count(caseID string, weight int64, at time.Time) {
-	if hourOf(at) != m.hour {
-		m.hour, m.inHour = hourOf(at), 0
+// countSignal counts a matching signal that is in the ledger.
+func (m *Mute) countSignal(caseID string, weight int64, at time.Time) {
+	if toHour(at) != m.hour {
+		m.hour = toHour(at)
+		m.inHour = 0
 	}
 	m.covered[caseID] = true
 	m.signals += weight
 	m.inHour += weight
 }
 
-// hide counts a message.
-func (m *Mute) hide(caseID string) {
-	if m.Hidden++; !slices.Contains(m.Cases, caseID) {
+// countSuppressed counts an alert about a case that the mute has suppressed.
+func (m *Mute) countSuppressed(caseID string) {
+	m.Hidden++
+	if !slices.Contains(m.Cases, caseID) {
 		m.Cases = append(m.Cases, caseID)
 	}
 }
 
-// Signals returns how many signals have come under the mute: in all, and in the hour that it is now.
+// Signals returns how many signals the mute has matched in total, and how many in the current hour.
 func (m *Mute) Signals(c *Counts, now time.Time) (all, inHour int64) {
 	if m.Ended != nil {
 		return m.Ended.Signals, 0
 	}
-	if all = m.signals; m.hour == hourOf(now) {
+	all = m.signals
+	if m.hour == toHour(now) {
 		inHour = m.inHour
 	}
 	for id := range m.covered {
 		if logged := c.Of(id).Signals - m.Logged[id]; logged > 0 {
 			all += logged
-			inHour += min(logged, c.Hours(id)[hourOf(now)])
+			inHour += min(logged, c.Hours(id)[toHour(now)])
 		}
 	}
 	return all, inHour
 }
 
-// Why a mute has ended.
+// These are the reasons why a mute ends.
 const (
 	MuteExpired  = "expired"
-	MuteLifted   = "lifted"   // by an operator
-	MuteSeverity = "severity" // a case has become more severe
-	MuteVolume   = "volume"   // an hour had ten times the usual count
+	MuteLifted   = "lifted"   // An operator deleted the mute.
+	MuteSeverity = "severity" // A case became more severe.
+	MuteVolume   = "volume"   // An hour had ten times the usual number of signals.
 )
 
-// MuteEnded records the end of a mute, and what it hid.
+// MuteEnded records the end of a mute, and what the mute suppressed.
 type MuteEnded struct {
 	ID      string   `json:"id"`
 	Why     string   `json:"why"`
-	Case    string   `json:"case,omitempty"` // with MuteSeverity
+	Case    string   `json:"case,omitempty"` // Case is set if Why is MuteSeverity.
 	Reason  string   `json:"reason,omitempty"`
 	Signals int64    `json:"signals"`
 	Hidden  int      `json:"messages"`
@@ -213,15 +232,23 @@ type MuteEnded struct {
 // End returns the event that ends a mute.
 func (m *Mute) End(c *Counts, why string, now time.Time) *MuteEnded {
 	signals, _ := m.Signals(c, now)
-	return &MuteEnded{ID: m.ID, Why: why, Case: m.risen, Signals: signals, Hidden: m.Hidden, Cases: slices.Clone(m.Cases)}
+	return &MuteEnded{
+		ID:      m.ID,
+		Why:     why,
+		Case:    m.escalatedCase,
+		Signals: signals,
+		Hidden:  m.Hidden,
+		Cases:   slices.Clone(m.Cases),
+	}
 }
 
-// Ending returns the event that has ended a mute, or is due to; nil if it goes on.
+// Ending returns the event that has ended a mute, or that is due to end it. It returns nil if the mute continues.
 func (m *Mute) Ending(c *Counts, now time.Time) *MuteEnded {
-	switch _, inHour := m.Signals(c, now); {
+	_, inHour := m.Signals(c, now)
+	switch {
 	case m.Ended != nil:
 		return m.Ended
-	case m.risen != "":
+	case m.escalatedCase != "":
 		return m.End(c, MuteSeverity, now)
 	case !now.Before(m.Until):
 		return m.End(c, MuteExpired, now)
@@ -231,9 +258,9 @@ func (m *Mute) Ending(c *Counts, now time.Time) *MuteEnded {
 	return nil
 }
 
-func (s *State) endedMutes(x *Situation) (out []Event) {
-	for _, m := range s.live {
-		if end := m.Ending(x.Counts, x.Now); end != nil {
+func (s *State) listEndedMutes(situation *Situation) (out []Event) {
+	for _, m := range s.unendedMutes {
+		if end := m.Ending(situation.Counts, situation.Now); end != nil {
 			out = append(out, end)
 		}
 	}
@@ -243,40 +270,46 @@ func (s *State) endedMutes(x *Situation) (out []Event) {
 // Kind returns the entry's type.
 func (*MuteEnded) Kind() string { return "mute.ended" }
 
-func (x *MuteEnded) fold(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
-	mute := s.Mute(x.ID)
+func (e *MuteEnded) prepareChange(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
+	mute := s.Mute(e.ID)
 	switch {
 	case mute == nil:
-		return nil, notFound("Mute %q was not found.", x.ID)
+		return nil, newNotFoundError("Mute %q was not found.", e.ID)
 	case mute.Ended != nil:
-		return nil, &incident.Error{Code: incident.CodeState, Detail: "Mute " + x.ID + " has already ended."}
+		return nil, &incident.Error{Code: incident.CodeState, Detail: "Mute " + e.ID + " has already ended."}
 	}
 	return func() {
-		mute.Ended, mute.EndedAt, mute.covered = x, m.At, nil
-		s.live = slices.DeleteFunc(s.live, func(o *Mute) bool { return o == mute })
+		mute.Ended = e
+		mute.EndedAt = m.At
+		mute.covered = nil
+		s.unendedMutes = slices.DeleteFunc(s.unendedMutes, func(o *Mute) bool { return o == mute })
 	}, nil
 }
 
-// Says returns why the mute ended and what it hid.
-func (x *MuteEnded) Says() string {
-	why := map[string]string{MuteExpired: "has expired", MuteSeverity: "ended early because case " + x.Case + " is more severe",
-		MuteVolume: "ended early because ten times the usual number of signals arrived in one hour"}[x.Why]
-	text := "mute " + x.ID + " " + cmp.Or(why, "was deleted") + ". It matched " + words.Plural(x.Signals, "signal") + " and suppressed " + words.Plural(int64(x.Hidden), "alert")
-	if len(x.Cases) > 0 {
-		text += " about " + someOf(x.Cases)
+// Says describes why the mute ended and what it suppressed.
+func (e *MuteEnded) Says() string {
+	why := map[string]string{
+		MuteExpired:  "has expired",
+		MuteSeverity: "ended early because case " + e.Case + " is more severe",
+		MuteVolume:   "ended early because ten times the usual number of signals arrived in one hour",
+	}[e.Why]
+	text := "mute " + e.ID + " " + cmp.Or(why, "was deleted") + ". It matched " + words.Plural(e.Signals, "signal") +
+		" and suppressed " + words.Plural(int64(e.Hidden), "alert")
+	if len(e.Cases) > 0 {
+		text += " about " + formatIDs(e.Cases)
 	}
 	return text
 }
 
 // Text describes what happened.
-func (x *MuteEnded) Text() string {
-	if x.Reason != "" {
-		return x.Says() + ": " + x.Reason
+func (e *MuteEnded) Text() string {
+	if e.Reason != "" {
+		return e.Says() + ": " + e.Reason
 	}
-	return x.Says()
+	return e.Says()
 }
 
-// Messages returns the alert that says what the mute hid.
-func (x *MuteEnded) Messages(*incident.Book) []Message {
-	return []Message{{Event: EventEnding, Key: x.ID, Text: words.Capital(x.Says()) + "."}}
+// Messages returns the alert that says what the mute suppressed.
+func (e *MuteEnded) Messages(*incident.Book) []Message {
+	return []Message{{Event: EventEnding, Key: e.ID, Text: words.Capital(e.Says()) + "."}}
 }

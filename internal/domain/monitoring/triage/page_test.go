@@ -26,7 +26,7 @@ func TestPeopleAreToldAboutCasesNotSignals(t *testing.T) {
 	d.told("page Page for ann (deputy bea): SEV-2 case t-1 has received a more severe signal")
 	for i := range 6 {
 		x.Subject.Orgs = []string{strconv.Itoa(i)}
-		if d.send(x); i < widerAtOnce {
+		if d.send(x); i < immediateWiderAlerts {
 			d.told("case SEV-2 case t-1 now affects another model or org", "page Page for ann")
 		}
 	}
@@ -36,7 +36,7 @@ func TestPeopleAreToldAboutCasesNotSignals(t *testing.T) {
 	if over[0].Key != first[0].Key {
 		t.Errorf("%s ends %s", over[0].Key, first[0].Key)
 	}
-	d.wait(widerPause)
+	d.wait(widerAlertInterval)
 	d.told("case SEV-2 case t-1 now affects another", "page Page for ann")
 
 	x.Exercise = true

@@ -16,31 +16,32 @@ import (
 	"andon/signaltype"
 )
 
-// recent is how many of a source's last judged cases decide whether its owner gets a task: if fewer
-// than half of them were right. After a review, as many have to be judged before the next task.
-const recent = 10
+// precisionWindow is how many of a source's latest judged cases decide whether its owner gets a review task. The
+// owner gets one if fewer than half of them found a real problem. After a review, this many more cases must be judged
+// before the next task.
+const precisionWindow = 10
 
-// judgedKept is more than recent, because a case that is reopened loses its verdict.
-const judgedKept = 5 * recent
+// maxJudgedCases is larger than precisionWindow, because a reopened case loses its verdict.
+const maxJudgedCases = 5 * precisionWindow
 
-// record is how the cases of one kind of signal were judged.
-type record struct {
+// precisionRecord holds the verdicts on the cases of one kind of signal.
+type precisionRecord struct {
 	incident.Rating
-	judged   []*watch // the last judgedKept, in the order of their verdicts
-	reviewed int      // Judged at the last review
-	task     *Task
+	judged         []*caseState // judged holds the last maxJudgedCases cases, in the order of their verdicts.
+	judgedAtReview int          // judgedAtReview is the value of Judged at the last review.
+	task           *Task
 }
 
-// Task asks the owner of a source that is mostly wrong to review it.
+// Task asks the owner of a source that raises mostly false alarms to review it.
 type Task struct {
 	Flagged
 	At time.Time
 }
 
-// Precision returns how often cases with signals of a kind were right. Cases that only some operators
+// Precision returns how often the cases with signals of a kind found a real problem. Cases that only some operators
 // may see do not count.
 func (s *State) Precision(k Kind) incident.Rating {
-	if r := s.records[k]; r != nil {
+	if r := s.precision[k]; r != nil {
 		return r.Rating
 	}
 	return incident.Rating{}
@@ -48,8 +49,8 @@ func (s *State) Precision(k Kind) incident.Rating {
 
 // Precisions returns the precision of all kinds that have one.
 func (s *State) Precisions() map[Kind]incident.Rating {
-	out := make(map[Kind]incident.Rating, len(s.records))
-	for k, r := range s.records {
+	out := make(map[Kind]incident.Rating, len(s.precision))
+	for k, r := range s.precision {
 		if r.Judged > 0 {
 			out[k] = r.Rating
 		}
@@ -57,9 +58,9 @@ func (s *State) Precisions() map[Kind]incident.Rating {
 	return out
 }
 
-// reachedBy returns the detector of gateways whose signal has reached a trigger. Such signals open no
-// case themselves, so the trigger's case is what judges the detector.
-func reachedBy(e *incident.SignalReceived, m incident.Meta) (Kind, bool) {
+// findDetector returns the gateway detector whose signal made a trigger fire. Such signals open no case themselves,
+// so the verdict on the trigger's case counts for the detector.
+func findDetector(e *incident.SignalReceived, m incident.Meta) (Kind, bool) {
 	var data struct {
 		Signal string `json:"signal"`
 		Source string `json:"source"`
@@ -71,70 +72,85 @@ func reachedBy(e *incident.SignalReceived, m incident.Meta) (Kind, bool) {
 	return Kind{data.Source, data.Signal}, t.From == signaltype.Gateway && data.Source != ""
 }
 
-func (w *watch) countFor(k Kind) {
-	w.rates = slicesx.AppendUnique(w.rates, k)
+func (cs *caseState) addRatedKind(k Kind) {
+	cs.ratedKinds = slicesx.AppendUnique(cs.ratedKinds, k)
 }
 
-// Tasks returns the open tasks, by source and type.
+// Tasks returns the open tasks, sorted by source and type.
 func (s *State) Tasks() (out []Task) {
-	for _, k := range s.poorKinds() {
-		if t := s.poor[k].task; t != nil {
+	for _, k := range s.listImpreciseKinds() {
+		if t := s.imprecise[k].task; t != nil {
 			out = append(out, *t)
 		}
 	}
 	return out
 }
 
-func (s *State) poorKinds() []Kind {
-	return slices.SortedFunc(maps.Keys(s.poor), func(a, b Kind) int { return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Type, b.Type)) })
+func (s *State) listImpreciseKinds() []Kind {
+	return slices.SortedFunc(maps.Keys(s.imprecise), func(a, b Kind) int {
+		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Type, b.Type))
+	})
 }
 
-// rate counts the verdict on a case instead of its earlier one.
-func (s *State) rate(w *watch, verdict incident.Verdict) {
-	if verdict == w.verdict && (verdict == incident.NotJudged || w.rated == len(w.rates)) {
+// updatePrecision replaces the earlier verdict on a case with a new one in the precision of the case's kinds.
+func (s *State) updatePrecision(cs *caseState, verdict incident.Verdict) {
+	if verdict == cs.verdict && (verdict == incident.NotJudged || cs.ratedCount == len(cs.ratedKinds)) {
 		return
 	}
-	for _, k := range w.rates[:w.rated] {
-		r := s.records[k]
-		r.Add(w.verdict, -1)
-		r.judged = slices.DeleteFunc(r.judged, func(o *watch) bool { return o == w })
+	for _, k := range cs.ratedKinds[:cs.ratedCount] {
+		r := s.precision[k]
+		r.Add(cs.verdict, -1)
+		r.judged = slices.DeleteFunc(r.judged, func(o *caseState) bool { return o == cs })
 	}
-	if w.verdict, w.rated = verdict, 0; verdict != incident.NotJudged {
-		w.rated = len(w.rates)
+	cs.verdict = verdict
+	cs.ratedCount = 0
+	if verdict != incident.NotJudged {
+		cs.ratedCount = len(cs.ratedKinds)
 	}
-	for _, k := range w.rates[:w.rated] {
-		if s.records[k] == nil {
-			s.records[k] = new(record)
+	for _, k := range cs.ratedKinds[:cs.ratedCount] {
+		if s.precision[k] == nil {
+			s.precision[k] = new(precisionRecord)
 		}
-		r := s.records[k]
+		r := s.precision[k]
 		r.Add(verdict, 1)
-		r.judged = append(r.judged[max(0, len(r.judged)+1-judgedKept):], w)
+		r.judged = append(r.judged[max(0, len(r.judged)+1-maxJudgedCases):], cs)
 	}
-	for _, k := range w.rates {
-		s.weigh(k)
+	for _, k := range cs.ratedKinds {
+		s.updateImprecise(k)
 	}
 }
 
-// weigh notes whether a kind needs a task, or has one.
-func (s *State) weigh(k Kind) {
-	if r := s.records[k]; r != nil && (r.task != nil || r.Judged >= r.reviewed+recent && len(r.judged) >= recent && 2*r.lately().Right < recent) {
-		s.poor[k] = r
+// updateImprecise keeps a kind in s.imprecise for as long as it needs a task or has one.
+func (s *State) updateImprecise(k Kind) {
+	if r := s.precision[k]; r != nil && (r.task != nil || r.needsTask()) {
+		s.imprecise[k] = r
 	} else {
-		delete(s.poor, k)
+		delete(s.imprecise, k)
 	}
 }
 
-func (r *record) lately() (last incident.Rating) {
-	for _, w := range r.judged[max(0, len(r.judged)-recent):] {
-		last.Add(w.verdict, 1)
+// needsTask reports whether enough cases were judged since the last review, and most were false alarms.
+func (r *precisionRecord) needsTask() bool {
+	hasEnoughCases := r.Judged >= r.judgedAtReview+precisionWindow && len(r.judged) >= precisionWindow
+	return hasEnoughCases && 2*r.rateRecentCases().Right < precisionWindow
+}
+
+func (r *precisionRecord) rateRecentCases() (last incident.Rating) {
+	for _, cs := range r.judged[max(0, len(r.judged)-precisionWindow):] {
+		last.Add(cs.verdict, 1)
 	}
 	return last
 }
 
-func (s *State) flagged(p *plan.Plan) (out []Event) {
-	for _, k := range s.poorKinds() {
-		if r := s.poor[k]; r.task == nil {
-			out = append(out, &Flagged{Of: k, Rating: r.lately(), Case: r.judged[len(r.judged)-1].id, Team: k.owner(p)})
+func (s *State) listNewTasks(p *plan.Plan) (out []Event) {
+	for _, k := range s.listImpreciseKinds() {
+		if r := s.imprecise[k]; r.task == nil {
+			out = append(out, &Flagged{
+				Of:     k,
+				Rating: r.rateRecentCases(),
+				Case:   r.judged[len(r.judged)-1].id,
+				Team:   k.findOwner(p),
+			})
 		}
 	}
 	return out
@@ -143,55 +159,65 @@ func (s *State) flagged(p *plan.Plan) (out []Event) {
 // Flagged records a task for the owner of a source.
 type Flagged struct {
 	Of     Kind            `json:"of"`
-	Rating incident.Rating `json:"rating"` // of its last judged cases
-	Case   string          `json:"case"`   // the last of them
+	Rating incident.Rating `json:"rating"` // Rating covers the source's latest judged cases.
+	Case   string          `json:"case"`   // Case is the last of those cases.
 	Team   string          `json:"team,omitempty"`
 }
 
 // Kind returns the entry's type.
 func (*Flagged) Kind() string { return "detector.flagged" }
 
-func (x *Flagged) fold(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
-	r := s.records[x.Of]
+func (e *Flagged) prepareChange(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
+	r := s.precision[e.Of]
 	if r == nil {
-		return nil, notFound("No case with signals of type %q from source %q has an outcome yet.", x.Of.Type, x.Of.Source)
+		return nil, newNotFoundError("No case with signals of type %q from source %q has an outcome yet.",
+			e.Of.Type, e.Of.Source)
 	}
-	return func() { r.task = &Task{*x, m.At}; s.weigh(x.Of) }, nil
+	return func() {
+		r.task = &Task{*e, m.At}
+		s.updateImprecise(e.Of)
+	}, nil
 }
 
-func (x *Flagged) says(source string) string {
+func (e *Flagged) describeTask(source string) string {
 	owner := "its owner"
-	if x.Team != "" {
-		owner = "team " + x.Team
+	if e.Team != "" {
+		owner = "team " + e.Team
 	}
-	return fmt.Sprintf("%s found a real problem in only %d of its last %d cases, so %s must review it", source, x.Rating.Right, x.Rating.Judged, owner)
+	return fmt.Sprintf("%s found a real problem in only %d of its last %d cases, so %s must review it",
+		source, e.Rating.Right, e.Rating.Judged, owner)
 }
 
 // Text describes what happened.
-func (x *Flagged) Text() string { return x.says(x.Of.Type + " from " + x.Of.Source) }
+func (e *Flagged) Text() string { return e.describeTask(e.Of.Type + " from " + e.Of.Source) }
 
-// Messages returns the alert for the owner. Senders choose the names of sources, so it only names
-// triggers.
-func (x *Flagged) Messages(*incident.Book) []Message {
-	source := "The signal source of case " + x.Case
-	if name := x.Of.Trigger(); name != "" {
+// Messages returns the alert for the owner. It names a source only if that is a trigger, because senders choose the
+// names of other sources.
+func (e *Flagged) Messages(*incident.Book) []Message {
+	source := "The signal source of case " + e.Case
+	if name := e.Of.Trigger(); name != "" {
 		source = "Trigger " + name
 	}
-	return []Message{{Event: EventDetector, Key: x.Case, Text: x.says(source) + "."}}
+	return []Message{{Event: EventDetector, Key: e.Case, Text: e.describeTask(source) + "."}}
 }
 
-// Reviewed records that an operator has done the task about a source.
+// Reviewed records that an operator has completed the review task for a source.
 type Reviewed struct {
 	Of     Kind   `json:"of"`
-	Case   string `json:"case"` // as in the task
+	Case   string `json:"case"` // Case is the same as in the task.
 	Reason string `json:"reason"`
 }
 
-// Review returns the event that ends the task about a kind. The error is an *incident.Error.
+// Review returns the event that completes the task for a kind. The error is an *incident.Error.
 func (s *State) Review(k Kind, reason string) (*Reviewed, error) {
-	r := s.poor[k]
+	r := s.imprecise[k]
 	if r == nil || r.task == nil {
-		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: fmt.Sprintf("There is no open review task for signals of type %.64q from source %.64q.", k.Type, k.Source), Hint: "andon signals outcomes"}
+		return nil, &incident.Error{
+			Code: incident.CodeNotFound,
+			Detail: fmt.Sprintf("There is no open review task for signals of type %.64q from source %.64q.",
+				k.Type, k.Source),
+			Hint: "andon signals outcomes",
+		}
 	}
 	return &Reviewed{Of: k, Case: r.task.Case, Reason: reason}, nil
 }
@@ -199,23 +225,29 @@ func (s *State) Review(k Kind, reason string) (*Reviewed, error) {
 // Kind returns the entry's type.
 func (*Reviewed) Kind() string { return "detector.reviewed" }
 
-func (x *Reviewed) fold(s *State, _ *incident.Book, _ incident.Meta) (func(), error) {
-	if _, err := s.Review(x.Of, x.Reason); err != nil {
+func (e *Reviewed) prepareChange(s *State, _ *incident.Book, _ incident.Meta) (func(), error) {
+	if _, err := s.Review(e.Of, e.Reason); err != nil {
 		return nil, err
 	}
 	return func() {
-		r := s.records[x.Of]
-		r.task, r.reviewed = nil, r.Judged
-		s.weigh(x.Of)
+		r := s.precision[e.Of]
+		r.task = nil
+		r.judgedAtReview = r.Judged
+		s.updateImprecise(e.Of)
 	}, nil
 }
 
 // Text describes what happened.
-func (x *Reviewed) Text() string {
-	return "reviewed the false alarms of type " + x.Of.Type + " from " + x.Of.Source + ": " + x.Reason
+func (e *Reviewed) Text() string {
+	return "reviewed the false alarms of type " + e.Of.Type + " from " + e.Of.Source + ": " + e.Reason
 }
 
-// Messages returns the end of the task's alert.
-func (x *Reviewed) Messages(*incident.Book) []Message {
-	return []Message{{Event: EventDetector, Key: x.Case, Over: true, Text: "The signal source of case " + x.Case + " was reviewed."}}
+// Messages returns the message that ends the task's alert.
+func (e *Reviewed) Messages(*incident.Book) []Message {
+	return []Message{{
+		Event: EventDetector,
+		Key:   e.Case,
+		Over:  true,
+		Text:  "The signal source of case " + e.Case + " was reviewed.",
+	}}
 }

@@ -11,26 +11,26 @@ import (
 	"andon/internal/lib/timex"
 )
 
-// State is what the ledger says about messages, mutes and the precision of sources. The zero value
-// is empty. It can be read concurrently, but not while it is changed.
+// State holds what the ledger says about alerts, mutes and the precision of sources. The zero value is empty. It is
+// safe for concurrent reads, but not while it is being changed.
 type State struct {
-	Mutes []*Mute // oldest first
+	Mutes []*Mute // Mutes has the oldest mute first.
 
-	cases paged.Map[string, watch]
-	open  map[string]*watch // those that are being worked on
-	live  []*Mute           // whose end is not in the ledger
-	first map[name]time.Time
-	muted paged.Map[uint64, bool]     // entries about signals whose alerts a mute hides
-	ends  paged.Map[uint64, []string] // keys of the pages that an entry ends
-	seen  paged.Map[uint64, []string] // unseen cases whose alerts an entry ends
+	cases        paged.Map[string, caseState]
+	open         map[string]*caseState // open holds the cases that are still active.
+	unendedMutes []*Mute               // The ledger has not recorded the end of these mutes.
+	firstSeen    map[fieldValue]time.Time
+	mutedEntries paged.Map[uint64, bool]     // A mute suppressed the alerts of these entries.
+	endedPages   paged.Map[uint64, []string] // endedPages holds the keys of the pages that each entry ended.
+	endedAlerts  paged.Map[uint64, []string] // endedAlerts holds the unattended cases whose alerts each entry ended.
 
-	// These pointers keep in memory what the clock reads.
-	active map[string]*incident.Case // the cases of open
-	logged map[string]*watch         // those with signals in the signal log
+	// These pointers keep the values that the periodic checks read from being paged out.
+	openCases map[string]*incident.Case // openCases has the same keys as open.
+	logged    map[string]*caseState     // These cases have signals in the signal log.
 
-	wakings, held []nightPage
-	records       map[Kind]*record
-	poor          map[Kind]*record // those that need a task or have one
+	wakings, postponed []nightPage
+	precision          map[Kind]*precisionRecord
+	imprecise          map[Kind]*precisionRecord // These kinds need a review task or have one.
 }
 
 // Kind is a type of signal from one source.
@@ -39,7 +39,7 @@ type Kind struct {
 	Type   string `json:"type"`
 }
 
-// Trigger returns the name of the trigger that is the source; "" if it is none.
+// Trigger returns the name of the trigger that is the source, or "" if the source is not a trigger.
 func (k Kind) Trigger() string {
 	if name, ok := strings.CutPrefix(k.Source, incident.TriggerSource); ok {
 		return name
@@ -47,57 +47,61 @@ func (k Kind) Trigger() string {
 	return ""
 }
 
-// name is a type, a source or a model.
-type name struct{ field, value string }
+// fieldValue is a signal's type, source or model, together with the name of that field.
+type fieldValue struct{ field, value string }
 
-// watch is what is known about a real case, and what people were told about it.
-type watch struct {
-	id      string
-	level   incident.Severity // the assessed severity, or worst if that rose since
-	worst   incident.Severity // the highest Level of its signals
-	kinds   []Kind
-	subject incident.Subject // models, orgs and threats
-	first   time.Time        // when its first signal was observed
-	signals int64            // observations in the ledger
-	changed time.Time        // when its last signal in the ledger came
+// caseState holds what is known about a case, and which alerts were sent about it. Exercises have none.
+type caseState struct {
+	id            string
+	level         incident.Severity // level is the assessed severity, or maxLevel if that has risen since.
+	maxLevel      incident.Severity // maxLevel is the most severe Level among the signals.
+	kinds         []Kind
+	subject       incident.Subject // subject has only models, organizations and threats.
+	firstObserved time.Time
+	signals       int64     // signals counts the observations in the ledger.
+	lastReceived  time.Time // Only signals in the ledger set this.
 
-	news     string    // WhyOpened or WhyWorse, until a page is sent or an operator acts
-	tenfold  int64     // the count that is told next
-	reach    int       // how many models and orgs were told
-	widened  int       // how often that was told,
-	widerAt  time.Time // and when last
-	logged   int64     // observations in the signal log, by the ledger
-	loggedAt time.Time
-	reminded bool
-	breach   *Deadline
-	messages int
-	again    recurrence
+	pendingReason string    // pendingReason is WhyOpened or WhyWorse until a page is sent or an operator acts.
+	nextTenfold   int64     // The next alert about growth is due at this number of signals.
+	breadth       int       // breadth counts the models and organizations that alerts have covered.
+	widerAlerts   int       // widerAlerts counts the alerts with WhyWider.
+	widerAt       time.Time // widerAt is the time of the last of those alerts.
+	logged        int64     // logged is the ledger's last count of the observations in the signal log.
+	loggedAt      time.Time
+	reminded      bool
+	breach        *Deadline
+	messages      int
+	recurrence    recurrence
 
-	unseen     bool     // see opensUnseen
-	pages      []string // keys of the pages that are not over
-	paged      int      // pages so far
+	unattended bool     // See opensUnattended.
+	openPages  []string // openPages holds the keys of the pages that have not ended.
+	pageCount  int
 	lastPage   Page
 	pagedAt    time.Time
 	pagedLevel incident.Severity
 
-	verdict incident.Verdict
-	rates   []Kind // for which the verdict counts: kinds, and the detector whose signals reached a trigger
-	rated   int    // how many of them have counted it
+	verdict    incident.Verdict
+	ratedKinds []Kind // The verdict counts for the case's kinds, and for the result of findDetector.
+	ratedCount int    // This many of ratedKinds have counted the verdict.
 }
 
-func (s *State) init() {
+func (s *State) initMaps() {
 	if s.open == nil {
-		s.logged, s.open, s.first = map[string]*watch{}, map[string]*watch{}, map[name]time.Time{}
-		s.active, s.records, s.poor = map[string]*incident.Case{}, map[Kind]*record{}, map[Kind]*record{}
+		s.logged = map[string]*caseState{}
+		s.open = map[string]*caseState{}
+		s.firstSeen = map[fieldValue]time.Time{}
+		s.openCases = map[string]*incident.Case{}
+		s.precision = map[Kind]*precisionRecord{}
+		s.imprecise = map[Kind]*precisionRecord{}
 	}
 }
 
-// Saw follows an event about a signal or a case, which the book has applied.
+// Saw updates the state after the book has applied an event about a signal or a case.
 func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
-	if x, ok := e.(*incident.Opened); ok && opensUnseen(m, x) {
+	if x, ok := e.(*incident.Opened); ok && opensUnattended(m, x) {
 		for _, id := range x.Cases {
-			if w := paged.Get(&s.cases, id); w != nil {
-				w.unseen = true
+			if cs := paged.Get(&s.cases, id); cs != nil {
+				cs.unattended = true
 			}
 		}
 	}
@@ -110,41 +114,41 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	if k == nil || k.Exercise {
 		return
 	}
-	s.init()
-	w := paged.Get(&s.cases, k.ID)
-	opened := w == nil
+	s.initMaps()
+	cs := paged.Get(&s.cases, k.ID)
+	opened := cs == nil
 	if opened {
-		w = &watch{id: k.ID}
-		paged.Set(&s.cases, k.ID, w)
+		cs = &caseState{id: k.ID}
+		paged.Set(&s.cases, k.ID, cs)
 	}
-	w.unseen = w.unseen && !looksAt(e) // which ends its alert
+	cs.unattended = cs.unattended && !isTriageEvent(e) // Triage ends the case's alert.
 	switch e := e.(type) {
 	case *incident.SignalReceived:
-		w.resumes(b, k, signal, false, m)
-		s.heard(k, w, signal, signal.Weight, opened, m)
-		if detector, ok := reachedBy(e, m); ok {
-			w.countFor(detector)
+		cs.detectRecurrence(b, k, signal, false, m)
+		s.recordSignal(k, cs, signal, signal.Weight, opened, m)
+		if detector, ok := findDetector(e, m); ok {
+			cs.addRatedKind(detector)
 		}
 	case *incident.SignalRepeated:
-		w.resumes(b, k, signal, true, m)
-		s.heard(k, w, signal, 0, false, m)
+		cs.detectRecurrence(b, k, signal, true, m)
+		s.recordSignal(k, cs, signal, 0, false, m)
 	case *incident.SignalEnded:
 	case *incident.CaseOpened:
-		w.moved(b, e.Signals)
-		w.level = Level(k.Severity)
+		cs.addMovedSignals(b, e.Signals)
+		cs.level = Level(k.Severity)
 	case *incident.CaseGrouped:
-		w.moved(b, e.Signals)
+		cs.addMovedSignals(b, e.Signals)
 	case *incident.CaseAssessed:
-		w.level = cmp.Or(e.Severity, w.level)
-		s.answer(w, m)
+		cs.level = cmp.Or(e.Severity, cs.level)
+		s.acknowledgePages(cs, m)
 	default:
-		s.answer(w, m)
+		s.acknowledgePages(cs, m)
 	}
-	s.settle(b, k, w)
+	s.refreshCase(b, k, cs)
 }
 
-// Concerned follows an entry on the timeline of an incident. An operator's entry answers the pages
-// about its cases, and so does its end.
+// Concerned updates the state after an entry on the timeline of an incident. An operator's entry acknowledges the
+// pages about the incident's cases, and so does closing the incident.
 func (s *State) Concerned(b *incident.Book, m incident.Meta, incidentID string) {
 	root := b.Root(incidentID)
 	if root == nil {
@@ -152,128 +156,141 @@ func (s *State) Concerned(b *incident.Book, m incident.Meta, incidentID string) 
 	}
 	for _, in := range b.Family(root.ID) {
 		for _, id := range in.Cases {
-			if w := paged.Get(&s.cases, id); w != nil {
+			if cs := paged.Get(&s.cases, id); cs != nil {
 				if m.ByOperator() || root.Status == incident.StatusClosed {
-					if w.unseen {
-						paged.AppendTo(&s.seen, m.Seq, id)
+					if cs.unattended {
+						paged.AppendTo(&s.endedAlerts, m.Seq, id)
 					}
-					w.unseen = false
-					s.answer(w, m)
+					cs.unattended = false
+					s.acknowledgePages(cs, m)
 				}
-				s.settle(b, b.Case(id), w)
+				s.refreshCase(b, b.Case(id), cs)
 			}
 		}
 	}
 }
 
-// heard follows a signal that is new, or with a weight of 0 its repetition.
-func (s *State) heard(k *incident.Case, w *watch, x *incident.Signal, weight int64, opened bool, m incident.Meta) {
-	if x.Marking == nil {
-		s.note(x.ObservedAt, "type", x.Type)
-		s.note(x.ObservedAt, "source", x.Source)
-		s.note(x.ObservedAt, "model", x.Subject.Models...)
+// recordSignal adds a new signal to a case, and applies the active mutes. The weight is 0 for a repetition.
+func (s *State) recordSignal(k *incident.Case, cs *caseState, signal *incident.Signal, weight int64, opened bool, m incident.Meta) {
+	if signal.Marking == nil {
+		s.recordFirstSeen(signal.ObservedAt, "type", signal.Type)
+		s.recordFirstSeen(signal.ObservedAt, "source", signal.Source)
+		s.recordFirstSeen(signal.ObservedAt, "model", signal.Subject.Models...)
 	}
-	rose := w.add(x, weight)
-	w.changed = m.At
+	rose := cs.addSignal(signal, weight)
+	cs.lastReceived = m.At
 	switch {
 	case opened:
-		w.news, w.tenfold, w.reach = WhyOpened, 10*weight, reachOf(w.subject)
-	case rose && w.news == "":
-		w.news = WhyWorse
+		cs.pendingReason = WhyOpened
+		cs.nextTenfold = 10 * weight
+		cs.breadth = countModelsAndOrgs(cs.subject)
+	case rose && cs.pendingReason == "":
+		cs.pendingReason = WhyWorse
 	}
 	if opened || rose {
-		w.messages++
+		cs.messages++
 	}
-	for _, mute := range s.live {
-		if !mute.Active(m.At) || !mute.covers(k, w, w.subject) {
+	for _, mute := range s.unendedMutes {
+		if !mute.Active(m.At) || !mute.coversCase(k, cs, cs.subject) {
 			continue
 		}
-		if rose && !opened || opened && w.level.Worse(mute.Level) {
-			mute.risen = k.ID
-		} else if s.hides(mute, w, w.subject, m.At) {
-			if mute.count(k.ID, weight, m.At); opened && !s.Muted(m.Seq) {
-				paged.Set(&s.muted, m.Seq, new(true))
-				w.news = ""
-				mute.hide(k.ID)
+		if rose && !opened || opened && cs.level.Worse(mute.Level) {
+			mute.escalatedCase = k.ID
+		} else if s.maySuppress(mute, cs, cs.subject, m.At) {
+			mute.countSignal(k.ID, weight, m.At)
+			if opened && !s.Muted(m.Seq) {
+				paged.Set(&s.mutedEntries, m.Seq, new(true))
+				cs.pendingReason = ""
+				mute.countSuppressed(k.ID)
 			}
 		}
 	}
 }
 
-func (s *State) note(at time.Time, field string, values ...string) {
+func (s *State) recordFirstSeen(at time.Time, field string, values ...string) {
 	for _, v := range values {
-		s.first[name{field, v}] = timex.EarlierNonZero(s.first[name{field, v}], at)
+		s.firstSeen[fieldValue{field, v}] = timex.EarlierNonZero(s.firstSeen[fieldValue{field, v}], at)
 	}
 }
 
-// add takes a signal in, and reports whether it raises the level of the case.
-func (w *watch) add(x *incident.Signal, weight int64) (rose bool) {
-	if kind := (Kind{x.Source, x.Type}); !slices.Contains(w.kinds, kind) {
-		w.kinds = append(w.kinds, kind)
-		w.countFor(kind)
+// addSignal adds a signal to the case, and reports whether the signal raises the case's level.
+func (cs *caseState) addSignal(signal *incident.Signal, weight int64) (rose bool) {
+	if kind := (Kind{signal.Source, signal.Type}); !slices.Contains(cs.kinds, kind) {
+		cs.kinds = append(cs.kinds, kind)
+		cs.addRatedKind(kind)
 	}
-	w.subject.Add(incident.Subject{Models: x.Subject.Models, Orgs: x.Subject.Orgs, Threats: x.Subject.Threats})
-	w.first = timex.EarlierNonZero(w.first, x.ObservedAt)
-	w.signals += weight
-	if level := Level(x.Severity); level.Worse(w.worst) {
-		w.worst = level
-		if rose = level.Worse(w.level); rose {
-			w.level = level
+	cs.subject.Add(incident.Subject{
+		Models:  signal.Subject.Models,
+		Orgs:    signal.Subject.Orgs,
+		Threats: signal.Subject.Threats,
+	})
+	cs.firstObserved = timex.EarlierNonZero(cs.firstObserved, signal.ObservedAt)
+	cs.signals += weight
+	if level := Level(signal.Severity); level.Worse(cs.maxLevel) {
+		cs.maxLevel = level
+		rose = level.Worse(cs.level)
+		if rose {
+			cs.level = level
 		}
 	}
 	return rose
 }
 
-// moved takes in signals that an operator has moved to the case, and so knows about.
-func (w *watch) moved(b *incident.Book, signals []string) {
+// addMovedSignals adds signals that an operator has moved to the case. They cause no alert, because the operator
+// already knows about them.
+func (cs *caseState) addMovedSignals(b *incident.Book, signals []string) {
 	for _, id := range signals {
-		w.add(b.Signal(id), b.Signal(id).Weight)
+		cs.addSignal(b.Signal(id), b.Signal(id).Weight)
 	}
-	w.tenfold, w.reach = max(w.tenfold, 10*max(w.signals, 1)), max(w.reach, reachOf(w.subject))
+	cs.nextTenfold = max(cs.nextTenfold, 10*max(cs.signals, 1))
+	cs.breadth = max(cs.breadth, countModelsAndOrgs(cs.subject))
 }
 
-func reachOf(x incident.Subject) int { return len(x.Models) + len(x.Orgs) }
+func countModelsAndOrgs(x incident.Subject) int { return len(x.Models) + len(x.Orgs) }
 
-// answer ends the pages about a case.
-func (s *State) answer(w *watch, m incident.Meta) {
-	for _, key := range w.pages {
-		paged.AppendTo(&s.ends, m.Seq, key)
+// acknowledgePages ends the open pages about a case.
+func (s *State) acknowledgePages(cs *caseState, m incident.Meta) {
+	for _, key := range cs.openPages {
+		paged.AppendTo(&s.endedPages, m.Seq, key)
 	}
-	w.pages, w.news = nil, ""
-	w.again.since, w.again.actedAt = time.Time{}, m.At
+	cs.openPages = nil
+	cs.pendingReason = ""
+	cs.recurrence.since = time.Time{}
+	cs.recurrence.actedAt = m.At
 }
 
-// settle notes whether a case is being worked on, and how it was judged.
-func (s *State) settle(b *incident.Book, k *incident.Case, w *watch) {
+// refreshCase records whether a case is still active, and updates the precision with its verdict.
+func (s *State) refreshCase(b *incident.Book, k *incident.Case, cs *caseState) {
 	if b.Active(k) {
-		s.open[k.ID], s.active[k.ID] = w, k
+		s.open[k.ID] = cs
+		s.openCases[k.ID] = k
 	} else {
 		delete(s.open, k.ID)
-		delete(s.active, k.ID)
+		delete(s.openCases, k.ID)
 	}
 	verdict := b.Verdict(k)
-	if in := b.Root(k.Incident); restricted(k.Marking) || in != nil && restricted(in.Marking) {
-		verdict = incident.NotJudged // every reader of signals sees the precision
+	if in := b.Root(k.Incident); isNeedToKnow(k.Marking) || in != nil && isNeedToKnow(in.Marking) {
+		verdict = incident.NotJudged // Everyone who can read signals can see the precision.
 	}
-	s.rate(w, verdict)
+	s.updatePrecision(cs, verdict)
 }
 
-func restricted(m *incident.Marking) bool { return m != nil && m.Need != nil }
+func isNeedToKnow(m *incident.Marking) bool { return m != nil && m.Need != nil }
 
-// Muted reports whether a mute hides the alert about the signal of an entry.
-func (s *State) Muted(entry uint64) bool { return paged.Value(&s.muted, entry) }
+// Muted reports whether a mute suppressed the alert about the signal in a ledger entry.
+func (s *State) Muted(entry uint64) bool { return paged.Value(&s.mutedEntries, entry) }
 
-// Kinds returns the types and sources of a real case's signals. The caller must not change them.
+// Kinds returns the types and sources of a case's signals, or nil for an exercise. The caller must not change them.
 func (s *State) Kinds(caseID string) []Kind {
-	if w := paged.Get(&s.cases, caseID); w != nil {
-		return w.kinds
+	if cs := paged.Get(&s.cases, caseID); cs != nil {
+		return cs.kinds
 	}
 	return nil
 }
 
-// Restore raises counts to what the ledger knows, for when the signal log was lost.
+// Restore raises the counts to the values in the ledger. It is needed after the signal log was lost.
 func (s *State) Restore(c *Counts) {
-	for id, w := range s.logged {
-		c.AtLeast(id, w.logged, w.loggedAt)
+	for id, cs := range s.logged {
+		c.AtLeast(id, cs.logged, cs.loggedAt)
 	}
 }

@@ -11,97 +11,108 @@ import (
 	"andon/internal/lib/words"
 )
 
-// Why people are told about a case.
+// These are the reasons for an alert about a case.
 const (
 	WhyOpened   = "opened"
 	WhyWorse    = "worse"
-	WhyAgain    = "again" // it is part of an incident, and has begun again
+	WhyAgain    = "again" // The case is part of an incident, and has recurred.
 	WhyTenfold  = "tenfold"
-	WhyWider    = "wider"    // it reaches another model or org
-	WhyReminder = "reminder" // half of the time to its deadline has passed
+	WhyWider    = "wider"    // The case has spread to another model or organization.
+	WhyReminder = "reminder" // Half of the time until the case's deadline has passed.
 	WhyOverdue  = "overdue"
 )
 
-// Told records that people were told about a case, and how many signals it had then. Without Why it
-// only records the count at the end of a burst.
+// Told records an alert about a case, and how many signals the case had at that time. If Why is empty, it records
+// only the count at the end of a burst.
 type Told struct {
 	Case     string            `json:"case"`
 	Why      []string          `json:"why,omitempty"`
 	Level    incident.Severity `json:"level,omitempty"`
 	Signals  int64             `json:"signals"`
-	Logged   int64             `json:"logged,omitzero"` // the part of Signals that is in the signal log
-	Reach    int               `json:"reach,omitzero"`  // how many models and orgs its signals name
+	Logged   int64             `json:"logged,omitzero"` // Logged is the part of Signals in the signal log.
+	Reach    int               `json:"reach,omitzero"`  // Reach counts the models and organizations in the signals.
 	Deadline *Deadline         `json:"deadline,omitempty"`
-	Mute     string            `json:"mute,omitempty"` // it hid the message
+	Mute     string            `json:"mute,omitempty"` // Mute is the mute that suppressed the alert.
 	Pages    []Page            `json:"pages,omitempty"`
 }
 
 // Kind returns the entry's type.
 func (*Told) Kind() string { return "paging.told" }
 
-func (t *Told) has(why string) bool { return slices.Contains(t.Why, why) }
+func (t *Told) hasReason(why string) bool { return slices.Contains(t.Why, why) }
 
-// grown reports whether the event says more than the alert about a signal's own entry has said.
-func (t *Told) grown() bool {
+// needsOwnAlert reports whether the event says more than the alert that the signal's own entry has already caused.
+func (t *Told) needsOwnAlert() bool {
 	return slices.ContainsFunc(t.Why, func(why string) bool { return why != WhyOpened && why != WhyWorse })
 }
 
-// onlyAgain reports whether the event says no more than that the case has begun again.
-func (t *Told) onlyAgain() bool { return len(t.Why) == 1 && t.Why[0] == WhyAgain }
+// isOnlyRecurrence reports whether the only reason for the event is that the case has recurred.
+func (t *Told) isOnlyRecurrence() bool { return len(t.Why) == 1 && t.Why[0] == WhyAgain }
 
-// mild reports whether the event is told like the opening of an incident below SEV-2: by an alert about its case.
-func (t *Told) mild(b *incident.Book) bool {
+// isMinorRecurrence reports whether the event is only a recurrence in an incident below SEV-2. Its alert is then
+// about the case instead of the incident, as it is when such an incident opens.
+func (t *Told) isMinorRecurrence(b *incident.Book) bool {
 	in := b.Root(b.Case(t.Case).Incident)
-	return t.onlyAgain() && in != nil && incident.Sev2.Worse(in.Severity)
+	return t.isOnlyRecurrence() && in != nil && incident.Sev2.Worse(in.Severity)
 }
 
-func (t *Told) fold(s *State, b *incident.Book, m incident.Meta) (func(), error) {
-	w, mute := paged.Get(&s.cases, t.Case), s.Mute(t.Mute)
+func (t *Told) prepareChange(s *State, b *incident.Book, m incident.Meta) (func(), error) {
+	cs := paged.Get(&s.cases, t.Case)
+	mute := s.Mute(t.Mute)
 	switch {
-	case w == nil:
-		return nil, notFound("Case %q was not found.", t.Case)
+	case cs == nil:
+		return nil, newNotFoundError("Case %q was not found.", t.Case)
 	case t.Mute != "" && mute == nil:
-		return nil, notFound("Mute %q was not found.", t.Mute)
-	case t.Deadline == nil && (t.has(WhyReminder) || t.has(WhyOverdue)):
-		return nil, wrong("deadline", "A reminder about a case must include the triage deadline.")
+		return nil, newNotFoundError("Mute %q was not found.", t.Mute)
+	case t.Deadline == nil && (t.hasReason(WhyReminder) || t.hasReason(WhyOverdue)):
+		return nil, newFieldError("deadline", "A reminder about a case must include the triage deadline.")
 	}
 	return func() {
 		b.ConcernCase(t.Case, m)
-		if t.Logged > w.logged {
-			w.logged, w.loggedAt, s.logged[w.id] = t.Logged, m.At, w
+		if t.Logged > cs.logged {
+			cs.logged = t.Logged
+			cs.loggedAt = m.At
+			s.logged[cs.id] = cs
 		}
-		if w.again.rested = len(t.Why) == 0; w.again.rested {
+		cs.recurrence.burstEnded = len(t.Why) == 0
+		if cs.recurrence.burstEnded {
 			return
 		}
-		if t.has(WhyAgain) {
-			w.again.since, w.again.actedAt, w.again.toldAt, w.again.entry = time.Time{}, time.Time{}, m.At, m.Seq
-			w.unseen = w.unseen || t.Mute == "" && t.mild(b)
+		if t.hasReason(WhyAgain) {
+			cs.recurrence.since = time.Time{}
+			cs.recurrence.actedAt = time.Time{}
+			cs.recurrence.alertedAt = m.At
+			cs.recurrence.alertEntry = m.Seq
+			cs.unattended = cs.unattended || t.Mute == "" && t.isMinorRecurrence(b)
 		}
-		w.news, w.reach = "", max(w.reach, t.Reach)
-		for w.tenfold = max(w.tenfold, 10); w.tenfold <= t.Signals && w.tenfold <= math.MaxInt64/10; {
-			w.tenfold *= 10
+		cs.pendingReason = ""
+		cs.breadth = max(cs.breadth, t.Reach)
+		cs.nextTenfold = max(cs.nextTenfold, 10)
+		for cs.nextTenfold <= t.Signals && cs.nextTenfold <= math.MaxInt64/10 {
+			cs.nextTenfold *= 10
 		}
-		if t.has(WhyWider) {
-			w.widened, w.widerAt = w.widened+1, m.At
+		if t.hasReason(WhyWider) {
+			cs.widerAlerts++
+			cs.widerAt = m.At
 		}
-		w.reminded = w.reminded || t.has(WhyReminder)
-		if t.has(WhyOverdue) {
-			w.breach = t.Deadline
+		cs.reminded = cs.reminded || t.hasReason(WhyReminder)
+		if t.hasReason(WhyOverdue) {
+			cs.breach = t.Deadline
 		}
-		if t.grown() {
-			w.messages++
+		if t.needsOwnAlert() {
+			cs.messages++
 		}
 		if mute != nil {
-			mute.hide(t.Case)
+			mute.countSuppressed(t.Case)
 		}
 		for _, p := range t.Pages {
-			s.page(w, t.Level, p, m.At)
+			s.recordPage(cs, t.Level, p, m.At)
 		}
 	}, nil
 }
 
-// says returns the message.
-func (t *Told) says() string {
+// formatMessage returns the text of the alert.
+func (t *Told) formatMessage() string {
 	var parts []string
 	for _, why := range t.Why {
 		switch why {
@@ -116,9 +127,11 @@ func (t *Told) says() string {
 		case WhyWider:
 			parts = append(parts, "now affects another model or organization")
 		case WhyReminder:
-			parts = append(parts, "must be assessed by "+t.Deadline.Due.UTC().Format(time.RFC3339)+" (half of the time has passed)")
+			parts = append(parts, "must be assessed by "+t.Deadline.Due.UTC().Format(time.RFC3339)+
+				" (half of the time has passed)")
 		case WhyOverdue:
-			parts = append(parts, "is overdue because nobody assessed it within "+t.Deadline.Within.String()+" of its first signal")
+			parts = append(parts, "is overdue because nobody assessed it within "+t.Deadline.Within.String()+
+				" of its first signal")
 		}
 	}
 	if len(parts) == 0 {
@@ -129,12 +142,12 @@ func (t *Told) says() string {
 
 // Text describes what happened.
 func (t *Told) Text() string {
-	text := t.says()
+	text := t.formatMessage()
 	if t.Mute != "" {
 		text += "; mute " + t.Mute + " suppressed the alert"
 	}
 	for i := range t.Pages {
-		text += "; " + t.Pages[i].text()
+		text += "; " + t.Pages[i].describeRecipient()
 	}
 	return text
 }
@@ -144,14 +157,16 @@ func (t *Told) Messages(b *incident.Book) (out []Message) {
 	if t.Mute != "" {
 		return nil
 	}
-	if t.grown() {
-		m := Message{Event: EventCase, Key: t.Case, Text: t.says()}
+	if t.needsOwnAlert() {
+		m := Message{Event: EventCase, Key: t.Case, Text: t.formatMessage()}
 		if in := b.Root(b.Case(t.Case).Incident); in != nil {
-			if m.Text = "Incident " + in.ID + ": " + m.Text; !t.mild(b) {
-				m.Event, m.Key = EventIncident, in.ID
+			m.Text = "Incident " + in.ID + ": " + m.Text
+			if !t.isMinorRecurrence(b) {
+				m.Event = EventIncident
+				m.Key = in.ID
 			}
 		}
-		if t.has(WhyAgain) {
+		if t.hasReason(WhyAgain) {
 			m.Text = WithCause(b, t.Case, m.Text)
 		}
 		m.Text += "."
@@ -159,7 +174,13 @@ func (t *Told) Messages(b *incident.Book) (out []Message) {
 	}
 	for i := range t.Pages {
 		if p := &t.Pages[i]; !p.Held {
-			out = append(out, Message{Event: EventPage, Key: p.Key, About: t.Case, Text: p.addressed(WithCause(b, t.Case, t.says())), Page: p})
+			out = append(out, Message{
+				Event: EventPage,
+				Key:   p.Key,
+				About: t.Case,
+				Text:  p.prefixRecipient(WithCause(b, t.Case, t.formatMessage())),
+				Page:  p,
+			})
 		}
 	}
 	return out
