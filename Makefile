@@ -16,10 +16,10 @@ UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook reco
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
 	$(addprefix github.com/,antlr4-go aws Azure AzureAD golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri) \
 	cel.dev go.yaml.in google.golang.org go
-test test-slow test-sdks test-real golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
+test test-slow test-sdks test-race test-real golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages test-suites test-agents
+.PHONY: help run demo build install dist test test-slow test-sdks test-race test-real test-long test-packages test-suites test-agents
 .PHONY: golden docs screenshots lint check bench soak fuzz shots suites agents
 
 help: ## list the targets
@@ -70,6 +70,16 @@ test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier release
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
 	@GO="$(GO)" WANT="$(NODE)" PACKAGES="./test/sdktest ./internal/wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
+
+# The packages that share memory between goroutines: the control plane, the gateway, the ledger, orders, and the
+# libraries that have goroutines or locks of their own. Whole installations (internal/app) and the CLI are left out.
+RACE_PACKAGES := ./internal/control/... ./internal/gateway/... ./ledger/... ./order \
+	$(addprefix ./internal/lib/,blob bus/... credential detect guard keyring paged postgres/... store/...) \
+	./internal/domain/execution/delivery/... ./internal/domain/people ./internal/wire/conversation
+
+test-race: ## the short tests of the concurrent packages with the race detector, which needs a C compiler; not in CI; ONLY=Hold selects tests
+	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(RACE_PACKAGES)" \
+		sh .ci/test.sh -race -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
 
 test-real: ## installs model servers, proxies and monitoring systems, and runs Andon among them; not in CI; ONLY=HAProxy selects tests
 	@GO="$(GO)" PACKAGES=./test/realtest sh .ci/test.sh -tags real -count=1 -timeout 60m $(if $(ONLY),-run "$(ONLY)")

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"andon/internal/lib/testx"
 )
 
 func ptr[T any](v T) *T { return &v }
@@ -316,7 +318,7 @@ func TestDecideDoesNotAllocate(t *testing.T) {
 	if pass(); acted == 0 {
 		t.Error("nothing of the toolkit acted")
 	}
-	if n := testing.AllocsPerRun(10, pass); n != 0 {
+	if n := testx.AllocsPerRun(t, 10, pass); n != 0 {
 		t.Errorf("%v allocations in %d decisions, want 0", n, len(requests))
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"andon/internal/lib/testx"
 )
 
 func TestAnotherSpellingOfAUserIsTheUser(t *testing.T) {
@@ -23,7 +25,7 @@ func TestAnotherSpellingOfAUserIsTheUser(t *testing.T) {
 			t.Fatalf("%q folds to %q, and that to %q", s, f, FoldUser(f))
 		}
 	})
-	if n := testing.AllocsPerRun(100, func() { FoldUser("user-0123456789") }); n != 0 {
+	if n := testx.AllocsPerRun(t, 100, func() { FoldUser("user-0123456789") }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
@@ -78,7 +80,7 @@ func TestAnotherSpellingOfAUseCaseIsTheUseCase(t *testing.T) {
 			t.Fatalf("%q folds to %q, and that to %q", s, f, FoldUse(f))
 		}
 	})
-	if n := testing.AllocsPerRun(100, func() { FoldUse("legal/advice/tenancy") }); n != 0 {
+	if n := testx.AllocsPerRun(t, 100, func() { FoldUse("legal/advice/tenancy") }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 	for use, refused := range map[string]bool{"legal / advice": true, "LEGAL.advice": true, "legal": true, "legalese": false, "medical/legal": false} {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/correction"
+	"andon/internal/lib/testx"
 )
 
 const pin = `"kind":"capability","scope":{"models":["big"]},"params":{"pin":`
@@ -97,7 +98,7 @@ func TestResolve_WithoutLease(t *testing.T) {
 
 func TestResolve_DoesNotAllocate(t *testing.T) {
 	w, trial := worldWith(t, testModels, pin+`"big-1"}`, stop+`{"versions":["big-1"]}`), new(Trial)
-	if n := testing.AllocsPerRun(100, func() {
+	if n := testx.AllocsPerRun(t, 100, func() {
 		if route := NewRoute(*testModels["big"], Constraints{}); !w.Serves(&route, trial) {
 			t.Fatal("the request is refused")
 		}

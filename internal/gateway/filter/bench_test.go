@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/testx"
 )
 
 var prose = strings.Fields(`the lamp above the line went red and the whole floor stopped to look at it for a while nobody moved until the
@@ -72,7 +73,7 @@ func TestEventsDoNotAllocate(t *testing.T) {
 				s.Write(e)
 			}
 			i := 0
-			if n := testing.AllocsPerRun(400, func() {
+			if n := testx.AllocsPerRun(t, 400, func() {
 				s.Write(events[i%len(events)])
 				i++
 			}); n > 0 {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"andon/internal/lib/testx"
 )
 
 var streamed = Call{Labels: Labels{Operation: "chat", Provider: "openai", Model: "sim-large"},
@@ -63,7 +65,7 @@ func TestInventedModelsAreBounded(t *testing.T) {
 
 func TestObservingAllocatesNothing(t *testing.T) {
 	m := New()
-	if n := testing.AllocsPerRun(100, func() { c := streamed; m.Observe(&c) }); n != 0 {
+	if n := testx.AllocsPerRun(t, 100, func() { c := streamed; m.Observe(&c) }); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

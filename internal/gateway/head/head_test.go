@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"golang.org/x/net/http/httpguts"
+
+	"andon/internal/lib/testx"
 )
 
 var requests = []string{
@@ -56,7 +58,7 @@ func TestRepeatedHeadsAllocateNothing(t *testing.T) {
 	var req Request
 	var resp Response
 	ctx, question, answer := t.Context(), []byte(requests[0]), []byte(responses[0])
-	if n := testing.AllocsPerRun(10, func() {
+	if n := testx.AllocsPerRun(t, 10, func() {
 		in.Request(ctx, question, &req)
 		req.With(nil)
 		out.Response(answer, &resp)

@@ -10,6 +10,7 @@ import (
 	"unicode/utf16"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx"
 	"andon/order"
 )
 
@@ -80,7 +81,7 @@ func TestFind_AddsTheSurchargeOfTheUpstreamsRegion(t *testing.T) {
 
 func TestFind_DoesNotAllocate(t *testing.T) {
 	table := parseTable(t, `"other": 1`)
-	if n := testing.AllocsPerRun(10, func() { table.Find("", "ordinary-2026-01-01-with-a-name-of-more-than-32-bytes") }); n > 0 {
+	if n := testx.AllocsPerRun(t, 10, func() { table.Find("", "ordinary-2026-01-01-with-a-name-of-more-than-32-bytes") }); n > 0 {
 		t.Errorf("a lookup allocates %v times", n)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"andon/internal/lib/testx"
 )
 
 func TestSampler(t *testing.T) {
@@ -16,7 +18,7 @@ func TestSampler(t *testing.T) {
 			s.Note(from, "m", version)
 			time.Sleep(time.Second)
 		}
-		if n := testing.AllocsPerRun(10, func() { s.Draw(from) }); n != 0 {
+		if n := testx.AllocsPerRun(t, 10, func() { s.Draw(from) }); n != 0 {
 			t.Errorf("a draw has %v allocations", n)
 		}
 		for range 3 {

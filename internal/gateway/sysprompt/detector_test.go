@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/lib/testx"
 	"andon/internal/lib/words"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -107,7 +108,7 @@ func TestDetector_RepeatsAChangeThroughAnOutage(t *testing.T) {
 func TestDetector_IsBounded(t *testing.T) {
 	d, body := NewDetector(Texts, nil), []byte(`"Help."`)
 	e := wire.Envelope{System: []wire.Region{{End: len(body)}}}
-	if n := testing.AllocsPerRun(100, func() { d.Offer(Source{"m", "k", "a"}, body, &e) }); n != 0 || len(d.samples) != 1 {
+	if n := testx.AllocsPerRun(t, 100, func() { d.Offer(Source{"m", "k", "a"}, body, &e) }); n != 0 || len(d.samples) != 1 {
 		t.Errorf("%v allocations, and %d samples in one second", n, len(d.samples))
 	}
 	for i := range maxSources + 100 {

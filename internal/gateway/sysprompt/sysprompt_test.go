@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"andon/internal/lib/sensitive"
+	"andon/internal/lib/testx"
 	"andon/internal/wire"
 )
 
 // A million different prompts use limited memory and time, and do not displace one that is in
 // use.
 func TestAMillionSystemPromptsAreBounded(t *testing.T) {
+	testx.SkipUnderRace(t)
 	var room atomic.Int64
 	room.Store(MaxBytes)
 	p := New(Texts, &room)
@@ -78,7 +80,7 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 	if whole > 1<<20 || cut == 0 || budget < 0 {
 		t.Errorf("%d bytes of texts, %d are cut", whole, cut)
 	}
-	if n := testing.AllocsPerRun(1000, func() { p.Note("openai.chat", used, all) }); n != 0 {
+	if n := testx.AllocsPerRun(t, 1000, func() { p.Note("openai.chat", used, all) }); n != 0 {
 		t.Errorf("a known prompt costs %v allocations", n)
 	}
 }

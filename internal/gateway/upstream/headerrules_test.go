@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx"
 )
 
 func checkForwarding(t *testing.T, rules HeaderRules, want bool, names string) {
@@ -51,7 +53,7 @@ func TestHeaderRules_FollowsSettings(t *testing.T) {
 
 func TestHeaderRules_NeedsNoAllocation(t *testing.T) {
 	rules := HeaderRules{Drop: []string{"x-acme-*"}}
-	if n := testing.AllocsPerRun(100, func() { rules.Forwards("X-Stainless-Lang") }); n > 0 {
+	if n := testx.AllocsPerRun(t, 100, func() { rules.Forwards("X-Stainless-Lang") }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

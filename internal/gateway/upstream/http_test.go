@@ -1,6 +1,10 @@
 package upstream
 
-import "testing"
+import (
+	"testing"
+
+	"andon/internal/lib/testx"
+)
 
 // No value can end a line of a head, wherever it comes from.
 func TestNoValueEndsALineOfAHead(t *testing.T) {
@@ -26,7 +30,7 @@ func TestOutbound_HeadNeedsNoAllocation(t *testing.T) {
 	req.Body = []byte("{}")
 	req.AddHeader("Accept", "*/*")
 	var head []byte
-	if n := testing.AllocsPerRun(100, func() { head = req.appendHead(req.buffer[:0]) }); n > 0 {
+	if n := testx.AllocsPerRun(t, 100, func() { head = req.appendHead(req.buffer[:0]) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 	if want := "POST /v1/a?b=c HTTP/1.1\r\nHost: provider\r\nAccept-Encoding: identity\r\nContent-Length: 2\r\nAccept: */*\r\n\r\n"; string(head) != want {

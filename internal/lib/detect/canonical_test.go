@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 	"pgregory.net/rapid"
+
+	"andon/internal/lib/testx"
 )
 
 // covered returns the bytes of text that matches cover, when it arrives in chunks of a size. It fails
@@ -191,7 +193,7 @@ func TestFold_DecomposedTextDoesNotAllocate(t *testing.T) {
 	text := []byte(norm.NFD.String("Một bữa tiệc, 비밀… ") + "tie\u0302\u0323c")
 	set := mustSet(t, Spec{Literals: []string{"tiệc"}, Regexps: []string{"비."}, Fold: true})
 	sc := set.Scanner()
-	if n := testing.AllocsPerRun(20, func() {
+	if n := testx.AllocsPerRun(t, 20, func() {
 		sc.Reset(set)
 		sc.Write(text)
 	}); n != 0 {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"andon/internal/lib/testx"
 )
 
 func mustSet(t testing.TB, s Spec) *Set {
@@ -215,7 +217,7 @@ func TestScannerDoesNotAllocate(t *testing.T) {
 		set := mustSet(t, Spec{Literals: []string{"forbidden phrase", "phrase book", "ab"}, Regexps: []string{`\b\d{3,9}\b`, `.{1,9}世`}, Fold: fold})
 		sc := set.Scanner()
 		found := 0
-		n := testing.AllocsPerRun(50, func() {
+		n := testx.AllocsPerRun(t, 50, func() {
 			sc.Reset(set)
 			for at := 0; at < len(chunk); at += 7 {
 				for _, ok := sc.Write(chunk[at:min(at+7, len(chunk))]); ok; _, ok = sc.Next() {

@@ -15,6 +15,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/field"
+	"andon/internal/lib/testx"
 )
 
 var _ correction.List = (*Set)(nil)
@@ -395,7 +396,7 @@ func FuzzLoad(f *testing.F) {
 func TestHasDoesNotAllocate(t *testing.T) {
 	users, addrs := build(t, "users", "alice", "bob"), build(t, "ips", "192.0.2.0/24", "198.51.100.1", "2001:db8::/32")
 	in, out := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db9::1")
-	if n := testing.AllocsPerRun(100, func() {
+	if n := testx.AllocsPerRun(t, 100, func() {
 		users.Has("alice")
 		users.Has("a user whose name is longer than thirty-two bytes")
 		addrs.HasAddr(in)

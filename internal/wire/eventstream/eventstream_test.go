@@ -9,6 +9,8 @@ import (
 	"time"
 
 	aws "github.com/aws/smithy-go/eventstream"
+
+	"andon/internal/lib/testx"
 )
 
 // everyHeader has a header of each type, and then a second one with the name of the first.
@@ -150,7 +152,7 @@ func TestCheck_RejectsMalformedHeaders(t *testing.T) {
 
 func TestReadingDoesNotAllocate(t *testing.T) {
 	frame := encodeWithAWS(t, everyHeader, []byte("{}"))
-	if n := testing.AllocsPerRun(10, func() {
+	if n := testx.AllocsPerRun(t, 10, func() {
 		var f Framer
 		headers, _, _ := Split(frame[:f.Frame(frame)])
 		if Check(frame) != nil || FindHeader(headers, EventType) == nil {

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/testx"
 )
 
 func TestValid(t *testing.T) {
@@ -153,7 +155,7 @@ func TestOrdinaryBodiesDoNotAllocate(t *testing.T) {
 	}
 	body := chat(8 << 10)
 	Valid(body)
-	if n := testing.AllocsPerRun(100, func() { Valid(body) }); n > 0 {
+	if n := testx.AllocsPerRun(t, 100, func() { Valid(body) }); n > 0 {
 		t.Errorf("%v allocations a body, want 0", n)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx"
 )
 
 // read frames stream in chunks of the given sizes, repeating the last one, and returns the
@@ -78,7 +80,7 @@ func TestBoundaryAtOnce(t *testing.T) {
 func TestNothingAllocated(t *testing.T) {
 	event := []byte("event: message\ndata: {\"choices\":[{\"delta\":{\"content\":\"hello\"}}]}\n\n")
 	var f Framer
-	if n := testing.AllocsPerRun(100, func() {
+	if n := testx.AllocsPerRun(t, 100, func() {
 		if f.Frame(event) != len(event) {
 			t.Fatal("no boundary")
 		}

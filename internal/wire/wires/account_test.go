@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/lib/testx"
 	"andon/internal/lib/words/wordstest"
 	"andon/internal/wire"
 )
@@ -221,7 +222,7 @@ func TestMatchDoesNotAllocate(t *testing.T) {
 	for _, target := range []string{"POST /v1/chat/completions", "POST /v1/responses", "POST /v1/embeddings", "GET /v1/responses/r_1", "POST /v1/messages",
 		"POST /v1beta/models/m:generateContent", "POST /openai/deployments/d/chat/completions", "POST /v1/nothing/at/all"} {
 		method, path, _ := strings.Cut(target, " ")
-		if n := testing.AllocsPerRun(100, func() { Match(method, path, "", nil) }); n > 0 {
+		if n := testx.AllocsPerRun(t, 100, func() { Match(method, path, "", nil) }); n > 0 {
 			t.Errorf("%s: %v allocations", target, n)
 		}
 	}

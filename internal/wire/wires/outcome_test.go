@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"andon/internal/lib/publicdata"
+	"andon/internal/lib/testx"
 	"andon/internal/wire"
 
 	"github.com/go-json-experiment/json"
@@ -271,7 +272,7 @@ func TestOutcomeDoesNotAllocate(t *testing.T) {
 		if o.ID == "" {
 			t.Fatalf("%s: nothing read", where)
 		}
-		if n := testing.AllocsPerRun(100, func() { w.Outcome(rt, b, &o) }); n > 0 {
+		if n := testx.AllocsPerRun(t, 100, func() { w.Outcome(rt, b, &o) }); n > 0 {
 			t.Errorf("%s: %v allocations", where, n)
 		}
 		clear(b)

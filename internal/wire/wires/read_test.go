@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/lib/testx"
 	"andon/internal/wire"
 )
 
@@ -262,7 +263,7 @@ func TestReadDoesNotAllocate(t *testing.T) {
 		var e wire.Envelope
 		body := []byte(c.body)
 		w.Read(rt, body, &e)
-		if n := testing.AllocsPerRun(100, func() { w.Read(rt, body, &e) }); n > 0 {
+		if n := testx.AllocsPerRun(t, 100, func() { w.Read(rt, body, &e) }); n > 0 {
 			t.Errorf("%s %s: %v allocations", c.target, c.body, n)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/correction"
+	"andon/internal/lib/testx"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -121,7 +122,7 @@ func TestUsage_CommonResponsesNeedNoAllocations(t *testing.T) {
 		w, rt := target(t, path)
 		data := []byte(response)
 		u := new(wire.Usage)
-		if n := testing.AllocsPerRun(100, func() { w.Usage(rt, data, u) }); n >= 1 {
+		if n := testx.AllocsPerRun(t, 100, func() { w.Usage(rt, data, u) }); n >= 1 {
 			t.Errorf("%s: %v allocations", path, n)
 		}
 	}

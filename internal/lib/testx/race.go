@@ -1,0 +1,5 @@
+//go:build race
+
+package testx
+
+const hasRaceDetector = true
