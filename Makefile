@@ -16,7 +16,7 @@ UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook reco
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
 	$(addprefix github.com/,antlr4-go aws Azure AzureAD golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri) \
 	cel.dev go.yaml.in google.golang.org go
-test test-slow test-sdks test-race test-real golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
+test test-slow test-sdks test-race test-real test-mutants golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
 .PHONY: help run demo build install dist test test-slow test-sdks test-race test-real test-long test-packages test-suites test-agents
@@ -97,6 +97,10 @@ test-suites: ## the providers' own SDK test suites, directly and through a gatew
 test-agents: build ## coding agents from npm through a gateway, and what their users see of a stop; takes minutes; ONLY=codex,opencode ROWS=stop,tool SHOW=1
 	@sh .ci/want.sh $(NODE)
 	@$(GO) run ./test/sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
+
+test-mutants: ## changes conditions in the safety code, and lists the changes that no test catches; not in CI; options: COUNT=200 SEED=1 ONLY=holds,order/follower.go:96 PACKAGES=order RUN=TestName BUDGET=1m OUT=DIR
+	@$(GO) run ./test/mutants $(if $(COUNT),-count "$(COUNT)") $(if $(SEED),-seed "$(SEED)") $(if $(ONLY),-only "$(ONLY)") \
+		$(if $(PACKAGES),-packages "$(PACKAGES)") $(if $(RUN),-run '$(value RUN)') $(if $(BUDGET),-budget "$(BUDGET)") $(if $(OUT),-out "$(OUT)")
 
 GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/.andon\/internal\/lib\/golden/ { print $$1 }')
 
