@@ -19,7 +19,7 @@ UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook reco
 test test-slow test-sdks test-race test-real test-mutants golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-race test-real test-long test-packages test-suites test-agents
+.PHONY: help run demo build install dist test test-slow test-sdks test-race test-real test-long test-mutants test-packages test-suites test-agents
 .PHONY: golden docs screenshots lint check bench soak fuzz shots suites agents
 
 help: ## list the targets
