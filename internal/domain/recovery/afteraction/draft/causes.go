@@ -10,14 +10,14 @@ import (
 	"andon/signaltype"
 )
 
-// letThrough returns the causes that the ledger shows, each once.
-func (f *Facts) letThrough() (out []api.DraftedCause) {
+// draftCauses returns the contributing causes that the ledger shows, without duplicates.
+func (f *Facts) draftCauses() (out []api.DraftedCause) {
 	add := func(cause, why string) {
 		if !slices.ContainsFunc(out, func(c api.DraftedCause) bool { return c.Cause == cause }) {
 			out = append(out, api.DraftedCause{Cause: cause, Why: why})
 		}
 	}
-	if f.Severity == "" && len(f.Corrections) == 0 { // a use of break-glass by itself
+	if f.Severity == "" && len(f.Corrections) == 0 { // The postmortem is only about a use of break-glass.
 		return nil
 	}
 	in := &f.Measured
@@ -32,10 +32,18 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	if len(f.Playbooks) == 0 {
 		add(afteraction.NoPlaybook, "the audit log shows no playbook run for this incident")
 	}
+	causeOfReason := map[string]string{
+		afteraction.Ineffective: afteraction.Ineffective,
+		afteraction.TooWide:     afteraction.TooWide,
+		afteraction.Appeal:      afteraction.TooWide,
+		afteraction.Breach:      afteraction.RestoredEarly,
+	}
 	for _, r := range f.Row.Reasons {
-		if cause := map[string]string{afteraction.Ineffective: afteraction.Ineffective, afteraction.TooWide: afteraction.TooWide,
-			afteraction.Appeal: afteraction.TooWide, afteraction.Breach: afteraction.RestoredEarly}[r.Kind]; cause != "" {
-			add(cause, afteraction.Whys(slices.DeleteFunc(slices.Clone(f.Row.Reasons), func(x api.AfterActionReason) bool { return x.Kind != r.Kind || x.Entry != r.Entry }))[0])
+		if cause := causeOfReason[r.Kind]; cause != "" {
+			same := slices.DeleteFunc(slices.Clone(f.Row.Reasons), func(x api.AfterActionReason) bool {
+				return x.Kind != r.Kind || x.Entry != r.Entry
+			})
+			add(cause, afteraction.Whys(same)[0])
 		}
 	}
 	for _, n := range f.Notices {
@@ -53,25 +61,29 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	}
 	for _, s := range f.Signals {
 		for i := range f.Corrections {
-			c, r := &f.Corrections[i], in.Restrictions[i]
-			if during := !s.At.Before(r.From) && (r.Until.IsZero() || s.At.Before(r.Until)); during && s.Type == signaltype.UpstreamFailing && shared(s.Models, c.Instead) != "" {
-				add(afteraction.FallbackFailed, shared(s.Models, c.Instead)+" failed while it was the fallback for correction "+c.ID)
+			c := &f.Corrections[i]
+			r := in.Restrictions[i]
+			during := !s.At.Before(r.From) && (r.Until.IsZero() || s.At.Before(r.Until))
+			fallback := firstCommon(s.Models, c.Instead)
+			if during && s.Type == signaltype.UpstreamFailing && fallback != "" {
+				add(afteraction.FallbackFailed, fallback+" failed while it was the fallback for correction "+c.ID)
 			}
 		}
 	}
-	if f.first("incident.reopened") != nil {
+	if f.findFirstEntry("incident.reopened") != nil {
 		add(afteraction.RestoredEarly, "the incident was reopened")
 	}
 	return out
 }
 
-// threats returns the threats that the incident matched. One that came into the plan later counts only if it is named.
-func (f *Facts) threats() []string {
+// listThreats returns the threats that the incident matched. A threat that was added to the plan after the incident
+// opened counts only if the incident names it.
+func (f *Facts) listThreats() []string {
 	if f.Plan == nil {
 		return f.Threats
 	}
-	named := slices.DeleteFunc(f.matched(f.Plan), func(name string) bool { return !slices.Contains(f.Threats, name) })
-	then := f.matched(f.Then)
+	named := slices.DeleteFunc(f.matchThreats(f.Plan), func(name string) bool { return !slices.Contains(f.Threats, name) })
+	then := f.matchThreats(f.Then)
 	if len(named) == 0 {
 		return then
 	}
@@ -83,9 +95,10 @@ func (f *Facts) threats() []string {
 	return named
 }
 
-// matched returns the threats of a plan that the incident matched: those that it names, or else those
-// with its first signal as an indicator and one of its models. The threat of its own patch is no match.
-func (f *Facts) matched(p *plan.Plan) (names []string) {
+// matchThreats returns the threats of a plan that the incident names. If it names none, it returns the threats that
+// have the first signal as an indicator and cover one of the incident's models. The threat that this postmortem
+// proposed never matches.
+func (f *Facts) matchThreats(p *plan.Plan) (names []string) {
 	if p == nil {
 		return nil
 	}
@@ -103,7 +116,7 @@ func (f *Facts) matched(p *plan.Plan) (names []string) {
 		indicates := slices.ContainsFunc(t.Indicators, func(in plan.Indicator) bool {
 			return in.Signal == first.Type && (in.Source == "" || in.Source == first.Source)
 		})
-		if indicates && (len(t.Models) == 0 || len(f.Models) == 0 || shared(t.Models, f.Models) != "") {
+		if indicates && (len(t.Models) == 0 || len(f.Models) == 0 || firstCommon(t.Models, f.Models) != "") {
 			names = append(names, t.Name)
 		}
 	}

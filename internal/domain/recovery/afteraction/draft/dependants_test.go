@@ -23,7 +23,7 @@ func TestAReviewNamesTheStopsOfDependentSystems(t *testing.T) {
 	for part, all := range map[string][]api.Sentence{"summary": v.Summary, "restrictions": v.Restrictions} {
 		if !slices.ContainsFunc(all, func(s api.Sentence) bool {
 			_, rest, _ := strings.Cut(s.Text, d.ID)
-			return strings.Contains(rest, d.Title()) && strings.Contains(rest, f.lasted(d.Times)) && slices.Contains(s.Entries, d.Entry)
+			return strings.Contains(rest, d.Title()) && strings.Contains(rest, f.describeDuration(d.Times)) && slices.Contains(s.Entries, d.Entry)
 		}) {
 			t.Errorf("%s: c-2 is missing, or its scope, time or entry: %v", part, all)
 		}

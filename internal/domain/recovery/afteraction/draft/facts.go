@@ -12,68 +12,68 @@ import (
 	"andon/plan"
 )
 
-// Facts are what a reader may see of one incident. Operators are given by name. A zero time has not
-// come yet.
+// Facts holds what a reader may see of one incident. Operators appear by name. A zero time means that the event has
+// not happened yet.
 type Facts struct {
 	Row      api.AfterActionRow
 	Review   afteraction.Review
 	Severity incident.Severity
 	TLP      incident.TLP
 	Models   []string
-	Threats  []string // that its subject, its signals, its decisions or its playbooks name
+	Threats  []string // Threats lists those that its subject, signals, decisions or playbooks name.
 
 	Measured measure.Incident
 	Limits   measure.Thresholds
-	Ended    time.Time // when it was resolved, or else closed
+	Ended    time.Time // Ended is when the incident was resolved, or closed if it never was.
 	Closed   time.Time
 
-	Timeline  []Entry // in the order of their times
+	Timeline  []Entry // Timeline is sorted by time.
 	Truncated bool
-	Beside    []Entry // about the review itself and its exposure, which the timeline leaves out
-	Last      uint64  // the last entry of the incident, also if it was not read
+	Beside    []Entry // Beside has the entries about the postmortem and the exposure, which Timeline omits.
+	Last      uint64  // Last is the number of the incident's last entry, even if that was not read.
 
-	Signals     []Signal     // the earliest first
-	Triggers    []string     // that fired
-	Playbooks   []string     // that were run
-	Corrections []Correction // one for each of Measured.Restrictions
+	Signals     []Signal     // Signals has the earliest signal first.
+	Triggers    []string     // Triggers lists the triggers that fired.
+	Playbooks   []string     // Playbooks lists the playbooks that were run.
+	Corrections []Correction // Corrections has one element for each of Measured.Restrictions.
 	Roles       []incident.RoleHeld
 	Waits       []Wait
 	Notices     []notice.Notice
-	Silent      map[string][]string // by notice: the contacts that got it and have not answered, as far as they are known
-	NoContact   []string            // affected orgs that have no contact
-	Exceptions  []api.Sentence      // requests to let an evaluation pass corrections
-	Unmet       []api.Sentence      // about evals and criteria that were unmet at a lift, or when the incident ended
+	Silent      map[string][]string // Silent lists the contacts known not to have acknowledged each notice.
+	NoContact   []string            // NoContact lists the affected organizations without a contact.
+	Exceptions  []api.Sentence      // Exceptions describes the requests to exempt an eval from corrections.
+	Unmet       []api.Sentence      // Unmet describes evals and criteria that were unmet at a lift or at the end.
 	Refusals    []Refusal
-	Unreviewed  []api.Review // hard stops and uses of break-glass without a verdict
-	Unjustified []string     // hard stops that were found not justified
+	Unreviewed  []api.Review // Unreviewed lists the hard stops and uses of break-glass without a verdict.
+	Unjustified []string     // Unjustified lists the hard stops that a review found unjustified.
 
-	Earlier []Earlier  // incidents of the year before it
-	Plan    *plan.Plan // in force; nil: there is none
-	Then    *plan.Plan // has the threats that were in force when it was opened; nil: there was no plan
+	Earlier []Earlier  // Earlier lists the incidents of the preceding year.
+	Plan    *plan.Plan // Plan is the active plan, or nil.
+	Then    *plan.Plan // Then has the threats from when the incident opened. It is nil if there was no plan.
 	Now     time.Time
-	System  string // the actor that stands for Andon itself
+	System  string // System is the name of the actor that represents Andon itself.
 }
 
 // Entry is an entry of the timeline.
 type Entry struct {
 	api.TimelineEntry
-	By          string                 // the operator who wrote it; "": Andon did
-	Verdict     string                 // of probes, if it is one
-	Corrections []string               // that the verdict or the effect is about
-	Cut         int                    // running requests that the effect ended
-	Gaps        []string               // what gateways could not enforce, if it is an effect
-	Applied     *correction.Correction // that it created
-	Graded      *incident.Graded       // if it opened an incident, or set its severity or harm
-	Restoration string                 // the id, if it is about one
-	Stage       int                    // of the restoration, from 1; 0: none
-	Ungated     bool                   // an operator advanced that stage without its gates
-	Chosen      bool                   // it answers the question of a playbook's step
-	Approval    string                 // the id of the approval request that it approves or carries out
+	By          string                 // By is the operator who wrote the entry, or "" for Andon.
+	Verdict     string                 // Verdict is set if the entry is the result of probes.
+	Corrections []string               // Corrections lists what a verdict or an effect is about.
+	Cut         int                    // Cut counts the running requests that an effect ended.
+	Gaps        []string               // Gaps says which parts of an effect gateways could not enforce.
+	Applied     *correction.Correction // Applied is the correction that the entry created.
+	Graded      *incident.Graded       // Graded is set if the entry opened an incident or set its severity or harm.
+	Restoration string                 // Restoration is the ID of the restoration that the entry is about.
+	Stage       int                    // Stage is the restoration's stage, counted from 1, or 0.
+	Ungated     bool                   // Ungated means that an operator advanced the stage without its gates.
+	Chosen      bool                   // Chosen means that the entry answers the question of a playbook's step.
+	Approval    string                 // Approval is the approval request that the entry approves or carries out.
 
-	StartsWithVerb bool // its text was replaced by one that continues the name of its author
+	StartsWithVerb bool // StartsWithVerb means that the text continues its author's name, as in "opened i-1".
 }
 
-// Signal is a signal of the incident, without what its sender wrote.
+// Signal is a signal of the incident, without the text that its sender wrote.
 type Signal struct {
 	Type, Source string
 	At           time.Time
@@ -81,47 +81,47 @@ type Signal struct {
 	Models       []string
 }
 
-// Correction is a restriction of the incident.
+// Correction is a correction that was applied for the incident.
 type Correction struct {
 	correction.Correction
 	By       string
-	Entries  []uint64 // that created and changed it
-	Playbook bool     // a playbook applied it
-	Instead  []string // models that answer in place of those that it restricts
-	Verdict  string   // the last one of probes; "": none
-	Doubts   []string // the kinds of doubts in its last assessment
+	Entries  []uint64 // Entries lists the entries that created and changed the correction.
+	Playbook bool     // Playbook means that a playbook applied it.
+	Instead  []string // Instead lists the fallbacks of the models that it restricts.
+	Verdict  string   // Verdict is the last result of probes, or "".
+	Doubts   []string // Doubts lists the kinds of doubt in its last assessment.
 
-	ListSize correction.ListSize // of the list in its scope
+	ListSize correction.ListSize // ListSize is the size of the list in its scope.
 
-	Unratified int // ratifications that it lacked when it ended
+	Unratified int // Unratified counts the confirmations that it still needed when it ended.
 
-	Dependants []Dependant // the stops of dependent systems that were applied with it
+	Dependants []Dependant // Dependants lists the stops of dependent systems that were applied with it.
 }
 
-// Dependant is the stop of a dependent system. It is not measured apart from the correction that it
-// was applied with, but it reaches callers whom that one excepts, and has times of its own.
+// Dependant is the stop of a dependent system. It is measured together with the correction that it was applied with.
+// However, it has its own times, and it affects callers that the other correction exempts.
 type Dependant struct {
 	correction.Correction
 	Times *measure.Restriction
-	Entry uint64 // that created it
+	Entry uint64 // Entry is the entry that created the stop.
 }
 
-// Wait is a period in which something waited for people.
+// Wait is a period in which the response waited for a person.
 type Wait struct {
 	From, Until time.Time
-	For         string // who was waited for, and for what
-	Approval    string // its id, if it is a request for approval
+	For         string // For says who had to do what.
+	Approval    string // Approval is the ID of the approval request, if the wait is for one.
 	Late        bool
-	Dropped     bool // it ended because the incident was closed, and held up nothing
+	Dropped     bool // Dropped means that closing the incident ended the wait, so it delayed nothing.
 }
 
 // Refusal is a refused command. The ledger does not say which incident it was meant for.
 type Refusal struct {
 	afteraction.Refusal
-	Others []string // other incidents that were open at its time
+	Others []string // Others lists the other incidents that were open at the time.
 }
 
-// Earlier is another incident.
+// Earlier is an earlier incident, with the facts by which a recurrence is recognized.
 type Earlier struct {
 	api.Recurrence
 	Threats, Models, Origins, LetThrough []string

@@ -9,34 +9,35 @@ import (
 	"andon/internal/lib/words"
 )
 
-// mostApart is how many notices to one audience have a sentence each.
-const mostApart = 2
+// maxSeparateNotices is how many notices to one audience get a separate sentence each.
+const maxSeparateNotices = 2
 
-// open is a notice with the sentence that says what it lacks.
-type open struct {
+// unresolvedNotice is a notice that was not approved, delivered or acknowledged, with a sentence that says so.
+type unresolvedNotice struct {
 	*notice.Notice
 	api.Sentence
 }
 
-// folded returns the sentences, with one for all notices to an audience that has many.
-func (f *Facts) folded(all []open) (out []api.Sentence) {
-	byAudience := map[string][]open{}
+// groupByAudience returns the sentences of the notices. An audience with many notices gets one summary instead.
+func (f *Facts) groupByAudience(all []unresolvedNotice) (out []api.Sentence) {
+	byAudience := map[string][]unresolvedNotice{}
 	for _, x := range all {
 		byAudience[x.Audience] = append(byAudience[x.Audience], x)
 	}
 	for _, x := range all {
-		if same := byAudience[x.Audience]; len(same) <= mostApart {
+		if same := byAudience[x.Audience]; len(same) <= maxSeparateNotices {
 			out = append(out, x.Sentence)
 		} else if same[0].ID == x.ID {
-			out = append(out, f.together(same))
+			out = append(out, f.summarizeNotices(same))
 		}
 	}
 	return out
 }
 
-// together says in one sentence what notices to the same audience lack.
-func (f *Facts) together(all []open) api.Sentence {
-	s, ids := api.Sentence{At: all[0].Sentence.At}, map[string][]string{}
+// summarizeNotices describes the problems of several notices to the same audience in one text.
+func (f *Facts) summarizeNotices(all []unresolvedNotice) api.Sentence {
+	s := api.Sentence{At: all[0].Sentence.At}
+	ids := map[string][]string{}
 	var kinds, silent []string
 	add := func(kind, id string) {
 		if ids[kind] == nil {
@@ -57,11 +58,11 @@ func (f *Facts) together(all []open) api.Sentence {
 		case x.Waits():
 			add("still waiting for approval", id)
 		default:
-			if f.silence(x.Notice) != "" {
+			if f.describeUnacknowledged(x.Notice) != "" {
 				add(unanswered, id)
 				silent = append(silent, f.Silent[x.ID]...)
 			}
-			if len(undelivered(x.Notice)) > 0 {
+			if len(listDeliveryProblems(x.Notice)) > 0 {
 				add("delivery not confirmed for every recipient", id)
 			}
 		}

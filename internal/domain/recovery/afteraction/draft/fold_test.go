@@ -22,7 +22,7 @@ func TestUnansweredNoticesAreFoldedByAudience(t *testing.T) {
 	}
 	got := Make(f).Unanswered
 	if len(got) != 2 {
-		t.Fatal(flow(got))
+		t.Fatal(formatFlowYAML(got))
 	}
 	has(t, got[0].Text, "8 notices", "staff", "n-1, n-2", "n-8", "ann, bea", "confirmed for every recipient: n-4.")
 	has(t, got[1].Text, "n-9")

@@ -8,7 +8,8 @@ import (
 	"andon/internal/lib/words"
 )
 
-// describeGaps says what gateways could not enforce of a correction. It is empty, or begins with a space.
+// describeGaps says which parts of a correction gateways could not enforce. The result is empty or begins with a
+// space.
 func (f *Facts) describeGaps(id string) string {
 	var gaps []string
 	for i := range f.Timeline {
@@ -22,7 +23,7 @@ func (f *Facts) describeGaps(id string) string {
 	return " The correction was not fully enforced. Andon reported at the time: " + strings.Join(gaps, " ")
 }
 
-// describeDoubts says why a correction is not known to have worked. It is empty, or begins with a space.
+// describeDoubts says why a correction is not known to have worked. The result is empty or begins with a space.
 func (f *Facts) describeDoubts(id string) string {
 	i := slices.IndexFunc(f.Corrections, func(c Correction) bool { return c.ID == id })
 	if i < 0 || len(f.Corrections[i].Doubts) == 0 {

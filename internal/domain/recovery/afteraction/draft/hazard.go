@@ -8,15 +8,16 @@ import (
 	"andon/internal/domain/monitoring/incident"
 )
 
-// Hazards returns what the ledger shows to be wrong with publishing a text about an incident: it repeats
-// a caller's name or a filter's pattern. It complements an operator's answers and cannot replace them.
+// Hazards returns the reasons against publishing a text about an incident that Andon can detect: the text contains a
+// caller's name or a filter's pattern. It supports an operator's own check, and cannot replace it.
 func Hazards(text string, subject incident.Subject, corrections []Correction) (found []string) {
 	text = strings.ToLower(text)
 	callers := slices.Concat(subject.Orgs, subject.Users, subject.Keys, subject.Networks, subject.Sessions)
 	for i := range corrections {
 		c := &corrections[i]
 		callers = slices.Concat(callers, c.Scope.Orgs, c.Scope.Users, c.Scope.Keys, c.Scope.IPs, c.Scope.Sessions)
-		if f := c.Params.Filter; f != nil && slices.ContainsFunc(slices.Concat(f.Patterns, f.Regexps), func(p string) bool { return hasWord(text, p) }) {
+		isInText := func(pattern string) bool { return hasWord(text, pattern) }
+		if f := c.Params.Filter; f != nil && slices.ContainsFunc(slices.Concat(f.Patterns, f.Regexps), isInText) {
 			found = append(found, "it repeats a pattern of the filter "+c.ID)
 		}
 	}
@@ -29,7 +30,7 @@ func Hazards(text string, subject incident.Subject, corrections []Correction) (f
 	return found
 }
 
-// hasWord reports whether a text in lower case has a phrase that is not part of a longer word.
+// hasWord reports whether a lowercase text contains a phrase as whole words.
 func hasWord(text, phrase string) bool {
 	split := func(s string) []string {
 		return strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })

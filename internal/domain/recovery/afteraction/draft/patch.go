@@ -23,47 +23,53 @@ import (
 	"andon/trigger"
 )
 
-// The control plane has the plan, but not its files. Lists of several files are joined, so a patch is
-// one more file, and applies however the others are laid out. All operators can read the plan, so the
-// file has no title, no reason and no caller of the incident.
+// The control plane has the plan, but not its files. Because the lists in a plan's files are concatenated, a patch is
+// one additional file, which works however the others are organized. All operators can read the plan, so the file
+// contains no title, reason or caller from the incident.
 
-// plainName matches what a sender may have called a signal or its source, if it is to be in the plan.
+// plainName matches the signal types and sources that are safe to copy into the plan. Senders choose these names.
 var plainName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// longestStep is the most that a playbook allows as the "for" of a step.
-const longestStep = 90 * 24 * time.Hour
+// maxStepDuration is the longest "for" that a playbook allows in a step.
+const maxStepDuration = 90 * 24 * time.Hour
 
-// PatchName returns the name of a review's file, and of the threat, trigger and playbook in it.
+// PatchName returns the name of a postmortem's patch file, and of the threat, trigger and playbook in it.
 func PatchName(review string) string { return "after-" + review }
 
-// patcher writes the file.
+// patcher writes the patch file of a postmortem.
 type patcher struct {
 	*Facts
-	base    *plan.Plan // without what an earlier patch of this review has added
+	base    *plan.Plan // base is the plan without the entries of an earlier patch from this postmortem.
 	name    string
 	threats []string
 	yaml    strings.Builder
 	out     api.PlanPatch
 }
 
-func (f *Facts) patch(threats []string) api.PlanPatch {
+// proposePatch returns the changes to the plan that the incident suggests. threats are those that it matched.
+func (f *Facts) proposePatch(threats []string) api.PlanPatch {
 	if f.Plan == nil {
-		return api.PlanPatch{Says: "No response plan is active, so Andon cannot propose changes. To create one: andon plan init plan"}
+		return api.PlanPatch{
+			Says: "No response plan is active, so Andon cannot propose changes. To create one: andon plan init plan",
+		}
 	}
 	p := &patcher{Facts: f, name: PatchName(f.Row.ID), threats: threats}
-	p.base = without(f.Plan, p.name)
-	p.write()
+	p.base = removeEntries(f.Plan, p.name)
+	p.writeFile()
 	for _, n := range f.Notices {
 		if n.Totals != nil && n.Totals.Failed > 0 {
-			p.out.ByHand = append(p.out.ByHand, "Fix the addresses of the contacts that notice "+n.ID+" did not reach: andon notices show "+n.ID)
+			p.out.ByHand = append(p.out.ByHand, "Fix the addresses of the contacts that notice "+n.ID+
+				" did not reach: andon notices show "+n.ID)
 			break
 		}
 	}
 	switch {
 	case p.yaml.Len() > 0:
-		p.out.File, p.out.YAML = p.name+".yaml", "# Proposed by the postmortem of "+f.Row.ID+".\n"+p.yaml.String()
+		p.out.File = p.name + ".yaml"
+		p.out.YAML = "# Proposed by the postmortem of " + f.Row.ID + ".\n" + p.yaml.String()
 		p.out.Says = "Add " + p.out.File + " to your plan folder, review it, and apply the plan."
-		p.out.Applied, p.out.Problems = applied(f.Plan, p.out.YAML), p.check()
+		p.out.Problems = p.checkPatch()
+		p.out.Applied = isPatchApplied(f.Plan, p.out.YAML)
 		if p.out.Applied && len(p.out.ByHand) > 0 {
 			p.out.Says = "The active plan includes " + p.out.File + ", but you still need to make the manual changes."
 		} else if p.out.Applied {
@@ -77,79 +83,88 @@ func (f *Facts) patch(threats []string) api.PlanPatch {
 	return p.out
 }
 
-func (p *patcher) line(format string, args ...any) { fmt.Fprintf(&p.yaml, format+"\n", args...) }
-func (p *patcher) adds(what string)                { p.out.Changes = append(p.out.Changes, what) }
+func (p *patcher) writeLine(format string, args ...any) { fmt.Fprintf(&p.yaml, format+"\n", args...) }
+func (p *patcher) recordChange(what string)             { p.out.Changes = append(p.out.Changes, what) }
 
-// flow returns a value as JSON, which is YAML, too.
-func flow(v any) string {
-	text, _ := json.Marshal(v, json.Deterministic(true)) // plain data
+// formatFlowYAML returns a value as JSON, which is also valid YAML.
+func formatFlowYAML(v any) string {
+	text, _ := json.Marshal(v, json.Deterministic(true)) // Plain data cannot fail to marshal.
 	return string(text)
 }
 
-func (p *patcher) write() {
-	if p.Severity == "" && len(p.Corrections) == 0 { // a use of break-glass by itself
+func (p *patcher) writeFile() {
+	if p.Severity == "" && len(p.Corrections) == 0 { // The postmortem is only about a use of break-glass.
 		return
 	}
-	newThreat, owner := len(p.threats) == 0, p.base.Owner
+	newThreat := len(p.threats) == 0
+	owner := p.base.Owner
 	if !newThreat {
 		owner = p.base.Threat(p.threats[0]).Owner
 	}
-	signal, source := "", ""
+	signal := ""
+	source := ""
 	if len(p.Signals) > 0 && p.Signals[0].Type != trigger.SignalFired && plainName.MatchString(p.Signals[0].Type) {
-		if signal = p.Signals[0].Type; plainName.MatchString(p.Signals[0].Source) {
+		signal = p.Signals[0].Type
+		if plainName.MatchString(p.Signals[0].Source) {
 			source = p.Signals[0].Source
 		}
 	}
-	watchers := p.watchers(owner)
-	newTrigger := signal != "" && len(p.Triggers) == 0 && watchers != "" && !p.counted(signal, source)
+	triggerOwner := p.chooseTriggerOwner(owner)
+	newTrigger := signal != "" && len(p.Triggers) == 0 && triggerOwner != "" && !p.hasTrigger(signal, source)
 	if signal != "" && len(p.Triggers) == 0 && !newTrigger {
-		p.out.ByHand = append(p.out.ByHand, "No trigger opened an incident for signals of type "+signal+". Check whether a trigger needs a lower threshold, or a team with an on-call roster: andon plan triggers test")
+		p.out.ByHand = append(p.out.ByHand, "No trigger opened an incident for signals of type "+signal+
+			". Check whether a trigger needs a lower threshold, or a team with an on-call roster: andon plan triggers test")
 	}
-	rung := p.rung(newThreat)
+	reused := p.chooseCorrection(newThreat)
 	if _, declared := p.base.SignalType(signal); signal != "" && !declared && (newTrigger || newThreat) {
-		p.line("signals:\n  - name: %s\n    description: %s", flow(signal), declaredBy(p.name))
-		p.adds("the signal type " + signal)
+		p.writeLine("signals:\n  - name: %s\n    description: %s", formatFlowYAML(signal), describeSignalType(p.name))
+		p.recordChange("the signal type " + signal)
 	}
 	if newThreat {
-		p.threat(signal, source, owner, newTrigger)
+		p.writeThreat(signal, source, owner, newTrigger)
 	}
 	if newTrigger {
-		p.line("triggers:\n  - name: %s\n    signal: %s", p.name, flow(signal))
+		p.writeLine("triggers:\n  - name: %s\n    signal: %s", p.name, formatFlowYAML(signal))
 		if source != "" {
-			p.line("    where: {source: %s}", flow(source))
+			p.writeLine("    where: {source: %s}", formatFlowYAML(source))
 		}
-		severity := p.severity()
-		if p.public(signal) {
-			severity = max(severity, 3) // wakes no one
+		severity := p.chooseSeverity()
+		if p.isPublicSignal(signal) {
+			severity = max(severity, 3) // SEV-3 wakes nobody.
 		}
-		p.line("    count: 1 # choose it with: andon plan triggers test\n    window: 1h\n    severity: %d\n    owner: %s", severity, flow(watchers))
-		if rung != nil {
-			p.line("    playbook: %s", p.name)
+		p.writeLine("    count: 1 # choose it with: andon plan triggers test\n    window: 1h\n    severity: %d\n    owner: %s",
+			severity, formatFlowYAML(triggerOwner))
+		if reused != nil {
+			p.writeLine("    playbook: %s", p.name)
 		}
-		if p.adds("a trigger for " + signal + ", which opens an incident but applies no corrections"); !newThreat && !slices.Contains(p.base.Threat(p.threats[0]).Triggers, p.name) {
+		p.recordChange("a trigger for " + signal + ", which opens an incident but applies no corrections")
+		if !newThreat && !slices.Contains(p.base.Threat(p.threats[0]).Triggers, p.name) {
 			p.out.ByHand = append(p.out.ByHand, "Add "+p.name+" to the triggers of the threat "+p.threats[0]+".")
 		}
 	}
-	if rung != nil {
-		p.playbook(rung, owner, newThreat)
+	if reused != nil {
+		p.writePlaybook(reused, owner, newThreat)
 	}
 }
 
-func (p *patcher) severity() int {
+// chooseSeverity returns the incident's severity as a number, or 2 if it has none.
+func (p *patcher) chooseSeverity() int {
 	if i := slices.Index(incident.Severities, p.Severity); i >= 0 {
 		return i + 1
 	}
 	return 2
 }
 
-// public reports whether anyone can cause a signal of this type. The patch must not let such a sender page an operator.
-func (p *patcher) public(signal string) bool {
+// isPublicSignal reports whether anyone can cause a signal of this type. The patch must not let such a sender page an
+// operator.
+func (p *patcher) isPublicSignal(signal string) bool {
 	kind, _ := p.base.SignalType(signal)
 	return kind.Public
 }
 
-// watchers returns the team for a new trigger, which needs a roster; "" if no team has one.
-func (p *patcher) watchers(preferred string) string {
+// chooseTriggerOwner returns the team for a new trigger. The team needs an on-call roster, so the result is "" if no
+// team has one.
+func (p *patcher) chooseTriggerOwner(preferred string) string {
 	teams := []string{preferred}
 	for _, t := range p.base.Triggers {
 		teams = append(teams, t.Owner)
@@ -165,15 +180,16 @@ func (p *patcher) watchers(preferred string) string {
 	return ""
 }
 
-// counted reports whether a trigger counts all signals of a type and source.
-func (p *patcher) counted(signal, source string) bool {
+// hasTrigger reports whether a trigger already counts all signals of a type and source.
+func (p *patcher) hasTrigger(signal, source string) bool {
 	return slices.ContainsFunc(p.base.Triggers, func(t plan.Trigger) bool {
-		return t.Signal == signal && !t.Absent && t.When == "" && (len(t.Where) == 0 || len(t.Where) == 1 && source != "" && t.Where["source"] == source)
+		return t.Signal == signal && !t.Absent && t.When == "" &&
+			(len(t.Where) == 0 || len(t.Where) == 1 && source != "" && t.Where["source"] == source)
 	})
 }
 
-// planned returns the names in the plan of those models that it has.
-func (p *patcher) planned(models []string) (names []string) {
+// listPlannedModels returns the plan's names for these models, and leaves out those that the plan lacks.
+func (p *patcher) listPlannedModels(models []string) (names []string) {
 	for _, name := range models {
 		if m := p.base.Model(name); m != nil && !slices.Contains(names, m.Name) {
 			names = append(names, m.Name)
@@ -182,51 +198,68 @@ func (p *patcher) planned(models []string) (names []string) {
 	return names
 }
 
-func (p *patcher) threat(signal, source, owner string, triggered bool) {
-	p.line("threats:\n  - name: %s\n    description: Say what went wrong in %s.\n    severity: %d", p.name, p.Row.ID, p.severity())
-	if models := p.planned(p.Models); len(models) > 0 {
-		p.line("    models: %s", flow(models))
+func (p *patcher) writeThreat(signal, source, owner string, triggered bool) {
+	p.writeLine("threats:\n  - name: %s\n    description: Say what went wrong in %s.\n    severity: %d",
+		p.name, p.Row.ID, p.chooseSeverity())
+	if models := p.listPlannedModels(p.Models); len(models) > 0 {
+		p.writeLine("    models: %s", formatFlowYAML(models))
 	}
-	indicator, within := "its first signal", "1h"
-	if p.public(signal) {
-		within = "24h" // a missed deadline pages, so it comes after the morning message
+	indicator := "its first signal"
+	within := "1h"
+	if p.isPublicSignal(signal) {
+		within = "24h" // A missed deadline causes a page, so the deadline must come after the morning summary.
 	}
 	if signal == "" {
-		indicator, signal = "an operator notices it", signaltype.ConcernRaised
+		indicator = "an operator notices it"
+		signal = signaltype.ConcernRaised
 	}
-	if p.line("    indicators:\n      - name: %s\n        signal: %s", indicator, flow(signal)); source != "" {
-		p.line("        source: %s", flow(source))
+	p.writeLine("    indicators:\n      - name: %s\n        signal: %s", indicator, formatFlowYAML(signal))
+	if source != "" {
+		p.writeLine("        source: %s", formatFlowYAML(source))
 	}
 	if triggered {
-		p.line("    triggers: [%s]", p.name)
+		p.writeLine("    triggers: [%s]", p.name)
 	}
 	review := p.Now.AddDate(0, 6, 0)
-	review = review.AddDate(0, 0, 1-review.Day()) // the file does not change from day to day
-	p.line("    playbooks: [%s]\n    detect_within: %s\n    owner: %s\n    review_by: %s", p.name, within, flow(owner), review.Format(time.DateOnly))
-	p.adds("a new threat, because the incident matched none in the plan")
+	review = review.AddDate(0, 0, 1-review.Day()) // The first of the month keeps the file the same from day to day.
+	p.writeLine("    playbooks: [%s]\n    detect_within: %s\n    owner: %s\n    review_by: %s",
+		p.name, within, formatFlowYAML(owner), review.Format(time.DateOnly))
+	p.recordChange("a new threat, because the incident matched none in the plan")
 }
 
-// rung returns the correction for a new playbook: the last that an operator applied, that was not found
-// to fail or to be unjustified, and of whose class the threats' playbooks have none. A new threat always needs one.
-func (p *patcher) rung(newThreat bool) *Correction {
+// chooseCorrection returns the correction for a new playbook, or nil if no playbook is needed. It chooses the last
+// one that an operator applied, that neither failed nor was found unjustified, and whose class the playbooks of the
+// threats lack. A new threat always needs a playbook, so it gets a rate limit if nothing can be reused.
+func (p *patcher) chooseCorrection(newThreat bool) *Correction {
 	for i := range slices.Backward(p.Corrections) {
 		c := &p.Corrections[i]
-		failed := verdict.Failed(c.Verdict) || slices.Contains(p.Unjustified, c.ID) || slices.ContainsFunc(p.Row.Reasons, func(r api.AfterActionReason) bool {
-			return r.Subject == c.ID && (r.Kind == afteraction.Ineffective || r.Kind == afteraction.TooWide)
-		})
-		if !failed && c.LegalOrder == "" && c.Level() <= 4 && (newThreat || !c.Playbook && !p.answers(c.Class())) {
+		failed := verdict.Failed(c.Verdict) || slices.Contains(p.Unjustified, c.ID) ||
+			slices.ContainsFunc(p.Row.Reasons, func(r api.AfterActionReason) bool {
+				return r.Subject == c.ID && (r.Kind == afteraction.Ineffective || r.Kind == afteraction.TooWide)
+			})
+		if !failed && c.LegalOrder == "" && c.Level() <= 4 && (newThreat || !c.Playbook && !p.hasMitigation(c.Class())) {
 			return c
 		}
 	}
 	if !newThreat {
 		return nil
 	}
-	return &Correction{Correction: correction.Correction{Kind: correction.Rate, Scope: correction.Scope{Models: p.Models},
-		Params: correction.Params{Metric: "requests", Limit: new(int64(30)), Window: correction.Duration(time.Minute), Per: "key"}}}
+	return &Correction{
+		Correction: correction.Correction{
+			Kind:  correction.Rate,
+			Scope: correction.Scope{Models: p.Models},
+			Params: correction.Params{
+				Metric: "requests",
+				Limit:  new(int64(30)),
+				Window: correction.Duration(time.Minute),
+				Per:    "key",
+			},
+		},
+	}
 }
 
-// answers reports whether a playbook of the incident's threats has a correction of a class.
-func (p *patcher) answers(class string) bool {
+// hasMitigation reports whether a playbook of the incident's threats has a correction of a class.
+func (p *patcher) hasMitigation(class string) bool {
 	has := func(c correction.Correction) bool { return c.Class() == class }
 	return slices.ContainsFunc(p.base.Playbooks, func(b playbook.Playbook) bool {
 		own := slices.ContainsFunc(p.threats, func(t string) bool {
@@ -237,12 +270,12 @@ func (p *patcher) answers(class string) bool {
 	})
 }
 
-// identifying are the dimensions whose values identify a caller, and so must not get into the plan.
-const identifying = correction.CallerDims &^ (correction.DimTiers | correction.DimCountries | correction.DimLists)
+// identifyingDims are the dimensions whose values identify a caller, and so must not appear in the plan.
+const identifyingDims = correction.CallerDims &^ (correction.DimTiers | correction.DimCountries | correction.DimLists)
 
-// general returns a correction with variables in place of its callers and patterns. It keeps all else that
-// decides what callers get, and lists what it cannot keep as to be added by hand.
-func (p *patcher) general(used *Correction) (c correction.Correction, vars []playbook.Var) {
+// generalizeCorrection returns a correction with variables instead of its callers and patterns. It keeps everything
+// else that affects callers. Whatever it cannot keep is listed as a manual change.
+func (p *patcher) generalizeCorrection(used *Correction) (c correction.Correction, vars []playbook.Var) {
 	variable := func(name string, values []string) []string {
 		if len(values) == 0 {
 			return nil
@@ -250,149 +283,180 @@ func (p *patcher) general(used *Correction) (c correction.Correction, vars []pla
 		vars = append(vars, playbook.Var{Name: name})
 		return []string{"__" + name + "__:value"}
 	}
-	lacks := func(is bool, what string) {
-		if is {
-			p.out.ByHand = append(p.out.ByHand, "The proposed playbook "+p.name+" copies correction "+used.ID+" without "+what+". Add what is missing if future incidents will need it.")
+	noteOmission := func(omitted bool, what string) {
+		if omitted {
+			p.out.ByHand = append(p.out.ByHand, "The proposed playbook "+p.name+" copies correction "+used.ID+" without "+
+				what+". Add what is missing if future incidents will need it.")
 		}
 	}
-	from, s := &used.Correction, &used.Scope
+	from := &used.Correction
+	s := &used.Scope
 	c = from.Without(^correction.EffectField)
-	c.Mode, c.Except, c.Returned = "", nil, nil
-	c.Reason, c.PublicReason = "As after "+p.Row.ID+".", from.PublicReason
+	c.Mode = ""
+	c.Except = nil
+	c.Returned = nil
+	c.Reason = "As after " + p.Row.ID + "."
+	c.PublicReason = from.PublicReason
 	if m := p.base.Model(from.Fallback); m != nil {
 		c.Fallback = m.Name
 	} else if c.Fallback != "" && c.Fallback != correction.NoFallback {
 		c.Fallback = variable("fallback", []string{""})[0]
 	}
-	c.Scope.Models, c.Scope.Versions, c.Scope.When, c.Scope.Or = p.planned(s.Models), nil, "", nil
-	for d := range identifying.Each() {
+	c.Scope.Models = p.listPlannedModels(s.Models)
+	c.Scope.Versions = nil
+	c.Scope.When = ""
+	c.Scope.Or = nil
+	for d := range identifyingDims.Each() {
 		name := d.Flag()
 		if d == correction.DimIPs {
 			name = "address"
 		}
 		*c.Scope.Values(d) = variable(name, *s.Values(d))
 	}
-	if len(c.Scope.Models) == 0 && !s.All && (len(s.Models) > 0 || !s.Has(identifying)) {
+	if len(c.Scope.Models) == 0 && !s.All && (len(s.Models) > 0 || !s.Has(identifyingDims)) {
 		c.Scope.Models = variable("model", []string{""})
 	} else {
-		lacks(used.ID != "" && slices.ContainsFunc(s.Models, func(m string) bool { return p.base.Model(m) == nil }), "the models that are not in the plan")
+		noteOmission(used.ID != "" &&
+			slices.ContainsFunc(s.Models, func(m string) bool {
+				return p.base.Model(m) == nil
+			}), "the models that are not in the plan")
 	}
 	c.Params.AcknowledgeBy = time.Time{}
 	if f := from.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
-		c.Params.Filter.Patterns, c.Params.Filter.Regexps = variable("pattern", slices.Concat(f.Patterns, f.Regexps)), nil
+		c.Params.Filter.Patterns = variable("pattern", slices.Concat(f.Patterns, f.Regexps))
+		c.Params.Filter.Regexps = nil
 		if own := c.Params.Filter; f.UsesFingerprint() {
-			own.Detector, own.Like, own.Fingerprint, own.Patterns = correction.DetectorPatterns, "", "", variable("pattern", []string{""})
+			own.Detector = correction.DetectorPatterns
+			own.Like = ""
+			own.Fingerprint = ""
+			own.Patterns = variable("pattern", []string{""})
 		}
-		lacks(f.UsesFingerprint(), "the prompt's fingerprint (its pattern variable matches literal text)")
-		lacks(len(f.Regexps) > 0, "the regular expressions (its pattern variable matches literal text)")
+		noteOmission(f.UsesFingerprint(), "the prompt's fingerprint (its pattern variable matches literal text)")
+		noteOmission(len(f.Regexps) > 0, "the regular expressions (its pattern variable matches literal text)")
 	}
-	lacks(len(s.Versions) > 0, "the model versions")
-	lacks(s.When != "", "the condition")
-	lacks(!from.Params.AcknowledgeBy.IsZero(), "the acknowledgment deadline")
-	lacks(used.excepts(), "the exceptions")
+	noteOmission(len(s.Versions) > 0, "the model versions")
+	noteOmission(s.When != "", "the condition")
+	noteOmission(!from.Params.AcknowledgeBy.IsZero(), "the acknowledgment deadline")
+	noteOmission(used.hasOwnExceptions(), "the exceptions")
 	return c, vars
 }
 
-// excepts reports whether a correction spares others than the dependent systems that got a stop of their
-// own. A playbook's stop is split for those again.
-func (c *Correction) excepts() bool {
+// hasOwnExceptions reports whether a correction exempts callers other than the dependent systems that got their own
+// stop. Those exceptions need no copy, because a playbook's stop is split for dependent systems in the same way.
+func (c *Correction) hasOwnExceptions() bool {
 	if c.Except == nil {
 		return false
 	}
 	rest := *c.Except
 	for _, d := range c.Dependants {
-		rest.Orgs = slices.DeleteFunc(slices.Clone(rest.Orgs), func(org string) bool { return slices.Contains(d.Scope.Orgs, org) })
+		rest.Orgs = slices.DeleteFunc(slices.Clone(rest.Orgs), func(org string) bool {
+			return slices.Contains(d.Scope.Orgs, org)
+		})
 	}
-	return flow(rest) != flow(correction.Scope{})
+	return formatFlowYAML(rest) != formatFlowYAML(correction.Scope{})
 }
 
-func (p *patcher) playbook(from *Correction, owner string, newThreat bool) {
-	c, vars := p.general(from)
+func (p *patcher) writePlaybook(from *Correction, owner string, newThreat bool) {
+	c, vars := p.generalizeCorrection(from)
 	threats := p.threats
 	if newThreat {
 		threats = []string{p.name}
 	}
-	if p.line("playbooks:\n  - name: %s\n    threats: %s\n    owner: %s", p.name, flow(threats), flow(owner)); len(vars) > 0 {
-		p.line("    vars:")
+	p.writeLine("playbooks:\n  - name: %s\n    threats: %s\n    owner: %s",
+		p.name, formatFlowYAML(threats), formatFlowYAML(owner))
+	if len(vars) > 0 {
+		p.writeLine("    vars:")
 	}
 	for _, v := range vars {
-		p.line("      - name: %s", v.Name)
+		p.writeLine("      - name: %s", v.Name)
 	}
-	p.line("    steps:\n      - name: take evidence\n        evidence: {}\n      - name: restrict\n        confirm: true")
+	p.writeLine("    steps:\n      - name: take evidence\n        evidence: {}\n      - name: restrict\n        confirm: true")
 	if !from.ExpiresAt.IsZero() {
 		r := p.Measured.Restrictions[slices.IndexFunc(p.Corrections, func(c Correction) bool { return c.ID == from.ID })]
-		p.line("        for: %s", correction.Duration(min(max(from.ExpiresAt.Sub(r.From).Round(time.Minute), time.Minute), longestStep)))
+		duration := max(from.ExpiresAt.Sub(r.From).Round(time.Minute), time.Minute)
+		p.writeLine("        for: %s", correction.Duration(min(duration, maxStepDuration)))
 	}
-	p.line("        correction:")
-	p.line("          kind: %s\n          params: %s\n          scope: %s\n          reason: %s", c.Kind, flow(c.Params), flow(c.Scope), c.Reason)
+	p.writeLine("        correction:")
+	p.writeLine("          kind: %s\n          params: %s\n          scope: %s\n          reason: %s",
+		c.Kind, formatFlowYAML(c.Params), formatFlowYAML(c.Scope), c.Reason)
 	var members map[string]jsontext.Value
-	_ = json.Unmarshal([]byte(flow(c)), &members) // cannot fail: flow has written it
+	_ = json.Unmarshal([]byte(formatFlowYAML(c)), &members) // This cannot fail, because the input is valid JSON.
 	for f := range correction.Fields() {
-		if value := members[f.Name]; value != nil && !slices.Contains([]string{"kind", "params", "scope", "reason"}, f.Name) {
-			p.line("          %s: %s", f.Name, string(value))
+		if value := members[f.Name]; value != nil &&
+			!slices.Contains([]string{"kind", "params", "scope", "reason"}, f.Name) {
+			p.writeLine("          %s: %s", f.Name, string(value))
 		}
 	}
-	p.line("    exit:\n      - the cause is known and removed")
+	p.writeLine("    exit:\n      - the cause is known and removed")
 	if from.ID == "" {
-		p.adds("a playbook with a rate limit, because none of the incident's corrections can be reused")
+		p.recordChange("a playbook with a rate limit, because none of the incident's corrections can be reused")
 	} else if len(p.Corrections) > 1 {
-		p.adds("a playbook that repeats " + from.ID + ", the incident's last reusable correction (edit the file if a different correction contained the incident)")
+		p.recordChange("a playbook that repeats " + from.ID +
+			", the incident's last reusable correction (edit the file if a different correction contained the incident)")
 	} else {
-		p.adds("a playbook that repeats correction " + from.ID)
+		p.recordChange("a playbook that repeats correction " + from.ID)
 	}
 }
 
-// without returns a plan without the entries of this name.
-func without(p *plan.Plan, name string) *plan.Plan {
+// removeEntries returns a copy of a plan without the entries that the patch with this name added.
+func removeEntries(p *plan.Plan, name string) *plan.Plan {
 	q := *p
-	q.Signals = slices.DeleteFunc(slices.Clone(p.Signals), func(s plan.SignalType) bool { return s.Description == declaredBy(name) })
+	q.Signals = slices.DeleteFunc(slices.Clone(p.Signals), func(s plan.SignalType) bool {
+		return s.Description == describeSignalType(name)
+	})
 	q.Threats = slices.DeleteFunc(slices.Clone(p.Threats), func(t plan.Threat) bool { return t.Name == name })
 	q.Triggers = slices.DeleteFunc(slices.Clone(p.Triggers), func(t plan.Trigger) bool { return t.Name == name })
 	q.Playbooks = slices.DeleteFunc(slices.Clone(p.Playbooks), func(b playbook.Playbook) bool { return b.Name == name })
 	return &q
 }
 
-// declaredBy is the description of a signal type in a patch.
-func declaredBy(name string) string {
+// describeSignalType returns the description of the signal type that a patch declares.
+func describeSignalType(name string) string {
 	return "The first signal of " + strings.TrimPrefix(name, "after-") + "."
 }
 
-// parse reads the file as plan.Load would.
-func parse(text string) (added plan.Plan, faults []yamlfile.Fault) {
+// parsePatch reads a patch file in the same way as plan.Load.
+func parsePatch(text string) (added plan.Plan, faults []yamlfile.Fault) {
 	r := &yamlfile.Reader{Tag: "json", MaxWords: 60_000}
 	r.Read("patch", []byte(text), &added)
 	return added, r.Faults
 }
 
-// applied reports whether a plan has all threats, triggers and playbooks of a file.
-func applied(p *plan.Plan, text string) bool {
+// isPatchApplied reports whether a plan has all threats, triggers and playbooks of a patch file.
+func isPatchApplied(p *plan.Plan, text string) bool {
 	if p == nil || text == "" {
 		return false
 	}
-	added, faults := parse(text)
-	return len(faults) == 0 && !slices.ContainsFunc(added.Threats, func(t plan.Threat) bool { return p.Threat(t.Name) == nil }) &&
+	added, faults := parsePatch(text)
+	return len(faults) == 0 && !slices.ContainsFunc(added.Threats, func(t plan.Threat) bool {
+		return p.Threat(t.Name) == nil
+	}) &&
 		!slices.ContainsFunc(added.Triggers, func(t plan.Trigger) bool { return p.Trigger(t.Name) == nil }) &&
 		!slices.ContainsFunc(added.Playbooks, func(b playbook.Playbook) bool { return p.Playbook(b.Name) == nil })
 }
 
-// check returns the faults and blocking findings that the file adds to the plan.
-func (p *patcher) check() (problems []string) {
-	added, unread := parse(p.out.YAML)
+// checkPatch returns the errors and blocking findings that the patch would add to the plan.
+func (p *patcher) checkPatch() (problems []string) {
+	added, unread := parsePatch(p.out.YAML)
 	problems = slicesx.Map(unread, func(f yamlfile.Fault) string { return f.Path + ": " + f.Detail })
-	if len(problems) > 0 || p.out.Applied {
+	if len(problems) > 0 {
 		return problems
 	}
 	next := *p.base
-	next.Signals, next.Threats = slices.Concat(next.Signals, added.Signals), slices.Concat(next.Threats, added.Threats)
-	next.Triggers, next.Playbooks = slices.Concat(next.Triggers, added.Triggers), slices.Concat(next.Playbooks, added.Playbooks)
-	before := refusals(p.base, p.Now)
-	return slices.DeleteFunc(refusals(&next, p.Now), func(text string) bool { return slices.Contains(before, text) })
+	next.Signals = slices.Concat(next.Signals, added.Signals)
+	next.Threats = slices.Concat(next.Threats, added.Threats)
+	next.Triggers = slices.Concat(next.Triggers, added.Triggers)
+	next.Playbooks = slices.Concat(next.Playbooks, added.Playbooks)
+	before := listBlockingProblems(p.base, p.Now)
+	return slices.DeleteFunc(listBlockingProblems(&next, p.Now), func(text string) bool {
+		return slices.Contains(before, text)
+	})
 }
 
-// refusals returns the faults and blocking findings of a plan. A stored plan has no addresses, so each
-// contact is given one.
-func refusals(p *plan.Plan, now time.Time) (out []string) {
+// listBlockingProblems returns the errors and blocking findings of a plan. A stored plan has no addresses, so each
+// contact gets a placeholder first.
+func listBlockingProblems(p *plan.Plan, now time.Time) (out []string) {
 	whole := *p
 	whole.Contacts = slices.Clone(p.Contacts)
 	for i := range whole.Contacts {

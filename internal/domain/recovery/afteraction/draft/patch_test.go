@@ -19,7 +19,7 @@ func patched(t *testing.T, change func(*correction.Correction)) (api.PlanPatch, 
 	f.Plan = base.WithoutAddresses()
 	change(&f.Corrections[0].Correction)
 	patch := Make(f).Plan
-	added, faults := parse(patch.YAML)
+	added, faults := parsePatch(patch.YAML)
 	if len(faults) > 0 {
 		t.Fatal(faults, patch.YAML)
 	}
@@ -106,7 +106,7 @@ func fill(v reflect.Value) {
 func TestAPatchNeedsNoExceptionForADependentSystem(t *testing.T) {
 	c := Correction{Correction: correction.Correction{Except: &correction.Scope{Orgs: []string{"globex"}}},
 		Dependants: []Dependant{{Correction: correction.Correction{Scope: correction.Scope{Orgs: []string{"globex"}}}}}}
-	if c.excepts() {
+	if c.hasOwnExceptions() {
 		t.Error("globex was stopped, too")
 	}
 	patch, _, _ := patched(t, func(c *correction.Correction) { c.Except = &correction.Scope{Orgs: []string{"globex"}} })

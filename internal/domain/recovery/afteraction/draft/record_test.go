@@ -37,7 +37,7 @@ func TestDurationsAreThoseOfTheMetrics(t *testing.T) {
 	compared := 0
 	for _, d := range Make(f).Durations {
 		if i := slices.IndexFunc(metrics.Real.Distributions, func(x api.Distribution) bool { return x.Name == d.Name }); i >= 0 {
-			same(t, d.Name, flow(d.Seconds), flow(metrics.Real.Distributions[i].Max))
+			same(t, d.Name, formatFlowYAML(d.Seconds), formatFlowYAML(metrics.Real.Distributions[i].Max))
 			compared++
 		}
 	}
@@ -82,7 +82,7 @@ func TestEachEventIsToldOnce(t *testing.T) {
 	f.Timeline[1].Approval, f.Timeline[2].Approval = "a-1", "a-1"
 	f.Silent = map[string][]string{"n-1": {"acme-apps", "globex-desk"}}
 	v := Make(f)
-	same(t, "decisions", each(v.Decisions, func(s api.Sentence) string { return flow(s.Entries) }), "[[1] [2,3]]")
+	same(t, "decisions", each(v.Decisions, func(s api.Sentence) string { return formatFlowYAML(s.Entries) }), "[[1] [2,3]]")
 	has(t, v.Unanswered[0].Text, "acme-apps, globex-desk")
 	whys := afteraction.Whys([]api.AfterActionReason{{Kind: afteraction.Breach, Subject: "c-2", Entry: 9}, {Kind: afteraction.Breach, Subject: "c-1", Entry: 9}})
 	has(t, whys[len(whys)-1], "c-1 and c-2")
@@ -105,14 +105,14 @@ func TestAfterABreachAnOperatorIsAwaited(t *testing.T) {
 		cause, _, _ := strings.Cut(v.Delays[i].WaitedFor, "(")
 		has(t, cause, want)
 	}
-	has(t, flow(v.Summary), "breach")
+	has(t, formatFlowYAML(v.Summary), "breach")
 
 	f.Timeline = []Entry{f.Timeline[0], entryAt(200, "restoration.tightened", "ann", "")}
 	f.Waits, f.Refusals = nil, f.Refusals[:1]
 	f.Refusals[0].Code = "out_of_order"
 	v = Make(f)
 	has(t, v.Delays[0].WaitedFor, "to decide")
-	has(t, flow(v.Refused), "too early or too late")
+	has(t, formatFlowYAML(v.Refused), "too early or too late")
 }
 
 func TestNoticesSayWhoWasToldAndWhoWasNot(t *testing.T) {
@@ -121,7 +121,7 @@ func TestNoticesSayWhoWasToldAndWhoWasNot(t *testing.T) {
 	update.ID, update.ReleasedAt, update.WithdrawnBy = "n-2", time.Time{}, "system"
 	f.Notices = append(f.Notices, update)
 	v := Make(f)
-	has(t, flow(v.Unanswered), "n-2", "withdrawn before it was approved")
+	has(t, formatFlowYAML(v.Unanswered), "n-2", "withdrawn before it was approved")
 	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "tell" })].Note, "customers")
 }
 
@@ -133,7 +133,7 @@ func TestADraftThatAndonReplacedIsNotUnanswered(t *testing.T) {
 	f.Notices = append(f.Notices, old)
 	for by, listed := range map[string]bool{"control": false, "op-1": true} {
 		f.Notices[1].WithdrawnBy = by
-		if got := flow(Make(f).Unanswered); strings.Contains(got, "n-9") != listed {
+		if got := formatFlowYAML(Make(f).Unanswered); strings.Contains(got, "n-9") != listed {
 			t.Errorf("withdrawn by %s: %s", by, got)
 		}
 	}
@@ -156,8 +156,8 @@ func TestAReviewSaysWhoGotNoneOfTheHeldUpdates(t *testing.T) {
 	add("n-5", notice.Last, true, "acme", "globex")
 	f.Notices[4].Totals, f.Silent = &notice.Totals{Sent: 1}, map[string][]string{"n-5": {"acme-desk"}}
 	got := Make(f).Unanswered
-	if len(got) != 2 || strings.Contains(flow(got), "globex") {
-		t.Fatal(flow(got))
+	if len(got) != 2 || strings.Contains(formatFlowYAML(got), "globex") {
+		t.Fatal(formatFlowYAML(got))
 	}
 	has(t, got[0].Text, "None of 2", "n-2, n-3", "acme")
 	has(t, got[1].Text, "n-5", "did not acknowledge", "acme-desk")
@@ -223,7 +223,7 @@ func TestOnlyADeliveredNoticeWentToAnyone(t *testing.T) {
 		f := late(t, stopLarge)
 		f.Notices[0].Totals = tc.totals
 		v := Make(f)
-		if len(v.Unanswered) != 1 || strings.Contains(flow(v.Told), "went to") != tc.went || strings.Contains(flow(v.Unanswered), "did not acknowledge") != tc.silent {
+		if len(v.Unanswered) != 1 || strings.Contains(formatFlowYAML(v.Told), "went to") != tc.went || strings.Contains(formatFlowYAML(v.Unanswered), "did not acknowledge") != tc.silent {
 			t.Errorf("%s: %v %v", name, v.Told, v.Unanswered)
 		}
 	}
@@ -235,15 +235,15 @@ func TestTheSummaryHasEachRestrictionAndTheReturnOfAccess(t *testing.T) {
 	second.ID = "c-2"
 	f.Corrections, f.Measured.Restrictions = append(f.Corrections, second), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
 	f.Timeline = []Entry{entryAt(140, recovery.TypeOpened, "", "stage 1 opened"), entryAt(145, recovery.TypeOpened, "", "stage 2 opened"), entryAt(150, recovery.TypeTightened, "", "rs-1 tightened"), entryAt(160, recovery.TypeOpened, "", "stage 1 opened again")}
-	has(t, flow(Make(f).Summary), "c-1", "c-2", "stage 1 opened.", "stage 2 opened", "tightened", "opened again")
+	has(t, formatFlowYAML(Make(f).Summary), "c-1", "c-2", "stage 1 opened.", "stage 2 opened", "tightened", "opened again")
 }
 
 func TestAnUnjustifiedStopIsNotProposed(t *testing.T) {
 	f := late(t, stopLarge)
 	p := &patcher{Facts: f}
-	same(t, "without a verdict", p.rung(true).ID, "c-1")
+	same(t, "without a verdict", p.chooseCorrection(true).ID, "c-1")
 	f.Unjustified = []string{"c-1"}
-	same(t, "not justified", p.rung(true).ID, "")
+	same(t, "not justified", p.chooseCorrection(true).ID, "")
 }
 
 func TestAFallbackFailsOnlyWhileItsCorrectionLasts(t *testing.T) {
@@ -251,7 +251,7 @@ func TestAFallbackFailsOnlyWhileItsCorrectionLasts(t *testing.T) {
 		f := late(t, stopLarge)
 		f.Corrections[0].Instead = []string{"sim-small"}
 		f.Signals = append(f.Signals, Signal{Type: signaltype.UpstreamFailing, At: minute(at), Models: []string{"sim-small"}})
-		if causes := LetThrough(nil, f.letThrough()); slices.Contains(causes, afteraction.FallbackFailed) != want {
+		if causes := LetThrough(nil, f.draftCauses()); slices.Contains(causes, afteraction.FallbackFailed) != want {
 			t.Error(at, causes)
 		}
 	}
@@ -270,7 +270,7 @@ func TestWhoWasToldIsInTimeOrder(t *testing.T) {
 func TestAHeldNoticeCanStillBeReleased(t *testing.T) {
 	f := late(t, stopLarge)
 	f.Notices[0].ReleasedAt, f.Notices[0].Needs = time.Time{}, 1
-	has(t, flow(Make(f).Unanswered), "still waiting")
+	has(t, formatFlowYAML(Make(f).Unanswered), "still waiting")
 }
 
 func TestAPatchSaysWhyItTakesOneOfSeveralCorrections(t *testing.T) {
@@ -279,5 +279,5 @@ func TestAPatchSaysWhyItTakesOneOfSeveralCorrections(t *testing.T) {
 	later := f.Corrections[0]
 	later.ID = "c-3"
 	f.Corrections, f.Measured.Restrictions = append(f.Corrections, later), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
-	has(t, flow(Make(f).Plan), "c-3", "last reusable correction")
+	has(t, formatFlowYAML(Make(f).Plan), "c-3", "last reusable correction")
 }

@@ -17,31 +17,36 @@ import (
 	"andon/trigger"
 )
 
-// How certain a figure is.
+// These constants say how certain a figure is.
 const (
 	known     = "known"
 	estimated = "estimated"
 	unknown   = "unknown"
 )
 
-// toSignal is the only duration that needs a person: the ledger does not know when the harm began.
+// toSignal names the only duration that needs input from a person, because the ledger does not know when the harm
+// began.
 const toSignal = "signal"
 
-// moment is a time, with why it is unknown if it is zero, or else why it is an estimate.
-type moment struct {
+// milestone is a time in an incident. If the time is zero, note says why it is unknown. Otherwise, a note says why
+// the time is an estimate.
+type milestone struct {
 	at   time.Time
 	note string
 }
 
-func between(name, says string, from, to moment) api.Lasted {
-	d := api.Lasted{Name: name, Says: says, Status: unknown}
+// measureBetween returns the duration between two milestones, which is only as certain as they are.
+func measureBetween(name, label string, from, to milestone) api.Lasted {
+	d := api.Lasted{Name: name, Says: label, Status: unknown}
 	switch {
 	case from.at.IsZero():
 		d.Note = from.note
 	case to.at.IsZero():
 		d.Note = to.note
 	default:
-		d.Status, d.Seconds, d.Note = known, new(max(0, to.at.Sub(from.at).Seconds())), cmp.Or(from.note, to.note)
+		d.Status = known
+		d.Seconds = new(max(0, to.at.Sub(from.at).Seconds()))
+		d.Note = cmp.Or(from.note, to.note)
 		if d.Note != "" {
 			d.Status = estimated
 		}
@@ -49,101 +54,130 @@ func between(name, says string, from, to moment) api.Lasted {
 	return d
 }
 
-// entered returns one of the incident's times.
-func (f *Facts) entered(name string, at time.Time, missing string) moment {
+// makeMilestone returns the milestone for the incident's time with this name. missing is the note for a zero time.
+func (f *Facts) makeMilestone(name string, at time.Time, missing string) milestone {
 	switch {
 	case at.IsZero():
-		return moment{note: missing}
+		return milestone{note: missing}
 	case f.Measured.Estimated[name]:
-		return moment{at, name + " is an estimate"}
+		return milestone{at, name + " is an estimate"}
 	}
-	return moment{at: at}
+	return milestone{at: at}
 }
 
-func (f *Facts) firstSignal() moment {
-	m := f.entered("first_signal_at", f.Measured.FirstSignal, "there was no signal")
+func (f *Facts) findFirstSignal() milestone {
+	m := f.makeMilestone("first_signal_at", f.Measured.FirstSignal, "there was no signal")
 	if len(f.Signals) > 0 && f.Signals[0].Type == trigger.SignalFired && f.Signals[0].At.Equal(m.at) {
 		m.note = cmp.Or(m.note, measure.SinceFiring)
 	}
 	return m
 }
 
-func (f *Facts) durations() (out []api.Lasted) {
+func (f *Facts) measureDurations() (out []api.Lasted) {
 	in := &f.Measured
-	signal, detected := f.firstSignal(), f.entered("detected_at", in.Detected, "there is no incident")
-	ordered, began := moment{note: "no correction was applied"}, moment{note: "no correction was applied"}
-	effect, restored := moment{note: "some gateways have not confirmed the correction"}, moment{note: "a correction is still active"}
-	probed, told := moment{note: "no probe has verified the correction"}, moment{note: "no notice was sent after the correction"}
-	verified, how := moment{note: "some gateways have not confirmed the correction, and it is not known to have affected a request"}, "until all gateways confirmed it"
+	signal := f.findFirstSignal()
+	detected := f.makeMilestone("detected_at", in.Detected, "there is no incident")
+	applied := milestone{note: "no correction was applied"}
+	began := milestone{note: "no correction was applied"}
+	effect := milestone{note: "some gateways have not confirmed the correction"}
+	restored := milestone{note: "a correction is still active"}
+	probed := milestone{note: "no probe has verified the correction"}
+	notified := milestone{note: "no notice was sent after the correction"}
+	verified := milestone{
+		note: "some gateways have not confirmed the correction, and it is not known to have affected a request",
+	}
+	how := "until all gateways confirmed it"
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]
-		if ordered = (moment{at: r.Ordered}); r.Effect != nil {
-			if effect = (moment{at: r.Ordered.Add(r.Effect.Took)}); r.Effect.AtMost {
+		applied = milestone{at: r.Ordered}
+		if r.Effect != nil {
+			effect = milestone{at: r.Ordered.Add(r.Effect.Took)}
+			if r.Effect.AtMost {
 				effect.note = "an upper bound, because the control plane restarted during the measurement"
 			} else if !r.Effect.Confirmed {
 				effect.note = "a gateway disconnected before it confirmed the correction"
 			}
 		}
-		if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Verdict == verdict.Effective && slices.Contains(e.Corrections, r.ID) }); i >= 0 {
-			probed = moment{at: f.Timeline[i].At}
+		isVerified := func(e Entry) bool { return e.Verdict == verdict.Effective && slices.Contains(e.Corrections, r.ID) }
+		if i := slices.IndexFunc(f.Timeline, isVerified); i >= 0 {
+			probed = milestone{at: f.Timeline[i].At}
 		}
 		if at, byHit := r.Verified(); byHit {
-			verified, how = moment{at: at}, "until it first affected a request"
+			verified = milestone{at: at}
+			how = "until it first affected a request"
 		} else if !at.IsZero() {
-			verified = moment{at, effect.note}
+			verified = milestone{at, effect.note}
 		}
 		if from, until := in.Restricted(f.Now); !until.IsZero() {
-			began, restored = moment{at: from}, moment{at: until}
+			began = milestone{at: from}
+			restored = milestone{at: until}
 		} else if !from.IsZero() {
-			began = moment{at: from}
+			began = milestone{at: from}
 		}
 	}
 	whom := ""
 	for _, n := range f.Notices {
-		if n.Released() && !n.ReleasedAt.Before(ordered.at) && (told.at.IsZero() || n.ReleasedAt.Before(told.at)) {
-			told, whom = moment{at: n.ReleasedAt}, n.ID+", to "+n.Whom()
+		if n.Released() && !n.ReleasedAt.Before(applied.at) && (notified.at.IsZero() || n.ReleasedAt.Before(notified.at)) {
+			notified = milestone{at: n.ReleasedAt}
+			whom = n.ID + ", to " + n.Whom()
 		}
 	}
-	start, since := signal, "total time, from the first signal"
+	start := signal
+	since := "total time, from the first signal"
 	if start.at.IsZero() && !detected.at.IsZero() {
-		start, since = moment{detected.at, "there was no signal"}, "total time, from detection"
+		start = milestone{detected.at, "there was no signal"}
+		since = "total time, from detection"
 	}
-	whole := between("whole", since+" until the incident was resolved or closed", start, f.entered("resolved_at", f.Ended, "the incident has not ended"))
-	switch toLast := since + " to the end of the last correction"; {
+	ended := f.makeMilestone("resolved_at", f.Ended, "the incident has not ended")
+	whole := measureBetween("whole", since+" until the incident was resolved or closed", start, ended)
+	toLast := since + " to the end of the last correction"
+	switch {
 	case !began.at.IsZero() && restored.at.IsZero():
-		whole = noting(whole, restored.note)
+		whole = addNotes(whole, restored.note)
 	case restored.at.IsZero() || restored.at.Before(f.Ended):
 	case f.Ended.IsZero():
-		whole = between("whole", toLast, start, moment{restored.at, "the incident is not marked as resolved"})
+		whole = measureBetween("whole", toLast, start, milestone{restored.at, "the incident is not marked as resolved"})
 	default:
-		if whole = between("whole", toLast, start, restored); restored.at.After(f.Ended) {
-			whole = noting(whole, "the incident was resolved or closed "+afteraction.Span(restored.at.Sub(f.Ended))+" earlier")
+		whole = measureBetween("whole", toLast, start, restored)
+		if restored.at.After(f.Ended) {
+			lead := afteraction.Span(restored.at.Sub(f.Ended))
+			whole = addNotes(whole, "the incident was resolved or closed "+lead+" earlier")
 		}
 	}
-	detect := between("detect", "time to detect, from the first signal to detection", signal, detected)
-	if !in.Started.IsZero() { // as in the metrics
-		started := f.entered("started_at", in.Started, "")
-		out = append(out, between(toSignal, "time from the start of the incident to the first signal", started, signal))
-		detect = between("detect", "time to detect, from the start of the incident to detection", started, detected)
+	detect := measureBetween("detect", "time to detect, from the first signal to detection", signal, detected)
+	if !in.Started.IsZero() { // The metrics use the same rule.
+		started := f.makeMilestone("started_at", in.Started, "")
+		out = append(out, measureBetween(toSignal, "time from the start of the incident to the first signal",
+			started, signal))
+		detect = measureBetween("detect", "time to detect, from the start of the incident to detection", started, detected)
 		if in.Started.After(in.Detected) {
-			detect = noting(detect, "started_at is later than the time when the incident was detected")
+			detect = addNotes(detect, "started_at is later than the time when the incident was detected")
 		}
 	}
-	verify := between("verify", "time to verify, from the first correction "+how, ordered, verified)
+	verify := measureBetween("verify", "time to verify, from the first correction "+how, applied, verified)
 	if verified.at.Before(effect.at) {
-		verify = noting(verify, "a request was affected before the last gateway confirmed the correction")
+		verify = addNotes(verify, "a request was affected before the last gateway confirmed the correction")
 	}
-	return append(out, detect, between("decide", "time to decide, from detection to the first correction", detected, ordered),
-		between("effect", "time to take effect, from the first correction until gateways enforced it", ordered, effect),
+	notify := measureBetween("tell", "time from the first correction to the first notice", applied, notified)
+	restore := measureBetween("restore",
+		"time restricted, from the start of the first correction to the end of the last", began, restored)
+	return append(out,
+		detect,
+		measureBetween("decide", "time to decide, from detection to the first correction", detected, applied),
+		measureBetween("effect", "time to take effect, from the first correction until gateways enforced it",
+			applied, effect),
 		verify,
-		between("probe", "time from the first correction until probes verified it", ordered, probed),
-		noting(between("tell", "time from the first correction to the first notice", ordered, told), whom),
-		noting(between("restore", "time restricted, from the start of the first correction to the end of the last", began, restored), f.within(began.at)...), whole)
+		measureBetween("probe", "time from the first correction until probes verified it", applied, probed),
+		addNotes(notify, whom),
+		addNotes(restore, f.describePartialPeriods(began.at)...),
+		whole,
+	)
 }
 
-// responseEnd returns when the response ended; zero if it goes on. It goes on after the status resolved
-// while a restriction is in force, but not after the incident is closed: what stays then has an owner.
-func (f *Facts) responseEnd() time.Time {
+// findResponseEnd returns when the response ended, or the zero time if it continues. It continues after the incident
+// is resolved for as long as a correction is active. It never continues after the incident is closed, because every
+// remaining correction then has an owner.
+func (f *Facts) findResponseEnd() time.Time {
 	from, until := f.Measured.Restricted(f.Now)
 	if f.Ended.IsZero() || from.IsZero() {
 		return f.Ended
@@ -157,21 +191,24 @@ func (f *Facts) responseEnd() time.Time {
 	return f.Ended
 }
 
-// noting adds to the note of a duration, unless that is unknown.
-func noting(d api.Lasted, notes ...string) api.Lasted {
+// addNotes adds notes to a duration, unless the duration is unknown.
+func addNotes(d api.Lasted, notes ...string) api.Lasted {
 	if d.Status != unknown {
-		d.Note = strings.Join(slices.DeleteFunc(append(notes, d.Note), func(note string) bool { return note == "" }), "; ")
+		notes = slices.DeleteFunc(append(notes, d.Note), func(note string) bool { return note == "" })
+		d.Note = strings.Join(notes, "; ")
 	}
 	return d
 }
 
-// within says which parts of the time from the first restriction to the end of the last were not fully restricted.
-func (f *Facts) within(began time.Time) (notes []string) {
-	if e := f.first(recovery.TypeOpened); e != nil {
+// describePartialPeriods says when access was not fully restricted between the start of the first correction and the
+// end of the last.
+func (f *Facts) describePartialPeriods(began time.Time) (notes []string) {
+	if e := f.findFirstEntry(recovery.TypeOpened); e != nil {
 		notes = append(notes, "including the staged restoration, which began after "+afteraction.Span(e.At.Sub(began)))
 	}
 	until := began
-	for _, r := range slices.SortedFunc(slices.Values(f.Measured.Restrictions), func(a, b *measure.Restriction) int { return a.From.Compare(b.From) }) {
+	byStart := func(a, b *measure.Restriction) int { return a.From.Compare(b.From) }
+	for _, r := range slices.SortedFunc(slices.Values(f.Measured.Restrictions), byStart) {
 		if r.From.After(until) && r.Until.After(r.From) {
 			return append(notes, "including a gap between two corrections")
 		}
@@ -180,7 +217,7 @@ func (f *Facts) within(began time.Time) (notes []string) {
 	return notes
 }
 
-func (f *Facts) exposure() api.Exposed {
+func (f *Facts) measureExposure() api.Exposed {
 	in := &f.Measured
 	r, _, _ := in.Exposed()
 	switch {
@@ -190,28 +227,33 @@ func (f *Facts) exposure() api.Exposed {
 		return api.Exposed{Status: unknown, Note: "the gateways have not counted the affected requests"}
 	}
 	notes := slices.Clone(in.Exposure.Inexact)
-	if note := f.firstSignal().note; note != "" {
+	if note := f.findFirstSignal().note; note != "" {
 		notes = append(notes, note)
 	}
 	ids := []string{r.ID}
 	for _, d := range f.Corrections[slices.Index(in.Restrictions, r)].Dependants {
 		ids = append(ids, d.ID)
 	}
-	x := api.Exposed{Status: known, Requests: new(in.Exposure.Requests), Cut: f.cutBy(ids...), Note: strings.Join(notes, "; ")}
+	x := api.Exposed{
+		Status:   known,
+		Requests: new(in.Exposure.Requests),
+		Cut:      f.countEndedRequests(ids...),
+		Note:     strings.Join(notes, "; "),
+	}
 	if len(notes) > 0 {
 		x.Status = estimated
 	}
 	return x
 }
 
-// longestGaps is how many delays a review names.
-const longestGaps = 3
+// maxDelays is how many delays a postmortem lists.
+const maxDelays = 3
 
-// delays returns the longest gaps between two steps, until the response ended. Further signals and
-// reminders are no steps: they do not end a wait.
-func (f *Facts) delays() (out []api.Delay) {
+// findDelays returns the longest gaps between two steps of the response. Further signals and reminders do not count
+// as steps, because they do not end a wait.
+func (f *Facts) findDelays() (out []api.Delay) {
 	var before *Entry
-	end := f.responseEnd()
+	end := f.findResponseEnd()
 	for i := range f.Timeline {
 		e := &f.Timeline[i]
 		if before != nil && hasPrefix(e, "signal.", "paging.", "trigger.updated", "approval.lapsed", "run.alarmed") {
@@ -221,18 +263,26 @@ func (f *Facts) delays() (out []api.Delay) {
 			break
 		}
 		if before != nil && e.When().After(before.When()) {
-			out = append(out, api.Delay{From: before.When(), Seconds: e.When().Sub(before.When()).Seconds(), WaitedFor: f.waitedFor(before, e), Entries: []uint64{before.Seq, e.Seq}})
+			out = append(out, api.Delay{
+				From:      before.When(),
+				Seconds:   e.When().Sub(before.When()).Seconds(),
+				WaitedFor: f.explainDelay(before, e),
+				Entries:   []uint64{before.Seq, e.Seq},
+			})
 		}
 		before = e
 	}
 	slices.SortStableFunc(out, func(a, b api.Delay) int { return cmp.Compare(b.Seconds, a.Seconds) })
-	return out[:min(len(out), longestGaps)]
+	return out[:min(len(out), maxDelays)]
 }
 
-// running names the stages and evaluations that ran once an entry was written; "" if none did. Entries about
-// gateways and notices follow the opening of a stage, so a gap seldom begins with it.
-func (f *Facts) running(at *Entry) string {
-	stage, open, evaluations := map[string]int{}, map[string]bool{}, 0
+// describeRunning names the stages and evals that were running when an entry was written, or returns "" if none was.
+// It searches the whole timeline, because entries about gateways and notices usually come between the opening of a
+// stage and the next gap.
+func (f *Facts) describeRunning(at *Entry) string {
+	stage := map[string]int{}
+	open := map[string]bool{}
+	evaluations := 0
 	for i := range f.Timeline {
 		e := &f.Timeline[i]
 		if e.When().After(at.When()) {
@@ -240,13 +290,16 @@ func (f *Facts) running(at *Entry) string {
 		}
 		switch e.Type {
 		case recovery.TypeOpened:
-			stage[e.Restoration], open[e.Restoration] = e.Stage, true
+			stage[e.Restoration] = e.Stage
+			open[e.Restoration] = true
 		case recovery.TypeResumed:
 			open[e.Restoration] = stage[e.Restoration] > 0
 		case recovery.TypePaused:
 			delete(open, e.Restoration)
-		case recovery.TypePassed, recovery.TypeClosed, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeAborted, recovery.TypeDone:
-			stage[e.Restoration], open[e.Restoration] = 0, false
+		case recovery.TypePassed, recovery.TypeClosed, recovery.TypeBreached, recovery.TypeTightened,
+			recovery.TypeAborted, recovery.TypeDone:
+			stage[e.Restoration] = 0
+			open[e.Restoration] = false
 		case "evaluation.started":
 			evaluations++
 		case "evaluation.finished", "evaluation.stopped":
@@ -265,8 +318,8 @@ func (f *Facts) running(at *Entry) string {
 	return strings.Join(all, "; and for ")
 }
 
-// tightened returns the restorations that only an operator could resume once an entry was written.
-func (f *Facts) tightened(at *Entry) []string {
+// listStalledRestorations returns the restorations that only an operator could resume when an entry was written.
+func (f *Facts) listStalledRestorations(at *Entry) []string {
 	ids := map[string]bool{}
 	for i := 0; i < len(f.Timeline) && !f.Timeline[i].When().After(at.When()); i++ {
 		switch e := &f.Timeline[i]; e.Type {
@@ -279,28 +332,31 @@ func (f *Facts) tightened(at *Entry) []string {
 	return slices.Sorted(maps.Keys(ids))
 }
 
-// waitedFor says what was waited for between two entries. Only a wait that the second entry ends is a cause. The
-// operator who took the next step may not have been waited for, and what else was open may have held up nothing.
-func (f *Facts) waitedFor(before, after *Entry) string {
+// explainDelay says what the response waited for between two entries. Only a wait that the second entry ends counts
+// as a cause. The operator who took the next step is not necessarily the cause, and other open waits may not have
+// delayed anything.
+func (f *Facts) explainDelay(before, after *Entry) string {
 	var ended, open []string
-	tightened := f.tightened(before)
+	stalled := f.listStalledRestorations(before)
 	for _, w := range f.Waits {
 		switch {
 		case w.From.After(before.When()) || !w.Until.IsZero() && w.Until.Before(after.When()):
-		case w.Until.Equal(after.When()) && !w.Dropped && (len(tightened) == 0 || !hasPrefix(after, "notice.")): // a notice resumes nothing
+		// A notice does not resume a restoration, so it cannot explain the delay of a stalled one.
+		case w.Until.Equal(after.When()) && !w.Dropped && (len(stalled) == 0 || !hasPrefix(after, "notice.")):
 			ended = append(ended, w.For)
 		default:
 			open = append(open, w.For)
 		}
 	}
 	text := "an automatic step; the audit log shows no cause"
-	switch running := f.running(before); {
+	running := f.describeRunning(before)
+	switch {
 	case len(ended) > 0:
 		return strings.Join(ended, "; and for ")
-	case len(tightened) > 0 && (after.Type == recovery.TypeTightened || after.Type == recovery.TypeAborted):
-		text = "an operator to decide what to do with restoration " + strings.Join(tightened, " and ")
-	case len(tightened) > 0:
-		text = "an operator to resume restoration " + strings.Join(tightened, " and ")
+	case len(stalled) > 0 && (after.Type == recovery.TypeTightened || after.Type == recovery.TypeAborted):
+		text = "an operator to decide what to do with restoration " + strings.Join(stalled, " and ")
+	case len(stalled) > 0:
+		text = "an operator to resume restoration " + strings.Join(stalled, " and ")
 	case running != "" && after.By != "":
 		text = running + "; " + after.By + " took the next step"
 	case running != "":
