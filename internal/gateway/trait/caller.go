@@ -12,7 +12,7 @@ import (
 	"andon/order"
 )
 
-// The kinds of traits, as positions in order.TraitKinds. Prompts are stored apart.
+// These are the kinds of traits, as indexes into order.TraitKinds. Prompts are stored separately.
 const (
 	kindFilter = iota
 	_
@@ -23,48 +23,48 @@ const (
 )
 
 const (
-	shards  = 16
-	perKind = 16  // traits of one caller; a further one replaces the oldest
-	maxName = 512 // bytes of an org, a key or a user
+	shardCount       = 16
+	maxTraitsPerKind = 16  // A caller's next trait of this kind replaces the oldest one.
+	maxNameBytes     = 512 // maxNameBytes limits the name of an organization, a key or a user.
 
-	callerBytes = 368 // of a caller in memory, without its texts and traits
+	callerBytes = 368 // callerBytes is the memory of a caller without its strings and traits.
 	traitBytes  = 56
 
-	// flaggedLead is how much longer a flagged caller may be silent before it has to make room.
-	flaggedLead = 7 * 24 * time.Hour
+	// flaggedGrace is how much longer than others a flagged caller may be inactive before it is evicted.
+	flaggedGrace = 7 * 24 * time.Hour
 )
 
-// caller is one org, key and user. Times are Unix ms.
+// caller is one combination of organization, API key and user. Times are in Unix milliseconds.
 type caller struct {
-	id, user            uint64 // user is a pseudonym; 0: there is none
+	id, user            uint64 // user is a pseudonym, or 0 if there is no user.
 	org, key            string
-	name                string // of the user; "": not known
-	refusedAs           string // another spelling of name, in the latest such call that was not served; not on disk
+	name                string // name is the user's name, or "" if it is not known.
+	refusedAs           string // refusedAs is another spelling of name from a refused request. It is not stored on disk.
 	first, last         int64
 	requests, notServed int64
-	traits              []seen
-	flagged             bool // a filter, a correction or the provider has objected to a call
-	dirty               bool // it has changed since it was written
+	traits              []traitRecord
+	flagged             bool // A filter, a correction or the provider has objected to a request.
+	dirty               bool // The caller has changed since it was last written.
 
-	// Of its last call, to decide which corrections reach it.
+	// These fields come from the caller's last request, and decide which corrections apply to the caller.
 	model, tier, surface string
 	stoppedBy            []string
-	country              string     // not on disk
-	addr                 netip.Addr // not on disk
+	country              string     // country is not stored on disk.
+	addr                 netip.Addr // addr is not stored on disk.
 }
 
-// seen is a trait of a caller.
-type seen struct {
+// traitRecord is a trait of a caller, with the times when it was first and last seen.
+type traitRecord struct {
 	value       string
 	first, last int64
 	kind        uint8
 }
 
-func (t *seen) trait() order.Trait {
+func (t *traitRecord) toTrait() order.Trait {
 	return order.Trait{Kind: order.TraitKinds[t.kind], Value: t.value}
 }
 
-func (c *caller) weight() int {
+func (c *caller) countBytes() int {
 	n := callerBytes + len(c.org) + len(c.key) + len(c.name) + len(c.refusedAs)
 	for i := range c.traits {
 		n += traitBytes + len(c.traits[i].value)
@@ -72,9 +72,9 @@ func (c *caller) weight() int {
 	return n
 }
 
-// see notes that the caller has a trait, and returns by how much its weight has changed.
-func (c *caller) see(kind uint8, value []byte, at int64) (grown int) {
-	var oldest *seen
+// recordTrait records that the caller has a trait. It returns the change in the caller's size in bytes.
+func (c *caller) recordTrait(kind uint8, value []byte, at int64) (grown int) {
+	var oldest *traitRecord
 	n := 0
 	for i := range c.traits {
 		t := &c.traits[i]
@@ -82,34 +82,53 @@ func (c *caller) see(kind uint8, value []byte, at int64) (grown int) {
 			continue
 		}
 		if t.value == string(value) {
-			t.first, t.last = min(t.first, at), max(t.last, at)
+			t.first = min(t.first, at)
+			t.last = max(t.last, at)
 			return 0
 		}
-		if n++; oldest == nil || t.last < oldest.last {
+		n++
+		if oldest == nil || t.last < oldest.last {
 			oldest = t
 		}
 	}
-	t := seen{string(value), at, at, kind}
-	if n < perKind {
+	t := traitRecord{string(value), at, at, kind}
+	if n < maxTraitsPerKind {
 		c.traits = append(c.traits, t)
 		return traitBytes + len(value)
 	}
-	grown, *oldest = len(value)-len(oldest.value), t
+	grown = len(value) - len(oldest.value)
+	*oldest = t
 	return grown
 }
 
-// known returns the caller as answers show it.
-func (c *caller) known() order.KnownCaller {
-	return order.KnownCaller{CallerRef: order.CallerRef{Org: c.org, Key: c.key, User: pseudonym(c.user)}, ID: c.id,
-		First: time.UnixMilli(c.first).UTC(), Last: time.UnixMilli(c.last).UTC(), Requests: c.requests, NotServed: c.notServed}
+// toKnownCaller converts the caller for a response to the control plane.
+func (c *caller) toKnownCaller() order.KnownCaller {
+	return order.KnownCaller{
+		CallerRef: order.CallerRef{Org: c.org, Key: c.key, User: formatPseudonym(c.user)},
+		ID:        c.id,
+		First:     time.UnixMilli(c.first).UTC(),
+		Last:      time.UnixMilli(c.last).UTC(),
+		Requests:  c.requests,
+		NotServed: c.notServed,
+	}
 }
 
-// request returns a request that the caller could send, without a model.
-func (c *caller) request() *correction.Request {
-	q := &correction.Request{Org: c.org, Key: c.key, Tier: c.tier, Surface: c.surface, IP: c.addr, Country: c.country, Generates: true, Brings: true, Temperature: -1}
+// makeRequest returns a request that the caller could send, without a model.
+func (c *caller) makeRequest() *correction.Request {
+	q := &correction.Request{
+		Org:         c.org,
+		Key:         c.key,
+		Tier:        c.tier,
+		Surface:     c.surface,
+		IP:          c.addr,
+		Country:     c.country,
+		Generates:   true,
+		Brings:      true,
+		Temperature: -1,
+	}
 	if c.user != 0 {
-		q.AddVerified(cmp.Or(c.name, pseudonym(c.user)))
-		q.Folded = append(q.Folded, pseudonym(c.user))
+		q.AddVerified(cmp.Or(c.name, formatPseudonym(c.user)))
+		q.Folded = append(q.Folded, formatPseudonym(c.user))
 	}
 	for i := range c.traits {
 		if t := &c.traits[i]; t.kind == kindAccount && !strings.HasPrefix(t.value, order.OrgTrait) {
@@ -119,67 +138,71 @@ func (c *caller) request() *correction.Request {
 	return q
 }
 
-// shard holds some of the callers, so that neither a search nor a deletion holds all of them up.
+// shard holds some of the callers, so that a search or a deletion never locks all of them at once.
 type shard struct {
-	mu           sync.Mutex
-	callers      map[uint64]*caller
-	weight, room int       // bytes
-	from         int64     // callers that were silent since this time have made room, Unix ms
-	dirty        []*caller // to be appended to the file
-	rewrite      bool      // the file holds what was deleted, or lacks what was written
+	mu             sync.Mutex
+	callers        map[uint64]*caller
+	size, capacity int       // Both are in bytes.
+	evictedUntil   int64     // Callers last seen up to this time may have been evicted.
+	dirty          []*caller // These callers must be appended to the file.
+	needsRewrite   bool      // The file contains deleted data, or a write to it has failed.
 }
 
-func (s *Store) shardOf(id uint64) *shard { return &s.shards[id%shards] }
+func (s *Store) findShard(id uint64) *shard { return &s.shards[id%shardCount] }
 
-// changed notes that a caller has to be written, and makes room if necessary.
-func (h *shard) changed(c *caller, grown int) {
+// markChanged records that a caller must be written and has grown by some bytes. It evicts callers if the shard is
+// full.
+func (sh *shard) markChanged(c *caller, grown int) {
 	if !c.dirty {
-		c.dirty, h.dirty = true, append(h.dirty, c)
+		c.dirty = true
+		sh.dirty = append(sh.dirty, c)
 	}
-	if h.weight += grown; h.weight > h.room {
-		h.makeRoom()
+	sh.size += grown
+	if sh.size > sh.capacity {
+		sh.makeRoom()
 	}
 }
 
-// makeRoom deletes the quarter of the callers that has been silent longest.
-func (h *shard) makeRoom() {
+// makeRoom evicts the callers that have been inactive longest, until the shard is three quarters full.
+func (sh *shard) makeRoom() {
 	rank := func(c *caller) int64 {
 		if c.flagged {
-			return c.last + flaggedLead.Milliseconds()
+			return c.last + flaggedGrace.Milliseconds()
 		}
 		return c.last
 	}
-	all := make([]*caller, 0, len(h.callers))
-	for _, c := range h.callers {
+	all := make([]*caller, 0, len(sh.callers))
+	for _, c := range sh.callers {
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b *caller) int { return cmp.Compare(rank(a), rank(b)) })
 	for _, c := range all {
-		if h.weight <= h.room/4*3 {
+		if sh.size <= sh.capacity/4*3 {
 			break
 		}
-		h.from = max(h.from, c.last)
-		h.remove(c)
+		sh.evictedUntil = max(sh.evictedUntil, c.last)
+		sh.removeCaller(c)
 	}
 }
 
-func (h *shard) remove(c *caller) {
-	delete(h.callers, c.id)
-	h.weight -= c.weight()
-	h.rewrite = true
+func (sh *shard) removeCaller(c *caller) {
+	delete(sh.callers, c.id)
+	sh.size -= c.countBytes()
+	sh.needsRewrite = true
 }
 
-// expire deletes what was last seen before a time.
-func (h *shard) expire(before int64) {
-	for _, c := range h.callers {
+// deleteBefore deletes the callers and traits that were last seen before a time.
+func (sh *shard) deleteBefore(before int64) {
+	for _, c := range sh.callers {
 		if c.last < before {
-			h.remove(c)
+			sh.removeCaller(c)
 			continue
 		}
-		was := c.weight()
-		c.traits = slices.DeleteFunc(c.traits, func(t seen) bool { return t.last < before })
-		if freed := was - c.weight(); freed > 0 {
-			h.weight, h.rewrite = h.weight-freed, true
+		was := c.countBytes()
+		c.traits = slices.DeleteFunc(c.traits, func(t traitRecord) bool { return t.last < before })
+		if freed := was - c.countBytes(); freed > 0 {
+			sh.size -= freed
+			sh.needsRewrite = true
 		}
 	}
 }
@@ -187,29 +210,29 @@ func (h *shard) expire(before int64) {
 // eachShard calls visit for each shard, with its lock held.
 func (s *Store) eachShard(visit func(*shard)) {
 	for i := range s.shards {
-		s.shards[i].locked(visit)
+		s.shards[i].withLock(visit)
 	}
 }
 
-func (h *shard) locked(visit func(*shard)) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	visit(h)
+func (sh *shard) withLock(visit func(*shard)) {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	visit(sh)
 }
 
-// each calls visit for each caller. visit must not keep it.
-func (s *Store) each(visit func(*caller)) {
-	s.eachShard(func(h *shard) {
-		for _, c := range h.callers {
+// eachCaller calls visit for each caller. visit must not keep the pointer.
+func (s *Store) eachCaller(visit func(*caller)) {
+	s.eachShard(func(sh *shard) {
+		for _, c := range sh.callers {
 			visit(c)
 		}
 	})
 }
 
-// with calls visit for one caller, if it is stored.
-func (s *Store) with(id uint64, visit func(*caller)) {
-	s.shardOf(id).locked(func(h *shard) {
-		if c := h.callers[id]; c != nil {
+// withCaller calls visit for one caller, if that caller is stored.
+func (s *Store) withCaller(id uint64, visit func(*caller)) {
+	s.findShard(id).withLock(func(sh *shard) {
+		if c := sh.callers[id]; c != nil {
 			visit(c)
 		}
 	})

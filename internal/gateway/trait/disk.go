@@ -15,48 +15,51 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// disk is the state of the store's files. Each file is a sequence of encrypted frames (frame.go).
-//
-//	terms        one frame: the terms as JSON
-//	callers-N    of one shard. A frame has shard.from, then callers; a later one replaces an earlier
-//	prompts-N    of one segment, encrypted under the key of its marks. The frames make its data
+// disk is the state of the store's files. Each file is a sequence of encrypted frames (see frame.go).
+//   - The file "terms" has one frame with the terms as JSON.
+//   - A file "callers-N" holds one shard. Each frame has shard.evictedUntil and then callers. A later copy of a
+//     caller replaces an earlier one.
+//   - A file "prompts-N" holds one segment, whose data is the concatenation of the frames. It is encrypted with the
+//     key of its fingerprints.
 type disk struct {
-	mu         sync.Mutex // held while files are written; taken before all other locks
-	seal       sealer
-	appended   [shards]int // bytes since the shard's file was written anew
+	mu         sync.Mutex // mu is held while files are written, and is locked before all other locks.
+	sealer     sealer
+	appended   [shardCount]int // appended counts the bytes appended to each shard's file since it was rewritten.
 	termsDirty bool
 	swept      time.Time
-	failed     time.Time // the last write that failed; zero: the last one worked
+	failed     time.Time // failed is when the last write failed, or zero if it succeeded.
 }
 
 const (
-	sweepEvery = time.Hour
-	retryAfter = time.Minute
+	sweepInterval = time.Hour
+	retryInterval = time.Minute
 )
 
-func (s *Store) file(name string) string { return filepath.Join(s.cfg.Dir, name) }
+func (s *Store) joinPath(name string) string { return filepath.Join(s.cfg.Dir, name) }
 
 func callersFile(shard int) string     { return "callers-" + strconv.Itoa(shard) }
 func promptsFile(number uint64) string { return fmt.Sprintf("prompts-%08d", number) }
 
-// load reads the files. What another pseudonym key has written cannot be read, and is replaced.
-func (s *Store) load() {
+// loadFiles reads the store's files. A file that was written with another pseudonym key cannot be read, and is
+// replaced.
+func (s *Store) loadFiles() {
 	d := &s.disk
-	d.seal = newSealer(s.cfg.Pseudonyms.Key())
+	d.sealer = newSealer(s.cfg.Pseudonyms.Key())
 	t := terms{Began: s.cfg.Now()}
-	if frames, _ := d.seal.read(s.file("terms")); len(frames) != 1 || json.Unmarshal(frames[0], &t) != nil {
+	if frames, _ := d.sealer.readFrames(s.joinPath("terms")); len(frames) != 1 || json.Unmarshal(frames[0], &t) != nil {
 		d.termsDirty = true
 	}
 	s.terms.Store(t.withSecrets(t.Secrets))
 	for i := range s.shards {
-		frames, whole := d.seal.read(s.file(callersFile(i)))
-		if !whole {
-			s.cfg.Log.Warn("dropped unreadable data that is used to find related callers", "file", s.file(callersFile(i)))
+		frames, intact := d.sealer.readFrames(s.joinPath(callersFile(i)))
+		if !intact {
+			s.cfg.Log.Warn("dropped unreadable data that is used to find related callers",
+				"file", s.joinPath(callersFile(i)))
 		}
-		s.shards[i].locked(func(h *shard) {
-			h.rewrite = !whole
+		s.shards[i].withLock(func(sh *shard) {
+			sh.needsRewrite = !intact
 			for _, frame := range frames {
-				h.read(frame)
+				sh.decodeFrame(frame)
 				d.appended[i] += len(frame)
 			}
 		})
@@ -66,66 +69,75 @@ func (s *Store) load() {
 }
 
 func (s *Store) loadPrompts() {
-	files, _ := os.ReadDir(s.cfg.Dir) // in the order of their numbers; none if the folder is new
-	t, l := s.terms.Load(), &s.prompts
+	files, _ := os.ReadDir(s.cfg.Dir) // The files are sorted by number. A new folder has none.
+	t := s.terms.Load()
+	log := &s.prompts
 	for _, f := range files {
 		digits, ok := strings.CutPrefix(f.Name(), "prompts-")
 		number, err := strconv.ParseUint(digits, 10, 64)
 		if !ok || err != nil {
 			continue
 		}
-		l.next = number + 1
-		g := &segment{number: number, full: true}
+		log.next = number + 1
+		seg := &segment{number: number, full: true}
 		for i, secret := range t.Secrets {
-			if frames, _ := newSealer(secret).read(s.file(f.Name())); len(frames) > 0 {
-				g.key, g.data = t.keys[i].ID(), slices.Concat(frames...)
+			if frames, _ := newSealer(secret).readFrames(s.joinPath(f.Name())); len(frames) > 0 {
+				seg.key = t.keys[i].ID()
+				seg.data = slices.Concat(frames...)
 				break
 			}
 		}
-		for p := range promptsIn(g.data) {
-			if g.last = max(g.last, p.at); g.first == 0 {
-				g.first = p.at
+		for p := range decodePrompts(seg.data) {
+			seg.last = max(seg.last, p.at)
+			if seg.first == 0 {
+				seg.first = p.at
 			}
 		}
-		if g.written = len(g.data); g.written == 0 || s.cfg.KeepPrompts == 0 {
-			l.deleted = append(l.deleted, number)
+		seg.written = len(seg.data)
+		if seg.written == 0 || s.cfg.KeepPrompts == 0 {
+			log.deleted = append(log.deleted, number)
 			continue
 		}
-		l.segments, l.size = append(l.segments, g), l.size+len(g.data)
+		log.segments = append(log.segments, seg)
+		log.size += len(seg.data)
 	}
-	if len(l.segments) > 0 && l.segments[0].number > 0 { // earlier ones were deleted
-		l.from = l.segments[0].first
+	if len(log.segments) > 0 && log.segments[0].number > 0 { // Earlier segments were deleted.
+		log.evictedUntil = log.segments[0].first
 	}
 }
 
-// write brings the files up to date.
-func (s *Store) write() {
+// writeFiles brings the files up to date.
+func (s *Store) writeFiles() {
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
-	s.writeLocked()
+	s.writeFilesLocked()
 }
 
-func (s *Store) writeLocked() {
-	d, now := &s.disk, s.cfg.Now()
-	if now.Sub(d.swept).Abs() >= sweepEvery {
+func (s *Store) writeFilesLocked() {
+	d := &s.disk
+	now := s.cfg.Now()
+	if now.Sub(d.swept).Abs() >= sweepInterval {
 		d.swept = now
-		s.sweep()
+		s.deleteExpired()
 	}
-	if now.Sub(d.failed).Abs() < retryAfter {
+	if now.Sub(d.failed).Abs() < retryInterval {
 		return
 	}
-	// The terms come last, since they say which erasures are done.
+	// The terms are written last, because they say which erasures are complete.
 	err := errors.Join(s.writeCallers(), s.writePrompts())
 	if err == nil && d.termsDirty {
-		data, _ := json.Marshal(s.terms.Load()) // cannot fail: plain data
-		if err = d.seal.replace(s.file("terms"), data); err == nil {
+		data, _ := json.Marshal(s.terms.Load()) // Plain data cannot fail to marshal.
+		err = d.sealer.replaceFile(s.joinPath("terms"), data)
+		if err == nil {
 			d.termsDirty = false
 		}
 	}
 	if err != nil && d.failed.IsZero() {
-		s.cfg.Log.Error("cannot store the data that is used to find related callers, so a restart would lose the latest changes", "error", err)
+		s.cfg.Log.Error("cannot store the data that is used to find related callers, so a restart would lose the latest changes",
+			"error", err)
 	}
-	if d.failed = (time.Time{}); err != nil {
+	d.failed = time.Time{}
+	if err != nil {
 		d.failed = now
 	}
 }
@@ -134,22 +146,24 @@ func (s *Store) writeCallers() (failed error) {
 	d := &s.disk
 	for i := range s.shards {
 		var frame []byte
-		var anew bool
-		s.shards[i].locked(func(h *shard) {
-			anew = h.rewrite || d.appended[i] > h.room
-			frame = h.changes(anew)
+		var rewrite bool
+		s.shards[i].withLock(func(sh *shard) {
+			rewrite = sh.needsRewrite || d.appended[i] > sh.capacity
+			frame = sh.encodeChanges(rewrite)
 		})
 		if frame == nil {
 			continue
 		}
 		var err error
-		if anew {
-			err, d.appended[i] = d.seal.replaceOrRemove(s.file(callersFile(i)), frame), 0
+		if rewrite {
+			err = d.sealer.replaceOrRemove(s.joinPath(callersFile(i)), frame)
+			d.appended[i] = 0
 		} else {
-			err, d.appended[i] = d.seal.append(s.file(callersFile(i)), frame), d.appended[i]+len(frame)
+			err = d.sealer.appendFrame(s.joinPath(callersFile(i)), frame)
+			d.appended[i] += len(frame)
 		}
 		if err != nil {
-			s.shards[i].locked(func(h *shard) { h.rewrite = true })
+			s.shards[i].withLock(func(sh *shard) { sh.needsRewrite = true })
 			failed = err
 		}
 	}
@@ -157,35 +171,39 @@ func (s *Store) writeCallers() (failed error) {
 }
 
 func (s *Store) writePrompts() (failed error) {
-	l := &s.prompts
-	l.mu.Lock()
-	deleted, all := l.deleted, slices.Clone(l.segments)
-	l.deleted = nil
-	l.mu.Unlock()
+	log := &s.prompts
+	log.mu.Lock()
+	deleted := log.deleted
+	all := slices.Clone(log.segments)
+	log.deleted = nil
+	log.mu.Unlock()
 	for _, number := range deleted {
-		if err := os.Remove(s.file(promptsFile(number))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := os.Remove(s.joinPath(promptsFile(number))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			failed = err
 		}
 	}
-	for _, g := range all {
-		l.mu.Lock()
-		data := g.data
-		l.mu.Unlock()
-		if g.written == len(data) { // only holders of s.disk.mu change it
+	for _, seg := range all {
+		log.mu.Lock()
+		data := seg.data
+		log.mu.Unlock()
+		if seg.written == len(data) { // Only holders of s.disk.mu change seg.written.
 			continue
 		}
-		seal, name := newSealer(s.terms.Load().secret(g.key)), s.file(promptsFile(g.number))
+		seal := newSealer(s.terms.Load().findSecret(seg.key))
+		name := s.joinPath(promptsFile(seg.number))
 		var err error
-		if g.written < 0 {
+		if seg.written < 0 {
 			err = seal.replaceOrRemove(name, data)
 		} else {
-			err = seal.append(name, data[g.written:])
+			err = seal.appendFrame(name, data[seg.written:])
 		}
-		l.mu.Lock()
-		if g.written = len(data); err != nil {
-			g.written, failed = -1, err
+		log.mu.Lock()
+		seg.written = len(data)
+		if err != nil {
+			seg.written = -1
+			failed = err
 		}
-		l.mu.Unlock()
+		log.mu.Unlock()
 	}
 	return failed
 }

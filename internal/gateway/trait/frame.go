@@ -14,8 +14,8 @@ import (
 	"andon/internal/lib/durable"
 )
 
-// sealer reads and writes files of frames. A frame is its length (4 bytes), then a payload that
-// AES-GCM has encrypted and authenticated.
+// sealer reads and writes files of frames. A frame is a length of 4 bytes, followed by a payload that is encrypted
+// and authenticated with AES-GCM.
 type sealer struct{ cipher.AEAD }
 
 func newSealer(secret []byte) sealer {
@@ -23,23 +23,23 @@ func newSealer(secret []byte) sealer {
 	m.Write([]byte("andon traits v1"))
 	block, err := aes.NewCipher(m.Sum(nil))
 	if err != nil {
-		panic(err) // cannot happen: the key has 32 bytes
+		panic(err) // This cannot happen, because the key has 32 bytes.
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
-		panic(err) // cannot happen: the cipher is AES
+		panic(err) // This cannot happen, because the cipher is AES.
 	}
 	return sealer{aead}
 }
 
-func (s sealer) frame(payload []byte) []byte {
+func (s sealer) sealFrame(payload []byte) []byte {
 	size := len(payload) + s.Overhead()
 	return s.Seal(binary.LittleEndian.AppendUint32(make([]byte, 0, 4+size), uint32(size)), nil, payload, nil)
 }
 
-// read returns the payloads of a file up to its first damage, and whether there is none. A file
-// that does not exist is whole.
-func (s sealer) read(name string) (payloads [][]byte, whole bool) {
+// readFrames returns the payloads of a file up to the first damaged frame, and reports whether the file is intact. A
+// file that does not exist counts as intact.
+func (s sealer) readFrames(name string) (payloads [][]byte, intact bool) {
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return nil, errors.Is(err, fs.ErrNotExist)
@@ -53,13 +53,14 @@ func (s sealer) read(name string) (payloads [][]byte, whole bool) {
 		if err != nil {
 			break
 		}
-		payloads, data = append(payloads, payload), data[end:]
+		payloads = append(payloads, payload)
+		data = data[end:]
 	}
 	return payloads, len(data) == 0
 }
 
-// append adds a frame to a file. It does not wait for the disk.
-func (s sealer) append(name string, payload []byte) error {
+// appendFrame adds a frame to a file. It does not sync the file.
+func (s sealer) appendFrame(name string, payload []byte) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
@@ -67,134 +68,158 @@ func (s sealer) append(name string, payload []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(s.frame(payload))
+	_, err = f.Write(s.sealFrame(payload))
 	return errors.Join(err, f.Close())
 }
 
-// replace makes a frame the whole content of a file, durably.
-func (s sealer) replace(name string, payload []byte) error {
+// replaceFile durably replaces the content of a file with one frame.
+func (s sealer) replaceFile(name string, payload []byte) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
-	return durable.WriteFile(name, s.frame(payload), 0o600)
+	return durable.WriteFile(name, s.sealFrame(payload), 0o600)
 }
 
-// replaceOrRemove is replace for a file that holds what has to be deleted: that is gone even if
-// the disk is full.
+// replaceOrRemove is like replaceFile, for a file that contains data that must be deleted. If the write fails, for
+// example on a full disk, it removes the file.
 func (s sealer) replaceOrRemove(name string, payload []byte) error {
-	err := s.replace(name, payload)
+	err := s.replaceFile(name, payload)
 	if err != nil {
-		_ = os.Remove(name) // the error of the write is the one to report
+		_ = os.Remove(name) // The error of the write is the one to report.
 	}
 	return err
 }
 
-// changes returns the frame with the callers that have changed, or with all of them; nil if there
-// is nothing to write.
-func (h *shard) changes(all bool) []byte {
-	if len(h.dirty) == 0 && !all {
+// encodeChanges returns a frame with the callers that have changed, or with all callers. It returns nil if there is
+// nothing to write.
+func (sh *shard) encodeChanges(all bool) []byte {
+	if len(sh.dirty) == 0 && !all {
 		return nil
 	}
-	b := binary.AppendVarint(nil, h.from)
-	for _, c := range h.dirty {
-		if c.dirty = false; !all {
-			b = c.append(b)
+	b := binary.AppendVarint(nil, sh.evictedUntil)
+	for _, c := range sh.dirty {
+		c.dirty = false
+		if !all {
+			b = c.appendEncoded(b)
 		}
 	}
 	if all {
-		for _, c := range h.callers {
-			b = c.append(b)
+		for _, c := range sh.callers {
+			b = c.appendEncoded(b)
 		}
 	}
-	h.dirty, h.rewrite = nil, false
+	sh.dirty = nil
+	sh.needsRewrite = false
 	return b
 }
 
-// read adds the callers of a frame.
-func (h *shard) read(frame []byte) {
-	r := fields{rest: frame}
-	h.from = max(h.from, r.number())
-	for len(r.rest) > 0 {
-		c := r.caller()
-		if r.broken {
+// decodeFrame adds the callers in a frame to the shard.
+func (sh *shard) decodeFrame(frame []byte) {
+	d := callerDecoder{rest: frame}
+	sh.evictedUntil = max(sh.evictedUntil, d.readNumber())
+	for len(d.rest) > 0 {
+		c := d.readCaller()
+		if d.broken {
 			return
 		}
-		if old := h.callers[c.id]; old != nil {
-			h.weight -= old.weight()
+		if old := sh.callers[c.id]; old != nil {
+			sh.size -= old.countBytes()
 		}
-		h.callers[c.id] = c
-		h.weight += c.weight()
+		sh.callers[c.id] = c
+		sh.size += c.countBytes()
 	}
 }
 
-func (c *caller) append(b []byte) []byte {
-	text := func(s string) { b = append(binary.AppendVarint(b, int64(len(s))), s...) }
-	name, flagged := "", int64(0)
+// appendEncoded appends the caller's stored form. It includes the user's name only if the caller is flagged.
+func (c *caller) appendEncoded(b []byte) []byte {
+	appendString := func(s string) { b = append(binary.AppendVarint(b, int64(len(s))), s...) }
+	name := ""
+	flagged := int64(0)
 	if c.flagged {
-		name, flagged = c.name, 1
+		name = c.name
+		flagged = 1
 	}
-	for _, n := range [...]int64{int64(c.user), c.first, c.last, c.requests, c.notServed, flagged, int64(len(c.stoppedBy)), int64(len(c.traits))} {
+	numbers := [...]int64{
+		int64(c.user), c.first, c.last, c.requests, c.notServed, flagged, int64(len(c.stoppedBy)), int64(len(c.traits)),
+	}
+	for _, n := range numbers {
 		b = binary.AppendVarint(b, n)
 	}
 	for _, s := range [...]string{c.org, c.key, name, c.model, c.tier, c.surface} {
-		text(s)
+		appendString(s)
 	}
 	for _, id := range c.stoppedBy {
-		text(id)
+		appendString(id)
 	}
 	for i := range c.traits {
 		t := &c.traits[i]
-		b = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(b, int64(t.kind)), t.first-c.first), c.last-t.last)
-		text(t.value)
+		b = binary.AppendVarint(b, int64(t.kind))
+		b = binary.AppendVarint(b, t.first-c.first)
+		b = binary.AppendVarint(b, c.last-t.last)
+		appendString(t.value)
 	}
 	return b
 }
 
-// fields reads what caller.append has written.
-type fields struct {
+// callerDecoder reads what caller.appendEncoded has written.
+type callerDecoder struct {
 	rest   []byte
 	broken bool
 }
 
-func (r *fields) number() int64 {
-	n, size := binary.Varint(r.rest)
-	r.broken = r.broken || size <= 0
-	r.rest = r.rest[max(size, 0):]
+func (d *callerDecoder) readNumber() int64 {
+	n, size := binary.Varint(d.rest)
+	d.broken = d.broken || size <= 0
+	d.rest = d.rest[max(size, 0):]
 	return n
 }
 
-// upTo reads a number from 0 to most.
-func (r *fields) upTo(most int) int {
-	n := r.number()
-	if n < 0 || n > int64(most) {
-		r.broken = true
+// readBounded reads a number between 0 and limit.
+func (d *callerDecoder) readBounded(limit int) int {
+	n := d.readNumber()
+	if n < 0 || n > int64(limit) {
+		d.broken = true
 		return 0
 	}
 	return int(n)
 }
 
-func (r *fields) text() string {
-	n := r.upTo(max(len(r.rest)-1, 0))
-	if r.broken = r.broken || n > len(r.rest); r.broken {
+func (d *callerDecoder) readString() string {
+	n := d.readBounded(max(len(d.rest)-1, 0))
+	d.broken = d.broken || n > len(d.rest)
+	if d.broken {
 		return ""
 	}
-	s := string(r.rest[:n])
-	r.rest = r.rest[n:]
+	s := string(d.rest[:n])
+	d.rest = d.rest[n:]
 	return s
 }
 
-func (r *fields) caller() *caller {
-	c := &caller{user: uint64(r.number()), first: r.number(), last: r.number(), requests: r.number(), notServed: r.number(), flagged: r.number() == 1}
-	c.stoppedBy, c.traits = make([]string, r.upTo(len(r.rest))), make([]seen, r.upTo((kindUse+1)*perKind))
+func (d *callerDecoder) readCaller() *caller {
+	c := &caller{
+		user:      uint64(d.readNumber()),
+		first:     d.readNumber(),
+		last:      d.readNumber(),
+		requests:  d.readNumber(),
+		notServed: d.readNumber(),
+		flagged:   d.readNumber() == 1,
+	}
+	c.stoppedBy = make([]string, d.readBounded(len(d.rest)))
+	c.traits = make([]traitRecord, d.readBounded((kindUse+1)*maxTraitsPerKind))
 	for _, s := range [...]*string{&c.org, &c.key, &c.name, &c.model, &c.tier, &c.surface} {
-		*s = r.text()
+		*s = d.readString()
 	}
 	for i := range c.stoppedBy {
-		c.stoppedBy[i] = r.text()
+		c.stoppedBy[i] = d.readString()
 	}
 	for i := range c.traits {
-		c.traits[i] = seen{kind: uint8(r.upTo(kindUse)), first: c.first + r.number(), last: c.last - r.number(), value: r.text()}
+		c.traits[i] = traitRecord{
+			kind:  uint8(d.readBounded(kindUse)),
+			first: c.first + d.readNumber(),
+			last:  c.last - d.readNumber(),
+			value: d.readString(),
+		}
 	}
-	c.id = idOf(c.org, c.key, c.user)
+	c.id = hashCaller(c.org, c.key, c.user)
 	return c
 }

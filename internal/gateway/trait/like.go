@@ -11,70 +11,74 @@ import (
 	"andon/order"
 )
 
-// Like returns the callers that have some traits or have sent a similar prompt. Of a trait that
-// more than order.RareTrait callers have it returns only the count, unless it is a filter's or the
-// question asks for common ones.
+// Like returns the callers that have some traits or have sent a similar prompt. For a trait that more than
+// order.RareTrait callers have, it returns only the count, unless the trait is a filter match or the query asks for
+// common traits.
 func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 	if s == nil {
 		return &order.Likeness{Why: "the gateway does not record requests (gateway.record.requests is 0)"}
 	}
 	began := s.cfg.Now()
-	s.drain()
-	oldest, _ := s.oldest()
-	since, from := max(q.Since.UnixMilli(), oldest), max(s.terms.Load().Began.UnixMilli(), oldest)
-	traits := most(q.Traits, order.MaxLikeTraits)
+	s.drainQueue()
+	oldest, _ := s.computeCutoffs()
+	since := max(q.Since.UnixMilli(), oldest)
+	from := max(s.terms.Load().Began.UnixMilli(), oldest)
+	traits := takeFirst(q.Traits, order.MaxLikeTraits)
 	out := &order.Likeness{Counts: make([]int64, len(traits)), Lost: s.lost.Load()}
-	if s.unmarkedAt.Load() >= since {
-		out.Unmarked = s.unmarked.Load()
+	if s.skippedAt.Load() >= since {
+		out.Unmarked = s.skipped.Load()
 	}
-	places := s.alike(q, since, began, out)
+	places := s.findSimilarPrompts(q, since, began, out)
 
 	asked := map[order.Trait]int{}
 	for i, t := range traits {
 		asked[t] = i
 	}
 	var shares []int
-	sharing := func(c *caller) []int {
+	findShared := func(c *caller) []int {
 		shares = shares[:0]
 		for i := range c.traits {
-			if at, ok := asked[c.traits[i].trait()]; ok && c.traits[i].last >= since {
+			if at, ok := asked[c.traits[i].toTrait()]; ok && c.traits[i].last >= since {
 				shares = append(shares, at)
 			}
 		}
 		return shares
 	}
-	listed := func(at int) bool {
+	isListed := func(at int) bool {
 		return q.Common || traits[at].Kind == order.TraitFilter || out.Counts[at] <= order.RareTrait
 	}
 
 	// The counts decide who is listed, so the callers are visited twice.
 	var ids []uint64
-	s.eachShard(func(h *shard) {
-		from = max(from, h.from)
-		for _, c := range h.callers {
-			if c.last < since || (len(sharing(c)) > 0 || places[c.id] > 0) && s.reaches(q.Except, c) {
+	s.eachShard(func(sh *shard) {
+		from = max(from, sh.evictedUntil)
+		for _, c := range sh.callers {
+			if c.last < since || (len(findShared(c)) > 0 || places[c.id] > 0) && s.isRestricted(q.Except, c) {
 				continue
 			}
 			out.Known++
 			for _, at := range shares {
 				out.Counts[at]++
 			}
-			if c.id > q.After && (places[c.id] > 0 || slices.ContainsFunc(shares, listed)) {
+			if c.id > q.After && (places[c.id] > 0 || slices.ContainsFunc(shares, isListed)) {
 				ids = append(ids, c.id)
 			}
 		}
 	})
 	slices.SortFunc(ids, cmp.Compare)
 	for _, id := range ids {
-		if out.More = len(out.Callers) == order.MaxLikeCallers; out.More {
+		out.More = len(out.Callers) == order.MaxLikeCallers
+		if out.More {
 			break
 		}
-		s.with(id, func(c *caller) {
-			if slices.ContainsFunc(sharing(c), listed) || places[id] > 0 {
-				k := c.known()
-				k.Shares, k.Places = slices.Clone(shares), places[id]
+		s.withCaller(id, func(c *caller) {
+			if slices.ContainsFunc(findShared(c), isListed) || places[id] > 0 {
+				k := c.toKnownCaller()
+				k.Shares = slices.Clone(shares)
+				k.Places = places[id]
 				if k.Places == commonOnly {
-					k.Places, k.CommonOnly = 0, true
+					k.Places = 0
+					k.CommonOnly = true
 				}
 				out.Callers = append(out.Callers, k)
 			}
@@ -84,40 +88,45 @@ func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 	return out
 }
 
-// commonOnly stands for the places of a prompt that is alike only with the template. Every real match has more.
+// commonOnly is the score of a prompt that is similar only because it shares the template. Every real match scores
+// higher.
 const commonOnly = 1
 
-// searchTime is after how long no older prompts are compared.
-const searchTime = time.Second
+// searchTimeout is the time after which a search skips the remaining, older prompts.
+const searchTimeout = time.Second
 
-// alike returns, by caller, the most places in which one of its prompts agrees with the question.
-// It leaves out those that do not agree enough.
-func (s *Store) alike(q *order.LikeAsk, since int64, began time.Time, out *order.Likeness) map[uint64]int {
+// findSimilarPrompts returns the score of each caller's most similar prompt, which is the number of places in which
+// its fingerprint agrees with the query. It leaves out callers whose prompts are not similar enough.
+func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Time, out *order.Likeness) map[uint64]int {
 	if q.Text == "" && len(q.Prompts) == 0 || s.cfg.KeepPrompts == 0 {
 		return nil
 	}
-	t, query, whole, identical := s.terms.Load(), groupByKey(q.Prompts), groupByKey(q.Whole), indexWhole(q.Whole)
+	t := s.terms.Load()
+	query := groupByKey(q.Prompts)
+	whole := groupByKey(q.Whole)
+	identical := indexWhole(q.Whole)
 	for _, k := range t.keys {
 		if q.Text != "" {
-			query[k.ID()] = k.Append(nil, most([]byte(q.Text), order.MaxLikeText))
+			query[k.ID()] = k.Append(nil, takeFirst([]byte(q.Text), order.MaxLikeText))
 			out.TooShort = len(query[k.ID()]) == 0
 		}
 	}
-	_, oldest := s.oldest()
-	segments, from := s.prompts.view()
-	from, since = max(from, oldest, t.Began.UnixMilli()), max(since, oldest)
+	_, oldest := s.computeCutoffs()
+	segments, from := s.prompts.snapshotSegments()
+	from = max(from, oldest, t.Began.UnixMilli())
+	since = max(since, oldest)
 	places := map[uint64]int{}
-	for _, g := range segments {
-		marks := query[g.key]
+	for _, seg := range segments {
+		marks := query[seg.key]
 		switch {
-		case g.last < since:
+		case seg.last < since:
 		case len(marks) == 0:
 			out.OtherKeys = out.OtherKeys || q.Text == ""
-		case s.cfg.Now().Sub(began) > searchTime:
-			from = max(from, g.last)
+		case s.cfg.Now().Sub(began) > searchTimeout:
+			from = max(from, seg.last)
 		default:
-			compare(g.data, marks, whole[g.key], identical, since, places)
-			runtime.Gosched() // gives way to requests
+			comparePrompts(seg.data, marks, whole[seg.key], identical, since, places)
+			runtime.Gosched() // This lets requests run.
 		}
 	}
 	out.PromptsSince = time.UnixMilli(from).UTC()
@@ -132,29 +141,33 @@ func groupByKey(all []order.Marks) map[string][]mark.Mark {
 	return byKey
 }
 
-// compare notes in places the callers whose prompts in data are alike to the query. whole is the query with its template.
-func compare(data []byte, query, whole []mark.Mark, identical map[string]bool, since int64, places map[uint64]int) {
-	enough, hasTemplate := mark.Enough(len(query)), !slices.Equal(query, whole)
-	for p := range promptsIn(data) {
+// comparePrompts updates places with the scores of the prompts in data that are similar to the query. whole is the
+// query including its template.
+func comparePrompts(data []byte, query, whole []mark.Mark, identical map[string]bool, since int64, places map[uint64]int) {
+	enough := mark.Enough(len(query))
+	hasTemplate := !slices.Equal(query, whole)
+	for p := range decodePrompts(data) {
 		if p.at < since {
 			continue
 		}
-		switch best := p.agree(query); {
+		best := p.scoreSimilarity(query)
+		switch {
 		case identical[string(p.marks)]:
 			places[p.caller] = mark.Places
 		case best >= enough:
 			places[p.caller] = max(places[p.caller], best)
-		case hasTemplate && places[p.caller] == 0 && p.agree(whole) >= mark.Enough(len(whole)):
+		case hasTemplate && places[p.caller] == 0 && p.scoreSimilarity(whole) >= mark.Enough(len(whole)):
 			places[p.caller] = commonOnly
 		}
 	}
 }
 
-// agree returns the most places in which a passage of the prompt agrees with one of the query.
-func (p *prompt) agree(query []mark.Mark) (best int) {
-	for i := range p.len() {
+// scoreSimilarity returns the highest number of places in which a passage of the prompt agrees with a passage of the
+// query.
+func (p *prompt) scoreSimilarity(query []mark.Mark) (best int) {
+	for i := range p.countMarks() {
 		for j := range query {
-			best = max(best, mark.Agree(p.mark(i), &query[j]))
+			best = max(best, mark.Agree(p.markAt(i), &query[j]))
 		}
 	}
 	return best

@@ -1,20 +1,19 @@
-// Package trait stores what a gateway's callers can have in common, and finds the callers that
-// share it: filters that matched, tools, networks, verified attributes, uses, and fingerprints of
-// prompts (package mark).
+// Package trait stores the traits that a gateway's callers can have in common, and finds related callers by them.
+// Traits are filter matches, tools, networks, verified attributes, use cases, and fingerprints of prompts (see
+// package mark).
 //
 // Guarantees:
-//   - Calls do not wait. Adding one costs a copy into a lock-free queue, and a copy of its body;
-//     a separate goroutine does the rest.
-//   - Reading prompts takes a bounded share of the processors. Beyond it prompts are skipped,
-//     those of calls that a filter or the provider objected to last. Answers say how many.
-//   - Memory and disk are bounded by Config.Requests. The callers that have been silent longest
-//     are deleted first, and answers say since when the store knows all of them.
-//   - No prompt and no address is written to disk. A user's name is written only if a filter, a
-//     correction or the provider has objected to one of the user's calls. All files are encrypted.
-//   - A restart loses at most the last second. Of a damaged file, only what follows the damage is
-//     lost.
+//   - Requests never wait. Adding one costs a copy into a lock-free queue and a copy of its body. A separate
+//     goroutine does the rest.
+//   - Reading prompts takes a bounded share of the processors. Beyond that share, prompts are skipped, and those that
+//     a filter or the provider objected to are skipped last. Results say how many were skipped.
+//   - Config.Requests bounds the use of memory and disk. The callers that have been inactive longest are deleted
+//     first, and results say since when the store knows all callers.
+//   - No prompt and no IP address is written to disk. A user's name is written only if a filter, a correction or the
+//     provider has objected to one of the user's requests. All files are encrypted.
+//   - A restart loses at most the last second. If a file is damaged, only the data after the damage is lost.
 //
-// All methods may be called on a nil *Store: it stores nothing.
+// All methods may be called on a nil *Store, which stores nothing.
 package trait
 
 import (
@@ -34,143 +33,149 @@ import (
 	"andon/order"
 )
 
-// Config is how much is stored, and where.
+// Config says how much a Store keeps, and where.
 type Config struct {
-	Requests    int           // the size of the gateway's record: callers get 512 bytes for each, fingerprints 256
-	KeepPrompts time.Duration // the longest that fingerprints are kept; 0: bodies are not read
+	// Requests is the size of the gateway's request history. For each request, the store may use 512 bytes for
+	// callers and 256 bytes for fingerprints.
+	Requests int
+	// KeepPrompts is how long fingerprints are kept at most. If it is 0, bodies are not read.
+	KeepPrompts time.Duration
 	Dir         string
 	Pseudonyms  *record.Pseudonyms
 	Log         *slog.Logger
 	Now         func() time.Time
 
-	// Recorded returns a call by its id; nil if the gateway does not know it.
+	// Recorded returns the request with an ID, or nil if the gateway does not know it.
 	Recorded func(id string) *order.RecordedRequest
-	// Reaching returns the corrections on callers that reach a request now; for any model if the
-	// request names none.
+	// Reaching returns the corrections on callers that currently apply to a request. If the request names no model,
+	// it returns those for any model.
 	Reaching func(q *correction.Request) []string
 
 	// Signal reports a campaign. It may be nil.
 	Signal func(order.GatewaySignal)
 
-	// Erase removes users from the request history, before their erasure counts as done. It may be nil.
+	// Erase removes users from the request history. It is called before their erasure counts as complete, and may be
+	// nil.
 	Erase func(users map[uint64]bool)
 }
 
-// Call is a call that has ended. What it refers to must not be changed afterwards.
+// Call is a request that has ended. The values that it refers to must not be changed afterwards.
 type Call struct {
 	ID        string
 	Request   *correction.Request
-	Model     string // that the caller asked for
+	Model     string // Model is the model that the caller asked for.
 	End       time.Time
-	Took      time.Duration // until End
-	Filters   []string      // ids of the filters that matched
-	Category  string        // why the provider refused it; "": it did not
-	StoppedBy []string      // the corrections that refused or ended it
+	Took      time.Duration // Took is the time from the start of the request until End.
+	Filters   []string      // Filters has the IDs of the filters that matched.
+	Category  string        // Category is the provider's reason for a refusal, or "".
+	StoppedBy []string      // StoppedBy lists the corrections that refused or ended the request.
 	NotServed bool
-	Prompt    *Prompt // from Ahead; nil: Add gets the body
+	Prompt    *Prompt // Prompt comes from Ahead. It is nil if Add gets the body.
 }
 
-// flagged reports whether a filter or the provider has objected to the call.
-func (c *Call) flagged() bool { return len(c.Filters) > 0 || c.Category != "" }
+// isFlagged reports whether a filter or the provider has objected to the request.
+func (c *Call) isFlagged() bool { return len(c.Filters) > 0 || c.Category != "" }
 
-// waiting is a call in the queue.
-type waiting struct {
+// queuedCall is a request in the queue.
+type queuedCall struct {
 	Call
-	body *[]byte // nil: it is not to be read
+	body *[]byte // body is nil if there is no body to read.
 }
 
-// Prompt is what is left of a body that was read before its call ended. Its fields are guarded by Store.work.
+// Prompt is what remains of a body that was read before its request ended. Store.drainMu guards its fields.
 type Prompt struct {
-	body   *[]byte // nil once it is read
-	key    string  // of the marks; "": the body was skipped
+	body   *[]byte // body is nil once the body has been read.
+	key    string  // key is the ID of the key of the marks, or "" if the body was skipped.
 	marks  []mark.Mark
-	called []string
+	called []string // called holds the tools that were called last.
 }
 
 // Store holds the traits of one gateway's callers. It is safe for concurrent use.
 type Store struct {
 	cfg   Config
-	queue *queue.Queue[waiting]
+	queue *queue.Queue[queuedCall]
 
-	budget     atomic.Int64 // for reading bodies; see cost
-	lost       atomic.Int64 // calls for which the queue had no room
-	unmarked   atomic.Int64 // calls whose bodies were skipped
-	unmarkedAt atomic.Int64 // the last of them, Unix ms
+	budget    atomic.Int64 // budget is the remaining budget for reading bodies. See estimateCost.
+	lost      atomic.Int64 // lost counts the requests for which the queue had no room.
+	skipped   atomic.Int64 // skipped counts the requests whose bodies were skipped.
+	skippedAt atomic.Int64 // skippedAt is when a body was last skipped, in Unix milliseconds.
 
-	open      sync.Once
-	work      sync.Mutex // held while the queue is drained; guards reader
-	reader    reader
-	shards    [shards]shard
-	prompts   prompts
+	loadOnce  sync.Once
+	drainMu   sync.Mutex // drainMu is held while the queue is drained, and guards scratch.
+	scratch   scratchSpace
+	shards    [shardCount]shard
+	prompts   promptLog
 	campaigns campaigns
 	terms     atomic.Pointer[terms]
 	disk      disk
 }
 
 const (
-	queued = 1 << 13               // calls that can wait
-	gather = 50 * time.Millisecond // between two looks at the queue
+	queueSize     = 1 << 13
+	drainInterval = 50 * time.Millisecond
 
-	// The budget for reading bodies. A unit takes about 7 ns, so that perSecond is 2 % of a processor.
-	perSecond = 3 << 20  // for each processor
-	burst     = 24 << 20 // the most that is saved up
-	reserve   = 4 << 20  // of it, only for flagged calls
-	maxBody   = 4 << 20  // bytes; larger bodies are not read
+	// These constants define the budget for reading bodies. One unit takes about 7 ns, so budgetPerSecond is 2% of a
+	// processor.
+	budgetPerSecond = 3 << 20  // Each processor adds this much.
+	maxBudget       = 24 << 20 // At most this much is saved up.
+	flaggedReserve  = 4 << 20  // Only flagged requests may use this last part of the budget.
+	maxBodyBytes    = 4 << 20  // Larger bodies are not read.
 )
 
-// cost returns what reading a body takes from the budget.
-func cost(body int) int64 { return int64(400 + min(body, mark.MaxText) + body/4) }
+// estimateCost returns how much of the budget it takes to read a body of this size.
+func estimateCost(body int) int64 { return int64(400 + min(body, mark.MaxText) + body/4) }
 
-// New creates a store. It reads its files when it is first used.
+// New creates a store. The store reads its files when it is first used.
 func New(cfg Config) *Store {
-	s := &Store{cfg: cfg, queue: queue.New[waiting](queued)}
-	s.budget.Store(burst)
-	s.prompts.room = 256 * cfg.Requests
+	s := &Store{cfg: cfg, queue: queue.New[queuedCall](queueSize)}
+	s.budget.Store(maxBudget)
+	s.prompts.capacity = 256 * cfg.Requests
 	for i := range s.shards {
-		s.shards[i] = shard{callers: map[uint64]*caller{}, room: 512 * cfg.Requests / shards}
+		s.shards[i] = shard{callers: map[uint64]*caller{}, capacity: 512 * cfg.Requests / shardCount}
 	}
 	return s
 }
 
-// bodies holds buffers for copies of bodies, by the logarithm of their size.
-var bodies [32]sync.Pool
+// bodyBuffers holds buffers for copies of bodies, by the logarithm of their size.
+var bodyBuffers [32]sync.Pool
 
-// Add stores a call. body is its JSON, which is copied; nil if it has no prompt. Add never blocks.
+// Add stores a request. body is its JSON, which Add copies, or nil if the request has no prompt. Add never blocks.
 func (s *Store) Add(c Call, body []byte) {
 	if s == nil {
 		return
 	}
-	w := waiting{Call: c}
+	call := queuedCall{Call: c}
 	if len(body) > 0 && s.cfg.KeepPrompts > 0 {
-		if w.body = s.copyOf(body, c.flagged()); w.body == nil {
-			s.skipped(c.End)
+		call.body = s.copyBody(body, c.isFlagged())
+		if call.body == nil {
+			s.countSkipped(c.End)
 		}
 	}
-	if !s.queue.Add(&w) {
+	if !s.queue.Add(&call) {
 		s.lost.Add(1)
 	}
 }
 
-// Ahead takes the body of a call that goes on, so that a long stream need not hold it. The result
-// belongs in the Call that Add gets at the end. flagged says that a filter has matched. Ahead never blocks.
+// Ahead takes the body of a request that is still running, so that a long stream does not have to keep it. Put the
+// result in the Call that you pass to Add at the end. flagged means that a filter has matched. Ahead never blocks.
 func (s *Store) Ahead(body []byte, flagged bool) *Prompt {
 	if s == nil || s.cfg.KeepPrompts == 0 {
 		return nil
 	}
-	p := &Prompt{body: s.copyOf(body, flagged)}
-	s.queue.Add(&waiting{Call: Call{Prompt: p}}) // if there is no room, it is read at the end
+	p := &Prompt{body: s.copyBody(body, flagged)}
+	s.queue.Add(&queuedCall{Call: Call{Prompt: p}}) // If the queue is full, the body is read when the request ends.
 	return p
 }
 
-// copyOf copies a body if the budget has room for it.
-func (s *Store) copyOf(body []byte, flagged bool) *[]byte {
-	need := cost(len(body))
-	if left := s.budget.Load() - need; left < 0 || left < reserve && !flagged || len(body) > maxBody {
+// copyBody returns a copy of a body, or nil if the budget does not allow reading it.
+func (s *Store) copyBody(body []byte, flagged bool) *[]byte {
+	need := estimateCost(len(body))
+	if left := s.budget.Load() - need; left < 0 || left < flaggedReserve && !flagged || len(body) > maxBodyBytes {
 		return nil
 	}
 	s.budget.Add(-need)
 	size := bits.Len(uint(len(body)))
-	b, _ := bodies[size].Get().(*[]byte)
+	b, _ := bodyBuffers[size].Get().(*[]byte)
 	if b == nil {
 		b = new([]byte)
 		*b = make([]byte, 0, 1<<size)
@@ -179,34 +184,34 @@ func (s *Store) copyOf(body []byte, flagged bool) *[]byte {
 	return b
 }
 
-func (s *Store) skipped(at time.Time) {
-	s.unmarked.Add(1)
-	s.unmarkedAt.Store(at.UnixMilli())
+func (s *Store) countSkipped(at time.Time) {
+	s.skipped.Add(1)
+	s.skippedAt.Store(at.UnixMilli())
 }
 
-// Run processes calls until ctx ends. Then it writes the rest to disk.
+// Run processes requests until ctx ends, and then writes the remaining changes to disk.
 func (s *Store) Run(ctx context.Context) {
 	if s == nil {
 		return
 	}
-	var writer sync.WaitGroup // a slow disk does not delay the queue
+	var writer sync.WaitGroup // A separate goroutine writes, so that a slow disk does not delay the queue.
 	ctx, stop := context.WithCancel(ctx)
 	defer writer.Wait()
 	defer stop()
-	s.drain()
+	s.drainQueue()
 	writer.Go(func() {
-		every(ctx, time.Second, s.write)
-		s.drain()
-		s.write()
+		runEvery(ctx, time.Second, s.writeFiles)
+		s.drainQueue()
+		s.writeFiles()
 	})
-	refill := int64(float64(perSecond*runtime.GOMAXPROCS(0)) * gather.Seconds())
-	every(ctx, gather, func() {
-		s.drain()
-		s.budget.Add(min(refill, burst-s.budget.Load()))
+	refill := int64(float64(budgetPerSecond*runtime.GOMAXPROCS(0)) * drainInterval.Seconds())
+	runEvery(ctx, drainInterval, func() {
+		s.drainQueue()
+		s.budget.Add(min(refill, maxBudget-s.budget.Load()))
 	})
 }
 
-func every(ctx context.Context, d time.Duration, do func()) {
+func runEvery(ctx context.Context, d time.Duration, do func()) {
 	t := time.NewTicker(d)
 	defer t.Stop()
 	for {
@@ -219,36 +224,36 @@ func every(ctx context.Context, d time.Duration, do func()) {
 	}
 }
 
-// drain processes the calls that are in the queue.
-func (s *Store) drain() {
-	s.open.Do(s.load)
-	s.work.Lock()
-	defer s.work.Unlock()
-	defer func() { clear(s.reader.users) }()
-	for range queued { // it ends even if calls keep coming
-		w, ok := s.queue.Take()
+// drainQueue processes the requests that are in the queue.
+func (s *Store) drainQueue() {
+	s.loadOnce.Do(s.loadFiles)
+	s.drainMu.Lock()
+	defer s.drainMu.Unlock()
+	defer func() { clear(s.scratch.users) }()
+	for range queueSize { // The bound ends the loop even if requests keep arriving.
+		call, ok := s.queue.Take()
 		if !ok {
 			return
 		}
-		if w.Prompt != nil {
-			s.read(w.Prompt)
-		} else if w.body != nil {
-			w.Prompt = &s.reader.prompt
-			w.Prompt.body = w.body
-			s.read(w.Prompt)
+		if call.Prompt != nil {
+			s.fingerprintBody(call.Prompt)
+		} else if call.body != nil {
+			call.Prompt = &s.scratch.prompt
+			call.Prompt.body = call.body
+			s.fingerprintBody(call.Prompt)
 		}
-		if w.Request != nil {
-			s.detectCampaign(&w, s.storeTraits(&w))
+		if call.Request != nil {
+			s.detectCampaign(&call, s.storeTraits(&call))
 		}
 	}
 }
 
-// networkOf returns the network by which addresses are compared.
-func networkOf(a netip.Addr) netip.Prefix {
+// maskToNetwork returns the /24 or /48 network by which addresses are compared.
+func maskToNetwork(a netip.Addr) netip.Prefix {
 	bits := 48
 	if a.Is4() {
 		bits = 24
 	}
-	p, _ := a.Prefix(bits) // cannot fail: the length fits the family
+	p, _ := a.Prefix(bits) // This cannot fail, because the length fits the address family.
 	return p
 }

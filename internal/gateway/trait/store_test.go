@@ -42,8 +42,8 @@ func (b *bench) apply(key string, days int64, erased ...order.ErasedUser) {
 }
 
 func (b *bench) restart() {
-	b.drain()
-	b.write()
+	b.drainQueue()
+	b.writeFiles()
 	b.Store = New(b.cfg)
 }
 
@@ -177,7 +177,7 @@ func TestWhatIsTooOldOrErasedLeavesTheDisk(t *testing.T) {
 	b := newBench(t, 4096)
 	text := order.LikeAsk{Text: template}
 	b.call("early", template, matched)
-	b.drain()
+	b.drainQueue()
 	b.now = b.now.Add(8 * 24 * time.Hour)
 	b.apply("week 2", 30)
 	b.call("late", template, matched)
@@ -214,9 +214,9 @@ func TestInventedUsersAndTraitsStayWithinTheBounds(t *testing.T) {
 		b.call(fmt.Sprint("u", i), prose(r, 40))
 		b.call("busy", "hi", func(c *Call) { c.Request.Tools = []string{prose(r, 300) + "\xff"} })
 		if i%3000 == 2999 {
-			b.drain()
-			b.write()
-			b.budget.Store(burst)
+			b.drainQueue()
+			b.writeFiles()
+			b.budget.Store(maxBudget)
 		}
 	}
 	b.restart()
@@ -224,7 +224,7 @@ func TestInventedUsersAndTraitsStayWithinTheBounds(t *testing.T) {
 	if a.Known > record.MinRequests || !a.Since.After(began) || !a.PromptsSince.After(began) {
 		t.Errorf("%d callers since %v, prompts since %v", a.Known, a.Since, a.PromptsSince)
 	}
-	if tools := only("tools", b.of("busy")); len(tools) != perKind || len(tools[0].Value) > maxValue {
+	if tools := only("tools", b.of("busy")); len(tools) != maxTraitsPerKind || len(tools[0].Value) > maxValueBytes {
 		t.Errorf("%d traits, one of %d bytes", len(tools), len(tools[0].Value))
 	}
 	files, _ := os.ReadDir(b.cfg.Dir)
@@ -240,14 +240,14 @@ func TestInventedUsersAndTraitsStayWithinTheBounds(t *testing.T) {
 
 func TestUnderLoadPromptsAreSkippedAndCounted(t *testing.T) {
 	b := newBench(t, 4096)
-	b.budget.Store(reserve)
+	b.budget.Store(flaggedReserve)
 	b.call("skipped", template, from("203.0.113.5"))
 	b.call("flagged", template, matched)
 	if a := b.expect(t, order.LikeAsk{Text: template}, "flagged"); a.Unmarked != 1 {
 		t.Errorf("%d unmarked", a.Unmarked)
 	}
 	b.expect(t, order.LikeAsk{Traits: only("network", b.of("skipped"))}, "skipped")
-	for range queued + 5 {
+	for range queueSize + 5 {
 		b.call("flood", "hi")
 	}
 	if a := b.Like(&order.LikeAsk{Since: b.now.Add(time.Second)}); a.Lost != 5 || a.Unmarked != 0 {
@@ -274,7 +274,7 @@ func TestAPromptThatWasReadAheadCountsAtTheEndOfItsCall(t *testing.T) {
 		t.Error("a call that goes on still has its body")
 	}
 	end("late", late)
-	end("too large", b.Ahead(make([]byte, maxBody+1), false))
+	end("too large", b.Ahead(make([]byte, maxBodyBytes+1), false))
 	if a := b.expect(t, order.LikeAsk{Text: template}, "early", "late"); a.Unmarked != 1 {
 		t.Errorf("%d prompts count as skipped", a.Unmarked)
 	}
@@ -319,7 +319,7 @@ func TestAKnownCallerCostsNoAllocation(t *testing.T) {
 	b := newBench(t, 1<<18)
 	c := Call{Request: &correction.Request{Org: "acme", Key: "k-1", Users: []string{"ann"}, IP: netip.MustParseAddr("203.0.113.5"), Tools: []string{"b", "a"}}, Model: "m", End: b.now}
 	b.Add(c, body(template))
-	b.drain()
+	b.drainQueue()
 	if n := testing.AllocsPerRun(1000, func() { b.Add(c, nil) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
@@ -336,9 +336,9 @@ func BenchmarkCall(b *testing.B) {
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				s.budget.Store(burst)
+				s.budget.Store(maxBudget)
 				s.Add(c, data)
-				s.drain()
+				s.drainQueue()
 			}
 		})
 	}
@@ -349,8 +349,8 @@ func BenchmarkLike(b *testing.B) {
 	s, r := newBench(b, record.MaxRequests), rand.New(rand.NewPCG(5, 5))
 	for i := range 1_000_000 {
 		s.call(fmt.Sprint("u", i%100_000), prose(r, 200))
-		s.drain()
-		s.budget.Store(burst)
+		s.drainQueue()
+		s.budget.Store(maxBudget)
 	}
 	q := &order.LikeAsk{Text: prose(r, 800), Traits: s.of("u1").Callers[0].Traits}
 	for b.Loop() {
@@ -368,7 +368,7 @@ func TestLaterPromptsOfBlockedCallersDoNotDisplaceEarlierOnes(t *testing.T) {
 	blocked := b.now
 	for range 2 * order.MaxLikeMarks {
 		b.call("mallory", prose(r, 200))
-		b.drain()
+		b.drainQueue()
 	}
 	a := b.Traits(&order.TraitsAsk{Callers: []order.CallerRef{{User: "mallory"}}, Prompts: true, Before: blocked})
 	b.expect(t, order.LikeAsk{Prompts: a.Prompts}, "mallory", "back")

@@ -8,15 +8,16 @@ import (
 	"andon/order"
 )
 
-// period is the time from which a caller's traits are asked for, in Unix ms, both ends included.
+// period is the time range for which a caller's traits are requested. It is in Unix milliseconds, and includes both
+// ends.
 type period struct {
 	from, to int64
-	request  uint16 // if not 0, only this request's prompt is asked for
+	request  uint16 // If it is not 0, only the prompt of the request with this tag is wanted.
 }
 
 const forever = 1 << 62
 
-// subject is a caller that a question is about.
+// subject is a caller that a query is about.
 type subject struct {
 	id      uint64
 	last    int64
@@ -25,116 +26,128 @@ type subject struct {
 	app     order.CallerRef
 }
 
-func (b *subject) within(first, last int64) bool {
-	return slices.ContainsFunc(b.periods, func(p period) bool { return first <= p.to && p.from <= last })
+func (subj *subject) overlapsPeriod(first, last int64) bool {
+	return slices.ContainsFunc(subj.periods, func(p period) bool { return first <= p.to && p.from <= last })
 }
 
-func (b *subject) includes(sent *prompt) bool {
-	return slices.ContainsFunc(b.periods, func(p period) bool {
+func (subj *subject) includesPrompt(sent *prompt) bool {
+	return slices.ContainsFunc(subj.periods, func(p period) bool {
 		return p.from <= sent.at && sent.at <= p.to && (p.request == 0 || sent.request == 0 || p.request == sent.request)
 	})
 }
 
-// Traits returns what is known about some requests and callers. Of a request it returns the traits
-// that its caller had at that moment.
+// Traits returns what is known about some requests and callers. For a request, it returns the traits that its caller
+// had at the time.
 func (s *Store) Traits(q *order.TraitsAsk) *order.Traits {
 	out := &order.Traits{}
 	if s == nil {
 		return out
 	}
-	s.drain()
-	subjects := s.subjects(q)
-	if out.More = len(subjects) > order.MaxLikeSubjects; out.More {
+	s.drainQueue()
+	subjects := s.findSubjects(q)
+	out.More = len(subjects) > order.MaxLikeSubjects
+	if out.More {
 		subjects = subjects[:order.MaxLikeSubjects]
 	}
-	for _, b := range subjects {
-		s.with(b.id, func(c *caller) {
-			k := c.known()
+	for _, subj := range subjects {
+		s.withCaller(subj.id, func(c *caller) {
+			k := c.toKnownCaller()
 			for i := range c.traits {
-				if t := &c.traits[i]; b.within(t.first, t.last) {
-					k.Traits = append(k.Traits, t.trait())
+				if t := &c.traits[i]; subj.overlapsPeriod(t.first, t.last) {
+					k.Traits = append(k.Traits, t.toTrait())
 				}
 			}
-			k.InForce = slices.Concat(s.cfg.Reaching(c.request()), c.stoppedBy)
+			k.InForce = slices.Concat(s.cfg.Reaching(c.makeRequest()), c.stoppedBy)
 			out.Callers = append(out.Callers, k)
 		})
 	}
-	switch before := q.Before.UnixMilli(); {
+	before := q.Before.UnixMilli()
+	switch {
 	case q.Sample != nil:
-		out.Sample = s.poolPrompts(q.Sample, q.Since.UnixMilli()).Prompts()
+		out.Sample = s.samplePrompts(q.Sample, q.Since.UnixMilli()).Prompts()
 	case q.Prompts && q.Whole:
-		out.Whole = likeness.Candidates(s.promptsOf(subjects, before), before)
+		out.Whole = likeness.Candidates(s.listPrompts(subjects, before), before)
 		for i := 0; q.Secrets && i < len(out.Whole); i++ {
-			out.Whole[i].Secret = s.terms.Load().secret(out.Whole[i].Key)
+			out.Whole[i].Secret = s.terms.Load().findSecret(out.Whole[i].Key)
 		}
-	case q.Prompts: // An older control plane cannot say who was left out, so only earlier prompts count as a template.
-		out.Prompts, out.AppText = likeness.RemoveTemplates(likeness.Choose(s.promptsOf(subjects, before), before), func(ask *order.SampleAsk) []order.Prompt {
-			sample := s.poolPrompts(ask, q.Since.UnixMilli()).Sample()
+	case q.Prompts:
+		// An older control plane cannot say who was left out, so only earlier prompts count as a template.
+		sampleApp := func(ask *order.SampleAsk) []order.Prompt {
+			sample := s.samplePrompts(ask, q.Since.UnixMilli()).Sample()
 			if q.Common || len(sample) < likeness.MaxSamples || sample[0].At >= q.Since.UnixMilli() {
 				return nil
 			}
 			return sample
-		})
+		}
+		chosen := likeness.Choose(s.listPrompts(subjects, before), before)
+		out.Prompts, out.AppText = likeness.RemoveTemplates(chosen, sampleApp)
 		out.Prompts = likeness.Merge(out.Prompts)
 	}
 	return out
 }
 
-// subjects returns the callers that a question names: flagged ones first, then the latest.
-func (s *Store) subjects(q *order.TraitsAsk) []*subject {
+// findSubjects returns the callers that a query names. Flagged callers come first, and then the most recent ones.
+func (s *Store) findSubjects(q *order.TraitsAsk) []*subject {
 	var all []*subject
 	byID := map[uint64]*subject{}
 	add := func(c *caller, p period) {
-		b := byID[c.id]
-		if b == nil {
-			b = &subject{id: c.id, last: c.last, flagged: c.flagged, app: order.CallerRef{Org: c.org, Key: c.key}}
-			byID[c.id], all = b, append(all, b)
+		subj := byID[c.id]
+		if subj == nil {
+			subj = &subject{id: c.id, last: c.last, flagged: c.flagged, app: order.CallerRef{Org: c.org, Key: c.key}}
+			byID[c.id] = subj
+			all = append(all, subj)
 		}
-		b.periods = append(b.periods, p)
+		subj.periods = append(subj.periods, p)
 	}
-	for _, id := range most(q.Requests, order.MaxLikeSubjects) {
+	for _, id := range takeFirst(q.Requests, order.MaxLikeSubjects) {
 		r := s.cfg.Recorded(id)
 		if r == nil {
 			continue
 		}
-		user, at := s.userOf(order.Pseudonym(r.User)), r.At.UnixMilli()
-		s.with(idOf(r.Org, r.Key, user), func(c *caller) { add(c, period{at, at + 1, tagRequest(id)}) }) // the record rounds down
+		user := s.resolveUser(order.Pseudonym(r.User))
+		at := r.At.UnixMilli()
+		// The request history rounds times down, so the period includes the next millisecond.
+		s.withCaller(hashCaller(r.Org, r.Key, user), func(c *caller) { add(c, period{at, at + 1, tagRequest(id)}) })
 	}
-	oldest, _ := s.oldest()
+	oldest, _ := s.computeCutoffs()
 	since := period{max(q.Since.UnixMilli(), oldest), forever, 0}
-	for _, id := range most(q.IDs, order.MaxLikeSubjects) {
-		s.with(id, func(c *caller) { add(c, since) })
+	for _, id := range takeFirst(q.IDs, order.MaxLikeSubjects) {
+		s.withCaller(id, func(c *caller) { add(c, since) })
 	}
-	refs := map[uint64][]order.CallerRef{} // by user
-	for _, ref := range most(q.Callers, order.MaxLikeSubjects) {
-		user := s.userOf(ref.User)
+	refs := map[uint64][]order.CallerRef{} // The key is the user's pseudonym.
+	for _, ref := range takeFirst(q.Callers, order.MaxLikeSubjects) {
+		user := s.resolveUser(ref.User)
 		refs[user] = append(refs[user], ref)
 	}
 	if len(refs) > 0 || q.Correction != "" {
-		s.each(func(c *caller) {
+		s.eachCaller(func(c *caller) {
 			fits := func(r order.CallerRef) bool { return cmp.Or(r.Org, c.org) == c.org && cmp.Or(r.Key, c.key) == c.key }
-			if c.last >= since.from && (slices.ContainsFunc(refs[c.user], fits) || slices.ContainsFunc(refs[0], fits) || s.reaches(q.Correction, c)) {
+			if c.last >= since.from &&
+				(slices.ContainsFunc(refs[c.user], fits) || slices.ContainsFunc(refs[0], fits) ||
+					s.isRestricted(q.Correction, c)) {
 				add(c, since)
 			}
 		})
 	}
-	slices.SortFunc(all, func(a, b *subject) int { return cmp.Or(first(a.flagged, b.flagged), cmp.Compare(b.last, a.last)) })
+	slices.SortFunc(all, func(a, subj *subject) int {
+		return cmp.Or(compareTrueFirst(a.flagged, subj.flagged), cmp.Compare(subj.last, a.last))
+	})
 	return all
 }
 
-// reaches reports whether a correction has stopped the caller's last call, or would reach another
-// one like it; false for "".
-func (s *Store) reaches(correction string, c *caller) bool {
+// isRestricted reports whether a correction stopped the caller's last request, or would apply to a similar one. It
+// returns false if correction is "".
+func (s *Store) isRestricted(correction string, c *caller) bool {
 	if correction == "" {
 		return false
 	}
-	q := c.request()
+	q := c.makeRequest()
 	q.Model = c.model
 	return slices.Contains(c.stoppedBy, correction) || slices.Contains(s.cfg.Reaching(q), correction)
 }
 
-// first orders what is true before what is false.
-func first(a, b bool) int {
+// compareTrueFirst is a comparison function that sorts true before false.
+func compareTrueFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
@@ -144,31 +157,37 @@ func first(a, b bool) int {
 	return 1
 }
 
-func most[T any](list []T, n int) []T { return list[:min(len(list), n)] }
+func takeFirst[T any](list []T, n int) []T { return list[:min(len(list), n)] }
 
-// promptsOf returns the subjects' latest prompts: flagged ones, those before a time (Unix ms), and others.
-func (s *Store) promptsOf(subjects []*subject, before int64) []order.Prompt {
+// listPrompts returns the subjects' latest prompts: first the flagged ones, then those from before a time in Unix
+// milliseconds, and then the others.
+func (s *Store) listPrompts(subjects []*subject, before int64) []order.Prompt {
 	byID := map[uint64]*subject{}
-	for _, b := range subjects {
-		byID[b.id] = b
+	for _, subj := range subjects {
+		byID[subj.id] = subj
 	}
 	var flagged, earlier, others []order.Prompt
-	_, oldest := s.oldest()
-	segments, _ := s.prompts.view()
-	for _, g := range segments {
+	_, oldest := s.computeCutoffs()
+	segments, _ := s.prompts.snapshotSegments()
+	for _, seg := range segments {
 		var found []order.Prompt
-		for p := range promptsIn(g.data) {
-			if b := byID[p.caller]; b != nil && p.at >= oldest && b.includes(p) {
-				found = append(found, order.Prompt{Marks: order.Marks{Key: g.key, Marks: p.marks}, App: b.app, At: p.at, Flagged: p.flagged})
+		for p := range decodePrompts(seg.data) {
+			if subj := byID[p.caller]; subj != nil && p.at >= oldest && subj.includesPrompt(p) {
+				found = append(found, order.Prompt{
+					Marks:   order.Marks{Key: seg.key, Marks: p.marks},
+					App:     subj.app,
+					At:      p.at,
+					Flagged: p.flagged,
+				})
 			}
 		}
 		for _, k := range slices.Backward(found) {
-			if k.Flagged && len(flagged) < mostPrompts {
+			if k.Flagged && len(flagged) < maxPrompts {
 				flagged = append(flagged, k)
-			} else if len(others) < mostPrompts {
+			} else if len(others) < maxPrompts {
 				others = append(others, k)
 			}
-			if k.At < before && len(earlier) < mostPrompts {
+			if k.At < before && len(earlier) < maxPrompts {
 				earlier = append(earlier, k)
 			}
 		}
@@ -176,24 +195,26 @@ func (s *Store) promptsOf(subjects []*subject, before int64) []order.Prompt {
 	return slices.Concat(flagged, earlier, others)
 }
 
-const mostPrompts = 1024 // of subjects, among which different marks are looked for
+// maxPrompts limits each of the three groups that listPrompts returns.
+const maxPrompts = 1024
 
-// poolPrompts draws from the prompts of one application.
-func (s *Store) poolPrompts(q *order.SampleAsk, since int64) *likeness.Pool {
+// samplePrompts returns a sample of the prompts of one application.
+func (s *Store) samplePrompts(q *order.SampleAsk, since int64) *likeness.Pool {
 	callers := map[uint64]bool{}
-	s.each(func(c *caller) {
+	s.eachCaller(func(c *caller) {
 		if c.key == q.App.Key && c.org == q.App.Org {
 			callers[c.id] = true
 		}
 	})
-	pool, except := &likeness.Pool{Since: since}, indexWhole(q.Except)
-	_, oldest := s.oldest()
-	segments, _ := s.prompts.view()
-	for _, g := range segments {
-		if g.key != q.Key {
+	pool := &likeness.Pool{Since: since}
+	except := indexWhole(q.Except)
+	_, oldest := s.computeCutoffs()
+	segments, _ := s.prompts.snapshotSegments()
+	for _, seg := range segments {
+		if seg.key != q.Key {
 			continue
 		}
-		for p := range promptsIn(g.data) {
+		for p := range decodePrompts(seg.data) {
 			if callers[p.caller] && p.at >= oldest && !except[string(p.marks)] {
 				pool.Add(order.Prompt{Marks: order.Marks{Marks: p.marks}, At: p.at})
 			}
@@ -202,10 +223,10 @@ func (s *Store) poolPrompts(q *order.SampleAsk, since int64) *likeness.Pool {
 	return pool
 }
 
-// indexWhole returns the set of some prompts' fingerprints.
+// indexWhole returns the fingerprints of some prompts as a set.
 func indexWhole(prompts []order.Marks) map[string]bool {
 	set := map[string]bool{}
-	for _, m := range most(prompts, order.MaxLikeMarks) {
+	for _, m := range takeFirst(prompts, order.MaxLikeMarks) {
 		set[string(m.Marks)] = true
 	}
 	return set
@@ -217,15 +238,16 @@ func (s *Store) Name(q *order.NameAsk) *order.Name {
 	if s == nil || q.User == "" {
 		return out
 	}
-	s.drain()
-	user := s.userOf(q.User)
-	s.each(func(c *caller) {
+	s.drainQueue()
+	user := s.resolveUser(q.User)
+	s.eachCaller(func(c *caller) {
 		if c.user != user {
 			return
 		}
-		out.Name = cmp.Or(out.Name, short(c.name))
-		for _, name := range []string{short(c.name), short(c.refusedAs)} {
-			if name != "" && name != out.Name && !slices.Contains(out.Spellings, name) && len(out.Spellings) < order.MaxLikeSubjects {
+		out.Name = cmp.Or(out.Name, truncateName(c.name))
+		for _, name := range []string{truncateName(c.name), truncateName(c.refusedAs)} {
+			if name != "" && name != out.Name && !slices.Contains(out.Spellings, name) &&
+				len(out.Spellings) < order.MaxLikeSubjects {
 				out.Spellings = append(out.Spellings, name)
 			}
 		}

@@ -19,21 +19,21 @@ import (
 )
 
 const (
-	maxValue    = 160     // bytes of a trait; a longer one ends in a hash of the whole
-	lastCalled  = 5       // tools
-	maxRemember = 1 << 14 // networks and profiles whose texts are cached
+	maxValueBytes  = 160     // A longer value is truncated, and ends in a hash of the whole value.
+	maxCalledTools = 5       // A trait has the names of this many of the last tool calls.
+	maxCached      = 1 << 14 // maxCached limits each cache in scratchSpace.
 )
 
-// reader is the working memory in which calls become traits.
-type reader struct {
-	talk     turns.Conversation
-	texts    [][]byte
-	prompt   Prompt // of a call whose body came with its end
-	value    []byte
-	tools    []string
-	networks map[netip.Prefix]string
-	profiles map[profile]string
-	users    map[string]uint64 // pseudonyms by name, only while the queue is drained
+// scratchSpace holds the buffers and caches that are used to turn requests into traits.
+type scratchSpace struct {
+	conversation turns.Conversation
+	texts        [][]byte
+	prompt       Prompt // prompt is for a request whose body was passed to Add.
+	value        []byte
+	tools        []string
+	networks     map[netip.Prefix]string
+	profiles     map[profile]string
+	users        map[string]uint64 // users caches pseudonyms by name, but only while the queue is being drained.
 }
 
 // profile is the model and the settings of a request.
@@ -55,21 +55,21 @@ func (p profile) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// cached returns the value of a key, and makes it if the cache lacks it.
-func cached[K comparable, V any](cache *map[K]V, key K, text func(K) V) V {
+// getOrCompute returns the cached value for a key, and computes it if the cache lacks it. A full cache is emptied.
+func getOrCompute[K comparable, V any](cache *map[K]V, key K, compute func(K) V) V {
 	v, ok := (*cache)[key]
 	if !ok {
-		if *cache == nil || len(*cache) >= maxRemember {
+		if *cache == nil || len(*cache) >= maxCached {
 			*cache = map[K]V{}
 		}
-		v = text(key)
+		v = compute(key)
 		(*cache)[key] = v
 	}
 	return v
 }
 
-// network names a network by its pseudonym, in a form that cannot be taken for an address.
-func (s *Store) network(p netip.Prefix) string {
+// formatNetwork returns the pseudonym of a network, in a form that cannot be mistaken for an IP address.
+func (s *Store) formatNetwork(p netip.Prefix) string {
 	b := s.cfg.Pseudonyms.Prefix(p).Addr().AsSlice()
 	if len(b) == 4 {
 		return fmt.Sprintf("%d.%d.~%02x/24", b[0], b[1], b[2])
@@ -77,126 +77,160 @@ func (s *Store) network(p netip.Prefix) string {
 	return fmt.Sprintf("%x:%x:~%x/48", b[:2], b[2:4], b[4:6])
 }
 
-func (s *Store) number(name string) uint64 { return s.cfg.Pseudonyms.Number(correction.FoldUser(name)) }
+func (s *Store) pseudonymizeUser(name string) uint64 {
+	return s.cfg.Pseudonyms.Number(correction.FoldUser(name))
+}
 
-// storeTraits stores the traits of a request, and returns the ID of its sender. The caller holds s.work.
-func (s *Store) storeTraits(w *waiting) uint64 {
-	r, q, at := &s.reader, w.Request, w.End.UnixMilli()
-	org, key, name, user := short(q.Org), short(q.Key), "", uint64(0)
+// storeTraits stores the traits of a request, and returns the ID of its caller. s.drainMu must be held.
+func (s *Store) storeTraits(call *queuedCall) uint64 {
+	r := &s.scratch
+	q := call.Request
+	at := call.End.UnixMilli()
+	org := truncateName(q.Org)
+	key := truncateName(q.Key)
+	name := ""
+	user := uint64(0)
 	if len(q.Users) > 0 && q.Users[0] != "" {
-		name, user = q.Users[0], cached(&r.users, q.Users[0], s.number)
+		name = q.Users[0]
+		user = getOrCompute(&r.users, q.Users[0], s.pseudonymizeUser)
 	}
-	id := idOf(org, key, user)
+	id := hashCaller(org, key, user)
 	var called []string
-	if p := w.Prompt; p != nil {
-		if called = p.called; p.key == "" {
-			s.skipped(w.End)
+	if p := call.Prompt; p != nil {
+		called = p.called
+		if p.key == "" {
+			s.countSkipped(call.End)
 		} else if len(p.marks) > 0 {
-			s.prompts.add(p.key, prompt{caller: id, user: user, at: at, request: tagRequest(w.ID), flagged: w.flagged()}, p.marks)
+			s.prompts.addPrompt(p.key, prompt{
+				caller:  id,
+				user:    user,
+				at:      at,
+				request: tagRequest(call.ID),
+				flagged: call.isFlagged(),
+			}, p.marks)
 		}
 	}
 
-	h := s.shardOf(id)
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	c, grown := h.callers[id], 0
+	sh := s.findShard(id)
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	c := sh.callers[id]
+	grown := 0
 	if c == nil {
 		c = &caller{id: id, user: user, org: strings.Clone(org), key: strings.Clone(key), first: at}
-		h.callers[id], grown = c, c.weight()
+		sh.callers[id] = c
+		grown = c.countBytes()
 	}
-	if c.name == "" && len(name) <= maxName {
-		c.name, grown = strings.Clone(name), grown+len(name)
+	if c.name == "" && len(name) <= maxNameBytes {
+		c.name = strings.Clone(name)
+		grown += len(name)
 	}
-	c.first, c.last, c.requests = min(c.first, w.End.Add(-w.Took).UnixMilli()), max(c.last, at), c.requests+1
-	if w.NotServed {
+	c.first = min(c.first, call.End.Add(-call.Took).UnixMilli())
+	c.last = max(c.last, at)
+	c.requests++
+	if call.NotServed {
 		c.notServed++
-		if name != c.name && name != c.refusedAs && len(name) <= maxName { // a list may have only this spelling
-			c.refusedAs, grown = strings.Clone(name), grown+len(name)-len(c.refusedAs)
+		// A list may contain only this spelling of the name.
+		if name != c.name && name != c.refusedAs && len(name) <= maxNameBytes {
+			grown += len(name) - len(c.refusedAs)
+			c.refusedAs = strings.Clone(name)
 		}
 	}
-	c.flagged = c.flagged || w.flagged() || len(w.StoppedBy) > 0
-	c.model, c.tier, c.surface, c.country, c.addr, c.stoppedBy = w.Model, short(q.Tier), short(q.Surface), q.Country, q.IP, w.StoppedBy
+	c.flagged = c.flagged || call.isFlagged() || len(call.StoppedBy) > 0
+	c.model = call.Model
+	c.tier = truncateName(q.Tier)
+	c.surface = truncateName(q.Surface)
+	c.country = q.Country
+	c.addr = q.IP
+	c.stoppedBy = call.StoppedBy
 
-	see := func(kind uint8, prefix string, names ...string) { grown += c.see(kind, r.join(prefix, names), at) }
-	for _, id := range w.Filters {
-		see(kindFilter, "", id)
+	record := func(kind uint8, prefix string, names ...string) {
+		grown += c.recordTrait(kind, r.formatValue(prefix, names), at)
 	}
-	if w.Category != "" {
-		see(kindFilter, "refused by the provider: ", w.Category)
+	for _, id := range call.Filters {
+		record(kindFilter, "", id)
+	}
+	if call.Category != "" {
+		record(kindFilter, "refused by the provider: ", call.Category)
 	}
 	if len(q.Tools) > 0 {
 		r.tools = append(r.tools[:0], q.Tools...)
 		slices.Sort(r.tools)
-		see(kindTools, "offers ", slices.Compact(r.tools)...)
+		record(kindTools, "offers ", slices.Compact(r.tools)...)
 	}
 	if len(called) > 0 {
-		see(kindTools, "called ", called...)
+		record(kindTools, "called ", called...)
 	}
 	if q.IP.IsValid() {
-		see(kindNetwork, "", cached(&r.networks, networkOf(q.IP), s.network))
+		record(kindNetwork, "", getOrCompute(&r.networks, maskToNetwork(q.IP), s.formatNetwork))
 	}
 	if org != "" {
-		see(kindAccount, order.OrgTrait, org)
+		record(kindAccount, order.OrgTrait, org)
 	}
-	for _, a := range q.Attributes[:min(len(q.Attributes), perKind-1)] {
+	for _, a := range q.Attributes[:min(len(q.Attributes), maxTraitsPerKind-1)] {
 		if !strings.HasSuffix(a, "=") {
-			see(kindAccount, "", a)
+			record(kindAccount, "", a)
 		}
 	}
-	for _, use := range q.UseCases[:min(len(q.UseCases), perKind/2)] {
-		see(kindUse, "declares ", use)
+	for _, use := range q.UseCases[:min(len(q.UseCases), maxTraitsPerKind/2)] {
+		record(kindUse, "declares ", use)
 	}
-	see(kindUse, "", cached(&r.profiles, profile{w.Model, q.Features, q.OutputTokens, q.Temperature}, profile.String))
-	h.changed(c, grown)
+	settings := profile{call.Model, q.Features, q.OutputTokens, q.Temperature}
+	record(kindUse, "", getOrCompute(&r.profiles, settings, profile.String))
+	sh.markChanged(c, grown)
 	return id
 }
 
-// join returns the value of a trait: valid UTF-8 of at most maxValue bytes, until the next call.
-func (r *reader) join(prefix string, names []string) []byte {
+// formatValue returns the value of a trait as valid UTF-8 of at most maxValueBytes. The result is valid until the
+// next call.
+func (r *scratchSpace) formatValue(prefix string, names []string) []byte {
 	b := append(r.value[:0], prefix...)
 	for i, name := range names {
 		if i > 0 {
 			b = append(b, ", "...)
 		}
-		b = append(b, short(name)...)
+		b = append(b, truncateName(name)...)
 	}
 	r.value = b
-	if len(b) <= maxValue && utf8.Valid(b) {
+	if len(b) <= maxValueBytes && utf8.Valid(b) {
 		return b
 	}
-	sum := hash(0, b)
-	return fmt.Appendf(bytes.ToValidUTF8(b[:min(len(b), maxValue-16)], nil), "… (%08x)", uint32(sum>>32))
+	sum := extendHash(0, b)
+	return fmt.Appendf(bytes.ToValidUTF8(b[:min(len(b), maxValueBytes-16)], nil), "… (%08x)", uint32(sum>>32))
 }
 
-// read replaces a prompt's body by its marks and the tools that were called last. The caller holds s.work.
-func (s *Store) read(p *Prompt) {
+// fingerprintBody replaces a prompt's body with its marks and the tools that were called last. s.drainMu must be
+// held.
+func (s *Store) fingerprintBody(p *Prompt) {
 	if p.body == nil {
 		return
 	}
-	r := &s.reader
-	r.talk.Read(*p.body)
-	p.key, p.called = "", append(p.called[:0], r.talk.Called[max(len(r.talk.Called)-lastCalled, 0):]...)
-	if key := s.terms.Load().current(); key != nil { // else the control plane has not been reached yet
-		r.texts = mark.AppendEnds(r.texts[:0], r.talk.Texts)
-		p.key, p.marks = key.ID(), key.Append(p.marks[:0], r.texts...)
+	r := &s.scratch
+	r.conversation.Read(*p.body)
+	p.key = ""
+	p.called = append(p.called[:0], r.conversation.Called[max(len(r.conversation.Called)-maxCalledTools, 0):]...)
+	if key := s.terms.Load().currentKey(); key != nil { // There is no key until the gateway has reached the control plane.
+		r.texts = mark.AppendEnds(r.texts[:0], r.conversation.Texts)
+		p.key = key.ID()
+		p.marks = key.Append(p.marks[:0], r.texts...)
 	}
-	bodies[bits.Len(uint(len(*p.body)))].Put(p.body)
+	bodyBuffers[bits.Len(uint(len(*p.body)))].Put(p.body)
 	p.body = nil
 }
 
-// short returns a name as the record stores it.
-func short(name string) string {
-	return strings.ToValidUTF8(name[:min(len(name), maxName)], "\ufffd")
+// truncateName returns a name as the request history stores it.
+func truncateName(name string) string {
+	return strings.ToValidUTF8(name[:min(len(name), maxNameBytes)], "\ufffd")
 }
 
-// idOf identifies a caller on all gateways. It is never 0.
-func idOf(org, key string, user uint64) uint64 {
-	h := hash(hash(user, org), key)
+// hashCaller returns a caller's ID, which is the same on all gateways. It is never 0.
+func hashCaller(org, key string, user uint64) uint64 {
+	h := extendHash(extendHash(user, org), key)
 	return max(h^h>>32, 1)
 }
 
-// hash continues an FNV-1a hash, and ends the text with a byte that UTF-8 does not have.
-func hash[T string | []byte](h uint64, text T) uint64 {
+// extendHash adds a text to an FNV-1a hash. It ends the text with a byte that cannot occur in UTF-8.
+func extendHash[T string | []byte](h uint64, text T) uint64 {
 	const basis, prime = 14695981039346656037, 1099511628211
 	h ^= basis
 	for i := range len(text) {
@@ -205,8 +239,8 @@ func hash[T string | []byte](h uint64, text T) uint64 {
 	return (h ^ 0xff) * prime
 }
 
-// pseudonym returns a user's pseudonym as text; "" for 0.
-func pseudonym(user uint64) string {
+// formatPseudonym returns a user's pseudonym as text, or "" for 0.
+func formatPseudonym(user uint64) string {
 	if user == 0 {
 		return ""
 	}
@@ -215,8 +249,8 @@ func pseudonym(user uint64) string {
 	return "~" + hex.EncodeToString(raw[:])
 }
 
-// userOf returns the pseudonym of a user who is given by pseudonym or by name; 0 for "".
-func (s *Store) userOf(user string) uint64 {
+// resolveUser returns the pseudonym of a user who is given by pseudonym or by name. It returns 0 for "".
+func (s *Store) resolveUser(user string) uint64 {
 	if user == "" {
 		return 0
 	}

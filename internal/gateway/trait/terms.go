@@ -12,44 +12,45 @@ import (
 	"andon/order"
 )
 
-// terms is what the control plane has said about keeping traits. It is immutable.
+// terms holds the control plane's rules for keeping traits. It is immutable.
 type terms struct {
-	Began   time.Time          `json:"began"` // when the store was created
+	Began   time.Time          `json:"began"` // Began is when the store was created.
 	Version string             `json:"version"`
 	Keep    int64              `json:"keep_seconds"`
-	Secrets [][]byte           `json:"secrets"` // of the keys for marks; the last is the current one
-	Erased  []order.ErasedUser `json:"erased"`  // these are done
+	Secrets [][]byte           `json:"secrets"` // Secrets has the keys for marks. The last is the current one.
+	Erased  []order.ErasedUser `json:"erased"`  // Erased lists the erasures that are complete.
 
-	keys []*mark.Key // of Secrets
+	keys []*mark.Key // These keys are derived from Secrets.
 }
 
-// withSecrets returns a copy with other keys.
+// withSecrets returns a copy of the terms with other keys.
 func (t terms) withSecrets(secrets [][]byte) *terms {
-	t.Secrets, t.keys = secrets, nil
+	t.Secrets = secrets
+	t.keys = nil
 	for _, secret := range secrets {
 		t.keys = append(t.keys, mark.NewKey(secret))
 	}
 	return &t
 }
 
-// current returns the key for new marks; nil if there is none yet.
-func (t *terms) current() *mark.Key {
+// currentKey returns the key for new marks, or nil if there is none yet.
+func (t *terms) currentKey() *mark.Key {
 	if len(t.keys) == 0 {
 		return nil
 	}
 	return t.keys[len(t.keys)-1]
 }
 
-// secret returns the secret of a key; nil if it is not held.
-func (t *terms) secret(id string) []byte {
+// findSecret returns the secret of the key with an ID, or nil if the terms lack it.
+func (t *terms) findSecret(id string) []byte {
 	if i := slices.IndexFunc(t.keys, func(k *mark.Key) bool { return k.ID() == id }); i >= 0 {
 		return t.Secrets[i]
 	}
 	return nil
 }
 
-// oldest returns the times before which traits and prompts are not kept, in Unix ms.
-func (s *Store) oldest() (traits, prompts int64) {
+// computeCutoffs returns the times before which traits and prompts are not kept, in Unix milliseconds.
+func (s *Store) computeCutoffs() (traits, prompts int64) {
 	now := s.cfg.Now().UnixMilli()
 	if keep := s.terms.Load().Keep; keep > 0 {
 		traits = now - keep*1000
@@ -57,19 +58,18 @@ func (s *Store) oldest() (traits, prompts int64) {
 	return traits, max(traits, now-s.cfg.KeepPrompts.Milliseconds())
 }
 
-// termsEvery is how often the control plane is asked for changes.
-const termsEvery = 5 * time.Second
+// termsInterval is how often the gateway asks the control plane for new terms.
+const termsInterval = 5 * time.Second
 
-// Follow asks the control plane how traits are to be kept, until ctx ends. Without an answer the
-// last terms stay.
+// Follow polls the control plane for the terms until ctx ends. While it gets no response, the last terms stay active.
 func (s *Store) Follow(ctx context.Context, gateway string, ask func(ctx context.Context, data []byte) ([]byte, error)) {
 	if s == nil {
 		return
 	}
-	s.open.Do(s.load)
-	for wait := 25 * time.Millisecond; ; wait = min(2*wait, termsEvery) {
-		if s.askTerms(ctx, gateway, ask) {
-			wait = termsEvery
+	s.loadOnce.Do(s.loadFiles)
+	for wait := 25 * time.Millisecond; ; wait = min(2*wait, termsInterval) {
+		if s.fetchTerms(ctx, gateway, ask) {
+			wait = termsInterval
 		}
 		select {
 		case <-ctx.Done():
@@ -79,8 +79,8 @@ func (s *Store) Follow(ctx context.Context, gateway string, ask func(ctx context
 	}
 }
 
-func (s *Store) askTerms(ctx context.Context, gateway string, ask func(context.Context, []byte) ([]byte, error)) (answered bool) {
-	ctx, cancel := context.WithTimeout(ctx, termsEvery)
+func (s *Store) fetchTerms(ctx context.Context, gateway string, ask func(context.Context, []byte) ([]byte, error)) (answered bool) {
+	ctx, cancel := context.WithTimeout(ctx, termsInterval)
 	defer cancel()
 	data, err := json.Marshal(order.TraitTermsAsk{Gateway: gateway, Have: s.terms.Load().Version})
 	if err == nil {
@@ -94,70 +94,76 @@ func (s *Store) askTerms(ctx context.Context, gateway string, ask func(context.C
 	return true
 }
 
-// Apply puts terms in force, unless their version is. What they erase or no longer keep is deleted
-// from memory and disk before it returns.
+// Apply activates new terms, unless their version is already active. Before it returns, it deletes from memory and
+// disk whatever the terms erase or no longer keep.
 func (s *Store) Apply(got *order.TraitTerms) {
 	if s == nil {
 		return
 	}
-	s.open.Do(s.load)
+	s.loadOnce.Do(s.loadFiles)
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
 	next := *s.terms.Load()
 	if next.Version == got.Version {
 		return
 	}
-	// An erasure is done once, whatever the clocks say: the user may call again afterwards.
-	done, users := map[order.ErasedUser]bool{}, map[uint64]bool{}
+	// Each erasure is carried out only once, whatever the clocks say, because the user may send new requests
+	// afterwards.
+	done := map[order.ErasedUser]bool{}
+	users := map[uint64]bool{}
 	for _, e := range next.Erased {
 		done[order.ErasedUser{User: e.User, At: e.At.UTC()}] = true
 	}
 	for _, e := range got.Erased {
 		if e.User != "" && !done[order.ErasedUser{User: e.User, At: e.At.UTC()}] {
-			users[s.userOf(e.User)] = true
+			users[s.resolveUser(e.User)] = true
 		}
 	}
 	if len(users) > 0 {
-		s.erase(users)
+		s.eraseUsers(users)
 		if s.cfg.Erase != nil {
 			s.cfg.Erase(users)
 		}
 	}
 	secrets := next.Secrets
 	if len(got.MarkKey) > 0 {
-		secrets = append(slices.DeleteFunc(slices.Clone(secrets), func(k []byte) bool { return bytes.Equal(k, got.MarkKey) }), got.MarkKey)
+		secrets = slices.DeleteFunc(slices.Clone(secrets), func(k []byte) bool { return bytes.Equal(k, got.MarkKey) })
+		secrets = append(secrets, got.MarkKey)
 	}
-	next.Version, next.Keep, next.Erased = got.Version, got.Keep, got.Erased
+	next.Version = got.Version
+	next.Keep = got.Keep
+	next.Erased = got.Erased
 	s.terms.Store(next.withSecrets(secrets))
-	s.disk.termsDirty, s.disk.swept, s.disk.failed = true, time.Time{}, time.Time{}
-	s.writeLocked()
+	s.disk.termsDirty = true
+	s.disk.swept = time.Time{}
+	s.disk.failed = time.Time{}
+	s.writeFilesLocked()
 }
 
-func (s *Store) erase(users map[uint64]bool) {
-	s.drain()
-	s.prompts.erase(users)
-	s.eachShard(func(h *shard) {
-		for _, c := range h.callers {
+func (s *Store) eraseUsers(users map[uint64]bool) {
+	s.drainQueue()
+	s.prompts.eraseUsers(users)
+	s.eachShard(func(sh *shard) {
+		for _, c := range sh.callers {
 			if users[c.user] {
-				h.remove(c)
+				sh.removeCaller(c)
 			}
 		}
 	})
 }
 
-// sweep deletes what is too old, and the keys that no prompt needs any more. The caller holds
-// s.disk.mu.
-func (s *Store) sweep() {
-	traits, prompts := s.oldest()
-	s.eachShard(func(h *shard) { h.expire(traits) })
-	s.work.Lock() // no prompt is being marked under a key that goes
-	defer s.work.Unlock()
-	s.prompts.expire(prompts)
+// deleteExpired deletes the data that is too old, and the keys that no prompt needs any more. s.disk.mu must be held.
+func (s *Store) deleteExpired() {
+	traits, prompts := s.computeCutoffs()
+	s.eachShard(func(sh *shard) { sh.deleteBefore(traits) })
+	s.drainMu.Lock() // The lock ensures that no prompt is being fingerprinted with a key that is deleted.
+	defer s.drainMu.Unlock()
+	s.prompts.deleteBefore(prompts)
 	t := s.terms.Load()
-	segments, _ := s.prompts.view()
+	segments, _ := s.prompts.snapshotSegments()
 	var kept [][]byte
 	for i, k := range t.keys {
-		if k == t.current() || slices.ContainsFunc(segments, func(g segment) bool { return g.key == k.ID() }) {
+		if k == t.currentKey() || slices.ContainsFunc(segments, func(seg segment) bool { return seg.key == k.ID() }) {
 			kept = append(kept, t.Secrets[i])
 		}
 	}
