@@ -18,102 +18,109 @@ import (
 	"andon/signaltype"
 )
 
-// An hour is unusual if it has factor times the use of the busiest hour in the last days, and at
-// least the floor.
+// An hour is unusual if its usage is at least minUnusual, and at least unusualFactor times that of the busiest hour
+// in the last baselineDays.
 const (
-	factor       = 10
-	days         = 7
-	maxBaselines = 1 << 17
-	baselineFile = "baselines-1"
+	unusualFactor = 10
+	baselineDays  = 7
+	maxBaselines  = 1 << 17
+	baselineFile  = "baselines-1"
 )
 
 var (
 	metricNames = [...]string{signaltype.Requests, signaltype.Tokens}
-	floor       = use{1000, 1_000_000}
+	minUnusual  = usage{1000, 1_000_000}
 )
 
-// use is an amount of each of metricNames.
-type use [len(metricNames)]int64
+// usage has an amount for each of metricNames.
+type usage [len(metricNames)]int64
 
-func (u *use) raise(to use) {
+func (u *usage) raiseTo(to usage) {
 	for i := range u {
 		u[i] = max(u[i], to[i])
 	}
 }
 
-// baseline is what is usual for an end user. Hours count from 1970. It is stored as it is.
+// baseline describes the usual traffic of an end user. Hours are counted from 1970. The struct is stored in binary
+// form, so the order and the types of its fields must not change.
 type baseline struct {
 	ID          uint64
-	First, Hour int32         // when it was first and last seen
-	Used        use           // in Hour
-	Told        bool          // Hour is unusual
-	User        bool          // false for an API key, which earlier releases stored too
-	Peaks       [days + 1]use // the busiest hour of each day, by its number modulo the length
+	First, Hour int32                   // These are the hours in which the user was first and last seen.
+	Used        usage                   // Used is the usage in Hour.
+	Told        bool                    // Told means that Hour was reported as unusual.
+	User        bool                    // User is false for an API key, which earlier releases also stored.
+	Peaks       [baselineDays + 1]usage // Peaks has the busiest hour of each day, by the day's number modulo the length.
 
-	// Unusual hours become usual only after a day, so that misuse that goes on is reported each hour.
-	Held      use
+	// Unusual hours are added to Peaks only after a day, so that ongoing misuse is reported every hour. Until then,
+	// Held has their maximum.
+	Held      usage
 	HeldSince int32
 }
 
-// baselines has the baselines of end users, for traffic.unusual. They are stored each hour and
-// at a stop, so that a restart does not begin another first day.
+// baselines holds the baselines of end users, for the signal traffic.unusual. They are saved every hour and at
+// shutdown, so that a restart does not cause another day without reports.
 type baselines struct {
-	path    string
-	log     *slog.Logger
-	started time.Time
-	of      map[uint64]*baseline
-	kept    int32 // the hour in which they were last stored
-	storing sync.Mutex
+	path      string
+	log       *slog.Logger
+	started   time.Time
+	byID      map[uint64]*baseline
+	savedHour int32 // savedHour is the hour in which the baselines were last saved.
+	saving    sync.Mutex
 }
 
-// hour returns the number of an hour. Setting the wall clock does not change it while the gateway runs.
-func (t *baselines) hour(now time.Time) int32 {
-	return int32((t.started.Unix() + int64(now.Sub(t.started)/time.Second)) / 3600)
+// toHour returns the number of the hour that contains now. Changes to the wall clock do not affect it while the
+// gateway runs.
+func (bs *baselines) toHour(now time.Time) int32 {
+	return int32((bs.started.Unix() + int64(now.Sub(bs.started)/time.Second)) / 3600)
 }
 
-func (t *baselines) open(cfg Config, now time.Time) {
-	t.path, t.log, t.started, t.of = filepath.Join(cfg.Dir, baselineFile), cfg.Log, now, map[uint64]*baseline{}
-	t.kept = t.hour(now)
-	data, err := os.ReadFile(t.path)
+func (bs *baselines) loadFile(cfg Config, now time.Time) {
+	bs.path = filepath.Join(cfg.Dir, baselineFile)
+	bs.log = cfg.Log
+	bs.started = now
+	bs.byID = map[uint64]*baseline{}
+	bs.savedHour = bs.toHour(now)
+	data, err := os.ReadFile(bs.path)
 	all := make([]baseline, min(len(data)/binary.Size(baseline{}), maxBaselines))
 	if err == nil && len(all) > 0 {
 		_, err = binary.Decode(data, binary.LittleEndian, all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.log.Warn("cannot read the traffic baselines of users, so traffic.unusual is not reported for a day", "error", err)
+		bs.log.Warn("cannot read the traffic baselines of users, so traffic.unusual is not reported for a day", "error",
+			err)
 		return
 	}
 	for i := range all {
-		if b := &all[i]; b.User && b.Hour >= 0 && b.Hour <= t.kept { // else the clock was wrong
-			t.of[b.ID] = b
+		if b := &all[i]; b.User && b.Hour >= 0 && b.Hour <= bs.savedHour { // An hour outside this range comes from a wrong clock.
+			bs.byID[b.ID] = b
 		}
 	}
 }
 
-// keep stores the baselines in the background, once an hour.
-func (t *baselines) keep(now time.Time) {
-	if hour := t.hour(now); hour != t.kept && t.storing.TryLock() {
-		t.kept = hour
-		go t.store(t.snapshot())
+// saveHourly saves the baselines in the background if a new hour has begun.
+func (bs *baselines) saveHourly(now time.Time) {
+	if hour := bs.toHour(now); hour != bs.savedHour && bs.saving.TryLock() {
+		bs.savedHour = hour
+		go bs.writeFile(bs.takeSnapshot())
 		// A map whose entries are replaced at random keeps growing, and never shrinks.
-		compact := make(map[uint64]*baseline, len(t.of))
-		maps.Copy(compact, t.of)
-		t.of = compact
+		compact := make(map[uint64]*baseline, len(bs.byID))
+		maps.Copy(compact, bs.byID)
+		bs.byID = compact
 	}
 }
 
-// close stores the baselines, and waits for it.
-func (t *baselines) close() {
-	t.storing.Lock()
-	t.store(t.snapshot())
+// saveAndWait saves the baselines, and returns when they are written.
+func (bs *baselines) saveAndWait() {
+	bs.saving.Lock()
+	bs.writeFile(bs.takeSnapshot())
 }
 
-// snapshot forgets the baselines that are too old, and returns a copy of the others.
-func (t *baselines) snapshot() []baseline {
-	all := make([]baseline, 0, len(t.of))
-	for id, b := range t.of {
-		if t.kept-b.Hour > days*24 {
-			delete(t.of, id)
+// takeSnapshot deletes the baselines that are too old, and returns a copy of the others.
+func (bs *baselines) takeSnapshot() []baseline {
+	all := make([]baseline, 0, len(bs.byID))
+	for id, b := range bs.byID {
+		if bs.savedHour-b.Hour > baselineDays*24 {
+			delete(bs.byID, id)
 		} else {
 			all = append(all, *b)
 		}
@@ -121,55 +128,71 @@ func (t *baselines) snapshot() []baseline {
 	return all
 }
 
-// store writes baselines, and releases storing.
-func (t *baselines) store(all []baseline) {
-	defer t.storing.Unlock()
+// writeFile writes the baselines to disk, and unlocks bs.saving.
+func (bs *baselines) writeFile(all []baseline) {
+	defer bs.saving.Unlock()
 	if len(all) == 0 {
 		return
 	}
 	data, err := binary.Append(nil, binary.LittleEndian, all)
 	if err == nil {
-		err = durable.WriteFile(t.path, data, 0o600)
+		err = durable.WriteFile(bs.path, data, 0o600)
 	}
 	if err != nil {
-		t.log.Warn("cannot store the traffic baselines of users", "error", err)
+		bs.log.Warn("cannot store the traffic baselines of users", "error", err)
 	}
 }
 
-// add counts a signal of the type traffic.calls, and returns what is unusual because of it.
-func (t *baselines) add(calls *order.GatewaySignal, now time.Time) (out []order.GatewaySignal) {
+// countTraffic counts a signal of the type traffic.calls. It returns a traffic.unusual signal if that makes the hour
+// unusual.
+func (bs *baselines) countTraffic(calls *order.GatewaySignal, now time.Time) (out []order.GatewaySignal) {
 	if calls.User == "" {
 		return nil
 	}
-	hour, h := t.hour(now), fnv.New64a()
+	hour := bs.toHour(now)
+	h := fnv.New64a()
 	h.Write([]byte("user\x00" + calls.Org + "\x00" + calls.User))
-	b := t.find(h.Sum64(), hour)
+	b := bs.findOrCreate(h.Sum64(), hour)
 	if b == nil {
 		return nil
 	}
-	if m, usual, ok := b.add(use{calls.Count, calls.Amounts[signaltype.Tokens] / signaltype.Unit}, hour); ok {
-		out = append(out, order.GatewaySignal{Type: signaltype.TrafficUnusual, Source: sourceTraffic, Count: 1, Org: calls.Org, Key: calls.Key, User: calls.User,
-			Data: map[string]string{"by": "user", "metric": metricNames[m], "used": strconv.FormatInt(b.Used[m], 10), "usual": strconv.FormatInt(usual, 10)}})
+	if m, usual, ok := b.addUsage(usage{calls.Count, calls.Amounts[signaltype.Tokens] / signaltype.Unit}, hour); ok {
+		out = append(out, order.GatewaySignal{
+			Type:   signaltype.TrafficUnusual,
+			Source: sourceTraffic,
+			Count:  1,
+			Org:    calls.Org,
+			Key:    calls.Key,
+			User:   calls.User,
+			Data: map[string]string{
+				"by":     "user",
+				"metric": metricNames[m],
+				"used":   strconv.FormatInt(b.Used[m], 10),
+				"usual":  strconv.FormatInt(usual, 10),
+			},
+		})
 	}
 	return out
 }
 
-// find returns a baseline, which may be new. If the table is full, a user who is younger than a
-// day makes room, so that invented names displace no baseline that can report; else it returns nil.
-func (t *baselines) find(id uint64, hour int32) *baseline {
-	b := t.of[id]
-	if b != nil && hour-b.Hour <= days*24 {
+// findOrCreate returns a user's baseline, which may be new. If the table is full, it evicts a user who was first seen
+// within the last day, so that invented names cannot displace an established baseline. It returns nil if it finds no
+// such user.
+func (bs *baselines) findOrCreate(id uint64, hour int32) *baseline {
+	b := bs.byID[id]
+	if b != nil && hour-b.Hour <= baselineDays*24 {
 		return b
 	}
-	if b == nil && len(t.of) >= maxBaselines {
+	if b == nil && len(bs.byID) >= maxBaselines {
 		tried := 0
-		for other, o := range t.of { // in random order
+		for other, o := range bs.byID { // A map is iterated in random order.
 			if hour-o.First <= 24 {
-				delete(t.of, other)
-				b = o // used again, since those that were read from the file can only be freed all at once
+				delete(bs.byID, other)
+				b = o // The memory is reused, because baselines from the file can only be freed all at once.
 				break
 			}
-			if tried++; tried == 16 {
+			tried++
+			if tried == 16 {
 				return nil
 			}
 		}
@@ -178,45 +201,52 @@ func (t *baselines) find(id uint64, hour int32) *baseline {
 		b = new(baseline)
 	}
 	*b = baseline{ID: id, First: hour, Hour: hour, User: true}
-	t.of[id] = b
+	bs.byID[id] = b
 	return b
 }
 
-// add counts use. If that makes the hour unusual, it returns the metric and its usual amount.
-func (b *baseline) add(used use, hour int32) (metric int, usual int64, unusual bool) {
+// addUsage counts usage in an hour. If that makes the hour unusual, it returns the metric and its usual amount.
+func (b *baseline) addUsage(used usage, hour int32) (metric int, usual int64, unusual bool) {
 	if hour != b.Hour {
-		b.turn(hour)
+		b.startHour(hour)
 	}
-	var peak use
+	var peak usage
 	for _, p := range b.Peaks {
-		peak.raise(p)
+		peak.raiseTo(p)
 	}
 	for m := range used {
 		b.Used[m] = signaltype.Sum(b.Used[m], used[m])
-		if !b.Told && hour-b.First > 24 && b.Used[m] >= floor[m] && b.Used[m]/factor >= peak[m] {
-			metric, usual, unusual, b.Told = m, peak[m], true, true
+		if !b.Told && hour-b.First > 24 && b.Used[m] >= minUnusual[m] && b.Used[m]/unusualFactor >= peak[m] {
+			metric = m
+			usual = peak[m]
+			unusual = true
+			b.Told = true
 		}
 	}
 	return metric, usual, unusual
 }
 
-// turn ends the current hour, and begins a later one.
-func (b *baseline) turn(hour int32) {
-	day := func(d int32) *use { return &b.Peaks[int(d)%len(b.Peaks)] }
+// startHour ends the current hour, and begins a later one.
+func (b *baseline) startHour(hour int32) {
+	day := func(d int32) *usage { return &b.Peaks[int(d)%len(b.Peaks)] }
 	switch {
 	case !b.Told:
-		day(b.Hour / 24).raise(b.Used)
+		day(b.Hour / 24).raiseTo(b.Used)
 	case b.HeldSince == 0:
-		b.Held, b.HeldSince = b.Used, b.Hour
+		b.Held = b.Used
+		b.HeldSince = b.Hour
 	default:
-		b.Held.raise(b.Used)
+		b.Held.raiseTo(b.Used)
 	}
 	if b.HeldSince != 0 && hour-b.HeldSince >= 24 {
-		day(b.Hour / 24).raise(b.Held)
-		b.Held, b.HeldSince = use{}, 0
+		day(b.Hour / 24).raiseTo(b.Held)
+		b.Held = usage{}
+		b.HeldSince = 0
 	}
 	for d := b.Hour/24 + 1; d <= hour/24; d++ {
-		*day(d) = use{}
+		*day(d) = usage{}
 	}
-	b.Hour, b.Used, b.Told = hour, use{}, false
+	b.Hour = hour
+	b.Used = usage{}
+	b.Told = false
 }

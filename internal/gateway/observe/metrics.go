@@ -10,10 +10,22 @@ type metrics struct {
 
 func newMetrics() metrics {
 	return metrics{
-		sent:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_signals_sent_total", Help: "Traffic observations (signals) that the gateway has delivered to the control plane, by signal type."}, []string{"type"}),
-		lost:    prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_signals_lost_total", Help: "Traffic observations (signals) that the gateway dropped because its buffer was full, by signal type."}, []string{"type"}),
-		unnamed: prometheus.NewCounter(prometheus.CounterOpts{Name: "andon_signals_unnamed_total", Help: "Traffic observations (signals) that were counted without the caller's identity because buffer space was low."}),
-		waiting: prometheus.NewGauge(prometheus.GaugeOpts{Name: "andon_signals_waiting_bytes", Help: "Bytes of traffic observations (signals) that are waiting for delivery to the control plane."}),
+		sent: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "andon_signals_sent_total",
+			Help: "Traffic observations (signals) that the gateway has delivered to the control plane, by signal type.",
+		}, []string{"type"}),
+		lost: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "andon_signals_lost_total",
+			Help: "Traffic observations (signals) that the gateway dropped because its buffer was full, by signal type.",
+		}, []string{"type"}),
+		unnamed: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "andon_signals_unnamed_total",
+			Help: "Traffic observations (signals) that were counted without the caller's identity because buffer space was low.",
+		}),
+		waiting: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "andon_signals_waiting_bytes",
+			Help: "Bytes of traffic observations (signals) that are waiting for delivery to the control plane.",
+		}),
 	}
 }
 

@@ -1,21 +1,21 @@
-// Package observe turns what a gateway sees of its calls into signals, and delivers them to the
-// control plane, where triggers count them.
+// Package observe turns a gateway's observations of requests into signals, and delivers them to the control plane,
+// where triggers count them.
 //
 // Guarantees:
-//   - A call pays one copy into a lock-free queue, and never waits. A worker does the rest:
-//     pseudonyms, sums, baselines and batches.
-//   - What is alike within 100 ms is one signal with a count: a caller who repeats a call in a
+//   - A request pays for one copy into a lock-free queue, and never waits. A worker computes the pseudonyms, sums,
+//     baselines and batches.
+//   - Identical observations within 100 ms become one signal with a count, so a caller who repeats a request in a
 //     loop causes ten signals a second.
-//   - Each observation is counted once by the control plane, or reported there as lost. Batches that
-//     the control plane has not confirmed wait on disk, up to 64 MiB, and across restarts. Beyond
-//     that, signals lose their callers and keep their counts.
-//   - A gateway that is killed loses the last two seconds, and the last ten of traffic.calls. Its
-//     next start reports that gap.
-//   - Signals are dated by their age, on the monotonic clock. The wall clock only measures how long
-//     a gateway was down.
+//   - The control plane counts each observation exactly once, or is told that it was lost. Batches that the control
+//     plane has not confirmed wait on disk, up to 64 MiB, and survive a restart. Beyond that size, signals lose their
+//     callers but keep their counts.
+//   - A gateway that is killed loses the last two seconds of signals, and the last ten seconds of traffic.calls. It
+//     reports that gap at its next start.
+//   - Signals are dated by their age on the monotonic clock. The wall clock is used only to measure how long a
+//     gateway was down.
 //   - Memory is bounded, whatever names callers invent.
 //
-// Add, AddFor, Ended and Register may be called on a nil *Collector: it observes nothing.
+// Add, AddFor, Ended and Register may be called on a nil *Collector, which observes nothing.
 package observe
 
 import (
@@ -31,109 +31,116 @@ import (
 	"andon/signaltype"
 )
 
-// Config is what a Collector needs.
+// Config holds the settings of a Collector.
 type Config struct {
 	Gateway   string
-	Boot      string                   // has to differ with each start
-	Dir       string                   // for batches that wait, and for baselines
-	Pseudonym func(user string) string // of an end user, as signals name it
+	Boot      string                   // Boot must be different for each start of the gateway.
+	Dir       string                   // Dir is the folder for queued batches and for baselines.
+	Pseudonym func(user string) string // Pseudonym returns the name by which signals refer to an end user.
 	Log       *slog.Logger
 }
 
-// Call is a call that has ended.
+// Call is a request that has ended.
 type Call struct {
 	Model, Org, Key string
-	User            string // the name, not the pseudonym
+	User            string // User is the name, not the pseudonym.
 	Outcome         string
-	Request         string // its id
+	Request         string // Request is the request's ID.
 	Tokens          int64
 	ToolCalls       int64
-	Spend           float64 // USD
-	Session         Session // zero: it offers no tools
+	Spend           float64 // Spend is in US dollars.
+	Session         Session // Session is zero if the request offers no tools.
 }
 
-// Session is what connects a call with the earlier ones of its agent. The first member that is set counts.
+// Session connects a request with the earlier requests of its agent session. The first of ID, Continues and
+// Conversation that is set identifies the session.
 type Session struct {
-	ID           string // that the caller sent
-	Continues    string // the provider's id of what the call continues
-	Conversation uint64 // hash of the caller and the first message
-	Begins       bool   // the call has no earlier turns
-	Answer       string // by which a later call can continue this one, in the form of Continues
+	ID           string // ID is the session ID that the caller sent.
+	Continues    string // Continues is the provider's ID of what the request continues.
+	Conversation uint64 // Conversation is a hash of the caller and the first message.
+	Begins       bool   // Begins means that the request has no earlier turns.
+	Answer       string // Answer is the value of Continues in a request that continues this one.
 }
 
-// sight is an observation with its time.
-type sight struct {
+// observation is a signal that is not in a batch yet, with its time.
+type observation struct {
 	order.GatewaySignal
-	user string // the name, if User is not set yet
+	user string // user is the user's name, until User is set to its pseudonym.
 	at   time.Time
 }
 
-// Collector collects the observations of one gateway. Its methods are safe for concurrent use, but
-// Collect and Deliver run once each.
+// Collector collects the observations of one gateway. Its methods are safe for concurrent use, but only one goroutine
+// may run Collect, and only one may run Deliver.
 type Collector struct {
-	calls  *queue.Queue[Call]
-	sights *queue.Queue[sight] // apart from calls, which must not crowd them out
-	awake  atomic.Bool
-	wake   chan struct{}
-	missed *xsync.Map[string, *atomic.Int64] // by type: observations that found their queue full
+	calls        *queue.Queue[Call]
+	observations *queue.Queue[observation] // This queue is separate, so that requests cannot crowd it out.
+	awake        atomic.Bool
+	wake         chan struct{}
+	missed       *xsync.Map[string, *atomic.Int64] // This counts, by type, what was dropped because a queue was full.
 
 	worker  worker
 	outbox  outbox
-	sealed  chan batch // from the worker to the outbox; closed when the worker has ended
+	batches chan batch // The worker sends batches to the outbox here, and closes it when it ends.
 	closing sync.Once
 	metrics
 }
 
 const (
-	queuedCalls  = 1 << 13
-	queuedSights = 1 << 12
+	callQueueSize        = 1 << 13
+	observationQueueSize = 1 << 12
 )
 
-// New returns a collector, with what an earlier start has left in Config.Dir.
+// New returns a collector that starts with the data that an earlier run has left in Config.Dir.
 func New(cfg Config) *Collector {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	c := &Collector{calls: queue.New[Call](queuedCalls), sights: queue.New[sight](queuedSights), wake: make(chan struct{}, 1),
-		missed: xsync.NewMap[string, *atomic.Int64](), sealed: make(chan batch, 64), metrics: newMetrics()}
-	c.outbox.open(cfg, &c.metrics)
-	c.worker.open(cfg, c)
+	c := &Collector{
+		calls:        queue.New[Call](callQueueSize),
+		observations: queue.New[observation](observationQueueSize),
+		wake:         make(chan struct{}, 1),
+		missed:       xsync.NewMap[string, *atomic.Int64](),
+		batches:      make(chan batch, 64),
+		metrics:      newMetrics(),
+	}
+	c.outbox.openSpool(cfg, &c.metrics)
+	c.worker.initState(cfg, c)
 	return c
 }
 
-// Add notes an observation whose User is a pseudonym. Count is how many it stands for; 0 means one.
-// The collector keeps s.Data and s.Amounts.
+// Add records an observation whose User is a pseudonym. Count is how many observations it represents, and 0 means
+// one. The collector keeps s.Data and s.Amounts.
 func (c *Collector) Add(s order.GatewaySignal) { c.AddFor("", s) }
 
-// AddFor is Add with the name of the end user, which the collector replaces by its pseudonym.
+// AddFor is like Add, but takes the name of the end user, which the collector replaces with a pseudonym.
 func (c *Collector) AddFor(user string, s order.GatewaySignal) {
 	if c == nil || order.ReservedOrg(s.Org) {
 		return
 	}
 	s.Count = max(s.Count, 1)
-	if !c.sights.Add(&sight{s, user, time.Now()}) {
-		c.miss(s.Type, s.Count)
+	if !c.observations.Add(&observation{s, user, time.Now()}) {
+		c.countMissed(s.Type, s.Count)
 	}
-	c.rouse()
+	c.wakeWorker()
 }
 
-// Ended notes a call. Its strings must not be changed afterwards.
+// Ended records a request that has ended. Its strings must not be changed afterwards.
 func (c *Collector) Ended(call *Call) {
 	if c == nil || order.ReservedOrg(call.Org) {
 		return
 	}
 	if !c.calls.Add(call) {
-		c.miss(signaltype.TrafficCalls, 1)
+		c.countMissed(signaltype.TrafficCalls, 1)
 	}
-	c.rouse()
+	c.wakeWorker()
 }
 
-func (c *Collector) miss(kind string, count int64) {
+func (c *Collector) countMissed(kind string, count int64) {
 	n, _ := c.missed.LoadOrCompute(kind, func() (*atomic.Int64, bool) { return new(atomic.Int64), false })
 	n.Add(count)
 }
 
-func (c *Collector) rouse() {
+func (c *Collector) wakeWorker() {
 	if !c.awake.Load() && c.awake.CompareAndSwap(false, true) {
 		select {
 		case c.wake <- struct{}{}:

@@ -27,7 +27,7 @@ type plane struct {
 	fault    func(asked int) (request, answer bool) // which of them get lost
 	asked    int
 	last     map[string]uint64 // by boot
-	got      []sight
+	got      []observation
 	gaps     []order.SignalGap
 	complete time.Time
 	final    bool
@@ -63,7 +63,7 @@ func (p *plane) ask(_ context.Context, data []byte) ([]byte, error) {
 			if ago(s.Age).Before(p.complete) {
 				p.t.Errorf("%+v comes after the gateway was complete up to %s", s, p.complete)
 			}
-			p.got = append(p.got, sight{GatewaySignal: s, at: ago(s.Age)})
+			p.got = append(p.got, observation{GatewaySignal: s, at: ago(s.Age)})
 		}
 	}
 	p.complete, p.final = ago(*b.Complete), b.Final
@@ -73,11 +73,11 @@ func (p *plane) ask(_ context.Context, data []byte) ([]byte, error) {
 	return json.Marshal(order.SignalsStored{Boot: b.Boot, Number: b.Number})
 }
 
-func (p *plane) of(kind string) []sight {
+func (p *plane) of(kind string) []observation {
 	synctest.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(p.got), func(s sight) bool { return s.Type != kind })
+	return slices.DeleteFunc(slices.Clone(p.got), func(s observation) bool { return s.Type != kind })
 }
 
 // totals returns how many observations of a type were counted, how many of these without names, and how many were lost.
@@ -144,7 +144,7 @@ func TestEachObservationArrivesOnce(t *testing.T) {
 		if len(calls) != 2 {
 			t.Fatalf("%+v", calls)
 		}
-		merge(&calls[0].GatewaySignal, &calls[1].GatewaySignal)
+		mergeSignal(&calls[0].GatewaySignal, &calls[1].GatewaySignal)
 		if s := calls[0]; s.Count != 500 || s.User != "~u" || s.Amounts[signaltype.Tokens] != 3500*signaltype.Unit || s.Amounts[signaltype.Spend] != signaltype.Unit/2 {
 			t.Errorf("%+v", s)
 		}
@@ -157,11 +157,11 @@ func TestASignalLeavesAtOnceAndSilenceIsReported(t *testing.T) {
 		c, stop := p.start(t.TempDir(), "a", nil)
 		time.Sleep(time.Minute + 300*time.Millisecond)
 		c.Add(order.GatewaySignal{Type: signaltype.FilterMatched, Org: strings.Repeat("\xff\x01", 1<<20)})
-		if got := p.of(signaltype.FilterMatched); len(got) != 1 || time.Since(p.complete) > 2*slack {
+		if got := p.of(signaltype.FilterMatched); len(got) != 1 || time.Since(p.complete) > 2*maxQueueDelay {
 			t.Errorf("%d signals, complete %s ago", len(got), time.Since(p.complete))
 		}
 		time.Sleep(time.Minute)
-		if synctest.Wait(); time.Since(p.complete) > period+2*slack || p.final {
+		if synctest.Wait(); time.Since(p.complete) > batchInterval+2*maxQueueDelay || p.final {
 			t.Errorf("complete %s ago", time.Since(p.complete))
 		}
 		if stop(); !p.final {
@@ -189,7 +189,7 @@ func TestAnOutageMovesNoSignal(t *testing.T) {
 			}
 		}
 		p.away(false)
-		time.Sleep(longestPause + period)
+		time.Sleep(maxBackoff + batchInterval)
 		got := p.of(signaltype.FilterMatched)
 		if len(got) != 60*len(want) || len(p.gaps) > 0 {
 			t.Fatalf("%d signals, gaps %+v", len(got), p.gaps)
@@ -228,7 +228,7 @@ func TestAKilledGatewayReportsItsGap(t *testing.T) {
 		}
 		p := newPlane(t)
 		p.start(copied, "b", nil)
-		time.Sleep(period)
+		time.Sleep(batchInterval)
 		counted, _, _ := p.totals(signaltype.FilterMatched)
 		if int(counted) != 600-len(second.Signals) || len(p.gaps) != 2 || p.gaps[0].Cause != order.GapKilled || p.gaps[1].Cause != order.GapDamaged {
 			t.Errorf("%d counted, gaps %+v", counted, p.gaps)
@@ -249,7 +249,7 @@ func TestCountedAndLostMakeWhatWasSent(t *testing.T) {
 				}
 				p.away(true)
 				const most = 64 << 10
-				c, _ := p.start(dir, "a", func(c *Collector) { c.outbox.maxDisk, c.outbox.maxHeld = most, most })
+				c, _ := p.start(dir, "a", func(c *Collector) { c.outbox.maxDisk, c.outbox.maxMemory = most, most })
 				sent := int64(0)
 				for range 200 {
 					matches(c, 20)
@@ -260,9 +260,9 @@ func TestCountedAndLostMakeWhatWasSent(t *testing.T) {
 					t.Errorf("%d bytes wait on disk and %d in memory", c.outbox.disk, c.outbox.memory)
 				}
 				p.away(false)
-				time.Sleep(longestPause + 2*period)
+				time.Sleep(maxBackoff + 2*batchInterval)
 				matches(c, 1)
-				time.Sleep(2 * period)
+				time.Sleep(2 * batchInterval)
 				counted, unnamed, lost := p.totals(signaltype.FilterMatched)
 				nameless, got := int64(0), p.of(signaltype.FilterMatched)
 				for _, s := range got {
@@ -287,14 +287,14 @@ func TestOverloadIsCounted(t *testing.T) {
 				c.Ended(&Call{Model: "m", Key: "k-1", User: fmt.Sprint(i)})
 			}
 		}
-		c, _ := p.start(t.TempDir(), "a", func(c *Collector) { calls(c, 0, queuedCalls+5); matches(c, queuedSights+7) })
-		time.Sleep(period)
+		c, _ := p.start(t.TempDir(), "a", func(c *Collector) { calls(c, 0, callQueueSize+5); matches(c, observationQueueSize+7) })
+		time.Sleep(batchInterval)
 		calls(c, -100, 0)
-		time.Sleep(callsPeriod + period)
-		if counted, unnamed, lost := p.totals(signaltype.TrafficCalls); counted != queuedCalls+100 || unnamed != 100 || lost != 5 {
+		time.Sleep(trafficPeriod + batchInterval)
+		if counted, unnamed, lost := p.totals(signaltype.TrafficCalls); counted != callQueueSize+100 || unnamed != 100 || lost != 5 {
 			t.Errorf("calls: %d counted, %d unnamed, %d lost", counted, unnamed, lost)
 		}
-		if counted, _, lost := p.totals(signaltype.FilterMatched); counted != queuedSights || lost != 7 {
+		if counted, _, lost := p.totals(signaltype.FilterMatched); counted != observationQueueSize || lost != 7 {
 			t.Errorf("matches: %d counted, %d lost", counted, lost)
 		}
 	})
@@ -314,7 +314,7 @@ func TestRunawaySessions(t *testing.T) {
 		var table sessions
 		var got []string
 		for i := range 1000 {
-			if s, ok := table.add(&Call{Org: "acme", ToolCalls: 3, Session: c.session(i)}); ok {
+			if s, ok := table.countRequest(&Call{Org: "acme", ToolCalls: 3, Session: c.session(i)}); ok {
 				got = append(got, s.Data["tool_calls"])
 			}
 		}
@@ -347,16 +347,16 @@ func TestUnusualHours(t *testing.T) {
 		var table *baselines
 		for _, h := range c.use {
 			table = new(baselines) // as after a restart
-			table.open(Config{Dir: dir}, now)
+			table.loadFile(Config{Dir: dir}, now)
 			for range h.n {
 				for _, part := range []int64{h.requests, 0} {
 					if h.requests > 0 {
-						got += len(table.add(&order.GatewaySignal{Key: "k-1", User: "u-1", Count: part, Amounts: map[string]int64{signaltype.Tokens: min(part, 1) * h.tokens * signaltype.Unit}}, now))
+						got += len(table.countTraffic(&order.GatewaySignal{Key: "k-1", User: "u-1", Count: part, Amounts: map[string]int64{signaltype.Tokens: min(part, 1) * h.tokens * signaltype.Unit}}, now))
 					}
 				}
 				now = now.Add(time.Hour)
 			}
-			table.close()
+			table.saveAndWait()
 		}
 		if got != c.want {
 			t.Errorf("%s: %d signals, want %d", name, got, c.want)
@@ -371,7 +371,7 @@ func BenchmarkEnded(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		if c.Ended(&call); i%1024 == 0 {
-			c.worker.drain()
+			c.worker.drainQueues()
 		}
 	}
 }

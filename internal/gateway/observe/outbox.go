@@ -12,22 +12,22 @@ import (
 	"andon/order"
 )
 
-// How many bytes of batches wait for the control plane. Beyond that, an eighth more is for counts
-// without names.
+// These constants limit the bytes of batches that wait for the control plane. Beyond a limit, another eighth is
+// available for counts without callers.
 const (
 	DiskBytes   = 64 << 20
-	MemoryBytes = 16 << 20 // while the disk cannot be written
+	MemoryBytes = 16 << 20 // MemoryBytes applies while the disk cannot be written.
 )
 
 const (
-	answerWithin = 5 * time.Second
-	longestPause = 5 * time.Second        // between two attempts that fail
-	storeAfter   = 500 * time.Millisecond // a batch that waits this long is written to disk
-	lastAttempt  = 500 * time.Millisecond // for sending at a stop
-	joinedBytes  = 32 << 10               // small batches that wait are joined up to this size
+	sendTimeout     = 5 * time.Second
+	maxBackoff      = 5 * time.Second        // maxBackoff is the longest pause between two failed attempts.
+	spoolAfter      = 500 * time.Millisecond // A batch that has waited this long is written to disk.
+	shutdownTimeout = 500 * time.Millisecond // shutdownTimeout limits the last attempt to send at shutdown.
+	maxMergedBytes  = 32 << 10               // Small queued batches are merged up to this size.
 )
 
-// room is what the outbox can still take.
+// room says what the outbox can still accept.
 type room int32
 
 const (
@@ -36,22 +36,24 @@ const (
 	roomForNothing
 )
 
-// batch is what the worker hands over. Its ages count back from sealed.
+// batch is a group of signals and gaps that the worker passes to the outbox. Their ages count back from sealed.
 type batch struct {
 	signals  []order.GatewaySignal
 	gaps     []order.SignalGap
-	size     int // bytes in JSON, at most
+	size     int // size is an upper bound for the size in JSON.
 	sealed   time.Time
-	complete time.Time
-	final    bool
+	complete time.Time // All older observations are in this batch or an earlier one.
+	final    bool      // final is the last batch before shutdown.
 }
 
-func (b *batch) empty() bool { return len(b.signals)+len(b.gaps) == 0 }
+func (b *batch) isEmpty() bool { return len(b.signals)+len(b.gaps) == 0 }
 
-// age makes the ages count back from a later time. It leaves the slices that b had unchanged.
-func (b *batch) age(to time.Time) {
+// rebaseAges makes the ages count back from a later time. It changes copies of the slices, not the originals.
+func (b *batch) rebaseAges(to time.Time) {
 	ms := max(to.Sub(b.sealed).Milliseconds(), 0)
-	b.signals, b.gaps, b.sealed = slices.Clone(b.signals), slices.Clone(b.gaps), b.sealed.Add(time.Duration(ms)*time.Millisecond)
+	b.signals = slices.Clone(b.signals)
+	b.gaps = slices.Clone(b.gaps)
+	b.sealed = b.sealed.Add(time.Duration(ms) * time.Millisecond)
 	for i := range b.signals {
 		b.signals[i].Age += ms
 	}
@@ -61,208 +63,233 @@ func (b *batch) age(to time.Time) {
 	}
 }
 
-// waiting is a batch that the control plane has not confirmed.
-type waiting struct {
-	batch         // without signals and gaps while they are only on disk
-	boot   string // "": it is from an earlier start, and has not been read yet
-	number uint64
-	since  time.Time // when it got content that is not on disk; zero: all is
-	file   uint64    // number of its file; they rise in the order of the batches
-	onDisk int64     // bytes that its file takes; 0: it has none
+// queuedBatch is a batch that the control plane has not confirmed.
+type queuedBatch struct {
+	batch               // Its signals and gaps are nil while they are only on disk.
+	boot         string // boot is "" for a batch from an earlier run that has not been read yet.
+	number       uint64
+	unsavedSince time.Time // unsavedSince is when it got content that is not on disk, or zero if all is saved.
+	file         uint64    // file is the number of its file. Later batches have higher numbers.
+	onDisk       int64     // onDisk is the size of its file in bytes, or 0 if it has none.
 }
 
-// outbox holds batches until the control plane has confirmed them, and sends them one at a time, oldest
-// first. Only Deliver uses it, except for room.
+// outbox holds batches until the control plane has confirmed them, and sends them one at a time, oldest first. Only
+// Deliver uses it, except that the worker reads the field room.
 type outbox struct {
 	gateway, boot string
 	log           *slog.Logger
 	metrics       *metrics
 	spool
 
-	queue            []*waiting
-	number           uint64    // of the newest batch of this start; 1 stands for none
-	complete         time.Time // all that is older is in a batch
-	final            bool
-	lost             int64 // since this start
-	disk, memory     int64 // bytes that wait there
-	maxDisk, maxHeld int64
-	room             atomic.Int32
+	queue              []*queuedBatch
+	number             uint64    // number is the number of this run's newest batch. 1 means that there is none.
+	complete           time.Time // All older observations are in a batch.
+	final              bool
+	lost               int64 // lost counts the observations that were lost in this run.
+	disk, memory       int64 // These count the queued bytes on disk and in memory.
+	maxDisk, maxMemory int64
+	room               atomic.Int32
 }
 
-func (o *outbox) open(cfg Config, m *metrics) {
-	o.gateway, o.boot, o.log, o.metrics, o.number, o.complete = cfg.Gateway, cfg.Boot, cfg.Log, m, 1, time.Now()
-	o.maxDisk, o.maxHeld = DiskBytes, MemoryBytes
+func (o *outbox) openSpool(cfg Config, m *metrics) {
+	o.gateway = cfg.Gateway
+	o.boot = cfg.Boot
+	o.log = cfg.Log
+	o.metrics = m
+	o.number = 1
+	o.complete = time.Now()
+	o.maxDisk = DiskBytes
+	o.maxMemory = MemoryBytes
 	o.spool.dir = cfg.Dir
-	o.recover()
+	o.recoverBatches()
 }
 
-func (o *outbox) roomNow() room { return room(o.room.Load()) }
+func (o *outbox) loadRoom() room { return room(o.room.Load()) }
 
-// account adds a batch to the bytes that wait, or with sign -1 takes it away.
-func (o *outbox) account(w *waiting, sign int64) {
-	if o.disk += sign * w.onDisk; !w.since.IsZero() {
-		o.memory += sign * int64(w.size)
+// accountBytes adds the size of a batch to the queued bytes. If sign is -1, it subtracts the size.
+func (o *outbox) accountBytes(q *queuedBatch, sign int64) {
+	o.disk += sign * q.onDisk
+	if !q.unsavedSince.IsZero() {
+		o.memory += sign * int64(q.size)
 	}
 }
 
-// measure tells the worker how much room is left.
-func (o *outbox) measure() {
+// updateRoom tells the worker how much room is left.
+func (o *outbox) updateRoom() {
 	r := roomForAll
-	if o.disk >= o.maxDisk+o.maxDisk/8 || o.memory >= o.maxHeld+o.maxHeld/8 {
+	if o.disk >= o.maxDisk+o.maxDisk/8 || o.memory >= o.maxMemory+o.maxMemory/8 {
 		r = roomForNothing
-	} else if o.disk >= o.maxDisk || o.memory >= o.maxHeld {
+	} else if o.disk >= o.maxDisk || o.memory >= o.maxMemory {
 		r = roomForCounts
 	}
 	if was := room(o.room.Swap(int32(r))); was == roomForAll && r != roomForAll {
-		o.log.Error("the buffer for monitoring signals is full, so new signals omit the caller until the control plane catches up", "disk_bytes", o.disk, "memory_bytes", o.memory)
+		o.log.Error("the buffer for monitoring signals is full, so new signals omit the caller until the control plane catches up",
+			"disk_bytes", o.disk, "memory_bytes", o.memory)
 	}
 	o.metrics.waiting.Set(float64(o.disk + o.memory))
 }
 
-// put adds a batch of the worker.
-func (o *outbox) put(b batch) {
-	o.complete, o.final = b.complete, b.final
-	if b.empty() {
+// addBatch queues a batch, or merges it into the last queued one if both are small.
+func (o *outbox) addBatch(b batch) {
+	o.complete = b.complete
+	o.final = b.final
+	if b.isEmpty() {
 		return
 	}
 	for _, g := range b.gaps {
 		o.lost += g.Lost
 	}
-	var w *waiting
-	if n := len(o.queue); n > 1 { // the first may have been sent
-		if last := o.queue[n-1]; last.boot == o.boot && !last.empty() && last.size+b.size <= joinedBytes {
-			w = last
-			o.account(w, -1)
-			w.age(b.sealed)
-			w.signals, w.gaps, w.size, w.complete = append(w.signals, b.signals...), append(w.gaps, b.gaps...), w.size+b.size, b.complete
+	var q *queuedBatch
+	if n := len(o.queue); n > 1 { // The first batch cannot be changed, because it may already have been sent.
+		if last := o.queue[n-1]; last.boot == o.boot && !last.isEmpty() && last.size+b.size <= maxMergedBytes {
+			q = last
+			o.accountBytes(q, -1)
+			q.rebaseAges(b.sealed)
+			q.signals = append(q.signals, b.signals...)
+			q.gaps = append(q.gaps, b.gaps...)
+			q.size += b.size
+			q.complete = b.complete
 		}
 	}
-	if w == nil {
+	if q == nil {
 		o.number++
-		o.files++
-		w = &waiting{batch: b, boot: o.boot, number: o.number, file: o.files}
-		o.queue = append(o.queue, w)
+		o.lastFile++
+		q = &queuedBatch{batch: b, boot: o.boot, number: o.number, file: o.lastFile}
+		o.queue = append(o.queue, q)
 	}
-	if w.since.IsZero() {
-		w.since = time.Now()
+	if q.unsavedSince.IsZero() {
+		q.unsavedSince = time.Now()
 	}
-	o.account(w, 1)
+	o.accountBytes(q, 1)
 }
 
-// message returns a batch as it is sent, or stored, at the time now.
-func (o *outbox) message(w *waiting, now time.Time) order.SignalBatch {
-	b := w.batch
-	b.age(now)
-	complete := max(now.Sub(b.complete).Milliseconds(), 0) + 1 // rounded towards the past
-	m := order.SignalBatch{Gateway: o.gateway, Boot: w.boot, Number: w.number, Signals: b.signals, Gaps: b.gaps, Complete: &complete, Clock: now.UnixMilli()}
-	if w.boot == o.boot {
+// buildMessage returns a batch in the form in which it is sent or stored at the time now.
+func (o *outbox) buildMessage(q *queuedBatch, now time.Time) order.SignalBatch {
+	b := q.batch
+	b.rebaseAges(now)
+	complete := max(now.Sub(b.complete).Milliseconds(), 0) + 1 // This rounds toward the past.
+	m := order.SignalBatch{
+		Gateway:  o.gateway,
+		Boot:     q.boot,
+		Number:   q.number,
+		Signals:  b.signals,
+		Gaps:     b.gaps,
+		Complete: &complete,
+		Clock:    now.UnixMilli(),
+	}
+	if q.boot == o.boot {
 		m.Lost = o.lost
 	}
 	return m
 }
 
-// next returns the message to send: the oldest batch, else one that only says how complete the gateway is.
-func (o *outbox) next() order.SignalBatch {
+// nextMessage returns the oldest batch as a message. If there is none, it returns a message that only says up to when
+// the gateway has delivered everything.
+func (o *outbox) nextMessage() order.SignalBatch {
 	for len(o.queue) > 0 {
-		if w := o.queue[0]; !w.empty() || o.read(w) {
-			if len(o.queue) == 1 && w.boot == o.boot {
-				w.complete = o.complete
+		if q := o.queue[0]; !q.isEmpty() || o.readBatch(q) {
+			if len(o.queue) == 1 && q.boot == o.boot {
+				q.complete = o.complete
 			}
-			return o.message(w, time.Now())
+			return o.buildMessage(q, time.Now())
 		}
 	}
 	now := time.Now()
-	m := o.message(&waiting{batch: batch{sealed: now, complete: o.complete}, boot: o.boot, number: o.number}, now)
+	m := o.buildMessage(&queuedBatch{batch: batch{sealed: now, complete: o.complete}, boot: o.boot, number: o.number}, now)
 	m.Final = o.final
 	return m
 }
 
-// confirmed deletes a batch that the control plane has stored.
-func (o *outbox) confirmed(m *order.SignalBatch) {
+// confirmDelivery deletes a batch that the control plane has stored.
+func (o *outbox) confirmDelivery(m *order.SignalBatch) {
 	if len(m.Signals)+len(m.Gaps) == 0 {
 		return
 	}
 	for i := range m.Signals {
 		o.metrics.sent.WithLabelValues(m.Signals[i].Type).Add(float64(m.Signals[i].Count))
 	}
-	o.drop()
+	o.dropOldest()
 }
 
-// Ask sends a request to the control plane, and returns its answer.
+// Ask sends a request to the control plane, and returns its response.
 type Ask func(ctx context.Context, data []byte) ([]byte, error)
 
-// send sends a batch, and reports whether the control plane has stored it.
-func send(ctx context.Context, ask Ask, m *order.SignalBatch) bool {
+// sendBatch sends a batch, and reports whether the control plane has stored it.
+func sendBatch(ctx context.Context, ask Ask, m *order.SignalBatch) bool {
 	data, err := json.Marshal(m)
 	if err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	got, err := ask(ctx, data)
 	var stored order.SignalsStored
-	return err == nil && json.Unmarshal(got, &stored) == nil && stored == order.SignalsStored{Boot: m.Boot, Number: m.Number}
+	return err == nil && json.Unmarshal(got, &stored) == nil &&
+		stored == order.SignalsStored{Boot: m.Boot, Number: m.Number}
 }
 
-// Deliver sends the batches that Collect makes, and keeps those that wait. Once ctx has ended and
-// Collect has returned, it tries briefly to send the rest, and stores what is left.
+// Deliver sends the batches that Collect makes, and stores those that have to wait. After ctx has ended and Collect
+// has returned, it briefly tries to send the remaining batches, and stores those that it cannot send.
 func (c *Collector) Deliver(ctx context.Context, ask Ask) {
 	o := &c.outbox
-	tick := time.NewTicker(storeAfter)
+	tick := time.NewTicker(spoolAfter)
 	defer tick.Stop()
 	var (
-		sent    *order.SignalBatch // the one that is being sent
-		answer  = make(chan bool, 1)
-		news    = true // there is something to tell, if only how complete it is
-		pause   time.Duration
-		notTill time.Time
+		inFlight  *order.SignalBatch
+		result    = make(chan bool, 1)
+		hasUpdate = true // There is something to send, even if it is only the time of completeness.
+		backoff   time.Duration
+		retryAt   time.Time
 	)
 	for {
-		o.measure()
-		if sent == nil && (news || len(o.queue) > 0) && ctx.Err() == nil && !time.Now().Before(notTill) {
-			m := o.next()
-			sent, news = &m, false
-			go func() { answer <- send(ctx, ask, &m) }()
+		o.updateRoom()
+		if inFlight == nil && (hasUpdate || len(o.queue) > 0) && ctx.Err() == nil && !time.Now().Before(retryAt) {
+			m := o.nextMessage()
+			inFlight = &m
+			hasUpdate = false
+			go func() { result <- sendBatch(ctx, ask, &m) }()
 		}
 		select {
-		case b, open := <-c.sealed:
+		case b, open := <-c.batches:
 			if open {
-				o.put(b)
-				news = true
+				o.addBatch(b)
+				hasUpdate = true
 				continue
 			}
-			if sent != nil && <-answer {
-				o.confirmed(sent)
+			if inFlight != nil && <-result {
+				o.confirmDelivery(inFlight)
 			}
-			o.finish(context.WithoutCancel(ctx), ask)
+			o.flushAtShutdown(context.WithoutCancel(ctx), ask)
 			return
-		case stored := <-answer:
+		case stored := <-result:
 			if stored {
-				o.confirmed(sent)
-				pause = 0
+				o.confirmDelivery(inFlight)
+				backoff = 0
 			} else {
-				pause = min(pause+storeAfter, longestPause)
+				backoff = min(backoff+spoolAfter, maxBackoff)
 			}
-			sent, notTill = nil, time.Now().Add(pause)
+			inFlight = nil
+			retryAt = time.Now().Add(backoff)
 		case now := <-tick.C:
-			o.store(now.Add(-storeAfter))
-			o.mark(now)
+			o.spoolBatches(now.Add(-spoolAfter))
+			o.writeMarker(now)
 		}
 	}
 }
 
-// finish sends or stores all that waits.
-func (o *outbox) finish(ctx context.Context, ask Ask) {
-	ctx, cancel := context.WithTimeout(ctx, lastAttempt)
+// flushAtShutdown sends the queued batches, and stores those that it cannot send in time.
+func (o *outbox) flushAtShutdown(ctx context.Context, ask Ask) {
+	ctx, cancel := context.WithTimeout(ctx, shutdownTimeout)
 	defer cancel()
 	for last := false; !last && ctx.Err() == nil; {
-		m := o.next()
-		if last = len(o.queue) == 0; !send(ctx, ask, &m) {
+		m := o.nextMessage()
+		last = len(o.queue) == 0
+		if !sendBatch(ctx, ask, &m) {
 			break
 		}
-		o.confirmed(&m)
+		o.confirmDelivery(&m)
 	}
-	if o.store(time.Now()) {
-		o.unmark()
+	if o.spoolBatches(time.Now()) {
+		o.removeMarker()
 	}
 }

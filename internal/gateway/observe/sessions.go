@@ -10,41 +10,42 @@ import (
 )
 
 const (
-	runaway     = 500     // tool calls of a session at its first signal
-	maxSessions = 1 << 16 // ids in each of the two generations
+	runawayToolCalls = 500     // A session causes its first signal at this many tool calls.
+	maxSessions      = 1 << 16 // maxSessions limits the IDs in each of the two generations.
 )
 
-// sessions counts the tool calls of agents, for session.runaway. A session is forgotten once
-// maxSessions other ids were used since its last call, at the earliest.
+// sessions counts the tool calls of agent sessions, for the signal session.runaway. A session is remembered at least
+// until maxSessions other IDs have been used since its last request.
 type sessions struct {
-	now, before map[uint64]*int64 // by the hash of a caller and an id
+	current, previous map[uint64]*int64 // The key is a hash of the caller and the session's ID.
 }
 
 var seed = maphash.MakeSeed()
 
-// add counts a call. It returns a signal if its session has reached runaway tool calls, or a doubling of that.
-func (t *sessions) add(c *Call) (s order.GatewaySignal, ok bool) {
-	x := &c.Session
-	name := func(id string) uint64 { return maphash.Comparable(seed, [...]string{c.Org, c.Key, id}) }
+// countRequest counts the tool calls of a request. It returns a signal when the session reaches runawayToolCalls, and
+// again each time the count doubles.
+func (t *sessions) countRequest(c *Call) (s order.GatewaySignal, ok bool) {
+	session := &c.Session
+	hashID := func(id string) uint64 { return maphash.Comparable(seed, [...]string{c.Org, c.Key, id}) }
 	var id uint64
 	switch {
-	case x.ID != "":
-		id = name("id:" + x.ID)
-	case x.Continues != "":
-		id = name(x.Continues)
-	case x.Conversation != 0:
-		id = x.Conversation
+	case session.ID != "":
+		id = hashID("id:" + session.ID)
+	case session.Continues != "":
+		id = hashID(session.Continues)
+	case session.Conversation != 0:
+		id = session.Conversation
 	default:
 		return s, false
 	}
-	count := t.now[id]
+	count := t.current[id]
 	if count == nil {
-		count = t.before[id]
+		count = t.previous[id]
 	}
-	if x.ID == "" && x.Begins && count != nil { // the same first message again
+	if session.ID == "" && session.Begins && count != nil { // The same first message starts a new session.
 		count = nil
-		delete(t.now, id)
-		delete(t.before, id)
+		delete(t.current, id)
+		delete(t.previous, id)
 	}
 	if count == nil && c.ToolCalls <= 0 {
 		return s, false
@@ -52,22 +53,33 @@ func (t *sessions) add(c *Call) (s order.GatewaySignal, ok bool) {
 	if count == nil {
 		count = new(int64)
 	}
-	t.put(id, count)
-	if x.ID == "" && x.Answer != "" {
-		t.put(name(x.Answer), count)
+	t.storeCount(id, count)
+	if session.ID == "" && session.Answer != "" {
+		t.storeCount(hashID(session.Answer), count)
 	}
-	doublings := func() int { return bits.Len64(uint64(*count / runaway)) }
+	doublings := func() int { return bits.Len64(uint64(*count / runawayToolCalls)) }
 	was := doublings()
-	if *count = signaltype.Sum(*count, max(c.ToolCalls, 0)); doublings() == was {
+	*count = signaltype.Sum(*count, max(c.ToolCalls, 0))
+	if doublings() == was {
 		return s, false
 	}
-	return order.GatewaySignal{Type: signaltype.SessionRunaway, Source: sourceTraffic, Count: 1, Model: c.Model, Org: c.Org, Key: c.Key, Session: x.ID, Request: c.Request,
-		Data: map[string]string{"tool_calls": strconv.FormatInt(*count, 10)}}, true
+	return order.GatewaySignal{
+		Type:    signaltype.SessionRunaway,
+		Source:  sourceTraffic,
+		Count:   1,
+		Model:   c.Model,
+		Org:     c.Org,
+		Key:     c.Key,
+		Session: session.ID,
+		Request: c.Request,
+		Data:    map[string]string{"tool_calls": strconv.FormatInt(*count, 10)},
+	}, true
 }
 
-func (t *sessions) put(id uint64, count *int64) {
-	if t.now == nil || len(t.now) >= maxSessions {
-		t.before, t.now = t.now, map[uint64]*int64{}
+func (t *sessions) storeCount(id uint64, count *int64) {
+	if t.current == nil || len(t.current) >= maxSessions {
+		t.previous = t.current
+		t.current = map[uint64]*int64{}
 	}
-	t.now[id] = count
+	t.current[id] = count
 }

@@ -16,29 +16,29 @@ import (
 	"andon/order"
 )
 
-// spool is the outbox's folder. Each batch that waits is a file with the message, whose ages count
-// back from its Clock. The file "running" exists until the gateway stops in order, and says up to
-// when nothing is lost if it is killed.
+// spool is the outbox's folder. Each queued batch is a file with its message, whose ages count back from the
+// message's Clock. The marker file "running" exists until the gateway shuts down cleanly. It says up to when nothing
+// would be lost if the gateway were killed.
 type spool struct {
-	dir     string
-	files   uint64    // number of the newest batch's file
-	marked  time.Time // when the file "running" was written
-	failing bool      // the last write failed
+	dir      string
+	lastFile uint64    // lastFile is the number of the newest batch's file.
+	marked   time.Time // marked is when the marker file was last written.
+	failing  bool      // The last write failed.
 }
 
 const (
-	batchSuffix = ".batch"
-	runningFile = "running"
-	markEvery   = 5 * time.Second
-	blockBytes  = 4 << 10 // the least that a file takes
+	batchSuffix    = ".batch"
+	runningFile    = "running"
+	markerInterval = 5 * time.Second
+	blockBytes     = 4 << 10 // Every file takes at least this much space.
 )
 
-func (s *spool) path(w *waiting) string {
-	return filepath.Join(s.dir, fmt.Sprintf("%016d%s", w.file, batchSuffix))
+func (s *spool) batchPath(q *queuedBatch) string {
+	return filepath.Join(s.dir, fmt.Sprintf("%016d%s", q.file, batchSuffix))
 }
 
-// recover queues the batches that an earlier start has left, and reports a gap if it was killed.
-func (o *outbox) recover() {
+// recoverBatches queues the batches that an earlier run has left. It reports a gap if that run was killed.
+func (o *outbox) recoverBatches() {
 	now := time.Now()
 	entries, err := os.ReadDir(o.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -48,40 +48,46 @@ func (o *outbox) recover() {
 		name, ours := strings.CutSuffix(e.Name(), batchSuffix)
 		number, err := strconv.ParseUint(name, 10, 64)
 		if info, missing := e.Info(); ours && err == nil && missing == nil {
-			w := &waiting{file: number, onDisk: max(info.Size(), blockBytes), batch: batch{sealed: info.ModTime(), complete: info.ModTime()}}
-			o.queue, o.files = append(o.queue, w), number
-			o.account(w, 1)
+			q := &queuedBatch{
+				file:   number,
+				onDisk: max(info.Size(), blockBytes),
+				batch:  batch{sealed: info.ModTime(), complete: info.ModTime()},
+			}
+			o.queue = append(o.queue, q)
+			o.lastFile = number
+			o.accountBytes(q, 1)
 		} else if strings.HasSuffix(e.Name(), durable.Suffix) {
-			os.Remove(filepath.Join(o.dir, e.Name())) // else the next start tries again
+			os.Remove(filepath.Join(o.dir, e.Name())) // If this fails, the next start tries again.
 		}
 	}
 	if data, err := os.ReadFile(filepath.Join(o.dir, runningFile)); err == nil {
-		from, to := now.UnixMilli(), now.UnixMilli()
-		fmt.Sscan(string(data), &from, &to) // a file that was being written gives a gap at this start
-		o.lose(order.GapKilled, time.UnixMilli(from), time.UnixMilli(to).Add(markEvery+storeAfter))
-		o.store(time.Now()) // before the file is replaced
+		from := now.UnixMilli()
+		to := now.UnixMilli()
+		fmt.Sscan(string(data), &from, &to) // If the file is incomplete, the gap is at the time of this start.
+		o.reportLoss(order.GapKilled, time.UnixMilli(from), time.UnixMilli(to).Add(markerInterval+spoolAfter))
+		o.spoolBatches(time.Now()) // The gap must be on disk before the marker file is replaced.
 	}
-	o.mark(now)
-	o.measure()
+	o.writeMarker(now)
+	o.updateRoom()
 }
 
-// lose reports that an unknown number of signals is lost between two times.
-func (o *outbox) lose(cause string, from, to time.Time) {
+// reportLoss reports that an unknown number of signals was lost between two times.
+func (o *outbox) reportLoss(cause string, from, to time.Time) {
 	now := time.Now()
 	g := order.SignalGap{Cause: cause, From: max(now.Sub(from).Milliseconds(), 0), To: max(now.Sub(to).Milliseconds(), 0)}
-	o.put(batch{gaps: []order.SignalGap{g}, size: gapBytes, sealed: now, complete: o.complete, final: o.final})
+	o.addBatch(batch{gaps: []order.SignalGap{g}, size: gapBytes, sealed: now, complete: o.complete, final: o.final})
 }
 
-// mark renews the file "running".
-func (o *outbox) mark(now time.Time) {
-	if !o.marked.IsZero() && now.Sub(o.marked) < markEvery {
+// writeMarker updates the marker file, at most once in markerInterval.
+func (o *outbox) writeMarker(now time.Time) {
+	if !o.marked.IsZero() && now.Sub(o.marked) < markerInterval {
 		return
 	}
 	o.marked = now
 	safe := o.complete
-	for _, w := range o.queue {
-		if !w.since.IsZero() {
-			b := o.message(w, now)
+	for _, q := range o.queue {
+		if !q.unsavedSince.IsZero() {
+			b := o.buildMessage(q, now)
 			for _, s := range b.Signals {
 				if at := now.Add(-time.Duration(s.Age) * time.Millisecond); at.Before(safe) {
 					safe = at
@@ -90,72 +96,81 @@ func (o *outbox) mark(now time.Time) {
 			break
 		}
 	}
-	if os.MkdirAll(o.dir, 0o700) == nil { // store reports a disk that cannot be written
-		os.WriteFile(filepath.Join(o.dir, runningFile), fmt.Appendln(nil, now.UnixMilli()-now.Sub(safe).Milliseconds(), now.UnixMilli()), 0o600)
+	if os.MkdirAll(o.dir, 0o700) == nil { // Errors are ignored here, because spoolBatches reports a disk that cannot be written.
+		marker := fmt.Appendln(nil, now.UnixMilli()-now.Sub(safe).Milliseconds(), now.UnixMilli())
+		os.WriteFile(filepath.Join(o.dir, runningFile), marker, 0o600)
 	}
 }
 
-// unmark notes that the gateway has stopped in order, and has lost nothing.
-func (o *outbox) unmark() {
-	os.Remove(filepath.Join(o.dir, runningFile)) // else the next start reports a gap that is none
+// removeMarker records that the gateway has shut down cleanly and has lost nothing.
+func (o *outbox) removeMarker() {
+	os.Remove(filepath.Join(o.dir, runningFile)) // If this fails, the next start reports a false gap.
 }
 
-// store writes the batches that have waited since a time, and reports whether it could.
-func (o *outbox) store(before time.Time) bool {
-	for i, w := range o.queue {
-		if !w.since.IsZero() && !w.since.After(before) {
+// spoolBatches writes the batches that have been unsaved since a time or earlier, and reports whether it succeeded.
+func (o *outbox) spoolBatches(before time.Time) bool {
+	for i, q := range o.queue {
+		if !q.unsavedSince.IsZero() && !q.unsavedSince.After(before) {
 			now := time.Now()
-			w.age(now) // so that the file's ages count back from w.sealed
-			data, err := json.Marshal(o.message(w, now))
+			q.rebaseAges(now) // The ages in the file must count back from q.sealed.
+			data, err := json.Marshal(o.buildMessage(q, now))
 			if err == nil {
-				err = durable.WriteFile(o.path(w), data, 0o600)
+				err = durable.WriteFile(o.batchPath(q), data, 0o600)
 			}
 			if err != nil && !o.failing {
 				o.log.Error("cannot write queued monitoring signals to disk; they stay in memory", "error", err)
 			}
-			if o.failing = err != nil; o.failing {
+			o.failing = err != nil
+			if o.failing {
 				return false
 			}
-			o.account(w, -1)
-			w.since, w.onDisk = time.Time{}, max(int64(len(data)), blockBytes)
-			o.account(w, 1)
+			o.accountBytes(q, -1)
+			q.unsavedSince = time.Time{}
+			q.onDisk = max(int64(len(data)), blockBytes)
+			o.accountBytes(q, 1)
 		}
-		if w.since.IsZero() && i > 0 && i < len(o.queue)-1 { // it is neither sent nor added to soon
-			w.signals, w.gaps = nil, nil
+		// Only the first batch is sent soon and only the last one grows, so the others need not stay in memory.
+		if q.unsavedSince.IsZero() && i > 0 && i < len(o.queue)-1 {
+			q.signals = nil
+			q.gaps = nil
 		}
 	}
 	return true
 }
 
-// read reads the content of the oldest batch from its file. If it cannot, it drops the batch and
-// reports a gap.
-func (o *outbox) read(w *waiting) bool {
-	data, err := os.ReadFile(o.path(w))
+// readBatch reads the content of the oldest batch from its file. If it cannot, it drops the batch and reports a gap.
+func (o *outbox) readBatch(q *queuedBatch) bool {
+	data, err := os.ReadFile(o.batchPath(q))
 	var m order.SignalBatch
 	if err == nil {
 		m, err = order.OpenSignals(data)
 	}
 	if err != nil || m.Complete == nil || len(m.Signals)+len(m.Gaps) == 0 {
-		o.log.Error("cannot read a file of queued monitoring signals, so they will not reach the control plane", "file", o.path(w), "error", err)
-		o.drop()
-		o.lose(order.GapDamaged, w.sealed.Add(-callsPeriod), w.sealed)
+		o.log.Error("cannot read a file of queued monitoring signals, so they will not reach the control plane", "file",
+			o.batchPath(q), "error", err)
+		o.dropOldest()
+		o.reportLoss(order.GapDamaged, q.sealed.Add(-trafficPeriod), q.sealed)
 		return false
 	}
-	if w.boot == "" { // only the wall clock knows how long ago that start wrote it
+	if q.boot == "" { // Only the wall clock can tell how long ago an earlier run wrote the file.
 		now := time.Now()
-		w.sealed = now.Add(-max(now.Sub(time.UnixMilli(m.Clock)), 0))
-		w.boot, w.number, w.complete = m.Boot, m.Number, w.sealed.Add(-time.Duration(*m.Complete)*time.Millisecond)
+		q.sealed = now.Add(-max(now.Sub(time.UnixMilli(m.Clock)), 0))
+		q.boot = m.Boot
+		q.number = m.Number
+		q.complete = q.sealed.Add(-time.Duration(*m.Complete) * time.Millisecond)
 	}
-	w.signals, w.gaps = m.Signals, m.Gaps
+	q.signals = m.Signals
+	q.gaps = m.Gaps
 	return true
 }
 
-// drop deletes the oldest batch.
-func (o *outbox) drop() {
-	w := o.queue[0]
-	if w.onDisk > 0 {
-		os.Remove(o.path(w)) // else the next start sends it again, and it counts once
+// dropOldest deletes the oldest batch.
+func (o *outbox) dropOldest() {
+	q := o.queue[0]
+	if q.onDisk > 0 {
+		os.Remove(o.batchPath(q)) // If this fails, the next start sends the batch again, and it still counts once.
 	}
-	o.account(w, -1)
-	o.queue[0], o.queue = nil, o.queue[1:]
+	o.accountBytes(q, -1)
+	o.queue[0] = nil
+	o.queue = o.queue[1:]
 }

@@ -8,68 +8,91 @@ import (
 )
 
 const (
-	callsPeriod = 10 * time.Second
-	maxUserRows = 1 << 13 // sums with a user in one period; further calls count for their key
-	maxKeyRows  = maxUserRows + 1<<12
+	trafficPeriod = 10 * time.Second
+	maxUserRows   = 1 << 13             // Beyond this many rows in a period, requests are counted without their user.
+	maxKeyRows    = maxUserRows + 1<<12 // Beyond this many, they also lose their organization and key.
 )
 
-// sourceTraffic is the source of the signals that gateways compute from all calls.
+// sourceTraffic is the source of the signals that gateways compute from all requests.
 const sourceTraffic = "traffic"
 
-// calls sums up the calls of one period, for traffic.calls.
-type calls struct {
-	since time.Time // of its first call; zero: it has none
-	rows  map[caller]*sums
+// trafficTotals sums up the requests of one period, for the signal traffic.calls.
+type trafficTotals struct {
+	since time.Time // since is the time of the period's first request, or zero if it has none.
+	rows  map[trafficKey]*trafficRow
 }
 
-type caller struct{ model, org, key, user, outcome string }
+type trafficKey struct{ model, org, key, user, outcome string }
 
-type sums struct {
+type trafficRow struct {
 	first                       time.Time
 	requests, tokens, toolCalls int64
 	spend                       float64
 }
 
-// add counts a call. It returns false if there was no room for all its names.
-func (c *calls) add(call *Call, now time.Time) (named bool) {
-	if c.since.IsZero() {
-		c.since, c.rows = now, map[caller]*sums{}
+// addRequest counts a request. It returns false if there was no room to count it under its full identity.
+func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
+	if t.since.IsZero() {
+		t.since = now
+		t.rows = map[trafficKey]*trafficRow{}
 	}
-	whole := caller{call.Model, call.Org, call.Key, call.User, call.Outcome}
-	who, row := whole, c.rows[whole]
+	fullKey := trafficKey{call.Model, call.Org, call.Key, call.User, call.Outcome}
+	key := fullKey
+	row := t.rows[fullKey]
 	if row == nil {
-		if len(c.rows) >= maxUserRows {
-			who.user = ""
+		if len(t.rows) >= maxUserRows {
+			key.user = ""
 		}
-		if len(c.rows) >= maxKeyRows && c.rows[who] == nil {
-			who.org, who.key = "", ""
+		if len(t.rows) >= maxKeyRows && t.rows[key] == nil {
+			key.org = ""
+			key.key = ""
 		}
-		if row = c.rows[who]; row == nil {
-			row = &sums{first: now}
-			c.rows[who] = row
+		row = t.rows[key]
+		if row == nil {
+			row = &trafficRow{first: now}
+			t.rows[key] = row
 		}
 	}
 	row.requests++
-	row.tokens, row.toolCalls, row.spend = signaltype.Sum(row.tokens, max(call.Tokens, 0)), signaltype.Sum(row.toolCalls, max(call.ToolCalls, 0)), row.spend+call.Spend
-	return who == whole
+	row.tokens = signaltype.Sum(row.tokens, max(call.Tokens, 0))
+	row.toolCalls = signaltype.Sum(row.toolCalls, max(call.ToolCalls, 0))
+	row.spend += call.Spend
+	return key == fullKey
 }
 
-func (c *calls) due(now time.Time) bool {
-	return !c.since.IsZero() && now.Sub(c.since) >= callsPeriod
+func (t *trafficTotals) isDue(now time.Time) bool {
+	return !t.since.IsZero() && now.Sub(t.since) >= trafficPeriod
 }
 
-// take ends the period, and returns its signals. Their users are still names.
-func (c *calls) take() (out []sight) {
-	for who, row := range c.rows {
+// takeSignals ends the period, and returns its signals. Their users are still names, not pseudonyms.
+func (t *trafficTotals) takeSignals() (out []observation) {
+	for key, row := range t.rows {
 		amounts := map[string]int64{}
-		for name, x := range map[string]float64{signaltype.Requests: float64(row.requests), signaltype.Tokens: float64(row.tokens), signaltype.ToolCalls: float64(row.toolCalls), signaltype.Spend: row.spend} {
+		for name, x := range map[string]float64{
+			signaltype.Requests:  float64(row.requests),
+			signaltype.Tokens:    float64(row.tokens),
+			signaltype.ToolCalls: float64(row.toolCalls),
+			signaltype.Spend:     row.spend,
+		} {
 			if x > 0 {
 				amounts[name] = signaltype.Millionths(x)
 			}
 		}
-		out = append(out, sight{at: row.first, GatewaySignal: order.GatewaySignal{Type: signaltype.TrafficCalls, Source: sourceTraffic, Count: row.requests,
-			Model: who.model, Org: who.org, Key: who.key, User: who.user, Amounts: amounts, Data: map[string]string{"outcome": who.outcome}}})
+		out = append(out, observation{
+			at: row.first,
+			GatewaySignal: order.GatewaySignal{
+				Type:    signaltype.TrafficCalls,
+				Source:  sourceTraffic,
+				Count:   row.requests,
+				Model:   key.model,
+				Org:     key.org,
+				Key:     key.key,
+				User:    key.user,
+				Amounts: amounts,
+				Data:    map[string]string{"outcome": key.outcome},
+			},
+		})
 	}
-	*c = calls{}
+	*t = trafficTotals{}
 	return out
 }

@@ -14,121 +14,130 @@ import (
 )
 
 const (
-	gather = 20 * time.Millisecond  // the worker's pause after it has emptied the queues
-	alike  = 100 * time.Millisecond // within which alike observations are one signal
-	slack  = 100 * time.Millisecond // that an observation may take from its time to its queue
-	period = time.Second            // between two batches
+	drainInterval = 20 * time.Millisecond  // The worker pauses this long after it has emptied the queues.
+	mergeWindow   = 100 * time.Millisecond // Identical observations within this time become one signal.
+	maxQueueDelay = 100 * time.Millisecond // An observation may take this long to reach its queue.
+	batchInterval = time.Second
 
-	batchBytes = order.MaxSignalsBytes / 2
-	maxPending = 1 << 14 // signals that wait for their batch
-	maxName    = 256     // bytes of a name or value; callers choose some
+	maxBatchBytes = order.MaxSignalsBytes / 2
+	maxPending    = 1 << 14 // At most this many signals wait for their batch.
+	maxNameBytes  = 256     // maxNameBytes limits each name and value, because callers choose some of them.
 )
 
-// worker makes signals of observations, and batches of signals. Only Collect uses it.
+// worker turns observations into signals, and groups the signals into batches. Only Collect uses it.
 type worker struct {
-	c         *Collector
+	collector *Collector
 	pseudonym func(string) string
 
-	calls    calls
-	usual    baselines
-	sessions sessions
+	traffic   trafficTotals
+	baselines baselines
+	sessions  sessions
 
-	room     room // of the outbox, as it was when the first of pending came
-	pending  []sight
-	recent   map[likeness]int // index in pending of the last signal of each kind
+	room     room // room is the outbox's room when the first pending signal arrived.
+	pending  []observation
+	recent   map[mergeKey]int // recent has the index in pending of the last signal with each key.
 	gaps     map[gapKind]*gap
-	drained  time.Time // when the queues were last emptied
-	sealed   time.Time // when the last batch with content was made
-	complete time.Time // all that is older is in a batch
+	drained  time.Time // drained is when the queues were last emptied.
+	sealed   time.Time // sealed is when the last batch with content was made.
+	complete time.Time // All older observations are in a batch.
 }
 
-// likeness is what alike observations have in common.
-type likeness struct{ kind, source, model, org, user, key, session, data string }
+// mergeKey holds the fields that must be equal for observations to be merged.
+type mergeKey struct{ kind, source, model, org, user, key, session, data string }
 
 type gapKind struct{ kind, cause string }
 
-// gap is what was lost between two times.
+// gap counts the observations between two times that were lost, or that lost their caller.
 type gap struct {
 	gapKind
 	from, to      time.Time
 	lost, unnamed int64
 }
 
-func (w *worker) open(cfg Config, c *Collector) {
+func (w *worker) initState(cfg Config, c *Collector) {
 	now := time.Now()
-	*w = worker{c: c, pseudonym: cfg.Pseudonym, recent: map[likeness]int{}, gaps: map[gapKind]*gap{}, drained: now, complete: now}
-	w.usual.open(cfg, now)
+	*w = worker{
+		collector: c,
+		pseudonym: cfg.Pseudonym,
+		recent:    map[mergeKey]int{},
+		gaps:      map[gapKind]*gap{},
+		drained:   now,
+		complete:  now,
+	}
+	w.baselines.loadFile(cfg, now)
 }
 
-// Collect runs the worker until ctx ends, and then passes on what is left.
+// Collect runs the worker until ctx ends, and then passes the remaining signals to the outbox.
 func (c *Collector) Collect(ctx context.Context) {
 	defer func() {
-		if ctx.Err() != nil { // else it is started again after a panic
-			c.closing.Do(func() { close(c.sealed) })
+		if ctx.Err() != nil { // Otherwise, Collect has panicked and will be started again.
+			c.closing.Do(func() { close(c.batches) })
 		}
 	}()
 	w := &c.worker
-	tick := time.NewTicker(period)
+	tick := time.NewTicker(batchInterval)
 	defer tick.Stop()
 	for {
 		ticked := false
 		select {
 		case <-ctx.Done():
-			now := w.drain()
-			w.sumUp(now)
-			w.seal(now, true)
-			w.usual.close()
+			now := w.drainQueues()
+			w.endTrafficPeriod(now)
+			w.flushIfRoom(now, true)
+			w.baselines.saveAndWait()
 			return
 		case <-c.wake:
 		case <-tick.C:
 			ticked = true
 		}
-		now := w.drain()
-		if w.calls.due(now) {
-			w.sumUp(now)
+		now := w.drainQueues()
+		if w.traffic.isDue(now) {
+			w.endTrafficPeriod(now)
 		}
-		if ticked || len(w.pending) > 0 && now.Sub(w.sealed) >= period { // at once after a quiet second
-			w.seal(now, false)
+		if ticked || len(w.pending) > 0 && now.Sub(w.sealed) >= batchInterval { // After a quiet second, a signal is sent at once.
+			w.flushIfRoom(now, false)
 		}
 		if c.awake.Load() {
-			time.Sleep(gather) // calls do not wake it meanwhile
+			time.Sleep(drainInterval) // Requests do not wake the worker during this pause.
 			c.awake.Store(false)
-			if w.drain(); len(w.pending) > 0 {
-				c.rouse()
+			w.drainQueues()
+			if len(w.pending) > 0 {
+				c.wakeWorker()
 			}
 		}
 	}
 }
 
-// drain empties the queues, and returns the time at which it began.
-func (w *worker) drain() time.Time {
+// drainQueues empties the queues, and returns the time at which it started.
+func (w *worker) drainQueues() time.Time {
 	now := time.Now()
-	for range queuedSights {
-		s, ok := w.c.sights.Take()
+	for range observationQueueSize {
+		s, ok := w.collector.observations.Take()
 		if !ok {
 			break
 		}
 		if s.user != "" {
-			s.User, s.user = w.pseudonym(s.user), ""
+			s.User = w.pseudonym(s.user)
+			s.user = ""
 		}
-		w.add(s)
+		w.addSignal(s)
 	}
-	for range queuedCalls {
-		call, ok := w.c.calls.Take()
+	for range callQueueSize {
+		call, ok := w.collector.calls.Take()
 		if !ok {
 			break
 		}
-		if !w.calls.add(&call, now) {
-			w.note(gap{gapKind{signaltype.TrafficCalls, order.GapOverload}, now, now, 0, 1})
+		if !w.traffic.addRequest(&call, now) {
+			w.addGap(gap{gapKind{signaltype.TrafficCalls, order.GapOverload}, now, now, 0, 1})
 		}
-		if s, ok := w.sessions.add(&call); ok {
+		if s, ok := w.sessions.countRequest(&call); ok {
 			s.User = w.pseudonym(call.User)
-			w.add(sight{GatewaySignal: s, at: now})
+			w.addSignal(observation{GatewaySignal: s, at: now})
 		}
 	}
-	w.c.missed.Range(func(kind string, n *atomic.Int64) bool {
+	w.collector.missed.Range(func(kind string, n *atomic.Int64) bool {
 		if lost := n.Swap(0); lost > 0 {
-			w.note(gap{gapKind{kind, order.GapOverload}, w.drained, time.Now(), lost, 0})
+			w.addGap(gap{gapKind{kind, order.GapOverload}, w.drained, time.Now(), lost, 0})
 		}
 		return true
 	})
@@ -136,62 +145,69 @@ func (w *worker) drain() time.Time {
 	return now
 }
 
-// sumUp ends a period of traffic.calls.
-func (w *worker) sumUp(now time.Time) {
-	for _, s := range w.calls.take() {
+// endTrafficPeriod ends a period of traffic.calls, and adds its signals to the next batch.
+func (w *worker) endTrafficPeriod(now time.Time) {
+	for _, s := range w.traffic.takeSignals() {
 		s.User = w.pseudonym(s.User)
-		w.add(s)
-		for _, unusual := range w.usual.add(&s.GatewaySignal, now) {
-			w.add(sight{GatewaySignal: unusual, at: now})
+		w.addSignal(s)
+		for _, unusual := range w.baselines.countTraffic(&s.GatewaySignal, now) {
+			w.addSignal(observation{GatewaySignal: unusual, at: now})
 		}
 	}
-	w.usual.keep(now)
+	w.baselines.saveHourly(now)
 }
 
-// add adds a signal to the next batch, with as much detail as the outbox has room for.
-func (w *worker) add(s sight) {
+// addSignal adds a signal to the next batch, with as much detail as the outbox has room for.
+func (w *worker) addSignal(s observation) {
 	if len(w.pending) >= maxPending {
-		w.handOver(time.Now(), w.complete, false)
+		w.emitBatches(time.Now(), w.complete, false)
 	}
 	if len(w.pending) == 0 {
-		w.room = w.c.outbox.roomNow()
+		w.room = w.collector.outbox.loadRoom()
 	}
-	within := alike
-	switch backlog := (gapKind{s.Type, order.GapBacklog}); w.room {
+	window := mergeWindow
+	backlog := gapKind{s.Type, order.GapBacklog}
+	switch w.room {
 	case roomForNothing:
-		w.note(gap{backlog, s.at, s.at, s.Count, 0})
+		w.addGap(gap{backlog, s.at, s.at, s.Count, 0})
 		return
 	case roomForCounts:
-		w.note(gap{backlog, s.at, s.at, 0, s.Count})
-		s.Org, s.User, s.Key, s.Session, s.Request, within = "", "", "", "", "", time.Minute
+		w.addGap(gap{backlog, s.at, s.at, 0, s.Count})
+		s.Org = ""
+		s.User = ""
+		s.Key = ""
+		s.Session = ""
+		s.Request = ""
+		window = time.Minute
 	}
 	for _, name := range [...]*string{&s.Source, &s.Model, &s.Org, &s.User, &s.Key, &s.Session} {
-		*name = clip(*name)
+		*name = truncateName(*name)
 	}
-	if s.Score != nil && (math.IsNaN(*s.Score) || math.IsInf(*s.Score, 0)) { // JSON has neither
+	if s.Score != nil && (math.IsNaN(*s.Score) || math.IsInf(*s.Score, 0)) { // JSON cannot represent these values.
 		s.Score = nil
 	}
-	like := likeness{s.Type, s.Source, s.Model, s.Org, s.User, s.Key, s.Session, ""}
+	key := mergeKey{s.Type, s.Source, s.Model, s.Org, s.User, s.Key, s.Session, ""}
 	data := make(map[string]string, len(s.Data))
 	for _, k := range slices.Sorted(maps.Keys(s.Data)) {
-		data[k] = clip(s.Data[k])
-		like.data += k + "\x00" + data[k] + "\x00"
+		data[k] = truncateName(s.Data[k])
+		key.data += k + "\x00" + data[k] + "\x00"
 	}
-	if i, ok := w.recent[like]; ok && s.at.Sub(w.pending[i].at).Abs() < within {
-		merge(&w.pending[i].GatewaySignal, &s.GatewaySignal)
+	if i, ok := w.recent[key]; ok && s.at.Sub(w.pending[i].at).Abs() < window {
+		mergeSignal(&w.pending[i].GatewaySignal, &s.GatewaySignal)
 		return
 	}
-	s.Data, s.Amounts = data, maps.Clone(s.Amounts)
-	w.recent[like] = len(w.pending)
+	s.Data = data
+	s.Amounts = maps.Clone(s.Amounts)
+	w.recent[key] = len(w.pending)
 	w.pending = append(w.pending, s)
 }
 
-// clip returns a name that is short enough, and valid in JSON.
-func clip(name string) string {
-	return strings.ToValidUTF8(name[:min(len(name), maxName)], "?")
+// truncateName returns a name that is at most maxNameBytes long and valid in JSON.
+func truncateName(name string) string {
+	return strings.ToValidUTF8(name[:min(len(name), maxNameBytes)], "?")
 }
 
-func merge(to, s *order.GatewaySignal) {
+func mergeSignal(to, s *order.GatewaySignal) {
 	to.Count += s.Count
 	if s.Score != nil && (to.Score == nil || *s.Score > *to.Score) {
 		to.Score = s.Score
@@ -204,12 +220,13 @@ func merge(to, s *order.GatewaySignal) {
 	}
 }
 
-// note adds a gap to the next batch.
-func (w *worker) note(g gap) {
-	w.c.lost.WithLabelValues(g.kind).Add(float64(g.lost))
-	w.c.unnamed.Add(float64(g.unnamed))
+// addGap adds a gap to the next batch.
+func (w *worker) addGap(g gap) {
+	w.collector.lost.WithLabelValues(g.kind).Add(float64(g.lost))
+	w.collector.unnamed.Add(float64(g.unnamed))
 	if o := w.gaps[g.gapKind]; o != nil {
-		o.lost, o.unnamed = o.lost+g.lost, o.unnamed+g.unnamed
+		o.lost += g.lost
+		o.unnamed += g.unnamed
 		if g.from.Before(o.from) {
 			o.from = g.from
 		}
@@ -221,46 +238,60 @@ func (w *worker) note(g gap) {
 	}
 }
 
-// seal passes what has come on to the outbox, unless that is so full that it takes only one batch a minute, or none.
-func (w *worker) seal(now time.Time, final bool) {
-	if room := w.c.outbox.roomNow(); !final && (room == roomForNothing && len(w.pending) == 0 || room != roomForAll && w.room != roomForAll && now.Sub(w.sealed) < time.Minute) {
+// flushIfRoom passes the pending signals to the outbox. A full outbox gets only one batch a minute, and no empty ones
+// if it has no room at all. The final batch is always passed on.
+func (w *worker) flushIfRoom(now time.Time, final bool) {
+	room := w.collector.outbox.loadRoom()
+	hasNothingToSend := room == roomForNothing && len(w.pending) == 0
+	isThrottled := room != roomForAll && w.room != roomForAll && now.Sub(w.sealed) < time.Minute
+	if !final && (hasNothingToSend || isThrottled) {
 		return
 	}
-	complete := now.Add(-slack)
+	complete := now.Add(-maxQueueDelay)
 	if final {
 		complete = now
-	} else if since := w.calls.since; !since.IsZero() && since.Before(complete) {
+	} else if since := w.traffic.since; !since.IsZero() && since.Before(complete) {
 		complete = since.Add(-time.Millisecond)
 	}
-	w.handOver(now, complete, final)
+	w.emitBatches(now, complete, final)
 }
 
-// handOver makes batches of the pending signals and gaps; an empty one if there are none. With the
-// last of them, all that is older than complete has been handed over.
-func (w *worker) handOver(now, complete time.Time, final bool) {
+// emitBatches sends the pending signals and gaps to the outbox in batches, or one empty batch if there are none. The
+// last batch says that everything older than complete has been passed on.
+func (w *worker) emitBatches(now, complete time.Time, final bool) {
 	age := func(t time.Time) int64 { return max(now.Sub(t).Milliseconds(), 0) }
 	if len(w.pending)+len(w.gaps) > 0 {
 		w.sealed = now
 	}
-	slices.SortStableFunc(w.pending, func(a, b sight) int { return a.at.Compare(b.at) })
+	slices.SortStableFunc(w.pending, func(a, b observation) int { return a.at.Compare(b.at) })
 	b := batch{sealed: now, complete: w.complete}
 	for _, s := range w.pending {
-		size := sizeOf(&s.GatewaySignal)
-		if len(b.signals) == order.MaxSignals || b.size+size > batchBytes {
-			w.c.sealed <- b
+		size := estimateSize(&s.GatewaySignal)
+		if len(b.signals) == order.MaxSignals || b.size+size > maxBatchBytes {
+			w.collector.batches <- b
 			b = batch{sealed: now, complete: w.complete}
 		}
 		s.Age = age(s.at)
-		b.signals, b.size = append(b.signals, s.GatewaySignal), b.size+size
+		b.signals = append(b.signals, s.GatewaySignal)
+		b.size += size
 	}
 	for _, g := range w.gaps {
-		b.gaps, b.size = append(b.gaps, order.SignalGap{Type: g.kind, Cause: g.cause, From: age(g.from), To: age(g.to), Lost: g.lost, Unnamed: g.unnamed}), b.size+gapBytes
+		b.gaps = append(b.gaps, order.SignalGap{
+			Type:    g.kind,
+			Cause:   g.cause,
+			From:    age(g.from),
+			To:      age(g.to),
+			Lost:    g.lost,
+			Unnamed: g.unnamed,
+		})
+		b.size += gapBytes
 	}
 	if complete.After(w.complete) {
 		w.complete = complete
 	}
-	b.complete, b.final = w.complete, final
-	w.c.sealed <- b
+	b.complete = w.complete
+	b.final = final
+	w.collector.batches <- b
 	w.pending = nil
 	clear(w.recent)
 	clear(w.gaps)
@@ -268,8 +299,8 @@ func (w *worker) handOver(now, complete time.Time, final bool) {
 
 const gapBytes = 200
 
-// sizeOf returns how many bytes a signal takes at most in JSON.
-func sizeOf(s *order.GatewaySignal) int {
+// estimateSize returns an upper bound for the size of a signal in JSON.
+func estimateSize(s *order.GatewaySignal) int {
 	size := 200 + 40*len(s.Amounts)
 	count := func(texts ...string) {
 		for _, text := range texts {
