@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 	"andon/order"
@@ -150,7 +151,7 @@ func (x *exchange) acknowledge(c *call, rl *ruleset, now correction.Span) *wire.
 		return bad("The \"statement\" field must describe what you acknowledge, in 1 to 4096 bytes.")
 	}
 	if !slices.ContainsFunc(x.owes(c, rl, now), func(o owed) bool { return o.Correction == b.Correction }) {
-		return &wire.Problem{Status: http.StatusNotFound, Code: "not_found", Title: "Not found", Detail: "You have not been asked to acknowledge " + printable(b.Correction) + ". Send GET " + ownPath + " to list the restrictions that need your acknowledgement."}
+		return &wire.Problem{Status: http.StatusNotFound, Code: "not_found", Title: "Not found", Detail: "You have not been asked to acknowledge " + refusal.Printable(b.Correction) + ". Send GET " + ownPath + " to list the restrictions that need your acknowledgement."}
 	}
 	unavailable := &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_unavailable", Title: "Not available now", Retry: true, RetryAfter: 5 * time.Second,
 		Detail: "The gateway could not confirm that your acknowledgement was recorded. Send GET " + ownPath + " later to check."}
@@ -175,7 +176,7 @@ func (x *exchange) acknowledge(c *call, rl *ruleset, now correction.Span) *wire.
 	case receipt.Code == "ledger_full" || receipt.Code == "ledger_unavailable" || receipt.Code == "unavailable":
 		return unavailable
 	case receipt.Code != "" || receipt.ID == "":
-		return &wire.Problem{Status: http.StatusConflict, Code: "not_acknowledged", Title: "Not acknowledged", Detail: "Your acknowledgement was not recorded. " + printable(receipt.Detail)}
+		return &wire.Problem{Status: http.StatusConflict, Code: "not_acknowledged", Title: "Not acknowledged", Detail: "Your acknowledgement was not recorded. " + refusal.Printable(receipt.Detail)}
 	}
 	x.w.Header()["Location"] = []string{ownPath}
 	return x.answerOwn(http.StatusCreated, receipt)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/settings"
 )
 
@@ -25,15 +26,16 @@ func TestUnreachableProvider_IsReportedUntilItResponds(t *testing.T) {
 		t.Errorf("after status %d and a response from another upstream, the gateway reports %q", a.status, notice)
 	}
 	k := g.catalog()
-	if notice := k.describeUnreachable(time.Now().Add(warningTime + time.Minute)); notice != "" {
+	if notice := k.describeUnreachable(time.Now().Add(time.Hour)); notice != "" {
 		t.Errorf("much later, the gateway still reports %q", notice)
 	}
 	working := k.resolve("sim-large").from
-	working.unreachable.last.Store(k.endpoints["down"].unreachable.last.Swap(nil))
+	k.resolve("m-down").from.unreachable.Clear()
+	working.unreachable.Renew(time.Now(), func() string { return "connection refused" })
 	if send(t, g, "/v1/chat/completions", chat("sim-large", "x")); k.describeUnreachable(time.Now()) != "" {
 		t.Errorf("after a response, the gateway reports %q", g.notice())
 	}
-	if cause := ownCause("upstream_unreachable"); !strings.Contains(cause, "gateway's log") {
+	if cause := explain.DescribeCode("upstream_unreachable"); !strings.Contains(cause, "gateway's log") {
 		t.Errorf("the explanation is %q", cause)
 	}
 }

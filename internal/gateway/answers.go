@@ -1,18 +1,13 @@
 package gateway
 
 import (
-	"bytes"
 	"slices"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/correction"
+	"andon/internal/gateway/job"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
-
-var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
 // retrieved decides on an answer that a model gave earlier and that is fetched now: a stored
 // or background response, or the results of a batch. It returns why the answer must be
@@ -84,7 +79,7 @@ func (j *jobStage) named(data []byte, whole bool) (names []string, told bool) {
 	case "file", "generated_file", "artifact":
 		// Files may be written by a model. Only the results of a batch are the provider's own
 		// statement.
-		if wires.FromSandbox(x.rt) || !lined(data) {
+		if wires.FromSandbox(x.rt) || !job.HasLines(data) {
 			return nil, false
 		}
 	default:
@@ -96,45 +91,5 @@ func (j *jobStage) named(data []byte, whole bool) (names []string, told bool) {
 	if !whole || !x.wr.Traits().BatchNamesModels {
 		return nil, false
 	}
-	for line := range bytes.Lines(data) {
-		var l struct {
-			Error    jsontext.Value `json:"error"`
-			Response struct {
-				Body jsontext.Value `json:"body"`
-			} `json:"response"`
-			Result struct {
-				Type    string         `json:"type"`
-				Message jsontext.Value `json:"message"`
-			} `json:"result"`
-		}
-		if len(bytes.TrimSpace(line)) == 0 {
-			continue
-		}
-		if json.Unmarshal(line, &l, lenient) != nil {
-			return nil, false
-		}
-		var said struct {
-			Model string `json:"model"`
-		}
-		body := l.Response.Body
-		if body == nil {
-			body = l.Result.Message
-		}
-		switch {
-		case body.Kind() == '{' && json.Unmarshal(body, &said, lenient) == nil && said.Model != "":
-			if !slices.Contains(names, said.Model) {
-				names = append(names, said.Model)
-			}
-		case body == nil && (l.Result.Type != "" && l.Result.Type != "succeeded" || l.Error.Kind() == '{'): // this request of the batch got no answer
-		default:
-			return nil, false
-		}
-	}
-	return names, len(names) > 0
-}
-
-// lined reports whether data is several lines of JSON.
-func lined(data []byte) bool {
-	i := bytes.IndexByte(data, '\n')
-	return i >= 0 && len(bytes.TrimSpace(data[i:])) > 0
+	return job.ListAuthors(data)
 }

@@ -139,7 +139,7 @@ func TestToolCallsAndSpendOfASessionAreBounded(t *testing.T) {
 	if a.status != 422 || !strings.Contains(a.body, "no price") || !strings.Contains(a.body, "Use another model") || strings.Contains(a.body, "the correction "+id) || !strings.Contains(a.body, id) {
 		t.Errorf("a model without a price: %d %s", a.status, a.body)
 	}
-	if d := g.decisions.find(a.header.Get("Andon-Request-Id")); d == nil || !slices.Equal(d.Corrections, []string{id}) || !strings.Contains(d.Detail, "no price for the model") {
+	if d := g.decisions.Find(a.header.Get("Andon-Request-Id")); d == nil || !slices.Equal(d.Corrections, []string{id}) || !strings.Contains(d.Detail, "no price for the model") {
 		t.Errorf("explained as %+v", d)
 	}
 	p.lift(1, id)
@@ -219,7 +219,7 @@ func TestShadowBoundsRefuseNothing(t *testing.T) {
 	p.apply(1, `{"kind":"capability","params":{"clamp":{"session_steps":1,"session_parallel":1,"session_tool_calls":1,"session_seconds":1}},"scope":{"all":true},"mode":"shadow","reason":"t"}`)
 	for i := range 3 {
 		a := send(t, g, "/v1/chat/completions", turn("task", i))
-		d := g.decisions.find(a.header.Get("Andon-Request-Id"))
+		d := g.decisions.Find(a.header.Get("Andon-Request-Id"))
 		if a.status != 200 || a.header.Get("Andon-Corrections") != "" || (d != nil) != (i > 0) {
 			t.Errorf("call %d: %d %v, noted: %+v", i, a.status, a.header, d)
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"andon/internal/gateway/encoded"
+	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/wires"
@@ -99,7 +100,7 @@ func (x *exchange) readable(given []string) *wire.Problem {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "content_type", Title: "Unsupported content type", Param: "content-type",
-		Detail: "This endpoint does not support the content type " + strconv.Quote(printable(strings.Join(given, ", "))) + ". Send " + allowed + "."}
+		Detail: "This endpoint does not support the content type " + strconv.Quote(refusal.Printable(strings.Join(given, ", "))) + ". Send " + allowed + "."}
 }
 
 func tooLarge(why string) *wire.Problem {

@@ -2,10 +2,7 @@ package gateway
 
 import (
 	"bytes"
-	"net"
 	"net/http"
-	"slices"
-	"strings"
 )
 
 // OpenAI's chat API has two names for the bound on output tokens. OpenAI's newer models refuse
@@ -13,25 +10,12 @@ import (
 // max_completion_tokens. The gateway chooses by the provider's address, until the provider
 // shows that it needs the other name.
 
-// newBound lists the hosts that need max_completion_tokens; those with a leading dot are
-// suffixes.
-var newBound = []string{"api.openai.com", ".api.openai.com", ".openai.azure.com", ".cognitiveservices.azure.com", ".services.ai.azure.com"}
-
 // usesOldBound reports whether the bound is sent to a model's provider as max_tokens.
 func (g *Gateway) usesOldBound(m *model) bool {
 	if old, ok := g.bounds.Load(m); ok {
 		return old.(bool)
 	}
-	if m.host == nil {
-		return true
-	}
-	host := m.host.Name
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		host = h
-	}
-	return !slices.ContainsFunc(newBound, func(end string) bool {
-		return strings.EqualFold(host, end) || end[0] == '.' && len(host) > len(end) && strings.EqualFold(host[len(host)-len(end):], end)
-	})
+	return m.host == nil || !m.host.NeedsMaxCompletionTokens()
 }
 
 // rebound reports whether the call has to be repeated with the other name for the bound: the

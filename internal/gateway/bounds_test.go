@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-
-	"andon/internal/gateway/upstream"
 )
 
 // A clamp on output tokens works with providers that know only one of chat's two names for the
@@ -70,15 +68,5 @@ func TestAClampOnOutputTokensHoldsAtEveryProvider(t *testing.T) {
 	id := p.apply(1, `{"kind":"capability","params":{"clamp":{"output_tokens":7}},"scope":{"all":true},"reason":"test"}`)
 	if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x", `,"stream":true`)); strings.Count(a.body, "word ") > 7 || !strings.Contains(a.body, id) {
 		t.Errorf("a stream: %d words: %.600s", strings.Count(a.body, "word "), a.body)
-	}
-}
-
-func TestTheAddressSaysHowABoundIsWritten(t *testing.T) {
-	t.Parallel()
-	g := new(Gateway)
-	for host, old := range map[string]bool{"api.openai.com": false, "eu.api.openai.com:443": false, "acme.openai.azure.com": false, "openrouter.ai": true, "127.0.0.1:8000": true, "notapi.openai.com": true} {
-		if m := (&model{host: &upstream.Host{Name: host}}); g.usesOldBound(m) != old {
-			t.Errorf("%s: max_tokens is %v, want %v", host, !old, old)
-		}
 	}
 }

@@ -53,7 +53,7 @@ func TestADecisionHasTheStatusThatTheCallerGot(t *testing.T) {
 		for prompt, want := range map[string]int{"x": http.StatusOK, "sim: error=500": 500, "sim: error=404": 404} {
 			for _, more := range []string{"", `,"stream":true`} {
 				a := send(t, g, "/v1/chat/completions", chat("sim-large", prompt, more))
-				if d := g.decisions.find(a.header.Get("Andon-Request-Id")); a.status != want || d == nil || d.Status != want {
+				if d := g.decisions.Find(a.header.Get("Andon-Request-Id")); a.status != want || d == nil || d.Status != want {
 					t.Errorf("%s, %s%s: the caller got %d, the decision is %+v", correction, prompt, more, a.status, d)
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 )
@@ -56,5 +57,5 @@ func isPreflight(r *http.Request) bool {
 // refusePreflight returns the error for a preflight that serveCORS has not answered.
 func refusePreflight(r *http.Request) *wire.Problem {
 	return &wire.Problem{Status: http.StatusForbidden, Code: "origin_not_allowed", Title: "Origin not allowed",
-		Detail: "Web pages from " + printable(r.Header.Get("Origin")) + " are not allowed to call this gateway. The gateway's operator can allow them in gateway.cors.origins."}
+		Detail: "Web pages from " + refusal.Printable(r.Header.Get("Origin")) + " are not allowed to call this gateway. The gateway's operator can allow them in gateway.cors.origins."}
 }

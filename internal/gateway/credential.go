@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"errors"
-	"net/http"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
@@ -42,30 +41,6 @@ func (u *endpoint) addKey(req *upstream.Outbound, w wire.Wire, path string) {
 		req.AddHeader(name, u.bearer)
 	} else {
 		req.AddHeader(name, u.Key)
-	}
-}
-
-// addCallerKeys adds the caller's own credentials, which are the provider's where the gateway
-// issues no keys. A credential from the query, which is not forwarded, goes into the header of
-// its API.
-func addCallerKeys(req *upstream.Outbound, r *http.Request) {
-	translated := req.Host.Translates(r.URL.Path)
-	for _, k := range wires.KeyHeaders {
-		for _, v := range r.Header[k] {
-			if translated && k == "Api-Key" {
-				k, v = "Authorization", "Bearer "+v
-			}
-			req.AddHeader(k, v)
-		}
-	}
-	for name, v := range wires.Credentials(r.URL.RawQuery) {
-		k := map[string]string{"key": "X-Goog-Api-Key", "api-key": "Api-Key"}[name]
-		if k == "" || translated && k == "Api-Key" {
-			k, v = "Authorization", "Bearer "+v
-		}
-		if r.Header[k] == nil && httpguts.ValidHeaderFieldValue(v) {
-			req.AddHeader(k, v)
-		}
 	}
 }
 

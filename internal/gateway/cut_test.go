@@ -285,7 +285,7 @@ func TestLargePlainAnswerIsBrokenOffAndExplained(t *testing.T) {
 		t.Errorf("%d bytes look whole", len(b))
 	}
 	p.await("the decision to be remembered", func() bool {
-		d := g.decisions.find(resp.Header.Get("Andon-Request-Id"))
+		d := g.decisions.Find(resp.Header.Get("Andon-Request-Id"))
 		return d != nil && d.Action == "cut" && d.Corrections[0] == id
 	})
 }

@@ -2,55 +2,12 @@ package gateway
 
 import (
 	"slices"
-	"strings"
-	"sync/atomic"
 	"time"
 
-	"andon/internal/gateway/record"
+	"andon/internal/gateway/explain"
 	"andon/internal/wire"
 	"andon/order"
 )
-
-// decisions stores the last 16,384 decisions in which a correction affected a call, for `andon
-// explain`. It holds no prompts and no names of end users. It is a ring without locks; new
-// decisions replace the oldest.
-type decisions struct {
-	next atomic.Uint64
-	ring [1 << 14]atomic.Pointer[order.Decision]
-}
-
-func (d *decisions) add(x *order.Decision) storedDecision {
-	slot := &d.ring[(d.next.Add(1)-1)%uint64(len(d.ring))]
-	slot.Store(x)
-	return storedDecision{slot, x}
-}
-
-// storedDecision is a decision and its place in the ring, where a newer one may have replaced it.
-type storedDecision struct {
-	slot *atomic.Pointer[order.Decision]
-	d    *order.Decision
-}
-
-// fillStatus adds the response's status to a decision that was made before the status was known.
-func (s storedDecision) fillStatus(status int) {
-	if s.d != nil && s.d.Status == 0 {
-		known := *s.d
-		known.Status = status
-		s.slot.CompareAndSwap(s.d, &known)
-	}
-}
-
-// find returns the newest decision on a request. There may be several: a call can first be
-// clamped and then ended.
-func (d *decisions) find(id string) *order.Decision {
-	n := d.next.Load()
-	for i := uint64(1); i <= uint64(len(d.ring)) && i <= n; i++ {
-		if x := d.ring[(n-i)%uint64(len(d.ring))].Load(); x != nil && x.RequestID == id {
-			return x
-		}
-	}
-	return nil
-}
 
 // recordDecision stores what was done to a call that goes on. If a fallback answers, the decision also names the
 // model that the caller asked for and the corrections that refused it.
@@ -94,7 +51,7 @@ func (x *exchange) recordProblem(c *call, action string, status int, ids []strin
 	case len(ids) > 0:
 		d.Detail = why.Detail
 	case why.Code != "": // its detail may quote the caller
-		d.Detail = ownCause(why.Code)
+		d.Detail = explain.DescribeCode(why.Code)
 		if action == order.ActionCut {
 			x.outcome.code = why.Code
 		}
@@ -116,7 +73,7 @@ func (x *exchange) recordProblem(c *call, action string, status int, ids []strin
 		x.tellProbe(d.Corrections...)
 	}
 	if x.g.decisions != nil {
-		x.outcome.lastDecision = x.g.decisions.add(d)
+		x.outcome.lastDecision = x.g.decisions.Add(d)
 	}
 	x.outcome.addDecision(d, x.rt.Upgrade)
 }
@@ -132,42 +89,4 @@ func (x *exchange) countHits(d *order.Decision) {
 			x.g.hits.ReportSoon(x.g.agent.Announce)
 		}
 	}
-}
-
-// ownCause describes an error of the gateway that no correction has caused.
-func ownCause(code string) string {
-	if why := failoverReasons[strings.TrimPrefix(code, "upstream_")]; why != nil {
-		return why.detail
-	}
-	switch code {
-	case keyGone.code:
-		return keyGone.detail + " The error code was " + code + "."
-	case "upstream_unreachable":
-		return "The gateway could not connect to the provider, or got no valid response. Search the gateway's log for this request's ID to see the cause."
-	case "upstream_broke_off":
-		return "The provider closed the connection before its response was complete."
-	case repairedOnRetry.code:
-		return "The provider rejected the signed reasoning of earlier turns. This endpoint cannot resend a request, so the client was told to retry."
-	case holderUnavailable.code:
-		return "The conversation is stored with another model, which could not serve the request."
-	case answerLate.code:
-		return "The provider did not respond in time. See the upstream's answer_within setting."
-	case "upstream_" + failureErrorEvent:
-		return "The provider's response contained an error."
-	case "upstream_" + failureIncomplete:
-		return "The provider's response was empty, was not JSON, or ended early."
-	case record.UnknownModel:
-		return "The model is not in the gateway's configuration."
-	case record.UnknownRoute:
-		return "The gateway does not know the route of this request."
-	case record.Unreadable:
-		return "The gateway could not read the body of this request."
-	case "provider_refused":
-		return "The provider refused the request for safety reasons."
-	case shuttingDown.code:
-		return "The gateway shut down before the request was complete. See gateway.drain_timeout."
-	case "andon_stale":
-		return "The request failed with error " + code + ", because the gateway had lost contact with its control plane. See the model's on_stale setting."
-	}
-	return "The request failed with error " + code + "."
 }

@@ -4,16 +4,14 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/wire"
 )
 
 // shuttingDown ends the requests that still run when the drain is over.
-var shuttingDown = reason{status: http.StatusServiceUnavailable, code: "andon_shutting_down",
+var shuttingDown = reason{status: http.StatusServiceUnavailable, code: explain.CodeShuttingDown,
 	detail: "The gateway shut down before this request was complete."}
 
 // lastWords is how long callers have to receive that error before their connections are closed.
@@ -32,7 +30,7 @@ const jobGrace = lastWords / 4
 // If no load balancer is known, Drain returns as soon as no request runs.
 func (g *Gateway) Drain(ctx context.Context) {
 	delay, total := g.cfg.ShutdownDelay, g.cfg.ShutdownDelay+g.cfg.DrainTimeout
-	balanced := g.cfg.Balanced || g.readiness.isWatched(time.Now())
+	balanced := g.cfg.Balanced || g.readiness.IsWatched(time.Now())
 	g.draining.Store(true)
 	g.callers.Drain()
 	g.log.Info("draining", "load_balancer", balanced, "requests", g.live.len(), "at_most", total.String())
@@ -92,45 +90,8 @@ func (g *Gateway) serveReadiness(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, why+"\n")
 		return
 	}
-	g.readiness.noteCheck(r.UserAgent(), time.Now())
+	g.readiness.NoteCheck(r.UserAgent(), time.Now())
 	io.WriteString(w, "ok\n")
-}
-
-// readinessChecks tells a load balancer, which keeps checking /readyz, from a script that waits for the start.
-type readinessChecks struct {
-	mu       sync.Mutex
-	last     time.Time
-	evidence int // from the current series of successful checks; enoughChecks of it mean a load balancer
-}
-
-const (
-	enoughChecks    = 3
-	longestCheckGap = 65 * time.Second // A longer pause ends a series.
-)
-
-// healthCheckers are parts of the User-Agent of load balancers, in lower case. HAProxy sends no User-Agent.
-var healthCheckers = []string{"health", "probe", "googlehc", "envoy"}
-
-// noteCheck counts a successful check. One is enough if it comes from a known load balancer.
-func (c *readinessChecks) noteCheck(userAgent string, now time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if now.Sub(c.last) > longestCheckGap {
-		c.evidence = 0
-	}
-	c.last = now
-	c.evidence++
-	userAgent = strings.ToLower(userAgent)
-	if userAgent == "" || slices.ContainsFunc(healthCheckers, func(s string) bool { return strings.Contains(userAgent, s) }) {
-		c.evidence = enoughChecks
-	}
-}
-
-// isWatched reports whether a load balancer may still take the gateway for ready.
-func (c *readinessChecks) isWatched(now time.Time) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.evidence >= enoughChecks && now.Sub(c.last) <= longestCheckGap
 }
 
 // missingProxyHeader refuses a request whose caller's address a load balancer should have given.

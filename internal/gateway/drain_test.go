@@ -13,6 +13,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"andon/internal/gateway/explain"
 	wiresample "andon/internal/wire/sample"
 	"andon/order"
 )
@@ -142,7 +143,7 @@ func TestDrain_EndsWhatStillRunsWithARetryableError(t *testing.T) {
 		if got := g.recorder.Request(id); got.Outcome != order.ActionCut || got.Code != shuttingDown.code {
 			t.Errorf("%s is recorded as %+v", id, got)
 		}
-		if got := g.recordedDecision(id); got.Status != 503 {
+		if got := explain.FromRecord(g.cfg.Name, id, g.recorder.Request(id)); got.Status != 503 {
 			t.Errorf("%s is explained as %+v", id, got)
 		}
 	}
@@ -171,35 +172,6 @@ func TestDrain_SecondSignalEndsHTTP2Streams(t *testing.T) {
 		t.Errorf("%s ends with %s and %v", s.resp.Proto, rest, s.err)
 	}
 	wait()
-}
-
-func TestReadinessChecks_TellLoadBalancersFromScripts(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		userAgent  string
-		checks     int
-		gap, since time.Duration
-		want       bool
-	}{
-		{"", 0, 0, 0, false},
-		{"", 1, 0, time.Second, true},
-		{"kube-probe/1.33", 1, 0, 10 * time.Second, true},
-		{"ELB-HealthChecker/2.0", 1, 0, 30 * time.Second, true},
-		{"curl/8", 2, time.Second, 0, false},
-		{"Go-http-client/1.1", 3, 30 * time.Second, 30 * time.Second, true},
-		{"curl/8", 3, time.Hour, 0, false},
-		{"", 3, time.Second, time.Hour, false},
-	} {
-		var checks readinessChecks
-		now := time.Now()
-		for range c.checks {
-			now = now.Add(c.gap)
-			checks.noteCheck(c.userAgent, now)
-		}
-		if got := checks.isWatched(now.Add(c.since)); got != c.want {
-			t.Errorf("%+v: got %v", c, got)
-		}
-	}
 }
 
 func TestProxyProtocol_BlocksByTheAddressInTheHeader(t *testing.T) {

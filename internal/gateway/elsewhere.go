@@ -15,28 +15,6 @@ import (
 // correction would apply. So redirects become an error, and headers that name another address
 // are rewritten or removed.
 
-// dropped reports whether a header of a provider's answer, in canonical form, could send a
-// client or a proxy in front of the gateway to another address, or is a CORS header. Such headers are removed.
-func dropped(k string) bool {
-	switch k {
-	case "Alt-Svc", "Refresh", "Link", "Alternates", "Report-To", "Reporting-Endpoints", "Nel",
-		"X-Accel-Redirect", "X-Sendfile", "X-Lighttpd-Send-File", "X-Reproxy-Url":
-		return true
-	}
-	return strings.HasPrefix(k, "Access-Control-") // The gateway decides which pages may read its responses.
-}
-
-// addressed reports whether a header, in canonical form, holds the address of something that
-// the call has created. absolute reports whether clients expect a whole URL.
-func addressed(k string) (is, absolute bool) {
-	switch k {
-	case "Location", "Content-Location":
-		return true, false
-	}
-	is = wires.IsURLHeader(k)
-	return is, is
-}
-
 // localAddress rewrites an address of the provider to one of this gateway. ok is false if the address
 // is not one of the provider that was asked.
 func (x *exchange) localAddress(host *upstream.Host, address string, absolute bool) (out string, ok bool) {

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
@@ -146,9 +147,9 @@ func (g *Gateway) listenQuestions(b Bus) error {
 		if json.Unmarshal(m.Data, &q) != nil {
 			return
 		}
-		d := g.decisions.find(q.RequestID)
+		d := g.decisions.Find(q.RequestID)
 		if d == nil {
-			d = g.recordedDecision(q.RequestID)
+			d = explain.FromRecord(g.cfg.Name, q.RequestID, g.recorder.Request(q.RequestID))
 		}
 		if d == nil && q.All {
 			d = &order.Decision{Gateway: g.cfg.Name}
@@ -156,7 +157,7 @@ func (g *Gateway) listenQuestions(b Bus) error {
 		if d == nil {
 			return
 		}
-		if data, err := encode(d); err == nil {
+		if data, err := follow.Encode(d); err == nil {
 			m.Respond(data)
 		}
 	}); err != nil {
@@ -164,7 +165,7 @@ func (g *Gateway) listenQuestions(b Bus) error {
 	}
 	if _, err := b.Subscribe(order.SubjectLive, func(m bus.Msg) {
 		if live, err := g.preview(m.Data); err == nil {
-			if data, err := encode(live); err == nil {
+			if data, err := follow.Encode(live); err == nil {
 				m.Respond(data)
 			}
 		}

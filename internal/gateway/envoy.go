@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/gateway/extproc"
 	"andon/internal/gateway/upstream"
+	"andon/internal/gateway/warning"
 	"andon/internal/wire"
 	"andon/internal/wire/vertex"
 	"andon/internal/wire/wires"
@@ -20,7 +21,7 @@ import (
 type envoyEndpoint struct {
 	listener net.Listener // nil: gateway.ext_proc is off
 	server   *extproc.Server
-	warning  recentWarning // about the settings of the filter
+	warning  warning.Recent // about the settings of the filter
 }
 
 // listenForEnvoy opens the address gateway.ext_proc.listen, if there is one.

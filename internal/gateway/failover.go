@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/slicesx"
@@ -33,8 +34,8 @@ type failoverAttempt struct {
 }
 
 var failoverReasons = map[string]*reason{
-	order.CauseWithdrawn: {status: http.StatusBadGateway, code: "upstream_withdrawn", detail: "The provider has withdrawn the requested model."},
-	order.CauseFailing:   {status: http.StatusBadGateway, code: "upstream_failing", detail: "The provider of the requested model was failing."},
+	order.CauseWithdrawn: {status: http.StatusBadGateway, code: explain.CodeWithdrawn, detail: explain.DescribeCode(explain.CodeWithdrawn)},
+	order.CauseFailing:   {status: http.StatusBadGateway, code: explain.CodeFailing, detail: explain.DescribeCode(explain.CodeFailing)},
 }
 
 func (m *model) failoverTarget() failover.Target {
@@ -209,9 +210,7 @@ func (x *exchange) usesFailover(c *call) bool { return x.failover != nil || c.mo
 // all if it has skipped it. It returns what next returns.
 func (r *rounds) abandonFailover() bool {
 	x, f := r.x, r.x.failover
-	if last := x.outcome.lastDecision; last.d != nil && last.d.Action == order.ActionFallback {
-		last.slot.CompareAndSwap(last.d, nil)
-	}
+	x.outcome.lastDecision.RetractFallback()
 	if f.original == nil {
 		f.off = true
 		r.startOver()

@@ -96,7 +96,7 @@ func TestFailover_BeforeAndAfterTheThreshold(t *testing.T) {
 		f.chat(0, 502)
 		f.lift(1, stop)
 		id := f.chat(404, 200).header.Get("Andon-Request-Id")
-		if d := f.g.decisions.find(id); d == nil || d.ServedBy != "sim-small" || !strings.Contains(d.Detail, "withdrawn") {
+		if d := f.g.decisions.Find(id); d == nil || d.ServedBy != "sim-small" || !strings.Contains(d.Detail, "withdrawn") {
 			t.Errorf("the explanation is %+v", d)
 		}
 	}

@@ -68,7 +68,7 @@ func TestTheCorrectionThatARefusalNamesIsRecordedFirst(t *testing.T) {
 	g := p.start(startSim(t), nil)
 	first, second := p.apply(1, stopWithFallback), p.apply(1, stopOfLarge)
 	a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
-	if d := g.decisions.find(a.header.Get("Andon-Request-Id")); !strings.Contains(a.body, `"correction_id":"`+second) || !slices.Equal(d.Corrections, []string{second, first}) {
+	if d := g.decisions.Find(a.header.Get("Andon-Request-Id")); !strings.Contains(a.body, `"correction_id":"`+second) || !slices.Equal(d.Corrections, []string{second, first}) {
 		t.Errorf("recorded %v for %s", d.Corrections, a.body)
 	}
 }

@@ -211,14 +211,14 @@ func TestIdentityHeaders_AnonymousRequestWarns(t *testing.T) {
 	g := newPlane(t).start(startSim(t), asProxy)
 	send(t, g, completionsPath, chat("sim-small", "hello"), "Andon-Org", "acme")
 	must(http.Get("http://" + g.Addr() + "/v1/models")).Body.Close()
-	if warning := g.anonymous.current(time.Now()); warning != "" {
+	if warning := g.anonymous.Current(time.Now()); warning != "" {
 		t.Errorf("warning after an identified request and a list of models: %s", warning)
 	}
 	send(t, g, completionsPath, chat("sim-small", "hello"))
-	if warning := g.anonymous.current(time.Now()); warning == "" || g.notice() != warning {
+	if warning := g.anonymous.Current(time.Now()); warning == "" || g.notice() != warning {
 		t.Errorf("warning %q, notice %q", warning, g.notice())
 	}
-	if warning := g.anonymous.current(time.Now().Add(time.Hour)); warning != "" {
+	if warning := g.anonymous.Current(time.Now().Add(time.Hour)); warning != "" {
 		t.Errorf("warning an hour later: %s", warning)
 	}
 }

@@ -39,6 +39,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/front"
@@ -57,6 +58,7 @@ import (
 	"andon/internal/gateway/stage"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"
+	"andon/internal/gateway/warning"
 	"andon/internal/lib/guard"
 	"andon/internal/wire/conversation"
 	"andon/order"
@@ -77,8 +79,8 @@ type Gateway struct {
 	geo         *geo.DB        // nil: no database
 
 	identityHeaders   identityHeaders
-	anonymous         recentWarning // about a trusted proxy that sends no identity
-	wrongGuardrailKey recentWarning
+	anonymous         warning.Recent // about a trusted proxy that sends no identity
+	wrongGuardrailKey warning.Recent
 
 	countryHeader  string // canonical; empty: no such header is trusted
 	clock          *follow.Clock
@@ -100,7 +102,7 @@ type Gateway struct {
 	heldCallers    hold.Callers
 	releases       hold.Releases
 	failovers      *failover.Set // nil in the sandbox of a probe
-	decisions      *decisions    // nil in the sandbox of a probe
+	decisions      *explain.Log  // nil in the sandbox of a probe
 	pseudo         *record.Pseudonyms
 	recorder       *record.Recorder // nil: nothing is recorded
 	traits         *trait.Store     // nil if recorder is
@@ -124,15 +126,15 @@ type Gateway struct {
 	versions       *served.Sampler // nil in the sandbox of a probe
 	captures       captures
 	checked        guardrail.Table[*checkedRequest]
-	unknownModels  nameSet
-	unknownRoutes  nameSet
+	unknownModels  record.NameSet
+	unknownRoutes  record.NameSet
 	uploads        [32]byte // encrypts upload URLs where there is no provider's key to do it with
 
 	data, admin net.Listener
 	callers     *front.Server // serves data
 	envoy       envoyEndpoint
 	servers     []server
-	readiness   readinessChecks
+	readiness   front.ReadinessChecks
 	draining    atomic.Bool // Drain has begun
 	drained     atomic.Bool // Drain has ended the running calls
 	stop        context.CancelFunc
@@ -159,11 +161,11 @@ func create(cfg Config) (*Gateway, error) {
 	rand.Read(id[:])
 	g := &Gateway{cfg: cfg, started: time.Now().UTC(), log: cfg.Logger.With("gateway", cfg.Name), boot: "r-" + hex.EncodeToString(id[:]) + "-",
 		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience, heldLooks: heldLooks,
-		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(decisions)}
+		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(explain.Log)}
 	rand.Read(g.uploads[:])
 	g.guard = guard.New(g.log)
 	if cfg.Bus != nil {
-		g.cfg.Bus = guardedBus{cfg.Bus, g.guard}
+		g.cfg.Bus = follow.GuardBus(cfg.Bus, g.guard)
 	}
 	g.observed = g.newCollector()
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)

@@ -3,32 +3,9 @@ package gateway
 import (
 	"net/http"
 
-	"andon/internal/lib/bus"
-	"andon/internal/lib/guard"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
-
-// guardedBus recovers from panics in the bus's callbacks, so that no message, gap or
-// reconnection can end the process.
-type guardedBus struct {
-	Bus
-	guard *guard.Guard
-}
-
-func (b guardedBus) Subscribe(subject string, f func(bus.Msg)) (stop func(), err error) {
-	return b.Bus.Subscribe(subject, func(m bus.Msg) {
-		b.guard.Do("message on "+subject, func() { f(m) })
-	})
-}
-
-func (b guardedBus) OnGap(f func(cause error)) {
-	b.Bus.OnGap(func(cause error) { b.guard.Do("gap on the bus", func() { f(cause) }) })
-}
-
-func (b guardedBus) OnReconnect(f func()) {
-	b.Bus.OnReconnect(func() { b.guard.Do("reconnection to the bus", f) })
-}
 
 // gaveUp ends a request whose handler has panicked with p, and closes the connection to the
 // provider. A caller that has received nothing yet gets an error. Otherwise the caller's

@@ -16,6 +16,7 @@ import (
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -202,7 +203,7 @@ func (s *guardrailStage) findModels(c *call) *wire.Problem {
 		c.asked = k.unconfiguredModel(x.noteUnknown(record.UnknownModel, name), nil)
 	default:
 		p := unknownModel(name)
-		p.Detail = "The model " + strconv.Quote(printable(name)) + " is not in Andon's configuration. Ask the gateway's operator to add it as a model or an alias."
+		p.Detail = "The model " + strconv.Quote(refusal.Printable(name)) + " is not in Andon's configuration. Ask the gateway's operator to add it as a model or an alias."
 		return p
 	}
 	if name != s.check.Model && named != nil { // LiteLLM may have used a fallback of its own.

@@ -14,6 +14,7 @@ import (
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/probing"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
@@ -263,7 +264,7 @@ func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
 
 func unknownModel(name string) *wire.Problem {
 	return &wire.Problem{Status: http.StatusNotFound, Code: "model_not_found", Title: "Unknown model", Param: "model",
-		Detail: "The model " + strconv.Quote(printable(name)) + " is not offered through this API. Check the name against the list of models, for example with GET /v1/models."}
+		Detail: "The model " + strconv.Quote(refusal.Printable(name)) + " is not offered through this API. Check the name against the list of models, for example with GET /v1/models."}
 }
 
 // list answers a model listing with the models that this gateway serves the caller on this API.
@@ -302,18 +303,4 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 	x.w.Write(x.head)
 	x.outcome.end(resultOK)
 	return nil
-}
-
-// printable prepares text from a caller for a message: at most 200 bytes, without control
-// characters.
-func printable(s string) string {
-	if len(s) > 200 {
-		s = s[:200] + "…"
-	}
-	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
-			return '?'
-		}
-		return r
-	}, s)
 }

@@ -43,7 +43,7 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 			continue
 		}
 		if !rules.Forwards(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
-			own && (slices.Contains(wires.AccountHeaders[:], k) || wires.IsSigningHeader(k) || k == m.from.KeyHeader) || len(named) > 0 && listed(named, k) {
+			own && (slices.Contains(wires.AccountHeaders[:], k) || wires.IsSigningHeader(k) || k == m.from.KeyHeader) || len(named) > 0 && upstream.IsHopByHop(named, k) {
 			continue
 		}
 		for _, v := range vs {
@@ -59,21 +59,9 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	if m.key != "" {
 		m.from.addKey(req, x.wr, r.URL.Path)
 	} else if !own && x.g.cfg.Identity.Mode != "keys" {
-		addCallerKeys(req, r)
+		req.AddCallerKeys(r)
 	}
 	return req
-}
-
-// listed reports whether a Connection header lists k as a hop-by-hop header.
-func listed(named []string, k string) bool {
-	for _, v := range named {
-		for f := range strings.SplitSeq(v, ",") {
-			if http.CanonicalHeaderKey(strings.TrimSpace(f)) == k {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // copyHead copies the head of the provider's answer to the caller, without what concerns only
@@ -88,10 +76,10 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 			continue
 		}
 		routes := !x.isBehindEnvoy() // Otherwise Envoy decides where callers may be sent, and may have added the header.
-		if strings.HasPrefix(k, "Andon-") || routes && dropped(k) || len(named) > 0 && listed(named, k) {
+		if strings.HasPrefix(k, "Andon-") || routes && upstream.LeadsElsewhere(k) || len(named) > 0 && upstream.IsHopByHop(named, k) {
 			continue
 		}
-		if is, absolute := addressed(k); is && routes {
+		if is, absolute := upstream.HoldsAddress(k); is && routes {
 			if at, ok := x.localAddress(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {
 					at = x.sealUpload(c, at)

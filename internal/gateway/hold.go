@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/hold"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -114,7 +115,7 @@ func (x *exchange) openHold(c *call, rule *correction.Rule, direction string, sh
 }
 
 func (h *openHold) announce() {
-	if data, err := encode(h.report); err == nil {
+	if data, err := follow.Encode(h.report); err == nil {
 		h.g.cfg.Bus.Publish(order.SubjectHold, data)
 	}
 }
@@ -123,7 +124,7 @@ func (h *openHold) announce() {
 func (h *openHold) close() {
 	last := order.Hold{ID: h.ID, Gateway: h.report.Gateway, RequestID: h.report.RequestID, Correction: h.report.Correction, Direction: h.report.Direction,
 		Since: h.report.Since, Until: h.report.Since, ClientGone: h.report.ClientGone, Outcome: cmp.Or(h.outcome, order.HoldAbandoned)}
-	data, err := encode(last)
+	data, err := follow.Encode(last)
 	h.g.holds.Leave(h.Call, data)
 	if err == nil {
 		h.g.cfg.Bus.Publish(order.SubjectHold, data)

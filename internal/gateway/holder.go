@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/job"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire/conversation"
@@ -37,7 +38,7 @@ type holderQueue struct {
 	fallbackHolds bool   // what it has answered
 }
 
-var holderUnavailable = reason{status: http.StatusServiceUnavailable, code: "conversation_unavailable",
+var holderUnavailable = reason{status: http.StatusServiceUnavailable, code: explain.CodeHolderUnavailable,
 	detail: "This conversation is stored with another model, which cannot serve it now. Try again later, or start a new conversation."}
 
 // isWrongGuess reports whether a status shows that the model which is being tried does not even have the route.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/instruct"
 	"andon/internal/wire/wires"
@@ -260,7 +261,7 @@ func (x *exchange) sayUnknownUses() {
 	}
 	unknown := slices.DeleteFunc(declaredUses(declared), correction.KnownUse)
 	if len(unknown) > 0 {
-		x.w.Header()[headerUnknownUse] = []string{printable(strings.Join(unknown, ", "))}
+		x.w.Header()[headerUnknownUse] = []string{refusal.Printable(strings.Join(unknown, ", "))}
 	}
 }
 

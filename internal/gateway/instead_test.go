@@ -107,7 +107,7 @@ func TestARefusalNamesTheModelAskedFor(t *testing.T) {
 	if strings.Contains(e.Message, "Retry after") || e.Retry || e.RetryAfter != 300 || a.header.Get("Retry-After") != "300" {
 		t.Errorf("the sentence and the fields on retries differ: %s", a.body)
 	}
-	if d := g.decisions.find(a.header.Get("Andon-Request-Id")); d == nil || d.Model != "big" || len(d.Corrections) != 3 {
+	if d := g.decisions.Find(a.header.Get("Andon-Request-Id")); d == nil || d.Model != "big" || len(d.Corrections) != 3 {
 		t.Errorf("andon explain says %+v", d)
 	}
 }
@@ -162,7 +162,7 @@ func TestAFallbackIsExplained(t *testing.T) {
 	explained := func(want ...string) {
 		t.Helper()
 		a := send(t, g, "/v1/chat/completions", chat("sim-large", "hello"))
-		d := g.decisions.find(a.header.Get("Andon-Request-Id"))
+		d := g.decisions.Find(a.header.Get("Andon-Request-Id"))
 		if a.status != 200 || d == nil || d.Action != order.ActionFallback || d.Model != "sim-large" || d.ServedBy != "sim-small" || !slices.Equal(d.Corrections, want) {
 			t.Errorf("%d: %+v, want %v", a.status, d, want)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/bus"
@@ -207,7 +208,7 @@ func (g *Gateway) listenJobs(b Bus) error {
 		}
 		a := g.jobs.Answer(&q)
 		a.Gateway = g.cfg.Name
-		if data, err := encode(a); err == nil {
+		if data, err := follow.Encode(a); err == nil {
 			m.Respond(data)
 		}
 	})
@@ -220,7 +221,7 @@ func (g *Gateway) reportJobs() {
 	if len(list) == 0 || g.cfg.Bus == nil {
 		return
 	}
-	if data, err := encode(order.WorkChanges{Gateway: g.cfg.Name, Works: list}); err == nil {
+	if data, err := follow.Encode(order.WorkChanges{Gateway: g.cfg.Name, Works: list}); err == nil {
 		g.cfg.Bus.Publish(order.SubjectWorkChanged, data) // a lost message does no harm: the control plane can ask for the jobs
 	}
 }

@@ -392,7 +392,7 @@ func TestEveryKindRefusesInItsFirstForm(t *testing.T) {
 		if a.status != c.status || !strings.Contains(a.body, `"correction_id":"`+id) || !strings.Contains(a.body, `"kind":"`+c.kind) {
 			t.Errorf("under %s: %d %s", c.correction, a.status, a.body)
 		}
-		if d := g.decisions.find(a.header.Get("Andon-Request-Id")); d == nil || d.Action != "refused" || d.Corrections[0] != id {
+		if d := g.decisions.Find(a.header.Get("Andon-Request-Id")); d == nil || d.Action != "refused" || d.Corrections[0] != id {
 			t.Errorf("not explained: %+v", d)
 		}
 		p.lift(1, id)

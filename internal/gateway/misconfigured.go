@@ -1,13 +1,14 @@
 package gateway
 
 import (
-	"bytes"
 	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
+	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 )
 
@@ -30,11 +31,11 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 		detail = "The provider does not allow this gateway's own account to use the model (status 403). Ask the gateway's operator to grant that permission."
 		wrong := "denies this gateway's account the permission " + string(predictPermission.Find(body)) + ", which is part of the role roles/aiplatform.user"
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
-	case c.model.from.credentials != nil && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
+	case c.model.from.credentials != nil && upstream.RejectsKey(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		wrong := "rejects this gateway's cloud credentials"
 		detail = "The provider rejected this gateway's own cloud credentials (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to check them and their permissions."
-		if saysExpired(resp, body) {
+		if upstream.SaysExpired(resp, body) {
 			wrong += " as expired"
 			detail = "This gateway's own cloud credentials for the provider have expired. If this continues, ask the gateway's operator to renew them."
 		}
@@ -42,7 +43,7 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 			body = []byte(name) // A message about a signature can quote the session token.
 		}
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
-	case x.ownKey(c) && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
+	case x.ownKey(c) && upstream.RejectsKey(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		detail = "The provider rejected this gateway's own API key (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to correct that key."
 		wrong := "rejects this gateway's API key"
@@ -69,7 +70,7 @@ func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer stri
 	if c.model.key != "" {
 		answer = strings.ReplaceAll(answer, bareKey(c.model.key), "[redacted]")
 	}
-	x.g.log.Warn("upstream "+wrong, "request", x.id, "upstream", c.model.Upstream, "status", resp.StatusCode, "answer", printable(answer))
+	x.g.log.Warn("upstream "+wrong, "request", x.id, "upstream", c.model.Upstream, "status", resp.StatusCode, "answer", refusal.Printable(answer))
 	text := "upstream " + c.model.Upstream + " " + wrong + " (status " + strconv.Itoa(resp.StatusCode) + ")"
 	if was := c.model.from.wrong.Swap(&text); was == nil || *was != text {
 		x.g.agent.Announce()
@@ -78,9 +79,7 @@ func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer stri
 
 // clearMisconfigured takes back what tellOperator and reportUnreachable have reported, since the provider has answered a call.
 func (x *exchange) clearMisconfigured(c *call, resp *http.Response) {
-	if last := &c.model.from.unreachable.last; last.Load() != nil {
-		last.Store(nil)
-	}
+	c.model.from.unreachable.Clear()
 	if from := c.model.from; from.wrong.Load() != nil && answered(resp) && !x.webPage(resp) {
 		from.wrong.Store(nil)
 		x.g.agent.Announce()
@@ -97,10 +96,6 @@ func (x *exchange) ownKey(c *call) bool {
 // providers use the same status for that as for a wrong key.
 func (x *exchange) isSafetyBlock(body []byte) bool { return x.wr.Trouble(x.rt, body).Refusal != "" }
 
-// aboutRequest lists texts in a provider's refusal with status 403 which show that it is about an
-// object that the request names.
-var aboutRequest = [][]byte{[]byte("or it may not exist"), []byte("(or permission denied)")}
-
 var (
 	// predictPermission matches the permissions that Vertex AI requires for calling a model.
 	predictPermission = regexp.MustCompile(`aiplatform\.endpoints\.[a-zA-Z]+`)
@@ -116,29 +111,6 @@ func (m *model) lacksGoogleRole(status int, body []byte) bool {
 	}
 	isCallersEndpoint := deniedEndpoint.Match(body) && !m.isConfiguredID(m.UpstreamModel)
 	return !isCallersEndpoint
-}
-
-// keyRefused reports whether a provider has refused the key of a request.
-func keyRefused(status int, body []byte) bool {
-	switch status {
-	case http.StatusUnauthorized:
-		return true
-	case http.StatusForbidden:
-		for _, text := range aboutRequest {
-			if bytes.Contains(body, text) {
-				return false
-			}
-		}
-		return true
-	case http.StatusBadRequest:
-		return bytes.Contains(body, []byte(`"API_KEY_INVALID"`)) // Google's
-	}
-	return false
-}
-
-// saysExpired reports whether a cloud has rejected credentials because they have expired.
-func saysExpired(resp *http.Response, body []byte) bool {
-	return strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "ExpiredToken") || bytes.Contains(body, []byte(`"ACCESS_TOKEN_EXPIRED"`))
 }
 
 // webPage reports whether an answer is a web page where the API has none.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -28,10 +29,10 @@ func (x *exchange) unknownRoute(path string, header func(string) string) *wire.P
 	}
 	if why := wires.WhyUnserved(path); why != "" {
 		return &wire.Problem{Status: http.StatusNotFound, Code: "route_not_served", Title: "Route not served",
-			Detail: "This gateway does not serve " + printable(r.Method+" "+path) + ", because " + why + "."}
+			Detail: "This gateway does not serve " + refusal.Printable(r.Method+" "+path) + ", because " + why + "."}
 	}
 	p := &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
-		Detail: "This gateway does not serve " + printable(r.Method+" "+path) + ", because only known paths are served. " +
+		Detail: "This gateway does not serve " + refusal.Printable(r.Method+" "+path) + ", because only known paths are served. " +
 			"Compare the method and the path with the provider's documentation. If the route is new, ask the gateway's " +
 			"operator to upgrade Andon."}
 	for i, at := 0, 0; i < mostPrefixes; i++ {
@@ -46,8 +47,8 @@ func (x *exchange) unknownRoute(path string, header func(string) string) *wire.P
 				base += "/v1" // for these clients the version is part of the base URL
 			}
 			x.wr = w
-			p.Detail = "This gateway does not serve " + printable(r.Method+" "+path) + ". To reach " + printable(meant) +
-				", set the client's base URL to " + printable(base) + " instead."
+			p.Detail = "This gateway does not serve " + refusal.Printable(r.Method+" "+path) + ". To reach " + refusal.Printable(meant) +
+				", set the client's base URL to " + refusal.Printable(base) + " instead."
 			return p
 		}
 		next := strings.IndexByte(path[min(at+1, len(path)):], '/')
@@ -74,12 +75,12 @@ func (x *exchange) explainRefusedQuery(path string, header func(string) string) 
 	for _, parameter := range parameters[:min(len(parameters), maxExplainedParameters)] {
 		if !isServed(parameter) {
 			name, _, _ := strings.Cut(parameter, "=") // The value may be a secret.
-			refused = "the query parameter " + strconv.Quote(printable(name))
+			refused = "the query parameter " + strconv.Quote(refusal.Printable(name))
 			break
 		}
 	}
 	p := &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unsupported query parameter",
-		Detail: "This gateway serves " + printable(r.Method+" "+path) + ", but does not accept " + refused +
+		Detail: "This gateway serves " + refusal.Printable(r.Method+" "+path) + ", but does not accept " + refused +
 			" as it was sent, because the gateway cannot tell how that changes the request. Remove it from the URL."}
 	if wires.WhyUnserved(path) != "" { // Clients know this code for all refusals below such a path.
 		p.Code = "route_not_served"
@@ -102,7 +103,7 @@ func (x *exchange) notBeside(m *model, name string) *wire.Problem {
 	if o == nil || !o.serves(x.wr.Name()) {
 		return p
 	}
-	quoted := strconv.Quote(printable(name))
+	quoted := strconv.Quote(refusal.Printable(name))
 	switch {
 	case o.Upstream == m.Upstream:
 		p.Detail = "The provider knows the model " + quoted + " as " + strconv.Quote(o.UpstreamModel) + ". Use that name, because the gateway does not translate model names in this kind of request."

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/warning"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -196,5 +198,13 @@ func (g *Gateway) describeOwnProblem() string {
 	if free, known := durable.Free(g.cfg.Data); known && free < littleRoom {
 		return fmt.Sprintf("the gateway's disk is nearly full (%d MB free). Free up space, or policy updates may be lost when the gateway restarts", free>>20)
 	}
-	return cmp.Or(g.geo.Trouble(), g.anonymous.current(time.Now()), g.wrongGuardrailKey.current(time.Now()), g.envoy.warning.current(time.Now()))
+	return cmp.Or(g.geo.Trouble(), g.anonymous.Current(time.Now()), g.wrongGuardrailKey.Current(time.Now()), g.envoy.warning.Current(time.Now()))
+}
+
+// warn logs a warning about the sender of r and shows it in the gateway's status, at most once a minute.
+func (g *Gateway) warn(w *warning.Recent, r *http.Request, describe func() string) {
+	if text := w.Renew(time.Now(), describe); text != "" {
+		g.log.Warn(text, "proxy", peer(r).String())
+		g.agent.Announce()
+	}
 }

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"andon/correction"
 	"andon/internal/gateway/follow"
 	"andon/order"
 )
@@ -9,16 +8,6 @@ import (
 // A gateway in observe mode (gateway.mode) compiles every correction in shadow mode, so the stages record what it
 // would have done. Beyond that, it ignores on_stale, answer_within and keep_alive, uses no fallback, and passes
 // on what it does not know (passthrough.go).
-
-// inShadowMode returns copies of the corrections in shadow mode.
-func inShadowMode(all []*correction.Correction) []*correction.Correction {
-	copies := make([]*correction.Correction, len(all))
-	for i, c := range all {
-		copies[i] = new(*c)
-		copies[i].Mode = correction.Shadow
-	}
-	return copies
-}
 
 // observeWithoutPolicy lets an observing gateway serve before its first policy arrives. With API keys it cannot,
 // because the policy has the keys.

@@ -85,7 +85,7 @@ func TestObserve_ChangesNothingAndReportsIt(t *testing.T) {
 	if a := send(t, g, chatPath+"?unauthorized", body); a.status != http.StatusUnauthorized || a.body != body {
 		t.Errorf("the provider's error was changed: %d %s", a.status, a.body)
 	}
-	if d := g.decisions.find(send(t, g, chatPath, body).header.Get("Andon-Request-Id")); d == nil || len(d.Corrections) != len(want)-1 {
+	if d := g.decisions.Find(send(t, g, chatPath, body).header.Get("Andon-Request-Id")); d == nil || len(d.Corrections) != len(want)-1 {
 		t.Errorf("the decision lacks some of the corrections: %+v", d)
 	}
 	if a := send(t, g, chatPath, body, "Authorization", "Bearer wrong"); a.status != http.StatusUnauthorized || a.body == body {
@@ -196,7 +196,7 @@ func TestObserve_BoundsUnknownNames(t *testing.T) {
 			t.Fatalf("request %d was changed", i)
 		}
 	}
-	if got := awaitReport(p, g, 110).UnknownModels; len(got) != 100 || got[0] != (order.NamedRequests{Name: otherNames, Requests: 11}) {
+	if got := awaitReport(p, g, 110).UnknownModels; len(got) != 100 || got[0] != (order.NamedRequests{Name: "(other)", Requests: 11}) {
 		t.Errorf("%d unknown models, the first is %v", len(got), got[0])
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/record"
 	"andon/internal/wire"
 	"andon/internal/wire/fault"
@@ -75,10 +76,10 @@ type outcome struct {
 	responseID, responseModel    string // as the provider names them; see readsResponseModel
 	versionDrawn, versionSampled bool   // see samplesVersion
 
-	corrections  []string       // that refused, ended or changed the request
-	shadows      []string       // corrections in shadow mode that would have
-	hits         []string       // corrections whose hits include the request
-	lastDecision storedDecision // the newest decision on the request
+	corrections  []string      // that refused, ended or changed the request
+	shadows      []string      // corrections in shadow mode that would have
+	hits         []string      // corrections whose hits include the request
+	lastDecision explain.Entry // the newest decision on the request
 }
 
 // outcomeHeaders is what the response's headers tell the caller.
@@ -161,7 +162,7 @@ func (o *outcome) classify(c *call) {
 func (x *exchange) beginResponse(status int) {
 	o, h := &x.outcome, x.w.Header()
 	o.status = status
-	o.lastDecision.fillStatus(status)
+	o.lastDecision.FillStatus(status)
 	if o.headers.fallbackFrom != "" {
 		h["Andon-Fallback-From"] = []string{o.headers.fallbackFrom}
 		h["Andon-Model"] = []string{o.headers.model}

@@ -3,9 +3,8 @@ package gateway
 import (
 	"bytes"
 	"net/http"
-	"regexp"
-	"strconv"
 
+	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 )
@@ -20,11 +19,6 @@ type capRetry struct {
 	tokens int64 // the largest maximum to add; 0: add none, because the model's context limits the response
 	named  bool  // the provider has named tokens as its cap
 }
-
-// minCap is the smallest number in a refusal that is taken for a cap.
-const minCap = 1024
-
-var wholeNumber = regexp.MustCompile(`\b[0-9]{4,6}\b`)
 
 // findOutputCap returns the most output tokens that the model returns in one answer, as far as the gateway knows.
 func (l *limitStage) findOutputCap() int64 {
@@ -69,7 +63,7 @@ func (l *limitStage) retriesWithSmallerMaximum(status int, body []byte) bool {
 		return false
 	}
 	retry := &capRetry{model: x.call.model, tokens: smallBound}
-	switch named := findNamedCap(message, sent); {
+	switch named := upstream.FindNamedCap(message, sent); {
 	case mentions("context"):
 		retry.tokens = 0
 	case status != http.StatusBadRequest && status != http.StatusUnprocessableEntity || mentions("budget"):
@@ -82,21 +76,6 @@ func (l *limitStage) retriesWithSmallerMaximum(status int, body []byte) bool {
 	}
 	l.capRetry = retry
 	return true
-}
-
-// findNamedCap returns the largest number in a refusal that is below the refused maximum, or 0. A number just above a
-// multiple of 1,024 is the exclusive end of a range.
-func findNamedCap(message []byte, refused int64) (tokens int64) {
-	for _, digits := range wholeNumber.FindAll(message, -1) {
-		n, _ := strconv.ParseInt(string(digits), 10, 64)
-		if n%minCap == 1 {
-			n--
-		}
-		if n >= minCap && n < refused-1 {
-			tokens = max(tokens, n)
-		}
-	}
-	return tokens
 }
 
 // rememberOutputCap stores the cap with which the provider has served the second attempt.

@@ -2,17 +2,15 @@ package gateway
 
 import (
 	"io"
-	"maps"
 	"net/http"
 	"strings"
-	"sync/atomic"
 
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
-	"andon/order"
 )
 
 // In observe mode, a request that the configuration does not cover is recorded for the gateway's report, and goes to
@@ -27,40 +25,13 @@ type unknownRequest struct {
 // isUnread reports whether neither the request nor its response is parsed. u may be nil.
 func (u *unknownRequest) isUnread() bool { return u != nil && u.code != record.UnknownModel }
 
-// nameSet bounds the names that callers can bring into records and metrics. The zero value is empty.
-type nameSet struct {
-	names atomic.Pointer[map[string]bool] // a map is never changed
-}
-
-// otherNames replaces the names that do not fit into a nameSet.
-const otherNames = "(other)"
-
-// admit returns the name if it is in the set or could be added, and otherwise otherNames.
-func (s *nameSet) admit(name string) string {
-	for {
-		old, next := s.names.Load(), map[string]bool{}
-		switch {
-		case old == nil:
-		case (*old)[name]:
-			return name
-		case len(*old) >= order.MaxUnknownNames-1:
-			return otherNames
-		default:
-			maps.Copy(next, *old)
-		}
-		if next[name] = true; s.names.CompareAndSwap(old, &next) {
-			return name
-		}
-	}
-}
-
 // noteUnknown marks the request for the report, and returns the name under which it is recorded.
 func (x *exchange) noteUnknown(code, name string) string {
 	names := &x.g.unknownRoutes
 	if code == record.UnknownModel {
 		names = &x.g.unknownModels
 	}
-	x.unknown = &unknownRequest{code, names.admit(strings.Clone(printable(name)))}
+	x.unknown = &unknownRequest{code, names.Admit(strings.Clone(refusal.Printable(name)))}
 	return x.unknown.name
 }
 
@@ -95,7 +66,7 @@ func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 		to = noUpstream
 	} else if to == nil || needsAccount && !to.passesAccount(x.g.cfg.Identity.Mode) {
 		if to != nil && p.Code == "unknown_route" {
-			p.Detail = "This gateway does not know " + printable(x.r.Method+" "+x.r.URL.EscapedPath()) + ", which may go to the provider's account. " + accountAdvice
+			p.Detail = "This gateway does not know " + refusal.Printable(x.r.Method+" "+x.r.URL.EscapedPath()) + ", which may go to the provider's account. " + accountAdvice
 		}
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 	"andon/order"
@@ -69,7 +70,7 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 	}
 	x.outcome.responseID, x.outcome.responseModel = response.ID, response.Model
 	if x.outcome.versionSampled {
-		x.g.versions.Note(c.model.servedSource(), c.model.Name, printable(response.Model))
+		x.g.versions.Note(c.model.servedSource(), c.model.Name, refusal.Printable(response.Model))
 	}
 	if len(x.verdict.Pins) == 0 || x.probe != nil {
 		return true
@@ -81,7 +82,7 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 		}
 		return true
 	}
-	answered := strings.Clone(printable(response.Model))
+	answered := strings.Clone(refusal.Printable(response.Model))
 	if _, reported := reports.Swap(key, pinMismatch{answered, time.Now()}); !reported {
 		g.log.Warn("the provider responded with a different model than the pinned version", "request", x.id, "pinned", c.model.Version, "answered", answered)
 		g.agent.Announce()

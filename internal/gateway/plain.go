@@ -36,7 +36,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	x.chooseKeepAlive(c, resp, false)
 	defer c.stopKeepAlives()
 	err = a.read()
-	x.tally.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
+	x.tally.unused = a.whole && upstream.RefusedUnused(resp.StatusCode, a.body)
 	if err != nil {
 		conn.Close()
 		return x.answerFailure(c, retryableFailure("upstream_broke_off", "The provider closed the connection before its response was complete."))

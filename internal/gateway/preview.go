@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -81,7 +82,7 @@ func (g *Gateway) onPreviews(m bus.Msg) {
 	if json.Unmarshal(m.Data, &q) != nil {
 		return
 	}
-	if data, err := encode(q.Answer(g.cfg.Name, g.preview)); err == nil {
+	if data, err := follow.Encode(q.Answer(g.cfg.Name, g.preview)); err == nil {
 		m.Respond(data)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/pricetable"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/spend"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -203,7 +204,7 @@ func (x *exchange) reportAssumedRates(m *model) {
 		x.g.metrics.assumedRates.WithLabelValues(m.Name, option.Setting).Inc()
 		if _, logged := x.g.metrics.loggedRates.LoadOrStore([2]string{m.Name, option.Setting}, true); !logged {
 			x.g.log.Warn("a response reports usage that has no price, so it is charged at a high assumed rate; add the setting to the model's price",
-				"model", m.Name, "usage", printable(option.Name), "setting", option.Setting, "request", x.id)
+				"model", m.Name, "usage", refusal.Printable(option.Name), "setting", option.Setting, "request", x.id)
 		}
 	}
 }

@@ -154,7 +154,7 @@ func traces(t *testing.T, g *Gateway) map[string]string {
 	var b order.Beat
 	enforcer{g}.Describe(&b)
 	all["heartbeat"] = string(must(json.Marshal(b, json.Deterministic(true))))
-	all["requests"], all["decisions"] = fmt.Sprint(g.requests.Load()), fmt.Sprint(g.decisions.next.Load())
+	all["requests"], all["decisions"] = fmt.Sprint(g.requests.Load()), fmt.Sprint(g.decisions.Count())
 	all["jobs"], all["holds"], all["prompts"] = fmt.Sprint(g.jobs.Answer(&order.WorksAsk{}).Total), fmt.Sprint(g.holds.Count()), fmt.Sprint(g.promptRoom.Load())
 	for i := range g.sessions.slots {
 		if h := g.sessions.slots[i].Load(); h != 0 {
@@ -243,7 +243,7 @@ func TestRandomProbesLeaveNoTrace(t *testing.T) {
 		}
 	}
 	if sandbox := must(g.probes.sandbox("a")); sandbox.decisions != nil {
-		t.Errorf("%d decisions on probes take up memory, and nothing reads them", sandbox.decisions.next.Load())
+		t.Errorf("%d decisions on probes take up memory, and nothing reads them", sandbox.decisions.Count())
 	}
 	compare := func(after map[string]string) (changed []string) {
 		for name, v := range after {

@@ -10,9 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/head"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/internal/gateway/warning"
 	"andon/internal/wire"
 )
 
@@ -27,7 +29,7 @@ type endpoint struct {
 	mayBeAzure  bool                   // or calls to it may be Azure's
 	servers     wire.ServerSet         // the self-hosted servers that it may be
 	wrong       atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
-	unreachable recentWarning          // set if the last attempt to connect to it has failed
+	unreachable warning.Recent         // set if the last attempt to connect to it has failed
 }
 
 // noUpstream is the endpoint of models that only another gateway can reach. Such a model has no host.
@@ -51,7 +53,7 @@ func (u *endpoint) passesAccount(mode string) bool {
 
 // Reasons that are the provider's fault, not a correction's.
 var (
-	answerLate = reason{status: http.StatusGatewayTimeout, code: "upstream_timeout",
+	answerLate = reason{status: http.StatusGatewayTimeout, code: explain.CodeTimeout,
 		detail: "The provider accepted the request but did not respond in time."}
 	answerUnreadable = reason{status: http.StatusBadGateway, code: "upstream_unreadable",
 		detail: "The provider's response was withheld, because it is not valid for this API and the active content filters cannot check it."}

@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 )
@@ -114,7 +115,7 @@ func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *co
 }
 
 func staleReason(rl *ruleset) *reason {
-	return &reason{ruleset: rl, status: http.StatusServiceUnavailable, code: "andon_stale",
+	return &reason{ruleset: rl, status: http.StatusServiceUnavailable, code: explain.CodeStale,
 		detail: "This model is paused, because the gateway has lost contact with the server that manages its access policy. If this continues, contact the gateway's operator."}
 }
 

@@ -193,7 +193,7 @@ func (x *exchange) answerFailedHandshake(c *call, d *dialling, err error) bool {
 			if !c.state.CompareAndSwap(running, done) {
 				return false
 			}
-			x.tally.unused = refusedUnused(resp.StatusCode, d.body)
+			x.tally.unused = upstream.RefusedUnused(resp.StatusCode, d.body)
 			x.signals.observeAnswer(resp.StatusCode, d.body)
 			x.copyHead(c, resp, int64(len(d.body)))
 			x.w.Write(d.body)

@@ -2,11 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"crypto/rand"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +9,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/record"
-	"andon/internal/lib/durable"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -38,7 +32,7 @@ func (g *Gateway) newPseudonyms() *record.Pseudonyms {
 	secret := []byte(cmp.Or(g.cfg.PseudonymKey, g.cfg.SharedSecret))
 	if len(secret) == 0 {
 		var err error
-		if secret, err = ownKey(filepath.Join(g.cfg.Data, "pseudonym.key")); err != nil {
+		if secret, err = record.LoadSecret(filepath.Join(g.cfg.Data, "pseudonym.key")); err != nil {
 			g.log.Error("cannot use the stored pseudonym key, so users are recorded under different pseudonyms until the gateway restarts", "error", err)
 		}
 	}
@@ -59,27 +53,6 @@ func Pseudonyms(secret []byte, trust order.Trust) *record.Pseudonyms {
 // spellings of the name; "" if it has no user.
 func (g *Gateway) userOf(c *call) string {
 	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
-}
-
-// ownKey returns this gateway's own secret for pseudonyms, and creates it if there is none. If
-// there is an error, the key is valid until the gateway restarts.
-func ownKey(name string) ([]byte, error) {
-	kept, err := os.ReadFile(name)
-	if err == nil && len(kept) >= 32 {
-		return kept, nil
-	}
-	key := make([]byte, 32)
-	rand.Read(key)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return key, fmt.Errorf("cannot read the pseudonym key: %w", err)
-	}
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return key, fmt.Errorf("cannot create the pseudonym key: %w", err)
-	}
-	if err := durable.WriteFile(name, key, 0o600); err != nil {
-		return key, fmt.Errorf("cannot create the pseudonym key: %w", err)
-	}
-	return key, nil
 }
 
 // merged returns the ids in a, then those that only b has.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 	"andon/internal/wire/vertex"
@@ -60,7 +61,7 @@ func (m *model) findConfiguredID(id string) string {
 }
 
 func wrongPlace(kind, asked, served string) *wire.Problem {
-	return wrongLocation("model", "The model ID has the "+kind+" "+strconv.Quote(printable(asked))+", but this gateway serves the model "+
+	return wrongLocation("model", "The model ID has the "+kind+" "+strconv.Quote(refusal.Printable(asked))+", but this gateway serves the model "+
 		served+". It does not move data between regions or accounts, so change the "+kind+" in the model ID.")
 }
 

@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/trait"
 	"andon/internal/lib/store"
@@ -120,7 +121,7 @@ func (g *Gateway) followTraitTerms(ctx context.Context) {
 // newBlockedPrompts returns the store of the fingerprints that filters match.
 func (g *Gateway) newBlockedPrompts() *blocked.Store {
 	fetch := func(ctx context.Context, digest string) ([]byte, error) {
-		data, err := encode(&order.TraitTermsAsk{Gateway: g.cfg.Name, Fingerprint: digest})
+		data, err := follow.Encode(&order.TraitTermsAsk{Gateway: g.cfg.Name, Fingerprint: digest})
 		if err != nil || g.cfg.Bus == nil {
 			return nil, err
 		}

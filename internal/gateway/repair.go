@@ -8,6 +8,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -33,14 +34,14 @@ type carriedState struct {
 
 var (
 	// repairedOnRetry answers a request that the endpoint cannot send again. Clients retry it by themselves.
-	repairedOnRetry = reason{status: http.StatusServiceUnavailable, code: "conversation_repaired",
+	repairedOnRetry = reason{status: http.StatusServiceUnavailable, code: explain.CodeRepaired,
 		detail: "The provider rejected the signed reasoning of earlier turns. Send the same request again, and the gateway will leave that reasoning out."}
 
 	// streamRejected ends a stream whose request is sent again. No caller sees it.
 	streamRejected = reason{code: "stream_rejected"}
 
 	// unreadableByFallback ends a fallback's attempt. The caller learns why the model that it asked for does not serve it.
-	unreadableByFallback = reason{status: http.StatusServiceUnavailable, code: "conversation_unavailable",
+	unreadableByFallback = reason{status: http.StatusServiceUnavailable, code: explain.CodeHolderUnavailable,
 		detail: "The fallback model cannot read the earlier turns of this conversation. Try again later, or start a new conversation."}
 )
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/gateway/follow"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -54,31 +55,9 @@ func answers[Q any](b Bus, subject string, with func(*Q) any) error {
 		if json.Unmarshal(m.Data, q) != nil {
 			return
 		}
-		if data, err := encode(with(q)); err == nil {
+		if data, err := follow.Encode(with(q)); err == nil {
 			m.Respond(data)
 		}
 	})
 	return err
-}
-
-// recordedDecision returns the decision on a request that only the record still has; nil if it has none.
-func (g *Gateway) recordedDecision(id string) *order.Decision {
-	r := g.recorder.Request(id)
-	if r == nil {
-		return nil
-	}
-	d := &order.Decision{RequestID: id, Gateway: g.cfg.Name, At: r.At, Model: r.Model, Org: r.Org, Key: r.Key, User: r.User,
-		Action: r.Outcome, Status: r.Status, Corrections: r.Corrections, ServedBy: r.ServedBy}
-	if r.Code == shuttingDown.code { // The record has the status with which a stream began, not that of its error.
-		d.Status = shuttingDown.status
-	}
-	switch {
-	case r.Outcome == order.OutcomeChanged:
-		d.Action = order.ActionClamped
-	case r.Outcome == order.OutcomeServed && len(r.Shadows) > 0:
-		d.Action, d.Corrections = order.ActionShadow, r.Shadows
-	case r.Code != "":
-		d.Detail = ownCause(r.Code)
-	}
-	return d
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/follow"
 	"andon/order"
 )
@@ -68,7 +69,7 @@ func compile(s *order.State, emergencies []order.Emergency, before *ruleset, hel
 		extra += len(e.Corrections)
 	}
 	if mode == correction.Shadow {
-		all = inShadowMode(all)
+		all = effect.InShadowMode(all)
 	}
 	p, err := before.policy.Next(all, held.Policy())
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/ollama"
 	"andon/internal/wire/wires"
@@ -34,7 +35,7 @@ func (x *exchange) missingServer() *wire.Problem {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
-		Detail: "This gateway does not serve " + printable(x.r.Method+" "+x.r.URL.Path) +
+		Detail: "This gateway does not serve " + refusal.Printable(x.r.Method+" "+x.r.URL.Path) +
 			", because none of its model servers has that route" + x.serverAdvice()}
 }
 
@@ -60,9 +61,9 @@ func (k *catalog) adapterOf(m *model) *model {
 // unreachedModel refuses a request for a name that the request's route does not lead to. m is nil for an unknown name.
 func (x *exchange) unreachedModel(name string, m *model) *wire.Problem {
 	p := unknownModel(name)
-	switch quoted := strconv.Quote(printable(name)); {
+	switch quoted := strconv.Quote(refusal.Printable(name)); {
 	case m != nil && m.serves(x.wr.Name()):
-		p.Detail = "The server behind the model " + quoted + " does not have the route " + printable(x.r.URL.Path) + x.serverAdvice()
+		p.Detail = "The server behind the model " + quoted + " does not have the route " + refusal.Printable(x.r.URL.Path) + x.serverAdvice()
 	case m != nil:
 		p.Detail = "The model " + quoted + " is not offered through this API, because its upstream has the setting wire: " + m.wire +
 			". Use that API, because the gateway does not translate between APIs."

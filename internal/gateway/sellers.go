@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/vertex"
 	"andon/internal/wire/wires"
@@ -306,7 +307,7 @@ func (x *exchange) checkDestination(c *call, m *model) *wire.Problem {
 	switch location := x.callersLocation(); {
 	case !m.from.IsIn(location):
 		return &wire.Problem{Status: http.StatusBadRequest, Code: "wrong_location", Title: "Wrong location", Param: "location",
-			Detail: "The request names the location " + strconv.Quote(printable(location)) + ", but this gateway serves the model only in " +
+			Detail: "The request names the location " + strconv.Quote(refusal.Printable(location)) + ", but this gateway serves the model only in " +
 				m.from.Location + ". It does not move data between regions, so set the client's location to " + m.from.Location + "."}
 	case !c.can.Reroute: // Another gateway sends the request.
 		return nil

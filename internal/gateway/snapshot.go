@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -29,7 +31,7 @@ func (g *Gateway) onSnapshot(m bus.Msg) {
 	now, _ := g.clock.Span()
 	fresh := q.At.UnixNano() >= now.Early-int64(order.SnapshotFresh) && q.At.UnixNano() <= now.Late+int64(order.SnapshotFresh)
 	if err != nil || q.Gateway != g.cfg.Name || !fresh {
-		g.log.Warn("refused an invalid request to collect incident evidence", "error", err, "for", printable(q.Gateway), "asked_at", q.At)
+		g.log.Warn("refused an invalid request to collect incident evidence", "error", err, "for", refusal.Printable(q.Gateway), "asked_at", q.At)
 		return
 	}
 	s := g.collectSnapshot(&q)
@@ -38,7 +40,7 @@ func (g *Gateway) onSnapshot(m bus.Msg) {
 	if s.Trouble, err = g.agent.Trouble(ctx); err != nil {
 		s.Missing = append(s.Missing, order.SnapshotGap{What: "trouble", Why: "the gateway was too busy to report its errors"})
 	}
-	data, err := encode(s)
+	data, err := follow.Encode(s)
 	if err == nil && len(data) > q.Bytes { // texts from callers needed more escaping than estimated
 		for i := range s.Prompts {
 			for j := range s.Prompts[i].Prompts {
@@ -47,7 +49,7 @@ func (g *Gateway) onSnapshot(m bus.Msg) {
 				}
 			}
 		}
-		data, err = encode(s)
+		data, err = follow.Encode(s)
 	}
 	if err != nil || len(data) > q.Bytes {
 		g.log.Error("cannot encode the evidence snapshot within its size limit", "bytes", len(data), "allowed", q.Bytes, "error", err)
@@ -95,7 +97,7 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 	s.Models, s.Detectors = g.snapshotModels(wanted, &s.Missing), g.snapshotDetectors(&s.Missing)
 	s.InFlight = g.snapshotRunning(wanted)
 	s.Limits = g.snapshotLimits(rl, reaching, g.limits.Now(mono))
-	s.Decisions = g.decisions.until(until, min(max(q.Refusals, 0), order.MaxSnapshotRefusals), wanted)
+	s.Decisions = g.decisions.ListUntil(until, min(max(q.Refusals, 0), order.MaxSnapshotRefusals), wanted)
 	if g.recorder == nil {
 		s.Missing = append(s.Missing, order.SnapshotGap{What: "rates", Why: "this gateway does not record requests (gateway.record.requests is 0)"})
 	}
@@ -115,7 +117,7 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "this gateway does not store system prompts (gateway.system_prompts is off)"})
 		return s
 	}
-	rest, err := encode(s)
+	rest, err := follow.Encode(s)
 	if err != nil {
 		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "the gateway cannot compute how much space is left for system prompts: " + err.Error()})
 		return s
@@ -151,7 +153,7 @@ func (g *Gateway) snapshotRuling(rl *rulesetView, wanted func(string) bool, miss
 	h := sha256.New()
 	more := 0
 	rl.each(func(c *correction.Correction) bool {
-		data, err := encode(c)
+		data, err := follow.Encode(c)
 		if err != nil {
 			*missing = append(*missing, order.SnapshotGap{What: "ruling." + c.ID, Why: err.Error()})
 			return true
@@ -199,7 +201,7 @@ func digest(data []byte) string {
 // digestOf returns the SHA-256 of v as JSON. If v cannot be encoded, it returns "" and adds a
 // note to missing.
 func digestOf(v any, what string, missing *[]order.SnapshotGap) string {
-	data, err := encode(v)
+	data, err := follow.Encode(v)
 	if err != nil {
 		*missing = append(*missing, order.SnapshotGap{What: what + ".digest", Why: err.Error()})
 		return ""
@@ -306,17 +308,4 @@ func (g *Gateway) maskBucket(per string, b limit.Bucket) string {
 		return "?"
 	}
 	return b.Value
-}
-
-// until returns at most the given number of decisions up to a time, on the wanted models,
-// newest first.
-func (d *decisions) until(at time.Time, most int, wanted func(string) bool) []order.Decision {
-	out := []order.Decision{}
-	n := d.next.Load()
-	for i := uint64(1); i <= uint64(len(d.ring)) && i <= n && len(out) < most; i++ {
-		if x := d.ring[(n-i)%uint64(len(d.ring))].Load(); x != nil && !x.At.After(at) && (wanted(x.Model) || wanted(x.ServedBy)) {
-			out = append(out, *x)
-		}
-	}
-	return out
 }

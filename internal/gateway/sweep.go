@@ -1,18 +1,17 @@
 package gateway
 
 import (
-	"bytes"
 	"net/http"
 	"runtime"
-	"strconv"
 	"sync/atomic"
 	"time"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/explain"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/guard"
-	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
 
@@ -119,7 +118,7 @@ type sweeper struct {
 	waiting   []waker // calls whose goroutines have to tell their callers
 	trial     effect.Trial
 	shared    map[*correction.Rule]*reason // for verdicts with one rule, which most have
-	templates map[lastEvents]*template
+	templates map[lastEvents]*refusal.Template
 	buf       []byte
 	began     time.Time
 	woken     <-chan struct{} // closed when the told streams are woken
@@ -179,82 +178,51 @@ type lastEvents struct {
 	errorEventOnly bool // as in wire.Problem
 }
 
-// template is the text of these last events, with gaps for what differs between calls.
-type template struct {
-	text [][]byte
-	own  []int // after each text but the last: index in owns of what fills the gap
-	more bool  // further events have to follow
-}
-
-// owns are placeholders: for a request's id, for the part of a response that is repeated in
-// its last event, and for the numbers of the next two events.
-var owns = [...]string{"r-00000000-some-request", `,"some":"response"`, "4503599627370494", "4503599627370495"}
-
-// lastEvents returns the last events for a stream. They are rendered once for all streams that
-// end for the same reason, on the same API and model; then only the gaps are filled. more
-// reports whether further events have to follow.
+// lastEvents returns the last events for a stream, and whether further events have to follow. They are encoded once for
+// all streams that end for the same reason, on the same API and model.
 func (s *sweeper) lastEvents(c *call, why *reason) (events []byte, more bool) {
-	key := lastEvents{why, c.route.API, c.model, s.g.serves(c, why, s.now, s.stale, &s.trial), c.offered(why, s.now, &s.trial), nil,
-		wires.StopsAtFailedResponse(c.userAgent)}
+	key := lastEvents{
+		why:            why,
+		api:            c.route.API,
+		model:          c.model,
+		again:          s.g.serves(c, why, s.now, s.stale, &s.trial),
+		offer:          c.offered(why, s.now, &s.trial),
+		errorEventOnly: wires.StopsAtFailedResponse(c.userAgent),
+	}
 	if len(why.refused) > 0 {
 		if top := why.refused[0].Correction; top.Kind == correction.Rate || len(top.Params.Clamp) > 0 {
 			key.own = c
 		}
 	}
 	c.again = key.again
-	t := s.templates[key]
-	if t == nil {
-		// A copy without the caller: nothing of one call can get into the events of another.
-		like := &call{id: owns[0], model: c.model, wire: c.wire, route: c.route}
-		if key.own != nil {
-			like.req, like.retryAfter = c.req, c.retryAfter
-		}
-		p := s.g.ending(like, why, key.again)
-		p.Fallback, p.ErrorEventOnly = key.offer, key.errorEventOnly
-		p.Stands = wire.Position{Response: owns[1], Next: 4503599627370494}
-		t = &template{more: c.route.Breaks || len(c.wire.AppendAfterEnd(nil, c.route, p)) > 0}
-		t.cut(c.wire.AppendStreamEnd(nil, c.route, p))
-		if s.templates == nil {
-			s.templates = map[lastEvents]*template{}
-		}
-		s.templates[key] = t
+	template := s.templates[key]
+	if template == nil {
+		template = s.addTemplate(c, key)
 	}
-	s.buf = s.buf[:0]
-	for i, text := range t.text {
-		s.buf = append(s.buf, text...)
-		if i == len(t.own) {
-			break
-		}
-		switch own := t.own[i]; own {
-		case 0:
-			s.buf = append(s.buf, c.id...)
-		case 1:
-			s.buf = append(s.buf, c.stands.Response...)
-		default:
-			s.buf = strconv.AppendInt(s.buf, c.stands.Next+int64(own-2), 10)
-		}
-	}
-	return s.buf, t.more
+	s.buf = template.Append(s.buf[:0], c.id, &c.stands)
+	return s.buf, template.NeedsMore
 }
 
-func (t *template) cut(b []byte) {
-	for {
-		at, own := len(b), -1
-		for i, o := range owns {
-			if k := bytes.Index(b[:at], []byte(o)); k >= 0 {
-				at, own = k, i
-			}
-		}
-		t.text = append(t.text, b[:at])
-		if own < 0 {
-			return
-		}
-		t.own = append(t.own, own)
-		b = b[at+len(owns[own]):]
+// addTemplate encodes the last events for all streams with this key, of which c is the first.
+func (s *sweeper) addTemplate(c *call, key lastEvents) *refusal.Template {
+	// This copy has no caller, so nothing of one call can get into the events of another.
+	anonymous := &call{id: refusal.TemplateRequestID, model: c.model, wire: c.wire, route: c.route}
+	if key.own != nil {
+		anonymous.req = c.req
+		anonymous.retryAfter = c.retryAfter
 	}
+	p := s.g.ending(anonymous, key.why, key.again)
+	p.Fallback = key.offer
+	p.ErrorEventOnly = key.errorEventOnly
+	if s.templates == nil {
+		s.templates = map[lastEvents]*refusal.Template{}
+	}
+	template := refusal.NewTemplate(c.wire, c.route, p)
+	s.templates[key] = template
+	return template
 }
 
-var keyGone = reason{status: http.StatusUnauthorized, code: "invalid_api_key", detail: "The API key of this request was revoked or has expired."}
+var keyGone = reason{status: http.StatusUnauthorized, code: explain.CodeInvalidKey, detail: explain.KeyGone}
 
 func (s *sweeper) forbids(c *call) *reason {
 	if !s.g.admits(s.rl, c.caller, s.now) {

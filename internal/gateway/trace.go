@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/gateway/upstream"
 	"andon/order"
@@ -52,26 +53,26 @@ func (x *exchange) exportRequest(c *call, summary *record.Call) {
 	o, labels := &x.outcome, x.genAILabels()
 	r := telemetry.Request{
 		RecordedRequest: summary.Describe(),
-		Method:          printable(x.r.Method),
+		Method:          refusal.Printable(x.r.Method),
 		API:             x.rt.API,
 		Operation:       labels.Operation,
 		Provider:        labels.Provider,
 		ErrorType:       labels.Error,
 		Stream:          x.rt.Stream || x.env.Stream,
-		ResponseID:      printable(o.responseID),
-		ResponseModel:   printable(o.responseModel),
+		ResponseID:      refusal.Printable(o.responseID),
+		ResponseModel:   refusal.Printable(o.responseModel),
 		Span:            x.trace.span,
 		Usage:           x.tally.usage,
 		FirstChunk:      x.timing.First,
 	}
 	r.Gateway, r.User = x.g.cfg.Name, order.Pseudonym(x.g.userOf(c))
-	r.Model, r.Version, r.ServedBy = printable(r.Model), printable(r.Version), printable(r.ServedBy)
-	r.Org, r.Key = printable(r.Org), printable(r.Key)
+	r.Model, r.Version, r.ServedBy = refusal.Printable(r.Model), refusal.Printable(r.Version), refusal.Printable(r.ServedBy)
+	r.Org, r.Key = refusal.Printable(r.Org), refusal.Printable(r.Key)
 	if x.rt.API != "" { // An unknown path can hold anything, and the ID of an object can be a credential.
 		if r.Path = x.r.URL.EscapedPath(); x.rt.ID != "" {
 			r.Path = strings.ReplaceAll(r.Path, "/"+x.rt.ID, "/{id}")
 		}
-		r.Path = printable(r.Path)
+		r.Path = refusal.Printable(r.Path)
 	}
 	if c.sent {
 		r.Upstream = c.model.Upstream

@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 )
 
@@ -38,7 +39,7 @@ func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*mo
 		})
 		rules := slices.Concat(v.Refused, v.Strips, v.Clamps, limits)
 		detail := "Requests to this model are temporarily restricted, and the gateway cannot tell whether the field " +
-			strconv.Quote(printable(string(e.UnknownField))) + " overrides the restriction. Send the request without that field."
+			strconv.Quote(refusal.Printable(string(e.UnknownField))) + " overrides the restriction. Send the request without that field."
 		if e.HasFallbackSettings {
 			rules = append(rules, v.Filters...)
 			detail = "Requests to this model are temporarily restricted, and the settings of a fallback could override the " +

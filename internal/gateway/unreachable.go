@@ -5,26 +5,26 @@ import (
 	"net"
 	"time"
 
+	"andon/internal/gateway/refusal"
 	"andon/internal/lib/words"
 )
 
 // reportUnreachable shows in the gateway's status that it could not connect to the call's provider, until the provider
 // responds again. The report waits for the next heartbeat, so that a single failure among many requests rarely shows.
 func (x *exchange) reportUnreachable(c *call, err error) {
-	warning, now := &c.model.from.unreachable, time.Now()
-	if last := warning.last.Load(); last == nil || now.Sub(last.at) >= time.Minute {
+	c.model.from.unreachable.Renew(time.Now(), func() string {
 		if dial, ok := errors.AsType[*net.OpError](err); ok {
-			err = dial
+			return refusal.Printable(dial.Error())
 		}
-		warning.last.Store(&datedText{text: printable(err.Error()), at: now})
-	}
+		return refusal.Printable(err.Error())
+	})
 }
 
 // describeUnreachable names the upstreams to which the last attempt to connect has failed, with the error of the first.
 func (k *catalog) describeUnreachable(now time.Time) string {
 	var names, causes []string
 	for _, u := range k.settings.Upstreams {
-		if cause := k.endpoints[u.Name].unreachable.current(now); cause != "" {
+		if cause := k.endpoints[u.Name].unreachable.Current(now); cause != "" {
 			names, causes = append(names, u.Name), append(causes, cause)
 		}
 	}

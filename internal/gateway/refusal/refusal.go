@@ -1,6 +1,7 @@
-// Package refusal has the sentences that tell a caller what a correction takes away.
+// Package refusal has the sentences that tell a caller what a correction takes away. They name no subject of the
+// correction, and quote nothing of the call.
 //
-// They name no subject of the correction, and quote nothing of the call.
+// Other messages quote a caller only through Printable. A Template ends many streams with the same error.
 package refusal
 
 import (
