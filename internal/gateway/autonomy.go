@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -186,6 +187,20 @@ func (se *sessionStage) leave(counted bool) {
 		}
 	}
 	se.work = se.work[:0]
+}
+
+// watchDeadlines runs until ctx ends.
+func (g *Gateway) watchDeadlines(ctx context.Context) {
+	ticker := time.NewTicker(watchEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			g.deadlines.watch(g)
+		}
+	}
 }
 
 // watch ends the calls whose sessions have run for too long. As after a sweep, their

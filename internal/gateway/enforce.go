@@ -34,7 +34,7 @@ func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 	g := e.g
 	before := g.current.Load()
 	if before == nil { // The gateway serves nothing yet, so this delays no restriction.
-		g.counted.saver.awaitLoad()
+		g.counters.AwaitLoad(g.stopped)
 	}
 	known := before
 	if o.Afresh {

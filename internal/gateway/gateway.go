@@ -36,9 +36,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/counters"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
@@ -90,7 +93,7 @@ type Gateway struct {
 	patience       time.Duration // see the constant
 	heldLooks      int           // likewise
 	limits         *limit.Limiter
-	counted        usageKeeper
+	counters       *counters.Keeper // nil in the sandbox of a probe
 	autonomy       autonomy.Table
 	deadlines      deadlines
 	sessions       *sessions
@@ -192,7 +195,7 @@ func create(cfg Config) (*Gateway, error) {
 		return nil, fmt.Errorf("cannot create the gateway: %w", err)
 	}
 	g.jobs = job.Open(cfg.Data, g.log)
-	g.counted.open(g)
+	g.openCounters()
 	g.jobs.Charge = g.chargeBill
 	g.jobs.ResumeBills(g.limits, g.limits.Now(g.clock.Mono()))
 	g.metrics = newMetrics(g)
@@ -202,6 +205,28 @@ func create(cfg Config) (*Gateway, error) {
 	g.probes = newProbes(g)
 	a.Resume(g.resume)
 	return g, g.observeWithoutPolicy()
+}
+
+// openCounters restores the counts of limits and sessions. The seed for the IDs of sessions comes from the pseudonym key,
+// so that all gateways identify a session alike.
+func (g *Gateway) openCounters() {
+	g.counters = counters.Open(counters.Config{
+		Name:        g.cfg.Name,
+		Boot:        g.boot,
+		Data:        g.cfg.Data,
+		IsEphemeral: g.cfg.Ephemeral(),
+		HasKeptDisk: g.agent.Whole(),
+		SessionSeed: xxhash.Sum64String(g.pseudo.User("\x00sessions")),
+		Limits:      g.limits,
+		Sessions:    &g.autonomy,
+		Recent:      &g.sessions.recent,
+		Failovers:   g.failovers,
+		Bus:         g.cfg.Bus,
+		Clock:       g.clock,
+		Guard:       g.guard,
+		Log:         g.log,
+	})
+	g.sessions.nameSeed = g.counters.SessionSeed()
 }
 
 // Start opens the listeners and, if there is a bus, follows the control plane.
@@ -229,7 +254,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 		return fmt.Errorf("cannot start the gateway: %w", err)
 	}
 	if g.current.Load() != nil { // A gateway without a stored policy waits when it gets one.
-		g.counted.saver.awaitLoad()
+		g.counters.AwaitLoad(g.stopped)
 	}
 	g.callers = &front.Server{Handler: g, Log: g.log, TLS: g.cfg.TLS, IdleTimeout: g.cfg.IdleTimeout,
 		Proxies: settings.Networks(g.cfg.ProxyProtocol)}
@@ -250,7 +275,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	g.stopped = ctx.Done()
 	if g.cfg.Bus != nil {
-		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.counted.listen, g.listenJobs, g.listenRelated, g.probes.listen} {
+		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, func(Bus) error { return g.counters.Listen() }, g.listenJobs, g.listenRelated, g.probes.listen} {
 			if err := listen(g.cfg.Bus); err != nil {
 				g.stop()
 				return err
@@ -263,7 +288,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	}
 	if g.cfg.Bus != nil {
 		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
-		g.keep(ctx, "shared limits", func() { g.counted.share(ctx, g.cfg.Bus) })
+		g.keep(ctx, "shared limits", func() { g.counters.Share(ctx) })
 		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
 		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
@@ -273,7 +298,8 @@ func (g *Gateway) background(ctx context.Context) error {
 			})
 		})
 	}
-	g.keep(ctx, "usage counts", func() { g.counted.run(ctx) })
+	g.keep(ctx, "usage counts", func() { g.counters.Run(ctx) })
+	g.keep(ctx, "deadlines of sessions", func() { g.watchDeadlines(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
 	g.keep(ctx, "changes of prompts", func() { g.promptChanges.Run(ctx, g.agent.Announce) })

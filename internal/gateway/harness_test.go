@@ -183,7 +183,7 @@ func (p *plane) settled() {
 			tries++
 			probe := limit.Key{Rule: fmt.Sprintf("probe %d of %d", tries, i)}
 			_, _, all := g.limits.Reserve(probe, limit.Spec{Limit: 2, Window: time.Hour}, g.limits.Now(g.clock.Mono()), 2, false)
-			if all || g.counted.peers.Load() == 0 {
+			if all || g.counters.Peers() == 0 {
 				return all
 			}
 			_, _, part := g.limits.Reserve(probe, limit.Spec{Limit: 1000, Window: time.Second}, g.limits.Now(g.clock.Mono()), 1, false)

@@ -110,8 +110,8 @@ func (g *Gateway) addToSessions(names []uint64, change autonomy.Use) {
 	for session, names := range sessions {
 		session.Add(change)
 		g.autonomy.MarkChanged()
-		if g.counted.peers.Load() > 0 && change != (autonomy.Use{}) {
-			g.counted.spreadUpdate(session.EncodeUpdate(names, 0, change, g.clock.Mono()))
+		if g.counters.Peers() > 0 && change != (autonomy.Use{}) {
+			g.counters.SpreadUpdate(session.EncodeUpdate(names, 0, change, g.clock.Mono()))
 		}
 	}
 }

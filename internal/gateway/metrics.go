@@ -93,7 +93,7 @@ func newMetrics(g *Gateway) *metrics {
 		}
 		return 1
 	})
-	gauge("andon_limit_gateways", "Other gateways that share rate limit counters with this gateway.", func() float64 { return float64(g.counted.peers.Load()) })
+	gauge("andon_limit_gateways", "Other gateways that share rate limit counters with this gateway.", func() float64 { return float64(g.counters.Peers()) })
 	gauge("andon_limit_buckets", "Rate limit buckets that the gateway holds in memory.", func() float64 { return float64(g.limits.Len()) })
 	for _, sink := range []*telemetry.Sink{g.cfg.Telemetry.Traces, g.cfg.Telemetry.AccessLog} {
 		if sink != nil {

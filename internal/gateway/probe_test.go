@@ -138,7 +138,7 @@ func fileSizes(g *Gateway) map[string]int64 {
 		}
 		return err
 	})
-	all[usageFile] = int64(len(g.limits.Keep(nil, g.limits.Now(g.clock.Mono()), 0)))
+	all["usage.bin"] = int64(len(g.limits.Keep(nil, g.limits.Now(g.clock.Mono()), 0)))
 	return all
 }
 

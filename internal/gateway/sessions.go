@@ -28,7 +28,7 @@ import (
 // its slot; it then counts as new, which is safe.
 type sessions struct {
 	seed     maphash.Seed
-	nameSeed uint64 // of the hashes that identify sessions; see sessionStore.restore
+	nameSeed uint64 // of the hashes that identify sessions; see openCounters
 	slots    [1 << 15]atomic.Uint64
 	recent   autonomy.Recent
 	sizes    spend.ConversationSizes

@@ -12,7 +12,7 @@ import (
 const longestSessionWait = 250 * time.Millisecond
 
 // shared reports whether other gateways count the call's sessions, too.
-func (se *sessionStage) shared() bool { return se.x.probe == nil && se.x.g.counted.peers.Load() > 0 }
+func (se *sessionStage) shared() bool { return se.x.probe == nil && se.x.g.counters.Peers() > 0 }
 
 // share tells the other gateways what was added to one of the call's sessions, and which new IDs
 // lead to it. It never blocks: if the update is dropped, the session's next one makes up for it.
@@ -32,17 +32,7 @@ func (se *sessionStage) share(w work, change autonomy.Use, issued ...uint64) {
 			names = append(names, name)
 		}
 	}
-	g.counted.spreadUpdate(w.of.EncodeUpdate(names, begins, change, g.clock.Mono()))
-}
-
-// spreadUpdate sends the update of a session to the other gateways, or drops it if too many wait.
-func (u *usageKeeper) spreadUpdate(update []byte) {
-	if u.updates.TryEnqueue(update) {
-		select {
-		case u.updated <- struct{}{}:
-		default:
-		}
-	}
+	g.counters.SpreadUpdate(w.of.EncodeUpdate(names, begins, change, g.clock.Mono()))
 }
 
 // awaitSession waits briefly if the call continues a response that this gateway does not know. A fast

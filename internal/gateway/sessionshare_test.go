@@ -3,6 +3,8 @@ package gateway
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -24,7 +26,7 @@ func TestSessionClamp_IsSharedBetweenGateways(t *testing.T) {
 			c.Models[0].Price = settings.Price{InputPerM: "1", OutputPerM: "9"} // one call of this provider costs a cent
 		}))
 	}
-	p.await("the gateways to hear each other", func() bool { return gs[0].counted.peers.Load()+gs[1].counted.peers.Load() == 2 })
+	p.await("the gateways to hear each other", func() bool { return gs[0].counters.Peers()+gs[1].counters.Peers() == 2 })
 	marker := uint64(0)
 	step := func(i int, path, body string) answer {
 		from, to := gs[i%2], gs[1-i%2]
@@ -101,7 +103,7 @@ func TestLargeFleet_SharesALimitThroughAnAggregator(t *testing.T) {
 			return admitted
 		}
 		before := count(gs, 20)
-		if known := *gs[5].counted.known.Load(); known != "gw-0" {
+		if known := string(must(os.ReadFile(filepath.Join(dirs[5], "usage.peers")))); known != "gw-0" {
 			t.Fatalf("gw-5 talks to %q, not to the aggregator alone", known)
 		}
 		ends[0].cut.Store(true)

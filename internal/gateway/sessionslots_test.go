@@ -29,7 +29,7 @@ func TestSessionParallel_CountsAcrossGateways(t *testing.T) {
 			c.Name, c.SharedSecret = fmt.Sprint("gw-", i), "the secret of all gateways"
 		}))
 	}
-	p.await("the gateways to hear each other", func() bool { return gs[0].counted.peers.Load()+gs[1].counted.peers.Load() == 2 })
+	p.await("the gateways to hear each other", func() bool { return gs[0].counters.Peers()+gs[1].counters.Peers() == 2 })
 	p.apply(2, clampAll(`"session_parallel":1`))
 	// awaitServed repeats a request, because a busy machine can delay the gateways' messages.
 	awaitServed := func(g *Gateway, path, body string) {

@@ -32,8 +32,8 @@ func TestSessionClamp_SurvivesRestart(t *testing.T) {
 
 	// A crash leaves what the running gateway has written by itself.
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		if data, err := os.ReadFile(filepath.Join(dir, sessionsFile)); err == nil {
-			if err := os.WriteFile(filepath.Join(crashed, sessionsFile), data, 0o600); err != nil {
+		if data, err := os.ReadFile(filepath.Join(dir, "sessions.bin")); err == nil {
+			if err := os.WriteFile(filepath.Join(crashed, "sessions.bin"), data, 0o600); err != nil {
 				t.Fatal(err)
 			}
 			after, stop := p.launch(s, in(crashed))

@@ -250,9 +250,9 @@ func TestCountsSurviveARestart(t *testing.T) {
 		left   int
 	}{
 		{"whole", func(string) {}, 3},
-		{"cut short", func(dir string) { os.Truncate(filepath.Join(dir, usageFile), 50) }, 6},
+		{"cut short", func(dir string) { os.Truncate(filepath.Join(dir, "usage.bin"), 50) }, 6},
 		{"both lost", func(dir string) {
-			for _, f := range []string{usageFile, usageBefore} {
+			for _, f := range []string{"usage.bin", "usage.prev.bin"} {
 				os.WriteFile(filepath.Join(dir, f), []byte("garbage"), 0o600)
 			}
 		}, 10},
@@ -288,7 +288,7 @@ func TestCountsSurviveARestart(t *testing.T) {
 		for range 7 {
 			decide(gs[0], "alice")
 		}
-		time.Sleep(keepEvery + 2*watchEvery)
+		time.Sleep(1200 * time.Millisecond)
 		if err := os.CopyFS(filepath.Join(crashed, "d"), os.DirFS(dirs[0])); err != nil {
 			t.Fatal(err)
 		}
@@ -428,7 +428,7 @@ func TestGatewaysOnOneBusShareALimit(t *testing.T) {
 		id := p.apply(3, `{"kind":"rate","params":{"metric":"requests","limit":100,"window":"1h","per":"org"},"scope":{"all":true},"reason":"t"}`)
 		p.await("the gateways to hear each other", func() bool {
 			for _, g := range gs {
-				if g.counted.peers.Load() != 2 {
+				if g.counters.Peers() != 2 {
 					return false
 				}
 			}
