@@ -53,10 +53,10 @@ func (x *exchange) own(c *call, rl *ruleset, path string) *wire.Problem {
 	if p != nil {
 		return p
 	}
-	if caller.org == "" && caller.key == "" {
+	if caller.Org == "" && caller.Key == "" {
 		return &wire.Problem{Status: http.StatusForbidden, Code: "nobody", Title: "Caller not identified", Detail: "This gateway cannot record your acknowledgement, because it does not identify its callers. Contact the gateway's operator."}
 	}
-	if wait := g.acknowledging.take(caller.org+"\x00"+caller.key, time.Now()); wait > 0 {
+	if wait := g.acknowledging.take(caller.Org+"\x00"+caller.Key, time.Now()); wait > 0 {
 		return &wire.Problem{Status: http.StatusTooManyRequests, Code: "too_many", Title: "Too many requests", Detail: "The acknowledgements endpoint accepts at most 30 requests per minute.", Retry: true, RetryAfter: wait}
 	}
 	c.caller = caller
@@ -158,7 +158,7 @@ func (x *exchange) acknowledge(c *call, rl *ruleset, now correction.Span) *wire.
 	if g.cfg.Bus == nil {
 		return unavailable
 	}
-	ask, err := json.Marshal(order.Acknowledge{Gateway: g.cfg.Name, Correction: b.Correction, Org: c.caller.org, Key: c.caller.key, Statement: b.Statement})
+	ask, err := json.Marshal(order.Acknowledge{Gateway: g.cfg.Name, Correction: b.Correction, Org: c.caller.Org, Key: c.caller.Key, Statement: b.Statement})
 	if err != nil {
 		return unavailable
 	}

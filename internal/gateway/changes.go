@@ -16,8 +16,8 @@ import (
 
 // samplePrompt offers a request, as the application sent it, to the detection of changed prompts.
 func (x *exchange) samplePrompt(c *call, m *model) {
-	if x.rt.Op == wire.OpGenerate && !m.account && !c.caller.signed {
-		x.g.promptChanges.Offer(sysprompt.Source{Model: m.Name, Key: c.caller.key, API: x.rt.API}, x.body, &x.env)
+	if x.rt.Op == wire.OpGenerate && !m.account && !c.caller.IsSigned {
+		x.g.promptChanges.Offer(sysprompt.Source{Model: m.Name, Key: c.caller.Key, API: x.rt.API}, x.body, &x.env)
 	}
 }
 

@@ -35,7 +35,7 @@ func (g *Gateway) openGeo() error {
 // from a trusted proxy, else from the database, else "". What a caller states about itself
 // never counts.
 func (g *Gateway) countryOf(r *http.Request, ip netip.Addr) string {
-	if g.countryHeader != "" && g.trusted(peer(r)) {
+	if g.countryHeader != "" && g.proxies.HaveSent(r) {
 		if v := r.Header[g.countryHeader]; len(v) == 1 {
 			if code := strings.ToUpper(strings.TrimSpace(v[0])); geo.IsCountry(code) {
 				return code

@@ -98,7 +98,7 @@ func (g *Gateway) unknownCallers(s *correction.Scope) (warnings []string) {
 	if g.cfg.Identity.Mode != "keys" {
 		return nil
 	}
-	keys := g.current.Load().listed
+	keys := g.current.Load().keys.List()
 	check := func(what string, named []string, of func(*order.Key) []string) {
 		var have []string
 		for i := range keys {

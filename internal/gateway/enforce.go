@@ -95,7 +95,7 @@ func (e enforcer) NextChange(after time.Time) time.Time {
 	if rl == nil {
 		return time.Time{}
 	}
-	next, expiry := rl.policy.NextChange(after), rl.nextKeyExpiry(after)
+	next, expiry := rl.policy.NextChange(after), rl.keys.NextExpiry(after)
 	if next.IsZero() || !expiry.IsZero() && expiry.Before(next) {
 		return expiry
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"andon/internal/gateway/extproc"
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/upstream"
 	"andon/internal/gateway/warning"
 	"andon/internal/wire"
@@ -102,13 +103,13 @@ func (x *exchange) filterProblem() *wire.Problem {
 func (g *Gateway) findPrivateHeaders(r *http.Request) (names []string) {
 	issuesKeys, secret := g.cfg.Identity.Mode == "keys", ""
 	if issuesKeys {
-		secret, _ = credential(r)
+		secret, _ = identity.FindKey(r)
 	}
 	hasSecret := func(value string) bool { return secret != "" && strings.Contains(value, secret) }
 	for name, values := range r.Header {
 		describesBody := name == "Content-Length" || name == "Content-Encoding"
 		if upstream.IsNeverForwarded(name) && !describesBody && (issuesKeys || !wires.IsKeyHeader(name)) ||
-			g.accountBehindEnvoy().Withholds(name) || name == g.countryHeader || slices.Contains(g.identityHeaders.configured, name) || slices.ContainsFunc(values, hasSecret) {
+			g.accountBehindEnvoy().Withholds(name) || name == g.countryHeader || g.identityHeaders.IsPrivate(name) || slices.ContainsFunc(values, hasSecret) {
 			names = append(names, name)
 		}
 	}

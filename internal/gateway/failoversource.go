@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/failover"
+	"andon/internal/gateway/identity"
 	"andon/internal/wire/scan"
 )
 
@@ -16,16 +17,16 @@ import (
 // otherwise pose as several. Callers without any identity differ by their address.
 func (x *exchange) findCaller() failover.Source {
 	who := x.call.caller
-	caller := failover.Hash(0, who.key, who.user)
+	caller := failover.Hash(0, who.Key, who.User)
 	switch {
-	case who.org != "":
-		return failover.Source{failover.Hash(0, who.org), caller}
-	case who.key != "":
-		return failover.Source{failover.Hash(1, who.key), caller}
-	case who.user != "":
+	case who.Org != "":
+		return failover.Source{failover.Hash(0, who.Org), caller}
+	case who.Key != "":
+		return failover.Source{failover.Hash(1, who.Key), caller}
+	case who.User != "":
 		return failover.Source{caller, caller}
 	}
-	address := x.g.address(x.r).As16()
+	address := x.g.proxies.FindCallerAddress(x.r).As16()
 	return failover.Source{failover.Hash(2, string(address[:])), caller}
 }
 
@@ -77,7 +78,7 @@ func (x *exchange) hashShape() uint64 {
 	})
 	var key [sha256.Size]byte
 	if !x.ownKey(x.call) {
-		secret, _ := credential(x.r)
+		secret, _ := identity.FindKey(x.r)
 		key = sha256.Sum256([]byte(secret))
 	}
 	return failover.Hash(x.hashForm()+parameters, string(key[:]))

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/settings"
 	"andon/order"
 )
@@ -139,7 +140,7 @@ func TestOpenWebUI_RepeatedHeaderHidesNobody(t *testing.T) {
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, blockOf(`{"users":["id-u17"]}`))
-	for different, want := range map[int]int{1: 403, maxUserNames - 1: 403, maxUserNames: 400, 100: 400} {
+	for different, want := range map[int]int{1: 403, identity.MaxUserNames - 1: 403, identity.MaxUserNames: 400, 100: 400} {
 		req := must(http.NewRequest("POST", "http://"+g.Addr()+completionsPath, strings.NewReader(chat("sim-small", "hello"))))
 		req.Header.Set("Authorization", "Bearer "+secret)
 		for i := range 100 {

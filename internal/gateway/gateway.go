@@ -30,7 +30,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -50,6 +49,7 @@ import (
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/hits"
 	"andon/internal/gateway/hold"
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
@@ -78,10 +78,10 @@ type Gateway struct {
 	offer    atomic.Pointer[catalog]
 	// by id, with the models that their names meant; only the agent's goroutine uses it
 	emergencies map[string]order.Emergency
-	proxies     []netip.Prefix // trusted to state callers' identity and addresses
-	geo         *geo.DB        // nil: no database
+	proxies     identity.Proxies
+	geo         *geo.DB // nil: no database
 
-	identityHeaders   identityHeaders
+	identityHeaders   identity.Headers
 	anonymous         warning.Recent // about a trusted proxy that sends no identity
 	wrongGuardrailKey warning.Recent
 
@@ -131,7 +131,7 @@ type Gateway struct {
 	checked        guardrail.Table[*checkedRequest]
 	unknownModels  record.NameSet
 	unknownRoutes  record.NameSet
-	uploads        [32]byte // encrypts upload URLs where there is no provider's key to do it with
+	uploads        identity.UploadTokens
 
 	data, admin net.Listener
 	callers     *front.Server // serves data
@@ -165,7 +165,7 @@ func create(cfg Config) (*Gateway, error) {
 	g := &Gateway{cfg: cfg, started: time.Now().UTC(), log: cfg.Logger.With("gateway", cfg.Name), boot: "r-" + hex.EncodeToString(id[:]) + "-",
 		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience, heldLooks: heldLooks,
 		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(explain.Log)}
-	rand.Read(g.uploads[:])
+	g.uploads = identity.NewUploadTokens()
 	g.guard = guard.New(g.log)
 	if cfg.Bus != nil {
 		g.cfg.Bus = follow.GuardBus(cfg.Bus, g.guard)
@@ -180,7 +180,7 @@ func create(cfg Config) (*Gateway, error) {
 	}
 	g.offer.Store(offer)
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
-	g.identityHeaders = newIdentityHeaders(cfg.Identity)
+	g.identityHeaders = identity.NewHeaders(cfg.Identity)
 	g.startRecord()
 	g.versions = served.New()
 	g.blocked = g.newBlockedPrompts()

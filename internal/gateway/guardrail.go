@@ -15,6 +15,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/guardrail"
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/upstream"
@@ -147,7 +148,7 @@ func (s *guardrailStage) prepare(c *call) *wire.Problem {
 	x.wr = openai.Wire
 	x.rt, _ = x.wr.Match(http.MethodPost, chatURL.Path, "", x.r.Header.Get)
 	c.wire, c.route, c.client = x.wr, x.rt, *http.NewResponseController(x.w)
-	c.caller = &caller{org: from.Org(), key: from.Key(), user: from.User, signed: true}
+	c.caller = &identity.Caller{Org: from.Org(), Key: from.Key(), User: from.User, IsSigned: true}
 	if x.g.current.Load() == nil {
 		return noPolicy()
 	}

@@ -150,7 +150,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	} else if c.caller, p = g.identify(r, rl, now, &x.secret); p != nil {
 		return p
 	}
-	if p = g.identityHeaders.checkUserNames(r.Header); p != nil {
+	if p = g.identityHeaders.CheckUserNames(r.Header); p != nil {
 		return p
 	}
 	c.wire, c.route, c.userAgent = x.wr, x.rt, first(r.Header["User-Agent"])

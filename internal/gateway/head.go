@@ -42,7 +42,7 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 		if x.trace.replacesHeader(k) || account.Withholds(k) {
 			continue
 		}
-		if !rules.Forwards(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
+		if !rules.Forwards(k) || k == x.g.countryHeader || x.g.identityHeaders.IsPrivate(k) ||
 			own && (slices.Contains(wires.AccountHeaders[:], k) || wires.IsSigningHeader(k) || k == m.from.KeyHeader) || len(named) > 0 && upstream.IsHopByHop(named, k) {
 			continue
 		}
@@ -82,7 +82,7 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 		if is, absolute := upstream.HoldsAddress(k); is && routes {
 			if at, ok := x.localAddress(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {
-					at = x.sealUpload(c, at)
+					at = x.addUploadToken(c, at)
 				}
 				h[k] = []string{at}
 			}

@@ -1,66 +1,59 @@
 package gateway
 
 import (
-	"crypto/sha256"
 	"net/http"
-	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/instruct"
 	"andon/internal/wire/wires"
 )
 
-// Headers about use cases.
-const (
-	headerUseCase = "Andon-Use-Case" // "node, node"
-
-	headerUnknownUse = "Andon-Unknown-Use-Case" // in an answer: declared use cases that are not in the taxonomy
-)
+// headerUnknownUse lists, in a response, the declared use cases that are not in the taxonomy.
+const headerUnknownUse = "Andon-Unknown-Use-Case"
 
 // identify returns the caller. In mode keys it is the key's owner, in mode header the one whom a
 // trusted proxy names, and in mode open an empty one. What the body claims is added later and
 // never replaces what is verified here. *key is set to the Andon key that the caller sent.
-func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, key *string) (*caller, *wire.Problem) {
+func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, key *string) (*identity.Caller, *wire.Problem) {
 	switch g.cfg.Identity.Mode {
 	case "open":
 		return &anyone, nil
 	case "header":
-		if !g.trusted(peer(r)) {
+		if !g.proxies.HaveSent(r) {
 			return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "untrusted_source", Title: "Unknown caller",
 				Detail: "This gateway accepts requests only through its trusted proxies, which identify the caller. Ask the gateway's operator which address to use."}
 		}
-		c, p := g.identityHeaders.readCaller(r.Header)
-		anonymous := p == nil && c.org == "" && c.user == "" && c.key == "" && c.tier == "" && len(c.attributes) == 0
-		if anonymous && r.Method == http.MethodPost { // Proxies such as LiteLLM list the models for themselves.
-			g.warn(&g.anonymous, r, g.describeAnonymous)
+		c, p := g.identityHeaders.ReadCaller(r.Header)
+		if p == nil && c.IsAnonymous() && r.Method == http.MethodPost { // Proxies such as LiteLLM list the models for themselves.
+			g.warn(&g.anonymous, r, g.identityHeaders.DescribeAnonymous)
 		}
 		return c, p
 	}
 	if wires.IsSigV4(first(r.Header["Authorization"])) {
 		return nil, signedRequest()
 	}
-	secret, ok := credential(r)
+	secret, ok := identity.FindKey(r)
 	if !ok {
 		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "ambiguous_key", Title: "Ambiguous API key",
 			Detail: "The request contains several different API keys. Send only one, in Authorization, x-api-key, api-key, x-goog-api-key, the WebSocket subprotocols or the query string."}
 	}
 	if secret == "" {
-		if c := g.uploader(r, rl, now); c != nil {
+		if c := g.findUploader(r, rl, now); c != nil {
 			return c, nil
 		}
 		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "missing_api_key", Title: "No API key",
 			Detail: "The request has no API key. Send your key as a bearer token in the Authorization header, or in x-api-key, api-key or x-goog-api-key."}
 	}
-	c := rl.keys[sha256.Sum256([]byte(secret))]
+	c := rl.keys.Find(secret)
 	if c == nil {
 		return nil, badKey("This API key is unknown or was revoked. Check the key, or ask whoever issued it for a new one.")
 	}
-	if c.expired(now) {
+	if c.HasExpired(now) {
 		return nil, badKey("This API key has expired. Ask whoever issued it for a new one.")
 	}
 	*key = secret
@@ -71,122 +64,41 @@ func badKey(detail string) *wire.Problem {
 	return &wire.Problem{Status: http.StatusUnauthorized, Code: "invalid_api_key", Title: "Invalid API key", Detail: detail}
 }
 
-var anyone caller
+var anyone identity.Caller
 
 // admits reports whether the key of an identified caller is still valid.
-func (g *Gateway) admits(rl *ruleset, c *caller, now correction.Span) bool {
-	if g.cfg.Identity.Mode != "keys" || c.signed {
+func (g *Gateway) admits(rl *ruleset, c *identity.Caller, now correction.Span) bool {
+	if g.cfg.Identity.Mode != "keys" || c.IsSigned {
 		return true
 	}
-	k := rl.keys[c.hash]
-	return k != nil && !k.expired(now)
-}
-
-func (c *caller) expired(now correction.Span) bool {
-	return !c.expires.IsZero() && now.Late >= c.expires.UnixNano()
-}
-
-// credential finds the caller's key. ok is false if the request has two different ones: that is
-// a mistake or an attempt to use another identity, and the gateway does not choose.
-func credential(r *http.Request) (secret string, ok bool) {
-	ok = true
-	add := func(v string) {
-		ok = ok && (secret == "" || v == secret)
-		secret = v
-	}
-	for _, h := range wires.KeyHeaders {
-		for _, v := range r.Header[h] {
-			if h == "Authorization" && len(v) > 7 && strings.EqualFold(v[:7], "bearer ") {
-				v = strings.TrimSpace(v[7:])
-			}
-			add(v)
-		}
-	}
-	for _, v := range r.Header["Sec-Websocket-Protocol"] {
-		for p := range strings.SplitSeq(v, ",") {
-			if v, is := strings.CutPrefix(strings.TrimSpace(p), keyProtocol); is {
-				add(v)
-			}
-		}
-	}
-	if r.URL.RawQuery != "" {
-		for name, v := range wires.Credentials(r.URL.RawQuery) {
-			if name == "key" || name == "api-key" {
-				add(v)
-			}
-		}
-	}
-	return secret, ok
-}
-
-func (g *Gateway) trusted(ip netip.Addr) bool {
-	for _, p := range g.proxies {
-		if p.Contains(ip) {
-			return true
-		}
-	}
-	return false
-}
-
-// peer is the remote address of the connection.
-func peer(r *http.Request) netip.Addr {
-	ap, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil {
-		return netip.Addr{}
-	}
-	return ap.Addr().Unmap().WithZone("")
-}
-
-// address is the caller's address. Forwarding headers count only as far as trusted proxies wrote
-// them: it is the nearest address that is not a trusted proxy's.
-func (g *Gateway) address(r *http.Request) netip.Addr {
-	ip := peer(r)
-	if len(g.proxies) == 0 || !g.trusted(ip) {
-		return ip
-	}
-	hops := strings.Split(strings.Join(r.Header["X-Forwarded-For"], ","), ",")
-	for i := len(hops) - 1; i >= 0; i-- {
-		hop := strings.TrimSpace(hops[i])
-		a, err := netip.ParseAddr(strings.Trim(hop, "[]"))
-		if err != nil {
-			at, err := netip.ParseAddrPort(hop) // some proxies add the port
-			if err != nil {
-				return ip
-			}
-			a = at.Addr()
-		}
-		if ip = a.Unmap().WithZone(""); !g.trusted(ip) {
-			return ip
-		}
-	}
-	return ip
+	return rl.keys.Admits(c, now)
 }
 
 // describe fills in the request that the policy decides on. It copies strings that would
 // otherwise keep the body in memory.
-func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
+func (g *Gateway) describe(q *correction.Request, x *exchange, c *identity.Caller) {
 	r, e := x.r, &x.env
-	q.Org, q.Key, q.Tier, q.Attributes = c.org, c.key, c.tier, c.attributes
-	q.Surface = c.surface
+	q.Org, q.Key, q.Tier, q.Attributes = c.Org, c.Key, c.Tier, c.Attributes
+	q.Surface = c.Surface
 	if q.Surface == "" {
 		q.Surface = g.cfg.Surface
 	}
-	q.IP = g.address(r)
+	q.IP = g.proxies.FindCallerAddress(r)
 	q.Country = g.countryOf(r, q.IP)
 	if x.probe != nil {
 		x.describeProbe(q)
 	}
-	q.AddVerified(c.user)
+	q.AddVerified(c.User)
 	x.sessions.claims = x.sessions.claims[:0]
 	headers := &g.identityHeaders
-	for _, name := range headers.sessions {
+	for _, name := range headers.Sessions {
 		x.sessions.addClaim(first(r.Header[name]))
 	}
 	x.sessions.claims = append(x.sessions.claims, e.Claimed...)
 	for i, u := range e.Users {
 		x.sessions.addClaim(q.AddUser(strings.Clone(u)))
 		if i == 0 { // The body's user stays first, but an end user who controls the body must not fill every place.
-			headers.addUsers(q, r.Header)
+			headers.AddUsers(q, r.Header)
 		}
 	}
 	for _, h := range wires.UserHeaders {
@@ -195,14 +107,14 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 		}
 	}
 	if len(e.Users) == 0 {
-		headers.addUsers(q, r.Header)
+		headers.AddUsers(q, r.Header)
 	}
-	headers.addAliases(q, r.Header)
+	headers.AddAliases(q, r.Header)
 	x.sessions.readSessions(q)
-	q.UseCases = c.useCases
-	if h := x.useCaseHeaders(); len(h) > 0 {
-		q.UseCases = append(q.UseCases[:len(q.UseCases):len(q.UseCases)], declaredUses(h)...)
-		q.ClaimedUses = len(q.UseCases) - len(c.useCases)
+	q.UseCases = c.UseCases
+	if declared := headers.ReadUseCases(r.Header); len(declared) > 0 {
+		q.UseCases = append(slices.Clip(q.UseCases), declared...)
+		q.ClaimedUses = len(declared)
 	}
 	q.ClaimedTools = true
 	for _, t := range e.Tools {
@@ -255,42 +167,30 @@ func (x *exchange) brings() bool {
 // sayUnknownUses tells the caller, in a header, which of its declared use cases are not in the
 // taxonomy. Only corrections that name such a use case apply to it.
 func (x *exchange) sayUnknownUses() {
-	declared := x.useCaseHeaders()
-	if len(declared) == 0 {
-		return
-	}
-	unknown := slices.DeleteFunc(declaredUses(declared), correction.KnownUse)
+	declared := x.g.identityHeaders.ReadUseCases(x.r.Header)
+	unknown := slices.DeleteFunc(declared, correction.KnownUse)
 	if len(unknown) > 0 {
 		x.w.Header()[headerUnknownUse] = []string{refusal.Printable(strings.Join(unknown, ", "))}
 	}
 }
 
-// declaredUses returns the use cases that a caller's headers name. They are separated by commas,
-// semicolons or the commas of other scripts.
-func declaredUses(headers []string) []string {
-	s := strings.Join(headers, ",")
-	if strings.ContainsAny(s, ";，；、") {
-		s = strings.NewReplacer(";", ",", "，", ",", "；", ",", "、", ",").Replace(s)
+// addUploadToken adds the caller to the address of an upload, if callers are identified by keys.
+func (x *exchange) addUploadToken(c *call, address string) string {
+	if x.g.cfg.Identity.Mode != "keys" || x.rt.Op != wire.OpFile {
+		return address
 	}
-	return split(s)
+	return x.g.uploads.AddToken(address, c.model.key, c.caller, x.g.clock.Now())
 }
 
-func split(s string) (parts []string) {
-	for p := range strings.SplitSeq(s, ",") {
-		if p = strings.TrimSpace(p); p != "" {
-			parts = append(parts, p)
+// findUploader returns the caller whose upload the request continues, or nil.
+func (g *Gateway) findUploader(r *http.Request, rl *ruleset, now correction.Span) *identity.Caller {
+	for _, w := range wires.All {
+		if !w.Traits().UploadsByURL {
+			continue
+		}
+		if account := g.catalog().accounts[w.Name()]; account != nil {
+			return g.uploads.FindUploader(r, account.key, &rl.keys, now)
 		}
 	}
-	return parts
-}
-
-// nextKeyExpiry is the earliest expiry of a key after the given time, zero if there is none. A
-// sweep then ends the calls of that key.
-func (r *ruleset) nextKeyExpiry(after time.Time) (next time.Time) {
-	for _, c := range r.keys {
-		if c.expires.After(after) && (next.IsZero() || c.expires.Before(next)) {
-			next = c.expires
-		}
-	}
-	return next
+	return nil
 }

@@ -48,18 +48,18 @@ func (x *exchange) linkRefused(c *call, why *reason) {
 		if len(cor.Params.Linked) == 0 {
 			continue
 		}
-		m := order.Linked{Gateway: g.cfg.Name, Correction: cor.ID, Key: c.caller.key}
+		m := order.Linked{Gateway: g.cfg.Name, Correction: cor.ID, Key: c.caller.Key}
 		for _, name := range cor.Params.Linked {
 			if name == "org" {
-				m.Org = c.caller.org
+				m.Org = c.caller.Org
 			}
-			for _, a := range c.caller.attributes {
+			for _, a := range c.caller.Attributes {
 				if v, ok := strings.CutPrefix(a, name+"="); ok && v != "" && name != "org" {
 					m.Attributes = append(m.Attributes, a)
 				}
 			}
 		}
-		for _, v := range append(slices.Clone(m.Attributes), "org="+c.caller.org) {
+		for _, v := range append(slices.Clone(m.Attributes), "org="+c.caller.Org) {
 			if slices.Contains(cor.Links, v) {
 				m.Via = v
 			}
@@ -67,7 +67,7 @@ func (x *exchange) linkRefused(c *call, why *reason) {
 		// A user that only the body names may be someone else, to whom the attributes do not
 		// belong.
 		if m.Via == "" && len(cor.Scope.Users) > 0 && !slices.ContainsFunc(cor.Scope.Users, func(u string) bool {
-			listed, user := correction.FoldUser(u), correction.FoldUser(c.caller.user)
+			listed, user := correction.FoldUser(u), correction.FoldUser(c.caller.User)
 			return listed == user || listed == g.pseudo.Of(user)
 		}) {
 			continue

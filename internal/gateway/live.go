@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 )
@@ -35,7 +36,7 @@ type call struct {
 	id     string // of the request
 	req    correction.Request
 	left   *correction.Request // req without what was removed from the request; nil: nothing was; see asSent
-	caller *caller
+	caller *identity.Caller
 	model  *model
 	others []*model    // other models that the body lets the provider use: decided as well
 	kept   effect.Kept // the models that it has left in failovers, whose restrictions still apply

@@ -90,7 +90,7 @@ func (x *exchange) explainRefusedQuery(path string, header func(string) string) 
 
 // scheme returns the scheme of the address that the caller used.
 func (x *exchange) scheme() string {
-	if x.r.TLS != nil || strings.EqualFold(x.r.Header.Get("X-Forwarded-Proto"), "https") && x.g.trusted(peer(x.r)) {
+	if x.r.TLS != nil || strings.EqualFold(x.r.Header.Get("X-Forwarded-Proto"), "https") && x.g.proxies.HaveSent(x.r) {
 		return "https"
 	}
 	return "http"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/warning"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/slicesx"
@@ -204,7 +205,7 @@ func (g *Gateway) describeOwnProblem() string {
 // warn logs a warning about the sender of r and shows it in the gateway's status, at most once a minute.
 func (g *Gateway) warn(w *warning.Recent, r *http.Request, describe func() string) {
 	if text := w.Renew(time.Now(), describe); text != "" {
-		g.log.Warn(text, "proxy", peer(r).String())
+		g.log.Warn(text, "proxy", identity.RemoteAddress(r).String())
 		g.agent.Announce()
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
@@ -211,10 +212,10 @@ func (p *probes) close() {
 
 // probeCaller returns the caller that the statement of a probe names. It and the three methods after it
 // are only called for signed calls.
-func (x *exchange) probeCaller() *caller {
+func (x *exchange) probeCaller() *identity.Caller {
 	x.limits.patience = 1 // it has run out: a probe does not wait in the queue of a limit
 	c := &x.probe.Caller
-	return &caller{key: c.Key, org: c.Org, user: c.User, tier: c.Tier, surface: c.Surface, attributes: c.Attributes, useCases: c.UseCases, signed: true}
+	return &identity.Caller{Key: c.Key, Org: c.Org, User: c.User, Tier: c.Tier, Surface: c.Surface, Attributes: c.Attributes, UseCases: c.UseCases, IsSigned: true}
 }
 
 func (x *exchange) describeProbe(q *correction.Request) {

@@ -15,15 +15,15 @@ import (
 
 	"github.com/coder/websocket"
 
+	"andon/internal/gateway/identity"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 	"andon/internal/wire/wires"
 )
 
-// Subprotocols in which browsers, which cannot set headers, send their credentials.
+// Subprotocols in which browsers, which cannot set headers, choose an organization and a project.
 const (
-	keyProtocol = "openai-insecure-api-key."
 	orgProtocol = "openai-organization."
 	proProtocol = "openai-project."
 )
@@ -263,7 +263,7 @@ func (x *exchange) protocols(m *model) (on []string) {
 			p = strings.TrimSpace(p)
 			switch {
 			case p == "" || x.secret != "" && strings.Contains(p, x.secret):
-			case strings.HasPrefix(p, keyProtocol) && (m.hasCredentials() || x.g.cfg.Identity.Mode == "keys"):
+			case strings.HasPrefix(p, identity.KeyProtocol) && (m.hasCredentials() || x.g.cfg.Identity.Mode == "keys"):
 			case m.from.account.IsShared && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
 			default:
 				on = append(on, p)

@@ -14,6 +14,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/gateway/identity"
 	"andon/internal/sim"
 	"andon/order"
 )
@@ -257,7 +258,7 @@ func TestRealtimeCredentials(t *testing.T) {
 	key := func(values ...string) func(*websocket.DialOptions) {
 		return func(o *websocket.DialOptions) { o.HTTPHeader, o.Subprotocols = http.Header{}, values }
 	}
-	c := openRealtime(t, g, "?model=sim-large", key("realtime", keyProtocol+secret, "openai-organization.org-1"))
+	c := openRealtime(t, g, "?model=sim-large", key("realtime", identity.KeyProtocol+secret, "openai-organization.org-1"))
 	if c.conn.Subprotocol() != "realtime" {
 		t.Errorf("subprotocol %q", c.conn.Subprotocol())
 	}
@@ -266,8 +267,8 @@ func TestRealtimeCredentials(t *testing.T) {
 		t.Errorf("the provider got %v", r.Header)
 	}
 	for name, options := range map[string]func(*websocket.DialOptions){
-		"missing_api_key": key("realtime"), "invalid_api_key": key("realtime", keyProtocol+"another"),
-		"ambiguous_key": func(o *websocket.DialOptions) { o.Subprotocols = []string{keyProtocol + "another"} },
+		"missing_api_key": key("realtime"), "invalid_api_key": key("realtime", identity.KeyProtocol+"another"),
+		"ambiguous_key": func(o *websocket.DialOptions) { o.Subprotocols = []string{identity.KeyProtocol + "another"} },
 	} {
 		_, resp, err := dialRealtime(t, g, "?model=sim-large", options)
 		if err == nil || resp == nil || resp.StatusCode != 401 {
@@ -278,7 +279,7 @@ func TestRealtimeCredentials(t *testing.T) {
 	for life := time.Second; ; life *= 2 { // a slow machine needs longer to use it
 		p.issue(order.Order{PutKeys: []order.Key{{ID: "k-2", Hash: hex.EncodeToString(sum[:]), Org: "globex", ExpiresAt: time.Now().Add(life)}}})
 		p.enforced(1)
-		conn, resp, err := dialRealtime(t, g, "?model=sim-large", key("realtime", keyProtocol+"ak_second"))
+		conn, resp, err := dialRealtime(t, g, "?model=sim-large", key("realtime", identity.KeyProtocol+"ak_second"))
 		if err != nil && resp != nil && resp.StatusCode == 401 && life < generous/2 {
 			continue
 		}

@@ -1,8 +1,6 @@
 package gateway
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/follow"
+	"andon/internal/gateway/identity"
 	"andon/order"
 )
 
@@ -22,29 +21,14 @@ type ruleset struct {
 	head     order.Hash
 	policy   *correction.Policy
 	lists    follow.Lists // with which policy was compiled
-	keys     map[[sha256.Size]byte]*caller
-	listed   []order.Key // from which keys was built
-	header   []string    // the andon-revision header's value
+	keys     identity.Keys
+	header   []string // the andon-revision header's value
 	issued   time.Time
 	extra    int // emergency corrections that are not part of an order yet
 	screens  *screens
 	over     chan struct{} // closed when another ruleset has replaced this one
 
 	provisional bool // it is empty, and lets an observing gateway serve until an order arrives
-}
-
-// caller is the verified identity of a caller.
-type caller struct {
-	key        string // id
-	org        string
-	user       string
-	tier       string
-	surface    string
-	attributes []string
-	useCases   []string
-	expires    time.Time
-	hash       [sha256.Size]byte
-	signed     bool // the control plane has signed its call, so it has no key
 }
 
 // compile builds a ruleset from the state of an order, the stored emergency orders and the named
@@ -77,32 +61,11 @@ func compile(s *order.State, emergencies []order.Emergency, before *ruleset, hel
 	}
 	r := &ruleset{revision: s.Revision, head: s.Head, policy: p, issued: s.IssuedAt, extra: extra, lists: held, over: make(chan struct{}),
 		header: []string{strconv.FormatUint(s.Revision, 10)}}
-	if r.listed = s.Keys; before.keys != nil && same(s.Keys, before.listed) {
-		r.keys = before.keys
-	} else if r.keys, err = callers(s.Keys); err != nil {
+	r.keys, err = identity.NewKeys(s.Keys, before.keys)
+	if err != nil {
 		return nil, fmt.Errorf("cannot compile policy revision %d: %w", s.Revision, err)
 	}
 	return r, r.selfTest(all)
-}
-
-// same reports whether two slices are the same memory: consecutive states share what an order
-// did not change, and nothing writes to it.
-func same(a, b []order.Key) bool {
-	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
-}
-
-// callers indexes keys by their hash.
-func callers(keys []order.Key) (map[[sha256.Size]byte]*caller, error) {
-	m := make(map[[sha256.Size]byte]*caller, len(keys))
-	for _, k := range keys {
-		c := &caller{key: k.ID, org: k.Org, user: k.User, tier: k.Tier, surface: k.Surface,
-			attributes: k.Attributes, useCases: k.UseCases, expires: k.ExpiresAt}
-		if n, err := hex.Decode(c.hash[:], []byte(k.Hash)); err != nil || n != sha256.Size {
-			return nil, fmt.Errorf("the hash of API key %s must have 64 hex digits", k.ID)
-		}
-		m[c.hash] = c
-	}
-	return m, nil
 }
 
 // samples is for how many corrections the self-test decides a request.

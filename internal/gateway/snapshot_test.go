@@ -231,9 +231,7 @@ func BenchmarkSweep(b *testing.B) {
 	p := newPlane(b)
 	g := p.start(startSim(b), nil)
 	m, rl := g.catalog().models["sim-large"], g.current.Load()
-	var who *caller
-	for _, who = range rl.keys {
-	}
+	who := rl.keys.Find(secret)
 	for range 10_000 {
 		c := &call{model: m, asked: m, caller: who, began: time.Now()}
 		m.describe(&c.req)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/identity"
 	"andon/order"
 )
 
@@ -119,7 +120,7 @@ func (rl *ruleset) as() *rulesetView {
 		return nil
 	}
 	s := &rulesetView{ruleset: *rl}
-	s.keys, s.listed = nil, nil
+	s.keys = identity.Keys{}
 	return s
 }
 

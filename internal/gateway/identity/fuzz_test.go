@@ -1,4 +1,4 @@
-package gateway
+package identity
 
 import (
 	"net/http"
@@ -19,25 +19,25 @@ func FuzzIdentityHeaders(f *testing.F) {
 	f.Add("Andon-Org:acme\nandon-org:globex")
 	f.Add("Andon-Org:" + order.DrillOrg)
 	f.Add(wires.UserEmailHeader + ":A@acme.example\n" + wires.UserIDHeader + ":u-1\n" + wires.DisplayNameHeader + ":%C3%89%zz\nX-User:u-2\nX-User:u-3")
-	identity := settings.Identity{Mode: "header"}
-	identity.Headers.ClaimedUsers = []string{"x-user"}
-	h := newIdentityHeaders(identity)
+	configured := settings.Identity{Mode: "header"}
+	configured.Headers.ClaimedUsers = []string{"x-user"}
+	h := NewHeaders(configured)
 	f.Fuzz(func(t *testing.T, lines string) {
 		header := http.Header{}
 		for line := range strings.SplitSeq(lines, "\n") {
 			name, value, _ := strings.Cut(line, ":")
 			header.Add(name, value)
 		}
-		c, problem := h.readCaller(header)
-		if problem != nil || h.checkUserNames(header) != nil {
+		c, problem := h.ReadCaller(header)
+		if problem != nil || h.CheckUserNames(header) != nil {
 			return
 		}
-		if order.ReservedOrg(c.org) || c.org != strings.Join(header["Andon-Org"], ",") || c.user != strings.Join(header["Andon-User"], ",") {
+		if order.ReservedOrg(c.Org) || c.Org != strings.Join(header["Andon-Org"], ",") || c.User != strings.Join(header["Andon-User"], ",") {
 			t.Fatalf("%v is the caller %+v", header, c)
 		}
 		var q correction.Request
-		h.addUsers(&q, header)
-		h.addAliases(&q, header)
+		h.AddUsers(&q, header)
+		h.AddAliases(&q, header)
 		for _, name := range slices.Concat(header["X-User"], header[wires.UserEmailHeader], header[wires.UserIDHeader]) {
 			if name != "" && !slices.Contains(q.Users, name) && !slices.Contains(q.Folded, name) {
 				t.Fatalf("a block of %q would miss the users %q and %q", name, q.Users, q.Folded)
