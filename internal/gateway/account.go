@@ -1,26 +1,9 @@
 package gateway
 
 import (
-	"maps"
-	"slices"
-
-	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
-	"andon/internal/wire/wires"
 )
-
-// newAccount returns what the operator has chosen within an upstream's account. mode is how callers are identified.
-func newAccount(u *settings.Upstream, mode string) upstream.Account {
-	a := upstream.Account{IsShared: u.HasCredentials() || mode == "keys", InferenceGeo: u.InferenceGeo, Pass: u.PassHeaders}
-	if u.Wire != wires.Vertex { // There, the project is in the path.
-		a.Project = u.Project
-	}
-	for _, name := range slices.Sorted(maps.Keys(u.AccountHeaders)) {
-		a.Headers = append(a.Headers, upstream.Field{Name: name, Value: u.AccountHeaders[name]})
-	}
-	return a
-}
 
 // The accounts behind Envoy, which adds the provider's credentials and the operator's selectors by itself.
 var callersAccount, envoysAccount = &upstream.Account{}, &upstream.Account{IsShared: true}
@@ -36,7 +19,7 @@ func (g *Gateway) accountBehindEnvoy() *upstream.Account {
 // cleanBody returns the body for the provider with the operator's selectors instead of the caller's, or why the
 // request must not be sent.
 func (x *exchange) cleanBody(c *call, body []byte) ([]byte, *wire.Problem) {
-	account := &c.model.from.account
+	account := &c.model.Endpoint.AccountRules
 	if x.isBehindEnvoy() {
 		account = x.g.accountBehindEnvoy()
 	}

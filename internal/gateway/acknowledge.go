@@ -113,8 +113,8 @@ func (x *exchange) reached(c *call, rl *ruleset, id string, uses []string, now c
 	is := func(r *correction.Rule) bool { return r.Correction.ID == id }
 	q := c.req
 	q.UseCases, q.ClaimedUses = uses, q.ClaimedUses+len(uses)-len(q.UseCases)
-	for _, m := range x.catalog.order {
-		m.describe(&q)
+	for _, m := range x.catalog.Models {
+		m.Describe(&q)
 		rl.policy.Decide(&q, now, &x.verdict)
 		if slices.ContainsFunc(x.verdict.Acknowledge, is) || slices.ContainsFunc(x.verdict.Refused, is) {
 			return true

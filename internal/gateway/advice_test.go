@@ -26,13 +26,13 @@ func TestUnreachableProvider_IsReportedUntilItResponds(t *testing.T) {
 		t.Errorf("after status %d and a response from another upstream, the gateway reports %q", a.status, notice)
 	}
 	k := g.catalog()
-	if notice := k.describeUnreachable(time.Now().Add(time.Hour)); notice != "" {
+	if notice := k.DescribeUnreachable(time.Now().Add(time.Hour)); notice != "" {
 		t.Errorf("much later, the gateway still reports %q", notice)
 	}
-	working := k.resolve("sim-large").from
-	k.resolve("m-down").from.unreachable.Clear()
-	working.unreachable.Renew(time.Now(), func() string { return "connection refused" })
-	if send(t, g, "/v1/chat/completions", chat("sim-large", "x")); k.describeUnreachable(time.Now()) != "" {
+	working := k.Resolve("sim-large").Endpoint
+	k.Resolve("m-down").Endpoint.Unreachable.Clear()
+	working.Unreachable.Renew(time.Now(), func() string { return "connection refused" })
+	if send(t, g, "/v1/chat/completions", chat("sim-large", "x")); k.DescribeUnreachable(time.Now()) != "" {
 		t.Errorf("after a response, the gateway reports %q", g.notice())
 	}
 	if cause := explain.DescribeCode("upstream_unreachable"); !strings.Contains(cause, "gateway's log") {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -20,8 +21,8 @@ import (
 func (j *jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 	x := j.x
 	g := x.g
-	var of []*model
-	add := func(m *model) {
+	var of []*catalog.Model
+	add := func(m *catalog.Model) {
 		if !slices.Contains(of, m) {
 			of = append(of, m)
 		}
@@ -30,25 +31,25 @@ func (j *jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 	if w := j.about; w != nil && len(w.Facts) > 0 {
 		sure = !w.AnyModel
 		for i := range w.Facts {
-			add(x.catalog.modelOf(&w.Facts[i]))
+			add(x.catalog.FindForJob(&w.Facts[i]))
 		}
 	}
 	names, told := j.named(data, whole)
 	for _, name := range names {
-		said := x.catalog.resolve(name)
+		said := x.catalog.Resolve(name)
 		if said == nil || said.Upstream != c.model.Upstream {
 			told = false
 			continue
 		}
 		add(said)
-		for _, m := range x.catalog.hosted { // several configured models may be the same one at the provider
+		for _, m := range x.catalog.Hosted { // several configured models may be the same one at the provider
 			if m.Upstream == said.Upstream && m.UpstreamModel == said.UpstreamModel {
 				add(m)
 			}
 		}
 	}
 	if !sure && !told {
-		for _, m := range x.catalog.hosted {
+		for _, m := range x.catalog.Hosted {
 			if m.Upstream == c.model.Upstream {
 				add(m)
 			}

@@ -98,16 +98,23 @@ func TestPlacesOfAFallbackComeBack(t *testing.T) {
 		c.Models[1].FallbackCapacity = 1
 	})
 	p.apply(1, strings.Replace(stopLarge, `,"fallback":"none"`, "", 1))
-	slots := g.catalog().models["sim-small"].slots
+	slots := g.catalog().ByName["sim-small"].Slots
+	isFree := func() bool {
+		if !slots.Take() {
+			return false
+		}
+		slots.Free()
+		return true
+	}
 	free := func(how string) {
 		t.Helper()
-		p.await(how, func() bool { return slots.taken.Load() == 0 })
+		p.await(how, isFree)
 	}
 	for range 3 {
 		st := openStream(t, g, "/v1/chat/completions", chat("sim-large", "x", `,"stream":true`))
 		st.next(t)
-		if st.resp.Header.Get("Andon-Model") != "sim-small" || slots.taken.Load() != 1 {
-			t.Fatalf("%v, %d taken", st.resp.Header, slots.taken.Load())
+		if st.resp.Header.Get("Andon-Model") != "sim-small" || isFree() {
+			t.Fatalf("%v, free: %t", st.resp.Header, isFree())
 		}
 		if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); a.status != 503 {
 			t.Errorf("beyond its capacity: %d", a.status)
@@ -129,8 +136,8 @@ func TestPlacesOfAFallbackComeBack(t *testing.T) {
 		}
 		free("its provider broke off")
 	}
-	if n := slots.taken.Load(); n != 0 {
-		t.Errorf("%d places are taken", n)
+	if !isFree() {
+		t.Error("the place is still taken")
 	}
 }
 

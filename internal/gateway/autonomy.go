@@ -71,7 +71,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 			return nil, ""
 		}
 		return &reason{ruleset: rl, refused: slices.Clone(rules[:1]),
-			detail: "Usage per session is temporarily limited, and this gateway has no memory left to track a new session. Continue an existing session, or contact the gateway's operator."}, c.model.fallbackFor(rules[0])
+			detail: "Usage per session is temporarily limited, and this gateway has no memory left to track a new session. Continue an existing session, or contact the gateway's operator."}, c.model.FallbackFor(rules[0])
 	}
 	if x.probe != nil {
 		x.setProbeUsage(jobs, mono)
@@ -98,16 +98,16 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		if by, clamp := w.of.Enter(rules, as, w.expected); by != nil {
 			se.leave(false)
 			if clamp == autonomy.Spend && priced && len(unpriced) > 0 {
-				return refuseUnpricedOptions(rl, by, c.model.Name, unpriced), c.model.fallbackFor(by)
+				return refuseUnpricedOptions(rl, by, c.model.Name, unpriced), c.model.FallbackFor(by)
 			}
-			return beyondSession(c, rl, by, clamp, priced), c.model.fallbackFor(by)
+			return beyondSession(c, rl, by, clamp, priced), c.model.FallbackFor(by)
 		}
 		se.work = append(se.work, w)
 		se.share(w, w.expected)
 	}
 	if by := se.takeSlots(c, rules); by != nil {
 		se.leave(false)
-		return beyondSession(c, rl, by, autonomy.Parallel, priced), c.model.fallbackFor(by)
+		return beyondSession(c, rl, by, autonomy.Parallel, priced), c.model.FallbackFor(by)
 	}
 	end := firstEnding(jobs, rules, rl)
 	x.limits.recordShadows(c, would)

@@ -2,13 +2,11 @@ package gateway
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/eventstream"
-	"andon/internal/wire/wires"
 )
 
 // This file has what Bedrock's routes need beyond their wire: the vendor of a body, binary frames and AWS's errors.
@@ -17,29 +15,15 @@ import (
 // alias, and a caller must not be able to choose how its body is read.
 func (x *exchange) chooseVendor() {
 	if m := x.findModel(x.rt.Model); m != nil {
-		m.setVendor(&x.rt)
+		bedrock.SetVendor(&x.rt, m.UpstreamModel, m.SameAs)
 		x.call.route = x.rt
 	}
 }
-
-func (m *model) setVendor(rt *wire.Route) { bedrock.SetVendor(rt, m.UpstreamModel, m.SameAs) }
 
 // hasFrames reports whether a response is AWS's event stream. AWS sends its errors as JSON, also on streaming routes.
 func hasFrames(resp *http.Response) bool {
 	kind, _, _ := strings.Cut(resp.Header.Get("Content-Type"), ";")
 	return resp.StatusCode == http.StatusOK && strings.EqualFold(strings.TrimSpace(kind), eventstream.ContentType)
-}
-
-// isDeniedToCaller reports whether Bedrock denies access to a model ID that the caller chose, which says nothing about
-// the gateway's credentials. That can be told only for signed requests, because a bad API key gets the same exception.
-func (m *model) isDeniedToCaller(resp *http.Response) bool {
-	return m.wire == wires.Bedrock && m.from.credentials != nil &&
-		strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "AccessDenied") && !m.isConfiguredID(m.UpstreamModel)
-}
-
-// isConfiguredID reports whether the configuration has an ID for one of the versions of m's entry.
-func (m *model) isConfiguredID(id string) bool {
-	return m.root != nil && slices.ContainsFunc(m.root.each(), func(v *model) bool { return v.UpstreamModel == id })
 }
 
 // searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
@@ -148,12 +149,12 @@ const accountAdvice = "The gateway's operator can allow the request by setting `
 // asked returns the model that the request asks for. It puts all others that the provider may
 // use into c.others. A route that names no model goes to the provider's account; if it runs a
 // model all the same, that may be any model served there.
-func (x *exchange) asked(c *call) (*model, *wire.Problem) {
+func (x *exchange) asked(c *call) (*catalog.Model, *wire.Problem) {
 	w := x.wr.Name()
 	if p := x.around(); p != nil {
 		return nil, p
 	}
-	var m *model
+	var m *catalog.Model
 	if x.env.Model == "" && x.rt.Servers != 0 {
 		var p *wire.Problem
 		if m, p = x.onlyModel(); p != nil {
@@ -170,8 +171,8 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 			return nil, p
 		}
 	} else {
-		if m = x.catalog.agentNamed(x.env.Agent, w); m == nil {
-			m = x.catalog.accounts[w]
+		if m = x.catalog.FindAgent(x.env.Agent, w); m == nil {
+			m = x.catalog.Accounts[w]
 		}
 		if m == nil {
 			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Endpoint not allowed",
@@ -180,14 +181,14 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 		}
 		switch x.rt.Op {
 		case wire.OpModerate, wire.OpRun, wire.OpBatch, wire.OpFineTune, wire.OpRealtime, wire.OpGenerate, wire.OpEmbed, wire.OpTranscribe, wire.OpSpeech, wire.OpImage:
-			for _, o := range x.catalog.hosted {
+			for _, o := range x.catalog.Hosted {
 				if o.Upstream == m.Upstream && o != m {
 					c.others = append(c.others, o)
 				}
 			}
 		}
 	}
-	if adapter := x.catalog.adapterOf(m); adapter != nil {
+	if adapter := x.catalog.FindAdapter(m); adapter != nil {
 		c.others = append(c.others, adapter)
 	}
 	x.env.Others = append(x.env.Others, x.r.Header[wires.ImageModelHeader]...)
@@ -196,19 +197,10 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 			continue
 		}
 		o := x.findModel(name)
-		if o == nil || !o.serves(w) || o.Upstream != m.Upstream || o.UpstreamModel != name {
+		if o == nil || !o.Serves(w) || o.Upstream != m.Upstream || o.UpstreamModel != name {
 			return nil, x.notBeside(m, name) // these names are sent unchanged: each must be the one that the provider knows
 		}
 		c.others = append(c.others, o)
 	}
 	return m, nil
-}
-
-// agentNamed returns the model that stands for a provider's agent in this gateway's
-// configuration; nil if there is none.
-func (k *catalog) agentNamed(name, w string) *model {
-	if m := k.resolve(name); name != "" && m != nil && m.serves(w) && m.UpstreamModel == name {
-		return m
-	}
-	return nil
 }

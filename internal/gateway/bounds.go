@@ -3,6 +3,8 @@ package gateway
 import (
 	"bytes"
 	"net/http"
+
+	"andon/internal/gateway/catalog"
 )
 
 // OpenAI's chat API has two names for the bound on output tokens. OpenAI's newer models refuse
@@ -11,11 +13,11 @@ import (
 // shows that it needs the other name.
 
 // usesOldBound reports whether the bound is sent to a model's provider as max_tokens.
-func (g *Gateway) usesOldBound(m *model) bool {
+func (g *Gateway) usesOldBound(m *catalog.Model) bool {
 	if old, ok := g.bounds.Load(m); ok {
 		return old.(bool)
 	}
-	return m.host == nil || !m.host.NeedsMaxCompletionTokens()
+	return m.Endpoint.Host == nil || !m.Endpoint.Host.NeedsMaxCompletionTokens()
 }
 
 // rebound reports whether the call has to be repeated with the other name for the bound: the

@@ -87,12 +87,6 @@ func TestProvidersGetTheirKeyWhereTheyReadIt(t *testing.T) {
 			}
 		}
 	}
-	for host, is := range map[string]bool{"acme.openai.azure.com": true, "ACME.openai.azure.us": true, "acme.services.ai.azure.com": true, "acme.cognitiveservices.azure.com": true,
-		"openai.azure.com.example.com": false, "acme.openai.azure.com.example.com": false, "api.openai.com": false} {
-		if ofAzure(host) != is {
-			t.Errorf("%s is Azure's: %v", host, !is)
-		}
-	}
 }
 
 // Cancelling a batch and opening a realtime session use the same header.

@@ -15,7 +15,7 @@ import (
 // Endpoints implements follow.Enforcer.
 func (e enforcer) Endpoints() (mode string, endpoints []order.Endpoint) {
 	cfg := &e.g.cfg.Gateway
-	endpoints = listEndpoints(cfg, len(e.g.catalog().settings.Upstreams) > 0, e.g.agent.EnvoyObserves(), e.g.agent.LiteLLMLacksHook())
+	endpoints = listEndpoints(cfg, len(e.g.catalog().Settings.Upstreams) > 0, e.g.agent.EnvoyObserves(), e.g.agent.LiteLLMLacksHook())
 	if cfg.Mode == settings.Observe {
 		return order.ModeObserve, endpoints
 	}
@@ -52,7 +52,7 @@ func listEndpoints(cfg *settings.Gateway, hasUpstreams, envoyObserves, lacksHook
 func (g *Gateway) mostCapableChannel() effect.Channel {
 	cfg := g.cfg.Gateway
 	cfg.Mode = "" // In observe mode, it tells what the gateway would do if it enforced.
-	return effect.ChannelAt(listEndpoints(&cfg, len(g.catalog().settings.Upstreams) > 0, false, false)[0])
+	return effect.ChannelAt(listEndpoints(&cfg, len(g.catalog().Settings.Upstreams) > 0, false, false)[0])
 }
 
 // nameCapabilities returns a transport's capabilities as heartbeats report them. Every transport can refuse.

@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/wire"
 	"andon/internal/wire/gemini"
 )
@@ -29,7 +30,7 @@ type rewriteStage struct {
 func (rw *rewriteStage) emptied() rewriteStage { return rewriteStage{body: keep(rw.body)} }
 
 // prepare notes how clamps have to be written for the model of this round.
-func (rw *rewriteStage) prepare(m *model) {
+func (rw *rewriteStage) prepare(m *catalog.Model) {
 	x := rw.x
 	rw.oldBound = x.verdict.OutputTokens > 0 && x.env.Unbounded && x.g.usesOldBound(m)
 	rw.thinks = x.verdict.ReasoningTokens != 0 && x.env.Quiet && x.rt.Op == wire.OpGenerate && gemini.Thinks(m.UpstreamModel)
@@ -142,7 +143,7 @@ func (rw *rewriteStage) outgoing(c *call) ([]byte, error) {
 	if err == nil && len(x.verdict.Instructions) > 0 {
 		body, err = x.applyInstructions(body)
 	}
-	if err == nil && x.env.ModelAt.End == 0 && !x.env.Form && (x.rt.Servers != 0 || x.rt.Deployed && c.model.host.Translates(x.r.URL.Path)) {
+	if err == nil && x.env.ModelAt.End == 0 && !x.env.Form && (x.rt.Servers != 0 || x.rt.Deployed && c.model.Endpoint.Host.Translates(x.r.URL.Path)) {
 		body = withModel(body, c.model.UpstreamModel)
 	}
 	return body, err
@@ -170,7 +171,7 @@ func (rw *rewriteStage) changedBody(c *call) ([]byte, error) {
 	rw.change = rw.required()
 	rw.change.For = c.model.UpstreamModel
 	if x.env.Tally.Set() && x.limits.metered() {
-		_, refuses := x.g.silent.Load(c.model.host)
+		_, refuses := x.g.silent.Load(c.model.Endpoint.Host)
 		rw.change.Tally = !refuses
 	}
 	if name := x.providersName(c); (x.env.ModelAt.End > 0 || len(x.env.ModelToo) > 0) && (x.env.Model != name || x.env.Misnamed) {

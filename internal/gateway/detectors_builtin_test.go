@@ -41,9 +41,9 @@ func TestBuiltin_ConfiguredEntryReplacesTheDefault(t *testing.T) {
 	t.Parallel()
 	for _, d := range []settings.Detector{{Name: "secrets", Type: settings.Builtin}, {Name: "secrets", Type: "moderation", URL: "http://127.0.0.1:1", Model: "m"}} {
 		k := newPlane(t).start(startSim(t), func(c *Config) { c.Detectors = []settings.Detector{d} }).catalog()
-		rule, err := k.look("c-1", &correction.Filter{Detector: "secrets"})
-		if err != nil || len(k.monitors) != 0 || (rule.Set != nil) != (d.Type == settings.Builtin) {
-			t.Errorf("%s: %d monitors, %+v, %v", d.Type, len(k.monitors), rule, err)
+		rule, err := k.CompileFilter("c-1", &correction.Filter{Detector: "secrets"})
+		if err != nil || len(k.Monitors) != 0 || (rule.Set != nil) != (d.Type == settings.Builtin) {
+			t.Errorf("%s: %d monitors, %+v, %v", d.Type, len(k.Monitors), rule, err)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -40,9 +39,9 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 	for _, c := range correction.WithoutOlder(e.Corrections) {
 		answer.Corrections = append(answer.Corrections, c.ID)
 		for _, name := range c.Scope.Models {
-			if !g.catalog().isReachedBy(&c, name) && !slices.Contains(answer.Unknown, name) {
+			if !g.catalog().IsReachedBy(&c, name) && !slices.Contains(answer.Unknown, name) {
 				answer.Unknown = append(answer.Unknown, name)
-				if meant := correction.Nearest(name, slices.Sorted(maps.Keys(g.catalog().names))); meant != "" {
+				if meant := g.catalog().SuggestName(name); meant != "" {
 					answer.Warnings = append(answer.Warnings, fmt.Sprintf("This gateway has no model named %q. Did you mean %q?", name, meant))
 				}
 			}
@@ -54,9 +53,9 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 	if err != nil {
 		return answer, err
 	}
-	named := g.catalog().namedHere(e)
+	named := g.catalog().ResolveEmergency(e)
 	mode, endpoints := enforcer{g}.Endpoints()
-	abilities := effect.Gateway{Name: g.cfg.Name, Observes: mode == order.ModeObserve, Endpoints: endpoints, Models: g.catalog().modelNames()}
+	abilities := effect.Gateway{Name: g.cfg.Name, Observes: mode == order.ModeObserve, Endpoints: endpoints, Models: g.catalog().ListNames()}
 	answer.Enforces = abilities.CanRefuse()
 	for i := range named.Corrections {
 		c := &named.Corrections[i]
@@ -72,15 +71,15 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 // appendInstead adds the models that serve the callers whom a correction refuses, under the active policy.
 func (g *Gateway) appendInstead(to []instead, c *correction.Correction) []instead {
 	k := g.catalog()
-	world := effect.World{Policy: g.current.Load().policy, Models: k.evaluated, Now: correction.At(time.Now())}
+	world := effect.World{Policy: g.current.Load().policy, Models: k.Evaluated, Now: correction.At(time.Now())}
 	limits := g.mostCapableChannel().Constraints()
-	for _, m := range k.order {
+	for _, m := range k.Models {
 		versions := c.Scope.Versions
 		if m.Base != "" || len(versions) == 0 {
 			versions = []string{m.Version}
 		}
 		for _, version := range versions {
-			route, t, refused := effect.NewRoute(m.facts().AtVersion(version), limits), effect.Trial{Request: sample(&c.Scope)}, false
+			route, t, refused := effect.NewRoute(m.Facts().AtVersion(version), limits), effect.Trial{Request: sample(&c.Scope)}, false
 			last := world.Resolve(&route, &t, func(step effect.Step) {
 				refused = refused || route.Fallbacks() == 0 && slices.ContainsFunc(step.Refused, func(r *correction.Rule) bool { return r.Correction.ID == c.ID })
 			})

@@ -1,8 +1,6 @@
 package gateway
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -10,7 +8,6 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/follow"
-	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -59,7 +56,7 @@ func (g *Gateway) ruleBy(o *follow.Ordered, before *ruleset) (*ruleset, error) {
 	if g.cfg.Observes() {
 		mode = correction.Shadow
 	}
-	rl, err := compile(g.catalog().withWidenedStops(o.State), g.named(o.Emergencies), before, o.Lists, mode)
+	rl, err := compile(g.catalog().WidenStops(o.State), g.emergencies.Resolve(g.catalog(), o.Emergencies), before, o.Lists, mode)
 	if err != nil {
 		return nil, err
 	}
@@ -102,30 +99,33 @@ func (e enforcer) NextChange(after time.Time) time.Time {
 	return next
 }
 
+// Describe fills in a heartbeat.
 func (e enforcer) Describe(b *order.Beat) {
-	g, k := e.g, e.g.catalog()
-	b.Version, b.Live, b.Notice = Version, int64(g.live.len()), g.notice()
-	b.Escaped = k.lastRun.listEscaped()
+	g := e.g
+	k := g.catalog()
+	b.Version = Version
+	b.Started = g.started
+	b.Live = int64(g.live.len())
+	b.Probing = g.probes.announced
+	b.Notice = g.notice()
+	b.Escaped = g.restartCheck.ListEscaped()
+	b.Knows = &order.Knows{
+		Identity:   g.cfg.Identity.Mode,
+		Countries:  g.geo.Loaded() || g.cfg.CountryHeader != "",
+		Surface:    g.cfg.Surface,
+		Pseudonyms: g.pseudo.ID(),
+		Requests:   true,
+		Related:    true,
+		Previews:   true,
+	}
+	k.Describe(b)
 	if rl := g.current.Load(); rl != nil {
 		b.Hits, b.Shadows = g.hits.Report(rl.policy)
+		b.PinMismatches = g.pinCheck.List(k, rl.policy)
 	}
-	b.Started, b.Probing = g.started, g.probes.announced
-	g.describeChanges(b, k)
-	for _, m := range k.monitors {
-		b.Monitors = append(b.Monitors, m.Status())
-	}
-	b.Detectors, b.Versions = slices.Sorted(maps.Keys(k.detectors)), map[string][]string{}
-	for _, m := range k.order {
-		b.Models = append(b.Models, m.Name)
-		for _, v := range append([]settings.Version{{Version: m.Version}}, m.Versions...) {
-			if v.Version != "" && m.Base == "" {
-				b.Versions[m.Name] = append(b.Versions[m.Name], v.Version)
-			}
-		}
-	}
-	b.Names, b.Knows, b.Unpriced = k.modelNames(), g.knowsOfCallers(), k.unpriced()
-	b.Knows.Pseudonyms, b.PinMismatches = g.pseudo.ID(), g.mismatchedPins()
-	k.describeFailovers(b)
+	repeatFor := 2*g.cfg.Lease + 10*time.Second
+	b.Served = g.versions.Report(!b.Stale, repeatFor)
+	b.PromptChanges = g.promptChanges.Report(time.Now(), !b.Stale, repeatFor)
 }
 
 func (e enforcer) Retry(retries map[string]uint64) { e.g.failovers.ApplyRetries(retries, time.Now()) }

@@ -131,7 +131,7 @@ func (x *exchange) newOutboundForEnvoy(c *call, body []byte) *upstream.Outbound 
 	}
 	req.Method, req.Body = x.r.Method, body
 	path := x.rt.Path(url.EscapedPath(), name)
-	if from := c.model.from; x.wr.Name() == wires.Vertex && from.Project != "" && !x.g.cfg.Observes() {
+	if from := c.model.Endpoint; x.wr.Name() == wires.Vertex && from.Project != "" && !x.g.cfg.Observes() {
 		path = vertex.Path(x.rt, url.EscapedPath(), from.Project, from.Location, name)
 	}
 	req.Path = append(req.Path, path...)

@@ -320,7 +320,7 @@ func TestRulesetThatChangesWhileDialling(t *testing.T) {
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	g := p.start(s, toProvider(pr, ""))
 	dialling, dial := make(chan struct{}, 8), make(chan struct{})
-	host := g.catalog().hosts["sim"]
+	host := g.catalog().Endpoints["sim"].Host
 	real := host.DialContext
 	host.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
 		dialling <- struct{}{}

@@ -38,7 +38,7 @@ var cloudModels = []settings.Model{
 func describeCloudModels(g *Gateway) effect.Catalog {
 	_, endpoints := enforcer{g}.Endpoints()
 	var entries []effect.Entry
-	for _, m := range g.catalog().modelNames() {
+	for _, m := range g.catalog().ListNames() {
 		entry := effect.Entry{Name: m.Name, SameAs: m.SameAs, Fallback: m.Fallback, API: m.Wire, Format: m.Format, External: m.NoUpstream}
 		for _, e := range endpoints {
 			if e.Type != order.EndpointProxy || !m.NoUpstream {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
 	"andon/internal/gateway/sieve"
 	"andon/internal/wire"
@@ -39,7 +40,7 @@ import (
 // Every running stream has an exchange. It takes more than 4 KB, so keep rarely used state behind a pointer.
 type exchange struct {
 	g       *Gateway
-	catalog *catalog
+	catalog *catalog.Catalog
 	call    *call
 	w       http.ResponseWriter
 	r       *http.Request
@@ -59,10 +60,10 @@ type exchange struct {
 
 	// The decision of the current round.
 	verdict      correction.Verdict
-	under        *ruleset // the policy that verdict was made under; nil: the call has to be decided again
-	pinned       *model   // the version that a pin requires instead; nil: none
-	place        place    // the models that were passed over, if another one answers
-	late         *reason  // why the answer is withheld from a caller that has received nothing yet
+	under        *ruleset       // the policy that verdict was made under; nil: the call has to be decided again
+	pinned       *catalog.Model // the version that a pin requires instead; nil: none
+	place        place          // the models that were passed over, if another one answers
+	late         *reason        // why the answer is withheld from a caller that has received nothing yet
 	lateFallback string
 	failover     *failoverAttempt // nil: no failover affects the request
 	carried      *carriedState    // nil: the state from its earlier turns has needed no attention

@@ -3,24 +3,14 @@ package gateway
 import (
 	"cmp"
 	"net/http"
-	"slices"
 	"time"
 
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
-	"andon/internal/gateway/settings"
-	"andon/internal/lib/slicesx"
-	"andon/internal/lib/words"
 	"andon/internal/wire"
 	"andon/order"
 	"andon/signaltype"
 )
-
-// modelFailover is a model's on_withdrawn and on_failing. All its versions share it.
-type modelFailover struct {
-	causes   []string                              // for which it fails over
-	trackers map[failover.Target]*failover.Tracker // of the configured versions
-}
 
 // failoverAttempt is the state of a request that a failover affects.
 type failoverAttempt struct {
@@ -38,78 +28,14 @@ var failoverReasons = map[string]*reason{
 	order.CauseFailing:   {status: http.StatusBadGateway, code: explain.CodeFailing, detail: explain.DescribeCode(explain.CodeFailing)},
 }
 
-func (m *model) failoverTarget() failover.Target {
-	return failover.Target{Model: m.Name, BaseURL: m.from.BaseURL, UpstreamModel: m.UpstreamModel}
-}
-
-// configuredVersions returns a model under each name that the configuration gives it at a provider.
-func (m *model) configuredVersions() []*model {
-	return append(slices.Compact([]*model{m, m.exact()}), slicesx.Map(m.Versions, m.atListed)...)
-}
-
-// trackFailovers sets up the failover of a configured model. The sandbox of a probe has none.
-func (g *Gateway) trackFailovers(m *model) {
-	if g.failovers == nil {
-		return
-	}
-	f := &modelFailover{trackers: map[failover.Target]*failover.Tracker{}}
-	for cause, setting := range map[string]string{order.CauseWithdrawn: m.OnWithdrawn, order.CauseFailing: m.OnFailing} {
-		if setting == settings.UseFallback {
-			f.causes, m.failover = append(f.causes, cause), f
-		}
-	}
-	for _, v := range m.configuredVersions() {
-		f.trackers[v.failoverTarget()] = g.failovers.Track(v.failoverTarget(), f.causes)
-	}
-}
-
-// describeFailovers adds the failovers to a heartbeat.
-func (k *catalog) describeFailovers(b *order.Beat) {
-	for _, m := range k.order {
-		if m.failover == nil {
-			continue
-		}
-		b.Knows.Failover = true
-		for _, v := range m.configuredVersions() {
-			f := order.Failover{Model: m.Name, Fallback: m.Fallback}
-			if v != m {
-				f.Version = v.Version
-			}
-			if m.failover.trackers[v.failoverTarget()].Describe(&f) && len(b.Failovers) < order.MaxFailovers {
-				b.Failovers = append(b.Failovers, f)
-			}
-		}
-	}
-}
-
-// describeRejections warns of models with on_withdrawn that may have been withdrawn with an error that Andon does not know.
-func (k *catalog) describeRejections(now time.Time) string {
-	var names []string
-	for _, m := range k.order {
-		if m.failover == nil || !slices.Contains(m.failover.causes, order.CauseWithdrawn) {
-			continue
-		}
-		for _, t := range m.failover.trackers {
-			if t.RejectsEverything() && t.HasAnswered(now) && !slices.Contains(names, m.Name) {
-				names = append(names, m.Name)
-			}
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return "the provider has rejected all recent requests for " + words.And(words.FewItems(names, 5)) +
-		" with an error that is not a known withdrawal. If a model is gone, stop it, so that its fallback serves"
-}
-
 // failoverTracker returns the tracker of the call's model, which is nil for a version that is not configured. ok is
 // false if calls of this kind never fail over. An eval must measure the model that it names.
 func (x *exchange) failoverTracker(c *call) (_ *failover.Tracker, ok bool) {
 	m := c.model
-	if m == nil || m.failover == nil || x.probe != nil || !c.canReroute() || x.rt.Upgrade || x.rt.ID != "" || x.createsObject() {
+	if m == nil || !m.CanFailOver() || x.probe != nil || !c.canReroute() || x.rt.Upgrade || x.rt.ID != "" || x.createsObject() {
 		return nil, false
 	}
-	return m.failover.trackers[m.failoverTarget()], true
+	return m.Tracker(), true
 }
 
 // showsHealth reports whether the response says anything about the model. Counting tokens does not run it.
@@ -150,7 +76,7 @@ func (x *exchange) countFailure(c *call, cause string) bool {
 		return false
 	}
 	now, trial := time.Now(), x.failover.isTrial(t)
-	applies := slices.Contains(c.model.failover.causes, cause)
+	applies := c.model.FailsOverFor(cause)
 	if cause == order.CauseWithdrawn {
 		applies = applies && x.ownKey(c) && t.HasAnswered(now)
 	} else if trial { // The gateway chose to risk this request.
@@ -192,7 +118,7 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 		headers, kind, failure := x.outcome.headers, x.outcome.fault, x.outcome.failure
 		f.original = func() {
 			c.model = m
-			m.describe(&c.req)
+			m.Describe(&c.req)
 			x.outcome.beginAttempt(headers)
 			x.outcome.fault = kind
 			x.outcome.failure = failure
@@ -204,7 +130,7 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 	return true
 }
 
-func (x *exchange) usesFailover(c *call) bool { return x.failover != nil || c.model.failover != nil }
+func (x *exchange) usesFailover(c *call) bool { return x.failover != nil || c.model.CanFailOver() }
 
 // abandonFailover handles a call that no fallback can serve. It gets its model's error, or goes to that model after
 // all if it has skipped it. It returns what next returns.

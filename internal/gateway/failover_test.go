@@ -123,8 +123,8 @@ func TestFailover_CountsARequestOnce(t *testing.T) {
 func TestFailover_ASuccessfulTrialEndsIt(t *testing.T) {
 	t.Parallel()
 	f := startFailingModel(t, nil)
-	m, earlier := f.g.catalog().models["sim-large"], time.Now().Add(-time.Hour)
-	tracker := m.failover.trackers[m.failoverTarget()]
+	m, earlier := f.g.catalog().ByName["sim-large"], time.Now().Add(-time.Hour)
+	tracker := m.Tracker()
 	for caller := range uint64(3) {
 		tracker.CountFailure(earlier, failover.Source{caller + 1}, order.CauseWithdrawn, false)
 	}

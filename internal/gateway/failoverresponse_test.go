@@ -97,8 +97,8 @@ func (m *scriptedModel) reachesModel() bool {
 }
 
 func (m *scriptedModel) tracker() *failover.Tracker {
-	large := m.g.catalog().models["sim-large"]
-	return large.failover.trackers[large.failoverTarget()]
+	large := m.g.catalog().ByName["sim-large"]
+	return large.Tracker()
 }
 
 func TestFailover_ErrorsInsideASuccess(t *testing.T) {
@@ -326,7 +326,7 @@ func TestFailover_WarnsOfAnUnknownWithdrawal(t *testing.T) {
 	if notice := m.g.notice(); !strings.Contains(notice, "rejected all recent requests for sim-large") {
 		t.Errorf("the gateway reports %q", notice)
 	}
-	if !m.reachesModel() || m.g.catalog().describeRejections(time.Now()) != "" {
+	if !m.reachesModel() || m.g.catalog().DescribeRejections(time.Now()) != "" {
 		t.Errorf("after a success, the gateway reports %q", m.g.notice())
 	}
 }

@@ -2,37 +2,11 @@ package gateway
 
 import (
 	"slices"
-	"sync/atomic"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/wire"
 )
-
-// slots limits how many calls a model serves as a fallback, so that the traffic of a stopped
-// model does not overload it.
-type slots struct {
-	limit int64
-	taken *atomic.Int64 // shared with the same model of later catalogs
-}
-
-// take takes a slot and reports whether there was one. A nil slots has no limit.
-func (s *slots) take() bool {
-	if s == nil {
-		return true
-	}
-	if s.taken.Add(1) > s.limit {
-		s.taken.Add(-1)
-		return false
-	}
-	return true
-}
-
-func (s *slots) free() {
-	if s != nil {
-		s.taken.Add(-1)
-	}
-}
 
 // api returns the API that the caller uses, or "" if the endpoint does not see it.
 func (c *call) api() string {
@@ -50,7 +24,7 @@ func (c *call) newRoute() effect.Route {
 	limits.KeepModel = !c.canReroute()
 	limits.KeepVersion = limits.KeepVersion || c.route.Op == wire.OpEmbed
 	limits.KeepUpstream = limits.KeepUpstream || len(c.others) > 0
-	return effect.NewRoute(c.asked.facts(), limits)
+	return effect.NewRoute(c.asked.Facts(), limits)
 }
 
 // offered returns the model that a refusal or a cut names to the caller: the fallback that would serve this call
@@ -59,12 +33,12 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 	if c.model == nil || why.alone || why.ruleset == nil || !substitutes(c.route) {
 		return ""
 	}
-	next := c.model.fallbackFor(why.refused...)
+	next := c.model.FallbackFor(why.refused...)
 	if next == "" {
 		return ""
 	}
-	world := effect.World{Policy: why.ruleset.policy, Models: c.model.catalog.evaluated, Now: now}
-	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.api(), KeepFormat: c.channel().OwnFormat, Servers: c.route.Servers})
+	world := effect.World{Policy: why.ruleset.policy, Models: c.model.Catalog.Evaluated, Now: now}
+	route := effect.NewRoute(c.model.Facts(), effect.Constraints{API: c.api(), KeepFormat: c.channel().OwnFormat, Servers: c.route.Servers})
 	if t == nil {
 		t = new(effect.Trial)
 	}
@@ -80,10 +54,10 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 // the model that it asked for. It returns nil if there are none. A correction that lets running calls go on does
 // so here too.
 func (c *call) refusedAsAsked(policy *correction.Policy, now correction.Span, t *effect.Trial) []*correction.Rule {
-	if c.asked == nil || c.model.same(c.asked) {
+	if c.asked == nil || c.model.IsSame(c.asked) {
 		return nil
 	}
-	world, serving := effect.World{Policy: policy, Models: c.asked.catalog.evaluated, Now: now}, c.model.facts()
+	world, serving := effect.World{Policy: policy, Models: c.asked.Catalog.Evaluated, Now: now}, c.model.Facts()
 	var last effect.Step
 	for _, live := range [...]bool{false, true} {
 		route, arrived := c.newRoute(), false

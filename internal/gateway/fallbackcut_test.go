@@ -92,7 +92,7 @@ func TestAnOrderBetweenAModelAndItsFallbackIsNotMissed(t *testing.T) {
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, stopWithFallback)
-	models := g.catalog().models
+	models := g.catalog().ByName
 	c := &call{asked: models["sim-large"], model: models["sim-small"], wire: wires.ByName("openai"),
 		route: wire.Route{Op: wire.OpGenerate}, can: upstream.HTTP{}.Capabilities()}
 	r := rounds{x: &exchange{g: g}, c: c, from: "sim-large", under: g.current.Load()}

@@ -153,7 +153,7 @@ func (n *node) start() {
 	if err != nil {
 		n.f.t.Fatalf("%s does not come back: %v", n.name, err)
 	}
-	g.catalog().hosts["none"].DialContext = func(context.Context, string, string) (net.Conn, error) {
+	g.catalog().Endpoints["none"].Host.DialContext = func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("there is no provider in this world") // there are no providers; status 502 means that the call was allowed
 	}
 	n.g = g

@@ -77,7 +77,7 @@ func TestSellers_StoredCorrectionsKeepTheirReach(t *testing.T) {
 	})
 	id := k.apply(1, `{`+hardStop+`,"scope":{"models":["deepseek"]},"except":{"when":"model != 'v3.2'"},"reason":"test"}`)
 	k.expect(424, id, "/model/deepseek/converse", converseHello)
-	if !slices.ContainsFunc(k.g.catalog().modelNames(), func(m order.ModelNames) bool { return m.Former != nil }) {
+	if !slices.ContainsFunc(k.g.catalog().ListNames(), func(m order.ModelNames) bool { return m.Former != nil }) {
 		t.Error("the heartbeat has no former name")
 	}
 }

@@ -40,6 +40,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/counters"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
@@ -69,17 +70,18 @@ import (
 
 // Gateway serves callers and enforces the corrections in force. Create it with New.
 type Gateway struct {
-	cfg      Config
-	log      *slog.Logger
-	guard    *guard.Guard
-	boot     string // prefix of request ids, new for each process
-	requests atomic.Uint64
-	current  *atomic.Pointer[ruleset] // shared with the sandboxes of probes
-	offer    atomic.Pointer[catalog]
-	// by id, with the models that their names meant; only the agent's goroutine uses it
-	emergencies map[string]order.Emergency
-	proxies     identity.Proxies
-	geo         *geo.DB // nil: no database
+	cfg          Config
+	log          *slog.Logger
+	guard        *guard.Guard
+	boot         string // prefix of request ids, new for each process
+	requests     atomic.Uint64
+	current      *atomic.Pointer[ruleset] // shared with the sandboxes of probes
+	offer        atomic.Pointer[catalog.Catalog]
+	emergencies  catalog.Emergencies // only the agent's goroutine uses it
+	restartCheck catalog.RestartCheck
+	pinCheck     catalog.PinCheck
+	proxies      identity.Proxies
+	geo          *geo.DB // nil: no database
 
 	identityHeaders   identity.Headers
 	anonymous         warning.Recent // about a trusted proxy that sends no identity
@@ -167,6 +169,7 @@ func create(cfg Config) (*Gateway, error) {
 		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(explain.Log)}
 	g.uploads = identity.NewUploadTokens()
 	g.guard = guard.New(g.log)
+	g.restartCheck = catalog.RestartCheck{Dir: cfg.Data, Log: g.log}
 	if cfg.Bus != nil {
 		g.cfg.Bus = follow.GuardBus(cfg.Bus, g.guard)
 	}
@@ -174,7 +177,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
 	g.promptRoom.Store(sysprompt.MaxBytes)
 	g.failovers = failover.Open(cfg.Data, g.log, time.Now())
-	offer, err := g.newCatalogWithProxies(&cfg, nil)
+	offer, err := g.newCatalog(&cfg, nil)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create the gateway: %w", err)
 	}
@@ -345,8 +348,8 @@ func (g *Gateway) tidy(ctx context.Context) {
 			return
 		case <-t.C:
 		}
-		for _, h := range g.catalog().hosts {
-			h.Prune()
+		for _, e := range g.catalog().Endpoints {
+			e.Host.Prune()
 		}
 		if g.geo != nil {
 			before := g.geo.Trouble()
@@ -397,8 +400,8 @@ func (g *Gateway) Stop(ctx context.Context) error {
 	}
 	g.running.Wait()
 	g.finish.Do(g.agent.Finish)
-	for _, h := range g.catalog().hosts {
-		h.CloseIdle()
+	for _, e := range g.catalog().Endpoints {
+		e.Host.CloseIdle()
 	}
 	return errors.Join(errs...)
 }

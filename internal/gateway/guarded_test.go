@@ -48,7 +48,7 @@ func TestAPanicInARequestIsAnError(t *testing.T) {
 	g := p.start(startSim(t), func(c *Config) {
 		c.Detectors = []settings.Detector{{Name: "odd", Type: "moderation", URL: "http://127.0.0.1:1/v1", Model: "m"}}
 	})
-	if err := g.agent.Do(t.Context(), func() { g.catalog().detectors = map[string]filter.Scorer{"odd": oddDetector{}} }); err != nil {
+	if err := g.agent.Do(t.Context(), func() { g.catalog().Classifiers = map[string]filter.Scorer{"odd": oddDetector{}} }); err != nil {
 		t.Fatal(err)
 	}
 	p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"input","detector":"odd","threshold":0.5,"action":"block"}},"scope":{"models":["sim-large"]},"reason":"t"}`)
@@ -86,7 +86,7 @@ func TestAPanicInAStreamBreaksItOff(t *testing.T) {
 	g := p.start(s, func(c *Config) {
 		c.Detectors = []settings.Detector{{Name: "odd", Type: "moderation", URL: "http://127.0.0.1:1/v1", Model: "m"}}
 	})
-	if err := g.agent.Do(t.Context(), func() { g.catalog().detectors = map[string]filter.Scorer{"odd": oddDetector{}} }); err != nil {
+	if err := g.agent.Do(t.Context(), func() { g.catalog().Classifiers = map[string]filter.Scorer{"odd": oddDetector{}} }); err != nil {
 		t.Fatal(err)
 	}
 	p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"output","detector":"odd","threshold":0.5,"action":"cut"}},"scope":{"models":["sim-large"]},"reason":"t"}`)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/identity"
@@ -41,10 +42,10 @@ type guardrailStage struct {
 type checkedRequest struct {
 	id      string
 	began   time.Time
-	blocked bool     // its response has been blocked, and the record says so
-	model   string   // as the caller named it; empty if it is not known
-	asked   *model   // the model in the record
-	called  []string // the names of the deployment that LiteLLM has called last; only Andon's hook tells them
+	blocked bool           // its response has been blocked, and the record says so
+	model   string         // as the caller named it; empty if it is not known
+	asked   *catalog.Model // the model in the record
+	called  []string       // the names of the deployment that LiteLLM has called last; only Andon's hook tells them
 	req     correction.Request
 	matched []string       // the filters in shadow mode that have reported a match
 	allowed filter.Allowed // the matches that an operator has let pass
@@ -185,23 +186,23 @@ func (s *guardrailStage) prepare(c *call) *wire.Problem {
 func (s *guardrailStage) findModels(c *call) *wire.Problem {
 	x, k := s.x, s.x.catalog
 	name := s.check.Model
-	deployed := k.findNamedModels(s.check.OtherModels)
+	deployed := k.FindAll(s.check.OtherModels)
 	if s.earlier != nil && s.check.IsResponse() {
 		name = s.earlier.model
-		deployed = k.findNamedModels(s.earlier.called)
+		deployed = k.FindAll(s.earlier.called)
 	}
-	named := k.findOnAnyAPI(s.check.Model)
-	c.asked = cmp.Or(k.findOnAnyAPI(name), k.resolve(name))
+	named := k.FindOnAnyAPI(s.check.Model)
+	c.asked = cmp.Or(k.FindOnAnyAPI(name), k.Resolve(name))
 	switch {
 	case c.asked != nil:
 	case len(deployed) > 0:
 		c.asked = deployed[0]
 	case s.check.IsResponse() || name == "":
-		if c.asked = k.unconfiguredModel("", nil); !x.g.cfg.Guardrail.Precheck && named == nil {
-			c.others = slices.Clip(k.order) // Any of them may have answered.
+		if c.asked = k.NewUnconfigured("", nil); !x.g.cfg.Guardrail.Precheck && named == nil {
+			c.others = slices.Clip(k.Models) // Any of them may have answered.
 		}
 	case x.g.cfg.Observes():
-		c.asked = k.unconfiguredModel(x.noteUnknown(record.UnknownModel, name), nil)
+		c.asked = k.NewUnconfigured(x.noteUnknown(record.UnknownModel, name), nil)
 	default:
 		p := unknownModel(name)
 		p.Detail = "The model " + strconv.Quote(refusal.Printable(name)) + " is not in Andon's configuration. Ask the gateway's operator to add it as a model or an alias."

@@ -10,16 +10,6 @@ import (
 // it counts like any other. Otherwise the request has been counted and recorded already. The call can still be refused,
 // but it passes only the filters and limits that the request has not met yet, such as those of a fallback model.
 
-// findNamedModels returns the configured models that have one of the names.
-func (k *catalog) findNamedModels(names []string) (models []*model) {
-	for _, name := range names {
-		if m := k.findOnAnyAPI(name); m != nil && !slices.Contains(models, m) {
-			models = append(models, m)
-		}
-	}
-	return models
-}
-
 // admitRepeated replaces filters and limits for another call of a request that an earlier check has allowed.
 func (s *guardrailStage) admitRepeated(c *call, rl *ruleset) (*reason, string) {
 	x := s.x
@@ -36,20 +26,20 @@ func (s *guardrailStage) admitRepeated(c *call, rl *ruleset) (*reason, string) {
 func (s *guardrailStage) findPassedRules(c *call, rl *ruleset) (passed correction.Verdict) {
 	k := s.x.catalog
 	names := s.check.AllowedModels
-	models := k.findNamedModels(names)
+	models := k.FindAll(names)
 	if slices.Contains(names, "") { // A check without a model is decided for all of them.
-		models = slices.Clone(k.order)
+		models = slices.Clone(k.Models)
 	}
-	if first := k.resolve(names[0]); first != nil {
+	if first := k.Resolve(names[0]); first != nil {
 		models = append(models, first)
 	} else {
-		models = append(models, k.unconfiguredModel("", nil))
+		models = append(models, k.NewUnconfigured("", nil))
 	}
 	now, _ := s.x.g.clock.Span()
 	var verdict correction.Verdict
 	for _, m := range models {
 		request := c.req
-		m.describe(&request)
+		m.Describe(&request)
 		rl.policy.Decide(&request, now, &verdict)
 		passed.Join(&verdict)
 	}

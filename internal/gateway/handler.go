@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/probing"
@@ -166,7 +167,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	x.sessions.noteSessions(c, m)
 	x.sayUnknownUses()
 	if p == nil {
-		m.prompts.Note(x.rt.API, x.body, x.env.System)
+		m.Prompts.Note(x.rt.API, x.body, x.env.System)
 		x.samplePrompt(c, m)
 		p = x.job.begins(c, m)
 	}
@@ -212,7 +213,7 @@ func noPolicy() *wire.Problem {
 }
 
 // receive reads the request and finds the model that it asks for. unserved is the result of findRoute.
-func (x *exchange) receive(c *call, unserved *wire.Problem) (*model, *wire.Problem) {
+func (x *exchange) receive(c *call, unserved *wire.Problem) (*catalog.Model, *wire.Problem) {
 	if p := cmp.Or(x.read(), unserved); p != nil {
 		return nil, p
 	}
@@ -236,11 +237,11 @@ func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
 	q := c.req
 	var out []*correction.Rule // that refuse on every model so far
 	some := false
-	for _, m := range x.catalog.order {
+	for _, m := range x.catalog.Models {
 		if !x.reaches(m) {
 			continue
 		}
-		m.describe(&q)
+		m.Describe(&q)
 		rl.policy.Decide(&q, now, &x.verdict)
 		if !some {
 			some = true
@@ -277,21 +278,21 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 		return nil
 	}
 	now, _ := g.clock.Span()
-	world, t := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now}, effect.Trial{Request: c.req}
+	world, t := effect.World{Policy: rl.policy, Models: x.catalog.Evaluated, Now: now}, effect.Trial{Request: c.req}
 	limits := c.channel().Constraints()
 	limits.API = x.wr.Name()
 	limits.Servers = x.rt.Servers
 	var names []string
-	asked := x.catalog.resolve(x.rt.Model)
-	for _, m := range x.catalog.order {
+	asked := x.catalog.Resolve(x.rt.Model)
+	for _, m := range x.catalog.Models {
 		if !x.reaches(m) || x.rt.Op == wire.OpGetModel && (asked == nil || asked.Name != m.Name) {
 			continue
 		}
 		if x.rt.Op == wire.OpGetModel {
 			m = asked // The name may be that of a version.
 		}
-		m.describe(&c.req)
-		if isListed(&world, effect.NewRoute(m.facts(), limits), &t) {
+		m.Describe(&c.req)
+		if isListed(&world, effect.NewRoute(m.Facts(), limits), &t) {
 			names = append(names, m.Name)
 		}
 	}

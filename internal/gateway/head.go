@@ -18,32 +18,32 @@ var contentJSON = []string{"application/json"}
 func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	m, r := c.model, x.r
 	req := upstream.NewOutbound()
-	req.Host, req.Method, req.Body, req.Upgrade = m.host, r.Method, body, x.rt.Upgrade
-	req.Credentials = m.from.credentials
-	account := &m.from.account
+	req.Host, req.Method, req.Body, req.Upgrade = m.Endpoint.Host, r.Method, body, x.rt.Upgrade
+	req.Credentials = m.Endpoint.Credentials
+	account := &m.Endpoint.AccountRules
 	name := x.providersName(c) // empty: the request has it already
 	if x.env.Model == name {
 		name = ""
 	}
 	if path := r.URL.EscapedPath(); x.rt.Servers != 0 {
-		req.Path = m.host.AppendServerPath(req.Path, path, m.servers())
-	} else if x.wr.Name() == wires.Vertex && m.from.Project != "" {
-		req.Path = m.host.AppendPath(req.Path, vertex.Path(x.rt, path, m.from.Project, m.from.Location, name))
+		req.Path = m.Endpoint.Host.AppendServerPath(req.Path, path, m.Servers())
+	} else if x.wr.Name() == wires.Vertex && m.Endpoint.Project != "" {
+		req.Path = m.Endpoint.Host.AppendPath(req.Path, vertex.Path(x.rt, path, m.Endpoint.Project, m.Endpoint.Location, name))
 	} else {
-		req.Path = m.host.AppendPath(req.Path, x.rt.Path(path, name))
+		req.Path = m.Endpoint.Host.AppendPath(req.Path, x.rt.Path(path, name))
 	}
 	if q := r.URL.RawQuery; q != "" {
-		req.Query = m.host.Query(r.URL.Path, x.rt.Query(account.CleanQuery(&x.rt, wires.WithoutKey(q, x.secret)), name))
+		req.Query = m.Endpoint.Host.Query(r.URL.Path, x.rt.Query(account.CleanQuery(&x.rt, wires.WithoutKey(q, x.secret)), name))
 	}
-	named, own := r.Header["Connection"], m.hasCredentials()
-	rules := upstream.HeaderRules{Pass: m.from.PassHeaders, Drop: m.from.DropHeaders}
+	named, own := r.Header["Connection"], m.SendsCredentials()
+	rules := upstream.HeaderRules{Pass: m.Endpoint.PassHeaders, Drop: m.Endpoint.DropHeaders}
 	x.trace.addHeaders(req, rules)
 	for k, vs := range r.Header {
 		if x.trace.replacesHeader(k) || account.Withholds(k) {
 			continue
 		}
 		if !rules.Forwards(k) || k == x.g.countryHeader || x.g.identityHeaders.IsPrivate(k) ||
-			own && (slices.Contains(wires.AccountHeaders[:], k) || wires.IsSigningHeader(k) || k == m.from.KeyHeader) || len(named) > 0 && upstream.IsHopByHop(named, k) {
+			own && (slices.Contains(wires.AccountHeaders[:], k) || wires.IsSigningHeader(k) || k == m.Endpoint.KeyHeader) || len(named) > 0 && upstream.IsHopByHop(named, k) {
 			continue
 		}
 		for _, v := range vs {
@@ -56,8 +56,8 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	if r.Header["Content-Type"] == nil && len(body) > 0 && x.rt.Body != wire.BodyAny {
 		req.AddHeader("Content-Type", "application/json")
 	}
-	if m.key != "" {
-		m.from.addKey(req, x.wr, r.URL.Path)
+	if m.Endpoint.Key != "" {
+		m.Endpoint.AddKey(req, x.wr, r.URL.Path)
 	} else if !own && x.g.cfg.Identity.Mode != "keys" {
 		req.AddCallerKeys(r)
 	}
@@ -80,7 +80,7 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 			continue
 		}
 		if is, absolute := upstream.HoldsAddress(k); is && routes {
-			if at, ok := x.localAddress(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
+			if at, ok := x.localAddress(c.model.Endpoint.Host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {
 					at = x.addUploadToken(c, at)
 				}

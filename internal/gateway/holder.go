@@ -2,16 +2,15 @@ package gateway
 
 import (
 	"context"
-	"maps"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/job"
-	"andon/internal/lib/slicesx"
 	"andon/internal/wire/conversation"
 	"andon/internal/wire/wires"
 )
@@ -26,16 +25,16 @@ import (
 
 // holderQueue is the search for a conversation's holder.
 type holderQueue struct {
-	candidates []*model // still to try; after them, the request goes to the requested model
-	isGuess    bool     // the candidates are all possible holders, and not the recorded one
-	leaves     bool     // the current round has ended so that the request can go to the next candidate
-	atHolder   bool     // the request has moved to the first candidate
-	refusal    *reason  // why a likely holder did not get the request
+	candidates []*catalog.Model // still to try; after them, the request goes to the requested model
+	isGuess    bool             // the candidates are all possible holders, and not the recorded one
+	leaves     bool             // the current round has ended so that the request can go to the next candidate
+	atHolder   bool             // the request has moved to the first candidate
+	refusal    *reason          // why a likely holder did not get the request
 
 	rejection *savedRejection // the error that has started the guessing
 
-	fallbackAsked *model // whose fallback isBoundToModel has asked
-	fallbackHolds bool   // what it has answered
+	fallbackAsked *catalog.Model // whose fallback isBoundToModel has asked
+	fallbackHolds bool           // what it has answered
 }
 
 var holderUnavailable = reason{status: http.StatusServiceUnavailable, code: explain.CodeHolderUnavailable,
@@ -56,7 +55,7 @@ func (x *exchange) leavesForHolder(c *call) bool {
 		if holder == nil {
 			return false
 		}
-		x.carry().candidates = []*model{holder}
+		x.carry().candidates = []*catalog.Model{holder}
 	}
 	s := x.carried
 	s.leaves = len(s.candidates) > 0 && !s.atHolder
@@ -70,19 +69,19 @@ func (x *exchange) canSeekHolder(c *call) bool {
 
 // findRecordedHolder returns the model that made the request's previous response for the requested model at another
 // upstream. It returns nil if there is none, or if this gateway has not seen that response.
-func (x *exchange) findRecordedHolder(c *call) *model {
+func (x *exchange) findRecordedHolder(c *call) *catalog.Model {
 	id := conversation.FindPreviousID(&x.env)
 	if id == "" || x.g.jobs.Find(c.model.Upstream, id) != nil {
 		return nil
 	}
-	for name := range x.catalog.endpoints {
+	for name := range x.catalog.Endpoints {
 		made := x.g.jobs.Find(name, id)
 		if made == nil || made.StandIn == nil || made.StandIn.For != c.asked.Name {
 			continue
 		}
-		holder := x.catalog.models[made.StandIn.Model]
+		holder := x.catalog.ByName[made.StandIn.Model]
 		if holder != nil && holder.Version != made.StandIn.Version {
-			holder = holder.pinned(made.StandIn.Version)
+			holder = holder.AtPinned(made.StandIn.Version)
 		}
 		if holder != nil && holder.Upstream == name {
 			return holder
@@ -105,34 +104,27 @@ func (c *call) describeStandIn() *job.StandIn {
 // it shares its account with one that was asked before it, or with a version that a pin forbids.
 //
 // The list does not depend on past corrections and outages, because a gateway that has just started knows none of them.
-func (x *exchange) listPossibleHolders(c *call) (holders []*model) {
-	var candidates []*model
+func (x *exchange) listPossibleHolders(c *call) (holders []*catalog.Model) {
+	var candidates []*catalog.Model
 	route := c.newRoute()
-	for route.FailOver(x.catalog.evaluated, route.Model.Fallback) {
-		candidates = append(candidates, x.catalog.models[route.Model.Name])
+	for route.FailOver(x.catalog.Evaluated, route.Model.Fallback) {
+		candidates = append(candidates, x.catalog.ByName[route.Model.Name])
 	}
-	excluded := []*model{c.asked, c.model}
-	switch root := c.asked.root; {
+	excluded := []*catalog.Model{c.asked, c.model}
+	switch root := c.asked.Root; {
 	case root == nil:
 	case len(x.verdict.Pins) > 0:
-		excluded = append(excluded, root.configuredVersions()...)
+		excluded = append(excluded, root.ListConfigured()...)
 	case root.Version == c.asked.Version:
-		candidates = append(candidates, slicesx.Map(root.Versions, root.atListed)...)
+		candidates = append(candidates, root.ListVersions()...)
 	}
 	for _, candidate := range candidates {
-		if !slices.ContainsFunc(excluded, candidate.sharesAccount) {
+		if !slices.ContainsFunc(excluded, candidate.SharesAccount) {
 			holders = append(holders, candidate)
 			excluded = append(excluded, candidate)
 		}
 	}
 	return holders
-}
-
-// sharesAccount reports whether the configuration shows that two models are at the same account of one provider.
-func (m *model) sharesAccount(other *model) bool {
-	a, b := m.from, other.from
-	return a.BaseURL == b.BaseURL && a.Key == b.Key && a.Auth == b.Auth && a.Project == b.Project &&
-		a.Location == b.Location && maps.Equal(a.AccountHeaders, b.AccountHeaders)
 }
 
 // leaveUnreadable handles a request whose state the provider has rejected, and that no repair can help. It returns
@@ -162,7 +154,7 @@ func (x *exchange) leaveUnreadable(c *call, q conversation.Request) (why *reason
 }
 
 // isMadeAt reports whether the gateway has seen a model's upstream make the previous response.
-func (x *exchange) isMadeAt(m *model) bool {
+func (x *exchange) isMadeAt(m *catalog.Model) bool {
 	return x.g.jobs.Find(m.Upstream, conversation.FindPreviousID(&x.env)) != nil
 }
 
@@ -194,7 +186,7 @@ func (r *rounds) seekHolder(why *reason) bool {
 }
 
 // moveToHolder turns from the requested model to a fallback or to another version, and reports whether that can take the call.
-func (r *rounds) moveToHolder(holder *model) bool {
+func (r *rounds) moveToHolder(holder *catalog.Model) bool {
 	if holder.Name != r.asked.Name {
 		return r.fallBack(holder.Name, &holderUnavailable)
 	}
@@ -204,7 +196,7 @@ func (r *rounds) moveToHolder(holder *model) bool {
 	r.x.place.take(r.model)
 	r.x.place.failed = r.model
 	r.route.Kept = append(slices.Clip(r.route.Kept), r.route.Model)
-	r.route.Model = holder.facts()
+	r.route.Model = holder.Facts()
 	r.model = holder
 	return true
 }
@@ -227,8 +219,8 @@ func (x *exchange) isBoundToModel(c *call) bool {
 	}
 	id := conversation.FindPreviousID(&x.env)
 	route := c.newRoute()
-	route.Model = c.model.facts()
-	if !wires.KeepsAnswers(x.rt) || !plainID.MatchString(id) || x.isMadeAt(c.model) || !route.FailOver(x.catalog.evaluated, route.Model.Fallback) {
+	route.Model = c.model.Facts()
+	if !wires.KeepsAnswers(x.rt) || !plainID.MatchString(id) || x.isMadeAt(c.model) || !route.FailOver(x.catalog.Evaluated, route.Model.Fallback) {
 		return true
 	}
 	s := x.carry()

@@ -3,18 +3,20 @@ package gateway
 import (
 	"bytes"
 	"net/http"
+
+	"andon/internal/gateway/catalog"
 )
 
 // savedRejection is the error with which a provider has started the search for a conversation's holder. If no other
 // model has the conversation, this error takes the place of a second request to that provider.
 type savedRejection struct {
-	from *model
+	from *catalog.Model
 	head *http.Response
 	body []byte
 }
 
 // saveRejection keeps a model's error if the search has just begun because of it.
-func (s *carriedState) saveRejection(from *model, resp *http.Response, body []byte) {
+func (s *carriedState) saveRejection(from *catalog.Model, resp *http.Response, body []byte) {
 	if s == nil || !s.isGuess || s.atHolder || len(s.candidates) == 0 {
 		return
 	}
@@ -22,7 +24,7 @@ func (s *carriedState) saveRejection(from *model, resp *http.Response, body []by
 }
 
 // findRejection returns the error that a model has already given for this request, or nil.
-func (s *carriedState) findRejection(m *model) *savedRejection {
+func (s *carriedState) findRejection(m *catalog.Model) *savedRejection {
 	if s == nil || s.rejection == nil {
 		return nil
 	}

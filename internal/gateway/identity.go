@@ -179,7 +179,7 @@ func (x *exchange) addUploadToken(c *call, address string) string {
 	if x.g.cfg.Identity.Mode != "keys" || x.rt.Op != wire.OpFile {
 		return address
 	}
-	return x.g.uploads.AddToken(address, c.model.key, c.caller, x.g.clock.Now())
+	return x.g.uploads.AddToken(address, c.model.Endpoint.Key, c.caller, x.g.clock.Now())
 }
 
 // findUploader returns the caller whose upload the request continues, or nil.
@@ -188,8 +188,8 @@ func (g *Gateway) findUploader(r *http.Request, rl *ruleset, now correction.Span
 		if !w.Traits().UploadsByURL {
 			continue
 		}
-		if account := g.catalog().accounts[w.Name()]; account != nil {
-			return g.uploads.FindUploader(r, account.key, &rl.keys, now)
+		if account := g.catalog().Accounts[w.Name()]; account != nil {
+			return g.uploads.FindUploader(r, account.Endpoint.Key, &rl.keys, now)
 		}
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire/bedrock"
 	"andon/internal/wire/instruct"
-	"andon/order"
 )
 
 var errCannotInstruct = errors.New("the system prompt cannot be changed")
@@ -37,21 +36,4 @@ func (x *exchange) applyInstructions(body []byte) ([]byte, error) {
 		return body, nil
 	}
 	return nil, errCannotInstruct
-}
-
-// searchSystemPrompts notes which of a correction's texts to replace occur in its models' recent system prompts.
-func (k *catalog) searchSystemPrompts(c *correction.Correction, out *order.Preview) {
-	for _, m := range k.order {
-		var q correction.Request
-		if m.describe(&q); len(c.Scope.Models) > 0 && !slicesx.Overlap(c.Scope.Models, []string{q.Model, q.Derivative}) {
-			continue
-		}
-		prompts, isComplete := m.prompts.ListTexts()
-		out.Unsearched = out.Unsearched || !isComplete
-		for i, r := range c.Params.Instruct.Replace {
-			if !slices.Contains(out.Found, i) && slices.ContainsFunc(prompts, func(p []byte) bool { return instruct.Contains(p, r.Old) }) {
-				out.Found = append(out.Found, i)
-			}
-		}
-	}
 }

@@ -1,14 +1,13 @@
 package gateway
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
-	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 	"andon/internal/wire/wires"
@@ -37,12 +36,12 @@ type jobStage struct {
 // fact is a fact with its model.
 type fact struct {
 	job.Fact
-	model *model
+	model *catalog.Model
 }
 
 // begins determines what the call may start, and reads the requests of a batch. It returns a
 // problem if it cannot read them.
-func (j *jobStage) begins(c *call, m *model) *wire.Problem {
+func (j *jobStage) begins(c *call, m *catalog.Model) *wire.Problem {
 	x := j.x
 	if x.rt.Object != "" && x.rt.ID != "" {
 		j.about = x.g.jobs.Find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
@@ -58,7 +57,7 @@ func (j *jobStage) begins(c *call, m *model) *wire.Problem {
 		}
 	case wire.OpFineTune:
 		j.kind, j.detached = job.FineTuning, true
-		if a := j.about; a != nil && m.account { // continues a job
+		if a := j.about; a != nil && m.IsAccount { // continues a job
 			c.others = c.others[:0]
 			j.take(c, a.Facts)
 		}
@@ -89,7 +88,7 @@ func (j *jobStage) begins(c *call, m *model) *wire.Problem {
 
 // batch determines the requests of a batch: from its own lines, or from a file that was
 // uploaded through this gateway. If it does not know the file, the batch may request anything.
-func (j *jobStage) batch(c *call, m *model) *wire.Problem {
+func (j *jobStage) batch(c *call, m *catalog.Model) *wire.Problem {
 	x := j.x
 	if x.env.InputFile == "" && x.rt.Body == wire.BodyJSON && x.wr.Traits().BatchInBody {
 		if p := j.readLines(c, m, x.body); p != nil || len(j.facts) > 0 {
@@ -109,10 +108,10 @@ func (j *jobStage) batch(c *call, m *model) *wire.Problem {
 
 // unknown adds facts for a batch whose requests are unknown: it may request anything of any
 // model that it can reach.
-func (j *jobStage) unknown(c *call, m *model) *wire.Problem {
+func (j *jobStage) unknown(c *call, m *catalog.Model) *wire.Problem {
 	of := c.others
-	if !m.account {
-		of = []*model{m}
+	if !m.IsAccount {
+		of = []*catalog.Model{m}
 	} else {
 		j.any = true
 	}
@@ -131,41 +130,25 @@ const unseen = wire.StoredPrompt | correction.StoredConversations | correction.R
 // take adds the facts of another work to this one.
 func (j *jobStage) take(c *call, facts []job.Fact) {
 	for _, stored := range facts {
-		f := fact{stored, j.x.catalog.modelOf(&stored)}
+		f := fact{stored, j.x.catalog.FindForJob(&stored)}
 		j.facts = append(j.facts, f)
 		c.others = append(c.others, f.model)
 	}
 }
 
-// modelOf returns the model of a fact, at its version. If the model is no longer configured,
-// it returns one that can still be decided on.
-func (k *catalog) modelOf(f *job.Fact) *model {
-	m := k.resolve(cmp.Or(f.Derivative, f.Model))
-	if m == nil || m.as != f.Model || m.derivative != f.Derivative {
-		return &model{catalog: k, Model: settings.Model{Name: cmp.Or(f.Derivative, f.Model), Version: f.Version, OnStale: settings.Hold}, as: f.Model,
-			derivative: f.Derivative, madeOf: f.MadeOf, tuned: f.Features&correction.FineTuneServe != 0}
-	}
-	for _, v := range m.Versions {
-		if v.Version == f.Version {
-			return m.at(v.Version, v.UpstreamModel)
-		}
-	}
-	return m
-}
-
 // of sets the model of a fact.
-func (f *fact) of(m *model) {
+func (f *fact) of(m *catalog.Model) {
 	var q correction.Request
-	m.describe(&q)
+	m.Describe(&q)
 	f.Model, f.Version, f.Derivative, f.MadeOf = q.Model, q.Version, q.Derivative, q.BaseVersion
 	f.Features |= q.Features
 }
 
 // readLines reads the requests of a batch.
-func (j *jobStage) readLines(c *call, m *model, data []byte) *wire.Problem {
+func (j *jobStage) readLines(c *call, m *catalog.Model, data []byte) *wire.Problem {
 	x := j.x
 	j.lines = true
-	if m.account {
+	if m.IsAccount {
 		c.others = c.others[:0]
 	}
 	var q correction.Request
@@ -180,7 +163,7 @@ func (j *jobStage) readLines(c *call, m *model, data []byte) *wire.Problem {
 			c.others = append(c.others, o)
 		}
 		for _, name := range e.Others {
-			more := x.catalog.resolve(name)
+			more := x.catalog.Resolve(name)
 			if more == nil || more.Upstream != m.Upstream || more.UpstreamModel != name {
 				return lineProblem(l.N, x.notBeside(m, name))
 			}
@@ -196,13 +179,13 @@ func (j *jobStage) readLines(c *call, m *model, data []byte) *wire.Problem {
 
 // lineModel returns the model that a line asks for. Names in a batch are sent unchanged: so
 // the name must be the one that the provider uses.
-func (j *jobStage) lineModel(m *model, l wire.Line, e *wire.Envelope) (*model, *wire.Problem) {
+func (j *jobStage) lineModel(m *catalog.Model, l wire.Line, e *wire.Envelope) (*catalog.Model, *wire.Problem) {
 	x := j.x
-	if !m.account && x.rt.ModelIn == wire.ModelInPath {
+	if !m.IsAccount && x.rt.ModelIn == wire.ModelInPath {
 		return m, nil
 	}
-	o := x.catalog.resolve(e.Model)
-	if o == nil || o.Upstream != m.Upstream || o.UpstreamModel != e.Model || !o.serves(x.wr.Name()) {
+	o := x.catalog.Resolve(e.Model)
+	if o == nil || o.Upstream != m.Upstream || o.UpstreamModel != e.Model || !o.Serves(x.wr.Name()) {
 		return nil, lineProblem(l.N, x.notBeside(m, e.Model))
 	}
 	return o, nil
@@ -214,7 +197,7 @@ func lineProblem(n int, p *wire.Problem) *wire.Problem {
 }
 
 // lineRequest fills q with what a line is decided by.
-func (j *jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *wire.Envelope, m *model) {
+func (j *jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *wire.Envelope, m *catalog.Model) {
 	users, folded, sent := append(q.Users[:0], c.req.Users...), append(q.Folded[:0], c.req.Folded...), append(q.Sent[:0], c.req.Sent...)
 	*q = c.req
 	q.Users, q.Folded, q.Sent = users, folded, sent
@@ -234,11 +217,11 @@ func (j *jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *
 	q.OutputTokens, q.Choices, q.Messages, q.Temperature, q.Reasoning, q.Effort = e.MaxTokens, e.Choices, e.Messages, e.HighestTemperature(), e.Reasoning, e.Effort
 	q.InputTokens = e.InputTokens(l.Body.End - l.Body.Start)
 	q.Continues, q.Live = false, false
-	m.describe(q)
+	m.Describe(q)
 }
 
 // gather adds a request to the facts.
-func (j *jobStage) gather(c *call, q *correction.Request, m *model) {
+func (j *jobStage) gather(c *call, q *correction.Request, m *catalog.Model) {
 	own, folded := q.Users[len(c.req.Users):], q.Folded[len(c.req.Folded):]
 	i := slices.IndexFunc(j.facts, func(f fact) bool {
 		return f.model == m && f.Features == q.Features && f.Generates == q.Generates && slices.Equal(f.Tools, q.Tools) && slices.Equal(f.Names, own) && slices.Equal(f.Folded, folded)

@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
@@ -77,15 +78,15 @@ func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 			why = &reason{ruleset: rl, status: p.Status, code: p.Code, detail: p.Detail}
 			return errRefused
 		}
-		of := []*model{m}
+		of := []*catalog.Model{m}
 		for _, name := range e.Others {
-			if o := x.catalog.resolve(name); o != nil { // true: it was resolved when the batch was read
+			if o := x.catalog.Resolve(name); o != nil { // true: it was resolved when the batch was read
 				of = append(of, o)
 			}
 		}
 		j.lineRequest(&q, c, &l, e, m)
 		for _, o := range of {
-			o.describe(&q)
+			o.Describe(&q)
 			rl.policy.Decide(&q, now, &v)
 			asked := q
 			if e.Quiet && q.Generates && gemini.Thinks(o.UpstreamModel) { // a single call would get a budget
@@ -111,13 +112,13 @@ func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 }
 
 // checkLineOptions returns why a spend limit refuses the options of a batch's request, or nil.
-func checkLineOptions(rl *ruleset, v *correction.Verdict, m *model, rt wire.Route, e *wire.Envelope) *reason {
+func checkLineOptions(rl *ruleset, v *correction.Verdict, m *catalog.Model, rt wire.Route, e *wire.Envelope) *reason {
 	i := slices.IndexFunc(v.Limits, func(r *correction.Rule) bool { return r.Correction.IsSpendLimit() })
 	if i < 0 || rt.Op != wire.OpGenerate {
 		return nil
 	}
 	asked := e.ListOptions(rt, nil)
-	if unpriced := (spend.Tariff{Price: m.price, Asked: &asked}).FindUnpricedOptions(); len(unpriced) > 0 {
+	if unpriced := (spend.Tariff{Price: m.EffectivePrice, Asked: &asked}).FindUnpricedOptions(); len(unpriced) > 0 {
 		return refuseUnpricedOptions(rl, v.Limits[i], m.Name, unpriced)
 	}
 	return nil
@@ -135,7 +136,7 @@ func (why *reason) at(n int) *reason {
 }
 
 // refuses returns why a request of a batch cannot be sent unchanged; nil if it can.
-func (j *jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *correction.Verdict) *reason {
+func (j *jobStage) refuses(rl *ruleset, m *catalog.Model, q *correction.Request, v *correction.Verdict) *reason {
 	one := func(r *correction.Rule) *reason { return &reason{ruleset: rl, refused: []*correction.Rule{r}} }
 	switch {
 	case !v.Allowed():

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -46,8 +47,8 @@ func (j *jobStage) begun(c *call, data []byte) {
 	}
 	if len(w.Facts) == 0 {
 		sent := c.asSent()
-		for _, o := range append([]*model{c.model}, c.others...) {
-			if o.account {
+		for _, o := range append([]*catalog.Model{c.model}, c.others...) {
+			if o.IsAccount {
 				continue
 			}
 			f := fact{Fact: job.Fact{Features: sent.Features, Tools: cloneAll(sent.Tools), Generates: c.req.Generates, N: 1, Temperature: c.req.Temperature,
@@ -56,7 +57,7 @@ func (j *jobStage) begun(c *call, data []byte) {
 			f.of(o)
 			w.Facts = append(w.Facts, f.Fact)
 		}
-		w.AnyModel = len(w.Facts) > 0 && c.model.account && len(x.env.Others) == 0
+		w.AnyModel = len(w.Facts) > 0 && c.model.IsAccount && len(x.env.Others) == 0
 	}
 	for i := range w.Facts {
 		for _, name := range [...]string{w.Facts[i].Model, w.Facts[i].Derivative} {
@@ -69,7 +70,7 @@ func (j *jobStage) begun(c *call, data []byte) {
 	case job.File, job.Response, job.Cache:
 	default:
 		w.State = w.StateOf(w.Status)
-		w.Own = c.model.hasCredentials() || g.cfg.Identity.Mode == "keys" // or no credentials are needed
+		w.Own = c.model.SendsCredentials() || g.cfg.Identity.Mode == "keys" // or no credentials are needed
 		w.Beta = strings.Join(x.r.Header[x.wr.Traits().BetaHeader], ",")
 		if !x.wr.Traits().QueryIsForm {
 			w.Query = wires.WithoutKey(x.r.URL.RawQuery, x.secret)

@@ -161,7 +161,7 @@ func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path stri
 		defer func() { g.metrics.workCancels.WithLabelValues(cancelResult(status, err)).Inc() }()
 	}
 	k := g.catalog()
-	u, host := k.endpoints[w.Upstream], k.hosts[w.Upstream]
+	u := k.Endpoints[w.Upstream]
 	if u == nil {
 		return 0, a, errors.New("the job's upstream is no longer configured")
 	}
@@ -171,6 +171,7 @@ func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, cancelTime)
 	defer cancel()
+	host := u.Host
 	req := upstream.NewOutbound()
 	defer req.Free()
 	req.Host, req.Method, req.Path, req.Query = host, method, host.AppendPath(req.Path, path), host.Query(path, withoutStream(w.Query))
@@ -183,8 +184,8 @@ func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path stri
 	if api.BetaHeader != "" && w.Beta != "" {
 		req.AddHeader(api.BetaHeader, w.Beta)
 	}
-	if req.Credentials = u.credentials; u.Key != "" {
-		u.addKey(req, wr, path)
+	if req.Credentials = u.Credentials; u.Key != "" {
+		u.AddKey(req, wr, path)
 	}
 	status, data, err := upstream.Fetch(ctx, upstream.HTTP{}, req, answerLimit)
 	if status/100 == 2 {

@@ -171,7 +171,7 @@ func TestKeepAlive_ProviderIgnoresTheClamp(t *testing.T) {
 	t.Parallel()
 	p, g, say := slowProvider(t, "application/json", keepDefaults)
 	id := p.apply(1, clampAll(`"output_tokens":3`))
-	g.bounds.Store(g.catalog().models["sim-large"], false)
+	g.bounds.Store(g.catalog().ByName["sim-large"], false)
 	s := openStream(t, g, chatPath, chat("sim-large", "hello"))
 	say <- saidWhole(strings.Repeat("many words ", 500))
 	say <- ""

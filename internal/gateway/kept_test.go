@@ -24,9 +24,9 @@ func restrictLarge(kind, params string) string {
 
 // markFailing makes the gateway send requests for sim-large straight to its fallback.
 func markFailing(g *Gateway) {
-	m := g.catalog().models["sim-large"]
+	m := g.catalog().ByName["sim-large"]
 	for caller := range uint64(20) {
-		m.failover.trackers[m.failoverTarget()].CountFailure(time.Now(), failover.Source{caller + 1}, order.CauseFailing, false)
+		m.Tracker().CountFailure(time.Now(), failover.Source{caller + 1}, order.CauseFailing, false)
 	}
 }
 

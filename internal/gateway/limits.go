@@ -85,7 +85,7 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		if why := l.checkSpend(rl, r); why != nil {
 			x.release()
 			c.retryAfter = 0
-			return why, c.model.fallbackFor(r)
+			return why, c.model.FallbackFor(r)
 		}
 	}
 	var share int64
@@ -103,7 +103,7 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		if why := l.refuseLargePrompt(rl, rule); why != nil {
 			x.release()
 			c.retryAfter = 0 // waiting does not help
-			return why, c.model.fallbackFor(rule)
+			return why, c.model.FallbackFor(rule)
 		}
 		wait := no.Wait
 		queues, places := rule.Correction.Params.OnExceed == "queue", rule.Correction.Params.Metric == "concurrent"
@@ -161,7 +161,7 @@ func (l *limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no lim
 	if input := l.promptNeeds(rule); input > 0 && detail == "" {
 		detail = refusal.Detail(rule.Correction) + " This request has about " + strconv.FormatInt(input, 10) + " input tokens."
 	}
-	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: detail}, c.model.fallbackFor(rule)
+	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: detail}, c.model.FallbackFor(rule)
 }
 
 // promptNeeds returns how much of a limit has to be left for the request's prompt.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/lineage"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -37,7 +38,7 @@ func (se *sessionStage) readSessions(q *correction.Request) {
 
 // noteSessions reports the call's sessions. Those of refused calls count, too: a session that a
 // stopped one has started may start further ones.
-func (se *sessionStage) noteSessions(c *call, m *model) {
+func (se *sessionStage) noteSessions(c *call, m *catalog.Model) {
 	x := se.x
 	for _, l := range se.links {
 		s := order.SessionLink{Org: c.req.Org, ID: l.ID, Parent: l.Parent, Key: c.req.Key}

@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/upstream"
@@ -37,16 +38,16 @@ type call struct {
 	req    correction.Request
 	left   *correction.Request // req without what was removed from the request; nil: nothing was; see asSent
 	caller *identity.Caller
-	model  *model
-	others []*model    // other models that the body lets the provider use: decided as well
-	kept   effect.Kept // the models that it has left in failovers, whose restrictions still apply
+	model  *catalog.Model
+	others []*catalog.Model // other models that the body lets the provider use: decided as well
+	kept   effect.Kept      // the models that it has left in failovers, whose restrictions still apply
 	wire   wire.Wire
 	route  wire.Route
 	can    upstream.Capabilities // of its transport
 	sent   bool                  // a provider may have received the request; only the call's goroutine uses it
 
-	providerChooses bool     // the caller lets the provider choose a fallback; see providerchoice.go
-	choices         []*model // what the provider may choose from; empty if the gateway removes that option
+	providerChooses bool             // the caller lets the provider choose a fallback; see providerchoice.go
+	choices         []*catalog.Model // what the provider may choose from; empty if the gateway removes that option
 
 	userAgent string // of the client, which decides how a stream is ended
 
@@ -60,7 +61,7 @@ type call struct {
 	usageWait atomic.Int64 // nanoseconds for which the stream is read on if its client leaves now; see chooseUsageWait
 
 	began time.Time
-	asked *model // the model that the caller asked for; nil: not decided
+	asked *catalog.Model // the model that the caller asked for; nil: not decided
 
 	out   sync.Mutex      // held while events are written
 	sink  ender           // under out: through which a sweep may write the end of the stream; nil if it may not

@@ -124,8 +124,8 @@ func (w *memoryWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 // provider itself.
 func serveThrough(t *testing.T, g *Gateway, transport upstream.Transport) *Gateway {
 	t.Helper()
-	for _, host := range g.catalog().hosts {
-		host.DialContext = func(context.Context, string, string) (net.Conn, error) {
+	for _, e := range g.catalog().Endpoints {
+		e.Host.DialContext = func(context.Context, string, string) (net.Conn, error) {
 			t.Error("the gateway bypassed its transport")
 			return nil, io.ErrClosedPipe
 		}

@@ -143,7 +143,7 @@ func (x *exchange) observeGenAI(c *call) {
 	if c.asked == nil || labels.Operation == "" {
 		return
 	}
-	labels.Model = c.asked.as
+	labels.Model = c.asked.CountsAs
 	x.g.metrics.genai.Observe(&genai.Call{Labels: labels, Timing: x.timing, Ended: time.Since(c.began),
 		Input: x.tally.usage.Input, Output: x.tally.usage.Output})
 }

@@ -6,10 +6,12 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
+	"andon/internal/wire/wires"
 )
 
 // Some answers of a provider show that this gateway is configured wrongly: the provider refuses
@@ -24,14 +26,14 @@ const codeKeyRefused = "upstream_key_refused"
 func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
-	case c.model.isDeniedToCaller(resp):
+	case isDeniedToCaller(c.model, resp):
 		return nil
-	case x.ownKey(c) && c.model.lacksGoogleRole(resp.StatusCode, body):
+	case x.ownKey(c) && lacksGoogleRole(c.model, resp.StatusCode, body):
 		code = codeKeyRefused
 		detail = "The provider does not allow this gateway's own account to use the model (status 403). Ask the gateway's operator to grant that permission."
 		wrong := "denies this gateway's account the permission " + string(predictPermission.Find(body)) + ", which is part of the role roles/aiplatform.user"
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
-	case c.model.from.credentials != nil && upstream.RejectsKey(resp.StatusCode, body) && !x.isSafetyBlock(body):
+	case c.model.Endpoint.Credentials != nil && upstream.RejectsKey(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		wrong := "rejects this gateway's cloud credentials"
 		detail = "The provider rejected this gateway's own cloud credentials (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to check them and their permissions."
@@ -39,7 +41,7 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 			wrong += " as expired"
 			detail = "This gateway's own cloud credentials for the provider have expired. If this continues, ask the gateway's operator to renew them."
 		}
-		if name := resp.Header.Get("X-Amzn-Errortype"); c.model.from.Auth.Type == settings.AuthAWS && !strings.HasPrefix(name, "AccessDenied") {
+		if name := resp.Header.Get("X-Amzn-Errortype"); c.model.Endpoint.Auth.Type == settings.AuthAWS && !strings.HasPrefix(name, "AccessDenied") {
 			body = []byte(name) // A message about a signature can quote the session token.
 		}
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
@@ -47,7 +49,7 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 		code = codeKeyRefused
 		detail = "The provider rejected this gateway's own API key (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to correct that key."
 		wrong := "rejects this gateway's API key"
-		if c.model.key == "" {
+		if c.model.Endpoint.Key == "" {
 			wrong = "requires an API key, but none is configured"
 		}
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
@@ -67,21 +69,19 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 
 // tellOperator reports what is wrong with the configuration of the provider that was asked.
 func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer string) {
-	if c.model.key != "" {
-		answer = strings.ReplaceAll(answer, bareKey(c.model.key), "[redacted]")
-	}
+	answer = c.model.Endpoint.RedactKey(answer)
 	x.g.log.Warn("upstream "+wrong, "request", x.id, "upstream", c.model.Upstream, "status", resp.StatusCode, "answer", refusal.Printable(answer))
 	text := "upstream " + c.model.Upstream + " " + wrong + " (status " + strconv.Itoa(resp.StatusCode) + ")"
-	if was := c.model.from.wrong.Swap(&text); was == nil || *was != text {
+	if c.model.Endpoint.NoteMistake(text) {
 		x.g.agent.Announce()
 	}
 }
 
 // clearMisconfigured takes back what tellOperator and reportUnreachable have reported, since the provider has answered a call.
 func (x *exchange) clearMisconfigured(c *call, resp *http.Response) {
-	c.model.from.unreachable.Clear()
-	if from := c.model.from; from.wrong.Load() != nil && answered(resp) && !x.webPage(resp) {
-		from.wrong.Store(nil)
+	c.model.Endpoint.Unreachable.Clear()
+	if e := c.model.Endpoint; e.HasMistake() && answered(resp) && !x.webPage(resp) {
+		e.ClearMistake()
 		x.g.agent.Announce()
 	}
 }
@@ -89,7 +89,7 @@ func (x *exchange) clearMisconfigured(c *call, resp *http.Response) {
 // ownKey reports whether the provider got this gateway's credential, or none, and not one of the
 // caller.
 func (x *exchange) ownKey(c *call) bool {
-	return c.model.hasCredentials() || x.g.cfg.Identity.Mode == "keys"
+	return c.model.SendsCredentials() || x.g.cfg.Identity.Mode == "keys"
 }
 
 // isSafetyBlock reports whether an error says that the provider has blocked the request for safety. Several
@@ -103,16 +103,6 @@ var (
 	deniedEndpoint = regexp.MustCompile(`/endpoints/[0-9]+\b`)
 )
 
-// lacksGoogleRole reports whether Vertex AI denies calls to the model itself. It ends that error with "or it may not
-// exist", as it does for a stored object that the caller has named, so the permission and the resource decide.
-func (m *model) lacksGoogleRole(status int, body []byte) bool {
-	if status != http.StatusForbidden || !predictPermission.Match(body) {
-		return false
-	}
-	isCallersEndpoint := deniedEndpoint.Match(body) && !m.isConfiguredID(m.UpstreamModel)
-	return !isCallersEndpoint
-}
-
 // webPage reports whether an answer is a web page where the API has none.
 func (x *exchange) webPage(resp *http.Response) bool {
 	const page = "text/html"
@@ -123,20 +113,19 @@ func (x *exchange) webPage(resp *http.Response) bool {
 	return x.rt.Op != wire.OpFile && x.rt.Op != wire.OpStored && x.rt.Op != wire.OpAccount // which may return a stored file
 }
 
-// misconfigured returns what the operator has been told about providers; "" if they work.
-func (k *catalog) misconfigured() string {
-	var names, all []string
-	for _, u := range k.settings.Upstreams {
-		if text := k.endpoints[u.Name].wrong.Load(); text != nil {
-			names, all = append(names, u.Name), append(all, *text)
-		}
+// lacksGoogleRole reports whether Vertex AI denies calls to the model itself. It ends that error with "or it may not
+// exist", as it does for a stored object that the caller has named, so the permission and the resource decide.
+func lacksGoogleRole(m *catalog.Model, status int, body []byte) bool {
+	if status != http.StatusForbidden || !predictPermission.Match(body) {
+		return false
 	}
-	if len(all) == 0 {
-		return ""
-	}
-	lead := ""
-	if len(all) > 1 { // The names come first, because andon status shortens long texts.
-		lead = "the upstreams " + strings.Join(names, ", ") + " do not work: "
-	}
-	return lead + strings.Join(all, "; ") + ". Correct the configuration, then run: andon config reload"
+	isCallersEndpoint := deniedEndpoint.Match(body) && !m.IsConfiguredID(m.UpstreamModel)
+	return !isCallersEndpoint
+}
+
+// isDeniedToCaller reports whether Bedrock denies access to a model ID that the caller chose, which says nothing about
+// the gateway's credentials. That can be told only for signed requests, because a bad API key gets the same exception.
+func isDeniedToCaller(m *catalog.Model, resp *http.Response) bool {
+	return m.Wire == wires.Bedrock && m.Endpoint.Credentials != nil &&
+		strings.HasPrefix(resp.Header.Get("X-Amzn-Errortype"), "AccessDenied") && !m.IsConfiguredID(m.UpstreamModel)
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -98,16 +99,16 @@ func (x *exchange) scheme() string {
 
 // notBeside explains why a request to m cannot name this model: names in the body are sent to
 // the provider unchanged.
-func (x *exchange) notBeside(m *model, name string) *wire.Problem {
+func (x *exchange) notBeside(m *catalog.Model, name string) *wire.Problem {
 	p, o := unknownModel(name), x.findModel(name)
-	if o == nil || !o.serves(x.wr.Name()) {
+	if o == nil || !o.Serves(x.wr.Name()) {
 		return p
 	}
 	quoted := strconv.Quote(refusal.Printable(name))
 	switch {
 	case o.Upstream == m.Upstream:
 		p.Detail = "The provider knows the model " + quoted + " as " + strconv.Quote(o.UpstreamModel) + ". Use that name, because the gateway does not translate model names in this kind of request."
-	case m.account:
+	case m.IsAccount:
 		p.Detail = "The model " + quoted + " cannot be used here, because this gateway sends files, batches and other account requests to a different provider. " +
 			"Use another model, or ask the gateway's operator to make its provider the first upstream with `account: pass`."
 	default:

@@ -181,7 +181,7 @@ func (ss *signalStage) observeEnd(c *call) {
 	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[x.outcome.class], Request: x.id,
 		ToolCalls: x.tally.toolCalls(), Session: ss.session}
 	if x.outcome.isRefusal() {
-		ended.Model = c.asked.as // not the last fallback that was tried
+		ended.Model = c.asked.CountsAs // not the last fallback that was tried
 	}
 	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
 		prompt := x.estimateInput(c)

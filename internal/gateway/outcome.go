@@ -153,7 +153,7 @@ func (o *outcome) classify(c *call) {
 	switch o.class = results[o.result].class; {
 	case o.failure != "" && o.result == resultClientGone:
 		o.class = record.Failed
-	case o.result == resultOK && c.model != nil && !c.model.same(c.asked):
+	case o.result == resultOK && c.model != nil && !c.model.IsSame(c.asked):
 		o.class = record.Fallback
 	}
 }

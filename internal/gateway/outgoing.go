@@ -2,34 +2,12 @@ package gateway
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/netproxy"
 	"andon/internal/wire"
 )
-
-// newCatalogWithProxies is newCatalog for real providers: each host gets the proxy that the environment selects.
-func (g *Gateway) newCatalogWithProxies(cfg *Config, before *catalog) (*catalog, error) {
-	k, err := g.newCatalog(cfg, before)
-	if err != nil {
-		return nil, err
-	}
-	for _, u := range k.settings.Upstreams {
-		host := k.hosts[u.Name]
-		if before != nil && before.hosts[u.Name] == host {
-			continue // It is in use, and has its proxy already.
-		}
-		if host.Proxy, err = netproxy.For(u.BaseURL); err != nil {
-			return nil, fmt.Errorf("cannot set up the proxy for upstream %s: %w", u.Name, err)
-		}
-		if host.Proxy != nil {
-			g.log.Info("requests to this upstream go through a proxy", "upstream", u.Name, "proxy", host.Proxy.String())
-		}
-	}
-	return k, nil
-}
 
 // answerUnreachable answers a call whose provider sent no valid response. detail describes that, if the provider may
 // have received the request. It returns what forward returns.
@@ -65,7 +43,7 @@ func (x *exchange) answerUnreachable(c *call, err error, detail string) bool {
 func (x *exchange) answerWithoutCredentials(c *call, err error) bool {
 	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
 	text := "upstream " + c.model.Upstream + " has no valid cloud credentials (the gateway's log has the cause)"
-	if was := c.model.from.wrong.Swap(&text); was == nil || *was != text {
+	if c.model.Endpoint.NoteMistake(text) {
 		x.g.agent.Announce()
 	}
 	x.tally.unused = true

@@ -64,7 +64,7 @@ func TestOutgoing_RefusalOfAProxyIsNotBlamedOnTheKey(t *testing.T) {
 	if a.status != 502 || !strings.Contains(a.body, "upstream_proxy_failed") || !strings.Contains(a.body, proxy.URL) || strings.Contains(a.body, "password") {
 		t.Errorf("status %d, body %s", a.status, a.body)
 	}
-	if notice := g.catalog().misconfigured(); notice != "" {
+	if notice := g.catalog().DescribeMisconfigured(); notice != "" {
 		t.Errorf("The operator is told: %s", notice)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/http"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -15,7 +16,7 @@ import (
 
 // capRetry says how a request is sent again after its maximum was refused.
 type capRetry struct {
-	model  *model
+	model  *catalog.Model
 	tokens int64 // the largest maximum to add; 0: add none, because the model's context limits the response
 	named  bool  // the provider has named tokens as its cap
 }

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"strings"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
-	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -35,19 +35,9 @@ func (x *exchange) noteUnknown(code, name string) string {
 	return x.unknown.name
 }
 
-// unconfiguredModel returns a model that is not in the configuration. from is nil if no provider is called.
-func (k *catalog) unconfiguredModel(name string, from *endpoint) *model {
-	if from == nil {
-		from = &endpoint{Upstream: settings.Upstream{Wire: "all"}}
-	}
-	m := newModel(settings.Model{Name: name, Upstream: from.Name}, from)
-	m.host, m.catalog, m.UpstreamModel = k.hosts[from.Name], k, ""
-	return m
-}
-
 // passThrough returns the model that takes a request which an enforcing gateway would answer with p. It returns
 // nil if the request is refused all the same.
-func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
+func (x *exchange) passThrough(c *call, p *wire.Problem) *catalog.Model {
 	name, needsAccount := "", false
 	switch known := x.findModel(x.env.Model); {
 	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == signedRequest().Code:
@@ -61,26 +51,26 @@ func (x *exchange) passThrough(c *call, p *wire.Problem) *model {
 		needsAccount = x.rt.ID != "" || x.rt.Upgrade || !substitutes(x.rt) && x.rt.Op != wire.OpEmbed
 		x.unknown = &unknownRequest{record.Unreadable, "(unreadable)"}
 	}
-	to := x.catalog.endpoints[x.g.cfg.Passthrough]
+	to := x.catalog.Endpoints[x.g.cfg.Passthrough]
 	if x.isBehindEnvoy() { // Envoy chooses the provider, and decides who may use its account.
-		to = noUpstream
-	} else if to == nil || needsAccount && !to.passesAccount(x.g.cfg.Identity.Mode) {
+		to = catalog.NoUpstream
+	} else if to == nil || needsAccount && !to.PassesAccount {
 		if to != nil && p.Code == "unknown_route" {
 			p.Detail = "This gateway does not know " + refusal.Printable(x.r.Method+" "+x.r.URL.EscapedPath()) + ", which may go to the provider's account. " + accountAdvice
 		}
 		return nil
 	}
-	m := x.catalog.unconfiguredModel(name, to)
+	m := x.catalog.NewUnconfigured(name, to)
 	c.others, x.job = nil, jobStage{x: x}
 	if w := wires.ByName(to.Wire); w != nil && x.rt.API == "" {
 		x.wr, c.wire = w, w // It decides how the provider's key is sent.
 	}
-	if !m.serves(x.wr.Name()) || !to.IsIn(x.callersLocation()) {
+	if !m.Serves(x.wr.Name()) || !to.IsIn(x.callersLocation()) {
 		return nil
 	}
 	if m.UpstreamModel = strings.Clone(x.env.Model); x.unknown.isUnread() {
 		x.env.Reset()
-		m.UpstreamModel, m.account, x.rt.Body, x.rt.Servers = "", true, wire.BodyAny, 0
+		m.UpstreamModel, m.IsAccount, x.rt.Body, x.rt.Servers = "", true, wire.BodyAny, 0
 		if p.Code == "content_type" && x.read() != nil { // The body was not read yet.
 			return nil
 		}

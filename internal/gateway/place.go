@@ -4,22 +4,23 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 )
 
 // place holds the models that were passed over for a call, after a stop, a filter's match, a
 // limit or a pin. The filters on those models still apply: they concern what callers of these
 // models write and receive, whichever model answers.
 type place struct {
-	of       []*model                 // the models that were passed over, in order
+	of       []*catalog.Model         // the models that were passed over, in order
 	sent     []*correction.Correction // filters that have sent the prompt to another model
 	released []*correction.Correction // filters for which a person has let the prompt pass
 	past     []*correction.Correction // filters that do not check the prompt again
 	refused  *reason                  // why the models in of did not answer; nil: a pin required another version
-	failed   *model                   // the first of them that a failover has left; nil: there was none
+	failed   *catalog.Model           // the first of them that a failover has left; nil: there was none
 }
 
 // take adds a model that is passed over.
-func (p *place) take(m *model) { p.of = append(p.of, m) }
+func (p *place) take(m *catalog.Model) { p.of = append(p.of, m) }
 
 // leave resets the place for a call that is decided from the start. What a person has released
 // stays.
@@ -40,7 +41,7 @@ func (p *place) filters(rl *ruleset, now correction.Span, req *correction.Reques
 	var of correction.Verdict
 	for _, m := range p.of {
 		q := *req
-		m.describe(&q)
+		m.Describe(&q)
 		rl.policy.Decide(&q, now, &of)
 		v.Join(&correction.Verdict{Filters: of.Filters, Temperature: -1})
 	}

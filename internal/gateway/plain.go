@@ -154,7 +154,7 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 		return why, false
 	}
 	if x.tally.unused && x.rewrite.change.Tally && bytes.Contains(a.body, []byte("stream_options")) {
-		x.g.silent.Store(c.model.host, nil) // so that it is sent without them
+		x.g.silent.Store(c.model.Endpoint.Host, nil) // so that it is sent without them
 		if !x.canRepeat(c) {
 			return &usageOptionRefused, false
 		}

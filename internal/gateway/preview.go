@@ -2,14 +2,18 @@ package gateway
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/slicesx"
+	"andon/internal/wire/instruct"
 	"andon/order"
 )
 
@@ -22,13 +26,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	}
 	k, lists := g.catalog(), g.listsNow()
 	now, _ := g.clock.Span()
-	beside := record.Beside{Models: k.evaluated, Channel: g.mostCapableChannel(), Unpriced: func(model, derivative string) bool {
-		m := k.models[derivative]
-		if m == nil {
-			m = k.models[model]
-		}
-		return m != nil && m.price == nil
-	}}
+	beside := record.Beside{Models: k.Evaluated, Channel: g.mostCapableChannel(), Unpriced: k.LacksPrice}
 	if rl := g.current.Load(); rl != nil {
 		beside.Policy = rl.policy
 	}
@@ -38,7 +36,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	}
 	out.Gateway, out.Pseudonyms = g.cfg.Name, g.pseudo.ID()+"+org" // earlier gateways count users without their orgs
 	if c.Params.Instruct != nil {
-		k.searchSystemPrompts(&c, out)
+		searchSystemPrompts(k, &c, out)
 	}
 	p, err := record.Alone(c, lists)
 	if err != nil {
@@ -84,5 +82,22 @@ func (g *Gateway) onPreviews(m bus.Msg) {
 	}
 	if data, err := follow.Encode(q.Answer(g.cfg.Name, g.preview)); err == nil {
 		m.Respond(data)
+	}
+}
+
+// searchSystemPrompts notes which of a correction's texts to replace occur in its models' recent system prompts.
+func searchSystemPrompts(k *catalog.Catalog, c *correction.Correction, out *order.Preview) {
+	for _, m := range k.Models {
+		if len(c.Scope.Models) > 0 && !slicesx.Overlap(c.Scope.Models, []string{m.CountsAs, m.Derivative}) {
+			continue
+		}
+		prompts, isComplete := m.Prompts.ListTexts()
+		out.Unsearched = out.Unsearched || !isComplete
+		for i, replacement := range c.Params.Instruct.Replace {
+			hasText := func(prompt []byte) bool { return instruct.Contains(prompt, replacement.Old) }
+			if !slices.Contains(out.Found, i) && slices.ContainsFunc(prompts, hasText) {
+				out.Found = append(out.Found, i)
+			}
+		}
 	}
 }

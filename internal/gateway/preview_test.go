@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/order"
@@ -255,7 +256,7 @@ func BenchmarkRemember(b *testing.B) {
 	ctx, cancel := context.WithCancel(b.Context())
 	done := make(chan struct{})
 	go func() { g.recorder.Run(ctx); close(done) }()
-	m := &model{Model: settings.Model{Name: "sim-large"}, as: "sim-large"}
+	m := &catalog.Model{Model: settings.Model{Name: "sim-large"}, CountsAs: "sim-large"}
 	x := newExchange()
 	x.g = g
 	c := &call{began: time.Now(), asked: m, model: m, req: correction.Request{Org: "acme", Key: "k-1", Users: []string{"u-1"}}}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/spend"
@@ -20,28 +21,28 @@ import (
 
 // pricing holds what the cost of an attempt depends on, besides its model and the usage in its response.
 type pricing struct {
-	asked      order.Breakdown // see spend.Tariff.Asked
-	hasOptions bool            // asked is not empty
-	stored     storedPrompt    // the earlier turns that the provider adds to the prompt
-	named      []*model        // the second models that the request names
-	headerTier string          // the service tier that the response's headers name
-	onlyEnd    bool            // the response was too large to read, except for its end
+	asked      order.Breakdown  // see spend.Tariff.Asked
+	hasOptions bool             // asked is not empty
+	stored     storedPrompt     // the earlier turns that the provider adds to the prompt
+	named      []*catalog.Model // the second models that the request names
+	headerTier string           // the service tier that the response's headers name
+	onlyEnd    bool             // the response was too large to read, except for its end
 }
 
 // tariff returns how the request is priced if m serves it. m may be nil.
-func (x *exchange) tariff(m *model) spend.Tariff {
+func (x *exchange) tariff(m *catalog.Model) spend.Tariff {
 	t := spend.Tariff{Basis: spend.BasisOf(x.rt.Op)}
 	if m == nil {
 		return t
 	}
 	p := &x.limits.pricing
-	t.Price = m.price
+	t.Price = m.EffectivePrice
 	t.Models = m
 	if p.hasOptions {
 		t.Asked = &p.asked
 	}
 	for _, other := range p.named {
-		price := cmp.Or(other.price, &spend.AssumedSecondModel)
+		price := cmp.Or(other.EffectivePrice, &spend.AssumedSecondModel)
 		if t.Second == nil || price.OutputPerM > t.Second.OutputPerM {
 			t.Second = price
 		}
@@ -109,7 +110,7 @@ func (x *exchange) completeUsage() wire.Usage {
 	p, m := &x.limits.pricing, x.call.model
 	u.Tier = cmp.Or(u.Tier, p.headerTier)
 	asked := p.asked
-	if pricetable.SearchesUnasked(m.price, m.UpstreamModel) {
+	if pricetable.SearchesUnasked(m.EffectivePrice, m.UpstreamModel) {
 		asked.Searches = 1
 	}
 	if wire.SearchesUnreported(x.rt, &asked, m.UpstreamModel, x.tally.parsed.ToolCalls) {
@@ -134,51 +135,16 @@ func (x *exchange) lacksFinalUsage() bool {
 	return x.tally.usage.Input == 0 || x.env.Stream && x.tally.parsed.Status == ""
 }
 
-// FindPrice implements spend.PriceFinder. It prefers a model of m's own upstream.
-func (m *model) FindPrice(name string) *order.Price {
-	if m.catalog == nil {
-		return nil
-	}
-	for _, other := range m.catalog.hosted {
-		if other.Upstream == m.Upstream && other.UpstreamModel == name {
-			return other.price
-		}
-	}
-	if other := m.catalog.resolve(name); other != nil {
-		return other.price
-	}
-	return nil
-}
-
-// findTariff returns the current prices for a recorded request. The derivative counts if it is configured.
+// findTariff returns the current prices for a recorded request.
 func (g *Gateway) findTariff(name, derivative, version string) spend.Tariff {
-	k := g.catalog()
-	m := cmp.Or(k.models[derivative], k.models[name])
-	if m == nil {
-		return spend.Tariff{}
-	}
-	if version != "" && version != m.Version {
-		m = cmp.Or(m.findVersion(version), m)
-	}
-	return spend.Tariff{Price: m.price, Models: m}
-}
-
-// findVersion returns a configured model at a listed version or a dated snapshot, or nil.
-func (m *model) findVersion(version string) *model {
-	if listed := m.pinned(version); listed != nil {
-		return listed
-	}
-	if named := m.catalog.resolve(version); named != nil && named.as == m.as {
-		return named
-	}
-	return nil
+	return g.catalog().FindTariff(name, derivative, version)
 }
 
 // findUnpricedOptions returns the options and the second models of the request that have no price if m serves it.
-func (x *exchange) findUnpricedOptions(m *model) []order.UnpricedOption {
+func (x *exchange) findUnpricedOptions(m *catalog.Model) []order.UnpricedOption {
 	unpriced := x.tariff(m).FindUnpricedOptions()
 	for _, other := range x.limits.pricing.named {
-		if other.price == nil {
+		if other.EffectivePrice == nil {
 			unpriced = append(unpriced, spend.NameSecondModel(other.Name))
 		}
 	}
@@ -195,8 +161,8 @@ func refuseUnpricedOptions(rl *ruleset, r *correction.Rule, model string, unpric
 }
 
 // reportAssumedRates counts a response that was charged at an assumed rate, and logs the first for each missing setting.
-func (x *exchange) reportAssumedRates(m *model) {
-	if m == nil || m.price == nil || x.rt.Answers {
+func (x *exchange) reportAssumedRates(m *catalog.Model) {
+	if m == nil || m.EffectivePrice == nil || x.rt.Answers {
 		return
 	}
 	u := x.completeUsage()

@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
@@ -41,7 +41,7 @@ type probes struct {
 
 	mu       sync.Mutex
 	provider *probing.Server
-	of       *catalog // the gateway's catalog, from which that of sinks was made
+	of       *catalog.Catalog // the gateway's catalog, from which that of sinks was made
 	runs     probing.Recent[*Gateway]
 	made     uint64 // sandboxes so far
 }
@@ -82,43 +82,17 @@ func (p *probes) newSandbox() *Gateway {
 
 // simulate gives a sandbox the models of a catalog, all served by the simulated provider. Classifiers are
 // part of the ruleset, so filters ask them as for any call.
-func (p *probes) simulate(s *Gateway, k *catalog) error {
-	cfg := Config{Gateway: k.settings, Prices: k.prices}
-	cfg.Detectors, cfg.Upstreams, cfg.Models = nil, nil, slices.Clone(cfg.Models)
-	for _, u := range k.settings.Upstreams {
-		account := "refuse"
-		if k.endpoints[u.Name].passesAccount(p.g.cfg.Identity.Mode) {
-			account = "pass"
-		}
-		// Each server gets a port of its own, so that the same entries count as one model as in the real catalog.
-		isSameServer := func(o settings.Upstream) bool { return upstream.Server(o.BaseURL) == upstream.Server(u.BaseURL) }
-		address := probing.ProviderURL + ":" + strconv.Itoa(1024+slices.IndexFunc(k.settings.Upstreams, isSameServer))
-		cfg.Upstreams = append(cfg.Upstreams, settings.Upstream{Name: u.Name, Wire: u.Wire, Server: u.ServerName(), BaseURL: address, Key: "simulated", Account: account,
-			Project: u.Project, Location: u.Location}) // without Auth, so that a probe never fetches cloud credentials
-	}
-	// Envoy or LiteLLM sends the requests for a model without an upstream. No configured upstream can have this name.
-	elsewhere := settings.Upstream{Name: "(elsewhere)", Wire: "all", BaseURL: probing.ProviderURL + ":1023", Key: "simulated", Account: "refuse"}
-	for i, m := range cfg.Models {
-		if m.Upstream == "" {
-			cfg.Models[i].Upstream = elsewhere.Name
-			if !slices.ContainsFunc(cfg.Upstreams, func(u settings.Upstream) bool { return u.Name == elsewhere.Name }) {
-				cfg.Upstreams = append(cfg.Upstreams, elsewhere)
-			}
-		} else if m.UpstreamModel == "" && k.endpoints[m.Upstream].azure { // see newModel
-			cfg.Models[i].UpstreamModel = m.Name
-		}
-	}
-	next, err := s.newCatalog(&cfg, s.catalog())
+func (p *probes) simulate(s *Gateway, k *catalog.Catalog) error {
+	before := s.catalog()
+	next, err := s.buildCatalog(k.Simulate(probing.ProviderURL), before)
 	if err != nil {
 		return err
 	}
 	if p.provider == nil {
 		p.provider = probing.NewProvider()
 	}
-	for name, h := range next.hosts {
-		if before := s.catalog(); before == nil || before.hosts[name] != h {
-			h.DialContext = p.provider.Dial
-		}
+	for _, e := range next.ListEndpointsNotIn(before) {
+		e.Host.DialContext = p.provider.Dial
 	}
 	s.offer.Store(next)
 	return nil

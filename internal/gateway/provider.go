@@ -3,53 +3,15 @@ package gateway
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/head"
-	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
-	"andon/internal/gateway/warning"
 	"andon/internal/wire"
 )
-
-// endpoint is a configured upstream, with its key in the form that is sent.
-type endpoint struct {
-	settings.Upstream
-	account     upstream.Account       // what the operator, and not a caller, chooses there
-	bearer      string                 // the key as the value of an Authorization header
-	credentials upstream.Credentials   // nil: it has no auth setting
-	azure       bool                   // its address is one of Azure's
-	isAWS       bool                   // its address is one of AWS's
-	mayBeAzure  bool                   // or calls to it may be Azure's
-	servers     wire.ServerSet         // the self-hosted servers that it may be
-	wrong       atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
-	unreachable warning.Recent         // set if the last attempt to connect to it has failed
-}
-
-// noUpstream is the endpoint of models that only another gateway can reach. Such a model has no host.
-var noUpstream = &endpoint{Upstream: settings.Upstream{Wire: "all"}}
-
-func newEndpoint(u settings.Upstream) (*endpoint, error) {
-	base, err := url.Parse(u.BaseURL)
-	if err != nil {
-		return nil, fmt.Errorf("base_url is invalid: %w", err)
-	}
-	p := &endpoint{Upstream: u, azure: ofAzure(base.Hostname()), isAWS: upstream.IsAWS(u.BaseURL), servers: u.Servers()}
-	p.KeyHeader = http.CanonicalHeaderKey(u.KeyHeader)
-	return p, p.settleKey()
-}
-
-// passesAccount reports whether callers may use routes that go to the provider's account and
-// not to a model. mode is how callers are identified.
-func (u *endpoint) passesAccount(mode string) bool {
-	return u.Account == "pass" || u.Account == "" && !u.HasCredentials() && mode != "keys"
-}
 
 // Reasons that are the provider's fault, not a correction's.
 var (
@@ -140,7 +102,7 @@ func (p *providerStage) Attach(body upstream.Body, waited bool) error {
 // jobs have a timeout of their own, beginTime.
 func (p *providerStage) startResponseTimer(c *call) {
 	p.stopResponseTimer()
-	if within := c.model.from.AnswerWithin; within > 0 && !c.model.account {
+	if within := c.model.Endpoint.AnswerWithin; within > 0 && !c.model.IsAccount {
 		p.timer = time.AfterFunc(within, func() {
 			if w, ok := c.mark(cut, &answerLate); ok {
 				w.wake()

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/wire/conversation"
 )
 
@@ -14,19 +15,19 @@ import (
 
 // acceptProviderChoice reports whether a name in the request's list of other models is that option. It then notes the
 // models that the provider may choose from.
-func (x *exchange) acceptProviderChoice(c *call, asked *model, name string) bool {
-	if name != conversation.DefaultFallbacks || c.providerChooses || !c.can.Rewrite || x.catalog.names[name] != nil {
+func (x *exchange) acceptProviderChoice(c *call, asked *catalog.Model, name string) bool {
+	if name != conversation.DefaultFallbacks || c.providerChooses || !c.can.Rewrite || x.catalog.HasName(name) {
 		return false
 	}
 	if !x.asConversation(x.body).HasDefaultFallbacks() {
 		return false
 	}
 	c.providerChooses = true
-	for _, m := range x.catalog.hosted {
+	for _, m := range x.catalog.Hosted {
 		// The provider also has the models that this gateway buys from other sellers.
-		isClaude := strings.Contains(strings.ToLower(m.UpstreamModel+" "+m.as), "claude")
-		if m.from.BaseURL == asked.from.BaseURL || isClaude {
-			c.choices = append(c.choices, m.configuredVersions()...)
+		isClaude := strings.Contains(strings.ToLower(m.UpstreamModel+" "+m.CountsAs), "claude")
+		if m.Endpoint.BaseURL == asked.Endpoint.BaseURL || isClaude {
+			c.choices = append(c.choices, m.ListConfigured()...)
 		}
 	}
 	return true
@@ -38,9 +39,9 @@ func (x *exchange) decideProviderChoice(c *call, rl *ruleset, now correction.Spa
 		return
 	}
 	own := listRestrictions(&x.verdict)
-	isRestricted := func(m *model) bool {
+	isRestricted := func(m *catalog.Model) bool {
 		q := c.req
-		m.describe(&q)
+		m.Describe(&q)
 		var v correction.Verdict
 		rl.policy.Decide(&q, now, &v)
 		isNew := func(r *correction.Rule) bool { return !slices.Contains(own, r) }

@@ -26,13 +26,13 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	x.under = rl
 	rl.policy.Decide(&c.req, now, &x.verdict)
 	c.kept.Join(rl.policy, &c.req, now, &x.verdict)
-	world := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now, Stale: x.g.isStale(mono)}
+	world := effect.World{Policy: rl.policy, Models: x.catalog.Evaluated, Now: now, Stale: x.g.isStale(mono)}
 	step := world.Next(route, &x.verdict)
 	if step.Kind == effect.Refuse {
 		return &reason{ruleset: rl, refused: slices.Clone(step.Refused), detail: needed(&x.env, step.Refused)}, step.Fallback
 	}
 	if step.Pin != nil {
-		if p := c.model.pinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
+		if p := c.model.AtPinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
 			// The request may be unable to reach that version.
 			if !x.reaches(p) {
 				return &reason{ruleset: rl, refused: []*correction.Rule{step.Pin}}, ""
@@ -96,7 +96,7 @@ func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *co
 			q = *c.asSent()
 		}
 		q.Live = live
-		o.describe(&q)
+		o.Describe(&q)
 		rl.policy.Decide(&q, now, &v)
 		if live {
 			c.spare(rl, &q, &v)

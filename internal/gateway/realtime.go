@@ -15,6 +15,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -104,7 +105,7 @@ func token(values []string, want string) bool {
 // gateway: calls over WebRTC or SIP, and secrets that open sessions with the provider
 // directly. It allows them if the configuration allows requests to the provider's account.
 func (x *exchange) around() *wire.Problem {
-	if !x.past() || x.catalog.accounts[x.wr.Name()] != nil {
+	if !x.past() || x.catalog.Accounts[x.wr.Name()] != nil {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Endpoint not allowed",
@@ -257,14 +258,14 @@ const headBytes = 64 << 10 // of an answer that does not open a session
 
 // protocols returns the subprotocols that are forwarded: without keys of this gateway and, if
 // callers share the provider's account, without the caller's organization and project.
-func (x *exchange) protocols(m *model) (on []string) {
+func (x *exchange) protocols(m *catalog.Model) (on []string) {
 	for _, v := range x.r.Header["Sec-Websocket-Protocol"] {
 		for p := range strings.SplitSeq(v, ",") {
 			p = strings.TrimSpace(p)
 			switch {
 			case p == "" || x.secret != "" && strings.Contains(p, x.secret):
-			case strings.HasPrefix(p, identity.KeyProtocol) && (m.hasCredentials() || x.g.cfg.Identity.Mode == "keys"):
-			case m.from.account.IsShared && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
+			case strings.HasPrefix(p, identity.KeyProtocol) && (m.SendsCredentials() || x.g.cfg.Identity.Mode == "keys"):
+			case m.Endpoint.AccountRules.IsShared && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
 			default:
 				on = append(on, p)
 			}

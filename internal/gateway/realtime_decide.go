@@ -10,6 +10,7 @@ import (
 	"github.com/coder/websocket"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -54,7 +55,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 		s.x.recordDecision(c, order.ActionClamped, s.redacted)
 	}
 	s.x.restoration.clientEvent(s, data)
-	c.asked.prompts.Note(s.x.rt.API, data, e.System)
+	c.asked.Prompts.Note(s.x.rt.API, data, e.System)
 	if c.state.Load() == running {
 		s.note(e)
 	}
@@ -62,7 +63,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 }
 
 // admit decides the event. It starts again if a new order comes into force meanwhile.
-func (s *socket) admit(data []byte, others []*model) ([]byte, *wire.Problem) {
+func (s *socket) admit(data []byte, others []*catalog.Model) ([]byte, *wire.Problem) {
 	x := s.x
 	for range maxRestarts {
 		rl := x.g.current.Load()
@@ -94,7 +95,7 @@ type sessionState struct {
 	session, turn facts
 	features      correction.Features
 	tools         []string
-	others        []*model
+	others        []*catalog.Model
 }
 
 // revert restores the state after an event was refused. Since sweeps have not seen the
@@ -126,11 +127,11 @@ func (s *socket) problem(why *reason) *wire.Problem {
 
 // models returns the models that the event names in addition to the session's own. It refuses
 // an event that would change the session's model.
-func (s *socket) models(e *openai.ClientEvent) (others []*model, p *wire.Problem) {
+func (s *socket) models(e *openai.ClientEvent) (others []*catalog.Model, p *wire.Problem) {
 	k, m := s.x.catalog, s.c.model
-	if e.Model != "" && !m.account {
-		named := k.resolve(e.Model)
-		same := func(o *model) bool {
+	if e.Model != "" && !m.IsAccount {
+		named := k.Resolve(e.Model)
+		same := func(o *catalog.Model) bool {
 			return named.Name == o.Name && (named.UpstreamModel == o.UpstreamModel || named.Version == o.Version)
 		}
 		if named == nil || !same(m) && !same(s.c.asked) {
@@ -139,12 +140,12 @@ func (s *socket) models(e *openai.ClientEvent) (others []*model, p *wire.Problem
 		}
 	}
 	names := e.Others
-	if e.Model != "" && m.account {
+	if e.Model != "" && m.IsAccount {
 		names = append(names, e.Model)
 	}
 	for _, name := range names {
-		o := k.resolve(name)
-		if o == nil || !o.serves(s.x.wr.Name()) || o.Upstream != m.Upstream || o.UpstreamModel != name {
+		o := k.Resolve(name)
+		if o == nil || !o.Serves(s.x.wr.Name()) || o.Upstream != m.Upstream || o.UpstreamModel != name {
 			return nil, s.x.notBeside(m, name)
 		}
 		others = append(others, o)
@@ -154,7 +155,7 @@ func (s *socket) models(e *openai.ClientEvent) (others []*model, p *wire.Problem
 
 // judge decides on the event with what it adds, and on the session as it will be afterwards.
 // What the event adds is in the registry from here on, so that sweeps see it.
-func (s *socket) judge(rl *ruleset, data []byte, others []*model) *reason {
+func (s *socket) judge(rl *ruleset, data []byte, others []*catalog.Model) *reason {
 	x, c, e := s.x, s.c, &s.event
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -278,7 +279,7 @@ func (s *socket) sum(q *correction.Request, session, turn facts) {
 }
 
 // state updates the session's features, tools and models in the registry.
-func (s *socket) state(q *correction.Request, others []*model) {
+func (s *socket) state(q *correction.Request, others []*catalog.Model) {
 	g, c := s.x.g, s.c
 	g.live.remove(c)
 	c.req.Features, c.req.Tools, c.others = q.Features, q.Tools, others
@@ -379,7 +380,7 @@ func (s *socket) rewrite(data []byte) ([]byte, *wire.Problem) {
 	if t := v.Temperature; t >= 0 && e.TempAt.End > 0 {
 		ch.Temperature = t
 	}
-	if m := s.c.model; e.ModelAt.End > 0 && !m.account && e.Model != m.UpstreamModel {
+	if m := s.c.model; e.ModelAt.End > 0 && !m.IsAccount && e.Model != m.UpstreamModel {
 		ch.Model = m.UpstreamModel
 	}
 	if ch.Model == "" && unchanged(&ch) {

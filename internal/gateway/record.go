@@ -121,18 +121,18 @@ func (x *exchange) summarize(c *call) record.Call {
 		return r
 	}
 	r.Name = cmp.Or(r.Name, c.asked.Name)
-	c.asked.describe(&r.Request)
-	if m := c.model; m != nil && (!m.same(c.asked) || m.Version != c.asked.Version) {
-		r.Served, r.ServedVersion, r.ServedDerivative = m.as, m.Version, m.derivative
+	c.asked.Describe(&r.Request)
+	if m := c.model; m != nil && (!m.IsSame(c.asked) || m.Version != c.asked.Version) {
+		r.Served, r.ServedVersion, r.ServedDerivative = m.CountsAs, m.Version, m.Derivative
 	}
 	for _, o := range c.others {
-		r.Others = append(r.Others, o.as, o.Version)
-		if o.derivative != "" && r.OtherDerivatives == nil {
+		r.Others = append(r.Others, o.CountsAs, o.Version)
+		if o.Derivative != "" && r.OtherDerivatives == nil {
 			r.OtherDerivatives = make([]string, len(c.others))
 		}
 	}
 	for i := range r.OtherDerivatives {
-		r.OtherDerivatives[i] = c.others[i].derivative
+		r.OtherDerivatives[i] = c.others[i].Derivative
 	}
 	return r
 }

@@ -117,7 +117,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	if slices.ContainsFunc(why.refused, isQuiet) {
 		return g.describeQuietly(c, why)
 	}
-	offer := &g.catalog().settings
+	offer := &g.catalog().Settings
 	p := &wire.Problem{Status: why.status, Code: why.code, Detail: why.detail, RequestID: c.id, NoticeURL: offer.NoticeURL}
 	p.ErrorEventOnly = wires.StopsAtFailedResponse(c.userAgent)
 	if rl := why.ruleset; rl != nil {
@@ -215,7 +215,7 @@ func (r *reason) named(c *call) *correction.Rule {
 		return first
 	}
 	for _, rule := range r.refused {
-		if rule.Correction.Status() == first.Correction.Status() && c.model.fallbackFor(rule) == "" {
+		if rule.Correction.Status() == first.Correction.Status() && c.model.FallbackFor(rule) == "" {
 			return rule
 		}
 	}

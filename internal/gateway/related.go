@@ -73,11 +73,11 @@ func (g *Gateway) callerCorrections(q *correction.Request) (ids []string) {
 	now, _ := g.clock.Span()
 	asked := q.Model
 	var v correction.Verdict
-	for _, m := range g.catalog().order {
-		if asked != "" && m.as != asked {
+	for _, m := range g.catalog().Models {
+		if asked != "" && m.CountsAs != asked {
 			continue
 		}
-		m.describe(q)
+		m.Describe(q)
 		rl.policy.Decide(q, now, &v)
 		for _, r := range slices.Concat(v.Refused, v.Limits, v.Clamps, v.Guards, v.Filters, v.Pins, v.Instructions, v.Sessions) {
 			if c := r.Correction; c.Scope.NamesCallers() && !slices.Contains(ids, c.ID) {

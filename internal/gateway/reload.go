@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 )
 
 // Reload serves new calls by the providers, models and detectors of cfg, and refers refusals to
@@ -41,14 +42,14 @@ func (f Faults) Error() string {
 // to it.
 func (g *Gateway) reload(cfg *Config) error {
 	before := g.catalog()
-	next, err := g.newCatalogWithProxies(cfg, before)
+	next, err := g.newCatalog(cfg, before)
 	if err != nil {
 		return fmt.Errorf("cannot reload the gateway's configuration: %w", err)
 	}
 	was := g.current.Load()
 	if was != nil {
-		if f := append(lifted(was.policy, before, next), unfiltered(was.policy, before, next)...); len(f) > 0 {
-			return f
+		if faults := next.CheckReload(before, was.policy); len(faults) > 0 {
+			return Faults(faults)
 		}
 	}
 	g.offer.Store(next)
@@ -62,24 +63,10 @@ func (g *Gateway) reload(cfg *Config) error {
 		close(was.over)
 		g.sweep(&rl)
 	}
-	for name, h := range before.hosts {
-		if next.hosts[name] != h {
-			h.Retire() // running calls keep their connections
-		}
+	for _, e := range before.ListEndpointsNotIn(next) {
+		e.Host.Retire() // Running calls keep their connections.
 	}
 	return nil
-}
-
-// unfiltered returns an error for each correction whose classifier would no longer be there. All
-// calls in its scope would be refused.
-func unfiltered(policy *correction.Policy, before, next *catalog) (faults Faults) {
-	policy.Each(func(r *correction.Rule) bool {
-		if f := r.Filter(); f != nil && before.detectors[f.Detector] != nil && next.detectors[f.Detector] == nil {
-			faults = append(faults, correction.FieldError{Field: "detectors", Detail: fmt.Sprintf("correction %s filters with the detector %s, which the new configuration removes. Keep the detector, or lift %[1]s first", r.Correction.ID, f.Detector)})
-		}
-		return true
-	})
-	return faults
 }
 
 // withoutClassifiers returns a ruleset with those of its screens that use no classifier.
@@ -91,4 +78,30 @@ func (rl *ruleset) withoutClassifiers() *ruleset {
 		}
 	}
 	return &ruleset{screens: &screens{rules: kept}}
+}
+
+// catalog returns what new requests are offered. A running request has its own, in exchange.catalog.
+func (g *Gateway) catalog() *catalog.Catalog { return g.offer.Load() }
+
+// buildCatalog creates the catalog of a configuration that was checked. before is the one that it replaces, or nil.
+func (g *Gateway) buildCatalog(source *catalog.Source, before *catalog.Catalog) (*catalog.Catalog, error) {
+	builder := catalog.Builder{
+		Started:    &g.cfg.Gateway,
+		Simulator:  g.cfg.Simulator,
+		PromptRoom: &g.promptRoom,
+		Failovers:  g.failovers,
+		Monitors:   g.monitors,
+		Pseudonym:  g.pseudonymize,
+	}
+	return builder.Build(source, before)
+}
+
+// newCatalog is buildCatalog for real providers, which may be behind proxies.
+func (g *Gateway) newCatalog(cfg *Config, before *catalog.Catalog) (*catalog.Catalog, error) {
+	source := &catalog.Source{Settings: cfg.Gateway, Authorities: cfg.Authorities, Credentials: cfg.Credentials, Prices: cfg.Prices}
+	k, err := g.buildCatalog(source, before)
+	if err != nil {
+		return nil, err
+	}
+	return k, k.UseProxies(before, g.log)
 }

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -10,7 +9,6 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/record"
-	"andon/internal/gateway/settings"
 	"andon/internal/gateway/stage"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -101,7 +99,7 @@ func (rs *restorationStage) watch(c *call, rl *ruleset, returns []correction.Ret
 			d := stage.Detector{Filter: r.Rule.Correction.ID, Action: f.Action, Direction: f.Direction}
 			if sc := rl.screens.rules[r.Rule.Correction]; sc != nil && sc.err == nil && sc.rule.IsLocal() {
 				d.Patterns = rl.screens.guard([]*screen{sc})
-			} else if scorer := x.catalog.watchers[f.Detector]; scorer != nil {
+			} else if scorer := x.catalog.Watchers[f.Detector]; scorer != nil {
 				d.Classifier = scorer.At(f.Threshold)
 			}
 			all = append(all, d)
@@ -110,7 +108,7 @@ func (rs *restorationStage) watch(c *call, rl *ruleset, returns []correction.Ret
 			if !c.req.Generates && !c.req.Brings && x.rt.Op != wire.OpBatch {
 				break
 			}
-			d := stage.Detector{Name: name, Classifier: x.catalog.watchers[name]}
+			d := stage.Detector{Name: name, Classifier: x.catalog.Watchers[name]}
 			if d.Classifier != nil {
 				d.Direction = d.Classifier.Direction
 			}
@@ -195,18 +193,4 @@ func unproven(v *correction.Verdict) (rules []*correction.Rule) {
 		}
 	}
 	return rules
-}
-
-// newWatchers returns, for each detector, the monitor that scores the calls of stages. Direction and
-// threshold are those of the detector's own monitor.
-func (g *Gateway) newWatchers(k *catalog, list []settings.Detector) map[string]*monitor.Monitor {
-	all := map[string]*monitor.Monitor{}
-	for _, d := range list {
-		if d.Type == settings.Builtin {
-			d.Monitor.Direction = "" // A stage checks responses too, unlike the default monitor.
-		}
-		all[d.Name] = g.monitors.Unlisted(monitor.Config{Name: d.Name, Direction: cmp.Or(d.Monitor.Direction, "both"),
-			Threshold: cmp.Or(d.Monitor.Threshold.Value(), 0.5), Scorer: k.findScorer(&d)})
-	}
-	return all
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
 	"andon/order"
 )
@@ -17,10 +18,10 @@ import (
 //     before its caller received anything. So the caller gets the refusal or the fallback that
 //     is right now.
 //   - It is refused, and run returns.
-func (x *exchange) run(c *call, asked *model) {
+func (x *exchange) run(c *call, asked *catalog.Model) {
 	var r rounds
 	r.begin(x, c, asked)
-	defer func() { r.slot.free() }()
+	defer func() { r.slot.Free() }()
 	for r.next() {
 	}
 }
@@ -29,7 +30,7 @@ func (x *exchange) run(c *call, asked *model) {
 // of every waiting stream. Go halves a stack only if less than a quarter of it is in use.
 //
 //go:noinline
-func (r *rounds) begin(x *exchange, c *call, asked *model) {
+func (r *rounds) begin(x *exchange, c *call, asked *catalog.Model) {
 	*r = rounds{x: x, c: c, asked: asked, model: asked, route: c.newRoute()}
 }
 
@@ -37,13 +38,13 @@ func (r *rounds) begin(x *exchange, c *call, asked *model) {
 type rounds struct {
 	x        *exchange
 	c        *call
-	asked    *model
-	model    *model       // of the next round
-	from     string       // the name of asked while a fallback serves; else ""
-	slot     *slots       // of that fallback
-	under    *ruleset     // under which asked was decided
-	route    effect.Route // the way from asked to model
-	restarts int          // attempts that were ended; at most maxRestarts
+	asked    *catalog.Model
+	model    *catalog.Model // of the next round
+	from     string         // the name of asked while a fallback serves; else ""
+	slot     *catalog.Slots // of that fallback
+	under    *ruleset       // under which asked was decided
+	route    effect.Route   // the way from asked to model
+	restarts int            // attempts that were ended; at most maxRestarts
 }
 
 // next runs one round, and reports whether another has to follow.
@@ -123,7 +124,7 @@ func (r *rounds) register() {
 	x, c := r.x, r.c
 	c.model = r.model
 	c.kept = r.route.Kept
-	r.model.describe(&c.req)
+	r.model.Describe(&c.req)
 	c.req.Continues = x.sessions.goesOn(c)
 	c.told, c.sink = false, nil
 	x.answer.discard() // text withheld from an earlier attempt is dropped
@@ -232,7 +233,7 @@ func (r *rounds) startOver() bool {
 	if f := r.x.failover; f != nil {
 		f.moved, f.original = false, nil
 	}
-	r.slot.free()
+	r.slot.Free()
 	r.slot = nil
 	if r.c.state.Load() == running {
 		return true
@@ -244,17 +245,17 @@ func (r *rounds) startOver() bool {
 // fallBack turns to the named model, and reports whether that can take the call.
 func (r *rounds) fallBack(name string, why *reason) bool {
 	x := r.x
-	next := x.catalog.models[name]
+	next := x.catalog.ByName[name]
 	isFailover := name != "" && len(why.refused) == 0 // No correction has chosen this fallback.
 	move := r.route.FallBack
 	if isFailover {
 		move = r.route.FailOver
 	}
-	if !move(x.catalog.evaluated, name) {
+	if !move(x.catalog.Evaluated, name) {
 		return false
 	}
-	r.slot.free()
-	if r.slot = nil; !next.slots.take() {
+	r.slot.Free()
+	if r.slot = nil; !next.Slots.Take() {
 		x.g.metrics.full.Inc() // the refusal is the same as without a fallback
 		return false
 	}
@@ -263,7 +264,7 @@ func (r *rounds) fallBack(name string, why *reason) bool {
 	}
 	x.place.take(r.model)
 	x.place.refused = x.place.refused.and(why)
-	r.model, r.from, r.slot = next, r.asked.Name, next.slots
+	r.model, r.from, r.slot = next, r.asked.Name, next.Slots
 	return true
 }
 
@@ -278,7 +279,7 @@ func (r *rounds) refuse(why *reason) {
 			why = x.place.refused.and(why)
 		}
 		c.model = r.asked
-		r.asked.describe(&c.req)
+		r.asked.Describe(&c.req)
 	}
 	if why.upstream() {
 		x.failUpstream(c, why)

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/hold"
 	"andon/internal/gateway/refusal"
-	"andon/internal/lib/detect"
 	"andon/internal/wire"
 )
 
@@ -90,35 +88,11 @@ func (g *Gateway) newScreen(r *correction.Rule) *screen {
 	if sc.filter == nil {
 		sc.rule = filter.Rule{ID: id, Tools: r.DisabledFeatures() & wire.AllTools, ToolNames: r.DisabledTools(), Keep: r.KeptTools(), Action: filter.Cut}
 	} else if sc.filter.UsesFingerprint() {
-		sc.rule = filter.Rule{ID: id, Action: filterActions[sc.filter.Action], Prompt: g.blocked.Get(sc.filter.Fingerprint)}
-	} else if sc.rule, sc.err = g.catalog().look(id, sc.filter); sc.err != nil {
+		sc.rule = filter.Rule{ID: id, Action: filter.ActionOf(sc.filter), Prompt: g.blocked.Get(sc.filter.Fingerprint)}
+	} else if sc.rule, sc.err = g.catalog().CompileFilter(id, sc.filter); sc.err != nil {
 		g.log.Error("cannot set up a content filter, so all requests that it applies to are refused", "correction", id, "error", sc.err)
 	}
 	return sc
-}
-
-var filterActions = map[string]filter.Action{"block": filter.Block, "redact": filter.Redact, "cut": filter.Cut, "reroute": filter.Reroute, "hold": filter.Hold}
-
-// look compiles the filter of a correction.
-func (k *catalog) look(id string, f *correction.Filter) (filter.Rule, error) {
-	r := filter.Rule{ID: id, Action: filterActions[f.Action], Threshold: f.Threshold, FailOpen: f.OnError == "pass"}
-	if builtin := f.NamesBuiltin() && k.detectors[f.Detector] == nil; builtin || f.Detector == correction.DetectorPatterns {
-		var err error
-		if builtin {
-			r.Set = detect.Builtin(f.Detector).Set()
-		} else {
-			r.Set, err = detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
-		}
-		r.BufferCalls, r.Arguments = f.BuffersToolCalls(), f.Arguments
-		r.SkipText, r.SkipReasoning, r.SkipCalls = !f.Checks(correction.InText), !f.Checks(correction.InReasoning), !f.Checks(correction.InToolCalls)
-		return r, err
-	}
-	c := k.detectors[f.Detector]
-	if c == nil {
-		return r, fmt.Errorf("this gateway has no detector %q in gateway.detectors", f.Detector)
-	}
-	r.Classifier = c
-	return r, nil
 }
 
 // guards are the filters for a request or its answer. Those that hold a call for a person are
@@ -223,7 +197,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	if why := x.job.decideRequests(c, rl); why != nil {
 		return why, ""
 	}
-	if c.model.account && c.req.Brings && !c.req.Generates {
+	if c.model.IsAccount && c.req.Brings && !c.req.Generates {
 		ps.addProviderFilters(c, rl)
 	}
 	if why := ps.unallowed; why != nil && (!ps.interrupted || ruleOf(&x.verdict, why.refused[0].Correction.ID) == nil) {
@@ -300,12 +274,12 @@ func (ps *promptStage) addProviderFilters(c *call, rl *ruleset) {
 	x := ps.x
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
-	for _, m := range x.catalog.hosted {
+	for _, m := range x.catalog.Hosted {
 		if m.Upstream != c.model.Upstream {
 			continue
 		}
 		q := c.req
-		m.describe(&q)
+		m.Describe(&q)
 		rl.policy.Decide(&q, now, &v)
 		for _, r := range v.Filters {
 			if !slices.Contains(x.verdict.Filters, r) {
@@ -320,7 +294,7 @@ func (x *exchange) filterFallback(c *call, rule *correction.Rule, hit *filter.Hi
 	if hit.Action != filter.Reroute {
 		return ""
 	}
-	return new(c.model.facts()).RerouteBy(rule.Correction)
+	return new(c.model.Facts()).RerouteBy(rule.Correction)
 }
 
 // matchReason returns the reason for a filter's match. It does not quote the text.

@@ -213,7 +213,7 @@ func TestOllama_ListsItsModels(t *testing.T) {
 func TestOllama_StopCoversEverySpelling(t *testing.T) {
 	t.Parallel()
 	p, g, pr := startOllama(t)
-	names := g.catalog().modelNames()
+	names := g.catalog().ListNames()
 	if !slices.Contains(names[0].Aliases, "m:latest") || !slices.Contains(names[2].Aliases, "spare") || len(names[1].Aliases)+len(names[3].Aliases) > 0 {
 		t.Errorf("the control plane is told %+v", names)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/settings"
 	"andon/order"
 )
@@ -33,14 +34,18 @@ var possibleEntries = []settings.Model{
 }
 
 // listStopped returns the entries that a stop covers. With isTyped, its names are read as those of an operator.
-func listStopped(k *catalog, scope correction.Scope, isTyped bool) (names []string) {
+func listStopped(k *catalog.Catalog, scope correction.Scope, isTyped bool) (names []string) {
 	stop := []correction.Correction{{ID: "c-1", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: scope, Reason: "test"}}
 	if isTyped {
-		stop = k.namedHere(order.Emergency{Corrections: stop}).Corrections
+		stop = k.ResolveEmergency(order.Emergency{Corrections: stop}).Corrections
 	}
 	policy := must(correction.Compile(stop))
-	for _, m := range k.order {
-		if len(restricting(policy, m)) > 0 {
+	for _, m := range k.Models {
+		var request correction.Request
+		var verdict correction.Verdict
+		m.Describe(&request)
+		policy.Decide(&request, correction.Span{}, &verdict)
+		if !verdict.Allowed() {
 			names = append(names, m.Name)
 		}
 	}
@@ -57,7 +62,7 @@ func TestSellers_AnEntryNeverChangesWhatAppliesToOthers(t *testing.T) {
 	}
 	for range 40 {
 		var entries []settings.Model
-		var before *catalog
+		var before *catalog.Catalog
 		for _, i := range random.Perm(len(possibleEntries))[:6] {
 			added := possibleEntries[i]
 			cfg := k.reconfigured(func(c *Config) {
@@ -76,8 +81,8 @@ func TestSellers_AnEntryNeverChangesWhatAppliesToOthers(t *testing.T) {
 			}
 			whole := listStopped(next, correction.Scope{Models: []string{"claude-x"}}, true)
 			dated := listStopped(next, correction.Scope{Models: []string{"claude-x-20260101"}}, true)
-			for _, m := range next.order {
-				if m.from.UsesCloudIDs() && (!slices.Contains(whole, m.Name) || m.Version == "claude-x-20260101" && !slices.Contains(dated, m.Name)) {
+			for _, m := range next.Models {
+				if m.Endpoint.UsesCloudIDs() && (!slices.Contains(whole, m.Name) || m.Version == "claude-x-20260101" && !slices.Contains(dated, m.Name)) {
 					t.Fatalf("among %+v, %s does not answer to its model's names: %v, %v", cfg.Models, m.Name, whole, dated)
 				}
 			}

@@ -162,7 +162,7 @@ func TestSellers_HeartbeatAndReload(t *testing.T) {
 	t.Parallel()
 	k := startClouds(t, withoutDirectEntry)
 	var got []string
-	for _, m := range k.g.catalog().modelNames() {
+	for _, m := range k.g.catalog().ListNames() {
 		got = append(got, strings.TrimSpace(m.Wire+" "+m.SameAs+" "+m.Current))
 	}
 	if want := []string{"bedrock claude-x claude-x-20260101", "vertex claude-x claude-x-20260101", "bedrock claude-x", "bedrock claude-y", "bedrock", "vertex"}; !slices.Equal(got, want) {
@@ -182,7 +182,7 @@ func TestSellers_EmergencyOrderNamesAModelWithoutAnEntry(t *testing.T) {
 	k := startClouds(t, withoutDirectEntry).g.catalog()
 	for name, want := range map[string]string{"claude-x": "claude-x", awsID: "claude-x-aws"} {
 		signed := order.Emergency{Corrections: orderOf(fmt.Sprintf(`{%s,"scope":{"models":[%q]},"reason":"test"}`, hardStop, name)).Put}
-		if got := k.namedHere(signed).Corrections[0].Scope; !slices.Contains(got.Models, want) || len(got.Versions) > 0 {
+		if got := k.ResolveEmergency(signed).Corrections[0].Scope; !slices.Contains(got.Models, want) || len(got.Versions) > 0 {
 			t.Errorf("%s became %+v", name, got)
 		}
 	}
@@ -323,7 +323,7 @@ func TestCloudCredentials_MissingRejectedAndValid(t *testing.T) {
 	} {
 		f.token.Store(tc.token)
 		got := k.expect(tc.status, tc.text, vertexClaude+"claude-x:rawPredict", claudeHello, "X-Goog-Api-Key", "callers")
-		if notice := k.g.catalog().misconfigured(); !strings.Contains(notice, tc.notice) || tc.notice == "" && notice != "" {
+		if notice := k.g.catalog().DescribeMisconfigured(); !strings.Contains(notice, tc.notice) || tc.notice == "" && notice != "" {
 			t.Errorf("the operator is told %q, want %q", notice, tc.notice)
 		}
 		if tc.token != nil && (!slices.Equal(got.Header["Authorization"], []string{*tc.token}) || got.Header["X-Goog-Api-Key"] != nil) {
@@ -347,7 +347,7 @@ func TestCloudCredentials_Expired(t *testing.T) {
 	k := startClouds(t, f.configure, func(c *Config) { c.Upstreams[0].BaseURL, c.Upstreams[1].BaseURL = pr.URL, pr.URL })
 	k.expect(502, "have expired", "/model/"+awsID+"/converse", converseHello)
 	k.expect(502, "have expired", vertexClaude+"claude-x:rawPredict", claudeHello)
-	if notice := k.g.catalog().misconfigured(); strings.Count(notice, "as expired") != 2 {
+	if notice := k.g.catalog().DescribeMisconfigured(); strings.Count(notice, "as expired") != 2 {
 		t.Errorf("the operator is told %q", notice)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/spend"
 	"andon/internal/wire"
@@ -43,12 +44,12 @@ func (s *sessions) known(h uint64) bool { return s.slots[h%uint64(len(s.slots))]
 type sessionStage struct {
 	x *exchange
 
-	claims        []string     // session IDs that the caller sent, at most mostSessions
-	own           string       // the ID of the call's own session; "" if it has none, or only names what it continues
-	links         []wires.Link // between its sessions, until they are noted
-	awaitsID      bool         // the ID of its response has yet to be linked to its session
-	fingerprint   uint64       // of the conversation; 0: not computed yet
-	fingerprinted *model       // the model that fingerprint was computed for
+	claims        []string       // session IDs that the caller sent, at most mostSessions
+	own           string         // the ID of the call's own session; "" if it has none, or only names what it continues
+	links         []wires.Link   // between its sessions, until they are noted
+	awaitsID      bool           // the ID of its response has yet to be linked to its session
+	fingerprint   uint64         // of the conversation; 0: not computed yet
+	fingerprinted *catalog.Model // the model that fingerprint was computed for
 
 	names sessionNames // of the current attempt
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 )
@@ -93,7 +94,7 @@ func TestRecentSessions_CountedWithoutAllocating(t *testing.T) {
 	x := newExchange()
 	x.g, x.rt.Op = &Gateway{sessions: newSessions()}, wire.OpGenerate
 	x.env.First, x.sessions.claims = []byte(`{"role":"user","content":"x"}`), []string{"run-1"}
-	c := &call{model: &model{}}
+	c := &call{model: &catalog.Model{}}
 	x.call = c
 	allocations := testing.AllocsPerRun(100, func() {
 		x.sessions.fingerprint = 0

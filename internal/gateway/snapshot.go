@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/record"
@@ -67,7 +68,7 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 	s.LeaseMS = g.lease.Left(mono).Milliseconds()
 	wanted := func(name string) bool { return len(q.Models) == 0 || slices.Contains(q.Models, name) }
 	reaching := func(name string) bool { // a correction on a model also applies to its derivatives
-		return wanted(name) || slices.ContainsFunc(g.catalog().order, func(m *model) bool { return m.as == name && wanted(m.Name) })
+		return wanted(name) || slices.ContainsFunc(g.catalog().Models, func(m *catalog.Model) bool { return m.CountsAs == name && wanted(m.Name) })
 	}
 	now := g.current.Load()
 	if now == nil {
@@ -123,9 +124,9 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 		return s
 	}
 	room := q.Bytes - len(rest) - 64<<10
-	for _, m := range g.catalog().order {
-		if wanted(m.as) || wanted(m.Name) {
-			s.Prompts = append(s.Prompts, m.prompts.Report(m.Name, &room))
+	for _, m := range g.catalog().Models {
+		if wanted(m.CountsAs) || wanted(m.Name) {
+			s.Prompts = append(s.Prompts, m.Prompts.Report(m.Name, &room))
 		}
 	}
 	return s
@@ -212,11 +213,11 @@ func digestOf(v any, what string, missing *[]order.SnapshotGap) string {
 // snapshotModels returns the configuration of the wanted models, without keys.
 func (g *Gateway) snapshotModels(wanted func(string) bool, missing *[]order.SnapshotGap) []order.SnapshotModel {
 	out := []order.SnapshotModel{}
-	for _, m := range g.catalog().order {
-		if !wanted(m.as) && !wanted(m.Name) {
+	for _, m := range g.catalog().Models {
+		if !wanted(m.CountsAs) && !wanted(m.Name) {
 			continue
 		}
-		v := order.SnapshotModel{Name: m.Name, Version: m.Version, Upstream: m.Upstream, Wire: m.wire, UpstreamModel: m.UpstreamModel,
+		v := order.SnapshotModel{Name: m.Name, Version: m.Version, Upstream: m.Upstream, Wire: m.Wire, UpstreamModel: m.UpstreamModel,
 			Base: m.Base, Aliases: m.Aliases, OnStale: string(m.OnStale), Fallback: m.Fallback}
 		for _, x := range m.Versions {
 			text := x.Version + "=" + x.UpstreamModel
@@ -246,7 +247,7 @@ type detectorFacts struct {
 // snapshotDetectors returns the classifiers that filters can use, without keys.
 func (g *Gateway) snapshotDetectors(missing *[]order.SnapshotGap) []order.SnapshotDetector {
 	out := []order.SnapshotDetector{}
-	for _, d := range g.catalog().settings.Detectors {
+	for _, d := range g.catalog().Settings.Detectors {
 		facts := detectorFacts{d.Name, d.Type, d.URL, d.Model, d.Category, d.Policy, d.Timeout.Milliseconds()}
 		out = append(out, order.SnapshotDetector{Name: d.Name, Type: d.Type, Model: d.Model, Digest: digestOf(facts, "detectors."+d.Name, missing)})
 	}

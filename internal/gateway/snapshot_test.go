@@ -230,11 +230,11 @@ func TestSnapshotIsGivenToTheControlPlaneAlone(t *testing.T) {
 func BenchmarkSweep(b *testing.B) {
 	p := newPlane(b)
 	g := p.start(startSim(b), nil)
-	m, rl := g.catalog().models["sim-large"], g.current.Load()
+	m, rl := g.catalog().ByName["sim-large"], g.current.Load()
 	who := rl.keys.Find(secret)
 	for range 10_000 {
 		c := &call{model: m, asked: m, caller: who, began: time.Now()}
-		m.describe(&c.req)
+		m.Describe(&c.req)
 		g.live.add(c)
 		b.Cleanup(func() { g.live.remove(c) })
 	}

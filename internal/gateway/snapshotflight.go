@@ -15,7 +15,7 @@ import (
 type flight [][flightStates][len(order.FlightAges) + 1]int32
 
 // flightSize is the length of a flight.
-func (g *Gateway) flightSize() int { return len(g.catalog().placed) + 1 }
+func (g *Gateway) flightSize() int { return len(g.catalog().Indexed) + 1 }
 
 // flightStates are the states of a call that is in the registry: running, cut, gone.
 const flightStates = 3
@@ -25,10 +25,10 @@ var flightNames = [flightStates]string{running: "running", cut: "cut", gone: "go
 // count adds one call.
 func (f flight) count(c *call, now time.Time) {
 	state := c.state.Load()
-	if state < 0 || state >= flightStates || c.model == nil || c.model.place >= len(f) {
+	if state < 0 || state >= flightStates || c.model == nil || c.model.Index >= len(f) {
 		return
 	}
-	f[c.model.place][state][flightAge(now.Sub(c.began))]++
+	f[c.model.Index][state][flightAge(now.Sub(c.began))]++
 }
 
 func flightAge(d time.Duration) int {
@@ -71,12 +71,12 @@ func (f flight) lines() (out []flightRow) {
 // describeFlight returns the counts with the names of the wanted models. Routes that name no model
 // are always included, since they may concern any.
 func (g *Gateway) describeFlight(lines []flightRow, wanted func(string) bool) []order.InFlight {
-	out, placed := []order.InFlight{}, g.catalog().placed
+	out, placed := []order.InFlight{}, g.catalog().Indexed
 	for _, l := range lines {
 		x := order.InFlight{State: flightNames[l.state]}
 		if l.place > 0 {
 			m := placed[l.place-1]
-			if x.Model = m.Name; !wanted(m.as) && !wanted(m.Name) {
+			if x.Model = m.Name; !wanted(m.CountsAs) && !wanted(m.Name) {
 				continue
 			}
 		}

@@ -63,8 +63,8 @@ func spendOnFleet(t *testing.T, seed uint64) {
 	contexts, cancels := make([]context.Context, len(gs)), make([]func(), len(gs))
 	connect := func(i int) {
 		contexts[i], cancels[i] = context.WithCancel(t.Context())
-		gs[i].catalog().hosts["none"].DialContext = pipes.dial
-		gs[i].catalog().models["m"].price = settings.Price{InputPerM: "2", OutputPerM: "10"}.Parse()
+		gs[i].catalog().Endpoints["none"].Host.DialContext = pipes.dial
+		gs[i].catalog().ByName["m"].EffectivePrice = settings.Price{InputPerM: "2", OutputPerM: "10"}.Parse()
 	}
 	for i := range gs {
 		connect(i)

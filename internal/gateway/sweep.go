@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
@@ -170,7 +171,7 @@ func (s *sweeper) end(c *call, why *reason) {
 type lastEvents struct {
 	why   *reason
 	api   string
-	model *model
+	model *catalog.Model
 	again bool   // the same call would be served now
 	offer string // the model that may serve instead
 	own   *call  // if the text describes what this call has asked for or used; else nil

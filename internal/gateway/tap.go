@@ -1,12 +1,8 @@
 package gateway
 
 import (
-	"cmp"
-
 	"andon/correction"
 	"andon/internal/gateway/monitor"
-	"andon/internal/gateway/settings"
-	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -14,18 +10,6 @@ import (
 // readsAnswer reports whether the answer has to be passed to tapAnswer or tapEvent. For most calls it does not.
 func (ss *signalStage) readsAnswer() bool {
 	return ss.x.sessions.awaitsID || ss.sample != nil || ss.x.restoration.checked
-}
-
-// newMonitors creates the monitors of the detectors that have one.
-func (g *Gateway) newMonitors(k *catalog, list []settings.Detector) (all []*monitor.Monitor) {
-	for _, d := range list {
-		if m := d.Monitor; m.Share.Value() > 0 {
-			builtin, _ := k.findScorer(&d).(detect.Builtin)
-			all = append(all, g.monitors.Monitor(monitor.Config{Name: d.Name, Share: m.Share.Value(), Direction: cmp.Or(m.Direction, "both"),
-				Threshold: cmp.Or(m.Threshold.Value(), 0.5), Models: m.Models, Scorer: k.findScorer(&d), Builtin: builtin, Pseudonym: g.pseudonymize}))
-		}
-	}
-	return all
 }
 
 func (g *Gateway) pseudonymize(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }
@@ -37,16 +21,16 @@ func (ss *signalStage) tapPrompt(c *call) {
 	if len(x.verdict.Returned) > 0 || x.restoration.staged.Load() != nil {
 		x.restoration.send(c)
 	}
-	if ss.drawn || len(x.catalog.monitors) == 0 || !c.req.Brings || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
+	if ss.drawn || len(x.catalog.Monitors) == 0 || !c.req.Brings || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
 		return
 	}
 	ss.drawn = true
 	q := &c.req
 	r := monitor.Request{ID: x.id, Model: q.Model, Org: q.Org, Key: q.Key, User: first(q.Users), Session: first(q.Sessions), Wire: x.wr, Route: x.rt}
-	for _, m := range x.catalog.monitors {
+	for _, m := range x.catalog.Monitors {
 		m.OfferPrompt(&r, x.body)
 	}
-	drawn := monitor.Draw(x.catalog.monitors, q.Model)
+	drawn := monitor.Draw(x.catalog.Monitors, q.Model)
 	if drawn == nil {
 		return
 	}

@@ -35,7 +35,7 @@ func TestMonitors_ReadTheSameInputsAsFilters(t *testing.T) {
 		{"/v1/messages/count_tokens", `{"model":"sim-large","messages":[{"role":"user","content":%q}]}`},
 		{"/v1beta/models/sim-large:embedContent", `{"content":{"parts":[{"text":%q}]}}`},
 	}
-	monitors := g.catalog().monitors
+	monitors := g.catalog().Monitors
 	if len(monitors) != 2 {
 		t.Fatalf("there are %d monitors, want guard and secrets", len(monitors))
 	}

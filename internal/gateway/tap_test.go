@@ -49,7 +49,7 @@ func TestMonitorsScoreAnswersWithoutDelayingThem(t *testing.T) {
 		}
 	}
 	send(t, g, "/v1/chat/completions", chat("sim-small", "a model that is not monitored"))
-	m := g.catalog().monitors[0]
+	m := g.catalog().Monitors[0]
 	if s := m.Status(); s.Scored != 0 {
 		t.Fatalf("%+v", s)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
@@ -176,7 +177,7 @@ func TestTracing_OffPassesAndRecordsTheCallersTrace(t *testing.T) {
 }
 
 func TestTracing_OffAllocatesNothing(t *testing.T) {
-	m := &model{Model: settings.Model{Name: "sim-large"}, as: "sim-large"}
+	m := &catalog.Model{Model: settings.Model{Name: "sim-large"}, CountsAs: "sim-large"}
 	c := &call{began: time.Now(), asked: m, model: m, req: correction.Request{Org: "acme", Users: []string{"u-1"}}}
 	for _, header := range []http.Header{{}, {"Traceparent": {callerParent}, "Tracestate": {"acme=1"}}} {
 		x := newExchange()

@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 )
@@ -17,19 +18,19 @@ const fieldFeatures = wire.StoredPrompt | correction.Logprobs | correction.Store
 // refuseUnknownField returns why a request to m is refused for a field that the gateway cannot restrict, or nil. That
 // is an unknown field under the setting unknown_fields, or a fallback with settings of its own. Such a field could do
 // anything, so the request is refused if a correction would change or refuse the most demanding form of it.
-func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*model, e *wire.Envelope, q *correction.Request, kept effect.Kept) *reason {
+func refuseUnknownField(rl *ruleset, now correction.Span, m *catalog.Model, others []*catalog.Model, e *wire.Envelope, q *correction.Request, kept effect.Kept) *reason {
 	if e.Unreadable {
 		return refuseUnreadable(rl, now, q, kept)
 	}
-	unknown := e.HasUnknownField && m.from.UnknownFields == "refuse"
+	unknown := e.HasUnknownField && m.Endpoint.UnknownFields == "refuse"
 	if !unknown && !e.HasFallbackSettings {
 		return nil
 	}
 	demanding := *q
 	demanding.Features |= fieldFeatures
 	demanding.Optional = 0
-	for _, o := range slices.Concat([]*model{m}, others) {
-		o.describe(&demanding)
+	for _, o := range slices.Concat([]*catalog.Model{m}, others) {
+		o.Describe(&demanding)
 		var v correction.Verdict
 		rl.policy.Decide(&demanding, now, &v)
 		kept.Join(rl.policy, &demanding, now, &v)

@@ -119,7 +119,7 @@ func limitedFleet(t *testing.T, dirs []string, text string, seed uint64) (gs []*
 		cfg.Upstreams = []settings.Upstream{{Name: "none", Wire: "all", BaseURL: "http://127.0.0.1:1"}}
 		cfg.Models = []settings.Model{{Name: "m", Upstream: "none"}}
 		g := must(New(cfg))
-		g.catalog().hosts["none"].DialContext = func(context.Context, string, string) (net.Conn, error) {
+		g.catalog().Endpoints["none"].Host.DialContext = func(context.Context, string, string) (net.Conn, error) {
 			return nil, errors.New("there is no provider in this world") // there are no providers; status 502 means that the call was allowed
 		}
 		if err := g.background(context.Background()); err != nil {

@@ -1,0 +1,76 @@
+package catalog
+
+import (
+	"cmp"
+
+	"andon/internal/gateway/pricetable"
+	"andon/internal/gateway/spend"
+	"andon/order"
+)
+
+// lookUpPrice combines a model's own price with the entry that the prices file has for its upstream and its name
+// there. Without a complete own price, a version, a fine-tune or an unknown model that the file lacks has no price.
+func (m *Model) lookUpPrice() {
+	if !pricetable.ReplacesEntry(m.ownPrice) {
+		m.EffectivePrice = pricetable.Combine(m.ownPrice, m.Catalog.Prices.Find(m.Upstream, m.UpstreamModel))
+	}
+}
+
+// lookUpPriceOfSynonym is lookUpPrice after a model got another name for the same version. It keeps the price if the
+// file lacks that name.
+func (m *Model) lookUpPriceOfSynonym(original *Model) {
+	m.lookUpPrice()
+	if m.EffectivePrice == nil || m.EffectivePrice.FileEntry == "" {
+		m.EffectivePrice = original.EffectivePrice
+	}
+}
+
+// FindPrice implements spend.PriceFinder. It prefers a model of m's own upstream.
+func (m *Model) FindPrice(name string) *order.Price {
+	if m.Catalog == nil {
+		return nil
+	}
+	for _, other := range m.Catalog.Hosted {
+		if other.Upstream == m.Upstream && other.UpstreamModel == name {
+			return other.EffectivePrice
+		}
+	}
+	if other := m.Catalog.Resolve(name); other != nil {
+		return other.EffectivePrice
+	}
+	return nil
+}
+
+// findRecorded returns the configured model of a recorded request, or nil. The derivative counts if it is configured.
+func (k *Catalog) findRecorded(name, derivative string) *Model {
+	return cmp.Or(k.ByName[derivative], k.ByName[name])
+}
+
+// LacksPrice reports whether the model of a recorded request is configured without a price.
+func (k *Catalog) LacksPrice(name, derivative string) bool {
+	m := k.findRecorded(name, derivative)
+	return m != nil && m.EffectivePrice == nil
+}
+
+// FindTariff returns the current prices for a recorded request.
+func (k *Catalog) FindTariff(name, derivative, version string) spend.Tariff {
+	m := k.findRecorded(name, derivative)
+	if m == nil {
+		return spend.Tariff{}
+	}
+	if version != "" && version != m.Version {
+		m = cmp.Or(m.findVersion(version), m)
+	}
+	return spend.Tariff{Price: m.EffectivePrice, Models: m}
+}
+
+// findVersion returns a configured model at a listed version or a dated snapshot, or nil.
+func (m *Model) findVersion(version string) *Model {
+	if listed := m.AtPinned(version); listed != nil {
+		return listed
+	}
+	if named := m.Catalog.Resolve(version); named != nil && named.CountsAs == m.CountsAs {
+		return named
+	}
+	return nil
+}

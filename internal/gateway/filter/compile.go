@@ -1,0 +1,37 @@
+package filter
+
+import (
+	"fmt"
+
+	"andon/correction"
+	"andon/internal/lib/detect"
+)
+
+var actions = map[string]Action{"block": Block, "redact": Redact, "cut": Cut, "reroute": Reroute, "hold": Hold}
+
+// ActionOf returns what a correction's filter does with a match.
+func ActionOf(f *correction.Filter) Action { return actions[f.Action] }
+
+// Compile returns the rule for a correction's filter, unless that matches a fingerprint. A classifier replaces the
+// built-in detector of the same name.
+func Compile(id string, f *correction.Filter, classifiers map[string]Scorer) (r Rule, err error) {
+	r = Rule{ID: id, Action: ActionOf(f), Threshold: f.Threshold, FailOpen: f.OnError == "pass"}
+	classifier := classifiers[f.Detector]
+	switch {
+	case f.NamesBuiltin() && classifier == nil:
+		r.Set = detect.Builtin(f.Detector).Set()
+	case f.Detector == correction.DetectorPatterns:
+		r.Set, err = detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
+	case classifier == nil:
+		return r, fmt.Errorf("this gateway has no detector %q in gateway.detectors", f.Detector)
+	default:
+		r.Classifier = classifier
+		return r, nil
+	}
+	r.BufferCalls = f.BuffersToolCalls()
+	r.Arguments = f.Arguments
+	r.SkipText = !f.Checks(correction.InText)
+	r.SkipReasoning = !f.Checks(correction.InReasoning)
+	r.SkipCalls = !f.Checks(correction.InToolCalls)
+	return r, err
+}
