@@ -10,15 +10,16 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
 
-// own sends a request to ownPath.
+// own sends a request to acknowledge.Path.
 func own(t *testing.T, g *Gateway, method, body string, headers ...string) answer {
 	t.Helper()
-	req := must(http.NewRequest(method, "http://"+g.Addr()+ownPath, strings.NewReader(body)))
+	req := must(http.NewRequest(method, "http://"+g.Addr()+acknowledge.Path, strings.NewReader(body)))
 	req.Header.Set("Authorization", "Bearer "+secret)
 	for i := 0; i+1 < len(headers); i += 2 {
 		req.Header.Set(headers[i], headers[i+1])
@@ -63,7 +64,7 @@ func TestCallersAcknowledge(t *testing.T) {
 		{400, "POST", `{"correction":"` + id + `","statement":" "}`, "statement", nil},
 		{404, "POST", `{"correction":"` + other + `","statement":"x"}`, "not been asked", nil},
 		{404, "POST", `{"correction":"c-99","statement":"x"}`, "not been asked", nil},
-		{413, "POST", `{"statement":"` + strings.Repeat("x", maxAcknowledgement) + `"}`, "16 KiB", nil},
+		{413, "POST", `{"statement":"` + strings.Repeat("x", 16<<10) + `"}`, "16 KiB", nil},
 		{503, "POST", good, "could not confirm", nil}, // no control plane is subscribed yet
 	} {
 		if a := own(t, g, tc.method, tc.body, tc.headers...); a.status != tc.status || !strings.Contains(a.body, tc.contains) {
@@ -118,7 +119,7 @@ func TestCallersAcknowledge(t *testing.T) {
 		t.Fatal(a.body)
 	}
 	limited := false
-	for range acknowledgeMost {
+	for range acknowledge.MaxPerMinute {
 		a := own(t, g, "GET", "")
 		limited = limited || a.status == 429 && a.header.Get("Retry-After") != ""
 	}

@@ -39,7 +39,7 @@ func (g *Gateway) serves(c *call, why *reason, now correction.Span, stale bool, 
 	if !why.swept || c.asked == nil {
 		return false
 	}
-	world := effect.World{Policy: why.ruleset.policy, Models: c.asked.Catalog.Evaluated, Now: now, Stale: stale}
+	world := effect.World{Policy: why.ruleset.Policy, Models: c.asked.Catalog.Evaluated, Now: now, Stale: stale}
 	route := c.newRoute()
 	t.Request = c.req
 	t.Request.Live = false

@@ -298,7 +298,7 @@ func TestEmergencyOrderNeedsNothingButTheGateway(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "drop", "stop.json"), must(order.Sign(small, p.emergency)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.await("the dropped order", func() bool { return g.current.Load().extra == 3 })
+	p.await("the dropped order", func() bool { return g.current.Load().Emergencies == 3 })
 	if a := send(t, g, "/v1/chat/completions", chat("sim-small", "hello")); a.status != 503 {
 		t.Errorf("after the file: %d", a.status)
 	}
@@ -347,10 +347,10 @@ func TestDroppedEmergencyStaysUntilItIsKept(t *testing.T) {
 	if err := g.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	p.await("the dropped order", func() bool { return g.current.Load().extra == 1 })
+	p.await("the dropped order", func() bool { return g.current.Load().Emergencies == 1 })
 	g.Stop(t.Context())
 	os.RemoveAll(full)
-	if g = must(New(cfg)); g.current.Load().extra != 0 {
+	if g = must(New(cfg)); g.current.Load().Emergencies != 0 {
 		t.Fatal("the disk took it after all")
 	}
 	if err := g.Start(t.Context()); err != nil {
@@ -363,7 +363,7 @@ func TestDroppedEmergencyStaysUntilItIsKept(t *testing.T) {
 	g.Stop(t.Context())
 	g = must(New(cfg))
 	defer g.Stop(t.Context())
-	if g.current.Load().extra != 1 {
+	if g.current.Load().Emergencies != 1 {
 		t.Error("said to be kept, and gone after a restart")
 	}
 }
@@ -375,7 +375,7 @@ func TestOrderAfterDamageDoesNotServe(t *testing.T) {
 	dir := t.TempDir()
 	g, stop := p.launch(s, func(c *Config) { c.Data = dir })
 	e := must(order.NewEmergency("on-call", time.Now(), time.Hour, must(correction.Parse([]byte(stopLarge)))))
-	if _, err := g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
+	if _, err := g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	stop()

@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 )
 
@@ -37,7 +38,7 @@ type ending struct {
 
 // enter counts the call in its sessions. It returns why the call is refused, and the name of
 // the model that may serve instead.
-func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
+func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	x := se.x
 	se.leave(false) // ends an earlier attempt of this call
 	x.tally.reset()
@@ -116,7 +117,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 }
 
 // beyondSession is why a call is refused that exceeds a clamp on its session.
-func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string, priced bool) *reason {
+func beyondSession(c *call, rl *ruleset.Ruleset, by *correction.Rule, clamp string, priced bool) *reason {
 	if clamp == autonomy.Spend && !priced {
 		return &reason{ruleset: rl, refused: []*correction.Rule{by}, code: "andon_no_price",
 			detail: "Spending per session is temporarily limited, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". Use another model, or ask the gateway's operator to set a price."}
@@ -125,7 +126,7 @@ func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string, pric
 }
 
 // firstEnding returns when the first of a call's sessions has run for too long; nil if none can.
-func firstEnding(sessions []work, rules []*correction.Rule, rl *ruleset) (end *ending) {
+func firstEnding(sessions []work, rules []*correction.Rule, rl *ruleset.Ruleset) (end *ending) {
 	for _, w := range sessions {
 		for _, r := range rules {
 			if at, ok := w.of.Deadline(r); ok && !w.parallel && (end == nil || at < end.at) {
@@ -227,7 +228,7 @@ func (t *deadlines) watch(g *Gateway) {
 
 // bound sets when a running call has to end under a new policy. If the correction did not
 // apply to the call before, its seconds run from now.
-func (t *deadlines) bound(c *call, v *correction.Verdict, rl *ruleset, mono int64) {
+func (t *deadlines) bound(c *call, v *correction.Verdict, rl *ruleset.Ruleset, mono int64) {
 	old := c.end.Load()
 	if old == nil && len(v.Sessions) == 0 {
 		return

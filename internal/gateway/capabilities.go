@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire/wires"
@@ -89,7 +90,7 @@ func (c *call) canSend() bool { return !c.sent || c.can.Resend }
 
 // cannotFilterStream returns why a streamed response is refused if v requires a filter on it, and the
 // transport cannot filter streams. Otherwise it returns nil.
-func (c *call) cannotFilterStream(rl *ruleset, v *correction.Verdict) *reason {
+func (c *call) cannotFilterStream(rl *ruleset.Ruleset, v *correction.Verdict) *reason {
 	if c.can.EndStreams {
 		return nil
 	}

@@ -82,7 +82,7 @@ func TestOtherAttributesDoNotMatter(t *testing.T) {
 				t.Errorf("%s\n%q: %d, want %d", text, has, a.status, want)
 			}
 		}
-		if said, err := g.preview([]byte(text)); err != nil || fmt.Sprint(said.Requests) != "5" && said.Recorded == 8 {
+		if said, err := g.newPreviewer().Preview([]byte(text)); err != nil || fmt.Sprint(said.Requests) != "5" && said.Recorded == 8 {
 			t.Errorf("the preview says %+v %v", said, err)
 		}
 		p.lift(1, id)

@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/gemini"
 )
@@ -187,7 +188,7 @@ func (rw *rewriteStage) changedBody(c *call) ([]byte, error) {
 
 // unfit is why a request is refused that cannot be changed in a way that its provider would
 // accept.
-func (rw *rewriteStage) unfit(rl *ruleset, err error) *reason {
+func (rw *rewriteStage) unfit(rl *ruleset.Ruleset, err error) *reason {
 	v := &rw.x.verdict
 	switch {
 	case errors.Is(err, errCannotInstruct):

@@ -239,7 +239,7 @@ func TestLargeAnswersAreCountedByWhatTheySay(t *testing.T) {
 				t.Fatal(path, a.status, len(a.body))
 			}
 		}
-		if said, err := g.preview([]byte(rateBy("output_tokens", 200, "1h"))); err != nil || said.Limited != 1 {
+		if said, err := g.newPreviewer().Preview([]byte(rateBy("output_tokens", 200, "1h"))); err != nil || said.Limited != 1 {
 			t.Errorf("%s: %d of 4 are limited, want 1 (%v)", path, said.Limited, err)
 		}
 	}
@@ -273,7 +273,7 @@ func TestAPreviewOfTokensCountsWhatWasUsed(t *testing.T) {
 			return refused
 		}
 		calls()
-		said, err := g.preview([]byte(limit))
+		said, err := g.newPreviewer().Preview([]byte(limit))
 		if err != nil {
 			t.Fatal(err)
 		}

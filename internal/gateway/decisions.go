@@ -24,7 +24,7 @@ func (x *exchange) recordProblem(c *call, action string, status int, ids []strin
 		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: x.g.userOf(c),
 		Action: action, Status: status, Corrections: ids}
 	if rl := x.g.current.Load(); rl != nil {
-		d.Revision = rl.revision
+		d.Revision = rl.Revision
 	}
 	if c.model != nil {
 		d.ServedBy = c.model.Name

@@ -110,7 +110,7 @@ func TestAStopOfADerivativeHoldsEverywhere(t *testing.T) {
 	base.next(t)
 	work := begun(t, g, "big-med")["/v1/batches/"]
 	stop := `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["big-med"]},"fallback":"none","reason":"test"}`
-	said, err := g.preview([]byte(stop))
+	said, err := g.newPreviewer().Preview([]byte(stop))
 	if err != nil || said.Requests == 0 || said.LiveStreams != 1 {
 		t.Errorf("the preview says %+v %v", said, err)
 	}
@@ -136,7 +136,7 @@ func TestAStopOfADerivativeHoldsEverywhere(t *testing.T) {
 	c := must(correction.Parse([]byte(stop)))
 	c.Scope.Models = []string{"medical"}
 	e := must(order.NewEmergency("on-call", time.Now(), time.Hour, c))
-	if _, err := g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
+	if _, err := g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]int{"mid": 503, "big-med": 503, "big": 200} {
@@ -144,7 +144,7 @@ func TestAStopOfADerivativeHoldsEverywhere(t *testing.T) {
 			t.Errorf("%s under the emergency order: %d, want %d", name, a.status, want)
 		}
 	}
-	if said, err := g.preview(fmt.Appendf(nil, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["big-med"]},"except":{"models":["big"]},"reason":"r"}`)); err != nil || said.Requests == 0 {
+	if said, err := g.newPreviewer().Preview(fmt.Appendf(nil, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["big-med"]},"except":{"models":["big"]},"reason":"r"}`)); err != nil || said.Requests == 0 {
 		t.Errorf("what stood in is in the preview: %+v %v", said, err)
 	}
 }

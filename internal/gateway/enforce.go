@@ -3,12 +3,9 @@ package gateway
 import (
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/correction"
-	"andon/internal/gateway/explain"
 	"andon/internal/gateway/follow"
-	"andon/internal/lib/bus"
+	"andon/internal/gateway/ruleset"
 	"andon/order"
 )
 
@@ -33,54 +30,43 @@ func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 	if before == nil { // The gateway serves nothing yet, so this delays no restriction.
 		g.counters.AwaitLoad(g.stopped)
 	}
-	known := before
-	if o.Afresh {
-		known = nil
-	}
-	rl, err := g.ruleBy(o, known)
+	rl, err := g.compile(o, before)
 	if err != nil {
 		return 0, err
 	}
-	rl.screens = g.newScreens(rl, before)
-	if was := g.current.Swap(rl); was != nil && was != rl {
-		close(was.over)
+	if replaced := g.current.Swap(rl); replaced != nil {
+		replaced.MarkReplaced()
 	}
 	cut = g.sweep(rl)
-	g.captures.keep(before, rl, g.lease.Over(g.clock.Mono()))
+	g.captures.NoteChange(before, rl, g.lease.Over(g.clock.Mono()))
 	return cut, nil
 }
 
-// ruleBy compiles an order. It takes over what has not changed from before, which may be nil.
-func (g *Gateway) ruleBy(o *follow.Ordered, before *ruleset) (*ruleset, error) {
-	mode := correction.Enforce
-	if g.cfg.Observes() {
-		mode = correction.Shadow
-	}
-	rl, err := compile(g.catalog().WidenStops(o.State), g.emergencies.Resolve(g.catalog(), o.Emergencies), before, o.Lists, mode)
-	if err != nil {
-		return nil, err
-	}
-	rl.policy = rl.policy.WithPseudonyms(g.pseudo.Of, o.State.ListsPseudonyms())
-	return rl, nil
+// compile compiles an order with the models that its names stand for here. before is the active ruleset, or nil.
+func (g *Gateway) compile(o *follow.Ordered, before *ruleset.Ruleset) (*ruleset.Ruleset, error) {
+	k := g.catalog()
+	resolved := *o
+	resolved.State = k.WidenStops(o.State)
+	resolved.Emergencies = g.emergencies.Resolve(k, o.Emergencies)
+	return g.compiler.Compile(&resolved, k.Classifiers, before)
 }
 
 // resume puts the stored order in force when the gateway starts. No call runs yet.
 func (g *Gateway) resume(o *follow.Ordered) error {
-	rl, err := g.ruleBy(o, nil)
+	rl, err := g.compile(o, nil)
 	if err != nil {
 		return err
 	}
-	rl.screens = g.newScreens(rl, nil)
 	g.current.Store(rl)
 	return nil
 }
 
 func (e enforcer) InForce() *follow.InForce {
 	rl := e.g.current.Load()
-	if rl == nil || rl.provisional {
+	if rl == nil || rl.IsProvisional {
 		return nil
 	}
-	return &follow.InForce{Revision: rl.revision, Head: rl.head, Corrections: rl.policy.Len(), Lists: rl.lists}
+	return &follow.InForce{Revision: rl.Revision, Head: rl.Head, Corrections: rl.Policy.Len(), Lists: rl.Lists}
 }
 
 func (e enforcer) Recheck() { e.g.sweep(e.g.current.Load()) }
@@ -92,7 +78,7 @@ func (e enforcer) NextChange(after time.Time) time.Time {
 	if rl == nil {
 		return time.Time{}
 	}
-	next, expiry := rl.policy.NextChange(after), rl.keys.NextExpiry(after)
+	next, expiry := rl.Policy.NextChange(after), rl.Keys.NextExpiry(after)
 	if next.IsZero() || !expiry.IsZero() && expiry.Before(next) {
 		return expiry
 	}
@@ -120,8 +106,8 @@ func (e enforcer) Describe(b *order.Beat) {
 	}
 	k.Describe(b)
 	if rl := g.current.Load(); rl != nil {
-		b.Hits, b.Shadows = g.hits.Report(rl.policy)
-		b.PinMismatches = g.pinCheck.List(k, rl.policy)
+		b.Hits, b.Shadows = g.hits.Report(rl.Policy)
+		b.PinMismatches = g.pinCheck.List(k, rl.Policy)
 	}
 	repeatFor := 2*g.cfg.Lease + 10*time.Second
 	b.Served = g.versions.Report(!b.Stale, repeatFor)
@@ -129,55 +115,3 @@ func (e enforcer) Describe(b *order.Beat) {
 }
 
 func (e enforcer) Retry(retries map[string]uint64) { e.g.failovers.ApplyRetries(retries, time.Now()) }
-
-// listsNow returns the named lists that the active policy uses.
-func (g *Gateway) listsNow() correction.Lists {
-	if rl := g.current.Load(); rl != nil {
-		return rl.lists.Policy()
-	}
-	return nil
-}
-
-// listenQuestions answers the control plane's questions: why a request was decided as it was,
-// what a correction would have done, which requests it has recorded, and what a snapshot for
-// evidence holds.
-func (g *Gateway) listenQuestions(b Bus) error {
-	if _, err := b.Subscribe(order.SubjectExplain, func(m bus.Msg) {
-		var q order.ExplainRequest
-		if json.Unmarshal(m.Data, &q) != nil {
-			return
-		}
-		d := g.decisions.Find(q.RequestID)
-		if d == nil {
-			d = explain.FromRecord(g.cfg.Name, q.RequestID, g.recorder.Request(q.RequestID))
-		}
-		if d == nil && q.All {
-			d = &order.Decision{Gateway: g.cfg.Name}
-		}
-		if d == nil {
-			return
-		}
-		if data, err := follow.Encode(d); err == nil {
-			m.Respond(data)
-		}
-	}); err != nil {
-		return err
-	}
-	if _, err := b.Subscribe(order.SubjectLive, func(m bus.Msg) {
-		if live, err := g.preview(m.Data); err == nil {
-			if data, err := follow.Encode(live); err == nil {
-				m.Respond(data)
-			}
-		}
-	}); err != nil {
-		return err
-	}
-	if _, err := b.Subscribe(order.SubjectPreviews, g.onPreviews); err != nil {
-		return err
-	}
-	if err := g.listenRecorded(b); err != nil {
-		return err
-	}
-	_, err := b.Subscribe(order.Named(order.SubjectSnapshot, g.cfg.Name), g.onSnapshot)
-	return err
-}

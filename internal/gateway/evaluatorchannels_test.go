@@ -188,7 +188,7 @@ func TestPreview_CountsByEndpoint(t *testing.T) {
 	send(t, s.g, "/v1/chat/completions", chat("sim-large", "hello"))
 	s.expect("", checkOf("request", "1", "sim-large", "hello", acmeKey))
 	preview := func(action string) *order.Preview {
-		return must(s.g.preview([]byte(`{` + action + `,"scope":{"models":["sim-large"]},"reason":"test"}`)))
+		return must(s.g.newPreviewer().Preview([]byte(`{` + action + `,"scope":{"models":["sim-large"]},"reason":"test"}`)))
 	}
 	s.await("both requests are recorded", func() bool { return preview(hardStop).Recorded == 2 })
 	for action, want := range map[string]string{
@@ -208,7 +208,7 @@ func TestPreview_CountsByEndpoint(t *testing.T) {
 
 	id := s.apply(1, `{`+hardStop+`,"scope":{"models":["sim-large"]},"reason":"test"}`)
 	s.expect(id, checkOf("request", "2", "sim-large", "hello", acmeKey))
-	if hits, _ := s.g.hits.Report(s.g.current.Load().policy); !slices.Equal(hits[id].Endpoints, []string{order.EndpointGuardrail}) {
+	if hits, _ := s.g.hits.Report(s.g.current.Load().Policy); !slices.Equal(hits[id].Endpoints, []string{order.EndpointGuardrail}) {
 		t.Errorf("the hit is reported as %+v", hits[id])
 	}
 }

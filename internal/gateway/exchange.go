@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/sieve"
 	"andon/internal/wire"
 	"andon/order"
@@ -60,10 +61,10 @@ type exchange struct {
 
 	// The decision of the current round.
 	verdict      correction.Verdict
-	under        *ruleset       // the policy that verdict was made under; nil: the call has to be decided again
-	pinned       *catalog.Model // the version that a pin requires instead; nil: none
-	place        place          // the models that were passed over, if another one answers
-	late         *reason        // why the answer is withheld from a caller that has received nothing yet
+	under        *ruleset.Ruleset // the policy that verdict was made under; nil: the call has to be decided again
+	pinned       *catalog.Model   // the version that a pin requires instead; nil: none
+	place        place            // the models that were passed over, if another one answers
+	late         *reason          // why the answer is withheld from a caller that has received nothing yet
 	lateFallback string
 	failover     *failoverAttempt // nil: no failover affects the request
 	carried      *carriedState    // nil: the state from its earlier turns has needed no attention

@@ -37,7 +37,7 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 	if next == "" {
 		return ""
 	}
-	world := effect.World{Policy: why.ruleset.policy, Models: c.model.Catalog.Evaluated, Now: now}
+	world := effect.World{Policy: why.ruleset.Policy, Models: c.model.Catalog.Evaluated, Now: now}
 	route := effect.NewRoute(c.model.Facts(), effect.Constraints{API: c.api(), KeepFormat: c.channel().OwnFormat, Servers: c.route.Servers})
 	if t == nil {
 		t = new(effect.Trial)

@@ -28,7 +28,7 @@ func TestAStreamOfAFallbackEndsIfItsModelGetsNone(t *testing.T) {
 		st := openStream(t, g, streamed[0].path, streamed[0].body)
 		st.next(t)
 		second = `{` + second + `,"scope":{"models":["sim-large"]},"reason":"test"}`
-		if n := must(g.preview([]byte(second))).LiveStreams; (n == 1) != ends {
+		if n := must(g.newPreviewer().Preview([]byte(second))).LiveStreams; (n == 1) != ends {
 			t.Errorf("%s: the preview would cut %d", second, n)
 		}
 		id := p.apply(1, second)

@@ -307,10 +307,10 @@ func (f *fleet) check(what string) {
 			}
 			continue
 		}
-		if acked := f.ackedBy(n.name); rl.revision < acked {
-			f.t.Fatalf("after %q: %s enforces revision %d, and had acknowledged %d", what, n.name, rl.revision, acked)
+		if acked := f.ackedBy(n.name); rl.Revision < acked {
+			f.t.Fatalf("after %q: %s enforces revision %d, and had acknowledged %d", what, n.name, rl.Revision, acked)
 		}
-		state := f.states[rl.revision]
+		state := f.states[rl.Revision]
 		blocked := map[string]bool{}
 		for _, c := range state.Corrections {
 			if c.ExpiresAt.IsZero() || now.Before(c.ExpiresAt) {
@@ -320,7 +320,7 @@ func (f *fleet) check(what string) {
 		for _, user := range []string{"u0", "u1", "u2", "u3", "nobody"} {
 			refused, answer := n.ask("holds", user)
 			if refused != blocked[user] {
-				f.t.Fatalf("after %q: %s at revision %d: %s refused: %v, want %v: %s", what, n.name, rl.revision, user, refused, blocked[user], answer)
+				f.t.Fatalf("after %q: %s at revision %d: %s refused: %v, want %v: %s", what, n.name, rl.Revision, user, refused, blocked[user], answer)
 			}
 		}
 		// Guarantee: while the lease is valid, what was current one lease ago is in force.
@@ -331,8 +331,8 @@ func (f *fleet) check(what string) {
 					must = uint64(r)
 				}
 			}
-			if rl.revision < must {
-				f.t.Fatalf("after %q: %s holds a lease at revision %d; revision %d is older than a lease", what, n.name, rl.revision, must)
+			if rl.Revision < must {
+				f.t.Fatalf("after %q: %s holds a lease at revision %d; revision %d is older than a lease", what, n.name, rl.Revision, must)
 			}
 		} else if refused, answer := n.ask("refuses", "nobody"); !refused {
 			f.t.Fatalf("after %q: %s is stale and serves a model that refuses: %s", what, n.name, answer)
@@ -417,7 +417,7 @@ func (f *fleet) settle() {
 	time.Sleep(2 * fleetLease)
 	f.check("all is well again")
 	for _, n := range f.nodes {
-		if rl := n.g.current.Load(); rl == nil || rl.revision != last.Revision || rl.head != last.Head || n.g.lease.Over(n.g.clock.Mono()) {
+		if rl := n.g.current.Load(); rl == nil || rl.Revision != last.Revision || rl.Head != last.Head || n.g.lease.Over(n.g.clock.Mono()) {
 			f.t.Fatalf("%s does not come to revision %d: %+v", n.name, last.Revision, rl)
 		}
 		if k := n.g.agent.Trust().Control; last.Revision > 0 && (len(k) != 1 || k[0] != key) {

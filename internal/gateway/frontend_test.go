@@ -105,14 +105,14 @@ func TestOpenWebUI_PreviewsSeeOnePersonByEveryName(t *testing.T) {
 	}} {
 		g := newPlane(t).start(startSim(t), change)
 		send(t, g, completionsPath, chat("sim-small", "hello"), openWebUIHeaders("u17")...)
-		for deadline := time.Now().Add(generous); must(g.preview([]byte(stopModel("sim-small")))).Recorded == 0; {
+		for deadline := time.Now().Add(generous); must(g.newPreviewer().Preview([]byte(stopModel("sim-small")))).Recorded == 0; {
 			if time.Now().After(deadline) {
 				t.Fatal("the request was not recorded")
 			}
 			runtime.Gosched()
 		}
 		for name, want := range map[string]int64{"u17@acme.example": 1, "id-u17": 1, "zoë": 1, "id-u18": 0} {
-			preview := must(g.preview([]byte(blockOf(`{"users":["` + name + `"]}`))))
+			preview := must(g.newPreviewer().Preview([]byte(blockOf(`{"users":["` + name + `"]}`))))
 			users, _ := preview.Users.Count()
 			listed := g.recorder.Requests(&order.RequestsAsk{Who: name, Limit: 5}).Requests
 			if preview.Refused != want || users != want || int64(len(listed)) != want {

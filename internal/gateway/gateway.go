@@ -38,6 +38,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"andon/correction"
+	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/catalog"
@@ -54,11 +55,14 @@ import (
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
+	"andon/internal/gateway/linked"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/served"
 	"andon/internal/gateway/settings"
+	"andon/internal/gateway/snapshot"
 	"andon/internal/gateway/stage"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"
@@ -75,7 +79,8 @@ type Gateway struct {
 	guard        *guard.Guard
 	boot         string // prefix of request ids, new for each process
 	requests     atomic.Uint64
-	current      *atomic.Pointer[ruleset] // shared with the sandboxes of probes
+	current      *atomic.Pointer[ruleset.Ruleset] // shared with the sandboxes of probes
+	compiler     ruleset.Compiler
 	offer        atomic.Pointer[catalog.Catalog]
 	emergencies  catalog.Emergencies // only the agent's goroutine uses it
 	restartCheck catalog.RestartCheck
@@ -87,53 +92,51 @@ type Gateway struct {
 	anonymous         warning.Recent // about a trusted proxy that sends no identity
 	wrongGuardrailKey warning.Recent
 
-	countryHeader  string // canonical; empty: no such header is trusted
-	clock          *follow.Clock
-	lease          *follow.Lease
-	stages         *stage.Set // nil in the sandbox of a probe
-	live           *registry
-	patience       time.Duration // see the constant
-	heldLooks      int           // likewise
-	limits         *limit.Limiter
-	counters       *counters.Keeper // nil in the sandbox of a probe
-	autonomy       autonomy.Table
-	deadlines      deadlines
-	sessions       *sessions
-	lineage        *lineage.Table
-	monitors       *monitor.Pool
-	jobs           *job.Store
-	masked         atomic.Pointer[maskedPolicy] // for jobs from before the restart
-	holds          hold.Calls
-	heldCallers    hold.Callers
-	releases       hold.Releases
-	failovers      *failover.Set // nil in the sandbox of a probe
-	decisions      *explain.Log  // nil in the sandbox of a probe
-	pseudo         *record.Pseudonyms
-	recorder       *record.Recorder // nil: nothing is recorded
-	traits         *trait.Store     // nil if recorder is
-	metrics        *metrics
-	agent          *follow.Agent // follows the control plane
-	acknowledging  turns
-	linked         linkedSeen
-	hits           hits.Counts
-	observed       *observe.Collector // nil: there is no control plane
-	probes         *probes            // nil in the sandbox of a probe
-	started        time.Time
-	silent         sync.Map            // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
-	bounds         sync.Map            // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
-	outputCaps     sync.Map            // *model → the most output tokens that its provider accepts as a maximum; Reload forgets them, too
-	repairs        conversation.Memory // of conversations whose signed reasoning a provider has rejected
-	changedPrompts conversation.Memory // marks the conversations that a correction has changed behind Envoy
-	redacts        atomic.Bool         // whether a filter has redacted answers, or may have
-	promptRoom     atomic.Int64        // bytes of system prompts that can still be stored
-	blocked        *blocked.Store
-	promptChanges  *sysprompt.Detector
-	versions       *served.Sampler // nil in the sandbox of a probe
-	captures       captures
-	checked        guardrail.Table[*checkedRequest]
-	unknownModels  record.NameSet
-	unknownRoutes  record.NameSet
-	uploads        identity.UploadTokens
+	countryHeader    string // canonical; empty: no such header is trusted
+	clock            *follow.Clock
+	lease            *follow.Lease
+	stages           *stage.Set // nil in the sandbox of a probe
+	live             *registry
+	patience         time.Duration // see the constant
+	heldLooks        int           // likewise
+	limits           *limit.Limiter
+	counters         *counters.Keeper // nil in the sandbox of a probe
+	autonomy         autonomy.Table
+	deadlines        deadlines
+	sessions         *sessions
+	lineage          *lineage.Table
+	monitors         *monitor.Pool
+	jobs             *job.Store
+	holds            hold.Calls
+	heldCallers      hold.Callers
+	releases         hold.Releases
+	failovers        *failover.Set // nil in the sandbox of a probe
+	decisions        *explain.Log  // nil in the sandbox of a probe
+	pseudo           *record.Pseudonyms
+	recorder         *record.Recorder // nil: nothing is recorded
+	traits           *trait.Store     // nil if recorder is
+	metrics          *metrics
+	agent            *follow.Agent // follows the control plane
+	acknowledgements acknowledge.Service
+	linked           *linked.Reporter // nil unless a trusted proxy identifies callers and there is a control plane
+	hits             hits.Counts
+	observed         *observe.Collector // nil: there is no control plane
+	probes           *probes            // nil in the sandbox of a probe
+	started          time.Time
+	silent           sync.Map            // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
+	bounds           sync.Map            // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
+	outputCaps       sync.Map            // *model → the most output tokens that its provider accepts as a maximum; Reload forgets them, too
+	repairs          conversation.Memory // of conversations whose signed reasoning a provider has rejected
+	changedPrompts   conversation.Memory // marks the conversations that a correction has changed behind Envoy
+	promptRoom       atomic.Int64        // bytes of system prompts that can still be stored
+	blocked          *blocked.Store
+	promptChanges    *sysprompt.Detector
+	versions         *served.Sampler // nil in the sandbox of a probe
+	captures         snapshot.History
+	checked          guardrail.Table[*checkedRequest]
+	unknownModels    record.NameSet
+	unknownRoutes    record.NameSet
+	uploads          identity.UploadTokens
 
 	data, admin net.Listener
 	callers     *front.Server // serves data
@@ -166,7 +169,7 @@ func create(cfg Config) (*Gateway, error) {
 	rand.Read(id[:])
 	g := &Gateway{cfg: cfg, started: time.Now().UTC(), log: cfg.Logger.With("gateway", cfg.Name), boot: "r-" + hex.EncodeToString(id[:]) + "-",
 		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience, heldLooks: heldLooks,
-		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(explain.Log)}
+		current: new(atomic.Pointer[ruleset.Ruleset]), live: new(registry), decisions: new(explain.Log)}
 	g.uploads = identity.NewUploadTokens()
 	g.guard = guard.New(g.log)
 	g.restartCheck = catalog.RestartCheck{Dir: cfg.Data, Log: g.log}
@@ -187,6 +190,11 @@ func create(cfg Config) (*Gateway, error) {
 	g.startRecord()
 	g.versions = served.New()
 	g.blocked = g.newBlockedPrompts()
+	g.compiler = ruleset.Compiler{Observes: cfg.Observes(), Pseudonyms: g.pseudo, Blocked: g.blocked, Log: g.log}
+	g.acknowledgements = acknowledge.Service{Name: cfg.Name, Bus: g.cfg.Bus, Log: g.log}
+	if cfg.Identity.Mode == "header" && cfg.Bus != nil {
+		g.linked = &linked.Reporter{Name: cfg.Name, Bus: g.cfg.Bus, Pseudonyms: g.pseudo, Log: g.log}
+	}
 	g.promptChanges = sysprompt.NewDetector(cfg.SystemPrompts, g.pseudo.Key())
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Mode: cfg.Mode, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
@@ -278,11 +286,9 @@ func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	g.stopped = ctx.Done()
 	if g.cfg.Bus != nil {
-		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, func(Bus) error { return g.counters.Listen() }, g.listenJobs, g.listenRelated, g.probes.listen} {
-			if err := listen(g.cfg.Bus); err != nil {
-				g.stop()
-				return err
-			}
+		if err := g.subscribe(g.cfg.Bus); err != nil {
+			g.stop()
+			return err
 		}
 	}
 	if err := g.agent.Start(ctx, g.keep); err != nil {
@@ -306,13 +312,28 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
 	g.keep(ctx, "changes of prompts", func() { g.promptChanges.Run(ctx, g.agent.Announce) })
-	g.keep(ctx, "background jobs at providers", func() { g.runJobs(ctx) })
+	jobWatcher := g.newJobWatcher()
+	g.keep(ctx, "background jobs at providers", func() { jobWatcher.Run(ctx) })
 	if g.cfg.KeepAlive > 0 && !g.cfg.Observes() {
 		g.keep(ctx, "keep-alives", func() { g.sendKeepAlives(ctx) })
 	}
 	g.keep(ctx, "failovers", func() { g.failovers.Run(ctx, g.agent.Announce) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
+}
+
+// subscribe receives everything from the bus that g.agent does not.
+func (g *Gateway) subscribe(b Bus) error {
+	if err := g.newResponder().Listen(b); err != nil {
+		return err
+	}
+	if err := g.listenHolds(b); err != nil {
+		return err
+	}
+	if err := g.counters.Listen(); err != nil {
+		return err
+	}
+	return g.probes.listen(b)
 }
 
 // keep runs a service of the gateway in a goroutine until it returns, and restarts it after a
@@ -363,7 +384,7 @@ func (g *Gateway) tidy(ctx context.Context) {
 		}
 		if rl := g.current.Load(); rl != nil {
 			inForce := map[string]bool{}
-			rl.policy.Each(func(r *correction.Rule) bool {
+			rl.Policy.Each(func(r *correction.Rule) bool {
 				inForce[r.Counter()] = true
 				for _, cl := range r.Correction.Returned {
 					inForce[cl.Counter()] = true

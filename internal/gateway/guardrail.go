@@ -19,6 +19,7 @@ import (
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -252,7 +253,7 @@ func (s *guardrailStage) recordBlockedResponse(c *call) {
 
 // admitUncounted replaces filters and limits for a check that does not count. A precheck runs only the filters
 // that would make the proxy refuse the request.
-func (s *guardrailStage) admitUncounted(c *call, rl *ruleset) (*reason, string) {
+func (s *guardrailStage) admitUncounted(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	if s.check.IsResponse() {
 		return nil, ""
 	}
@@ -266,7 +267,7 @@ func (s *guardrailStage) admitUncounted(c *call, rl *ruleset) (*reason, string) 
 
 // allow takes the place of the provider. It runs the output filters on a response, and remembers the request.
 // It returns what forward returns.
-func (s *guardrailStage) allow(c *call, rl *ruleset) bool {
+func (s *guardrailStage) allow(c *call, rl *ruleset.Ruleset) bool {
 	x := s.x
 	remembered := checkedRequest{id: x.id, began: c.began, model: s.check.Model, asked: c.asked, req: c.req}
 	if e := s.earlier; e != nil {

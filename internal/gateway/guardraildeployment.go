@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/gateway/ruleset"
 )
 
 // Andon's hook sends a check before each call to one of LiteLLM's deployments. If that is the first check of a request,
@@ -11,7 +12,7 @@ import (
 // but it passes only the filters and limits that the request has not met yet, such as those of a fallback model.
 
 // admitRepeated replaces filters and limits for another call of a request that an earlier check has allowed.
-func (s *guardrailStage) admitRepeated(c *call, rl *ruleset) (*reason, string) {
+func (s *guardrailStage) admitRepeated(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	x := s.x
 	passed := s.findPassedRules(c, rl)
 	if !s.check.Unreadable { // Otherwise the filters have seen only a part of the input.
@@ -23,7 +24,7 @@ func (s *guardrailStage) admitRepeated(c *call, rl *ruleset) (*reason, string) {
 
 // findPassedRules returns the rules that apply to the request with the models for which it has been allowed.
 // The hook lists these models, so the result does not depend on which gateway has answered the earlier checks.
-func (s *guardrailStage) findPassedRules(c *call, rl *ruleset) (passed correction.Verdict) {
+func (s *guardrailStage) findPassedRules(c *call, rl *ruleset.Ruleset) (passed correction.Verdict) {
 	k := s.x.catalog
 	names := s.check.AllowedModels
 	models := k.FindAll(names)
@@ -40,7 +41,7 @@ func (s *guardrailStage) findPassedRules(c *call, rl *ruleset) (passed correctio
 	for _, m := range models {
 		request := c.req
 		m.Describe(&request)
-		rl.policy.Decide(&request, now, &verdict)
+		rl.Policy.Decide(&request, now, &verdict)
 		passed.Join(&verdict)
 	}
 	return passed

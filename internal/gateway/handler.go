@@ -11,11 +11,13 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
@@ -25,7 +27,7 @@ import (
 )
 
 // ServeHTTP serves the callers' listener: the APIs of all providers, below one root. Nothing in
-// it waits for the control plane, a database or the bus, except on ownPath.
+// it waits for the control plane, a database or the bus, except on acknowledge.Path.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == "/readyz" {
 		g.serveReadiness(w, r)
@@ -124,7 +126,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	header := func(name string) string { return r.Header.Get(name) }
 	rl := g.current.Load()
 	if rl != nil {
-		x.w.Header()["Andon-Revision"] = rl.header
+		x.w.Header()["Andon-Revision"] = rl.Header
 	}
 	if isPreflight(r) {
 		x.wr = wires.Guess(path, header)
@@ -134,8 +136,8 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 		x.wr = wires.Guess(path, header)
 		return missingProxyHeader()
 	}
-	if path == ownPath {
-		return x.own(c, rl, path)
+	if path == acknowledge.Path {
+		return x.serveAcknowledgements(c, rl)
 	}
 	unserved := x.findRoute(path, header)
 	if unserved != nil && !g.cfg.Observes() {
@@ -232,7 +234,7 @@ func (x *exchange) receive(c *call, unserved *wire.Problem) (*catalog.Model, *wi
 // there are none. It is asked before other errors of a request are reported: otherwise a blocked
 // caller would look for a mistake in its settings, since many clients try other models after a
 // refusal, which may not be served here.
-func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
+func (x *exchange) shutOut(c *call, rl *ruleset.Ruleset) *reason {
 	now, _ := x.g.clock.Span()
 	q := c.req
 	var out []*correction.Rule // that refuse on every model so far
@@ -242,7 +244,7 @@ func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
 			continue
 		}
 		m.Describe(&q)
-		rl.policy.Decide(&q, now, &x.verdict)
+		rl.Policy.Decide(&q, now, &x.verdict)
 		if !some {
 			some = true
 			for _, r := range x.verdict.Refused {
@@ -269,7 +271,7 @@ func unknownModel(name string) *wire.Problem {
 }
 
 // list answers a model listing with the models that this gateway serves the caller on this API.
-func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
+func (x *exchange) list(c *call, rl *ruleset.Ruleset) *wire.Problem {
 	g := x.g
 	x.env.Reset()
 	g.describe(&c.req, x, c.caller)
@@ -278,7 +280,7 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 		return nil
 	}
 	now, _ := g.clock.Span()
-	world, t := effect.World{Policy: rl.policy, Models: x.catalog.Evaluated, Now: now}, effect.Trial{Request: c.req}
+	world, t := effect.World{Policy: rl.Policy, Models: x.catalog.Evaluated, Now: now}, effect.Trial{Request: c.req}
 	limits := c.channel().Constraints()
 	limits.API = x.wr.Name()
 	limits.Servers = x.rt.Servers

@@ -5,6 +5,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/ruleset"
 )
 
 // replaceBody replaces the call's body and parses it.
@@ -22,15 +23,15 @@ func (x *exchange) replaceBody(body []byte) error {
 // explainHistory completes the reason why a filter refuses a request: it tells the caller if the
 // match is in an earlier turn or a tool's definition. Clients send those with every call, so
 // rephrasing the message would not help.
-func (ps *promptStage) explainHistory(rl *ruleset, rule *correction.Rule, why *reason) *reason {
+func (ps *promptStage) explainHistory(rl *ruleset.Ruleset, rule *correction.Rule, why *reason) *reason {
 	x := ps.x
-	set := rl.screens.rules[rule.Correction].rule.Set
+	set := rl.Patterns(rule.Correction)
 	if set == nil || why.detail != "" {
 		return why
 	}
 	var scratch []byte
 	past, fixed := false, false
-	redacts := rl.screens.rules[rule.Correction].rule.Action == filter.Redact
+	redacts := filter.ActionOf(rule.Filter()) == filter.Redact
 	for _, p := range x.wr.AppendInputs(nil, x.rt, x.body, &scratch) {
 		sc := set.Scanner()
 		_, found := sc.Write(p.Text)
@@ -59,7 +60,7 @@ func (ps *promptStage) explainHistory(rl *ruleset, rule *correction.Rule, why *r
 // answer: the provider refuses signed text that was changed.
 func (ps *promptStage) dropRedactedThinking() {
 	x := ps.x
-	if !x.g.redacts.Load() || x.env.Form {
+	if !x.g.compiler.MayHaveRedacted() || x.env.Form {
 		return
 	}
 	before := x.body

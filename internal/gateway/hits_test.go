@@ -26,12 +26,12 @@ func TestRedactedCallsAreCounted(t *testing.T) {
 			t.Errorf("%s: %s", w.name, all)
 		}
 		send(t, g, w.plainPath, said(w.plain, text))
-		if hits, _ := g.hits.Report(g.current.Load().policy); hits[copper].Calls != int64(2*i+2) || hits[other].Calls != 0 {
+		if hits, _ := g.hits.Report(g.current.Load().Policy); hits[copper].Calls != int64(2*i+2) || hits[other].Calls != 0 {
 			t.Errorf("%s: %v", w.name, hits)
 		}
 	}
 	send(t, g, "/v1/chat/completions", chat("sim-large", `sim: text="two zinc coins"`))
-	if hits, _ := g.hits.Report(g.current.Load().policy); hits[other].Calls != 1 {
+	if hits, _ := g.hits.Report(g.current.Load().Policy); hits[other].Calls != 1 {
 		t.Errorf("a redacted prompt: %v", hits)
 	}
 }
@@ -43,7 +43,7 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 	g := p.start(s, asProxy)
 	all := p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"mode":"shadow","reason":"r"}`)
 	real := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`)
-	withoutAcme := g.current.Load().policy
+	withoutAcme := g.current.Load().Policy
 	acme := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow","reason":"r"}`)
 	for _, org := range []string{"acme", "globex", "globex", "initech", "initech"} {
 		v := visitor{org: org, key: "k-1", from: "203.0.113.9", body: chat("sim-large", "hello")}
@@ -51,7 +51,7 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 			t.Fatal(a.status, a.body)
 		}
 	}
-	hits, shadows := g.hits.Report(g.current.Load().policy)
+	hits, shadows := g.hits.Report(g.current.Load().Policy)
 	if shadows[acme] != 1 || shadows[all] != 3 || len(shadows) != 2 || hits[all].Calls != 3 || hits[real].Calls != 2 || hits[real].Last.IsZero() || hits[real].LastMinute == nil {
 		t.Errorf("%v %v", hits, shadows)
 	}
@@ -167,7 +167,7 @@ func wantOneHitEach(t *testing.T, g *Gateway, p *plane, ids []string) {
 		return len(got) == 1
 	})
 	named := slices.Concat(got[0].Corrections, got[0].Shadows)
-	hits, _ := g.hits.Report(g.current.Load().policy)
+	hits, _ := g.hits.Report(g.current.Load().Policy)
 	if len(hits) != len(named) {
 		t.Errorf("hits %v, but the record names %v", hits, named)
 	}

@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/hold"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -42,28 +43,18 @@ func (g *Gateway) listenHolds(b Bus) error {
 
 // holding reports whether a filter is still in force: not lifted and not expired.
 func (g *Gateway) holding(c *correction.Correction) bool {
-	rules := g.current.Load().screens.rules
-	if rules[c] == nil { // after a full state or an extension, the same correction has another pointer
-		id := c.ID
-		c = nil
-		for other := range rules {
-			if other.ID == id {
-				c = other
-				break
-			}
-		}
-	}
+	c = g.current.Load().FindFiltering(c)
 	now, _ := g.clock.Span()
 	return c != nil && (c.ExpiresAt.IsZero() || now.Early < c.ExpiresAt.UnixNano())
 }
 
 // filterApplies reports whether a filter applies to the call under a policy: its percentage or its
 // lists may have changed.
-func (x *exchange) filterApplies(rl *ruleset, c *call, id string) bool {
+func (x *exchange) filterApplies(rl *ruleset.Ruleset, c *call, id string) bool {
 	q := c.req
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
-	rl.policy.Decide(&q, now, &v)
+	rl.Policy.Decide(&q, now, &v)
 	x.place.filters(rl, now, &q, &v)
 	return !v.Allowed() || slices.ContainsFunc(v.Filters, func(r *correction.Rule) bool { return r.Correction.ID == id })
 }

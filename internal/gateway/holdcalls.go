@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/hold"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -17,17 +18,17 @@ const maxSilentHold = 50 * time.Second
 
 // refusingRule is a rule that refuses a response, and the policy that it belongs to.
 type refusingRule struct {
-	ruleset *ruleset
+	ruleset *ruleset.Ruleset
 	rule    *correction.Rule
 }
 
 // awaitToolCall is awaitOperator for a complete tool call. It returns nil if an operator has allowed the call. Its
 // hold stays open if the client leaves. rl and v are the policy and the verdict that hit was found under. If they or
 // a later policy disable the tool, no decision is needed, and hit becomes the match of the correction that disables it.
-func (a *answerStage) awaitToolCall(c *call, rl *ruleset, v *correction.Verdict, hit *filter.Hit) *refusingRule {
+func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.Verdict, hit *filter.Hit) *refusingRule {
 	x, g, rule := a.x, a.x.g, ruleOf(v, hit.ID)
 	refused := &refusingRule{rl, rule}
-	refuseIfDisabled := func(rl *ruleset, v *correction.Verdict) bool {
+	refuseIfDisabled := func(rl *ruleset.Ruleset, v *correction.Verdict) bool {
 		disabled := checkDisabledTool(rl, v, hit.Call.Name)
 		if disabled != nil {
 			*hit = *disabled
@@ -94,9 +95,9 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset, v *correction.Verdict,
 }
 
 // checkDisabledTool returns the match of a correction that disables the named tool, or nil.
-func checkDisabledTool(rl *ruleset, v *correction.Verdict, name string) *filter.Hit {
-	p, _ := rl.guards(v, false)
-	return p.main.CheckToolName(name)
+func checkDisabledTool(rl *ruleset.Ruleset, v *correction.Verdict, name string) *filter.Hit {
+	p, _ := rl.Guards(v, false)
+	return p.Main.CheckToolName(name)
 }
 
 func (g *Gateway) identifyToolCall(c *call, hit *filter.Hit) hold.Pass {

@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/jobwatch"
 	"andon/internal/wire/conversation"
 	"andon/internal/wire/wires"
 )
@@ -240,6 +241,6 @@ func (x *exchange) hasResponse(c *call, upstream, id string) bool {
 	question := &job.Job{Wire: x.wr.Name(), Query: wires.WithoutKey(x.r.URL.RawQuery, x.secret)}
 	question.Upstream = upstream
 	collection := strings.TrimSuffix(x.r.URL.EscapedPath(), "/")
-	_, report, err := x.g.askAboutJob(ctx, question, http.MethodGet, x.wr.KeptPath(collection, id, ""))
+	_, report, err := jobwatch.Ask(ctx, x.g.catalog(), question, http.MethodGet, x.wr.KeptPath(collection, id, ""))
 	return err == nil && report.ID() == id
 }

@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/instruct"
 	"andon/internal/wire/wires"
@@ -19,7 +20,7 @@ const headerUnknownUse = "Andon-Unknown-Use-Case"
 // identify returns the caller. In mode keys it is the key's owner, in mode header the one whom a
 // trusted proxy names, and in mode open an empty one. What the body claims is added later and
 // never replaces what is verified here. *key is set to the Andon key that the caller sent.
-func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, key *string) (*identity.Caller, *wire.Problem) {
+func (g *Gateway) identify(r *http.Request, rl *ruleset.Ruleset, now correction.Span, key *string) (*identity.Caller, *wire.Problem) {
 	switch g.cfg.Identity.Mode {
 	case "open":
 		return &anyone, nil
@@ -49,7 +50,7 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "missing_api_key", Title: "No API key",
 			Detail: "The request has no API key. Send your key as a bearer token in the Authorization header, or in x-api-key, api-key or x-goog-api-key."}
 	}
-	c := rl.keys.Find(secret)
+	c := rl.Keys.Find(secret)
 	if c == nil {
 		return nil, badKey("This API key is unknown or was revoked. Check the key, or ask whoever issued it for a new one.")
 	}
@@ -67,11 +68,11 @@ func badKey(detail string) *wire.Problem {
 var anyone identity.Caller
 
 // admits reports whether the key of an identified caller is still valid.
-func (g *Gateway) admits(rl *ruleset, c *identity.Caller, now correction.Span) bool {
+func (g *Gateway) admits(rl *ruleset.Ruleset, c *identity.Caller, now correction.Span) bool {
 	if g.cfg.Identity.Mode != "keys" || c.IsSigned {
 		return true
 	}
-	return rl.keys.Admits(c, now)
+	return rl.Keys.Admits(c, now)
 }
 
 // describe fills in the request that the policy decides on. It copies strings that would
@@ -183,14 +184,21 @@ func (x *exchange) addUploadToken(c *call, address string) string {
 }
 
 // findUploader returns the caller whose upload the request continues, or nil.
-func (g *Gateway) findUploader(r *http.Request, rl *ruleset, now correction.Span) *identity.Caller {
+func (g *Gateway) findUploader(r *http.Request, rl *ruleset.Ruleset, now correction.Span) *identity.Caller {
 	for _, w := range wires.All {
 		if !w.Traits().UploadsByURL {
 			continue
 		}
 		if account := g.catalog().Accounts[w.Name()]; account != nil {
-			return g.uploads.FindUploader(r, account.Endpoint.Key, &rl.keys, now)
+			return g.uploads.FindUploader(r, account.Endpoint.Key, &rl.Keys, now)
 		}
 	}
 	return nil
+}
+
+func first(s []string) string {
+	if len(s) == 0 {
+		return ""
+	}
+	return s[0]
 }

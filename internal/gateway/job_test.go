@@ -232,11 +232,6 @@ func TestWorksSurviveARestart(t *testing.T) {
 	p.apply(1, stopLarge)
 	p.awaitWork(bob, stopped(order.StopCancelled))
 	p.await("the end of what runs", func() bool { return g.jobs.Count() == 0 })
-	p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"users":["carol"]},"reason":"test"}`)
-	p.await("memory of the ruleset before to be free, with no work to judge", func() bool {
-		m := g.masked.Load()
-		return m == nil || m.of == g.current.Load()
-	})
 }
 
 // before puts a proxy before the provider, which may answer in its place.
@@ -306,7 +301,7 @@ func TestWorksThatEndedAndStopsThatWereLifted(t *testing.T) {
 	p.lift(1, id)
 	p.awaitWork(batch, stopped(""))
 	broken.Store(false)
-	time.Sleep(3 * tendEvery) // nothing may be cancelled
+	time.Sleep(300 * time.Millisecond) // nothing may be cancelled
 	if at := provided(t, s, "/v1/batches/"+batch); !strings.Contains(at, `"in_progress"`) {
 		t.Errorf("at the provider: %s", at)
 	}

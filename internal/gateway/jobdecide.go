@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/spend"
 	"andon/internal/wire"
@@ -29,7 +30,7 @@ var errRefused = errors.New("refused")
 // decideRequests decides each request of a batch as if it had been sent alone. Batches are not
 // changed: so a request that would have to be changed is refused. It returns why the batch is
 // refused.
-func (j *jobStage) decideRequests(c *call, rl *ruleset) (why *reason) {
+func (j *jobStage) decideRequests(c *call, rl *ruleset.Ruleset) (why *reason) {
 	if !j.several() {
 		return nil
 	}
@@ -60,7 +61,7 @@ func (j *jobStage) several() bool {
 }
 
 // decideLines decides the lines in the body, and runs the filters on prompts on them.
-func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
+func (j *jobStage) decideLines(c *call, rl *ruleset.Ruleset) (why *reason) {
 	x := j.x
 	data := x.body
 	if x.rt.Op == wire.OpFile {
@@ -87,7 +88,7 @@ func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 		j.lineRequest(&q, c, &l, e, m)
 		for _, o := range of {
 			o.Describe(&q)
-			rl.policy.Decide(&q, now, &v)
+			rl.Policy.Decide(&q, now, &v)
 			asked := q
 			if e.Quiet && q.Generates && gemini.Thinks(o.UpstreamModel) { // a single call would get a budget
 				asked.Reasoning = math.MaxInt64
@@ -112,7 +113,7 @@ func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 }
 
 // checkLineOptions returns why a spend limit refuses the options of a batch's request, or nil.
-func checkLineOptions(rl *ruleset, v *correction.Verdict, m *catalog.Model, rt wire.Route, e *wire.Envelope) *reason {
+func checkLineOptions(rl *ruleset.Ruleset, v *correction.Verdict, m *catalog.Model, rt wire.Route, e *wire.Envelope) *reason {
 	i := slices.IndexFunc(v.Limits, func(r *correction.Rule) bool { return r.Correction.IsSpendLimit() })
 	if i < 0 || rt.Op != wire.OpGenerate {
 		return nil
@@ -136,7 +137,7 @@ func (why *reason) at(n int) *reason {
 }
 
 // refuses returns why a request of a batch cannot be sent unchanged; nil if it can.
-func (j *jobStage) refuses(rl *ruleset, m *catalog.Model, q *correction.Request, v *correction.Verdict) *reason {
+func (j *jobStage) refuses(rl *ruleset.Ruleset, m *catalog.Model, q *correction.Request, v *correction.Verdict) *reason {
 	one := func(r *correction.Rule) *reason { return &reason{ruleset: rl, refused: []*correction.Rule{r}} }
 	switch {
 	case !v.Allowed():
@@ -173,21 +174,21 @@ func beyond(q *correction.Request, v *correction.Verdict) bool {
 
 // screenLine runs the filters on prompts on one line. No one is asked about a line, and none
 // is changed: every match refuses the batch.
-func (j *jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wire.Line, body []byte) *reason {
+func (j *jobStage) screenLine(c *call, rl *ruleset.Ruleset, v *correction.Verdict, l *wire.Line, body []byte) *reason {
 	x := j.x
 	for _, r := range v.Filters {
 		j.looked(r.Correction.ID)
 	}
-	p, broken := rl.guards(v, true)
+	p, broken := rl.Guards(v, true)
 	if broken != nil {
 		return cannotLook(rl, broken)
 	}
-	if p.none() {
+	if p.IsEmpty() {
 		return nil
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
-	for _, g := range [...]*filter.Guard{p.hold, p.main} {
+	for _, g := range [...]*filter.Guard{p.Hold, p.Main} {
 		out, hit, redacted := g.Input(ctx, x.wr, l.Route, body)
 		if hit != nil {
 			return x.matchReason(rl, ruleOf(v, hit.ID), hit)
@@ -211,7 +212,7 @@ func (j *jobStage) looked(id string) {
 
 // decideFact decides requests of which only facts are stored: the lines of a file that was
 // uploaded earlier. Filters that did not check the file then refuse the batch.
-func (j *jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
+func (j *jobStage) decideFact(c *call, rl *ruleset.Ruleset, f *fact) *reason {
 	x := j.x
 	if x.rt.Op != wire.OpBatch {
 		return nil // a stored file uses nothing
@@ -237,9 +238,9 @@ func (j *jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	}
 	var v correction.Verdict
 	now, _ := x.g.clock.Span()
-	policy := rl.policy
+	policy := rl.Policy
 	if !named {
-		policy = x.g.maskedJobPolicy(rl)
+		policy = rl.MaskedPolicy()
 	}
 	policy.Decide(&q, now, &v)
 	x.restoration.joinBatch(c, &v)
@@ -260,7 +261,7 @@ func (j *jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 // count reserves under the rate corrections what the requests of a batch use. They count by
 // estimate when the batch is created, since it is unknown when the provider runs them. A batch
 // with unknown requests cannot be counted, and is refused.
-func (j *jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correction.Verdict, f *fact) *reason {
+func (j *jobStage) count(c *call, rl *ruleset.Ruleset, q *correction.Request, v *correction.Verdict, f *fact) *reason {
 	for _, r := range v.Limits {
 		p := &r.Correction.Params
 		a := limit.Ask{N: f.N}

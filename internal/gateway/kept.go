@@ -14,7 +14,7 @@ func (x *exchange) listBuckets(r *correction.Rule, q *correction.Request) (all [
 		return x.g.bucketsOf(r, q)
 	}
 	now, _ := x.g.clock.Span()
-	for _, counted := range kept.ListCounted(x.g.current.Load().policy, q, now, r) {
+	for _, counted := range kept.ListCounted(x.g.current.Load().Policy, q, now, r) {
 		for _, b := range x.g.bucketsOf(r, &counted) {
 			if !slices.Contains(all, b) {
 				all = append(all, b)

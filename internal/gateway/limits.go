@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 )
@@ -54,10 +55,6 @@ const (
 	nextLook      = 100 * time.Millisecond // for what running calls have reserved
 )
 
-// counting is appended to the value by which a limit counts if the call only counts tokens:
-// providers count such calls separately, too.
-const counting = "\x00counting tokens"
-
 // admit counts the call in its sessions, and reserves what it may use under the rate
 // corrections of the verdict. It returns why the call is refused, and the name of the model
 // that may serve instead.
@@ -69,7 +66,7 @@ const counting = "\x00counting tokens"
 // call that would fit waits for the next round: some milliseconds, and at most longestShare,
 // whatever happens on the bus. A caller that returns when it was told to also waits, if its
 // count expires a little later.
-func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
+func (l *limitStage) admit(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	x := l.x
 	x.noteOptions(c)
 	if why, fallback := x.sessions.enter(c, rl); why != nil {
@@ -140,7 +137,7 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		select {
 		case <-t.C:
 		case <-ctx.Done():
-		case <-rl.over:
+		case <-rl.Replaced():
 		}
 		t.Stop()
 		stop()
@@ -153,7 +150,7 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	}
 }
 
-func (l *limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
+func (l *limitStage) limited(c *call, rl *ruleset.Ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
 	c.retryAfter = no.RetryAfter()
 	l.x.restoration.join(c, &l.x.verdict)
 	// Beyond the cap of a stop, the model's own fallback answers.
@@ -173,7 +170,7 @@ func (l *limitStage) promptNeeds(r *correction.Rule) int64 {
 }
 
 // refuseLargePrompt returns why a prompt is refused that is larger than the whole limit, or nil.
-func (l *limitStage) refuseLargePrompt(rl *ruleset, r *correction.Rule) *reason {
+func (l *limitStage) refuseLargePrompt(rl *ruleset.Ruleset, r *correction.Rule) *reason {
 	params, input := &r.Correction.Params, l.promptNeeds(r)
 	if input <= params.Maximum() {
 		return nil
@@ -276,7 +273,7 @@ func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, l
 	buckets := x.listBuckets(r, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {
 		for i := range buckets {
-			buckets[i].key.Value += counting
+			buckets[i].key.Value += limit.TokenCounting
 		}
 	}
 	spec := limit.Spec{Limit: p.Maximum(), Window: time.Duration(p.Window)}
@@ -412,7 +409,7 @@ func (c *call) offersTools() bool { return c.req.Features&correction.Tools != 0 
 
 // shadow counts what corrections in shadow mode would have done. A limit in shadow mode is
 // counted like a real one, but refuses nothing.
-func (l *limitStage) shadow(c *call, rl *ruleset) {
+func (l *limitStage) shadow(c *call, rl *ruleset.Ruleset) {
 	x := l.x
 	now := x.g.limits.Now(x.g.clock.Mono())
 	var ids []string
@@ -420,7 +417,7 @@ func (l *limitStage) shadow(c *call, rl *ruleset) {
 		if autonomy.OnlySessions(r) {
 			continue // see enter
 		}
-		if x.signals.countsMatches() && x.signals.findTrial(rl, r) != nil {
+		if x.signals.countsMatches() && x.signals.canTry(rl, r) {
 			continue // see reportMatch
 		}
 		if r.Correction.Kind == correction.Rate && l.checkSpend(rl, r) == nil {

@@ -199,7 +199,7 @@ func TestReplacedListGoesOnUntilTheNewOneIsWhole(t *testing.T) {
 	p.enforced(1)
 	st.says("the old one", "banned", func(h order.ListHeld) bool { return h.Digest == first.Digest && h.Loading == second.Digest })
 	expect(t, g, map[string]int{"mallory": 403, "trudy": 403, "oscar": 200})
-	old := weak.Make(g.current.Load().lists.Policy()["banned"].(*named.Set))
+	old := weak.Make(g.current.Load().Lists.Policy()["banned"].(*named.Set))
 	close(hold)
 	st.holds(second)
 	expect(t, g, map[string]int{"mallory": 200, "trudy": 403, "oscar": 403})

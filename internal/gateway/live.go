@@ -14,6 +14,8 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/identity"
+	"andon/internal/gateway/ruleset"
+	"andon/internal/gateway/snapshot"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 )
@@ -104,7 +106,7 @@ func (a *attachment) Store(body upstream.Body) {
 
 // reason is why a call is refused or ended. Many calls share one, so it is not changed.
 type reason struct {
-	ruleset *ruleset
+	ruleset *ruleset.Ruleset
 	refused []*correction.Rule // most severe first; nil for the on_stale setting or a key
 	status  int
 	code    string
@@ -183,6 +185,16 @@ func (c *call) depart() {
 func (c *call) hold(conn upstream.Body) bool {
 	c.conn.Store(conn)
 	return c.state.Load() == running
+}
+
+// flightStates names the states of a call in snapshots.
+var flightStates = [...]snapshot.State{running: snapshot.Running, cut: snapshot.Cut, gone: snapshot.Gone}
+
+// countIn counts the call for a snapshot, unless it is done.
+func (c *call) countIn(flight snapshot.Flight, now time.Time) {
+	if state := c.state.Load(); state != done && c.model != nil {
+		flight.Count(c.model, flightStates[state], now.Sub(c.began))
+	}
 }
 
 // force closes the connections of a call that was ended and whose goroutine did not react: it

@@ -83,7 +83,7 @@ func newMetrics(g *Gateway) *metrics {
 	gauge("andon_live_requests", "Requests that the gateway is handling right now.", func() float64 { return float64(g.live.len()) })
 	gauge("andon_revision", "Revision of the policy that the gateway enforces, or -1 if it has none. Compare it with andon_control_revision.", func() float64 {
 		if rl := g.current.Load(); rl != nil {
-			return float64(rl.revision)
+			return float64(rl.Revision)
 		}
 		return -1
 	})

@@ -27,8 +27,8 @@ func (g *Gateway) describeOwnProblem() string {
 	k := g.catalog()
 	var escapes, mismatch string
 	if rl := g.current.Load(); rl != nil {
-		escapes = g.restartCheck.Check(k, rl.policy)
-		mismatch = g.pinCheck.Describe(k, rl.policy)
+		escapes = g.restartCheck.Check(k, rl.Policy)
+		mismatch = g.pinCheck.Describe(k, rl.Policy)
 	}
 	if problem := cmp.Or(words.Join(". ", escapes, k.DescribeMisconfigured()), mismatch); problem != "" {
 		return problem

@@ -35,7 +35,7 @@ func TestAnEmergencyOrderStopsWhoeverCallsByTheNameInIt(t *testing.T) {
 		c := must(correction.Parse(fmt.Appendf(nil, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":[%q]},"fallback":"none","reason":"test","expires_at":%q}`,
 			name, time.Now().Add(time.Hour).UTC().Format(time.RFC3339))))
 		e := must(order.NewEmergency("on-call", time.Now(), time.Hour, c))
-		if _, err := g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
+		if _, err := g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
 			t.Fatal(err)
 		}
 		var refused []string
@@ -130,7 +130,7 @@ func TestAnyNameOfAVersionStopsIt(t *testing.T) {
 				})
 				c := must(correction.Parse(fmt.Appendf(nil, `{"kind":"stop","params":{"level":"L3"},"scope":`+scope+`,"fallback":"none","reason":"test"}`, name)))
 				e := must(order.NewEmergency("on-call", time.Now(), time.Hour, c))
-				if _, err := g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
+				if _, err := g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now()); err != nil {
 					t.Fatal(err)
 				}
 				for _, called := range served {
@@ -167,7 +167,7 @@ func TestAnEmergencyOrderIsAnsweredWithWhatCallersGet(t *testing.T) {
 		g := p.start(s, func(c *Config) { manyNames(c); c.UnknownModels = "" })
 		c := must(correction.Parse([]byte(`{` + tc.order + `,"reason":"test"}`)))
 		e := must(order.NewEmergency("on-call", time.Now(), time.Hour, c))
-		a := must(g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now()))
+		a := must(g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now()))
 		if got := fmt.Sprint(a.Unknown, a.Instead, a.Warnings); !strings.HasPrefix(got, tc.want) {
 			t.Errorf("%s: %s, want %s", tc.order, got, tc.want)
 		}
@@ -182,7 +182,7 @@ func TestAnEmergencyOrderNamesTheFallbackOfAnyOfItsVersions(t *testing.T) {
 		return must(correction.Parse([]byte(`{"kind":"stop","params":{"level":"L3"},"reason":"test","scope":{"models":["sim-large"],` + rest + `}`)))
 	}
 	e := must(order.NewEmergency("on-call", time.Now(), time.Hour, stop(`"versions":["sim-large-0"]},"fallback":"none"`), stop(`"versions":["sim-large-0","sim-large-1"]}`)))
-	if a := must(g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now())); !strings.Contains(fmt.Sprint(a.Instead), "{sim-large sim-small}") {
+	if a := must(g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now())); !strings.Contains(fmt.Sprint(a.Instead), "{sim-large sim-small}") {
 		t.Errorf("%+v", a)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/trait"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -106,7 +107,7 @@ func (x *exchange) reportRedaction(d *order.Decision, id string) {
 // observeRequest notes the session of a call that is admitted. It runs the patterns of filters in
 // shadow mode on the request, and notes those for the answer. Their classifiers are not asked, since
 // the call would have to wait.
-func (ss *signalStage) observeRequest(c *call, rl *ruleset) {
+func (ss *signalStage) observeRequest(c *call, rl *ruleset.Ruleset) {
 	x := ss.x
 	if x.g.observed == nil && x.probe == nil {
 		return
@@ -116,25 +117,21 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset) {
 	}
 	ss.trials = nil
 	for _, r := range x.verdict.Shadow {
-		sc := ss.findTrial(rl, r)
-		if sc == nil {
+		if !ss.canTry(rl, r) {
 			continue
 		}
-		guard := rl.screens.guard([]*screen{sc})
-		if sc.filter.Direction != "output" && !x.env.Form && x.rt.Body != wire.BodyAny && guard.Finds(x.wr, x.rt, true, x.body) {
+		guard := rl.GuardOf(r.Correction)
+		if r.Filter().Direction != "output" && !x.env.Form && x.rt.Body != wire.BodyAny && guard.Finds(x.wr, x.rt, true, x.body) {
 			ss.reportMatch(r, &filter.Hit{Cause: filter.Pattern, Input: true})
-		} else if sc.filter.Direction != "input" {
+		} else if r.Filter().Direction != "input" {
 			ss.trials = append(ss.trials, shadowFilter{r, filter.Trial{Guard: guard}})
 		}
 	}
 }
 
-// findTrial returns the filter of a correction in shadow mode, or nil if it has none that can be tried on this call.
-func (ss *signalStage) findTrial(rl *ruleset, r *correction.Rule) *screen {
-	if sc := rl.screens.rules[r.Correction]; !ss.x.rt.Upgrade && sc != nil && sc.err == nil && sc.rule.IsLocal() {
-		return sc
-	}
-	return nil
+// canTry reports whether a correction in shadow mode has a filter that can be tried on this call.
+func (ss *signalStage) canTry(rl *ruleset.Ruleset, r *correction.Rule) bool {
+	return !ss.x.rt.Upgrade && rl.HasLocalFilter(r.Correction)
 }
 
 // countsMatches reports whether filters in shadow mode count only the calls that they match. Otherwise they count

@@ -1,10 +1,5 @@
 package gateway
 
-import (
-	"andon/internal/gateway/follow"
-	"andon/order"
-)
-
 // A gateway in observe mode (gateway.mode) compiles every correction in shadow mode, so the stages record what it
 // would have done. Beyond that, it ignores on_stale, answer_within and keep_alive, uses no fallback, and passes
 // on what it does not know (passthrough.go).
@@ -15,11 +10,10 @@ func (g *Gateway) observeWithoutPolicy() error {
 	if !g.cfg.Observes() || g.cfg.Identity.Mode == "keys" || g.current.Load() != nil {
 		return nil
 	}
-	rl, err := g.ruleBy(&follow.Ordered{State: new(order.State)}, nil)
+	rl, err := g.compiler.CompileProvisional()
 	if err != nil {
 		return err
 	}
-	rl.screens, rl.provisional = new(screens), true
 	g.current.Store(rl)
 	return nil
 }

@@ -43,10 +43,14 @@ func startObserving(t *testing.T, change func(*Config)) (*plane, *Gateway) {
 	})
 }
 
+func reportSince(g *Gateway, since time.Time) *order.Report {
+	return g.newResponder().ListRequests(&order.RequestsAsk{Report: &order.ReportAsk{Gateway: g.cfg.Name, Since: since}}).Report
+}
+
 func awaitReport(p *plane, g *Gateway, requests int64) (report *order.Report) {
 	p.t.Helper()
 	p.await(fmt.Sprint(requests, " recorded requests"), func() bool {
-		report = g.report(&order.ReportAsk{Gateway: g.cfg.Name}).Report
+		report = reportSince(g, time.Time{})
 		return report.Requests == requests
 	})
 	return report
@@ -79,7 +83,7 @@ func TestObserve_ChangesNothingAndReportsIt(t *testing.T) {
 	if diff := cmp.Diff(want, got.Corrections); diff != "" || got.Mode != "observe" || got.WithOrg != 3 || got.WithUser != 3 || got.AddedMS.P50 <= 0 {
 		t.Errorf("report %+v\n%s", got, diff)
 	}
-	if later := g.report(&order.ReportAsk{Gateway: g.cfg.Name, Since: time.Now().Add(time.Hour)}).Report; later.Requests != 0 {
+	if later := reportSince(g, time.Now().Add(time.Hour)); later.Requests != 0 {
 		t.Errorf("a later period has %d requests", later.Requests)
 	}
 	if a := send(t, g, chatPath+"?unauthorized", body); a.status != http.StatusUnauthorized || a.body != body {
@@ -106,7 +110,7 @@ func TestObserve_EndsNothing(t *testing.T) {
 	resp := must(http.Post("http://"+g.AdminAddr()+"/emergency", "application/json", bytes.NewReader(must(order.Sign(emergency, p.emergency)))))
 	resp.Body.Close()
 	p.setSilent(true)
-	p.await("an emergency order and no lease", func() bool { return g.current.Load().extra == 1 && !g.HasLease() })
+	p.await("an emergency order and no lease", func() bool { return g.current.Load().Emergencies == 1 && !g.HasLease() })
 	if ended := g.sweep(g.current.Load()); ended != 0 || g.live.len() != 1 {
 		t.Errorf("a sweep ended %d requests, and %d are running", ended, g.live.len())
 	}

@@ -111,7 +111,7 @@ func TestOutcome_ReportsAgree(t *testing.T) {
 
 // useUpLimits counts one request under each rate limit in force, without sending a request.
 func useUpLimits(g *Gateway) {
-	g.current.Load().policy.Each(func(r *correction.Rule) bool {
+	g.current.Load().Policy.Each(func(r *correction.Rule) bool {
 		if p := r.Correction.Params; p.Limit != nil {
 			key := bucketOf(r, &correction.Request{Org: "acme", Key: "k-1"})
 			g.limits.Reserve(key, limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, g.limits.Now(g.clock.Mono()), 1, false)

@@ -5,6 +5,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/ruleset"
 )
 
 // place holds the models that were passed over for a call, after a stop, a filter's match, a
@@ -33,7 +34,7 @@ func (p *place) leave() {
 
 // filters adds the filters on the models that were passed over to v. It returns the filters
 // that v had before.
-func (p *place) filters(rl *ruleset, now correction.Span, req *correction.Request, v *correction.Verdict) (own []*correction.Rule) {
+func (p *place) filters(rl *ruleset.Ruleset, now correction.Span, req *correction.Request, v *correction.Verdict) (own []*correction.Rule) {
 	if len(p.of) == 0 {
 		return v.Filters
 	}
@@ -42,7 +43,7 @@ func (p *place) filters(rl *ruleset, now correction.Span, req *correction.Reques
 	for _, m := range p.of {
 		q := *req
 		m.Describe(&q)
-		rl.policy.Decide(&q, now, &of)
+		rl.Policy.Decide(&q, now, &of)
 		v.Join(&correction.Verdict{Filters: of.Filters, Temperature: -1})
 	}
 	return own
@@ -51,7 +52,7 @@ func (p *place) filters(rl *ruleset, now correction.Span, req *correction.Reques
 // inherit adds these filters to the verdict on a request, and lists in p.past which of them do
 // not have to check the prompt again: those that a person has released, and those that have
 // sent the prompt here, unless they also apply to this model.
-func (p *place) inherit(rl *ruleset, now correction.Span, req *correction.Request, v *correction.Verdict) {
+func (p *place) inherit(rl *ruleset.Ruleset, now correction.Span, req *correction.Request, v *correction.Verdict) {
 	if len(p.of)+len(p.released) == 0 {
 		return
 	}

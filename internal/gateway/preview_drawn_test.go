@@ -25,7 +25,7 @@ func TestPreviewOfAShareIsItsEnforcement(t *testing.T) {
 	refused()
 	for _, share := range []string{"0.3", "0.6"} {
 		text := fmt.Sprintf(`{"id":"c-%d","kind":"access","params":{"mode":"block"},"scope":{"all":true},"share":%s,"reason":"r"}`, p.revision()+1, share)
-		said, err := g.preview([]byte(text))
+		said, err := g.newPreviewer().Preview([]byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestPreviewOfAPinIsItsEnforcement(t *testing.T) {
 	}
 	before := answers()
 	const text = `{"kind":"capability","params":{"pin":"big-1"},"scope":{"models":["big"]},"reason":"r"}`
-	said, err := g.preview([]byte(text))
+	said, err := g.newPreviewer().Preview([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,7 @@ func TestPreviewOfAPinAndAStopOfItsVersion(t *testing.T) {
 			}
 			calls()
 			p.apply(1, tc.first)
-			said, err := g.preview([]byte(tc.second))
+			said, err := g.newPreviewer().Preview([]byte(tc.second))
 			if err != nil || said.Recorded != 5 || said.Refused != tc.refused || said.Changed != tc.changed {
 				t.Errorf("the preview says %d refused and %d changed of %d, want %d and %d (%v)", said.Refused, said.Changed, said.Recorded, tc.refused, tc.changed, err)
 			}
@@ -62,7 +62,7 @@ func TestPreviewCountsStreamsThatAPinCuts(t *testing.T) {
 		cut.next(t)
 	}
 	const pin = `{"kind":"capability","params":{"pin":"big-2"},"scope":{"models":["big"]},"reason":"r"}`
-	said, err := g.preview([]byte(pin))
+	said, err := g.newPreviewer().Preview([]byte(pin))
 	if err != nil || said.LiveStreams != 2 {
 		t.Errorf("%d of the two streams of big-1 would be cut: %v", said.LiveStreams, err)
 	}

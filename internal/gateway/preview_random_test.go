@@ -150,7 +150,7 @@ func TestPreviewEqualsEnforcementOfRandomCorrections(t *testing.T) {
 	for round := int64(1); round <= 80; round++ { // each round sends the same calls once more, and all of them are recorded
 		c := d.correction()
 		text := string(must(json.Marshal(c)))
-		said, err := g.preview([]byte(text))
+		said, err := g.newPreviewer().Preview([]byte(text))
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}

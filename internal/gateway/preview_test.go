@@ -90,7 +90,7 @@ func TestPreviewEqualsEnforcement(t *testing.T) {
 					t.Fatal(a.status, a.body)
 				}
 			}
-			said, err := g.preview([]byte(tc.text))
+			said, err := g.newPreviewer().Preview([]byte(tc.text))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -120,13 +120,13 @@ func TestPreviewEqualsEnforcement(t *testing.T) {
 			if tc.changed {
 				return
 			}
-			again, err := g.preview([]byte(tc.text))
+			again, err := g.newPreviewer().Preview([]byte(tc.text))
 			if err != nil || again.Recorded != int64(2*len(all)) || said.Refused > 0 && again.Already != touched {
 				t.Errorf("%+v %v", again, err)
 			}
 			// After the correction is lifted, none is.
 			p.lift(1, id)
-			if again, err = g.preview([]byte(tc.text)); err != nil || again.Already != 0 {
+			if again, err = g.newPreviewer().Preview([]byte(tc.text)); err != nil || again.Already != 0 {
 				t.Errorf("%d are refused as it is, after the lift: %v", again.Already, err)
 			}
 		})
@@ -165,12 +165,12 @@ func TestARecordHoldsOutcomesAndLastsButNoNames(t *testing.T) {
 	block := `{"kind":"access","params":{"mode":"block"},"scope":{"users":["alice@acme.example"],"ips":["203.0.113.0/28"]},"reason":"r"}`
 	check := func(g *Gateway) {
 		t.Helper()
-		got, err := g.preview([]byte(block))
+		got, err := g.newPreviewer().Preview([]byte(block))
 		if err != nil || got.Recorded != 5 || got.Refused != 5 || got.Already != 2 {
 			t.Errorf("%+v %v", got, err)
 		}
 		// Calls of the stopped model count for the fallback that answered, too.
-		small, err := g.preview([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`))
+		small, err := g.newPreviewer().Preview([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`))
 		if err != nil || small.Refused != 1 || len(small.Models) != 1 || small.Models[0].Name != "sim-large" {
 			t.Errorf("%+v %v", small, err)
 		}
@@ -201,7 +201,7 @@ func TestARecordHoldsOutcomesAndLastsButNoNames(t *testing.T) {
 	g, stop = p.launch(s, func(c *Config) { set(c); c.Record.Requests = 0 })
 	defer stop()
 	v.send(t, g)
-	got, err := g.preview([]byte(block))
+	got, err := g.newPreviewer().Preview([]byte(block))
 	if err != nil || got.Recorded != 0 || len(got.Unknown) != 1 || !strings.Contains(got.Unknown[0], "does not record requests") {
 		t.Errorf("%+v %v", got, err)
 	}
@@ -219,7 +219,7 @@ func TestThePreviewOfALimitCountsCallsWhoseAnswerAFilterRefused(t *testing.T) {
 			}
 			var got *order.Preview
 			p.await("the record of the calls", func() bool {
-				got = must(g.preview([]byte(`{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h"},"scope":{"all":true},"reason":"r"}`)))
+				got = must(g.newPreviewer().Preview([]byte(`{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h"},"scope":{"all":true},"reason":"r"}`)))
 				return got.Recorded == 6
 			})
 			if got.Requests != want {
@@ -237,7 +237,7 @@ func TestPreviewCountsRunningStreams(t *testing.T) {
 		openStream(t, g, "/v1/chat/completions", chat("sim-large", "sim: tokens=500 interval=20ms", `,"stream":true,"user":"u-1"`)).next(t)
 	}
 	openStream(t, g, "/v1/chat/completions", chat("sim-small", "sim: tokens=500 interval=20ms", `,"stream":true`)).next(t)
-	got, err := g.preview([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`))
+	got, err := g.newPreviewer().Preview([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`))
 	if err != nil || got.LiveStreams != 3 {
 		t.Fatalf("%+v %v", got, err)
 	}

@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/spend"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -152,7 +153,7 @@ func (x *exchange) findUnpricedOptions(m *catalog.Model) []order.UnpricedOption 
 }
 
 // refuseUnpricedOptions returns why a cap on spending refuses a request with these options.
-func refuseUnpricedOptions(rl *ruleset, r *correction.Rule, model string, unpriced []order.UnpricedOption) *reason {
+func refuseUnpricedOptions(rl *ruleset.Ruleset, r *correction.Rule, model string, unpriced []order.UnpricedOption) *reason {
 	names := slicesx.Map(unpriced, func(option order.UnpricedOption) string { return option.Name })
 	settings := slicesx.Map(unpriced, func(option order.UnpricedOption) string { return option.Setting })
 	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_no_price",

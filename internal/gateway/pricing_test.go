@@ -180,7 +180,7 @@ func TestPrices_CapsRefuseOptionsWithoutAPrice(t *testing.T) {
 	}
 	p.await("the records", func() bool { return len(g.recorder.Requests(&order.RequestsAsk{Limit: 100}).Requests) == len(cases) })
 	const withOptions = 5 // The history does not say which second models a request has named.
-	if preview := must(g.preview([]byte(largeSpendLimit))); preview.Refused < withOptions {
+	if preview := must(g.newPreviewer().Preview([]byte(largeSpendLimit))); preview.Refused < withOptions {
 		t.Errorf("the preview has %d refused requests, want at least %d", preview.Refused, withOptions)
 	}
 

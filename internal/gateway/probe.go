@@ -18,6 +18,7 @@ import (
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
 	"andon/internal/gateway/probing"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
@@ -149,7 +150,7 @@ func (t probeTransport) Capabilities() upstream.Capabilities {
 }
 
 // sweep ends the running probes that a ruleset forbids. p is nil in a sandbox.
-func (p *probes) sweep(rl *ruleset) {
+func (p *probes) sweep(rl *ruleset.Ruleset) {
 	if p == nil {
 		return
 	}

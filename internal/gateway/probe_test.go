@@ -162,7 +162,7 @@ func traces(t *testing.T, g *Gateway) map[string]string {
 		}
 	}
 	all["autonomy"] = fmt.Sprint(g.autonomy.Len())
-	recorded := must(g.preview([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r"}`)))
+	recorded := must(g.newPreviewer().Preview([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r"}`)))
 	all["recorded"] = fmt.Sprint(recorded.Requests, recorded.LiveStreams)
 	return all
 }

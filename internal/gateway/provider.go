@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/head"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 )
@@ -62,9 +63,9 @@ var errMoved = errors.New("the policy changed after the request was admitted")
 type providerStage struct {
 	x         *exchange
 	transport upstream.Transport
-	decidedBy *ruleset      // the ruleset that allowed the current attempt
-	response  head.Response // memory for the response
-	timer     *time.Timer   // ends the call unless the provider begins to answer; nil: it has
+	decidedBy *ruleset.Ruleset // the ruleset that allowed the current attempt
+	response  head.Response    // memory for the response
+	timer     *time.Timer      // ends the call unless the provider begins to answer; nil: it has
 }
 
 func (p *providerStage) emptied() providerStage {
@@ -73,7 +74,7 @@ func (p *providerStage) emptied() providerStage {
 }
 
 // roundTrip sends req, which rl has allowed, and frees it. It returns when the response's headers have arrived.
-func (p *providerStage) roundTrip(ctx context.Context, rl *ruleset, req *upstream.Outbound) (upstream.Body, *http.Response, error) {
+func (p *providerStage) roundTrip(ctx context.Context, rl *ruleset.Ruleset, req *upstream.Outbound) (upstream.Body, *http.Response, error) {
 	defer req.Free()
 	p.decidedBy = rl
 	req.Owner, req.Response = p, &p.response

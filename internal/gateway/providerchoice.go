@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire/conversation"
 )
 
@@ -34,7 +35,7 @@ func (x *exchange) acceptProviderChoice(c *call, asked *catalog.Model, name stri
 }
 
 // decideProviderChoice takes the choice away from the provider if it could evade a correction.
-func (x *exchange) decideProviderChoice(c *call, rl *ruleset, now correction.Span) {
+func (x *exchange) decideProviderChoice(c *call, rl *ruleset.Ruleset, now correction.Span) {
 	if len(c.choices) == 0 || x.g.cfg.Observes() {
 		return
 	}
@@ -43,7 +44,7 @@ func (x *exchange) decideProviderChoice(c *call, rl *ruleset, now correction.Spa
 		q := c.req
 		m.Describe(&q)
 		var v correction.Verdict
-		rl.policy.Decide(&q, now, &v)
+		rl.Policy.Decide(&q, now, &v)
 		isNew := func(r *correction.Rule) bool { return !slices.Contains(own, r) }
 		return !v.Allowed() || len(v.Pins) > 0 || slices.ContainsFunc(listRestrictions(&v), isNew)
 	}

@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/explain"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 )
@@ -18,15 +19,15 @@ import (
 // decide asks the active policy, then the model's on_stale setting. It returns why the call is
 // refused, and the name of the model that may serve instead. Both are empty for a call that
 // may go on; then x.under is set, and x.pinned if another version has to serve.
-func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, string) {
+func (x *exchange) decide(c *call, rl *ruleset.Ruleset, route *effect.Route) (*reason, string) {
 	now, mono := x.g.clock.Span()
 	if !x.g.admits(rl, c.caller, now) {
 		return &keyGone, "" // revoked since the head of the request arrived
 	}
 	x.under = rl
-	rl.policy.Decide(&c.req, now, &x.verdict)
-	c.kept.Join(rl.policy, &c.req, now, &x.verdict)
-	world := effect.World{Policy: rl.policy, Models: x.catalog.Evaluated, Now: now, Stale: x.g.isStale(mono)}
+	rl.Policy.Decide(&c.req, now, &x.verdict)
+	c.kept.Join(rl.Policy, &c.req, now, &x.verdict)
+	world := effect.World{Policy: rl.Policy, Models: x.catalog.Evaluated, Now: now, Stale: x.g.isStale(mono)}
 	step := world.Next(route, &x.verdict)
 	if step.Kind == effect.Refuse {
 		return &reason{ruleset: rl, refused: slices.Clone(step.Refused), detail: needed(&x.env, step.Refused)}, step.Fallback
@@ -84,7 +85,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 // decideOthers decides the other models that the body lets the provider use, and returns the
 // rules that refuse one of them. It adds what else restricts them to own, if that is not nil:
 // any of these models may answer.
-func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *correction.Verdict) []*correction.Rule {
+func (c *call) decideOthers(rl *ruleset.Ruleset, now correction.Span, live bool, own *correction.Verdict) []*correction.Rule {
 	others := c.others
 	if live && len(c.choices) > 0 { // A new request is sent without that choice instead.
 		others = slices.Concat(others, c.choices)
@@ -97,7 +98,7 @@ func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *co
 		}
 		q.Live = live
 		o.Describe(&q)
-		rl.policy.Decide(&q, now, &v)
+		rl.Policy.Decide(&q, now, &v)
 		if live {
 			c.spare(rl, &q, &v)
 		}
@@ -114,15 +115,15 @@ func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *co
 	return nil
 }
 
-func staleReason(rl *ruleset) *reason {
+func staleReason(rl *ruleset.Ruleset) *reason {
 	return &reason{ruleset: rl, status: http.StatusServiceUnavailable, code: explain.CodeStale,
 		detail: "This model is paused, because the gateway has lost contact with the server that manages its access policy. If this continues, contact the gateway's operator."}
 }
 
 // annotate begins an attempt at a provider: it notes what was decided in the outcome, and records it.
-func (x *exchange) annotate(c *call, rl *ruleset, from string) {
+func (x *exchange) annotate(c *call, rl *ruleset.Ruleset, from string) {
 	x.rewrite.prepare(c.model)
-	x.w.Header()["Andon-Revision"] = rl.header
+	x.w.Header()["Andon-Revision"] = rl.Header
 	h := outcomeHeaders{fallbackFrom: from, model: c.model.Name, corrections: x.rewrite.changed()}
 	if len(x.verdict.Pins) > 0 && c.model.Version != "" {
 		h.version = c.model.Version
@@ -141,7 +142,7 @@ func (x *exchange) annotate(c *call, rl *ruleset, from string) {
 // forward sends the call to its provider and passes the answer to the caller. It reports false
 // if the caller has received nothing: the call was ended, has to be sent again in another form,
 // or its answer is withheld (x.late).
-func (x *exchange) forward(c *call, rl *ruleset) bool {
+func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 	if x.rt.Upgrade {
 		return x.realtime(c, rl)
 	}

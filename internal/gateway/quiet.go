@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -63,11 +64,11 @@ func isListed(world *effect.World, start effect.Route, t *effect.Trial) bool {
 }
 
 // addOpenMatch adds a filter that is not quiet to the refusal by a quiet one, if it refuses the prompt too.
-func (ps *promptStage) addOpenMatch(ctx context.Context, rl *ruleset, quiet *reason) *reason {
+func (ps *promptStage) addOpenMatch(ctx context.Context, rl *ruleset.Ruleset, quiet *reason) *reason {
 	x := ps.x
 	open := correction.Verdict{Filters: slices.DeleteFunc(slices.Clone(x.verdict.Filters), isQuiet)}
-	if p, broken := rl.guards(&open, true, x.place.past...); broken == nil {
-		if _, hit, _ := p.main.Input(ctx, x.wr, x.rt, x.body); hit != nil && hit.Action != filter.Reroute {
+	if p, broken := rl.Guards(&open, true, x.place.past...); broken == nil {
+		if _, hit, _ := p.Main.Input(ctx, x.wr, x.rt, x.body); hit != nil && hit.Action != filter.Reroute {
 			rule := ruleOf(&open, hit.ID)
 			return ps.explainHistory(rl, rule, x.matchReason(rl, rule, hit)).and(quiet)
 		}

@@ -17,6 +17,7 @@ import (
 
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/identity"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -119,7 +120,7 @@ func (x *exchange) around() *wire.Problem {
 func (x *exchange) past() bool { return wires.OpensUnseen(x.rt) }
 
 // inside returns why such a session is refused: a correction would have to apply inside it.
-func (x *exchange) inside(rl *ruleset) *reason {
+func (x *exchange) inside(rl *ruleset.Ruleset) *reason {
 	if !x.past() {
 		return nil
 	}
@@ -138,7 +139,7 @@ func (x *exchange) inside(rl *ruleset) *reason {
 
 // realtime opens a session with the provider, then with the caller, and forwards events
 // between them until it ends. It returns what forward returns.
-func (x *exchange) realtime(c *call, rl *ruleset) bool {
+func (x *exchange) realtime(c *call, rl *ruleset.Ruleset) bool {
 	x.rt.SSE = true // so that filters can process the events like those of a stream
 	if broken := x.answer.guard(c, x.under, &x.verdict); broken != nil {
 		return x.deny(c, cannotLook(x.under, broken), "")
@@ -226,7 +227,7 @@ func (t *taken) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 type dialling struct {
 	x       *exchange
 	c       *call
-	rl      *ruleset
+	rl      *ruleset.Ruleset
 	conn    upstream.Body
 	refused *http.Response // an answer that does not open a session
 	body    []byte

@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 	"andon/order"
@@ -155,7 +156,7 @@ func (s *socket) models(e *openai.ClientEvent) (others []*catalog.Model, p *wire
 
 // judge decides on the event with what it adds, and on the session as it will be afterwards.
 // What the event adds is in the registry from here on, so that sweeps see it.
-func (s *socket) judge(rl *ruleset, data []byte, others []*catalog.Model) *reason {
+func (s *socket) judge(rl *ruleset.Ruleset, data []byte, others []*catalog.Model) *reason {
 	x, c, e := s.x, s.c, &s.event
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -206,8 +207,8 @@ func (s *socket) judge(rl *ruleset, data []byte, others []*catalog.Model) *reaso
 	}
 	q.Continues = true
 	now, _ := x.g.clock.Span()
-	rl.policy.Decide(&q, now, &s.verdict)
-	c.kept.Join(rl.policy, &q, now, &s.verdict)
+	rl.Policy.Decide(&q, now, &s.verdict)
+	c.kept.Join(rl.Policy, &q, now, &s.verdict)
 	s.under = rl
 	if !s.verdict.Allowed() {
 		s.under = nil
@@ -307,21 +308,21 @@ func filters(v *correction.Verdict, input bool) *correction.Rule {
 
 // look runs the filters on prompts on the event. It returns the event to forward, possibly
 // redacted, or why it is refused.
-func (s *socket) look(rl *ruleset, data []byte) ([]byte, *reason) {
+func (s *socket) look(rl *ruleset.Ruleset, data []byte) ([]byte, *reason) {
 	x, e := s.x, &s.event
 	s.redacted = nil
 	if e.Audio || len(s.verdict.Filters) == 0 {
 		return data, nil
 	}
-	p, broken := rl.guards(&s.verdict, true)
+	p, broken := rl.Guards(&s.verdict, true)
 	if broken != nil {
 		return nil, cannotLook(rl, broken)
 	}
-	if p.none() {
+	if p.IsEmpty() {
 		return data, nil
 	}
 	ctx := x.r.Context()
-	if _, hit, _ := p.hold.Input(ctx, x.wr, x.rt, data); hit != nil {
+	if _, hit, _ := p.Hold.Input(ctx, x.wr, x.rt, data); hit != nil {
 		rule := ruleOf(&s.verdict, hit.ID)
 		s.mu.Lock()
 		waiting := &call{req: s.c.req} // the call's own means to wait belong to the other goroutine
@@ -336,7 +337,7 @@ func (s *socket) look(rl *ruleset, data []byte) ([]byte, *reason) {
 			x.rememberRelease(waiting, rule.Correction, x.prompt.texts(data))
 		}
 	}
-	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, data)
+	out, hit, redacted := p.Main.Input(ctx, x.wr, x.rt, data)
 	if hit != nil {
 		return nil, x.matchReason(rl, ruleOf(&s.verdict, hit.ID), hit)
 	}

@@ -8,6 +8,7 @@ import (
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/estimate"
 	"andon/internal/gateway/limit"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 )
@@ -19,7 +20,7 @@ const mostTurns = 32 // responses that were requested and have not begun
 
 // ask counts a response that the client requests. If several gateways share a limit, it waits
 // for this gateway's part of it, as admit does; it does not queue for the limit itself.
-func (s *socket) ask(rl *ruleset) *reason {
+func (s *socket) ask(rl *ruleset.Ruleset) *reason {
 	began := time.Now()
 	for {
 		s.mu.Lock()
@@ -48,7 +49,7 @@ func (s *socket) ask(rl *ruleset) *reason {
 
 // reserve reserves one more response under all limits or under none. It returns why it cannot,
 // and when to try again if other gateways may have left capacity.
-func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bool) (*reason, time.Duration) {
+func (s *socket) reserve(rl *ruleset.Ruleset, v *correction.Verdict, most int64, last bool) (*reason, time.Duration) {
 	x, c := s.x, s.c
 	x.limits.pricing.noteAudio(c.req.Features)
 	x.limits.tariff.Asked = x.tariff(c.model).Asked
@@ -243,8 +244,8 @@ func (s *socket) forbidden() *reason {
 	q := s.c.req
 	q.Live = true
 	at, _ := s.x.g.clock.Span()
-	rl.policy.Decide(&q, at, &s.heard)
-	s.c.kept.Join(rl.policy, &q, at, &s.heard)
+	rl.Policy.Decide(&q, at, &s.heard)
+	s.c.kept.Join(rl.Policy, &q, at, &s.heard)
 	if !s.heard.Allowed() {
 		return &reason{ruleset: rl, refused: slices.Clone(s.heard.Refused)}
 	}
@@ -256,19 +257,19 @@ func (s *socket) forbidden() *reason {
 
 // now decides a response that the provider starts by itself. Only the limits in the verdict
 // matter; sweeps enforce the rest.
-func (s *socket) now() (*ruleset, *correction.Verdict) {
+func (s *socket) now() (*ruleset.Ruleset, *correction.Verdict) {
 	rl := s.x.g.current.Load()
 	q := s.c.req
 	q.Continues = true
 	at, _ := s.x.g.clock.Span()
 	v := &s.heard
-	rl.policy.Decide(&q, at, v)
-	s.c.kept.Join(rl.policy, &q, at, v)
+	rl.Policy.Decide(&q, at, v)
+	s.c.kept.Join(rl.Policy, &q, at, v)
 	return rl, v
 }
 
 // count counts tokens that were used outside a response.
-func (s *socket) count(rl *ruleset, v *correction.Verdict, u wire.Usage) *reason {
+func (s *socket) count(rl *ruleset.Ruleset, v *correction.Verdict, u wire.Usage) *reason {
 	now := s.x.g.limits.Now(s.x.g.clock.Mono())
 	for _, r := range v.Limits {
 		params := &r.Correction.Params

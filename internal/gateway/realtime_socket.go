@@ -13,6 +13,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/estimate"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 )
@@ -47,7 +48,7 @@ type socket struct {
 	// Only used by the goroutine that reads from the client.
 	event   openai.ClientEvent
 	verdict correction.Verdict // on the client's last event
-	under   *ruleset           // the ruleset that verdict was made under
+	under   *ruleset.Ruleset   // the ruleset that verdict was made under
 	bound   int64              // the maximum of output tokens that the provider has for the session; 0: none
 	beta    bool               // the client uses the events of the beta API
 	sent    []byte             // a changed event
@@ -355,7 +356,7 @@ func (s *socket) leave(code websocket.StatusCode, why string) {
 const closePrivate = 4000
 
 // limitReason is the reason of a refusal by a rate correction.
-func limitReason(rl *ruleset, rule *correction.Rule) *reason {
+func limitReason(rl *ruleset.Ruleset, rule *correction.Rule) *reason {
 	return &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 }
 

@@ -44,7 +44,11 @@ func (x *exchange) refuse(c *call, why *reason) {
 		x.outcome.kind = string(why.refused[0].Correction.Kind)
 	}
 	x.recordProblem(c, action(p), p.Status, p.Corrections, p)
-	x.linkRefused(c, why)
+	if x.g.linked != nil && c.caller != nil {
+		for _, r := range why.refused {
+			x.g.linked.Report(c.caller, r.Correction)
+		}
+	}
 	x.fail(p)
 }
 
@@ -73,7 +77,7 @@ func (x *exchange) fail(p *wire.Problem) {
 	h := x.w.Header()
 	p.RequestID, p.API = x.id, x.rt.API
 	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 && p.Code != codeQuiet {
-		p.Revision = rl.revision
+		p.Revision = rl.Revision
 	}
 	wires.ShowLimit(p, h, x.r.Header.Get("User-Agent"), time.Now())
 	x.head = x.wr.AppendError(x.head[:0], p)
@@ -121,9 +125,9 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	p := &wire.Problem{Status: why.status, Code: why.code, Detail: why.detail, RequestID: c.id, NoticeURL: offer.NoticeURL}
 	p.ErrorEventOnly = wires.StopsAtFailedResponse(c.userAgent)
 	if rl := why.ruleset; rl != nil {
-		p.Revision = rl.revision
+		p.Revision = rl.Revision
 	} else if rl := g.current.Load(); rl != nil {
-		p.Revision = rl.revision
+		p.Revision = rl.Revision
 	}
 	if len(why.refused) == 0 {
 		p.Title = titleOf(p.Status)

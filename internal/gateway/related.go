@@ -3,9 +3,7 @@ package gateway
 import (
 	"cmp"
 	"context"
-	"errors"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"andon/correction"
@@ -64,51 +62,14 @@ func (ss *signalStage) notePrompt(c *call) {
 	}
 }
 
-// callerCorrections returns the corrections on callers that reach a request now; on any model if it names none.
-func (g *Gateway) callerCorrections(q *correction.Request) (ids []string) {
+// callerCorrections returns the active corrections on callers that apply to a request.
+func (g *Gateway) callerCorrections(q *correction.Request) []string {
 	rl := g.current.Load()
 	if rl == nil {
 		return nil
 	}
 	now, _ := g.clock.Span()
-	asked := q.Model
-	var v correction.Verdict
-	for _, m := range g.catalog().Models {
-		if asked != "" && m.CountsAs != asked {
-			continue
-		}
-		m.Describe(q)
-		rl.policy.Decide(q, now, &v)
-		for _, r := range slices.Concat(v.Refused, v.Limits, v.Clamps, v.Guards, v.Filters, v.Pins, v.Instructions, v.Sessions) {
-			if c := r.Correction; c.Scope.NamesCallers() && !slices.Contains(ids, c.ID) {
-				ids = append(ids, c.ID)
-			}
-		}
-	}
-	return ids
-}
-
-// listenRelated answers the control plane's questions about related callers.
-func (g *Gateway) listenRelated(b Bus) error {
-	return errors.Join(
-		answers(b, order.SubjectTraits, func(q *order.TraitsAsk) any {
-			a := g.traits.Traits(q)
-			if m := g.blocked.Get(q.Fingerprint).Load(); m != nil {
-				a.Fingerprint = m.Data
-			}
-			a.Gateway = g.cfg.Name
-			return a
-		}),
-		answers(b, order.SubjectLike, func(q *order.LikeAsk) any {
-			a := g.traits.Like(q)
-			a.Gateway = g.cfg.Name
-			return a
-		}),
-		answers(b, order.SubjectName, func(q *order.NameAsk) any {
-			a := g.traits.Name(q)
-			a.Gateway = g.cfg.Name
-			return a
-		}))
+	return g.catalog().ListCallerCorrections(rl.Policy, q, now)
 }
 
 // followTraitTerms asks the control plane how traits are to be kept, until ctx ends.

@@ -5,6 +5,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 )
 
@@ -29,7 +30,7 @@ func (x *exchange) releaseKeys(c *call, by *correction.Correction, begun bool) (
 
 // isReleased reports whether the filter matches nothing in a request but texts that a person has
 // let pass in this session.
-func (ps *promptStage) isReleased(c *call, rl *ruleset, rule *correction.Rule, body []byte) bool {
+func (ps *promptStage) isReleased(c *call, rl *ruleset.Ruleset, rule *correction.Rule, body []byte) bool {
 	x := ps.x
 	known := x.g.releases.Texts(x.releaseKeys(c, rule.Correction, x.env.Prior))
 	if len(known) == 0 {
@@ -37,7 +38,7 @@ func (ps *promptStage) isReleased(c *call, rl *ruleset, rule *correction.Rule, b
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
-	alone := rl.screens.guard([]*screen{rl.screens.rules[rule.Correction]})
+	alone := rl.GuardOf(rule.Correction)
 	return alone.InputBut(ctx, x.wr, x.rt, body, x.g.sessions.seed, func(sum uint64) bool {
 		return slices.ContainsFunc(known, func(texts map[uint64]struct{}) bool { _, ok := texts[sum]; return ok })
 	}) == nil

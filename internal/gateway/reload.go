@@ -48,7 +48,7 @@ func (g *Gateway) reload(cfg *Config) error {
 	}
 	was := g.current.Load()
 	if was != nil {
-		if faults := next.CheckReload(before, was.policy); len(faults) > 0 {
+		if faults := next.CheckReload(before, was.Policy); len(faults) > 0 {
 			return Faults(faults)
 		}
 	}
@@ -57,27 +57,15 @@ func (g *Gateway) reload(cfg *Config) error {
 	g.bounds.Clear()
 	g.outputCaps.Clear()
 	if was != nil { // classifiers may have changed
-		rl := *was
-		rl.over, rl.screens = make(chan struct{}), g.newScreens(&rl, was.withoutClassifiers())
-		g.current.Store(&rl)
-		close(was.over)
-		g.sweep(&rl)
+		rl := g.compiler.Recompile(was, next.Classifiers)
+		g.current.Store(rl)
+		was.MarkReplaced()
+		g.sweep(rl)
 	}
 	for _, e := range before.ListEndpointsNotIn(next) {
 		e.Host.Retire() // Running calls keep their connections.
 	}
 	return nil
-}
-
-// withoutClassifiers returns a ruleset with those of its screens that use no classifier.
-func (rl *ruleset) withoutClassifiers() *ruleset {
-	kept := map[*correction.Correction]*screen{}
-	for c, sc := range rl.screens.rules {
-		if sc.filter == nil || sc.filter.Detector == correction.DetectorPatterns {
-			kept[c] = sc
-		}
-	}
-	return &ruleset{screens: &screens{rules: kept}}
 }
 
 // catalog returns what new requests are offered. A running request has its own, in exchange.catalog.

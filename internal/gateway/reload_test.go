@@ -140,7 +140,7 @@ func TestReloadKeepsWhatAnEmergencyOrderMeant(t *testing.T) {
 	g := p.start(s, nil)
 	e := must(order.NewEmergency("test", time.Now(), time.Hour, correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"},
 		Scope: correction.Scope{Models: []string{"large"}}, Fallback: correction.NoFallback, Reason: "test"}))
-	must(g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now()))
+	must(g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now()))
 	if err := g.Reload(t.Context(), p.reconfigured(func(c *Config) { c.Models[0].Aliases = nil; c.Models[1].Aliases = []string{"large"} }, s.URL())); err != nil {
 		t.Fatal(err)
 	}

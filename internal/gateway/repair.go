@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
@@ -207,7 +208,7 @@ func (x *exchange) planRepair(c *call, rejection conversation.Rejection) bool {
 
 // resendRepaired makes the second attempt of a round, if planRepair has asked for one. After a new order, it leaves
 // the request to be decided again. It returns what forward returns.
-func (x *exchange) resendRepaired(c *call, rl *ruleset) bool {
+func (x *exchange) resendRepaired(c *call, rl *ruleset.Ruleset) bool {
 	s := x.carried
 	if s == nil || s.planned == (conversation.Repair{}) {
 		return false

@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/stage"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
@@ -91,14 +92,14 @@ func (rs *restorationStage) noteFailure() {
 }
 
 // watch starts the detectors of stages.
-func (rs *restorationStage) watch(c *call, rl *ruleset, returns []correction.Return) {
+func (rs *restorationStage) watch(c *call, rl *ruleset.Ruleset, returns []correction.Return) {
 	x := rs.x
 	rs.each(c, returns, func(s *stage.Call, counter *stage.Counter, r correction.Return) {
 		var all []stage.Detector
 		if f := r.Rule.Filter(); f != nil {
 			d := stage.Detector{Filter: r.Rule.Correction.ID, Action: f.Action, Direction: f.Direction}
-			if sc := rl.screens.rules[r.Rule.Correction]; sc != nil && sc.err == nil && sc.rule.IsLocal() {
-				d.Patterns = rl.screens.guard([]*screen{sc})
+			if rl.HasLocalFilter(r.Rule.Correction) {
+				d.Patterns = rl.GuardOf(r.Rule.Correction)
 			} else if scorer := x.catalog.Watchers[f.Detector]; scorer != nil {
 				d.Classifier = scorer.At(f.Threshold)
 			}

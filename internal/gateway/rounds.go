@@ -6,6 +6,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/ruleset"
 	"andon/order"
 )
 
@@ -39,12 +40,12 @@ type rounds struct {
 	x        *exchange
 	c        *call
 	asked    *catalog.Model
-	model    *catalog.Model // of the next round
-	from     string         // the name of asked while a fallback serves; else ""
-	slot     *catalog.Slots // of that fallback
-	under    *ruleset       // under which asked was decided
-	route    effect.Route   // the way from asked to model
-	restarts int            // attempts that were ended; at most maxRestarts
+	model    *catalog.Model   // of the next round
+	from     string           // the name of asked while a fallback serves; else ""
+	slot     *catalog.Slots   // of that fallback
+	under    *ruleset.Ruleset // under which asked was decided
+	route    effect.Route     // the way from asked to model
+	restarts int              // attempts that were ended; at most maxRestarts
 }
 
 // next runs one round, and reports whether another has to follow.
@@ -83,7 +84,7 @@ func (r *rounds) next() bool {
 }
 
 // send lets an admitted call go to its provider. It returns what forward returns.
-func (r *rounds) send(rl *ruleset) bool {
+func (r *rounds) send(rl *ruleset.Ruleset) bool {
 	x, c := r.x, r.c
 	if x.guardrail != nil {
 		return x.guardrail.allow(c, rl)
@@ -105,7 +106,7 @@ func (r *rounds) send(rl *ruleset) bool {
 
 // overtaken returns why a call may not go on to its fallback: an order has come into force since the
 // model that it asked for was decided, and the sweep may have run between two rounds.
-func (r *rounds) overtaken(rl *ruleset) *reason {
+func (r *rounds) overtaken(rl *ruleset.Ruleset) *reason {
 	if r.from == "" {
 		r.under = rl
 	}
@@ -113,7 +114,7 @@ func (r *rounds) overtaken(rl *ruleset) *reason {
 		return nil
 	}
 	now, _ := r.x.g.clock.Span()
-	if refused := r.c.refusedAsAsked(rl.policy, now, new(effect.Trial)); refused != nil {
+	if refused := r.c.refusedAsAsked(rl.Policy, now, new(effect.Trial)); refused != nil {
 		return &reason{ruleset: rl, refused: refused}
 	}
 	return nil
@@ -140,7 +141,7 @@ func (r *rounds) register() {
 }
 
 // admit passes an allowed call through filters and limits, both of which may wait.
-func (r *rounds) admit(rl *ruleset) (why *reason, fallback string) {
+func (r *rounds) admit(rl *ruleset.Ruleset) (why *reason, fallback string) {
 	x, c := r.x, r.c
 	if !x.guardrail.counts() {
 		return x.guardrail.admitUncounted(c, rl)
@@ -149,7 +150,7 @@ func (r *rounds) admit(rl *ruleset) (why *reason, fallback string) {
 }
 
 // admitCall applies the filters and limits of the verdict.
-func (x *exchange) admitCall(c *call, rl *ruleset) (why *reason, fallback string) {
+func (x *exchange) admitCall(c *call, rl *ruleset.Ruleset) (why *reason, fallback string) {
 	if why, fallback = x.prompt.screen(c, rl); why == nil && !c.can.Rewrite {
 		why = x.refuseRewrite(rl)
 	}

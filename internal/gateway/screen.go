@@ -3,168 +3,15 @@ package gateway
 import (
 	"net/http"
 	"slices"
-	"strings"
-	"sync"
 
 	"andon/correction"
 	"andon/internal/gateway/clean"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/hold"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 )
-
-// screens holds the compiled filters of one ruleset, and the combinations of them that calls
-// share. Filters are compiled when their order arrives.
-type screens struct {
-	rules map[*correction.Correction]*screen // never changed: several rulesets share it
-
-	mu     sync.Mutex // taken to create a combination; finding one needs no lock
-	guards sync.Map   // string of ids → *filter.Guard
-}
-
-// screen is the compiled filter of one correction. A correction that switches tools off has
-// one, too, since answers must not call these tools.
-type screen struct {
-	filter *correction.Filter
-	rule   filter.Rule
-	err    error // the filter does not work: what it should check is refused
-}
-
-// newScreens compiles the filters of a ruleset. It takes over those that the ruleset before has,
-// and the whole map if the set of filters is the same, as after most orders.
-func (g *Gateway) newScreens(rl, before *ruleset) *screens {
-	var old map[*correction.Correction]*screen
-	if before != nil && before.screens != nil {
-		old = before.screens.rules
-	}
-	var looking []*correction.Rule
-	var fingerprints []string
-	kept := 0
-	rl.policy.Each(func(r *correction.Rule) bool {
-		if r.Filter() != nil || r.DisabledFeatures()&wire.AllTools != 0 || len(r.DisabledTools()) > 0 {
-			looking = append(looking, r)
-			if f := r.Filter(); f.UsesFingerprint() {
-				fingerprints = append(fingerprints, f.Fingerprint)
-			}
-			if old[r.Correction] != nil {
-				kept++
-			}
-		}
-		return true
-	})
-	g.blocked.Keep(fingerprints)
-	if kept == len(looking) && kept == len(old) {
-		return &screens{rules: old}
-	}
-	s := &screens{rules: make(map[*correction.Correction]*screen, len(looking))}
-	for _, r := range looking {
-		sc := old[r.Correction]
-		if sc == nil {
-			sc = g.newScreen(r)
-		}
-		s.rules[r.Correction] = sc
-	}
-	return s
-}
-
-// broken returns the filters that do not work.
-func (s *screens) broken() *screens {
-	rules := map[*correction.Correction]*screen{}
-	for c, sc := range s.rules {
-		if sc.err != nil {
-			rules[c] = &screen{err: sc.err}
-		}
-	}
-	return &screens{rules: rules}
-}
-
-func (g *Gateway) newScreen(r *correction.Rule) *screen {
-	id := r.Correction.ID
-	sc := &screen{filter: r.Filter()}
-	if f := sc.filter; f != nil && f.Action == "redact" && f.Direction != "input" && r.Correction.Mode != correction.Shadow {
-		g.redacts.Store(true)
-	}
-	if sc.filter == nil {
-		sc.rule = filter.Rule{ID: id, Tools: r.DisabledFeatures() & wire.AllTools, ToolNames: r.DisabledTools(), Keep: r.KeptTools(), Action: filter.Cut}
-	} else if sc.filter.UsesFingerprint() {
-		sc.rule = filter.Rule{ID: id, Action: filter.ActionOf(sc.filter), Prompt: g.blocked.Get(sc.filter.Fingerprint)}
-	} else if sc.rule, sc.err = g.catalog().CompileFilter(id, sc.filter); sc.err != nil {
-		g.log.Error("cannot set up a content filter, so all requests that it applies to are refused", "correction", id, "error", sc.err)
-	}
-	return sc
-}
-
-// guards are the filters for a request or its answer. Those that hold a call for a person are
-// separate, since the call may continue after them.
-type guards struct{ hold, main *filter.Guard }
-
-func (p guards) none() bool { return p.hold == nil && p.main == nil }
-
-// guards returns the filters that the verdict requires for prompts or for answers, without
-// those in past. If one of them does not work, it returns its rule.
-func (rl *ruleset) guards(v *correction.Verdict, input bool, past ...*correction.Correction) (p guards, broken *correction.Rule) {
-	if len(v.Filters) == 0 && (input || len(v.Guards) == 0) {
-		return guards{}, nil
-	}
-	var hold, main []*screen
-	for _, r := range v.Filters {
-		if slices.Contains(past, r.Correction) {
-			continue
-		}
-		sc := rl.screens.rules[r.Correction]
-		if sc == nil || sc.err != nil {
-			return guards{}, r
-		}
-		if d := sc.filter.Direction; d != "both" && (d == "input") != input {
-			continue
-		}
-		if sc.rule.Action == filter.Hold {
-			hold = append(hold, sc)
-		} else {
-			main = append(main, sc)
-		}
-	}
-	if !input {
-		for _, r := range v.Guards {
-			if sc := rl.screens.rules[r.Correction]; sc != nil {
-				main = append(main, sc)
-			}
-		}
-	}
-	return guards{rl.screens.guard(hold), rl.screens.guard(main)}, nil
-}
-
-// guard returns the filter for a combination of rules. Most calls use one of a few
-// combinations.
-func (s *screens) guard(list []*screen) *filter.Guard {
-	if len(list) == 0 {
-		return nil
-	}
-	var key strings.Builder
-	for _, sc := range list {
-		key.WriteString(sc.rule.ID)
-		key.WriteByte(0)
-	}
-	if g, ok := s.guards.Load(key.String()); ok {
-		return g.(*filter.Guard)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if g, ok := s.guards.Load(key.String()); ok {
-		return g.(*filter.Guard)
-	}
-	rules := make([]filter.Rule, len(list))
-	for i, sc := range list {
-		rules[i] = sc.rule
-	}
-	g, err := filter.New(rules)
-	if err != nil {
-		panic("gateway: " + err.Error()) // cannot happen: each rule has a filter
-	}
-	s.guards.Store(key.String(), g)
-	return g
-}
 
 // ruleOf returns the rule of a verdict that has matched.
 func ruleOf(v *correction.Verdict, id string) *correction.Rule {
@@ -181,18 +28,18 @@ func ruleOf(v *correction.Verdict, id string) *correction.Rule {
 // promptStage runs the input filters. Its state lasts for all rounds, because redactions stay in the body.
 type promptStage struct {
 	x               *exchange
-	passed          guards   // the filters that the request has passed
-	redacted        []string // the filters that changed the request
-	thinkingDropped bool     // redacted thinking was removed from earlier turns
-	allowedBy       []string // the filters at which an operator has allowed the request, even if they have changed since
-	unallowed       *reason  // the refusal by a filter that has held the request, until an operator allows it
-	interrupted     bool     // a correction has ended that hold, so that an operator can be asked again
+	passed          ruleset.Guards // the filters that the request has passed
+	redacted        []string       // the filters that changed the request
+	thinkingDropped bool           // redacted thinking was removed from earlier turns
+	allowedBy       []string       // the filters at which an operator has allowed the request, even if they have changed since
+	unallowed       *reason        // the refusal by a filter that has held the request, until an operator allows it
+	interrupted     bool           // a correction has ended that hold, so that an operator can be asked again
 }
 
 // screen runs the filters on the request. It returns why the call is refused, and the
 // name of the model that may serve instead. It may change the request (redaction), or wait for
 // a person's decision.
-func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
+func (ps *promptStage) screen(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	x := ps.x
 	if why := x.job.decideRequests(c, rl); why != nil {
 		return why, ""
@@ -204,11 +51,11 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 		return why, "" // Neither another model nor the filter's end replaces a decision.
 	}
 	ps.dropRedactedThinking()
-	p, broken := rl.guards(&x.verdict, true, x.place.past...)
+	p, broken := rl.Guards(&x.verdict, true, x.place.past...)
 	if broken != nil {
 		return cannotLook(rl, broken), ""
 	}
-	if p.none() || p == ps.passed || x.rt.Upgrade {
+	if p.IsEmpty() || p == ps.passed || x.rt.Upgrade {
 		return nil, "" // the request has passed these filters already, or it will come in events
 	}
 	if x.env.Form || x.rt.Body == wire.BodyAny {
@@ -219,7 +66,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	defer stop()
 	caller := clean.Caller{Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users)}
 	for {
-		_, hit, _ := p.hold.InputFrom(ctx, caller, x.wr, x.rt, x.body)
+		_, hit, _ := p.Hold.InputFrom(ctx, caller, x.wr, x.rt, x.body)
 		if hit == nil {
 			break
 		}
@@ -242,11 +89,11 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 		// The text has passed this filter; the person is not asked again.
 		x.place.released = append(x.place.released, rule.Correction)
 		x.place.past = append(x.place.past, rule.Correction)
-		if p, broken = rl.guards(&x.verdict, true, x.place.past...); broken != nil {
+		if p, broken = rl.Guards(&x.verdict, true, x.place.past...); broken != nil {
 			return cannotLook(rl, broken), ""
 		}
 	}
-	out, hit, redacted := p.main.InputFrom(ctx, caller, x.wr, x.rt, x.body)
+	out, hit, redacted := p.Main.InputFrom(ctx, caller, x.wr, x.rt, x.body)
 	if hit != nil {
 		rule := ruleOf(&x.verdict, hit.ID)
 		if isQuiet(rule) {
@@ -270,7 +117,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 
 // addProviderFilters adds the filters of all models of the provider, for a call that stores texts there
 // without naming a model.
-func (ps *promptStage) addProviderFilters(c *call, rl *ruleset) {
+func (ps *promptStage) addProviderFilters(c *call, rl *ruleset.Ruleset) {
 	x := ps.x
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
@@ -280,7 +127,7 @@ func (ps *promptStage) addProviderFilters(c *call, rl *ruleset) {
 		}
 		q := c.req
 		m.Describe(&q)
-		rl.policy.Decide(&q, now, &v)
+		rl.Policy.Decide(&q, now, &v)
 		for _, r := range v.Filters {
 			if !slices.Contains(x.verdict.Filters, r) {
 				x.verdict.Filters = append(x.verdict.Filters, r)
@@ -298,7 +145,7 @@ func (x *exchange) filterFallback(c *call, rule *correction.Rule, hit *filter.Hi
 }
 
 // matchReason returns the reason for a filter's match. It does not quote the text.
-func (x *exchange) matchReason(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
+func (x *exchange) matchReason(rl *ruleset.Ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
 	case filter.Pattern:
@@ -322,7 +169,7 @@ func (x *exchange) matchReason(rl *ruleset, rule *correction.Rule, hit *filter.H
 
 // matchExcerpt returns the text around the match, for the person who decides: at most hold.MostShown
 // bytes.
-func (x *exchange) matchExcerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) hold.Shown {
+func (x *exchange) matchExcerpt(rl *ruleset.Ruleset, rule *correction.Rule, data []byte, input bool) hold.Shown {
 	texts, ok := x.wr.(wire.Texts)
 	if !ok {
 		return hold.Shown{}
@@ -334,7 +181,7 @@ func (x *exchange) matchExcerpt(rl *ruleset, rule *correction.Rule, data []byte,
 	} else {
 		pieces = texts.AppendPieces(nil, x.rt, data, &scratch)
 	}
-	return hold.Around(pieces, rl.screens.rules[rule.Correction].rule.Set)
+	return hold.Around(pieces, rl.Patterns(rule.Correction))
 }
 
 // screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,
@@ -342,17 +189,17 @@ func (x *exchange) matchExcerpt(rl *ruleset, rule *correction.Rule, data []byte,
 func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
 	x := a.x
 	rl, v := a.again(c)
-	p, broken := rl.guards(v, false)
+	p, broken := rl.Guards(v, false)
 	if broken != nil {
 		return nil, cannotLook(rl, broken), ""
 	}
-	if p.none() {
+	if p.IsEmpty() {
 		return body, nil, ""
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
 	for {
-		_, hit, _ := p.hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
+		_, hit, _ := p.Hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
 		if hit == nil {
 			break
 		}
@@ -377,11 +224,11 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 		}
 		a.hit = nil
 		rl, v = a.again(c) // it may have waited for minutes
-		if p, broken = rl.guards(v, false); broken != nil {
+		if p, broken = rl.Guards(v, false); broken != nil {
 			return nil, cannotLook(rl, broken), ""
 		}
 	}
-	out, hit, redacted := p.main.Plain(ctx, x.wr, x.rt, body)
+	out, hit, redacted := p.Main.Plain(ctx, x.wr, x.rt, body)
 	if hit != nil {
 		a.hit = hit
 		rule := ruleOf(v, hit.ID)
@@ -395,10 +242,10 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 // filters check it.
 func (a *answerStage) screensPlain(c *call) bool {
 	rl, v := a.again(c)
-	p, broken := rl.guards(v, false)
-	return broken != nil || !p.none()
+	p, broken := rl.Guards(v, false)
+	return broken != nil || !p.IsEmpty()
 }
 
-func cannotLook(rl *ruleset, rule *correction.Rule) *reason {
+func cannotLook(rl *ruleset.Ruleset, rule *correction.Rule) *reason {
 	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "This request was blocked, because an active content filter cannot check it."}
 }

@@ -1,11 +1,13 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
 
 	"andon/correction"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/hold"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/order"
@@ -18,7 +20,7 @@ type answerStage struct {
 	later  *correction.Verdict // under a policy that became active during the response; nil until there is one
 	called *filter.Calls       // the tools that the streamed answer has called; nil: they are not recorded
 
-	under   *ruleset            // the ruleset whose filters these are
+	under   *ruleset.Ruleset    // the ruleset whose filters these are
 	verdict *correction.Verdict // the verdict that requires them
 	hold    *filter.Stream      // the filters that wait for a person; nil: none
 	main    *filter.Stream      // the other filters; nil: none
@@ -44,21 +46,21 @@ func (a *answerStage) filtered() bool { return a.hold != nil || a.main != nil ||
 
 // guard starts the filters on the answer, or replaces them if other rules apply now. If one of
 // them does not work, it returns its rule.
-func (a *answerStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correction.Rule {
+func (a *answerStage) guard(c *call, rl *ruleset.Ruleset, v *correction.Verdict) *correction.Rule {
 	x := a.x
-	p, broken := rl.guards(v, false)
+	p, broken := rl.Guards(v, false)
 	if broken != nil {
 		return broken
 	}
 	first := a.under == nil
 	a.under, a.verdict = rl, v
-	if first && p.hold != nil && looksBack(v, x.rt) {
+	if first && p.Hold != nil && looksBack(v, x.rt) {
 		a.said = filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 	}
 	for _, one := range [...]struct {
 		s **filter.Stream
 		g *filter.Guard
-	}{{&a.main, p.main}, {&a.hold, p.hold.Except(filter.Allowed{Calls: a.allowed.Calls})}} { // main first: hold passes its events on to it
+	}{{&a.main, p.Main}, {&a.hold, p.Hold.Except(filter.Allowed{Calls: a.allowed.Calls})}} { // main first: hold passes its events on to it
 		switch {
 		case *one.s == nil && one.g != nil:
 			*one.s = one.g.Stream(x.wr, x.rt)
@@ -78,7 +80,7 @@ var errNoFilter = errors.New("the content filter cannot be set up")
 
 // again decides a call that is being answered under the active policy, if that has changed. A
 // sweep ends calls that the new policy forbids; filters of the new policy apply from here on.
-func (a *answerStage) again(c *call) (*ruleset, *correction.Verdict) {
+func (a *answerStage) again(c *call) (*ruleset.Ruleset, *correction.Verdict) {
 	x := a.x
 	rl := x.g.current.Load()
 	if rl == x.under {
@@ -90,8 +92,8 @@ func (a *answerStage) again(c *call) (*ruleset, *correction.Verdict) {
 	if a.later == nil {
 		a.later = new(correction.Verdict)
 	}
-	rl.policy.Decide(&q, now, a.later)
-	c.kept.Join(rl.policy, &q, now, a.later)
+	rl.Policy.Decide(&q, now, a.later)
+	c.kept.Join(rl.Policy, &q, now, a.later)
 	x.place.filters(rl, now, &q, a.later)
 	c.decideOthers(rl, now, true, a.later)
 	return rl, a.later
@@ -187,9 +189,9 @@ func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 			return
 		}
 	}
-	p, _ := a.under.guards(a.verdict, false)
+	p, _ := a.under.Guards(a.verdict, false)
 	a.hold = nil
-	if rest := p.hold.Except(a.allowed); rest != nil {
+	if rest := p.Hold.Except(a.allowed); rest != nil {
 		a.hold = rest.Stream(x.wr, x.rt)
 	}
 	said := a.said
@@ -238,9 +240,9 @@ func (a *answerStage) heldExcerpt(rule *correction.Rule) hold.Shown {
 		}
 	})
 	var set *detect.Set
-	for _, rl := range []*ruleset{x.under, x.g.current.Load()} {
-		if rl != nil && rl.screens.rules[rule.Correction] != nil {
-			set = rl.screens.rules[rule.Correction].rule.Set
+	for _, rl := range []*ruleset.Ruleset{x.under, x.g.current.Load()} {
+		if rl != nil {
+			set = cmp.Or(rl.Patterns(rule.Correction), set)
 		}
 	}
 	return hold.Around([]wire.Piece{{Text: all}}, set)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/correction"
 	"andon/internal/gateway/settings"
 	"andon/order"
 )
@@ -176,9 +177,7 @@ func TestSnapshotIsOfBeforeTheOrder(t *testing.T) {
 	if late.Captured != nil || len(late.Missing) != 1 || !strings.Contains(late.Missing[0].Why, "not reached this gateway") {
 		t.Errorf("%+v", late.Missing)
 	}
-	g.captures.mu.Lock()
-	g.captures.ring = nil
-	g.captures.mu.Unlock()
+	g.captures.NoteSweep(time.Now().Add(time.Hour), nil) // All captures expire.
 	gone := must(p.snapshot("gw-1", func(q *order.SnapshotAsk) { q.Revision = before + 1 }))
 	if gone.Captured != nil || len(gone.Missing) != 1 || !strings.Contains(gone.Missing[0].Why, "no longer has") {
 		t.Errorf("%+v", gone.Missing)
@@ -231,7 +230,7 @@ func BenchmarkSweep(b *testing.B) {
 	p := newPlane(b)
 	g := p.start(startSim(b), nil)
 	m, rl := g.catalog().ByName["sim-large"], g.current.Load()
-	who := rl.keys.Find(secret)
+	who := rl.Keys.Find(secret)
 	for range 10_000 {
 		c := &call{model: m, asked: m, caller: who, began: time.Now()}
 		m.Describe(&c.req)
@@ -312,14 +311,10 @@ func TestCapturesKeepNoCompiledFilters(t *testing.T) {
 		return p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"input",`+detector+`,"action":"block"}},"scope":{"models":["sim-large"]},"reason":"t"}`)
 	}
 	working, broken := filter(`"detector":"patterns","patterns":["marker"]`), filter(`"detector":"undeclared"`)
-	compiled := func() weak.Pointer[screen] {
-		for c, sc := range g.current.Load().screens.rules {
-			if c.ID == working {
-				return weak.Make(sc)
-			}
-		}
-		panic("the filter is not in force")
-	}()
+	compiled := weak.Make(g.current.Load().Patterns(g.current.Load().FindFiltering(&correction.Correction{ID: working})))
+	if compiled.Value() == nil {
+		t.Fatal("the filter is not active")
+	}
 	p.lift(1, working)
 	p.await("the lifted filter is collected", func() bool { runtime.GC(); return compiled.Value() == nil })
 	got := must(p.snapshot("gw-1", func(q *order.SnapshotAsk) { q.Revision = p.revision() }))

@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -117,7 +118,7 @@ func (x *exchange) rememberStoredPrompt(u *wire.Usage) {
 }
 
 // checkSpend returns why a spend limit refuses the request however long it waits, or nil.
-func (l *limitStage) checkSpend(rl *ruleset, r *correction.Rule) *reason {
+func (l *limitStage) checkSpend(rl *ruleset.Ruleset, r *correction.Rule) *reason {
 	if !r.Correction.IsSpendLimit() || l.spares(r) {
 		return nil
 	}
@@ -151,7 +152,7 @@ func (l *limitStage) suggestCheaperRequest() string {
 	return "Send a shorter prompt, or lower the maximum of output tokens."
 }
 
-func refuseUnpriced(rl *ruleset, r *correction.Rule, model string) *reason {
+func refuseUnpriced(rl *ruleset.Ruleset, r *correction.Rule, model string) *reason {
 	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_no_price",
 		detail: "A spend limit applies, and this gateway has no price for this kind of request to the model " + strconv.Quote(model) +
 			". Use another model, or ask the gateway's operator to set a price."}

@@ -4,10 +4,11 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/gateway/ruleset"
 )
 
 // refuseRewrite returns why a request is refused at an endpoint that cannot change it; nil if it needs no change.
-func (x *exchange) refuseRewrite(rl *ruleset) *reason {
+func (x *exchange) refuseRewrite(rl *ruleset.Ruleset) *reason {
 	v := &x.verdict
 	switch {
 	case len(v.Strips) > 0:
@@ -20,7 +21,7 @@ func (x *exchange) refuseRewrite(rl *ruleset) *reason {
 }
 
 // refuseRedaction returns why a call is refused whose prompt or response the filters of v have redacted; nil if they have not.
-func (x *exchange) refuseRedaction(rl *ruleset, v *correction.Verdict) *reason {
+func (x *exchange) refuseRedaction(rl *ruleset.Ruleset, v *correction.Verdict) *reason {
 	ids := slices.Concat(x.prompt.redacted, x.answer.redacted)
 	rules := slices.DeleteFunc(slices.Clone(v.Filters), func(r *correction.Rule) bool { return !slices.Contains(ids, r.Correction.ID) })
 	if len(rules) == 0 {

@@ -11,7 +11,9 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/settings"
+	"andon/internal/gateway/snapshot"
 	"andon/internal/lib/guard"
 	"andon/internal/wire/wires"
 )
@@ -34,7 +36,7 @@ const longestWake = 200 * time.Millisecond
 // at once after a short sweep, and after a long one with a delay half as long as the sweep. Closing
 // thousands of connections would otherwise delay the last events that other gateways on the
 // same machine still write. A stream that its provider wakes earlier waits until then, too.
-func (g *Gateway) sweep(rl *ruleset) int {
+func (g *Gateway) sweep(rl *ruleset.Ruleset) int {
 	if rl == nil {
 		return 0
 	}
@@ -42,7 +44,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	now, mono := g.clock.Span()
 	stale := g.isStale(mono)
 	workers := make([]sweeper, min(runtime.GOMAXPROCS(0), len(g.live.shards)))
-	places := g.flightSize()
+	offer := g.catalog()
 	woken := make(chan struct{})
 	defer func() {
 		if woken != nil {
@@ -54,7 +56,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	for i := range workers {
 		wg.Go(func() {
 			s := &workers[i]
-			*s = sweeper{g: g, rl: rl, now: now, mono: mono, stale: stale, began: start, woken: woken, flight: make(flight, places)}
+			*s = sweeper{g: g, rl: rl, now: now, mono: mono, stale: stale, began: start, woken: woken, flight: snapshot.NewFlight(offer)}
 			for i := int(next.Add(1)) - 1; i < len(g.live.shards); i = int(next.Add(1)) - 1 {
 				g.live.each(i, s.look)
 			}
@@ -88,7 +90,11 @@ func (g *Gateway) sweep(rl *ruleset) int {
 		time.AfterFunc(later+g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
 	}
 	g.probes.sweep(rl)
-	g.captures.swept(start, workers)
+	flight := workers[0].flight
+	for i := 1; i < len(workers); i++ {
+		flight.Add(workers[i].flight)
+	}
+	g.captures.NoteSweep(start, flight)
 	g.holds.Recheck()
 	return n
 }
@@ -111,7 +117,7 @@ func (g *Gateway) force() {
 
 type sweeper struct {
 	g         *Gateway
-	rl        *ruleset
+	rl        *ruleset.Ruleset
 	now       correction.Span
 	mono      int64
 	stale     bool
@@ -123,7 +129,7 @@ type sweeper struct {
 	buf       []byte
 	began     time.Time
 	woken     <-chan struct{} // closed when the told streams are woken
-	flight    flight          // the running calls that it counted, before it ended any
+	flight    snapshot.Flight // the running calls that it counted, before it ended any
 }
 
 // undecided ends a call if the decision on it has failed.
@@ -138,7 +144,7 @@ func (s *sweeper) look(c *call) {
 			}
 		}
 	}()
-	s.flight.count(c, s.began)
+	c.countIn(s.flight, s.began)
 	why := s.forbids(c)
 	if why == nil {
 		return
@@ -225,6 +231,16 @@ func (s *sweeper) addTemplate(c *call, key lastEvents) *refusal.Template {
 
 var keyGone = reason{status: http.StatusUnauthorized, code: explain.CodeInvalidKey, detail: explain.KeyGone}
 
+// decideRunning sets q to the request of a running call, and v to the verdict on its own model.
+func (c *call) decideRunning(rl *ruleset.Ruleset, now correction.Span, q *correction.Request, v *correction.Verdict) {
+	*q = *c.asSent()
+	q.Live = true
+	rl.Policy.Decide(q, now, v)
+	c.kept.Join(rl.Policy, q, now, v)
+	c.spare(rl, q, v)
+}
+
+// forbids returns why a call has to end, or nil.
 func (s *sweeper) forbids(c *call) *reason {
 	if !s.g.admits(s.rl, c.caller, s.now) {
 		return &keyGone
@@ -235,11 +251,7 @@ func (s *sweeper) forbids(c *call) *reason {
 		return why
 	}
 	q, v := &s.trial.Request, &s.trial.Verdict
-	*q = *c.asSent()
-	q.Live = true
-	s.rl.policy.Decide(q, s.now, v)
-	c.kept.Join(s.rl.policy, q, s.now, v)
-	c.spare(s.rl, q, v)
+	c.decideRunning(s.rl, s.now, q, v)
 	switch len(v.Refused) {
 	case 0:
 		if len(c.others)+len(c.choices) > 0 {
@@ -251,7 +263,7 @@ func (s *sweeper) forbids(c *call) *reason {
 		if pin := effect.UnmetPin(v, c.model.Version); pin != nil {
 			return &reason{ruleset: s.rl, refused: []*correction.Rule{pin}, swept: true}
 		}
-		if refused := c.refusedAsAsked(s.rl.policy, s.now, &s.trial); refused != nil {
+		if refused := c.refusedAsAsked(s.rl.Policy, s.now, &s.trial); refused != nil {
 			return &reason{ruleset: s.rl, refused: refused, swept: true}
 		}
 		return nil

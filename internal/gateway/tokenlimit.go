@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"andon/correction"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -14,7 +15,7 @@ type tokenLimit struct {
 }
 
 // refusal is why a response that exceeds the limit is withheld or ended.
-func (l tokenLimit) refusal(rl *ruleset) *reason {
+func (l tokenLimit) refusal(rl *ruleset.Ruleset) *reason {
 	return &reason{ruleset: rl, refused: []*correction.Rule{l.rule}, varies: true,
 		detail: "Output tokens are temporarily limited, and the model's response exceeded the limit. Ask for a shorter response."}
 }

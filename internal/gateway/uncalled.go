@@ -6,6 +6,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 )
 
@@ -56,10 +57,10 @@ func (a *answerStage) recordCalls(c *call, framer *wire.Framer, event []byte) {
 
 // spare removes from v the rules that refuse a running call only because its request offers
 // functions, if the answer has not called them.
-func (c *call) spare(rl *ruleset, q *correction.Request, v *correction.Verdict) {
+func (c *call) spare(rl *ruleset.Ruleset, q *correction.Request, v *correction.Verdict) {
 	if calls := c.calls.Load(); calls != nil {
 		v.Refused = slices.DeleteFunc(v.Refused, func(r *correction.Rule) bool {
-			return onlyFunctions(q, r) && !rl.screens.guard([]*screen{rl.screens.rules[r.Correction]}).Denies(calls)
+			return onlyFunctions(q, r) && !rl.GuardOf(r.Correction).Denies(calls)
 		})
 	}
 }

@@ -136,7 +136,7 @@ func TestAnAnswerGoesOnWithoutAToolThatIsSwitchedOff(t *testing.T) {
 			tell(strings.Split(c.before, "; "))
 			spared := c.then != ends
 			text := `{"kind":"capability","params":{"disable":[` + c.disable + `]},"scope":{"models":["sim-large"]},"reason":"test"}`
-			if live := must(g.preview([]byte(text))).LiveStreams; spared != (live == 0) {
+			if live := must(g.newPreviewer().Preview([]byte(text))).LiveStreams; spared != (live == 0) {
 				t.Errorf("%s: the preview says that %d would end", name, live)
 			}
 			id := p.apply(1, text)

@@ -9,6 +9,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 )
 
@@ -18,7 +19,7 @@ const fieldFeatures = wire.StoredPrompt | correction.Logprobs | correction.Store
 // refuseUnknownField returns why a request to m is refused for a field that the gateway cannot restrict, or nil. That
 // is an unknown field under the setting unknown_fields, or a fallback with settings of its own. Such a field could do
 // anything, so the request is refused if a correction would change or refuse the most demanding form of it.
-func refuseUnknownField(rl *ruleset, now correction.Span, m *catalog.Model, others []*catalog.Model, e *wire.Envelope, q *correction.Request, kept effect.Kept) *reason {
+func refuseUnknownField(rl *ruleset.Ruleset, now correction.Span, m *catalog.Model, others []*catalog.Model, e *wire.Envelope, q *correction.Request, kept effect.Kept) *reason {
 	if e.Unreadable {
 		return refuseUnreadable(rl, now, q, kept)
 	}
@@ -32,8 +33,8 @@ func refuseUnknownField(rl *ruleset, now correction.Span, m *catalog.Model, othe
 	for _, o := range slices.Concat([]*catalog.Model{m}, others) {
 		o.Describe(&demanding)
 		var v correction.Verdict
-		rl.policy.Decide(&demanding, now, &v)
-		kept.Join(rl.policy, &demanding, now, &v)
+		rl.Policy.Decide(&demanding, now, &v)
+		kept.Join(rl.Policy, &demanding, now, &v)
 		limits := slices.DeleteFunc(v.Limits, func(r *correction.Rule) bool {
 			metric := r.Correction.Params.Metric
 			return metric != "output_tokens" && metric != "total_tokens"
@@ -58,14 +59,14 @@ const unreadableBody = "Requests to this model are temporarily restricted, and t
 	"request format to apply the restriction. Use the Converse API instead."
 
 // refuseUnreadable returns why such a body is refused, or nil if no correction that applies depends on its content.
-func refuseUnreadable(rl *ruleset, now correction.Span, q *correction.Request, kept effect.Kept) *reason {
+func refuseUnreadable(rl *ruleset.Ruleset, now correction.Span, q *correction.Request, kept effect.Kept) *reason {
 	demanding := *q
 	if q.Generates {
 		demanding.Messages, demanding.Reasoning = math.MaxInt64, math.MaxInt64
 	}
 	var v correction.Verdict
-	rl.policy.Decide(&demanding, now, &v)
-	kept.Join(rl.policy, &demanding, now, &v)
+	rl.Policy.Decide(&demanding, now, &v)
+	kept.Join(rl.Policy, &demanding, now, &v)
 	rules := slices.Concat(v.Refused, v.Filters, v.Guards, v.Clamps)
 	if !q.Generates { // Only filters on the request can matter.
 		rules = slices.DeleteFunc(v.Filters, func(r *correction.Rule) bool { return r.Filter().Direction == "output" })

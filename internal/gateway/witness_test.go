@@ -126,7 +126,7 @@ func TestGatewayVouchesForTheLedger(t *testing.T) {
 	fillBook(t, b.log, 5, "a")
 	p.bus.Publish(order.SubjectOrder, order.WithCheckpoint(must(order.Sign(order.Order{Revision: 1}, p.signer)), must(b.log.Checkpoint(t.Context()))))
 	p.vouched(b, "the one behind an order", size(48))
-	if g.current.Load().revision != p.revision() {
+	if g.current.Load().Revision != p.revision() {
 		t.Error("it does not enforce any more")
 	}
 	stop()

@@ -117,3 +117,23 @@ func (e *Emergencies) Resolve(k *Catalog, active []order.Emergency) []order.Emer
 	e.byID = byID
 	return all
 }
+
+// ListCallerCorrections returns the IDs of the corrections on callers that apply to a request, on any model if it names
+// none. It overwrites the request's model.
+func (k *Catalog) ListCallerCorrections(policy *correction.Policy, q *correction.Request, now correction.Span) (ids []string) {
+	asked := q.Model
+	var v correction.Verdict
+	for _, m := range k.Models {
+		if asked != "" && m.CountsAs != asked {
+			continue
+		}
+		m.Describe(q)
+		policy.Decide(q, now, &v)
+		for _, r := range slices.Concat(v.Refused, v.Limits, v.Clamps, v.Guards, v.Filters, v.Pins, v.Instructions, v.Sessions) {
+			if r.Correction.Scope.NamesCallers() {
+				ids = slicesx.AppendUnique(ids, r.Correction.ID)
+			}
+		}
+	}
+	return ids
+}

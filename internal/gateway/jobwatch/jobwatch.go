@@ -1,0 +1,183 @@
+// Package jobwatch enforces corrections on the background jobs that a gateway knows, and asks providers what those jobs
+// have used. Package job stores them.
+//
+// The running jobs are decided again within a tenth of a second after a job or the policy has changed. A forbidden job is
+// canceled at its provider, with the gateway's own credentials. No request and no order waits for any of this.
+package jobwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"andon/correction"
+	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/follow"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/ruleset"
+	"andon/internal/gateway/upstream"
+	"andon/internal/lib/guard"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+const (
+	checkInterval = 100 * time.Millisecond
+	askTimeout    = 30 * time.Second // of one request to a provider
+	maxAnswer     = 16 << 20         // bytes of an answer about a job, which can have all the output of a response
+)
+
+// Gateway is the gateway whose jobs are watched.
+type Gateway interface {
+	Catalog() *catalog.Catalog
+	Ruleset() *ruleset.Ruleset // nil: it has no policy yet
+}
+
+// Watcher watches the jobs of one gateway. All its fields are required, except Bus.
+type Watcher struct {
+	Name    string // of the gateway
+	Gateway Gateway
+	Jobs    *job.Store
+	Clock   *follow.Clock
+	Bus     follow.Bus
+	Guard   *guard.Guard
+	Cancels *prometheus.CounterVec // counts the attempts to cancel, by their result
+
+	asking sync.WaitGroup
+}
+
+// Run watches the jobs until ctx ends, and then closes their store.
+func (w *Watcher) Run(ctx context.Context) {
+	ticker := time.NewTicker(checkInterval)
+	defer ticker.Stop()
+	var decidedBy *ruleset.Ruleset
+	var nextChange time.Time // when the verdicts change without a new order; zero: never
+	for {
+		select {
+		case <-ctx.Done():
+			w.Jobs.Close()
+			w.asking.Wait()
+			return
+		case <-ticker.C:
+		}
+		now, _ := w.Clock.Span()
+		latest := time.Unix(0, now.Late)
+		active := w.Gateway.Ruleset()
+		isDue := !nextChange.IsZero() && !latest.Before(nextChange)
+		if active != nil && (active != decidedBy || isDue || w.Jobs.Undecided()) {
+			w.Jobs.Decide(active.Revision, func(j *job.Job) string { return findForbidding(active, j, now) })
+			decidedBy = active
+			nextChange = active.Policy.NextChange(latest)
+		}
+		w.Jobs.CancelDue(ctx, w.ask, w.newStarter("cancellation at a provider"))
+		w.Jobs.PollBills(ctx, w.ask, w.newStarter("usage of a background response"))
+		w.Jobs.Flush()
+		w.reportChanges()
+	}
+}
+
+// newStarter returns a function that runs a task in a goroutine, for which Run waits at its end.
+func (w *Watcher) newStarter(doing string) func(task func()) {
+	return func(task func()) {
+		w.asking.Go(func() { w.Guard.Do(doing, task) })
+	}
+}
+
+// findForbidding decides a job's requests like running ones. It returns the ID of the correction that forbids one of
+// them, or "".
+func findForbidding(active *ruleset.Ruleset, j *job.Job, now correction.Span) string {
+	var request correction.Request
+	var verdict correction.Verdict
+	for i := range j.Facts {
+		fact := &j.Facts[i]
+		policy := active.Policy
+		if hasNames := j.Request(&request, fact); !hasNames {
+			policy = active.MaskedPolicy()
+		}
+		if fact.Unknown {
+			request.Features = 0 // A running job is not canceled for features that it only may use.
+		}
+		request.Live = true
+		policy.Decide(&request, now, &verdict)
+		if !verdict.Allowed() {
+			return verdict.Refused[0].Correction.ID
+		}
+	}
+	return ""
+}
+
+// reportChanges ignores the errors of the bus, because the control plane can ask for the jobs.
+func (w *Watcher) reportChanges() {
+	changed := w.Jobs.Changes(order.MaxWorks)
+	if len(changed) == 0 || w.Bus == nil {
+		return
+	}
+	if data, err := follow.Encode(order.WorkChanges{Gateway: w.Name, Works: changed}); err == nil {
+		w.Bus.Publish(order.SubjectWorkChanged, data)
+	}
+}
+
+// ask implements job.Ask.
+func (w *Watcher) ask(ctx context.Context, j *job.Job, method, path string) (int, job.Report, error) {
+	status, report, err := Ask(ctx, w.Gateway.Catalog(), j, method, path)
+	if method == http.MethodPost {
+		result := strconv.Itoa(status)
+		if err != nil {
+			result = "unreachable"
+		}
+		w.Cancels.WithLabelValues(result).Inc()
+	}
+	return status, report, err
+}
+
+// Ask sends a request about a job to its provider, with the gateway's own credentials.
+func Ask(ctx context.Context, k *catalog.Catalog, j *job.Job, method, path string) (status int, report job.Report, err error) {
+	endpoint := k.Endpoints[j.Upstream]
+	if endpoint == nil {
+		return 0, report, errors.New("the job's upstream is no longer configured")
+	}
+	api := wires.ByName(j.Wire)
+	if api == nil {
+		return 0, report, fmt.Errorf("this version of Andon does not support the API %q that started the job", j.Wire)
+	}
+	req := upstream.NewOutbound()
+	defer req.Free()
+	req.Host = endpoint.Host
+	req.Credentials = endpoint.Credentials
+	req.Method = method
+	req.Path = endpoint.Host.AppendPath(req.Path, path)
+	req.Query = endpoint.Host.Query(path, removeStreamOption(j.Query))
+	req.AddHeader("Accept", "application/json")
+	req.AddHeader("User-Agent", "andon-gateway")
+	traits := api.Traits()
+	if traits.VersionHeader != "" {
+		req.AddHeader(traits.VersionHeader, traits.Version)
+	}
+	if traits.BetaHeader != "" && j.Beta != "" {
+		req.AddHeader(traits.BetaHeader, j.Beta)
+	}
+	if endpoint.Key != "" {
+		endpoint.AddKey(req, api, path)
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	status, data, err := upstream.Fetch(ctx, upstream.HTTP{}, req, maxAnswer)
+	if status/100 == 2 {
+		report, _ = job.ReadReport(data)
+	}
+	return status, report, err
+}
+
+// removeStreamOption returns the query of the request that started a job, without the option that asks for events.
+func removeStreamOption(query string) string {
+	isStream := func(option string) bool { return option == "alt=sse" || option == "stream=true" }
+	return strings.Join(slices.DeleteFunc(strings.Split(query, "&"), isStream), "&")
+}

@@ -1,0 +1,110 @@
+// Package preview tells the control plane what a correction would do at one gateway, before anybody applies it.
+//
+// A preview changes nothing, and no request waits for it. It cannot disagree with enforcement, because the same evaluator
+// decides on the recorded requests, and the gateway itself on the running ones. It names callers only by hashes.
+package preview
+
+import (
+	"fmt"
+	"slices"
+
+	"andon/correction"
+	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/follow"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/ruleset"
+	"andon/internal/lib/slicesx"
+	"andon/internal/wire/instruct"
+	"andon/order"
+)
+
+// Gateway is the gateway for which corrections are previewed.
+type Gateway interface {
+	Catalog() *catalog.Catalog
+	Ruleset() *ruleset.Ruleset // nil: it has no policy yet
+	Channel() effect.Channel   // of its most capable endpoint
+
+	// VisitForbidden calls visit for each running request that a ruleset would end. visit must not keep the request.
+	VisitForbidden(r *ruleset.Ruleset, now correction.Span, visit func(*correction.Request))
+}
+
+// Previewer computes the previews of one gateway. All its fields are required, except Recorder.
+type Previewer struct {
+	Name       string // of the gateway
+	Gateway    Gateway
+	Clock      *follow.Clock
+	Recorder   *record.Recorder
+	Pseudonyms *record.Pseudonyms
+}
+
+// Preview returns what a correction, which is given as JSON, would have done to the recorded requests, and how many
+// running requests it would end now.
+func (p *Previewer) Preview(data []byte) (*order.Preview, error) {
+	out, err := p.compute(data)
+	if err != nil {
+		return nil, fmt.Errorf("cannot preview the correction: %w", err)
+	}
+	return out, nil
+}
+
+func (p *Previewer) compute(data []byte) (*order.Preview, error) {
+	c, err := correction.Parse(data)
+	if err != nil {
+		return nil, err
+	}
+	k := p.Gateway.Catalog()
+	beside := record.Beside{Models: k.Evaluated, Channel: p.Gateway.Channel(), Unpriced: k.LacksPrice}
+	var lists correction.Lists
+	if active := p.Gateway.Ruleset(); active != nil {
+		beside.Policy = active.Policy
+		lists = active.Lists.Policy()
+	}
+	now, _ := p.Clock.Span()
+	out, err := p.Recorder.PreviewBeside(c, beside, lists, now)
+	if err != nil {
+		return nil, err
+	}
+	out.Gateway = p.Name
+	out.Pseudonyms = p.Pseudonyms.ID() + "+org" // Earlier gateways count users without their organizations.
+	if c.Params.Instruct != nil {
+		searchSystemPrompts(k, &c, out)
+	}
+	alone, err := record.Alone(c, lists)
+	if err != nil {
+		return nil, err
+	}
+	alone = alone.WithPseudonyms(p.Pseudonyms.Of, len(c.Scope.Lists) > 0)
+	p.Gateway.VisitForbidden(ruleset.ForPreview(alone), now, func(q *correction.Request) { p.countRunning(q, out) })
+	return out, nil
+}
+
+func (p *Previewer) countRunning(q *correction.Request, out *order.Preview) {
+	out.LiveStreams++
+	for _, user := range q.Users {
+		out.Users.Add(p.Pseudonyms.Number(correction.FoldUser(user)) ^ order.HashName(q.Org))
+	}
+	if q.Org != "" {
+		out.Orgs.Add(order.HashName(q.Org))
+	}
+	if q.Key != "" {
+		out.Keys.Add(order.HashName(q.Key))
+	}
+}
+
+// searchSystemPrompts notes which of a correction's texts to replace occur in its models' recent system prompts.
+func searchSystemPrompts(k *catalog.Catalog, c *correction.Correction, out *order.Preview) {
+	for _, m := range k.Models {
+		if len(c.Scope.Models) > 0 && !slicesx.Overlap(c.Scope.Models, []string{m.CountsAs, m.Derivative}) {
+			continue
+		}
+		prompts, isComplete := m.Prompts.ListTexts()
+		out.Unsearched = out.Unsearched || !isComplete
+		for i, replacement := range c.Params.Instruct.Replace {
+			hasText := func(prompt []byte) bool { return instruct.Contains(prompt, replacement.Old) }
+			if !slices.Contains(out.Found, i) && slices.ContainsFunc(prompts, hasText) {
+				out.Found = append(out.Found, i)
+			}
+		}
+	}
+}

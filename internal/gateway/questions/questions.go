@@ -1,0 +1,163 @@
+// Package questions answers what the control plane asks a gateway over the bus: why a request was decided as it was,
+// what a correction would do, which requests and background jobs it has seen, which callers are related, and what a
+// snapshot for evidence holds.
+//
+// Answers are computed on the goroutines of the bus, and no request waits for them. A question that cannot be read gets
+// no answer. Every answer names the gateway, because all gateways can reply to the same question.
+package questions
+
+import (
+	"cmp"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/explain"
+	"andon/internal/gateway/follow"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/preview"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/snapshot"
+	"andon/internal/gateway/trait"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// Responder answers for one gateway. Recorder and Traits are nil if it records nothing. The other fields are required.
+type Responder struct {
+	Name string // of the gateway
+	Mode string // as configured
+
+	Decisions *explain.Log
+	Recorder  *record.Recorder
+	Traits    *trait.Store
+	Blocked   *blocked.Store
+	Jobs      *job.Store
+	Previews  *preview.Previewer
+	Snapshots *snapshot.Collector
+}
+
+// Listen subscribes to all questions.
+func (r *Responder) Listen(b follow.Bus) error {
+	for subject, respond := range map[string]func(bus.Msg){
+		order.SubjectExplain:  respondWith(r.explainRequest),
+		order.SubjectLive:     r.respondWithPreview,
+		order.SubjectPreviews: respondWith(r.previewAll),
+		order.SubjectRequests: respondWith(r.ListRequests),
+		order.SubjectTraffic:  respondWith(r.countTraffic),
+		order.SubjectWorks:    respondWith(r.listJobs),
+		order.SubjectTraits:   respondWith(r.findTraits),
+		order.SubjectLike:     respondWith(r.findRelatedCallers),
+		order.SubjectName:     respondWith(r.nameCallers),
+
+		order.Named(order.SubjectSnapshot, r.Name): r.Snapshots.Respond,
+	} {
+		if _, err := b.Subscribe(subject, respond); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// respondWith returns a handler that decodes a question and sends the answer, unless that is nil.
+func respondWith[Question, Answer any](answer func(*Question) *Answer) func(bus.Msg) {
+	return func(m bus.Msg) {
+		question := new(Question)
+		if json.Unmarshal(m.Data, question) != nil {
+			return
+		}
+		if a := answer(question); a != nil {
+			send(m, a)
+		}
+	}
+}
+
+func send(m bus.Msg, answer any) {
+	if data, err := follow.Encode(answer); err == nil {
+		m.Respond(data)
+	}
+}
+
+// explainRequest stays silent about an unknown request, unless the control plane wants to hear from all gateways.
+func (r *Responder) explainRequest(q *order.ExplainRequest) *order.Decision {
+	d := r.Decisions.Find(q.RequestID)
+	if d == nil {
+		d = explain.FromRecord(r.Name, q.RequestID, r.Recorder.Request(q.RequestID))
+	}
+	if d == nil && q.All {
+		d = &order.Decision{Gateway: r.Name}
+	}
+	return d
+}
+
+func (r *Responder) respondWithPreview(m bus.Msg) {
+	if answer, err := r.Previews.Preview(m.Data); err == nil {
+		send(m, answer)
+	}
+}
+
+func (r *Responder) previewAll(q *order.PreviewsAsk) *order.Previews {
+	return q.Answer(r.Name, r.Previews.Preview)
+}
+
+// ListRequests answers a question about recorded requests: a search, a page of an export, or a report.
+func (r *Responder) ListRequests(q *order.RequestsAsk) *order.Requests {
+	a := r.findRequests(q)
+	a.Gateway = r.Name
+	for i := range a.Requests {
+		a.Requests[i].Gateway = r.Name
+	}
+	return a
+}
+
+// findRequests returns an empty answer if a report is for another gateway, or if an export is done with this one.
+func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
+	place, isExported := q.Export[r.Name]
+	switch {
+	case q.Report != nil && q.Report.Gateway == r.Name:
+		a := r.Recorder.Report(q.Report.Since)
+		if a.Report != nil {
+			a.Report.Mode = cmp.Or(r.Mode, order.ModeEnforce)
+		}
+		return a
+	case q.Report == nil && isExported:
+		return r.Recorder.Export(q, place)
+	case q.Report == nil && q.Export == nil:
+		return r.Recorder.Requests(q)
+	}
+	return &order.Requests{}
+}
+
+func (r *Responder) countTraffic(q *order.TrafficAsk) *order.Traffic {
+	a := r.Recorder.Traffic(q)
+	a.Gateway = r.Name
+	a.Baseline = r.Recorder.Baseline(q.Baseline)
+	return a
+}
+
+func (r *Responder) listJobs(q *order.WorksAsk) *order.WorksAnswer {
+	a := r.Jobs.Answer(q)
+	a.Gateway = r.Name
+	return &a
+}
+
+func (r *Responder) findTraits(q *order.TraitsAsk) *order.Traits {
+	a := r.Traits.Traits(q)
+	a.Gateway = r.Name
+	if matcher := r.Blocked.Get(q.Fingerprint).Load(); matcher != nil {
+		a.Fingerprint = matcher.Data
+	}
+	return a
+}
+
+func (r *Responder) findRelatedCallers(q *order.LikeAsk) *order.Likeness {
+	a := r.Traits.Like(q)
+	a.Gateway = r.Name
+	return a
+}
+
+func (r *Responder) nameCallers(q *order.NameAsk) *order.Name {
+	a := r.Traits.Name(q)
+	a.Gateway = r.Name
+	return a
+}
