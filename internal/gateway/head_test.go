@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"testing"
 
+	"andon/internal/lib/testx"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -19,7 +20,7 @@ func TestAHeadCostsNoMemory(t *testing.T) {
 	x := &exchange{g: g, secret: secret, wr: wires.Guess(u.Path, nil), rt: wire.Route{ModelIn: wire.ModelInBody},
 		r: &http.Request{Method: "POST", URL: u, Header: http.Header{"Authorization": {"Bearer " + secret}, "Content-Type": {"application/json"}, "User-Agent": {"a client"}}}}
 	c, body := &call{model: g.catalog().ByName["sim-large"]}, []byte("{}")
-	if n := testing.AllocsPerRun(100, func() { x.newOutbound(c, body).Free() }); n > 0 {
+	if n := testx.AllocsPerRun(t, 100, func() { x.newOutbound(c, body).Free() }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx"
 	"andon/internal/wire"
 )
 
@@ -96,7 +97,7 @@ func TestRecentSessions_CountedWithoutAllocating(t *testing.T) {
 	x.env.First, x.sessions.claims = []byte(`{"role":"user","content":"x"}`), []string{"run-1"}
 	c := &call{model: &catalog.Model{}}
 	x.call = c
-	allocations := testing.AllocsPerRun(100, func() {
+	allocations := testx.AllocsPerRun(t, 100, func() {
 		x.sessions.fingerprint = 0
 		x.sessions.collectNames(c, 1)
 		x.sessions.countRecent(c)

@@ -183,7 +183,7 @@ func TestTracing_OffAllocatesNothing(t *testing.T) {
 		x := newExchange()
 		x.g = &Gateway{recorder: record.New(record.Config{}, record.NewPseudonyms([]byte("secret"), nil))}
 		x.r = &http.Request{Header: header}
-		if n := testing.AllocsPerRun(1000, func() { x.beginTrace(c); x.reportRequest(c) }); n > 0 {
+		if n := testx.AllocsPerRun(t, 1000, func() { x.beginTrace(c); x.reportRequest(c) }); n > 0 {
 			t.Errorf("%v allocations with the headers %v", n, header)
 		}
 	}
