@@ -32,8 +32,8 @@ var subjects = []subject{
 	{"orders", []string{
 		"order/*.go",
 		"internal/gateway/follow/*.go",
-		"internal/gateway/emergency.go",
-		"internal/gateway/ruleset.go",
+		"internal/gateway/emergency/*.go",
+		"internal/gateway/ruleset/ruleset.go",
 	}, []string{control, gateway}},
 	{"ledger", []string{
 		"ledger/*.go",
@@ -67,6 +67,7 @@ var subjects = []subject{
 	}, []string{gateway}},
 	{"filters", []string{
 		"internal/gateway/filter/*.go",
+		"internal/gateway/ruleset/filters.go",
 		"internal/gateway/screen.go",
 		"internal/gateway/screened.go",
 		"internal/lib/detect/*.go",
@@ -92,6 +93,7 @@ var subjects = []subject{
 		"internal/control/platform/trust/*.go",
 		"internal/domain/people/*.go",
 		"internal/gateway/identity.go",
+		"internal/gateway/identity/*.go",
 		"internal/lib/credential/*.go",
 		"internal/lib/keyring/*.go",
 	}, []string{control, gateway}},
