@@ -1,13 +1,18 @@
 package gateway
 
 import (
+	"bytes"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/correction"
+	"andon/internal/gateway/emergency"
 	"andon/internal/gateway/settings"
 	"andon/order"
 )
@@ -184,5 +189,22 @@ func TestAnEmergencyOrderNamesTheFallbackOfAnyOfItsVersions(t *testing.T) {
 	e := must(order.NewEmergency("on-call", time.Now(), time.Hour, stop(`"versions":["sim-large-0"]},"fallback":"none"`), stop(`"versions":["sim-large-0","sim-large-1"]}`)))
 	if a := must(g.newEmergencyHandler().Obey(t.Context(), must(order.Sign(e, p.emergency)), time.Now())); !strings.Contains(fmt.Sprint(a.Instead), "{sim-large sim-small}") {
 		t.Errorf("%+v", a)
+	}
+}
+
+func TestEmergency_IsAnsweredBeforeTheFirstPolicy(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), func(c *Config) { c.Bus = nil })
+	stop := must(correction.Parse([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"],"orgs":["acme"]},"reason":"test"}`)))
+	e := must(order.NewEmergency("on-call", time.Now(), time.Hour, stop))
+	resp, err := http.Post("http://"+g.AdminAddr()+"/emergency", "application/json", bytes.NewReader(must(order.Sign(e, p.emergency))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	var a emergency.Answer
+	if err := json.UnmarshalRead(resp.Body, &a); err != nil || a.ID != e.ID || !a.Kept || len(a.Instead)+len(a.Warnings) > 0 {
+		t.Errorf("status %d: %+v, %v", resp.StatusCode, a, err)
 	}
 }

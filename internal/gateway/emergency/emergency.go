@@ -127,8 +127,10 @@ func (h *Handler) Obey(ctx context.Context, signed []byte, received time.Time) (
 	a.Enforces = abilities.CanRefuse()
 	active := h.Gateway.Ruleset()
 	for _, c := range k.ResolveEmergency(e).Corrections {
-		a.addFallbacks(k, active.Policy, h.Gateway.Channel(), &c)
-		if h.IssuesKeys {
+		if active != nil { // Otherwise the gateway serves nobody yet, and knows no keys.
+			a.addFallbacks(k, active.Policy, h.Gateway.Channel(), &c)
+		}
+		if active != nil && h.IssuesKeys {
 			a.addUnknownCallers(active.Keys.List(), &c.Scope)
 		}
 		if gap := abilities.FindGap(&c); gap.Missing != nil {
