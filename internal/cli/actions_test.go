@@ -21,7 +21,7 @@ var declaredVerbs = sync.OnceValue(func() map[string]words.Verb {
 		panic(err)
 	}
 	verbs := map[string]words.Verb{}
-	for _, m := range regexp.MustCompile(`(\w+) += newVerb\("([^"]+)"`).FindAllStringSubmatch(string(source), -1) {
+	for _, m := range regexp.MustCompile(`(\w+) += NewVerb\("([^"]+)"`).FindAllStringSubmatch(string(source), -1) {
 		verbs[m[1]] = words.Verb(m[2])
 	}
 	return verbs

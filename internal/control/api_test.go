@@ -21,13 +21,14 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
 func TestCorrectionsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
-	big := `{"kind":"stop","reason":"` + strings.Repeat("x", core.MaxBody) + `"}`
+	big := `{"kind":"stop","reason":"` + strings.Repeat("x", ops.DefaultMaxBody) + `"}`
 	for name, tc := range map[string]struct {
 		body, code string
 		status     int
@@ -274,22 +275,22 @@ func TestWhoMayComeIn(t *testing.T) {
 	table := core.Table(w.c.modules)
 	for i := range table {
 		rt := &table[i]
-		if rt.Open || rt.Path == "/api/v1/whoami" {
+		if rt.Open || rt.Path() == "/api/v1/whoami" {
 			continue
 		}
-		req, _ := http.NewRequest(rt.Method, "http://x"+rt.Path, strings.NewReader(sample(rt)))
+		req, _ := http.NewRequest(rt.Method(), "http://x"+rt.Path(), strings.NewReader(sample(rt)))
 		rec := &recorder{header: http.Header{}}
 		err := rt.Serve(&core.Call{W: rec, R: req, Op: nobody})
 		if p := api.AsProblem(err); err == nil || p.Code != "forbidden" {
-			t.Errorf("%s %s: %v", rt.Method, rt.Path, err)
+			t.Errorf("%s %s: %v", rt.Method(), rt.Path(), err)
 		}
 		if rt.Command == "" || ofOneself[rt.Command] {
 			continue
 		}
-		req, _ = http.NewRequest(rt.Method, "http://x"+rt.Path, strings.NewReader(sample(rt)))
+		req, _ = http.NewRequest(rt.Method(), "http://x"+rt.Path(), strings.NewReader(sample(rt)))
 		err = rt.Serve(&core.Call{W: rec, R: req, Op: viewer})
 		if p := api.AsProblem(err); err == nil || p.Code != "forbidden" {
-			t.Errorf("a viewer: %s %s: %v", rt.Method, rt.Path, err)
+			t.Errorf("a viewer: %s %s: %v", rt.Method(), rt.Path(), err)
 		}
 	}
 	// The log has no secrets.
@@ -307,7 +308,7 @@ var ofOneself = map[string]bool{"operator.password": true, "operator.step_up": t
 // sample returns a body that the route can decode.
 func sample(rt *core.Route) string {
 	switch {
-	case strings.HasPrefix(rt.Command, "correction.create"), strings.HasSuffix(rt.Path, "/preview") && rt.Command != "actuator.preview":
+	case strings.HasPrefix(rt.Command, "correction.create"), strings.HasSuffix(rt.Path(), "/preview") && rt.Command != "actuator.preview":
 		return stopLarge
 	case rt.Command == "key.create":
 		return `{"org":"acme"}`

@@ -108,7 +108,7 @@ func readEverything(w *world) map[string]string {
 		answers[method+" "+path+" "+body] = string(data)
 	}
 	for _, rt := range core.Table(w.c.modules) {
-		if path, ok := strings.CutPrefix(rt.Path, apiRoot); ok && rt.Method == "GET" && path != "/events" && !rt.Open {
+		if path, ok := strings.CutPrefix(rt.Path(), apiRoot); ok && rt.Method() == "GET" && path != "/events" && !rt.Open {
 			for _, address := range withRecordIDs(path) {
 				send("GET", address, "")
 			}

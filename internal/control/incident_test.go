@@ -247,11 +247,11 @@ func TestNothingLeaks(t *testing.T) {
 		}
 	}
 	for _, rt := range w.c.casework.Module().Routes { // all commands, too
-		if rt.Method != "POST" || strings.Contains(rt.Path, "/concerns/") || !strings.Contains(rt.Path, "{id}") {
+		if rt.Method() != "POST" || strings.Contains(rt.Path(), "/concerns/") || !strings.Contains(rt.Path(), "{id}") {
 			continue
 		}
-		path, there := strings.TrimPrefix(rt.Path, apiRoot), "i-2"
-		if strings.Contains(rt.Path, "/cases/") {
+		path, there := strings.TrimPrefix(rt.Path(), apiRoot), "i-2"
+		if strings.Contains(rt.Path(), "/cases/") {
 			there = "t-1"
 		}
 		bodies := map[string]string{"/notes": `{"text":"x"}`, "/status": `{"to":"contained"}`, "/severity": `{"severity":"SEV-1"}`, "/roles": `{"role":"scribe","operator":"op-1"}`, "/times": `{"name":"started_at","value":"2026","reason":"r"}`,

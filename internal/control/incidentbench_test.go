@@ -86,16 +86,16 @@ func asked(tb testing.TB, c *Control, op *state.Operator, path string) *httptest
 	for i := range table {
 		rt := &table[i]
 		mux := http.NewServeMux()
-		if rt.Method != http.MethodGet {
+		if rt.Method() != http.MethodGet {
 			continue
 		}
 		served := false
-		mux.HandleFunc(rt.Path, func(w http.ResponseWriter, r *http.Request) {
+		mux.HandleFunc(rt.Path(), func(w http.ResponseWriter, r *http.Request) {
 			served = true
 			must(tb, rt.Serve(&core.Call{W: w, R: r, Op: op}))
 		})
 		plain, _, _ := strings.Cut(path, "?")
-		if strings.Count(rt.Path, "/") != strings.Count(apiRoot+plain, "/") {
+		if strings.Count(rt.Path(), "/") != strings.Count(apiRoot+plain, "/") {
 			continue
 		}
 		req := httptest.NewRequest(http.MethodGet, apiRoot+path, nil)

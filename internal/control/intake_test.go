@@ -294,9 +294,9 @@ func TestEveryRouteForSignalsNamesABodyThatIsTooLarge(t *testing.T) {
 			continue
 		}
 		routes++
-		resp := w.do("POST", rt.Path, body, nil)
+		resp := w.do("POST", rt.Path(), body, nil)
 		if got, _ := io.ReadAll(resp.Body); resp.StatusCode != 413 || !strings.Contains(string(got), "maximum of 8 MiB") && !strings.Contains(string(got), "limit of 256 KiB") {
-			t.Errorf("%s: %d %s", rt.Path, resp.StatusCode, got)
+			t.Errorf("%s: %d %s", rt.Path(), resp.StatusCode, got)
 		}
 	}
 	if routes < 9 {

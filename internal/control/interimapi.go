@@ -10,7 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
+	"andon/internal/ops"
 )
 
 // Answers of a control plane that is rebuilding its state.
@@ -52,7 +52,7 @@ func writeUnavailable(w http.ResponseWriter, r *http.Request, detail string) {
 // serveStop passes on a new correction if it is a stop that refers to nothing that a Skim lacks. The API would
 // otherwise claim that an existing incident, list or API key is unknown.
 func (in *Interim) serveStop(w http.ResponseWriter, r *http.Request) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, core.MaxBody))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, ops.DefaultMaxBody))
 	if err != nil {
 		in.fail(w, r, api.NewProblem("invalid_json", "The request's body cannot be read, or is larger than 8 MiB."))
 		return

@@ -4,13 +4,13 @@ import (
 	"context"
 
 	"andon/api"
-	"andon/api/openapi"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/overview"
 	"andon/internal/control/preparation/oversight"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -122,20 +122,11 @@ func (c *Control) listen(subject string, handle func(bus.Msg)) error {
 func (c *Control) controlModule() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/events", "event.read", c.getEvents).
-				Doc("watchEvents", "Stream events as server-sent events").
-				Flag("beats", "if true, sends a beat event every two seconds, so that you can detect an interrupted stream").
-				Query("viewing", "ID of the incident that you are viewing. Other viewers see you until the stream ends, and you get a viewers event when someone joins or leaves").
-				With(openapi.Param{Name: "Last-Event-ID", In: "header", Text: "number of the audit log entry after which to resume"}).
-				Gives(200, openapi.Raw{Type: "text/event-stream", Data: api.LedgerEvent{}, Text: "Server-sent events. The data of each event with an id is a LedgerEvent in JSON"}, "Audit log entries, with the entry number as the event ID, and gateway updates (ack and point), which have no ID"),
-			core.Get("/api/v1/cluster", "point.read", c.getCluster).
-				Doc("getCluster", "List the control planes").Gives(200, api.Cluster{}, "The leader and its standbys"),
-			core.OpenGet("/api/v1/openapi.json", c.getOpenAPI).
-				Doc("getOpenAPI", "Get this OpenAPI document").Gives(200, map[string]any{}, "OpenAPI 3.1"),
-			core.OpenGet("/healthz", c.getHealth).
-				Doc("getHealth", "Check whether the control plane accepts commands").Gives(200, api.Health{}, "The control plane accepts commands"),
-			core.OpenGet("/metrics", c.getMetrics).
-				Doc("getMetrics", "Get metrics for Prometheus").Gives(200, openapi.Raw{Type: "text/plain"}, "Metrics in the Prometheus text format"),
+			core.HandleRaw(ops.WatchEvents.Spec, c.getEvents),
+			core.HandleRaw(ops.GetCluster.Spec, c.getCluster),
+			core.HandleRaw(ops.GetOpenAPI.Spec, c.getOpenAPI),
+			core.HandleRaw(ops.GetHealth.Spec, c.getHealth),
+			core.HandleRaw(ops.GetMetrics.Spec, c.getMetrics),
 		},
 	}
 }

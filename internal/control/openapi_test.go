@@ -64,7 +64,7 @@ func TestOpenAPIListsEveryRouteAndNoOther(t *testing.T) {
 		}
 	}
 	for _, rt := range core.Table(declared()) {
-		key := fmt.Sprint(rt.Method, " ", strings.ReplaceAll(rt.Path, "...}", "}"), " ", rt.Open)
+		key := fmt.Sprint(rt.Method(), " ", strings.ReplaceAll(rt.Path(), "...}", "}"), " ", rt.Open)
 		if !said[key] {
 			t.Error("not in the document:", key)
 		}

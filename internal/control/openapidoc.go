@@ -18,7 +18,7 @@ func describe(all []core.Module) []byte {
 	schemas.Of(api.Problem{}, false)
 	var routes []openapi.Route
 	for _, rt := range core.Table(all) {
-		routes = append(routes, openapi.Route{Method: rt.Method, Path: rt.Path, Open: rt.Open, Operation: rt.Operation})
+		routes = append(routes, rt.Describe())
 	}
 	paths := schemas.Paths(routes)
 	core.DescribeWait(paths)

@@ -156,7 +156,7 @@ func TestOverviewShowsWhatTheSingleRoutesDo(t *testing.T) {
 func known(table []core.Route) func(route string) bool {
 	mux := http.NewServeMux()
 	for _, rt := range table {
-		mux.HandleFunc(rt.Method+" "+rt.Path, func(http.ResponseWriter, *http.Request) {})
+		mux.HandleFunc(rt.Method()+" "+rt.Path(), func(http.ResponseWriter, *http.Request) {})
 	}
 	return func(route string) bool {
 		method, path, _ := strings.Cut(route, " ")

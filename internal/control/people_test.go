@@ -25,6 +25,7 @@ import (
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/people"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -336,7 +337,7 @@ func TestATokenThatWasRevokedAMillisecondAgo(t *testing.T) {
 			cl := &core.Call{W: &recorder{header: http.Header{}}}
 			cl.R, _ = http.NewRequest("POST", "http://x"+apiRoot+"/corrections", strings.NewReader(stopLarge))
 			cl.R.Header.Set("Authorization", "Bearer "+tok.Token)
-			must(t, w.c.operators.Enter(cl.W, cl, &core.Route{Command: "correction.create"}))
+			must(t, w.c.operators.Enter(cl.W, cl, &core.Route{Spec: ops.CreateCorrection.Spec}))
 			must(t, cl.Op.May("correction.create")) // it was allowed to a moment ago
 			_, err := w.c.Execute(t.Context(), "op-1", func(*state.State, time.Time) ([]core.Draft, error) { return []core.Draft{end}, nil })
 			must(t, err)
@@ -611,7 +612,7 @@ func TestStepUpBeforeWhatCannotBeUndone(t *testing.T) {
 		cl := &core.Call{W: &recorder{header: http.Header{}}}
 		cl.R, _ = http.NewRequest("POST", "http://x", nil)
 		cl.R.Header.Set("Authorization", "Bearer "+token)
-		must(t, w.c.operators.Enter(cl.W, cl, &core.Route{}))
+		must(t, w.c.operators.Enter(cl.W, cl, &core.Route{Spec: ops.ListCorrections.Spec}))
 		if err := cl.StepUp(what); err != nil {
 			if !strings.Contains(cl.W.Header().Get("WWW-Authenticate"), "insufficient_user_authentication") {
 				t.Error("no challenge")

@@ -136,8 +136,8 @@ func (s *stage) post(op, path, body string) error {
 	table := core.Table(s.c.modules)
 	for i := range table {
 		rt := &table[i]
-		want := strings.Split(strings.TrimPrefix(rt.Path, "/api/v1/"), "/")
-		if rt.Method != "POST" || len(want) != len(parts) {
+		want := strings.Split(strings.TrimPrefix(rt.Path(), "/api/v1/"), "/")
+		if rt.Method() != "POST" || len(want) != len(parts) {
 			continue
 		}
 		ok := true

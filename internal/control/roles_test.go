@@ -12,8 +12,8 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
 	"andon/internal/lib/golden"
+	"andon/internal/ops"
 )
 
 // unread is a request body that must not be read.
@@ -33,30 +33,30 @@ func TestWhatEachRoleMayDo(t *testing.T) {
 	for i := range table {
 		rt := &table[i]
 		if rt.Open {
-			fmt.Fprintf(&got, "%s %s · open\n", rt.Method, rt.Path)
+			fmt.Fprintf(&got, "%s %s · open\n", rt.Method(), rt.Path())
 			continue
 		}
-		if rt.Path == "/api/v1/whoami" {
-			fmt.Fprintf(&got, "%s %s · everybody\n", rt.Method, rt.Path)
+		if rt.Path() == "/api/v1/whoami" {
+			fmt.Fprintf(&got, "%s %s · everybody\n", rt.Method(), rt.Path())
 			continue
 		}
 		// A token without scopes: the refusal names the first action that is needed.
 		op := &state.Operator{ID: "op-1", Name: "ann", Roles: authority.All}
 		op.Via = &state.Caller{Late: w.c.operators.LatestNow, Cred: state.Credential{ID: "t-1", Kind: entry.KindAPI, Owner: "op-1", By: "op-1"}, Self: op}
 		body := &unread{}
-		req, err := http.NewRequest(rt.Method, "http://x"+rt.Path+"?nonsense=1", body)
+		req, err := http.NewRequest(rt.Method(), "http://x"+rt.Path()+"?nonsense=1", body)
 		must(t, err)
 		p := api.AsProblem(rt.Serve(&core.Call{W: &recorder{header: http.Header{}}, R: req, Op: op}))
 		action, _, ok := strings.Cut(strings.TrimPrefix(p.Detail, "The action "), " is outside the scopes")
 		if p.Code != "forbidden" || !ok || body.read {
-			t.Errorf("%s %s does not ask first who may: %s: %s (body read: %v)", rt.Method, rt.Path, p.Code, p.Detail, body.read)
+			t.Errorf("%s %s does not ask first who may: %s: %s (body read: %v)", rt.Method(), rt.Path(), p.Code, p.Detail, body.read)
 			continue
 		}
-		roles := permit.Actions[action].String()
-		if permit.Actions[action] == authority.All {
+		roles := ops.FindPermission(action).Roles.String()
+		if ops.FindPermission(action).Roles == authority.All {
 			roles = "everybody"
 		}
-		fmt.Fprintf(&got, "%s %s · %s · %s\n", rt.Method, rt.Path, action, strings.ReplaceAll(roles, "no role", "-"))
+		fmt.Fprintf(&got, "%s %s · %s · %s\n", rt.Method(), rt.Path(), action, strings.ReplaceAll(roles, "no role", "-"))
 	}
 	golden.File(t, "testdata/roles.txt", got.String())
 }

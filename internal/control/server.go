@@ -55,10 +55,10 @@ func (c *Control) routes() http.Handler {
 	table := core.Table(c.modules)
 	for i := range table {
 		rt := &table[i]
-		if byPath[rt.Path] == nil {
-			byPath[rt.Path] = map[string]*core.Route{}
+		if byPath[rt.Path()] == nil {
+			byPath[rt.Path()] = map[string]*core.Route{}
 		}
-		byPath[rt.Path][rt.Method] = rt
+		byPath[rt.Path()][rt.Method()] = rt
 	}
 	for p, methods := range byPath {
 		mux.HandleFunc(p, func(w http.ResponseWriter, r *http.Request) { c.dispatch(w, r, methods) })
@@ -121,7 +121,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 	}
 	cl.PlainAddress(rt)
 	r = cl.R
-	r.Body = http.MaxBytesReader(w, r.Body, rt.BodyLimit())
+	r.Body = http.MaxBytesReader(w, r.Body, rt.MaxBody)
 	began := time.Now()
 	err := c.ServeReplicated(cl, func() error {
 		err := rt.Serve(cl)

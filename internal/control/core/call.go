@@ -1,7 +1,7 @@
 package core
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -16,13 +16,81 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/custody"
-	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 	"andon/ledger"
+	"andon/order"
 )
+
+// Call is one authenticated request.
+type Call struct {
+	W  http.ResponseWriter
+	R  *http.Request
+	Op *state.Operator // nil on open routes
+
+	// Status is set by a handler whose response has another status than the usual one of its operation.
+	Status int
+
+	// Preview is set by the handler of a command if the request only asks what the command would do. It is then
+	// neither counted as a command nor recorded as a refused one.
+	Preview bool
+
+	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
+	pasted []string                   // keys whose secrets the request contained
+	action string                     // of the route that serves the request; see Irreversible
+
+	AcceptOlder bool   // the correction that DecodeCorrection has read came with accept_older
+	InsteadOf   string // its instead_of
+}
+
+// SetLocation tells the client where the record is that a command has created. get is the operation that returns it.
+func (cl *Call) SetLocation(get *ops.Spec, args ...string) {
+	cl.W.Header().Set("Location", get.URL(args...))
+}
+
+// Reply answers with JSON.
+func (cl *Call) Reply(status int, v any) error {
+	if a, ok := cl.W.(*within); ok {
+		return a.take(v)
+	}
+	data, err := json.Marshal(v, json.Deterministic(true), json.FormatNilSliceAsNull(false), jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Content-Type", "application/json")
+	cl.W.WriteHeader(status)
+	cl.W.Write(append(data, '\n'))
+	return nil
+}
+
+// Body returns the request's body. Secrets of keys in it are replaced by the keys' ids.
+func (cl *Call) Body() ([]byte, error) {
+	data, err := io.ReadAll(cl.R.Body)
+	if err != nil {
+		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+			return nil, err
+		}
+		return nil, api.NewProblem("invalid_json", "The request body was incomplete or timed out. Send the request again.")
+	}
+	if len(bytes.TrimSpace(data)) == 0 {
+		return nil, api.NewProblem("invalid_json", "The request body is empty. Send a JSON object.")
+	}
+	if bytes.Contains(data, []byte(order.KeyPrefix)) {
+		data = []byte(cl.plain(string(data)))
+	}
+	return data, nil
+}
+
+// Decode reads a JSON body strictly: unknown fields are an error that names them.
+func Decode[T any](cl *Call) (T, error) {
+	var v T
+	data, err := cl.Body()
+	if err != nil {
+		return v, err
+	}
+	return Parse[T](data)
+}
 
 // EvidenceOptions returns the evidence options that were sent with the command of ctx.
 func EvidenceOptions(ctx context.Context) api.EvidenceWish {
@@ -32,22 +100,6 @@ func EvidenceOptions(ctx context.Context) api.EvidenceWish {
 
 type EvidenceKey struct{}
 
-// Bounds of named lists.
-const (
-	MaxListText = 2 << 30 // bytes of an upload
-)
-
-// BodyLimit bounds the body of a request to this route, in bytes.
-func (rt *Route) BodyLimit() int64 {
-	if rt.Command == "list.put" {
-		return MaxListText
-	}
-	if rt.Command == state.AttachCommand {
-		return incident.MaxAttachment + 1 // one more, so that a file that is too large is noticed
-	}
-	return MaxBody
-}
-
 // ListReason reads the reason for a change of a list: the parameter reason, or else the
 // header Reason.
 func (cl *Call) ListReason(q url.Values) (string, error) {
@@ -56,54 +108,6 @@ func (cl *Call) ListReason(q url.Values) (string, error) {
 		reason = cl.R.Header.Get("Reason")
 	}
 	return reason, api.ReasonGiven(reason)
-}
-
-// Irreversible lists the actions that need a step-up from everyone, whatever
-// control.step_up is set to, and also from accounts that have no second factor yet.
-//
-// A key is the action of a route, or a constant that the handler passes to StepUp if its route shares
-// an action with others. So rewording a message cannot change who needs a step-up.
-var Irreversible = map[string]bool{
-	"personal.erase": true, "user.erase": true,
-	custody.TypeSealed: true, custody.TypeDestroying: true, custody.TypeDestroyed: true, ActWithdrawCA: true,
-}
-
-// custodyStepWords describes the steps that are passed to StepUp by their entry type.
-var custodyStepWords = map[string]string{
-	custody.TypeSealed: "seal a model", custody.TypeDestroying: "destroy a copy of a model", custody.TypeDestroyed: "record the destruction of a model",
-}
-
-// StepUp returns an error unless the caller has confirmed who they are within the last five
-// minutes, by more than a token. It is called before actions that cannot be undone.
-//
-// A fresh installation has one account, with a token and nothing else. So that it can be
-// used at all, only accounts with a second factor have to confirm, unless control.step_up
-// is "always". Irreversible actions need it in any case: set a password first.
-func (cl *Call) StepUp(what string) error {
-	via, action := cl.Op.Via, cmp.Or(custodyStepWords[what], what)
-	if via == nil { // no login, so nothing is proved
-		return api.NewProblem("step_up_needed", "To "+action+", you must log in and verify your identity first.")
-	}
-	if via.Fresh() {
-		return nil
-	}
-	if !Irreversible[cl.action] && !Irreversible[what] && !cl.Op.Factor() && !via.Always {
-		return nil
-	}
-	p := api.NewProblem("step_up_needed", "To "+action+", you must have verified your identity within the last "+strconv.Itoa(int(state.StepUpFor/time.Minute))+" minutes. A token alone is not enough.")
-	switch {
-	case via.Cred.Kind == entry.KindAPI:
-		p.Hint = "An API token cannot verify your identity. Log in, and then repeat the command: andon auth login"
-	case cl.Op.Subject != "":
-		p.Hint = "Log in again with your identity provider: andon auth step-up"
-	case cl.Op.Verifier != "":
-		p.Hint = "Enter your password again, with POST /api/v1/step-up or with this command: andon auth step-up"
-	default:
-		p.Hint = "You need a password to verify your identity. Set one, and then repeat the command: andon operators passwd"
-	}
-	// RFC 9470: tells clients which authentication is missing.
-	cl.W.Header().Set("WWW-Authenticate", `Bearer realm="andon", error="insufficient_user_authentication", error_description="confirm who you are", max_age=`+strconv.Itoa(int(state.StepUpFor/time.Second)))
-	return p
 }
 
 // MayBy reports whether op may act on an answer. Both the roles of the token and those of
@@ -172,72 +176,4 @@ func (s stream) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	return s.w.Write(p)
-}
-
-// instants replaces the time spans in a correction's JSON by points in time, so that later
-// code only handles those: "for" (from the start) becomes expires_at; start_in, review_in
-// and acknowledge_in (from now) become starts_at, review_by and params.acknowledge_by. The
-// server does this because clients' clocks may be hours off. Data that is not an object or
-// has no spans is returned unchanged.
-func instants(data []byte, now time.Time) ([]byte, error) {
-	var body map[string]jsontext.Value
-	if json.Unmarshal(data, &body) != nil {
-		return data, nil // correction.Parse reports what is wrong
-	}
-	begins := now
-	var params map[string]jsontext.Value
-	changed := false
-	for _, s := range []struct {
-		name, field string
-		in          *map[string]jsontext.Value
-	}{{"start_in", "starts_at", &body}, {"for", "expires_at", &body}, {"review_in", "review_by", &body}, {"acknowledge_in", "acknowledge_by", &params}} {
-		text, given := body[s.name]
-		if s.name == "for" {
-			if at := body["starts_at"]; at != nil && json.Unmarshal(at, &begins) != nil {
-				return data, nil
-			}
-		}
-		if !given {
-			continue
-		}
-		var d correction.Duration
-		if err := json.Unmarshal(text, &d); err != nil || d <= 0 {
-			return nil, api.BadField(s.name, "The value must be a positive duration, such as 90s, 15m, 2h or 7d.")
-		}
-		field := s.field
-		if s.in == &params {
-			if p := body["params"]; p != nil && json.Unmarshal(p, &params) != nil {
-				return data, nil
-			}
-			field = "params." + field
-		}
-		if (*s.in)[s.field] != nil {
-			return nil, api.BadField(s.name, "The fields "+s.name+" and "+field+" set the same time. Use only one of them.")
-		}
-		from := now
-		if s.name == "for" {
-			from = begins
-		}
-		at, err := json.Marshal(from.Add(time.Duration(d)).UTC())
-		if err != nil {
-			return nil, api.BadField(s.name, "The duration ends too far in the future. Use a shorter duration.")
-		}
-		if *s.in == nil {
-			*s.in = map[string]jsontext.Value{}
-		}
-		(*s.in)[s.field] = at
-		delete(body, s.name)
-		changed = true
-	}
-	if !changed {
-		return data, nil
-	}
-	if params != nil {
-		text, err := json.Marshal(params)
-		if err != nil {
-			return nil, err
-		}
-		body["params"] = text
-	}
-	return json.Marshal(body)
 }

@@ -10,7 +10,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -34,7 +34,7 @@ func (c *Core) Addressed(ctx context.Context, op *state.Operator, p *plan.Plan, 
 	if commitment == "" {
 		return p, "", addressesNone, nil
 	}
-	if !op.Roles.Meets(permit.Readers | authority.SetOf(authority.Administrator)) {
+	if !op.Roles.Meets(ops.Readers | authority.SetOf(authority.Administrator)) {
 		return p, "", AddressesHidden, nil
 	}
 	text, erased, err := c.Personal(ctx, commitment)

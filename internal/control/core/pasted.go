@@ -33,7 +33,7 @@ func (cl *Call) PlainAddress(rt *Route) {
 	if !strings.Contains(u.Path, order.KeyPrefix) && !strings.Contains(u.RawQuery, order.KeyPrefix) {
 		return
 	}
-	for _, part := range strings.Split(rt.Path, "{")[1:] {
+	for _, part := range strings.Split(rt.Path(), "{")[1:] {
 		name, _, _ := strings.Cut(part, "}")
 		name = strings.TrimSuffix(name, "...")
 		cl.R.SetPathValue(name, cl.plain(cl.R.PathValue(name)))

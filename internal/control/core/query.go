@@ -29,13 +29,13 @@ func BadQuery(name, detail string, allowed ...string) *api.Problem {
 // ones are refused, and for GET also values that are not allowed. Commands check values
 // themselves, with their own error codes. An empty value counts as left out.
 func (rt *Route) checkQuery(r *http.Request) error {
-	if r.URL.RawQuery == "" || rt.ownQuery {
+	if r.URL.RawQuery == "" || rt.OwnQuery {
 		return nil
 	}
 	known := map[string]*openapi.Param{}
-	for i, p := range rt.Operation.Params {
+	for i, p := range rt.Params {
 		if p.In == "query" {
-			known[p.Name] = &rt.Operation.Params[i]
+			known[p.Name] = &rt.Params[i]
 		}
 	}
 	q, err := url.ParseQuery(r.URL.RawQuery)

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -64,7 +65,7 @@ func (h *heldResponse) WriteHeader(status int) {
 
 func (h *heldResponse) Write(p []byte) (int, error) {
 	h.WriteHeader(http.StatusOK)
-	if !h.passing && h.body.Len()+len(p) > MaxBody { // This is a download, which is too large to hold.
+	if !h.passing && h.body.Len()+len(p) > ops.DefaultMaxBody { // This is a download, which is too large to hold.
 		h.release()
 	}
 	if h.passing {

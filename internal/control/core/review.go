@@ -9,10 +9,10 @@ import (
 	"andon/authority"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -30,9 +30,9 @@ func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answe
 	if !breakGlassAllows(w.Question.Act) {
 		return nil, api.NewProblem("not_authorised", fmt.Sprintf("You cannot skip approvals with break-glass to %s. Repeat the command without break-glass to request approval from %s.", actWords(w.Question), words.Plural(int64(max(1, a.Approvals)), "other operator")))
 	}
-	if !op.Roles.Meets(permit.Actors | authority.SetOf(authority.Administrator)) {
+	if !op.Roles.Meets(ops.Actors | authority.SetOf(authority.Administrator)) {
 		p := api.NewProblem("not_authorised", "To skip approvals with break-glass, you need the role responder, commander or administrator. Your roles: "+op.Roles.String()+".")
-		p.Allowed = (permit.Actors | authority.SetOf(authority.Administrator)).Names()
+		p.Allowed = (ops.Actors | authority.SetOf(authority.Administrator)).Names()
 		return nil, p
 	}
 	n := 0

@@ -3,7 +3,6 @@ package core
 import (
 	"context"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
 // A command is answered once it is durable; gateways enforce it some milliseconds later. A
@@ -21,17 +21,6 @@ import (
 // MaxCommandWait bounds wait. The server allows a minute for an answer.
 const MaxCommandWait = 30 * time.Second
 
-// awaitedPaths are the beginnings of the paths of commands that change what gateways
-// enforce.
-var awaitedPaths = []string{"corrections", "keys", "lists", "apps", "approvals/{id}/approve", "custody", "decisions/{id}/decide", "playbooks/{name}/stop-gap", "restore", "restorations", "runs"}
-
-// awaitable reports whether a command accepts wait.
-func awaitable(method, path string) bool {
-	rest, ok := strings.CutPrefix(path, "/api/v1/")
-	return ok && method != http.MethodGet && rest != "corrections/preview" && rest != "corrections/{id}/preview" && rest != "lists/{name}/has" &&
-		slices.ContainsFunc(awaitedPaths, func(p string) bool { return rest == p || strings.HasPrefix(rest, p+"/") })
-}
-
 // WaitKey is the context key for commands that wait for gateways; its value is the
 // deadline, a time.Time.
 type WaitKey struct{}
@@ -39,7 +28,7 @@ type WaitKey struct{}
 // WaitOption moves the parameter wait, or the preference of RFC 7240, from the request into
 // its context.
 func (cl *Call) WaitOption(rt *Route) error {
-	if !awaitable(rt.Method, rt.Path) {
+	if !rt.AcceptsWait {
 		return nil
 	}
 	q := cl.R.URL.Query()
@@ -107,12 +96,13 @@ func DescribeWait(paths map[string]any) {
 		map[string]any{"name": "Prefer", "in": "header", "required": false, "schema": map[string]any{"type": "string", "examples": []any{"wait=5"}},
 			"description": "wait=SECONDS is an alternative to the wait parameter (RFC 7240). The Preference-Applied response header gives the time that was used"},
 	}
-	for path, methods := range paths {
-		for method, op := range methods.(map[string]any) {
-			if op := op.(map[string]any); awaitable(strings.ToUpper(method), path) {
-				parameters, _ := op["parameters"].([]any)
-				op["parameters"] = append(parameters, wait...)
-			}
+	for _, spec := range ops.All() {
+		if !spec.AcceptsWait {
+			continue
 		}
+		methods := paths[spec.Path()].(map[string]any)
+		operation := methods[strings.ToLower(spec.Method())].(map[string]any)
+		parameters, _ := operation["parameters"].([]any)
+		operation["parameters"] = append(parameters, wait...)
 	}
 }

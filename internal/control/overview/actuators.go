@@ -2,9 +2,9 @@ package overview
 
 import (
 	"andon/api"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // actuators notes those that are not simply enabled, and returns the ones that need an operator.
@@ -35,7 +35,7 @@ func (m *maker) actuators() (out []api.WaitingItem, err error) {
 			continue
 		}
 		if !t.Yours {
-			m.waitsFor(&t, nil, permit.Actors)
+			m.waitsFor(&t, nil, ops.Actors)
 		}
 		out = append(out, t)
 	}

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -27,8 +28,8 @@ type Service struct {
 func New(c *core.Core, below []core.Route) *Service {
 	s := &Service{c, map[string]*core.Route{}}
 	for i := range below {
-		if rt := &below[i]; rt.Method == http.MethodGet && !rt.Open {
-			s.below[rt.Path] = rt
+		if rt := &below[i]; rt.Method() == http.MethodGet && !rt.Open {
+			s.below[rt.Path()] = rt
 		}
 	}
 	return s
@@ -37,12 +38,7 @@ func New(c *core.Core, below []core.Route) *Service {
 // Module returns the package's route.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.Get("/api/v1/overview", "point.read", c.getOverview).
-			Doc("getOverview", "Get the active corrections, items that need attention, open incidents, gateways and on-call operators",
-				"The response contains only what you may read through the individual routes.").
-			Flag("brief", "true: count the gateways that enforce each correction, without listing them. With limit or counts, gateways are listed without features, and each model only for the first that serves it").
-			Number("limit", "maximum number of corrections (the newest), and of waiting items of each kind", 1, correctionsMost).
-			Flag("counts", "true: return only the gateways (without features) and the numbers of active corrections and open incidents (without exercises)").Gives(200, api.Overview{}, "The overview"),
+		core.HandleRaw(ops.GetOverview.Spec, c.getOverview),
 	}}
 }
 

@@ -10,9 +10,9 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 const (
@@ -116,7 +116,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			}
 		case !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy):
 			t.Due, t.Late, t.Yours = v.ReviewBy, true, m.may("correction.ratify")
-			m.waitsFor(&t, nil, permit.Actions["correction.ratify"])
+			m.waitsFor(&t, nil, ops.FindPermission("correction.ratify").Roles)
 			t.Says = "Reminder: check whether correction " + v.ID + " is still needed"
 			t.OrRoute = "POST /api/v1/corrections/" + v.ID + "/lift"
 		default:

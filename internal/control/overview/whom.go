@@ -8,9 +8,9 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
-	"andon/internal/control/state/permit"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // An item says whom it waits for, unless the reader can do it, and how to reach them.
@@ -30,7 +30,7 @@ var takers = map[string]string{
 func (m *maker) everyTaker() {
 	for i := range m.out.Waiting {
 		t := &m.out.Waiting[i]
-		if roles := permit.Actions[takers[t.Kind]]; t.For == "" && m.me.ID != "" && !m.has(roles|authority.SetOf(authority.Administrator)) {
+		if roles := ops.FindPermission(takers[t.Kind]).Roles; t.For == "" && m.me.ID != "" && !m.has(roles|authority.SetOf(authority.Administrator)) {
 			m.waitsFor(t, nil, roles)
 		}
 	}
@@ -50,7 +50,7 @@ func (m *maker) has(roles authority.Set) bool { return m.roles().Meets(roles) }
 
 // may reports whether the reader's roles permit an action; true if it is unknown who reads.
 func (m *maker) may(action string) bool {
-	return m.me.ID == "" || m.has(permit.Actions[action]|authority.SetOf(authority.Administrator))
+	return m.me.ID == "" || m.has(ops.FindPermission(action).Holders())
 }
 
 // waitsFor says whom an item waits for, unless it is the reader: these people, or else the operators with
@@ -100,14 +100,14 @@ func (m *maker) assign(t *api.WaitingItem, owner, action string) {
 		return
 	}
 	t.Yours = m.may(action)
-	m.waitsFor(t, nil, permit.Actions[action])
+	m.waitsFor(t, nil, ops.FindPermission(action).Roles)
 }
 
 // lacks reports whether an operator has this name, and no role that allows an action.
 func (m *maker) lacks(name, action string) bool {
 	return slices.ContainsFunc(m.operators(), func(op api.NamedOperator) bool {
 		roles, _ := authority.ParseRoles(op.Roles...) // none, if it fails
-		return op.Name == name && !roles.Meets(permit.Actions[action]|authority.SetOf(authority.Administrator))
+		return op.Name == name && !roles.Meets(ops.FindPermission(action).Holders())
 	})
 }
 

@@ -6,16 +6,16 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/entry"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // Signoff is an act that operators have to approve, ratify, review or release.
 type Signoff struct {
 	*authority.Consent
 
-	Action    string               // the permission that the command needs, see permit.Actions; "": none
+	Action    string               // the permission that the command needs, see ops.Permission; "": none
 	Visible   func(*Operator) bool // reports whether an operator may see the act; nil: every operator may
 	OnePerson bool                 // one operator is enough, so it does not matter who else has seen their token
 }
@@ -154,7 +154,7 @@ func ReleaseOf(n *notice.Notice) Signoff {
 // isPermitted reports whether May allows an action. Unlike May, it does not record the action as checked.
 func (op *Operator) isPermitted(action string) bool {
 	inScope := op.Via == nil || op.Via.Cred.Kind != entry.KindAPI || op.Via.Cred.Scopes.Allow(action)
-	return inScope && op.Roles.Meets(permit.Actions[action]|authority.SetOf(authority.Administrator))
+	return inScope && op.Roles.Meets(ops.FindPermission(action).Holders())
 }
 
 // usesForeignToken reports whether the caller's API token was created by another operator.

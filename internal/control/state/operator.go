@@ -7,8 +7,8 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/internal/control/state/permit"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // Operator is an account that can give commands.
@@ -25,7 +25,7 @@ type Operator struct {
 // May returns an error if the operator's roles, or their token's scopes, do not allow an
 // action such as "correction.lift". Every operation checks it first.
 func (op *Operator) May(action string) error {
-	allowed := permit.Actions[action] | authority.SetOf(authority.Administrator)
+	allowed := ops.FindPermission(action).Holders()
 	if op != nil && op.Roles.Meets(allowed) {
 		return op.Via.asks(action)
 	}

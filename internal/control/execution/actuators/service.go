@@ -6,7 +6,6 @@ package actuators
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"andon/api"
@@ -16,7 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/actuator/driver"
-	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -39,38 +38,24 @@ func New(c *core.Core, correct *correct.Service, fleet *fleet.Service) *Service 
 
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
-	m := core.Module{
-		Routes: []core.Route{core.Get("/api/v1/actuators", "actuator.read", c.getActuators).
-			Doc("listActuators", "List actuators with their desired and observed states").Gives(200, api.ActuatorList{})},
+	return core.Module{
+		Routes: []core.Route{
+			core.HandleRaw(ops.ListActuators.Spec, c.getActuators),
+			core.Unconverted(ops.DisableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postCommand(cl, api.ActuatorDisabled, b) }),
+			core.Unconverted(ops.EnableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postCommand(cl, api.ActuatorEnabled, b) }),
+			core.Unconverted(ops.PreviewDisableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postPreview(cl, api.ActuatorDisabled, b) }),
+			core.Unconverted(ops.PreviewEnableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postPreview(cl, api.ActuatorEnabled, b) }),
+		},
 		Actions: map[string]core.Action{doDisable: core.TypedAction(c.draftCommand), doEnable: core.TypedAction(c.draftCommand)},
 		Clock:   c.draftAlerts,
 		Jobs:    []core.Job{{Name: "actuators", Run: c.startTargets}},
 	}
-	m.Routes = append(m.Routes, c.declareRoutes("disable", api.ActuatorDisabled)...)
-	m.Routes = append(m.Routes, c.declareRoutes("enable", api.ActuatorEnabled)...)
-	return m
 }
 
 func (c *Service) startTargets(context.Context) {
 	for _, t := range c.targets {
 		c.Core.Service(actuator.Subject(t.Name), t.run)
 	}
-}
-
-// declareRoutes returns the routes of a command and of its preview.
-func (c *Service) declareRoutes(verb string, desired api.ActuatorState) []core.Route {
-	const name = "The actuator's name"
-	path, title := "/api/v1/actuators/{name}/"+verb, words.Capital(verb)
-	command := core.PostBody(path, "actuator."+verb, func(cl *core.Call, b api.ActuatorCommand) error { return c.postCommand(cl, desired, b) }).
-		Doc(verb+"Actuator", title+" an actuator", "The response comes before Andon acts. List the actuators until this one is confirmed.").In("name", name).
-		Flag("break_glass", "true: skip the approval rules in an emergency. Your team is alerted, and another operator reviews the action").Gives(http.StatusOK, api.Actuator{})
-	if desired == api.ActuatorEnabled {
-		command = command.MayWait()
-	}
-	preview := core.PostBody(path+"/preview", "actuator.preview", func(cl *core.Call, b api.ActuatorCommand) error { return c.postPreview(cl, desired, b) }).
-		Doc("preview"+title+"Actuator", "Preview the command to "+verb+" an actuator").In("name", name).
-		Flag("break_glass", "true: preview the command with break_glass").Gives(http.StatusOK, api.ActuatorPreview{})
-	return []core.Route{command, preview}
 }
 
 // Follow wakes the job of an actuator that has a new command. It never blocks.

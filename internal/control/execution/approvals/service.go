@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -45,29 +46,15 @@ func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, namedlist
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/authority", "authority.read", c.getAuthority).
-				Doc("getAuthority", "Get the approval rules").
-				Gives(200, api.Authority{}, "The rules of the active plan, or the built-in rules"),
-			core.PostBody("/api/v1/authority/ask", "", c.postAsk).For("authority.read").
-				Doc("askAuthority", "Check which roles and approvals an action needs, and who can perform it").
-				Gives(200, api.AuthorityAnswer{}, "What the rules require"),
-			core.Get("/api/v1/approvals", "approval.read", c.getApprovals).
-				Doc("listApprovals", "List up to 500 approval requests, newest first").
-				Query("state", "only approval requests in this state; carried means approved and applied, and lapsed means expired", "open", "carried", "declined", "withdrawn", "lapsed", "failed").Gives(200, api.ApprovalList{}),
-			core.Get("/api/v1/approvals/{id}", "approval.read", c.getApproval).
-				Doc("getApproval", "Get an approval request").In("id", "ID of the approval request, such as a-1").Gives(200, api.PendingAct{}),
-			core.Post("/api/v1/approvals/{id}/approve", "approval.give", c.postApprove).
-				Doc("approve", "Approve a request. The last required approval applies the change in the same transaction").In("id", "ID of the approval request, such as a-1").Takes(api.Approve{}).
-				Gives(200, api.PendingAct{}),
-			core.Post("/api/v1/approvals/{id}/decline", "approval.decline", c.postDecline).
-				Doc("decline", "Decline and close an approval request. The requester can ask again").In("id", "ID of the approval request, such as a-1").Takes(api.Lift{}).Gives(200, api.PendingAct{}),
-			core.Post("/api/v1/approvals/{id}/withdraw", "approval.withdraw", c.postWithdraw).
-				Doc("withdrawApproval", "Withdraw your own approval request").In("id", "ID of the approval request, such as a-1").Takes(api.Lift{}).Gives(200, api.PendingAct{}),
-			core.Get("/api/v1/reviews", "review.read", c.getReviews).
-				Doc("listReviews", "List hard stops and uses of break-glass with their reviews, newest first, at most 500").
-				Query("state", "only reviews in this state", "open", "concluded").Number("limit", "maximum number of reviews to return", 1, maxShown).Gives(200, api.ReviewList{}),
-			core.PostBody("/api/v1/reviews/{id}", "review.conclude", c.postReview).
-				Doc("concludeReview", "Record whether another operator's hard stop or use of break-glass was justified").In("id", "ID of the review, such as v-1").Gives(200, api.Review{}),
+			core.HandleRaw(ops.GetAuthority.Spec, c.getAuthority),
+			core.Unconverted(ops.AskAuthority, c.postAsk),
+			core.HandleRaw(ops.ListApprovals.Spec, c.getApprovals),
+			core.HandleRaw(ops.GetApproval.Spec, c.getApproval),
+			core.HandleRaw(ops.GiveApproval.Spec, c.postApprove),
+			core.HandleRaw(ops.DeclineApproval.Spec, c.postDecline),
+			core.HandleRaw(ops.WithdrawApproval.Spec, c.postWithdraw),
+			core.HandleRaw(ops.ListReviews.Spec, c.getReviews),
+			core.Unconverted(ops.ConcludeReview, c.postReview),
 		},
 		Clock: c.AuthorityClock,
 	}

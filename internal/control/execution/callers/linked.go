@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -46,7 +47,7 @@ func Keyed(s *state.State, k order.Key) (drafts []core.Draft, weight int) {
 // more about keys that it created.
 func (c *Service) onLinked(m bus.Msg) {
 	var b order.Linked
-	if err := json.Unmarshal(m.Data, &b); err != nil || len(m.Data) > core.MaxBody/64 || len(b.Attributes) > maxKeyAttributes {
+	if err := json.Unmarshal(m.Data, &b); err != nil || len(m.Data) > ops.DefaultMaxBody/64 || len(b.Attributes) > maxKeyAttributes {
 		c.Log.Warn("cannot read a gateway's report of accounts linked to a blocked caller", "error", err)
 		return
 	}

@@ -15,10 +15,10 @@ package holds
 import (
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -41,17 +41,10 @@ func (c *Service) Module() core.Module {
 	const decided = "The decision is in the audit log, and is repeated until the gateway confirms it. Get the held request to see whether it has"
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/holds", "hold.read", c.getHolds).
-				Doc("listHolds", "List requests that a content filter is holding for an operator's decision", "A held request waits at its gateway for the filter's hold_for, by default two minutes, and is then refused. It is also refused when the filter ends. Its content is not stored.").
-				Gives(200, api.HoldList{}, "The requests, longest waiting first"),
-			core.Get("/api/v1/holds/{id}", "hold.read", c.getHold).
-				Doc("getHold", "Get the decision on a held request, and whether its gateway has confirmed it").In("id", "The ID of the held request").
-				Gives(200, api.HoldStatus{}, "The status of the hold, without the request's content"),
-			core.PostBody("/api/v1/holds/{id}/release", "hold.decide", c.postRelease).
-				Doc("releaseHold", "Allow a held request to continue", "You must be able to read the request.").In("id", "The ID of the held request").
-				Gives(204, nil, decided),
-			core.PostBody("/api/v1/holds/{id}/reject", "hold.decide", c.postReject).
-				Doc("rejectHold", "Reject a held request").In("id", "The ID of the held request").Gives(204, nil, decided),
+			core.HandleRaw(ops.ListHolds.Spec, c.getHolds),
+			core.HandleRaw(ops.GetHold.Spec, c.getHold),
+			core.Unconverted(ops.ReleaseHold, c.postRelease),
+			core.Unconverted(ops.RejectHold, c.postReject),
 		},
 		Bus:  map[string]func(bus.Msg){order.SubjectHold: c.onReport},
 		Jobs: []core.Job{{Name: "confirming decisions on held requests", Run: c.followHolds}},

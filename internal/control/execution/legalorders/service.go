@@ -10,12 +10,12 @@ import (
 	"context"
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/legalorder"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -36,20 +36,12 @@ func (c *Service) Module() core.Module {
 	const id = "The legal order ID, such as lo-1"
 	return core.Module{
 		Routes: []core.Route{
-			core.PostBody("/api/v1/legal-orders", "legal_order.record", c.postOrder).
-				Doc("recordLegalOrder", "Record a legal order from a court or an authority", "Recording restricts nothing yet. The response says how much of the legal order Andon can enforce.").Gives(201, api.LegalOrder{}),
-			core.Get("/api/v1/legal-orders", "legal_order.read", c.getOrders).
-				Doc("listLegalOrders", "List legal orders without their texts, newest first").Gives(200, api.LegalOrderList{}),
-			core.Get("/api/v1/legal-orders/{id}", "legal_order.read", c.getOrder).
-				Doc("getLegalOrder", "Get a legal order, its text and how much of it Andon can enforce").In("id", id).Gives(200, api.LegalOrder{}),
-			core.PostBody("/api/v1/legal-orders/{id}/comply", "legal_order.comply", c.postComply).
-				Doc("complyWithLegalOrder", "Apply the correction that a legal order requires, or link an existing correction", "Repeating the request does not apply a second correction unless the first has ended.").
-				In("id", id).Gives(200, api.Complied{}),
-			core.Post("/api/v1/legal-orders/{id}/proof", "legal_order.prove", c.postProof).
-				Doc("proveCompliance", "Create a proof of compliance that can be verified offline", "Andon records the state of each gateway and the probe results in the audit log.").
-				In("id", id).Gives(201, api.ComplianceProof{}),
-			core.PostBody("/api/v1/legal-orders/{id}/close", "legal_order.close", c.postClose).
-				Doc("closeLegalOrder", "Record that a legal order no longer applies", "The legal order's corrections stay active until you lift them.").In("id", id).Gives(200, api.LegalOrder{}),
+			core.Unconverted(ops.RecordLegalOrder, c.postOrder),
+			core.HandleRaw(ops.ListLegalOrders.Spec, c.getOrders),
+			core.HandleRaw(ops.GetLegalOrder.Spec, c.getOrder),
+			core.Unconverted(ops.ComplyWithLegalOrder, c.postComply),
+			core.HandleRaw(ops.ProveCompliance.Spec, c.postProof),
+			core.Unconverted(ops.CloseLegalOrder, c.postClose),
 		},
 		Jobs: []core.Job{{Name: "deadlines of legal orders", Run: c.watchDeadlines}},
 	}

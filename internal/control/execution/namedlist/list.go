@@ -15,11 +15,11 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -157,7 +157,7 @@ func uploadProblem(err error) error {
 	case errors.As(err, &line), errors.Is(err, named.ErrLong):
 		return api.BadField("body", describeInputError(err))
 	case errors.As(err, &large):
-		return api.NewProblem("body_too_large", fmt.Sprintf("The list file is larger than the limit of %d GiB. Split it into several lists.", core.MaxListText>>30))
+		return api.NewProblem("body_too_large", fmt.Sprintf("The list file is larger than the limit of %d GiB. Split it into several lists.", ops.MaxListBytes>>30))
 	}
 	return api.BadField("body", "The list was not changed, because the upload was interrupted or timed out. Upload the file again.")
 }

@@ -12,7 +12,6 @@ import (
 	"sync"
 
 	"andon/api"
-	"andon/api/openapi"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/alerts"
@@ -23,6 +22,7 @@ import (
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/store"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane. It writes the notices that operators request or that
@@ -103,46 +103,24 @@ func (c *Service) configured() error {
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
 	const id, contact = "The notice ID, such as n-1", "The contact's name in the plan"
-	page := openapi.Raw{Type: "text/html"}
 	return core.Module{
 		Routes: []core.Route{
-			core.PostBody("/api/v1/notices", "notice.send", c.postNotice).
-				Doc("sendNotice", "Send a notice to contacts in the plan",
-					"Notices are delivered at least once, and in order within an incident. A contact that gets a notice about an incident also gets a last notice when the restrictions end. A notice to authorities remains a draft until a second operator approves it. In an exercise, only channels with exercise: true get the notice.").
-				Gives(201, api.Notice{}),
-			core.PostBody("/api/v1/notices/preview", "", c.postPreview).For("notice.preview").
-				Doc("previewNotice", "Preview the text and recipients of a notice without sending it").Gives(200, api.NoticePreview{}),
-			core.Get("/api/v1/notices", "notice.read", c.getNotices).
-				Doc("listNotices", "List notices, newest first").Query("incident", "Only notices about this incident or correction").
-				Flag("waiting", "If true, only drafts that need approval").Query("after", "Continue after this notice ID").Number("limit", "The page size (default 50)", 1, 500).
-				Gives(200, api.NoticeList{}),
-			core.Get("/api/v1/notices/unanswered", "notice.read", c.getUnanswered).
-				Doc("listUnanswered", "List the contacts that have not acknowledged their latest notice, with their phone numbers").
-				Query("incident", "Only notices about this incident or correction").Flag("call", "If true, only contacts that could not be reached").Gives(200, api.UnansweredList{}),
-			core.Get("/api/v1/notices/{id}", "notice.read", c.getNotice).
-				Doc("getNotice", "Get a notice with its deliveries").In("id", id).Gives(200, api.Notice{}),
-			core.Post("/api/v1/notices/{id}/release", "notice.release", c.postRelease).
-				Doc("releaseNotice", "Approve a draft notice for sending").In("id", id).Gives(200, api.Notice{}),
-			core.PostBody("/api/v1/notices/{id}/withdraw", "notice.withdraw", c.postWithdraw).
-				Doc("withdrawNotice", "Withdraw a draft notice").In("id", id).Gives(200, api.Notice{}),
-			core.PostBody("/api/v1/notices/{id}/answers", "notice.answer", c.postAnswer).
-				Doc("answerNotice", "Record that a contact has acknowledged a notice, for example by phone").In("id", id).Gives(200, api.Notice{}),
-			core.PostBody("/api/v1/notices/bounces", "notice.bounce", c.postBounce).
-				Doc("reportBounce", "Report a bounced notice email").Gives(200, api.Notice{}, "The notice that bounced").Gives(204, nil, "The email reports a delay or a success, not a failure"),
-			core.PostBody("/api/v1/notices/resume", "notice.resume", c.postResume).
-				Doc("resumeNotices", "Resume sending notices after restoring a backup").Gives(204, nil, "Sending has resumed"),
-			core.Get("/api/v1/contacts", "contact.read", c.getContacts).
-				Doc("listContacts", "List the contacts in the plan and the state of their channels").Gives(200, api.ContactList{}),
-			core.Get("/api/v1/contacts/{name}", "contact.read", c.getContact).
-				Doc("getContact", "Get a contact from the plan").In("name", contact).Gives(200, api.Contact{}),
-			core.Get("/api/v1/contacts/{name}/secret", "contact.secret", c.getSecret).
-				Doc("getContactSecret", "Get the secret that signs a contact's webhooks").In("name", contact).Gives(200, api.ContactSecret{}),
-			core.PostBody("/api/v1/contact-tests", "contact.test", c.postTest).
-				Doc("testContacts", "Send a test notice that contacts acknowledge to verify their addresses").Gives(201, api.Notice{}),
-			core.OpenGet(ackPath+"{token}", c.getAck).
-				Doc("showNoticeToRecipient", "Show a notice to its recipient, without changing anything").In("token", "The token from the link in the notice").Gives(200, page, "A page with the notice and a button to acknowledge it"),
-			core.OpenPost(ackPath+"{token}", "notice.acknowledge", c.postAck).
-				Doc("acknowledgeNotice", "Acknowledge a notice as its recipient").In("token", "The token from the link in the notice").Gives(200, page, "The notice is acknowledged"),
+			core.Unconverted(ops.SendNotice, c.postNotice),
+			core.Unconverted(ops.PreviewNotice, c.postPreview),
+			core.HandleRaw(ops.ListNotices.Spec, c.getNotices),
+			core.HandleRaw(ops.ListUnanswered.Spec, c.getUnanswered),
+			core.HandleRaw(ops.GetNotice.Spec, c.getNotice),
+			core.HandleRaw(ops.ReleaseNotice.Spec, c.postRelease),
+			core.Unconverted(ops.WithdrawNotice, c.postWithdraw),
+			core.Unconverted(ops.AnswerNotice, c.postAnswer),
+			core.Unconverted(ops.ReportBounce, c.postBounce),
+			core.Unconverted(ops.ResumeNotices, c.postResume),
+			core.HandleRaw(ops.ListContacts.Spec, c.getContacts),
+			core.HandleRaw(ops.GetContact.Spec, c.getContact),
+			core.HandleRaw(ops.GetContactSecret.Spec, c.getSecret),
+			core.Unconverted(ops.TestContacts, c.postTest),
+			core.HandleRaw(ops.ShowNoticeToRecipient.Spec, c.getAck),
+			core.HandleRaw(ops.AcknowledgeNotice.Spec, c.postAck),
 		},
 		Jobs: []core.Job{{Name: "notices", Run: c.run}, {Name: "results of notices", Run: c.runResults}, {Name: "audiences of notices", Run: c.runRecords}},
 	}

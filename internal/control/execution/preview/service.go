@@ -4,12 +4,11 @@
 package preview
 
 import (
-	"andon/api"
-	"andon/api/openapi"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -30,12 +29,7 @@ func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions 
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/explain", "correction.read", c.getExplanation).
-				Doc("explainCaller", "Explain how the active corrections affect a caller on each model", "Andon adds what it knows from the caller's API keys to the values that you give. If the result depends on other values, the response names them.").
-				Query("org", "the caller's organization").Query("user", "end user").Query("key", "ID of the caller's API key").Query("tier", "tier").Query("surface", "surface").
-				Query("session", "ID of an agent session").Query("ip", "address").Query("country", "two-letter country code").With(openapi.Param{Name: "attribute", In: "query", Text: "verified attribute, name=value", Many: true}).
-				With(openapi.Param{Name: "use_case", In: "query", Text: "use case that the requests declare", Many: true}).
-				With(openapi.Param{Name: "model", In: "query", Text: "model; default: all", Many: true}).Gives(200, api.Explanation{}),
+			core.HandleRaw(ops.ExplainCaller.Spec, c.getExplanation),
 		},
 	}
 }

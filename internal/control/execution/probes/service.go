@@ -15,12 +15,12 @@ import (
 	"net/http"
 	"sync"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/probe"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -63,14 +63,9 @@ func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, preview *
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/probes", "correction.read", c.getProbes).
-				Doc("getProbes", "List the corrections that test requests (probes) found ineffective or too wide, and whether each public address leads to a gateway").Gives(200, api.Probes{}),
-			core.Post("/api/v1/corrections/{id}/probe", "", c.postProbe).For("correction.probe").
-				Doc("probeCorrection", "Verify a correction now by sending test requests through every gateway", "Returns when every gateway has responded or timed out after 2 seconds. Test requests never reach a provider and do not count toward limits or traffic.").
-				In("id", "The ID of an active correction").Gives(200, api.Verified{}, "The result of the test requests"),
-			core.PostBody("/api/v1/corrections/{id}/probe/calls", "", c.postCalls).For("correction.probe").
-				Doc("signProbes", "Get a correction's signed test requests for one gateway, so that you can send them from another machine").
-				In("id", "The ID of an active correction").Gives(200, api.ProbeCalls{}),
+			core.HandleRaw(ops.GetProbes.Spec, c.getProbes),
+			core.HandleRaw(ops.ProbeCorrection.Spec, c.postProbe),
+			core.Unconverted(ops.SignProbes, c.postCalls),
 		},
 		Jobs: []core.Job{{Name: "probes", Run: c.run}, {Name: "seen scopes", Run: c.keepSeen}},
 	}

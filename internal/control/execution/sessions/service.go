@@ -19,13 +19,13 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -68,13 +68,8 @@ func New(c *core.Core) *Service {
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/agents", "request.explain", c.getAgents).
-				Doc("listAgentSessions", "List top-level agent sessions, most recently active first").
-				Query("org", "Return only sessions of this organization").Query("key", "Return only sessions of the API key with this ID").Number("limit", "The maximum number of sessions to return (default 50)", 1, 500).
-				Gives(200, api.AgentList{}),
-			core.Get("/api/v1/agents/{id}", "request.explain", c.getAgent).
-				Doc("getAgentSession", "Get an agent session and all sessions that it started").In("id", "The ID of the agent session").
-				Query("org", "Return only sessions of this organization").Gives(200, api.AgentTree{}),
+			core.HandleRaw(ops.ListAgentSessions.Spec, c.getAgents),
+			core.HandleRaw(ops.GetAgentSession.Spec, c.getAgent),
 		},
 		Bus:  map[string]func(bus.Msg){order.SubjectSessions: c.onLinks},
 		Jobs: []core.Job{{Name: "sessions of agents", Run: c.run}, {Name: "storage of agent sessions", Run: c.saveReports}},

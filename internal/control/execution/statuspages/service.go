@@ -25,6 +25,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/store"
+	"andon/internal/ops"
 )
 
 // Config says where the pages are written and served.
@@ -59,11 +60,8 @@ func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, preview *
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/status-pages", "status_page.read", c.getPages).
-				Doc("listStatusPages", "List the incidents on the status page, and whether the page is up to date").Gives(200, api.StatusPages{}),
-			core.Get("/api/v1/status-pages/{id}", "status_page.read", c.getPage).
-				Doc("getStatusPage", "Get the URLs of an incident's public and per-customer status pages").
-				In("id", "The ID of the incident, or of a correction or notice that has no incident").Query("org", "Only the page for this organization").Gives(200, api.StatusPage{}),
+			core.HandleRaw(ops.ListStatusPages.Spec, c.getPages),
+			core.HandleRaw(ops.GetStatusPage.Spec, c.getPage),
 		},
 		Jobs: []core.Job{{Name: "status page", Run: c.keepWritten}},
 	}

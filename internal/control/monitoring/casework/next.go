@@ -7,9 +7,9 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // nextOf returns the next step of a triage case; nil if there is none, or if the operator may not see it.
@@ -39,7 +39,7 @@ func stepFor(s *state.State, op *state.Operator, n incident.NextStep) *api.Step 
 func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles authority.Set, can bool) {
 	barred := op.May(n.Permission) != nil
 	if len(n.Lifts)+len(n.Exempts) == 0 {
-		return permit.Actions[n.Permission], !barred
+		return ops.FindPermission(n.Permission).Roles, !barred
 	}
 	qs := ListExemptionQuestions(s, n.Exempts)
 	for _, id := range n.Lifts {
@@ -47,7 +47,7 @@ func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles a
 		qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 	}
 	a := core.Ask(s, qs...)
-	allowed := permit.Actions[n.Permission] | authority.SetOf(authority.Administrator)
+	allowed := ops.FindPermission(n.Permission).Holders()
 	return allowed & authority.SetOf(a.Roles...), !barred && core.MayBy(s, &a, op)
 }
 

@@ -9,23 +9,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 	"andon/signaltype"
 )
-
-// newSignals is the body of POST /signals: one signal, or several as signals.
-type newSignals struct {
-	incident.SignalSpec
-	Signals []jsontext.Value `json:"signals,omitempty"` // at most 10,000
-}
 
 const (
 	maxSignals      = 10_000 // in one request
@@ -38,7 +31,7 @@ const (
 
 // postSignals accepts a signal, or several. Of several, those that are wrong are named, and the
 // others count.
-func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
+func (c *Inbox) postSignals(cl *core.Call, x ops.NewSignals) error {
 	switch {
 	case x.Signals == nil:
 		return c.postSignal(cl, x.SignalSpec)

@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"andon/api"
-	"andon/api/openapi"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -13,11 +12,6 @@ import (
 
 // Several people work on an incident at once. Notes are only added. A field is saved against the
 // version that was read: if another operator has changed the same field since, the change is refused.
-
-// changing describes the parameter of routes that change fields of an incident.
-func changing(rt core.Route) core.Route {
-	return rt.With(openapi.Param{Name: "read", In: "query", Type: "integer", Text: "the version of the incident that you read: the change is refused if another operator has changed the same field since. Default: it is not checked"})
-}
 
 // readUpTo returns the version that a change was made for; without one, everything was read.
 func readUpTo(cl *core.Call) (uint64, error) {

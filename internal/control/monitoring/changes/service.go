@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
 
 // maxAhead is how far in the future a deployment can be dated.
@@ -40,13 +41,8 @@ func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service) *Servic
 // Module returns the package's routes, clock and job.
 func (c *Service) Module() core.Module {
 	return core.Module{Clock: c.draftDetected, Jobs: []core.Job{{Name: "model versions", Run: c.watchVersions}}, Routes: []core.Route{
-		core.Get("/api/v1/changes", "change.read", c.getChanges).
-			Doc("listChanges", "List recent deployments and changes to prompts, models, corrections and settings").
-			Query("since", "start of the period, such as 2026-11-20T12:00:00Z or 6h; default: 24 hours ago").
-			Query("model", "leave out the changes that are limited to other models").
-			Gives(200, api.RecentChanges{}),
-		core.PostBody("/api/v1/changes", "change.send", c.postChange).
-			Doc("createChange", "Record a deployment or another change outside Andon").Gives(201, api.RecentChange{}, "The recorded change"),
+		core.HandleRaw(ops.ListChanges.Spec, c.getChanges),
+		core.Unconverted(ops.CreateChange, c.postChange),
 	}}
 }
 

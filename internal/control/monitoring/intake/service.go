@@ -20,12 +20,12 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -45,30 +45,14 @@ func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, operato
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.Post("/api/v1/signals/alertmanager", "signal.send", c.postAlertmanager).AcceptsBasic().
-			Doc("sendAlertmanager", "Receive alerts from an Alertmanager webhook", "Each firing alert becomes a signal of type alert.firing, which ends when the alert is resolved. In Alertmanager, add this URL to webhook_configs and set http_config.authorization.credentials to your token. You can also send the token as the Basic authentication password.").
-			Takes(map[string]any{}).Gives(200, api.SignalsTaken{}),
-		core.Post("/api/v1/signals/alertmanager/api/v2/alerts", "signal.send", c.postPrometheus).AcceptsBasic().
-			Doc("sendPrometheus", "Receive alerts directly from Prometheus", "In Prometheus, add Andon to alerting.alertmanagers with the path_prefix /api/v1/signals/alertmanager. A signal ends at its alert's endsAt, unless the alert is sent again. You can also send the token as the Basic authentication password.").
-			Takes([]any{}).Gives(200, api.SignalsTaken{}),
-		core.Post("/api/v1/signals/alertmanager/api/v1/alerts", "signal.send", c.postPrometheus).AcceptsBasic().
-			Doc("sendPrometheusV1", "Receive Prometheus alerts at the path that older clients use").
-			Takes([]any{}).Gives(200, api.SignalsTaken{}),
-		core.OpenPost("/api/v1/signals/pagerduty", "signal.send", c.postPagerDuty).
-			Doc("sendPagerDuty", "Receive an event in the format of PagerDuty's Events API v2", "Set routing_key or the X-Routing-Key header to the token of an operator who may send signals. A resolve event ends the signal. A trigger event without a dedup_key creates a new signal, and the response contains its dedup_key.").
-			Takes(map[string]any{}).Gives(202, api.PagerDutyAnswer{}),
-		core.OpenPost("/api/v1/signals/pagerduty/v2/enqueue", "signal.send", c.postPagerDuty).
-			Doc("enqueuePagerDuty", "Receive a PagerDuty event at the path that PagerDuty clients append").
-			Takes(map[string]any{}).Gives(202, api.PagerDutyAnswer{}),
-		core.OpenPost("/api/v1/signals/openai", "signal.send", c.webhook(openAI)).
-			Doc("sendOpenAI", "Receive a webhook from OpenAI", "The webhook must be signed with a secret from control.webhooks.openai. Each safety.* event becomes a signal of type provider.enforced.").
-			Takes(map[string]any{}).Gives(200, api.WebhookTaken{}),
-		core.OpenPost("/api/v1/signals/anthropic", "signal.send", c.webhook(anthropic)).
-			Doc("sendAnthropic", "Receive a webhook from Anthropic", "The webhook must be signed with a secret from control.webhooks.anthropic. An enforcement action becomes a signal of type provider.enforced, which ends when the action is resolved.").
-			Takes(map[string]any{}).Gives(200, api.WebhookTaken{}),
-		core.PostBody("/api/v1/signals/evaluation", "signal.send", c.postEvaluation).
-			Doc("sendEvaluation", "Report the result of an external eval", "A result with a score becomes an evaluation.finished signal, which only triggers see. A failure also becomes an evaluation.failed signal, which opens a case for triage.").
-			Gives(200, api.EvaluationTaken{}),
+		core.HandleRaw(ops.SendAlertmanager.Spec, c.postAlertmanager),
+		core.HandleRaw(ops.SendPrometheus.Spec, c.postPrometheus),
+		core.HandleRaw(ops.SendPrometheusV1.Spec, c.postPrometheus),
+		core.HandleRaw(ops.SendPagerDuty.Spec, c.postPagerDuty),
+		core.HandleRaw(ops.EnqueuePagerDuty.Spec, c.postPagerDuty),
+		core.HandleRaw(ops.SendOpenAI.Spec, c.webhook(openAI)),
+		core.HandleRaw(ops.SendAnthropic.Spec, c.webhook(anthropic)),
+		core.Unconverted(ops.SendEvaluation, c.postEvaluation),
 	}}
 }
 

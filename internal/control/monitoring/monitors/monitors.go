@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -32,10 +33,8 @@ func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c,
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.Get("/api/v1/monitors", "point.read", c.getMonitors).
-			Doc("listMonitors", "List monitors, which score a sample of requests in the background").Gives(200, api.MonitorList{}),
-		core.Get("/api/v1/monitors/{name}", "point.read", c.getMonitor).
-			Doc("getMonitor", "Get a monitor").In("name", "The name of the monitor's detector").Gives(200, api.Monitor{}),
+		core.HandleRaw(ops.ListMonitors.Spec, c.getMonitors),
+		core.HandleRaw(ops.GetMonitor.Spec, c.getMonitor),
 	}}
 }
 

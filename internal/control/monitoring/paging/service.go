@@ -11,13 +11,13 @@ import (
 	"slices"
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -34,22 +34,13 @@ func New(c *core.Core, counts *triage.Counts) *Service { return &Service{Core: c
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.PostBody("/api/v1/mutes", "mute.create", c.postMute).
-				Doc("mute", "Mute alerts about matching cases for up to seven days",
-					"Signals are still counted, cases still open and triggers still fire. You cannot mute cases that are SEV-1, SEV-2 or without a severity, or a type, source or model first seen less than a week ago.").
-				Gives(201, api.Mute{}),
-			core.PostBody("/api/v1/mutes/preview", "mute.preview", c.postPreview).
-				Doc("previewMute", "Preview which alerts a mute would have suppressed in the last seven days").Gives(200, api.MutePreview{}),
-			core.Get("/api/v1/mutes", "mute.read", c.getMutes).
-				Doc("listMutes", "List active mutes, newest first").Flag("all", "If true, also list up to 500 mutes that have ended").Gives(200, api.MuteList{}),
-			core.Get("/api/v1/mutes/{id}", "mute.read", c.getMute).
-				Doc("getMute", "Get a mute and the alerts that it suppressed").In("id", "The mute ID, such as m-1").Gives(200, api.Mute{}),
-			core.PostBody("/api/v1/mutes/{id}/end", "mute.end", c.postEnd).
-				Doc("endMute", "End a mute now").In("id", "The mute ID, such as m-1").Gives(200, api.Mute{}),
-			core.Get("/api/v1/signals/outcomes/tasks", "signal.read", c.getTasks).
-				Doc("listDetectorTasks", "List signal sources that need review because most of their last ten cases were false alarms").Gives(200, api.DetectorTaskList{}),
-			core.PostBody("/api/v1/signals/outcomes/reviews", "detector.review", c.postReview).
-				Doc("reviewDetector", "Record that a noisy signal source was reviewed, which closes its task").Gives(200, api.DetectorTaskList{}, "The remaining review tasks"),
+			core.Unconverted(ops.CreateMute, c.postMute),
+			core.Unconverted(ops.PreviewMute, c.postPreview),
+			core.HandleRaw(ops.ListMutes.Spec, c.getMutes),
+			core.HandleRaw(ops.GetMute.Spec, c.getMute),
+			core.Unconverted(ops.EndMute, c.postEnd),
+			core.HandleRaw(ops.ListDetectorTasks.Spec, c.getTasks),
+			core.Unconverted(ops.ReviewDetector, c.postReview),
 		},
 		Jobs: []core.Job{{Name: "paging", Run: c.run}},
 	}

@@ -20,6 +20,7 @@ import (
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/store"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -52,7 +53,7 @@ func (c *Service) openStorage() (*storage, error) {
 		return nil, api.NewProblem("not_found", "Peers are unavailable, because the control plane has no data folder.")
 	}
 	key, keyErr := loadKey(c.Cfg.Store)
-	files, filesErr := blob.Open(store.Sub(c.Cfg.Store, "peers/bundles"), blob.Bounds{One: core.MaxBody, All: maxStoredBytes})
+	files, filesErr := blob.Open(store.Sub(c.Cfg.Store, "peers/bundles"), blob.Bounds{One: ops.DefaultMaxBody, All: maxStoredBytes})
 	if err := errors.Join(keyErr, filesErr); err != nil {
 		return nil, api.NewProblem("unavailable", "Andon cannot open its files for peers: "+err.Error()+".")
 	}

@@ -14,7 +14,6 @@ package related
 import (
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/monitoring/signallog"
@@ -22,6 +21,7 @@ import (
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -47,25 +47,12 @@ func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service, lists *na
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			traffic.RequestsRoute(c.getRequests).
-				Query("like", "instead of requests, list the callers that have something in common with "+likeWhat+". It takes by, common, incident, org, limit (default 100) and since (default 7d; also a duration)").
-				Query("by", "with like: the kinds of traits to compare, separated by commas: filter, prompt, tools, network, account, use; default: all").
-				Flag("common", "with like, true: include callers who share only widespread traits").
-				Query("incident", "with like: ID of the open incident that the search belongs to").
-				Query("format", "jsonl: export every matching request, including those on disk, as JSON Lines. The audit log records the export. Each Andon-Missing header names a gap; if more gaps appear, a last line lists them as missing and the connection is cut", "json", "jsonl"),
-			traffic.UsageRoute(c.getUsage),
-			core.PostBody("/api/v1/requests/like", "", c.postLike).For("request.explain").
-				Doc("findRelatedCallers", "List the callers that have something in common with a request, a signal, an incident or a text", "A search that compares prompts is recorded in the audit log, without the text.").
-				Gives(200, api.RequestList{}, "The related callers, most similar first, without their requests"),
-			core.PostBody("/api/v1/requests/like/list", "list.put", c.postList).
-				Doc("listRelatedCallers", "Save all related callers as a named list", "Users are listed by pseudonym. The list restricts no caller until a correction names it.").
-				Gives(201, api.LikeLists{}, "The new lists"),
-			core.PostBody("/api/v1/users/unmask", "user.unmask", c.postUnmask).
-				Doc("unmaskUser", "Reveal the user name behind a pseudonym, subject to the approval rules for unmask", "If approval is required, send the request again after it is given. The audit log records the pseudonym and the reason, but not the name. You can see the name for 24 hours.").
-				Gives(200, api.Unmasking{}, "The name").MayWait(),
-			core.PostBody("/api/v1/users/erase", "user.erase", c.postErase).
-				Doc("eraseUser", "Erase an end user's name, traits and prompt fingerprints on all gateways, subject to the approval rules for unmask").
-				Gives(200, api.UserErasure{}, "Gateways erase the data within seconds, or when they reconnect").MayWait(),
+			core.HandleRaw(ops.ListRequests.Spec, c.getRequests),
+			core.HandleRaw(ops.GetUsage.Spec, c.getUsage),
+			core.Unconverted(ops.FindRelatedCallers, c.postLike),
+			core.Unconverted(ops.ListRelatedCallers, c.postList),
+			core.Unconverted(ops.UnmaskUser, c.postUnmask),
+			core.Unconverted(ops.EraseUser, c.postErase),
 		},
 		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": core.TypedAction(c.draftErasure)},
 		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},

@@ -6,11 +6,10 @@
 package reports
 
 import (
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/domain/monitoring/report"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -28,12 +27,7 @@ func New(c *core.Core, fleet *fleet.Service, inbox *casework.Inbox) *Service {
 // Module returns the package's routes. The form has an address of its own, and is not among them.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.Get("/api/v1/reports", "signal.read", c.getReports).
-			Doc("listReports", "List reports from the public form without their texts, newest first").
-			Query("status", "only reports with this status", string(report.StatusReceived), string(report.StatusInReview), string(report.StatusClosed)).
-			Query("case", "only reports in this case").Query("after", "page cursor: the after value from the previous page").
-			Number("limit", "page size, default 50", 1, 500).Gives(200, api.ReportList{}),
-		core.Get("/api/v1/reports/{id}", "signal.read", c.getReport).
-			Doc("getReport", "Get a report with its text and contact").In("id", "ID of the report, such as rp-482019375561").Gives(200, api.Report{}),
+		core.HandleRaw(ops.ListReports.Spec, c.getReports),
+		core.HandleRaw(ops.GetReport.Spec, c.getReport),
 	}}
 }

@@ -27,6 +27,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -73,10 +74,8 @@ func (c *Service) Module() core.Module {
 	const sinceText = "Count signals since this RFC 3339 time (default 30 days ago)"
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/signals/types", "signal.read", c.getTypes).
-				Doc("listSignalTypes", "List signal types with their senders, fields and counts").Query("since", sinceText).Gives(200, api.SignalTypeList{}),
-			core.Get("/api/v1/signals/sources", "signal.read", c.getSources).
-				Doc("listSignalSources", "List signal sources with their delays and any signals that gateways lost").Query("since", sinceText).Gives(200, api.SignalSources{}),
+			core.HandleRaw(ops.ListSignalTypes.Spec, c.getTypes),
+			core.HandleRaw(ops.ListSignalSources.Spec, c.getSources),
 		},
 		Bus:  map[string]func(bus.Msg){order.SubjectSignals: c.onSignals},
 		Jobs: []core.Job{{Name: "signal log", Run: c.run}},

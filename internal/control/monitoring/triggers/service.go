@@ -19,7 +19,6 @@ import (
 	"sync"
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/runs"
@@ -29,6 +28,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 	"andon/ledger"
 	"andon/plan"
 	"andon/trigger"
@@ -66,18 +66,11 @@ func (c *Service) Module() core.Module {
 	const since = "how far to look back, such as 7d or 12h; default "
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/triggers", "trigger.read", c.getTriggers).
-				Doc("listTriggers", "List the plan's triggers, with their states and recent firings").Gives(200, api.TriggerList{}),
-			core.Get("/api/v1/triggers/{name}", "trigger.read", c.getTrigger).
-				Doc("getTrigger", "Get a trigger, with its states and recent firings").Gives(200, api.Trigger{}),
-			core.Get("/api/v1/triggers/{name}/subjects", "trigger.read", c.getSubjects).
-				Doc("listTriggerSubjects", "List the models, organizations, users or API keys that a trigger fired for").
-				Query("since", since+subjectsDefault).Number("limit", "maximum number of results; default 1000", 1, mostMembers).Gives(200, api.TriggerSubjects{}),
-			core.Get("/api/v1/triggers/{name}/test", "trigger.read", c.getTest).
-				Doc("testTrigger", "Replay stored signals to see when a trigger would have fired").
-				Query("since", since+testDefault).Gives(200, api.TriggerTest{}),
-			core.PostBody("/api/v1/triggers/test", "", c.postTest).For("trigger.read").
-				Doc("testTriggers", "Test the triggers of the active plan or a draft plan against stored signals, without changing anything").Gives(200, api.TriggerTests{}),
+			core.HandleRaw(ops.ListTriggers.Spec, c.getTriggers),
+			core.HandleRaw(ops.GetTrigger.Spec, c.getTrigger),
+			core.HandleRaw(ops.ListTriggerSubjects.Spec, c.getSubjects),
+			core.HandleRaw(ops.TestTrigger.Spec, c.getTest),
+			core.Unconverted(ops.TestTriggers, c.postTest),
 		},
 		Jobs: []core.Job{{Name: "triggers", Run: c.run}, {Name: "late signals", Run: c.lookBack}, {Name: "first signals", Run: c.dateIncidents}},
 	}

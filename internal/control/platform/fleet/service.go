@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/platform/audit"
 	"andon/internal/domain/counts"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -50,24 +51,13 @@ func New(c *core.Core, audit *audit.Service) *Service {
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/points", "point.read", c.getPoints).
-				Doc("listPoints", "List the gateways").Gives(200, api.PointList{}),
-			core.Delete("/api/v1/points/{name}", "point.remove", c.deletePoint).
-				Doc("removePoint", "Delete a retired gateway from the list of gateways", "Stop the gateway first. A running gateway cannot be deleted.").In("name", "name of the gateway").
-				Gives(204, nil, "The gateway was deleted"),
-			core.Get("/api/v1/requests/{id}", "request.explain", c.getRequest).
-				Doc("explainRequest", "Explain why a request was refused, interrupted or changed").In("id", "request ID, from the andon-request-id response header").
-				Gives(200, api.Request{}, "How the gateways handled the request"),
-			core.Get("/api/v1/kinds", "correction.read", c.getKinds).
-				Doc("listKinds", "List the kinds of corrections, with how long each took to be enforced on every gateway").
-				Gives(200, api.KindList{}, "The kinds, most restrictive first"),
-			core.Get("/api/v1/use-cases", "correction.read", getUseCases).
-				Doc("listUseCases", "List the use cases").Gives(200, api.UseCaseList{}, "The use cases"),
-			core.Get("/api/v1/models", "model.read", c.getModels).
-				Doc("listModels", "List the models that corrections can apply to").Gives(200, api.ModelList{}),
-			core.Post("/api/v1/models/{name}/retry", "model.retry", c.postRetry).
-				Doc("retryModel", "End a model's failover on every gateway", "If the provider still fails, gateways fail over again.").In("name", "name of the model").
-				Gives(200, api.ModelRetry{}, "The gateways that were in a failover"),
+			core.HandleRaw(ops.ListPoints.Spec, c.getPoints),
+			core.HandleRaw(ops.RemovePoint.Spec, c.deletePoint),
+			core.HandleRaw(ops.ExplainRequest.Spec, c.getRequest),
+			core.HandleRaw(ops.ListKinds.Spec, c.getKinds),
+			core.HandleRaw(ops.ListUseCases.Spec, getUseCases),
+			core.HandleRaw(ops.ListModels.Spec, c.getModels),
+			core.HandleRaw(ops.RetryModel.Spec, c.postRetry),
 		},
 		Clock: c.unrecorded,
 		Bus: map[string]func(bus.Msg){

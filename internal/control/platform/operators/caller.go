@@ -16,9 +16,9 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 type CallerKey struct{}
@@ -58,7 +58,7 @@ func (c *Service) Authenticate(r *http.Request) (*state.Operator, error) {
 // credentials and sends them by itself, so Andon never asks for them, and refuses them from the pages of other sites.
 func (c *Service) authenticateFor(rt *core.Route, r *http.Request) (*state.Operator, error) {
 	_, token, isBasic := r.BasicAuth()
-	if !rt.Basic || !isBasic || len(r.Header.Values("Authorization")) > 1 {
+	if !rt.AcceptsBasic || !isBasic || len(r.Header.Values("Authorization")) > 1 {
 		return c.Authenticate(r)
 	}
 	if err := c.Logins.csrf.Check(r); err != nil {
@@ -167,7 +167,7 @@ func (c *Service) Enter(w http.ResponseWriter, cl *core.Call, rt *core.Route) er
 		return err
 	}
 	meter := &c.Logins.General
-	if rt.Command == "correction.create" {
+	if rt.Spec == ops.CreateCorrection.Spec {
 		meter = &c.Logins.tighten
 	}
 	if wait := meter.Take(op.Via.Cred.ID, c.Cfg.Now()); wait > 0 {
@@ -301,7 +301,7 @@ func MayLead(s *state.State, field string, who *string) error {
 	if err != nil {
 		return err
 	}
-	if can := permit.Actors | authority.SetOf(authority.Administrator); !op.Roles.Meets(can) {
+	if can := ops.Actors | authority.SetOf(authority.Administrator); !op.Roles.Meets(can) {
 		return api.BadField(field, "Operator "+op.Name+" cannot act in an incident with the role "+op.Roles.String()+". Choose an operator with one of these roles: "+can.String()+".")
 	}
 	return nil

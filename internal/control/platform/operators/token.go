@@ -3,9 +3,7 @@ package operators
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 	"strconv"
 	"time"
 
@@ -14,10 +12,10 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/people"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // Bounds of an API token's lifetime.
@@ -119,7 +117,7 @@ func (c *Service) postToken(cl *core.Call) error {
 
 // KnownActions returns all actions that a scope can name.
 func KnownActions(table []core.Route) []string {
-	out := slices.Collect(maps.Keys(permit.Actions))
+	out := ops.PermissionNames()
 	for i := range table {
 		if a := table[i].Command; a != "" {
 			out = append(out, a)

@@ -24,8 +24,8 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
-	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -55,26 +55,14 @@ func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, preview *pr
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.PostBody("/api/v1/drills", "drill.start", c.postDrill).
-				Doc("startDrill", "Start a halt drill or a tabletop exercise", "The drill runs in the background on the control plane. Poll the drill until its state is no longer running.").
-				Gives(201, api.Drill{}, "The drill that was started"),
-			core.PostBody("/api/v1/drills/results", "drill.record", c.postResult).For("drill.start").
-				Doc("recordDrill", "Record the result of a backup, restore, machine or fallback drill").Gives(201, api.Drill{}),
-			core.Post("/api/v1/drills/{id}/end", "drill.end", c.postEnd).For("drill.start").
-				Doc("endDrill", "End a drill now", "Ending a tabletop exercise scores it. Ending a halt drill or a conformance check aborts it.").In("id", "ID of the drill").Gives(200, api.Drill{}),
-			core.PostBody("/api/v1/conformance-checks", "drill.check", c.postCheck).For("drill.start").
-				Doc("startConformanceCheck", "Start a conformance check and stop the model andon-check", "The check is recorded as a drill. It is aborted unless you send its result within 30 seconds.").
-				Gives(201, api.ConformanceRun{}, "Gateways enforce the stop"),
-			core.Post("/api/v1/conformance-checks/{id}/lift", "drill.check_lift", c.postCheckLift).For("drill.start").
-				Doc("liftConformanceStop", "Lift the stop of a conformance check").In("id", "ID of the drill").Gives(200, api.Drill{}),
-			core.PostBody("/api/v1/conformance-checks/{id}/result", "drill.check_result", c.postCheckResult).For("drill.start").
-				Doc("recordConformanceCheck", "Record the result of a conformance check", "The level applies to each gateway that recorded a request during the check's stop.").
-				In("id", "ID of the drill").Gives(200, api.ConformanceResult{}),
-			core.Get("/api/v1/drills", "drill.read", c.getDrills).
-				Doc("listDrills", "List drills, newest first, and when the next ones are due").Query("what", "return only drills of this kind", drill.Listed...).
-				Query("after", "drill ID to continue after, from the next field of the previous page").Number("limit", "page size; default 50", 1, 500).Gives(200, api.DrillList{}),
-			core.Get("/api/v1/drills/{id}", "drill.read", c.getDrill).
-				Doc("getDrill", "Get a drill, compared with the previous one").In("id", "ID of the drill").Gives(200, api.Drill{}),
+			core.Unconverted(ops.StartDrill, c.postDrill),
+			core.Unconverted(ops.RecordDrill, c.postResult),
+			core.HandleRaw(ops.EndDrill.Spec, c.postEnd),
+			core.Unconverted(ops.StartConformanceCheck, c.postCheck),
+			core.HandleRaw(ops.LiftConformanceStop.Spec, c.postCheckLift),
+			core.Unconverted(ops.RecordConformanceCheck, c.postCheckResult),
+			core.HandleRaw(ops.ListDrills.Spec, c.getDrills),
+			core.HandleRaw(ops.GetDrill.Spec, c.getDrill),
 		},
 		Jobs: []core.Job{{Name: "drills", Run: c.run}},
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/api/openapi"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
@@ -19,6 +18,7 @@ import (
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -38,13 +38,7 @@ func New(c *core.Core, fleet *fleet.Service, readiness *readiness.Service, measu
 // Module returns the package's route.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.Get("/api/v1/plan/report", "incident.read", c.getReport).
-			Doc("getReadinessReport", "Get the readiness report for an auditor").
-			Flag("public", "if true, returns a summary without names, contacts, thresholds or patterns").
-			Query("since", "start of the measured period, as a duration such as 30d or a time such as 2026-11-20T12:00:00Z (default: 90d)").
-			Query("format", "format of the report (default: markdown)", "markdown", "html", "json").
-			Gives(200, openapi.Raw{Type: "text/markdown"}, "The report").Gives(200, openapi.Raw{Type: "text/html"}, "The report").
-			Gives(200, api.ReadinessReport{}, "The report"),
+		core.HandleRaw(ops.GetReadinessReport.Spec, c.getReport),
 	}}
 }
 

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/namedlist"
@@ -18,6 +17,7 @@ import (
 	"andon/internal/control/records/retention"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -51,15 +51,9 @@ func New(c *core.Core, audit *audit.Service, casework *casework.Service, correct
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/recovered", "recovered.read", c.getRecovered).
-				Doc("listRecovered", "List the changes recovered from gateways after a backup restore, to keep (adopt) or undo (drop)", "Every change is active, except corrections whose starts_at is in the future. The field kept lists corrections that gateways enforce but the control plane has not recovered yet. If recovery takes more than a few seconds, check the control plane's log.").
-				Gives(200, api.RecoveredList{}, "The recovered changes"),
-			core.PostBody("/api/v1/recovered/{id}/adopt", "recovered.adopt", c.postAdopt).
-				Doc("adoptRecovered", "Keep a change recovered after a backup restore. This needs the same approvals as making the change").In("id", "ID of the change, such as c-7, k-3, list:NAME or app:NAME").
-				Gives(200, api.Recovered{}, "The change that was kept"),
-			core.PostBody("/api/v1/recovered/{id}/drop", "recovered.drop", c.postDrop).
-				Doc("dropRecovered", "Undo a change recovered after a backup restore. This needs the same approvals as lifting a correction", "This lifts a correction, makes a revoked API key valid again, or returns a list to its version in the backup.").
-				In("id", "ID of the change, such as c-7, k-3 or list:NAME").Flag("break_glass", "if true, skip the required approvals in an emergency. This requires step-up authentication, sends an alert and is reviewed afterward").Gives(200, api.Recovered{}, "The change that was undone").MayWait(),
+			core.HandleRaw(ops.ListRecovered.Spec, c.getRecovered),
+			core.Unconverted(ops.AdoptRecovered, c.postAdopt),
+			core.Unconverted(ops.DropRecovered, c.postDrop),
 		},
 		Actions: map[string]core.Action{"reinstate": core.TypedAction(c.doReinstate)},
 		Clock:   c.draftLosses,

@@ -12,13 +12,13 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -97,7 +97,7 @@ func checkOwner(s *state.State, x subject, caller *state.Operator, who *string) 
 	}
 	op, err := operators.Person(s, "owner", who)
 	if err == nil && (op.May("after_action.action") != nil || !x.seenBy(s, s.ReaderOf(op))) {
-		return api.BadField("owner", op.Name+" cannot own this action item. Choose an operator who can see the incident and has one of the allowed roles.", permit.Actions["after_action.action"].Names()...)
+		return api.BadField("owner", op.Name+" cannot own this action item. Choose an operator who can see the incident and has one of the allowed roles.", ops.FindPermission("after_action.action").Roles.Names()...)
 	}
 	return err
 }

@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -33,9 +34,7 @@ func New(c *core.Core, traffic *traffic.Service) *Service { return &Service{Core
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.Get("/api/v1/metrics", "incident.read", c.getMetrics).
-				Doc("getResponseMetrics", "Get incident response times, the requests served before containment, and the share of wrong corrections").
-				Query("since", "include only records that began at or after this time, such as 2026-11-20T12:00:00Z (default: all)").Gives(200, api.Metrics{}),
+			core.HandleRaw(ops.GetResponseMetrics.Spec, c.getMetrics),
 		},
 		Jobs: []core.Job{{Name: "measuring exposure", Run: c.measureExposures}},
 	}

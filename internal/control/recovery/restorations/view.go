@@ -14,11 +14,11 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/control/state/permit"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/watch"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/recovery/stage"
 )
 
@@ -231,7 +231,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		v.Needs = append(v.Needs, v.Next.Says)
 	}
 	if r.State == recovery.Paused || r.State == recovery.Tightened {
-		v.Next.Roles = (authority.SetOf(core.Ask(s, loosening(s, r)...).Roles...) & (permit.Actions["restoration.resume"] | authority.SetOf(authority.Administrator))).Names()
+		v.Next.Roles = (authority.SetOf(core.Ask(s, loosening(s, r)...).Roles...) & (ops.FindPermission("restoration.resume").Holders())).Names()
 	}
 	v.Needs = append(v.Needs, found.Waits...)
 	for _, g := range found.Gates {

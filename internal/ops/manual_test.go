@@ -1,4 +1,4 @@
-package permit
+package ops
 
 import (
 	"os"
@@ -11,7 +11,7 @@ import (
 	"andon/internal/lib/golden"
 )
 
-const guide = "../../../../docs/guides/roles-and-approvals.md"
+const guide = "../../docs/guides/roles-and-approvals.md"
 
 // ruled has the actions that also need a role from the approval rule for an act.
 var ruled = map[string]authority.Act{
@@ -24,7 +24,7 @@ var ruled = map[string]authority.Act{
 
 // findRoles returns the roles besides administrator that can take an action under the built-in rules.
 func findRoles(action string) authority.Set {
-	roles := Actions[action]
+	roles := permissions[action]
 	if act, ok := ruled[action]; ok {
 		roles &= authority.SetOf(authority.Ask(nil, false, authority.Question{Act: act}).Roles...)
 	}
@@ -66,8 +66,8 @@ func TestManual_DescribesEveryAction(t *testing.T) {
 		roles := findRoles(patterns[0])
 		for _, pattern := range patterns {
 			found := false
-			for action := range Actions {
-				if matches, _ := path.Match(pattern, action); matches && findRoles(action) == roles {
+			for action := range permissions {
+				if matches, _ := path.Match(pattern, action); matches && permissions[action] != Administrators && findRoles(action) == roles {
 					described[action] = true
 					found = true
 				}
@@ -77,8 +77,8 @@ func TestManual_DescribesEveryAction(t *testing.T) {
 			}
 		}
 	}
-	for action, roles := range Actions {
-		if roles != authority.All && !described[action] {
+	for action, roles := range permissions {
+		if roles != authority.All && roles != Administrators && !described[action] {
 			t.Errorf("the manual does not say that %s needs one of the roles %s; add it to rows", action, findRoles(action))
 		}
 	}

@@ -1,0 +1,45 @@
+package ops
+
+import (
+	"andon/api"
+	"andon/authority"
+)
+
+// Alerts and on-call shifts.
+
+var ListAlerts = declare[None, api.AlertList](Spec{
+	Route:   "GET /alerts",
+	ID:      "listAlerts",
+	Summary: "List the alert endpoints and the state of their deliveries",
+	Details: "Configure endpoints in control.alerts. Messages follow Standard Webhooks 1.0 (webhook-id, " +
+		"webhook-timestamp, webhook-signature). Only 2xx counts as success, 410 disables the endpoint, and " +
+		"Retry-After is honored. Each alert is sent at least once and in order, always with the same webhook-id.",
+	Permission: allow("alert.read", Readers),
+	Returns:    "The endpoints",
+})
+
+var TestAlert = declare[None, api.AlertTest](Spec{
+	Route:      "POST /alerts/{name}/test",
+	ID:         "testAlert",
+	Summary:    "Send a test alert to an endpoint",
+	Details:    "A disabled endpoint is enabled again if it accepts the test.",
+	Permission: allow("alert.test", Actors),
+	Returns:    "The result; delivered is true if the endpoint accepted it",
+})
+
+var GetOnCall = declare[None, api.OnCall](Spec{
+	Route:      "GET /on-call",
+	ID:         "onCall",
+	Summary:    "Get who is on call now, who is next, and any gaps in coverage",
+	Permission: allow("on_call.read", authority.All),
+	Returns:    "The on-call state of each roster",
+})
+
+var TakeShift = declare[api.TakeShift, api.OnCall](Spec{
+	Route:      "POST /on-call/take",
+	ID:         "takeShift",
+	Summary:    "Take over the shift of a colleague who is on call now",
+	Details:    "You need the role that the on-call roster requires.",
+	Permission: allow("on_call.take", Overseers),
+	Returns:    "Who is on call now",
+})

@@ -1,0 +1,50 @@
+package ops
+
+import "andon/api"
+
+// Held requests.
+
+var (
+	mayReadHolds   = allow("hold.read", Readers)
+	mayDecideHolds = allow("hold.decide", Actors)
+)
+
+var holdID = inPath("id", "The ID of the held request")
+
+var ListHolds = declare[None, api.HoldList](Spec{
+	Route:   "GET /holds",
+	ID:      "listHolds",
+	Summary: "List requests that a content filter is holding for an operator's decision",
+	Details: "A held request waits at its gateway for the filter's hold_for, by default two minutes, and is then " +
+		"refused. It is also refused when the filter ends. Its content is not stored.",
+	Permission: mayReadHolds,
+	Returns:    "The requests, longest waiting first",
+})
+
+var GetHold = declare[None, api.HoldStatus](Spec{
+	Route:      "GET /holds/{id}",
+	ID:         "getHold",
+	Summary:    "Get the decision on a held request, and whether its gateway has confirmed it",
+	Permission: mayReadHolds,
+	Params:     []Param{holdID},
+	Returns:    "The status of the hold, without the request's content",
+})
+
+var ReleaseHold = declare[api.Lift, None](Spec{
+	Route:      "POST /holds/{id}/release",
+	ID:         "releaseHold",
+	Summary:    "Allow a held request to continue",
+	Details:    "You must be able to read the request.",
+	Permission: mayDecideHolds,
+	Params:     []Param{holdID},
+	Returns:    "The decision is in the audit log, and is repeated until the gateway confirms it. Get the held request to see whether it has",
+})
+
+var RejectHold = declare[api.Lift, None](Spec{
+	Route:      "POST /holds/{id}/reject",
+	ID:         "rejectHold",
+	Summary:    "Reject a held request",
+	Permission: mayDecideHolds,
+	Params:     []Param{holdID},
+	Returns:    "The decision is in the audit log, and is repeated until the gateway confirms it. Get the held request to see whether it has",
+})
