@@ -39,9 +39,6 @@ type Call struct {
 	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
 	pasted []string                   // keys whose secrets the request contained
 	action string                     // of the route that serves the request; see Irreversible
-
-	AcceptOlder bool   // the correction that DecodeCorrection has read came with accept_older
-	InsteadOf   string // its instead_of
 }
 
 // SetLocation tells the client where the record is that a command has created. get is the operation that returns it.
@@ -141,7 +138,7 @@ func (cl *Call) NotByToken(what string) error {
 // Raw answers with data from the ledger, byte for byte.
 func (cl *Call) Raw(kind string, data []byte, err error) error {
 	if errors.Is(err, ledger.ErrNotFound) {
-		return api.NewProblem("not_found", "The requested part of the audit log does not exist yet. Check the log's size with GET /api/v1/ledger.")
+		return api.NewProblem("not_found", "The requested part of the audit log does not exist yet. Check the log's size with "+ops.GetLedger.Spec.Pattern()+".")
 	}
 	if err != nil {
 		return err

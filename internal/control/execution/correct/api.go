@@ -24,11 +24,12 @@ type Origin func(s *state.State, id string) (core.Draft, error)
 // PostCorrectionWith applies the correction in the request's body. origin may be nil.
 func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	defer c.Priority.Begin()()
-	cor, hash, err := cl.DecodeCorrection(c.preview.SpanStart())
+	request, err := decodeCorrection(cl, c.preview.SpanStart())
 	if err != nil {
 		return err
 	}
-	idem, err := cl.Idempotency(hash)
+	cor := request.correction
+	idem, err := readIdempotencyKey(cl, request.hash)
 	if err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	if err != nil {
 		return err
 	}
-	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin, fingerprinted: true, direct: true, acceptOlder: cl.AcceptOlder, insteadOf: cl.InsteadOf})
+	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin, fingerprinted: true, direct: true, acceptOlder: request.acceptOlder, insteadOf: request.insteadOf})
 	if err != nil {
 		return err
 	}

@@ -14,10 +14,11 @@ import (
 )
 
 func (c *Service) postPreview(cl *core.Call) error {
-	cor, _, err := cl.DecodeCorrection(c.preview.SpanStart())
+	request, err := decodeCorrection(cl, c.preview.SpanStart())
 	if err != nil {
 		return err
 	}
+	cor := request.correction
 	glass, noGlass, err := cl.BreakGlassFor()
 	if err != nil {
 		return err
@@ -39,7 +40,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 		return err
 	}
 	v.Warnings = slices.Concat(cl.PastedWarnings(), likeWarnings, v.Warnings)
-	if cl.InsteadOf != "" { // The operator needs no advice to replace a limit.
+	if request.insteadOf != "" { // The operator needs no advice to replace a limit.
 		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Field == "instead_of" })
 	}
 	if p, refused := c.preview.CheckVersion(&prepared.Correction).(*api.Problem); refused { // unless the client accepts it
@@ -52,8 +53,8 @@ func (c *Service) postPreview(cl *core.Call) error {
 		}
 		approval := ""
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, fingerprinted: true, direct: true, acceptOlder: cl.AcceptOlder}
-			if how.insteadOf = cl.InsteadOf; how.insteadOf != "" {
+			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, fingerprinted: true, direct: true, acceptOlder: request.acceptOlder}
+			if how.insteadOf = request.insteadOf; how.insteadOf != "" {
 				_, drafts, approval, err = c.draftReplacement(s, cl.Op, raw, how, now)
 				return drafts, err
 			}
