@@ -37,3 +37,9 @@ func (op *Operator) May(action string) error {
 	p.Allowed = allowed.Names()
 	return p
 }
+
+// MayCall is May for the permission of an operation. A command uses it when it does that operation's work too, such as
+// a playbook step that applies a correction.
+func (op *Operator) MayCall(operation *ops.Spec) error {
+	return op.May(operation.Permission.Name)
+}
