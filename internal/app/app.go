@@ -28,6 +28,7 @@ import (
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/store"
@@ -79,7 +80,7 @@ type App struct {
 	joined  *credential.Joined              // the credentials that the gateway got by joining; nil: it has not joined
 	admits  atomic.Pointer[control.Control] // decides which certificates the bus accepts; nil until the control plane runs
 	opening sync.RWMutex                    // locked from the opening of the bus port until admits is set, or the start has failed
-	server  *bus.Server
+	server  *embedded.Server
 	bus     *bus.Bus // the control plane's connection
 
 	controlPlanes *follow.Cluster // what the gateway knows about them

@@ -23,6 +23,7 @@ import (
 	"andon/internal/domain/people"
 	"andon/internal/gateway"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/keyfile"
 	"andon/internal/lib/textfile"
@@ -175,7 +176,7 @@ func (a *App) startEmbeddedBus() error {
 	if a.node != nil {
 		o.Standby, o.NodeToken = true, hex.EncodeToString(deriveKey(a.cfg, "bus"))
 	}
-	s, err := bus.Embedded(o)
+	s, err := embedded.Start(o)
 	if err != nil {
 		return err
 	}

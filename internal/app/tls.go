@@ -13,7 +13,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/gateway/settings"
-	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
@@ -190,9 +190,9 @@ func (a *App) controlTLS(cc *core.Config) error {
 }
 
 // busOptions returns the embedded bus's options: its TLS, and which clients it accepts.
-func (a *App) busOptions() (bus.Options, error) {
+func (a *App) busOptions() (embedded.Options, error) {
 	c := &a.cfg.Control
-	o := bus.Options{Listen: c.BusListen, Token: c.Token, Logger: a.log}
+	o := embedded.Options{Listen: c.BusListen, Token: c.Token, Logger: a.log}
 	if c.BusListen == "" || c.BusTLS.Mode == "off" {
 		if c.Token != "" {
 			o.Shared = sharedPermissions()
@@ -213,26 +213,26 @@ func (a *App) busOptions() (bus.Options, error) {
 	}
 	o.TLS = credential.Server(from, tls.VerifyClientCertIfGiven, ca.Pool)
 	o.Shared = sharedPermissions()
-	o.Own = func(cert *x509.Certificate) (string, bus.Permissions, error) {
+	o.Own = func(cert *x509.Certificate) (string, embedded.Permissions, error) {
 		a.opening.RLock() // a gateway would take a refusal during the start for one of its credential
 		c := a.admits.Load()
 		a.opening.RUnlock()
 		if c == nil {
-			return "", bus.Permissions{}, errors.New("the gateway cannot be authenticated, because the control plane failed to start")
+			return "", embedded.Permissions{}, errors.New("the gateway cannot be authenticated, because the control plane failed to start")
 		}
 		name, err := c.Admits(cert)
 		if err != nil {
-			return "", bus.Permissions{}, err
+			return "", embedded.Permissions{}, err
 		}
-		var p bus.Permissions
+		var p embedded.Permissions
 		p.Publish, p.Subscribe = order.OwnSubjects(name)
 		return name, p, nil
 	}
 	return o, nil
 }
 
-func sharedPermissions() *bus.Permissions {
-	var p bus.Permissions
+func sharedPermissions() *embedded.Permissions {
+	var p embedded.Permissions
 	p.Publish, p.Subscribe, p.Deaf = order.SharedSubjects()
 	return &p
 }

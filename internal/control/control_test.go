@@ -25,6 +25,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/people"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/store"
 	"andon/internal/lib/testx"
 	"andon/ledger"
@@ -106,7 +107,7 @@ type world struct {
 	noteKey   note.Signer
 	vkey      string
 	clock     *clock // nil: the real clock
-	server    *bus.Server
+	server    *embedded.Server
 	log       *faulty
 	c         *Control
 	token     string
@@ -145,7 +146,7 @@ func newWorld(t testing.TB, config func(*core.Config)) *world {
 	must(t, err)
 	w.emergency, err = order.GenerateSigner()
 	must(t, err)
-	w.server, err = bus.Embedded(bus.Options{})
+	w.server, err = embedded.Start(embedded.Options{})
 	must(t, err)
 	testx.Cleanup(t, w.server.Close)
 	w.start()

@@ -22,6 +22,7 @@ import (
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/testx"
 	"andon/internal/sim"
 	"andon/order"
@@ -35,7 +36,7 @@ type plane struct {
 	t         testing.TB
 	signer    order.Signer
 	emergency order.Signer
-	server    *bus.Server
+	server    *embedded.Server
 	bus       *bus.Bus
 
 	mu     sync.Mutex
@@ -64,7 +65,7 @@ func newPlane(t testing.TB) *plane {
 	if p.emergency, err = order.GenerateSigner(); err != nil {
 		t.Fatal(err)
 	}
-	if p.server, err = bus.Embedded(bus.Options{}); err != nil {
+	if p.server, err = embedded.Start(embedded.Options{}); err != nil {
 		t.Fatal(err)
 	}
 	testx.Cleanup(t, p.server.Close)
@@ -480,8 +481,8 @@ func received(t testing.TB, s *sim.Sim) []struct{ Method, Path, Body string } {
 }
 
 // bus2 starts a bus without subscribers.
-func bus2(t testing.TB) (*bus.Server, error) {
-	srv, err := bus.Embedded(bus.Options{})
+func bus2(t testing.TB) (*embedded.Server, error) {
+	srv, err := embedded.Start(embedded.Options{})
 	if err == nil {
 		testx.Cleanup(t, srv.Close)
 	}

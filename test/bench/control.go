@@ -14,7 +14,7 @@ import (
 
 	"andon/internal/control"
 	"andon/internal/control/core"
-	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
@@ -56,7 +56,7 @@ func controlRole(cfg jsontext.Value) (any, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	server, err := bus.Embedded(bus.Options{Listen: "127.0.0.1:0"})
+	server, err := embedded.Start(embedded.Options{Listen: "127.0.0.1:0"})
 	if err != nil {
 		return nil, nil, err
 	}

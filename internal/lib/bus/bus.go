@@ -1,6 +1,6 @@
 // Package bus carries messages between the control plane and gateways over NATS core:
-// in-process through an embedded server, or over the network to that server or to a cluster.
-// Both behave the same; the same tests run on each.
+// in-process through the server of package embedded, or over the network to that server or to
+// a cluster. Both behave the same; the same tests run on each.
 //
 // The bus is fast but does not guarantee delivery: a message is lost if a connection drops or
 // a receiver is too slow, and messages are not stored. So every message has its revision,

@@ -1,4 +1,4 @@
-package bus
+package bus_test
 
 import (
 	"bytes"
@@ -12,19 +12,22 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // world is a server and a way to connect to it. Each test below runs in both worlds.
 type world struct {
-	server  *Server
-	connect func(t *testing.T, name string) *Bus
+	server  *embedded.Server
+	connect func(t *testing.T, name string) *bus.Bus
 }
 
 func each(t *testing.T, test func(t *testing.T, w world)) {
-	start := func(t *testing.T, o Options) *Server {
-		s, err := Embedded(o)
+	start := func(t *testing.T, o embedded.Options) *embedded.Server {
+		s, err := embedded.Start(o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,8 +35,8 @@ func each(t *testing.T, test func(t *testing.T, w world)) {
 		return s
 	}
 	t.Run("in process", func(t *testing.T) {
-		s := start(t, Options{Token: "s3cret"})
-		test(t, world{s, func(t *testing.T, name string) *Bus {
+		s := start(t, embedded.Options{Token: "s3cret"})
+		test(t, world{s, func(t *testing.T, name string) *bus.Bus {
 			b, err := s.Connect(name)
 			if err != nil {
 				t.Fatal(err)
@@ -43,15 +46,15 @@ func each(t *testing.T, test func(t *testing.T, w world)) {
 		}})
 	})
 	t.Run("tcp", func(t *testing.T) {
-		s := start(t, Options{Listen: "127.0.0.1:0", Token: "s3cret"})
-		test(t, world{s, func(t *testing.T, name string) *Bus { return dial(t, s.URL(), name, "s3cret") }})
+		s := start(t, embedded.Options{Listen: "127.0.0.1:0", Token: "s3cret"})
+		test(t, world{s, func(t *testing.T, name string) *bus.Bus { return dial(t, s.URL(), name, "s3cret") }})
 	})
 }
 
-func dial(t *testing.T, url, name, token string) *Bus {
+func dial(t *testing.T, url, name, token string) *bus.Bus {
 	t.Helper()
 	up := make(chan struct{}, 1)
-	b, err := Dial(url, name, token)
+	b, err := bus.Dial(url, name, token)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +88,7 @@ func wait[T any](t *testing.T, c <-chan T) T {
 	}
 }
 
-func subscribe(t *testing.T, b *Bus, subject string, f func(Msg)) {
+func subscribe(t *testing.T, b *bus.Bus, subject string, f func(bus.Msg)) {
 	t.Helper()
 	stop, err := b.Subscribe(subject, f)
 	if err != nil {
@@ -103,7 +106,7 @@ func TestPublishReachesEverySubscriberInOrder(t *testing.T) {
 		var got [3]chan string
 		for i := range got {
 			got[i] = make(chan string, n)
-			subscribe(t, w.connect(t, fmt.Sprint("sub ", i)), "andon.order", func(m Msg) { got[i] <- string(m.Data) })
+			subscribe(t, w.connect(t, fmt.Sprint("sub ", i)), "andon.order", func(m bus.Msg) { got[i] <- string(m.Data) })
 		}
 		pub := w.connect(t, "pub")
 		for i := range n {
@@ -124,10 +127,10 @@ func TestPublishReachesEverySubscriberInOrder(t *testing.T) {
 func TestRequest(t *testing.T) {
 	each(t, func(t *testing.T, w world) {
 		a, b := w.connect(t, "a"), w.connect(t, "b")
-		if _, err := a.Request(ctx(t), "andon.sync", nil); !errors.Is(err, ErrNoResponders) {
+		if _, err := a.Request(ctx(t), "andon.sync", nil); !errors.Is(err, bus.ErrNoResponders) {
 			t.Fatalf("without a subscriber: %v", err)
 		}
-		subscribe(t, b, "andon.sync", func(m Msg) { m.Respond(append([]byte("re: "), m.Data...)) })
+		subscribe(t, b, "andon.sync", func(m bus.Msg) { m.Respond(append([]byte("re: "), m.Data...)) })
 		answer, err := a.Request(ctx(t), "andon.sync", []byte("hello"))
 		if err != nil || string(answer) != "re: hello" {
 			t.Fatalf("%q, %v", answer, err)
@@ -139,7 +142,7 @@ func TestRequestEndsWithItsContext(t *testing.T) {
 	each(t, func(t *testing.T, w world) {
 		a := w.connect(t, "a")
 		asked := make(chan struct{})
-		subscribe(t, w.connect(t, "b"), "andon.sync", func(Msg) { close(asked) })
+		subscribe(t, w.connect(t, "b"), "andon.sync", func(bus.Msg) { close(asked) })
 		c, cancel := context.WithCancel(t.Context())
 		go func() { <-asked; cancel() }()
 		if _, err := a.Request(c, "andon.sync", nil); !errors.Is(err, context.Canceled) {
@@ -155,7 +158,7 @@ func TestGather(t *testing.T) {
 			t.Fatalf("without a subscriber: %q, %v", got, err)
 		}
 		for i := range 3 {
-			subscribe(t, w.connect(t, "gw"), "andon.explain", func(m Msg) { m.Respond(fmt.Append(nil, i)) })
+			subscribe(t, w.connect(t, "gw"), "andon.explain", func(m bus.Msg) { m.Respond(fmt.Append(nil, i)) })
 		}
 		got, err := a.Gather(ctx(t), "andon.explain", nil, 3)
 		if err != nil || len(got) != 3 {
@@ -180,7 +183,7 @@ func TestGather(t *testing.T) {
 func TestLargeMessage(t *testing.T) {
 	each(t, func(t *testing.T, w world) {
 		got := make(chan []byte, 1)
-		subscribe(t, w.connect(t, "sub"), "andon.order", func(m Msg) { got <- m.Data })
+		subscribe(t, w.connect(t, "sub"), "andon.order", func(m bus.Msg) { got <- m.Data })
 		pub := w.connect(t, "pub")
 		big := bytes.Repeat([]byte("state"), 4<<20)
 		if err := pub.Publish("andon.order", big); err != nil {
@@ -189,7 +192,7 @@ func TestLargeMessage(t *testing.T) {
 		if !bytes.Equal(wait(t, got), big) {
 			t.Fatal("it changed on the way")
 		}
-		if err := pub.Publish("andon.order", make([]byte, MaxPayload+1)); err == nil {
+		if err := pub.Publish("andon.order", make([]byte, bus.MaxPayload+1)); err == nil {
 			t.Fatal("a message over the bound was taken")
 		}
 	})
@@ -199,7 +202,7 @@ func TestStopEndsASubscription(t *testing.T) {
 	each(t, func(t *testing.T, w world) {
 		b := w.connect(t, "b")
 		got := make(chan struct{}, 8)
-		stop, err := b.Subscribe("andon.order", func(Msg) { got <- struct{}{} })
+		stop, err := b.Subscribe("andon.order", func(bus.Msg) { got <- struct{}{} })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,8 +226,8 @@ func TestSlowReceiverIsToldOfItsGap(t *testing.T) {
 		slow.OnGap(func(err error) { gap <- err })
 		busy, done := make(chan struct{}), make(chan struct{})
 		var once sync.Once
-		slow.pending = 1 << 20
-		stop, err := slow.Subscribe("andon.order", func(Msg) { once.Do(func() { close(busy) }); <-done })
+		slow.SetPendingBytes(1 << 20)
+		stop, err := slow.Subscribe("andon.order", func(bus.Msg) { once.Do(func() { close(busy) }); <-done })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -252,7 +255,7 @@ func TestSlowReceiverIsToldOfItsGap(t *testing.T) {
 }
 
 func TestReconnects(t *testing.T) {
-	s, err := Embedded(Options{Listen: "127.0.0.1:0"})
+	s, err := embedded.Start(embedded.Options{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -262,7 +265,7 @@ func TestReconnects(t *testing.T) {
 	b.OnReconnect(func() { up <- struct{}{} })
 	b.OnGap(func(err error) { gap <- err })
 	got := make(chan string, 8)
-	subscribe(t, b, "andon.order", func(m Msg) { got <- string(m.Data) })
+	subscribe(t, b, "andon.order", func(m bus.Msg) { got <- string(m.Data) })
 
 	s.Close()
 	wait(t, gap)
@@ -273,7 +276,7 @@ func TestReconnects(t *testing.T) {
 		t.Fatal("published without a connection")
 	}
 
-	s, err = Embedded(Options{Listen: addr})
+	s, err = embedded.Start(embedded.Options{Listen: addr})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -300,7 +303,7 @@ func TestDialBeforeTheServerIsThere(t *testing.T) {
 	}
 	addr := l.Addr().String()
 	l.Close()
-	b, err := Dial("nats://"+addr, "gw", "")
+	b, err := bus.Dial("nats://"+addr, "gw", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -308,12 +311,12 @@ func TestDialBeforeTheServerIsThere(t *testing.T) {
 	up := make(chan struct{}, 8)
 	b.OnReconnect(func() { up <- struct{}{} })
 	got := make(chan string, 8)
-	stop, err := b.Subscribe("andon.order", func(m Msg) { got <- string(m.Data) })
+	stop, err := b.Subscribe("andon.order", func(m bus.Msg) { got <- string(m.Data) })
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stop()
-	s, err := Embedded(Options{Listen: addr})
+	s, err := embedded.Start(embedded.Options{Listen: addr})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -330,43 +333,13 @@ func TestDialBeforeTheServerIsThere(t *testing.T) {
 	}
 }
 
-func TestEmbeddedRefuses(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	for _, o := range []Options{
-		{Listen: l.Addr().String()}, // port in use
-		{Listen: "nonsense"},
-		{Listen: "0.0.0.0:0"}, // no token
-		{Listen: "127.0.0.1:http"},
-	} {
-		if s, err := Embedded(o); err == nil {
-			s.Close()
-			t.Errorf("%+v was taken", o)
-		}
-	}
-}
-
-func TestInProcessOpensNoPort(t *testing.T) {
-	s, err := Embedded(Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
-	if s.Addr() != "" || s.URL() != "" || s.ns.Addr() != nil {
-		t.Fatalf("it listens on %v", s.ns.Addr())
-	}
-}
-
 func TestWrongTokenIsKeptOut(t *testing.T) {
-	s, err := Embedded(Options{Listen: "127.0.0.1:0", Token: "right"})
+	s, err := embedded.Start(embedded.Options{Listen: "127.0.0.1:0", Token: "right"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	b, err := Dial(s.URL(), "stranger", "wrong")
+	b, err := bus.Dial(s.URL(), "stranger", "wrong")
 	if err == nil {
 		defer b.Close()
 		c, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -387,7 +360,7 @@ func TestThePortIsOpenedLater(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := Embedded(Options{Listen: l.Addr().String(), Token: "s3cret", Later: true})
+	s, err := embedded.Start(embedded.Options{Listen: l.Addr().String(), Token: "s3cret", Later: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -398,7 +371,7 @@ func TestThePortIsOpenedLater(t *testing.T) {
 	}
 	t.Cleanup(inside.Close)
 	heard := make(chan string, 1)
-	if _, err := inside.Subscribe("news", func(m Msg) { heard <- string(m.Data) }); err != nil {
+	if _, err := inside.Subscribe("news", func(m bus.Msg) { heard <- string(m.Data) }); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Listen(); err == nil || s.Addr() != "" || s.URL() != "" {

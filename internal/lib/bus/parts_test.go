@@ -1,4 +1,4 @@
-package bus
+package bus_test
 
 import (
 	"bytes"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
+
+	"andon/internal/lib/bus"
 )
 
 // outside starts a separate NATS server with its default configuration.
@@ -34,13 +36,13 @@ func TestLargeAnswersThroughAServerWithItsDefaults(t *testing.T) {
 	a := dial(t, url, "a", "")
 	large := func(i int) []byte { return bytes.Repeat(fmt.Append(nil, i), 3<<20+i) }
 	for i := range 3 {
-		subscribe(t, dial(t, url, "b", ""), "andon.all", func(m Msg) {
+		subscribe(t, dial(t, url, "b", ""), "andon.all", func(m bus.Msg) {
 			if err := m.Respond(large(i)); err != nil {
 				t.Errorf("respond: %v", err)
 			}
 		})
 	}
-	subscribe(t, dial(t, url, "c", ""), "andon.sync", func(m Msg) { m.Respond(append(large(7), m.Data...)) })
+	subscribe(t, dial(t, url, "c", ""), "andon.sync", func(m bus.Msg) { m.Respond(append(large(7), m.Data...)) })
 	for range 2 {
 		got, err := a.Request(ctx(t), "andon.sync", []byte("x"))
 		if err != nil || !bytes.Equal(got, append(large(7), 'x')) {
@@ -64,7 +66,7 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 	url := outside(t)
 	b := dial(t, url, "b", "")
 	said := make(chan error, 4)
-	subscribe(t, b, "andon.sync", func(m Msg) { said <- m.Respond(make([]byte, len(m.Data)*1000)) })
+	subscribe(t, b, "andon.sync", func(m bus.Msg) { said <- m.Respond(make([]byte, len(m.Data)*1000)) })
 	old, err := nats.Connect(url)
 	if err != nil {
 		t.Fatal(err)
@@ -76,31 +78,11 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 	if _, err := old.Request("andon.sync", make([]byte, 2000), 50*time.Millisecond); err == nil {
 		t.Fatal("a part was taken for an answer")
 	}
-	var large *TooLarge
+	var large *bus.TooLarge
 	if err := wait(t, said); !errors.As(err, &large) || !strings.Contains(err.Error(), "needs an upgrade") || !strings.Contains(err.Error(), "max_payload") {
 		t.Errorf("%v", err)
 	}
 	if err := b.Publish("andon.order", make([]byte, 1<<20+1)); !errors.As(err, &large) {
 		t.Errorf("published: %v", err)
-	}
-}
-
-func TestPartsThatDoNotFitTogether(t *testing.T) {
-	part := func(head, data string) *nats.Msg {
-		return &nats.Msg{Data: []byte(data), Header: nats.Header{inParts: {head}}}
-	}
-	p := parts{}
-	for _, c := range []struct{ from, head, data, want string }{
-		{"a", "x 1 2", "one", ""}, {"b", "x 1 2", "other", ""}, {"a", "x 2 2", "two", "onetwo"}, {"b", "x 2 2", "!", "other!"},
-		{"a", "x 2 2", "late", ""}, {"a", "y 1 3", "1", ""}, {"a", "y 3 3", "3", ""}, {"a", "y 2 3", "2", ""}, // one part was lost
-		{"a", "z 1 2", "1", ""}, {"a", "z 2 9", "2", ""}, {"a", "nonsense", "x", ""}, {"a", "w 0 2", "x", ""}, {"a", "w 1 1", "x", ""}, {"a", "w -1 -1", "x", ""},
-	} {
-		got, whole := p.add(c.from, part(c.head, c.data))
-		if string(got) != c.want && whole || whole != (c.want != "") {
-			t.Errorf("%s %q: %q %v", c.from, c.head, got, whole)
-		}
-	}
-	if len(p) != 0 {
-		t.Errorf("%d answers are still waited for", len(p))
 	}
 }

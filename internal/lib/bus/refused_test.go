@@ -1,10 +1,12 @@
-package bus
+package bus_test
 
 import (
 	"errors"
 	"strings"
 	"testing"
 	"time"
+
+	"andon/internal/lib/bus"
 )
 
 // TestARefusedMessageIsNoGap: a gateway asks for the whole state after each gap, and the server of an
@@ -22,7 +24,7 @@ func TestARefusedMessageIsNoGap(t *testing.T) {
 	if err := b.Flush(t.Context()); err != nil { // its answer comes after the refusal
 		t.Fatal(err)
 	}
-	if _, err := b.Subscribe("x.secret", func(Msg) {}); err != nil {
+	if _, err := b.Subscribe("x.secret", func(bus.Msg) {}); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-gaps; !strings.Contains(err.Error(), "x.secret") {
@@ -37,7 +39,7 @@ func TestARefusedClientKnowsIt(t *testing.T) {
 	b := g.own(name)
 	for end := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
 		err := b.Publish("x.beat", nil)
-		if errors.Is(err, ErrRefused) {
+		if errors.Is(err, bus.ErrRefused) {
 			return
 		}
 		if time.Now().After(end) {

@@ -1,4 +1,4 @@
-package bus
+package bus_test
 
 import (
 	"context"
@@ -6,11 +6,14 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 )
 
 func TestAppendServers(t *testing.T) {
 	t.Parallel()
-	got := AppendServers("tls://secret@a:1, tls://b:1", []string{"nats://b:1", "nats://c:1", "tls://c:1", "", "%"})
+	got := bus.AppendServers("tls://secret@a:1, tls://b:1", []string{"nats://b:1", "nats://c:1", "tls://c:1", "", "%"})
 	if got != "tls://secret@a:1, tls://b:1,tls://secret@c:1" {
 		t.Error(got)
 	}
@@ -19,8 +22,8 @@ func TestAppendServers(t *testing.T) {
 func TestClientFollowsTheLeader(t *testing.T) {
 	t.Parallel()
 	asked := make(chan bool, 1)
-	start := func(standby bool) *Server {
-		s, err := Embedded(Options{Listen: "127.0.0.1:0", Standby: standby})
+	start := func(standby bool) *embedded.Server {
+		s, err := embedded.Start(embedded.Options{Listen: "127.0.0.1:0", Standby: standby})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -30,8 +33,8 @@ func TestClientFollowsTheLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(inner.Close)
-		subscribe(t, inner, "who", func(m Msg) { m.Respond([]byte(s.URL())) })
-		subscribe(t, inner, "unanswered", func(Msg) { asked <- true })
+		subscribe(t, inner, "who", func(m bus.Msg) { m.Respond([]byte(s.URL())) })
+		subscribe(t, inner, "unanswered", func(bus.Msg) { asked <- true })
 		return s
 	}
 	leader, standby := start(false), start(true)
@@ -41,7 +44,7 @@ func TestClientFollowsTheLeader(t *testing.T) {
 	}
 	defer frozen.Close()
 	b := dial(t, leader.URL(), "gateway", "")
-	if err := b.SetServers(AppendServers(leader.URL(), []string{"nats://" + frozen.Addr().String(), standby.URL()})); err != nil {
+	if err := b.SetServers(bus.AppendServers(leader.URL(), []string{"nats://" + frozen.Addr().String(), standby.URL()})); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {

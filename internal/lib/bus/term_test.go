@@ -1,15 +1,17 @@
-package bus
+package bus_test
 
 import (
 	"errors"
 	"testing"
+
+	"andon/internal/lib/bus"
 )
 
 func TestPublishInTerm(t *testing.T) {
 	each(t, func(t *testing.T, w world) {
 		leader, gateway := w.connect(t, "control"), w.connect(t, "gateway")
-		got := make(chan Msg, 1)
-		subscribe(t, gateway, "orders", func(m Msg) { got <- m })
+		got := make(chan bus.Msg, 1)
+		subscribe(t, gateway, "orders", func(m bus.Msg) { got <- m })
 		for _, term := range []uint64{7, 0} {
 			if err := leader.PublishInTerm("orders", term, []byte("order")); err != nil {
 				t.Fatal(err)
@@ -23,8 +25,8 @@ func TestPublishInTerm(t *testing.T) {
 
 func TestDecline(t *testing.T) {
 	each(t, func(t *testing.T, w world) {
-		subscribe(t, w.connect(t, "control"), "beat", Msg.Decline)
-		if _, err := w.connect(t, "gateway").Request(ctx(t), "beat", []byte("hello")); !errors.Is(err, ErrNoResponders) {
+		subscribe(t, w.connect(t, "control"), "beat", bus.Msg.Decline)
+		if _, err := w.connect(t, "gateway").Request(ctx(t), "beat", []byte("hello")); !errors.Is(err, bus.ErrNoResponders) {
 			t.Error(err)
 		}
 	})

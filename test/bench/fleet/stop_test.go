@@ -24,6 +24,7 @@ import (
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/slicesx"
 	"andon/ledger"
@@ -92,9 +93,9 @@ func openGateway(b *testing.B, name string, conn follow.Bus, trust order.Trust) 
 // to the bus each.
 func startFleet(b *testing.B, size int) *client.Client {
 	const token = "the token of all gateways"
-	var shared bus.Permissions
+	var shared embedded.Permissions
 	shared.Publish, shared.Subscribe, shared.Deaf = order.SharedSubjects()
-	server := must(bus.Embedded(bus.Options{Listen: "127.0.0.1:0", Token: token, Shared: &shared}))
+	server := must(embedded.Start(embedded.Options{Listen: "127.0.0.1:0", Token: token, Shared: &shared}))
 	b.Cleanup(server.Close)
 	secret, public, err := ledger.NewSigner("example.com/andon")
 	log := must(ledger.OpenSQLite(filepath.Join(b.TempDir(), "ledger.db"), must(note.NewSigner(must(secret, err)))))

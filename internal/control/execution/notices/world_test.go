@@ -27,6 +27,7 @@ import (
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
@@ -54,7 +55,7 @@ type world struct {
 	version int          // of the plan
 	hooks   *httptest.Server
 
-	bus         *bus.Server
+	bus         *embedded.Server
 	observes    atomic.Bool // the gateway reports observe mode
 	stopGateway func()
 
@@ -105,7 +106,7 @@ func newWorld(t *testing.T) *world {
 		Now: func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }}
 	w.cfg.Signer, err = order.GenerateSigner()
 	must(t, err)
-	w.bus, err = bus.Embedded(bus.Options{})
+	w.bus, err = embedded.Start(embedded.Options{})
 	must(t, err)
 	t.Cleanup(w.bus.Close)
 	w.start()

@@ -33,6 +33,7 @@ import (
 	"andon/internal/gateway"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
@@ -50,7 +51,7 @@ func must[T any](v T, err error) T {
 type installation struct {
 	t        testing.TB
 	signer   order.Signer
-	server   *bus.Server
+	server   *embedded.Server
 	log      ledger.Log
 	api      *client.Client
 	provider string
@@ -69,7 +70,7 @@ var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 func install(t testing.TB, probes controlconfig.Probes) *installation {
 	provider := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the provider got %s", r.URL) }))
 	t.Cleanup(provider.Close)
-	in := &installation{t: t, signer: must(order.GenerateSigner()), server: must(bus.Embedded(bus.Options{})), provider: provider.URL,
+	in := &installation{t: t, signer: must(order.GenerateSigner()), server: must(embedded.Start(embedded.Options{})), provider: provider.URL,
 		keys: map[string]string{}, connections: map[string]*bus.Bus{}}
 	t.Cleanup(in.server.Close)
 	secret, public, err := ledger.NewSigner("example.com/andon")

@@ -1,4 +1,4 @@
-package bus
+package embedded
 
 import "github.com/nats-io/nats-server/v2/server"
 

@@ -1,4 +1,4 @@
-package bus
+package bus_test
 
 import (
 	"context"
@@ -15,6 +15,9 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"andon/internal/lib/bus"
+	"andon/internal/lib/bus/embedded"
 )
 
 // authority issues certificates for tests of authentication.
@@ -67,8 +70,8 @@ func (a *authority) pool() *x509.CertPool {
 type guarded struct {
 	*testing.T
 	ca      *authority
-	server  *Server
-	control *Bus
+	server  *embedded.Server
+	control *bus.Bus
 	shut    atomic.Pointer[string] // a name that is refused
 }
 
@@ -76,16 +79,16 @@ func newGuarded(t *testing.T, optional bool) *guarded {
 	g := &guarded{T: t, ca: newAuthority(t)}
 	cert := g.ca.issue(t, "bus", time.Now().Add(time.Hour))
 	var err error
-	g.server, err = Embedded(Options{
+	g.server, err = embedded.Start(embedded.Options{
 		Listen: "127.0.0.1:0", Token: "shared", Optional: optional,
 		TLS:    &tls.Config{Certificates: []tls.Certificate{cert}, ClientCAs: g.ca.pool(), ClientAuth: tls.VerifyClientCertIfGiven, MinVersion: tls.VersionTLS13},
-		Shared: &Permissions{Publish: []string{"x.beat", "_INBOX.>"}, Subscribe: []string{"x.order", "x.ask", "_INBOX.*.*"}, Deaf: []string{"_INBOX.control.>", "_INBOX.*.*.>"}},
-		Own: func(c *x509.Certificate) (string, Permissions, error) {
+		Shared: &embedded.Permissions{Publish: []string{"x.beat", "_INBOX.>"}, Subscribe: []string{"x.order", "x.ask", "_INBOX.*.*"}, Deaf: []string{"_INBOX.control.>", "_INBOX.*.*.>"}},
+		Own: func(c *x509.Certificate) (string, embedded.Permissions, error) {
 			name := c.Subject.CommonName
 			if s := g.shut.Load(); s != nil && *s == name {
-				return "", Permissions{}, errors.New("revoked")
+				return "", embedded.Permissions{}, errors.New("revoked")
 			}
-			return name, Permissions{Publish: []string{"x.beat." + name, "_INBOX.control.*." + name}, Subscribe: []string{"x.order", "x.ask", "_INBOX." + name + ".>"}}, nil
+			return name, embedded.Permissions{Publish: []string{"x.beat." + name, "_INBOX.control.*." + name}, Subscribe: []string{"x.order", "x.ask", "_INBOX." + name + ".>"}}, nil
 		},
 	})
 	if err != nil {
@@ -103,9 +106,9 @@ func (g *guarded) config(cert ...tls.Certificate) *tls.Config {
 	return &tls.Config{RootCAs: g.ca.pool(), ServerName: "bus", Certificates: cert}
 }
 
-func (g *guarded) own(name string) *Bus {
+func (g *guarded) own(name string) *bus.Bus {
 	g.Helper()
-	b, err := DialAs(g.server.URL(), "gateway "+name, name, g.config(g.ca.issue(g.T, name, time.Now().Add(time.Hour))))
+	b, err := bus.DialAs(g.server.URL(), "gateway "+name, name, g.config(g.ca.issue(g.T, name, time.Now().Add(time.Hour))))
 	if err != nil {
 		g.Fatal(err)
 	}
@@ -117,7 +120,7 @@ func (g *guarded) own(name string) *Bus {
 const patience = 30 * time.Second
 
 // connected waits for the connection. It returns false if there is none in time.
-func connected(b *Bus, within time.Duration) bool {
+func connected(b *bus.Bus, within time.Duration) bool {
 	for end := time.Now().Add(within); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		if b.Connected() {
 			return true
@@ -127,7 +130,7 @@ func connected(b *Bus, within time.Duration) bool {
 }
 
 // cutOff waits until the connection is closed, which can be later than the call of OnGap.
-func cutOff(t *testing.T, b *Bus) {
+func cutOff(t *testing.T, b *bus.Bus) {
 	t.Helper()
 	for end := time.Now().Add(2 * patience); b.Connected(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -140,7 +143,7 @@ func TestOwnNames(t *testing.T) {
 	g := newGuarded(t, false)
 	heard := make(chan string, 64)
 	for _, s := range []string{"x.beat", "x.beat.*", "x.order", "x.order.*"} {
-		subscribe(t, g.control, s, func(m Msg) { heard <- m.Subject + " " + string(m.Data) })
+		subscribe(t, g.control, s, func(m bus.Msg) { heard <- m.Subject + " " + string(m.Data) })
 	}
 	a, b := g.own("a"), g.own("b")
 	if !connected(a, patience) || !connected(b, patience) {
@@ -157,15 +160,15 @@ func TestOwnNames(t *testing.T) {
 	// client.
 	sneak := func(subject string) {
 		t.Helper()
-		if err := a.nc.Publish(subject, []byte("forged")); err != nil {
+		if err := a.Conn().Publish(subject, []byte("forged")); err != nil {
 			t.Fatal(err)
 		}
-		if err := a.nc.Flush(); err != nil {
+		if err := a.Conn().Flush(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	answered := make(chan string, 8)
-	subscribe(t, b, "x.order", func(m Msg) { answered <- string(m.Data) })
+	subscribe(t, b, "x.order", func(m bus.Msg) { answered <- string(m.Data) })
 	for _, s := range []string{"x.beat.b", "x.beat", "x.order", "x.order.a", "x.order.b", "_INBOX.b.1", "_INBOX.control.1", "_INBOX.control.1.b"} {
 		sneak(s)
 	}
@@ -180,12 +183,12 @@ func TestOwnNames(t *testing.T) {
 	}
 	// Nor may a client subscribe to messages for others.
 	for _, s := range []string{"x.beat.b", ">", "_INBOX.b.>", "_INBOX.>"} {
-		sub, err := a.nc.SubscribeSync(s)
+		sub, err := a.Conn().SubscribeSync(s)
 		if err != nil {
 			t.Fatal(err)
 		}
-		a.nc.Flush()
-		g.control.nc.Publish("_INBOX.b.1", []byte("secret"))
+		a.Conn().Flush()
+		g.control.Conn().Publish("_INBOX.b.1", []byte("secret"))
 		b.Publish("x.beat", []byte("private"))
 		wait(t, heard)
 		if m, err := sub.NextMsg(50 * time.Millisecond); err == nil {
@@ -201,7 +204,7 @@ func TestAnswersCarryTheNameOfWhoAnswers(t *testing.T) {
 		if !connected(b, patience) {
 			t.Fatal("not let in")
 		}
-		subscribe(t, b, "x.ask", func(m Msg) { m.Respond([]byte("from " + name)) })
+		subscribe(t, b, "x.ask", func(m bus.Msg) { m.Respond([]byte("from " + name)) })
 	}
 	got, err := g.control.Gather(ctx(t), "x.ask", nil, 2)
 	if err != nil || len(got) != 2 {
@@ -213,7 +216,7 @@ func TestAnswersCarryTheNameOfWhoAnswers(t *testing.T) {
 		}
 	}
 	// Its own requests are answered.
-	subscribe(t, g.control, "x.beat.*", func(m Msg) { m.Respond([]byte("lease")) })
+	subscribe(t, g.control, "x.beat.*", func(m bus.Msg) { m.Respond([]byte("lease")) })
 	b := g.own("c")
 	if !connected(b, patience) {
 		t.Fatal("not let in")
@@ -230,7 +233,7 @@ func TestWhoIsKeptOut(t *testing.T) {
 		"another authority": stranger.issue(t, "a", time.Now().Add(time.Hour)),
 		"expired":           g.ca.issue(t, "a", time.Now().Add(-time.Minute)),
 	} {
-		b, err := DialAs(g.server.URL(), name, "a", g.config(cert))
+		b, err := bus.DialAs(g.server.URL(), name, "a", g.config(cert))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -239,12 +242,12 @@ func TestWhoIsKeptOut(t *testing.T) {
 		}
 		b.Close()
 	}
-	for name, dial := range map[string]func() (*Bus, error){
-		"neither":     func() (*Bus, error) { return DialTLS(g.server.URL(), "x", "", g.config()) },
-		"wrong token": func() (*Bus, error) { return DialTLS(g.server.URL(), "x", "other", g.config()) },
-		"plaintext":   func() (*Bus, error) { return Dial("nats://"+g.server.Addr(), "x", "shared") },
-		"a server of another name": func() (*Bus, error) {
-			return DialTLS(g.server.URL(), "x", "shared", &tls.Config{RootCAs: g.ca.pool(), ServerName: "else"})
+	for name, dial := range map[string]func() (*bus.Bus, error){
+		"neither":     func() (*bus.Bus, error) { return bus.DialTLS(g.server.URL(), "x", "", g.config()) },
+		"wrong token": func() (*bus.Bus, error) { return bus.DialTLS(g.server.URL(), "x", "other", g.config()) },
+		"plaintext":   func() (*bus.Bus, error) { return bus.Dial("nats://"+g.server.Addr(), "x", "shared") },
+		"a server of another name": func() (*bus.Bus, error) {
+			return bus.DialTLS(g.server.URL(), "x", "shared", &tls.Config{RootCAs: g.ca.pool(), ServerName: "else"})
 		},
 	} {
 		b, err := dial()
@@ -256,7 +259,7 @@ func TestWhoIsKeptOut(t *testing.T) {
 		}
 		b.Close()
 	}
-	b, err := DialTLS(g.server.URL(), "x", "shared", g.config())
+	b, err := bus.DialTLS(g.server.URL(), "x", "shared", g.config())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,12 +280,12 @@ func TestOptionalTLS(t *testing.T) {
 	if a := g.own("a"); !connected(a, patience) {
 		t.Fatal("TLS is not let in")
 	}
-	plain, err := Embedded(Options{Listen: "127.0.0.1:0", Token: "shared"})
+	plain, err := embedded.Start(embedded.Options{Listen: "127.0.0.1:0", Token: "shared"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer plain.Close()
-	if c, err := DialTLS(plain.URL(), "x", "shared", g.config()); err == nil {
+	if c, err := bus.DialTLS(plain.URL(), "x", "shared", g.config()); err == nil {
 		if connected(c, 700*time.Millisecond) {
 			t.Error("a server without TLS was taken for one with it")
 		}
@@ -297,7 +300,7 @@ func TestDisconnect(t *testing.T) {
 		t.Fatal("not let in")
 	}
 	got := make(chan string, 8)
-	subscribe(t, a, "x.order", func(m Msg) { got <- string(m.Data) })
+	subscribe(t, a, "x.order", func(m bus.Msg) { got <- string(m.Data) })
 	gone, stays := make(chan struct{}, 1), make(chan error, 8)
 	a.OnGap(func(error) {
 		select {
@@ -328,10 +331,10 @@ func TestDisconnect(t *testing.T) {
 // A connection ends when its certificate expires.
 func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 	g := newGuarded(t, false)
-	var b *Bus
+	var b *bus.Bus
 	for life := 3 * time.Second; ; life *= 2 { // a slow machine may need longer than that to connect
 		var err error
-		if b, err = DialAs(g.server.URL(), "a", "a", g.config(g.ca.issue(t, "a", time.Now().Add(life)))); err != nil {
+		if b, err = bus.DialAs(g.server.URL(), "a", "a", g.config(g.ca.issue(t, "a", time.Now().Add(life)))); err != nil {
 			t.Fatal(err)
 		}
 		defer b.Close()
@@ -352,9 +355,9 @@ func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 func TestNobodySlipsInWhileANameIsShutOut(t *testing.T) {
 	g := newGuarded(t, false)
 	cert := g.ca.issue(t, "a", time.Now().Add(time.Hour))
-	all := make([]*Bus, 24)
+	all := make([]*bus.Bus, 24)
 	for i := range all {
-		b, err := DialAs(g.server.URL(), "a", "a", g.config(cert))
+		b, err := bus.DialAs(g.server.URL(), "a", "a", g.config(cert))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -375,7 +378,7 @@ func TestNobodySlipsInWhileANameIsShutOut(t *testing.T) {
 				n++
 			}
 		}
-		if z := g.server.door.of(g.server.ns, "a"); n == 0 && len(z) == 0 {
+		if z := g.server.FindConnections("a"); n == 0 && len(z) == 0 {
 			return
 		}
 		if end.Err() != nil {
@@ -391,30 +394,30 @@ func TestAnswersGoToInboxesAlone(t *testing.T) {
 	g := newGuarded(t, false)
 	failed := make(chan error, 8)
 	for _, s := range []string{"x.beat", "x.beat.*"} {
-		subscribe(t, g.control, s, func(m Msg) { failed <- m.Respond([]byte("lease")) })
+		subscribe(t, g.control, s, func(m bus.Msg) { failed <- m.Respond([]byte("lease")) })
 	}
 	heard := make(chan string, 8)
 	a, b := g.own("a"), g.own("b")
-	shared, err := DialTLS(g.server.URL(), "old", "shared", g.config())
+	shared, err := bus.DialTLS(g.server.URL(), "old", "shared", g.config())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(shared.Close)
-	for _, c := range []*Bus{a, b, shared} {
+	for _, c := range []*bus.Bus{a, b, shared} {
 		if !connected(c, patience) {
 			t.Fatal("not let in")
 		}
-		subscribe(t, c, "x.order", func(m Msg) { heard <- string(m.Data) })
+		subscribe(t, c, "x.order", func(m bus.Msg) { heard <- string(m.Data) })
 		if err := c.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	subscribe(t, b, "_INBOX.b.x", func(m Msg) { heard <- string(m.Data) })
+	subscribe(t, b, "_INBOX.b.x", func(m bus.Msg) { heard <- string(m.Data) })
 	if err := b.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		from    *Bus
+		from    *bus.Bus
 		subject string
 		reply   string
 		good    bool
@@ -422,7 +425,7 @@ func TestAnswersGoToInboxesAlone(t *testing.T) {
 		{a, "x.beat.a", "x.order", false}, {a, "x.beat.a", "_INBOX.b.x", false}, {a, "x.beat.a", "_INBOX.ab.x", false}, {a, "x.beat.a", "_INBOX.a.x", true},
 		{shared, "x.beat", "x.order", false}, {shared, "x.beat", "_INBOX.q.r", true},
 	} {
-		if err := c.from.nc.PublishRequest(c.subject, c.reply, []byte("b")); err != nil {
+		if err := c.from.Conn().PublishRequest(c.subject, c.reply, []byte("b")); err != nil {
 			t.Fatal(err)
 		}
 		if err := <-failed; (err == nil) != c.good {
@@ -447,7 +450,7 @@ func TestNobodyCrowdsOutOthers(t *testing.T) {
 		if !connected(b, patience) {
 			t.Fatal("not let in")
 		}
-		subscribe(t, b, "x.ask", func(m Msg) {
+		subscribe(t, b, "x.ask", func(m bus.Msg) {
 			if name == "b" {
 				time.Sleep(100 * time.Millisecond)
 			}
@@ -471,7 +474,7 @@ func TestNobodyCrowdsOutOthers(t *testing.T) {
 // such clients.
 func TestTheSharedTokenHearsNoAnswers(t *testing.T) {
 	g := newGuarded(t, false)
-	shared, err := DialTLS(g.server.URL(), "old", "shared", g.config())
+	shared, err := bus.DialTLS(g.server.URL(), "old", "shared", g.config())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -482,7 +485,7 @@ func TestTheSharedTokenHearsNoAnswers(t *testing.T) {
 	}
 	var stolen atomic.Int32
 	for _, s := range []string{"_INBOX.>", "_INBOX.*.*", "_INBOX.*.*.*", "_INBOX.control.*", "_INBOX.b.>"} {
-		if _, err := shared.nc.Subscribe(s, func(m *nats.Msg) {
+		if _, err := shared.Conn().Subscribe(s, func(m *nats.Msg) {
 			if string(m.Data) != "yours" {
 				t.Errorf("%s brought %s", s, m.Subject)
 				stolen.Add(1)
@@ -491,10 +494,10 @@ func TestTheSharedTokenHearsNoAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	subscribe(t, b, "x.ask", func(m Msg) { m.Respond([]byte("secret")) })
-	subscribe(t, g.control, "x.beat", func(m Msg) { m.Respond([]byte("yours")) })
-	subscribe(t, g.control, "x.beat.*", func(m Msg) { m.Respond([]byte("secret")) })
-	for _, c := range []*Bus{b, shared, g.control} {
+	subscribe(t, b, "x.ask", func(m bus.Msg) { m.Respond([]byte("secret")) })
+	subscribe(t, g.control, "x.beat", func(m bus.Msg) { m.Respond([]byte("yours")) })
+	subscribe(t, g.control, "x.beat.*", func(m bus.Msg) { m.Respond([]byte("secret")) })
+	for _, c := range []*bus.Bus{b, shared, g.control} {
 		if err := c.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,6 @@
-package bus
+// Package embedded runs the NATS server of the message bus inside this process, and authenticates its clients.
+// It is separate from package bus so that programs and tests that only connect to a server need not link one.
+package embedded
 
 import (
 	"crypto/tls"
@@ -12,8 +14,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
-	"github.com/nats-io/nats.go"
 
+	"andon/internal/lib/bus"
 	"andon/internal/lib/netproxy"
 )
 
@@ -57,15 +59,15 @@ type Server struct {
 // tlsTimeout limits a TLS handshake.
 const tlsTimeout = 5 * time.Second
 
-// Embedded starts a server. It returns an error if it cannot listen on the address, unless
+// Start starts a server. It returns an error if it cannot listen on the address, unless
 // Options.Later is set.
-func Embedded(o Options) (*Server, error) {
+func Start(o Options) (*Server, error) {
 	so := &server.Options{
 		ServerName:    "andon",
 		NoSigs:        true, // the program handles signals itself
 		NoLog:         true,
-		MaxPayload:    MaxPayload,
-		MaxPending:    4 * MaxPayload, // unsent data for one client, before it is disconnected as too slow
+		MaxPayload:    bus.MaxPayload,
+		MaxPending:    4 * bus.MaxPayload, // unsent data for one client, before it is disconnected as too slow
 		WriteDeadline: 10 * time.Second,
 		DontListen:    o.Listen == "" || o.Later,
 		// These are not used, and each would open a file or a port.
@@ -164,7 +166,7 @@ func (s *Server) Addr() string {
 	return ""
 }
 
-// URL returns Addr in the form that Dial needs; "" if the server is in-process only.
+// URL returns Addr in the form that bus.Dial needs; "" if the server is in-process only.
 func (s *Server) URL() string {
 	addr := s.Addr()
 	switch {
@@ -177,19 +179,31 @@ func (s *Server) URL() string {
 }
 
 // Connect returns a connection inside this process, without a socket and with all permissions.
-func (s *Server) Connect(name string) (*Bus, error) {
-	return connect("", name, "", s.door.inner, nats.InProcessServer(s.ns), nats.RetryOnFailedConnect(false), nats.CustomInboxPrefix("_INBOX.control"))
+func (s *Server) Connect(name string) (*bus.Bus, error) {
+	return bus.ConnectInProcess(s.OpenPipe, name, "", s.door.inner)
 }
 
-// ConnectAs is [Server.Connect] with a name, as in [DialAs].
-func (s *Server) ConnectAs(name, as string) (*Bus, error) {
-	return connect("", name, as, s.door.inner, nats.InProcessServer(s.ns), nats.RetryOnFailedConnect(false), nats.CustomInboxPrefix("_INBOX."+as))
+// ConnectAs is [Server.Connect] with a name, as in [bus.DialAs].
+func (s *Server) ConnectAs(name, as string) (*bus.Bus, error) {
+	return bus.ConnectInProcess(s.OpenPipe, name, as, s.door.inner)
 }
+
+// OpenPipe returns a raw connection to the server, for [Server.ConnectThrough] in this process or another.
+func (s *Server) OpenPipe() (net.Conn, error) { return s.ns.InProcessConn() }
+
+// ConnectThrough is [Server.ConnectAs] to whichever server dial reaches, each time that it reconnects. That server
+// needs the same Options.NodeToken. Like [bus.Dial], it returns whether or not it is connected.
+func (s *Server) ConnectThrough(dial func() (net.Conn, error), name, as string) (*bus.Bus, error) {
+	return bus.DialPipe(dial, name, as, s.door.inner)
+}
+
+// FindConnections returns the IDs of the connections that authenticated with a certificate under this name.
+func (s *Server) FindConnections(name string) []uint64 { return s.door.of(s.ns, name) }
 
 // Disconnect closes all connections that authenticated with a certificate under this name.
 // Options.Own is called again when they reconnect.
 func (s *Server) Disconnect(name string) {
-	for _, id := range s.door.of(s.ns, name) {
+	for _, id := range s.FindConnections(name) {
 		s.ns.DisconnectClientByID(id) // an error means that it is already closed
 	}
 }

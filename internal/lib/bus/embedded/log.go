@@ -1,4 +1,4 @@
-package bus
+package embedded
 
 import (
 	"fmt"
@@ -6,7 +6,7 @@ import (
 )
 
 // firstFatal is the logger of the embedded server. It writes nothing, and keeps the first
-// error for the error message of Embedded and Listen.
+// error for the error message of Start and Listen.
 type firstFatal struct {
 	mu  sync.Mutex
 	err error
