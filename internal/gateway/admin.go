@@ -3,6 +3,7 @@ package gateway
 import (
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
@@ -16,4 +17,15 @@ func (g *Gateway) adminHandler() http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(g.metrics.registry, promhttp.HandlerOpts{}))
 	mux.Handle("POST /emergency", g.newEmergencyHandler())
 	return mux
+}
+
+// serveReadiness answers GET /readyz, on both listeners.
+func (g *Gateway) serveReadiness(w http.ResponseWriter, r *http.Request) {
+	if ok, why := g.Ready(); !ok {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		io.WriteString(w, why+"\n")
+		return
+	}
+	g.readiness.NoteCheck(r.UserAgent(), time.Now())
+	io.WriteString(w, "ok\n")
 }

@@ -144,3 +144,12 @@ func (se *sessionStage) callerHash(c *call) uint64 {
 	h.WriteString(correction.FoldUser(first(c.req.Users)))
 	return h.Sum64()
 }
+
+// beforeFailover returns a call with the model that it had before its first failover, or the call itself if it had
+// none. Sessions are named by their model or provider, and a failover must not begin a new one.
+func (x *exchange) beforeFailover(c *call) *call {
+	if x.place.failed == nil {
+		return c
+	}
+	return &call{req: c.req, model: x.place.failed}
+}

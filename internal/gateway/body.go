@@ -1,20 +1,39 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/sysprompt"
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
-	"andon/internal/wire/wires"
 )
+
+// receive reads the request and finds the model that it asks for. unserved is the result of findRoute.
+func (x *exchange) receive(c *call, unserved *wire.Problem) (*catalog.Model, *wire.Problem) {
+	if p := cmp.Or(x.read(), unserved); p != nil {
+		return nil, p
+	}
+	x.received = time.Since(c.began)
+	if p := x.understand(); p != nil {
+		return nil, p
+	}
+	if x.env.Runs {
+		x.rt.Op = wire.OpRun
+		c.route = x.rt
+	}
+	return x.asked(c)
+}
 
 // read reads the whole body into x.body, decompressed.
 func (x *exchange) read() *wire.Problem {
@@ -142,65 +161,37 @@ func (x *exchange) understand() *wire.Problem {
 	return nil
 }
 
-// accountAdvice ends the refusal of a request that needs the setting account: pass.
-const accountAdvice = "The gateway's operator can allow the request by setting `account: pass` on the upstream. If that upstream " +
-	"has a key, all callers then share the provider's account, and can read and delete each other's stored data."
+// chooseVendor sets the vendor whose reader gets the body. The model's entry decides, because the path may hold an
+// alias, and a caller must not be able to choose how its body is read.
+func (x *exchange) chooseVendor() {
+	if m := x.findModel(x.rt.Model); m != nil {
+		bedrock.SetVendor(&x.rt, m.UpstreamModel, m.SameAs)
+		x.call.route = x.rt
+	}
+}
 
-// asked returns the model that the request asks for. It puts all others that the provider may
-// use into c.others. A route that names no model goes to the provider's account; if it runs a
-// model all the same, that may be any model served there.
-func (x *exchange) asked(c *call) (*catalog.Model, *wire.Problem) {
-	w := x.wr.Name()
-	if p := x.around(); p != nil {
-		return nil, p
+// isCurlForOllama reports whether a request has the content type that curl sends by default. Ollama reads such a body
+// as JSON, and all examples in its manual rely on that. A form in a web page sends the same type, but with an Origin.
+func (x *exchange) isCurlForOllama(contentTypes []string) bool {
+	return x.rt.Servers == wire.OnOllama && x.r.Header["Origin"] == nil &&
+		len(contentTypes) == 1 && contentTypes[0] == "application/x-www-form-urlencoded"
+}
+
+// replaceBody replaces the call's body and parses it.
+func (x *exchange) replaceBody(body []byte) error {
+	x.body = slices.Clone(body)
+	if err := x.wr.Read(x.rt, x.body, &x.env); err != nil {
+		return err
 	}
-	var m *catalog.Model
-	if x.env.Model == "" && x.rt.Servers != 0 {
-		var p *wire.Problem
-		if m, p = x.onlyModel(); p != nil {
-			return nil, p
-		}
-	} else if x.env.Model != "" {
-		if m = x.findModel(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
-			m = x.evaluatedModel()
-		}
-		if m == nil || !x.reaches(m) {
-			return nil, x.unreachedModel(x.env.Model, m)
-		}
-		if p := x.checkDestination(c, m); p != nil {
-			return nil, p
-		}
-	} else {
-		if m = x.catalog.FindAgent(x.env.Agent, w); m == nil {
-			m = x.catalog.Accounts[w]
-		}
-		if m == nil {
-			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Endpoint not allowed",
-				Detail: "This gateway does not allow this request, because it goes to the provider's account and not to a model. " +
-					accountAdvice}
-		}
-		switch x.rt.Op {
-		case wire.OpModerate, wire.OpRun, wire.OpBatch, wire.OpFineTune, wire.OpRealtime, wire.OpGenerate, wire.OpEmbed, wire.OpTranscribe, wire.OpSpeech, wire.OpImage:
-			for _, o := range x.catalog.Hosted {
-				if o.Upstream == m.Upstream && o != m {
-					c.others = append(c.others, o)
-				}
-			}
-		}
+	if x.env.Model == "" {
+		x.env.Model = x.rt.Model
 	}
-	if adapter := x.catalog.FindAdapter(m); adapter != nil {
-		c.others = append(c.others, adapter)
+	return nil
+}
+
+// samplePrompt offers a request, as the application sent it, to the detection of changed prompts.
+func (x *exchange) samplePrompt(c *call, m *catalog.Model) {
+	if x.rt.Op == wire.OpGenerate && !m.IsAccount && !c.caller.IsSigned {
+		x.g.promptChanges.Offer(sysprompt.Source{Model: m.Name, Key: c.caller.Key, API: x.rt.API}, x.body, &x.env)
 	}
-	x.env.Others = append(x.env.Others, x.r.Header[wires.ImageModelHeader]...)
-	for _, name := range x.env.Others {
-		if x.acceptProviderChoice(c, m, name) {
-			continue
-		}
-		o := x.findModel(name)
-		if o == nil || !o.Serves(w) || o.Upstream != m.Upstream || o.UpstreamModel != name {
-			return nil, x.notBeside(m, name) // these names are sent unchanged: each must be the one that the provider knows
-		}
-		c.others = append(c.others, o)
-	}
-	return m, nil
 }

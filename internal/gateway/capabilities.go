@@ -7,61 +7,8 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/ruleset"
-	"andon/internal/gateway/settings"
-	"andon/internal/gateway/upstream"
 	"andon/internal/wire/wires"
-	"andon/order"
 )
-
-// Endpoints implements follow.Enforcer.
-func (e enforcer) Endpoints() (mode string, endpoints []order.Endpoint) {
-	cfg := &e.g.cfg.Gateway
-	endpoints = listEndpoints(cfg, len(e.g.catalog().Settings.Upstreams) > 0, e.g.agent.EnvoyObserves(), e.g.agent.LiteLLMLacksHook())
-	if cfg.Mode == settings.Observe {
-		return order.ModeObserve, endpoints
-	}
-	return order.ModeEnforce, endpoints
-}
-
-// listEndpoints returns the ways in which requests reach a gateway, with the capabilities of each. A reload can
-// add or remove upstreams, whereas the other settings need a restart.
-func listEndpoints(cfg *settings.Gateway, hasUpstreams, envoyObserves, lacksHook bool) (endpoints []order.Endpoint) {
-	add := func(kind string, can upstream.Capabilities, ignored bool) {
-		e := order.Endpoint{Type: kind, Capabilities: []order.Capability{}, Precheck: kind == order.EndpointGuardrail && cfg.Guardrail.Precheck}
-		if !ignored && cfg.Mode != settings.Observe {
-			e.Capabilities = nameCapabilities(can)
-			if kind == order.EndpointGuardrail && !lacksHook {
-				e.Capabilities = append(e.Capabilities, order.CanCheckEveryCall)
-			}
-		}
-		endpoints = append(endpoints, e)
-	}
-	hasExtProc, hasGuardrail := cfg.ExtProc.Listen != "", cfg.Guardrail.Key != ""
-	if hasUpstreams || !hasExtProc && !hasGuardrail {
-		add(order.EndpointProxy, upstream.HTTP{}.Capabilities(), false)
-	}
-	if hasExtProc {
-		add(order.EndpointExtProc, upstream.ExtProcCapabilities, envoyObserves)
-	}
-	if hasGuardrail {
-		add(order.EndpointGuardrail, upstream.GuardrailCapabilities, false)
-	}
-	return endpoints
-}
-
-// mostCapableChannel returns the channel of the gateway's endpoint that can do the most. That is the proxy, if it has one.
-func (g *Gateway) mostCapableChannel() effect.Channel {
-	cfg := g.cfg.Gateway
-	cfg.Mode = "" // In observe mode, it tells what the gateway would do if it enforced.
-	return effect.ChannelAt(listEndpoints(&cfg, len(g.catalog().Settings.Upstreams) > 0, false, false)[0])
-}
-
-// nameCapabilities returns a transport's capabilities as heartbeats report them. Every transport can refuse.
-func nameCapabilities(can upstream.Capabilities) []order.Capability {
-	has := map[order.Capability]bool{order.CanRefuse: true, order.CanInspect: can.Inspect, order.CanEndStreams: can.EndStreams,
-		order.CanRewrite: can.Rewrite, order.CanReroute: can.Reroute}
-	return slices.DeleteFunc(order.AllCapabilities(), func(c order.Capability) bool { return !has[c] })
-}
 
 // A transport may lack capabilities (upstream.Capabilities). A correction is then enforced by refusing the
 // request, and never by serving it unchanged.
@@ -69,17 +16,6 @@ func nameCapabilities(can upstream.Capabilities) []order.Capability {
 // channel tells the evaluator what the call's endpoint and route can do.
 func (c *call) channel() effect.Channel {
 	return effect.Channel{NoInspect: !c.can.Inspect, NoRewrite: !c.can.Rewrite, NoReroute: !c.can.Reroute, OwnFormat: wires.HasOwnFormat(c.wire, c.route)}
-}
-
-// endpointType returns the type of the endpoint at which the request arrived.
-func (x *exchange) endpointType() string {
-	switch {
-	case x.guardrail != nil:
-		return order.EndpointGuardrail
-	case x.isBehindEnvoy():
-		return order.EndpointExtProc
-	}
-	return order.EndpointProxy
 }
 
 // canReroute reports whether a fallback may serve the call.
@@ -106,3 +42,26 @@ func (c *call) cannotFilterStream(rl *ruleset.Ruleset, v *correction.Verdict) *r
 // usageOptionRefused ends a call that would have to be sent again without the option that asks for token usage.
 var usageOptionRefused = reason{status: http.StatusBadGateway, code: "upstream_error",
 	detail: "The provider rejected stream_options, which the gateway added to count tokens. Send the request again."}
+
+// refuseRewrite returns why a request is refused at an endpoint that cannot change it; nil if it needs no change.
+func (x *exchange) refuseRewrite(rl *ruleset.Ruleset) *reason {
+	v := &x.verdict
+	switch {
+	case len(v.Strips) > 0:
+		return &reason{ruleset: rl, refused: slices.Clone(v.Strips), detail: needed(&x.env, v.Strips)}
+	case len(v.Instructions) > 0:
+		return &reason{ruleset: rl, refused: slices.Clone(v.Instructions),
+			detail: "The system prompts of this model must currently be changed, and this endpoint cannot change requests. Use another model."}
+	}
+	return x.refuseRedaction(rl, v)
+}
+
+// refuseRedaction returns why a call is refused whose prompt or response the filters of v have redacted; nil if they have not.
+func (x *exchange) refuseRedaction(rl *ruleset.Ruleset, v *correction.Verdict) *reason {
+	ids := slices.Concat(x.prompt.redacted, x.answer.redacted)
+	rules := slices.DeleteFunc(slices.Clone(v.Filters), func(r *correction.Rule) bool { return !slices.Contains(ids, r.Correction.ID) })
+	if len(rules) == 0 {
+		return nil
+	}
+	return &reason{ruleset: rl, refused: rules, detail: "This text was blocked, because a content filter has matched and this endpoint cannot redact it."}
+}

@@ -12,8 +12,11 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/ruleset"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/gemini"
+	"andon/internal/wire/instruct"
 )
 
 // rewriteStage changes a request as clamps and disabled features require, and checks that the provider
@@ -239,4 +242,66 @@ func (rw *rewriteStage) misfit(body []byte) *reason {
 	}
 	return &reason{ruleset: x.under, refused: rw.clampsThat(sets),
 		detail: "Requests to this model are temporarily limited, and its provider does not accept the " + what + " that the limit requires. Use another model, or contact the gateway's operator."}
+}
+
+// OpenAI's chat API has two names for the bound on output tokens. OpenAI's newer models refuse
+// max_tokens. Many other providers of this API know nothing else, and ignore or refuse
+// max_completion_tokens. The gateway chooses by the provider's address, until the provider
+// shows that it needs the other name.
+
+// usesOldBound reports whether the bound is sent to a model's provider as max_tokens.
+func (g *Gateway) usesOldBound(m *catalog.Model) bool {
+	if old, ok := g.bounds.Load(m); ok {
+		return old.(bool)
+	}
+	return m.Endpoint.Host == nil || !m.Endpoint.Host.NeedsMaxCompletionTokens()
+}
+
+// rebound reports whether the call has to be repeated with the other name for the bound: the
+// provider names max_completion_tokens in a refusal, or its answer exceeds the bound. The
+// choice is remembered for the model. A call is repeated once.
+func (rw *rewriteStage) rebound(c *call, resp *http.Response, body []byte, whole bool) bool {
+	x := rw.x
+	if rw.change.OutputTokens == 0 || !x.env.Unbounded || !whole {
+		return false
+	}
+	refused := x.tally.unused && bytes.Contains(body, []byte("max_completion_tokens"))
+	ignored := answered(resp) && !rw.change.OldBound && rw.exceedsLimit(body)
+	if !refused && !ignored {
+		return false
+	}
+	if rw.rebounded { // both names fail: the next call starts with the default
+		x.g.bounds.Delete(c.model)
+		return false
+	}
+	rw.rebounded = true
+	x.g.bounds.Store(c.model, !rw.change.OldBound)
+	return true
+}
+
+var errCannotInstruct = errors.New("the system prompt cannot be changed")
+
+// dropUnmatchedReplacements removes the replacements whose text is not in the request from the verdict, so that
+// the request does not count as changed.
+func (x *exchange) dropUnmatchedReplacements(c *call) {
+	isUnmatched := func(r *correction.Rule) bool {
+		in := r.Correction.Params.Instruct
+		if in == nil || in.Add != "" || c.req.Prompt != correction.PromptEditable {
+			return false
+		}
+		body, ok := instruct.Apply(bedrock.FormatOf(x.rt), x.body, in)
+		return ok && bytes.Equal(body, x.body)
+	}
+	x.verdict.Instructions = slices.DeleteFunc(x.verdict.Instructions, isUnmatched)
+	x.verdict.Shadow = slices.DeleteFunc(x.verdict.Shadow, isUnmatched)
+}
+
+// applyInstructions changes the system prompt in the body for the provider. x.body stays as it is, so input
+// filters never see an instruction, and a second attempt does not repeat it.
+func (x *exchange) applyInstructions(body []byte) ([]byte, error) {
+	all := slicesx.Map(x.verdict.Instructions, func(r *correction.Rule) *correction.Instruction { return r.Correction.Params.Instruct })
+	if body, ok := instruct.Apply(bedrock.FormatOf(x.rt), body, all...); ok {
+		return body, nil
+	}
+	return nil, errCannotInstruct
 }

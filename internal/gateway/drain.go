@@ -2,12 +2,10 @@ package gateway
 
 import (
 	"context"
-	"io"
 	"net/http"
 	"time"
 
 	"andon/internal/gateway/explain"
-	"andon/internal/wire"
 )
 
 // shuttingDown ends the requests that still run when the drain is over.
@@ -81,22 +79,4 @@ func (g *Gateway) endRunningCalls() {
 		g.log.Warn("ended requests that were still running at shutdown; raise gateway.drain_timeout to give them more time", "requests", len(ended))
 		time.AfterFunc(g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
 	}
-}
-
-// serveReadiness answers GET /readyz, on both listeners.
-func (g *Gateway) serveReadiness(w http.ResponseWriter, r *http.Request) {
-	if ok, why := g.Ready(); !ok {
-		w.WriteHeader(http.StatusServiceUnavailable)
-		io.WriteString(w, why+"\n")
-		return
-	}
-	g.readiness.NoteCheck(r.UserAgent(), time.Now())
-	io.WriteString(w, "ok\n")
-}
-
-// missingProxyHeader refuses a request whose caller's address a load balancer should have given.
-func missingProxyHeader() *wire.Problem {
-	return &wire.Problem{Status: http.StatusBadRequest, Code: "proxy_header_missing", Title: "PROXY header missing",
-		Detail: "This connection came from a network in gateway.proxy_protocol, but no PROXY header named a TCP client. " +
-			"Enable the PROXY protocol on the load balancer, or remove its network from that setting."}
 }

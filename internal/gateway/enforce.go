@@ -6,7 +6,6 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/ruleset"
-	"andon/order"
 )
 
 // features is what this gateway can enforce, and which fields of corrections it knows.
@@ -85,33 +84,25 @@ func (e enforcer) NextChange(after time.Time) time.Time {
 	return next
 }
 
-// Describe fills in a heartbeat.
-func (e enforcer) Describe(b *order.Beat) {
-	g := e.g
-	k := g.catalog()
-	b.Version = Version
-	b.Started = g.started
-	b.Live = int64(g.live.len())
-	b.Probing = g.probes.announced
-	b.Notice = g.notice()
-	b.Escaped = g.restartCheck.ListEscaped()
-	b.Knows = &order.Knows{
-		Identity:   g.cfg.Identity.Mode,
-		Countries:  g.geo.Loaded() || g.cfg.CountryHeader != "",
-		Surface:    g.cfg.Surface,
-		Pseudonyms: g.pseudo.ID(),
-		Requests:   true,
-		Related:    true,
-		Previews:   true,
+func (e enforcer) Retry(retries map[string]uint64) { e.g.failovers.ApplyRetries(retries, time.Now()) }
+
+// A gateway in observe mode (gateway.mode) compiles every correction in shadow mode, so the stages record what it
+// would have done. Beyond that, it ignores on_stale, answer_within and keep_alive, uses no fallback, and passes
+// on what it does not know (passthrough.go).
+
+// observeWithoutPolicy lets an observing gateway serve before its first policy arrives. With API keys it cannot,
+// because the policy has the keys.
+func (g *Gateway) observeWithoutPolicy() error {
+	if !g.cfg.Observes() || g.cfg.Identity.Mode == "keys" || g.current.Load() != nil {
+		return nil
 	}
-	k.Describe(b)
-	if rl := g.current.Load(); rl != nil {
-		b.Hits, b.Shadows = g.hits.Report(rl.Policy)
-		b.PinMismatches = g.pinCheck.List(k, rl.Policy)
+	rl, err := g.compiler.CompileProvisional()
+	if err != nil {
+		return err
 	}
-	repeatFor := 2*g.cfg.Lease + 10*time.Second
-	b.Served = g.versions.Report(!b.Stale, repeatFor)
-	b.PromptChanges = g.promptChanges.Report(time.Now(), !b.Stale, repeatFor)
+	g.current.Store(rl)
+	return nil
 }
 
-func (e enforcer) Retry(retries map[string]uint64) { e.g.failovers.ApplyRetries(retries, time.Now()) }
+// isStale reports whether models follow their on_stale setting at this time of the monotonic clock.
+func (g *Gateway) isStale(mono int64) bool { return g.lease.Over(mono) && !g.cfg.Observes() }

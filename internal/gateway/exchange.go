@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -163,4 +164,36 @@ func (x *exchange) release() {
 	}
 	x.sessions.leave(false)
 	x.limits.release()
+}
+
+// bufferSize is the size of the buffers that calls borrow, in bytes. A stream that waits has none.
+const bufferSize = 8 << 10
+
+var buffers = sync.Pool{New: func() any { return new([bufferSize]byte) }}
+
+func borrow() []byte { return buffers.Get().(*[bufferSize]byte)[:] }
+
+// giveBack sets *b to nil. Nothing else may refer to its bytes, since another call may get them.
+func giveBack(b *[]byte) {
+	if cap(*b) == bufferSize {
+		buffers.Put((*[bufferSize]byte)((*b)[:bufferSize]))
+	}
+	*b = nil
+}
+
+func first(s []string) string {
+	if len(s) == 0 {
+		return ""
+	}
+	return s[0]
+}
+
+// merged returns the ids in a, then those that only b has.
+func merged(a, b []string) []string {
+	for _, id := range b {
+		if !slices.Contains(a, id) {
+			a = append(slices.Clip(a), id)
+		}
+	}
+	return a
 }

@@ -70,3 +70,14 @@ func (c *call) refusedAsAsked(policy *correction.Policy, now correction.Span, t 
 	}
 	return slices.Clone(last.Refused)
 }
+
+// substitutes reports whether another model or version can serve the call. That is so if the
+// call needs an answer, but not if it creates something of this very model. Embeddings of
+// different models cannot be compared.
+func substitutes(rt wire.Route) bool {
+	switch rt.Op {
+	case wire.OpGenerate, wire.OpCountTokens, wire.OpTranscribe, wire.OpSpeech, wire.OpImage, wire.OpModerate:
+		return true
+	}
+	return rt.Upgrade // a session consists of answers
+}

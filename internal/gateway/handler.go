@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -10,16 +9,12 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/domain/effect"
 	"andon/internal/gateway/acknowledge"
-	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/probing"
-	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
-	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/route"
 	"andon/internal/wire/wires"
@@ -214,22 +209,6 @@ func noPolicy() *wire.Problem {
 		Detail: "This gateway is not ready, because it has not received its access policy yet. Send the request again shortly.", Retry: true}
 }
 
-// receive reads the request and finds the model that it asks for. unserved is the result of findRoute.
-func (x *exchange) receive(c *call, unserved *wire.Problem) (*catalog.Model, *wire.Problem) {
-	if p := cmp.Or(x.read(), unserved); p != nil {
-		return nil, p
-	}
-	x.received = time.Since(c.began)
-	if p := x.understand(); p != nil {
-		return nil, p
-	}
-	if x.env.Runs {
-		x.rt.Op = wire.OpRun
-		c.route = x.rt
-	}
-	return x.asked(c)
-}
-
 // shutOut returns the access corrections that refuse the caller whichever model it names; nil if
 // there are none. It is asked before other errors of a request are reported: otherwise a blocked
 // caller would look for a mistake in its settings, since many clients try other models after a
@@ -265,45 +244,36 @@ func (x *exchange) shutOut(c *call, rl *ruleset.Ruleset) *reason {
 	return &reason{ruleset: rl, refused: out, alone: true}
 }
 
-func unknownModel(name string) *wire.Problem {
-	return &wire.Problem{Status: http.StatusNotFound, Code: "model_not_found", Title: "Unknown model", Param: "model",
-		Detail: "The model " + strconv.Quote(refusal.Printable(name)) + " is not offered through this API. Check the name against the list of models, for example with GET /v1/models."}
+// missingProxyHeader refuses a request whose caller's address a load balancer should have given.
+func missingProxyHeader() *wire.Problem {
+	return &wire.Problem{Status: http.StatusBadRequest, Code: "proxy_header_missing", Title: "PROXY header missing",
+		Detail: "This connection came from a network in gateway.proxy_protocol, but no PROXY header named a TCP client. " +
+			"Enable the PROXY protocol on the load balancer, or remove its network from that setting."}
 }
 
-// list answers a model listing with the models that this gateway serves the caller on this API.
-func (x *exchange) list(c *call, rl *ruleset.Ruleset) *wire.Problem {
-	g := x.g
-	x.env.Reset()
-	g.describe(&c.req, x, c.caller)
-	if why := x.shutOut(c, rl); why != nil && slicesx.Count(why.refused, isQuiet) < len(why.refused) {
-		x.refuse(c, why)
-		return nil
+// gaveUp ends a request whose handler has panicked with p, and closes the connection to the
+// provider. A caller that has received nothing yet gets an error. Otherwise the caller's
+// connection has to be broken off: then gaveUp returns what to panic with.
+func (x *exchange) gaveUp(c *call, p any) (abort any) {
+	if p == http.ErrAbortHandler {
+		return p
 	}
-	now, _ := g.clock.Span()
-	world, t := effect.World{Policy: rl.Policy, Models: x.catalog.Evaluated, Now: now}, effect.Trial{Request: c.req}
-	limits := c.channel().Constraints()
-	limits.API = x.wr.Name()
-	limits.Servers = x.rt.Servers
-	var names []string
-	asked := x.catalog.Resolve(x.rt.Model)
-	for _, m := range x.catalog.Models {
-		if !x.reaches(m) || x.rt.Op == wire.OpGetModel && (asked == nil || asked.Name != m.Name) {
-			continue
-		}
-		if x.rt.Op == wire.OpGetModel {
-			m = asked // The name may be that of a version.
-		}
-		m.Describe(&c.req)
-		if isListed(&world, effect.NewRoute(m.Facts(), limits), &t) {
-			names = append(names, m.Name)
-		}
+	x.g.guard.Caught("request", p)
+	c.state.CompareAndSwap(running, done)
+	if conn := c.conn.Load(); conn != nil {
+		conn.Close()
 	}
-	if x.rt.Op == wire.OpGetModel && len(names) == 0 {
-		return unknownModel(x.rt.Model)
+	if x.outcome.hasResponded() {
+		return http.ErrAbortHandler
 	}
-	x.head = x.wr.AppendModels(x.head[:0], x.rt, names)
-	x.w.Header()["Content-Type"] = contentJSON
-	x.w.Write(x.head)
-	x.outcome.end(resultOK)
+	if x.g.guard.Do("error answer", func() {
+		if x.wr == nil {
+			x.wr = wires.Guess(x.r.URL.EscapedPath(), x.r.Header.Get)
+		}
+		x.fail(&wire.Problem{Status: http.StatusInternalServerError, Code: "internal_error", Title: "Internal error",
+			Detail: "The gateway could not serve this request because of an internal error. Give the request ID to the gateway's operator, who can find the cause in the log."})
+	}) != nil {
+		return http.ErrAbortHandler
+	}
 	return nil
 }

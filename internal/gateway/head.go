@@ -1,9 +1,7 @@
 package gateway
 
 import (
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"andon/internal/gateway/upstream"
@@ -11,8 +9,6 @@ import (
 	"andon/internal/wire/vertex"
 	"andon/internal/wire/wires"
 )
-
-var contentJSON = []string{"application/json"}
 
 // newOutbound returns the request to the provider. The caller has to free it.
 func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
@@ -64,43 +60,27 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	return req
 }
 
-// copyHead copies the head of the provider's answer to the caller, without what concerns only
-// the provider's connection or address; n is the length of the body, -1 if it is not known.
-func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
-	x.beginResponse(resp.StatusCode)
-	h := x.w.Header()
-	named := resp.Header["Connection"]
-	for k, vs := range resp.Header {
-		switch k {
-		case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Te", "Trailer", "Transfer-Encoding", "Upgrade", "Content-Length":
-			continue
-		}
-		routes := !x.isBehindEnvoy() // Otherwise Envoy decides where callers may be sent, and may have added the header.
-		if strings.HasPrefix(k, "Andon-") || routes && upstream.LeadsElsewhere(k) || len(named) > 0 && upstream.IsHopByHop(named, k) {
-			continue
-		}
-		if is, absolute := upstream.HoldsAddress(k); is && routes {
-			if at, ok := x.localAddress(c.model.Endpoint.Host, vs[0], absolute); ok && len(vs) == 1 {
-				if wires.IsUploadHeader(k) {
-					at = x.addUploadToken(c, at)
-				}
-				h[k] = []string{at}
-			}
-			continue
-		}
-		if k == "Vary" && h[k] != nil { // set by serveCORS
-			vs = append(h[k], vs...)
-		}
-		h[k] = vs
+// The accounts behind Envoy, which adds the provider's credentials and the operator's selectors by itself.
+var callersAccount, envoysAccount = &upstream.Account{}, &upstream.Account{IsShared: true}
+
+// accountBehindEnvoy returns whose account Envoy's requests use. A caller with an Andon key has no other credentials.
+func (g *Gateway) accountBehindEnvoy() *upstream.Account {
+	if g.cfg.Identity.Mode == "keys" && !g.cfg.Observes() {
+		return envoysAccount
 	}
-	x.limits.rateHeaders(h)
-	if h["Content-Type"] == nil {
-		h["Content-Type"] = nil // keeps net/http from guessing one
+	return callersAccount
+}
+
+// cleanBody returns the body for the provider with the operator's selectors instead of the caller's, or why the
+// request must not be sent.
+func (x *exchange) cleanBody(c *call, body []byte) ([]byte, *wire.Problem) {
+	account := &c.model.Endpoint.AccountRules
+	if x.isBehindEnvoy() {
+		account = x.g.accountBehindEnvoy()
 	}
-	if n >= 0 {
-		h["Content-Length"] = []string{strconv.FormatInt(n, 10)}
+	cleaned, p := account.CleanBody(&x.rt, body, x.env.HasSelector)
+	if p != nil && x.g.cfg.Observes() && account.InferenceGeo == "" {
+		return body, nil // Observe mode refuses only what would leave a configured location.
 	}
-	if resp.StatusCode != http.StatusOK {
-		x.w.WriteHeader(resp.StatusCode)
-	}
+	return cleaned, p
 }

@@ -2,10 +2,12 @@ package gateway
 
 import (
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 
 	"andon/correction"
+	"andon/internal/gateway/geo"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
@@ -196,9 +198,17 @@ func (g *Gateway) findUploader(r *http.Request, rl *ruleset.Ruleset, now correct
 	return nil
 }
 
-func first(s []string) string {
-	if len(s) == 0 {
-		return ""
+// countryOf returns the caller's country: from the configured header if the connection comes
+// from a trusted proxy, else from the database, else "". What a caller states about itself
+// never counts.
+func (g *Gateway) countryOf(r *http.Request, ip netip.Addr) string {
+	if g.countryHeader != "" && g.proxies.HaveSent(r) {
+		if v := r.Header[g.countryHeader]; len(v) == 1 {
+			if code := strings.ToUpper(strings.TrimSpace(v[0])); geo.IsCountry(code) {
+				return code
+			}
+			return ""
+		}
 	}
-	return s[0]
+	return g.geo.Country(ip)
 }

@@ -185,14 +185,3 @@ func (j *jobStage) over() {
 		j.x.g.jobs.Complete(w)
 	}
 }
-
-// substitutes reports whether another model or version can serve the call. That is so if the
-// call needs an answer, but not if it creates something of this very model. Embeddings of
-// different models cannot be compared.
-func substitutes(rt wire.Route) bool {
-	switch rt.Op {
-	case wire.OpGenerate, wire.OpCountTokens, wire.OpTranscribe, wire.OpSpeech, wire.OpImage, wire.OpModerate:
-		return true
-	}
-	return rt.Upgrade // a session consists of answers
-}

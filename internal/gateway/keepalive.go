@@ -118,13 +118,6 @@ func (c *call) stopKeepAlives() {
 	c.silent = nil
 }
 
-// sendHead is copyHead, unless a keep-alive has sent the head.
-func (x *exchange) sendHead(c *call, resp *http.Response, n int64) {
-	if !x.outcome.hasResponded() {
-		x.copyHead(c, resp, n)
-	}
-}
-
 // canRepeat reports whether the call can be sent again in another form. After a keep-alive it cannot.
 func (x *exchange) canRepeat(c *call) bool { return c.canSend() && !x.outcome.hasResponded() }
 

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strconv"
 	"time"
@@ -465,20 +464,5 @@ func (l *limitStage) recordShadows(c *call, ids []string) {
 	if len(ids) > 0 {
 		x.g.metrics.shadow.Add(float64(len(ids)))
 		x.recordDecision(c, "shadow", ids)
-	}
-}
-
-// wait returns a context that ends with the client's request or when the call is ended. A call
-// uses it while it waits for anything but its connection. The second result has to be called
-// after the wait.
-func (c *call) wait(ctx context.Context) (context.Context, func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	c.cancel.Store(&cancel)
-	if c.state.Load() != running {
-		cancel(errCut)
-	}
-	return ctx, func() {
-		c.cancel.Store(nil)
-		cancel(nil)
 	}
 }

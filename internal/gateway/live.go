@@ -282,3 +282,25 @@ func (g *registry) len() (n int) {
 	}
 	return n
 }
+
+// wait returns a context that ends with the client's request or when the call is ended. A call
+// uses it while it waits for anything but its connection. The second result has to be called
+// after the wait.
+func (c *call) wait(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	c.cancel.Store(&cancel)
+	if c.state.Load() != running {
+		cancel(errCut)
+	}
+	return ctx, func() {
+		c.cancel.Store(nil)
+		cancel(nil)
+	}
+}
+
+// all visits every call that runs.
+func (r *registry) all(visit func(*call)) {
+	for i := range r.shards {
+		r.each(i, visit)
+	}
+}

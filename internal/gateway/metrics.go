@@ -4,16 +4,13 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"andon/correction"
 	"andon/internal/gateway/genai"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/telemetry"
-	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
 
@@ -116,34 +113,3 @@ func (m *metrics) countRequest(api string, o *outcome) {
 }
 
 func (m *metrics) refused(kind string) { m.refusals[kind].Inc() }
-
-// errorTypes has the error.type of calls that did not succeed.
-var errorTypes = [...]string{record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "client_gone", record.Failed: "provider_failed"}
-
-// genAILabels describes a request that has ended, for its span and its metrics. Only requests for output or
-// embeddings have an operation and a provider.
-func (x *exchange) genAILabels() genai.Labels {
-	l := genai.Labels{Error: errorTypes[x.outcome.class]}
-	if l.Error == "" && x.outcome.isRejectedByProvider() {
-		l.Error = "invalid_request"
-	}
-	switch {
-	case x.rt.Upgrade:
-	case x.rt.Op == wire.OpGenerate:
-		l.Operation, l.Provider = x.wr.Traits().GenAIGenerate, x.wr.Traits().GenAIProvider
-	case x.rt.Op == wire.OpEmbed:
-		l.Operation, l.Provider = "embeddings", x.wr.Traits().GenAIProvider
-	}
-	return l
-}
-
-// observeGenAI counts a call for output or embeddings that has ended, if it was decided.
-func (x *exchange) observeGenAI(c *call) {
-	labels := x.genAILabels()
-	if c.asked == nil || labels.Operation == "" {
-		return
-	}
-	labels.Model = c.asked.CountsAs
-	x.g.metrics.genai.Observe(&genai.Call{Labels: labels, Timing: x.timing, Ended: time.Since(c.began),
-		Input: x.tally.usage.Input, Output: x.tally.usage.Output})
-}

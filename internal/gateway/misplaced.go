@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -97,22 +98,25 @@ func (x *exchange) scheme() string {
 	return "http"
 }
 
-// notBeside explains why a request to m cannot name this model: names in the body are sent to
-// the provider unchanged.
-func (x *exchange) notBeside(m *catalog.Model, name string) *wire.Problem {
-	p, o := unknownModel(name), x.findModel(name)
-	if o == nil || !o.Serves(x.wr.Name()) {
-		return p
+// missingServer refuses a route that no upstream has; it returns nil for any other route.
+func (x *exchange) missingServer() *wire.Problem {
+	if x.rt.Servers == 0 || slices.ContainsFunc(x.catalog.Hosted, x.reaches) {
+		return nil
 	}
-	quoted := strconv.Quote(refusal.Printable(name))
-	switch {
-	case o.Upstream == m.Upstream:
-		p.Detail = "The provider knows the model " + quoted + " as " + strconv.Quote(o.UpstreamModel) + ". Use that name, because the gateway does not translate model names in this kind of request."
-	case m.IsAccount:
-		p.Detail = "The model " + quoted + " cannot be used here, because this gateway sends files, batches and other account requests to a different provider. " +
-			"Use another model, or ask the gateway's operator to make its provider the first upstream with `account: pass`."
-	default:
-		p.Detail = "The models " + quoted + " and " + strconv.Quote(m.Name) + " have different providers, and a request can go to only one. Use models of the same provider."
-	}
-	return p
+	return &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
+		Detail: "This gateway does not serve " + refusal.Printable(x.r.Method+" "+x.r.URL.Path) +
+			", because none of its model servers has that route" + x.serverAdvice()}
+}
+
+// servesOllamaRoot reports whether the path "/" is Ollama's route. Browsers and health checks ask for it too, so an
+// upstream that only may be Ollama counts only for Ollama's own clients.
+func (x *exchange) servesOllamaRoot() bool {
+	isOllamaClient := strings.HasPrefix(x.r.UserAgent(), wire.Ollama)
+	return slices.ContainsFunc(x.catalog.Hosted, func(m *catalog.Model) bool {
+		return m.Servers() == wire.OnOllama || isOllamaClient && x.reaches(m)
+	})
+}
+
+func (x *exchange) serverAdvice() string {
+	return ". Ask the gateway's operator for an upstream with the setting server: " + strings.Join(x.rt.Servers.Names(), " or ") + "."
 }

@@ -10,7 +10,37 @@ import (
 	"andon/internal/gateway/warning"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/words"
+	"andon/order"
 )
+
+// Describe fills in a heartbeat.
+func (e enforcer) Describe(b *order.Beat) {
+	g := e.g
+	k := g.catalog()
+	b.Version = Version
+	b.Started = g.started
+	b.Live = int64(g.live.len())
+	b.Probing = g.probes.announced
+	b.Notice = g.notice()
+	b.Escaped = g.restartCheck.ListEscaped()
+	b.Knows = &order.Knows{
+		Identity:   g.cfg.Identity.Mode,
+		Countries:  g.geo.Loaded() || g.cfg.CountryHeader != "",
+		Surface:    g.cfg.Surface,
+		Pseudonyms: g.pseudo.ID(),
+		Requests:   true,
+		Related:    true,
+		Previews:   true,
+	}
+	k.Describe(b)
+	if rl := g.current.Load(); rl != nil {
+		b.Hits, b.Shadows = g.hits.Report(rl.Policy)
+		b.PinMismatches = g.pinCheck.List(k, rl.Policy)
+	}
+	repeatFor := 2*g.cfg.Lease + 10*time.Second
+	b.Served = g.versions.Report(!b.Stale, repeatFor)
+	b.PromptChanges = g.promptChanges.Report(time.Now(), !b.Stale, repeatFor)
+}
 
 // littleRoom is the free disk space below which the gateway reports a problem, in bytes.
 const littleRoom = 64 << 20

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -41,15 +40,6 @@ type signalStage struct {
 type shadowFilter struct {
 	rule *correction.Rule
 	filter.Trial
-}
-
-// newCollector returns the collector of signals; nil if there is no control plane to send them to.
-func (g *Gateway) newCollector() *observe.Collector {
-	if g.cfg.Bus == nil {
-		return nil
-	}
-	return observe.New(observe.Config{Gateway: g.cfg.Name, Boot: g.boot, Dir: filepath.Join(g.cfg.Data, "signals"), Log: g.log,
-		Pseudonym: func(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }})
 }
 
 // sessionID returns the id of the call's session, or of what it continues; "" if the caller has sent none.
@@ -189,4 +179,102 @@ func (ss *signalStage) observeEnd(c *call) {
 		ended.Session.Answer = "response:" + id
 	}
 	x.g.observed.Ended(&ended)
+}
+
+// readsAnswer reports whether the answer has to be passed to tapAnswer or tapEvent. For most calls it does not.
+func (ss *signalStage) readsAnswer() bool {
+	return ss.x.sessions.awaitsID || ss.sample != nil || ss.x.restoration.checked
+}
+
+func (g *Gateway) pseudonymize(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }
+
+// tapPrompt passes on a call that is about to be sent to its provider, and lets monitors draw it. They get
+// the requests that filters on prompts check, which include embeddings and reranking.
+func (ss *signalStage) tapPrompt(c *call) {
+	x := ss.x
+	if len(x.verdict.Returned) > 0 || x.restoration.staged.Load() != nil {
+		x.restoration.send(c)
+	}
+	if ss.drawn || len(x.catalog.Monitors) == 0 || !c.req.Brings || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
+		return
+	}
+	ss.drawn = true
+	q := &c.req
+	r := monitor.Request{ID: x.id, Model: q.Model, Org: q.Org, Key: q.Key, User: first(q.Users), Session: first(q.Sessions), Wire: x.wr, Route: x.rt}
+	for _, m := range x.catalog.Monitors {
+		m.OfferPrompt(&r, x.body)
+	}
+	drawn := monitor.Draw(x.catalog.Monitors, q.Model)
+	if drawn == nil {
+		return
+	}
+	about := order.GatewaySignal{Model: q.Model, Org: q.Org, Key: q.Key, User: x.g.pseudonymize(r.User), Session: first(q.Sessions), Request: x.id}
+	s := monitor.NewSample(drawn, about, x.wr, x.rt)
+	s.Prompt(x.body)
+	if q.Generates && s.Answers() {
+		ss.sample = s
+	}
+}
+
+// tapAnswer passes on a whole answer.
+func (ss *signalStage) tapAnswer(c *call, body []byte) {
+	x := ss.x
+	if x.sessions.awaitsID {
+		x.sessions.noteResponse(c, body)
+	}
+	if ss.sample != nil {
+		ss.sample.Answer(body)
+	}
+	if x.restoration.checked {
+		x.restoration.staged.Load().Answer(body)
+	}
+}
+
+// tapEvent passes on an event of a stream.
+func (ss *signalStage) tapEvent(c *call, framer *wire.Framer, event []byte) {
+	x := ss.x
+	data, ok := framer.Data(event, x.scratch[:0])
+	if ok && x.sessions.awaitsID {
+		x.sessions.noteResponse(c, data)
+	}
+	if ok && ss.sample != nil {
+		ss.sample.Event(data)
+	}
+	if x.restoration.checked {
+		x.restoration.staged.Load().Event(event, data, ok)
+	}
+}
+
+// noteTraits passes a call that has ended to the store of traits.
+func (ss *signalStage) noteTraits(c *call, r *record.Call) {
+	if ss.x.probe != nil {
+		return // an evaluation repeats the prompts of callers, and is not related to them
+	}
+	t := trait.Call{ID: ss.x.id, Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
+	ss.mu.Lock()
+	t.Filters = ss.matched
+	ss.mu.Unlock()
+	if r.Outcome == record.Refused || r.Outcome == record.Limited || r.Outcome == record.Cut {
+		t.NotServed, t.StoppedBy = true, r.Corrections
+	}
+	ss.x.g.traits.Add(t, ss.promptBody(c))
+}
+
+// promptBody returns the body of a call if it has a prompt for the store of traits; else nil.
+func (ss *signalStage) promptBody(c *call) []byte {
+	x := ss.x
+	if x.probe != nil || !c.req.Generates || x.env.Form || x.rt.Op == wire.OpBatch {
+		return nil
+	}
+	return x.body
+}
+
+// notePrompt passes the prompt to the store of traits before the call ends, since its body is freed.
+func (ss *signalStage) notePrompt(c *call) {
+	if body := ss.promptBody(c); body != nil {
+		ss.mu.Lock()
+		flagged := len(ss.matched) > 0
+		ss.mu.Unlock()
+		ss.prompt = ss.x.g.traits.Ahead(body, flagged)
+	}
 }

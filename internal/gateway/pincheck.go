@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
 	"andon/internal/wire"
 	"andon/order"
@@ -63,4 +64,13 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 			Data: map[string]string{"pinned": c.model.Version, "answered": answered}})
 	}
 	return true
+}
+
+// samplesVersion reports whether the response is read to detect a new model version. Each attempt has one draw.
+func (x *exchange) samplesVersion(m *catalog.Model) bool {
+	o := &x.outcome
+	if !o.versionDrawn {
+		o.versionDrawn, o.versionSampled = true, x.runsModel() && !x.rt.Answers && !m.IsAccount && x.g.versions.Draw(m.ServedSource())
+	}
+	return o.versionSampled
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"andon/correction"
-	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/slicesx"
@@ -47,19 +46,6 @@ func (x *exchange) hideQuietHeaders(p *wire.Problem) {
 		x.outcome.headers = outcomeHeaders{}
 		delete(x.w.Header(), "Andon-Revision")
 		delete(x.w.Header(), headerUnknownUse)
-	}
-}
-
-// isListed reports whether a model would serve the trial's request if no correction were quiet.
-func isListed(world *effect.World, start effect.Route, t *effect.Trial) bool {
-	for {
-		var quiet []string
-		route := start
-		last := world.Resolve(&route, t, func(step effect.Step) { quiet = append(quiet, listQuietIDs(step.Refused)...) })
-		if len(quiet) == 0 {
-			return last.Kind == effect.Serve
-		}
-		t.Request.Excepted = slices.Concat(t.Request.Excepted, quiet)
 	}
 }
 

@@ -2,67 +2,17 @@ package gateway
 
 import (
 	"cmp"
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"andon/correction"
 	"andon/internal/gateway/record"
 	"andon/internal/wire"
-	"andon/order"
 )
-
-// startRecord sets up the pseudonyms and the recording of calls.
-func (g *Gateway) startRecord() {
-	g.pseudo = g.newPseudonyms()
-	if g.cfg.Record.Requests > 0 {
-		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep, Disk: int64(g.cfg.Record.Disk),
-			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Tariff: g.findTariff}, g.pseudo)
-		g.traits = g.newTraits()
-	}
-}
-
-// newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared
-// secret.
-func (g *Gateway) newPseudonyms() *record.Pseudonyms {
-	if g.cfg.Pseudonyms != nil {
-		return g.cfg.Pseudonyms
-	}
-	secret := []byte(cmp.Or(g.cfg.PseudonymKey, g.cfg.SharedSecret))
-	if len(secret) == 0 {
-		var err error
-		if secret, err = record.LoadSecret(filepath.Join(g.cfg.Data, "pseudonym.key")); err != nil {
-			g.log.Error("cannot use the stored pseudonym key, so users are recorded under different pseudonyms until the gateway restarts", "error", err)
-		}
-	}
-	return Pseudonyms(secret, g.cfg.Trust)
-}
-
-// Pseudonyms returns the pseudonyms of a gateway that has this secret and trusts these keys.
-func Pseudonyms(secret []byte, trust order.Trust) *record.Pseudonyms {
-	var keys []string
-	for _, k := range trust.Control {
-		keys = append(keys, k.String())
-	}
-	slices.Sort(keys)
-	return record.NewPseudonyms(secret, []byte(strings.Join(keys, "\n")))
-}
 
 // userOf returns the pseudonym of a call's first user without its "~", the same for all
 // spellings of the name; "" if it has no user.
 func (g *Gateway) userOf(c *call) string {
 	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
-}
-
-// merged returns the ids in a, then those that only b has.
-func merged(a, b []string) []string {
-	for _, id := range b {
-		if !slices.Contains(a, id) {
-			a = append(slices.Clip(a), id)
-		}
-	}
-	return a
 }
 
 // noteProviderID looks for the provider's ID in a response, or in a part of one.

@@ -225,3 +225,12 @@ func (r *reason) named(c *call) *correction.Rule {
 	}
 	return first
 }
+
+// setException adds the headers from which AWS's SDKs read an error, and returns the status that goes with them.
+func (x *exchange) setException(p *wire.Problem) (status int) {
+	status, name := bedrock.Exception(p)
+	h := x.w.Header()
+	h["X-Amzn-Errortype"], h["X-Amzn-Requestid"] = []string{name}, []string{x.id}
+	p.Resource = x.rt.Model
+	return status
+}

@@ -184,68 +184,61 @@ func (x *exchange) matchExcerpt(rl *ruleset.Ruleset, rule *correction.Rule, data
 	return hold.Around(pieces, rl.Patterns(rule.Correction))
 }
 
-// screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,
-// or why it is withheld and the model that may serve instead.
-func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
-	x := a.x
-	rl, v := a.again(c)
-	p, broken := rl.Guards(v, false)
-	if broken != nil {
-		return nil, cannotLook(rl, broken), ""
-	}
-	if p.IsEmpty() {
-		return body, nil, ""
-	}
-	ctx, stop := c.wait(x.r.Context())
-	defer stop()
-	for {
-		_, hit, _ := p.Hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
-		if hit == nil {
-			break
-		}
-		a.hit = hit
-		rule := ruleOf(v, hit.ID)
-		if !hit.Decidable() {
-			return nil, x.matchReason(rl, rule, hit), ""
-		}
-		x.signals.reportMatch(rule, hit)
-		if hit.Call != nil {
-			if refused := a.awaitToolCall(c, rl, v, hit); refused != nil {
-				return nil, x.matchReason(refused.ruleset, refused.rule, hit), ""
-			}
-		} else if !x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false)) {
-			return nil, x.matchReason(rl, rule, hit), ""
-		}
-		a.allowed.Add(hit)
-		if looksBack(v, x.rt) {
-			said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
-			said.Answer(body)
-			x.rememberRelease(c, rule.Correction, said)
-		}
-		a.hit = nil
-		rl, v = a.again(c) // it may have waited for minutes
-		if p, broken = rl.Guards(v, false); broken != nil {
-			return nil, cannotLook(rl, broken), ""
-		}
-	}
-	out, hit, redacted := p.Main.Plain(ctx, x.wr, x.rt, body)
-	if hit != nil {
-		a.hit = hit
-		rule := ruleOf(v, hit.ID)
-		return nil, x.matchReason(rl, rule, hit), x.filterFallback(c, rule, hit)
-	}
-	a.redacted = redacted
-	return out, nil, ""
-}
-
-// screensPlain reports whether an answer has to be complete before any of it is sent, because
-// filters check it.
-func (a *answerStage) screensPlain(c *call) bool {
-	rl, v := a.again(c)
-	p, broken := rl.Guards(v, false)
-	return broken != nil || !p.IsEmpty()
-}
-
 func cannotLook(rl *ruleset.Ruleset, rule *correction.Rule) *reason {
 	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "This request was blocked, because an active content filter cannot check it."}
+}
+
+// explainHistory completes the reason why a filter refuses a request: it tells the caller if the
+// match is in an earlier turn or a tool's definition. Clients send those with every call, so
+// rephrasing the message would not help.
+func (ps *promptStage) explainHistory(rl *ruleset.Ruleset, rule *correction.Rule, why *reason) *reason {
+	x := ps.x
+	set := rl.Patterns(rule.Correction)
+	if set == nil || why.detail != "" {
+		return why
+	}
+	var scratch []byte
+	past, fixed := false, false
+	redacts := filter.ActionOf(rule.Filter()) == filter.Redact
+	for _, p := range x.wr.AppendInputs(nil, x.rt, x.body, &scratch) {
+		sc := set.Scanner()
+		_, found := sc.Write(p.Text)
+		if !found {
+			_, found = sc.End()
+		}
+		switch {
+		case !found:
+		case p.Past:
+			past = true
+		case p.Fixed:
+			fixed = true
+		case !redacts: // A match that can be redacted is not the cause of the refusal.
+			return why
+		}
+	}
+	if fixed {
+		why.detail = "A content filter matched a part of this request other than your message, such as a tool's description or an attached file. Remove the matching text from that part."
+	} else if past {
+		why.detail = "A content filter matched an earlier turn of this conversation, which your client sends again with every request. Remove that turn, or start a new conversation."
+	}
+	return why
+}
+
+// dropRedactedThinking removes signed thinking from the conversation if a filter has redacted it in an earlier
+// answer: the provider refuses signed text that was changed.
+func (ps *promptStage) dropRedactedThinking() {
+	x := ps.x
+	if !x.g.compiler.MayHaveRedacted() || x.env.Form {
+		return
+	}
+	before := x.body
+	body := x.asConversation(before).DropRedactedThinking(filter.Marker)
+	if body == nil {
+		return
+	}
+	if x.replaceBody(body) != nil {
+		x.replaceBody(before)
+		return
+	}
+	ps.thinkingDropped = true
 }

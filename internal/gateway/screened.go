@@ -322,3 +322,65 @@ func (a *answerStage) finish(c *call, rest []byte) {
 		a.x.rememberRelease(c, a.released, a.said)
 	}
 }
+
+// screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,
+// or why it is withheld and the model that may serve instead.
+func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
+	x := a.x
+	rl, v := a.again(c)
+	p, broken := rl.Guards(v, false)
+	if broken != nil {
+		return nil, cannotLook(rl, broken), ""
+	}
+	if p.IsEmpty() {
+		return body, nil, ""
+	}
+	ctx, stop := c.wait(x.r.Context())
+	defer stop()
+	for {
+		_, hit, _ := p.Hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
+		if hit == nil {
+			break
+		}
+		a.hit = hit
+		rule := ruleOf(v, hit.ID)
+		if !hit.Decidable() {
+			return nil, x.matchReason(rl, rule, hit), ""
+		}
+		x.signals.reportMatch(rule, hit)
+		if hit.Call != nil {
+			if refused := a.awaitToolCall(c, rl, v, hit); refused != nil {
+				return nil, x.matchReason(refused.ruleset, refused.rule, hit), ""
+			}
+		} else if !x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false)) {
+			return nil, x.matchReason(rl, rule, hit), ""
+		}
+		a.allowed.Add(hit)
+		if looksBack(v, x.rt) {
+			said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
+			said.Answer(body)
+			x.rememberRelease(c, rule.Correction, said)
+		}
+		a.hit = nil
+		rl, v = a.again(c) // it may have waited for minutes
+		if p, broken = rl.Guards(v, false); broken != nil {
+			return nil, cannotLook(rl, broken), ""
+		}
+	}
+	out, hit, redacted := p.Main.Plain(ctx, x.wr, x.rt, body)
+	if hit != nil {
+		a.hit = hit
+		rule := ruleOf(v, hit.ID)
+		return nil, x.matchReason(rl, rule, hit), x.filterFallback(c, rule, hit)
+	}
+	a.redacted = redacted
+	return out, nil, ""
+}
+
+// screensPlain reports whether an answer has to be complete before any of it is sent, because
+// filters check it.
+func (a *answerStage) screensPlain(c *call) bool {
+	rl, v := a.again(c)
+	p, broken := rl.Guards(v, false)
+	return broken != nil || !p.IsEmpty()
+}

@@ -4,35 +4,17 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"strings"
 	"time"
 
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
+	"andon/internal/wire/bedrock"
 	"andon/internal/wire/fault"
 	"andon/internal/wire/openai"
 	"andon/internal/wire/wires"
 )
-
-// streams reports whether the answer is a stream of events, whether or not the caller asked
-// for one.
-func (x *exchange) streams(resp *http.Response) bool {
-	if !answered(resp) {
-		return false
-	}
-	if x.rt.Frames {
-		return hasFrames(resp)
-	}
-	const events = "text/event-stream"
-	kind := resp.Header.Get("Content-Type")
-	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) ||
-		(x.rt.Stream && !x.rt.SSE || x.rt.Lines && x.env.Stream) && !x.webPage(resp)
-}
-
-// answered reports whether the provider's status is a success.
-func answered(resp *http.Response) bool { return resp.StatusCode/100 == 2 }
 
 // stream passes on a stream as it arrives. It holds an incomplete event back until the rest
 // has come. So the caller is always at the end of an event, and the stream can be ended at any
@@ -366,4 +348,18 @@ func (x *exchange) keepOnly(c *call, resp *http.Response) {
 		x.body, x.env = nil, wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts}
 	}
 	x.rewrite.body, x.head, resp.Header = nil, nil, nil
+}
+
+// searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,
+// or the data of a binary frame, which may be in Base64 there.
+func (r *relay) searchable(event []byte) []byte {
+	x := r.x
+	if !x.rt.Frames {
+		return event
+	}
+	if x.rt.API == bedrock.Invoke && cap(x.scratch) < len(event) {
+		x.scratch = make([]byte, 0, 2*len(event))
+	}
+	data, _ := r.framer.Data(event, x.scratch[:0])
+	return data
 }

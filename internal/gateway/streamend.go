@@ -65,13 +65,6 @@ func (r *relay) refuse(why *reason, fallback string) bool {
 	return r.broken(nil)
 }
 
-// deny withholds an answer from its caller, who has received nothing of it yet: run then
-// refuses the call or tries the fallback. It returns what forward has to return.
-func (x *exchange) deny(c *call, why *reason, fallback string) bool {
-	x.late, x.lateFallback = why, fallback
-	return false
-}
-
 // broken ends a stream that the provider did not complete or that was ended here. Before the
 // head is sent the caller has received nothing, and the call can still be answered in another
 // way. It returns what forward returns.
@@ -157,4 +150,24 @@ func (x *exchange) rememberEvent(event []byte) {
 		event = nil
 	}
 	x.lastEvent = append(x.lastEvent[:0], event...)
+}
+
+// endCorrupt ends a stream at a corrupt frame, which the caller does not get. It returns what forward returns.
+func (r *relay) endCorrupt(cause error) bool {
+	x, c := r.x, r.c
+	x.g.log.Warn("the upstream sent a corrupt event stream", "request", x.id, "upstream", c.model.Upstream, "error", cause)
+	p := retryableFailure("upstream_corrupt_stream", "The provider's stream is corrupt, because "+cause.Error()+". Send the request again.")
+	if !x.outcome.hasResponded() {
+		r.conn.Close()
+		return x.answerFailure(c, p)
+	}
+	if !c.state.CompareAndSwap(running, done) {
+		return r.broken(cause)
+	}
+	r.conn.Close()
+	x.outcome.end(resultProviderFailed)
+	x.outcome.code, p.RequestID = p.Code, x.id
+	x.deadline(c)
+	x.w.Write(r.stands.AppendEnd(x.head[:0], x.wr, x.rt, p))
+	return true
 }

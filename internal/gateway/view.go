@@ -6,13 +6,8 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/emergency"
-	"andon/internal/gateway/jobwatch"
-	"andon/internal/gateway/preview"
-	"andon/internal/gateway/questions"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/snapshot"
-	"andon/internal/gateway/sysprompt"
 	"andon/order"
 )
 
@@ -47,52 +42,4 @@ func (v view) VisitForbidden(rl *ruleset.Ruleset, now correction.Span, visit fun
 			visit(&request)
 		}
 	})
-}
-
-func (g *Gateway) newPreviewer() *preview.Previewer {
-	return &preview.Previewer{Name: g.cfg.Name, Gateway: view{g}, Clock: g.clock, Recorder: g.recorder, Pseudonyms: g.pseudo}
-}
-
-func (g *Gateway) newEmergencyHandler() *emergency.Handler {
-	return &emergency.Handler{Name: g.cfg.Name, IssuesKeys: g.cfg.Identity.Mode == "keys", Gateway: view{g}, Agent: g.agent}
-}
-
-func (g *Gateway) newJobWatcher() *jobwatch.Watcher {
-	return &jobwatch.Watcher{
-		Name:    g.cfg.Name,
-		Gateway: view{g},
-		Jobs:    g.jobs,
-		Clock:   g.clock,
-		Bus:     g.cfg.Bus,
-		Guard:   g.guard,
-		Cancels: g.metrics.workCancels,
-	}
-}
-
-func (g *Gateway) newResponder() *questions.Responder {
-	snapshots := &snapshot.Collector{
-		Name:          g.cfg.Name,
-		Boot:          g.boot,
-		Version:       Version,
-		StoresPrompts: g.cfg.SystemPrompts != sysprompt.Off,
-		Gateway:       view{g},
-		Agent:         g.agent,
-		History:       &g.captures,
-		Decisions:     g.decisions,
-		Limits:        g.limits,
-		Recorder:      g.recorder,
-		Pseudonyms:    g.pseudo,
-		Log:           g.log,
-	}
-	return &questions.Responder{
-		Name:      g.cfg.Name,
-		Mode:      g.cfg.Mode,
-		Decisions: g.decisions,
-		Recorder:  g.recorder,
-		Traits:    g.traits,
-		Blocked:   g.blocked,
-		Jobs:      g.jobs,
-		Previews:  g.newPreviewer(),
-		Snapshots: snapshots,
-	}
 }

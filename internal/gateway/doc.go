@@ -1,0 +1,22 @@
+// Package gateway is the data plane: it stands between callers and model providers, decides
+// every request under the current order, and ends running requests that a new order forbids.
+//
+// Guarantees:
+//   - Nothing on the path of a request waits for the control plane, a database or the bus.
+//     The active policy is one atomic pointer.
+//   - Requests and answers that no correction affects keep every byte, in both directions.
+//   - A call is registered before it is decided, and a new policy is swapped in before the
+//     running calls are checked (the sweep). So a new order misses no call.
+//   - A stream that a correction ends gets the provider API's own error event, at an event
+//     boundary. The connection to the provider is closed right after it.
+//   - After a restart, the gateway enforces the last order that it stored, even if everything
+//     else is down. Without a valid order it serves nothing.
+//   - A probe is decided like any call, reaches no provider and leaves no trace (probe.go).
+//   - When its lease runs out, each model follows its on_stale setting.
+//   - In observe mode (observing.go), none of these restrictions applies. They are only recorded.
+//
+// The comment of type exchange (exchange.go) lists the steps of a request in their order.
+//
+// Package follow receives the control plane's orders; enforcer.Enforce (enforce.go) puts them in
+// force here.
+package gateway
