@@ -11,12 +11,17 @@
 //     boundary. The connection to the provider is closed right after it.
 //   - After a restart, the gateway enforces the last order that it stored, even if everything
 //     else is down. Without a valid order it serves nothing.
-//   - A probe is decided like any call, reaches no provider and leaves no trace (probe.go).
+//   - A probe is decided like any call, reaches no provider and leaves no trace (endpoint_probe.go).
 //   - When its lease runs out, each model follows its on_stale setting.
-//   - In observe mode (observing.go), none of these restrictions applies. They are only recorded.
+//   - In observe mode, none of these restrictions applies. They are only recorded.
 //
-// The comment of type exchange (exchange.go) lists the steps of a request in their order.
+// The first word of a file's name says what it belongs to:
+//   - request: the stages of a request, numbered in their order. The comment on exchange (exchange.go) lists them.
+//   - exchange: what all stages share, such as the running call, its rounds and its refusal.
+//   - realtime: WebSocket sessions, which replace the stages from send on.
+//   - endpoint: the ways into a gateway besides the proxy, such as Envoy's ext_proc filter.
+//   - gateway: its life cycle. Package follow receives the control plane's orders, and gateway_enforce.go activates them.
 //
-// Package follow receives the control plane's orders; enforcer.Enforce (enforce.go) puts them in
-// force here.
+// Everything that a request does not run through is in the packages below this one. gateway_services.go connects them.
+// The sweep is the exception, because it shares the state and the locks of each running call with that call's goroutine.
 package gateway

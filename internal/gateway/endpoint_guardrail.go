@@ -28,8 +28,7 @@ import (
 
 // A check from LiteLLM's guardrail goes through the same rounds as a chat request, but no provider is called.
 // The first check of a request is counted and recorded. The checks of its response are decided like a request
-// that is already running, and are recorded only if they block it. For the checks of Andon's hook, see
-// guardraildeployment.go.
+// that is already running, and are recorded only if they block it.
 
 // guardrailStage is the state of one check.
 type guardrailStage struct {

@@ -18,26 +18,27 @@ import (
 // exchange is the working memory of one request. Later requests reuse it. What a sweep may read from
 // another goroutine is in call instead.
 //
-// A request passes through these steps, in this order:
+// A request passes through these stages, in this order. Each one begins in the file below, and the files whose names
+// continue that name have its details.
 //
-//	identify     identity.go  finds the caller
-//	receive      body.go      reads the body, and finds the model
-//	job          jobbegin.go  notes what the request starts at the provider, such as a batch
-//	decide       proxy.go     asks the policy, and refuses the request or follows a pin or a fallback
-//	prompt       screen.go    runs the input filters
-//	sessions     autonomy.go  counts the request in its agent sessions
-//	limits       limits.go    reserves capacity under rate limits
-//	restoration  returned.go  checks a request that a staged restoration allows
-//	rewrite      clamps.go    applies clamps, and removes disabled features
-//	repair       repair.go    removes signed reasoning that the provider has rejected
-//	provider     provider.go  sends the request through its transport
-//	answer       screened.go  runs the output filters, while plain.go or stream.go passes the response on
-//	finish       outcome.go   settles limits, and reports the outcome to metrics, the record, traces and signals
+//	request_01_accept.go       finds the route, and leads through the stages up to the first round
+//	request_02_identify.go     finds the caller
+//	request_03_read.go         reads the body, and finds the model
+//	request_04_jobs.go         notes what the request starts at the provider, such as a batch
+//	request_05_decide.go       asks the policy, and refuses the request or follows a pin or a fallback
+//	request_06_filter.go       runs the input filters, which may hold the request for an operator
+//	request_07_sessions.go     counts the request in its agent sessions
+//	request_08_limits.go       reserves capacity under rate limits and spend limits
+//	request_09_restoration.go  checks a request that a staged restoration allows
+//	request_10_rewrite.go      applies clamps, and removes disabled features and stale reasoning
+//	request_11_send.go         sends the request through its transport, and fails over if the provider fails
+//	request_12_respond.go      passes the response on, through the output filters
+//	request_13_finish.go       settles limits, and reports the outcome to metrics, the record, traces and signals
 //
-// The steps from decide to answer are one round (rounds.go). While the caller has received nothing,
+// The stages from decide to respond are one round (exchange_rounds.go). While the caller has received nothing,
 // another round may follow, for example with a fallback.
 //
-// A step that has state of its own is a stage: a field below, with its own type and methods.
+// A stage that has state of its own has a field below, with its own type and methods.
 //
 // Every running stream has an exchange. It takes more than 4 KB, so keep rarely used state behind a pointer.
 type exchange struct {

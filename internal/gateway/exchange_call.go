@@ -48,7 +48,7 @@ type call struct {
 	can    upstream.Capabilities // of its transport
 	sent   bool                  // a provider may have received the request; only the call's goroutine uses it
 
-	providerChooses bool             // the caller lets the provider choose a fallback; see providerchoice.go
+	providerChooses bool             // the caller lets the provider choose a fallback; see acceptProviderChoice
 	choices         []*catalog.Model // what the provider may choose from; empty if the gateway removes that option
 
 	userAgent string // of the client, which decides how a stream is ended
@@ -71,7 +71,7 @@ type call struct {
 	woken <-chan struct{} // if told: closed when its goroutine may go on
 	again bool            // under out: that end told the caller that the same call would be served now
 
-	silentChecks uint8     // under out: checks for silence since the last write; see keepalive.go
+	silentChecks uint8     // under out: checks for silence since the last write; see checkSilences
 	silent       *exchange // under out: through which a keep-alive may be written; nil if none may
 
 	calls atomic.Pointer[filter.Calls] // the tools that its streamed answer has called so far; nil: unknown, or the caller has received nothing

@@ -88,7 +88,7 @@ func (e enforcer) Retry(retries map[string]uint64) { e.g.failovers.ApplyRetries(
 
 // A gateway in observe mode (gateway.mode) compiles every correction in shadow mode, so the stages record what it
 // would have done. Beyond that, it ignores on_stale, answer_within and keep_alive, uses no fallback, and passes
-// on what it does not know (passthrough.go).
+// on what it does not know (request_03_read_passthrough.go).
 
 // observeWithoutPolicy lets an observing gateway serve before its first policy arrives. With API keys it cannot,
 // because the policy has the keys.

@@ -25,7 +25,7 @@ type rewriteStage struct {
 	x         *exchange
 	change    wire.Change // what was changed in the current attempt
 	body      []byte      // as changed for the provider; empty: nothing was changed
-	oldBound  bool        // a clamp on output tokens is written as max_tokens; see bounds.go
+	oldBound  bool        // a clamp on output tokens is written as max_tokens; see usesOldBound
 	thinks    bool        // the model reasons unless told not to, and a clamp bounds that
 	rebounded bool        // the call was repeated with the other name for the bound
 	length    wire.Length // of the response, if a correction limits its tokens

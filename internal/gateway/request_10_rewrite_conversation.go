@@ -19,8 +19,8 @@ import (
 )
 
 // A provider rejects signed reasoning that a correction or a fallback has made stale. The gateway then sends the
-// request once more without it. Package conversation knows the formats, and holder.go handles the state that cannot be
-// removed.
+// request once more without it. Package conversation knows the formats, and request_11_send_holder.go handles the
+// state that cannot be removed.
 //
 // The second attempt belongs to the same round. It keeps the round's decision and reservations, and the rejected
 // attempt reaches no limit, signal or failover.

@@ -161,8 +161,8 @@ func (x *exchange) failoverCode() string {
 	return ""
 }
 
-// This file describes what a caller has chosen about a request, so that a failover can tell one caller's errors from
-// everyone's.
+// The functions below describe what a caller has chosen about a request, so that a failover can tell one caller's
+// errors from everyone's.
 
 // findCaller returns the request's source without its shape. It uses only verified identities, because a caller could
 // otherwise pose as several. Callers without any identity differ by their address.

@@ -14,7 +14,7 @@ import (
 	"andon/order"
 )
 
-// This file turns the judgment of a response (fault.go) into a failover.
+// This file turns the judgment of a response (request_12_respond_fault.go) into a failover.
 
 // findCause returns the cause of a failover that the response's fault is, or "" if it is none.
 func (x *exchange) findCause(c *call) string {

@@ -67,7 +67,7 @@ type outcome struct {
 	problem *wire.Problem  // that error, if it replaced the response
 	kind    string         // of the correction that refused the request; "" if none did
 	failure string         // how the provider failed, as the signal upstream.failing names it; "": it did not
-	fault   fault.Kind     // what has gone wrong according to the provider's response; see fault.go
+	fault   fault.Kind     // what has gone wrong according to the provider's response; see noteFault
 	headers outcomeHeaders
 
 	hasAnswered bool // the model can fail over, and has accepted the current attempt
