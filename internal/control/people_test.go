@@ -341,7 +341,8 @@ func TestATokenThatWasRevokedAMillisecondAgo(t *testing.T) {
 			must(t, cl.Op.May("correction.create")) // it was allowed to a moment ago
 			_, err := w.c.Execute(t.Context(), "op-1", func(*state.State, time.Time) ([]core.Draft, error) { return []core.Draft{end}, nil })
 			must(t, err)
-			p := api.AsProblem(w.c.correct.PostCorrection(cl))
+			_, err = w.c.correct.ApplyRequested(cl, nil)
+			p := api.AsProblem(err)
 			if p.Code != "unauthenticated" && p.Code != "forbidden" || w.revision() != 0 {
 				t.Fatalf("%v at revision %d", p, w.revision())
 			}

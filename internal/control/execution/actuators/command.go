@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -22,7 +21,17 @@ import (
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) commandRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.DisableActuator, c.disableActuator),
+		core.HandleBody(ops.EnableActuator, c.enableActuator),
+		core.HandleBody(ops.PreviewDisableActuator, c.previewDisableActuator),
+		core.HandleBody(ops.PreviewEnableActuator, c.previewEnableActuator),
+	}
+}
 
 // Names of the commands in approval requests and uses of break-glass.
 const (
@@ -46,32 +55,51 @@ func (c *Service) draftCommand(s *state.State, _ *state.Operator, b request, _ t
 	return []core.Draft{{Kind: actuator.TypeCommanded, Body: b.Command}}, nil
 }
 
-func (c *Service) postCommand(cl *core.Call, desired api.ActuatorState, b api.ActuatorCommand) error {
+func (c *Service) disableActuator(cl *core.Call, b api.ActuatorCommand) (api.Actuator, error) {
+	return c.switchActuator(cl, api.ActuatorDisabled, b)
+}
+
+func (c *Service) enableActuator(cl *core.Call, b api.ActuatorCommand) (api.Actuator, error) {
+	return c.switchActuator(cl, api.ActuatorEnabled, b)
+}
+
+func (c *Service) previewDisableActuator(cl *core.Call, b api.ActuatorCommand) (api.ActuatorPreview, error) {
+	return c.previewSwitch(cl, api.ActuatorDisabled, b)
+}
+
+func (c *Service) previewEnableActuator(cl *core.Call, b api.ActuatorCommand) (api.ActuatorPreview, error) {
+	return c.previewSwitch(cl, api.ActuatorEnabled, b)
+}
+
+// switchActuator sets the desired state of the actuator in the request's path.
+func (c *Service) switchActuator(cl *core.Call, desired api.ActuatorState, b api.ActuatorCommand) (api.Actuator, error) {
 	t, err := c.findTarget(cl.R.PathValue("name"))
 	if err != nil {
-		return err
+		return api.Actuator{}, err
 	}
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.Actuator{}, err
 	}
 	if err := c.command(cl.R.Context(), cl.Op, t, desired, b, glass); err != nil {
-		return err
+		return api.Actuator{}, err
 	}
-	return cl.Reply(http.StatusOK, c.viewTarget(t, cl.Op))
+	return c.viewTarget(t, cl.Op), nil
 }
 
-func (c *Service) postPreview(cl *core.Call, desired api.ActuatorState, b api.ActuatorCommand) error {
+// previewSwitch returns what switchActuator would do.
+func (c *Service) previewSwitch(cl *core.Call, desired api.ActuatorState, b api.ActuatorCommand) (api.ActuatorPreview, error) {
 	t, err := c.findTarget(cl.R.PathValue("name"))
 	if err != nil {
-		return err
+		return api.ActuatorPreview{}, err
 	}
 	glass, refused, err := cl.BreakGlassFor()
 	if err != nil {
-		return err
+		return api.ActuatorPreview{}, err
 	}
 	b.Reason = cmp.Or(b.Reason, "preview")
-	v, trial := api.ActuatorPreview{Actuator: c.viewTarget(t, cl.Op)}, &core.Trial{}
+	v := api.ActuatorPreview{Actuator: c.viewTarget(t, cl.Op)}
+	trial := &core.Trial{}
 	v.Trial = c.TryInto(cl.R.Context(), trial, cl.Op, func(ctx context.Context) error {
 		return cmp.Or(refused, c.command(ctx, cl.Op, t, desired, b, glass))
 	})
@@ -88,16 +116,19 @@ func (c *Service) postPreview(cl *core.Call, desired api.ActuatorState, b api.Ac
 	for _, id := range v.Actuator.Stops {
 		v.Steps = append(v.Steps, "Keep the stop "+id+" active until you lift it.")
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // command records the desired state, in one transaction with the stop of the actuator's models.
 func (c *Service) command(ctx context.Context, op *state.Operator, t *target, desired api.ActuatorState, b api.ActuatorCommand, glass bool) error {
+	operation := ops.EnableActuator
 	verb, do, act := "enable", doEnable, authority.Loosen
 	if desired == api.ActuatorDisabled {
+		operation = ops.DisableActuator
 		verb, do, act = "disable", doDisable, authority.Tighten
 	}
-	if err := cmp.Or(op.May("actuator."+verb), api.ReasonGiven(b.Reason)); err != nil {
+	// A preview gets here with fewer permissions than the command needs.
+	if err := cmp.Or(op.MayCall(operation.Spec), api.ReasonGiven(b.Reason)); err != nil {
 		return err
 	}
 	models, stopID := c.fleet.Catalog(), ""

@@ -6,6 +6,7 @@ package actuators
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -15,7 +16,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/actuator/driver"
-	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -39,13 +39,7 @@ func New(c *core.Core, correct *correct.Service, fleet *fleet.Service) *Service 
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListActuators.Spec, c.getActuators),
-			core.Unconverted(ops.DisableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postCommand(cl, api.ActuatorDisabled, b) }),
-			core.Unconverted(ops.EnableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postCommand(cl, api.ActuatorEnabled, b) }),
-			core.Unconverted(ops.PreviewDisableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postPreview(cl, api.ActuatorDisabled, b) }),
-			core.Unconverted(ops.PreviewEnableActuator, func(cl *core.Call, b api.ActuatorCommand) error { return c.postPreview(cl, api.ActuatorEnabled, b) }),
-		},
+		Routes:  slices.Concat(c.viewRoutes(), c.commandRoutes()),
 		Actions: map[string]core.Action{doDisable: core.TypedAction(c.draftCommand), doEnable: core.TypedAction(c.draftCommand)},
 		Clock:   c.draftAlerts,
 		Jobs:    []core.Job{{Name: "actuators", Run: c.startTargets}},

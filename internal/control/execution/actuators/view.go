@@ -3,7 +3,6 @@ package actuators
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,7 +13,14 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListActuators, c.listActuators),
+	}
+}
 
 // checkGrace is how long the previous observation still counts while the next check is running.
 const checkGrace = 2 * time.Second
@@ -32,7 +38,7 @@ func (c *Service) findTarget(name string) (*target, error) {
 	return nil, p.WithNear(name)
 }
 
-func (c *Service) getActuators(cl *core.Call) error {
+func (c *Service) listActuators(cl *core.Call) (api.ActuatorList, error) {
 	var list api.ActuatorList
 	for _, t := range c.targets {
 		list.Actuators = append(list.Actuators, c.viewTarget(t, cl.Op))
@@ -48,7 +54,7 @@ func (c *Service) getActuators(cl *core.Call) error {
 			}
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 // viewRecord returns what an operator may know about the last command.

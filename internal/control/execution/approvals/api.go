@@ -1,7 +1,6 @@
 package approvals
 
 import (
-	"context"
 	"net/http"
 	"slices"
 	"strconv"
@@ -16,7 +15,20 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/ops"
 )
+
+func (c *Service) approvalRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetAuthority, c.getAuthority),
+		core.HandleBody(ops.AskAuthority, c.askAuthority),
+		core.Handle(ops.ListApprovals, c.listApprovals),
+		core.Handle(ops.GetApproval, c.getApproval),
+		core.HandleBody(ops.GiveApproval, c.giveApproval),
+		core.HandleBody(ops.DeclineApproval, c.declineApproval),
+		core.HandleBody(ops.WithdrawApproval, c.withdrawApproval),
+	}
+}
 
 // actView returns a request for approval as the API shows it to an operator; to may be nil.
 // The caller holds mu.
@@ -61,7 +73,7 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 	return v
 }
 
-func (c *Service) getApprovals(cl *core.Call) error {
+func (c *Service) listApprovals(cl *core.Call) (api.ApprovalList, error) {
 	want := cl.Query().Get("state")
 	out := api.ApprovalList{Approvals: []api.PendingAct{}}
 	c.View(func(s *state.State) {
@@ -80,7 +92,7 @@ func (c *Service) getApprovals(cl *core.Call) error {
 			}
 		}
 	})
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }
 
 // actsByState returns the ids of all requests for approval, oldest first, by their state.
@@ -105,31 +117,16 @@ func (c *Service) showAct(id string, to *state.Operator) (api.PendingAct, error)
 	return v, nil
 }
 
-func (c *Service) getApproval(cl *core.Call) error {
-	v, err := c.Show(cl, cl.R.PathValue("id"))
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
+func (c *Service) getApproval(cl *core.Call) (api.PendingAct, error) {
+	return c.Show(cl, cl.R.PathValue("id"))
 }
 
-// answerAct answers a request for approval: approve, decline or withdraw. reasoned checks
-// the reason.
-func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, do func(ctx context.Context, op *state.Operator, id, reason string) error) error {
-	x, err := core.Decode[api.Approve](cl)
+// showAnswered returns an approval request that the caller has just approved, declined or withdrawn.
+func (c *Service) showAnswered(cl *core.Call, id string) (api.PendingAct, error) {
+	c.namedlist.ClearStore() // The request may have been the last use of a list's content.
+	v, err := c.showAct(id, cl.Op)
 	if err != nil {
-		return err
-	}
-	if err := reasoned(x.Reason); err != nil {
-		return err
-	}
-	if err := do(cl.R.Context(), cl.Op, cl.R.PathValue("id"), x.Reason); err != nil {
-		return err
-	}
-	c.namedlist.ClearStore() // it may have been the last use of a list's content
-	v, err := c.showAct(cl.R.PathValue("id"), cl.Op)
-	if err != nil {
-		return err
+		return api.PendingAct{}, err
 	}
 	if c.AddBundle(cl.R.Context(), &v) != nil {
 		v.Bundle = nil // The answer is saved, so an unreadable bundle must not make it look refused.
@@ -137,22 +134,30 @@ func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, d
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	c.concealEffects(cl.Op, &v)
 	if len(v.Corrections) == 1 {
-		cl.W.Header().Set("Location", "/api/v1/corrections/"+v.Corrections[0])
+		cl.SetLocation(ops.GetCorrection.Spec, v.Corrections[0])
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-func (c *Service) postApprove(cl *core.Call) error {
-	reasoned := api.ReasonFits
+func (c *Service) giveApproval(cl *core.Call, b api.Approve) (api.PendingAct, error) {
+	id := cl.R.PathValue("id")
+	checkReason := api.ReasonFits
 	var loosened []string
 	c.View(func(s *state.State) {
-		if p := s.Authority.Acts[cl.R.PathValue("id")]; p != nil && (&api.PendingAct{Act: p.Act, Do: p.Do}).Final() {
-			reasoned = api.ReasonGiven
+		p := s.Authority.Acts[id]
+		if p != nil && (&api.PendingAct{Act: p.Act, Do: p.Do}).Final() {
+			checkReason = api.ReasonGiven
 		}
-		loosened = loosens(s.Authority.Acts[cl.R.PathValue("id")])
+		loosened = loosens(p)
 	})
 	c.fleet.Probes.Before(cl.R.Context(), loosened...)
-	return c.answerAct(cl, reasoned, c.approve)
+	if err := checkReason(b.Reason); err != nil {
+		return api.PendingAct{}, err
+	}
+	if err := c.approve(cl.R.Context(), cl.Op, id, b.Reason); err != nil {
+		return api.PendingAct{}, err
+	}
+	return c.showAnswered(cl, id)
 }
 
 // loosens returns the corrections that an open request for approval would loosen. p may be nil.
@@ -163,12 +168,26 @@ func loosens(p *state.PendingAct) []string {
 	return p.SubjectIDs()
 }
 
-func (c *Service) postDecline(cl *core.Call) error {
-	return c.answerAct(cl, api.ReasonGiven, c.decline)
+func (c *Service) declineApproval(cl *core.Call, b api.Lift) (api.PendingAct, error) {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return api.PendingAct{}, err
+	}
+	id := cl.R.PathValue("id")
+	if err := c.decline(cl.R.Context(), cl.Op, id, b.Reason); err != nil {
+		return api.PendingAct{}, err
+	}
+	return c.showAnswered(cl, id)
 }
 
-func (c *Service) postWithdraw(cl *core.Call) error {
-	return c.answerAct(cl, api.ReasonGiven, c.withdrawAct)
+func (c *Service) withdrawApproval(cl *core.Call, b api.Lift) (api.PendingAct, error) {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return api.PendingAct{}, err
+	}
+	id := cl.R.PathValue("id")
+	if err := c.withdrawAct(cl.R.Context(), cl.Op, id, b.Reason); err != nil {
+		return api.PendingAct{}, err
+	}
+	return c.showAnswered(cl, id)
 }
 
 // Waiting answers a command that was accepted but needs approvals.
@@ -177,7 +196,7 @@ func (c *Service) Waiting(cl *core.Call, w *core.PendingError) error {
 	if err != nil {
 		return err
 	}
-	cl.W.Header().Set("Location", "/api/v1/approvals/"+w.ID)
+	cl.SetLocation(ops.GetApproval.Spec, w.ID)
 	return cl.Reply(http.StatusAccepted, api.Waiting{Approval: v, Done: w.Done, Warnings: w.Warnings})
 }
 
@@ -216,35 +235,47 @@ func (c *Service) addExempted(v *api.PendingAct) {
 	})
 }
 
-func (c *Service) getAuthority(cl *core.Call) error {
+func (c *Service) getAuthority(cl *core.Call) (api.Authority, error) {
 	v := api.Authority{GoodFaith: authority.GoodFaith, Rules: []authority.Rule{}, Limits: []authority.Limit{}}
 	c.View(func(s *state.State) {
 		if p := core.Planned(s); p != nil {
 			v.Planned = true
-			v.Rules, v.Limits, v.UndoAlone = append(v.Rules, p.Authority...), append(v.Limits, p.Limits...), p.UndoAlone
+			v.Rules = append(v.Rules, p.Authority...)
+			v.Limits = append(v.Limits, p.Limits...)
+			v.UndoAlone = p.UndoAlone
 		}
 	})
 	if !v.Planned {
 		v.Rules = authority.BuiltInRules()
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-// postAsk returns what an act would need by the rules. It changes nothing.
-func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
+// askAuthority returns what an act would need by the rules. It changes nothing.
+func (c *Service) askAuthority(cl *core.Call, b api.AuthorityQuestion) (api.AuthorityAnswer, error) {
 	if !slices.Contains(authority.Acts, b.Act) {
-		return api.BadField("act", strconv.Quote(api.Short(string(b.Act)))+" is not an action that approval rules cover.", authority.ActNames()...).WithNear(string(b.Act))
+		return api.AuthorityAnswer{}, api.BadField("act",
+			strconv.Quote(api.Short(string(b.Act)))+" is not an action that approval rules cover.", authority.ActNames()...).WithNear(string(b.Act))
 	}
 	kinds := []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop), authority.KindActuator}
 	if b.Kind != "" && !slices.Contains(kinds, b.Kind) {
-		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind that approval rules cover.", kinds...).WithNear(b.Kind)
+		return api.AuthorityAnswer{}, api.BadField("kind",
+			strconv.Quote(api.Short(b.Kind))+" is not a kind that approval rules cover.", kinds...).WithNear(b.Kind)
 	}
 	if b.Severity < 0 || b.Severity > 4 {
-		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a valid severity. Use 1 (most severe) to 4.", "1", "2", "3", "4")
+		return api.AuthorityAnswer{}, api.BadField("severity",
+			strconv.Itoa(b.Severity)+" is not a valid severity. Use 1 (most severe) to 4.", "1", "2", "3", "4")
 	}
 	out := api.AuthorityAnswer{People: []string{}}
 	c.View(func(s *state.State) {
-		out.Takes = core.Ask(s, authority.Question{Act: b.Act, Kind: b.Kind, Level: b.Level, Share: b.Share, Severity: b.Severity, TermsForbid: b.TermsForbid})
+		out.Takes = core.Ask(s, authority.Question{
+			Act:         b.Act,
+			Kind:        b.Kind,
+			Level:       b.Level,
+			Share:       b.Share,
+			Severity:    b.Severity,
+			TermsForbid: b.TermsForbid,
+		})
 		if p := core.Planned(s); p != nil && b.Act == authority.Loosen {
 			out.UndoAlone = p.UndoAlone
 		}
@@ -256,12 +287,15 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 		}
 		others, _ := s.Eligible(state.FutureSignoff(b.Act, out.Takes.Approvers, cl.Op.ID))
 		out.Others, _ = others.Names()
-		if out.You = core.MayBy(s, &out.Takes, cl.Op); out.You && b.Kind != authority.KindActuator && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
-			if err := core.WithinLimits(s, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
+		out.You = core.MayBy(s, &out.Takes, cl.Op)
+		if out.You && b.Kind != authority.KindActuator && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
+			example := correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}
+			if err := core.WithinLimits(s, cl.Op, &example, c.Cfg.Now()); err != nil {
 				p := api.AsProblem(err)
-				out.You, out.Why = false, p.Detail+"; "+p.Hint
+				out.You = false
+				out.Why = p.Detail + "; " + p.Hint
 			}
 		}
 	})
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }

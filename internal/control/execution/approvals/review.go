@@ -3,7 +3,6 @@ package approvals
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +14,15 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
+
+func (c *Service) reviewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListReviews, c.listReviews),
+		core.HandleBody(ops.ConcludeReview, c.concludeReview),
+	}
+}
 
 // Findings of a review.
 var findings = []string{"justified", "not_justified"}
@@ -29,9 +36,10 @@ func dueReviews(s *state.State, early time.Time) []core.Draft {
 	return out
 }
 
-// getReviews lists all hard stops and uses of break-glass. Every operator may see them.
-func (c *Service) getReviews(cl *core.Call) error {
-	want, limit := cl.Query().Get("state"), cl.Query().Number("limit", maxShown)
+// listReviews lists all hard stops and uses of break-glass. Every operator may see them.
+func (c *Service) listReviews(cl *core.Call) (api.ReviewList, error) {
+	want := cl.Query().Get("state")
+	limit := cl.Query().Number("limit", ops.MaxListedReviews)
 	out := api.ReviewList{GoodFaith: authority.GoodFaith, Reviews: []api.Review{}}
 	c.View(func(s *state.State) {
 		ids := s.Authority.Reviewed
@@ -45,7 +53,8 @@ func (c *Service) getReviews(cl *core.Call) error {
 				if v.Finding == "" {
 					act := s.ReviewOf(v)
 					_, whyNot := s.Eligible(act)
-					shown.NoReviewer, shown.YourWord = !state.HasReviewer(s, v), act.Explain(whyNot(cl.Op))
+					shown.NoReviewer = !state.HasReviewer(s, v)
+					shown.YourWord = act.Explain(whyNot(cl.Op))
 				}
 				shown.Says += narrowed(s, v, c.EarliestNow())
 				concealReview(s, cl.Op, &shown)
@@ -60,7 +69,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 			out.Recovered = recoveredStops(s)
 		}
 	})
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }
 
 // narrowed names the exceptions and the share of a reviewed stop, which the review's own text leaves out.
@@ -90,16 +99,18 @@ func recoveredStops(s *state.State) (out []api.RecoveredStop) {
 	return out[:min(len(out), maxShown)]
 }
 
-// maxShown is how many requests or reviews an answer has, newest first.
+// maxShown is the most approval requests, or recovered hard stops, in one response.
 const maxShown = 500
 
-// postReview concludes a review. Operators cannot review their own actions.
-func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
+// concludeReview concludes a review. Operators cannot review their own actions.
+func (c *Service) concludeReview(cl *core.Call, b api.Conclusion) (api.Review, error) {
 	if !slices.Contains(findings, b.Finding) {
-		return api.BadField("finding", strconv.Quote(api.Short(b.Finding))+" is not a valid verdict for a review.", findings...).WithNear(b.Finding)
+		return api.Review{}, api.BadField("finding",
+			strconv.Quote(api.Short(b.Finding))+" is not a valid verdict for a review.", findings...).WithNear(b.Finding)
 	}
 	if len(b.Statement) > api.MaxReason {
-		return api.BadField("statement", fmt.Sprintf("The statement is too long (%d bytes). Shorten it to at most %d bytes.", len(b.Statement), api.MaxReason))
+		return api.Review{}, api.BadField("statement",
+			fmt.Sprintf("The statement is too long (%d bytes). Shorten it to at most %d bytes.", len(b.Statement), api.MaxReason))
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -127,12 +138,12 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 		return []core.Draft{{Kind: entry.TypeReviewed, Body: entry.ReviewedBody{ID: id, Finding: b.Finding, Statement: b.Statement}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Review{}, err
 	}
 	var v api.Review
 	c.View(func(s *state.State) {
 		v = *s.Authority.Reviews[id]
 		concealReview(s, cl.Op, &v)
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

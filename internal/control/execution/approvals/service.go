@@ -4,6 +4,7 @@ package approvals
 
 import (
 	"context"
+	"slices"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -13,7 +14,6 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/state"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -45,17 +45,7 @@ func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, namedlist
 // Module returns the package's routes and clock.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.GetAuthority.Spec, c.getAuthority),
-			core.Unconverted(ops.AskAuthority, c.postAsk),
-			core.HandleRaw(ops.ListApprovals.Spec, c.getApprovals),
-			core.HandleRaw(ops.GetApproval.Spec, c.getApproval),
-			core.HandleRaw(ops.GiveApproval.Spec, c.postApprove),
-			core.HandleRaw(ops.DeclineApproval.Spec, c.postDecline),
-			core.HandleRaw(ops.WithdrawApproval.Spec, c.postWithdraw),
-			core.HandleRaw(ops.ListReviews.Spec, c.getReviews),
-			core.Unconverted(ops.ConcludeReview, c.postReview),
-		},
-		Clock: c.AuthorityClock,
+		Routes: slices.Concat(c.approvalRoutes(), c.reviewRoutes()),
+		Clock:  c.AuthorityClock,
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,8 +22,16 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) acknowledgementRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.AcknowledgeCorrection, c.acknowledgeCorrection),
+		core.Handle(ops.ListAcknowledgements, c.listAcknowledgements),
+	}
+}
 
 // acknowledge writes an acknowledgement to the ledger. A repeated one gets the first
 // receipt.
@@ -130,33 +137,39 @@ func (c *Service) onAcknowledge(m bus.Msg) {
 	})
 }
 
-func (c *Service) postAcknowledge(cl *core.Call, b api.OnBehalf) error {
+func (c *Service) acknowledgeCorrection(cl *core.Call, b api.OnBehalf) (order.Receipt, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return order.Receipt{}, err
 	}
 	if (b.Org == "") == (b.Key == "") {
-		return api.BadField("org", "Specify who acknowledged the correction: either an organization, or the ID of an API key that has no organization.", "org", "key")
+		return order.Receipt{}, api.BadField("org",
+			"Specify who acknowledged the correction: either an organization, or the ID of an API key that has no organization.", "org", "key")
 	}
 	if err := errors.Join(api.CheckLine("org", b.Org, MaxKeyText), api.CheckLine("key", b.Key, MaxKeyText)); err != nil {
-		return err
+		return order.Receipt{}, err
 	}
 	if b.Key != "" {
 		k := core.Read(c.Core, func(s *state.State) *state.KeyRecord {
 			return s.Keys[b.Key]
 		})
 		if k == nil {
-			return reportMissing("API key", b.Key, "andon keys list")
+			return order.Receipt{}, reportMissing("API key", b.Key, "andon keys list")
 		}
 		b.Org = k.Org
 	}
-	receipt, err := c.acknowledgeFor(cl.R.Context(), cl.Op, entry.AcknowledgedBody{Correction: cl.R.PathValue("id"), Org: b.Org, Key: b.Key, Statement: b.Reason})
+	receipt, err := c.acknowledgeFor(cl.R.Context(), cl.Op, entry.AcknowledgedBody{
+		Correction: cl.R.PathValue("id"),
+		Org:        b.Org,
+		Key:        b.Key,
+		Statement:  b.Reason,
+	})
 	if err != nil {
-		return err
+		return order.Receipt{}, err
 	}
-	return cl.Reply(http.StatusCreated, receipt)
+	return receipt, nil
 }
 
-func (c *Service) getAcknowledgements(cl *core.Call) error {
+func (c *Service) listAcknowledgements(cl *core.Call) (api.Acknowledgements, error) {
 	id := cl.R.PathValue("id")
 	var r *state.Record
 	var cor correction.Correction
@@ -168,24 +181,30 @@ func (c *Service) getAcknowledgements(cl *core.Call) error {
 		by = map[string]*api.Missing{}
 		if r != nil && r.Params.Action == "acknowledge" {
 			cor = r.Correction
-			v.UseCase, v.By, v.Acknowledged = cor.Params.UseCase, cor.Params.AcknowledgeBy, append(v.Acknowledged, r.Receipts...)
+			v.UseCase = cor.Params.UseCase
+			v.By = cor.Params.AcknowledgeBy
+			v.Acknowledged = append(v.Acknowledged, r.Receipts...)
 			owing(s, &cor, by)
 		}
 	})
 	if r == nil {
-		return reportMissing("Correction", id, "andon corrections list")
+		return api.Acknowledgements{}, reportMissing("Correction", id, "andon corrections list")
 	}
 	if cor.ID == "" {
-		return api.BadField("correction", "Correction "+id+" does not require an acknowledgement from callers.")
+		return api.Acknowledgements{}, api.BadField("correction", "Correction "+id+" does not require an acknowledgement from callers.")
 	}
 	// Keys have registered use cases. Those that callers declare per request are only known
 	// from the gateways' recorded traffic.
 	probe := cor
-	probe.ID, probe.AppliedAt, probe.Mode, probe.Acknowledged = "", time.Time{}, "", nil
-	probe.Params.Action, probe.Params.AcknowledgeBy = "", time.Time{}
+	probe.ID = ""
+	probe.AppliedAt = time.Time{}
+	probe.Mode = ""
+	probe.Acknowledged = nil
+	probe.Params.Action = ""
+	probe.Params.AcknowledgeBy = time.Time{}
 	seen, err := c.preview.Preview(cl.R.Context(), &probe)
 	if err != nil {
-		return err
+		return api.Acknowledgements{}, err
 	}
 	for _, o := range seen.ByOrg {
 		if o.Requests == 0 || slices.Contains(cor.Acknowledged, o.Name) {
@@ -205,7 +224,7 @@ func (c *Service) getAcknowledgements(cl *core.Call) error {
 	slices.SortFunc(v.Missing, func(a, b api.Missing) int {
 		return strings.Compare(a.Org+strings.Join(a.Keys, " "), b.Org+strings.Join(b.Keys, " "))
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // owing adds the keys that have the use case and did not acknowledge it, by org.

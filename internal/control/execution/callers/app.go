@@ -1,7 +1,6 @@
 package callers
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,12 +13,21 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
+
+func (c *Service) appRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListApps, c.listApps),
+		core.HandleBody(ops.RegisterApp, c.registerApp),
+		core.Handle(ops.RemoveApp, c.removeApp),
+	}
+}
 
 // maxApps is how many applications can be registered.
 const maxApps = 10_000
 
-func (c *Service) getApps(cl *core.Call) error {
+func (c *Service) listApps(cl *core.Call) (api.AppList, error) {
 	var list api.AppList
 	c.View(func(s *state.State) {
 		list = api.AppList{Apps: []api.App{}}
@@ -28,7 +36,7 @@ func (c *Service) getApps(cl *core.Call) error {
 		}
 	})
 	slices.SortFunc(list.Apps, func(a, b api.App) int { return strings.Compare(a.Name, b.Name) })
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 func appViewOf(s *state.State, a *state.AppRecord) api.App {
@@ -39,43 +47,43 @@ func appViewOf(s *state.State, a *state.AppRecord) api.App {
 	return v
 }
 
-// putApp registers an application.
-func (c *Service) putApp(cl *core.Call, spec api.NewApp) error {
+// registerApp registers an application.
+func (c *Service) registerApp(cl *core.Call, spec api.NewApp) (api.App, error) {
 	name := cl.R.PathValue("name")
 	if err := api.CheckLine("name", name, MaxKeyText-len(state.AppAttribute)); err != nil {
-		return err
+		return api.App{}, err
 	}
 	if err := api.ReasonGiven(spec.Reason); err != nil {
-		return err
+		return api.App{}, err
 	}
 	if len(spec.UseCases) == 0 {
-		return api.BadField("use_cases", "The application needs at least one use case.")
+		return api.App{}, api.BadField("use_cases", "The application needs at least one use case.")
 	}
 	checked, err := newKeyKey(api.NewKey{Org: "-", UseCases: spec.UseCases}, c.Cfg.Now())
 	if err != nil {
-		return err
+		return api.App{}, err
 	}
 	what := appWhat{Put: &entry.AppBody{Name: name, UseCases: checked.UseCases, Reason: spec.Reason}}
 	if err := c.changeApp(cl, name, spec.Reason, what); err != nil {
-		return err
+		return api.App{}, err
 	}
 	v := core.Read(c.Core, func(s *state.State) api.App {
 		return appViewOf(s, s.Apps[name])
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-// deleteApp removes the registration of an application. Its keys stay.
-func (c *Service) deleteApp(cl *core.Call) error {
-	name, reason := cl.R.PathValue("name"), cl.R.URL.Query().Get("reason")
+// removeApp removes the registration of an application. Its keys stay.
+func (c *Service) removeApp(cl *core.Call) (ops.None, error) {
+	name := cl.R.PathValue("name")
+	reason := cl.R.URL.Query().Get("reason")
 	if err := api.ReasonGiven(reason); err != nil {
-		return err
+		return ops.None{}, err
 	}
 	if err := c.changeApp(cl, name, reason, appWhat{Remove: &entry.RemovedAppBody{Name: name, Reason: reason}}); err != nil {
-		return err
+		return ops.None{}, err
 	}
-	cl.W.WriteHeader(http.StatusNoContent)
-	return nil
+	return ops.None{}, nil
 }
 
 // appWhat is a change of an application. Exactly one field is set.

@@ -2,7 +2,6 @@ package callers
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,41 +12,56 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) jobRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListWorks, c.listWorks),
+	}
+}
 
 // worksTime bounds how long gateways may take to list their background jobs.
 const worksTime = 2 * time.Second
 
-func (c *Service) getWorks(cl *core.Call) error {
+func (c *Service) listWorks(cl *core.Call) (api.WorkList, error) {
 	q := cl.R.URL.Query()
-	ask := order.WorksAsk{Model: q.Get("model"), State: q.Get("state"), Kind: q.Get("kind"), Org: q.Get("org"), Correction: q.Get("correction"), Limit: 100}
+	ask := order.WorksAsk{
+		Model:      q.Get("model"),
+		State:      q.Get("state"),
+		Kind:       q.Get("kind"),
+		Org:        q.Get("org"),
+		Correction: q.Get("correction"),
+		Limit:      100,
+	}
 	for name, v := range q {
 		if !slices.Contains([]string{"model", "state", "kind", "org", "correction", "limit"}, name) || len(v) > 1 {
 			p := api.NewProblem("invalid_field", "A query parameter is unknown or repeated. Use model, state, kind, org, correction and limit, each at most once.")
 			p.Field = api.Short(name)
-			return p
+			return api.WorkList{}, p
 		}
 		if err := api.CheckLine(name, v[0], 512); err != nil {
-			return err
+			return api.WorkList{}, err
 		}
 	}
 	if states := []string{order.WorkRunning, order.WorkCancelling, order.WorkCancelled, order.WorkEnded, order.WorkKept}; ask.State != "" && !slices.Contains(states, ask.State) {
-		return api.BadField("state", strconv.Quote(api.Short(ask.State))+" is not a state of a background job.", states...).WithNear(ask.State)
+		return api.WorkList{}, api.BadField("state",
+			strconv.Quote(api.Short(ask.State))+" is not a state of a background job.", states...).WithNear(ask.State)
 	}
 	if text := q.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 || n > order.MaxWorks {
 			p := api.NewProblem("invalid_field", fmt.Sprintf("The limit must be a number from 1 to %d.", order.MaxWorks))
 			p.Field = "limit"
-			return p
+			return api.WorkList{}, p
 		}
 		ask.Limit = n
 	}
 	ask.Model = c.fleet.ModelNames().ModelMeant(ask.Model)
 	data, err := json.Marshal(ask)
 	if err != nil {
-		return err
+		return api.WorkList{}, err
 	}
 	list := api.WorkList{Points: c.fleet.LivePoints(), States: map[string]int{}, Stops: map[string]int{}, Works: []order.Work{}}
 	for _, answer := range c.fleet.GatherWithin(cl.R.Context(), worksTime, order.SubjectWorks, data, list.Points) {
@@ -76,7 +90,7 @@ func (c *Service) getWorks(cl *core.Call) error {
 		return strings.Compare(a.ID, b.ID)
 	})
 	list.Works = list.Works[:min(len(list.Works), ask.Limit)]
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 // WorksEvent reports changes of background jobs to watchers.
@@ -86,7 +100,7 @@ type WorksEvent struct {
 	order.WorkChanges
 }
 
-// onWorks sends changes of background jobs to watchers. Nothing is stored: GET /works has
+// onWorks sends changes of background jobs to watchers. Nothing is stored: listWorks asks the gateways for
 // the current state.
 func (c *Service) onWorks(m bus.Msg) {
 	var w order.WorkChanges

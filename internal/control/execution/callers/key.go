@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,8 +18,18 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) keyRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.CreateKey, c.createKey),
+		core.Handle(ops.ListKeys, c.listKeys),
+		core.Handle(ops.GetKey, c.getKey),
+		core.Handle(ops.RevokeKey, c.revokeKey),
+	}
+}
 
 // ActiveCorrection returns a correction that is still in force or scheduled, and can be changed.
 func ActiveCorrection(s *state.State, id string, now time.Time) (*state.Record, error) {
@@ -96,47 +105,6 @@ func newKeyKey(k api.NewKey, now time.Time) (order.Key, error) {
 	return order.Key{Org: k.Org, User: k.User, Tier: k.Tier, Surface: k.Surface, Attributes: sorted(k.Attributes), UseCases: sorted(k.UseCases), ExpiresAt: core.UTC(k.ExpiresAt)}, nil
 }
 
-// createKey creates a caller's key. Only this answer contains the secret.
-func (c *Service) createKey(ctx context.Context, op *state.Operator, spec api.NewKey) (id, text string, err error) {
-	if err := op.May("key.create"); err != nil {
-		return "", "", err
-	}
-	text, hash := operators.Secret(KeyPrefix)
-	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		k, err := newKeyKey(spec, now)
-		if err != nil {
-			return nil, err
-		}
-		k.ID, k.Hash = "k-"+strconv.Itoa(s.NKeys+1), hash
-		id = k.ID
-		linked, weight := Keyed(s, k)
-		return append([]core.Draft{{Kind: entry.TypeKey, Body: entry.KeyBody{Key: k}}}, linked...), namedlist.CheckOrderSize(s, state.EncodedSize(k)+weight)
-	})
-	return id, text, err
-}
-
-// revokeKey revokes a caller's key, and adds the revocation to an incident if one is given.
-func (c *Service) revokeKey(ctx context.Context, op *state.Operator, id, reason, incident string) error {
-	if err := op.May("key.revoke"); err != nil {
-		return err
-	}
-	if len(reason) > api.MaxReason {
-		return api.BadField("reason", fmt.Sprintf("The reason is too long (%d bytes). Shorten it to at most %d bytes.", len(reason), api.MaxReason))
-	}
-	_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-		k := s.Keys[id]
-		if k == nil {
-			return nil, reportMissing("API key", id, "andon keys list")
-		}
-		link, err := draftKeyLink(s, op, id, incident)
-		if err != nil || !k.RevokedAt.IsZero() {
-			return link, err
-		}
-		return append([]core.Draft{{Kind: entry.TypeRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, link...), nil
-	})
-	return err
-}
-
 // ErrRevoked means that the key with the requested hash was revoked permanently.
 var ErrRevoked = errors.New("the API key was revoked")
 
@@ -203,44 +171,75 @@ func (c *Service) showKey(id string) api.Key {
 	})
 }
 
-func (c *Service) getKey(cl *core.Call) error {
+func (c *Service) getKey(cl *core.Call) (api.Key, error) {
 	id := cl.R.PathValue("id")
 	there := core.Read(c.Core, func(s *state.State) bool {
 		return s.Keys[id] != nil
 	})
 	if !there {
-		return reportMissing("API key", id, "andon keys list")
+		return api.Key{}, reportMissing("API key", id, "andon keys list")
 	}
-	return cl.Reply(http.StatusOK, c.showKey(id))
+	return c.showKey(id), nil
 }
 
-func (c *Service) postKey(cl *core.Call, spec api.NewKey) error {
-	id, text, err := c.createKey(cl.R.Context(), cl.Op, spec)
+// createKey creates a caller's key. Only this response contains the secret.
+func (c *Service) createKey(cl *core.Call, spec api.NewKey) (api.Key, error) {
+	secret, hash := operators.Secret(KeyPrefix)
+	var id string
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		k, err := newKeyKey(spec, now)
+		if err != nil {
+			return nil, err
+		}
+		id = "k-" + strconv.Itoa(s.NKeys+1)
+		k.ID = id
+		k.Hash = hash
+		linked, weight := Keyed(s, k)
+		created := core.Draft{Kind: entry.TypeKey, Body: entry.KeyBody{Key: k}}
+		return append([]core.Draft{created}, linked...), namedlist.CheckOrderSize(s, state.EncodedSize(k)+weight)
+	})
 	if err != nil {
-		return err
+		return api.Key{}, err
 	}
 	v := c.showKey(id)
-	v.Secret = text
-	cl.W.Header().Set("Location", "/api/v1/keys/"+id)
-	return cl.Reply(http.StatusCreated, v)
+	v.Secret = secret
+	cl.SetLocation(ops.GetKey.Spec, id)
+	return v, nil
 }
 
-func (c *Service) getKeys(cl *core.Call) error {
+func (c *Service) listKeys(cl *core.Call) (api.KeyList, error) {
 	list := api.KeyList{Keys: []api.Key{}}
 	c.View(func(s *state.State) {
 		for _, k := range s.KeyList {
 			list.Keys = append(list.Keys, namedlist.ViewKey(k))
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) deleteKey(cl *core.Call) error {
-	id := cl.R.PathValue("id")
-	if err := c.revokeKey(cl.R.Context(), cl.Op, id, cl.R.URL.Query().Get("reason"), cl.R.URL.Query().Get("incident")); err != nil {
-		return err
+// revokeKey revokes a caller's key, and adds the revocation to an incident if one is given.
+func (c *Service) revokeKey(cl *core.Call) (api.Key, error) {
+	reason, err := cl.Reason()
+	if err != nil {
+		return api.Key{}, err
 	}
-	return cl.Reply(http.StatusOK, c.showKey(id))
+	id := cl.R.PathValue("id")
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		k := s.Keys[id]
+		if k == nil {
+			return nil, reportMissing("API key", id, "andon keys list")
+		}
+		link, err := draftKeyLink(s, cl.Op, id, cl.Query().Get("incident"))
+		if err != nil || !k.RevokedAt.IsZero() {
+			return link, err
+		}
+		revoked := core.Draft{Kind: entry.TypeRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}
+		return append([]core.Draft{revoked}, link...), nil
+	})
+	if err != nil {
+		return api.Key{}, err
+	}
+	return c.showKey(id), nil
 }
 
 // reportMissing returns the problem for a record that does not exist, with the command that lists such records.

@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 // draftKeyLink returns the entry that adds a key's revocation to an incident, or none if it belongs there already.
@@ -16,7 +17,7 @@ func draftKeyLink(s *state.State, op *state.Operator, keyID, incidentID string) 
 	if incidentID == "" {
 		return nil, nil
 	}
-	if err := op.May("incident.describe"); err != nil {
+	if err := op.MayCall(ops.DescribeIncident.Spec); err != nil {
 		return nil, err
 	}
 	if !s.Book().Sees(s.ReaderOf(op), s.Book().Incident(incidentID)) {

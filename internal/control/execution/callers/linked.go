@@ -16,13 +16,18 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) linkRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.UnlinkCorrection, c.unlinkCorrection),
+	}
+}
 
 const (
 	maxReported = 1024 // bytes of a reported link
@@ -123,9 +128,6 @@ func (c *Service) sharing(ctx context.Context, value string) int {
 
 // unlink removes a link permanently, and those that were learned through it.
 func (c *Service) unlink(ctx context.Context, op *state.Operator, id string, x api.Unlink) error {
-	if err := op.May("correction.unlink"); err != nil {
-		return err
-	}
 	if err := api.ReasonGiven(x.Reason); err != nil {
 		return err
 	}
@@ -157,8 +159,12 @@ func (c *Service) draftUnlink(s *state.State, id string, x api.Unlink) ([]core.D
 	return []core.Draft{{Kind: entry.TypeUnlinked, Body: entry.UnlinkedBody{ID: id, Link: x.Link, Reason: x.Reason}}}, nil
 }
 
-func (c *Service) postUnlink(cl *core.Call, x api.Unlink) error {
-	return fleet.ChangeOne(c.fleet, cl, x, c.unlink)
+func (c *Service) unlinkCorrection(cl *core.Call, x api.Unlink) (api.Correction, error) {
+	id := cl.R.PathValue("id")
+	if err := c.unlink(cl.R.Context(), cl.Op, id, x); err != nil {
+		return api.Correction{}, err
+	}
+	return c.fleet.ShowChanged(cl.Op, id)
 }
 
 // concerns reports whether a key belongs to a caller that a correction with links blocks,

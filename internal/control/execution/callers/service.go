@@ -3,11 +3,12 @@
 package callers
 
 import (
+	"slices"
+
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -26,21 +27,14 @@ func New(c *core.Core, fleet *fleet.Service, preview *preview.Service) *Service 
 // Module returns the package's routes, actions and message handlers.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.UnlinkCorrection, c.postUnlink),
-			core.Unconverted(ops.AcknowledgeCorrection, c.postAcknowledge),
-			core.HandleRaw(ops.ListAcknowledgements.Spec, c.getAcknowledgements),
-			core.Unconverted(ops.CreateKey, c.postKey),
-			core.HandleRaw(ops.ListKeys.Spec, c.getKeys),
-			core.HandleRaw(ops.GetKey.Spec, c.getKey),
-			core.HandleRaw(ops.RevokeKey.Spec, c.deleteKey),
-			core.HandleRaw(ops.ListApps.Spec, c.getApps),
-			core.Unconverted(ops.RegisterApp, c.putApp),
-			core.HandleRaw(ops.RemoveApp.Spec, c.deleteApp),
-			core.HandleRaw(ops.ListWorks.Spec, c.getWorks),
-			core.HandleRaw(ops.ListDependants.Spec, c.getDependants),
-			core.HandleRaw(ops.GetCorrectionPolicy.Spec, c.getPolicy),
-		},
+		Routes: slices.Concat(
+			c.linkRoutes(),
+			c.acknowledgementRoutes(),
+			c.keyRoutes(),
+			c.appRoutes(),
+			c.jobRoutes(),
+			c.policyRoutes(),
+		),
 		Actions: map[string]core.Action{
 			"unlink":      core.TypedAction(c.doUnlink),
 			"acknowledge": core.TypedAction(c.doAcknowledge),

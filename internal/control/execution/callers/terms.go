@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,8 +18,16 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func (c *Service) policyRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListDependants, c.listDependants),
+		core.Handle(ops.GetCorrectionPolicy, c.getCorrectionPolicy),
+	}
+}
 
 // HoldWarnings describes what happens to dependent systems on the hold-down list. by has
 // the ids of the stops that give them their fallback, once they exist; unheld means that
@@ -104,15 +111,15 @@ func (c *Service) HeldFit(held []correction.Correction, now time.Time) bool {
 	return len(held) > 0
 }
 
-// getDependants lists the dependent systems and the corrections that affect them now.
-func (c *Service) getDependants(cl *core.Call) error {
+// listDependants lists the dependent systems and the corrections that affect them now.
+func (c *Service) listDependants(cl *core.Call) (api.DependantList, error) {
 	list := api.DependantList{Dependants: []api.PlannedDependant{}}
 	list.Dependants = append(list.Dependants, c.dependants()...)
 	contacts := c.Contacts(cl.R.Context(), cl.Op)
 	for i := range list.Dependants {
 		list.Dependants[i].Reach = contacts.Reach(list.Dependants[i].Contacts...)
 	}
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 func (c *Service) dependants() (out []api.PlannedDependant) {
@@ -228,7 +235,7 @@ func policyKinds() []api.PolicyKind {
 
 // Policy returns the public part of the correction policy.
 func (c *Service) Policy() api.CorrectionPolicy {
-	v := api.CorrectionPolicy{Kinds: policyKinds(), GoodFaith: "Nobody is penalized for raising a concern in good faith. To raise one, send POST /api/v1/concerns.",
+	v := api.CorrectionPolicy{Kinds: policyKinds(), GoodFaith: "Nobody is penalized for raising a concern in good faith. To raise one, send " + ops.RaiseConcern.Spec.Pattern() + ".",
 		Refusal: api.PolicyRefusal{Code: "andon_correction", Fields: []string{"correction_id", "kind", "scope", "reason", "review_by", "fallback", "notice_url", "appeal_url"},
 			Stream: "An interrupted stream always ends with an error event in the provider's format, never with only a closed connection."},
 		Headers: []string{"andon-revision", "andon-request-id", "andon-fallback-from", "andon-model", "andon-corrections"}}
@@ -240,14 +247,14 @@ func (c *Service) Policy() api.CorrectionPolicy {
 	})
 }
 
-// getPolicy answers anyone. With a caller's key, the answer includes what applies to that
+// getCorrectionPolicy answers anyone. With a caller's key, the answer includes what applies to that
 // caller.
-func (c *Service) getPolicy(cl *core.Call) error {
+func (c *Service) getCorrectionPolicy(cl *core.Call) (api.CorrectionPolicy, error) {
 	v := c.Policy()
 	if err := c.policyFor(cl.R.Header.Get("Authorization"), &v); err != nil {
-		return err
+		return api.CorrectionPolicy{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // policyFor fills in what the plan says about the caller.

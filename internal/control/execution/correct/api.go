@@ -1,8 +1,6 @@
 package correct
 
 import (
-	"context"
-	"net/http"
 	"slices"
 	"sort"
 	"strconv"
@@ -14,48 +12,70 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
-func (c *Service) PostCorrection(cl *core.Call) error { return c.PostCorrectionWith(cl, nil) }
+func (c *Service) correctionRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.CreateCorrection, c.createCorrection),
+		core.Handle(ops.ListCorrections, c.listCorrections),
+		core.Handle(ops.GetCorrection, c.getCorrection),
+	}
+}
+
+func (c *Service) createCorrection(cl *core.Call) (api.Correction, error) {
+	return c.ApplyRequested(cl, nil)
+}
 
 // Origin drafts an entry that says where a new correction comes from. An error refuses the correction.
 type Origin func(s *state.State, id string) (core.Draft, error)
 
-// PostCorrectionWith applies the correction in the request's body. origin may be nil.
-func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
+// ApplyRequested applies the correction in the request's body, and sets the header Location. origin may be nil.
+func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, error) {
 	defer c.Priority.Begin()()
 	request, err := decodeCorrection(cl, c.preview.SpanStart())
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	cor := request.correction
 	idem, err := readIdempotencyKey(cl, request.hash)
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	unheld, err := cl.Flag("hold_down", "override")
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	unhad, err := cl.Flag("unknown_version", "accept")
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	ctx, err := EvidenceOptions(cl, c)
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	likeWarnings, err := c.completeLike(cl, &cor, false)
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
-	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin, fingerprinted: true, direct: true, acceptOlder: request.acceptOlder, insteadOf: request.insteadOf})
+	how := Created{
+		idem:          idem,
+		Glass:         glass,
+		unheld:        unheld,
+		unhad:         unhad,
+		origin:        origin,
+		fingerprinted: true,
+		direct:        true,
+		acceptOlder:   request.acceptOlder,
+		insteadOf:     request.insteadOf,
+	}
+	made, err := c.Create(ctx, cl.Op, cor, how)
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	id := made.ID
 	named, err := c.fleet.NameModels(&cor)
@@ -64,7 +84,7 @@ func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	}
 	v, err := c.fleet.ShowCorrection(cl.Op, id)
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	if made.Replayed {
 		cl.W.Header().Set("Idempotency-Replayed", "true")
@@ -72,36 +92,49 @@ func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
 	stored := cor
 	stored.ID = id
-	v.Named, v.Instead = named, c.preview.Instead(&stored)
-	v.Warnings = slices.Concat(cl.PastedWarnings(), likeWarnings, c.preview.ReplacedWarnings(id), c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}))
+	v.Named = named
+	v.Instead = c.preview.Instead(&stored)
+	v.Warnings = slices.Concat(
+		cl.PastedWarnings(),
+		likeWarnings,
+		c.preview.ReplacedWarnings(id),
+		c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}),
+	)
 	if made.Already != nil {
 		v.Warnings = append([]api.Warning{*made.Already}, without(v.Warnings, "duplicate")...)
 	}
-	cl.W.Header().Set("Location", "/api/v1/corrections/"+id)
-	return cl.Reply(http.StatusCreated, v)
+	cl.SetLocation(ops.GetCorrection.Spec, id)
+	return v, nil
 }
 
 // correctionsMost is the largest page. Clients continue until the answer has no next.
 const correctionsMost = 500
 
-func (c *Service) getCorrections(cl *core.Call) error {
+func (c *Service) listCorrections(cl *core.Call) (api.CorrectionList, error) {
 	q := cl.Query()
 	l := listing{
-		states: q.Values["state"], kind: q.Get("kind"), words: strings.Fields(strings.ToLower(q.Get("q"))), // state may be repeated
-		limit: q.Number("limit", 0), newest: q.Get("order") == "newest", lapsed: q.Get("lapsed") == "true",
-		due: q.Get("due") == "true", changedAfter: q.Seq("changed_after"),
-		answer: api.CorrectionList{Corrections: []api.Correction{}},
+		states:       q.Values["state"],
+		kind:         q.Get("kind"),
+		words:        strings.Fields(strings.ToLower(q.Get("q"))),
+		limit:        q.Number("limit", 0),
+		newest:       q.Get("order") == "newest",
+		lapsed:       q.Get("lapsed") == "true",
+		due:          q.Get("due") == "true",
+		changedAfter: q.Seq("changed_after"),
+		answer:       api.CorrectionList{Corrections: []api.Correction{}},
 	}
 	var err error
-	if l.brief, err = cl.Flag("brief", "true"); err != nil {
-		return err
+	l.brief, err = cl.Flag("brief", "true")
+	if err != nil {
+		return api.CorrectionList{}, err
 	}
 	if !c.startListing(&l, q) {
-		return core.BadQuery("after", "There is no correction "+strconv.Quote(api.Short(q.Get("after")))+". Use the value of next from the previous page.")
+		return api.CorrectionList{}, core.BadQuery("after",
+			"There is no correction "+strconv.Quote(api.Short(q.Get("after")))+". Use the value of next from the previous page.")
 	}
 	for c.listMore(cl.Op, &l) { // releases the lock in between, so that others do not wait long
 	}
-	return cl.Reply(http.StatusOK, l.answer)
+	return l.answer, nil
 }
 
 // listing is a request for a list of corrections, and how far it has been answered.
@@ -217,10 +250,10 @@ func (c *Service) mentions(v *api.Correction, words []string) bool {
 	})
 }
 
-func (c *Service) getCorrection(cl *core.Call) error {
+func (c *Service) getCorrection(cl *core.Call) (api.Correction, error) {
 	v, err := c.fleet.ShowCorrection(cl.Op, cl.R.PathValue("id"))
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
 	if !v.CurrentStatus.Ended() && v.Action() != correction.ActionAllowOnly {
 		for _, name := range v.Scope.Lists {
@@ -236,50 +269,5 @@ func (c *Service) getCorrection(cl *core.Call) error {
 		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&cor)...)
 	}
 	c.fleet.ConcealWarnings(cl.Op, &v)
-	return cl.Reply(http.StatusOK, v)
-}
-
-func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
-	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.LiftCorrections, glass bool) error {
-		ids := append([]string{id}, x.Also...)
-		if err := c.mayLiftAtOnce(ids); err != nil && !x.AtOnce {
-			return err
-		}
-		announce, err := c.Announce(x.Announcement, ids)
-		if err != nil {
-			return err
-		}
-		release, err := c.holds.ChooseForRelease(cl.Op, ids, &x)
-		if err != nil {
-			return err
-		}
-		c.fleet.Probes.Before(ctx, x.Also...)
-		return c.LiftAll(ctx, cl.Op, LiftWhat{ID: id, Also: x.Also, Reason: x.Reason, Announce: announce, Release: release}, glass)
-	}), func(op *state.Operator, id string) []api.Warning {
-		return append(c.unmetWarnings(op, id, x.Also...), c.liftedUsersWarnings(append([]string{id}, x.Also...))...)
-	})
-}
-
-// loosening returns a change that may need approvals. It reads from the request whether to break the
-// glass, and which evidence to take first.
-func loosening[T any](c *Service, cl *core.Call, do func(ctx context.Context, id string, x T, glass bool) error) func(context.Context, *state.Operator, string, T) error {
-	return func(_ context.Context, _ *state.Operator, id string, x T) error {
-		glass, err := cl.BreakGlass()
-		if err != nil {
-			return err
-		}
-		ctx, err := EvidenceOptions(cl, c)
-		if err != nil {
-			return err
-		}
-		c.fleet.Probes.Before(ctx, id)
-		return do(ctx, id, x, glass)
-	}
-}
-
-func (c *Service) postExtend(cl *core.Call, x api.Extend) error {
-	return fleet.ChangeOne(c.fleet, cl, x, c.Extend)
-}
-func (c *Service) postRatify(cl *core.Call, x api.Ratify) error {
-	return fleet.ChangeOne(c.fleet, cl, x, c.Ratify)
+	return v, nil
 }

@@ -3,7 +3,6 @@ package correct
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"slices"
 
 	"andon/api"
@@ -11,15 +10,25 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
 
-// getByModel says for each model how many corrections restrict it, and lists the first of them.
-func (c *Service) getByModel(cl *core.Call) error {
+func (c *Service) modelRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListRestrictedModels, c.listRestrictedModels),
+	}
+}
+
+// listRestrictedModels says for each model how many corrections restrict it, and lists the first of them.
+func (c *Service) listRestrictedModels(cl *core.Call) (api.RestrictedModels, error) {
 	q := cl.Query()
-	limit, models, catalog := q.Number("limit", 10), c.fleet.Models(), c.fleet.Catalog()
+	limit := q.Number("limit", 10)
+	models := c.fleet.Models()
+	catalog := c.fleet.Catalog()
 	list := api.RestrictedModels{Models: []api.RestrictedModel{}}
 	c.Lock() // a view may complete a measurement
-	early, effect := c.EarliestNow(), c.fleet.Tally(c.Cfg.Now())
+	early := c.EarliestNow()
+	effect := c.fleet.Tally(c.Cfg.Now())
 	var enforced []*state.Record
 	for _, r := range slices.Backward(c.Unended()) {
 		if r.Status(early).EnforcedOrSuspended() {
@@ -41,7 +50,8 @@ func (c *Service) getByModel(cl *core.Call) error {
 			if named := scopes[i]; len(named) > 0 && !slicesx.Overlap(named, names) {
 				continue
 			}
-			if m.Total++; m.Total <= limit {
+			m.Total++
+			if m.Total <= limit {
 				m.Corrections = append(m.Corrections, c.fleet.ViewWith(cl.Op, r, effect))
 			}
 		}
@@ -50,7 +60,7 @@ func (c *Service) getByModel(cl *core.Call) error {
 		}
 	}
 	c.Unlock()
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 // stopsFirst ranks a correction: stops, then others that name their models, then the rest.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -21,22 +20,29 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/ops"
 )
+
+func (c *Service) changePreviewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.PreviewChange, c.previewChange),
+	}
+}
 
 func standingOf(cor *correction.Correction) api.Standing {
 	return api.Standing{Share: preview.SharedOf(cor), ExpiresAt: cor.ExpiresAt, ReviewBy: cor.ReviewBy}
 }
 
-// postChangePreview previews a change of a correction. It runs the command's own code, see
+// previewChange previews a change of a correction. It runs the command's own code, see
 // core.Core.Try.
-func (c *Service) postChangePreview(cl *core.Call) error {
+func (c *Service) previewChange(cl *core.Call) (api.ChangePreview, error) {
 	glass, noGlass, err := cl.BreakGlassFor()
 	if err != nil {
-		return err
+		return api.ChangePreview{}, err
 	}
 	ask, err := core.Decode[api.ChangeAsk](cl)
 	if err != nil {
-		return err
+		return api.ChangePreview{}, err
 	}
 	const reason = "preview" // required, but not stored
 	id := cl.R.PathValue("id")
@@ -45,7 +51,12 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 			return c.LiftAll(ctx, cl.Op, LiftWhat{ID: id, Also: ask.Also, Reason: reason}, glass)
 		},
 		"extend": func(ctx context.Context) error {
-			return c.Extend(ctx, cl.Op, id, api.Extend{Reason: reason, ExpiresAt: ask.ExpiresAt, For: ask.For, ReviewBy: ask.ReviewBy})
+			return c.Extend(ctx, cl.Op, id, api.Extend{
+				Reason:    reason,
+				ExpiresAt: ask.ExpiresAt,
+				For:       ask.For,
+				ReviewBy:  ask.ReviewBy,
+			})
 		},
 		"share": func(ctx context.Context) error {
 			return c.setShare(ctx, cl.Op, id, api.NewShare{Share: ask.Share, Reason: reason}, glass)
@@ -59,11 +70,13 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	}[ask.Do]
 	switch {
 	case !ok:
-		return api.BadField("do", fmt.Sprintf("%q is not a change to a correction that Andon can preview.", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify").WithNear(ask.Do)
+		return api.ChangePreview{}, api.BadField("do",
+			fmt.Sprintf("%q is not a change to a correction that Andon can preview.", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify").WithNear(ask.Do)
 	case (ask.Do == "except") != (ask.Except != nil):
-		return api.BadField("except", "The field \"except\" is required to preview an exception, and is not allowed for other changes.")
+		return api.ChangePreview{}, api.BadField("except",
+			"The field \"except\" is required to preview an exception, and is not allowed for other changes.")
 	case len(ask.Also) > 0 && ask.Do != "lift":
-		return api.BadField("also", "The field \"also\" is allowed only when you preview a lift.")
+		return api.ChangePreview{}, api.BadField("also", "The field \"also\" is allowed only when you preview a lift.")
 	}
 	var v api.ChangePreview
 	var parts []correction.Correction
@@ -73,8 +86,15 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		if err != nil {
 			return err
 		}
-		v = api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.EarliestNow()), Status: r.Status(c.EarliestNow()),
-			Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
+		v = api.ChangePreview{
+			ID:     id,
+			Do:     ask.Do,
+			State:  r.StateAt(c.EarliestNow()),
+			Status: r.Status(c.EarliestNow()),
+			Mode:   r.Mode,
+			Scope:  r.Scope,
+			Now:    standingOf(&r.Correction),
+		}
 		parts = []correction.Correction{r.Correction}
 		for _, one := range MadeWith(s, r, c.EarliestNow()) {
 			v.With = append(v.With, one.ID)
@@ -84,7 +104,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return api.ChangePreview{}, err
 	}
 
 	t := &core.Trial{}
@@ -101,7 +121,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		return err
 	})
 	if err != nil {
-		return err
+		return api.ChangePreview{}, err
 	}
 	if ask.Do != "lift" {
 		next := v.Now
@@ -116,17 +136,19 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		v.Next = &next
 	}
 	if c.concealPreview(cl.Op, &v) {
-		return cl.Reply(http.StatusOK, v)
+		return v, nil
 	}
-	if v.Now.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
-		return err
+	v.Now.Reach, err = c.reachNow(cl.R.Context(), whole, parts)
+	if err != nil {
+		return api.ChangePreview{}, err
 	}
 	c.qualifyReach(cl, ask, &v, whole)
 	if v.Command.Outcome == core.WouldRefuse || ask.Do != "except" && (ask.Do != "share" || v.Next.Share == v.Now.Share) {
-		return cl.Reply(http.StatusOK, v)
+		return v, nil
 	}
 	change := func(cor *correction.Correction) {
-		if cor.Share = cmp.Or(ask.Share, cor.Share); ask.FromScope && ask.Except != nil {
+		cor.Share = cmp.Or(ask.Share, cor.Share)
+		if ask.FromScope && ask.Except != nil {
 			cor.Scope.Users = correction.UsersWithout(cor.Scope.Users, ask.Except.Users)
 		} else if ask.Except != nil {
 			cor.Except, _ = effect.AddExcept(cor.Except, ask.Except)
@@ -136,11 +158,12 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	for i := range parts {
 		change(&parts[i])
 	}
-	if v.Next.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
-		return err
+	v.Next.Reach, err = c.reachNow(cl.R.Context(), whole, parts)
+	if err != nil {
+		return api.ChangePreview{}, err
 	}
 	v.Next.Reach.Warnings = append(v.Next.Reach.Warnings, c.warnAboutException(whole, &ask)...)
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // warnAboutException returns what may be a mistake in the exception that a change adds, such as a misspelled name.

@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // ExpiryMargin is how long an expired correction stays in the order. Each gateway ends it
@@ -44,7 +45,7 @@ type Made struct {
 
 // Create applies a correction.
 func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction.Correction, how Created) (made Made, err error) {
-	if err := op.May("correction.create"); err != nil {
+	if err := op.MayCall(ops.CreateCorrection.Spec); err != nil {
 		return made, err
 	}
 	if err := c.preview.Validate(&cor); err != nil {
@@ -215,7 +216,7 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 
 func (c *Service) liftOne(ctx context.Context, op *state.Operator, what LiftWhat, glass bool) error {
 	id, reason := what.ID, what.Reason
-	if err := op.May("correction.lift"); err != nil {
+	if err := op.MayCall(ops.LiftCorrection.Spec); err != nil {
 		return err
 	}
 	if err := api.ReasonGiven(reason); err != nil {
@@ -278,7 +279,7 @@ func (c *Service) DraftEnd(s *state.State, id, reason string, announce ...string
 // Extend moves a correction's expiry or review to a later time. An earlier expiry would
 // loosen it, which needs a lift.
 func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x api.Extend) error {
-	if err := op.May("correction.extend"); err != nil {
+	if err := op.MayCall(ops.ExtendCorrection.Spec); err != nil {
 		return err
 	}
 	if err := api.ReasonGiven(x.Reason); err != nil {
@@ -362,7 +363,7 @@ func (c *Service) changed(s *state.State, kind string, r *state.Record, b entry.
 // next review is due. If ratification is required but this one would not count, it is an
 // error, so that it is not mistaken for one that does.
 func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x api.Ratify) error {
-	if err := op.May("correction.ratify"); err != nil {
+	if err := op.MayCall(ops.RatifyCorrection.Spec); err != nil {
 		return err
 	}
 	if err := api.ReasonFits(x.Reason); err != nil {

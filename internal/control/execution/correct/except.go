@@ -3,7 +3,6 @@ package correct
 import (
 	"bytes"
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/ops"
 )
 
 // An exception is added to a correction that is in force: one order replaces it, so it stays in
@@ -35,7 +35,7 @@ type exceptWhat struct {
 // Except spares callers in a correction. It needs the same approvals as a lift, by the share of
 // traffic that it spares. The error may be a *core.PendingError.
 func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x api.NewExcept, glass bool) error {
-	if err := op.May("correction.lift"); err != nil {
+	if err := op.MayCall(ops.LiftCorrection.Spec); err != nil {
 		return err
 	}
 	if err := api.ReasonGiven(x.Reason); err != nil {
@@ -164,23 +164,6 @@ func validChange(next correction.Correction, now time.Time) error {
 	}
 	_, err := correction.Compile([]correction.Correction{next})
 	return err
-}
-
-func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
-	id := cl.R.PathValue("id")
-	run := loosening(c, cl, func(ctx context.Context, id string, x api.NewExcept, glass bool) error {
-		return c.Except(ctx, cl.Op, id, x, glass)
-	})
-	if err := run(cl.R.Context(), cl.Op, id, x); err != nil {
-		return err
-	}
-	v, err := c.fleet.ShowCorrection(cl.Op, id)
-	if err != nil {
-		return err
-	}
-	v.Warnings = c.exceptedWarnings(id, &x, append(v.Warnings, c.unmetWarnings(cl.Op, id)...))
-	c.fleet.ConcealWarnings(cl.Op, &v)
-	return cl.Reply(http.StatusOK, v)
 }
 
 // exceptedWarnings adds the warnings about a new exception to those that its correction has.

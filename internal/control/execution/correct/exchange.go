@@ -14,8 +14,15 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/preparation/openc2"
+	"andon/internal/ops"
 	"andon/ledger"
 )
+
+func (c *Service) exportRoutes() []core.Route {
+	return []core.Route{
+		core.HandleRaw(ops.ExportOpenC2.Spec, c.exportOpenC2),
+	}
+}
 
 // openC2Of returns an entry as OpenC2 messages; none if it is not a command to an actuator.
 // Corrections for which hidden returns true are concealed.
@@ -127,9 +134,9 @@ func (x *exported) measured(b *entry.MeasuredBody) {
 	}
 }
 
-// getOpenC2 writes the history from an entry up to the newest entry at the time of the
+// exportOpenC2 writes the history from an entry up to the newest entry at the time of the
 // request.
-func (c *Service) getOpenC2(cl *core.Call) error {
+func (c *Service) exportOpenC2(cl *core.Call) error {
 	q := cl.R.URL.Query()
 	var from uint64
 	if text := q.Get("from"); text != "" {

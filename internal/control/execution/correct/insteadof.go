@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // replaceWhat is a request to replace a spend limit by a looser one.
@@ -43,7 +44,7 @@ func (c *Service) draftReplacement(s *state.State, op *state.Operator, cor corre
 	if !c.loosensLimit(old, &made, now) {
 		return id, drafts, "", nil
 	}
-	if err := op.May("correction.lift"); err != nil {
+	if err := op.MayCall(ops.LiftCorrection.Spec); err != nil {
 		return "", nil, "", err
 	}
 	says := "replace " + old.ID + " (" + words.Dollars(old.Params.Amount) + ") with: " + s.Title(&made.Correction)

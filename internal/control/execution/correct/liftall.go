@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // LiftAll lifts several corrections in one command. Those that need approvals get one request for
@@ -22,7 +23,7 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, what LiftWhat
 	if len(ids) == 1 {
 		return c.liftOne(ctx, op, what, glass)
 	}
-	if err := op.May("correction.lift"); err != nil {
+	if err := op.MayCall(ops.LiftCorrection.Spec); err != nil {
 		return err
 	}
 	if err := api.ReasonGiven(reason); err != nil {

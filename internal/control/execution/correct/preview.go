@@ -3,7 +3,6 @@ package correct
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -11,33 +10,42 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
-func (c *Service) postPreview(cl *core.Call) error {
+func (c *Service) previewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.PreviewCorrection, c.previewCorrection),
+	}
+}
+
+func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 	request, err := decodeCorrection(cl, c.preview.SpanStart())
 	if err != nil {
-		return err
+		return api.Preview{}, err
 	}
 	cor := request.correction
 	glass, noGlass, err := cl.BreakGlassFor()
 	if err != nil {
-		return err
+		return api.Preview{}, err
 	}
 	likeWarnings, err := c.completeLike(cl, &cor, true)
 	if err != nil {
-		return err
+		return api.Preview{}, err
 	}
-	asked, raw := cor, cor
+	asked := cor
+	raw := cor
 	prepared, err := c.Prepare(cl.R.Context(), cl.Op, cor, PrepareOptions{Impact: true, Warnings: true})
 	if err != nil {
-		return err
+		return api.Preview{}, err
 	}
 	v := *prepared.Impact
 	c.View(func(s *state.State) {
 		v.ListSize = s.MeasureList(&prepared.Correction)
 	})
-	if v.Named, err = c.fleet.NameModels(&asked); err != nil {
-		return err
+	v.Named, err = c.fleet.NameModels(&asked)
+	if err != nil {
+		return api.Preview{}, err
 	}
 	v.Warnings = slices.Concat(cl.PastedWarnings(), likeWarnings, v.Warnings)
 	if request.insteadOf != "" { // The operator needs no advice to replace a limit.
@@ -45,16 +53,28 @@ func (c *Service) postPreview(cl *core.Call) error {
 	}
 	if p, refused := c.preview.CheckVersion(&prepared.Correction).(*api.Problem); refused { // unless the client accepts it
 		v.Warnings = without(v.Warnings, "unknown_version")
-		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + " Andon would refuse this correction. " + p.Hint})
+		v.Warnings = append(v.Warnings, api.Warning{
+			Code:   "refused_as_it_is",
+			Field:  p.Field,
+			Detail: p.Detail + " Andon would refuse this correction. " + p.Hint,
+		})
 	}
 	v.Command = c.Try(cl.R.Context(), cl.Op, func(ctx context.Context) error {
-		if err := cmp.Or(cl.Op.May("correction.create"), noGlass); err != nil {
+		if err := cmp.Or(cl.Op.MayCall(ops.CreateCorrection.Spec), noGlass); err != nil {
 			return err
 		}
 		approval := ""
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, fingerprinted: true, direct: true, acceptOlder: request.acceptOlder}
-			if how.insteadOf = request.insteadOf; how.insteadOf != "" {
+			how := Created{
+				Share:         preview.PreviewShareAtMost(&v),
+				Glass:         glass,
+				unhad:         true,
+				fingerprinted: true,
+				direct:        true,
+				acceptOlder:   request.acceptOlder,
+				insteadOf:     request.insteadOf,
+			}
+			if how.insteadOf != "" {
 				_, drafts, approval, err = c.draftReplacement(s, cl.Op, raw, how, now)
 				return drafts, err
 			}
@@ -70,5 +90,5 @@ func (c *Service) postPreview(cl *core.Call) error {
 		}
 		return err
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

@@ -18,6 +18,7 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // mayRatify refuses the caller's ratification if it is needed and would not count.
@@ -47,7 +48,7 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 func (c *Service) whoRatifies(cl *core.Call, refusal error) error {
 	return core.Read(c.Core, func(s *state.State) error {
 		r := s.Correction(cl.R.PathValue("id"))
-		if r == nil || cl.Op == nil || cl.Op.May("correction.read") != nil {
+		if r == nil || cl.Op == nil || cl.Op.MayCall(ops.GetCorrection.Spec) != nil {
 			return refusal
 		}
 		if err := mayRatify(s, cl.Op, r); err != nil && api.AsProblem(err).Code == "forbidden" {

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"net/http"
 	"reflect"
 	"slices"
 	"strconv"
@@ -23,7 +22,14 @@ import (
 	"andon/internal/control/state/past"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
+	"andon/internal/ops"
 )
+
+func (c *Service) revertRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.RevertCorrections, c.revertCorrections),
+	}
+}
 
 // InForce returns the active and scheduled corrections as operators set them, without what
 // was learned since (links, acknowledgements) and review times.
@@ -260,8 +266,8 @@ func leftAlone(s *state.State, then *past.State) []string {
 	return out[:min(len(out), 100)]
 }
 
-// postRestore restores an earlier state.
-func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
+// revertCorrections restores an earlier state.
+func (c *Service) revertCorrections(cl *core.Call, ask api.Restore) (api.Restored, error) {
 	cl.Preview = ask.Preview
 	n := 0
 	for _, given := range []bool{ask.Revision != nil, !ask.At.IsZero(), ask.Before != ""} {
@@ -270,18 +276,19 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		}
 	}
 	if n != 1 {
-		return api.BadField("before", "Specify the state to revert to with exactly one of revision, at or before.", "revision", "at", "before")
+		return api.Restored{}, api.BadField("before",
+			"Specify the state to revert to with exactly one of revision, at or before.", "revision", "at", "before")
 	}
 	if err := api.ReasonGiven(ask.Reason); err != nil && !ask.Preview {
-		return err
+		return api.Restored{}, err
 	}
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.Restored{}, err
 	}
 	then, err := c.Past(&ask)
 	if err != nil {
-		return err
+		return api.Restored{}, err
 	}
 	var v api.Restored
 	diff := DiffTo
@@ -291,8 +298,17 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	show := func(s *state.State, now time.Time) entry.RestoredBody {
 		b, ended := diff(s, then, now)
 		b.Reason = ask.Reason
-		v = api.Restored{ToRevision: b.Revision, ToEntry: b.Entry, Lift: restoreLines(s, b.Lift, nil), Reinstate: restoreLines(s, nil, b.Reinstate), Change: restoreLines(s, nil, b.Change),
-			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}
+		v = api.Restored{
+			ToRevision: b.Revision,
+			ToEntry:    b.Entry,
+			Lift:       restoreLines(s, b.Lift, nil),
+			Reinstate:  restoreLines(s, nil, b.Reinstate),
+			Change:     restoreLines(s, nil, b.Change),
+			Incidents:  seenOf(s, cl.Op, &b),
+			EndedSince: append([]string{}, ended...),
+			Left:       leftAlone(s, then),
+			Digest:     b.Digest,
+		}
 		addRevertedValues(s, cl.Op, v.Reinstate, b.Reinstate)
 		addRevertedValues(s, cl.Op, v.Change, b.Change)
 		nameOtherIncidents(s, ask.Before, &v)
@@ -307,28 +323,37 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	if ask.Preview {
 		v.Warnings = append(unmet, c.preview.WarningsOf(slices.Concat(planned.Reinstate, planned.Change)...)...)
 		c.concealRestoreWarnings(cl.Op, &v)
-		return cl.Reply(http.StatusOK, v)
+		return v, nil
 	}
 	if len(planned.Reinstate) == 0 { // what restricts again does not wait
 		c.fleet.Probes.Before(cl.R.Context(), planned.Corrections()...)
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		b, left := show(s, c.EarliestNow()), ""
+		b := show(s, c.EarliestNow())
+		left := ""
 		if len(v.Left) > 0 {
 			left = " A revert does not undo these changes: " + entry.Few(v.Left) + "."
 		}
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) == 0 {
 			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("There is nothing to revert, because no correction has changed since revision %d.", b.Revision)+left)
 		}
-		return core.Wanted{Questions: RestoreQuestions(s, &b), Do: "restore", Subject: "state",
-			Says: restoreSays(s, &b) + left,
-			What: b, Reason: ask.Reason, Glass: glass, Tightens: len(b.Lift)+len(b.Change) == 0 && !slices.ContainsFunc(b.Reinstate, isInstruction)}, nil
+		return core.Wanted{
+			Questions: RestoreQuestions(s, &b),
+			Do:        "restore",
+			Subject:   "state",
+			Says:      restoreSays(s, &b) + left,
+			What:      b,
+			Reason:    ask.Reason,
+			Glass:     glass,
+			Tightens:  len(b.Lift)+len(b.Change) == 0 && !slices.ContainsFunc(b.Reinstate, isInstruction),
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.Restored{}, err
 	}
 	c.View(func(s *state.State) {
-		v.Revision, v.Done = s.Revision, true
+		v.Revision = s.Revision
+		v.Done = true
 		if got := InForceDigest(InForce(s, c.EarliestNow())); got != v.Digest {
 			c.Alarm("after a revert, the active corrections do not match the earlier state that was requested", "digest", got, "then", v.Digest)
 			v.Done = false
@@ -339,7 +364,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		v.Warnings = append(v.Warnings, c.preview.InForceWarnings(line.ID)...)
 	}
 	c.concealRestoreWarnings(cl.Op, &v)
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // RestoreQuestions returns the changes of a restore as questions to the authority rules. If

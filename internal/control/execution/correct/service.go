@@ -4,6 +4,7 @@ package correct
 
 import (
 	"context"
+	"slices"
 
 	"andon/api"
 	"andon/correction"
@@ -16,7 +17,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -48,23 +48,16 @@ func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, holds *ho
 // Module returns the package's routes, clock, message handlers and actions.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.ProposeCorrections, c.postProposals),
-			core.HandleRaw(ops.ListThreats.Spec, c.getThreats),
-			core.Unconverted(ops.RevertCorrections, c.postRestore),
-			core.HandleRaw(ops.CreateCorrection.Spec, c.PostCorrection),
-			core.HandleRaw(ops.PreviewChange.Spec, c.postChangePreview),
-			core.HandleRaw(ops.PreviewCorrection.Spec, c.postPreview),
-			core.HandleRaw(ops.ListCorrections.Spec, c.getCorrections),
-			core.HandleRaw(ops.ListRestrictedModels.Spec, c.getByModel),
-			core.HandleRaw(ops.GetCorrection.Spec, c.getCorrection),
-			core.Unconverted(ops.LiftCorrection, c.postLift),
-			core.Unconverted(ops.ExtendCorrection, c.postExtend),
-			core.Unconverted(ops.ShareCorrection, c.postShare),
-			core.Unconverted(ops.ExceptFromCorrection, c.postExcept),
-			core.Unconverted(ops.RatifyCorrection, c.postRatify).Explains(c.whoRatifies),
-			core.HandleRaw(ops.ExportOpenC2.Spec, c.getOpenC2),
-		},
+		Routes: slices.Concat(
+			c.proposalRoutes(),
+			c.revertRoutes(),
+			c.correctionRoutes(),
+			c.changePreviewRoutes(),
+			c.previewRoutes(),
+			c.modelRoutes(),
+			c.changeRoutes(),
+			c.exportRoutes(),
+		),
 		Clock: c.expired,
 		Bus:   map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
 		Actions: map[string]core.Action{

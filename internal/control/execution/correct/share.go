@@ -12,15 +12,15 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
 // setShare changes the share of subjects that a correction affects. A larger share tightens
 // and applies at once; a smaller one needs the same approvals as a lift, and the error may
 // be a *core.PendingError.
 func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x api.NewShare, glass bool) error {
-	if err := op.May("correction.share"); err != nil {
+	if err := op.MayCall(ops.ShareCorrection.Spec); err != nil {
 		return err
 	}
 	if err := api.ReasonGiven(x.Reason); err != nil {
@@ -81,10 +81,4 @@ func (c *Service) doShare(s *state.State, _ *state.Operator, b preview.ShareWhat
 		change.Ratification = core.Ruled(core.Ask(s, core.Question(s, authority.Tighten, &r.Correction, b.Traffic)), b.Traffic, now)
 	}
 	return c.changed(s, entry.TypeShared, r, change, now)
-}
-
-func (c *Service) postShare(cl *core.Call, x api.NewShare) error {
-	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.NewShare, glass bool) error {
-		return c.setShare(ctx, cl.Op, id, x, glass)
-	}))
 }

@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // EvalGate says whether an eval passes once the corrections in lifts have ended: yes, no or unknown, and why.
@@ -88,10 +89,10 @@ func ViewUnmet(s *state.State, op *state.Operator, u recovery.Unmet) api.Unmet {
 	v := api.Unmet{Kind: "criterion", ID: u.ID, Criterion: u.Criterion, Failing: u.Failing, Says: u.String()}
 	if u.IsEval() {
 		v.Kind = "eval"
-		if eval := s.Evaluations.Get(u.ID); op.May("evaluation.read") == nil && SeesEval(s, op, eval) {
+		if eval := s.Evaluations.Get(u.ID); op.MayCall(ops.GetEvaluation.Spec) == nil && SeesEval(s, op, eval) {
 			v.Says = words.Join(": ", v.Says+" ("+eval.Name+")", u.Detail)
 		}
-	} else if op.May("decision.read") == nil && SeesDecision(s, op, s.Decision.All.Get(u.ID)) {
+	} else if op.MayCall(ops.GetDecision.Spec) == nil && SeesDecision(s, op, s.Decision.All.Get(u.ID)) {
 		v.Says = words.Join(": ", v.Says, u.Detail)
 	}
 	return v

@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
 // applied says how a correction was applied. It is zero for one that does not exist yet.
@@ -33,7 +34,7 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 	} else {
 		out = slices.Concat(out, v.Warnings, preview.ReachesNobody(cor, v), preview.UnofferedTools(cor, v), c.preview.UnofferedInScope(ctx, cor))
 	}
-	if op != nil && op.May("correction.create") != nil { // Otherwise any reader could guess system prompts piece by piece.
+	if op != nil && op.MayCall(ops.CreateCorrection.Spec) != nil { // Otherwise any reader could guess system prompts piece by piece.
 		out = without(out, "text_not_found")
 	}
 	if op != nil {

@@ -1,7 +1,6 @@
 package decide
 
 import (
-	"net/http"
 	"strconv"
 	"time"
 
@@ -11,7 +10,14 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
+
+func (c *Service) runDecisionRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.DecideRun, c.decideRun),
+	}
+}
 
 // seenDecision returns a decision that the operator may see.
 func seenDecision(s *state.State, op *state.Operator, id string) (*incident.Decision, error) {
@@ -43,16 +49,16 @@ func decisionDraft(s *state.State, actor string, e incident.DecisionEvent, now t
 	return []core.Draft{{Kind: e.Type(), Body: e}}, nil
 }
 
-func (c *Service) postRunDecide(cl *core.Call, b api.RunDecision) error {
+func (c *Service) decideRun(cl *core.Call, b api.RunDecision) (api.Run, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.Run{}, err
 	}
 	if b.Step != "" && b.For != "" {
-		return api.BadField("for", "A duration applies only when you extend a temporary containment. Omit it for a decision step.")
+		return api.Run{}, api.BadField("for", "A duration applies only when you extend a temporary containment. Omit it for a decision step.")
 	}
 	id, err := c.decideInRun(cl, cl.R.PathValue("id"), &b)
 	if err != nil {
-		return err
+		return api.Run{}, err
 	}
-	return c.runs.ReplyRun(cl, http.StatusOK, id)
+	return c.runs.ShowRun(cl, id)
 }

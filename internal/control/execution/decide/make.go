@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -23,7 +22,16 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/past"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
+
+func (c *Service) choiceRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.MakeDecision, c.makeDecision),
+		core.HandleBody(ops.RecordDissent, c.recordDissent),
+		core.HandleBody(ops.TickCriterion, c.tickCriterion),
+	}
+}
 
 // choice is a decision to be carried out, at once or after approval.
 type choice struct {
@@ -79,9 +87,14 @@ func (c *Service) draftChoice(s *state.State, op *state.Operator, b choice, now 
 		return nil, err
 	}
 	o, field := d.Option(made.Option), fmt.Sprintf("options[%d].", made.Option-1)
-	for action, asked := range map[string]bool{"correction.create": o.Tightens(), "correction.lift": len(o.Lift) > 0, "state.restore": o.Restore != nil} {
-		if asked {
-			if err := op.May(action); err != nil {
+	uses := map[*ops.Spec]bool{
+		ops.CreateCorrection.Spec:  o.Tightens(),
+		ops.LiftCorrection.Spec:    len(o.Lift) > 0,
+		ops.RevertCorrections.Spec: o.Restore != nil,
+	}
+	for operation, isUsed := range uses {
+		if isUsed {
+			if err := op.MayCall(operation); err != nil {
 				return nil, err
 			}
 		}
@@ -142,17 +155,17 @@ func (c *Service) draftChoice(s *state.State, op *state.Operator, b choice, now 
 	return append(drafts, core.Draft{Kind: made.Type(), Body: &made}), nil
 }
 
-// postDecide chooses an option and carries it out.
-func (c *Service) postDecide(cl *core.Call) error {
+// makeDecision chooses an option and carries it out.
+func (c *Service) makeDecision(cl *core.Call) (api.DecisionRecord, error) {
 	if err := cl.Op.Enrolled(); err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	ask, err := core.Decode[api.DecisionChoice](cl)
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	if err := c.resolveReviewIn(&ask); err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	id := cl.R.PathValue("id")
 	if strings.HasPrefix(id, "r-") {
@@ -160,20 +173,35 @@ func (c *Service) postDecide(cl *core.Call) error {
 	}
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	ctx, err := correct.EvidenceOptions(cl, c.correct)
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	opened, o, err := c.chosenOption(cl.Op, id, ask.Option)
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
-	w := choice{Roles: cl.Op.Roles.Names(), Made: incident.DecisionMadeBody{About: opened.About, Option: ask.Option, By: cl.Op.ID, Rationale: ask.Rationale, NotNarrower: ask.NotNarrower, NotBroader: ask.NotBroader,
-		Known: cmp.Or(ask.Known, opened.Known), Missing: cmp.Or(ask.Missing, opened.Missing), Criteria: ask.Criteria, ReviewBy: core.UTC(ask.ReviewBy), Glass: glass}}
+	w := choice{
+		Roles: cl.Op.Roles.Names(),
+		Made: incident.DecisionMadeBody{
+			About:       opened.About,
+			Option:      ask.Option,
+			By:          cl.Op.ID,
+			Rationale:   ask.Rationale,
+			NotNarrower: ask.NotNarrower,
+			NotBroader:  ask.NotBroader,
+			Known:       cmp.Or(ask.Known, opened.Known),
+			Missing:     cmp.Or(ask.Missing, opened.Missing),
+			Criteria:    ask.Criteria,
+			ReviewBy:    core.UTC(ask.ReviewBy),
+			Glass:       glass,
+		},
+	}
 	if len(ask.Criteria) > 0 && !o.Tightens() {
-		return api.BadField("criteria", fmt.Sprintf("You can set criteria for lifting only if the option applies a correction, and option %d of decision %s (%q) does not.", ask.Option, id, o.Title))
+		return api.DecisionRecord{}, api.BadField("criteria",
+			fmt.Sprintf("You can set criteria for lifting only if the option applies a correction, and option %d of decision %s (%q) does not.", ask.Option, id, o.Title))
 	}
 	var then *past.State
 	for i := range o.Apply { // slow checks come before the command, which holds a lock
@@ -181,18 +209,19 @@ func (c *Service) postDecide(cl *core.Call) error {
 			return asOption(s, &opened, &o, o.Apply[i], c.Cfg.Now().UTC().Round(0))
 		})
 		if err := c.preview.Validate(&cor); err != nil {
-			return underField(err, fmt.Sprintf("options[%d].apply[%d].", ask.Option-1, i))
+			return api.DecisionRecord{}, underField(err, fmt.Sprintf("options[%d].apply[%d].", ask.Option-1, i))
 		}
 		w.Shares = append(w.Shares, c.correct.ShareFirst(ctx, cl.Op, &cor, glass))
 	}
 	if r := o.Restore; r != nil {
-		if then, err = c.correct.Past(&api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
-			return underField(err, fmt.Sprintf("options[%d].restore.", ask.Option-1))
+		then, err = c.correct.Past(&api.Restore{Revision: r.Revision, At: r.At, Before: r.Before})
+		if err != nil {
+			return api.DecisionRecord{}, underField(err, fmt.Sprintf("options[%d].restore.", ask.Option-1))
 		}
 	}
 	err = c.Act(ctx, cl.Op, func(s *state.State) (core.Wanted, error) { return c.wantedChoice(s, cl.Op, id, &o, w, then) })
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	made := core.Read(c.Core, func(s *state.State) *incident.DecisionMadeBody {
 		return s.Decision.All.Get(id).Made
@@ -200,7 +229,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 	for _, applied := range made.Applied {
 		c.correct.MeasureShare(applied)
 	}
-	return c.showDecision(cl, http.StatusOK, id)
+	return c.showDecision(cl, id)
 }
 
 // resolveReviewIn sets review_by from review_in, if that is given.
@@ -358,21 +387,21 @@ func (c *Service) draftDefault(s *state.State, d *incident.DecisionOpened, o *in
 		Rationale: "nobody decided by " + d.Deadline.Format(time.RFC3339) + ", so the default option was applied", Known: d.Known, Missing: d.Missing}}, now)
 }
 
-// postDissent records a dissent, before or after a decision.
-func (c *Service) postDissent(cl *core.Call, x api.NewDissent) error {
+// recordDissent records a dissent, before or after a decision.
+func (c *Service) recordDissent(cl *core.Call, x api.NewDissent) (api.DecisionRecord, error) {
 	return c.decisionStep(cl, func(d *incident.Decision) incident.DecisionEvent {
 		return &incident.Dissented{About: d.About, Text: x.Text, Prefer: x.Prefer}
 	})
 }
 
-func (c *Service) postCriterion(cl *core.Call, x api.CriterionTick) error {
+func (c *Service) tickCriterion(cl *core.Call, x api.CriterionTick) (api.DecisionRecord, error) {
 	return c.decisionStep(cl, func(d *incident.Decision) incident.DecisionEvent {
 		return &incident.CriterionTicked{About: d.About, Criterion: x.Criterion, Evidence: x.Evidence, Unmet: x.Unmet}
 	})
 }
 
-// decisionStep runs a command on the decision in the path and answers with the decision.
-func (c *Service) decisionStep(cl *core.Call, event func(d *incident.Decision) incident.DecisionEvent) error {
+// decisionStep runs a command on the decision in the path and returns the decision.
+func (c *Service) decisionStep(cl *core.Call, event func(d *incident.Decision) incident.DecisionEvent) (api.DecisionRecord, error) {
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		d, err := seenDecision(s, cl.Op, id)
@@ -382,7 +411,7 @@ func (c *Service) decisionStep(cl *core.Call, event func(d *incident.Decision) i
 		return decisionDraft(s, cl.Op.ID, event(d), now)
 	})
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
-	return c.showDecision(cl, http.StatusOK, id)
+	return c.showDecision(cl, id)
 }

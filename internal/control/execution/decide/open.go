@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,51 +19,71 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 	"andon/plan"
 	"andon/playbook"
 )
 
+func (c *Service) openRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.OpenDecision, c.openDecision),
+		core.Handle(ops.CompareOptions, c.compareOptions),
+	}
+}
+
 // maxDecisionModels is how many models of a plan's threat the proposed corrections are for.
 const maxDecisionModels = 100
 
-// postDecision opens a decision. Its options are pinned, checked as when they are carried
+// openDecision opens a decision. Its options are pinned, checked as when they are carried
 // out, and compared.
-func (c *Service) postDecision(cl *core.Call, ask api.NewDecision) error {
+func (c *Service) openDecision(cl *core.Call, ask api.NewDecision) (api.DecisionRecord, error) {
 	now := c.Cfg.Now().UTC().Round(0)
-	d := &incident.DecisionOpened{Question: ask.Question, Options: ask.Options, Known: ask.Known, Missing: ask.Missing, Waiting: ask.Waiting, Deadline: core.UTC(ask.Deadline), Roles: cl.Op.Roles.Names()}
+	d := &incident.DecisionOpened{
+		Question: ask.Question,
+		Options:  ask.Options,
+		Known:    ask.Known,
+		Missing:  ask.Missing,
+		Waiting:  ask.Waiting,
+		Deadline: core.UTC(ask.Deadline),
+		Roles:    cl.Op.Roles.Names(),
+	}
 	var err error
-	if d.Incident, err = c.decisionIncident(cl.Op, ask.Incident); err != nil {
-		return err
+	d.Incident, err = c.decisionIncident(cl.Op, ask.Incident)
+	if err != nil {
+		return api.DecisionRecord{}, err
 	}
 	switch {
 	case ask.Within != 0 && !ask.Deadline.IsZero():
-		return api.BadField("within", "Set the decision's deadline with either within or deadline, but not both.")
+		return api.DecisionRecord{}, api.BadField("within", "Set the decision's deadline with either within or deadline, but not both.")
 	case ask.Within != 0:
 		d.Deadline = now.Add(time.Duration(ask.Within))
 	case ask.Deadline.IsZero():
-		return api.BadField("deadline", "The decision needs a deadline. Set deadline to a time, or within to a duration.")
+		return api.DecisionRecord{}, api.BadField("deadline", "The decision needs a deadline. Set deadline to a time, or within to a duration.")
 	}
 	if ask.Case != nil {
 		if err := c.optionsAgainst(d, *ask.Case, ask.Vars, now); err != nil {
-			return err
+			return api.DecisionRecord{}, err
 		}
 	} else if len(ask.Vars) > 0 {
-		return api.BadField("vars", "The top-level vars field applies only to the playbooks of the threat in case. For your own playbook option, set vars inside the option.")
+		return api.DecisionRecord{}, api.BadField("vars",
+			"The top-level vars field applies only to the playbooks of the threat in case. For your own playbook option, set vars inside the option.")
 	}
 	if !slices.ContainsFunc(d.Options, func(o incident.Option) bool { return o.Nothing() && o.Playbook == nil }) {
 		d.Options = append([]incident.Option{{Title: incident.DoNothing}}, d.Options...)
 	}
 	if len(d.Options) > incident.MaxOptions { // check before each option is examined
-		return api.BadField("options", fmt.Sprintf("The decision has %d options, including suggestions and doing nothing, but the limit is %d. Remove some options.", len(d.Options), incident.MaxOptions))
+		return api.DecisionRecord{}, api.BadField("options",
+			fmt.Sprintf("The decision has %d options, including suggestions and doing nothing, but the limit is %d. Remove some options.", len(d.Options), incident.MaxOptions))
 	}
 	if err := c.settleOptions(d); err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
-	if d.Default, err = defaultOf(d, ask.Default); err != nil {
-		return err
+	d.Default, err = defaultOf(d, ask.Default)
+	if err != nil {
+		return api.DecisionRecord{}, err
 	}
 	if err := d.Check(now); err != nil {
-		return casework.IncidentProblem(err)
+		return api.DecisionRecord{}, casework.IncidentProblem(err)
 	}
 	d.Seen = c.compare(cl.R.Context(), d)
 	id := ""
@@ -83,10 +102,10 @@ func (c *Service) postDecision(cl *core.Call, ask api.NewDecision) error {
 		return decisionDraft(s, cl.Op.ID, &next, now)
 	})
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/decisions/"+id)
-	return c.showDecision(cl, http.StatusCreated, id)
+	cl.SetLocation(ops.GetDecision.Spec, id)
+	return c.showDecision(cl, id)
 }
 
 // decisionIncident returns the incident of a new decision: "", or an open one that the
@@ -300,20 +319,18 @@ func underField(err error, at string) error {
 	return &q
 }
 
-// postCompare compares the options again.
-func (c *Service) postCompare(cl *core.Call) error {
+// compareOptions compares the options again.
+func (c *Service) compareOptions(cl *core.Call) (api.DecisionRecord, error) {
 	id := cl.R.PathValue("id")
-	var d *incident.Decision
-	var err error
-	var opened incident.DecisionOpened
-	c.View(func(s *state.State) {
-		d, err = seenDecision(s, cl.Op, id)
-		if err == nil {
-			opened = d.DecisionOpened
+	opened, err := core.ReadPair(c.Core, func(s *state.State) (incident.DecisionOpened, error) {
+		d, err := seenDecision(s, cl.Op, id)
+		if err != nil {
+			return incident.DecisionOpened{}, err
 		}
+		return d.DecisionOpened, nil
 	})
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	e := &incident.DecisionCompared{About: opened.About, Seen: c.compare(cl.R.Context(), &opened)}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -323,7 +340,7 @@ func (c *Service) postCompare(cl *core.Call) error {
 		return decisionDraft(s, cl.Op.ID, e, now)
 	})
 	if err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
-	return c.showDecision(cl, http.StatusOK, id)
+	return c.showDecision(cl, id)
 }

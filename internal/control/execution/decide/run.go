@@ -2,7 +2,6 @@ package decide
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/playbook"
 )
 
@@ -145,36 +145,32 @@ func unasked(r *playbook.Run, n int) *api.Problem {
 	return api.NewProblem("run_state", fmt.Sprintf("Decision %s cannot be made yet. Complete the playbook step %s first.", id, words.Either(r.Before(st.Name))))
 }
 
-// showRunChoice answers with a run's choice as it is now.
-func (c *Service) showRunChoice(cl *core.Call, id string) error {
-	var r *playbook.Run
-	var n int
-	var options []string
-	var err error
-	var v api.DecisionRecord
-	c.View(func(s *state.State) {
-		r, n, options, err = runChoice(s, cl.Op, id)
-		if err == nil {
-			v, err = c.viewRunChoice(r, n, options)
-			c.around(cl.Op, &v, matterOfRun(r))
+// showRunChoice returns a run's choice as it is now.
+func (c *Service) showRunChoice(cl *core.Call, id string) (api.DecisionRecord, error) {
+	return core.ReadPair(c.Core, func(s *state.State) (api.DecisionRecord, error) {
+		r, n, options, err := runChoice(s, cl.Op, id)
+		if err != nil {
+			return api.DecisionRecord{}, err
 		}
+		v, err := c.viewRunChoice(r, n, options)
+		if err != nil {
+			return api.DecisionRecord{}, err
+		}
+		c.around(cl.Op, &v, matterOfRun(r))
+		return v, nil
 	})
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
 }
 
 // decideRunChoice decides a run's choice by its decision id.
-func (c *Service) decideRunChoice(cl *core.Call, id string, ask *api.DecisionChoice) error {
-	if err := cl.Op.May("run.decide"); err != nil {
-		return err
+func (c *Service) decideRunChoice(cl *core.Call, id string, ask *api.DecisionChoice) (api.DecisionRecord, error) {
+	if err := cl.Op.MayCall(ops.DecideRun.Spec); err != nil {
+		return api.DecisionRecord{}, err
 	}
 	if cl.R.URL.RawQuery != "" {
-		return core.BadQuery("", "Decision "+id+" is part of a playbook run and takes no query parameters. Remove them.")
+		return api.DecisionRecord{}, core.BadQuery("", "Decision "+id+" is part of a playbook run and takes no query parameters. Remove them.")
 	}
 	if ask.NotNarrower != "" || ask.NotBroader != "" || ask.Known != "" || ask.Missing != "" || len(ask.Criteria) > 0 || !ask.ReviewBy.IsZero() {
-		return api.BadField("rationale", "Decision "+id+" is part of a playbook run, so give only an option and a reason.")
+		return api.DecisionRecord{}, api.BadField("rationale", "Decision "+id+" is part of a playbook run, so give only an option and a reason.")
 	}
 	var r *playbook.Run
 	var n int
@@ -185,19 +181,20 @@ func (c *Service) decideRunChoice(cl *core.Call, id string, ask *api.DecisionCho
 	})
 	switch {
 	case err != nil:
-		return err
+		return api.DecisionRecord{}, err
 	case ask.Option < 1 || ask.Option > len(options):
-		return api.BadField("option", fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", ask.Option, id, len(options)), options...)
+		return api.DecisionRecord{}, api.BadField("option",
+			fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", ask.Option, id, len(options)), options...)
 	}
 	if err := custody.ReasonField("rationale", ask.Rationale); err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	b := api.RunDecision{Choice: options[ask.Option-1], Reason: ask.Rationale}
 	if n > 0 {
 		b.Step = r.Steps[n-1].Name
 	}
 	if _, err := c.decideInRun(cl, r.ID, &b); err != nil {
-		return err
+		return api.DecisionRecord{}, err
 	}
 	return c.showRunChoice(cl, id)
 }

@@ -3,13 +3,14 @@
 package decide
 
 import (
+	"slices"
+
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -29,16 +30,7 @@ func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, preview *
 // Module returns the package's routes and actions.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.OpenDecision, c.postDecision),
-			core.HandleRaw(ops.ListDecisions.Spec, c.getDecisions),
-			core.HandleRaw(ops.GetDecision.Spec, c.getDecision),
-			core.HandleRaw(ops.CompareOptions.Spec, c.postCompare),
-			core.HandleRaw(ops.MakeDecision.Spec, c.postDecide),
-			core.Unconverted(ops.RecordDissent, c.postDissent),
-			core.Unconverted(ops.TickCriterion, c.postCriterion),
-			core.Unconverted(ops.DecideRun, c.postRunDecide),
-		},
+		Routes:  slices.Concat(c.openRoutes(), c.viewRoutes(), c.choiceRoutes(), c.runDecisionRoutes()),
 		Actions: map[string]core.Action{casework.DoesDecide: c.doDecide},
 		Clock:   casework.DecisionsOfClosed,
 		Current: map[string]core.Current{casework.DoesDecide: c.decideNow},

@@ -2,7 +2,6 @@ package decide
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -18,8 +17,16 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/playbook"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListDecisions, c.listDecisions),
+		core.Handle(ops.GetDecision, c.getDecision),
+	}
+}
 
 // viewDecision returns a decision as the API shows it. The caller holds mu.
 func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
@@ -76,41 +83,32 @@ func notSaid(d *incident.Decision, is func(other, chosen int) bool) string {
 	return strings.Join(out, ", ")
 }
 
-// showDecision answers with a decision as it is now.
-func (c *Service) showDecision(cl *core.Call, status int, id string) error {
+// showDecision returns a decision as it is now.
+func (c *Service) showDecision(cl *core.Call, id string) (api.DecisionRecord, error) {
 	models := c.fleet.Catalog()
-	var d *incident.Decision
-	var err error
-	var v api.DecisionRecord
-	c.View(func(s *state.State) {
-		d, err = seenDecision(s, cl.Op, id)
-		if err == nil {
-			v = c.viewDecision(d)
-			v.Outcomes = outcomes(s, models, d, c.around(cl.Op, &v, matterOf(s, d)), c.EarliestNow())
+	return core.ReadPair(c.Core, func(s *state.State) (api.DecisionRecord, error) {
+		d, err := seenDecision(s, cl.Op, id)
+		if err != nil {
+			return api.DecisionRecord{}, err
 		}
+		v := c.viewDecision(d)
+		inForce := c.around(cl.Op, &v, matterOf(s, d))
+		v.Outcomes = outcomes(s, models, d, inForce, c.EarliestNow())
+		return v, nil
 	})
-	if err != nil {
-		return err
-	}
-	return cl.Reply(status, v)
 }
 
-func (c *Service) getDecision(cl *core.Call) error {
-	if id := cl.R.PathValue("id"); strings.HasPrefix(id, "r-") {
+func (c *Service) getDecision(cl *core.Call) (api.DecisionRecord, error) {
+	id := cl.R.PathValue("id")
+	if strings.HasPrefix(id, "r-") {
 		return c.showRunChoice(cl, id)
 	}
-	return c.showDecision(cl, http.StatusOK, cl.R.PathValue("id"))
+	return c.showDecision(cl, id)
 }
 
-func (c *Service) getDecisions(cl *core.Call) error {
-	out, err := c.listDecisions(cl.Op, cl.Query())
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, out)
-}
-
-func (c *Service) listDecisions(op *state.Operator, q core.Query) (api.DecisionList, error) {
+func (c *Service) listDecisions(cl *core.Call) (api.DecisionList, error) {
+	op := cl.Op
+	q := cl.Query()
 	out := api.DecisionList{Decisions: []api.DecisionLine{}, Choices: []api.DecisionInRun{}}
 	return core.ReadPair(c.Core, func(s *state.State) (api.DecisionList, error) {
 		list := s.Decision.All.List()

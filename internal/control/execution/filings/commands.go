@@ -3,7 +3,6 @@ package filings
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,9 +19,20 @@ import (
 	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 	"andon/plan"
 )
+
+func (c *Service) commandRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.DecideRegime, c.decideRegime),
+		core.HandleBody(ops.WriteFilingField, c.writeFilingField),
+		core.Handle(ops.FinalizeFiling, c.finalizeFiling),
+		core.HandleBody(ops.RecordFilingSent, c.recordFilingSent),
+		core.Handle(ops.AmendFiling, c.amendFiling),
+	}
+}
 
 const (
 	maxText      = 200_000 // bytes, enough for 50,000 characters of any script
@@ -30,15 +40,18 @@ const (
 	clockSlack   = 5 * time.Second // by which a client's clock may be ahead
 )
 
-func (c *Service) postDecision(cl *core.Call, in api.RegimeAnswer) (err error) {
+func (c *Service) decideRegime(cl *core.Call, in api.RegimeAnswer) (api.FilingList, error) {
 	if in.Answer != filing.Yes && in.Answer != filing.No {
-		return api.BadField("answer", strconv.Quote(api.Short(in.Answer))+" does not say whether the regime applies.", filing.Yes, filing.No)
+		return api.FilingList{}, api.BadField("answer",
+			strconv.Quote(api.Short(in.Answer))+" does not say whether the regime applies.", filing.Yes, filing.No)
 	}
 	if err := api.ReasonGiven(in.Reason); err != nil {
-		return err
+		return api.FilingList{}, err
 	}
 	c.catchUp()
-	id, name := cl.R.PathValue("id"), cl.R.PathValue("name")
+	id := cl.R.PathValue("id")
+	name := cl.R.PathValue("name")
+	var err error
 	if in.Answer == filing.Yes {
 		_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 			x, err := draftDecision(s, cl.Op, id, name, in)
@@ -47,18 +60,25 @@ func (c *Service) postDecision(cl *core.Call, in api.RegimeAnswer) (err error) {
 	} else {
 		err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 			x, err := draftDecision(s, cl.Op, id, name, in)
-			return core.Wanted{Question: core.AskToDisclose(s, x.Incident), Do: filing.ActRuleOut, Subject: x.Incident + " " + name, What: x, Reason: in.Reason,
-				Says: "decide that " + name + " requires no report (incident: " + x.Incident + ")"}, err
+			return core.Wanted{
+				Question: core.AskToDisclose(s, x.Incident),
+				Do:       filing.ActRuleOut,
+				Subject:  x.Incident + " " + name,
+				What:     x,
+				Reason:   in.Reason,
+				Says:     "decide that " + name + " requires no report (incident: " + x.Incident + ")",
+			}, err
 		})
 	}
 	if err != nil {
-		return err
+		return api.FilingList{}, err
 	}
-	all, err := c.listFilings(cl.Op, id, false)
+	all, err := c.findFilings(cl.Op, id, false)
 	if err != nil {
-		return err
+		return api.FilingList{}, err
 	}
-	return cl.Reply(http.StatusOK, api.FilingList{Filings: slicesx.Filter(all, func(v api.Filing) bool { return v.Regime == name })})
+	ofRegime := slicesx.Filter(all, func(v api.Filing) bool { return v.Regime == name })
+	return api.FilingList{Filings: ofRegime}, nil
 }
 
 func draftDecision(s *state.State, op *state.Operator, incidentID, name string, in api.RegimeAnswer) (x filing.Decided, err error) {
@@ -125,14 +145,16 @@ func (c *Service) changeFiling(cl *core.Call, decide func(s *state.State, t targ
 	return err
 }
 
-func (c *Service) postField(cl *core.Call, in api.FilingText) error {
-	body, written := core.Private{}, filing.Written{Field: in.Name}
+func (c *Service) writeFilingField(cl *core.Call, in api.FilingText) (api.Filing, error) {
+	body := core.Private{}
+	written := filing.Written{Field: in.Name}
 	if text := strings.TrimSpace(strings.ReplaceAll(in.Text, "\r\n", "\n")); text != "" {
 		if fault := field.Text(text, maxText); fault != "" {
-			return api.BadField("text", words.Capital(fault)+".")
+			return api.Filing{}, api.BadField("text", words.Capital(fault)+".")
 		}
 		commitment, sealed := ledger.Commit([]byte(text))
-		written.Commitment, body.Values = commitment, map[string][]byte{commitment: sealed}
+		written.Commitment = commitment
+		body.Values = map[string][]byte{commitment: sealed}
 	}
 	err := c.changeFiling(cl, func(_ *state.State, t target, _ time.Time) ([]core.Draft, error) {
 		if names := slicesx.Map(t.record.ListFields(), func(x plan.RegimeField) string { return x.Name }); !slices.Contains(names, in.Name) {
@@ -143,36 +165,43 @@ func (c *Service) postField(cl *core.Call, in api.FilingText) error {
 		return []core.Draft{{Kind: written.Type(), Body: body}}, checkOpen(t.Filing)
 	})
 	if err != nil {
-		return err
+		return api.Filing{}, err
 	}
 	return c.getFiling(cl)
 }
 
-func (c *Service) postFinalize(cl *core.Call) error {
+func (c *Service) finalizeFiling(cl *core.Call) (api.Filing, error) {
 	c.catchUp()
 	d, frozen, err := c.newReader(cl).readDraft(cl.R.PathValue("id"))
 	if err != nil {
-		return err
+		return api.Filing{}, err
 	}
 	c.readState(func(s *state.State) { _, err = core.Require(s, cl.Op, core.AskToDisclose(s, d.Filing.Incident)) })
 	if err := cmp.Or(err, checkOpen(d.Filing)); err != nil {
-		return err
+		return api.Filing{}, err
 	}
 	if d.Filing.State == api.FilingApproved {
 		return c.getFiling(cl)
 	}
-	if frozen.SHA256, frozen.Size, err = c.storeContent(&d); err != nil {
-		return err
+	frozen.SHA256, frozen.Size, err = c.storeContent(&d)
+	if err != nil {
+		return api.Filing{}, err
 	}
 	if err := c.endOutdatedRequest(frozen.ID); err != nil {
-		return err
+		return api.Filing{}, err
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		return core.Wanted{Question: core.AskToDisclose(s, frozen.Incident), Do: filing.ActFinalize, Subject: frozen.ID, What: frozen,
-			Says: "finalize filing " + frozen.ID + ", " + s.Filings.Find(frozen.ID).Describe(), Reason: "The report is ready to be submitted."}, nil
+		return core.Wanted{
+			Question: core.AskToDisclose(s, frozen.Incident),
+			Do:       filing.ActFinalize,
+			Subject:  frozen.ID,
+			What:     frozen,
+			Says:     "finalize filing " + frozen.ID + ", " + s.Filings.Find(frozen.ID).Describe(),
+			Reason:   "The report is ready to be submitted.",
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.Filing{}, err
 	}
 	return c.getFiling(cl)
 }
@@ -225,10 +254,10 @@ func doFinalize(s *state.State, _ *state.Operator, x filing.Approved, now time.T
 	return append([]core.Draft{{Kind: entry.TypeEvidenceSealed, Body: sealed}}, makeDrafts(x)...), nil
 }
 
-func (c *Service) postSent(cl *core.Call, in api.FilingReceipt) error {
+func (c *Service) recordFilingSent(cl *core.Call, in api.FilingReceipt) (api.Filing, error) {
 	in.Reference = strings.TrimSpace(in.Reference)
 	if fault := field.Line(in.Reference, maxReference); in.Reference != "" && fault != "" {
-		return api.BadField("reference", words.Capital(fault)+".")
+		return api.Filing{}, api.BadField("reference", words.Capital(fault)+".")
 	}
 	hasAttachment := func(part *incident.Incident) bool {
 		a := part.Attachment(in.Attachment)
@@ -255,19 +284,23 @@ func (c *Service) postSent(cl *core.Call, in api.FilingReceipt) error {
 		case in.Attachment != "" && !slices.ContainsFunc(t.group.Family, hasAttachment):
 			return nil, api.BadField("attachment", "The filing's incident has no attachment "+strconv.Quote(api.Short(in.Attachment))+". Attach the receipt to the incident first.")
 		}
-		receipt := api.FilingReceipt{At: cmp.Or(t.SentAt, in.At.UTC(), now), Reference: cmp.Or(in.Reference, t.Reference), Attachment: cmp.Or(in.Attachment, t.Attachment)}
+		receipt := api.FilingReceipt{
+			At:         cmp.Or(t.SentAt, in.At.UTC(), now),
+			Reference:  cmp.Or(in.Reference, t.Reference),
+			Attachment: cmp.Or(in.Attachment, t.Attachment),
+		}
 		if receipt == t.record.Receipt {
 			return nil, nil
 		}
 		return makeDrafts(filing.Sent{Ref: t.ref, FilingReceipt: receipt}), nil
 	})
 	if err != nil {
-		return err
+		return api.Filing{}, err
 	}
 	return c.getFiling(cl)
 }
 
-func (c *Service) postAmend(cl *core.Call) error {
+func (c *Service) amendFiling(cl *core.Call) (api.Filing, error) {
 	var x filing.Opened
 	err := c.changeFiling(cl, func(s *state.State, t target, _ time.Time) ([]core.Draft, error) {
 		if !t.record.IsSent() {
@@ -277,11 +310,13 @@ func (c *Service) postAmend(cl *core.Call) error {
 			return nil, api.NewProblem("out_of_order", "Filing "+open.ID+" already amends "+t.ID+" and has not been sent. Edit that filing instead.")
 		}
 		x = t.record.Opened
-		x.Ref, x.Amends, x.Deadline = filing.Ref{ID: s.Filings.NextID(0), Incident: t.group.ID}, t.ID, filing.Deadline{}
+		x.Ref = filing.Ref{ID: s.Filings.NextID(0), Incident: t.group.ID}
+		x.Amends = t.ID
+		x.Deadline = filing.Deadline{}
 		return makeDrafts(x), nil
 	})
 	if err != nil {
-		return err
+		return api.Filing{}, err
 	}
-	return c.replyFiling(cl, http.StatusCreated, x.ID)
+	return c.showFiling(cl, x.ID)
 }

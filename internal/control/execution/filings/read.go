@@ -13,8 +13,18 @@ import (
 	"andon/internal/domain/execution/filing"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func (c *Service) readRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListRegimes, c.listRegimes),
+		core.Handle(ops.ListFilings, c.listFilings),
+		core.Handle(ops.GetFiling, c.getFiling),
+		core.HandleRaw(ops.ExportFiling.Spec, c.exportFiling),
+	}
+}
 
 // findGroup returns the filings of an incident that the operator may see.
 func findGroup(s *state.State, op *state.Operator, incident string) (*filing.Group, error) {
@@ -46,23 +56,24 @@ func listRegimes(s *state.State) []plan.Regime {
 	})...)
 }
 
-func (c *Service) getRegimes(cl *core.Call) error {
+func (c *Service) listRegimes(cl *core.Call) (api.RegimeList, error) {
 	var list api.RegimeList
 	c.readState(func(s *state.State) { list.Regimes = listRegimes(s) })
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) getFilings(cl *core.Call) error {
+func (c *Service) listFilings(cl *core.Call) (api.FilingList, error) {
 	q := cl.Query()
-	all, err := c.listFilings(cl.Op, q.Get("incident"), q.Get("waiting") == "true")
+	all, err := c.findFilings(cl.Op, q.Get("incident"), q.Get("waiting") == "true")
 	if err != nil {
-		return err
+		return api.FilingList{}, err
 	}
 	if q.Get("brief") != "true" {
 		r := c.newReader(cl)
 		for i := range all {
-			if all[i], err = r.readFiling(all[i].ID); err != nil {
-				return err
+			all[i], err = r.readFiling(all[i].ID)
+			if err != nil {
+				return api.FilingList{}, err
 			}
 		}
 	}
@@ -70,11 +81,11 @@ func (c *Service) getFilings(cl *core.Call) error {
 	for i := range all {
 		all[i].Approval = approvals[all[i].ID]
 	}
-	return cl.Reply(http.StatusOK, api.FilingList{Filings: all})
+	return api.FilingList{Filings: all}, nil
 }
 
-// listFilings returns the filings of one incident, or of all, without their fields.
-func (c *Service) listFilings(op *state.Operator, incident string, waiting bool) (all []api.Filing, err error) {
+// findFilings returns the filings of one incident, or of all, without their fields.
+func (c *Service) findFilings(op *state.Operator, incident string, waiting bool) (all []api.Filing, err error) {
 	c.catchUp()
 	ids, listed, now := []string{incident}, map[string]bool{}, c.Cfg.Now()
 	if incident == "" {
@@ -94,18 +105,19 @@ func (c *Service) listFilings(op *state.Operator, incident string, waiting bool)
 	return all, nil
 }
 
-func (c *Service) getFiling(cl *core.Call) error {
-	return c.replyFiling(cl, http.StatusOK, cl.R.PathValue("id"))
+func (c *Service) getFiling(cl *core.Call) (api.Filing, error) {
+	return c.showFiling(cl, cl.R.PathValue("id"))
 }
 
-func (c *Service) replyFiling(cl *core.Call, status int, id string) error {
+// showFiling returns a filing with its fields and its open approval request.
+func (c *Service) showFiling(cl *core.Call, id string) (api.Filing, error) {
 	c.catchUp()
 	v, err := c.newReader(cl).readFiling(id)
 	if err != nil {
-		return err
+		return api.Filing{}, err
 	}
 	v.Approval = c.findApprovals()[id]
-	return cl.Reply(status, v)
+	return v, nil
 }
 
 // findApprovals returns the IDs of the requests to finalize that can still be approved, by filing.
@@ -128,7 +140,7 @@ func findRequest(s *state.State, filingID string) *state.PendingAct {
 	})]
 }
 
-func (c *Service) getDocument(cl *core.Call) error {
+func (c *Service) exportFiling(cl *core.Call) error {
 	d, _, err := c.newReader(cl).readDraft(cl.R.PathValue("id"))
 	if err != nil {
 		return err

@@ -5,13 +5,13 @@
 package filings
 
 import (
+	"slices"
 	"sync"
 
 	"andon/internal/control/core"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/domain/execution/filing"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -34,19 +34,8 @@ func New(c *core.Core, evidence *evidence.Service, postmortems *afteractions.Ser
 
 // Module returns the package's routes, actions and job.
 func (c *Service) Module() core.Module {
-	const at, id = "/api/v1/filings", "ID of the filing"
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListRegimes.Spec, c.getRegimes),
-			core.Unconverted(ops.DecideRegime, c.postDecision),
-			core.HandleRaw(ops.ListFilings.Spec, c.getFilings),
-			core.HandleRaw(ops.GetFiling.Spec, c.getFiling),
-			core.HandleRaw(ops.ExportFiling.Spec, c.getDocument),
-			core.Unconverted(ops.WriteFilingField, c.postField),
-			core.HandleRaw(ops.FinalizeFiling.Spec, c.postFinalize),
-			core.Unconverted(ops.RecordFilingSent, c.postSent),
-			core.HandleRaw(ops.AmendFiling.Spec, c.postAmend),
-		},
+		Routes:  slices.Concat(c.readRoutes(), c.commandRoutes()),
 		Actions: map[string]core.Action{filing.ActFinalize: core.TypedAction(doFinalize), filing.ActRuleOut: core.TypedAction(doRuleOut)},
 		Jobs:    []core.Job{{Name: "filings", Run: c.watchDeadlines}},
 	}

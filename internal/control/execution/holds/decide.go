@@ -2,7 +2,6 @@ package holds
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -10,10 +9,23 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
-func (c *Service) postRelease(cl *core.Call, b api.Lift) error { return c.decideHold(cl, b, true) }
-func (c *Service) postReject(cl *core.Call, b api.Lift) error  { return c.decideHold(cl, b, false) }
+func (c *Service) decisionRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.ReleaseHold, c.releaseHold),
+		core.HandleBody(ops.RejectHold, c.rejectHold),
+	}
+}
+
+func (c *Service) releaseHold(cl *core.Call, b api.Lift) (ops.None, error) {
+	return ops.None{}, c.decideHold(cl, b, true)
+}
+
+func (c *Service) rejectHold(cl *core.Call, b api.Lift) (ops.None, error) {
+	return ops.None{}, c.decideHold(cl, b, false)
+}
 
 // decideHold records an operator's decision about a held request. It does not wait for the gateway.
 func (c *Service) decideHold(cl *core.Call, b api.Lift, allow bool) error {
@@ -37,7 +49,6 @@ func (c *Service) decideHold(cl *core.Call, b api.Lift, allow bool) error {
 		return err
 	}
 	c.sendDecision(id)
-	cl.W.WriteHeader(http.StatusNoContent)
 	return nil
 }
 
@@ -56,7 +67,7 @@ func (c *Service) refuseEndedHold(s *state.State, id string) error {
 
 // checkReadable returns an error unless an operator can read the content of a held request.
 func checkReadable(s *state.State, op *state.Operator, h *heldRequest) error {
-	if err := op.May("hold.read"); err != nil {
+	if err := op.MayCall(ops.GetHold.Spec); err != nil {
 		return err
 	}
 	if s.HiddenFrom(op, h.Correction) {
@@ -81,7 +92,7 @@ func (c *Service) ChooseForRelease(op *state.Operator, filters []string, lift *a
 	case len(lift.Held) > maxHolds:
 		return nil, api.BadField("held", fmt.Sprintf("One lift can name at most %d held requests.", maxHolds))
 	}
-	if err := op.May("hold.decide"); err != nil {
+	if err := op.MayCall(ops.ReleaseHold.Spec); err != nil {
 		return nil, err
 	}
 	named := slices.Sorted(slices.Values(lift.Held))

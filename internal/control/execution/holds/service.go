@@ -13,12 +13,12 @@
 package holds
 
 import (
+	"slices"
 	"time"
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -38,15 +38,9 @@ func New(c *core.Core, fleet *fleet.Service) *Service {
 
 // Module returns the package's routes, message handler and job.
 func (c *Service) Module() core.Module {
-	const decided = "The decision is in the audit log, and is repeated until the gateway confirms it. Get the held request to see whether it has"
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListHolds.Spec, c.getHolds),
-			core.HandleRaw(ops.GetHold.Spec, c.getHold),
-			core.Unconverted(ops.ReleaseHold, c.postRelease),
-			core.Unconverted(ops.RejectHold, c.postReject),
-		},
-		Bus:  map[string]func(bus.Msg){order.SubjectHold: c.onReport},
-		Jobs: []core.Job{{Name: "confirming decisions on held requests", Run: c.followHolds}},
+		Routes: slices.Concat(c.statusRoutes(), c.decisionRoutes()),
+		Bus:    map[string]func(bus.Msg){order.SubjectHold: c.onReport},
+		Jobs:   []core.Job{{Name: "confirming decisions on held requests", Run: c.followHolds}},
 	}
 }

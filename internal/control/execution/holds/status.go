@@ -2,7 +2,6 @@ package holds
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,8 +9,16 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) statusRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListHolds, c.listHolds),
+		core.Handle(ops.GetHold, c.getHold),
+	}
+}
 
 // findRecord returns what the ledger says about a reported hold, or nil.
 func findRecord(s *state.State, h *heldRequest) *state.HoldRecord {
@@ -77,15 +84,17 @@ func compareStatuses(a, b api.HoldStatus) int {
 	return cmp.Or(a.Since.Compare(b.Since), strings.Compare(a.ID, b.ID))
 }
 
-func (c *Service) getHolds(cl *core.Call) error {
+func (c *Service) listHolds(cl *core.Call) (api.HoldList, error) {
 	list := api.HoldList{Holds: []order.Hold{}}
 	c.View(func(s *state.State) {
 		for _, h := range c.listWaiting(s) {
 			if s.HiddenFrom(cl.Op, h.Correction) { // The excerpt has the filter's pattern.
 				h.Hidden = true
 				h.Excerpt = state.HiddenText
-				h.MatchFrom, h.MatchTo = 0, 0
-				h.Tool, h.Arguments = "", ""
+				h.MatchFrom = 0
+				h.MatchTo = 0
+				h.Tool = ""
+				h.Arguments = ""
 			}
 			list.Holds = append(list.Holds, h.Hold)
 		}
@@ -96,16 +105,16 @@ func (c *Service) getHolds(cl *core.Call) error {
 		}
 	})
 	slices.SortFunc(list.Unconfirmed, compareStatuses)
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) getHold(cl *core.Call) error {
+func (c *Service) getHold(cl *core.Call) (api.HoldStatus, error) {
 	id := cl.R.PathValue("id")
 	v := core.Read(c.Core, func(s *state.State) *api.HoldStatus { return c.findStatus(s, id) })
 	if v == nil {
-		return refuseUnknownHold(id)
+		return api.HoldStatus{}, refuseUnknownHold(id)
 	}
-	return cl.Reply(http.StatusOK, v)
+	return *v, nil
 }
 
 func refuseUnknownHold(id string) error {

@@ -2,7 +2,6 @@ package legalorders
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"andon/api"
@@ -15,23 +14,32 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
-func (c *Service) postOrder(cl *core.Call, x api.NewLegalOrder) error {
-	if err := cl.Op.May("legal_order.record"); err != nil {
-		return err
+func (c *Service) commandRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.RecordLegalOrder, c.recordLegalOrder),
+		core.HandleBody(ops.ComplyWithLegalOrder, c.complyWithLegalOrder),
+		core.HandleBody(ops.CloseLegalOrder, c.closeLegalOrder),
 	}
+}
+
+func (c *Service) recordLegalOrder(cl *core.Call, x api.NewLegalOrder) (api.LegalOrder, error) {
 	now := c.Cfg.Now().UTC().Round(0)
 	if err := legalorder.Check(&x, now); err != nil {
-		return err
+		return api.LegalOrder{}, err
 	}
 	b := legalorder.Recorded{LegalOrderTerms: x.LegalOrderTerms, Digest: legalorder.Digest(x.Text)}
 	cor, err := c.correct.Check(b.Correction(api.Comply{}, now))
 	if err != nil {
-		return err
+		return api.LegalOrder{}, err
 	}
-	b.Params, b.Scope, b.Except = cor.Params, cor.Scope, cor.Except // with the names by which gateways know models
+	// The checked correction has the names by which gateways know the models.
+	b.Params = cor.Params
+	b.Scope = cor.Scope
+	b.Except = cor.Except
 	wording, sealed := ledger.Commit([]byte(x.Text))
 	b.Wording = wording
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -45,17 +53,15 @@ func (c *Service) postOrder(cl *core.Call, x api.NewLegalOrder) error {
 		return []core.Draft{{Kind: legalorder.TypeRecorded, Body: core.Private{Body: b, Values: map[string][]byte{wording: sealed}}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.LegalOrder{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/legal-orders/"+b.ID)
-	return c.answer(cl, http.StatusCreated, b.ID)
+	cl.SetLocation(ops.GetLegalOrder.Spec, b.ID)
+	return c.show(cl.R.Context(), b.ID)
 }
 
-func (c *Service) postComply(cl *core.Call, x api.Comply) error {
-	if err := cl.Op.May("legal_order.comply"); err != nil {
-		return err
-	}
-	ctx, id := cl.R.Context(), cl.R.PathValue("id")
+func (c *Service) complyWithLegalOrder(cl *core.Call, x api.Comply) (api.Complied, error) {
+	ctx := cl.R.Context()
+	id := cl.R.PathValue("id")
 	var err error
 	switch {
 	case x.Correction == "":
@@ -66,11 +72,11 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 		err = c.link(ctx, cl.Op, id, x.Correction)
 	}
 	if err != nil {
-		return err
+		return api.Complied{}, err
 	}
 	v, err := c.show(ctx, id)
 	if err != nil {
-		return err
+		return api.Complied{}, err
 	}
 	done := api.Complied{Order: v, Correction: x.Correction, Warnings: c.preview.InForceWarnings(x.Correction)}
 	c.View(func(s *state.State) {
@@ -78,7 +84,7 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 			done.Says = preview.SaysAlone(s, r, c.EarliestNow())
 		}
 	})
-	return cl.Reply(http.StatusOK, done)
+	return done, nil
 }
 
 // applying returns an order that has neither ended nor been closed.
@@ -96,7 +102,7 @@ func (c *Service) applying(s *state.State, id string) (api.LegalOrder, error) {
 
 // apply creates the correction of an order, under the rules for every correction, and returns its id.
 func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x api.Comply) (made string, err error) {
-	if err := op.May("correction.create"); err != nil {
+	if err := op.MayCall(ops.CreateCorrection.Spec); err != nil {
 		return "", err
 	}
 	o, _, err := c.lookAt(id)
@@ -149,12 +155,9 @@ func (c *Service) link(ctx context.Context, op *state.Operator, id, correctionID
 	return err
 }
 
-func (c *Service) postClose(cl *core.Call, x api.Lift) error {
-	if err := cl.Op.May("legal_order.close"); err != nil {
-		return err
-	}
+func (c *Service) closeLegalOrder(cl *core.Call, x api.Lift) (api.LegalOrder, error) {
 	if err := api.ReasonGiven(x.Reason); err != nil {
-		return err
+		return api.LegalOrder{}, err
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -164,11 +167,11 @@ func (c *Service) postClose(cl *core.Call, x api.Lift) error {
 		return []core.Draft{{Kind: legalorder.TypeClosed, Body: legalorder.Closed{ID: id, Reason: x.Reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.LegalOrder{}, err
 	}
 	_, v, err := c.lookAt(id)
 	if err != nil {
-		return err
+		return api.LegalOrder{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

@@ -2,7 +2,6 @@ package legalorders
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -11,40 +10,44 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
-// postProof writes what is known about an order's corrections into the ledger, and answers with the
-// entries that prove it.
-func (c *Service) postProof(cl *core.Call) error {
-	if err := cl.Op.May("legal_order.prove"); err != nil {
-		return err
+func (c *Service) proofRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ProveCompliance, c.proveCompliance),
 	}
+}
+
+// proveCompliance writes what is known about an order's corrections into the ledger, and returns the
+// entries that prove it.
+func (c *Service) proveCompliance(cl *core.Call) (api.ComplianceProof, error) {
 	ctx := cl.R.Context()
 	v, err := c.show(ctx, cl.R.PathValue("id"))
 	if err != nil {
-		return err
+		return api.ComplianceProof{}, err
 	}
 	b, err := c.attest(cl.Op, &v)
 	if err != nil {
-		return err
+		return api.ComplianceProof{}, err
 	}
 	written, err := c.Execute(ctx, cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
 		return []core.Draft{{Kind: legalorder.TypeAttested, Body: b}}, nil
 	})
 	if err != nil {
-		return err
+		return api.ComplianceProof{}, err
 	}
 	at := slices.IndexFunc(written, func(e ledger.Entry) bool { return e.Type == legalorder.TypeAttested })
 	p := api.ComplianceProof{Format: legalorder.Format, Text: v.Text}
 	for _, n := range slices.Concat([]uint64{v.Entry}, b.Entries, []uint64{written[at].Seq}) {
 		proven, err := c.prove(ctx, n)
 		if err != nil {
-			return err
+			return api.ComplianceProof{}, err
 		}
 		p.Entries = append(p.Entries, proven)
 	}
-	return cl.Reply(http.StatusCreated, p)
+	return p, nil
 }
 
 // attest returns the statement about an order. It names the entry that created a correction only if

@@ -8,6 +8,7 @@ package legalorders
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"andon/internal/control/core"
@@ -15,7 +16,6 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/legalorder"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -33,17 +33,9 @@ func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, preview *
 
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
-	const id = "The legal order ID, such as lo-1"
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.RecordLegalOrder, c.postOrder),
-			core.HandleRaw(ops.ListLegalOrders.Spec, c.getOrders),
-			core.HandleRaw(ops.GetLegalOrder.Spec, c.getOrder),
-			core.Unconverted(ops.ComplyWithLegalOrder, c.postComply),
-			core.HandleRaw(ops.ProveCompliance.Spec, c.postProof),
-			core.Unconverted(ops.CloseLegalOrder, c.postClose),
-		},
-		Jobs: []core.Job{{Name: "deadlines of legal orders", Run: c.watchDeadlines}},
+		Routes: slices.Concat(c.commandRoutes(), c.viewRoutes(), c.proofRoutes()),
+		Jobs:   []core.Job{{Name: "deadlines of legal orders", Run: c.watchDeadlines}},
 	}
 }
 

@@ -2,7 +2,6 @@ package legalorders
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -14,7 +13,15 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListLegalOrders, c.listLegalOrders),
+		core.Handle(ops.GetLegalOrder, c.getLegalOrder),
+	}
+}
 
 // The states of an order.
 const (
@@ -91,20 +98,12 @@ func (c *Service) list() []api.LegalOrder {
 	})
 }
 
-func (c *Service) getOrders(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, api.LegalOrderList{Orders: c.list()})
+func (c *Service) listLegalOrders(cl *core.Call) (api.LegalOrderList, error) {
+	return api.LegalOrderList{Orders: c.list()}, nil
 }
 
-func (c *Service) getOrder(cl *core.Call) error {
-	return c.answer(cl, http.StatusOK, cl.R.PathValue("id"))
-}
-
-func (c *Service) answer(cl *core.Call, status int, id string) error {
-	v, err := c.show(cl.R.Context(), id)
-	if err != nil {
-		return err
-	}
-	return cl.Reply(status, v)
+func (c *Service) getLegalOrder(cl *core.Call) (api.LegalOrder, error) {
+	return c.show(cl.R.Context(), cl.R.PathValue("id"))
 }
 
 // lookAt returns a copy of what was recorded of an order, and its view without text and feasibility.

@@ -3,7 +3,6 @@ package namedlist
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -16,8 +15,18 @@ import (
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) editRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.RemoveList, c.removeList),
+		core.HandleBody(ops.AddListEntries, c.addListEntries),
+		core.HandleBody(ops.RemoveListEntries, c.removeListEntries),
+		core.HandleBody(ops.HasListEntries, c.hasListEntries),
+	}
+}
 
 // ListWhat is the payload of a list change that needs approval. The new content is already
 // stored.
@@ -91,36 +100,42 @@ func waitingLists(s *state.State) []order.ListRef {
 	return append(out, formerLists(s)...)
 }
 
-func (c *Service) postListAdd(cl *core.Call, x api.ListEdit) error { return c.editList(cl, x, "added") }
-func (c *Service) postListRemove(cl *core.Call, x api.ListEdit) error {
+func (c *Service) addListEntries(cl *core.Call, x api.ListEdit) (api.List, error) {
+	return c.editList(cl, x, "added")
+}
+
+func (c *Service) removeListEntries(cl *core.Call, x api.ListEdit) (api.List, error) {
 	return c.editList(cl, x, "removed")
 }
 
 // editList adds or removes single entries. It writes the whole list again, but gateways
 // only fetch the changed parts.
-func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
+func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) (api.List, error) {
 	if err := api.ReasonGiven(x.Reason); err != nil {
-		return err
+		return api.List{}, err
 	}
 	if n := len(x.Entries); n == 0 || n > maxListChanges {
-		return api.BadField("entries", fmt.Sprintf("You sent %d list entries, but one request can change 1 to %d. To change more, load the whole list from a file.", n, maxListChanges))
+		return api.List{}, api.BadField("entries",
+			fmt.Sprintf("You sent %d list entries, but one request can change 1 to %d. To change more, load the whole list from a file.", n, maxListChanges))
 	}
 	if err := audit.KnownEntries(x.Entries); err != nil {
-		return err
+		return api.List{}, err
 	}
-	name, before := cl.R.PathValue("name"), c.RevisionNow()
+	name := cl.R.PathValue("name")
+	before := c.RevisionNow()
 	changed, warnings, err := c.editEntries(cl, name, action, &x)
 	if err != nil {
-		return c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings))
+		return api.List{}, c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings))
 	}
 	c.fleet.Settle(cl.R.Context(), before)
 	v, err := c.ListView(name)
 	if err != nil {
-		return err
+		return api.List{}, err
 	}
-	v.Changed, v.Warnings = &changed, slices.Concat(cl.PastedWarnings(), warnings)
+	v.Changed = &changed
+	v.Warnings = slices.Concat(cl.PastedWarnings(), warnings)
 	v.Warnings = append(v.Warnings, c.fleet.ListUseWarnings(name)...)
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdit) (changed int64, warnings []api.Warning, err error) {
@@ -221,43 +236,44 @@ func entryProblem(err error) error {
 	return api.BadField("entries", describeInputError(err))
 }
 
-// postListHas tells for single entries whether they are on a list. They are sent in the
+// hasListEntries tells for single entries whether they are on a list. They are sent in the
 // body, so that they are in no log of URLs.
-func (c *Service) postListHas(cl *core.Call, x api.ListAsk) error {
+func (c *Service) hasListEntries(cl *core.Call, x api.ListAsk) (api.ListAnswer, error) {
 	if n := len(x.Entries); n == 0 || n > maxByHand {
-		return api.BadField("entries", fmt.Sprintf("You sent %d list entries, but one request can look up 1 to %d.", n, maxByHand))
+		return api.ListAnswer{}, api.BadField("entries", fmt.Sprintf("You sent %d list entries, but one request can look up 1 to %d.", n, maxByHand))
 	}
 	if err := audit.KnownEntries(x.Entries); err != nil {
-		return err
+		return api.ListAnswer{}, err
 	}
 	name := cl.R.PathValue("name")
 	l := core.Read(c.Core, func(s *state.State) *state.ListRecord {
 		return s.Lists[name]
 	})
 	if l == nil {
-		return NoList(name)
+		return api.ListAnswer{}, NoList(name)
 	}
 	found, err := c.Members(cl.R.Context(), l, x.Entries)
 	if err != nil {
-		return err
+		return api.ListAnswer{}, err
 	}
 	out := api.ListAnswer{Name: name, Entries: []api.ListHas{}}
 	for i, e := range x.Entries {
 		out.Entries = append(out.Entries, api.ListHas{Entry: e, Listed: found[i].Listed, Note: doubt(l, e, found[i])})
 	}
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }
 
-// deleteList removes a list that no correction uses.
-func (c *Service) deleteList(cl *core.Call) error {
-	name, q := cl.R.PathValue("name"), cl.R.URL.Query()
+// removeList removes a list that no correction uses.
+func (c *Service) removeList(cl *core.Call) (ops.None, error) {
+	name := cl.R.PathValue("name")
+	q := cl.R.URL.Query()
 	reason, err := cl.ListReason(q)
 	if err != nil {
-		return err
+		return ops.None{}, err
 	}
 	release, err := c.takeTurn()
 	if err != nil {
-		return err
+		return ops.None{}, err
 	}
 	before := c.RevisionNow()
 	_, err = c.Execute(unwaited(cl.R.Context()), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -274,9 +290,8 @@ func (c *Service) deleteList(cl *core.Call) error {
 	}
 	release()
 	if err != nil {
-		return err
+		return ops.None{}, err
 	}
 	c.fleet.Settle(cl.R.Context(), before)
-	cl.W.WriteHeader(http.StatusNoContent)
-	return nil
+	return ops.None{}, nil
 }

@@ -23,7 +23,14 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) loadRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.PutList, c.putList),
+	}
+}
 
 const (
 	maxByHand = 1000 // entries in one request that count as changed by hand
@@ -42,38 +49,39 @@ func hexHashes(hashes []uint64) []string {
 var listFormats = []string{"auto", "lines"}
 
 // putList creates a list, or replaces it, from the text in the body.
-func (c *Service) putList(cl *core.Call) error {
-	name, q := cl.R.PathValue("name"), cl.R.URL.Query()
+func (c *Service) putList(cl *core.Call) (api.List, error) {
+	name := cl.R.PathValue("name")
+	q := cl.R.URL.Query()
 	if err := checkListName(name); err != nil {
-		return err
+		return api.List{}, err
 	}
-	if f := q.Get("format"); f != "" && f != "auto" && f != "lines" {
-		return core.BadQuery("format", strconv.Quote(api.Short(f))+" is not a supported list format.", listFormats...)
+	if f := q.Get("format"); f != "" && !slices.Contains(listFormats, f) {
+		return api.List{}, core.BadQuery("format", strconv.Quote(api.Short(f))+" is not a supported list format.", listFormats...)
 	}
 	reason, err := cl.ListReason(q)
 	if err != nil {
-		return err
+		return api.List{}, err
 	}
 	if err := plainText(cl.R.Header); err != nil {
-		return err
+		return api.List{}, err
 	}
 	before := c.RevisionNow()
 	load, warnings, created, err := c.loadList(cl, name, reason, q)
 	if err != nil {
-		return c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings), textRead(name, load)...)
+		return api.List{}, c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings), textRead(name, load)...)
 	}
 	c.fleet.Settle(cl.R.Context(), before)
-	status := http.StatusOK
 	if created {
-		status = http.StatusCreated
-		cl.W.Header().Set("Location", "/api/v1/lists/"+name)
+		cl.Status = http.StatusCreated
+		cl.SetLocation(ops.GetList.Spec, name)
 	}
 	v, err := c.ListView(name)
 	if err != nil {
-		return err
+		return api.List{}, err
 	}
-	v.Load, v.Warnings = load, slices.Concat(cl.PastedWarnings(), warnings, c.fleet.ListUseWarnings(name))
-	return cl.Reply(status, v)
+	v.Load = load
+	v.Warnings = slices.Concat(cl.PastedWarnings(), warnings, c.fleet.ListUseWarnings(name))
+	return v, nil
 }
 
 // loadList reads the text of a list and puts it in force as far as it needs no approval.

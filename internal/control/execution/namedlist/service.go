@@ -3,12 +3,13 @@
 package namedlist
 
 import (
+	"slices"
+
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -34,15 +35,7 @@ func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service) *Service 
 // Module returns the package's routes, actions and message handlers.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListLists.Spec, c.getLists),
-			core.HandleRaw(ops.GetList.Spec, c.getList),
-			core.HandleRaw(ops.PutList.Spec, c.putList),
-			core.HandleRaw(ops.RemoveList.Spec, c.deleteList),
-			core.Unconverted(ops.AddListEntries, c.postListAdd),
-			core.Unconverted(ops.RemoveListEntries, c.postListRemove),
-			core.Unconverted(ops.HasListEntries, c.postListHas),
-		},
+		Routes:  slices.Concat(c.viewRoutes(), c.loadRoutes(), c.editRoutes()),
 		Actions: map[string]core.Action{"list": core.TypedAction(c.doList)},
 		Current: map[string]core.Current{"list": c.listNow},
 		Bus: map[string]func(bus.Msg){

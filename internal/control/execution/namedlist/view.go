@@ -1,7 +1,6 @@
 package namedlist
 
 import (
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -10,8 +9,16 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListLists, c.listLists),
+		core.Handle(ops.GetList, c.getList),
+	}
+}
 
 func ViewKey(k *state.KeyRecord) api.Key {
 	return api.Key{
@@ -71,20 +78,17 @@ func (c *Service) ListView(name string) (api.List, error) {
 	})
 }
 
-func (c *Service) replyList(cl *core.Call, status int, name string) error {
+func (c *Service) getList(cl *core.Call) (api.List, error) {
+	name := cl.R.PathValue("name")
 	v, err := c.ListView(name)
 	if err != nil {
-		return err
+		return api.List{}, err
 	}
 	v.Warnings = c.fleet.ListUseWarnings(name)
-	return cl.Reply(status, v)
+	return v, nil
 }
 
-func (c *Service) getList(cl *core.Call) error {
-	return c.replyList(cl, http.StatusOK, cl.R.PathValue("name"))
-}
-
-func (c *Service) getLists(cl *core.Call) error {
+func (c *Service) listLists(cl *core.Call) (api.ListList, error) {
 	var out api.ListList
 	c.View(func(s *state.State) {
 		out = api.ListList{Revision: s.Revision, Lists: []api.List{}}
@@ -94,7 +98,7 @@ func (c *Service) getLists(cl *core.Call) error {
 			out.Lists = append(out.Lists, c.viewList(s.Lists[ref.Name], naming[ref.Name], now))
 		}
 	})
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }
 
 // OperatorName returns an operator's name, or the id if there is no such operator.

@@ -17,31 +17,46 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) actionRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ReleaseNotice, c.releaseNotice),
+		core.HandleBody(ops.WithdrawNotice, c.withdrawNotice),
+		core.HandleBody(ops.AnswerNotice, c.answerNotice),
+		core.HandleBody(ops.ReportBounce, c.reportBounce),
+		core.HandleBody(ops.ResumeNotices, c.resumeNotices),
+		core.HandleRaw(ops.ShowNoticeToRecipient.Spec, c.showNoticeToRecipient),
+		core.HandleRaw(ops.AcknowledgeNotice.Spec, c.acknowledgeNotice),
+	}
+}
 
 // What operators and recipients do with a notice that exists.
 
 // decide writes an operator's event about a held notice.
-func (c *Service) decide(cl *core.Call, event func(*notice.Notice) (notice.Event, error)) error {
+func (c *Service) decide(cl *core.Call, event func(*notice.Notice) (notice.Event, error)) (api.Notice, error) {
 	n, err := c.seen(cl, cl.R.PathValue("id"))
 	if err != nil {
-		return err
+		return api.Notice{}, err
 	}
 	e, err := event(n)
 	if err != nil {
-		return err
+		return api.Notice{}, err
 	}
 	c.writing.Lock()
-	if err = c.withdrawIfOutdated(cl.R.Context(), n); err == nil {
+	err = c.withdrawIfOutdated(cl.R.Context(), n)
+	if err == nil {
 		err = c.publish(cl.R.Context(), cl.Op.ID, nil, e)
 	}
-	if c.writing.Unlock(); err != nil {
-		return err
+	c.writing.Unlock()
+	if err != nil {
+		return api.Notice{}, err
 	}
-	return c.reply(cl, http.StatusOK, n.ID)
+	return c.showNotice(cl, n.ID)
 }
 
-func (c *Service) postRelease(cl *core.Call) error {
+func (c *Service) releaseNotice(cl *core.Call) (api.Notice, error) {
 	return c.decide(cl, func(n *notice.Notice) (notice.Event, error) {
 		if err := c.checkRedacted(cl.R.Context(), n); err != nil {
 			return nil, err
@@ -64,24 +79,24 @@ func (c *Service) postRelease(cl *core.Call) error {
 	})
 }
 
-func (c *Service) postWithdraw(cl *core.Call, b api.NoticeWithdrawal) error {
+func (c *Service) withdrawNotice(cl *core.Call, b api.NoticeWithdrawal) (api.Notice, error) {
 	return c.decide(cl, func(n *notice.Notice) (notice.Event, error) {
 		return &notice.Withdrawal{Ref: n.Ref, Reason: b.Reason}, api.ReasonGiven(b.Reason)
 	})
 }
 
-func (c *Service) postResume(cl *core.Call, b api.NoticeResumption) error {
+func (c *Service) resumeNotices(cl *core.Call, b api.NoticeResumption) (ops.None, error) {
 	if err := cmp.Or(c.configured(), api.ReasonGiven(b.Reason)); err != nil {
-		return err
+		return ops.None{}, err
 	}
 	if c.Cfg.Notices.Paused {
-		return api.NewProblem("out_of_order", "Notices are paused in the configuration. Remove control.notices.paused and restart the control plane.")
+		return ops.None{}, api.NewProblem("out_of_order",
+			"Notices are paused in the configuration. Remove control.notices.paused and restart the control plane.")
 	}
 	if err := c.publish(cl.R.Context(), cl.Op.ID, nil, &notice.Resumed{Reason: b.Reason, Resend: b.Resend}); err != nil {
-		return err
+		return ops.None{}, err
 	}
-	cl.W.WriteHeader(http.StatusNoContent)
-	return nil
+	return ops.None{}, nil
 }
 
 // maxAnswersKept is the largest audience whose own answers are entries of the ledger. Of larger ones
@@ -113,44 +128,47 @@ func (c *Service) answer(ctx context.Context, actor string, n *notice.Notice, to
 	return c.outbox.Acknowledge(n, p)
 }
 
-func (c *Service) postAnswer(cl *core.Call, b api.NoticeAnswer) error {
+func (c *Service) answerNotice(cl *core.Call, b api.NoticeAnswer) (api.Notice, error) {
 	n, err := c.seen(cl, cl.R.PathValue("id"))
 	if err != nil {
-		return err
+		return api.Notice{}, err
 	}
 	all, err := c.status(n)
 	if err != nil {
-		return err
+		return api.Notice{}, err
 	}
 	dir, err := c.directory()
 	if err != nil {
-		return err
+		return api.Notice{}, err
 	}
 	var names []string
 	found := false
 	for i := range all {
 		s := &all[i]
-		if names = append(names, s.Contact); s.Contact != b.Contact {
+		names = append(names, s.Contact)
+		if s.Contact != b.Contact {
 			continue
 		}
-		p, own := s.Best().Place, dir.channels(s.Contact)
+		p := s.Best().Place
+		own := dir.channels(s.Contact)
 		on := &s.Channels[p.Channel]
 		if j := slices.IndexFunc(own, func(x thread.Channel) bool { return x.Kind == channel.Phone }); j >= 0 {
 			on = &own[j]
 		} else if n.Kind == notice.Test && !s.Reached() { // the answer would verify an address that does not work
 			problem := api.NewProblem("out_of_order", "The test notice was not delivered to contact "+s.Contact+", so an acknowledgment cannot verify the contact's address.")
 			problem.Hint = "Correct the address in the plan, then send another test: andon plan contacts test " + s.Contact
-			return problem
+			return api.Notice{}, problem
 		}
 		if err := c.answer(cl.R.Context(), cl.Op.ID, n, s, p, on, b.Note); err != nil {
-			return err
+			return api.Notice{}, err
 		}
 		found = true
 	}
 	if !found {
-		return api.BadField("contact", words.QuoteInput(b.Contact)+" is not a recipient of notice "+n.ID+".", names[:min(len(names), maxListed)]...).WithNear(b.Contact)
+		return api.Notice{}, api.BadField("contact",
+			words.QuoteInput(b.Contact)+" is not a recipient of notice "+n.ID+".", names[:min(len(names), maxListed)]...).WithNear(b.Contact)
 	}
-	return c.reply(cl, http.StatusOK, n.ID)
+	return c.showNotice(cl, n.ID)
 }
 
 // find returns the delivery that a token names; n is nil if there is none.
@@ -168,34 +186,31 @@ func (c *Service) find(use, token string) (n *notice.Notice, to *delivery.Status
 	return n, &all[p.Recipient], p, nil
 }
 
-func (c *Service) postBounce(cl *core.Call, b api.Bounce) error {
+func (c *Service) reportBounce(cl *core.Call, b api.Bounce) (api.Notice, error) {
 	id, cause, err := channel.ReadBounce(b.Mail)
 	if err != nil {
-		return api.BadField("mail", "Andon cannot process the bounce: "+err.Error()+".")
+		return api.Notice{}, api.BadField("mail", "Andon cannot process the bounce: "+err.Error()+".")
 	}
 	if id == "" {
-		cl.W.WriteHeader(http.StatusNoContent)
-		return nil
+		cl.Status = http.StatusNoContent
+		return api.Notice{}, nil
 	}
 	c.settling.Lock()
 	defer c.settling.Unlock()
 	n, to, p, err := c.find(delivery.MessageID, id)
 	if n == nil {
-		return cmp.Or[error](err, api.BadField("mail", "The Message-ID of the bounced email does not match any notice that this Andon installation sent."))
+		return api.Notice{}, cmp.Or[error](err, api.BadField("mail", "The Message-ID of the bounced email does not match any notice that this Andon installation sent."))
 	}
 	if state := to.Results[p.Channel].State; state == notice.Sent || state == notice.Queued {
 		if err := c.write(cl.R.Context(), cl.Op.ID, &notice.Bounced{Ref: n.Ref, Contact: to.Contact}); err != nil {
-			return err
+			return api.Notice{}, err
 		}
 		if err := c.outbox.Bounce(n, p, cause); err != nil {
-			return err
+			return api.Notice{}, err
 		}
 	}
-	return c.reply(cl, http.StatusOK, n.ID)
+	return c.showNotice(cl, n.ID)
 }
-
-// ackPath is where the links in notices lead. A proxy can pass it on without the API.
-const ackPath = "/ack/"
 
 var ackPage = template.Must(template.New("ack").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">
@@ -206,10 +221,10 @@ var ackPage = template.Must(template.New("ack").Parse(`<!doctype html>
 {{else if not .Invalid}}<form method="post"><button>I have read this</button></form>{{end}}</main></html>
 `))
 
-// getAck changes nothing, since mail scanners open every link.
-func (c *Service) getAck(cl *core.Call) error { return c.ack(cl, false) }
+// showNoticeToRecipient changes nothing, since mail scanners open every link.
+func (c *Service) showNoticeToRecipient(cl *core.Call) error { return c.ack(cl, false) }
 
-func (c *Service) postAck(cl *core.Call) error { return c.ack(cl, true) }
+func (c *Service) acknowledgeNotice(cl *core.Call) error { return c.ack(cl, true) }
 
 func (c *Service) ack(cl *core.Call, answers bool) error {
 	n, to, p, err := c.find(delivery.AckLink, cl.R.PathValue("token"))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -16,8 +15,18 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func (c *Service) contactRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListContacts, c.listContacts),
+		core.Handle(ops.GetContact, c.getContact),
+		core.Handle(ops.GetContactSecret, c.getContactSecret),
+		core.HandleBody(ops.TestContacts, c.testContacts),
+	}
+}
 
 // verified returns the answers to tests, by contact.
 func (c *Service) verified() map[string][]notice.Answer {
@@ -64,18 +73,18 @@ func (c *Service) contacts() (out []api.Contact, dir *directory, err error) {
 	return out, dir, nil
 }
 
-func (c *Service) getContacts(cl *core.Call) error {
+func (c *Service) listContacts(cl *core.Call) (api.ContactList, error) {
 	all, _, err := c.contacts()
 	if err != nil {
-		return err
+		return api.ContactList{}, err
 	}
-	return cl.Reply(http.StatusOK, api.ContactList{Contacts: all})
+	return api.ContactList{Contacts: all}, nil
 }
 
 // contact returns a contact of the plan in force.
 func (c *Service) contact(name string) (*directory, *plan.Contact, error) {
 	dir, err := c.directory()
-	if err = cmp.Or(c.configured(), err); err != nil {
+	if err := cmp.Or(c.configured(), err); err != nil {
 		return nil, nil, err
 	}
 	if k := dir.contacts[name]; k != nil {
@@ -89,27 +98,27 @@ func (c *Service) contact(name string) (*directory, *plan.Contact, error) {
 	return nil, nil, p.WithNear(name)
 }
 
-func (c *Service) getContact(cl *core.Call) error {
+func (c *Service) getContact(cl *core.Call) (api.Contact, error) {
 	dir, k, err := c.contact(cl.R.PathValue("name"))
 	if err != nil {
-		return err
+		return api.Contact{}, err
 	}
-	return cl.Reply(http.StatusOK, c.viewContact(dir, k, c.verified()[k.Name]))
+	return c.viewContact(dir, k, c.verified()[k.Name]), nil
 }
 
-func (c *Service) getSecret(cl *core.Call) error {
+func (c *Service) getContactSecret(cl *core.Call) (api.ContactSecret, error) {
 	_, k, err := c.contact(cl.R.PathValue("name"))
 	if err != nil {
-		return err
+		return api.ContactSecret{}, err
 	}
-	return cl.Reply(http.StatusOK, api.ContactSecret{Contact: k.Name, Secret: c.outbox.Secret(k.Name)})
+	return api.ContactSecret{Contact: k.Name, Secret: c.outbox.Secret(k.Name)}, nil
 }
 
-// postTest sends one notice on every channel of the contacts.
-func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
+// testContacts sends one notice on every channel of the contacts.
+func (c *Service) testContacts(cl *core.Call, b api.ContactTest) (api.Notice, error) {
 	all, dir, err := c.contacts()
-	if err = cmp.Or(c.configured(), err); err != nil {
-		return err
+	if err := cmp.Or(c.configured(), err); err != nil {
+		return api.Notice{}, err
 	}
 	names := slicesx.Union(b.Contacts)
 	for _, k := range all {
@@ -118,23 +127,25 @@ func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
 		}
 	}
 	if len(names) == 0 {
-		return api.BadField("contacts", "No contact is due for a test notice. Name the contacts that you want to test.")
+		return api.Notice{}, api.BadField("contacts", "No contact is due for a test notice. Name the contacts that you want to test.")
 	}
 	for _, name := range names {
 		if dir.contacts[name] == nil {
 			_, _, err := c.contact(name)
-			return cmp.Or[error](err, api.NewProblem("plan_changed", "The test notice was not sent because someone applied a new plan at the same time. Try again."))
+			return api.Notice{}, cmp.Or[error](err, api.NewProblem("plan_changed", "The test notice was not sent because someone applied a new plan at the same time. Try again."))
 		}
 	}
 	d := draftTest(dir, names, b.Channel)
 	if len(d.to) == 0 {
-		return api.BadField("channel", "None of these contacts has a "+words.QuoteInput(b.Channel)+" channel. Choose another kind of channel.")
+		return api.Notice{}, api.BadField("channel",
+			"None of these contacts has a "+words.QuoteInput(b.Channel)+" channel. Choose another kind of channel.")
 	}
-	d.Needs, d.Agreed = 1, true
+	d.Needs = 1
+	d.Agreed = true
 	if err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d}); err != nil {
-		return err
+		return api.Notice{}, err
 	}
-	return c.reply(cl, http.StatusCreated, d.ID)
+	return c.showNotice(cl, d.ID)
 }
 
 // unverify ends the verification of addresses that are no longer in the plan.

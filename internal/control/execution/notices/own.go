@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -19,8 +18,16 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func (c *Service) composeRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.SendNotice, c.sendNotice),
+		core.HandleBody(ops.PreviewNotice, c.previewNotice),
+	}
+}
 
 // Notices that an operator or a playbook addresses.
 
@@ -333,40 +340,58 @@ func (c *Service) checkTrue(t *topic, b *api.NewNotice, d *draft) error {
 	return nil
 }
 
-func (c *Service) postNotice(cl *core.Call, b api.NewNotice) error {
+func (c *Service) sendNotice(cl *core.Call, b api.NewNotice) (api.Notice, error) {
 	id := ""
 	err := c.compose(cl, &b, false, func(_ *topic, d *draft, digest string) error {
 		if b.Digest != "" && b.Digest != digest {
 			return api.NewProblem("changed_since", "The notice was not sent because its text or recipients changed after the preview. Preview the notice again.")
 		}
-		d.Agreed, d.typed = !b.Hold, b.Text != "" || b.Subject != ""
+		d.Agreed = !b.Hold
+		d.typed = b.Text != "" || b.Subject != ""
 		err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d})
 		id = d.ID
 		return err
 	})
 	if err != nil {
-		return err
+		return api.Notice{}, err
 	}
-	return c.reply(cl, http.StatusCreated, id)
+	return c.showNotice(cl, id)
 }
 
-func (c *Service) postPreview(cl *core.Call, b api.NewNotice) error {
+func (c *Service) previewNotice(cl *core.Call, b api.NewNotice) (api.NoticePreview, error) {
 	var v api.NoticePreview
 	err := c.compose(cl, &b, true, func(t *topic, d *draft, digest string) error {
-		v = api.NoticePreview{Kind: d.Kind, Audience: d.Audience, Public: d.Public, Exercise: d.Exercise, Recipients: d.Count, ByAudience: map[string]int{}, Needs: d.Needs,
-			Questions: questions(&d.Written), Digest: digest}
+		v = api.NoticePreview{
+			Kind:       d.Kind,
+			Audience:   d.Audience,
+			Public:     d.Public,
+			Exercise:   d.Exercise,
+			Recipients: d.Count,
+			ByAudience: map[string]int{},
+			Needs:      d.Needs,
+			Questions:  questions(&d.Written),
+			Digest:     digest,
+		}
 		v.Subject, v.Text = c.shown(&d.Written, d.to)
 		if ids := t.stillInForce(d); len(ids) > 0 {
 			v.Questions = append(v.Questions, "These corrections are still active: "+strings.Join(ids, ", ")+". Are you sure that the recipients need no notice when they end?")
 		}
 		for _, r := range d.to {
-			if v.ByAudience[r.Audience]++; len(v.Contacts) < maxListed {
+			v.ByAudience[r.Audience]++
+			if len(v.Contacts) < maxListed {
 				v.Contacts = append(v.Contacts, r.Contact)
 			}
 			for _, ch := range r.Channels {
-				x := api.NoticeDelivery{Contact: r.Contact, Audience: r.Audience, Channel: ch.Kind, State: notice.Failed, Cause: c.trouble(r.Contact, &ch)}
+				x := api.NoticeDelivery{
+					Contact:  r.Contact,
+					Audience: r.Audience,
+					Channel:  ch.Kind,
+					State:    notice.Failed,
+					Cause:    c.trouble(r.Contact, &ch),
+				}
 				if d.Exercise && !ch.Exercise {
-					x.State, x.Cause = notice.Held, "the notice is part of an exercise, and this channel does not have exercise: true in the plan"
+					x.State = notice.Held
+					x.Cause = "the notice is part of an exercise, and this channel does not have exercise: true in the plan"
 				}
 				if x.Cause != "" && len(v.Trouble) < maxListed {
 					x.Phone = t.dir.phone(r.Contact)
@@ -380,9 +405,9 @@ func (c *Service) postPreview(cl *core.Call, b api.NewNotice) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return api.NoticePreview{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // questions returns what an operator has to consider before a notice is released.

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/ops"
 )
 
 // findReplaced returns the draft that a new notice replaces, and the root of its thread.
@@ -18,7 +19,7 @@ func (c *Service) findReplaced(cl *core.Call, b *api.NewNotice) (old *notice.Not
 	if old, err = c.seen(cl, b.Replaces); err != nil {
 		return nil, "", err
 	}
-	if err := cl.Op.May("notice.withdraw"); err != nil {
+	if err := cl.Op.MayCall(ops.WithdrawNotice.Spec); err != nil {
 		return nil, "", err
 	}
 	c.View(func(s *state.State) {

@@ -9,6 +9,7 @@ package notices
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"andon/api"
@@ -22,7 +23,6 @@ import (
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/store"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane. It writes the notices that operators request or that
@@ -102,27 +102,9 @@ func (c *Service) configured() error {
 
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
-	const id, contact = "The notice ID, such as n-1", "The contact's name in the plan"
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.SendNotice, c.postNotice),
-			core.Unconverted(ops.PreviewNotice, c.postPreview),
-			core.HandleRaw(ops.ListNotices.Spec, c.getNotices),
-			core.HandleRaw(ops.ListUnanswered.Spec, c.getUnanswered),
-			core.HandleRaw(ops.GetNotice.Spec, c.getNotice),
-			core.HandleRaw(ops.ReleaseNotice.Spec, c.postRelease),
-			core.Unconverted(ops.WithdrawNotice, c.postWithdraw),
-			core.Unconverted(ops.AnswerNotice, c.postAnswer),
-			core.Unconverted(ops.ReportBounce, c.postBounce),
-			core.Unconverted(ops.ResumeNotices, c.postResume),
-			core.HandleRaw(ops.ListContacts.Spec, c.getContacts),
-			core.HandleRaw(ops.GetContact.Spec, c.getContact),
-			core.HandleRaw(ops.GetContactSecret.Spec, c.getSecret),
-			core.Unconverted(ops.TestContacts, c.postTest),
-			core.HandleRaw(ops.ShowNoticeToRecipient.Spec, c.getAck),
-			core.HandleRaw(ops.AcknowledgeNotice.Spec, c.postAck),
-		},
-		Jobs: []core.Job{{Name: "notices", Run: c.run}, {Name: "results of notices", Run: c.runResults}, {Name: "audiences of notices", Run: c.runRecords}},
+		Routes: slices.Concat(c.composeRoutes(), c.viewRoutes(), c.actionRoutes(), c.contactRoutes()),
+		Jobs:   []core.Job{{Name: "notices", Run: c.run}, {Name: "results of notices", Run: c.runResults}, {Name: "audiences of notices", Run: c.runRecords}},
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +16,16 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListNotices, c.listNotices),
+		core.Handle(ops.ListUnanswered, c.listUnanswered),
+		core.Handle(ops.GetNotice, c.getNotice),
+	}
+}
 
 const (
 	callAfter = 10 * time.Minute // a contact that has not accepted a notice by then has to be called
@@ -192,20 +200,17 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	return v, nil
 }
 
-func (c *Service) reply(cl *core.Call, status int, id string) error {
+// showNotice returns a notice with all its recipients.
+func (c *Service) showNotice(cl *core.Call, id string) (api.Notice, error) {
 	n, err := c.seen(cl, id)
 	if err != nil {
-		return err
+		return api.Notice{}, err
 	}
-	v, err := c.view(cl.Op, n, 0)
-	if err != nil {
-		return err
-	}
-	return cl.Reply(status, v)
+	return c.view(cl.Op, n, 0)
 }
 
-func (c *Service) getNotice(cl *core.Call) error {
-	return c.reply(cl, http.StatusOK, cl.R.PathValue("id"))
+func (c *Service) getNotice(cl *core.Call) (api.Notice, error) {
+	return c.showNotice(cl, cl.R.PathValue("id"))
 }
 
 // newest returns copies of the notices that a request asks for and that take accepts, the newest
@@ -233,36 +238,40 @@ func (c *Service) newest(cl *core.Call, take func(s *state.State, n *notice.Noti
 	return out, paused, nil
 }
 
-func (c *Service) getNotices(cl *core.Call) error {
+func (c *Service) listNotices(cl *core.Call) (api.NoticeList, error) {
 	q := cl.Query()
 	after, err := q.After("n-")
 	if err != nil {
-		return err
+		return api.NoticeList{}, err
 	}
-	limit, waiting := q.Number("limit", 50), q.Get("waiting") == "true"
+	limit := q.Number("limit", 50)
+	waiting := q.Get("waiting") == "true"
 	all, paused, err := c.newest(cl, func(s *state.State, n *notice.Notice, have int) (taken, enough bool) {
 		taken = (after == 0 || state.Number(n.ID, "n-") < after) && (!waiting || n.Waits())
 		return taken, taken && have == limit || waiting && have == len(s.Notices.Waiting)
 	})
 	if err != nil {
-		return err
+		return api.NoticeList{}, err
 	}
 	v := api.NoticeList{Paused: paused}
 	if len(all) > limit {
-		all, v.Next = all[:limit], all[limit-1].ID
+		all = all[:limit]
+		v.Next = all[limit-1].ID
 	}
 	for _, n := range all {
 		one, err := c.view(cl.Op, n, maxInList)
 		if err != nil {
-			return err
+			return api.NoticeList{}, err
 		}
 		v.Notices = append(v.Notices, one)
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-func (c *Service) getUnanswered(cl *core.Call) error {
-	now, onlyCalls, trouble := c.Cfg.Now(), cl.Query().Get("call") == "true", false
+func (c *Service) listUnanswered(cl *core.Call) (api.UnansweredList, error) {
+	now := c.Cfg.Now()
+	onlyCalls := cl.Query().Get("call") == "true"
+	trouble := false
 	var late []*notice.Notice
 	all, paused, err := c.newest(cl, func(s *state.State, n *notice.Notice, have int) (taken, enough bool) {
 		if s.Notices.Promised[n.ID] != nil && overdue(s, n, now) {
@@ -273,25 +282,27 @@ func (c *Service) getUnanswered(cl *core.Call) error {
 		return taken, now.Sub(n.WrittenAt) > 31*listedFor // no promise is older
 	})
 	if err != nil {
-		return err
+		return api.UnansweredList{}, err
 	}
 	v := api.UnansweredList{Paused: paused}
 	for _, n := range late[:min(len(late), maxLookedAt)] {
 		one, err := c.view(cl.Op, n, maxInList)
 		if err != nil {
-			return err
+			return api.UnansweredList{}, err
 		}
 		v.Overdue = append(v.Overdue, one)
 	}
 	if trouble || !onlyCalls {
-		if v.Contacts, err = c.unanswered(all, now, onlyCalls); err != nil {
-			return err
+		v.Contacts, err = c.unanswered(all, now, onlyCalls)
+		if err != nil {
+			return api.UnansweredList{}, err
 		}
 	}
-	if v.More = max(0, len(v.Contacts)-maxUnanswered); v.More > 0 {
+	v.More = max(0, len(v.Contacts)-maxUnanswered)
+	if v.More > 0 {
 		v.Contacts = v.Contacts[:maxUnanswered]
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // unanswered returns the contacts that have not acknowledged their latest notice in a thread, those

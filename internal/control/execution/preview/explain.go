@@ -3,7 +3,6 @@ package preview
 import (
 	"fmt"
 	"maps"
-	"net/http"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -17,7 +16,14 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
+
+func (c *Service) explainRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ExplainCaller, c.explainCaller),
+	}
+}
 
 // explained is the caller of an explanation, while the API keys that fit add to what the operator has given.
 type explained struct {
@@ -33,18 +39,35 @@ func (w *explained) addCaveat(note string) {
 	w.notes, w.caveats = append(w.notes, note), append(w.caveats, note)
 }
 
-// getExplanation answers what the corrections in force do to a caller.
-func (c *Service) getExplanation(cl *core.Call) error {
+// explainCaller answers what the corrections in force do to a caller.
+func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 	q := cl.Query()
 	w := &explained{Caller: effect.Caller{Known: map[string]bool{"models": true}, Lists: map[string]string{}}}
-	w.ExplainedCaller = api.ExplainedCaller{Org: q.Get("org"), User: q.Get("user"), Key: q.Get("key"), Tier: q.Get("tier"),
-		Session: q.Get("session"), Surface: q.Get("surface"), IP: q.Get("ip"), Country: q.Get("country"), Attributes: q.Values["attribute"], UseCases: q.Values["use_case"]}
-	for name, given := range map[string]bool{"orgs": w.Org != "", "users": w.User != "", "keys": w.Key != "", "tiers": w.Tier != "", "surfaces": w.Surface != "", "ips": w.IP != "",
-		"sessions": w.Session != "", "countries": w.Country != "", "use_cases": len(w.UseCases) > 0} {
-		w.Known[name] = given
+	w.ExplainedCaller = api.ExplainedCaller{
+		Org:        q.Get("org"),
+		User:       q.Get("user"),
+		Key:        q.Get("key"),
+		Tier:       q.Get("tier"),
+		Session:    q.Get("session"),
+		Surface:    q.Get("surface"),
+		IP:         q.Get("ip"),
+		Country:    q.Get("country"),
+		Attributes: q.Values["attribute"],
+		UseCases:   q.Values["use_case"],
 	}
+	maps.Copy(w.Known, map[string]bool{
+		"orgs":      w.Org != "",
+		"users":     w.User != "",
+		"keys":      w.Key != "",
+		"tiers":     w.Tier != "",
+		"surfaces":  w.Surface != "",
+		"ips":       w.IP != "",
+		"sessions":  w.Session != "",
+		"countries": w.Country != "",
+		"use_cases": len(w.UseCases) > 0,
+	})
 	if _, err := netip.ParseAddr(w.IP); w.IP != "" && err != nil {
-		return core.BadQuery("ip", strconv.Quote(api.Short(w.IP))+" is not a valid IP address.")
+		return api.Explanation{}, core.BadQuery("ip", strconv.Quote(api.Short(w.IP))+" is not a valid IP address.")
 	}
 	if w.Session != "" && w.Org == "" {
 		of := correction.Correction{Scope: correction.Scope{Sessions: []string{w.Session}}}
@@ -56,7 +79,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	names := c.fleet.ModelNames()
 	models, err := askedModels(names, q.Values["model"])
 	if err != nil {
-		return err
+		return api.Explanation{}, err
 	}
 	now := c.EarliestNow()
 	w.Known["versions"] = !slices.ContainsFunc(models, func(m askedModel) bool { return m.model.Version == "" })
@@ -82,7 +105,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 		})
 	})
 	if err != nil {
-		return err
+		return api.Explanation{}, err
 	}
 	caller := w.Request()
 	switch {
@@ -93,17 +116,24 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	case masked && w.User != "":
 		w.addCaveat("Corrections that name this user by pseudonym may also apply. The control plane cannot check them, because it does not have gateway.pseudonym_key.")
 	}
-	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Corrections: []api.Correction{}, Notes: w.notes, Caveats: w.caveats}
+	v := api.Explanation{
+		Caller:      w.ExplainedCaller,
+		Models:      []api.ExplainedModel{},
+		Corrections: []api.Correction{},
+		Notes:       w.notes,
+		Caveats:     w.caveats,
+	}
 	explainer, err := effect.Explain(&w.Caller, force, names.Catalog, c.lists.ForCaller(force, &caller), correction.At(now))
 	if err != nil {
-		return fmt.Errorf("cannot determine which corrections apply to the caller: %w", err)
+		return api.Explanation{}, fmt.Errorf("cannot determine which corrections apply to the caller: %w", err)
 	}
 	explainer.Failovers = failovers
 	for i := range models {
 		v.Models = append(v.Models, explainVersions(explainer, &models[i], caller)...)
 	}
 	for i := 0; w.ended && i < len(v.Models); i++ {
-		v.Models[i].Outcome, v.Models[i].By = "refused", ""
+		v.Models[i].Outcome = "refused"
+		v.Models[i].By = ""
 	}
 	v.Depends = explainer.Depending(v.Models)
 	named := map[string]bool{}
@@ -122,7 +152,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	if !w.ended { // Gateways in observe mode check API keys too.
 		addGaps(&v)
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // maxGapNotes limits the gateways whose gaps an explanation names.

@@ -8,7 +8,6 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -28,8 +27,6 @@ func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions 
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ExplainCaller.Spec, c.getExplanation),
-		},
+		Routes: c.explainRoutes(),
 	}
 }

@@ -2,7 +2,6 @@ package probes
 
 import (
 	"math"
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -16,7 +15,16 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) probeRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetProbes, c.getProbes),
+		core.Handle(ops.ProbeCorrection, c.probeCorrection),
+		core.HandleBody(ops.SignProbes, c.signProbes),
+	}
+}
 
 // jobFor returns a round for a correction at all gateways, or why it cannot be probed.
 func (c *Service) jobFor(id string) (*job, error) {
@@ -46,10 +54,10 @@ func (c *Service) incidentOf(op *state.Operator, id string) string {
 	return ""
 }
 
-func (c *Service) postProbe(cl *core.Call) error {
+func (c *Service) probeCorrection(cl *core.Call) (api.Verified, error) {
 	j, err := c.jobFor(cl.R.PathValue("id"))
 	if err != nil {
-		return err
+		return api.Verified{}, err
 	}
 	var both guard.Group
 	both.Go(func() { c.askSurfaces(cl.R.Context()) })
@@ -63,15 +71,15 @@ func (c *Service) postProbe(cl *core.Call) error {
 		}
 	})
 	if v == nil {
-		return api.NewProblem("not_in_force", "Correction "+j.correction.ID+" ended while it was being tested, so there is no result.")
+		return api.Verified{}, api.NewProblem("not_in_force", "Correction "+j.correction.ID+" ended while it was being tested, so there is no result.")
 	}
-	return cl.Reply(http.StatusOK, v)
+	return *v, nil
 }
 
-func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
+func (c *Service) signProbes(cl *core.Call, ask api.ProbeCallsAsk) (api.ProbeCalls, error) {
 	j, err := c.jobFor(cl.R.PathValue("id"))
 	if err != nil {
-		return err
+		return api.ProbeCalls{}, err
 	}
 	v := api.ProbeCalls{Revision: j.revision, URLs: []string{}, Checks: []api.ProbeCheck{}}
 	var p *fleet.Point
@@ -79,8 +87,10 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 	c.View(func(s *state.State) {
 		p = c.fleet.Points[ask.Gateway]
 		hidden = s.HiddenFrom(cl.Op, j.correction.ID)
-		if err = c.probeable(p); err == nil {
-			v.Key, v.Why = p.Probing.Key.String(), c.waitsFor(p, s.Correction(j.correction.ID))
+		err = c.probeable(p)
+		if err == nil {
+			v.Key = p.Probing.Key.String()
+			v.Why = c.waitsFor(p, s.Correction(j.correction.ID))
 			if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
 				v.URLs = append(v.URLs, at)
 			}
@@ -94,25 +104,27 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 	case hidden:
 		problem := api.NewProblem("forbidden", "You cannot download the test requests for correction "+j.correction.ID+", because they contain user names and patterns that are restricted to a need-to-know list.")
 		problem.Hint = "Let the control plane send the test requests instead: " + words.Probe.On(j.correction.ID).Command()
-		return problem
+		return api.ProbeCalls{}, problem
 	case p == nil:
 		problem := api.NewProblem("not_found", "Gateway "+strconv.Quote(api.Short(ask.Gateway))+" does not exist.")
 		problem.Hint = "andon gateways"
-		return problem
+		return api.ProbeCalls{}, problem
 	case err != nil:
 		v.Why = err.Error()
 	case i >= 0:
 		t := &j.gateways[i]
 		plan := probe.For(&j.correction, &t.Gateway, c.worldNow())
-		v.Why, v.Elsewhere = plan.Why, plan.Elsewhere
+		v.Why = plan.Why
+		v.Elsewhere = plan.Elsewhere
 		for _, k := range plan.Checks {
 			signed, err := c.sign(&k, t.name, t.boot)
 			if err != nil {
-				return err
+				return api.ProbeCalls{}, err
 			}
 			one := api.ProbeCheck{Wire: k.Wire, Says: k.Says}
-			if one.Want, err = json.Marshal(k.Want); err != nil {
-				return err
+			one.Want, err = json.Marshal(k.Want)
+			if err != nil {
+				return api.ProbeCalls{}, err
 			}
 			for _, s := range signed {
 				one.Calls = append(one.Calls, api.ProbeCall(s))
@@ -120,11 +132,11 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 			v.Checks = append(v.Checks, one)
 		}
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-func (c *Service) getProbes(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, c.findings(cl.Op))
+func (c *Service) getProbes(cl *core.Call) (api.Probes, error) {
+	return c.findings(cl.Op), nil
 }
 
 func (c *Service) findings(op *state.Operator) api.Probes {

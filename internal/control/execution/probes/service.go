@@ -20,7 +20,6 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/probe"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -62,11 +61,7 @@ func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, preview *
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.GetProbes.Spec, c.getProbes),
-			core.HandleRaw(ops.ProbeCorrection.Spec, c.postProbe),
-			core.Unconverted(ops.SignProbes, c.postCalls),
-		},
-		Jobs: []core.Job{{Name: "probes", Run: c.run}, {Name: "seen scopes", Run: c.keepSeen}},
+		Routes: c.probeRoutes(),
+		Jobs:   []core.Job{{Name: "probes", Run: c.run}, {Name: "seen scopes", Run: c.keepSeen}},
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -13,8 +12,26 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/playbook"
 )
+
+func (c *Service) runRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.ApplyStopGap, c.applyStopGap),
+		core.HandleBody(ops.StartRun, c.startRun),
+		core.HandleBody(ops.AdvanceRun, c.advanceRun),
+		c.handleRunAction(ops.ConfirmStep),
+		c.handleRunAction(ops.FinishStep),
+		c.handleRunAction(ops.SkipStep),
+		c.handleRunAction(ops.RetryStep),
+		c.handleRunAction(ops.MeetCriterion),
+		c.handleRunAction(ops.PauseRun),
+		c.handleRunAction(ops.ResumeRun),
+		c.handleRunAction(ops.AbortRun),
+		c.handleRunAction(ops.EndRun),
+	}
+}
 
 // checkNewRun checks what does not depend on the state.
 func checkNewRun(n *api.NewRun) error {
@@ -43,22 +60,23 @@ func (c *Service) find(n *api.NewRun) (*playbook.Playbook, error) {
 	})
 }
 
-func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
+func (c *Service) startRun(cl *core.Call, spec api.NewRun) (api.Run, error) {
 	if err := checkNewRun(&spec); err != nil {
-		return err
+		return api.Run{}, err
 	}
 	pb, err := c.find(&spec)
 	if err != nil {
-		return err
+		return api.Run{}, err
 	}
 	if len(pb.Steps) == 0 {
 		p := api.NewProblem("invalid_playbook", "Playbook "+pb.Name+" has no steps to run. Apply its temporary containment instead.")
-		p.Field, p.Hint = "steps", "andon playbooks contain "+pb.Name
-		return p
+		p.Field = "steps"
+		p.Hint = "andon playbooks contain " + pb.Name
+		return api.Run{}, p
 	}
 	o, _, err := c.opening(pb, false, &spec)
 	if err != nil {
-		return err
+		return api.Run{}, err
 	}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		if err := openRun(s, cl.Op, &o, spec.Again); err != nil {
@@ -70,36 +88,36 @@ func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
 		return []core.Draft{{Kind: playbook.Started, Body: o}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Run{}, err
 	}
 	// Automatic steps begin at once. If the ledger fails now, the background loop continues
 	// the run.
 	if err := c.advance(cl.R.Context(), o.ID, nil); err != nil {
 		c.Log.Warn("started a playbook run, but cannot run its next step and will retry", "run", o.ID, "error", err)
 	}
-	cl.W.Header().Set("Location", "/api/v1/runs/"+o.ID)
-	return c.ReplyRun(cl, http.StatusCreated, o.ID)
+	cl.SetLocation(ops.GetRun.Spec, o.ID)
+	return c.ShowRun(cl, o.ID)
 }
 
-// postStopGap applies all corrections of a temporary containment, or none.
-func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
+// applyStopGap applies all corrections of a temporary containment, or none.
+func (c *Service) applyStopGap(cl *core.Call, spec api.NewRun) (api.Run, error) {
 	if spec.Playbook != "" || spec.Inline != nil {
-		return api.BadField("playbook", "The URL already names the playbook. Remove playbook and inline from the request body.")
+		return api.Run{}, api.BadField("playbook", "The URL already names the playbook. Remove playbook and inline from the request body.")
 	}
 	if err := checkNewRun(&spec); err != nil {
-		return err
+		return api.Run{}, err
 	}
 	spec.Playbook = cl.R.PathValue("name")
 	pb, err := c.find(&spec)
 	if err != nil {
-		return err
+		return api.Run{}, err
 	}
 	id, err := c.Contain(cl.R.Context(), cl.Op, pb, pb.Digest(), &spec, nil)
 	if err != nil {
-		return err
+		return api.Run{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/runs/"+id)
-	return c.ReplyRun(cl, http.StatusCreated, id)
+	cl.SetLocation(ops.GetRun.Spec, id)
+	return c.ShowRun(cl, id)
 }
 
 // Contain applies the temporary containment of a playbook of the plan, completely or not at all, unless a
@@ -128,7 +146,7 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 			return nil, err
 		}
 		o.Plan = len(s.Plan.Versions)
-		if err := op.May("correction.create"); err != nil {
+		if err := op.MayCall(ops.CreateCorrection.Spec); err != nil {
 			return nil, err
 		}
 		var drafts []core.Draft
@@ -168,27 +186,33 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 	return o.ID, nil
 }
 
-// stepPost returns the handler for one of the actions on a run.
-func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
-	return func(cl *core.Call, b api.RunStep) error {
-		kind, e, err := runStepEvent(&b, action)
-		if err != nil {
-			return err
-		}
-		e.Run = cl.R.PathValue("id")
-		if action == "run.confirm" {
-			err = c.confirmStep(cl, e, b.AcceptOlder)
-		} else {
-			_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-				return draftRunEvent(s, cl.Op, action, kind, e, now)
-			})
-		}
-		if err != nil {
-			return err
-		}
-		c.GoOn(cl, e.Run)
-		return c.ReplyRun(cl, http.StatusOK, e.Run)
+// handleRunAction returns the route of an action on a run or on one of its steps. The name of the operation's
+// permission, such as "run.skip", is also the name of the action.
+func (c *Service) handleRunAction(op ops.Op[api.RunStep, api.Run]) core.Route {
+	return core.HandleBody(op, func(cl *core.Call, b api.RunStep) (api.Run, error) {
+		return c.actOnRun(cl, op.Spec.Permission.Name, b)
+	})
+}
+
+// actOnRun carries out an action on the run in the request's path, and then the automatic steps that became ready.
+func (c *Service) actOnRun(cl *core.Call, action string, b api.RunStep) (api.Run, error) {
+	kind, e, err := runStepEvent(&b, action)
+	if err != nil {
+		return api.Run{}, err
 	}
+	e.Run = cl.R.PathValue("id")
+	if action == "run.confirm" {
+		err = c.confirmStep(cl, e, b.AcceptOlder)
+	} else {
+		_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+			return draftRunEvent(s, cl.Op, action, kind, e, now)
+		})
+	}
+	if err != nil {
+		return api.Run{}, err
+	}
+	c.GoOn(cl, e.Run)
+	return c.ShowRun(cl, e.Run)
 }
 
 // confirmStep carries out the step that e names.
@@ -330,14 +354,11 @@ func runStepEvent(b *api.RunStep, action string) (kind string, e playbook.Event,
 	return kind, e, custody.ReasonField(field, text)
 }
 
-// postAdvance runs the automatic steps that are ready, in the caller's name.
-func (c *Service) postAdvance(cl *core.Call) error {
-	if _, err := core.Decode[api.Lift](cl); err != nil {
-		return err
-	}
+// advanceRun runs the automatic steps that are ready, in the caller's name.
+func (c *Service) advanceRun(cl *core.Call, _ api.Lift) (api.Run, error) {
 	id := cl.R.PathValue("id")
 	if err := c.advance(cl.R.Context(), id, cl.Op); err != nil {
-		return err
+		return api.Run{}, err
 	}
-	return c.ReplyRun(cl, http.StatusOK, id)
+	return c.ShowRun(cl, id)
 }

@@ -12,23 +12,30 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/preparation/cacao"
+	"andon/internal/ops"
 	"andon/order"
 	"andon/playbook"
 )
 
-// getCACAO exports a playbook of the current plan, signed with the key that signs orders.
-func (c *Service) getCACAO(cl *core.Call) error {
-	var p *playbook.Playbook
-	var err error
+func (c *Service) cacaoRoutes() []core.Route {
+	return []core.Route{
+		core.HandleRaw(ops.ExportPlaybook.Spec, c.exportPlaybook),
+		core.HandleBody(ops.ReadCACAO, c.readCACAO),
+	}
+}
+
+// exportPlaybook exports a playbook of the current plan, signed with the key that signs orders.
+func (c *Service) exportPlaybook(cl *core.Call) error {
 	var org string
 	var since time.Time
-	c.View(func(s *state.State) {
-		p, err = PlaybookNamed(s, cl.R.PathValue("name"))
-		org = ""
-		since = time.Time{}
-		if err == nil {
-			org, since = core.Planned(s).Org, plannedAt(s)
+	p, err := core.ReadPair(c.Core, func(s *state.State) (*playbook.Playbook, error) {
+		p, err := PlaybookNamed(s, cl.R.PathValue("name"))
+		if err != nil {
+			return nil, err
 		}
+		org = core.Planned(s).Org
+		since = plannedAt(s)
+		return p, nil
 	})
 	if err != nil {
 		return err
@@ -53,29 +60,35 @@ func (c *Service) getCACAO(cl *core.Call) error {
 
 const maxTrust = 32
 
-func (c *Service) postCACAO(cl *core.Call, b api.NewImport) error {
+func (c *Service) readCACAO(cl *core.Call, b api.NewImport) (api.Import, error) {
 	if len(b.Document) == 0 {
-		return api.BadField("document", "Provide the CACAO playbook to import, as JSON.")
+		return api.Import{}, api.BadField("document", "Provide the CACAO playbook to import, as JSON.")
 	}
 	if len(b.Trust) > maxTrust {
-		return api.BadField("trust", fmt.Sprintf("The request lists %d trusted public keys, but the limit is %d.", len(b.Trust), maxTrust))
+		return api.Import{}, api.BadField("trust", fmt.Sprintf("The request lists %d trusted public keys, but the limit is %d.", len(b.Trust), maxTrust))
 	}
 	trusted := []ed25519.PublicKey{c.trust.OrderKey().Bytes()}
 	for i, text := range b.Trust {
 		k, err := order.ParsePublicKey(text)
 		if err != nil {
-			return api.BadField(fmt.Sprintf("trust[%d]", i), err.Error())
+			return api.Import{}, api.BadField(fmt.Sprintf("trust[%d]", i), err.Error())
 		}
 		trusted = append(trusted, k.Bytes())
 	}
 	now := c.Cfg.Now()
 	signatures, err := cacao.Verify(b.Document, now, trusted)
-	if err == nil {
-		var imp *cacao.Import
-		if imp, err = cacao.Read(b.Document, now); err == nil {
-			return cl.Reply(http.StatusOK, c.viewImport(imp, signatures))
-		}
+	if err != nil {
+		return api.Import{}, refuseDocument(err)
 	}
+	imported, err := cacao.Read(b.Document, now)
+	if err != nil {
+		return api.Import{}, refuseDocument(err)
+	}
+	return c.viewImport(imported, signatures), nil
+}
+
+// refuseDocument returns the problem for a CACAO document that cannot be verified or read.
+func refuseDocument(err error) error {
 	code := "invalid_playbook"
 	if errors.Is(err, cacao.ErrSignature) {
 		code = "bad_signature"

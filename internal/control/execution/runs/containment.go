@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/playbook"
 )
 
@@ -66,7 +67,7 @@ func checkGapChoice(op *state.Operator, b *api.RunDecision) (correction.Duration
 	switch b.Choice {
 	case playbook.Extend, playbook.Replace:
 	case playbook.LetGo:
-		if err := op.May("run.let_go"); err != nil {
+		if err := op.May(ops.MayLetContainmentEnd.Name); err != nil {
 			return 0, err
 		}
 	default:

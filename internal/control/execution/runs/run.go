@@ -23,6 +23,7 @@ import (
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/playbook"
 )
 
@@ -258,7 +259,7 @@ func (c *Service) mayTake(op *state.Operator, starter string) error {
 	if !op.Active() {
 		return api.NewProblem("forbidden", "The playbook run acts in the name of "+starter+", who is no longer an operator. Another operator must resume the run.")
 	}
-	return op.May("correction.create")
+	return op.MayCall(ops.CreateCorrection.Spec)
 }
 
 // draftStep drafts a correction step with its correction, as one transaction.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -15,27 +14,35 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/playbook"
 )
+
+func (c *Service) simulationRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.SimulatePlaybook, c.simulatePlaybook),
+	}
+}
 
 // simulateTime bounds a simulation, which previews each correction.
 const simulateTime = time.Minute
 
-// postSimulate simulates a playbook with its own clock. The gateways preview every
+// simulatePlaybook simulates a playbook with its own clock. The gateways preview every
 // correction, which is also checked against the rules for the caller. Nothing is applied.
-func (c *Service) postSimulate(cl *core.Call, spec api.NewSimulation) error {
+func (c *Service) simulatePlaybook(cl *core.Call, spec api.NewSimulation) (api.Simulation, error) {
 	if len(spec.Vars) > playbook.MaxVars || len(spec.Choices) > playbook.MaxSteps {
-		return api.BadField("vars", fmt.Sprintf("A playbook simulation accepts at most %d variables and %d choices.", playbook.MaxVars, playbook.MaxSteps))
+		return api.Simulation{}, api.BadField("vars",
+			fmt.Sprintf("A playbook simulation accepts at most %d variables and %d choices.", playbook.MaxVars, playbook.MaxSteps))
 	}
 	pb, err := c.find(&api.NewRun{Playbook: cl.R.PathValue("name")})
 	if err != nil {
-		return err
+		return api.Simulation{}, err
 	}
 	v, err := c.simulate(cl.R.Context(), cl.Op, pb, &spec)
 	if err != nil {
-		return err
+		return api.Simulation{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return *v, nil
 }
 
 func (c *Service) simulate(ctx context.Context, op *state.Operator, pb *playbook.Playbook, spec *api.NewSimulation) (*api.Simulation, error) {
@@ -127,7 +134,7 @@ func (c *Service) simulatePrepared(ctx context.Context, op *state.Operator, r *P
 	if p, err := c.correct.Prepare(ctx, op, checked, correct.PrepareOptions{Checked: true, Impact: true, Warnings: true}); err == nil {
 		out.Preview, share = p.Impact, preview.PreviewShareAtMost(p.Impact)
 	}
-	if err := op.May("correction.create"); err != nil {
+	if err := op.MayCall(ops.CreateCorrection.Spec); err != nil {
 		no(err)
 	}
 	return core.Read(c.Core, func(s *state.State) api.SimulatedCorrection {

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,8 +14,18 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/paged"
+	"andon/internal/ops"
 	"andon/playbook"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListPlaybooks, c.listPlaybooks),
+		core.Handle(ops.GetPlaybook, c.getPlaybook),
+		core.Handle(ops.ListRuns, c.listRuns),
+		core.Handle(ops.GetRun, c.getRun),
+	}
+}
 
 // viewRun returns a run as the API shows it. The caller holds mu.
 func (c *Service) viewRun(r *playbook.Run) api.Run {
@@ -152,21 +161,20 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 	return out
 }
 
-func (c *Service) ReplyRun(cl *core.Call, status int, id string) error {
-	var r *playbook.Run
-	var err error
-	var v api.Run
-	c.View(func(s *state.State) {
-		r, err = RunFor(s, cl.Op, id)
-		if err == nil {
-			v = c.viewRun(r)
+// ShowRun returns a run with its warnings, if the caller may see it.
+func (c *Service) ShowRun(cl *core.Call, id string) (api.Run, error) {
+	v, err := core.ReadPair(c.Core, func(s *state.State) (api.Run, error) {
+		r, err := RunFor(s, cl.Op, id)
+		if err != nil {
+			return api.Run{}, err
 		}
+		return c.viewRun(r), nil
 	})
 	if err != nil {
-		return err
+		return api.Run{}, err
 	}
 	c.addWarnings(cl, &v)
-	return cl.Reply(status, v)
+	return v, nil
 }
 
 // addWarnings says what may be a mistake in the corrections that a run has in force, and in those of
@@ -206,24 +214,24 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 	}
 }
 
-func (c *Service) getRun(cl *core.Call) error {
-	return c.ReplyRun(cl, http.StatusOK, cl.R.PathValue("id"))
+func (c *Service) getRun(cl *core.Call) (api.Run, error) {
+	return c.ShowRun(cl, cl.R.PathValue("id"))
 }
 
-// getRuns lists runs, newest first.
-func (c *Service) getRuns(cl *core.Call) error {
+// listRuns lists runs, newest first.
+func (c *Service) listRuns(cl *core.Call) (api.RunList, error) {
 	q := cl.Query()
-	out, err := c.listRuns(cl.Op, q.Get("state"), q.Get("incident"), q.Get("after"), q.Number("limit", 50))
+	out, err := c.findRuns(cl.Op, q.Get("state"), q.Get("incident"), q.Get("after"), q.Number("limit", 50))
 	if err != nil {
-		return err
+		return api.RunList{}, err
 	}
 	for i := range out.Runs {
 		c.addWarnings(cl, &out.Runs[i])
 	}
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }
 
-func (c *Service) listRuns(op *state.Operator, want, incident, after string, limit int) (api.RunList, error) {
+func (c *Service) findRuns(op *state.Operator, want, incident, after string, limit int) (api.RunList, error) {
 	out := api.RunList{Runs: []api.Run{}, Pending: []api.RunPending{}}
 	return core.ReadPair(c.Core, func(s *state.State) (api.RunList, error) {
 		list := &s.Playbook.List
@@ -286,13 +294,21 @@ func runsOf(s *state.State, op *state.Operator, name string) []string {
 	return out
 }
 
-func (c *Service) getPlaybooks(cl *core.Call) error {
+func (c *Service) listPlaybooks(cl *core.Call) (api.PlaybookList, error) {
 	out := api.PlaybookList{Playbooks: []api.PlaybookLine{}}
 	c.View(func(s *state.State) {
 		if p := core.Planned(s); p != nil {
 			for i := range p.Playbooks {
 				b := &p.Playbooks[i]
-				l := api.PlaybookLine{Name: b.Name, Description: b.Description, Threats: append([]string{}, b.Threats...), Steps: len(b.Steps), TestedAt: b.TestedAt, Digest: b.Digest(), Runs: runsOf(s, cl.Op, b.Name)}
+				l := api.PlaybookLine{
+					Name:        b.Name,
+					Description: b.Description,
+					Threats:     append([]string{}, b.Threats...),
+					Steps:       len(b.Steps),
+					TestedAt:    b.TestedAt,
+					Digest:      b.Digest(),
+					Runs:        runsOf(s, cl.Op, b.Name),
+				}
 				for j := range b.Steps {
 					if b.Steps[j].Correction != nil {
 						l.Corrections++
@@ -306,23 +322,22 @@ func (c *Service) getPlaybooks(cl *core.Call) error {
 		}
 	})
 	slices.SortFunc(out.Playbooks, func(a, b api.PlaybookLine) int { return strings.Compare(a.Name, b.Name) })
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }
 
-func (c *Service) getPlaybook(cl *core.Call) error {
+func (c *Service) getPlaybook(cl *core.Call) (api.PlaybookView, error) {
 	points := c.enforcers()
-	var b *playbook.Playbook
-	var err error
-	var v api.PlaybookView
-	c.View(func(s *state.State) {
-		b, err = PlaybookNamed(s, cl.R.PathValue("name"))
-		if err == nil {
-			v = api.PlaybookView{Playbook: *b, Digest: b.Digest(), Runs: runsOf(s, cl.Op, b.Name)}
+	v, err := core.ReadPair(c.Core, func(s *state.State) (api.PlaybookView, error) {
+		b, err := PlaybookNamed(s, cl.R.PathValue("name"))
+		if err != nil {
+			return api.PlaybookView{}, err
 		}
+		return api.PlaybookView{Playbook: *b, Digest: b.Digest(), Runs: runsOf(s, cl.Op, b.Name)}, nil
 	})
 	if err != nil {
-		return err
+		return api.PlaybookView{}, err
 	}
-	v.Faults = append([]playbook.Fault{}, v.Validate(playbook.Known{Now: c.Cfg.Now(), Points: points})...)
-	return cl.Reply(http.StatusOK, v)
+	faults := v.Validate(playbook.Known{Now: c.Cfg.Now(), Points: points})
+	v.Faults = append([]playbook.Fault{}, faults...)
+	return v, nil
 }

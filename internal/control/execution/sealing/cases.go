@@ -3,7 +3,6 @@ package sealing
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +19,18 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) custodyRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.OpenCustody, c.openCustody),
+		core.Handle(ops.ListCustody, c.listCustody),
+		core.Handle(ops.GetCustody, c.getCustody),
+		core.HandleRaw(ops.GetCertificate.Spec, c.getCertificate),
+	}
+}
 
 // viewCase returns a custody case as the API shows it. The caller holds mu.
 func (c *Service) viewCase(k *custody.Case) custody.CaseView {
@@ -71,32 +80,29 @@ func (c *Service) ShowCase(id string) (custody.CaseView, error) {
 	})
 }
 
-func (c *Service) getCases(cl *core.Call) error {
+func (c *Service) listCustody(cl *core.Call) (custody.CaseList, error) {
 	list := custody.CaseList{Cases: []custody.CaseView{}}
 	c.View(func(s *state.State) {
 		for _, id := range s.CaseList {
 			list.Cases = append(list.Cases, c.viewCase(s.Cases[id]))
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) getCase(cl *core.Call) error {
-	v, err := c.ShowCase(cl.R.PathValue("id"))
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
+func (c *Service) getCustody(cl *core.Call) (custody.CaseView, error) {
+	return c.ShowCase(cl.R.PathValue("id"))
 }
 
-// postCase opens a custody case and stops the model at once, without approvals.
-func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
+// openCustody opens a custody case and stops the model at once, without approvals.
+func (c *Service) openCustody(cl *core.Call, spec custody.CaseSpec) (custody.CaseView, error) {
 	if err := spec.Check(); err != nil {
-		return err
+		return custody.CaseView{}, err
 	}
 	var err error
-	if spec.Models, err = c.fleet.WholeModels("models", spec.Models); err != nil {
-		return err
+	spec.Models, err = c.fleet.WholeModels("models", spec.Models)
+	if err != nil {
+		return custody.CaseView{}, err
 	}
 	known := c.fleet.Models()
 	id := ""
@@ -109,8 +115,14 @@ func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
 				}
 			}
 		}
-		cor := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L4"}, Scope: correction.Scope{Models: spec.Models},
-			Reason: spec.Reason, PublicReason: spec.PublicReason, Fallback: spec.Fallback}
+		cor := correction.Correction{
+			Kind:         correction.Stop,
+			Params:       correction.Params{Level: "L4"},
+			Scope:        correction.Scope{Models: spec.Models},
+			Reason:       spec.Reason,
+			PublicReason: spec.PublicReason,
+			Fallback:     spec.Fallback,
+		}
 		if spec.Exercise {
 			cor.Mode = correction.Shadow
 		}
@@ -119,7 +131,9 @@ func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
 			return nil, err
 		}
 		id = "case-" + strconv.Itoa(s.CaseNumbers.Number(len(s.CaseList)+1))
-		cor.ID, cor.AppliedAt, cor.ReviewBy = "c-"+strconv.Itoa(s.NCorrections+1), c.EarliestNow(), time.Time{}
+		cor.ID = "c-" + strconv.Itoa(s.NCorrections+1)
+		cor.AppliedAt = c.EarliestNow()
+		cor.ReviewBy = time.Time{}
 		b := custody.OpenedBody{ID: id, Correction: cor.ID, CaseSpec: spec}
 		for _, m := range spec.Models {
 			if up := known[m].Upstream; up != "" && !slices.Contains(b.Credentials, "upstream "+up) {
@@ -140,34 +154,14 @@ func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
 		return append(drafts, draftLeakedCopies(s, &b)...), nil
 	})
 	if err != nil {
-		return err
+		return custody.CaseView{}, err
 	}
 	v, err := c.ShowCase(id)
 	if err != nil {
-		return err
+		return custody.CaseView{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/custody/"+id)
-	return cl.Reply(http.StatusCreated, v)
-}
-
-// custodyPost returns the handler for one kind of step.
-func custodyPost[T any](c *Service, kind string) func(*core.Call, T) error {
-	return func(cl *core.Call, b T) error {
-		if core.Irreversible[kind] {
-			if err := cl.StepUp(kind); err != nil {
-				return err
-			}
-		}
-		target := cl.R.PathValue("copy") + cl.R.PathValue("transfer")
-		if err := c.CustodyStep(cl.R.Context(), cl.Op, cl.R.PathValue("id"), target, kind, any(&b).(custody.StepBody)); err != nil {
-			return err
-		}
-		v, err := c.ShowCase(cl.R.PathValue("id"))
-		if err != nil {
-			return err
-		}
-		return cl.Reply(http.StatusOK, v)
-	}
+	cl.SetLocation(ops.GetCustody.Spec, id)
+	return v, nil
 }
 
 // CustodyStep takes one step on a case, with its effect on the model.

@@ -1,7 +1,6 @@
 package sealing
 
 import (
-	"net/http"
 	"slices"
 	"time"
 
@@ -9,17 +8,26 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/ops"
 )
 
-// postLeak records a copy that is out of control, without stopping the model. If the model is in a custody case, the
+func (c *Service) leakRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.RecordLeak, c.recordLeak),
+		core.Handle(ops.ListLeaks, c.listLeaks),
+		core.HandleBody(ops.WithdrawLeak, c.withdrawLeak),
+	}
+}
+
+// recordLeak records a copy that is out of control, without stopping the model. If the model is in a custody case, the
 // copy is also listed there, so that the certificate names it.
-func (c *Service) postLeak(cl *core.Call, spec custody.LeakSpec) error {
+func (c *Service) recordLeak(cl *core.Call, spec custody.LeakSpec) (custody.Leak, error) {
 	if err := spec.Check(c.Cfg.Now()); err != nil {
-		return err
+		return custody.Leak{}, err
 	}
 	models, err := c.fleet.WholeModels("model", []string{spec.Model})
 	if err != nil {
-		return err
+		return custody.Leak{}, err
 	}
 	spec.Model = models[0]
 	id := ""
@@ -36,9 +44,9 @@ func (c *Service) postLeak(cl *core.Call, spec custody.LeakSpec) error {
 		return drafts, nil
 	})
 	if err != nil {
-		return err
+		return custody.Leak{}, err
 	}
-	return c.replyLeak(cl, http.StatusCreated, id)
+	return c.showLeak(id), nil
 }
 
 // draftLeakedCopies lists the recorded leaks of a new case's models in that case.
@@ -52,7 +60,7 @@ func draftLeakedCopies(s *state.State, opened *custody.OpenedBody) (drafts []cor
 	return drafts
 }
 
-func (c *Service) postLeakWithdrawal(cl *core.Call, x api.Lift) error {
+func (c *Service) withdrawLeak(cl *core.Call, x api.Lift) (custody.Leak, error) {
 	body := custody.LeakWithdrawn{ID: cl.R.PathValue("id"), Reason: x.Reason}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		draft := core.Draft{Kind: custody.TypeLeakWithdrawn, Body: body}
@@ -60,21 +68,20 @@ func (c *Service) postLeakWithdrawal(cl *core.Call, x api.Lift) error {
 		return []core.Draft{draft}, err
 	})
 	if err != nil {
-		return err
+		return custody.Leak{}, err
 	}
-	return c.replyLeak(cl, http.StatusOK, body.ID)
+	return c.showLeak(body.ID), nil
 }
 
-func (c *Service) replyLeak(cl *core.Call, status int, id string) error {
-	leak := core.Read(c.Core, func(s *state.State) custody.Leak {
+func (c *Service) showLeak(id string) custody.Leak {
+	return core.Read(c.Core, func(s *state.State) custody.Leak {
 		return *s.Leaks.Get(id)
 	})
-	return cl.Reply(status, leak)
 }
 
-func (c *Service) getLeaks(cl *core.Call) error {
+func (c *Service) listLeaks(cl *core.Call) (custody.LeakList, error) {
 	list := core.Read(c.Core, func(s *state.State) custody.LeakList {
 		return custody.LeakList{Leaks: append([]custody.Leak{}, s.Leaks.All...)}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }

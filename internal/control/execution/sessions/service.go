@@ -25,7 +25,6 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -67,12 +66,9 @@ func New(c *core.Core) *Service {
 // Module returns the package's routes, message handler and job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListAgentSessions.Spec, c.getAgents),
-			core.HandleRaw(ops.GetAgentSession.Spec, c.getAgent),
-		},
-		Bus:  map[string]func(bus.Msg){order.SubjectSessions: c.onLinks},
-		Jobs: []core.Job{{Name: "sessions of agents", Run: c.run}, {Name: "storage of agent sessions", Run: c.saveReports}},
+		Routes: c.viewRoutes(),
+		Bus:    map[string]func(bus.Msg){order.SubjectSessions: c.onLinks},
+		Jobs:   []core.Job{{Name: "sessions of agents", Run: c.run}, {Name: "storage of agent sessions", Run: c.saveReports}},
 	}
 }
 

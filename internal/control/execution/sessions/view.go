@@ -2,7 +2,6 @@ package sessions
 
 import (
 	"fmt"
-	"net/http"
 	"reflect"
 	"slices"
 	"strconv"
@@ -15,7 +14,15 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListAgentSessions, c.listAgentSessions),
+		core.Handle(ops.GetAgentSession, c.getAgentSession),
+	}
+}
 
 // maxShown is the largest number of sessions in a tree.
 const maxShown = 1000
@@ -49,9 +56,10 @@ func (n *node) count(v *api.Agent) {
 	}
 }
 
-func (c *Service) getAgents(cl *core.Call) error {
+func (c *Service) listAgentSessions(cl *core.Call) (api.AgentList, error) {
 	q := cl.Query()
-	org, key := q.Get("org"), q.Get("key")
+	org := q.Get("org")
+	key := q.Get("key")
 	v := api.AgentList{Agents: []api.Agent{}}
 	c.mu.Lock()
 	var roots []*node
@@ -66,24 +74,26 @@ func (c *Service) getAgents(cl *core.Call) error {
 		n.count(&one)
 		v.Agents = append(v.Agents, one)
 	}
-	v.Total, v.Lost = len(roots), c.lost
+	v.Total = len(roots)
+	v.Lost = c.lost
 	c.mu.Unlock()
 	v.Unknown = c.unknown(v.Lost)
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-func (c *Service) getAgent(cl *core.Call) error {
+func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
 	scope := correction.Scope{Sessions: []string{cl.R.PathValue("id")}}
 	if org := cl.Query().Get("org"); org != "" {
 		scope.Orgs = []string{org}
 	}
 	c.mu.Lock()
-	v, lost := tree(c.graph.named(&scope)), c.lost
+	v := tree(c.graph.named(&scope))
+	lost := c.lost
 	c.mu.Unlock()
 	if len(v.Sessions) == 0 {
 		p := api.NewProblem("not_found", "No gateway has reported the agent session "+strconv.Quote(api.Short(scope.Sessions[0]))+" in the last 7 days.")
 		p.Hint = "andon callers sessions list"
-		return p
+		return api.AgentTree{}, p
 	}
 	by := core.Read(c.Core, func(s *state.State) map[correction.Session][]string {
 		return reaching(s, v.Sessions, c.EarliestNow())
@@ -93,7 +103,7 @@ func (c *Service) getAgent(cl *core.Call) error {
 		s.Corrections = by[correction.Session{Org: s.Org, ID: s.ID}]
 	}
 	v.Unknown = c.unknown(lost)
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // reaching returns the ids of the corrections in force that reach sessions by their ids.

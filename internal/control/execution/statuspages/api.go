@@ -2,7 +2,6 @@ package statuspages
 
 import (
 	"maps"
-	"net/http"
 	"slices"
 
 	"andon/api"
@@ -12,7 +11,15 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) pageRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListStatusPages, c.listStatusPages),
+		core.Handle(ops.GetStatusPage, c.getStatusPage),
+	}
+}
 
 // Bounds of answers.
 const (
@@ -42,7 +49,7 @@ func (c *Service) view(t *history, key statuspage.Key) (api.StatusPage, []string
 	return v, slices.Sorted(maps.Keys(orgs))
 }
 
-func (c *Service) getPages(cl *core.Call) error {
+func (c *Service) listStatusPages(cl *core.Call) (api.StatusPages, error) {
 	c.mu.Lock()
 	list := api.StatusPages{URL: c.config.URL, WrittenAt: c.writtenAt, Trouble: c.trouble, Pages: []api.StatusPage{}}
 	c.mu.Unlock()
@@ -55,27 +62,32 @@ func (c *Service) getPages(cl *core.Call) error {
 			list.Pages = append(list.Pages, v)
 		}
 	}
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) getPage(cl *core.Call) error {
-	id, all := cl.R.PathValue("id"), c.seen(cl.Op)
+func (c *Service) getStatusPage(cl *core.Call) (api.StatusPage, error) {
+	id := cl.R.PathValue("id")
+	all := c.seen(cl.Op)
 	at := slices.IndexFunc(all, func(t *history) bool { return t.id == id })
 	if at < 0 {
 		p := api.NewProblem("not_found", "There is no status page for "+words.QuoteInput(id)+" because no notice about it has been published to the public or to customers.")
 		p.Hint = "andon notices list"
-		return p
+		return api.StatusPage{}, p
 	}
 	key, err := c.key()
 	if err != nil {
-		return err
+		return api.StatusPage{}, err
 	}
 	v, orgs := c.view(all[at], key)
-	base, only := c.configured().URL, cl.Query().Get("org")
+	base := c.configured().URL
+	only := cl.Query().Get("org")
 	for _, org := range orgs {
 		if (only == "" || org == only) && len(v.Links) < mostLinks {
-			v.Links = append(v.Links, api.CustomerPage{Org: org, URL: address(base, statuspage.CustomerPath(key.Customer(id, org)))})
+			v.Links = append(v.Links, api.CustomerPage{
+				Org: org,
+				URL: address(base, statuspage.CustomerPath(key.Customer(id, org))),
+			})
 		}
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

@@ -25,7 +25,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/store"
-	"andon/internal/ops"
 )
 
 // Config says where the pages are written and served.
@@ -59,11 +58,8 @@ func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, preview *
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListStatusPages.Spec, c.getPages),
-			core.HandleRaw(ops.GetStatusPage.Spec, c.getPage),
-		},
-		Jobs: []core.Job{{Name: "status page", Run: c.keepWritten}},
+		Routes: c.pageRoutes(),
+		Jobs:   []core.Job{{Name: "status page", Run: c.keepWritten}},
 	}
 }
 

@@ -154,9 +154,13 @@ func (c *Service) postApply(cl *core.Call, in api.PeerApplication) error {
 		}
 	})
 	cl.R.Body = io.NopCloser(bytes.NewReader(core.Body(wanted)))
-	return c.correct.PostCorrectionWith(cl, func(s *state.State, correction string) (core.Draft, error) {
+	applied, err := c.correct.ApplyRequested(cl, func(s *state.State, correction string) (core.Draft, error) {
 		return core.Draft{Kind: advisory.TypeApplied, Body: advisory.Change{ID: b.ID, Correction: correction}}, checkApplicable(s.Bundles.Get(b.ID), b.Entry, c.Cfg.Now())
 	})
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusCreated, applied)
 }
 
 func checkApplicable(b *advisory.Bundle, version uint64, now time.Time) error {

@@ -2,9 +2,7 @@ package fleet
 
 import (
 	"cmp"
-	"context"
 	"math"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -199,22 +197,15 @@ func addCut(to, held *api.FirstEffect) {
 	}
 }
 
-// ChangeOne runs a command on the correction in the path, and answers with the changed
-// correction. warn adds warnings to the answer.
-func ChangeOne[T any](c *Service, cl *core.Call, x T, run func(ctx context.Context, op *state.Operator, id string, x T) error, warn ...func(op *state.Operator, id string) []api.Warning) error {
-	id := cl.R.PathValue("id")
-	if err := run(cl.R.Context(), cl.Op, id, x); err != nil {
-		return err
-	}
-	v, err := c.ShowCorrection(cl.Op, id)
+// ShowChanged returns a correction that op has just changed, with the warnings about that change.
+func (c *Service) ShowChanged(op *state.Operator, id string, warnings ...api.Warning) (api.Correction, error) {
+	v, err := c.ShowCorrection(op, id)
 	if err != nil {
-		return err
+		return api.Correction{}, err
 	}
-	for _, w := range warn {
-		v.Warnings = append(v.Warnings, w(cl.Op, id)...)
-	}
-	c.ConcealWarnings(cl.Op, &v)
-	return cl.Reply(http.StatusOK, v)
+	v.Warnings = append(v.Warnings, warnings...)
+	c.ConcealWarnings(op, &v)
+	return v, nil
 }
 
 // measuring is how long after a correction was applied its share of traffic may still arrive. If it

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -15,74 +14,83 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
 )
 
-func (c *Service) postDrill(cl *core.Call, x api.NewDrill) (err error) {
+func (c *Service) drillRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.StartDrill, c.startDrill),
+		core.HandleBody(ops.RecordDrill, c.recordDrill),
+		core.Handle(ops.EndDrill, c.endDrill),
+		core.Handle(ops.ListDrills, c.listDrills),
+		core.Handle(ops.GetDrill, c.getDrill),
+	}
+}
+
+func (c *Service) startDrill(cl *core.Call, x api.NewDrill) (api.Drill, error) {
 	var id string
+	var err error
 	switch what := cmp.Or(x.What, plan.DrillHalt); {
 	case what == plan.DrillHalt && x.Scenario != "":
-		return api.BadField("scenario", "Only a tabletop exercise takes a scenario. Set \"what\" to \"tabletop\", or remove the scenario.")
+		return api.Drill{}, api.BadField("scenario", "Only a tabletop exercise takes a scenario. Set \"what\" to \"tabletop\", or remove the scenario.")
 	case what == plan.DrillHalt:
 		id, err = c.startHalt(cl.R.Context(), cl.Op.ID, x.Emergency)
 	case what != plan.DrillTabletop:
-		return api.BadField("what", "The API can start only halt and tabletop drills. Run other drills from the command line: andon plan drills --help")
+		return api.Drill{}, api.BadField("what",
+			"The API can start only halt and tabletop drills. Run other drills from the command line: andon plan drills --help")
 	case x.Emergency != nil:
-		return api.BadField("emergency", "Only a halt drill can test an emergency order. Remove the emergency field.")
+		return api.Drill{}, api.BadField("emergency", "Only a halt drill can test an emergency order. Remove the emergency field.")
 	default:
 		id, err = c.startExercise(cl.R.Context(), cl.Op.ID, x.Scenario)
 	}
 	if err != nil {
-		return err
+		return api.Drill{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/drills/"+id)
-	return c.show(cl, http.StatusCreated, id)
+	cl.SetLocation(ops.GetDrill.Spec, id)
+	return c.show(cl, id)
 }
 
-func (c *Service) postEnd(cl *core.Call) error {
+func (c *Service) endDrill(cl *core.Call) (api.Drill, error) {
 	id := cl.R.PathValue("id")
 	c.abortHalt(id, errors.New("operator "+cl.Op.Name+" ended the drill early"))
 	if err := c.abortCheck(cl.R.Context(), cl.Op.ID, id, "operator "+cl.Op.Name+" ended the check early"); err != nil {
-		return err
+		return api.Drill{}, err
 	}
 	if err := c.endExercise(cl.R.Context(), cl.Op.ID, id); err != nil {
-		return err
+		return api.Drill{}, err
 	}
-	return c.show(cl, http.StatusOK, id)
+	return c.show(cl, id)
 }
 
-func (c *Service) getDrill(cl *core.Call) error {
-	return c.show(cl, http.StatusOK, cl.R.PathValue("id"))
+func (c *Service) getDrill(cl *core.Call) (api.Drill, error) {
+	return c.show(cl, cl.R.PathValue("id"))
 }
 
-func (c *Service) show(cl *core.Call, status int, id string) error {
+// show returns a drill with its course.
+func (c *Service) show(cl *core.Call, id string) (api.Drill, error) {
 	course, err := c.course(cl.R.Context(), id)
 	if err != nil {
-		return err
+		return api.Drill{}, err
 	}
-	var d *drill.Drill
-	var v api.Drill
-	c.View(func(s *state.State) {
-		d = s.Drills.Get(id)
-		if d != nil {
-			v = d.View(course)
+	return core.ReadPair(c.Core, func(s *state.State) (api.Drill, error) {
+		d := s.Drills.Get(id)
+		if d == nil {
+			p := api.NewProblem("not_found", "There is no drill "+strconv.Quote(api.Short(id))+".")
+			p.Hint = "andon plan drills list"
+			return api.Drill{}, p
 		}
+		return d.View(course), nil
 	})
-	if d == nil {
-		p := api.NewProblem("not_found", "There is no drill "+strconv.Quote(api.Short(id))+".")
-		p.Hint = "andon plan drills list"
-		return p
-	}
-	return cl.Reply(status, v)
 }
 
-func (c *Service) getDrills(cl *core.Call) error {
+func (c *Service) listDrills(cl *core.Call) (api.DrillList, error) {
 	q := cl.Query()
 	below := state.Number(q.Get("after"), drill.Prefix)
 	if below == 0 && q.Get("after") != "" {
-		return core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not a drill ID. Use an ID such as dr-3.")
+		return api.DrillList{}, core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not a drill ID. Use an ID such as dr-3.")
 	}
 	var list api.DrillList
 	c.View(func(s *state.State) {
@@ -100,7 +108,7 @@ func (c *Service) getDrills(cl *core.Call) error {
 			list.Drills = append(list.Drills, v)
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 // Limits of a reported drill.
@@ -136,29 +144,36 @@ func checkResult(x *api.DrillResult) error {
 	return api.CheckLine("subject", x.Subject, maxDetail)
 }
 
-// postResult records a drill that has run elsewhere. Its checks are the operator's word, but a copy of
+// recordDrill records a drill that has run elsewhere. Its checks are the operator's word, but a copy of
 // the ledger is compared here.
-func (c *Service) postResult(cl *core.Call, x api.DrillResult) error {
+func (c *Service) recordDrill(cl *core.Call, x api.DrillResult) (api.Drill, error) {
 	if err := checkResult(&x); err != nil {
-		return err
+		return api.Drill{}, err
 	}
 	if x.Copy != nil {
 		more, err := c.compare(cl.R.Context(), x.Copy)
 		if err != nil {
-			return err
+			return api.Drill{}, err
 		}
 		x.Checks = append(x.Checks, more...)
 	}
 	var id string
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		id = s.Drills.NextID()
-		return []core.Draft{{Kind: drill.TypeStarted, Body: drill.Started{ID: id, What: x.What, Subject: x.Subject}},
-			{Kind: drill.TypeFinished, Body: drill.Finished{ID: id, State: drill.Judge(nil, x.Checks), TookMS: x.TookMS, Checks: x.Checks, PerSecond: x.PerSecond}}}, nil
+		started := drill.Started{ID: id, What: x.What, Subject: x.Subject}
+		finished := drill.Finished{
+			ID:        id,
+			State:     drill.Judge(nil, x.Checks),
+			TookMS:    x.TookMS,
+			Checks:    x.Checks,
+			PerSecond: x.PerSecond,
+		}
+		return []core.Draft{{Kind: drill.TypeStarted, Body: started}, {Kind: drill.TypeFinished, Body: finished}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Drill{}, err
 	}
-	return c.show(cl, http.StatusCreated, id)
+	return c.show(cl, id)
 }
 
 // compare checks that this ledger begins with a copy, and had the same corrections at that point.

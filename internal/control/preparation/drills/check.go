@@ -3,7 +3,6 @@ package drills
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -20,8 +19,17 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) conformanceRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.StartConformanceCheck, c.startConformanceCheck),
+		core.Handle(ops.LiftConformanceStop, c.liftConformanceStop),
+		core.HandleBody(ops.RecordConformanceCheck, c.recordConformanceCheck),
+	}
+}
 
 const (
 	// checkTimeout is how long a conformance check may run before it counts as abandoned. It is shorter
@@ -32,13 +40,13 @@ const (
 	checkRecordsTimeout = 2 * time.Second // for gateways to say whether they recorded the requests
 )
 
-// postCheck starts a conformance check, and applies its stop.
-func (c *Service) postCheck(cl *core.Call, x api.NewConformanceRun) error {
+// startConformanceCheck starts a conformance check, and applies its stop.
+func (c *Service) startConformanceCheck(cl *core.Call, x api.NewConformanceRun) (api.ConformanceRun, error) {
 	if err := conformance.CheckURL(x.URL); err != nil {
-		return err
+		return api.ConformanceRun{}, err
 	}
 	if err := c.checkTestModel(); err != nil {
-		return err
+		return api.ConformanceRun{}, err
 	}
 	var id string
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -48,14 +56,14 @@ func (c *Service) postCheck(cl *core.Call, x api.NewConformanceRun) error {
 			{Kind: drill.TypeOrdered, Body: drill.Ordered{ID: id, Correction: drill.CheckStop(id, now)}},
 		}, mayStart(s, drill.Conformance)
 	})
-	if err == nil {
-		err = c.awaitGateways(cl.R.Context(), id)
-	}
 	if err != nil {
-		return err
+		return api.ConformanceRun{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/drills/"+id)
-	return cl.Reply(http.StatusCreated, api.ConformanceRun{Drill: id, Correction: drill.CheckStopID(id)})
+	if err := c.awaitGateways(cl.R.Context(), id); err != nil {
+		return api.ConformanceRun{}, err
+	}
+	cl.SetLocation(ops.GetDrill.Spec, id)
+	return api.ConformanceRun{Drill: id, Correction: drill.CheckStopID(id)}, nil
 }
 
 // checkTestModel returns an error unless the check's model is served, and its stop affects no other model.
@@ -145,8 +153,8 @@ func findRunningCheck(s *state.State, id, operator string, now time.Time) (*dril
 	}
 }
 
-// postCheckLift lifts the stop of a conformance check.
-func (c *Service) postCheckLift(cl *core.Call) error {
+// liftConformanceStop lifts the stop of a conformance check.
+func (c *Service) liftConformanceStop(cl *core.Call) (api.Drill, error) {
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		if _, err := findRunningCheck(s, id, cl.Op.ID, now); err != nil || s.Drills.InForce == nil {
@@ -154,13 +162,13 @@ func (c *Service) postCheckLift(cl *core.Call) error {
 		}
 		return []core.Draft{{Kind: drill.TypeLifted, Body: drill.Lifted{ID: id}}}, nil
 	})
-	if err == nil {
-		err = c.awaitGateways(cl.R.Context(), id)
-	}
 	if err != nil {
-		return err
+		return api.Drill{}, err
 	}
-	return c.show(cl, http.StatusOK, id)
+	if err := c.awaitGateways(cl.R.Context(), id); err != nil {
+		return api.Drill{}, err
+	}
+	return c.show(cl, id)
 }
 
 // readOutcome validates the tests of a completed check, and returns them as the checks of a drill.
@@ -183,16 +191,17 @@ func readOutcome(x *api.ConformanceOutcome) (checks []api.DrillCheck, err error)
 	return checks, nil
 }
 
-// postCheckResult completes a conformance check. The tests are the operator's word, but the level
+// recordConformanceCheck completes a conformance check. The tests are the operator's word, but the level
 // and the gateways that get it are determined here.
-func (c *Service) postCheckResult(cl *core.Call, x api.ConformanceOutcome) error {
+func (c *Service) recordConformanceCheck(cl *core.Call, x api.ConformanceOutcome) (api.ConformanceResult, error) {
 	checks, err := readOutcome(&x)
 	if err != nil {
-		return err
+		return api.ConformanceResult{}, err
 	}
 	result := api.ConformanceResult{Drill: cl.R.PathValue("id"), Level: conformance.ComputeLevel(x.Tests), Tests: x.Tests}
-	if result.Gateways, result.Missing, err = c.findCheckedGateways(cl.R.Context(), result.Drill); err != nil {
-		return err
+	result.Gateways, result.Missing, err = c.findCheckedGateways(cl.R.Context(), result.Drill)
+	if err != nil {
+		return api.ConformanceResult{}, err
 	}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		d, err := findRunningCheck(s, result.Drill, cl.Op.ID, now)
@@ -203,17 +212,22 @@ func (c *Service) postCheckResult(cl *core.Call, x api.ConformanceOutcome) error
 			return nil, refused("Check "+d.ID+" cannot have a result yet, because its stop is still active.", "Lift the stop and test that access returns.")
 		}
 		result.URL = d.Subject
-		b := drill.Finished{ID: d.ID, State: drill.Passed, TookMS: drill.MS(now.Sub(d.StartedAt)), Checks: checks,
-			Conformed: &drill.Conformed{Level: *result.Level, Gateways: result.Gateways}}
+		b := drill.Finished{
+			ID:        d.ID,
+			State:     drill.Passed,
+			TookMS:    drill.MS(now.Sub(d.StartedAt)),
+			Checks:    checks,
+			Conformed: &drill.Conformed{Level: *result.Level, Gateways: result.Gateways},
+		}
 		if *result.Level < x.MinLevel {
 			b.State = drill.Failed
 		}
 		return []core.Draft{{Kind: drill.TypeFinished, Body: b}}, nil
 	})
 	if err != nil {
-		return err
+		return api.ConformanceResult{}, err
 	}
-	return cl.Reply(http.StatusOK, result)
+	return result, nil
 }
 
 // findCheckedGateways returns the gateways that recorded a request to which the check's stop applied,

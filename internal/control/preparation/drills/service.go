@@ -13,6 +13,7 @@ package drills
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,7 +26,6 @@ import (
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -54,17 +54,8 @@ func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, preview *pr
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.StartDrill, c.postDrill),
-			core.Unconverted(ops.RecordDrill, c.postResult),
-			core.HandleRaw(ops.EndDrill.Spec, c.postEnd),
-			core.Unconverted(ops.StartConformanceCheck, c.postCheck),
-			core.HandleRaw(ops.LiftConformanceStop.Spec, c.postCheckLift),
-			core.Unconverted(ops.RecordConformanceCheck, c.postCheckResult),
-			core.HandleRaw(ops.ListDrills.Spec, c.getDrills),
-			core.HandleRaw(ops.GetDrill.Spec, c.getDrill),
-		},
-		Jobs: []core.Job{{Name: "drills", Run: c.run}},
+		Routes: slices.Concat(c.drillRoutes(), c.conformanceRoutes()),
+		Jobs:   []core.Job{{Name: "drills", Run: c.run}},
 	}
 }
 

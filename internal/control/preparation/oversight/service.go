@@ -38,11 +38,11 @@ func New(c *core.Core, fleet *fleet.Service, readiness *readiness.Service, measu
 // Module returns the package's route.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.HandleRaw(ops.GetReadinessReport.Spec, c.getReport),
+		core.HandleRaw(ops.GetReadinessReport.Spec, c.getReadinessReport),
 	}}
 }
 
-func (c *Service) getReport(cl *core.Call) error {
+func (c *Service) getReadinessReport(cl *core.Call) error {
 	q, now := cl.Query(), c.Cfg.Now().UTC()
 	since, err := parseSince(q.Get("since"), now)
 	if err != nil {

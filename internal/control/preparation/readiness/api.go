@@ -2,7 +2,6 @@ package readiness
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -12,12 +11,24 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
+func (c *Service) readinessRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetReadiness, c.getReadiness),
+		core.Handle(ops.GetObserved, c.getObserved),
+		core.Handle(ops.ListReadinessRules, c.listReadinessRules),
+		core.Handle(ops.ListWaivers, c.listWaivers),
+		core.HandleBody(ops.WaiveFinding, c.waiveFinding),
+		core.HandleBody(ops.WithdrawWaiver, c.withdrawWaiver),
+	}
+}
+
 // getReadiness checks the current plan against the observed state. Deployment pipelines use
 // it as a gate.
-func (c *Service) getReadiness(cl *core.Call) error {
+func (c *Service) getReadiness(cl *core.Call) (plan.Report, error) {
 	var p *plan.Plan
 	var version int
 	c.View(func(s *state.State) {
@@ -27,31 +38,31 @@ func (c *Service) getReadiness(cl *core.Call) error {
 	if p == nil {
 		x := api.NewProblem("no_plan", "There is no active plan to check.")
 		x.Hint = "Write a plan and apply it first. To start from an example, run: andon plan init plan"
-		return x
+		return plan.Report{}, x
 	}
 	seen := c.observed(cl.R.Context(), true)
 	r := plan.Check(p, seen, seen.At)
 	r.Version = strconv.Itoa(version)
-	return cl.Reply(http.StatusOK, r)
+	return r, nil
 }
 
 // getObserved returns what is needed to check a plan folder.
-func (c *Service) getObserved(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, c.observed(cl.R.Context(), true))
+func (c *Service) getObserved(cl *core.Call) (plan.Observed, error) {
+	return c.observed(cl.R.Context(), true), nil
 }
 
-func (c *Service) getReadinessRules(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, api.ReadinessRuleList{Rules: plan.Rules()})
+func (c *Service) listReadinessRules(cl *core.Call) (api.ReadinessRuleList, error) {
+	return api.ReadinessRuleList{Rules: plan.Rules()}, nil
 }
 
-// Sizes of a page of waivers.
-// getWaivers lists waivers, oldest first.
-func (c *Service) getWaivers(cl *core.Call) error {
+// listWaivers lists waivers, oldest first.
+func (c *Service) listWaivers(cl *core.Call) (api.WaiverList, error) {
 	q := cl.Query()
-	want, limit := q.Get("state"), q.Number("limit", 100)
+	want := q.Get("state")
+	limit := q.Number("limit", 100)
 	from, err := q.After("w-")
 	if err != nil {
-		return err
+		return api.WaiverList{}, err
 	}
 	list := api.WaiverList{Waivers: []api.Waiver{}}
 	c.View(func(s *state.State) {
@@ -69,29 +80,34 @@ func (c *Service) getWaivers(cl *core.Call) error {
 			list.Waivers = append(list.Waivers, waiverView(s, all[i], now))
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-// postWaiver waives a finding, with approvals if the rules demand them. Break-glass is not
+// waiveFinding waives a finding, with approvals if the rules demand them. Break-glass is not
 // possible, since a deployment can wait.
-func (c *Service) postWaiver(cl *core.Call, spec api.NewWaiver) error {
+func (c *Service) waiveFinding(cl *core.Call, spec api.NewWaiver) (api.Waiver, error) {
 	id := ""
 	err := c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		id = s.Readiness.NextID()
-		return core.Wanted{Question: authority.Question{Act: authority.ApplyPlan}, Do: "waive", Subject: api.Short(spec.Rule) + " " + api.Short(spec.Subject),
-			Says: fmt.Sprintf("waive %s for %s until %s", api.Short(spec.Rule), api.Short(spec.Subject), spec.Until.UTC().Format("2006-01-02 15:04 UTC")),
-			What: spec, Reason: spec.Reason}, nil
+		return core.Wanted{
+			Question: authority.Question{Act: authority.ApplyPlan},
+			Do:       "waive",
+			Subject:  api.Short(spec.Rule) + " " + api.Short(spec.Subject),
+			Says:     fmt.Sprintf("waive %s for %s until %s", api.Short(spec.Rule), api.Short(spec.Subject), spec.Until.UTC().Format("2006-01-02 15:04 UTC")),
+			What:     spec,
+			Reason:   spec.Reason,
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.Waiver{}, err
 	}
 	v, err := c.showWaiver(id)
 	if err != nil {
-		return err
+		return api.Waiver{}, err
 	}
 	v.Warnings = c.WaiverWarnings(cl, &spec)
-	cl.W.Header().Set("Location", "/api/v1/readiness/waivers/"+id)
-	return cl.Reply(http.StatusCreated, v)
+	cl.W.Header().Set("Location", ops.ListWaivers.Spec.URL()+"/"+id) // No operation returns a single waiver.
+	return v, nil
 }
 
 // WaiverWarnings warns if the waiver matches no finding, for example because of a typing
@@ -122,11 +138,11 @@ func (c *Service) showWaiver(id string) (api.Waiver, error) {
 	})
 }
 
-// postUnwaive withdraws a waiver, so the finding counts again at once. That is stricter, so
+// withdrawWaiver withdraws a waiver, so the finding counts again at once. That is stricter, so
 // it needs no approval.
-func (c *Service) postUnwaive(cl *core.Call, b api.Lift) error {
+func (c *Service) withdrawWaiver(cl *core.Call, b api.Lift) (api.Waiver, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.Waiver{}, err
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -140,11 +156,11 @@ func (c *Service) postUnwaive(cl *core.Call, b api.Lift) error {
 		return []core.Draft{{Kind: entry.TypeUnwaived, Body: entry.UnwaivedBody{ID: id, Reason: b.Reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Waiver{}, err
 	}
 	v, err := c.showWaiver(id)
 	if err != nil {
-		return err
+		return api.Waiver{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

@@ -23,10 +23,22 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
 )
+
+func (c *Service) planRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ApplyPlan, c.applyPlan),
+		core.Handle(ops.GetPlan, c.getPlan),
+		core.Handle(ops.ListPlanVersions, c.listPlanVersions),
+		core.Handle(ops.GetPlanVersion, c.getPlanVersion),
+		core.Handle(ops.GetPlanProposal, c.getPlanProposal),
+		core.HandleRaw(ops.GetPlanSchema.Spec, c.getPlanSchema),
+	}
+}
 
 // planFaulty returns a plan's faults as a problem, with the first ones in its text.
 func planFaulty(err error) error {
@@ -48,58 +60,67 @@ func planFaulty(err error) error {
 	return p
 }
 
-// postPlan puts a plan in force, with approvals if the rules demand them. The whole plan is
+// applyPlan puts a plan in force, with approvals if the rules demand them. The whole plan is
 // checked again: checks by the client do not count.
-func (c *Service) postPlan(cl *core.Call) error {
+func (c *Service) applyPlan(cl *core.Call) (api.PlanVersion, error) {
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
 	b, err := core.Decode[api.NewPlan](cl)
 	if err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
 	if b.Replaces == nil || *b.Replaces < 0 {
-		return api.BadField("replaces", "Set \"replaces\" to the number of the active plan version, or to 0 if there is none. GET /api/v1/plan returns the active version.")
+		return api.PlanVersion{}, api.BadField("replaces",
+			"Set \"replaces\" to the number of the active plan version, or to 0 if there is none. "+ops.GetPlan.Spec.Pattern()+" returns the active version.")
 	}
 	if b.Files != "" && (len(b.Files) != 64 || strings.Trim(b.Files, "0123456789abcdef") != "") {
-		return api.BadField("files", "The digest of the plan's files must be a SHA-256 hash in lowercase hexadecimal.")
+		return api.PlanVersion{}, api.BadField("files", "The digest of the plan's files must be a SHA-256 hash in lowercase hexadecimal.")
 	}
 	if len(b.Plan) == 0 {
-		return api.BadField("plan", "The plan is missing from the request. Send it as JSON in the plan field.")
+		return api.PlanVersion{}, api.BadField("plan", "The plan is missing from the request. Send it as JSON in the plan field.")
 	}
 	p, err := plan.Parse(b.Plan)
 	if err == nil {
 		err = p.ValidateNew()
 	}
 	if err != nil {
-		return planFaulty(err)
+		return api.PlanVersion{}, planFaulty(err)
 	}
 	what, kept, err := c.planWhat(cl.R.Context(), p, &b)
 	if err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
 	changes, loosens := c.planChanges(p)
 	automatic := ""
 	if n := len(p.Automatic()); n > 0 {
 		automatic = "; " + words.Plural(int64(n), "trigger") + " will apply temporary containment automatically"
 	}
-	act, written := "", false
+	act := ""
+	written := false
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		drafts, id, err := c.DraftAct(s, cl.Op, core.Wanted{Question: authority.Question{Act: authority.ApplyPlan}, Do: "plan", Subject: "plan",
-			Says: fmt.Sprintf("apply version %d of the plan (%s, %d loosening a safeguard%s)", s.Plan.Version()+1, words.Plural(int64(len(changes)), "change"), loosens, automatic),
-			What: what, Reason: b.Reason, Glass: glass}, now)
-		act, written = id, len(drafts) > 0
+		drafts, id, err := c.DraftAct(s, cl.Op, core.Wanted{
+			Question: authority.Question{Act: authority.ApplyPlan},
+			Do:       "plan",
+			Subject:  "plan",
+			Says:     fmt.Sprintf("apply version %d of the plan (%s, %d loosening a safeguard%s)", s.Plan.Version()+1, words.Plural(int64(len(changes)), "change"), loosens, automatic),
+			What:     what,
+			Reason:   b.Reason,
+			Glass:    glass,
+		}, now)
+		act = id
+		written = len(drafts) > 0
 		if err != nil || !written || kept == nil {
 			return drafts, err
 		}
 		return append([]core.Draft{*kept}, drafts...), nil
 	})
 	if err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
 	var warnings []api.Warning
 	c.View(func(s *state.State) {
@@ -108,7 +129,7 @@ func (c *Service) postPlan(cl *core.Call) error {
 		}
 	})
 	if act != "" {
-		return &core.PendingError{ID: act, Warnings: warnings}
+		return api.PlanVersion{}, &core.PendingError{ID: act, Warnings: warnings}
 	}
 	var version int
 	c.View(func(s *state.State) {
@@ -117,17 +138,19 @@ func (c *Service) postPlan(cl *core.Call) error {
 	})
 	v, err := c.showPlan(cl, version)
 	if err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
 	seen := c.observed(cl.R.Context(), false)
-	v.Warnings, v.Blocking = warnings, plan.Check(p, seen, seen.At).Blocking
+	v.Warnings = warnings
+	v.Blocking = plan.Check(p, seen, seen.At).Blocking
 	if !written {
 		v.Unchanged = true
-		return cl.Reply(http.StatusOK, v)
+		return *v, nil
 	}
 	v.Changes = changes
-	cl.W.Header().Set("Location", "/api/v1/plan/versions/"+strconv.Itoa(v.Version))
-	return cl.Reply(http.StatusCreated, v)
+	cl.Status = http.StatusCreated
+	cl.SetLocation(ops.GetPlanVersion.Spec, strconv.Itoa(v.Version))
+	return *v, nil
 }
 
 // planWhat returns the payload for a new plan, and the draft that stores its addresses
@@ -265,35 +288,36 @@ func locksOut(s *state.State, p *plan.Plan) error {
 	return x
 }
 
-func (c *Service) getPlan(cl *core.Call) error {
+func (c *Service) getPlan(cl *core.Call) (api.PlanVersion, error) {
 	version := core.Read(c.Core, func(s *state.State) int {
 		return s.Plan.Version()
 	})
 	if version == 0 {
 		p := api.NewProblem("no_plan", "No plan is active yet. Until you apply one, the built-in rules let one operator take any reversible action without approval.")
 		p.Hint = "To start from an example plan, run: andon plan init plan"
-		return p
+		return api.PlanVersion{}, p
 	}
 	v, err := c.showPlan(cl, version)
 	if err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return *v, nil
 }
 
-func (c *Service) getPlanVersion(cl *core.Call) error {
+func (c *Service) getPlanVersion(cl *core.Call) (api.PlanVersion, error) {
 	n, err := strconv.Atoi(cl.R.PathValue("n"))
 	last := core.Read(c.Core, func(s *state.State) int {
 		return s.Plan.Version()
 	})
 	if err != nil || n < 1 || n > last || strconv.Itoa(n) != cl.R.PathValue("n") {
-		return api.NewProblem("not_found", fmt.Sprintf("There is no version %s of the plan. The plan has %s, numbered from 1.", strconv.Quote(api.Short(cl.R.PathValue("n"))), words.Plural(int64(last), "version")))
+		return api.PlanVersion{}, api.NewProblem("not_found",
+			fmt.Sprintf("There is no version %s of the plan. The plan has %s, numbered from 1.", strconv.Quote(api.Short(cl.R.PathValue("n"))), words.Plural(int64(last), "version")))
 	}
 	v, err := c.showPlan(cl, n)
 	if err != nil {
-		return err
+		return api.PlanVersion{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return *v, nil
 }
 
 // showPlan returns a version of the plan with its content. Older versions are read from the
@@ -341,9 +365,10 @@ func (c *Service) showPlan(cl *core.Call, n int) (*api.PlanVersion, error) {
 	return v, nil
 }
 
-func (c *Service) getPlanVersions(cl *core.Call) error {
+func (c *Service) listPlanVersions(cl *core.Call) (api.PlanVersionList, error) {
 	q := cl.Query()
-	limit, before := q.Number("limit", 50), q.Number("before", math.MaxInt32)
+	limit := q.Number("limit", 50)
+	before := q.Number("before", math.MaxInt32)
 	list := api.PlanVersionList{Versions: []api.PlanVersionRef{}}
 	c.View(func(s *state.State) {
 		for i := min(before-1, s.Plan.Version()) - 1; i >= 0; i-- {
@@ -354,11 +379,11 @@ func (c *Service) getPlanVersions(cl *core.Call) error {
 			list.Versions = append(list.Versions, s.Plan.Versions[i])
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 // getPlanProposal returns a plan that waits for approval.
-func (c *Service) getPlanProposal(cl *core.Call) error {
+func (c *Service) getPlanProposal(cl *core.Call) (api.PlanProposal, error) {
 	id := cl.R.PathValue("id")
 	var act *state.PendingAct
 	var version int
@@ -367,22 +392,24 @@ func (c *Service) getPlanProposal(cl *core.Call) error {
 		version = s.Plan.Version()
 	})
 	if act == nil || act.Do != "plan" {
-		return api.NewProblem("not_found", "There is no approval request "+strconv.Quote(api.Short(id))+" for a plan. To list approval requests, run: andon approvals")
+		return api.PlanProposal{}, api.NewProblem("not_found",
+			"There is no approval request "+strconv.Quote(api.Short(id))+" for a plan. To list approval requests, run: andon approvals")
 	}
 	b, err := api.Read[PlanWhat](act.What)
 	if err != nil {
-		return err
+		return api.PlanProposal{}, err
 	}
 	v := api.PlanProposal{Approval: id, Replaces: b.Replaces, Outdated: b.Replaces != version, Digest: b.Digest, Reason: b.Reason}
 	var p plan.Plan
 	if err := json.Unmarshal(b.Plan, &p, json.RejectUnknownMembers(true)); err != nil {
-		return err
+		return api.PlanProposal{}, err
 	}
 	v.Changes, _ = c.planChanges(&p)
-	if v.Plan, _, v.Addresses, err = c.Addressed(cl.R.Context(), cl.Op, &p, b.Addresses); err != nil {
-		return err
+	v.Plan, _, v.Addresses, err = c.Addressed(cl.R.Context(), cl.Op, &p, b.Addresses)
+	if err != nil {
+		return api.PlanProposal{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // getPlanSchema returns the JSON Schema of a plan's files, for editors.

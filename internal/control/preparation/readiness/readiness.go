@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -60,7 +61,7 @@ func activeWaivers(s *state.State, now time.Time) []plan.Waiver {
 func checkNewWaiver(w *api.NewWaiver, now time.Time) error {
 	rule, ok := plan.RuleByID(w.Rule)
 	if !ok {
-		return api.BadField("rule", strconv.Quote(api.Short(w.Rule))+" is not a rule of the plan check. Copy the rule's ID from the finding, or get all IDs from GET /api/v1/readiness/rules.", "ANDON-PLAN-001 …")
+		return api.BadField("rule", strconv.Quote(api.Short(w.Rule))+" is not a rule of the plan check. Copy the rule's ID from the finding, or get all IDs from "+ops.ListReadinessRules.Spec.Pattern()+".", "ANDON-PLAN-001 …")
 	}
 	if w.Subject == "" {
 		return api.BadField("subject", "The waiver's subject is missing. Copy it from the "+rule.ID+" finding in the plan check's report.")

@@ -3,10 +3,11 @@
 package readiness
 
 import (
+	"slices"
+
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/trust"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -24,20 +25,7 @@ func New(c *core.Core, fleet *fleet.Service, trust *trust.Service) *Service {
 // Module returns the package's routes and actions.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.GetReadiness.Spec, c.getReadiness),
-			core.HandleRaw(ops.GetObserved.Spec, c.getObserved),
-			core.HandleRaw(ops.ListReadinessRules.Spec, c.getReadinessRules),
-			core.HandleRaw(ops.ListWaivers.Spec, c.getWaivers),
-			core.Unconverted(ops.WaiveFinding, c.postWaiver),
-			core.Unconverted(ops.WithdrawWaiver, c.postUnwaive),
-			core.HandleRaw(ops.ApplyPlan.Spec, c.postPlan),
-			core.HandleRaw(ops.GetPlan.Spec, c.getPlan),
-			core.HandleRaw(ops.ListPlanVersions.Spec, c.getPlanVersions),
-			core.HandleRaw(ops.GetPlanVersion.Spec, c.getPlanVersion),
-			core.HandleRaw(ops.GetPlanProposal.Spec, c.getPlanProposal),
-			core.HandleRaw(ops.GetPlanSchema.Spec, c.getPlanSchema),
-		},
+		Routes:  slices.Concat(c.readinessRoutes(), c.planRoutes()),
 		Actions: map[string]core.Action{"plan": core.TypedAction(c.doPlan), "waive": c.doWaive},
 		Current: map[string]core.Current{"plan": c.planNow},
 	}

@@ -3,7 +3,6 @@ package evidence
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,27 +16,36 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
-// postEvidence takes a snapshot of the current state.
-func (c *Service) postEvidence(cl *core.Call) error {
-	ask, err := core.Decode[api.NewEvidence](cl)
-	if err != nil {
-		return err
+func (c *Service) evidenceRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.TakeEvidence, c.takeEvidence),
+		core.Handle(ops.ListEvidence, c.listEvidence),
+		core.Handle(ops.GetEvidence, c.getEvidence),
+		core.HandleRaw(ops.GetEvidenceContent.Spec, c.getEvidenceContent),
+		core.Handle(ops.GetEvidenceProof, c.getEvidenceProof),
 	}
+}
+
+// takeEvidence takes a snapshot of the current state.
+func (c *Service) takeEvidence(cl *core.Call, ask api.NewEvidence) (api.EvidenceView, error) {
 	if c.Evidence.Store == nil {
-		return api.NewProblem("unavailable", "Andon cannot take an evidence snapshot, because the control plane has no folder for evidence. Ask an administrator to check its data folder.")
+		return api.EvidenceView{}, api.NewProblem("unavailable",
+			"Andon cannot take an evidence snapshot, because the control plane has no folder for evidence. Ask an administrator to check its data folder.")
 	}
 	if err := api.ReasonGiven(ask.Reason); err != nil {
-		return err
+		return api.EvidenceView{}, err
 	}
 	if len(ask.Models) > maxEvidenceModels {
-		return api.BadField("models", fmt.Sprintf("You named %d models, but an evidence snapshot accepts at most %d. Name none to include all models.", len(ask.Models), maxEvidenceModels))
+		return api.EvidenceView{}, api.BadField("models",
+			fmt.Sprintf("You named %d models, but an evidence snapshot accepts at most %d. Name none to include all models.", len(ask.Models), maxEvidenceModels))
 	}
 	models, err := c.modelsServed(ask.Models)
 	if err != nil {
-		return err
+		return api.EvidenceView{}, err
 	}
 	b := entry.EvidenceBody{Incident: ask.Incident, Models: models, Reason: ask.Reason}
 	seen := func(s *state.State) error {
@@ -52,12 +60,13 @@ func (c *Service) postEvidence(cl *core.Call) error {
 		return nil
 	}
 	c.View(func(s *state.State) {
-		if err = seen(s); err == nil && b.Incident != "" && len(b.Models) == 0 {
+		err = seen(s)
+		if err == nil && b.Incident != "" && len(b.Models) == 0 {
 			b.Models = modelsOf(s, s.Book().Incident(b.Incident))
 		}
 	})
 	if err != nil {
-		return err
+		return api.EvidenceView{}, err
 	}
 	b.Models = slicesx.SortUnique(b.Models)
 	// Finish the document even if the client disconnects.
@@ -65,14 +74,14 @@ func (c *Service) postEvidence(cl *core.Call) error {
 	defer cancel()
 	sealed, err := c.seal(ctx, cl.Op.ID, &b, asItStands, ask.Prompts == nil || *ask.Prompts, seen)
 	if err != nil {
-		return err
+		return api.EvidenceView{}, err
 	}
 	v, err := c.showEvidence(cl.Op, sealed.ID)
 	if err != nil {
-		return err
+		return api.EvidenceView{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/evidence/"+v.ID)
-	return cl.Reply(http.StatusCreated, v)
+	cl.SetLocation(ops.GetEvidence.Spec, v.ID)
+	return v, nil
 }
 
 // modelsServed returns the models that names refer to. Unknown names are an error.
@@ -156,12 +165,12 @@ func (c *Service) showEvidence(op *state.Operator, id string) (api.EvidenceView,
 	return c.viewEvidence(&copied), nil
 }
 
-func (c *Service) getEvidences(cl *core.Call) error {
+func (c *Service) listEvidence(cl *core.Call) (api.EvidenceList, error) {
 	q := cl.Query()
 	limit := q.Number("limit", 100)
 	from, err := q.After("e-")
 	if err != nil {
-		return err
+		return api.EvidenceList{}, err
 	}
 	var found []state.Evidence
 	list := api.EvidenceList{Evidence: []api.EvidenceView{}}
@@ -182,15 +191,11 @@ func (c *Service) getEvidences(cl *core.Call) error {
 	for i := range found {
 		list.Evidence = append(list.Evidence, c.viewEvidence(&found[i]))
 	}
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) getEvidence(cl *core.Call) error {
-	v, err := c.showEvidence(cl.Op, cl.R.PathValue("id"))
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
+func (c *Service) getEvidence(cl *core.Call) (api.EvidenceView, error) {
+	return c.showEvidence(cl.Op, cl.R.PathValue("id"))
 }
 
 // sealedEvidence returns an evidence that has a document, or an error.
@@ -248,10 +253,10 @@ func (c *Service) getEvidenceContent(cl *core.Call) error {
 
 // getEvidenceProof returns what is needed, with the document and the ledger's public key,
 // to verify the evidence independently.
-func (c *Service) getEvidenceProof(cl *core.Call) error {
+func (c *Service) getEvidenceProof(cl *core.Call) (api.EvidenceProof, error) {
 	v, err := c.sealedEvidence(cl)
 	if err != nil {
-		return err
+		return api.EvidenceProof{}, err
 	}
 	out := api.EvidenceProof{ID: v.ID, LedgerKey: c.Cfg.LedgerKey}
 	err = c.Cfg.Log.Read(cl.R.Context(), v.Entry, v.Entry+1, func(e ledger.Entry) error {
@@ -260,12 +265,12 @@ func (c *Service) getEvidenceProof(cl *core.Call) error {
 		return err
 	})
 	if err != nil {
-		return err
+		return api.EvidenceProof{}, err
 	}
 	proof, err := c.Cfg.Log.Proof(cl.R.Context(), v.Entry)
 	if err != nil {
-		return err
+		return api.EvidenceProof{}, err
 	}
 	out.Proof = string(proof)
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }

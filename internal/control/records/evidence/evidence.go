@@ -20,8 +20,6 @@ import (
 	"andon/playbook"
 )
 
-var evidenceStates = []string{state.EvidenceIsDue, state.EvidenceIsSealed, state.EvidenceIsSkipped, state.EvidenceIsMissed}
-
 const (
 	maxEvidenceModels  = 100
 	maxEvidenceMissing = 1000 // in the entry; the document has all

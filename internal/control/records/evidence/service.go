@@ -6,7 +6,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/trust"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -25,14 +24,8 @@ func New(c *core.Core, fleet *fleet.Service, trust *trust.Service) *Service {
 // Module returns the package's routes, clock and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.TakeEvidence.Spec, c.postEvidence),
-			core.HandleRaw(ops.ListEvidence.Spec, c.getEvidences),
-			core.HandleRaw(ops.GetEvidence.Spec, c.getEvidence),
-			core.HandleRaw(ops.GetEvidenceContent.Spec, c.getEvidenceContent),
-			core.HandleRaw(ops.GetEvidenceProof.Spec, c.getEvidenceProof),
-		},
-		Clock: c.evidenceClock,
-		Jobs:  []core.Job{{Name: "evidence", Run: c.keepEvidence}},
+		Routes: c.evidenceRoutes(),
+		Clock:  c.evidenceClock,
+		Jobs:   []core.Job{{Name: "evidence", Run: c.keepEvidence}},
 	}
 }

@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -16,10 +15,19 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
-func (c *Service) getRecovered(cl *core.Call) error {
+func (c *Service) recoveredRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListRecovered, c.listRecovered),
+		core.HandleBody(ops.AdoptRecovered, c.adoptRecovered),
+		core.HandleBody(ops.DropRecovered, c.dropRecovered),
+	}
+}
+
+func (c *Service) listRecovered(cl *core.Call) (api.RecoveredList, error) {
 	var v api.RecoveredList
 	c.View(func(s *state.State) {
 		v = api.RecoveredList{Recovered: []*api.Recovered{}, Kept: []api.KeptAtGateway{}}
@@ -30,7 +38,8 @@ func (c *Service) getRecovered(cl *core.Call) error {
 			item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || s.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
 			if i.Kind == state.RecoveredCorrection {                                                                                               // as it is now: its share may have changed
 				cor := &s.Correction(i.ID).Correction
-				if item.Says = s.Describe(cor); cor.StartsAt.After(c.Cfg.Now()) {
+				item.Says = s.Describe(cor)
+				if cor.StartsAt.After(c.Cfg.Now()) {
 					item.StartsAt = cor.StartsAt
 				}
 			}
@@ -40,7 +49,8 @@ func (c *Service) getRecovered(cl *core.Call) error {
 		if why := c.revocations.failure.Load(); why != nil {
 			v.RevocationsError = *why
 		}
-		v.RestoredAt, v.Restored = s.Restored.Reserved, s.Restored.Why
+		v.RestoredAt = s.Restored.Reserved
+		v.Restored = s.Restored.Why
 		for _, p := range c.fleet.Points {
 			if len(p.Forgotten) > 0 {
 				v.Kept = append(v.Kept, api.KeptAtGateway{Gateway: p.Gateway, Corrections: p.Forgotten})
@@ -54,7 +64,7 @@ func (c *Service) getRecovered(cl *core.Call) error {
 		}
 	})
 	slices.SortFunc(v.Kept, func(a, b api.KeptAtGateway) int { return strings.Compare(a.Gateway, b.Gateway) })
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // askedToDrop returns the id of the open request for approval with which a drop would conflict.
@@ -81,9 +91,9 @@ func beside(s *state.State, i *api.Recovered) string {
 	return id
 }
 
-func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
+func (c *Service) adoptRecovered(cl *core.Call, b api.Lift) (api.Recovered, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.Recovered{}, err
 	}
 	var item api.Recovered
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -96,41 +106,45 @@ func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
 		body := entry.KeptOnBody{ID: i.ID, Reason: b.Reason}
 		switch i.Kind {
 		case state.RecoveredCorrection:
-			if err := cl.Op.May("correction.create"); err != nil {
+			if err := cl.Op.MayCall(ops.CreateCorrection.Spec); err != nil {
 				return nil, err
 			}
-			if body.Ratification, err = c.Rule(s, cl.Op, &s.Correction(i.ID).Correction, nil, now); err != nil {
+			body.Ratification, err = c.Rule(s, cl.Op, &s.Correction(i.ID).Correction, nil, now)
+			if err != nil {
 				return nil, err
 			}
 		case state.RecoveredRevocation:
-			err = cl.Op.May("key.revoke")
+			err = cl.Op.MayCall(ops.RevokeKey.Spec)
 		case state.RecoveredList:
-			err = cl.Op.May("list.put")
+			err = cl.Op.MayCall(ops.PutList.Spec)
 		case state.RecoveredApp:
-			err = cl.Op.May("app.register")
+			err = cl.Op.MayCall(ops.RegisterApp.Spec)
 		}
 		return []core.Draft{{Kind: entry.TypeKeptOn, Body: body}}, err
 	})
 	if err != nil {
-		return err
+		return api.Recovered{}, err
 	}
-	return cl.Reply(http.StatusOK, item)
+	return item, nil
 }
 
-func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
+func (c *Service) dropRecovered(cl *core.Call, b api.Lift) (api.Recovered, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.Recovered{}, err
 	}
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.Recovered{}, err
 	}
-	var i *api.Recovered
-	c.View(func(s *state.State) {
-		i, err = s.Recovered(cl.R.PathValue("id"))
+	i, err := core.ReadPair(c.Core, func(s *state.State) (*api.Recovered, error) {
+		item, err := s.Recovered(cl.R.PathValue("id"))
+		if err != nil {
+			return nil, err
+		}
+		return new(*item), nil
 	})
 	if err != nil {
-		return err
+		return api.Recovered{}, err
 	}
 	switch i.Kind {
 	case state.RecoveredCorrection:
@@ -145,14 +159,14 @@ func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
 		err = p
 	}
 	if err != nil {
-		return err
+		return api.Recovered{}, err
 	}
-	return cl.Reply(http.StatusOK, i)
+	return *i, nil
 }
 
 // reinstate makes a key valid again that was revoked after the backup was taken.
 func (c *Service) reinstate(ctx context.Context, op *state.Operator, i *api.Recovered, reason string, glass bool) error {
-	if err := op.May("key.create"); err != nil {
+	if err := op.MayCall(ops.CreateKey.Spec); err != nil {
 		return err
 	}
 	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
@@ -171,7 +185,7 @@ func (c *Service) doReinstate(s *state.State, _ *state.Operator, b entry.Reinsta
 
 // putBack restores a list's content from the backup.
 func (c *Service) putBack(ctx context.Context, op *state.Operator, i *api.Recovered, reason string, glass bool) error {
-	if err := op.May("list.put"); err != nil {
+	if err := op.MayCall(ops.PutList.Spec); err != nil {
 		return err
 	}
 	if i.Was.Digest.IsZero() {

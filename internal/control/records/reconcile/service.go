@@ -17,7 +17,6 @@ import (
 	"andon/internal/control/records/retention"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -50,11 +49,7 @@ func New(c *core.Core, audit *audit.Service, casework *casework.Service, correct
 // Module returns the package's routes, actions and message handlers.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListRecovered.Spec, c.getRecovered),
-			core.Unconverted(ops.AdoptRecovered, c.postAdopt),
-			core.Unconverted(ops.DropRecovered, c.postDrop),
-		},
+		Routes:  c.recoveredRoutes(),
 		Actions: map[string]core.Action{"reinstate": core.TypedAction(c.doReinstate)},
 		Clock:   c.draftLosses,
 		Bus: map[string]func(bus.Msg){

@@ -2,7 +2,6 @@ package retention
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"time"
 
@@ -12,8 +11,15 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func (c *Service) scheduleRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetRetention, c.getRetention),
+	}
+}
 
 // States of stored data, in the order of urgency.
 const (
@@ -90,9 +96,9 @@ func (x *Retained) state(k *plan.Keeping, at time.Time) string {
 
 // getRetention lists what will be erased when, what is kept longer and why, and what was
 // erased recently. It is also the dry run.
-func (c *Service) getRetention(cl *core.Call) error {
+func (c *Service) getRetention(cl *core.Call) (api.Retention, error) {
 	q := cl.Query()
-	return cl.Reply(http.StatusOK, c.retentionView(cl.Op, q.Get("class"), q.Get("state"), q.Number("limit", 100)))
+	return *c.retentionView(cl.Op, q.Get("class"), q.Get("state"), q.Number("limit", 100)), nil
 }
 
 func (c *Service) retentionView(op *state.Operator, class, st string, limit int) *api.Retention {

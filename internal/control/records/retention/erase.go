@@ -3,7 +3,6 @@ package retention
 import (
 	"context"
 	"errors"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -13,8 +12,15 @@ import (
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 	"andon/ledger"
 )
+
+func (c *Service) erasureRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ErasePersonal, c.erasePersonal),
+	}
+}
 
 // Erasing drafts entries that erase values. Call EraseNow once they are durable; after a
 // crash in between, the next start does it. Values that are already erased are skipped.
@@ -88,39 +94,46 @@ func allErased(s *state.State) []string {
 	return out
 }
 
-// postErase erases a personal value permanently. The entries that refer to it do not
+// erasePersonal erases a personal value permanently. The entries that refer to it do not
 // change.
-func (c *Service) postErase(cl *core.Call) error {
+func (c *Service) erasePersonal(cl *core.Call) (api.Erasure, error) {
 	if err := cl.StepUp("erase personal data"); err != nil {
-		return err
+		return api.Erasure{}, err
 	}
 	b, err := core.Decode[api.Lift](cl)
 	if err != nil {
-		return err
+		return api.Erasure{}, err
 	}
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.Erasure{}, err
 	}
 	name := cl.R.PathValue("commitment")
 	_, err = c.Cfg.Log.Personal(cl.R.Context(), name)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return api.NewProblem("not_found", "The audit log has no personal data with the hash "+strconv.Quote(api.Short(name))+". Copy the hash (64 lowercase hexadecimal digits) from the entry that refers to the data.")
+		return api.Erasure{}, api.NewProblem("not_found",
+			"The audit log has no personal data with the hash "+strconv.Quote(api.Short(name))+". Copy the hash (64 lowercase hexadecimal digits) from the entry that refers to the data.")
 	}
 	if err != nil && !errors.Is(err, ledger.ErrErased) {
-		return err
+		return api.Erasure{}, err
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(*state.State) (core.Wanted, error) {
-		return core.Wanted{Question: authority.Question{Act: authority.Unmask}, Do: "erase", Subject: name, Says: "erase the personal data with the hash " + name[:16] + "…",
-			What: eraseWhat{name, b.Reason}, Reason: b.Reason}, nil
+		return core.Wanted{
+			Question: authority.Question{Act: authority.Unmask},
+			Do:       "erase",
+			Subject:  name,
+			Says:     "erase the personal data with the hash " + name[:16] + "…",
+			What:     eraseWhat{name, b.Reason},
+			Reason:   b.Reason,
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.Erasure{}, err
 	}
 	v := api.Erasure{Commitment: name, Gone: c.EraseNow(cl.R.Context(), name)}
 	c.View(func(s *state.State) {
 		v.Entry = s.Witness.Erased[name]
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // eraseWhat is the payload of an erasure that needs approval.

@@ -2,7 +2,6 @@ package retention
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,8 +15,17 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func (c *Service) holdRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.PlaceLegalHold, c.placeLegalHold),
+		core.Handle(ops.ReleaseLegalHold, c.releaseLegalHold),
+		core.Handle(ops.ConfirmClock, c.confirmClock),
+	}
+}
 
 const (
 	MaxRetentionHolds = 1000 // in force at the same time
@@ -56,25 +64,22 @@ func (c *Service) holdable(s *state.State, op *state.Operator, of string) (in st
 	return "", none()
 }
 
-// postRetentionHold places a legal hold. It applies from its ledger entry on.
-func (c *Service) postRetentionHold(cl *core.Call) error {
-	b, err := core.Decode[api.NewRecordHold](cl)
-	if err != nil {
-		return err
-	}
+// placeLegalHold places a legal hold. It applies from its ledger entry on.
+func (c *Service) placeLegalHold(cl *core.Call, b api.NewRecordHold) (api.RecordHold, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.RecordHold{}, err
 	}
 	if err := api.CheckLine("reference", b.Reference, 300); err != nil {
-		return err
+		return api.RecordHold{}, err
 	}
 	id := ""
-	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		in, err := c.holdable(s, cl.Op, b.Of)
 		if err != nil {
 			return nil, err
 		}
-		n, own := 0, 0
+		n := 0
+		own := 0
 		for _, h := range s.Retention.Holds {
 			if h.Applies(now) {
 				n++
@@ -90,19 +95,19 @@ func (c *Service) postRetentionHold(cl *core.Call) error {
 			return nil, api.NewProblem("too_many_holds", fmt.Sprintf("There are already %d active legal holds, which is the limit. Place a hold on a whole class of records, or on %s, instead.", n, everything))
 		}
 		id = "lh-" + strconv.Itoa(s.Retention.Numbers.Number(len(s.Retention.Holds)+1))
-		return []core.Draft{{Kind: entry.TypeRetentionHeld, Body: entry.HeldBody{ID: id, Of: b.Of, Incident: in, Reason: b.Reason, Reference: b.Reference}}}, nil
+		held := entry.HeldBody{ID: id, Of: b.Of, Incident: in, Reason: b.Reason, Reference: b.Reference}
+		return []core.Draft{{Kind: entry.TypeRetentionHeld, Body: held}}, nil
 	})
 	if err != nil {
-		return err
+		return api.RecordHold{}, err
 	}
-	return c.replyHold(cl, http.StatusCreated, id)
+	return c.showHold(id), nil
 }
 
-func (c *Service) replyHold(cl *core.Call, status int, id string) error {
-	v := core.Read(c.Core, func(s *state.State) api.RecordHold {
+func (c *Service) showHold(id string) api.RecordHold {
+	return core.Read(c.Core, func(s *state.State) api.RecordHold {
 		return *s.Retention.Hold(id)
 	})
-	return cl.Reply(status, v)
 }
 
 // releaseWhat is the payload of a release that needs approval.
@@ -126,18 +131,18 @@ func (c *Service) doRelease(s *state.State, op *state.Operator, b releaseWhat, _
 	return []core.Draft{{Kind: entry.TypeRetentionReleased, Body: entry.ReleasedBody{ID: h.ID, Incident: h.Incident, By: op.ID, Reason: b.Reason}}}, nil
 }
 
-// postRetentionRelease releases a legal hold, with approvals if the rules for loosening
+// releaseLegalHold releases a legal hold, with approvals if the rules for loosening
 // demand them. Data that is past its time is erased HoldGrace later at the earliest.
-func (c *Service) postRetentionRelease(cl *core.Call) error {
+func (c *Service) releaseLegalHold(cl *core.Call) (api.RecordHold, error) {
 	if err := cl.StepUp("release a legal hold"); err != nil {
-		return err
+		return api.RecordHold{}, err
 	}
 	b, err := core.Decode[api.Lift](cl)
 	if err != nil {
-		return err
+		return api.RecordHold{}, err
 	}
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.RecordHold{}, err
 	}
 	id := cl.R.PathValue("id")
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
@@ -145,13 +150,19 @@ func (c *Service) postRetentionRelease(cl *core.Call) error {
 		if h == nil || !casework.SeesHold(s, cl.Op, h) {
 			return core.Wanted{}, noHold(id)
 		}
-		return core.Wanted{Question: authority.Question{Act: authority.Loosen}, Do: "release", Subject: id, Says: "release legal hold " + id + " on " + h.Of,
-			What: releaseWhat{id, b.Reason}, Reason: b.Reason}, nil
+		return core.Wanted{
+			Question: authority.Question{Act: authority.Loosen},
+			Do:       "release",
+			Subject:  id,
+			Says:     "release legal hold " + id + " on " + h.Of,
+			What:     releaseWhat{id, b.Reason},
+			Reason:   b.Reason,
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.RecordHold{}, err
 	}
-	return c.replyHold(cl, http.StatusOK, id)
+	return c.showHold(id), nil
 }
 
 // clockTrouble returns why erasures wait until an operator has checked the clock; "" if
@@ -167,21 +178,22 @@ func clockTrouble(s *state.State, early time.Time) string {
 	return ""
 }
 
-// postRetentionClock confirms the time after a jump. The operator has to give the time, so
+// confirmClock confirms the time after a jump. The operator has to give the time, so
 // that a wrong clock does not confirm itself.
-func (c *Service) postRetentionClock(cl *core.Call) error {
+func (c *Service) confirmClock(cl *core.Call) (api.RetentionClock, error) {
 	if err := cl.StepUp("confirm the clock by which records are erased"); err != nil {
-		return err
+		return api.RetentionClock{}, err
 	}
 	b, err := core.Decode[api.NewClockConfirmation](cl)
 	if err != nil {
-		return err
+		return api.RetentionClock{}, err
 	}
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.RetentionClock{}, err
 	}
 	if b.Now.IsZero() {
-		return api.BadField("now", "The current time is required. Read it from a clock on another machine, and send it in RFC 3339 format.")
+		return api.RetentionClock{}, api.BadField("now",
+			"The current time is required. Read it from a clock on another machine, and send it in RFC 3339 format.")
 	}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		clock := c.Cfg.Now().UTC().Round(0)
@@ -196,10 +208,10 @@ func (c *Service) postRetentionClock(cl *core.Call) error {
 		return []core.Draft{{Kind: entry.TypeRetentionConfirmed, Body: entry.ConfirmedBody{Now: b.Now.UTC(), From: s.Retention.Doubt.From, Reason: b.Reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.RetentionClock{}, err
 	}
 	v := core.Read(c.Core, func(s *state.State) api.RetentionClock {
 		return retentionClock(s, c.EarliestNow())
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

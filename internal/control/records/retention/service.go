@@ -3,10 +3,11 @@
 package retention
 
 import (
+	"slices"
+
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/records/evidence"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -26,13 +27,7 @@ func New(c *core.Core, casework *casework.Service, evidence *evidence.Service) *
 // Module returns the package's routes, actions and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.GetRetention.Spec, c.getRetention),
-			core.HandleRaw(ops.PlaceLegalHold.Spec, c.postRetentionHold),
-			core.HandleRaw(ops.ReleaseLegalHold.Spec, c.postRetentionRelease),
-			core.HandleRaw(ops.ConfirmClock.Spec, c.postRetentionClock),
-			core.HandleRaw(ops.ErasePersonal.Spec, c.postErase),
-		},
+		Routes:  slices.Concat(c.scheduleRoutes(), c.holdRoutes(), c.erasureRoutes()),
 		Actions: map[string]core.Action{"erase": core.TypedAction(c.doErase), "release": core.TypedAction(c.doRelease)},
 		Jobs:    []core.Job{{Name: "retention", Run: c.keepRetention}, {Name: "erasures", Run: c.finishInterrupted}},
 	}

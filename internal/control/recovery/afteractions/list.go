@@ -2,7 +2,6 @@ package afteractions
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -11,7 +10,14 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/ops"
 )
+
+func (c *Service) listRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListAfterActions, c.listAfterActions),
+	}
+}
 
 const (
 	// aloneAfter is when the review of a stop without an incident begins to wait. Until then the stop has
@@ -74,8 +80,9 @@ func listReviews(s *state.State, waiting bool, now time.Time) (all []listed) {
 	return all
 }
 
-func (c *Service) getReviews(cl *core.Call) error {
-	limit, list := cl.Query().Number("limit", 100), api.AfterActionList{}
+func (c *Service) listAfterActions(cl *core.Call) (api.AfterActionList, error) {
+	limit := cl.Query().Number("limit", 100)
+	list := api.AfterActionList{}
 	c.View(func(s *state.State) {
 		now := c.EarliestNow()
 		reader := s.ReaderOf(cl.Op)
@@ -83,7 +90,8 @@ func (c *Service) getReviews(cl *core.Call) error {
 			if !x.seenBy(s, reader) {
 				continue
 			}
-			if list.Total++; list.Total <= limit {
+			list.Total++
+			if list.Total <= limit {
 				v := *x.row
 				v.Late = late(v.Due, now)
 				list.Reviews = append(list.Reviews, v)
@@ -94,10 +102,10 @@ func (c *Service) getReviews(cl *core.Call) error {
 		if v := &list.Reviews[i]; v.State == afteraction.Complete { // what has changed depends on what the reader may see
 			f, err := c.facts(cl.R.Context(), cl.Op, v.ID, false)
 			if err != nil {
-				return err
+				return api.AfterActionList{}, err
 			}
 			v.HasChanged = f.HasChanged()
 		}
 	}
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }

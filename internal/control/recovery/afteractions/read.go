@@ -3,7 +3,6 @@ package afteractions
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -16,9 +15,17 @@ import (
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
+	"andon/internal/ops"
 )
 
-const maxListed = 500
+func (c *Service) readRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListCorrectiveActions, c.listCorrectiveActions),
+		core.Handle(ops.CountCauses, c.countCauses),
+		core.Handle(ops.GetAfterAction, c.getAfterAction),
+		core.HandleRaw(ops.ExportAfterAction.Spec, c.exportAfterAction),
+	}
+}
 
 // begun calls use for each review that was begun and that the caller may see, while it holds mu. With
 // withActions it leaves out those that have none.
@@ -36,8 +43,8 @@ func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now
 	})
 }
 
-func (c *Service) getActions(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, c.ListOpenActions(cl, cl.Query().Get("late") == "true"))
+func (c *Service) listCorrectiveActions(cl *core.Call) (api.CorrectiveActionList, error) {
+	return c.ListOpenActions(cl, cl.Query().Get("late") == "true"), nil
 }
 
 // ListOpenActions returns the open action items that the caller may see, earliest due date first.
@@ -51,22 +58,24 @@ func (c *Service) ListOpenActions(cl *core.Call, onlyLate bool) (list api.Correc
 	})
 	slices.SortStableFunc(list.Actions, func(a, b api.CorrectiveAction) int { return a.Due.Compare(b.Due) })
 	list.Total = len(list.Actions)
-	list.Actions = list.Actions[:min(list.Total, maxListed)]
+	list.Actions = list.Actions[:min(list.Total, ops.MaxListedPostmortems)]
 	return list
 }
 
-func (c *Service) getCauses(cl *core.Call) error {
+func (c *Service) countCauses(cl *core.Call) (api.CauseList, error) {
 	var list api.CauseList
 	c.begun(cl, false, func(x subject, now time.Time) {
 		if now.Sub(x.began()) > year || x.incident != nil && !happened(x.incident) {
 			return
 		}
-		e, open := causesOf(c.State, x), openActions(c.State.AfterActions.Get(x.id))
+		e := causesOf(c.State, x)
+		open := openActions(c.State.AfterActions.Get(x.id))
 		for question, causes := range map[string][]string{"origin": e.Origins, "let_through": e.LetThrough, "threat": e.Threats} {
 			for _, cause := range causes {
 				i := slices.IndexFunc(list.Causes, func(n api.CauseCount) bool { return n.Question == question && n.Cause == cause })
 				if i < 0 {
-					i, list.Causes = len(list.Causes), append(list.Causes, api.CauseCount{Question: question, Cause: cause})
+					i = len(list.Causes)
+					list.Causes = append(list.Causes, api.CauseCount{Question: question, Cause: cause})
 				}
 				list.Causes[i].Reviews = append(list.Causes[i].Reviews, x.id)
 				list.Causes[i].OpenActions += open
@@ -76,15 +85,15 @@ func (c *Service) getCauses(cl *core.Call) error {
 	slices.SortFunc(list.Causes, func(a, b api.CauseCount) int {
 		return cmp.Or(len(b.Reviews)-len(a.Reviews), cmp.Compare(a.Question, b.Question), cmp.Compare(a.Cause, b.Cause))
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) getReview(cl *core.Call) error {
+func (c *Service) getAfterAction(cl *core.Call) (api.AfterAction, error) {
 	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
 	if err != nil {
-		return err
+		return api.AfterAction{}, err
 	}
-	return cl.Reply(http.StatusOK, draft.Make(f))
+	return *draft.Make(f), nil
 }
 
 // ExportFacts returns what an operator may pass on about an incident. The caller must not hold a lock.
@@ -92,7 +101,7 @@ func (c *Service) ExportFacts(ctx context.Context, op *state.Operator, id string
 	return c.facts(ctx, op, id, true)
 }
 
-func (c *Service) getExport(cl *core.Call) error {
+func (c *Service) exportAfterAction(cl *core.Call) error {
 	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), true)
 	if err != nil {
 		return err

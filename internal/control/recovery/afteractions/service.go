@@ -7,12 +7,13 @@
 package afteractions
 
 import (
+	"slices"
+
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/notice"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -36,19 +37,8 @@ func New(c *core.Core, casework *casework.Service, fleet *fleet.Service) *Servic
 
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
-	const at, read, id = "/api/v1/after-actions", "after_action.read", "ID of the incident or, if there is none, of the correction or the use of break-glass"
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListAfterActions.Spec, c.getReviews),
-			core.HandleRaw(ops.ListCorrectiveActions.Spec, c.getActions),
-			core.HandleRaw(ops.CountCauses.Spec, c.getCauses),
-			core.HandleRaw(ops.GetAfterAction.Spec, c.getReview),
-			core.HandleRaw(ops.ExportAfterAction.Spec, c.getExport),
-			core.Unconverted(ops.AnswerAfterAction, c.postFindings),
-			core.Unconverted(ops.SetCorrectiveAction, c.postAction),
-			core.Unconverted(ops.DecideDisclosure, c.postDisclosure),
-			core.Unconverted(ops.CompleteAfterAction, c.postComplete),
-		},
-		Jobs: []core.Job{{Name: "refused commands", Run: c.recordRefusals}},
+		Routes: slices.Concat(c.listRoutes(), c.readRoutes(), c.writeRoutes()),
+		Jobs:   []core.Job{{Name: "refused commands", Run: c.recordRefusals}},
 	}
 }

@@ -1,7 +1,6 @@
 package afteractions
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -22,6 +21,15 @@ import (
 	"andon/ledger"
 )
 
+func (c *Service) writeRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.AnswerAfterAction, c.answerAfterAction),
+		core.HandleBody(ops.SetCorrectiveAction, c.setCorrectiveAction),
+		core.HandleBody(ops.DecideDisclosure, c.decideDisclosure),
+		core.HandleBody(ops.CompleteAfterAction, c.completeAfterAction),
+	}
+}
+
 // write checks and writes the event that decide returns for the review in the request's path; nil: none.
 func (c *Service) write(cl *core.Call, decide func(s *state.State, x subject, now time.Time) (afteraction.Event, error)) error {
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -39,15 +47,15 @@ func (c *Service) write(cl *core.Call, decide func(s *state.State, x subject, no
 	return err
 }
 
-// writeAndShow is write, and answers with the review.
-func (c *Service) writeAndShow(cl *core.Call, decide func(s *state.State, x subject, now time.Time) (afteraction.Event, error)) error {
+// writeAndShow is write, and returns the postmortem.
+func (c *Service) writeAndShow(cl *core.Call, decide func(s *state.State, x subject, now time.Time) (afteraction.Event, error)) (api.AfterAction, error) {
 	if err := c.write(cl, decide); err != nil {
-		return err
+		return api.AfterAction{}, err
 	}
-	return c.getReview(cl)
+	return c.getAfterAction(cl)
 }
 
-func (c *Service) postFindings(cl *core.Call, b api.AfterActionFindings) error {
+func (c *Service) answerAfterAction(cl *core.Call, b api.AfterActionFindings) (api.AfterAction, error) {
 	for _, text := range []*string{&b.Surprised, &b.WentWell, &b.Plan, &b.NoActions} {
 		*text = strings.TrimSpace(*text)
 	}
@@ -59,11 +67,12 @@ func (c *Service) postFindings(cl *core.Call, b api.AfterActionFindings) error {
 	})
 }
 
-func (c *Service) postAction(cl *core.Call, b api.ActionChange) error {
+func (c *Service) setCorrectiveAction(cl *core.Call, b api.ActionChange) (api.CorrectiveAction, error) {
 	var e *afteraction.ActionSet
 	err := c.write(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
 		e = &afteraction.ActionSet{Ref: afteraction.Ref{Review: x.id}, ActionChange: b}
-		e.Text, e.Due = strings.TrimSpace(b.Text), core.UTC(b.Due)
+		e.Text = strings.TrimSpace(b.Text)
+		e.Due = core.UTC(b.Due)
 		if r := s.AfterActions.Get(x.id); b.ID == "" {
 			e.ID = r.NextAction()
 		} else if r.Action(b.ID) == nil {
@@ -78,12 +87,13 @@ func (c *Service) postAction(cl *core.Call, b api.ActionChange) error {
 		return e, checkEvidence(s, cl.Op, b.Evidence)
 	})
 	if err != nil {
-		return err
+		return api.CorrectiveAction{}, err
 	}
 	all := core.Read(c.Core, func(s *state.State) []api.CorrectiveAction {
 		return actions(s, e.Review, c.EarliestNow())
 	})
-	return cl.Reply(http.StatusOK, all[slices.IndexFunc(all, func(a api.CorrectiveAction) bool { return a.ID == e.ID })])
+	i := slices.IndexFunc(all, func(a api.CorrectiveAction) bool { return a.ID == e.ID })
+	return all[i], nil
 }
 
 // checkOwner replaces a name by the id of an operator who can read the review. "me" is the caller, unless
@@ -96,7 +106,7 @@ func checkOwner(s *state.State, x subject, caller *state.Operator, who *string) 
 		*who = caller.ID
 	}
 	op, err := operators.Person(s, "owner", who)
-	if err == nil && (op.May("after_action.action") != nil || !x.seenBy(s, s.ReaderOf(op))) {
+	if err == nil && (op.MayCall(ops.SetCorrectiveAction.Spec) != nil || !x.seenBy(s, s.ReaderOf(op))) {
 		return api.BadField("owner", op.Name+" cannot own this action item. Choose an operator who can see the incident and has one of the allowed roles.", ops.FindPermission("after_action.action").Roles.Names()...)
 	}
 	return err
@@ -120,14 +130,16 @@ func checkEvidence(s *state.State, op *state.Operator, evidence string) error {
 	return nil
 }
 
-func (c *Service) postDisclosure(cl *core.Call, b api.DisclosureDecision) error {
-	b.Reason, b.Text, b.Until = strings.TrimSpace(b.Reason), strings.TrimSpace(b.Text), core.UTC(b.Until)
+func (c *Service) decideDisclosure(cl *core.Call, b api.DisclosureDecision) (api.AfterAction, error) {
+	b.Reason = strings.TrimSpace(b.Reason)
+	b.Text = strings.TrimSpace(b.Text)
+	b.Until = core.UTC(b.Until)
 	if err := cl.Op.OwnHand(); err != nil {
-		return err
+		return api.AfterAction{}, err
 	}
 	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
 	if err != nil {
-		return err
+		return api.AfterAction{}, err
 	}
 	return c.writeAndShow(cl, func(s *state.State, x subject, _ time.Time) (afteraction.Event, error) {
 		if b.Decision == afteraction.Public && len(b.Text) <= afteraction.MaxText {
@@ -167,17 +179,25 @@ func (x subject) hazards(s *state.State, text string, affected []string) []strin
 	return draft.Hazards(text, about, corrections)
 }
 
-func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error {
+func (c *Service) completeAfterAction(cl *core.Call, b api.AfterActionCompletion) (api.AfterAction, error) {
 	if err := cl.Op.OwnHand(); err != nil {
-		return err
+		return api.AfterAction{}, err
 	}
 	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
 	if err != nil {
-		return err
+		return api.AfterAction{}, err
 	}
 	v := draft.Make(f)
 	return c.writeAndShow(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
-		e, state := &afteraction.Completed{Ref: afteraction.Ref{Review: x.id}, Waive: strings.TrimSpace(b.Waive), Models: v.Models, Threats: v.Threats, Drafted: v.Drafted, Plan: v.Plan}, x.row(s, now).State
+		e := &afteraction.Completed{
+			Ref:     afteraction.Ref{Review: x.id},
+			Waive:   strings.TrimSpace(b.Waive),
+			Models:  v.Models,
+			Threats: v.Threats,
+			Drafted: v.Drafted,
+			Plan:    v.Plan,
+		}
+		state := x.row(s, now).State
 		switch {
 		case state == afteraction.Complete && (len(v.Changed) == 0 || e.Waive != ""), state == afteraction.Waived:
 			return nil, nil

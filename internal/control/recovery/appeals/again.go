@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
+	"andon/internal/ops"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 // a list. id is "" for a preview. The caller must not hold mu.
 func (c *Service) RestrictedAgain(ctx context.Context, op *state.Operator, cor *correction.Correction, id string) (out []api.Warning) {
 	sc := &cor.Scope
-	if len(sc.Users)+len(sc.Lists)+len(sc.Keys)+len(sc.Orgs) == 0 || cor.Action() == correction.ActionAllowOnly || cor.Mode == correction.Shadow || op.May("appeal.read") != nil {
+	if len(sc.Users)+len(sc.Lists)+len(sc.Keys)+len(sc.Orgs) == 0 || cor.Action() == correction.ActionAllowOnly || cor.Mode == correction.Shadow || op.MayCall(ops.GetAppeal.Spec) != nil {
 		return nil
 	}
 	appeals, asked := c.overturnedIn(sc)

@@ -1,7 +1,6 @@
 package appeals
 
 import (
-	"net/http"
 	"slices"
 	"time"
 
@@ -11,7 +10,16 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) readRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListAppeals, c.listAppeals),
+		core.Handle(ops.GetAppealOutcomes, c.getAppealOutcomes),
+		core.Handle(ops.GetAppeal, c.getAppeal),
+	}
+}
 
 func notFound(id string) error {
 	return api.NewProblem("not_found", "There is no appeal with the ID "+words.QuoteInput(id)+".")
@@ -26,13 +34,9 @@ func view(s *state.State, a *appeal.Appeal, now time.Time, k known) api.Appeal {
 	return v
 }
 
-func (c *Service) getAppeals(cl *core.Call) error {
+func (c *Service) listAppeals(cl *core.Call) (api.AppealList, error) {
 	c.checkLists(cl.R.Context())
-	list, err := c.list(cl.Op, cl.Query())
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, list)
+	return c.list(cl.Op, cl.Query())
 }
 
 func (c *Service) list(op *state.Operator, q core.Query) (api.AppealList, error) {
@@ -68,8 +72,8 @@ func (c *Service) list(op *state.Operator, q core.Query) (api.AppealList, error)
 	})
 }
 
-// getAppeal answers with an appeal and those of its personal values that were not erased.
-func (c *Service) getAppeal(cl *core.Call) error {
+// getAppeal returns an appeal and those of its personal values that were not erased.
+func (c *Service) getAppeal(cl *core.Call) (api.Appeal, error) {
 	id := cl.R.PathValue("id")
 	c.checkLists(cl.R.Context())
 	var a *appeal.Appeal
@@ -86,27 +90,33 @@ func (c *Service) getAppeal(cl *core.Call) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return api.Appeal{}, err
 	}
 
 	p, err := reports.ReadPersonal[appeal.Words](cl.R.Context(), c.Core, a.Words, a.Contact)
 	if err != nil {
-		return err
+		return api.Appeal{}, err
 	}
-	v.Text, v.Request, v.Contact, v.Erased, v.Personal = p.Words.Text, p.Words.Request, p.Contact, p.Erased, p.Left
+	v.Text = p.Words.Text
+	v.Request = p.Words.Request
+	v.Contact = p.Contact
+	v.Erased = p.Erased
+	v.Personal = p.Left
 	if hidden {
-		v.Text, v.Contact, v.Personal = state.ConcealText(v.Text), state.ConcealText(v.Contact), nil
+		v.Text = state.ConcealText(v.Text)
+		v.Contact = state.ConcealText(v.Contact)
+		v.Personal = nil
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-func (c *Service) getOutcomes(cl *core.Call) error {
+func (c *Service) getAppealOutcomes(cl *core.Call) (api.AppealOutcomes, error) {
 	since, err := cl.Query().Time("since")
 	if err != nil {
-		return err
+		return api.AppealOutcomes{}, err
 	}
 	v := core.Read(c.Core, func(s *state.State) api.AppealOutcomes {
 		return s.Appeals.Outcomes(since)
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

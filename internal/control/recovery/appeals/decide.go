@@ -12,7 +12,14 @@ import (
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/lib/field"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func (c *Service) decisionRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.DecideAppeal, c.decideAppeal),
+	}
+}
 
 // maxOrigins bounds the detectors and triggers for which one appeal counts.
 const maxOrigins = 16
@@ -20,20 +27,19 @@ const maxOrigins = 16
 // byTrigger precedes the name of a trigger that is the actor of an entry or the source of a signal.
 const byTrigger = "trigger:"
 
-func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
-	if err := cl.Op.May("appeal.decide"); err != nil {
-		return err
-	}
+func (c *Service) decideAppeal(cl *core.Call, x api.AppealDecision) (api.Appeal, error) {
 	if x.Outcome != appeal.Upheld && x.Outcome != appeal.Overturned {
-		return api.BadField("outcome", "The outcome of an appeal must be \"upheld\" (the restriction was right) or \"overturned\" (it was wrong).", appeal.Upheld, appeal.Overturned)
+		return api.Appeal{}, api.BadField("outcome",
+			"The outcome of an appeal must be \"upheld\" (the restriction was right) or \"overturned\" (it was wrong).", appeal.Upheld, appeal.Overturned)
 	}
 	if err := api.ReasonGiven(x.Reason); err != nil {
-		return err
+		return api.Appeal{}, err
 	}
 	if wrong := field.Text(x.Answer, appeal.MaxAnswer); wrong != "" {
-		return api.BadField("answer", wrong)
+		return api.Appeal{}, api.BadField("answer", wrong)
 	}
-	ctx, id := cl.R.Context(), cl.R.PathValue("id")
+	ctx := cl.R.Context()
+	id := cl.R.PathValue("id")
 	for _, a := range c.pending() {
 		if a.ID == id {
 			c.lookUp(ctx, &a)
@@ -44,7 +50,13 @@ func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
 		if a == nil {
 			return nil, notFound(id)
 		}
-		b := appeal.Decided{ID: id, Outcome: x.Outcome, Reason: x.Reason, Answer: strings.TrimSpace(x.Answer), Corrections: a.Corrections()}
+		b := appeal.Decided{
+			ID:          id,
+			Outcome:     x.Outcome,
+			Reason:      x.Reason,
+			Answer:      strings.TrimSpace(x.Answer),
+			Corrections: a.Corrections(),
+		}
 		switch {
 		case x.Correction != "" && s.Correction(x.Correction) == nil:
 			return nil, api.BadField("correction", "There is no correction with the ID "+words.QuoteInput(x.Correction)+".")
@@ -59,7 +71,7 @@ func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
 		return []core.Draft{{Kind: appeal.TypeDecided, Body: b}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Appeal{}, err
 	}
 	return c.getAppeal(cl)
 }

@@ -8,10 +8,11 @@
 package appeals
 
 import (
+	"slices"
+
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -31,14 +32,8 @@ func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service) *Service 
 // Module returns the package's routes and its job. Appeals arrive at the address of the public
 // forms, which is not among the routes.
 func (c *Service) Module() core.Module {
-	const id = "ID of the appeal, such as ap-482019375561"
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListAppeals.Spec, c.getAppeals),
-			core.HandleRaw(ops.GetAppealOutcomes.Spec, c.getOutcomes),
-			core.HandleRaw(ops.GetAppeal.Spec, c.getAppeal),
-			core.Unconverted(ops.DecideAppeal, c.postDecision),
-		},
-		Jobs: []core.Job{{Name: "looking up appealed requests", Run: c.lookUpAll}},
+		Routes: slices.Concat(c.readRoutes(), c.decisionRoutes()),
+		Jobs:   []core.Job{{Name: "looking up appealed requests", Run: c.lookUpAll}},
 	}
 }

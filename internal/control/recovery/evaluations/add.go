@@ -21,7 +21,14 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/blob"
+	"andon/internal/ops"
 )
+
+func (c *Service) addRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.AddEvaluation, c.addEvaluation),
+	}
+}
 
 // maxCases bounds the cases of one incident.
 const maxCases = 100
@@ -70,19 +77,26 @@ func (c *Service) onlyModelOf(op *state.Operator, incidentID string) (string, er
 	})
 }
 
-// postCase stores a case file. As for any attachment, the file is durable before its entry is written.
-func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
+// addEvaluation stores a case file. As for any attachment, the file is durable before its entry is written.
+func (c *Service) addEvaluation(cl *core.Call, x api.NewEvaluation) (api.EvaluationView, error) {
 	if c.casework.Files == nil {
-		return api.NewProblem("unavailable", "The eval cannot be stored, because the control plane has no folder configured for attachments.")
+		return api.EvaluationView{}, api.NewProblem("unavailable",
+			"The eval cannot be stored, because the control plane has no folder configured for attachments.")
 	}
 	if x.Incident == "" {
-		return api.BadField("incident", "An eval must belong to an incident. Provide the incident's ID.")
+		return api.EvaluationView{}, api.BadField("incident", "An eval must belong to an incident. Provide the incident's ID.")
 	}
 	f, err := c.readCase(cl.Op, &x)
 	if err != nil {
-		return err
+		return api.EvaluationView{}, err
 	}
-	file := incident.Attached{Name: f.Name + ".yaml", Media: "text/plain", Size: int64(len(x.Source)), SHA256: blob.Digest([]byte(x.Source)), Text: "eval file"}
+	file := incident.Attached{
+		Name:   f.Name + ".yaml",
+		Media:  "text/plain",
+		Size:   int64(len(x.Source)),
+		SHA256: blob.Digest([]byte(x.Source)),
+		Text:   "eval file",
+	}
 	var id string
 	decide := func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		id, drafts, err = c.draftCase(s, cl.Op, x.Incident, f, file, now)
@@ -92,25 +106,26 @@ func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
 		_, err = decide(s, c.Cfg.Now()) // so that a refused file is not stored
 	})
 	if err != nil {
-		return err
+		return api.EvaluationView{}, err
 	}
 	c.casework.Filing.Lock()
 	defer c.casework.Filing.Unlock()
 	if _, err := c.casework.Files.Put([]byte(x.Source)); errors.Is(err, blob.ErrFull) || errors.Is(err, syscall.ENOSPC) {
-		return api.NewProblem("incident_full", "The eval was not created, because the storage for incident attachments is full. Free some space and try again.")
+		return api.EvaluationView{}, api.NewProblem("incident_full",
+			"The eval was not created, because the storage for incident attachments is full. Free some space and try again.")
 	} else if err != nil {
-		return err
+		return api.EvaluationView{}, err
 	}
 	entries, err := c.Execute(cl.R.Context(), cl.Op.ID, decide)
 	if err != nil {
 		c.casework.DropFile(file.SHA256)
-		return err
+		return api.EvaluationView{}, err
 	}
-	if len(entries) == 0 {
-		return c.show(cl, http.StatusOK, id)
+	if len(entries) > 0 { // Otherwise the eval exists already.
+		cl.Status = http.StatusCreated
+		cl.SetLocation(ops.GetEvaluation.Spec, id)
 	}
-	cl.W.Header().Set("Location", "/api/v1/evaluations/"+id)
-	return c.show(cl, http.StatusCreated, id)
+	return c.show(cl, id)
 }
 
 // draftCase drafts the entries that add a case; none if the incident has the same file as a case already.

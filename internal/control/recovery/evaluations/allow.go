@@ -3,7 +3,6 @@ package evaluations
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -17,9 +16,17 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/blob"
+	"andon/internal/ops"
 	"andon/order"
 	"andon/plan"
 )
+
+func (c *Service) runRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.RunEvaluation, c.runEvaluation),
+		core.Handle(ops.StopEvaluation, c.stopEvaluation),
+	}
+}
 
 // readFile reads the file of a case that the digest names. The caller holds no lock.
 func (c *Service) readFile(digest string) (*casefile.File, error) {
@@ -51,25 +58,26 @@ func mayRun(s *state.State, k *evaluation.Case) error {
 	return nil
 }
 
-func (c *Service) postRun(cl *core.Call, x api.RunEvaluation) error {
+func (c *Service) runEvaluation(cl *core.Call, x api.RunEvaluation) (api.EvaluationView, error) {
 	glass, err := cl.BreakGlass()
-	if err = cmp.Or(err, api.ReasonFits(x.Reason)); err != nil {
-		return err
+	if err := cmp.Or(err, api.ReasonFits(x.Reason)); err != nil {
+		return api.EvaluationView{}, err
 	}
 	var k *evaluation.Case
 	var digest string
 	c.View(func(s *state.State) {
 		k, err = seen(s, cl.Op, cl.R.PathValue("id"))
 		if err == nil {
-			digest, err = correct.EvalFile(s, k).SHA256, mayRun(s, k)
+			digest = correct.EvalFile(s, k).SHA256
+			err = mayRun(s, k)
 		}
 	})
 	if err != nil {
-		return err
+		return api.EvaluationView{}, err
 	}
 	f, err := c.readFile(digest)
 	if err != nil {
-		return api.NewProblem("attachment_lost", "Eval "+k.ID+" cannot run, because "+err.Error()+".")
+		return api.EvaluationView{}, api.NewProblem("attachment_lost", "Eval "+k.ID+" cannot run, because "+err.Error()+".")
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		w, err := c.want(s, cl.Op, k, f, x)
@@ -77,10 +85,10 @@ func (c *Service) postRun(cl *core.Call, x api.RunEvaluation) error {
 		return w, err
 	})
 	if err != nil {
-		return err
+		return api.EvaluationView{}, err
 	}
 	c.wakeUp()
-	return c.show(cl, http.StatusOK, k.ID)
+	return c.show(cl, k.ID)
 }
 
 // boundsOf returns the bounds of the plan with those of a request, and whether the request has changed any.
@@ -122,7 +130,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 		r := s.Correction(id)
 		named = append(named, id+" ("+state.CorrectionWords(&r.Correction)+")")
 	}
-	if err := cmp.Or(op.May("correction.lift"), exceptable(s, except)); err != nil {
+	if err := cmp.Or(op.MayCall(ops.LiftCorrection.Spec), exceptable(s, except)); err != nil {
 		return w, err
 	}
 	if strings.TrimSpace(x.Reason) == "" {
@@ -176,10 +184,10 @@ func (c *Service) doRun(s *state.State, _ *state.Operator, x evaluation.Asked, n
 	return []core.Draft{{Kind: evaluation.TypeRequested, Body: b}}, nil
 }
 
-func (c *Service) postStop(cl *core.Call) error {
+func (c *Service) stopEvaluation(cl *core.Call) (api.EvaluationView, error) {
 	reason, err := cl.Reason()
 	if err != nil {
-		return err
+		return api.EvaluationView{}, err
 	}
 	var id string
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -187,13 +195,14 @@ func (c *Service) postStop(cl *core.Call) error {
 		if err != nil {
 			return nil, err
 		}
-		if id = k.ID; k.Allowance() == nil {
+		id = k.ID
+		if k.Allowance() == nil {
 			return nil, nil
 		}
 		return []core.Draft{{Kind: evaluation.TypeStopped, Body: evaluation.Stopped{Ref: k.Ref(), Reason: reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.EvaluationView{}, err
 	}
 	c.mu.Lock()
 	a := c.active[id]
@@ -202,5 +211,5 @@ func (c *Service) postStop(cl *core.Call) error {
 		a.cancel(errStopped)
 		<-a.done
 	}
-	return c.show(cl, http.StatusOK, id)
+	return c.show(cl, id)
 }

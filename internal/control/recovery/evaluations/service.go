@@ -12,6 +12,7 @@
 package evaluations
 
 import (
+	"slices"
 	"sync"
 
 	"andon/correction"
@@ -20,7 +21,6 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/recovery/evaluation"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -44,15 +44,8 @@ func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, casework *c
 
 // Module returns the package's routes, its action and its job.
 func (c *Service) Module() core.Module {
-	const id = "ID or name of the eval"
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.AddEvaluation, c.postCase),
-			core.HandleRaw(ops.ListEvaluations.Spec, c.getCases),
-			core.HandleRaw(ops.GetEvaluation.Spec, c.getCase),
-			core.Unconverted(ops.RunEvaluation, c.postRun),
-			core.HandleRaw(ops.StopEvaluation.Spec, c.postStop),
-		},
+		Routes:  slices.Concat(c.addRoutes(), c.viewRoutes(), c.runRoutes()),
 		Actions: map[string]core.Action{evaluation.Act: core.TypedAction(c.doRun)},
 		Jobs:    []core.Job{{Name: "evaluations", Run: c.work}},
 	}

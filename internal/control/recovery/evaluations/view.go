@@ -2,7 +2,6 @@ package evaluations
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +11,15 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/ops"
 )
+
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListEvaluations, c.listEvaluations),
+		core.Handle(ops.GetEvaluation, c.getEvaluation),
+	}
+}
 
 // within reports whether a case belongs to an incident, or to one that was merged with it. Every case is
 // within "".
@@ -96,31 +103,26 @@ func (c *Service) view(k *evaluation.Case, results int) api.EvaluationView {
 	return v
 }
 
-func (c *Service) show(cl *core.Call, status int, name string) error {
-	var k *evaluation.Case
-	var err error
-	var v api.EvaluationView
-	c.View(func(s *state.State) {
-		k, err = seen(s, cl.Op, name)
-		if err == nil {
-			v = c.view(k, len(k.Results))
+// show returns the eval with an ID or a name, with all its results.
+func (c *Service) show(cl *core.Call, name string) (api.EvaluationView, error) {
+	return core.ReadPair(c.Core, func(s *state.State) (api.EvaluationView, error) {
+		k, err := seen(s, cl.Op, name)
+		if err != nil {
+			return api.EvaluationView{}, err
 		}
+		return c.view(k, len(k.Results)), nil
 	})
-	if err != nil {
-		return err
-	}
-	return cl.Reply(status, v)
 }
 
-func (c *Service) getCase(cl *core.Call) error {
-	return c.show(cl, http.StatusOK, cl.R.PathValue("id"))
+func (c *Service) getEvaluation(cl *core.Call) (api.EvaluationView, error) {
+	return c.show(cl, cl.R.PathValue("id"))
 }
 
-func (c *Service) getCases(cl *core.Call) error {
+func (c *Service) listEvaluations(cl *core.Call) (api.EvaluationList, error) {
 	q := cl.Query()
 	below, err := q.After(evaluation.Prefix)
 	if err != nil {
-		return err
+		return api.EvaluationList{}, err
 	}
 	var list api.EvaluationList
 	c.View(func(s *state.State) {
@@ -135,5 +137,5 @@ func (c *Service) getCases(cl *core.Call) error {
 			list.Evaluations = append(list.Evaluations, c.view(k, 1))
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }

@@ -8,8 +8,6 @@ package measures
 
 import (
 	"cmp"
-	"net/http"
-	"strconv"
 	"time"
 
 	"andon/api"
@@ -34,25 +32,23 @@ func New(c *core.Core, traffic *traffic.Service) *Service { return &Service{Core
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.HandleRaw(ops.GetResponseMetrics.Spec, c.getMetrics),
+			core.Handle(ops.GetResponseMetrics, c.getResponseMetrics),
 		},
 		Jobs: []core.Job{{Name: "measuring exposure", Run: c.measureExposures}},
 	}
 }
 
-func (c *Service) getMetrics(cl *core.Call) error {
-	var since time.Time
-	if text := cl.Query().Get("since"); text != "" {
-		var err error
-		if since, err = time.Parse(time.RFC3339, text); err != nil {
-			return core.BadQuery("since", strconv.Quote(api.Short(text))+" is not a valid time. Use a format such as 2026-11-20T12:00:00Z.")
-		}
+func (c *Service) getResponseMetrics(cl *core.Call) (api.Metrics, error) {
+	since, err := cl.Query().Time("since")
+	if err != nil {
+		return api.Metrics{}, err
 	}
 	reader := core.Read(c.Core, func(s *state.State) incident.Reader {
 		return s.ReaderOf(cl.Op)
 	})
 	now := c.EarliestNow()
-	return cl.Reply(http.StatusOK, c.compute(c.readFacts(reader, since, now), since.UTC(), now))
+	facts := c.readFacts(reader, since, now)
+	return c.compute(facts, since, now), nil
 }
 
 func (c *Service) compute(facts *measure.Facts, since, now time.Time) api.Metrics {

@@ -14,8 +14,21 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/recovery/stage"
 )
+
+func (c *Service) commandRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.PauseRestoration, c.pauseRestoration),
+		core.HandleBody(ops.ResumeRestoration, c.resumeRestoration),
+		core.HandleBody(ops.AdvanceRestoration, c.advanceRestoration),
+		core.HandleBody(ops.OverrideRestoration, c.overrideRestoration),
+		core.HandleBody(ops.TightenRestoration, c.tightenRestoration),
+		core.HandleBody(ops.AbortRestoration, c.abortRestoration),
+	}
+}
 
 func find(s *state.State, id string) (*recovery.Record, error) {
 	if r := s.Restorations.Get(id); r != nil {
@@ -44,10 +57,10 @@ func (c *Service) live(s *state.State, id string) (*recovery.Record, error) {
 	return nil, refused("Restoration "+id+" cannot be changed, because it was aborted.", hint)
 }
 
-// change runs a command that needs no approval, and answers. decide returns nil if there is nothing to do.
-func (c *Service) change(cl *core.Call, reason string, decide func(*state.State, *recovery.Record) (*recovery.Event, error)) error {
+// change runs a command that needs no approval, and returns the restoration. decide returns nil if there is nothing to do.
+func (c *Service) change(cl *core.Call, reason string, decide func(*state.State, *recovery.Record) (*recovery.Event, error)) (api.Restoration, error) {
 	if err := api.ReasonGiven(reason); err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -61,21 +74,22 @@ func (c *Service) change(cl *core.Call, reason string, decide func(*state.State,
 		}
 		return c.drafts(s, r, []*recovery.Event{e}, now)
 	})
-	return c.answer(cl, id, http.StatusOK, err)
+	return c.showAfter(cl, id, err)
 }
 
-// answer replies with a restoration, unless the command has failed. If it waits for approval, the status is 202.
-func (c *Service) answer(cl *core.Call, id string, status int, err error) error {
+// showAfter returns a restoration after a command that ended with err. If the command waits for approval, the response
+// is still the restoration, with the status 202.
+func (c *Service) showAfter(cl *core.Call, id string, err error) (api.Restoration, error) {
 	if errors.As(err, new(*core.PendingError)) {
-		status = http.StatusAccepted
+		cl.Status = http.StatusAccepted
 	} else if err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	v, err := c.show(cl, id)
 	if err != nil {
-		return err
+		return api.Restoration{}, err
 	}
-	return cl.Reply(status, v)
+	return *v, nil
 }
 
 // notAgreed is the error of a command that needs a restoration whose stages are agreed to.
@@ -86,7 +100,7 @@ func notAgreed(r *recovery.Record) error {
 	return refused("Restoration "+r.ID+" must be approved before you can make this change.", "andon restorations show "+r.ID)
 }
 
-func (c *Service) postPause(cl *core.Call, x api.Lift) error {
+func (c *Service) pauseRestoration(cl *core.Call, x api.Lift) (api.Restoration, error) {
 	return c.change(cl, x.Reason, func(_ *state.State, r *recovery.Record) (*recovery.Event, error) {
 		switch {
 		case !r.Agreed:
@@ -98,7 +112,7 @@ func (c *Service) postPause(cl *core.Call, x api.Lift) error {
 	})
 }
 
-func (c *Service) postTighten(cl *core.Call, x api.TightenRestoration) error {
+func (c *Service) tightenRestoration(cl *core.Call, x api.TightenRestoration) (api.Restoration, error) {
 	return c.change(cl, x.Reason, func(s *state.State, r *recovery.Record) (*recovery.Event, error) {
 		to := max(0, r.Step()-1)
 		if x.Step != nil && *x.Step < 0 {
@@ -113,21 +127,21 @@ func (c *Service) postTighten(cl *core.Call, x api.TightenRestoration) error {
 	})
 }
 
-func (c *Service) postAbort(cl *core.Call, x api.Lift) error {
+func (c *Service) abortRestoration(cl *core.Call, x api.Lift) (api.Restoration, error) {
 	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
 		return s.Restorations.Get(cl.R.PathValue("id"))
 	})
 	if r != nil && r.State == recovery.Aborted {
-		return c.answer(cl, r.ID, http.StatusOK, nil)
+		return c.showAfter(cl, r.ID, nil)
 	}
 	return c.change(cl, x.Reason, func(_ *state.State, r *recovery.Record) (*recovery.Event, error) {
 		return r.Event(recovery.TypeAborted, recovery.ByOperator, x.Reason), nil
 	})
 }
 
-func (c *Service) postResume(cl *core.Call, x api.ResumeRestoration) error {
+func (c *Service) resumeRestoration(cl *core.Call, x api.ResumeRestoration) (api.Restoration, error) {
 	if err := c.checkStages(&x.Stages); err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	others := x.Steps != nil || x.Watch != nil || x.Unwatched != 0 || x.Every != nil
 	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
@@ -184,7 +198,7 @@ func replaced(r *recovery.Record, given *stage.Stages) *stage.Stages {
 	return stages
 }
 
-func (c *Service) postAdvance(cl *core.Call, x api.Lift) error {
+func (c *Service) advanceRestoration(cl *core.Call, x api.Lift) (api.Restoration, error) {
 	return c.agree(cl, x.Reason, "", func(_ *state.State, r *recovery.Record) (*agreement, error) {
 		if !r.Agreed {
 			return nil, notAgreed(r)
@@ -193,17 +207,17 @@ func (c *Service) postAdvance(cl *core.Call, x api.Lift) error {
 	})
 }
 
-// agree runs a command that needs approval as the start does, and answers.
-func (c *Service) agree(cl *core.Call, reason, verb string, to func(*state.State, *recovery.Record) (*agreement, error)) error {
+// agree runs a command that needs approval as the start does, and returns the restoration.
+func (c *Service) agree(cl *core.Call, reason, verb string, to func(*state.State, *recovery.Record) (*agreement, error)) (api.Restoration, error) {
 	if err := api.ReasonGiven(reason); err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	id := cl.R.PathValue("id")
-	return c.answer(cl, id, http.StatusOK, c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		r, err := c.live(s, id)
 		if err != nil {
 			return core.Wanted{}, err
@@ -214,7 +228,8 @@ func (c *Service) agree(cl *core.Call, reason, verb string, to func(*state.State
 		}
 		a.Reason = reason
 		return c.wanted(s, r, a, verb, glass), nil
-	}))
+	})
+	return c.showAfter(cl, id, err)
 }
 
 // asked returns the id of the open request for approval about a restoration; "" if there is none.
@@ -231,4 +246,22 @@ func undo(s *state.State, r *recovery.Record) string {
 		first = min(first, s.Correction(id).Revision)
 	}
 	return fmt.Sprintf("andon corrections revert --revision %d --preview", first-1)
+}
+
+// overrideRestoration lets a restoration continue despite the evals and criteria that hold it now. It needs the approvals
+// of a lift, because those who approved the stages did so on the condition that these are met.
+func (c *Service) overrideRestoration(cl *core.Call, x api.Lift) (api.Restoration, error) {
+	return c.agree(cl, x.Reason, "", func(s *state.State, r *recovery.Record) (*agreement, error) {
+		if !r.Agreed {
+			return nil, notAgreed(r)
+		}
+		return core.ReadPair(c.Core, func(*state.State) (*agreement, error) {
+			holds := c.findHolds(s, r)
+			if len(holds) == 0 {
+				return nil, refused("No eval or criterion is blocking restoration "+r.ID+", so there is nothing to override.",
+					words.ShowRestoration.On(r.ID).Command())
+			}
+			return &agreement{Override: holds}, nil
+		})
+	})
 }

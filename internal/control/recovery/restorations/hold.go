@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
@@ -46,22 +45,4 @@ func (c *Service) refuseWhileHeld(s *state.State, r *recovery.Record) error {
 
 func overrideCommand(r *recovery.Record) string {
 	return words.Command("restorations", "override", r.ID, "--reason", "TEXT")
-}
-
-// postOverride lets a restoration continue despite the evals and criteria that hold it now. It needs the approvals
-// of a lift, because those who approved the stages did so on the condition that these are met.
-func (c *Service) postOverride(cl *core.Call, x api.Lift) error {
-	return c.agree(cl, x.Reason, "", func(s *state.State, r *recovery.Record) (*agreement, error) {
-		if !r.Agreed {
-			return nil, notAgreed(r)
-		}
-		return core.ReadPair(c.Core, func(*state.State) (*agreement, error) {
-			holds := c.findHolds(s, r)
-			if len(holds) == 0 {
-				return nil, refused("No eval or criterion is blocking restoration "+r.ID+", so there is nothing to override.",
-					words.ShowRestoration.On(r.ID).Command())
-			}
-			return &agreement{Override: holds}, nil
-		})
-	})
 }

@@ -10,6 +10,7 @@ package restorations
 
 import (
 	"crypto/rand"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,7 +21,6 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/watch"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -56,25 +56,8 @@ func New(c *core.Core, fleet *fleet.Service, correct *correct.Service, signals *
 
 // Module returns the package's routes, its action and its jobs.
 func (c *Service) Module() core.Module {
-	const (
-		one   = "/api/v1/restorations/{id}"
-		id    = "ID of the restoration"
-		glass = "if true, skip the required approvals (break-glass); this needs step-up authentication, sends an alert and is reviewed afterward"
-		waits = "The change is waiting for approval; the \"approval\" field has the request"
-	)
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.StartRestoration, c.postStart),
-			core.HandleRaw(ops.ListRestorations.Spec, c.getAll),
-			core.HandleRaw(ops.GetRestoration.Spec, c.getOne),
-			core.Unconverted(ops.PauseRestoration, c.postPause),
-			core.Unconverted(ops.ResumeRestoration, c.postResume),
-			core.Unconverted(ops.AdvanceRestoration, c.postAdvance),
-			core.Unconverted(ops.OverrideRestoration, c.postOverride),
-			core.Unconverted(ops.TightenRestoration, c.postTighten),
-			core.Unconverted(ops.AbortRestoration, c.postAbort),
-			core.HandleRaw(ops.SendBeat.Spec, c.postBeat),
-		},
+		Routes:  slices.Concat(c.startRoutes(), c.viewRoutes(), c.commandRoutes(), c.heartbeatRoutes()),
 		Actions: map[string]core.Action{core.DoesRestoration: core.TypedAction(c.doAgreed)},
 		Jobs:    []core.Job{{Name: "restorations", Run: c.run}, {Name: "baselines of restorations", Run: c.keepBaselines}},
 	}

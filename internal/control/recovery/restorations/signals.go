@@ -3,7 +3,6 @@ package restorations
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -17,10 +16,17 @@ import (
 	"andon/internal/lib/field"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 	"andon/recovery/stage"
 	"andon/signaltype"
 )
+
+func (c *Service) heartbeatRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.SendBeat, c.sendBeat),
+	}
+}
 
 const (
 	// signalsLate is how far gateways may be behind with their signals before the counts are unknown.
@@ -225,10 +231,10 @@ func (c *Service) lastHeard(s *state.State, k *counted, kind string) (last time.
 	return last
 }
 
-func (c *Service) postBeat(cl *core.Call) error {
+func (c *Service) sendBeat(cl *core.Call) (ops.None, error) {
 	kind := cl.R.PathValue("type")
 	if why := field.Name(kind, 200); why != "" {
-		return api.BadField("type", why)
+		return ops.None{}, api.BadField("type", why)
 	}
 	named := core.Read(c.Core, func(s *state.State) []string {
 		return core.Planned(s).SendersOf(kind)
@@ -236,11 +242,10 @@ func (c *Service) postBeat(cl *core.Call) error {
 	if !slices.Contains(named, cl.Op.Name) {
 		p := api.NewProblem("forbidden", "The heartbeat was rejected, because the plan does not list "+cl.Op.Name+" as a sender of "+kind+" signals.")
 		p.Hint = "Add the sending operator to the plan, as in signal_senders: {" + kind + ": [NAME]}."
-		return p
+		return ops.None{}, p
 	}
 	c.mu.Lock()
 	c.beats[sender{kind, cl.Op.ID}] = c.Cfg.Now()
 	c.mu.Unlock()
-	cl.W.WriteHeader(http.StatusNoContent)
-	return nil
+	return ops.None{}, nil
 }

@@ -18,33 +18,42 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/recovery/stage"
 	"andon/signaltype"
 )
 
-func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
+func (c *Service) startRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.StartRestoration, c.startRestoration),
+	}
+}
+
+func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Restoration, error) {
 	cl.Preview = x.Preview
 	if err := api.ReasonGiven(x.Reason); err != nil && !x.Preview {
-		return err
+		return api.Restoration{}, err
 	}
 	glass, err := cl.BreakGlass()
 	if err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	if err := c.checkStages(&x.Stages); err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	var first *recovery.Event
 	c.View(func(s *state.State) {
 		first, err = c.request(s, cl.Op, &x)
 	})
 	if err != nil {
-		return err
+		return api.Restoration{}, err
 	}
-	if first.Announce, err = c.correct.Announce(x.Announcement, first.Corrections); err != nil {
-		return err
+	first.Announce, err = c.correct.Announce(x.Announcement, first.Corrections)
+	if err != nil {
+		return api.Restoration{}, err
 	}
-	ctx, e := cl.R.Context(), first
+	ctx := cl.R.Context()
+	e := first
 	before := c.baselineFor(ctx, first)
 	start := func(ctx context.Context) error {
 		return c.Act(ctx, cl.Op, func(s *state.State) (core.Wanted, error) {
@@ -52,7 +61,9 @@ func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
 			if err != nil {
 				return core.Wanted{}, err
 			}
-			e, next.Before, next.Announce = next, before, first.Announce
+			e = next
+			next.Before = before
+			next.Announce = first.Announce
 			r, err := requested(e)
 			if err != nil {
 				return core.Wanted{}, err
@@ -63,15 +74,17 @@ func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
 		})
 	}
 	if x.Preview {
+		cl.Status = http.StatusOK
 		return c.preview(cl, first, c.Try(ctx, cl.Op, start))
 	}
 	if !glass {
 		c.fleet.Probes.Before(ctx, first.Corrections...)
 	}
-	if err = start(ctx); err == nil || errors.As(err, new(*core.PendingError)) {
-		cl.W.Header().Set("Location", "/api/v1/restorations/"+e.ID)
+	err = start(ctx)
+	if err == nil || errors.As(err, new(*core.PendingError)) {
+		cl.SetLocation(ops.GetRestoration.Spec, e.ID)
 	}
-	return c.answer(cl, e.ID, http.StatusCreated, err)
+	return c.showAfter(cl, e.ID, err)
 }
 
 // requested returns a restoration as it is after its first entry.

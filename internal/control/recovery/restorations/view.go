@@ -3,7 +3,6 @@ package restorations
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -22,19 +21,26 @@ import (
 	"andon/recovery/stage"
 )
 
+func (c *Service) viewRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListRestorations, c.listRestorations),
+		core.Handle(ops.GetRestoration, c.getRestoration),
+	}
+}
+
 // shownChanges is how much of its history a restoration shows.
 const shownChanges = 200
 
-func (c *Service) getOne(cl *core.Call) error {
-	return c.answer(cl, cl.R.PathValue("id"), http.StatusOK, nil)
+func (c *Service) getRestoration(cl *core.Call) (api.Restoration, error) {
+	return c.showAfter(cl, cl.R.PathValue("id"), nil)
 }
 
-func (c *Service) getAll(cl *core.Call) error {
+func (c *Service) listRestorations(cl *core.Call) (api.RestorationList, error) {
 	list, err := c.list(cl.Op, cl.Query())
 	if err != nil {
-		return err
+		return api.RestorationList{}, err
 	}
-	return cl.Reply(http.StatusOK, list)
+	return *list, nil
 }
 
 func (c *Service) list(op *state.Operator, q core.Query) (*api.RestorationList, error) {
@@ -88,34 +94,41 @@ func (c *Service) detailed(op *state.Operator, id string) (*api.Restoration, err
 	}
 	latest := slices.MaxFunc(r.Corrections, func(a, b string) int { return cmp.Compare(s.Correction(a).Revision, s.Correction(b).Revision) })
 	effect, _ := c.fleet.Effect(s.Correction(latest), c.Cfg.Now())
-	if v.Revision, v.Effect = s.Correction(latest).Revision, &effect; op.May("approval.read") == nil && asked(s, id) != "" {
+	v.Revision = s.Correction(latest).Revision
+	v.Effect = &effect
+	if op.MayCall(ops.GetApproval.Spec) == nil && asked(s, id) != "" {
 		v.Approval = &api.PendingAct{ID: asked(s, id)}
 	}
 	return shownTo(s, op, r, v), nil
 }
 
-// preview answers with a restoration that was not requested.
-func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) error {
+// preview returns a restoration that was not requested.
+func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) (api.Restoration, error) {
 	r, err := requested(e)
 	if err != nil {
-		return err
+		return api.Restoration{}, err
 	}
 	var v *api.Restoration
 	c.View(func(s *state.State) {
 		v = describe(s, cl.Op, r, c.EarliestNow())
 		in := c.input(s, r)
 		in.Unmet = nil // v.Unmet lists them, with their details
-		v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, in)...), c.warnings(s, r)
+		v.Needs = append(v.Needs, watch.Waits(r, in)...)
+		v.Warnings = c.warnings(s, r)
 		v.Unmet = c.viewUnmet(s, cl.Op, r)
 	})
 	v.Seed = r.Seed
 	c.addForecast(cl.R.Context(), v, r)
-	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
-	v.Says, v.Next = "this is a preview, and nothing has changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
+	v.ID = ""
+	v.Command = trial
+	v.RequestedBy = cl.Op.Name
+	v.RequestedAt = c.Cfg.Now().UTC()
+	v.Says = "this is a preview, and nothing has changed"
+	v.Next = api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
 	c.View(func(s *state.State) {
 		v = shownTo(s, cl.Op, r, v)
 	})
-	return cl.Reply(http.StatusOK, v)
+	return *v, nil
 }
 
 // describe returns what the ledger has of a restoration.
