@@ -17,6 +17,7 @@ type subject struct {
 }
 
 const (
+	app     = "internal/app"
 	control = "internal/control"
 	gateway = "internal/gateway"
 )
@@ -86,7 +87,7 @@ var subjects = []subject{
 		"internal/gateway/stage/*.go",
 		"internal/gateway/request_09_restoration.go",
 		"recovery/stage/*.go",
-	}, []string{control, gateway}},
+	}, []string{app, control, gateway}},
 	{"credentials", []string{
 		"internal/control/platform/operators/*.go",
 		"internal/control/platform/trust/*.go",
