@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"net/http"
 	"slices"
 	"time"
 
@@ -22,71 +21,74 @@ import (
 )
 
 const (
-	testDefault = "30d"
-	shownTest   = 100 // firings, and scopes that would have been restricted
-	shownGaps   = 20
+	testDefault    = "30d"
+	maxTestFirings = 100 // maxTestFirings limits both the firings and the scopes in a result.
+	maxTestGaps    = 20
 
-	// delivered is how long after their observation a test takes the signals of all gateways to have arrived.
-	delivered = 30 * time.Second
+	// assumedDeliveryLag is how long after their observation a backtest assumes that all gateways have delivered
+	// their signals.
+	assumedDeliveryLag = 30 * time.Second
 )
 
-func (c *Service) getTest(cl *core.Call) error {
-	from, err := c.back(cmp.Or(cl.Query().Get("since"), testDefault))
+func (c *Service) testTrigger(cl *core.Call) (api.TriggerTest, error) {
+	from, err := c.parseSince(cmp.Or(cl.Query().Get("since"), testDefault))
 	if err != nil {
-		return core.BadQuery("since", err.Error())
+		return api.TriggerTest{}, core.BadQuery("since", err.Error())
 	}
-	p, _, _ := c.planned()
-	tests, err := c.test(cl, p, []string{cl.R.PathValue("name")}, from)
+	p, _, _ := c.readPlan()
+	tests, err := c.runBacktest(cl, p, []string{cl.R.PathValue("name")}, from)
 	if err != nil {
-		return err
+		return api.TriggerTest{}, err
 	}
-	return cl.Reply(http.StatusOK, tests[0])
+	return tests[0], nil
 }
 
-func (c *Service) postTest(cl *core.Call, b api.NewTriggerTest) error {
-	from, err := c.back(cmp.Or(b.Since, testDefault))
+func (c *Service) testTriggers(cl *core.Call, body api.NewTriggerTest) (api.TriggerTests, error) {
+	from, err := c.parseSince(cmp.Or(body.Since, testDefault))
 	if err != nil {
-		return api.BadField("since", err.Error())
+		return api.TriggerTests{}, api.BadField("since", err.Error())
 	}
-	p, _, _ := c.planned()
-	if len(b.Plan) > 0 {
-		if p, err = plan.Parse(b.Plan); err == nil {
+	p, _, _ := c.readPlan()
+	if len(body.Plan) > 0 {
+		p, err = plan.Parse(body.Plan)
+		if err == nil {
 			err = p.ValidateNew()
 		}
 		if err != nil {
-			return api.BadField("plan", err.Error())
+			return api.TriggerTests{}, api.BadField("plan", err.Error())
 		}
 	}
-	names := b.Triggers
-	for i := 0; len(b.Triggers) == 0 && p != nil && i < len(p.Triggers); i++ {
+	names := body.Triggers
+	for i := 0; len(body.Triggers) == 0 && p != nil && i < len(p.Triggers); i++ {
 		names = append(names, p.Triggers[i].Name)
 	}
-	tests, err := c.test(cl, p, names, from)
+	tests, err := c.runBacktest(cl, p, names, from)
 	if err != nil {
-		return err
+		return api.TriggerTests{}, err
 	}
-	return cl.Reply(http.StatusOK, api.TriggerTests{Tests: tests})
+	return api.TriggerTests{Tests: tests}, nil
 }
 
-// backtest counts stored signals for some triggers, with the engine that counts the live ones.
+// backtest counts stored signals for some triggers, with the same kind of engine that counts live signals.
 type backtest struct {
-	c       *Service
-	plan    *plan.Plan
-	from    time.Time
-	rules   []trigger.Rule
-	results map[string]*result
-	judge   *judge
+	service  *Service
+	plan     *plan.Plan
+	from     time.Time
+	rules    []trigger.Rule
+	results  map[string]*backtestResult
+	outcomes *outcomeIndex
 }
 
-// result is what a backtest has found for one trigger.
-type result struct {
+// backtestResult is what a backtest has found for one trigger.
+type backtestResult struct {
 	api.TriggerTest
-	trigger *plan.Trigger
-	ends    map[trigger.Subject]time.Time // of the containments that would be in force
+	trigger        *plan.Trigger
+	containedUntil map[trigger.Subject]time.Time // containedUntil is when each simulated containment would end.
 }
 
-// test returns when triggers of a plan would have fired after a time, by the signals that the caller may read.
-func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Time) ([]api.TriggerTest, error) {
+// runBacktest returns when some triggers of a plan would have fired after a time. It counts only the signals that the
+// operator may read.
+func (c *Service) runBacktest(cl *core.Call, p *plan.Plan, names []string, from time.Time) ([]api.TriggerTest, error) {
 	now := c.Cfg.Now().UTC()
 	reader := core.Read(c.Core, func(s *state.State) incident.Reader {
 		return s.ReaderOf(cl.Op)
@@ -94,9 +96,9 @@ func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Ti
 	c.mu.Lock()
 	progress := c.progress
 	c.mu.Unlock()
-	b := &backtest{c: c, plan: p, from: from, results: map[string]*result{}}
+	b := &backtest{service: c, plan: p, from: from, results: map[string]*backtestResult{}}
 	for _, name := range names {
-		t, err := named(p, name)
+		t, err := findTrigger(p, name)
 		if err != nil {
 			return nil, err
 		}
@@ -108,74 +110,88 @@ func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Ti
 			r.First = timex.Later(first, c.signals.Since())
 		}
 		b.rules = append(b.rules, r)
-		b.results[name] = &result{trigger: t, ends: map[trigger.Subject]time.Time{},
-			TriggerTest: api.TriggerTest{Trigger: name, Condition: t.Condition(), Flaws: p.TriggerFlaws(t), From: from, Until: now}}
+		b.results[name] = &backtestResult{
+			trigger:        t,
+			containedUntil: map[trigger.Subject]time.Time{},
+			TriggerTest: api.TriggerTest{
+				Trigger:   name,
+				Condition: t.Condition(),
+				Flaws:     p.TriggerFlaws(t),
+				From:      from,
+				Until:     now,
+			},
+		}
 	}
-	if !c.testing.TryLock() {
-		x := api.NewProblem("rate_limited", "Another trigger test is running, and only one can run at a time. Try again when it has finished.")
-		x.Retry = true
-		return nil, x
+	if !c.backtestMu.TryLock() {
+		problem := api.NewProblem("rate_limited",
+			"Another trigger test is running, and only one can run at a time. Try again when it has finished.")
+		problem.Retry = true
+		return nil, problem
 	}
-	defer c.testing.Unlock()
-	b.judge = c.judge(reader)
-	if err := b.run(cl.R.Context(), reader, progress.Down, now); err != nil {
+	defer c.backtestMu.Unlock()
+	b.outcomes = c.indexOutcomes(reader)
+	if err := b.replaySignals(cl.R.Context(), reader, progress.Down, now); err != nil {
 		return nil, fmt.Errorf("cannot test the triggers against stored signals: %w", err)
 	}
 	var out []api.TriggerTest
 	for i := range b.rules {
-		out = append(out, b.finish(&b.rules[i], progress.Down))
+		out = append(out, b.finishResult(&b.rules[i], progress.Down))
 	}
 	return out, nil
 }
 
-func (b *backtest) run(ctx context.Context, reader incident.Reader, down []period, now time.Time) error {
-	engine, err := b.c.users().newEngine(b.c.besideLive(), b.rules)
+// replaySignals counts the stored signals, and adds the firings to the results.
+func (b *backtest) replaySignals(ctx context.Context, reader incident.Reader, down []period, now time.Time) error {
+	engine, err := b.service.loadPseudonymizer().newEngine(b.service.makeSecondaryConfig(), b.rules)
 	if err != nil || len(b.rules) == 0 {
 		return err
 	}
-	begin, signals := b.from.Add(-3*longest(b.rules)), map[string]int{}
+	begin := b.from.Add(-3 * findLongestWindow(b.rules))
+	signals := map[string]int{}
 	for i := range b.rules {
 		for _, kind := range b.rules[i].Types() {
 			signals[kind] = 0
 		}
 	}
 	readable := func(s *trigger.Signal) bool {
-		m, err := markingOf(s.Marking)
+		m, err := parseMarking(s.Marking)
 		return err == nil && (m == nil || m.Allows(reader))
 	}
-	gaps := b.c.gaps(begin, now)
+	gaps := b.service.listGaps(begin, now)
 	gaps = append(gaps, signallog.Gap{Cause: causeNotKept, From: time.Unix(0, 0), To: begin})
-	tellGaps(engine, b.rules, gaps, down)
-	var asked time.Time
-	err = b.c.replay(ctx, signallog.Filter{Types: slices.Collect(maps.Keys(signals)), Since: begin}, func(s *trigger.Signal) error {
-		if s.Received.Sub(asked) >= time.Second {
-			asked = s.Received
-			b.take(engine.Advance(asked.Add(-delivered)))
+	reportGaps(engine, b.rules, gaps, down)
+	var advancedAt time.Time
+	filter := signallog.Filter{Types: slices.Collect(maps.Keys(signals)), Since: begin}
+	err = b.service.replayStored(ctx, filter, func(s *trigger.Signal) error {
+		if s.Received.Sub(advancedAt) >= time.Second {
+			advancedAt = s.Received
+			b.addFirings(engine.Advance(advancedAt.Add(-assumedDeliveryLag)))
 		}
 		if readable(s) {
 			if !s.Received.Before(b.from) && !s.Repeated {
 				signals[s.Type] += int(min(max(s.Count, 1), math.MaxInt32))
 			}
-			b.take(engine.Take(s))
+			b.addFirings(engine.Take(s))
 		}
 		return ctx.Err()
 	})
 	if err != nil {
 		return err
 	}
-	b.take(engine.Advance(timex.Later(b.c.signals.Complete(), now.Add(-delivered))))
-	found, err := b.c.look(ctx, engine.Late(), readable)
-	b.take(found)
+	b.addFirings(engine.Advance(timex.Later(b.service.signals.Complete(), now.Add(-assumedDeliveryLag))))
+	found, err := b.service.recountLate(ctx, engine.Late(), readable)
+	b.addFirings(found)
 	for _, r := range b.results {
 		r.Signals = signals[r.trigger.Signal]
 	}
 	return err
 }
 
-// take adds firings to the results.
-func (b *backtest) take(all []trigger.Firing) {
+// addFirings adds firings to the results.
+func (b *backtest) addFirings(all []trigger.Firing) {
 	for i := range all {
-		f, r := &all[i], b.results[all[i].Trigger]
+		f := &all[i]
+		r := b.results[all[i].Trigger]
 		window := time.Duration(r.trigger.Window)
 		same := func(v api.TriggerFiring) bool {
 			return v.Subject == f.Subject.String() && f.At.Sub(v.At).Abs() <= window
@@ -183,68 +199,85 @@ func (b *backtest) take(all []trigger.Firing) {
 		if f.Again || f.Subject.Exercise || f.At.Before(b.from) || f.Late && slices.ContainsFunc(r.Firings, same) {
 			continue
 		}
-		v := api.TriggerFiring{At: f.At, Subject: trigger.Fired{Subject: f.Subject, Shared: f.Shared}.Whom(), Count: f.Count, Whole: f.Whole, Late: f.Late}
-		v.Incident, v.Closing = b.judge.find(f, window)
-		v.Verdict = verdict(v.Closing)
+		v := api.TriggerFiring{
+			At:      f.At,
+			Subject: trigger.Fired{Subject: f.Subject, Shared: f.Shared}.Whom(),
+			Count:   f.Count,
+			Whole:   f.Whole,
+			Late:    f.Late,
+		}
+		v.Incident, v.Closing = b.outcomes.findOutcome(f, window)
+		v.Verdict = toVerdict(v.Closing)
 		r.Verdicts.Add(v.Verdict)
-		b.contain(r, f, &v)
-		if r.Total++; len(r.Firings) < shownTest {
+		b.simulateContainment(r, f, &v)
+		r.Total++
+		if len(r.Firings) < maxTestFirings {
 			r.Firings = append(r.Firings, v)
 		}
 	}
 }
 
-// contain notes what the containment of a firing would have restricted, had the trigger been allowed to apply it.
-func (b *backtest) contain(r *result, f *trigger.Firing, v *api.TriggerFiring) {
-	pb, counted := b.plan.Playbook(r.trigger.Playbook), f.At
+// simulateContainment records what the containment of a firing would have restricted, if the trigger had been allowed
+// to apply it.
+func (b *backtest) simulateContainment(r *backtestResult, f *trigger.Firing, v *api.TriggerFiring) {
+	pb := b.plan.Playbook(r.trigger.Playbook)
+	counted := f.At
 	if pb == nil || pb.StopGap == nil {
 		return
 	}
 	if f.Signal != nil {
 		counted = f.Signal.Received
 	}
-	maps.DeleteFunc(r.ends, func(_ trigger.Subject, end time.Time) bool { return !end.After(counted) })
-	if v.Why = obstacle(b.plan, r.trigger, f, false, counted); v.Why == "" && len(r.ends) >= mostApplied {
-		v.Why = fmt.Sprintf("the trigger has reached its limit of %d active containments", len(r.ends))
+	maps.DeleteFunc(r.containedUntil, func(_ trigger.Subject, end time.Time) bool { return !end.After(counted) })
+	v.Why = checkFiring(b.plan, r.trigger, f, false, counted)
+	if v.Why == "" && len(r.containedUntil) >= maxContainments {
+		v.Why = fmt.Sprintf("the trigger has reached its limit of %d active containments", len(r.containedUntil))
 	}
-	if _, contained := r.ends[f.Subject]; v.Why != "" || contained {
+	if _, contained := r.containedUntil[f.Subject]; v.Why != "" || contained {
 		return
 	}
-	filled, _ := automatic(pb, f.Subject).FillPart(plan.TriggerVars(pb, f.Subject))
+	filled, _ := adaptPlaybook(pb, f.Subject).FillPart(plan.TriggerVars(pb, f.Subject))
 	if filled == nil {
 		v.Why = "the name of the caller or model is not a valid value for the playbook's variable"
 		return
 	}
-	r.ends[f.Subject] = counted.Add(time.Duration(pb.StopGap.For))
-	if r.Applied++; v.Verdict == api.VerdictFalseAlarm {
+	r.containedUntil[f.Subject] = counted.Add(time.Duration(pb.StopGap.For))
+	r.Applied++
+	if v.Verdict == api.VerdictFalseAlarm {
 		r.Wrongly++
 	}
 	for i := range filled.StopGap.Corrections {
-		if scope := filled.StopGap.Corrections[i].Scope.String(); len(r.WouldHit) < shownTest && !slices.Contains(r.WouldHit, scope) {
+		if scope := filled.StopGap.Corrections[i].Scope.String(); len(r.WouldHit) < maxTestFirings &&
+			!slices.Contains(r.WouldHit, scope) {
 			r.WouldHit = append(r.WouldHit, scope)
 		}
 	}
 }
 
-// finish returns the result for a rule.
-func (b *backtest) finish(rule *trigger.Rule, down []period) api.TriggerTest {
+// finishResult completes and returns the result for a rule.
+func (b *backtest) finishResult(rule *trigger.Rule, down []period) api.TriggerTest {
 	const week = 7 * 24 * time.Hour
 	r := b.results[rule.Name]
 	slices.SortStableFunc(r.Firings, func(a, b api.TriggerFiring) int { return a.At.Compare(b.At) })
-	covered := r.Until.Sub(timex.Later(r.From, b.c.signals.Since()))
+	covered := r.Until.Sub(timex.Later(r.From, b.service.signals.Since()))
 	r.Noisy = float64(r.Verdicts.FalseAlarms) > max(1, float64(covered)/float64(week))
 	if r.trigger.Playbook != "" {
 		r.Why = b.plan.NeverApplies(r.trigger)
 	}
-	for _, g := range b.c.gaps(r.From, r.Until) {
-		if affects(&g, rule) {
-			r.NotCovered = append(r.NotCovered, notCovered(&g))
+	for _, g := range b.service.listGaps(r.From, r.Until) {
+		if affectsRule(&g, rule) {
+			r.NotCovered = append(r.NotCovered, describeGap(&g))
 		}
 	}
-	if (rule.Per == "user" || rule.Distinct == "user") && slices.Contains(rule.Types(), signaltype.TrafficCalls) && r.Until.Sub(r.From) > hour {
-		r.NotCovered = slices.Insert(r.NotCovered, 0, api.NotCovered{From: r.From, To: r.Until.Add(-hour), Why: "the users in traffic.calls signals are kept for only an hour"})
+	if (rule.Per == "user" || rule.Distinct == "user") && slices.Contains(rule.Types(), signaltype.TrafficCalls) &&
+		r.Until.Sub(r.From) > hour {
+		r.NotCovered = slices.Insert(r.NotCovered, 0, api.NotCovered{
+			From: r.From,
+			To:   r.Until.Add(-hour),
+			Why:  "the users in traffic.calls signals are kept for only an hour",
+		})
 	}
-	r.NotCovered = append(r.NotCovered, downtimes(rule, down, r.From)...)
-	r.NotCovered = r.NotCovered[:min(len(r.NotCovered), shownGaps)]
+	r.NotCovered = append(r.NotCovered, listDowntimes(rule, down, r.From)...)
+	r.NotCovered = r.NotCovered[:min(len(r.NotCovered), maxTestGaps)]
 	return r.TriggerTest
 }

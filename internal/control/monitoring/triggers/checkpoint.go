@@ -11,15 +11,15 @@ import (
 	"andon/internal/lib/store"
 )
 
-// checkpoint is how far the triggers have got. If its file is lost, they ask about the last five minutes
-// again, and count as new.
+// checkpoint records how far the triggers have got. If its file is lost, they evaluate the last five minutes again,
+// and every trigger counts as new.
 type checkpoint struct {
-	At       time.Time               `json:"at"`             // the firings of signals that arrived until then are carried out
-	Complete time.Time               `json:"complete"`       // shares and absences were asked until then
-	Down     []period                `json:"down,omitempty"` // when the control plane did not run
-	Rules    map[string]ruleProgress `json:"rules"`          // by trigger.Rule.Digest
+	At       time.Time               `json:"at"`             // The firings of all signals that arrived until At are handled.
+	Complete time.Time               `json:"complete"`       // Shares and absences are evaluated up to Complete.
+	Down     []period                `json:"down,omitempty"` // Down lists the periods in which the control plane did not run.
+	Rules    map[string]ruleProgress `json:"rules"`          // The key is trigger.Rule.Digest.
 
-	saved time.Time // At, when it was last written
+	saved time.Time // saved is the value that At had when the checkpoint was last written.
 }
 
 type period struct {
@@ -27,17 +27,17 @@ type period struct {
 	To   time.Time `json:"to"`
 }
 
-// ruleProgress is what counting three windows again does not tell about a trigger.
+// ruleProgress holds the facts about a trigger that counting its last three windows again cannot recover.
 type ruleProgress struct {
-	Since time.Time `json:"since"`          // it is in force as it is
-	From  time.Time `json:"from"`           // it has counted the signals from then on
-	First time.Time `json:"first,omitzero"` // of the first of them
+	Since time.Time `json:"since"`          // Since is when the trigger took its current form.
+	From  time.Time `json:"from"`           // From is the time from which it has counted signals.
+	First time.Time `json:"first,omitzero"` // First is the time of the first of those signals.
 }
 
 const (
-	checkpointFile  = "checkpoint.json"
-	checkpointEvery = 5 * time.Second
-	mostDown        = 100 // periods that are remembered
+	checkpointFile     = "checkpoint.json"
+	checkpointInterval = 5 * time.Second
+	maxDowntimes       = 100
 )
 
 func (c *Service) loadCheckpoint() error {
@@ -47,13 +47,14 @@ func (c *Service) loadCheckpoint() error {
 		return err
 	}
 	if errors.Is(err, store.ErrDamaged) {
-		c.Log.Warn("cannot read the trigger checkpoint file, so triggers will evaluate the last five minutes again", "error", err)
+		c.Log.Warn("cannot read the trigger checkpoint file, so triggers will evaluate the last five minutes again",
+			"error", err)
 	}
 	if err != nil {
-		p = checkpoint{At: now.Add(-fresh), Complete: now.Add(-fresh)}
+		p = checkpoint{At: now.Add(-maxSignalAge), Complete: now.Add(-maxSignalAge)}
 	} else if p.At.Before(now) {
 		p.Down = slices.DeleteFunc(p.Down, func(d period) bool { return now.Sub(d.To) > signallog.KeptFor })
-		p.Down = append(p.Down[max(len(p.Down)-mostDown, 0):], period{p.At, now})
+		p.Down = append(p.Down[max(len(p.Down)-maxDowntimes, 0):], period{p.At, now})
 	}
 	c.mu.Lock()
 	c.progress = p
@@ -69,16 +70,16 @@ func readCheckpoint(files store.Store) (p checkpoint, err error) {
 	return p, err
 }
 
-// noteFirsts notes the rules that have had their first signal.
-func (c *Service) noteFirsts() {
+// recordFirstSignals adds the time of each rule's first signal to the checkpoint.
+func (c *Service) recordFirstSignals() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.counting == nil {
+	if c.live == nil {
 		return
 	}
-	c.progress.Rules = maps.Clone(c.progress.Rules) // readers keep the old one
-	for name, first := range c.counting.engine.Firsts() {
-		digest := c.counting.digests[name]
+	c.progress.Rules = maps.Clone(c.progress.Rules) // Readers may still use the old map.
+	for name, first := range c.live.engine.Firsts() {
+		digest := c.live.digests[name]
 		if known := c.progress.Rules[digest]; known.First.IsZero() {
 			known.First = first
 			c.progress.Rules[digest] = known
@@ -86,13 +87,13 @@ func (c *Service) noteFirsts() {
 	}
 }
 
-// saveCheckpoint writes the checkpoint, unless the last one is less than so long ago. An older one only costs
-// time at the next start.
-func (c *Service) saveCheckpoint(every time.Duration) {
-	if c.progress.At.Sub(c.progress.saved).Abs() < every {
+// saveCheckpoint writes the checkpoint, unless it was written less than minInterval ago. An outdated checkpoint only
+// makes the next start slower.
+func (c *Service) saveCheckpoint(minInterval time.Duration) {
+	if c.progress.At.Sub(c.progress.saved).Abs() < minInterval {
 		return
 	}
-	c.noteFirsts()
+	c.recordFirstSignals()
 	c.mu.Lock()
 	c.progress.saved = c.progress.At
 	p := c.progress
@@ -100,17 +101,18 @@ func (c *Service) saveCheckpoint(every time.Duration) {
 	if c.groups.files == nil {
 		return
 	}
-	err := c.groups.save(p.At)
+	err := c.groups.saveGroups(p.At)
 	if err == nil {
 		err = writeCheckpoint(c.groups.files, &p)
 	}
 	if err != nil && c.Complaints.First("checkpoint of triggers") {
-		c.Log.Warn("cannot write the trigger checkpoint file, so more signals will be recounted at the next start", "error", err)
+		c.Log.Warn("cannot write the trigger checkpoint file, so more signals will be recounted at the next start",
+			"error", err)
 	}
 }
 
 func writeCheckpoint(files store.Store, p *checkpoint) error {
-	if len(p.Rules) == 0 { // nothing is counted, so nothing is written
+	if len(p.Rules) == 0 { // Without rules, there is nothing to remember.
 		return files.Remove(checkpointFile)
 	}
 	return store.WriteJSON(files, checkpointFile, p)

@@ -21,26 +21,34 @@ import (
 )
 
 const (
-	// fresh is how old the last signal of a firing may be for its containment to be applied.
-	fresh = 5 * time.Minute
+	// maxSignalAge is how old the last signal of a firing may be for its containment to be applied.
+	maxSignalAge = 5 * time.Minute
 
-	// mostApplied is how many temporary containments of one trigger can be in force. More mean a
-	// campaign or a broken detector, and both need a person.
-	mostApplied = 10
+	// maxContainments is how many temporary containments of one trigger can be active. More than that suggests a
+	// campaign or a broken detector, and both need an operator's attention.
+	maxContainments = 10
 
-	// Of the last so many incidents of a trigger that were judged, so many may have been false alarms.
-	lastJudged      = 5
-	mostFalseAlarms = 2
+	// A trigger stops acting by itself if more than maxFalseAlarms of its last verdictWindow judged incidents were
+	// false alarms.
+	verdictWindow  = 5
+	maxFalseAlarms = 2
 )
 
-// contain applies the temporary containment of a trigger's playbook for a firing, in one transaction with the
-// entry that says so. why says why it was not applied.
-func (c *Service) contain(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *reached, b *trigger.Fired, entry func(trigger.Containment) core.Draft) (why string, err error) {
+// applyContainment applies the temporary containment of a trigger's playbook for a firing. The same transaction
+// writes the result of entry. If the containment is not applied, why gives the reason.
+func (c *Service) applyContainment(
+	ctx context.Context, p *plan.Plan, t *plan.Trigger, f *pendingFiring, fired *trigger.Fired,
+	entry func(trigger.Containment) core.Draft,
+) (why string, err error) {
 	check := func(s *state.State, now time.Time) string {
 		if core.Planned(s) != p {
 			return "another plan was applied while the trigger was firing"
 		}
-		return cmp.Or(obstacle(p, t, &f.Firing, b.Group, now), withheld(s, t, f.Subject.Exercise, now), decided(s, t, b, now))
+		return cmp.Or(
+			checkFiring(p, t, &f.Firing, fired.Group, now),
+			checkTrigger(s, t, f.Subject.Exercise, now),
+			checkEarlierRuns(s, t, fired, now),
+		)
 	}
 	c.View(func(s *state.State) {
 		why = check(s, c.Cfg.Now())
@@ -49,56 +57,67 @@ func (c *Service) contain(ctx context.Context, p *plan.Plan, t *plan.Trigger, f 
 		return why, nil
 	}
 	planned := p.Playbook(t.Playbook)
-	pb := automatic(planned, f.Subject)
-	op := &state.Operator{ID: actor(t), Name: "trigger " + t.Name, Roles: authority.All}
-	spec := &api.NewRun{Vars: plan.TriggerVars(pb, f.Subject), Incident: b.Incident, Reason: short(title(t, b), api.MaxReason), Again: true}
-	_, err = c.runs.Contain(ctx, op, pb, planned.Digest(), spec, func(s *state.State, now time.Time, o *playbook.Opening) ([]core.Draft, error) {
-		if why := check(s, now); why != "" { // an operator was faster
+	pb := adaptPlaybook(planned, f.Subject)
+	op := &state.Operator{ID: formatActor(t), Name: "trigger " + t.Name, Roles: authority.All}
+	spec := &api.NewRun{
+		Vars:     plan.TriggerVars(pb, f.Subject),
+		Incident: fired.Incident,
+		Reason:   truncateText(formatTitle(t, fired), api.MaxReason),
+		Again:    true,
+	}
+	draftEntry := func(s *state.State, now time.Time, o *playbook.Opening) ([]core.Draft, error) {
+		// An operator may have acted since the first check.
+		if why := check(s, now); why != "" {
 			return nil, api.NewProblem("run_state", why)
 		}
 		return []core.Draft{entry(trigger.Containment{Run: o.ID, Correction: o.Gap.Corrections[0]})}, nil
-	})
-	if err != nil && !passing(err) {
-		return short("the request was refused: "+strings.TrimSuffix(api.AsProblem(err).Detail, "."), api.MaxReason), nil
+	}
+	_, err = c.runs.Contain(ctx, op, pb, planned.Digest(), spec, draftEntry)
+	if err != nil && !isRetryable(err) {
+		detail := strings.TrimSuffix(api.AsProblem(err).Detail, ".")
+		return truncateText("the request was refused: "+detail, api.MaxReason), nil
 	}
 	return "", err
 }
 
-// actor is who applies the containments of a trigger.
-func actor(t *plan.Trigger) string { return "trigger:" + t.Name }
+// formatActor returns the actor that applies the containments of a trigger.
+func formatActor(t *plan.Trigger) string { return "trigger:" + t.Name }
 
-// obstacle returns why a firing cannot be contained without a person, by the firing and the plan; "" if it can.
-// See also withheld and decided.
-func obstacle(p *plan.Plan, t *plan.Trigger, f *trigger.Firing, group bool, now time.Time) string {
+// checkFiring returns why the firing itself or the plan rules out an automatic containment, or "" if neither does.
+// See also checkTrigger and checkEarlierRuns.
+func checkFiring(p *plan.Plan, t *plan.Trigger, f *trigger.Firing, group bool, now time.Time) string {
 	switch {
 	case group:
-		return fmt.Sprintf("the trigger fired for more than %d callers or models within an hour", mostSubjects)
+		return fmt.Sprintf("the trigger fired for more than %d callers or models within an hour", maxSubjectsPerHour)
 	case f.Shared:
 		return "there were too many callers to count separately, so the count may include other callers"
 	case f.Rough:
 		return "the trigger's count is approximate (signals were lost, or there were too many to track individually)"
 	case f.Late:
 		return "the signals arrived after the trigger's time window had passed"
-	case now.Sub(f.At) >= fresh:
-		return "the signals are older than " + correction.Duration(fresh).String()
+	case now.Sub(f.At) >= maxSignalAge:
+		return "the signals are older than " + correction.Duration(maxSignalAge).String()
 	case f.Subject.Marking != "":
 		return "the signals are confidential and visible only to some operators"
 	}
 	return p.Obstacle(t, f.Subject)
 }
 
-// withheld returns why a trigger may only propose now, whatever it fires for; "" if it may act.
-func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) string {
+// checkTrigger returns why a trigger may currently only suggest its playbook, whatever it fires for. It returns "" if
+// the trigger may act.
+func checkTrigger(s *state.State, t *plan.Trigger, exercise bool, now time.Time) string {
 	if !s.Plan.Acts {
 		return "the plan was applied by an older Andon release whose triggers could not act (apply the plan again to enable them)"
 	}
-	active := map[string]bool{} // runs with a correction that has not ended
+	active := map[string]bool{} // This says which runs have a correction that has not ended.
 	for _, k := range s.Unended {
 		for _, id := range k.Runs {
 			active[id] = active[id] || !k.Status(now).Ended()
 		}
 	}
-	applied, falseAlarms, judged := 0, 0, []string{}
+	applied := 0
+	falseAlarms := 0
+	judged := []string{}
 	for _, r := range slices.Backward(s.Triggers.Of(t.Name)) {
 		if r.Subject.Exercise != exercise {
 			continue
@@ -106,85 +125,92 @@ func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) str
 		if active[r.Run] {
 			applied++
 		}
-		if len(judged) == lastJudged {
+		if len(judged) == verdictWindow {
 			continue
 		}
 		in := s.Book().Root(r.Incident)
-		if v := verdict(closing(in)); v != "" && !slices.Contains(judged, in.ID) {
-			if judged = append(judged, in.ID); v == api.VerdictFalseAlarm {
+		if v := toVerdict(readClosingReason(in)); v != "" && !slices.Contains(judged, in.ID) {
+			judged = append(judged, in.ID)
+			if v == api.VerdictFalseAlarm {
 				falseAlarms++
 			}
 		}
 	}
 	switch {
-	case applied >= mostApplied:
+	case applied >= maxContainments:
 		return fmt.Sprintf("the trigger has reached its limit, with %d active containments", applied)
-	case falseAlarms > mostFalseAlarms:
-		return fmt.Sprintf("%d of the trigger's last %d incidents with a verdict were false alarms", falseAlarms, len(judged))
+	case falseAlarms > maxFalseAlarms:
+		return fmt.Sprintf("%d of the trigger's last %d incidents with a verdict were false alarms",
+			falseAlarms, len(judged))
 	}
 	return ""
 }
 
-// inForce reports whether a correction of a run is in force. r may be nil.
-func inForce(s *state.State, r *playbook.Run, now time.Time) bool {
+// isRunActive reports whether a run has a correction that has not ended. r may be nil.
+func isRunActive(s *state.State, r *playbook.Run, now time.Time) bool {
 	return r != nil && slices.ContainsFunc(r.Corrections(), func(id string) bool {
 		k := s.Correction(id)
 		return !k.Status(now).Ended()
 	})
 }
 
-// decided returns why the containment for a firing is not the trigger's to apply: it is in force, an operator
-// has taken over during this firing, or a restoration is running. One that has ended by itself comes back, and so
-// does one that an operator has decided about before this firing.
-func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) string {
-	in := s.Book().Root(b.Incident)
-	if closing(in) != "" {
+// checkEarlierRuns returns why the trigger must not apply its containment again, or "" if it may. It must not if the
+// containment is still active, if an operator has taken over during this firing, or if a restoration is running. It
+// may if the containment has expired, or if an operator's decision came before this firing.
+func checkEarlierRuns(s *state.State, t *plan.Trigger, fired *trigger.Fired, now time.Time) string {
+	in := s.Book().Root(fired.Incident)
+	if readClosingReason(in) != "" {
 		return "the trigger's incident is closed"
 	}
-	vars := plan.TriggerVars(core.Planned(s).Playbook(t.Playbook), b.Subject)
-	during := func(at time.Time) bool { return !at.Before(b.At) }
+	vars := plan.TriggerVars(core.Planned(s).Playbook(t.Playbook), fired.Subject)
+	during := func(at time.Time) bool { return !at.Before(fired.At) }
 	lifted := func(id string) bool { return s.Correction(id).LiftRecorded() && during(s.Correction(id).Changed) }
 	earlier := false
 	for _, r := range slices.Backward(s.FindRuns(s.Book().ListFamilyIDs(in.ID))) {
-		if r.Playbook.Name != t.Playbook || !agree(vars, r.Vars) {
+		if r.Playbook.Name != t.Playbook || !hasVars(vars, r.Vars) {
 			continue
 		}
 		ended := !r.Live() && r.EndedBy != core.System && during(r.EndedAt)
-		switch made := r.Corrections(); {
-		case r.StartedBy != actor(t) && (during(r.StartedAt) || ended || inForce(s, r, now) || slices.ContainsFunc(made, lifted)):
+		made := r.Corrections()
+		wasLifted := slices.ContainsFunc(made, lifted)
+		switch {
+		case r.StartedBy != formatActor(t) && (during(r.StartedAt) || ended || isRunActive(s, r, now) || wasLifted):
 			return s.NameOf(r.StartedBy) + " has already started the playbook as run " + r.ID
-		case ended, slices.ContainsFunc(made, lifted):
+		case ended, wasLifted:
 			return "an operator has already ended or replaced the trigger's containment " + r.ID
-		case inForce(s, r, now):
-			return "the trigger's earlier containment " + r.ID + " has not ended" // not "in force": a restoration may have suspended it
+		case isRunActive(s, r, now):
+			// The text does not say "active", because a restoration may have suspended the containment.
+			return "the trigger's earlier containment " + r.ID + " has not ended"
 		}
 		earlier = earlier || !during(r.StartedAt)
 	}
 	if earlier {
-		return restoring(s, in, b.Subject)
+		return checkRestorations(s, in, fired.Subject)
 	}
 	return ""
 }
 
-// restoring says which restoration is giving the subject of a firing its access back; "" if none is.
-func restoring(s *state.State, in *incident.Incident, who trigger.Subject) string {
-	other := func(scope []string, v string) bool { return len(scope) > 0 && v != "" && !slices.Contains(scope, v) }
+// checkRestorations says which restoration is restoring access for the subject of a firing, or returns "" if none is.
+func checkRestorations(s *state.State, in *incident.Incident, subject trigger.Subject) string {
+	excludes := func(scope []string, v string) bool { return len(scope) > 0 && v != "" && !slices.Contains(scope, v) }
 	for _, x := range s.Book().Family(in.ID) {
 		for _, l := range x.Corrections {
-			back := s.Restorations.Of(l.ID)
-			if back == nil || back.State != recovery.Running {
+			restoration := s.Restorations.Of(l.ID)
+			if restoration == nil || restoration.State != recovery.Running {
 				continue
 			}
-			if sc := &s.Correction(l.ID).Scope; !other(sc.Keys, who.Key) && !other(sc.Orgs, who.Org) && !other(sc.Models, who.Model) && !other(sc.Users, who.User) {
-				return "restoration " + back.ID + " is restoring access, and its own checks decide whether to restrict again"
+			if sc := &s.Correction(l.ID).Scope; !excludes(sc.Keys, subject.Key) && !excludes(sc.Orgs, subject.Org) &&
+				!excludes(sc.Models, subject.Model) && !excludes(sc.Users, subject.User) {
+				return "restoration " + restoration.ID +
+					" is restoring access, and its own checks decide whether to restrict again"
 			}
 		}
 	}
 	return ""
 }
 
-// agree reports whether the variables of a run have these values.
-func agree(want, got map[string]string) bool {
+// hasVars reports whether the variables of a run include the wanted values.
+func hasVars(want, got map[string]string) bool {
 	for name, value := range want {
 		if got[name] != value {
 			return false
@@ -193,16 +219,19 @@ func agree(want, got map[string]string) bool {
 	return true
 }
 
-// automatic returns a playbook as a trigger applies it. Its containment lapses unless the playbook says that it
-// stays; and a correction for the user alone gets the user's org, since two orgs may both have a user 1.
-func automatic(pb *playbook.Playbook, who trigger.Subject) *playbook.Playbook {
-	out, gap := *pb, *pb.StopGap
-	gap.Then, gap.Corrections = cmp.Or(gap.Then, playbook.Lapse), slices.Clone(gap.Corrections)
+// adaptPlaybook returns a playbook as a trigger applies it. Its containment expires unless the playbook says
+// otherwise. A correction that names only the user also gets the user's organization, because two organizations may
+// use the same user ID.
+func adaptPlaybook(pb *playbook.Playbook, subject trigger.Subject) *playbook.Playbook {
+	out := *pb
+	gap := *pb.StopGap
+	gap.Then = cmp.Or(gap.Then, playbook.Lapse)
+	gap.Corrections = slices.Clone(gap.Corrections)
 	for i := range gap.Corrections {
 		scope := &gap.Corrections[i].Scope
 		byUser := slices.Contains(scope.Users, "__user__:value") || slices.Contains(scope.Users, "__users__:value")
-		if byUser && who.User != "" && who.Org != "" && len(scope.Orgs) == 0 {
-			scope.Orgs = []string{who.Org}
+		if byUser && subject.User != "" && subject.Org != "" && len(scope.Orgs) == 0 {
+			scope.Orgs = []string{subject.Org}
 		}
 	}
 	out.StopGap = &gap

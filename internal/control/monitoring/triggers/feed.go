@@ -18,74 +18,81 @@ import (
 	"andon/trigger"
 )
 
-// feed reads the signals of the ledger and those of the signal log as one sequence, in the order of arrival.
+// feed reads the signals of the ledger and the signal log as one sequence, in the order of their arrival.
 type feed struct {
-	c      *Service
-	log    *signallog.Follower
-	read   uint64 // the number of the last record
-	ledger int    // so many signals of the ledger have been read
-	reader reader
+	service     *Service
+	log         *signallog.Follower
+	lastRecord  uint64 // lastRecord is the number of the last record that was read from the signal log.
+	ledgerIndex int    // This many signals of the ledger have been read.
+	converter   converter
 }
 
-// follow returns a feed of the signals that arrived after a time, or are yet to come.
-func (c *Service) follow(ctx context.Context, since time.Time) (*feed, error) {
-	f := &feed{c: c, read: c.signals.Last(), ledger: c.signalsUntil(since), reader: reader{users: c.users()}}
+// openFeed returns a feed of the signals that arrive after a time, including future ones.
+func (c *Service) openFeed(ctx context.Context, since time.Time) (*feed, error) {
+	f := &feed{
+		service:     c,
+		lastRecord:  c.signals.Last(),
+		ledgerIndex: c.countLedgerSignals(since),
+		converter:   converter{pseudonymizer: c.loadPseudonymizer()},
+	}
 	found := errors.New("found")
 	err := c.signals.Replay(ctx, signallog.Filter{Since: since}, func(r *signallog.Record) error {
-		f.read = min(f.read, r.N-1)
+		f.lastRecord = min(f.lastRecord, r.N-1)
 		return found
 	})
 	if err != nil && !errors.Is(err, found) {
 		return nil, err
 	}
-	f.log = c.signals.FollowAfter(f.read)
+	f.log = c.signals.FollowAfter(f.lastRecord)
 	return f, nil
 }
 
 func (f *feed) ready() <-chan struct{} { return f.log.Ready() }
 
-// next returns the next signals of the types that are wanted. more says that the record with the number until
-// has not been read yet. With an error it returns those that it has read.
-func (f *feed) next(ctx context.Context, until uint64, wanted func(string) bool) (out []*trigger.Signal, more bool, err error) {
+// readNext returns the next signals of the wanted types. more means that the record with the number until has not
+// been read yet. On an error, it also returns the signals that it has read.
+func (f *feed) readNext(ctx context.Context, until uint64, wanted func(string) bool) (out []*trigger.Signal, more bool, err error) {
 	records, err := f.log.Next()
 	if n := len(records); n > 0 {
-		f.read, more = records[n-1].N, records[n-1].N < until
+		f.lastRecord = records[n-1].N
+		more = records[n-1].N < until
 	}
-	var upTo time.Time // the signals of the ledger must not overtake those of the log
+	var upTo time.Time // The signals of the ledger must not overtake those of the signal log.
 	if more {
 		upTo = records[len(records)-1].At
 	}
-	entries, read, failed := f.c.fromLedger(ctx, f.ledger, upTo, wanted)
-	f.ledger = read
+	entries, read, failed := f.service.readLedgerSignals(ctx, f.ledgerIndex, upTo, wanted)
+	f.ledgerIndex = read
 	for i := range records {
 		for ; len(entries) > 0 && !entries[0].Received.After(records[i].At); entries = entries[1:] {
 			out = append(out, entries[0])
 		}
-		if r := &records[i]; counts(r) && wanted(r.Type) {
-			out = append(out, f.reader.signal(r.ID(), r))
+		if r := &records[i]; isCountable(r) && wanted(r.Type) {
+			out = append(out, f.converter.toSignal(r.ID(), r))
 		}
 	}
 	return append(out, entries...), more, errors.Join(err, failed)
 }
 
-// replay calls each for the stored signals with the types and times of a filter, in the order of arrival, until
-// it returns an error.
-func (c *Service) replay(ctx context.Context, f signallog.Filter, each func(*trigger.Signal) error) error {
-	entries, _, err := c.fromLedger(ctx, c.signalsUntil(f.Since), f.Until, func(kind string) bool { return slices.Contains(f.Types, kind) })
+// replayStored calls each for the stored signals that have the types and times of a filter, in the order of their
+// arrival. It stops when each returns an error.
+func (c *Service) replayStored(ctx context.Context, f signallog.Filter, each func(*trigger.Signal) error) error {
+	wanted := func(kind string) bool { return slices.Contains(f.Types, kind) }
+	entries, _, err := c.readLedgerSignals(ctx, c.countLedgerSignals(f.Since), f.Until, wanted)
 	if err != nil {
 		return err
 	}
-	reader := reader{users: c.users()}
+	conv := converter{pseudonymizer: c.loadPseudonymizer()}
 	err = c.signals.Replay(ctx, f, func(r *signallog.Record) error {
 		for ; len(entries) > 0 && !entries[0].Received.After(r.At); entries = entries[1:] {
 			if err := each(entries[0]); err != nil {
 				return err
 			}
 		}
-		if !counts(r) {
+		if !isCountable(r) {
 			return nil
 		}
-		return each(reader.signal(r.ID(), r))
+		return each(conv.toSignal(r.ID(), r))
 	})
 	for ; err == nil && len(entries) > 0; entries = entries[1:] {
 		err = each(entries[0])
@@ -93,16 +100,18 @@ func (c *Service) replay(ctx context.Context, f signallog.Filter, each func(*tri
 	return err
 }
 
-// signalsUntil returns how many signals of the ledger arrived until a time.
-func (c *Service) signalsUntil(t time.Time) int {
+// countLedgerSignals returns how many signals of the ledger had arrived by a time.
+func (c *Service) countLedgerSignals(t time.Time) int {
 	return core.Read(c.Core, func(st *state.State) int {
 		return st.Book().SearchSignals(func(s *incident.Signal) bool { return s.At.After(t) })
 	})
 }
 
-// fromLedger returns the wanted signals of the ledger from index first on that arrived until a time, or all if
-// that is zero, and the index at which to go on.
-func (c *Service) fromLedger(ctx context.Context, first int, until time.Time, wanted func(string) bool) (out []*trigger.Signal, next int, err error) {
+// readLedgerSignals returns the wanted signals of the ledger, starting at the index first. It stops after the time
+// until, unless that is zero. next is the index at which to continue.
+func (c *Service) readLedgerSignals(
+	ctx context.Context, first int, until time.Time, wanted func(string) bool,
+) (out []*trigger.Signal, next int, err error) {
 	type header struct {
 		signallog.Record
 		id    string
@@ -112,33 +121,49 @@ func (c *Service) fromLedger(ctx context.Context, first int, until time.Time, wa
 	var headers []header
 	c.View(func(st *state.State) {
 		book := st.Book()
-		for next = first; next < book.CountSignals() && (until.IsZero() || !book.SignalAt(next).At.After(until)); next++ {
+		next = first
+		for ; next < book.CountSignals() && (until.IsZero() || !book.SignalAt(next).At.After(until)); next++ {
 			c.YieldReadLock()
-			if s := book.SignalAt(next); s.Type != trigger.SignalFired && wanted(s.Type) && !defaultcase.IsCopy(s.By, s.Dedup) {
+			if s := book.SignalAt(next); s.Type != trigger.SignalFired && wanted(s.Type) &&
+				!defaultcase.IsCopy(s.By, s.Dedup) {
 				about := incident.Subject{}
-				about.Add(s.Subject) // a copy, since a repetition adds to it
-				headers = append(headers, header{signallog.Record{At: s.At, Type: s.Type, Source: s.Source, Title: s.Title, Severity: s.Severity, Subject: about,
-					ObservedAt: s.ObservedAt, Count: s.Weight, Score: s.Score, Marking: s.Marking, Exercise: s.Exercise}, s.ID, s.Entry, next})
+				about.Add(s.Subject) // This makes a copy, because a repetition changes the original.
+				record := signallog.Record{
+					At:         s.At,
+					Type:       s.Type,
+					Source:     s.Source,
+					Title:      s.Title,
+					Severity:   s.Severity,
+					Subject:    about,
+					ObservedAt: s.ObservedAt,
+					Count:      s.Weight,
+					Score:      s.Score,
+					Marking:    s.Marking,
+					Exercise:   s.Exercise,
+				}
+				headers = append(headers, header{record, s.ID, s.Entry, next})
 			}
 		}
 	})
-	reader := reader{users: c.users()}
+	conv := converter{pseudonymizer: c.loadPseudonymizer()}
 	for i := range headers {
 		h := &headers[i]
 		err := c.Cfg.Log.Read(ctx, h.entry, h.entry+1, func(e ledger.Entry) error { return readBody(e, &h.Record) })
 		if err != nil {
 			return out, h.index, err
 		}
-		out = append(out, reader.signal(h.id, &h.Record))
+		out = append(out, conv.toSignal(h.id, &h.Record))
 	}
 	return out, next, nil
 }
 
-// readBody adds to a record what only the ledger has of its signal.
+// readBody adds the data and amounts of a signal to a record. The state does not keep them, so they come from the
+// ledger entry.
 func readBody(e ledger.Entry, r *signallog.Record) error {
 	var b incident.SignalSpec
 	err := json.Unmarshal(e.Body, &b)
-	r.Data, r.Amounts = b.Data, make(map[string]int64, len(b.Amounts))
+	r.Data = b.Data
+	r.Amounts = make(map[string]int64, len(b.Amounts))
 	for name, n := range b.Amounts {
 		r.Amounts[name] = signaltype.Millionths(n)
 	}

@@ -21,58 +21,79 @@ import (
 	"andon/trigger"
 )
 
-// system drafts entries that no operator asks for.
-var system = &state.Operator{ID: core.System}
+// systemOperator is the author of the entries that no operator asked for.
+var systemOperator = &state.Operator{ID: core.System}
 
-// open returns the incident of a firing: the open one of the same trigger and subject, or a new one. It is marked
-// as the signals are that were counted. last is the signal that reached the trigger, or nil.
-func (c *Service) open(ctx context.Context, p *plan.Plan, t *plan.Trigger, b *trigger.Fired, last *trigger.Signal) (string, error) {
-	who := b.Subject
-	marking, err := markingOf(who.Marking)
+// openIncident returns the incident of a firing, which is either the open incident for the same trigger and subject
+// or a new one. A new incident gets the marking of the counted signals. last is the signal that reached the
+// threshold, or nil.
+func (c *Service) openIncident(
+	ctx context.Context, p *plan.Plan, t *plan.Trigger, fired *trigger.Fired, last *trigger.Signal,
+) (string, error) {
+	subject := fired.Subject
+	marking, err := parseMarking(subject.Marking)
 	if err != nil {
 		return "", err
 	}
-	x := incident.SignalSpec{Type: trigger.SignalFired, Source: "trigger:" + t.Name, Title: short(title(t, b), incident.MaxTitle), Severity: severity(p, t),
-		Subject: subject(p, t, b, last), ObservedAt: b.At, Dedup: dedupKey(b), Exercise: who.Exercise, Marking: marking}
-	if last != nil { // its verdict also counts for the detector behind it
-		if x.Data, err = json.Marshal(map[string]string{"signal": last.Type, "source": last.Source}, json.Deterministic(true)); err != nil {
+	signal := incident.SignalSpec{
+		Type:       trigger.SignalFired,
+		Source:     "trigger:" + t.Name,
+		Title:      truncateText(formatTitle(t, fired), incident.MaxTitle),
+		Severity:   chooseSeverity(p, t),
+		Subject:    buildSubject(p, t, fired, last),
+		ObservedAt: fired.At,
+		Dedup:      makeDedupKey(fired),
+		Exercise:   subject.Exercise,
+		Marking:    marking,
+	}
+	if last != nil { // The verdict on the case also counts for the detector that sent this signal.
+		detector := map[string]string{"signal": last.Type, "source": last.Source}
+		signal.Data, err = json.Marshal(detector, json.Deterministic(true))
+		if err != nil {
 			return "", err
 		}
 	}
-	found := ""
+	caseID := ""
 	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		e := s.Book().Receive(x, incident.Meta{Seq: s.Size, At: now, Actor: core.System})
+		e := s.Book().Receive(signal, incident.Meta{Seq: s.Size, At: now, Actor: core.System})
 		switch e := e.(type) {
-		case *incident.SignalReceived: // another subject: it has a case, and so an incident, of its own
+		case *incident.SignalReceived: // A new subject gets its own case, and therefore its own incident.
 			e.Case = s.Book().NextCase()
-			found = e.Case
+			caseID = e.Case
 		case *incident.SignalRepeated:
-			found = s.Book().Signal(e.Signal).Case
+			caseID = s.Book().Signal(e.Signal).Case
 		}
-		return casework.Draft(s, system, e, now)
+		return casework.Draft(s, systemOperator, e, now)
 	})
 	if err != nil {
 		return "", err
 	}
 	id := ""
 	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		k := s.Book().Case(found)
+		k := s.Book().Case(caseID)
 		if k.Incident != "" {
 			id = s.Book().Root(k.Incident).ID
 			return nil, nil
 		}
 		id = s.Book().NextIncident()
-		spec := incident.OpenSpec{Title: x.Title, Severity: k.Severity, Subject: x.Subject, Cases: []string{k.ID}, Commander: onCall(s, p, t.Owner, now)}
-		if own := caseOf(s, last); own != nil && own.Status == incident.CaseNew && own.Exercise == who.Exercise && own.Marking == nil {
-			spec.Cases = append(spec.Cases, own.ID) // it is about the same
-		} else if own != nil && len(markingsOf(s, own)) == 0 {
-			from := " (" + last.ID + " of " + own.ID + ")"
-			spec.Title = short(x.Title, incident.MaxTitle-len(from)) + from
+		spec := incident.OpenSpec{
+			Title:     signal.Title,
+			Severity:  k.Severity,
+			Subject:   signal.Subject,
+			Cases:     []string{k.ID},
+			Commander: chooseLead(s, p, t.Owner, now),
 		}
-		if who.Exercise {
+		if own := findCase(s, last); own != nil && own.Status == incident.CaseNew && own.Exercise == subject.Exercise &&
+			own.Marking == nil {
+			spec.Cases = append(spec.Cases, own.ID) // The signal's own case is about the same problem.
+		} else if own != nil && len(listMarkings(s, own)) == 0 {
+			from := " (" + last.ID + " of " + own.ID + ")"
+			spec.Title = truncateText(signal.Title, incident.MaxTitle-len(from)) + from
+		}
+		if subject.Exercise {
 			spec.Kind = incident.Exercise
 		}
-		return casework.Draft(s, system, &incident.Opened{Incident: id, OpenSpec: spec}, now)
+		return casework.Draft(s, systemOperator, &incident.Opened{Incident: id, OpenSpec: spec}, now)
 	})
 	if err == nil {
 		c.noteSignal(ctx, id, last)
@@ -80,30 +101,34 @@ func (c *Service) open(ctx context.Context, p *plan.Plan, t *plan.Trigger, b *tr
 	return id, err
 }
 
-// noteSignal names the signal that reached a trigger on the timeline of incident id, unless its case is part of
-// that. The note has only ids, and is marked as the case is. The firing goes on if it cannot be written.
+// noteSignal adds a note to an incident's timeline that names the signal that reached the threshold, unless the
+// signal's case is part of the incident. The note contains only IDs, and has the case's marking. The firing continues
+// even if the note cannot be written.
 func (c *Service) noteSignal(ctx context.Context, id string, last *trigger.Signal) {
 	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		own := caseOf(s, last)
+		own := findCase(s, last)
 		if own == nil || own.Incident != "" && s.Book().Root(own.Incident).ID == id {
 			return nil, nil
 		}
-		note := incident.Note{Text: "The trigger fired on signal " + last.ID + " in case " + own.ID + ", which is not part of this incident.", Refs: []string{last.ID, own.ID}}
-		for _, m := range markingsOf(s, own) {
+		note := incident.Note{
+			Text: "The trigger fired on signal " + last.ID + " in case " + own.ID + ", which is not part of this incident.",
+			Refs: []string{last.ID, own.ID},
+		}
+		for _, m := range listMarkings(s, own) {
 			if note.Marking != nil && !reflect.DeepEqual(m, note.Marking) {
-				return nil, nil // a note has only one marking
+				return nil, nil // A note can have only one marking.
 			}
 			note.Marking = m
 		}
-		return casework.Draft(s, system, &incident.On[incident.Note]{Incident: id, Step: note}, now)
+		return casework.Draft(s, systemOperator, &incident.On[incident.Note]{Incident: id, Step: note}, now)
 	})
 	if err != nil {
 		c.Log.Warn("cannot add the signal that fired a trigger to the incident's timeline", "incident", id, "error", err)
 	}
 }
 
-// markingsOf returns the markings of a case and of its incidents.
-func markingsOf(s *state.State, k *incident.Case) []*incident.Marking {
+// listMarkings returns the markings of a case and of its incidents.
+func listMarkings(s *state.State, k *incident.Case) []*incident.Marking {
 	all := []*incident.Marking{k.Marking}
 	if k.Incident != "" {
 		all = append(all, s.Book().Incident(k.Incident).Marking, s.Book().Root(k.Incident).Marking)
@@ -111,54 +136,58 @@ func markingsOf(s *state.State, k *incident.Case) []*incident.Marking {
 	return slices.DeleteFunc(all, func(m *incident.Marking) bool { return m == nil })
 }
 
-// dedupKey is the same for the firings of a trigger that share an incident.
-func dedupKey(b *trigger.Fired) string {
-	key := b.Whom()
-	if b.Shared && !b.Group {
+// makeDedupKey returns a key that is equal for the firings of a trigger that share an incident.
+func makeDedupKey(fired *trigger.Fired) string {
+	key := fired.Whom()
+	if fired.Shared && !fired.Group {
 		key = "subjects that share a count"
 	}
-	if b.Subject.Exercise || b.Subject.Marking != "" || len(key) > incident.MaxName {
-		sum := sha256.Sum256(fmt.Append(nil, key, b.Subject.Exercise, b.Subject.Marking))
-		key = fmt.Sprintf("%s %x", short(key, incident.MaxName/2), sum[:8])
+	if fired.Subject.Exercise || fired.Subject.Marking != "" || len(key) > incident.MaxName {
+		sum := sha256.Sum256(fmt.Append(nil, key, fired.Subject.Exercise, fired.Subject.Marking))
+		key = fmt.Sprintf("%s %x", truncateText(key, incident.MaxName/2), sum[:8])
 	}
 	return key
 }
 
-// caseOf returns the case of a signal; nil if it has none, or is nil.
-func caseOf(s *state.State, signal *trigger.Signal) *incident.Case {
+// findCase returns the case of a signal. It returns nil if the signal has no case or is nil.
+func findCase(s *state.State, signal *trigger.Signal) *incident.Case {
 	if signal == nil || s.Book().Signal(signal.ID) == nil {
 		return nil
 	}
 	return s.Book().Case(s.Book().Signal(signal.ID).Case)
 }
 
-func title(t *plan.Trigger, b *trigger.Fired) string {
-	counted := *t // the trigger's condition, with the count that was reached
-	if counted.Per, counted.Where, counted.When = "", nil, ""; !t.Absent {
-		counted.Count = b.Count
+func formatTitle(t *plan.Trigger, fired *trigger.Fired) string {
+	counted := *t // The title shows the trigger's condition with the count that was reached.
+	counted.Per = ""
+	counted.Where = nil
+	counted.When = ""
+	if !t.Absent {
+		counted.Count = fired.Count
 	}
-	if b.Whole > 0 {
-		counted.Share = float64(b.Count) / float64(b.Whole)
+	if fired.Whole > 0 {
+		counted.Share = float64(fired.Count) / float64(fired.Whole)
 	}
 	text := t.Name + ": " + counted.Condition()
-	if b.Late {
+	if fired.Late {
 		text = t.Name + " (late): " + counted.Condition()
 	}
 	if t.Per != "" {
-		text += ", for " + b.Whom()
+		text += ", for " + fired.Whom()
 	}
 	return text
 }
 
-func short(s string, most int) string {
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "")
+func truncateText(s string, limit int) string {
+	if len(s) > limit {
+		s = strings.ToValidUTF8(s[:limit], "")
 	}
 	return strings.TrimSpace(s)
 }
 
-// severity is the trigger's own, else the worst of its threats, else SEV-2.
-func severity(p *plan.Plan, t *plan.Trigger) incident.Severity {
+// chooseSeverity returns the trigger's own severity. If it has none, it returns the highest severity of its threats,
+// or SEV-2.
+func chooseSeverity(p *plan.Plan, t *plan.Trigger) incident.Severity {
 	n := t.Severity
 	for i := range p.Threats {
 		if h := &p.Threats[i]; t.Severity == 0 && slices.Contains(h.Triggers, t.Name) && (n == 0 || h.Severity < n) {
@@ -171,17 +200,17 @@ func severity(p *plan.Plan, t *plan.Trigger) incident.Severity {
 	return incident.Severities[n-1]
 }
 
-// subject is what an incident is about: whom the trigger counted and, as far as that leaves it open,
-// what the last signal was about.
-func subject(p *plan.Plan, t *plan.Trigger, b *trigger.Fired, last *trigger.Signal) (x incident.Subject) {
+// buildSubject returns what an incident is about. That is the subject that the trigger counted, completed with the
+// models and organizations of the last signal.
+func buildSubject(p *plan.Plan, t *plan.Trigger, fired *trigger.Fired, last *trigger.Signal) (x incident.Subject) {
 	if last != nil {
 		x.Models = last.Models
 	}
-	if last != nil && !b.Group && !b.Shared && (t.Per == "key" || t.Count == 1) {
+	if last != nil && !fired.Group && !fired.Shared && (t.Per == "key" || t.Count == 1) {
 		x.Orgs = last.Orgs
 	}
 	for name, to := range map[string]*[]string{"model": &x.Models, "org": &x.Orgs, "user": &x.Users, "key": &x.Keys} {
-		if v := b.Subject.Value(name); v != "" {
+		if v := fired.Subject.Value(name); v != "" {
 			*to = []string{v}
 		}
 	}
@@ -193,9 +222,9 @@ func subject(p *plan.Plan, t *plan.Trigger, b *trigger.Fired, last *trigger.Sign
 	return x
 }
 
-// onCall returns the operator who leads the incident first: the member of the team who is on call, else its
-// first member, else the operator who applied the plan.
-func onCall(s *state.State, p *plan.Plan, team string, now time.Time) string {
+// chooseLead returns the first incident lead. It tries the team's member on call, then the team's other members, and
+// then the operator who applied the plan.
+func chooseLead(s *state.State, p *plan.Plan, team string, now time.Time) string {
 	var names []string
 	for i := range p.Rosters {
 		if r := &p.Rosters[i]; r.Team == team {
@@ -218,8 +247,9 @@ func onCall(s *state.State, p *plan.Plan, team string, now time.Time) string {
 	return s.Plan.Last().AppliedBy
 }
 
-// verdict returns what the reason for closing an incident or a case says of the firing that led to it; "" if nothing.
-func verdict(closing string) string {
+// toVerdict returns what the reason for closing an incident or a case says about the firing that led to it. It
+// returns "" if the reason says nothing.
+func toVerdict(closing string) string {
 	switch closing {
 	case incident.CloseResolved, incident.CloseNearMiss, "true_positive":
 		return api.VerdictRight
@@ -229,8 +259,8 @@ func verdict(closing string) string {
 	return ""
 }
 
-// closing returns the reason for which an incident is closed; "" if it is open.
-func closing(in *incident.Incident) string {
+// readClosingReason returns the reason for which an incident was closed, or "" if it is open.
+func readClosingReason(in *incident.Incident) string {
 	if in == nil || in.Status != incident.StatusClosed {
 		return ""
 	}

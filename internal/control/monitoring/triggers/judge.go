@@ -9,72 +9,86 @@ import (
 	"andon/trigger"
 )
 
-// judge finds out what people made of the events for which a trigger would have fired.
-type judge struct {
-	c      *Service
-	reader incident.Reader
-	fired  map[firedFor][]outcome // the firings that took place
-	about  map[about][]outcome    // the incidents that were closed with a verdict
+// outcomeIndex tells a backtest how operators judged the events for which a trigger would have fired.
+type outcomeIndex struct {
+	service   *Service
+	reader    incident.Reader
+	fired     map[firingKey][]outcome  // fired holds the firings that really happened.
+	bySubject map[subjectKey][]outcome // bySubject holds the incidents that were closed with a verdict.
 }
 
-type firedFor struct {
+type firingKey struct {
 	trigger string
-	who     trigger.Subject
+	subject trigger.Subject
 }
 
-// about is a model, org, user or key that an incident names.
-type about struct{ field, value string }
+// subjectKey is a model, organization, user or key that an incident names.
+type subjectKey struct{ field, value string }
 
-// outcome is an incident, and the time that it is about.
+// outcome is an incident, the reason for which it was closed, and the period that it is about.
 type outcome struct {
 	incident, closing string
 	from, to          time.Time
 }
 
-// judge returns a judge that knows the incidents which a reader may see.
-func (c *Service) judge(reader incident.Reader) *judge {
-	j := &judge{c: c, reader: reader, fired: map[firedFor][]outcome{}, about: map[about][]outcome{}}
-	return core.Read(c.Core, func(s *state.State) *judge {
+// indexOutcomes returns an index of the incidents that a reader may see.
+func (c *Service) indexOutcomes(reader incident.Reader) *outcomeIndex {
+	index := &outcomeIndex{
+		service:   c,
+		reader:    reader,
+		fired:     map[firingKey][]outcome{},
+		bySubject: map[subjectKey][]outcome{},
+	}
+	return core.Read(c.Core, func(s *state.State) *outcomeIndex {
 		book := s.Book()
 		for _, r := range s.Triggers.All() {
 			if in := book.Root(r.Incident); !r.Group && book.Sees(reader, in) {
-				key := firedFor{r.Trigger, r.Subject}
-				j.fired[key] = append(j.fired[key], outcome{in.ID, closing(in), r.At, r.At})
+				key := firingKey{r.Trigger, r.Subject}
+				index.fired[key] = append(index.fired[key], outcome{in.ID, readClosingReason(in), r.At, r.At})
 			}
 		}
 		for i := range book.CountIncidents() {
 			c.YieldReadLock()
 			in := book.IncidentAt(i)
-			if verdict(closing(in)) == "" || in.Kind == incident.Exercise || !book.Sees(reader, in) {
+			if toVerdict(readClosingReason(in)) == "" || in.Kind == incident.Exercise || !book.Sees(reader, in) {
 				continue
 			}
 			x := &in.Subject
-			for field, values := range map[string][]string{"model": x.Models, "org": x.Orgs, "user": x.Users, "key": x.Keys} {
+			for field, values := range map[string][]string{
+				"model": x.Models,
+				"org":   x.Orgs,
+				"user":  x.Users,
+				"key":   x.Keys,
+			} {
 				if (field == "model" || field == "org") && len(x.Users)+len(x.Keys) > 0 {
-					continue // the verdict on one caller says nothing about a whole model or org
+					continue // The verdict on one caller says nothing about a whole model or organization.
 				}
 				for _, v := range values {
-					j.about[about{field, v}] = append(j.about[about{field, v}], outcome{in.ID, in.Closing, in.OpenedAt, in.ClosedAt})
+					key := subjectKey{field, v}
+					index.bySubject[key] = append(index.bySubject[key],
+						outcome{in.ID, in.Closing, in.OpenedAt, in.ClosedAt})
 				}
 			}
 		}
-		return j
+		return index
 	})
 }
 
-// find returns the incident that belongs to a firing, and the reason for which it was closed; either can be "".
-// It is the incident of the same firing, if that took place; else that of its last signal's case; else a closed
-// one that names its subject, and was open within a window or an hour of it.
-func (j *judge) find(f *trigger.Firing, window time.Duration) (id, reason string) {
-	if o := around(j.fired[firedFor{f.Trigger, f.Subject}], f.At, window); o != nil {
+// findOutcome returns the incident that belongs to a firing, and the reason for which it was closed. Either can be
+// "". It tries the incident of the same firing, if that really happened, and then the incident of the last signal's
+// case. Finally, it tries a closed incident that names the subject and was open within a window or an hour of the
+// firing.
+func (index *outcomeIndex) findOutcome(f *trigger.Firing, window time.Duration) (id, reason string) {
+	if o := findNearest(index.fired[firingKey{f.Trigger, f.Subject}], f.At, window); o != nil {
 		return o.incident, o.closing
 	}
-	if id, reason = j.byCase(f.Signal); reason != "" {
+	id, reason = index.findByCase(f.Signal)
+	if reason != "" {
 		return id, reason
 	}
 	for _, field := range []string{"user", "key", "org", "model"} {
 		if v := f.Subject.Value(field); v != "" {
-			if o := around(j.about[about{field, v}], f.At, max(window, hour)); o != nil {
+			if o := findNearest(index.bySubject[subjectKey{field, v}], f.At, max(window, hour)); o != nil {
 				return o.incident, o.closing
 			}
 			break
@@ -83,24 +97,26 @@ func (j *judge) find(f *trigger.Firing, window time.Duration) (id, reason string
 	return id, ""
 }
 
-func (j *judge) byCase(s *trigger.Signal) (id, reason string) {
-	return core.ReadPair(j.c.Core, func(st *state.State) (id, reason string) {
-		book, k := st.Book(), caseOf(st, s)
-		if k == nil || !book.SeesCase(j.reader, k) {
+func (index *outcomeIndex) findByCase(s *trigger.Signal) (id, reason string) {
+	return core.ReadPair(index.service.Core, func(st *state.State) (id, reason string) {
+		book := st.Book()
+		k := findCase(st, s)
+		if k == nil || !book.SeesCase(index.reader, k) {
 			return "", ""
 		}
-		if in := book.Root(k.Incident); in != nil && book.Sees(j.reader, in) {
-			return in.ID, closing(in)
+		if in := book.Root(k.Incident); in != nil && book.Sees(index.reader, in) {
+			return in.ID, readClosingReason(in)
 		}
 		return "", k.Closing
 	})
 }
 
-// around returns the outcome that is nearest to a time, if it is within reach of it.
-func around(all []outcome, at time.Time, reach time.Duration) (nearest *outcome) {
+// findNearest returns the outcome that is nearest to a time, or nil if none is within reach.
+func findNearest(all []outcome, at time.Time, reach time.Duration) (nearest *outcome) {
 	for i := range all {
 		if away := max(all[i].from.Sub(at), at.Sub(all[i].to), 0); away <= reach {
-			nearest, reach = &all[i], away
+			nearest = &all[i]
+			reach = away
 		}
 	}
 	return nearest

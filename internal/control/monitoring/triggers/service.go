@@ -1,16 +1,16 @@
-// Package triggers carries out the triggers of the plan: it counts the signals that gateways,
-// people and other systems send, and opens an incident when a trigger is reached.
+// Package triggers runs the triggers of the plan. It counts the signals that gateways, people and other systems send,
+// and opens an incident when a trigger reaches its threshold.
 //
 // Guarantees:
-//   - A restart forgets nothing. The signals of three windows before the last checkpoint are counted
-//     again without effect, and a firing after it that is not in the ledger yet follows then.
-//   - A new plan starts no storm: for a new or changed trigger, earlier signals count and make
-//     nothing fire.
-//   - Counting never delays a command or a sender. The entries that firings write are bounded by the
-//     hour, however many subjects senders invent.
-//   - What a trigger applies by itself is the temporary containment that the plan has authorised,
-//     under the plan's rules and limits, in one transaction with the record of it. See obstacle for
-//     when it only proposes.
+//   - A restart loses nothing. The signals in the three windows before the last checkpoint are counted again without
+//     effect. A later firing that is not in the ledger yet is then handled.
+//   - A new plan causes no flood of incidents. For a new or changed trigger, earlier signals count but make nothing
+//     fire.
+//   - Counting never delays a command or a sender. The number of entries that firings write in an hour is bounded,
+//     however many subjects senders invent.
+//   - By itself, a trigger applies only the temporary containment that the plan has authorized. The plan's rules and
+//     limits apply, and the same transaction records the firing. checkFiring says when a trigger only suggests its
+//     playbook.
 package triggers
 
 import (
@@ -37,65 +37,77 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	runs    *runs.Service
-	signals *signallog.Service
-	told    chan struct{}      // wakes the job that counts; never closed
-	asked   chan chan struct{} // the job closes what it gets here after its next round
-	groups  groups
+	fleet        *fleet.Service
+	runs         *runs.Service
+	signals      *signallog.Service
+	wakeup       chan struct{}      // This wakes the counting job, and is never closed.
+	syncRequests chan chan struct{} // The job closes each channel that it receives here after its next round.
+	groups       groupStore
 
-	late    chan []trigger.Late   // from the job that counts to the one that looks back
-	found   chan []trigger.Firing // and back
-	testing sync.Mutex            // held while triggers are tested
+	lateSignals chan []trigger.Late   // runCounter sends late signals to runRecounter.
+	lateFirings chan []trigger.Firing // runRecounter sends their firings back.
+	backtestMu  sync.Mutex            // backtestMu is held while a backtest runs.
 
-	mu       sync.Mutex // guards the fields below, which only the job that counts changes; never held during I/O
-	counting *counting  // nil: the counts are being rebuilt
+	// mu guards the fields below, which only the counting job changes. It is never held during I/O.
+	mu       sync.Mutex
+	live     *liveCount // live is nil while the counts are being rebuilt.
 	progress checkpoint
 }
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, runs *runs.Service, signals *signallog.Service) *Service {
-	s := &Service{Core: c, fleet: fleet, runs: runs, signals: signals, told: make(chan struct{}, 1), asked: make(chan chan struct{}, 64),
-		late: make(chan []trigger.Late), found: make(chan []trigger.Firing, 1)}
+	s := &Service{
+		Core:         c,
+		fleet:        fleet,
+		runs:         runs,
+		signals:      signals,
+		wakeup:       make(chan struct{}, 1),
+		syncRequests: make(chan chan struct{}, 64),
+		lateSignals:  make(chan []trigger.Late),
+		lateFirings:  make(chan []trigger.Firing, 1),
+	}
 	s.groups.files = store.Sub(c.Cfg.Store, signallog.Folder+"/triggers")
 	return s
 }
 
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
-	const since = "how far to look back, such as 7d or 12h; default "
 	return core.Module{
 		Routes: []core.Route{
-			core.HandleRaw(ops.ListTriggers.Spec, c.getTriggers),
-			core.HandleRaw(ops.GetTrigger.Spec, c.getTrigger),
-			core.HandleRaw(ops.ListTriggerSubjects.Spec, c.getSubjects),
-			core.HandleRaw(ops.TestTrigger.Spec, c.getTest),
-			core.Unconverted(ops.TestTriggers, c.postTest),
+			core.Handle(ops.ListTriggers, c.listTriggers),
+			core.Handle(ops.GetTrigger, c.getTrigger),
+			core.Handle(ops.ListTriggerSubjects, c.listTriggerSubjects),
+			core.Handle(ops.TestTrigger, c.testTrigger),
+			core.HandleBody(ops.TestTriggers, c.testTriggers),
 		},
-		Jobs: []core.Job{{Name: "triggers", Run: c.run}, {Name: "late signals", Run: c.lookBack}, {Name: "first signals", Run: c.dateIncidents}},
+		Jobs: []core.Job{
+			{Name: "triggers", Run: c.runCounter},
+			{Name: "late signals", Run: c.runRecounter},
+			{Name: "first signals", Run: c.dateIncidents},
+		},
 	}
 }
 
-// Follow wakes the job for a new signal or plan. mu of Core is held.
+// Follow wakes the counting job when there is a new signal or plan. The lock of Core is held.
 func (c *Service) Follow(e ledger.Entry) {
 	if e.Type == (&incident.SignalReceived{}).Type() || e.Type == entry.TypePlan {
-		c.wake()
+		c.wakeJob()
 	}
 }
 
-func (c *Service) wake() {
+func (c *Service) wakeJob() {
 	select {
-	case c.told <- struct{}{}:
+	case c.wakeup <- struct{}{}:
 	default:
 	}
 }
 
-// Sync waits until the signals that are stored have been counted and their firings tried, or until ctx ends.
+// Sync waits until the stored signals have been counted and their firings attempted, or until ctx ends.
 func (c *Service) Sync(ctx context.Context) {
 	done := make(chan struct{})
 	select {
-	case c.asked <- done:
-		c.wake()
+	case c.syncRequests <- done:
+		c.wakeJob()
 	case <-ctx.Done():
 	}
 	select {
@@ -104,9 +116,13 @@ func (c *Service) Sync(ctx context.Context) {
 	}
 }
 
-// run counts what arrives, and carries out what fires.
-func (c *Service) run(ctx context.Context) {
-	for err := c.loadCheckpoint(); err != nil; err = c.loadCheckpoint() {
+// runCounter is the counting job. It counts the signals that arrive, and handles their firings.
+func (c *Service) runCounter(ctx context.Context) {
+	for {
+		err := c.loadCheckpoint()
+		if err == nil {
+			break
+		}
 		if c.Complaints.First("triggers") {
 			c.Alarm("triggers cannot read their checkpoint, so they count no signals yet; retrying", "error", err)
 		}
@@ -118,18 +134,18 @@ func (c *Service) run(ctx context.Context) {
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		var more <-chan struct{}
-		waiting := len(c.asked)
-		if err := c.round(ctx); err == nil {
-			more = c.counting.feed.ready()
+		waiting := len(c.syncRequests)
+		if err := c.runRound(ctx); err == nil {
+			more = c.live.feed.ready()
 		} else if ctx.Err() == nil && c.Complaints.First("triggers") {
 			c.Alarm("triggers cannot count signals or open incidents; retrying", "error", err)
 		}
 		for range waiting {
-			close(<-c.asked)
+			close(<-c.syncRequests)
 		}
 		select {
 		case <-ctx.Done():
-		case <-c.told:
+		case <-c.wakeup:
 		case <-more:
 		case <-tick.C:
 		}
@@ -137,59 +153,65 @@ func (c *Service) run(ctx context.Context) {
 	c.saveCheckpoint(0)
 }
 
-// lookRest is how many times as long as a look at late signals took, the next one waits.
-const lookRest = 10
+// After a recount of late signals, the next one waits recountRestFactor times as long as that recount took.
+const recountRestFactor = 10
 
-// lookBack counts the stored signals around those that arrived later than their windows.
-func (c *Service) lookBack(ctx context.Context) {
+// runRecounter is the job that recounts the stored signals around those that arrived more than a window late.
+func (c *Service) runRecounter(ctx context.Context) {
 	for {
 		var all []trigger.Late
 		select {
 		case <-ctx.Done():
 			return
-		case all = <-c.late:
+		case all = <-c.lateSignals:
 		}
 		began := time.Now()
-		found, err := c.look(ctx, all, nil)
+		found, err := c.recountLate(ctx, all, nil)
 		if err != nil && ctx.Err() == nil {
 			c.Log.Error("triggers cannot count the signals that arrived late", "error", err)
 		}
 		select {
 		case <-ctx.Done():
-		case c.found <- found:
-			c.wake()
+		case c.lateFirings <- found:
+			c.wakeJob()
 		}
-		if timex.Sleep(ctx, lookRest*time.Since(began)) != nil {
+		if timex.Sleep(ctx, recountRestFactor*time.Since(began)) != nil {
 			return
 		}
 	}
 }
 
-// look returns the firings that late signals cause. It counts the signals that keep accepts; nil accepts all.
-func (c *Service) look(ctx context.Context, all []trigger.Late, keep func(*trigger.Signal) bool) (out []trigger.Firing, err error) {
+// recountLate returns the firings that late signals cause. It counts only the signals that keep accepts, or all
+// signals if keep is nil.
+func (c *Service) recountLate(
+	ctx context.Context, all []trigger.Late, keep func(*trigger.Signal) bool,
+) (out []trigger.Firing, err error) {
 	for _, late := range all {
-		found, err := late.Look(c.besideLive(), func(from time.Time, each func(*trigger.Signal) error) error {
-			return c.replay(ctx, signallog.Filter{Types: late.Types(), Since: from.Add(-time.Nanosecond)}, func(s *trigger.Signal) error {
+		found, err := late.Look(c.makeSecondaryConfig(), func(from time.Time, each func(*trigger.Signal) error) error {
+			filter := signallog.Filter{Types: late.Types(), Since: from.Add(-time.Nanosecond)}
+			return c.replayStored(ctx, filter, func(s *trigger.Signal) error {
 				if keep != nil && !keep(s) {
 					return nil
 				}
 				return each(s)
 			})
 		})
-		if out = append(out, found...); err != nil {
+		out = append(out, found...)
+		if err != nil {
 			return out, err
 		}
 	}
 	return out, nil
 }
 
-// besideLive returns the size of an engine that runs beside the live one: a quarter of it.
-func (c *Service) besideLive() trigger.Config {
+// makeSecondaryConfig returns the configuration of an engine that runs beside the live one. It gets a quarter of the
+// memory.
+func (c *Service) makeSecondaryConfig() trigger.Config {
 	return trigger.Config{Memory: cmp.Or(c.Cfg.TriggerMemory, trigger.DefaultMemory) / 4}
 }
 
-// planned returns the plan in force, which may be nil, with its version and when that was applied.
-func (c *Service) planned() (p *plan.Plan, version int, applied time.Time) {
+// readPlan returns the active plan, which may be nil, with its version and the time when it was applied.
+func (c *Service) readPlan() (p *plan.Plan, version int, applied time.Time) {
 	c.View(func(s *state.State) {
 		if last := s.Plan.Last(); last != nil {
 			applied = last.AppliedAt

@@ -14,45 +14,65 @@ import (
 	"andon/trigger"
 )
 
-// counts reports whether triggers read a record. A firing is no observation, and neither is the end of a signal.
-func counts(r *signallog.Record) bool {
+// isCountable reports whether triggers count a record. They ignore firings, the ends of signals, and copies for
+// default cases.
+func isCountable(r *signallog.Record) bool {
 	ends := r.Repeats != "" && !r.EndedAt.IsZero() && !r.EndedAt.After(r.At)
 	return !ends && r.Type != trigger.SignalFired && !r.IsCaseCopy()
 }
 
-// reader turns records into signals as triggers count them.
-type reader struct {
-	users users
-	data  map[string]map[string]string // by their JSON: most signals of gateways have the same few
+// converter turns records into the signals that the engine counts.
+type converter struct {
+	pseudonymizer pseudonymizer
+	// cache holds the results of flattenData by their JSON, because most signals from gateways repeat a few values.
+	cache map[string]map[string]string
 }
 
-// Bounds of what a reader remembers.
+// These constants limit the cache of a converter.
 const (
-	rememberedData  = 1024
-	rememberedBytes = 256
+	maxCachedObjects = 1024
+	maxCachedBytes   = 256
 )
 
-func (d *reader) signal(id string, r *signallog.Record) *trigger.Signal {
+func (conv *converter) toSignal(id string, r *signallog.Record) *trigger.Signal {
 	about := &r.Subject
-	s := &trigger.Signal{ID: id, Type: r.Type, Source: r.Source, Severity: string(r.Severity), Title: r.Title, At: r.ObservedAt, Received: r.At,
-		Count: r.Count, Amounts: r.Amounts, Data: d.texts(r.Data), Exercise: r.Exercise, Repeated: r.Repeats != "",
-		Models: about.Models, Orgs: about.Orgs, Users: about.Users, Keys: about.Keys, Sessions: about.Sessions, Networks: about.Networks}
+	s := &trigger.Signal{
+		ID:       id,
+		Type:     r.Type,
+		Source:   r.Source,
+		Severity: string(r.Severity),
+		Title:    r.Title,
+		At:       r.ObservedAt,
+		Received: r.At,
+		Count:    r.Count,
+		Amounts:  r.Amounts,
+		Data:     conv.flattenData(r.Data),
+		Exercise: r.Exercise,
+		Repeated: r.Repeats != "",
+		Models:   about.Models,
+		Orgs:     about.Orgs,
+		Users:    about.Users,
+		Keys:     about.Keys,
+		Sessions: about.Sessions,
+		Networks: about.Networks,
+	}
 	if r.Score != nil {
 		s.Score = *r.Score
 	}
 	if r.Marking != nil {
-		data, _ := json.Marshal(r.Marking) // plain data, so this cannot fail
+		data, _ := json.Marshal(r.Marking) // Plain data cannot fail to marshal.
 		s.Marking = string(data)
 	}
-	if r.Gateway() == "" { // other systems name the caller in a label
-		s.Users, s.Keys = d.users.pseudonyms(withName(s.Users, s.Data["user"])), withName(s.Keys, s.Data["key"])
+	if r.Gateway() == "" { // Other systems name the caller in a label.
+		s.Users = conv.pseudonymizer.toPseudonyms(fallBackToName(s.Users, s.Data["user"]))
+		s.Keys = fallBackToName(s.Keys, s.Data["key"])
 	}
 	return s
 }
 
-// texts returns the strings, numbers and booleans of a JSON object as text. The result must not be changed.
-func (d *reader) texts(object jsontext.Value) map[string]string {
-	if known, ok := d.data[string(object)]; ok || len(object) == 0 {
+// flattenData returns the strings, numbers and booleans of a JSON object as text. The result must not be changed.
+func (conv *converter) flattenData(object jsontext.Value) map[string]string {
+	if known, ok := conv.cache[string(object)]; ok || len(object) == 0 {
 		return known
 	}
 	var members map[string]jsontext.Value
@@ -71,28 +91,30 @@ func (d *reader) texts(object jsontext.Value) map[string]string {
 			out[name] = v.String()
 		}
 	}
-	if d.data == nil || len(d.data) >= rememberedData {
-		d.data = map[string]map[string]string{}
+	if conv.cache == nil || len(conv.cache) >= maxCachedObjects {
+		conv.cache = map[string]map[string]string{}
 	}
-	if len(object) <= rememberedBytes {
-		d.data[string(object)] = out
+	if len(object) <= maxCachedBytes {
+		conv.cache[string(object)] = out
 	}
 	return out
 }
 
-// withName returns the names of a subject, or else a value from the data of a signal, which can be anything, if it
-// can be a name.
-func withName(names []string, v string) []string {
-	if len(names) > 0 || v == "" || len(v) > incident.MaxName || v != strings.TrimSpace(v) || !utf8.ValidString(v) || strings.ContainsFunc(v, unicode.IsControl) {
+// fallBackToName returns names unless it is empty. In that case it returns v, which is an arbitrary value from a
+// signal's data, if v is a valid name.
+func fallBackToName(names []string, v string) []string {
+	if len(names) > 0 || v == "" || len(v) > incident.MaxName || v != strings.TrimSpace(v) || !utf8.ValidString(v) ||
+		strings.ContainsFunc(v, unicode.IsControl) {
 		return names
 	}
 	return []string{v}
 }
 
-// markingOf is the inverse of what a reader does with a marking.
-func markingOf(text string) (m *incident.Marking, err error) {
+// parseMarking reads a marking in the form that converter.toSignal gives it.
+func parseMarking(text string) (m *incident.Marking, err error) {
 	if text != "" {
-		if err = json.Unmarshal([]byte(text), &m); err != nil {
+		err = json.Unmarshal([]byte(text), &m)
+		if err != nil {
 			err = fmt.Errorf("cannot read the confidentiality marking of the signals: %w", err)
 		}
 	}

@@ -11,40 +11,41 @@ import (
 	"andon/trigger"
 )
 
-// users names end users as gateways do, so that a user whom another sender names plainly is counted together with
-// the gateways' signals.
-type users struct {
-	key core.Pseudonyms // nil: the control plane does not have the gateways' key, and names stay as they are
+// pseudonymizer names end users as gateways do. A signal from another sender that has a user's plain name is then
+// counted together with the gateways' signals for that user.
+type pseudonymizer struct {
+	key core.Pseudonyms // key is nil if the control plane lacks the gateways' key. Names then stay as they are.
 }
 
-// users takes the read lock.
-func (c *Service) users() users {
-	return core.Read(c.Core, func(*state.State) users {
-		return users{c.fleet.Pseudonyms()}
+// loadPseudonymizer returns a pseudonymizer with the gateways' key. It takes the state's read lock.
+func (c *Service) loadPseudonymizer() pseudonymizer {
+	return core.Read(c.Core, func(*state.State) pseudonymizer {
+		return pseudonymizer{c.fleet.Pseudonyms()}
 	})
 }
 
-// pseudonym returns the pseudonym of a user who is given by name or by pseudonym.
-func (u users) pseudonym(user string) string {
-	if u.key == nil {
+// toPseudonym returns the pseudonym of a user who is given by name or by pseudonym.
+func (p pseudonymizer) toPseudonym(user string) string {
+	if p.key == nil {
 		return user
 	}
-	if user = correction.FoldUser(user); correction.IsPseudonym(user) {
+	user = correction.FoldUser(user)
+	if correction.IsPseudonym(user) {
 		return user
 	}
-	return u.key.Of(user)
+	return p.key.Of(user)
 }
 
-func (u users) pseudonyms(names []string) (out []string) {
-	return slicesx.Map(names, u.pseudonym)
+func (p pseudonymizer) toPseudonyms(names []string) (out []string) {
+	return slicesx.Map(names, p.toPseudonym)
 }
 
-// newEngine returns an engine for rules whose conditions may name users plainly.
-func (u users) newEngine(cfg trigger.Config, rules []trigger.Rule) (*trigger.Engine, error) {
+// newEngine returns an engine for rules whose conditions may contain the plain names of users.
+func (p pseudonymizer) newEngine(cfg trigger.Config, rules []trigger.Rule) (*trigger.Engine, error) {
 	rename := func(m *trigger.Match) {
 		if user, ok := m.Where["user"]; ok {
 			m.Where = maps.Clone(m.Where)
-			m.Where["user"] = u.pseudonym(user)
+			m.Where["user"] = p.toPseudonym(user)
 		}
 	}
 	rules = slices.Clone(rules)
