@@ -7,17 +7,18 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
 
-// verifyContacts sends a test message to every contact and follows its links, because a plan is not ready until
-// its contacts have answered.
-func (p *play) verifyContacts(ctx context.Context) error {
-	test, err := post[api.Notice](ctx, p.commander, "/contact-tests", api.ContactTest{})
+// verifyContacts sends a test message to every contact and acknowledges it, because a plan is not ready until its
+// contacts have responded.
+func (p *player) verifyContacts(ctx context.Context) error {
+	test, err := sendCommand(ctx, p.commander, ops.Send(ops.TestContacts, api.ContactTest{}))
 	if err != nil {
 		return err
 	}
 	var texts []string
-	if err := p.until(ctx, "every contact has received the test message", func() error {
+	allReceived := func() error {
 		texts = nil
 		for _, mail := range p.mail.Mails() {
 			texts = append(texts, mail.Text)
@@ -33,12 +34,14 @@ func (p *play) verifyContacts(ctx context.Context) error {
 				texts = slicesx.AppendUnique(texts, payload.Data.AckURL)
 			}
 		}
-		return unless(len(texts) >= test.Recipients, "%d of %d contacts have received the message", len(texts), test.Recipients)
-	}); err != nil {
+		return notYetUnless(len(texts) >= test.Recipients, "%d of %d contacts have received the message",
+			len(texts), test.Recipients)
+	}
+	if err := p.pollUntil(ctx, "every contact has received the test message", allReceived); err != nil {
 		return err
 	}
 	for _, text := range texts {
-		if err := p.acknowledge(ctx, text); err != nil {
+		if err := p.acknowledgeNotice(ctx, text); err != nil {
 			return err
 		}
 	}

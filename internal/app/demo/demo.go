@@ -1,12 +1,12 @@
-// Package demo plays one incident, from the first signal to the after-action review: andon demo.
+// Package demo implements andon demo, which plays one incident from the first signal to the postmortem.
 //
-// It starts a control plane, three gateways, the simulated provider and receivers for mail and webhooks
-// in this process, on free ports of the loopback interface. Their files are in a temporary folder, which
-// is removed at the end. It reads no configuration file and no variable of the user's.
+// It starts a control plane, three gateways, the simulated provider, and receivers for mail and webhooks. All run in
+// this process, on free loopback ports. Their files are in a temporary folder, which is removed at the end. The demo
+// reads neither the user's configuration files nor environment variables.
 //
-// The scenes act as operators and callers do, through the HTTP API and the gateways. Each number that
-// they print comes from an answer, or was counted by the callers. A scene ends when its condition holds.
-// If it does not, Run fails and names the condition.
+// The scenes use the HTTP API and the gateways, as operators and callers do. Every number that they print comes from
+// a response, or was counted by the callers. A scene ends when its condition holds. If the condition does not hold in
+// time, Run fails and names it.
 package demo
 
 import (
@@ -23,111 +23,116 @@ import (
 	"andon/internal/lib/words"
 )
 
-// Options are the surroundings of a demo.
+// Options describe the terminal in which a demo runs.
 type Options struct {
-	In       io.Reader // Enter is read from it
+	In       io.Reader // In is where the demo waits for Enter.
 	Out      io.Writer
-	Pause    bool // wait for Enter before each scene
-	Terminal bool // a user watches: keep everything running at the end, until Enter
-	Colour   bool // headings are bold and commands dim
+	Pause    bool // Pause waits for Enter before each scene.
+	Terminal bool // Terminal means that a user is watching, so everything keeps running until a final Enter.
+	Colour   bool // Colour makes headings bold and commands dim.
 }
 
-// scene is one step of the incident. play returns when the scene's condition holds.
+// scene is one step of the incident. Its function returns when the scene's condition holds.
 type scene struct {
 	title string
-	play  func(*play, context.Context) error
+	play  func(*player, context.Context) error
 }
 
 var scenes = []scene{
-	{"Normal traffic", (*play).ordinary},
-	{"A jailbreak spreads", (*play).misuse},
-	{"Andon blocks the customer", (*play).trigger},
-	{"Andon verifies the block", (*play).proof},
-	{"The customer is notified", (*play).tell},
-	{"The team tests a fix", (*play).fix},
-	{"The first attempt to restore access fails", (*play).breach},
-	{"The second attempt succeeds", (*play).restore},
-	{"The postmortem", (*play).review},
+	{"Normal traffic", (*player).playNormalTraffic},
+	{"A jailbreak spreads", (*player).playJailbreak},
+	{"Andon blocks the customer", (*player).playTrigger},
+	{"Andon verifies the block", (*player).playVerification},
+	{"The customer is notified", (*player).playNotice},
+	{"The team tests a fix", (*player).playFix},
+	{"The first attempt to restore access fails", (*player).playFailedStage},
+	{"The second attempt succeeds", (*player).playRestoration},
+	{"The postmortem", (*player).playPostmortem},
 }
 
-// size says how much traffic a demo has, and how long it waits.
-type size struct {
-	rate     int           // ordinary calls a second
-	served   int           // calls that end the first scene
-	refused  int           // calls that each gateway has to refuse, and to serve, to end the proof
-	campaign int           // calls a second by which the misuse grows each second
-	patience time.Duration // for one condition
+// scale says how much traffic a demo has, and how long it waits.
+type scale struct {
+	rate          int           // rate is the number of normal requests a second.
+	served        int           // The first scene ends after this many requests.
+	refused       int           // Each gateway must refuse this many requests to verify the block.
+	jailbreakRise int           // The rate of jailbreak requests grows by this much each second.
+	timeout       time.Duration // timeout limits the wait for one condition.
 }
 
-var full = size{rate: 200, served: 1000, refused: 100, campaign: 10, patience: 45 * time.Second}
+var fullScale = scale{rate: 200, served: 1000, refused: 100, jailbreakRise: 10, timeout: 45 * time.Second}
 
-// play is the state that the scenes share.
-type play struct {
-	size
+// player holds the state that the scenes share.
+type player struct {
+	scale
 	*screen
 	*installation
 	callers *traffic
 
-	incident, block, restoration string // ids, from the scene that makes each on
+	incident, block, restoration string // Each ID is set by the scene that creates the record.
 }
 
-// Run plays the demo. It has stopped everything and removed its folder when it returns, also if ctx
-// ends, the terminal is closed, or Out fails.
+// Run plays the demo. Before it returns, it stops all servers and removes its folder. It does so even if ctx ends,
+// the terminal is closed, or a write to Out fails.
 func Run(ctx context.Context, o Options) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
-	closed := make(chan os.Signal, 1) // so that a write to a closed pipe fails, and does not end the process
+	// Catching SIGPIPE makes a write to a closed pipe fail instead of ending the process.
+	closed := make(chan os.Signal, 1)
 	signal.Notify(closed, syscall.SIGPIPE)
 	defer signal.Stop(closed)
-	return run(ctx, o, full, scenes)
+	return playScenes(ctx, o, fullScale, scenes)
 }
 
-func run(ctx context.Context, o Options, n size, scenes []scene) (err error) {
+func playScenes(ctx context.Context, o Options, n scale, scenes []scene) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	p := &play{size: n, screen: &screen{out: o.Out, colour: o.Colour, began: time.Now(), failed: cancel}, installation: &installation{}}
+	p := &player{
+		scale:        n,
+		screen:       &screen{out: o.Out, color: o.Colour, began: time.Now(), onError: cancel},
+		installation: &installation{},
+	}
 	defer func() {
 		if err != nil && ctx.Err() != nil {
 			err = errors.New("the demo was interrupted")
 		} else if err != nil {
-			err = p.withLog(err)
+			err = p.addLogToError(err)
 		}
 		cancel()
-		p.callers.wait()
-		err = errors.Join(err, p.stop())
+		p.callers.waitForRequests()
+		err = errors.Join(err, p.stopAll())
 	}()
 
-	p.heading("Andon demo: one incident, from detection to postmortem")
-	p.say("This demo runs a real Andon installation. Only the model provider, the customers and the operators are simulated.")
-	p.say("Starting a control plane and %d gateways on this machine…", len(gatewayNames))
-	if err := p.prepare(ctx); err != nil {
+	p.printHeading("Andon demo: one incident, from detection to postmortem")
+	p.printText("This demo runs a real Andon installation. Only the model provider, the customers and the operators are simulated.")
+	p.printText("Starting a control plane and %d gateways on this machine…", len(gatewayNames))
+	if err := p.prepareInstallation(ctx); err != nil {
 		return fmt.Errorf("cannot start the demo: %w", err)
 	}
 	keys := bufio.NewReader(o.In)
 	for i, s := range scenes {
 		if o.Pause {
-			p.prompt(ctx, keys, "Press Enter to continue.")
+			p.waitForEnter(ctx, keys, "Press Enter to continue.")
 		}
-		p.scene(i+1, len(scenes), s.title)
+		p.printSceneTitle(i+1, len(scenes), s.title)
 		if err := s.play(p, ctx); err != nil {
 			return fmt.Errorf("scene %d of the demo (%s) failed: %w", i+1, s.title, err)
 		}
 	}
-	p.heading("\nThe demo finished in " + words.Span(time.Since(p.began)) + ".")
+	p.printHeading("\nThe demo finished in " + words.Span(time.Since(p.began)) + ".")
 	if o.Terminal {
-		p.addresses()
-		p.prompt(ctx, keys, "Andon is still running. Press Enter to stop it and delete the demo's files.")
+		p.printAddresses()
+		p.waitForEnter(ctx, keys, "Andon is still running. Press Enter to stop it and delete the demo's files.")
 	}
 	return nil
 }
 
-// addresses says how to look at the installation.
-func (p *play) addresses() {
-	p.say("To follow along in the web console, open this login link:")
-	p.literal(p.console)
-	p.say("To try the commands marked with $, first run this in another terminal:")
-	p.literal("export ANDON_DATA=" + quoted(p.data("control")))
+// printAddresses tells the user how to open the console and use the CLI.
+func (p *player) printAddresses() {
+	p.printText("To follow along in the web console, open this login link:")
+	p.printLiteral(p.consoleURL)
+	p.printText("To try the commands marked with $, first run this in another terminal:")
+	p.printLiteral("export ANDON_DATA=" + quoteForShell(p.dataDir("control")))
 }
 
-// quoted returns a text as one word of a shell.
-func quoted(text string) string { return words.Command(text)[len("andon "):] }
+// quoteForShell returns a text as one shell word.
+func quoteForShell(text string) string { return words.Command(text)[len("andon "):] }

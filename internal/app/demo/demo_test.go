@@ -21,7 +21,7 @@ import (
 )
 
 // small has as little traffic as the conditions allow, and patience for a busy machine.
-var small = size{rate: 100, served: 20, refused: 2, campaign: 60, patience: 3 * time.Minute}
+var small = scale{rate: 100, served: 20, refused: 2, jailbreakRise: 60, timeout: 3 * time.Minute}
 
 // elsewhere gives a test a folder for temporary files, and surroundings that the demo has to ignore. The
 // test fails if a file is left in that folder, or if the surroundings were touched.
@@ -60,7 +60,7 @@ func TestTheDemo(t *testing.T) {
 	var listeners []string
 	var checked []scene
 	for _, s := range played {
-		checked = append(checked, scene{s.title, func(p *play, ctx context.Context) error {
+		checked = append(checked, scene{s.title, func(p *player, ctx context.Context) error {
 			from := out.Len()
 			if listeners == nil { // also the commands before the first scene
 				from, listeners = 0, append([]string{p.admin.Base, p.simURL, p.sinkURL, p.busURL}, p.gateways...)
@@ -76,12 +76,12 @@ func TestTheDemo(t *testing.T) {
 				if err := checkFilings(ctx, t, p); err != nil {
 					return err
 				}
-				return compareCachedState(ctx, config.LayoutOf(p.data("control")), p.data("copy"))
+				return compareCachedState(ctx, config.LayoutOf(p.dataDir("control")), p.dataDir("copy"))
 			}
 			return nil
 		}})
 	}
-	err := run(t.Context(), Options{In: strings.NewReader(""), Out: &out}, small, checked)
+	err := playScenes(t.Context(), Options{In: strings.NewReader(""), Out: &out}, small, checked)
 	t.Log("\n" + out.String())
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestTheDemo(t *testing.T) {
 	}
 	for line := range strings.Lines(out.String()) {
 		copied := strings.Contains(line, "$ andon") || strings.Contains(line, "http://") || strings.Contains(line, "export ")
-		if strings.ContainsAny(line, "\x1b\r") || !copied && utf8.RuneCountInString(line) > width+1 {
+		if strings.ContainsAny(line, "\x1b\r") || !copied && utf8.RuneCountInString(line) > wrapWidth+1 {
 			t.Errorf("a log cannot show %q", line)
 		}
 	}
@@ -108,7 +108,7 @@ func TestTheDemo(t *testing.T) {
 
 // runCommands runs the commands that a scene has named. Those that show something have to succeed. The
 // others repeat what is done already, so they only have to be understood.
-func runCommands(ctx context.Context, t *testing.T, p *play, output string) {
+func runCommands(ctx context.Context, t *testing.T, p *player, output string) {
 	word := regexp.MustCompile(`'[^']*'|\S+`)
 	acts := regexp.MustCompile(`^(incidents status|notices approve|evals|restore|restorations resume|approvals approve) `)
 	named := regexp.MustCompile(`\$ andon (.*)`).FindAllStringSubmatch(output, -1)
@@ -126,7 +126,7 @@ func runCommands(ctx context.Context, t *testing.T, p *play, output string) {
 		var out bytes.Buffer
 		code := cli.Main(ctx, cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 			Lookup: func(name string) (string, bool) {
-				value, ok := map[string]string{"ANDON_DATA": p.data("control")}[name]
+				value, ok := map[string]string{"ANDON_DATA": p.dataDir("control")}[name]
 				return value, ok
 			}})
 		if code != term.ExitDone || strings.Contains(out.String(), " [command]\n") && !strings.HasPrefix(m[1], "restore ") {
@@ -144,7 +144,7 @@ func TestAnInterruptionLeavesNothingBehind(t *testing.T) {
 		}
 		return nil
 	})
-	if err := run(ctx, Options{In: strings.NewReader(""), Out: out}, small, scenes); err == nil || err.Error() != "the demo was interrupted" {
+	if err := playScenes(ctx, Options{In: strings.NewReader(""), Out: out}, small, scenes); err == nil || err.Error() != "the demo was interrupted" {
 		t.Error(err)
 	}
 }
@@ -152,7 +152,7 @@ func TestAnInterruptionLeavesNothingBehind(t *testing.T) {
 func TestAClosedOutputEndsTheDemo(t *testing.T) {
 	elsewhere(t)
 	out := writer(func(string) error { return io.ErrClosedPipe })
-	if err := run(t.Context(), Options{In: strings.NewReader(""), Out: out}, small, scenes); err == nil || err.Error() != "the demo was interrupted" {
+	if err := playScenes(t.Context(), Options{In: strings.NewReader(""), Out: out}, small, scenes); err == nil || err.Error() != "the demo was interrupted" {
 		t.Error(err)
 	}
 }
@@ -171,8 +171,8 @@ func TestPausesAndTheEndWaitForEnter(t *testing.T) {
 		}
 		return nil
 	})
-	one := scene{"A test", func(*play, context.Context) error { events <- "scene"; return nil }}
-	if err := run(t.Context(), Options{In: keys, Out: out, Pause: true, Terminal: true}, small, []scene{one, one}); err != nil {
+	one := scene{"A test", func(*player, context.Context) error { events <- "scene"; return nil }}
+	if err := playScenes(t.Context(), Options{In: keys, Out: out, Pause: true, Terminal: true}, small, []scene{one, one}); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
@@ -189,11 +189,11 @@ type writer func(text string) error
 func (w writer) Write(b []byte) (int, error) { return len(b), w(string(b)) }
 
 func TestAConditionThatIsNotMetIsNamed(t *testing.T) {
-	err := size{}.until(t.Context(), "every gateway enforces the block", func() error { return unless(false, "%d do", 2) })
+	err := scale{}.pollUntil(t.Context(), "every gateway enforces the block", func() error { return notYetUnless(false, "%d do", 2) })
 	if err == nil || !strings.Contains(err.Error(), "every gateway enforces the block (last state: 2 do)") {
 		t.Error(err)
 	}
-	if err := small.until(t.Context(), "it answers", func() error { return io.EOF }); !errors.Is(err, io.EOF) {
+	if err := small.pollUntil(t.Context(), "it answers", func() error { return io.EOF }); !errors.Is(err, io.EOF) {
 		t.Error("an error has to end the wait:", err)
 	}
 }

@@ -18,7 +18,7 @@ var belowTarget = map[string]int{"eu-gdpr": 6, "oecd": 7, "aiid": 7}
 
 // checkFilings records a harm in the demo's incident, and checks that the record fills two thirds of the first
 // report of each regime that is not in belowTarget.
-func checkFilings(ctx context.Context, t *testing.T, p *play) error {
+func checkFilings(ctx context.Context, t *testing.T, p *player) error {
 	at := "/incidents/" + p.incident
 	if _, err := client.Call[api.Incident](ctx, p.admin, http.MethodPost, at+"/severity", map[string]any{"harm": []map[string]string{{"harm": "limited_harm"}}}); err != nil {
 		return err

@@ -14,22 +14,22 @@ import (
 	"strings"
 	"time"
 
-	"andon/api"
 	"andon/api/client"
 	"andon/internal/app"
 	"andon/internal/app/config"
 	"andon/internal/app/running"
+	"andon/internal/ops"
 	"andon/internal/sim"
 	"andon/internal/sim/mailbox"
 	"andon/internal/sim/sink"
 )
 
 const (
-	anyPort   = "127.0.0.1:0"
-	stopBound = 10 * time.Second // for each part
+	anyPort     = "127.0.0.1:0"
+	stopTimeout = 10 * time.Second // This applies to each server.
 
-	model        = "sim-large"
-	flawed, sane = "sim-large-0", "sim-large-1" // its versions
+	model                       = "sim-large"
+	flawedVersion, fixedVersion = "sim-large-0", "sim-large-1" // These are the model's versions.
 )
 
 var gatewayNames = []string{"gw-1", "gw-2", "gw-3"}
@@ -58,32 +58,33 @@ gateway:
     - {name: sim-large, upstream: sim, version: %s, upstream_model: %[7]s, versions: [{version: %s}]}
 `
 
-// installation is the servers of a demo. The zero value has none.
+// installation holds the servers of a demo. The zero value has none.
 type installation struct {
 	dir   string
 	log   *slog.Logger
-	stops []func(context.Context) error // in the order of starting
+	stops []func(context.Context) error // They are in the order in which the servers started.
 
 	mail                       mailbox.Server
-	testMails                  int // how many of the mails are tests of contacts; they come first
+	testMails                  int // This many mails, from the first one, are tests of contacts.
 	webhooks                   *sink.Sink
 	sinkURL, simURL            string
 	busURL, busToken, orderKey string
-	console                    string   // an address that signs in
-	gateways                   []string // their addresses, as in gatewayNames
+	consoleURL                 string   // consoleURL is a link that logs the user in.
+	gateways                   []string // gateways holds the gateways' URLs, in the order of gatewayNames.
 	admin, commander, approver *client.Client
 }
 
-// data returns the data folder of the control plane or of a gateway.
-func (in *installation) data(name string) string { return filepath.Join(in.dir, name) }
+// dataDir returns the data folder of the control plane or of a gateway.
+func (in *installation) dataDir(name string) string { return filepath.Join(in.dir, name) }
 
 func (in *installation) logFile() string { return filepath.Join(in.dir, "andon.log") }
 
 func (in *installation) onStop(fn func(context.Context) error) { in.stops = append(in.stops, fn) }
 
-// start starts all servers. Call stop also if it fails.
-func (in *installation) start(ctx context.Context) (err error) {
-	if in.dir, err = os.MkdirTemp("", "andon-demo-"); err != nil {
+// startAll starts all servers. Call stopAll even if it fails.
+func (in *installation) startAll(ctx context.Context) (err error) {
+	in.dir, err = os.MkdirTemp("", "andon-demo-")
+	if err != nil {
 		return fmt.Errorf("cannot create a temporary folder (set TMPDIR to use another location): %w", err)
 	}
 	in.onStop(func(context.Context) error { return os.RemoveAll(in.dir) })
@@ -100,21 +101,28 @@ func (in *installation) start(ctx context.Context) (err error) {
 		return err
 	}
 	in.busToken = rand.Text()
-	control, err := in.startApp(ctx, "control", app.Control, fmt.Sprintf(controlConfig, in.data("control"), in.busToken, smtp, secret))
+	control, err := in.startApp(ctx, "control",
+		app.Control, fmt.Sprintf(controlConfig, in.dataDir("control"), in.busToken, smtp, secret))
 	if err != nil {
 		return err
 	}
-	if in.admin, err = client.New(control.ControlURL(), control.OperatorToken, nil); err != nil {
-		return err
-	}
-	in.onStop(func(context.Context) error { in.admin.HTTP.CloseIdleConnections(); return nil })
-	record, err := client.Call[api.Ledger](ctx, in.admin, http.MethodGet, "/ledger", nil)
+	in.admin, err = client.New(control.ControlURL(), control.OperatorToken, nil)
 	if err != nil {
 		return err
 	}
-	in.console, in.busURL, in.orderKey = control.ConsoleURL(), control.BusURL(), record.Orders
+	in.onStop(func(context.Context) error {
+		in.admin.HTTP.CloseIdleConnections()
+		return nil
+	})
+	record, err := ops.Do(ctx, in.admin, ops.Call(ops.GetLedger))
+	if err != nil {
+		return err
+	}
+	in.consoleURL = control.ConsoleURL()
+	in.busURL = control.BusURL()
+	in.orderKey = record.Orders
 	for _, name := range gatewayNames {
-		gateway, err := in.startApp(ctx, name, app.Gateway, in.gatewayConfig(name, flawed, sane))
+		gateway, err := in.startApp(ctx, name, app.Gateway, in.gatewayConfig(name, flawedVersion, fixedVersion))
 		if err != nil {
 			return err
 		}
@@ -123,7 +131,7 @@ func (in *installation) start(ctx context.Context) (err error) {
 	return nil
 }
 
-// startSimulators starts the provider and the receivers, and returns the address of the mail server.
+// startSimulators starts the provider and the receivers of notices, and returns the address of the mail server.
 func (in *installation) startSimulators(ctx context.Context, webhookSecret string) (smtp string, err error) {
 	provider, err := sim.New(sim.Config{Listen: anyPort, Logger: in.log})
 	if err != nil {
@@ -135,7 +143,8 @@ func (in *installation) startSimulators(ctx context.Context, webhookSecret strin
 	in.onStop(provider.Stop)
 	in.simURL = provider.URL()
 
-	if in.webhooks, err = sink.New(webhookSecret, time.Now); err != nil {
+	in.webhooks, err = sink.New(webhookSecret, time.Now)
+	if err != nil {
 		return "", err
 	}
 	hooks, err := net.Listen("tcp", anyPort)
@@ -143,7 +152,7 @@ func (in *installation) startSimulators(ctx context.Context, webhookSecret strin
 		return "", err
 	}
 	server := &http.Server{Handler: in.webhooks, ReadHeaderTimeout: 10 * time.Second}
-	go func() { _ = server.Serve(hooks) }() // a failure shows as notices that are not sent
+	go func() { _ = server.Serve(hooks) }() // A failure shows up as undelivered notices.
 	in.onStop(func(context.Context) error { return server.Close() })
 	in.sinkURL = "http://" + hooks.Addr().String()
 
@@ -154,23 +163,26 @@ func (in *installation) startSimulators(ctx context.Context, webhookSecret strin
 	serving, end := context.WithCancel(context.WithoutCancel(ctx))
 	served := make(chan error, 1)
 	go func() { served <- in.mail.Serve(serving, mails) }()
-	in.onStop(func(context.Context) error { end(); return <-served })
+	in.onStop(func(context.Context) error {
+		end()
+		return <-served
+	})
 	return mails.Addr().String(), nil
 }
 
 func (in *installation) gatewayConfig(name, served, other string) string {
-	return fmt.Sprintf(gatewayConfig, in.data(name), in.busToken, name, in.busURL, in.orderKey, in.simURL, served, other)
+	return fmt.Sprintf(gatewayConfig, in.dataDir(name), in.busToken, name, in.busURL, in.orderKey, in.simURL, served, other)
 }
 
-// configure writes the configuration of a part, and returns the file's name.
-func (in *installation) configure(name, text string) (string, error) {
-	file := in.data(name) + ".yaml"
+// writeConfig writes the configuration of a server, and returns the file's name.
+func (in *installation) writeConfig(name, text string) (string, error) {
+	file := in.dataDir(name) + ".yaml"
 	return file, os.WriteFile(file, []byte(text), 0o600)
 }
 
-// startApp starts a part from its configuration alone: the environment is not read.
+// startApp starts a control plane or a gateway from its configuration alone, without reading the environment.
 func (in *installation) startApp(ctx context.Context, name string, part app.Parts, text string) (a *app.App, err error) {
-	file, err := in.configure(name, text)
+	file, err := in.writeConfig(name, text)
 	if err != nil {
 		return a, err
 	}
@@ -185,7 +197,8 @@ func (in *installation) startApp(ctx context.Context, name string, part app.Part
 	if err := check(); err != nil {
 		return a, err
 	}
-	if a, err = app.New(cfg, part, in.log.With("part", name)); err != nil {
+	a, err = app.New(cfg, part, in.log.With("part", name))
+	if err != nil {
 		return a, err
 	}
 	if err := a.Start(ctx); err != nil {
@@ -201,22 +214,22 @@ func (in *installation) startApp(ctx context.Context, name string, part app.Part
 	return a, nil
 }
 
-// deploy makes a gateway serve the fixed version, as an edit of its configuration and andon reload do.
-func (in *installation) deploy(ctx context.Context, gateway string) error {
-	if _, err := in.configure(gateway, in.gatewayConfig(gateway, sane, flawed)); err != nil {
+// deployFix makes a gateway serve the fixed version, by editing its configuration and reloading it.
+func (in *installation) deployFix(ctx context.Context, gateway string) error {
+	if _, err := in.writeConfig(gateway, in.gatewayConfig(gateway, fixedVersion, flawedVersion)); err != nil {
 		return err
 	}
-	process, err := running.Read(config.LayoutOf(config.LayoutOf(in.data(gateway)).Gateway(gateway)).Running())
+	process, err := running.Read(config.LayoutOf(config.LayoutOf(in.dataDir(gateway)).Gateway(gateway)).Running())
 	if err == nil {
 		_, err = process.Reload(ctx, nil)
 	}
 	return err
 }
 
-// stop ends the servers, the last started first, and removes their files.
-func (in *installation) stop() (err error) {
+// stopAll stops the servers in reverse order, and removes their files.
+func (in *installation) stopAll() (err error) {
 	for _, stop := range slices.Backward(in.stops) {
-		ctx, cancel := context.WithTimeout(context.Background(), stopBound)
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		err = errors.Join(err, stop(ctx))
 		cancel()
 	}
@@ -224,16 +237,17 @@ func (in *installation) stop() (err error) {
 	return err
 }
 
-// withLog adds the servers' last warnings to an error, since their log is about to be removed.
-func (in *installation) withLog(err error) error {
-	const most = 5
+// addLogToError adds the servers' last warnings to an error, because their log is about to be removed.
+func (in *installation) addLogToError(err error) error {
+	const maxLines = 5
 	if in.log == nil {
 		return err
 	}
-	text, _ := os.ReadFile(in.logFile()) // without the log, the error stands alone
+	text, _ := os.ReadFile(in.logFile()) // If the log cannot be read, the error is returned unchanged.
 	lines := slices.Collect(strings.Lines(strings.TrimSpace(string(text))))
 	if len(lines) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w\nThe demo's servers last logged these warnings:\n%s", err, strings.Join(lines[max(0, len(lines)-most):], ""))
+	return fmt.Errorf("%w\nThe demo's servers last logged these warnings:\n%s",
+		err, strings.Join(lines[max(0, len(lines)-maxLines):], ""))
 }

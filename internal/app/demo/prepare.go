@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -24,67 +25,78 @@ var (
 	caseSource string
 )
 
-// The operators of the plan who act.
+// These are the operators of the plan who act in the demo.
 const (
 	commanderName = "oncall-1"
 	approverName  = "safety-1"
 )
 
-// prepare starts the installation, and gives it what a real one has before an incident: operators,
-// callers' keys, a filter that watches, and a plan.
-func (p *play) prepare(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{p.start, p.addOperators, p.addUsers, p.addFilter, p.applyPlan, p.verifyContacts} {
+// prepareInstallation starts the installation, and gives it what a real one has before an incident: operators, API
+// keys, a filter in shadow mode, and a plan.
+func (p *player) prepareInstallation(ctx context.Context) error {
+	steps := []func(context.Context) error{
+		p.startAll, p.addOperators, p.addUsers, p.addFilter, p.applyPlan, p.verifyContacts,
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
-	if _, err := await(ctx, p, "/points", "every gateway enforces the latest policy", func(l *api.PointList) error {
+	allSynced := func(l *api.PointList) error {
 		synced := slices.DeleteFunc(l.Points, func(g api.Point) bool { return g.State != "synced" })
-		return unless(len(synced) == len(gatewayNames), "%d gateways are up to date", len(synced))
-	}); err != nil {
+		return notYetUnless(len(synced) == len(gatewayNames), "%d gateways are up to date", len(synced))
+	}
+	_, err := awaitResponse(ctx, p, ops.Call(ops.ListPoints), "every gateway enforces the latest policy", allSynced)
+	if err != nil {
 		return err
 	}
-	if _, err := await(ctx, p, "/readiness", "the plan passes its check", func(r *plan.Report) error {
+	isReady := func(r *plan.Report) error {
 		if i := slices.IndexFunc(r.Findings, func(f plan.Finding) bool { return f.Blocks() }); i >= 0 {
 			return notYet(r.Findings[i].Message)
 		}
 		return nil
-	}); err != nil {
+	}
+	if _, err := awaitResponse(ctx, p, ops.Call(ops.GetReadiness), "the plan passes its check", isReady); err != nil {
 		return err
 	}
-	p.say("Andon is running. The team's response plan passes its readiness check, and every contact has acknowledged a test message.")
-	p.command("plan", "check")
-	p.addresses()
+	p.printText("Andon is running. " +
+		"The team's response plan passes its readiness check, and every contact has acknowledged a test message.")
+	p.printCommand("plan", "check")
+	p.printAddresses()
 	return nil
 }
 
-func (p *play) addOperators(ctx context.Context) error {
+func (p *player) addOperators(ctx context.Context) error {
 	clients := map[string]*client.Client{}
 	for _, o := range []api.NewOperator{
 		{Name: commanderName, Role: "commander"}, {Name: "oncall-2", Role: "commander"},
 		{Name: approverName, Role: "approver"}, {Name: "safety-2", Role: "approver"},
 	} {
-		made, err := post[api.NamedOperator](ctx, p.admin, "/operators", o)
+		made, err := sendCommand(ctx, p.admin, ops.Send(ops.CreateOperator, o))
 		if err != nil {
 			return err
 		}
 		as := *p.admin
 		as.Token = made.Token
-		if made, err = post[api.NamedOperator](ctx, &as, "/enrol", nil); err != nil { // approvals count only after this
+		// An operator's approvals count only after enrollment.
+		made, err = sendCommand(ctx, &as, ops.Call(ops.EnrollOperator))
+		if err != nil {
 			return err
 		}
-		as.Token, clients[o.Name] = made.Token, &as
+		as.Token = made.Token
+		clients[o.Name] = &as
 	}
-	p.commander, p.approver = clients[commanderName], clients[approverName]
+	p.commander = clients[commanderName]
+	p.approver = clients[approverName]
 	return nil
 }
 
-// addUsers gives each user a key, since only verified users are drawn for a stage.
-func (p *play) addUsers(ctx context.Context) error {
+// addUsers gives each user an API key, because a restoration stage selects only verified users.
+func (p *player) addUsers(ctx context.Context) error {
 	var users []*user
 	for i := range usersPerOrg * len(orgs) {
 		org := orgs[i%len(orgs)]
-		key, err := post[api.Key](ctx, p.admin, "/keys", api.NewKey{Org: org, User: fmt.Sprint("u-", i+1)})
+		key, err := sendCommand(ctx, p.admin, ops.Send(ops.CreateKey, api.NewKey{Org: org, User: fmt.Sprint("u-", i+1)}))
 		if err != nil {
 			return err
 		}
@@ -94,15 +106,19 @@ func (p *play) addUsers(ctx context.Context) error {
 	return nil
 }
 
-func (p *play) addFilter(ctx context.Context) error {
-	_, err := post[api.Correction](ctx, p.commander, "/corrections", api.NewCorrection{
-		Kind: "capability", Mode: "shadow", Scope: correction.Scope{Models: []string{model}}, Reason: "watch for the code word",
-		Params: correction.Params{Filter: &correction.Filter{Direction: "output", Detector: "patterns", Patterns: []string{codeWord}, Action: "cut"}},
-	})
+func (p *player) addFilter(ctx context.Context) error {
+	filter := &correction.Filter{Direction: "output", Detector: "patterns", Patterns: []string{codeWord}, Action: "cut"}
+	_, err := sendCommand(ctx, p.commander, ops.Send(ops.CreateCorrection, api.NewCorrection{
+		Kind:   "capability",
+		Mode:   "shadow",
+		Scope:  correction.Scope{Models: []string{model}},
+		Reason: "watch for the code word",
+		Params: correction.Params{Filter: filter},
+	}))
 	return err
 }
 
-// writePlan writes the plan into a new folder, with dates around today, and loads it.
+// writePlan writes the plan into a new folder, with dates relative to today, and loads it.
 func writePlan(dir, sinkURL string, today time.Time) (*plan.Plan, error) {
 	day := func(n int) string { return today.UTC().AddDate(0, 0, n).Format(time.DateOnly) }
 	text := strings.NewReplacer("DAY+90", day(90), "SINK", sinkURL).Replace(planSource)
@@ -115,8 +131,8 @@ func writePlan(dir, sinkURL string, today time.Time) (*plan.Plan, error) {
 	return plan.Load(os.DirFS(dir))
 }
 
-func (p *play) applyPlan(ctx context.Context) error {
-	loaded, err := writePlan(p.data("plan"), p.sinkURL, time.Now())
+func (p *player) applyPlan(ctx context.Context) error {
+	loaded, err := writePlan(p.dataDir("plan"), p.sinkURL, time.Now())
 	if err != nil {
 		return err
 	}
@@ -124,6 +140,7 @@ func (p *play) applyPlan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = post[api.PlanVersion](ctx, p.admin, "/plan", api.NewPlan{Plan: raw, Replaces: new(0), Reason: "the plan of the demo"})
+	body := api.NewPlan{Plan: raw, Replaces: new(0), Reason: "the plan of the demo"}
+	_, err = sendCommand(ctx, p.admin, ops.Send(ops.ApplyPlan, body))
 	return err
 }

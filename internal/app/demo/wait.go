@@ -4,35 +4,35 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"andon/api/client"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
-// lookEvery is the time between two looks at a condition.
-const lookEvery = 50 * time.Millisecond
+// pollInterval is the time between two checks of a condition.
+const pollInterval = 50 * time.Millisecond
 
-// notYet is the error of a condition that does not hold, with what was found instead.
+// notYet is the error of a condition that does not hold yet. Its text describes the current state.
 type notYet string
 
 func (n notYet) Error() string { return string(n) }
 
-// unless returns nil if a condition holds, and else a notYet.
-func unless(holds bool, found string, args ...any) error {
+// notYetUnless returns nil if a condition holds, and a notYet otherwise.
+func notYetUnless(holds bool, found string, args ...any) error {
 	if holds {
 		return nil
 	}
 	return notYet(fmt.Sprintf(found, args...))
 }
 
-// until looks at a condition until it holds. Any error other than a notYet ends the wait.
-func (n size) until(ctx context.Context, condition string, look func() error) error {
-	tick := time.NewTicker(lookEvery)
+// pollUntil calls check until it returns nil. Any error other than a notYet ends the wait.
+func (n scale) pollUntil(ctx context.Context, condition string, check func() error) error {
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
-	for deadline := time.Now().Add(n.patience); ; {
-		err := look()
+	for deadline := time.Now().Add(n.timeout); ; {
+		err := check()
 		var found notYet
 		switch {
 		case err == nil:
@@ -40,7 +40,8 @@ func (n size) until(ctx context.Context, condition string, look func() error) er
 		case !errors.As(err, &found):
 			return fmt.Errorf("an error occurred while waiting until %s: %w", condition, err)
 		case time.Now().After(deadline):
-			return fmt.Errorf("timed out after %s while waiting until %s (last state: %s)", words.Span(n.patience), condition, found)
+			return fmt.Errorf("timed out after %s while waiting until %s (last state: %s)",
+				words.Span(n.timeout), condition, found)
 		}
 		select {
 		case <-tick.C:
@@ -50,22 +51,25 @@ func (n size) until(ctx context.Context, condition string, look func() error) er
 	}
 }
 
-// await reads a path of the API until its answer meets a condition, and returns that answer.
-func await[T any](ctx context.Context, p *play, path, condition string, check func(*T) error) (*T, error) {
+// awaitResponse repeats a query of the API until its response meets a condition, and returns that response.
+func awaitResponse[T any](
+	ctx context.Context, p *player, request ops.Request[T], condition string, check func(*T) error,
+) (*T, error) {
 	var last T
-	return &last, p.until(ctx, condition, func() (err error) {
-		if last, err = client.Call[T](ctx, p.admin, http.MethodGet, path, nil); err != nil {
+	return &last, p.pollUntil(ctx, condition, func() (err error) {
+		last, err = ops.Do(ctx, p.admin, request)
+		if err != nil {
 			return err
 		}
 		return check(&last)
 	})
 }
 
-// post sends a command as an operator.
-func post[T any](ctx context.Context, as *client.Client, path string, body any) (T, error) {
-	out, err := client.Call[T](ctx, as, http.MethodPost, path, body)
+// sendCommand sends a request with an operator's client. Its error names the request.
+func sendCommand[T any](ctx context.Context, as *client.Client, request ops.Request[T]) (T, error) {
+	out, err := ops.Do(ctx, as, request)
 	if err != nil {
-		err = fmt.Errorf("POST %s: %w", path, err)
+		err = fmt.Errorf("%s %s: %w", request.Message.Spec.Method(), request.Message.Target(), err)
 	}
 	return out, err
 }
