@@ -1,6 +1,10 @@
 package observe
 
-import "testing"
+import (
+	"testing"
+
+	"andon/internal/lib/testx"
+)
 
 // The hourly copy of a full table is large, so growing it step by step would show in resident memory.
 func TestBaselinesAreCopiedOnce(t *testing.T) {
@@ -9,7 +13,7 @@ func TestBaselinesAreCopiedOnce(t *testing.T) {
 		table.findOrCreate(id, 0)
 	}
 	var copied int
-	if n := testing.AllocsPerRun(20, func() { copied = len(table.takeSnapshot()) }); n > 2 || copied != 1000 {
+	if n := testx.AllocsPerRun(t, 20, func() { copied = len(table.takeSnapshot()) }); n > 2 || copied != 1000 {
 		t.Errorf("%v allocations for %d baselines", n, copied)
 	}
 }
@@ -20,7 +24,7 @@ func TestAFullTableOfBaselinesTakesNoMoreMemory(t *testing.T) {
 	for ; id < maxBaselines; id++ {
 		table.findOrCreate(id, 0).addUsage(usage{5, 5}, 0)
 	}
-	n := testing.AllocsPerRun(1000, func() {
+	n := testx.AllocsPerRun(t, 1000, func() {
 		id++
 		if b := table.findOrCreate(id, 1); *b != (baseline{ID: id, First: 1, Hour: 1, User: true}) {
 			t.Fatalf("a new user begins with %+v", *b)

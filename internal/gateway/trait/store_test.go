@@ -15,6 +15,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/record"
+	"andon/internal/lib/testx"
 	"andon/order"
 )
 
@@ -320,7 +321,7 @@ func TestAKnownCallerCostsNoAllocation(t *testing.T) {
 	c := Call{Request: &correction.Request{Org: "acme", Key: "k-1", Users: []string{"ann"}, IP: netip.MustParseAddr("203.0.113.5"), Tools: []string{"b", "a"}}, Model: "m", End: b.now}
 	b.Add(c, body(template))
 	b.drainQueue()
-	if n := testing.AllocsPerRun(1000, func() { b.Add(c, nil) }); n > 0 {
+	if n := testx.AllocsPerRun(t, 1000, func() { b.Add(c, nil) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
