@@ -13,10 +13,21 @@ export CGO_ENABLED ?= 0
 # Without optimization, these packages compile in half the time. No test counts their allocations.
 # The targets that use this list therefore share only the other packages with make build.
 UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook recovery signaltype test trigger) \
-	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
+	$(addprefix andon/internal/,app cli console control ops domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
 	$(addprefix github.com/,antlr4-go aws Azure AzureAD golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri) \
+	$(addprefix go.opentelemetry.io/otel/,exporters sdk semconv) golang.org/x/crypto/ssh \
 	cel.dev go.yaml.in google.golang.org go
 test test-slow test-sdks test-race test-real test-mutants golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
+
+# Without inlining, these packages compile in two thirds of the time. No request and no stop runs through them:
+# they are the CLI, work that people do before and after an incident, and libraries for credentials and setup.
+# Do not add -N. The linker keeps the largest copy of a generic function, and would use it on the request path too.
+NOT_INLINED := $(addprefix andon/internal/,cli ops app/demo app/setup control/preparation domain/preparation) \
+	$(addprefix andon/internal/control/recovery/,afteractions appeals evaluations) andon/internal/domain/recovery/afteraction \
+	$(addprefix github.com/aws/aws-sdk-go-v2/,config credentials feature service) github.com/aws/smithy-go/transport/http/protocol \
+	$(addprefix github.com/,Azure AzureAD coreos golang-jwt go-jose goccy prometheus/procfs spf13) \
+	go.opentelemetry.io/otel/semconv
+build install: export GOFLAGS += $(foreach top,$(NOT_INLINED),'-gcflags=$(top)/...=-l -dwarf=false')
 
 .DEFAULT_GOAL := help
 .PHONY: help run demo build install dist test test-slow test-sdks test-race test-real test-long test-mutants test-packages test-suites test-agents

@@ -22,7 +22,8 @@ show_progress() {
 		esac
 	done
 }
-{ "$GO" build -v -ldflags "-X main.version=$(sh .ci/version.sh)" -o bin/andon ./cmd/andon 2>&1 || touch bin/.failed; } | show_progress
+# -w leaves out the linker's part of the debugger's tables. Stack traces and profiles do not need them.
+{ "$GO" build -v -ldflags "-w -X main.version=$(sh .ci/version.sh)" -o bin/andon ./cmd/andon 2>&1 || touch bin/.failed; } | show_progress
 if [ -e bin/.failed ]; then
 	rm -f bin/.failed
 	exit 1
