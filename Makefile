@@ -12,12 +12,20 @@ export CGO_ENABLED ?= 0
 
 # Without optimization, these packages compile in half the time. No test counts their allocations.
 # The targets that use this list therefore share only the other packages with make build.
-UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook recovery signaltype test trigger) \
-	$(addprefix andon/internal/,app cli console control ops domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
-	$(addprefix github.com/,antlr4-go aws Azure AzureAD golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri) \
-	$(addprefix go.opentelemetry.io/otel/,exporters sdk semconv) golang.org/x/crypto/ssh \
-	cel.dev go.yaml.in google.golang.org go
-test test-slow test-sdks test-race test-real test-mutants golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
+UNOPTIMIZED_FOLDERS := api authority cmd packaging plan playbook recovery signaltype test trigger \
+	$(addprefix internal/,app cli console control ops domain/people domain/preparation domain/monitoring domain/execution domain/recovery)
+UNOPTIMIZED_MODULES := cel.dev go.yaml.in google.golang.org $(addprefix go.opentelemetry.io/otel/,exporters sdk) \
+	$(addprefix github.com/,antlr4-go aws !azure golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri)
+# Packages are selected by folder. go test compiles a pattern of import paths again for each dependency of each test
+# program, which adds a quarter of a second for each. Go accepts only relative folders, and TO_ROOT leads to / from
+# anywhere, so tests that run go in their own folder get the same flags.
+TO_ROOT := ../../../../../../../../../../../../../../../../../../../../../../../..
+SOURCE_FOLDER := $(shell pwd)
+MODULE_CACHE := $(shell $(GO) env GOMODCACHE 2>/dev/null)
+# A pattern cannot contain = or ', so the packages below such a folder stay optimized.
+unoptimize = $(if $(findstring =,$(1))$(findstring ',$(1)),,$(foreach prefix,$(2),'-gcflags=$(TO_ROOT)$(1)/$(prefix)...=-N -l -dwarf=false'))
+UNOPTIMIZED := $(call unoptimize,$(SOURCE_FOLDER),$(UNOPTIMIZED_FOLDERS)) $(call unoptimize,$(MODULE_CACHE),$(UNOPTIMIZED_MODULES))
+test test-slow test-sdks test-race test-real test-mutants golden docs screenshots lint check: export GOFLAGS += $(UNOPTIMIZED)
 
 # Without inlining, these packages compile in two thirds of the time. No request and no stop runs through them:
 # they are the CLI, work that people do before and after an incident, and libraries for credentials and setup.
