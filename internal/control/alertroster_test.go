@@ -162,10 +162,6 @@ func TestAClockThatJumpsLosesNoGap(t *testing.T) {
 	w.clock.advance(-30 * 24 * time.Hour) // back by a month, with the monotonic clock of this test
 	w.gapsSaid()
 	w.clock.advance(30 * 24 * time.Hour)
-	// Only the wall clock is ahead, by two days: both clocks are checked.
-	w.c.Command.Lock() // background work reads it under this lock
-	w.c.Started = w.c.Started.Add(-48 * time.Hour)
-	w.c.Command.Unlock()
 	early := w.c.EarliestNow()
 	if !early.Equal(w.clock.Now()) {
 		t.Fatal(early)

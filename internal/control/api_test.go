@@ -163,15 +163,21 @@ func TestStatesAndList(t *testing.T) {
 	}
 }
 
+// restartWithClockJump restarts the control plane as if its wall clock had jumped ahead since the start. Started has a
+// monotonic reading, so setting only its wall-clock part back has that effect.
+func (w *world) restartWithClockJump(jump time.Duration) {
+	w.t.Helper()
+	w.beforeStart = func(c *Control) { c.Started = backdate(c.Started, jump) }
+	w.restart()
+}
+
 // TestAClockThatJumpsAheadExpiresNothing checks that a correction stays in force if only
 // the wall clock says that it has expired, and the monotonic clock does not.
 func TestAClockThatJumpsAheadExpiresNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(strings.Replace(stopLarge, `"reason"`, `"expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`","reason"`, 1))
-	// Started has a monotonic reading. Setting its wall-clock part back by a day has the
-	// same effect as a wall clock that jumps ahead by a day.
-	w.c.Started = backdate(w.c.Started, 24*time.Hour)
+	w.restartWithClockJump(24 * time.Hour)
 	if early := w.c.EarliestNow(); time.Since(early) < 23*time.Hour {
 		t.Fatal("the wall clock was believed:", early)
 	}

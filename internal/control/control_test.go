@@ -115,6 +115,8 @@ type world struct {
 	bus       *bus.Bus
 	config    func(*core.Config)
 	cached    bool // the state has a cache file
+
+	beforeStart func(*Control) // changes what background jobs read, while none of them runs
 }
 
 type lockedBuffer struct {
@@ -184,6 +186,9 @@ func (w *world) start() {
 	}
 	w.c, err = New(cfg)
 	must(w.t, err)
+	if w.beforeStart != nil {
+		w.beforeStart(w.c)
+	}
 	must(w.t, w.c.Start(w.t.Context()))
 	token, created, err := w.c.operators.EnsureOperator("ann")
 	must(w.t, err)

@@ -148,7 +148,7 @@ func TestAClockThatJumpsDecidesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
 	w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt))
-	w.c.Started = backdate(w.c.Started, 24*time.Hour)
+	w.restartWithClockJump(24 * time.Hour)
 	w.c.recordOnce(t.Context())
 	if v := w.decision("GET", "/decisions/d-1", ""); v.State != "open" || v.Overdue != "" || w.revision() != 0 {
 		t.Fatalf("decided by a jump: %s", jsonText(v))
