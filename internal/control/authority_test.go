@@ -350,9 +350,11 @@ func TestTheShareOfTrafficDecides(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
-	refused := int64(10)
+	var affected atomic.Int64 // of 100 requests
+	affected.Store(10)
 	g := w.gate("gw-1", true)
 	_, err := g.bus.Subscribe(order.SubjectLive, func(m bus.Msg) {
+		refused := affected.Load()
 		p := order.Preview{Gateway: g.name, Pseudonyms: "one", Recorded: 100, Requests: refused, Refused: refused, Reached: refused, Since: time.Now().Add(-time.Hour), Until: time.Now()}
 		data, _ := json.Marshal(p)
 		m.Respond(data)
@@ -369,7 +371,7 @@ func TestTheShareOfTrafficDecides(t *testing.T) {
 		t.Fatalf("%s", jsonText(v.Ratification))
 	}
 	// Half of the requests needs a commander, who does not wait for the measurement.
-	refused = 50
+	affected.Store(50)
 	if p := w.bad(403, "not_authorised", "POST", "/corrections", block); !strings.Contains(p.Detail, "commander") || !strings.Contains(p.Detail, "narrow only") {
 		t.Errorf("%+v", p)
 	}
@@ -379,7 +381,7 @@ func TestTheShareOfTrafficDecides(t *testing.T) {
 		t.Fatalf("%s", jsonText(v.Ratification))
 	}
 	// A commander's block needs fewer ratifications once its share is known to be small.
-	refused = 1
+	affected.Store(1)
 	id := w.create(other).ID
 	w.clerk(t, func() bool {
 		r := w.get(id).Ratification
