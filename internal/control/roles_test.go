@@ -1,9 +1,11 @@
 package control
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,6 +32,9 @@ func TestWhatEachRoleMayDo(t *testing.T) {
 	var got strings.Builder
 	got.WriteString("# route · action · roles (an administrator may do everything). Written by make golden\n")
 	table := core.Table(w.c.modules)
+	slices.SortFunc(table, func(a, b core.Route) int {
+		return cmp.Or(cmp.Compare(a.Path(), b.Path()), cmp.Compare(a.Method(), b.Method()))
+	})
 	for i := range table {
 		rt := &table[i]
 		if rt.Open {
