@@ -173,6 +173,7 @@ func TestHistory_IsReadOnlyOnRequest(t *testing.T) {
 		return keys
 	}
 	registry := prometheus.NewRegistry()
+	w.cached = false // The cache of -state-cache would replace this one, which counts reads.
 	w.config = func(c *core.Config) {
 		options := state.CacheOptions{Path: filepath.Join(w.dir, "history.db"), OnRead: func(key string) { rows.Store(key, true) }}
 		s, err := state.Open(t.Context(), c.Log, options)
