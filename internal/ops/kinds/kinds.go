@@ -55,5 +55,8 @@ func findByPrefix(id string, fromGateway bool) []*Kind {
 
 // Link returns the address of a record in the console, or "" if its kind has no page.
 func (k *Kind) Link(id string) string {
+	if strings.Contains(k.Page, "={id}") {
+		return strings.ReplaceAll(k.Page, "{id}", url.QueryEscape(id))
+	}
 	return strings.ReplaceAll(k.Page, "{id}", url.PathEscape(id))
 }

@@ -44,7 +44,7 @@ var Review = &Kind{
 	Name:    "review",
 	List:    ops.ListReviews.Spec,
 	Command: words.ShowReview,
-	Page:    "/reviews",
+	Page:    "/reviews#review-{id}",
 }
 
 var Incident = &Kind{
@@ -97,7 +97,7 @@ var Mute = &Kind{
 	Name:    "mute",
 	Get:     ops.GetMute.Spec,
 	Command: words.ShowMute,
-	Page:    "/mutes",
+	Page:    "/mutes#{id}",
 }
 
 var Report = &Kind{
@@ -105,7 +105,7 @@ var Report = &Kind{
 	Name:    "report",
 	Get:     ops.GetReport.Spec,
 	Command: words.ShowReport,
-	Page:    "/reports",
+	Page:    "/reports?report={id}",
 }
 
 var Appeal = &Kind{
