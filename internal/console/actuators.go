@@ -2,14 +2,24 @@ package console
 
 import (
 	"net/http"
-	"net/url"
 	"strings"
 
 	"andon/api"
+	"andon/internal/ops"
 )
 
+func actuatorRoutes() []route {
+	return []route{
+		{"GET /actuators", (*visit).showActuators},
+		{"GET /actuators/{name}/disable", (*visit).disableActuator},
+		{"POST /actuators/{name}/disable", (*visit).disableActuator},
+		{"GET /actuators/{name}/enable", (*visit).enableActuator},
+		{"POST /actuators/{name}/enable", (*visit).enableActuator},
+	}
+}
+
 func (v *visit) showActuators() error {
-	list, err := get[api.ActuatorList](v, "/actuators")
+	list, err := fetch(v, ops.Call(ops.ListActuators))
 	if err != nil {
 		return err
 	}
@@ -25,16 +35,26 @@ type actuatorForm struct {
 	Ask     *whomToAsk
 }
 
-func (v *visit) disableActuator() error { return v.switchActuator("disable") }
-func (v *visit) enableActuator() error  { return v.switchActuator("enable") }
+func (v *visit) disableActuator() error {
+	return v.switchActuator("disable", ops.DisableActuator, ops.PreviewDisableActuator)
+}
+
+func (v *visit) enableActuator() error {
+	return v.switchActuator("enable", ops.EnableActuator, ops.PreviewEnableActuator)
+}
 
 // switchActuator shows the form of a command, and sends the command when the form is submitted.
-func (v *visit) switchActuator(verb string) (err error) {
+func (v *visit) switchActuator(
+	verb string,
+	apply ops.Op[api.ActuatorCommand, api.Actuator],
+	preview ops.Op[api.ActuatorCommand, api.ActuatorPreview],
+) (err error) {
 	name := v.r.PathValue("name")
-	path := "/actuators/" + url.PathEscape(name) + "/" + verb
-	d := &actuatorForm{Verb: verb, Command: api.ActuatorCommand{Reason: v.r.FormValue("reason"), Incident: strings.TrimSpace(v.r.FormValue("incident"))}}
+	command := api.ActuatorCommand{Reason: v.r.FormValue("reason"), Incident: strings.TrimSpace(v.r.FormValue("incident"))}
+	d := &actuatorForm{Verb: verb, Command: command}
 	if v.r.Method == http.MethodPost && v.r.FormValue("preview") == "" {
-		if _, err = post[api.Actuator](v, path, d.Command); err == nil {
+		_, err = send(v, ops.Send(apply, command, name))
+		if err == nil {
 			return v.goTo("/actuators")
 		}
 		p := correctable(err)
@@ -43,7 +63,8 @@ func (v *visit) switchActuator(verb string) (err error) {
 		}
 		d.Wrong = "Nothing has changed. " + explained(p)
 	}
-	if d.ActuatorPreview, err = post[api.ActuatorPreview](v, path+"/preview", d.Command); err != nil {
+	d.ActuatorPreview, err = send(v, ops.Send(preview, command, name))
+	if err != nil {
 		return err
 	}
 	if p := d.Trial.Problem; p != nil && p.Status == http.StatusForbidden && len(p.Allowed) > 0 {

@@ -3,10 +3,19 @@ package console
 import (
 	"net/url"
 	"slices"
-	"strings"
 
 	"andon/api"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func appealRoutes() []route {
+	return []route{
+		{"GET /appeals", appeals},
+		{"POST /appeals/{id}/remedy", postRemedy},
+		{"POST /appeals/{id}", postAppeal},
+	}
+}
 
 // appealsShown is how many appeals each part of the page has.
 const appealsShown = "10"
@@ -16,7 +25,6 @@ const appealTextShown = 24 << 10
 
 // appealsData are the appeals that wait, oldest first, and those that were decided last.
 type appealsData struct {
-	roleLookup
 	Waiting  api.AppealList
 	Decided  []api.Appeal
 	Outcomes api.AppealOutcomes
@@ -26,8 +34,13 @@ type appealsData struct {
 func appeals(v *visit) error { return showAppeals(v, incidentForm{}) }
 
 func showAppeals(v *visit, form incidentForm) (err error) {
-	d := &appealsData{roleLookup: roleLookup{v}, Form: form}
-	if d.Waiting, err = get[api.AppealList](v, "/appeals?status=waiting&order=oldest&limit="+appealsShown); err != nil {
+	d := &appealsData{Form: form}
+	request := ops.Call(ops.ListAppeals).
+		With("status", "waiting").
+		With("order", "oldest").
+		With("limit", appealsShown)
+	d.Waiting, err = fetch(v, request)
+	if err != nil {
 		return err
 	}
 	size := 0
@@ -36,24 +49,27 @@ func showAppeals(v *visit, form incidentForm) (err error) {
 			d.Waiting.Appeals = d.Waiting.Appeals[:i]
 			break
 		}
-		if d.Waiting.Appeals[i], err = get[api.Appeal](v, "/appeals/"+url.PathEscape(line.ID)); err != nil {
+		d.Waiting.Appeals[i], err = fetch(v, ops.Call(ops.GetAppeal, line.ID))
+		if err != nil {
 			return err
 		}
 		size += len(d.Waiting.Appeals[i].Text)
 	}
 	listed := map[string]bool{}
-	for _, which := range []string{"remedies=true", "status=overturned", "status=upheld"} {
-		list, err := get[api.AppealList](v, "/appeals?"+which+"&limit="+appealsShown)
+	for _, filter := range []url.Values{{"remedies": {"true"}}, {"status": {"overturned"}}, {"status": {"upheld"}}} {
+		list, err := fetch(v, ops.Call(ops.ListAppeals).WithQuery(filter).With("limit", appealsShown))
 		if err != nil {
 			return err
 		}
 		for _, a := range list.Appeals {
 			if !listed[a.ID] {
-				listed[a.ID], d.Decided = true, append(d.Decided, a)
+				listed[a.ID] = true
+				d.Decided = append(d.Decided, a)
 			}
 		}
 	}
-	if d.Outcomes, err = get[api.AppealOutcomes](v, "/appeals/outcomes"); err != nil {
+	d.Outcomes, err = fetch(v, ops.Call(ops.GetAppealOutcomes))
+	if err != nil {
 		return err
 	}
 	return v.show("appeals", "triage", "Appeals", d)
@@ -61,21 +77,27 @@ func showAppeals(v *visit, form incidentForm) (err error) {
 
 // postAppeal decides an appeal.
 func postAppeal(v *visit) error {
-	id, value := v.r.PathValue("id"), func(name string) string { return strings.TrimSpace(v.r.PostFormValue(name)) }
-	_, err := post[api.Appeal](v, "/appeals/"+url.PathEscape(id)+"/decide", api.AppealDecision{Outcome: value("outcome"), Reason: value("reason"), Answer: value("answer"), Correction: value("correction")})
+	id := v.r.PathValue("id")
+	decision := api.AppealDecision{
+		Outcome:    v.trimmedField("outcome"),
+		Reason:     v.trimmedField("reason"),
+		Answer:     v.trimmedField("answer"),
+		Correction: v.trimmedField("correction"),
+	}
+	_, err := send(v, ops.Send(ops.DecideAppeal, decision, id))
 	if p := correctable(err); p != nil {
 		return showAppeals(v, incidentForm{id, v.r.PostForm, "Nothing was decided. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/appeals#" + url.PathEscape(id))
+	return v.goTo(kinds.Appeal.Link(id))
 }
 
 // postRemedy carries out a removal or an exception that an overturned appeal proposes. The form has
 // the proposal's command, so that nothing else is done than what the page has shown.
 func postRemedy(v *visit) error {
 	id := v.r.PathValue("id")
-	a, err := get[api.Appeal](v, "/appeals/"+url.PathEscape(id))
+	a, err := fetch(v, ops.Call(ops.GetAppeal, id))
 	if err != nil {
 		return err
 	}
@@ -86,11 +108,13 @@ func postRemedy(v *visit) error {
 	case i >= 0 && a.Remedies[i].Do == "remove":
 		r := &a.Remedies[i]
 		var l api.List
-		l, err = post[api.List](v, "/lists/"+url.PathEscape(r.List)+"/remove", api.ListEdit{Entries: []string{r.Entry}, Reason: reason, StayOff: true})
+		edit := api.ListEdit{Entries: []string{r.Entry}, Reason: reason, StayOff: true}
+		l, err = send(v, ops.Send(ops.RemoveListEntries, edit, r.List))
 		warnings = slices.DeleteFunc(l.Warnings, func(w api.Warning) bool { return w.Code == "other_orgs" }) // the proposal has said it
 	case i >= 0 && a.Remedies[i].Do == "except":
 		r := &a.Remedies[i]
-		_, err = post[api.Correction](v, "/corrections/"+url.PathEscape(r.Correction)+"/except", api.NewExcept{Except: *r.Except, Reason: reason, FromScope: r.FromScope})
+		exception := api.NewExcept{Except: *r.Except, Reason: reason, FromScope: r.FromScope}
+		_, err = send(v, ops.Send(ops.ExceptFromCorrection, exception, r.Correction))
 	default:
 		return showAppeals(v, incidentForm{Wrong: "Nothing was changed, because this step is no longer proposed for appeal " + id + "."})
 	}
@@ -102,5 +126,5 @@ func postRemedy(v *visit) error {
 	if len(warnings) > 0 {
 		return showAppeals(v, incidentForm{Wrong: "The caller was removed. Warning: " + warnings[0].Detail})
 	}
-	return v.goTo("/appeals#" + url.PathEscape(id))
+	return v.goTo(kinds.Appeal.Link(id))
 }

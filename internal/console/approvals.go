@@ -2,16 +2,25 @@ package console
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/values"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func approvalRoutes() []route {
+	return []route{
+		{"GET /approvals", (*visit).listApprovals},
+		{"GET /approvals/{id}", (*visit).approval},
+		{"POST /approvals/{id}", postApproval},
+	}
+}
 
 const (
 	approvalsPerPage = 40
@@ -23,14 +32,14 @@ type approvalView struct{ api.PendingAct }
 
 // Heading returns a short name. Says has the details.
 func (a approvalView) Heading() string {
-	corrections := few(values.SelectCorrectionIDs(append([]string{a.Subject}, a.Subjects...)))
+	corrections := listNames(values.SelectCorrectionIDs(append([]string{a.Subject}, a.Subjects...)))
 	return cmp.Or(map[string]string{
 		"lift":        "Lift " + corrections,
 		"except":      "Add an exception to " + corrections,
 		"restoration": "Restore access restricted by " + corrections,
 		"restore":     "Revert corrections",
 		"evaluate":    "Run eval " + a.Subject,
-	}[a.Do], short(capital(a.Says)))
+	}[a.Do], words.Shorten(capital(a.Says), maxRowText))
 }
 
 // Left returns how many approvals are still needed.
@@ -51,12 +60,13 @@ type approvalsData struct {
 }
 
 func (v *visit) listApprovals() error {
-	q, path := v.r.URL.Query(), "/approvals?state=open"
+	q := v.r.URL.Query()
 	d := &approvalsData{All: q.Get("state") == "all"}
-	if d.All {
-		path = "/approvals"
+	approvals := ops.Call(ops.ListApprovals)
+	if !d.All {
+		approvals = approvals.With("state", "open")
 	}
-	list, err := get[api.ApprovalList](v, path)
+	list, err := fetch(v, approvals)
 	if err != nil {
 		return err
 	}
@@ -70,7 +80,12 @@ func (v *visit) listApprovals() error {
 		d.NextPage = to
 	}
 	d.Rows = slicesx.Map(list.Approvals[from:to], newApprovalView)
-	due, err := get[api.CorrectionList](v, "/corrections?due=true&brief=true&order=newest&limit=30")
+	request := ops.Call(ops.ListCorrections).
+		With("due", "true").
+		With("brief", "true").
+		With("order", "newest").
+		With("limit", "30")
+	due, err := fetch(v, request)
 	if err != nil {
 		return err
 	}
@@ -78,7 +93,7 @@ func (v *visit) listApprovals() error {
 	d.Unconfirmed = slices.DeleteFunc(due.Corrections, func(c api.Correction) bool {
 		return c.Ratification == nil || c.Ratification.State == "ratified" || c.With != ""
 	})
-	if held, err := get[api.HoldList](v, "/holds"); err == nil { // Approving must work without this list.
+	if held, err := fetch(v, ops.Call(ops.ListHolds)); err == nil { // Approving must work without this list.
 		d.Held = len(held.Holds)
 	}
 	return v.show("approvals", "approvals", "Approvals", d)
@@ -104,7 +119,7 @@ func (v *visit) readAffected(ids []string, planned []*correction.Correction) (a 
 	})
 	for i, id := range ids {
 		if len(a.Planned)+i < affectedShown {
-			if c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(id)); err == nil {
+			if c, err := fetch(v, ops.Call(ops.GetCorrection, id)); err == nil {
 				a.Shown = append(a.Shown, c)
 				continue
 			}
@@ -139,7 +154,7 @@ func (d *approvalData) Impact() []api.AffectedTraffic {
 func (v *visit) approval() error { return v.showApproval(incidentForm{}) }
 
 func (v *visit) showApproval(form incidentForm) error {
-	a, err := get[api.PendingAct](v, "/approvals/"+url.PathEscape(v.r.PathValue("id")))
+	a, err := fetch(v, ops.Call(ops.GetApproval, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
@@ -158,7 +173,7 @@ func (v *visit) showApproval(form incidentForm) error {
 	// The page does not depend on the rest, because the request itself describes all that it changes.
 	switch a.Do {
 	case "restoration":
-		r, err := get[*api.Restoration](v, "/restorations/"+url.PathEscape(a.Subject))
+		r, err := fetchPointer(v, ops.Call(ops.GetRestoration, a.Subject))
 		if err == nil && a.State == "open" && len(r.History) == 1 { // a later request may replace the stages
 			d.Restoration = r
 		}
@@ -166,12 +181,12 @@ func (v *visit) showApproval(form incidentForm) error {
 			d.Stages = d.listStages(r)
 		}
 	case "evaluate":
-		if eval, err := get[*api.EvaluationView](v, "/evaluations/"+url.PathEscape(a.Subject)); err == nil {
+		if eval, err := fetchPointer(v, ops.Call(ops.GetEvaluation, a.Subject)); err == nil {
 			d.Eval = eval
 			d.EvalValues, _ = values.ReadEval(v.r.Context(), v.client().Send, &eval.EvaluationCase) // The page warns if they are missing.
 		}
 	}
-	pending, _ := get[api.ApprovalList](v, "/approvals?state=open")
+	pending, _ := fetch(v, ops.Call(ops.ListApprovals).With("state", "open"))
 	for _, other := range slices.Backward(pending.Approvals) {
 		if other.ID != a.ID && other.YourWord == "" && len(d.Others) < 3 {
 			d.Others = append(d.Others, approvalView{other})
@@ -182,20 +197,30 @@ func (v *visit) showApproval(form incidentForm) error {
 
 // postApproval approves, declines or withdraws a request.
 func postApproval(v *visit) error {
-	at := "/approvals/" + url.PathEscape(v.r.PathValue("id"))
-	do, reason := v.r.PostFormValue("do"), strings.TrimSpace(v.r.PostFormValue("reason"))
+	id := v.r.PathValue("id")
+	do := v.r.PostFormValue("do")
+	reason := v.trimmedField("reason")
 	reject := func(why string) error { return v.showApproval(incidentForm{do, v.r.PostForm, why}) }
-	if do != "approve" && do != "decline" && do != "withdraw" {
+
+	var request ops.Request[api.PendingAct]
+	switch do {
+	case "approve":
+		request = ops.Send(ops.GiveApproval, api.Approve{Reason: reason}, id)
+	case "decline":
+		if reason == "" {
+			return reject("Enter a reason for declining. The requester will see it.")
+		}
+		request = ops.Send(ops.DeclineApproval, api.Lift{Reason: reason}, id)
+	case "withdraw":
+		request = ops.Send(ops.WithdrawApproval, api.Lift{Reason: reason}, id)
+	default:
 		return reject("Choose whether to approve or decline the request.")
 	}
-	if do == "decline" && reason == "" {
-		return reject("Enter a reason for declining. The requester will see it.")
-	}
-	_, err := post[api.PendingAct](v, at+"/"+do, api.Lift{Reason: reason})
+	_, err := send(v, request)
 	if p := correctable(err); p != nil {
 		return reject(explained(p))
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at)
+	return v.goTo(kinds.Approval.Link(id))
 }

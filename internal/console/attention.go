@@ -2,13 +2,14 @@ package console
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 	"strings"
 
 	"andon/api"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 // attentionKind says how the overview names one kind of waiting item.
@@ -16,47 +17,47 @@ type attentionKind struct {
 	name, heading string
 	Icon          string
 	Noun          string
-	List          string // the page that lists all of them, if there is one
-	prefix        string // followed by an item's ID, the address of its page
+	List          string                 // the page that lists all of them, if there is one
+	link          func(id string) string // returns the address of an item's page; nil if items have none
 }
 
 // attentionKinds has the order of the rows. The first entry takes all kinds without an entry.
 var attentionKinds = []attentionKind{
-	{"", "System", "alert", "system warning", "", ""},
-	{"gateway", "System", "server", "gateway problem", "/gateways", "/gateways/"},
-	{"ledger", "System", "file", "audit log problem", "/ledger", ""},
-	{"probe", "System", "shield", "failed probe", "/plan", ""},
-	{"actuator", "System", "server", "actuator problem", "/actuators", ""},
-	{"failover", "System", "change", "model failover", "/models", "/models/"},
-	{"restored", "System", "undo", "recovered change", "", ""},
-	{"hold", "Approvals", "pause", "held request", "/holds", ""},
-	{"approval", "Approvals", "approve", "approval request", "/approvals", "/approvals/"},
-	{"ratification", "Approvals", "shield", "pending confirmation", "/corrections", "/corrections/"},
-	{"notice", "Approvals", "mail", "notice", "/notices", ""},
-	{"review", "Approvals", "approve", "pending review", "/reviews", ""},
-	{"answer", "Approvals", "info", "approval result", "", "/approvals/"},
-	{"decision", "Incidents", "clock", "open decision", "", "/decisions/"},
-	{"incident", "Incidents", "alert", "open incident", "/incidents", "/incidents/"},
-	{"filing", "Incidents", "bank", "filing", "/filings", "/filings/"},
-	{"run", "Incidents", "book", "playbook step", "", "/runs/"},
-	{"task", "Incidents", "check", "task", "", ""},
-	{"lapsed", "Incidents", "clock", "expired correction", "", "/corrections/"},
-	{"restoration", "Incidents", "undo", "stalled restoration", "/restorations", "/restorations/"},
-	{"after-action", "Incidents", "note", "postmortem", "/after-actions", "/after-actions/"},
-	{"legal-order", "Incidents", "bank", "legal order", "", ""},
-	{"custody", "Incidents", "lock", "custody record", "", ""},
-	{"triage", "Triage", "inbox", "triage case", "/triage", "/triage/"},
-	{"appeal", "Triage", "users", "appeal", "/appeals", "/appeals#"},
-	{"concern", "Triage", "note", "staff concern", "", ""},
-	{"mute", "Triage", "pause", "active mute", "/mutes", ""},
-	{"detector", "Triage", "bolt", "noisy source", "/triage", ""},
-	{"drill", "Readiness", "target", "drill", "/drills", "/drills/"},
-	{"plan", "Readiness", "book", "plan warning", "/plan", ""},
-	{"on-call", "Readiness", "users", "on-call gap", "/plan/on-call", ""},
-	{"alerts", "Readiness", "mail", "alerting problem", "/settings/channels", ""},
-	{"cluster", "Readiness", "server", "standby warning", "/gateways", ""},
-	{"backup", "Readiness", "box", "backup warning", "", ""},
-	{"authority", "Readiness", "lock", "certificate warning", "", ""},
+	{"", "System", "alert", "system warning", "", nil},
+	{"gateway", "System", "server", "gateway problem", "/gateways", linkToGateway},
+	{"ledger", "System", "file", "audit log problem", "/ledger", nil},
+	{"probe", "System", "shield", "failed probe", "/plan", nil},
+	{"actuator", "System", "server", "actuator problem", "/actuators", nil},
+	{"failover", "System", "change", "model failover", "/models", linkToModel},
+	{"restored", "System", "undo", "recovered change", "", nil},
+	{"hold", "Approvals", "pause", "held request", "/holds", nil},
+	{"approval", "Approvals", "approve", "approval request", "/approvals", kinds.Approval.Link},
+	{"ratification", "Approvals", "shield", "pending confirmation", "/corrections", kinds.Correction.Link},
+	{"notice", "Approvals", "mail", "notice", "/notices", nil},
+	{"review", "Approvals", "approve", "pending review", "/reviews", nil},
+	{"answer", "Approvals", "info", "approval result", "", kinds.Approval.Link},
+	{"decision", "Incidents", "clock", "open decision", "", kinds.Decision.Link},
+	{"incident", "Incidents", "alert", "open incident", "/incidents", kinds.Incident.Link},
+	{"filing", "Incidents", "bank", "filing", "/filings", kinds.Filing.Link},
+	{"run", "Incidents", "book", "playbook step", "", kinds.Run.Link},
+	{"task", "Incidents", "check", "task", "", nil},
+	{"lapsed", "Incidents", "clock", "expired correction", "", kinds.Correction.Link},
+	{"restoration", "Incidents", "undo", "stalled restoration", "/restorations", kinds.Restoration.Link},
+	{"after-action", "Incidents", "note", "postmortem", "/after-actions", linkToPostmortem},
+	{"legal-order", "Incidents", "bank", "legal order", "", nil},
+	{"custody", "Incidents", "lock", "custody record", "", nil},
+	{"triage", "Triage", "inbox", "triage case", "/triage", kinds.TriageCase.Link},
+	{"appeal", "Triage", "users", "appeal", "/appeals", kinds.Appeal.Link},
+	{"concern", "Triage", "note", "staff concern", "", nil},
+	{"mute", "Triage", "pause", "active mute", "/mutes", nil},
+	{"detector", "Triage", "bolt", "noisy source", "/triage", nil},
+	{"drill", "Readiness", "target", "drill", "/drills", kinds.Drill.Link},
+	{"plan", "Readiness", "book", "plan warning", "/plan", nil},
+	{"on-call", "Readiness", "users", "on-call gap", "/plan/on-call", nil},
+	{"alerts", "Readiness", "mail", "alerting problem", "/settings/channels", nil},
+	{"cluster", "Readiness", "server", "standby warning", "/gateways", nil},
+	{"backup", "Readiness", "box", "backup warning", "", nil},
+	{"authority", "Readiness", "lock", "certificate warning", "", nil},
 }
 
 func findAttentionKind(name string) int {
@@ -66,18 +67,18 @@ func findAttentionKind(name string) int {
 // place returns the page on which an item can be resolved; "" if only its command does that.
 func place(t api.WaitingItem) string {
 	kind := attentionKinds[findAttentionKind(t.Kind)]
-	probed, aboutCorrection := strings.CutPrefix(t.Route, "GET /api/v1/corrections/")
+	probed, aboutCorrection := strings.CutPrefix(t.Route, ops.GetCorrection.Spec.RequestLine(""))
 	switch {
 	case t.Kind == "task": // its ID counts within the incident, which the action names
-		return "/incidents/" + t.Action.ID + "#tasks"
+		return kinds.Incident.Link(t.Action.ID) + "#tasks"
 	case t.Kind == "probe" && aboutCorrection:
-		return "/corrections/" + probed
+		return kinds.Correction.Link(probed)
 	case t.Kind == "ratification" && t.Yours && t.Action.Is(words.Ratify):
-		return "/corrections/" + t.ID + "/ratify"
+		return kinds.Correction.Link(t.ID) + "/ratify"
 	case t.Kind == "notice" && t.Action.Is(words.ApproveNotice):
-		return "/notices/" + t.ID
-	case kind.prefix != "" && t.ID != "":
-		return kind.prefix + url.PathEscape(t.ID)
+		return kinds.Notice.Link(t.ID)
+	case kind.link != nil && t.ID != "":
+		return kind.link(t.ID)
 	}
 	return kind.List
 }
@@ -137,7 +138,7 @@ func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (group
 			items = slices.Concat(items[i:i+1], items[:i], items[i+1:])
 		}
 		kind := attentionKinds[k]
-		row := attentionRow{kind, plural(len(items), kind.Noun), items[0], items[1:], slices.ContainsFunc(items, func(t item) bool { return t.Late })}
+		row := attentionRow{kind, words.Plural(int64(len(items)), kind.Noun), items[0], items[1:], slices.ContainsFunc(items, func(t item) bool { return t.Late })}
 		if truncated[row.First.Kind] {
 			row.Title = "At least " + row.Title
 		} else if len(items) == 1 {

@@ -4,10 +4,26 @@
 //
 // # Add a page
 //
-// A page is a handler in this package, a template in pages/, and a line each in routes.go and
+// A page is a handler with its route in the feature's file, a template in pages/, and a line in
 // consoletest/pages.go. By that list, tests open it in Chromium with axe-core, with hostile text and
 // at the width of a phone, and a benchmark measures it (docs/reference/benchmarks.md). To save a picture
-// of each page and state in shots/, run "make screenshots PAGES=1".
+// of each page and state in shots/, run "make screenshots PAGES=1". routes.go only joins the features.
+//
+// # Add a button
+//
+// A button needs one Go file and one template. In the feature's file, add a route and a handler that calls
+// the operation:
+//
+//	_, err := send(v, ops.Send(ops.EndMute, api.MuteEnd{}, v.r.PathValue("id")))
+//
+// In the template, offer the button to those who may use that operation. Templates never name roles, paths
+// of the API or the addresses of records. They use these instead, and a test checks the names:
+//
+//	{{if $.May "endMute"}}                   whether the reader may use an operation
+//	{{rolesFor "endMute"}}                   "a responder or a commander"
+//	{{template "ask" ($.WhoMay "endMute")}}  a banner that says whom to ask
+//	{{apiURL "exportFiling" .ID}}            the address of a download
+//	{{link "incident" .ID}}                  the address of a record, from package kinds
 package console
 
 import (
@@ -65,10 +81,10 @@ func New(c Config) (http.Handler, error) {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /static/", http.StripPrefix("/static/", kept(http.FileServerFS(files))))
-	for pattern, serve := range routes() {
-		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+	for _, route := range routes() {
+		mux.HandleFunc(route.pattern, func(w http.ResponseWriter, r *http.Request) {
 			v := &visit{site: s, w: w, r: r, began: s.Now()}
-			if err := serve(v); err != nil {
+			if err := route.serve(v); err != nil {
 				v.fail(err)
 			}
 		})

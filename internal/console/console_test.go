@@ -65,8 +65,8 @@ var placeholder = regexp.MustCompile(`\{\w+\}`)
 // TestEachRouteIsInTheListOfPages keeps the list complete by which other tests visit every page.
 func TestEachRouteIsInTheListOfPages(t *testing.T) {
 	mux, listed := http.NewServeMux(), map[string]bool{}
-	for pattern := range routes() {
-		mux.Handle(pattern, http.NotFoundHandler())
+	for _, route := range routes() {
+		mux.Handle(route.pattern, http.NotFoundHandler())
 	}
 	routeOf := func(path string) string {
 		_, pattern := mux.Handler(httptest.NewRequestWithContext(t.Context(), http.MethodGet, placeholder.ReplaceAllString(path, "x"), nil))
@@ -78,9 +78,9 @@ func TestEachRouteIsInTheListOfPages(t *testing.T) {
 			t.Errorf("consoletest.Pages has %s, for which there is no route", p.Path)
 		}
 	}
-	for pattern := range routes() {
-		if strings.HasPrefix(pattern, "GET ") && !listed[pattern] {
-			t.Errorf("%s is missing in consoletest.Pages", pattern)
+	for _, route := range routes() {
+		if strings.HasPrefix(route.pattern, "GET ") && !listed[route.pattern] {
+			t.Errorf("%s is missing in consoletest.Pages", route.pattern)
 		}
 	}
 	keys := map[string]bool{}

@@ -8,8 +8,19 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
+
+func correctionChangeRoutes() []route {
+	return []route{
+		{"GET /corrections/{id}/lift", (*visit).lift},
+		{"POST /corrections/{id}/lift", postLift},
+		{"GET /corrections/{id}/ratify", (*visit).ratify},
+		{"POST /corrections/{id}/ratify", postRatify},
+	}
+}
 
 const changeNeedsReason = "Enter a reason. It is stored in the audit log."
 
@@ -24,7 +35,7 @@ type changeForm struct {
 
 func (d *changeForm) exercise() bool { return d.Correction.Exercise }
 
-func (d *changeForm) path() string { return "/corrections/" + url.PathEscape(d.Correction.ID) }
+func (d *changeForm) path() string { return kinds.Correction.Link(d.Correction.ID) }
 
 func (d *changeForm) reason() string { return strings.TrimSpace(d.Values.Get("reason")) }
 
@@ -57,12 +68,13 @@ func (v *visit) readChangeForm() (*changeForm, error) {
 	if err := v.r.ParseForm(); err != nil {
 		return nil, problem("invalid_field", "The form could not be read.")
 	}
-	c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(v.r.PathValue("id")))
+	c, err := fetch(v, ops.Call(ops.GetCorrection, v.r.PathValue("id")))
 	return &changeForm{Correction: c, Values: v.r.Form}, err
 }
 
 func (v *visit) previewChange(d *changeForm, ask api.ChangeAsk) (err error) {
-	if d.ChangePreview, err = post[api.ChangePreview](v, d.path()+"/preview", ask); err == nil && d.Command != nil {
+	d.ChangePreview, err = send(v, ops.Send(ops.PreviewChange, ask, d.Correction.ID))
+	if err == nil && d.Command != nil {
 		d.Ask = whoMay(v, lackedRoles(d.Command.Problem))
 	}
 	return err
@@ -110,7 +122,7 @@ func (v *visit) showLift(wrong string) error {
 		d.Held = listHeldBy(v, d.Correction.ID)
 	}
 	if r := d.Now.Reach; r != nil && r.Maybe != nil {
-		others, _ := get[api.CorrectionList](v, "/corrections?state=active&brief=true") // the page does not depend on it
+		others, _ := fetch(v, ops.Call(ops.ListCorrections).With("state", "active").With("brief", "true")) // the page does not depend on it
 		d.Limiting = limiting(&d.Correction, others.Corrections)
 	}
 	return v.show("lift", "corrections", "Lift "+d.Correction.ID, d)
@@ -121,19 +133,19 @@ func postLift(v *visit) error {
 	if reason == "" {
 		return v.showLift(changeNeedsReason)
 	}
-	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
+	id := v.r.PathValue("id")
 	lift := api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != "", Announcement: readAnnouncement(v)}
 	if v.r.PostFormValue("release_held") != "" { // Only the requests that the page has shown are allowed.
 		lift.ReleaseHeld = true
 		lift.Held = append([]string{}, v.r.PostForm["held"]...)
 	}
-	_, err := post[api.Correction](v, at+"/lift", lift)
+	_, err := send(v, ops.Send(ops.LiftCorrection, lift, id))
 	if p := correctable(err); p != nil {
 		return v.showLift("The correction was not lifted. " + explained(p))
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at)
+	return v.goTo(kinds.Correction.Link(id))
 }
 
 func (v *visit) ratify() error { return v.showConfirmation("") }
@@ -152,18 +164,17 @@ func (v *visit) showConfirmation(wrong string) error {
 
 // postRatify confirms a correction, and returns to its incident if the reader may see that.
 func postRatify(v *visit) error {
-	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
-	c, err := post[api.Correction](v, at+"/ratify", api.Ratify{Reason: strings.TrimSpace(v.r.PostFormValue("reason"))})
+	id := v.r.PathValue("id")
+	c, err := send(v, ops.Send(ops.RatifyCorrection, api.Ratify{Reason: v.trimmedField("reason")}, id))
 	if p := correctable(err); p != nil {
 		return v.showConfirmation(explained(p))
 	} else if err != nil {
 		return err
 	}
 	if c.Incident != "" {
-		summary := "/incidents/" + url.PathEscape(c.Incident)
-		if _, err := get[api.Incident](v, summary); err == nil {
-			at = summary
+		if _, err := fetch(v, ops.Call(ops.GetIncident, c.Incident)); err == nil {
+			return v.goTo(kinds.Incident.Link(c.Incident))
 		}
 	}
-	return v.goTo(at)
+	return v.goTo(kinds.Correction.Link(id))
 }

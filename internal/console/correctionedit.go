@@ -11,7 +11,17 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func correctionEditRoutes() []route {
+	return []route{
+		{"GET /corrections/{id}/extend", (*visit).extendCorrection},
+		{"POST /corrections/{id}/extend", (*visit).extendCorrection},
+		{"GET /corrections/{id}/except", (*visit).exemptCallers},
+		{"POST /corrections/{id}/except", (*visit).exemptCallers},
+	}
+}
 
 // correctionEdit is a change whose values the reader enters: an extension or an exception.
 type correctionEdit struct {
@@ -81,7 +91,8 @@ func (v *visit) extendCorrection() error {
 		d.Seen = d.Asks.ExpiresAt.Format(time.RFC3339) + " " + remind.String()
 		d.Shell = words.Command(append(args, "--reason", "TEXT")...)
 	}
-	return v.finishEdit(d, "Extend "+c.ID, api.Extend{Reason: d.reason(), ExpiresAt: d.Asks.ExpiresAt, ReviewIn: remind})
+	extension := api.Extend{Reason: d.reason(), ExpiresAt: d.Asks.ExpiresAt, ReviewIn: remind}
+	return v.finishEdit(d, "Extend "+c.ID, ops.Send(ops.ExtendCorrection, extension, c.ID))
 }
 
 func (v *visit) exemptCallers() error {
@@ -114,11 +125,11 @@ func (v *visit) exemptCallers() error {
 		d.Shell = words.Command(append(args, "--reason", "TEXT")...)
 		d.Seen = d.Shell
 	}
-	return v.finishEdit(d, "Add an exception to "+d.Correction.ID, x)
+	return v.finishEdit(d, "Add an exception to "+d.Correction.ID, ops.Send(ops.ExceptFromCorrection, x, d.Correction.ID))
 }
 
 // finishEdit sends the command if the reader has submitted what was previewed. Otherwise it shows a new preview.
-func (v *visit) finishEdit(d *correctionEdit, title string, command any) error {
+func (v *visit) finishEdit(d *correctionEdit, title string, command ops.Request[api.Correction]) error {
 	if d.Correction.CurrentStatus.Ended() {
 		return problem("changed_since", "Correction "+d.Correction.ID+" has ended, so it cannot be changed.")
 	}
@@ -129,7 +140,7 @@ func (v *visit) finishEdit(d *correctionEdit, title string, command any) error {
 	case d.reason() == "":
 		d.Wrong = changeNeedsReason
 	default:
-		_, err := post[api.Correction](v, d.path()+"/"+d.Asks.Do, command)
+		_, err := send(v, command)
 		if err == nil {
 			return v.goTo(d.path())
 		}

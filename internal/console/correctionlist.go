@@ -5,7 +5,14 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/ops"
 )
+
+func correctionListRoutes() []route {
+	return []route{
+		{"GET /corrections", (*visit).corrections},
+	}
+}
 
 // correctionsData is a page of the list.
 type correctionsData struct {
@@ -40,7 +47,7 @@ func (v *visit) corrections() error {
 		command = append(command, "--kind", kind)
 	}
 	v.search(f, q, command)
-	list, err := get[api.CorrectionList](v, "/corrections?"+q.Encode())
+	list, err := fetch(v, ops.Call(ops.ListCorrections).WithQuery(q))
 	if err != nil {
 		return err
 	}

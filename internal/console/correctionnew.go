@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -14,7 +13,21 @@ import (
 	"andon/api/client"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func newCorrectionRoutes() []route {
+	return []route{
+		{"GET /related/block", showNewCorrection},
+		{"POST /related/block", showNewCorrection},
+		{"GET /corrections/new", showNewCorrection},
+		{"POST /corrections/new", postNewCorrection},
+		{"GET /stop", showNewCorrection},
+		{"POST /stop", postNewCorrection},
+	}
+}
 
 // waitForGateways is how long a change waits for gateways, so that the next page can say where it is enforced.
 const waitForGateways = "2s"
@@ -84,9 +97,9 @@ func postNewCorrection(v *visit) error {
 		d.noteOnCase(v, &made)
 	}
 	if d.Incident != nil {
-		return v.goTo("/incidents/" + url.PathEscape(d.Incident.ID) + "?applied=" + made.ID)
+		return v.goTo(kinds.Incident.Link(d.Incident.ID) + "?applied=" + made.ID)
 	}
-	return v.goTo("/corrections/" + made.ID + "?applied=" + made.ID)
+	return v.goTo(kinds.Correction.Link(made.ID) + "?applied=" + made.ID)
 }
 
 // apply creates the correction if it is the one that was previewed.
@@ -103,32 +116,29 @@ func (d *newCorrectionPage) apply(v *visit) (made api.Correction, err error) {
 		d.wrongField = "reason"
 		return made, problem("invalid_field", "Enter a reason for the audit log.")
 	}
-	err = v.client().Do(v.r.Context(), http.MethodPost, "/corrections?wait="+waitForGateways, client.Once(d.Get("once")+digest), n, &made)
-	return made, err
+	request := ops.Send(ops.CreateCorrection, n).
+		With("wait", waitForGateways).
+		WithHeader(client.Once(d.Get("once") + digest))
+	return send(v, request)
 }
 
 // noteOnCase records the correction on the case, which ends its alert. The correction is active even if this fails.
 func (d *newCorrectionPage) noteOnCase(v *visit, made *api.Correction) {
 	note := api.TriageAssessment{Text: made.Title() + " (" + made.ID + "): " + made.Reason}
-	if _, err := post[api.TriageCase](v, "/cases/"+url.PathEscape(d.Case.ID)+"/assess", note); err != nil {
+	if _, err := send(v, ops.Send(ops.AssessCase, note, d.Case.ID)); err != nil {
 		v.Log.Info("could not record a correction on its case", "case", d.Case.ID, "correction", made.ID, "error", err)
 	}
 }
 
 func (d *newCorrectionPage) show(v *visit) error {
-	me, err := get[*api.Operator](v, "/whoami")
-	if err != nil {
-		return err
-	}
-	if reader := (page{Me: me}); !reader.Acts() {
-		d.Ask = whoMay(v, []string{"responder", "commander"})
-	}
-	models, err := get[api.ModelList](v, "/models")
+	d.Ask = v.askUnlessAllowed(ops.CreateCorrection.Spec)
+	models, err := fetch(v, ops.Call(ops.ListModels))
 	if err != nil {
 		return err
 	}
 	d.models = models.Models
-	if d.threats, err = get[api.ThreatList](v, "/proposals/threats"); err != nil {
+	d.threats, err = fetch(v, ops.Call(ops.ListThreats))
+	if err != nil {
 		return err
 	}
 	for _, values := range d.Values { // JSON cannot carry anything else.
@@ -163,7 +173,8 @@ func (d *newCorrectionPage) preview(v *visit) (err error) {
 		return err
 	}
 	n.Reason = cmp.Or(n.Reason, "preview")
-	if s.Preview, err = post[*api.Preview](v, "/corrections/preview", n); err != nil {
+	s.Preview, err = fetchPointer(v, ops.Send(ops.PreviewCorrection, n))
+	if err != nil {
 		return err
 	}
 	for _, named := range s.Preview.Named { // "previous" could mean another version by the time of the click.
@@ -182,7 +193,8 @@ func (d *newCorrectionPage) preview(v *visit) (err error) {
 		s.Refusal = "The impact of the list is unknown. Preview again, or use the terminal command to apply the correction anyway."
 	}
 	question := api.AuthorityQuestion{Act: "loosen", Kind: string(n.Kind), Level: n.Params.Level, Share: newImpactView(s.Preview).ShareInScope()}
-	if s.Lift, err = post[api.AuthorityAnswer](v, "/authority/ask", question); err != nil {
+	s.Lift, err = send(v, ops.Send(ops.AskAuthority, question))
+	if err != nil {
 		return err
 	}
 	s.Digest, err = d.digestRequest(s.NewCorrection)
@@ -281,7 +293,7 @@ func (d *newCorrectionPage) addOptions(x *correctionField) {
 func (x *correctionField) offer(values ...string) {
 	for _, value := range values {
 		if !offersValue(x.Options, value) {
-			x.Options = append(x.Options, choice{value, short(value)})
+			x.Options = append(x.Options, choice{value, words.Shorten(value, maxRowText)})
 		}
 	}
 }

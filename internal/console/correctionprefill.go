@@ -14,6 +14,8 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -76,7 +78,8 @@ func (f *correctionForm) Link() string {
 // readContext reads the case and the incident that the correction responds to.
 func (d *newCorrectionPage) readContext(v *visit) (err error) {
 	if id := d.read("case"); id != "" {
-		if d.Case, err = get[*api.TriageCase](v, "/cases/"+url.PathEscape(id)); err != nil {
+		d.Case, err = fetchPointer(v, ops.Call(ops.GetTriageCase, id))
+		if err != nil {
 			return err
 		}
 		var subjects []incident.Subject
@@ -84,7 +87,8 @@ func (d *newCorrectionPage) readContext(v *visit) (err error) {
 			subjects = append(subjects, signal.Subject)
 		}
 		if d.subjects = incident.Scopes(subjects); len(subjects) > 0 {
-			if d.Signal, err = get[api.Signal](v, "/signals/"+url.PathEscape(d.Case.Signals[0].ID)); err != nil {
+			d.Signal, err = fetch(v, ops.Call(ops.GetSignal, d.Case.Signals[0].ID))
+			if err != nil {
 				return err
 			}
 		}
@@ -107,7 +111,7 @@ func findReadableIncident(v *visit, id string) (*api.Incident, error) {
 	if strings.Trim(id, "./") == "" {
 		return nil, nil
 	}
-	in, err := get[*api.Incident](v, "/incidents/"+url.PathEscape(id))
+	in, err := fetchPointer(v, ops.Call(ops.GetIncident, id))
 	if p, ok := errors.AsType[*client.Problem](err); ok && (p.Status == http.StatusNotFound || p.Status == http.StatusForbidden) {
 		return nil, nil
 	}
@@ -131,12 +135,12 @@ func (d *newCorrectionPage) prefill(v *visit) error {
 	if id == "" || scope.Has(correction.DimUsers|correction.DimKeys) {
 		return nil
 	}
-	list, err := get[api.RequestList](v, "/requests?"+url.Values{"who": {id}, "limit": {"1"}}.Encode())
+	list, err := fetch(v, ops.Call(ops.ListRequests).With("who", id).With("limit", "1"))
 	switch {
 	case err != nil:
 		return err
 	case len(list.Requests) == 0 || list.Requests[0].ID != id:
-		d.Notice = "No gateway has a record of request " + short(id) + ", so no user was filled in."
+		d.Notice = "No gateway has a record of request " + words.Shorten(id, maxRowText) + ", so no user was filled in."
 	case list.Requests[0].User == "":
 		d.Notice = "Request " + id + " names no user, so no caller was filled in."
 		if key := list.Requests[0].Key; key != "" {
@@ -176,7 +180,7 @@ func (d *newCorrectionPage) SeparateScopes() (links []choice) {
 	add := func(s incident.Subject, note string) {
 		f, scope := correctionForm{Values: url.Values{"case": d.Values["case"], "incident": d.Values["incident"]}}, convertSubject(s)
 		f.setScope(scope)
-		links = append(links, choice{f.Link(), short(scope.String()) + note})
+		links = append(links, choice{f.Link(), words.Shorten(scope.String(), maxRowText) + note})
 	}
 	if all := incident.Common(d.subjects); len(all.All()) > 0 {
 		add(all, " (covers all signals)")
@@ -207,7 +211,7 @@ func (d *newCorrectionPage) hideSecrets(v *visit) {
 }
 
 func requestSuggestions(v *visit, c propose.Case) ([]api.Proposal, error) {
-	list, err := post[api.ProposalList](v, "/proposals", api.ProposalRequest{Case: c, Preview: new(false), Brief: true})
+	list, err := send(v, ops.Send(ops.ProposeCorrections, api.ProposalRequest{Case: c, Preview: new(false), Brief: true}))
 	return list.Proposals, err
 }
 

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,7 +11,15 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func correctionRoutes() []route {
+	return []route{
+		{"GET /corrections/{id}", (*visit).correction},
+	}
+}
 
 // The page of a correction lists at most this many gateways and changes.
 const (
@@ -110,7 +117,7 @@ func (d *correctionData) callersGet(c api.Correction) string {
 	case c.Unenforced:
 		return "Normal responses, because no gateway enforces this correction"
 	case text != "" && len(serving) > 0:
-		return text + ", but " + plural(len(serving), "gateway") + " may still serve them as usual"
+		return text + ", but " + words.Plural(int64(len(serving)), "gateway") + " may still serve them as usual"
 	default:
 		return text
 	}
@@ -139,7 +146,7 @@ func (d *correctionData) describeEnforcedResponse(c api.Correction) string {
 
 func (v *visit) correction() error {
 	id := v.r.PathValue("id")
-	c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(id))
+	c, err := fetch(v, ops.Call(ops.GetCorrection, id))
 	if err != nil {
 		return err
 	}
@@ -161,7 +168,7 @@ func (v *visit) correction() error {
 		return err
 	}
 	if c.Restoration != "" {
-		r, err := read[api.Restoration](v, "/restorations/"+url.PathEscape(c.Restoration))
+		r, err := fetchIfAllowed(v, ops.Call(ops.GetRestoration, c.Restoration))
 		if err != nil {
 			return err
 		}
@@ -170,28 +177,18 @@ func (v *visit) correction() error {
 		}
 	}
 	for _, id := range c.Held {
-		held, err := get[api.Correction](v, "/corrections/"+url.PathEscape(id))
+		held, err := fetch(v, ops.Call(ops.GetCorrection, id))
 		if err != nil {
 			return err
 		}
 		d.Apart = append(d.Apart, held)
 	}
-	open, err := read[api.ApprovalList](v, "/approvals?state=open")
+	open, err := fetchIfAllowed(v, ops.Call(ops.ListApprovals).With("state", "open"))
 	if err != nil {
 		return err
 	}
 	d.Asked = slices.DeleteFunc(open.Approvals, func(a api.PendingAct) bool { return a.Subject != c.ID && !slices.Contains(a.Subjects, c.ID) })
 	return v.show("correction", "corrections", c.Title(), &d)
-}
-
-// postTheme keeps the choice between dark and light in a cookie, so that no page flashes.
-func postTheme(v *visit) error {
-	to := v.r.PostFormValue("to")
-	if to != "dark" && to != "light" {
-		to = ""
-	}
-	http.SetCookie(v.w, &http.Cookie{Name: themeCookie, Value: to, Path: "/", MaxAge: 365 * 24 * 3600, HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: v.r.TLS != nil})
-	return v.goTo(back(v.r))
 }
 
 // further returns the page on which the subject of a correction can be restricted more.

@@ -46,7 +46,7 @@ func (s *correctionSummary) Duration() string {
 	case d == 0:
 		return "until lifted"
 	case d%time.Hour == 0 && d <= 48*time.Hour:
-		return "for " + plural(int(d/time.Hour), "hour")
+		return "for " + words.Plural(int64(int(d/time.Hour)), "hour")
 	}
 	return "for " + s.For.String()
 }
@@ -73,7 +73,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 	}
 	if f := p.Filter; f != nil {
 		sets, regexps := ready.Label(f)
-		add(f.UsesFingerprint(), "Matches the prompt of request "+short(f.Like)+".")
+		add(f.UsesFingerprint(), "Matches the prompt of request "+words.Shorten(f.Like, maxRowText)+".")
 		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
 		for _, name := range sets {
 			if set := ready.Find(name); set != nil {
@@ -83,7 +83,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(f.Arguments != nil, "Checks only these tool arguments: "+strings.Join(f.Arguments, ", ")+".")
 		add(f.Action == "hold", "A match is refused unless an operator allows it within "+correction.Duration(f.HoldTime()).String()+".")
 		for _, text := range words.FewItems(slices.Concat(f.Patterns, regexps), listed) {
-			add(true, "Matches: "+short(text))
+			add(true, "Matches: "+words.Shorten(text, maxRowText))
 		}
 		add(f.Threshold > 0, "A score of "+formatDecimal(f.Threshold)+" or more is a match.")
 	}

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"net/url"
 	"strconv"
 	"strings"
 
@@ -9,7 +8,16 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func decisionRoutes() []route {
+	return []route{
+		{"GET /decisions/{id}", (*visit).decision},
+		{"POST /decisions/{id}", postDecision},
+	}
+}
 
 // optionData is an option of a decision, with what it would change.
 type optionData struct {
@@ -59,22 +67,23 @@ func (v *visit) decision() error {
 }
 
 func showDecision(v *visit, pick int, form incidentForm) error {
-	r, err := get[api.DecisionRecord](v, "/decisions/"+url.PathEscape(v.r.PathValue("id")))
+	r, err := fetch(v, ops.Call(ops.GetDecision, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
 	if r.Run != "" { // only the playbook says what its options put in force
-		return v.goTo("/runs/" + r.Run)
+		return v.goTo(kinds.Run.Link(r.Run))
 	}
 	d := viewDecision(r, pick)
 	d.Form = form
 	if d.Pick != nil {
-		me, err := get[*api.Operator](v, "/whoami")
+		me, err := v.fetchReader()
 		if err != nil {
 			return err
 		}
-		if roles := authority.SetOf(d.Pick.Seen.Takes.Roles...).Names(); !(&page{Me: me}).Has(roles...) {
-			d.Ask = whoMay(v, roles)
+		deciders := authority.SetOf(d.Pick.Seen.Takes.Roles...) // from the plan's approval rules
+		if !hasPermission(me, ops.Permission{Roles: deciders}) {
+			d.Ask = whoMay(v, deciders.Names())
 		}
 	}
 	return v.show("decision", "incidents", r.Question, d)
@@ -85,10 +94,11 @@ func postDecision(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "The form could not be read.")
 	}
-	f, at := v.r.PostForm, "/decisions/"+url.PathEscape(v.r.PathValue("id"))
+	f := v.r.PostForm
+	id := v.r.PathValue("id")
 	pick, _ := strconv.Atoi(f.Get("option"))
 	number, _ := strconv.Atoi(f.Get("criterion"))
-	var body any
+	var request ops.Request[api.DecisionRecord]
 	act := f.Get("do")
 	switch act {
 	case "decide":
@@ -105,19 +115,21 @@ func postDecision(v *visit) error {
 			}
 			x.ReviewIn = in
 		}
-		body = x
+		request = ops.Send(ops.MakeDecision, x, id)
 	case "dissent":
-		body = api.NewDissent{Text: strings.TrimSpace(f.Get("text")), Prefer: pick}
+		dissent := api.NewDissent{Text: v.trimmedField("text"), Prefer: pick}
+		request = ops.Send(ops.RecordDissent, dissent, id)
 	case "criteria":
-		body = api.CriterionTick{Criterion: number, Evidence: strings.TrimSpace(f.Get("evidence"))}
+		tick := api.CriterionTick{Criterion: number, Evidence: v.trimmedField("evidence")}
+		request = ops.Send(ops.TickCriterion, tick, id)
 	default:
 		return showDecision(v, 0, incidentForm{Wrong: "Choose what to do."})
 	}
-	_, err := post[api.DecisionRecord](v, at+"/"+act, body)
+	_, err := send(v, request)
 	if p := correctable(err); p != nil {
 		return showDecision(v, pick, incidentForm{act, f, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at)
+	return v.goTo(kinds.Decision.Link(id))
 }

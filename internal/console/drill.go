@@ -1,13 +1,22 @@
 package console
 
 import (
-	"net/url"
 	"slices"
 
 	"andon/api"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/plan"
 )
+
+func drillRoutes() []route {
+	return []route{
+		{"GET /drills", (*visit).drills},
+		{"POST /drills", (*visit).startHaltDrill},
+		{"GET /drills/{id}", (*visit).drill},
+	}
+}
 
 // How much the page of drills shows.
 const (
@@ -37,7 +46,7 @@ type drillBar struct {
 func (d *drillsData) exercise() bool { return d.List == nil && d.One.Tabletop != nil }
 
 func (v *visit) drills() error {
-	list, err := get[*api.DrillList](v, "/drills?limit="+shownDrills)
+	list, err := fetchPointer(v, ops.Call(ops.ListDrills).With("limit", shownDrills))
 	if err != nil {
 		return err
 	}
@@ -60,15 +69,16 @@ func (v *visit) drill() error {
 
 // startHaltDrill measures how fast gateways enforce corrections, and leads to the result.
 func (v *visit) startHaltDrill() error {
-	started, err := post[api.Drill](v, "/drills", api.NewDrill{})
+	started, err := send(v, ops.Send(ops.StartDrill, api.NewDrill{}))
 	if err != nil {
 		return err
 	}
-	return v.goTo("/drills/" + started.ID)
+	return v.goTo(kinds.Drill.Link(started.ID))
 }
 
 func (d *drillsData) read(v *visit, id string) (err error) {
-	if d.One, err = get[*api.Drill](v, "/drills/"+url.PathEscape(id)); err != nil || len(d.One.Gateways) == 0 {
+	d.One, err = fetchPointer(v, ops.Call(ops.GetDrill, id))
+	if err != nil || len(d.One.Gateways) == 0 {
 		return err
 	}
 	var fleet api.DrillGateway
@@ -77,9 +87,9 @@ func (d *drillsData) read(v *visit, id string) (err error) {
 		d.Gateways = append(d.Gateways, drillBar{Name: g.Name, Cell: drill.Cell{HaltMS: g.HaltMS, PreviousMS: g.PreviousMS, Failed: g.HaltMS == nil, Slower: drill.Slower(g.HaltMS, g.PreviousMS)}})
 		d.Notes, fleet.Rows = append(d.Notes, drill.Notes(g)...), append(fleet.Rows, g.Rows...)
 	}
-	kinds := drill.KindsOf(d.One.Gateways)
-	for i, c := range drill.Lines(&fleet, kinds, false)[0].Cells {
-		d.Kinds = append(d.Kinds, drillBar{Name: kinds[i], Cell: c})
+	names := drill.KindsOf(d.One.Gateways)
+	for i, c := range drill.Lines(&fleet, names, false)[0].Cells {
+		d.Kinds = append(d.Kinds, drillBar{Name: names[i], Cell: c})
 	}
 	longest := 0.001
 	for _, b := range slices.Concat(d.Kinds, d.Gateways) {

@@ -20,7 +20,18 @@ import (
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/textfile"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func evalRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}/evals", (*visit).serveEvals},
+		{"POST /incidents/{id}/evals", (*visit).saveAndRunEval},
+		{"POST /incidents/{id}/evaluations", (*visit).uploadEval},
+		{"POST /incidents/{id}/evaluations/{case}/{act}", (*visit).runOrStopEval},
+	}
+}
 
 // maxEvalForm limits a form with an eval, in bytes. The control plane has the limit of the file.
 const maxEvalForm = 2 << 20
@@ -39,15 +50,17 @@ type evalsData struct {
 func (v *visit) serveEvals() error { return v.showEvals(incidentForm{}) }
 
 func (v *visit) showEvals(form incidentForm) error {
-	in, err := get[*api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id")))
+	in, err := fetchPointer(v, ops.Call(ops.GetIncident, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	d := &evalsData{Form: form, Draft: form.Values, Pending: map[string]string{}, Ask: v.askUnlessRole("responder", "commander")}
-	if d.EvaluationList, err = get[api.EvaluationList](v, v.addPageCursor("/evaluations?limit=15&incident="+in.ID)); err != nil {
+	d := &evalsData{Form: form, Draft: form.Values, Pending: map[string]string{}, Ask: v.askUnlessAllowed(ops.AddEvaluation.Spec)}
+	request := ops.Call(ops.ListEvaluations).With("limit", "15").With("incident", in.ID).With("after", v.pageCursor())
+	d.EvaluationList, err = fetch(v, request)
+	if err != nil {
 		return err
 	}
-	approvals, err := read[api.ApprovalList](v, "/approvals?state=open")
+	approvals, err := fetchIfAllowed(v, ops.Call(ops.ListApprovals).With("state", "open"))
 	if err != nil {
 		return err
 	}
@@ -59,7 +72,7 @@ func (v *visit) showEvals(form incidentForm) error {
 			return err
 		}
 	}
-	models, err := read[api.ModelList](v, "/models")
+	models, err := fetchIfAllowed(v, ops.Call(ops.ListModels))
 	if err != nil {
 		return err
 	}
@@ -67,19 +80,11 @@ func (v *visit) showEvals(form incidentForm) error {
 	return v.showIncidentTab("incident-evals", "evals", in, d)
 }
 
-// askUnlessRole returns whom to ask, or nil if the reader has one of the roles.
-func (v *visit) askUnlessRole(roles ...string) *whomToAsk {
-	if me, err := get[*api.Operator](v, "/whoami"); err != nil || (&page{Me: me}).Has(roles...) {
-		return nil
-	}
-	return whoMay(v, roles)
-}
-
 // prefill drafts an eval from the incident's model and its latest filter of responses.
 func (d *evalsData) prefill(v *visit, in *api.Incident) error {
 	name := "fix-check"
 	if len(d.Evaluations) > 0 { // the newest ID makes the name unique
-		latest, _ := strconv.Atoi(strings.TrimPrefix(d.Evaluations[0].ID, "ev-"))
+		latest, _ := strconv.Atoi(strings.TrimPrefix(d.Evaluations[0].ID, kinds.Eval.Prefix))
 		name += "-" + strconv.Itoa(latest+1)
 	}
 	d.Draft = url.Values{
@@ -88,7 +93,7 @@ func (d *evalsData) prefill(v *visit, in *api.Incident) error {
 	}
 	candidates := slicesx.Filter(in.Corrections, func(c api.IncidentCorrection) bool { return c.Kind == string(correction.Capability) })
 	for _, candidate := range slices.Backward(candidates[max(0, len(candidates)-listed):]) {
-		c, err := get[api.Correction](v, "/corrections/"+candidate.ID)
+		c, err := fetch(v, ops.Call(ops.GetCorrection, candidate.ID))
 		if err != nil {
 			return err
 		}
@@ -177,12 +182,12 @@ func (v *visit) saveAndRunEval() error {
 	var eval api.EvaluationView
 	source, err := encodeEval(form)
 	if err == nil {
-		eval, err = post[api.EvaluationView](v, "/evaluations", api.NewEvaluation{Incident: v.r.PathValue("id"), Source: string(source), File: "eval"})
+		eval, err = v.addEval("eval", source)
 	}
 	if err != nil {
 		return v.finishEvalForm("new", "The eval was not saved.", err)
 	}
-	_, err = post[api.EvaluationView](v, "/evaluations/"+eval.ID+"/run", api.RunEvaluation{Reason: form.Get("reason")})
+	_, err = send(v, ops.Send(ops.RunEvaluation, api.RunEvaluation{Reason: form.Get("reason")}, eval.ID))
 	return v.finishEvalForm("new", "The eval was saved, but its run did not start.", err)
 }
 
@@ -200,17 +205,23 @@ func (v *visit) uploadEval() error {
 	if source, err = textfile.Decode(source); err != nil {
 		return v.showEvals(incidentForm{Act: "upload", Wrong: "The eval was not saved, because the file is not text."})
 	}
-	_, err = post[api.EvaluationView](v, "/evaluations", api.NewEvaluation{Incident: v.r.PathValue("id"), Source: string(source), File: head.Filename})
+	_, err = v.addEval(head.Filename, source)
 	return v.finishEvalForm("upload", "The eval was not saved.", err)
+}
+
+// addEval adds an eval file to the page's incident.
+func (v *visit) addEval(filename string, source []byte) (api.EvaluationView, error) {
+	eval := api.NewEvaluation{Incident: v.r.PathValue("id"), Source: string(source), File: filename}
+	return send(v, ops.Send(ops.AddEvaluation, eval))
 }
 
 func (v *visit) runOrStopEval() (err error) {
 	id := v.r.PathValue("case")
-	switch at := "/evaluations/" + url.PathEscape(id); v.r.PathValue("act") {
+	switch v.r.PathValue("act") {
 	case "run":
-		_, err = post[api.EvaluationView](v, at+"/run", api.RunEvaluation{Reason: v.r.PostFormValue("reason")})
+		_, err = send(v, ops.Send(ops.RunEvaluation, api.RunEvaluation{Reason: v.r.PostFormValue("reason")}, id))
 	case "stop":
-		_, err = post[api.EvaluationView](v, at+"/stop", nil)
+		_, err = send(v, ops.Call(ops.StopEvaluation, id))
 	default:
 		return v.missing()
 	}
@@ -218,7 +229,7 @@ func (v *visit) runOrStopEval() (err error) {
 }
 
 func (v *visit) finishEvalForm(form, failure string, err error) error {
-	summary := "/incidents/" + url.PathEscape(v.r.PathValue("id"))
+	summary := kinds.Incident.Link(v.r.PathValue("id"))
 	p, refused := errors.AsType[*client.Problem](err)
 	switch {
 	case errors.As(err, new(*client.Waiting)):

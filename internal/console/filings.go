@@ -3,14 +3,25 @@ package console
 import (
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/api"
 	"andon/internal/domain/execution/filing"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/plan"
 )
+
+func filingRoutes() []route {
+	return []route{
+		{"GET /filings", (*visit).listFilings},
+		{"GET /filings/{id}", (*visit).serveFiling},
+		{"POST /filings/{id}/{act}", (*visit).updateFiling},
+		{"GET /incidents/{id}/filings", (*visit).serveFilingsTab},
+		{"POST /incidents/{id}/filings", (*visit).decideRegime},
+	}
+}
 
 const filingsPerPage = 50
 
@@ -19,7 +30,6 @@ func (p *page) DescribeDeadline(f api.Filing) string { return filing.DescribeDea
 
 // filingsData is one page of filings.
 type filingsData struct {
-	roleLookup
 	Filings []api.Filing
 	All     bool
 	Next    int // the position at which the next page begins, or 0
@@ -27,11 +37,11 @@ type filingsData struct {
 	Form    incidentForm
 }
 
-func (v *visit) readFilings(filter string) (*filingsData, error) {
-	list, err := get[api.FilingList](v, "/filings?brief=true&"+filter)
+func (v *visit) readFilings(filter url.Values) (*filingsData, error) {
+	list, err := fetch(v, ops.Call(ops.ListFilings).With("brief", "true").WithQuery(filter))
 	from, _ := strconv.Atoi(v.r.URL.Query().Get("from"))
 	from = min(max(from, 0), len(list.Filings))
-	d := &filingsData{roleLookup: roleLookup{v}, Filings: list.Filings[from:]}
+	d := &filingsData{Filings: list.Filings[from:]}
 	if len(d.Filings) > filingsPerPage {
 		d.Filings, d.Next = d.Filings[:filingsPerPage], from+filingsPerPage
 	}
@@ -40,7 +50,7 @@ func (v *visit) readFilings(filter string) (*filingsData, error) {
 
 func (v *visit) listFilings() error {
 	all := v.r.URL.Query().Get("state") == "all"
-	d, err := v.readFilings("waiting=" + strconv.FormatBool(!all))
+	d, err := v.readFilings(url.Values{"waiting": {strconv.FormatBool(!all)}})
 	if err != nil {
 		return err
 	}
@@ -51,15 +61,15 @@ func (v *visit) listFilings() error {
 func (v *visit) serveFilingsTab() error { return v.showFilingsTab(incidentForm{}) }
 
 func (v *visit) showFilingsTab(form incidentForm) error {
-	in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id")))
+	in, err := fetch(v, ops.Call(ops.GetIncident, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	d, err := v.readFilings("incident=" + in.ID)
+	d, err := v.readFilings(url.Values{"incident": {in.ID}})
 	if err != nil {
 		return err
 	}
-	list, err := get[api.RegimeList](v, "/regimes")
+	list, err := fetch(v, ops.Call(ops.ListRegimes))
 	if err != nil {
 		return err
 	}
@@ -76,18 +86,18 @@ func (v *visit) showFilingsTab(form incidentForm) error {
 }
 
 func (v *visit) decideRegime() error {
-	at, value := "/incidents/"+url.PathEscape(v.r.PathValue("id")), v.r.PostFormValue
-	_, err := post[api.FilingList](v, at+"/regimes/"+url.PathEscape(value("regime")), api.RegimeAnswer{Answer: value("answer"), Reason: value("reason")})
+	id := v.r.PathValue("id")
+	answer := api.RegimeAnswer{Answer: v.r.PostFormValue("answer"), Reason: v.r.PostFormValue("reason")}
+	_, err := send(v, ops.Send(ops.DecideRegime, answer, id, v.r.PostFormValue("regime")))
 	if p := correctable(err); p != nil {
 		return v.showFilingsTab(incidentForm{"decide", v.r.PostForm, "Nothing was decided. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at + "/filings")
+	return v.goTo(kinds.Incident.Link(id) + "/filings")
 }
 
 type filingData struct {
-	roleLookup
 	api.Filing
 	Editing string // the name of a field
 	Form    incidentForm
@@ -98,35 +108,42 @@ func (d *filingData) exercise() bool { return d.Exercise }
 func (v *visit) serveFiling() error { return v.showFiling(incidentForm{}) }
 
 func (v *visit) showFiling(form incidentForm) error {
-	f, err := get[api.Filing](v, "/filings/"+url.PathEscape(v.r.PathValue("id")))
+	f, err := fetch(v, ops.Call(ops.GetFiling, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	return v.show("filing", "filings", "Filing "+f.ID, &filingData{roleLookup{v}, f, v.r.FormValue("field"), form})
+	return v.show("filing", "filings", "Filing "+f.ID, &filingData{f, v.r.FormValue("field"), form})
 }
 
 func (v *visit) updateFiling() error {
-	act, value := v.r.PathValue("act"), v.r.PostFormValue
-	var body any
+	id := v.r.PathValue("id")
+	act := v.r.PathValue("act")
+	value := v.r.PostFormValue
+	var request ops.Request[api.Filing]
 	anchor := ""
 	switch act {
 	case "fields":
-		body, anchor = api.FilingText{Name: value("field"), Text: value("text")}, "#field-"+url.PathEscape(value("field"))
+		request = ops.Send(ops.WriteFilingField, api.FilingText{Name: value("field"), Text: value("text")}, id)
+		anchor = "#field-" + url.PathEscape(value("field"))
 	case "sent":
 		at, err := time.Parse("2006-01-02T15:04", value("at"))
 		if err != nil && value("at") != "" {
 			return v.showFiling(incidentForm{act, v.r.PostForm, "Nothing was changed. Enter the time in UTC, such as 2026-12-18T09:10."})
 		}
-		body = api.FilingReceipt{At: at, Reference: value("reference"), Attachment: strings.TrimSpace(value("attachment"))}
-	case "finalize", "amend":
+		receipt := api.FilingReceipt{At: at, Reference: value("reference"), Attachment: v.trimmedField("attachment")}
+		request = ops.Send(ops.RecordFilingSent, receipt, id)
+	case "finalize":
+		request = ops.Call(ops.FinalizeFiling, id)
+	case "amend":
+		request = ops.Call(ops.AmendFiling, id)
 	default:
 		return v.missing()
 	}
-	f, err := post[api.Filing](v, "/filings/"+url.PathEscape(v.r.PathValue("id"))+"/"+act, body)
+	f, err := send(v, request)
 	if p := correctable(err); p != nil {
 		return v.showFiling(incidentForm{act, v.r.PostForm, "Nothing was changed. " + p.Detail})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/filings/" + f.ID + anchor)
+	return v.goTo(kinds.Filing.Link(f.ID) + anchor)
 }

@@ -1,154 +1,185 @@
 package console
 
 import (
-	"cmp"
-	"errors"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"andon/api"
-	"andon/api/client"
 	"andon/correction"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
-// hitsShown is how many things a search shows.
-const hitsShown = 12
-
-// hit is a thing that was found.
-type hit struct {
-	Says, Kind, At string
+func searchRoutes() []route {
+	return []route{
+		{"GET /find", (*visit).find},
+	}
 }
 
-// findData is what was found by a name or an id.
+// hitsShown is how many results a search shows.
+const hitsShown = 12
+
+// hit is a result of the search.
+type hit struct {
+	Says, Kind string
+	At         string // the address of its page; "" if it has none
+	Command    string // shows a record that has no page
+}
+
+// findData is what was found by a name or an ID.
 type findData struct {
 	Words string
 	Hits  []hit
 }
 
-// ids are the forms of ids that have a page. Its address is that of the API.
-var ids = []struct {
-	form *regexp.Regexp
-	kind string
-	at   string
-}{
-	{regexp.MustCompile(`^[ce]-[0-9a-f]+(-[0-9]+)?$`), "correction", "/corrections/"},
-	{regexp.MustCompile(`^i-[0-9]+$`), "incident", "/incidents/"},
-	{regexp.MustCompile(`^a-[0-9]+$`), "approval", "/approvals/"},
-	{regexp.MustCompile(`^d-[0-9]+$`), "decision", "/decisions/"},
-	{regexp.MustCompile(`^r-[0-9]+$`), "run", "/runs/"},
-	{regexp.MustCompile(`^rs-[0-9]+$`), "restoration", "/restorations/"},
-	{regexp.MustCompile(`^dr-[0-9]+$`), "drill", "/drills/"},
-}
-
-var (
-	requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9a-z]+$`)
-	apiKeyID  = regexp.MustCompile(`^k-[0-9]+$`)
-)
-
-// find goes to nothing by itself, and acts on nothing: it lists pages. The first is the best.
+// find lists the results of a search, the best one first. It never opens a result or acts on one.
 func (v *visit) find() error {
 	text := strings.TrimSpace(v.r.URL.Query().Get("q"))
 	if plain := v.replaceSecrets(text); plain != text {
 		return v.goTo("/find?q=" + url.QueryEscape(plain))
 	}
-	d := &findData{Words: text}
-	o, err := v.counts()
+	overview, err := v.counts()
 	if err != nil {
 		return err
 	}
-	if d.Hits, err = v.hits(strings.ToLower(text), o); err != nil {
+	hits, err := v.collectHits(strings.ToLower(text), overview.Points)
+	if err != nil {
 		return err
 	}
-	d.Hits = d.Hits[:min(len(d.Hits), hitsShown)]
-	return v.around(http.StatusOK, "find", "", "Search", o, d)
+	d := &findData{Words: text, Hits: hits[:min(len(hits), hitsShown)]}
+	return v.around(http.StatusOK, "find", "", "Search", overview, d)
 }
 
-func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
-	type named struct { // whatever of these a thing has
-		Title    string `json:"title"`
-		Says     string `json:"says"`
-		Question string `json:"question"`
-		Reason   string `json:"reason"`
-		Summary  string `json:"summary"`
-	}
-	for _, id := range ids {
-		if !id.form.MatchString(text) {
-			continue
-		}
-		if x, err := get[named](v, id.at+text); err == nil { // else there is none
-			out = append(out, hit{text + ": " + short(cmp.Or(x.Title, x.Says, x.Question, x.Reason, x.Summary)), id.kind, id.at + text})
-		}
-	}
-	if requestID.MatchString(text) {
-		out = append(out, hit{text, "request", "/requests/" + text})
-	}
-	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), text) }
-	models, err := read[api.ModelList](v, "/models")
+// collectHits searches for a text in lower case. An empty text finds all models and gateways.
+func (v *visit) collectHits(text string, gateways []api.Point) ([]hit, error) {
+	records, err := v.findRecords(text)
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range models.Models {
-		if matches(m.Name) || slices.ContainsFunc(m.Aliases, matches) {
-			out = append(out, hit{"Stop " + m.Name + "…", "", "/corrections/new?" + url.Values{"do": {"stop"}, "model": {m.Name}}.Encode()},
-				hit{m.Name, "model", "/models/" + url.PathEscape(m.Name)})
-		}
+	models, err := v.findModels(text)
+	if err != nil {
+		return nil, err
 	}
-	for _, p := range o.Points {
-		if matches(p.Name) {
-			out = append(out, hit{p.Name, "gateway", "/gateways/" + url.PathEscape(p.Name)})
-		}
-	}
+	hits := slices.Concat(records, models, findGateways(gateways, text))
 	if text == "" {
-		return out, nil
+		return hits, nil
 	}
-	out = append(out, findPages(text)...)
-	incidents, err := read[api.IncidentList](v, "/incidents?kind=all&limit=10&q="+url.QueryEscape(text))
-	if err != nil {
-		return nil, err
-	}
-	for _, i := range incidents.Incidents {
-		out = append(out, hit{short(i.Title), string(i.Severity) + ", " + string(i.Status), "/incidents/" + i.ID})
-	}
-	corrections, err := read[api.CorrectionList](v, "/corrections?order=newest&brief=true&limit=10&q="+url.QueryEscape(text))
-	if err != nil {
-		return nil, err
-	}
-	for i := range corrections.Corrections {
-		c := &corrections.Corrections[i]
-		out = append(out, hit{short(c.Title()), c.ID + ", " + c.State, "/corrections/" + c.ID})
-	}
-	keys, err := read[api.KeyList](v, "/keys")
-	if err != nil {
-		return nil, err
-	}
-	for _, k := range keys.Keys {
-		if k.ID == text {
-			found := hit{"API key " + k.ID, words.Join(", ", short(k.Org), short(findApplication(k))), "/requests?since=24h&who=" + k.ID}
-			if !k.RevokedAt.IsZero() {
-				found.Kind += ", revoked"
-			}
-			out = slices.Insert(out, 0, found) // before the records that only mention the key
+	hits = append(hits, findPages(text)...)
+	for _, search := range []func(string) ([]hit, error){v.findIncidents, v.findCorrections, v.findCallers} {
+		found, err := search(text)
+		if err != nil {
+			return nil, err
 		}
-		for _, x := range []struct{ kind, name, says string }{{"key", k.ID, "API key of " + k.Org}, {"org", k.Org, "organization"}, {"user", k.User, "user of " + k.Org}} {
-			if x.name != "" && (matches(x.name) || x.kind == "user" && strings.Contains(correction.FoldUser(x.name), correction.FoldUser(text))) {
-				out = append(out, hit{"Restrict " + x.name + "…", x.says, "/corrections/new?" + url.Values{x.kind: {x.name}}.Encode()})
-			}
-		}
+		hits = append(hits, found...)
 	}
-	// one thing found twice, by its id and by its texts, is listed once
-	seen := map[string]bool{}
-	return slices.DeleteFunc(out, func(h hit) bool { was := seen[h.At]; seen[h.At] = true; return was }), nil
+	return removeRepeatedHits(hits), nil
 }
 
-// read is get for a part that the reader may not be allowed to see: then it is empty.
-func read[T any](v *visit, path string) (T, error) {
-	out, err := get[T](v, path)
-	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusForbidden {
-		err = nil
+// removeRepeatedHits keeps the first result for each address, because a record can match by its ID and by its text.
+func removeRepeatedHits(hits []hit) []hit {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(hits, func(h hit) bool {
+		repeated := h.At != "" && seen[h.At]
+		seen[h.At] = true
+		return repeated
+	})
+}
+
+// containsText reports whether a name contains a text that is in lower case.
+func containsText(name, text string) bool { return strings.Contains(strings.ToLower(name), text) }
+
+func (v *visit) findModels(text string) ([]hit, error) {
+	list, err := fetchIfAllowed(v, ops.Call(ops.ListModels))
+	if err != nil {
+		return nil, err
 	}
-	return out, err
+	matches := func(name string) bool { return containsText(name, text) }
+	var hits []hit
+	for _, model := range list.Models {
+		if matches(model.Name) || slices.ContainsFunc(model.Aliases, matches) {
+			stop := url.Values{"do": {"stop"}, "model": {model.Name}}
+			hits = append(hits,
+				hit{Says: "Stop " + model.Name + "…", At: "/corrections/new?" + stop.Encode()},
+				hit{Says: model.Name, Kind: "model", At: linkToModel(model.Name)})
+		}
+	}
+	return hits, nil
+}
+
+func findGateways(gateways []api.Point, text string) []hit {
+	var hits []hit
+	for _, gateway := range gateways {
+		if containsText(gateway.Name, text) {
+			hits = append(hits, hit{Says: gateway.Name, Kind: "gateway", At: linkToGateway(gateway.Name)})
+		}
+	}
+	return hits
+}
+
+func (v *visit) findIncidents(text string) ([]hit, error) {
+	request := ops.Call(ops.ListIncidents).With("kind", "all").With("limit", "10").With("q", text)
+	list, err := fetchIfAllowed(v, request)
+	if err != nil {
+		return nil, err
+	}
+	var hits []hit
+	for _, row := range list.Incidents {
+		hits = append(hits, hit{
+			Says: words.Shorten(row.Title, maxRowText),
+			Kind: string(row.Severity) + ", " + string(row.Status),
+			At:   kinds.Incident.Link(row.ID),
+		})
+	}
+	return hits, nil
+}
+
+func (v *visit) findCorrections(text string) ([]hit, error) {
+	request := ops.Call(ops.ListCorrections).
+		With("order", "newest").
+		With("brief", "true").
+		With("limit", "10").
+		With("q", text)
+	list, err := fetchIfAllowed(v, request)
+	if err != nil {
+		return nil, err
+	}
+	var hits []hit
+	for i := range list.Corrections {
+		c := &list.Corrections[i]
+		hits = append(hits, hit{
+			Says: words.Shorten(c.Title(), maxRowText),
+			Kind: c.ID + ", " + c.State,
+			At:   kinds.Correction.Link(c.ID),
+		})
+	}
+	return hits, nil
+}
+
+// findCallers offers to restrict the API keys, organizations and users whose names match.
+func (v *visit) findCallers(text string) ([]hit, error) {
+	list, err := fetchIfAllowed(v, ops.Call(ops.ListKeys))
+	if err != nil {
+		return nil, err
+	}
+	var hits []hit
+	offer := func(field, name, kind string) {
+		form := "/corrections/new?" + url.Values{field: {name}}.Encode()
+		hits = append(hits, hit{Says: "Restrict " + name + "…", Kind: kind, At: form})
+	}
+	user := correction.FoldUser(text)
+	for _, key := range list.Keys {
+		if containsText(key.ID, text) {
+			offer("key", key.ID, "API key of "+key.Org)
+		}
+		if containsText(key.Org, text) {
+			offer("org", key.Org, "organization")
+		}
+		if key.User != "" && (containsText(key.User, text) || strings.Contains(correction.FoldUser(key.User), user)) {
+			offer("user", key.User, "user of "+key.Org)
+		}
+	}
+	return hits, nil
 }

@@ -11,7 +11,14 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
+
+func setupRoutes() []route {
+	return []route{
+		{"GET /setup", withoutResult((*visit).showSetup)},
+	}
+}
 
 // newUntil is the revision from which an installation is not new. Up to there, the overview asks
 // whether any request was served.
@@ -74,26 +81,27 @@ func (v *visit) first(o *api.Overview) (*firstData, error) {
 // with many requests, so an installation that is no longer new looks for a single request first.
 func (v *visit) hasReceivedRequests(o *api.Overview) (bool, error) {
 	if o.Revision > newUntil {
-		if list, err := get[api.RequestList](v, "/requests?limit=1&brief=true"); err == nil && len(list.Requests) > 0 {
+		list, err := fetch(v, ops.Call(ops.ListRequests).With("limit", "1").With("brief", "true"))
+		if err == nil && len(list.Requests) > 0 {
 			return true, nil
 		}
 	}
 	stop := api.NewCorrection{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "to count what was served"}
-	reach, err := post[api.Preview](v, "/corrections/preview", stop)
+	reach, err := send(v, ops.Send(ops.PreviewCorrection, stop))
 	return reach.Coverage.Recorded+reach.Coverage.Lost > 0, err
 }
 
 // readSetup finds out which steps of the checklist are done.
 func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
-	me, meErr := get[api.Operator](v, "/whoami")
-	models, modelsErr := get[api.ModelList](v, "/models")
+	me, meErr := v.fetchReader()
+	models, modelsErr := fetch(v, ops.Call(ops.ListModels))
 	var keys api.KeyList
 	var keysErr error
 	if !served { // later, there can be thousands
-		keys, keysErr = get[api.KeyList](v, "/keys")
+		keys, keysErr = fetch(v, ops.Call(ops.ListKeys))
 	}
-	corrections, correctionsErr := get[api.CorrectionList](v, "/corrections?limit=1&brief=true")
-	duty, dutyErr := get[api.OnCall](v, "/on-call")
+	corrections, correctionsErr := fetch(v, ops.Call(ops.ListCorrections).With("limit", "1").With("brief", "true"))
+	duty, dutyErr := fetch(v, ops.Call(ops.GetOnCall))
 	if err := cmp.Or(meErr, modelsErr, keysErr, correctionsErr, dutyErr); err != nil {
 		return nil, err
 	}
@@ -111,7 +119,7 @@ func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
 		{"plan", "Apply a response plan", duty.Plan > 0},
 	}}
 	if !served {
-		d.Ask = v.whoMayInstead("administrator")
+		d.Ask = v.askUnlessAllowed(ops.CreateKey.Spec)
 	}
 	if v.Gateway != nil {
 		d.Gateway = v.Gateway()

@@ -15,8 +15,10 @@ import (
 	"andon/internal/lib/words"
 )
 
-// shortest is how many characters of a long text a row shows.
-const shortest = 200
+const (
+	maxRowText = 200 // characters of a long text that a row shows
+	maxNames   = 4   // names of a list that a sentence has
+)
 
 // more are functions like those of functions, for the pages about incidents, gateways and lists.
 func (s *site) more() template.FuncMap {
@@ -30,8 +32,8 @@ func (s *site) more() template.FuncMap {
 		"both":     words.And,
 		"anyOf":    words.Either,
 		"dollars":  dollars,
-		"few":      few,
-		"short":    short,
+		"few":      listNames,
+		"short":    func(text string) string { return words.Shorten(text, maxRowText) },
 		"scrolls":  scrolls,
 		"oneOf":    oneOf,
 		"allOf":    allOf,
@@ -45,6 +47,10 @@ func (s *site) more() template.FuncMap {
 		"impactOf": newImpactView,
 		"first":    first,
 		"follows":  func(p api.Point) bool { return follows(&p) },
+
+		"apiURL":   linkToAPI,
+		"link":     linkToRecord,
+		"rolesFor": describeRequiredRoles,
 
 		"limitsOf":             listLimits,
 		"nameEndpoint":         nameEndpoint,
@@ -67,22 +73,12 @@ func (s *site) more() template.FuncMap {
 	}
 }
 
-func plural(n int, one string) string { return words.Plural(int64(n), one) }
-
-// few returns the first names of a list, and how many there are besides.
-func few(names []string) string {
-	if len(names) <= 4 {
+// listNames writes names for a sentence: "a, b and c", or "a, b, c and 5 more".
+func listNames(names []string) string {
+	if len(names) <= maxNames {
 		return words.And(names)
 	}
-	return strings.Join(names[:3], ", ") + " and " + number(int64(len(names)-3)) + " others"
-}
-
-// short cuts a long text.
-func short(text string) string {
-	if r := []rune(text); len(r) > shortest {
-		return string(r[:shortest]) + "…"
-	}
-	return text
+	return words.Few(names, maxNames-1)
 }
 
 // scrolls reports whether a text is so long that it gets a part of the page that scrolls. People who
@@ -94,7 +90,7 @@ func rate(n float64) string {
 	if n > 0 && n < 10 {
 		return strconv.FormatFloat(n, 'f', 1, 64)
 	}
-	return number(int64(n + .5))
+	return words.Number(int64(n + .5))
 }
 
 // stopFor returns the page on which what an incident is about can be restricted.

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,7 +10,15 @@ import (
 	"andon/correction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func gatewayRoutes() []route {
+	return []route{
+		{"GET /gateways", (*visit).gateways},
+		{"GET /gateways/{name}", (*visit).gateway},
+	}
+}
 
 const gatewaysPerPage = 100
 
@@ -50,7 +57,7 @@ func (d *gatewaysData) Count(state string) int {
 // lastChanged returns the correction that an order has changed last; nil if there is none. Only such
 // orders are timed, not those about keys or lists. revision is the one in force.
 func lastChanged(v *visit, revision uint64) (*api.Correction, error) {
-	newest, err := get[api.CorrectionList](v, "/corrections?order=newest&limit=1")
+	newest, err := fetch(v, ops.Call(ops.ListCorrections).With("order", "newest").With("limit", "1"))
 	if err != nil || len(newest.Corrections) == 0 {
 		return nil, err
 	}
@@ -59,16 +66,22 @@ func lastChanged(v *visit, revision uint64) (*api.Correction, error) {
 		return last, nil
 	}
 	// An older one may have been changed since. Expiry does not count: gateways need no order for it.
-	since, err := get[api.CorrectionList](v, "/corrections?order=newest&brief=true&limit=100&state=scheduled&state=active&state=lifted&changed_after="+strconv.FormatUint(last.Revision, 10))
+	request := ops.Call(ops.ListCorrections).
+		With("order", "newest").
+		With("brief", "true").
+		With("limit", "100").
+		With("state", "scheduled", "active", "lifted").
+		With("changed_after", strconv.FormatUint(last.Revision, 10))
+	since, err := fetch(v, request)
 	if err != nil || len(since.Corrections) == 0 {
 		return last, err
 	}
 	id := slices.MaxFunc(since.Corrections, func(a, b api.Correction) int { return cmp.Compare(a.Revision, b.Revision) }).ID
-	return get[*api.Correction](v, "/corrections/"+url.PathEscape(id))
+	return fetchPointer(v, ops.Call(ops.GetCorrection, id))
 }
 
 func (v *visit) gateways() error {
-	list, err := get[api.PointList](v, "/points")
+	list, err := fetch(v, ops.Call(ops.ListPoints))
 	if err != nil {
 		return err
 	}
@@ -112,7 +125,13 @@ func (v *visit) gateway() error {
 		return problem("not_found", "There is no gateway "+api.Short(name)+".")
 	}
 	d := &gatewayData{Point: o.Points[at], Desired: o.Revision}
-	newer, err := get[api.CorrectionList](v, "/corrections?state=active&order=newest&brief=true&limit=20&changed_after="+strconv.FormatUint(d.Revision, 10))
+	request := ops.Call(ops.ListCorrections).
+		With("state", "active").
+		With("order", "newest").
+		With("brief", "true").
+		With("limit", "20").
+		With("changed_after", strconv.FormatUint(d.Revision, 10))
+	newer, err := fetch(v, request)
 	if err != nil {
 		return err
 	}
@@ -130,7 +149,7 @@ func (v *visit) gateway() error {
 
 // bySetting groups the models of a gateway by their on_stale setting.
 func bySetting(v *visit, names []string) (map[string][]string, error) {
-	list, err := get[api.ModelList](v, "/models")
+	list, err := fetch(v, ops.Call(ops.ListModels))
 	by := map[string][]string{}
 	for _, m := range list.Models {
 		if m.OnStale == "mixed" { // which one this gateway has is not known

@@ -2,12 +2,18 @@ package console
 
 import (
 	"errors"
-	"net/url"
 
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func gatewayReportRoutes() []route {
+	return []route{
+		{"GET /gateways/{name}/report", (*visit).showGatewayReport},
+	}
+}
 
 // gatewayReportData is a gateway's report for the last 24 hours.
 type gatewayReportData struct {
@@ -20,7 +26,7 @@ type gatewayReportData struct {
 // and a report makes the gateway read a whole day of records.
 func (v *visit) showGatewayReport() error {
 	d := &gatewayReportData{Name: v.r.PathValue("name")}
-	report, err := get[api.GatewayReport](v, "/points/"+url.PathEscape(d.Name)+"/report")
+	report, err := fetch(v, ops.Call(ops.GetPointReport, d.Name))
 	var p *client.Problem
 	switch {
 	case err == nil:

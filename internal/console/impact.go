@@ -40,7 +40,7 @@ func (p impactView) Volume() string {
 	if span > 2*time.Minute && float64(n) >= span.Minutes() {
 		return rate(float64(n)/span.Minutes()) + "/min"
 	}
-	return number(n)
+	return words.Number(n)
 }
 
 // Estimates reports whether the count of "users" or "keys" is approximate.
@@ -70,7 +70,7 @@ func (p impactView) Cautions() (all []string) {
 		all = append(all, "No recent request would have been affected. Check the values and the scope.")
 	}
 	if c := p.Coverage; c.Answered > 0 && c.Answered < c.Points {
-		all = append(all, "The figures cover only "+number(int64(c.Answered))+" of "+plural(c.Points, "gateway")+".")
+		all = append(all, "The figures cover only "+words.Number(int64(c.Answered))+" of "+words.Plural(int64(c.Points), "gateway")+".")
 	}
 	for _, h := range p.HoldDown {
 		switch {

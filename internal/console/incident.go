@@ -1,12 +1,18 @@
 package console
 
 import (
-	"net/url"
 	"slices"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
+
+func incidentRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}", (*visit).incident},
+	}
+}
 
 // maxIncidentCorrections is how many corrections the summary of an incident reads in full.
 const maxIncidentCorrections = 12
@@ -20,7 +26,8 @@ type incidentPage struct {
 
 func (v *visit) readIncidentPage(form incidentForm) (d incidentPage, err error) {
 	d.Form = form
-	if d.Incident, err = get[api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id"))); err != nil {
+	d.Incident, err = fetch(v, ops.Call(ops.GetIncident, v.r.PathValue("id")))
+	if err != nil {
 		return d, err
 	}
 	d.Runs, err = runsOf(v, d.ID)
@@ -73,7 +80,7 @@ func (d *incidentData) readCorrections(v *visit) error {
 	all := append(ended, d.Unended()...)
 	seen := map[string]bool{"": true}
 	for _, line := range all[max(0, len(all)-maxIncidentCorrections):] {
-		c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(line.ID))
+		c, err := fetch(v, ops.Call(ops.GetCorrection, line.ID))
 		if err != nil {
 			return err
 		}
@@ -85,7 +92,7 @@ func (d *incidentData) readCorrections(v *visit) error {
 			continue
 		}
 		seen[c.Restoration] = true
-		r, err := get[api.Restoration](v, "/restorations/"+url.PathEscape(c.Restoration))
+		r, err := fetch(v, ops.Call(ops.GetRestoration, c.Restoration))
 		if err != nil {
 			return err
 		}
@@ -100,16 +107,17 @@ func (d *incidentData) readCorrections(v *visit) error {
 // readRecords reads the incident's first case, evals, decisions and suggested playbooks.
 func (d *incidentData) readRecords(v *visit) (err error) {
 	if len(d.Cases) > 0 {
-		if d.firstCase, err = get[*api.TriageCase](v, "/cases/"+url.PathEscape(d.Cases[0])); err != nil {
+		d.firstCase, err = fetchPointer(v, ops.Call(ops.GetTriageCase, d.Cases[0]))
+		if err != nil {
 			return err
 		}
 	}
-	evals, err := get[api.EvaluationList](v, "/evaluations?limit=500&incident="+url.QueryEscape(d.ID))
+	evals, err := fetch(v, ops.Call(ops.ListEvaluations).With("limit", "500").With("incident", d.ID))
 	if err != nil {
 		return err
 	}
 	d.evals = evals.Evaluations
-	decisions, err := get[api.DecisionList](v, "/decisions?incident="+url.QueryEscape(d.ID))
+	decisions, err := fetch(v, ops.Call(ops.ListDecisions).With("incident", d.ID))
 	if d.Decisions = decisions.Decisions; err != nil || d.Status.Contained() {
 		return err
 	}

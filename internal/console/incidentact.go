@@ -11,111 +11,156 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
-// incidentAct is one thing that can be done to an incident on its page.
-type incidentAct struct {
-	next string // where the result is shown, below the incident's address; "" is the summary
-	// body returns what the API is sent.
-	body func(i *api.Incident, f url.Values, now time.Time) (any, error)
+func incidentActionRoutes() []route {
+	return []route{
+		{"POST /incidents/{id}/{act}", postIncidentAct},
+		{"POST /incidents/{id}/attachments", postFile},
+	}
 }
 
-// incidentActs are the forms of an incident's page, by the last part of their address, which is
-// that of the API.
-var incidentActs = map[string]incidentAct{
-	"notes": {next: "#timeline", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return api.NewNote{Text: f.Get("text"), Personal: f.Get("personal") != ""}, nil
-	}},
-	"status": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return incident.StatusChange{To: incident.Status(f.Get("to")), Reason: f.Get("reason")}, nil
-	}},
-	"severity": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
-		x := incident.SeverityChange{Severity: incident.Severity(f.Get("severity")), Reason: f.Get("reason")}
-		if harm := f.Get("harm"); harm != "" {
-			x.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: f.Get("certainty"), Text: f.Get("text")}}
-			if x.Severity == i.Severity {
-				x.Severity = "" // it follows from the harm
-			}
+// incidentActAnchors says where the result of a form is shown, below the incident's address. The forms are named by
+// the last part of their address. The others lead to the summary.
+var incidentActAnchors = map[string]string{
+	"notes":      "#timeline",
+	"roles":      "/details#people",
+	"tasks":      "/details#tasks",
+	"times":      "/details#times",
+	"redactions": "/details#redactions",
+}
+
+// buildIncidentRequest returns the request for a form of an incident's page.
+func (v *visit) buildIncidentRequest(act string, in *api.Incident) (request ops.Request[api.Incident], err error) {
+	f := v.r.PostForm
+	reason := f.Get("reason")
+	switch act {
+	case "notes":
+		note := api.NewNote{Text: f.Get("text"), Personal: f.Get("personal") != ""}
+		return ops.Send(ops.AddNote, note, in.ID), nil
+	case "status":
+		change := incident.StatusChange{To: incident.Status(f.Get("to")), Reason: reason}
+		return ops.Send(ops.SetStatus, change, in.ID), nil
+	case "severity":
+		return ops.Send(ops.SetSeverity, parseSeverityChange(f, in), in.ID), nil
+	case "describe":
+		return ops.Send(ops.DescribeIncident, parseDescription(f, in), in.ID), nil
+	case "marking":
+		marking := &incident.Marking{TLP: incident.TLP(f.Get("tlp")), Need: in.Need}
+		return ops.Send(ops.SetMarking, incident.Marked{Marking: marking, Reason: reason}, in.ID), nil
+	case "roles":
+		return ops.Send(ops.SetRole, parseRoleChange(f), in.ID), nil
+	case "tasks":
+		change, err := parseTaskChange(f, v.Now())
+		return ops.Send(ops.SetTask, change, in.ID), err
+	case "times":
+		change := incident.TimeChange{Name: f.Get("name"), Value: v.trimmedField("value"), Reason: reason}
+		return ops.Send(ops.SetTime, change, in.ID), nil
+	case "near-miss":
+		nearMiss := incident.NearMiss{Barrier: f.Get("barrier"), Pattern: f.Get("pattern")}
+		return ops.Send(ops.SetNearMiss, nearMiss, in.ID), nil
+	case "redactions":
+		return ops.Send(ops.AddRedaction, parseRedaction(f), in.ID), nil
+	case "merge":
+		return ops.Send(ops.MergeIncident, api.IncidentMerge{Into: v.trimmedField("into"), Reason: reason}, in.ID), nil
+	case "close":
+		return ops.Send(ops.CloseIncident, parseClosing(f, in), in.ID), nil
+	case "reopen":
+		return ops.Send(ops.ReopenIncident, incident.Reopened{Reason: reason}, in.ID), nil
+	}
+	return request, v.missing()
+}
+
+func parseSeverityChange(f url.Values, in *api.Incident) incident.SeverityChange {
+	change := incident.SeverityChange{Severity: incident.Severity(f.Get("severity")), Reason: f.Get("reason")}
+	if harm := f.Get("harm"); harm != "" {
+		change.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: f.Get("certainty"), Text: f.Get("text")}}
+		if change.Severity == in.Severity {
+			change.Severity = "" // It follows from the harm.
 		}
-		return x, nil
-	}},
-	"describe": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
-		x := incident.Described{Title: f.Get("title"), Corrections: separated(f.Get("corrections"))}
-		if x.Title == i.Title {
-			x.Title = ""
+	}
+	return change
+}
+
+func parseDescription(f url.Values, in *api.Incident) incident.Described {
+	description := incident.Described{Title: f.Get("title"), Corrections: separated(f.Get("corrections"))}
+	if description.Title == in.Title {
+		description.Title = ""
+	}
+	return description
+}
+
+func parseRoleChange(f url.Values) incident.RoleChange {
+	return incident.RoleChange{
+		Role:     incident.Role(f.Get("role")),
+		Operator: f.Get("operator"),
+		End:      f.Get("end") != "",
+		Text:     f.Get("text"),
+	}
+}
+
+func parseTaskChange(f url.Values, now time.Time) (incident.TaskChange, error) {
+	change := incident.TaskChange{
+		ID:     f.Get("item"),
+		Text:   f.Get("text"),
+		Owner:  f.Get("owner"),
+		Status: f.Get("status"),
+		Reason: f.Get("reason"),
+	}
+	if f.Get("due") == "" {
+		return change, nil
+	}
+	dueIn, err := correction.ParseDuration(f.Get("due"))
+	if err != nil {
+		return change, problem("invalid_field", "The due time is not valid: "+err.Error())
+	}
+	change.Due = now.Add(time.Duration(dueIn)).UTC()
+	return change, nil
+}
+
+func parseRedaction(f url.Values) api.NewRedaction {
+	return api.NewRedaction{
+		Text:       f.Get("text"),
+		Field:      strings.TrimSpace(f.Get("field")),
+		Category:   f.Get("category"),
+		Recipients: separated(f.Get("recipients")),
+		Reason:     f.Get("reason"),
+	}
+}
+
+// parseClosing gives the form's owner every correction that has not ended.
+func parseClosing(f url.Values, in *api.Incident) incident.Closed {
+	closing := incident.Closed{Reason: f.Get("reason"), Text: f.Get("text"), Of: strings.TrimSpace(f.Get("of"))}
+	owner := f.Get("owner")
+	if owner == "" {
+		return closing
+	}
+	closing.Owners = map[string]string{}
+	for _, c := range in.Corrections {
+		if !c.Status.Ended() {
+			closing.Owners[c.ID] = owner
 		}
-		return x, nil
-	}},
-	"marking": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return incident.Marked{Marking: &incident.Marking{TLP: incident.TLP(f.Get("tlp")), Need: i.Need}, Reason: f.Get("reason")}, nil
-	}},
-	"roles": {next: "/details#people", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return incident.RoleChange{Role: incident.Role(f.Get("role")), Operator: f.Get("operator"), End: f.Get("end") != "", Text: f.Get("text")}, nil
-	}},
-	"tasks": {next: "/details#tasks", body: func(_ *api.Incident, f url.Values, now time.Time) (any, error) {
-		x := incident.TaskChange{ID: f.Get("item"), Text: f.Get("text"), Owner: f.Get("owner"), Status: f.Get("status"), Reason: f.Get("reason")}
-		if f.Get("due") != "" {
-			d, err := correction.ParseDuration(f.Get("due"))
-			if err != nil {
-				return nil, problem("invalid_field", "The due time is not valid: "+err.Error())
-			}
-			x.Due = now.Add(time.Duration(d)).UTC()
-		}
-		return x, nil
-	}},
-	"times": {next: "/details#times", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return incident.TimeChange{Name: f.Get("name"), Value: strings.TrimSpace(f.Get("value")), Reason: f.Get("reason")}, nil
-	}},
-	"near-miss": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return incident.NearMiss{Barrier: f.Get("barrier"), Pattern: f.Get("pattern")}, nil
-	}},
-	"redactions": {next: "/details#redactions", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return api.NewRedaction{Text: f.Get("text"), Field: strings.TrimSpace(f.Get("field")), Category: f.Get("category"),
-			Recipients: separated(f.Get("recipients")), Reason: f.Get("reason")}, nil
-	}},
-	"merge": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return api.IncidentMerge{Into: strings.TrimSpace(f.Get("into")), Reason: f.Get("reason")}, nil
-	}},
-	"close": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
-		x := incident.Closed{Reason: f.Get("reason"), Text: f.Get("text"), Of: strings.TrimSpace(f.Get("of"))}
-		if owner := f.Get("owner"); owner != "" {
-			x.Owners = map[string]string{}
-			for _, c := range i.Corrections {
-				if !c.Status.Ended() {
-					x.Owners[c.ID] = owner
-				}
-			}
-		}
-		return x, nil
-	}},
-	"reopen": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		return incident.Reopened{Reason: f.Get("reason")}, nil
-	}},
+	}
+	return closing
 }
 
 // postIncidentAct does what a form of the incident's page asks for.
 func postIncidentAct(v *visit) error {
-	name := v.r.PathValue("act")
-	act, ok := incidentActs[name]
-	if !ok {
-		return v.missing()
-	}
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "The form could not be read.")
 	}
 	f := v.r.PostForm
-	at := "/incidents/" + url.PathEscape(v.r.PathValue("id"))
-	i, err := get[api.Incident](v, at)
+	name := v.r.PathValue("act")
+	in, err := fetch(v, ops.Call(ops.GetIncident, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	body, err := act.body(&i, f, v.Now())
+	request, err := v.buildIncidentRequest(name, &in)
 	if err == nil {
-		read := ""
-		if f.Get("read") != "" { // the version that the reader saw: a change does not replace a newer one
-			read = "?read=" + url.QueryEscape(f.Get("read"))
-		}
-		_, err = post[api.Incident](v, at+"/"+name+read, body)
+		// With the version that the reader saw, the change does not replace a newer one.
+		_, err = send(v, request.With("read", f.Get("read")))
 	}
 	if p := correctable(err); p != nil {
 		form := incidentForm{words.Join("-", name, f.Get("item")), f, "Nothing was changed. " + explained(p)}
@@ -129,31 +174,31 @@ func postIncidentAct(v *visit) error {
 	} else if err != nil {
 		return err
 	}
+	at := kinds.Incident.Link(in.ID)
 	if f.Get("back") == "summary" {
 		return v.goTo(at)
 	}
-	return v.goTo(at + act.next)
+	return v.goTo(at + incidentActAnchors[name])
 }
 
 // postFile attaches a file to an incident.
 func postFile(v *visit) error {
-	at := "/incidents/" + url.PathEscape(v.r.PathValue("id"))
+	id := v.r.PathValue("id")
 	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, incident.MaxAttachment+1<<20) // the form's other fields
 	file, head, err := v.r.FormFile("file")
 	if err != nil {
-		return showIncidentDetails(v, incidentForm{"attachments", v.r.Form, "Nothing was attached. Choose a file of at most " + number(incident.MaxAttachment>>20) + " MiB."})
+		return showIncidentDetails(v, incidentForm{"attachments", v.r.Form, "Nothing was attached. Choose a file of at most " + words.Number(incident.MaxAttachment>>20) + " MiB."})
 	}
 	defer file.Close()
-	media := http.Header{"Content-Type": {""}} // the control plane finds it out from the content
-	q := url.Values{"name": {head.Filename}}
-	if text := v.r.FormValue("text"); text != "" {
-		q.Set("text", text)
-	}
-	err = v.client().Do(v.r.Context(), http.MethodPost, at+"/attachments?"+q.Encode(), media, client.Upload{Body: file, Size: head.Size}, nil)
+	request := ops.Upload(ops.AttachFile, client.Upload{Body: file, Size: head.Size}, id).
+		With("name", head.Filename).
+		With("text", v.r.FormValue("text")).
+		WithHeader(http.Header{"Content-Type": {""}}) // The control plane detects the type from the content.
+	_, err = send(v, request)
 	if p := correctable(err); p != nil {
 		return showIncidentDetails(v, incidentForm{"attachments", v.r.Form, "Nothing was attached. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at + "/details#files")
+	return v.goTo(kinds.Incident.Link(id) + "/details#files")
 }

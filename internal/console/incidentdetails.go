@@ -11,7 +11,15 @@ import (
 	"andon/internal/lib/redact"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func incidentDetailsRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}/details", (*visit).incidentDetails},
+	}
+}
 
 // detailRowsShown is how many rows each list has on a page of an incident's details.
 const detailRowsShown = 15
@@ -58,8 +66,13 @@ func showIncidentDetails(v *visit, form incidentForm) error {
 		return err
 	}
 	q := v.r.URL.Query()
-	d := &incidentDetails{incidentPage: common, People: currentOperators(v), Ask: v.askUnlessResponder(), openForm: cmp.Or(form.Act, q.Get("edit"))}
-	evidence, err := get[api.EvidenceList](v, "/evidence?incident="+url.QueryEscape(d.ID))
+	d := &incidentDetails{
+		incidentPage: common,
+		People:       currentOperators(v),
+		Ask:          v.askUnlessAllowed(ops.DescribeIncident.Spec),
+		openForm:     cmp.Or(form.Act, q.Get("edit")),
+	}
+	evidence, err := fetch(v, ops.Call(ops.ListEvidence).With("incident", d.ID))
 	if err != nil {
 		return err
 	}
@@ -81,14 +94,6 @@ func showIncidentDetails(v *visit, form incidentForm) error {
 	return v.showIncidentTab("incident-details", "details", &d.Incident, d)
 }
 
-// askUnlessResponder returns who can change incidents and start playbooks; nil if the reader can.
-func (v *visit) askUnlessResponder() *whomToAsk {
-	if me, err := get[*api.Operator](v, "/whoami"); err != nil || (&page{Me: me}).Acts() {
-		return nil
-	}
-	return whoMay(v, []string{"responder", "commander"})
-}
-
 // incidentEditor is a form behind a disclosure.
 type incidentEditor struct {
 	Name, Label, Path string
@@ -96,7 +101,7 @@ type incidentEditor struct {
 	Open              bool
 }
 
-// Editor returns the form for one of incidentActs.
+// Editor returns the form for one of the cases of buildIncidentRequest.
 func (d *incidentDetails) Editor(act, label string) incidentEditor {
 	return d.ItemEditor(act, "", label)
 }
@@ -104,7 +109,7 @@ func (d *incidentDetails) Editor(act, label string) incidentEditor {
 // ItemEditor is Editor for one item of a list.
 func (d *incidentDetails) ItemEditor(act, item, label string) incidentEditor {
 	name := words.Join("-", act, item)
-	e := incidentEditor{Name: name, Label: label, Path: "/incidents/" + d.ID + "/" + act, Hidden: url.Values{}, Open: d.openForm == name}
+	e := incidentEditor{Name: name, Label: label, Path: kinds.Incident.Link(d.ID) + "/" + act, Hidden: url.Values{}, Open: d.openForm == name}
 	if act != "merge" && act != "attachments" && act != "redactions" { // these replace nothing, so the API takes no version
 		e.Hidden.Set("read", strconv.FormatUint(d.Version, 10))
 	}

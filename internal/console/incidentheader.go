@@ -6,11 +6,13 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 // IncidentTabs returns the tabs of the page's incident.
 func (p *page) IncidentTabs() []tab {
-	base := "/incidents/" + url.PathEscape(p.Incident.ID)
+	base := kinds.Incident.Link(p.Incident.ID)
 	tabs := []tab{{Label: "Summary", Path: base, Current: p.Tab == "summary"}}
 	for _, label := range []string{"Investigation", "Notices", "Filings", "Evals", "Restoration", "Postmortem"} {
 		name := strings.ToLower(label)
@@ -40,7 +42,8 @@ func addCorrectionPath(i *api.IncidentRow) string {
 
 // readDraftNotices returns the notices of an incident that have not been approved yet.
 func (v *visit) readDraftNotices(id string) ([]api.Notice, error) {
-	list, err := get[api.NoticeList](v, "/notices?waiting=true&limit=50&incident="+url.QueryEscape(id))
+	request := ops.Call(ops.ListNotices).With("waiting", "true").With("limit", "50").With("incident", id)
+	list, err := fetch(v, request)
 	return list.Notices, err
 }
 

@@ -7,7 +7,16 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func incidentListRoutes() []route {
+	return []route{
+		{"GET /incidents", (*visit).incidents},
+		{"POST /incidents", postIncident},
+	}
+}
 
 // incidentsData is a page of the list.
 type incidentsData struct {
@@ -49,11 +58,11 @@ func showIncidents(v *visit, form incidentForm) error {
 		command = append(command, "--severity", s)
 	}
 	v.search(f, q, command)
-	list, err := get[api.IncidentList](v, "/incidents?"+q.Encode())
+	list, err := fetch(v, ops.Call(ops.ListIncidents).WithQuery(q))
 	if err != nil {
 		return err
 	}
-	d := &incidentsData{IncidentList: list, Filter: f, Form: form, Ask: v.askUnlessResponder()}
+	d := &incidentsData{IncidentList: list, Filter: f, Form: form, Ask: v.askUnlessAllowed(ops.OpenIncident.Spec)}
 	return v.show("incidents", "incidents", "Incidents", d)
 }
 
@@ -71,13 +80,13 @@ func postIncident(v *visit) error {
 		x.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: incident.FactSuspected}}
 	}
 	x.Subject.Models, x.Subject.Orgs = separated(f.Get("models")), separated(f.Get("orgs"))
-	made, err := post[api.Incident](v, "/incidents", x)
+	made, err := send(v, ops.Send(ops.OpenIncident, x))
 	if p := correctable(err); p != nil {
 		return showIncidents(v, incidentForm{"open", f, "The incident was not opened. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/incidents/" + made.ID + "/investigation")
+	return v.goTo(kinds.Incident.Link(made.ID) + "/investigation")
 }
 
 // separated returns the names in a field, which blanks or commas separate.

@@ -8,6 +8,8 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 // maxStepsOfKind limits the approval requests, the drafts and the tasks among an incident's next steps.
@@ -28,7 +30,7 @@ func (steps incidentSteps) CountDone() (n int) {
 
 // readSteps builds the checklist: completed steps, the control plane's next step, pending records, and later steps.
 func (d *incidentData) readSteps(v *visit) error {
-	me, err := get[*api.Operator](v, "/whoami")
+	me, err := v.fetchReader()
 	if err != nil {
 		return err
 	}
@@ -42,7 +44,7 @@ func (d *incidentData) readSteps(v *visit) error {
 		open = append(open, current)
 	}
 	for _, s := range append(pending, d.listMilestones()...) {
-		if !(&page{Me: me}).Acts() && s.Button != viewButton {
+		if s.operation != nil && !mayUse(me, s.operation) {
 			s.Button = ""
 		}
 		switch {
@@ -57,7 +59,7 @@ func (d *incidentData) readSteps(v *visit) error {
 		}
 	}
 	for _, s := range open {
-		if s.Post != nil && strings.HasPrefix(s.Path, "/incidents/"+d.ID+"/") { // a task may belong to a merged incident
+		if s.Post != nil && strings.HasPrefix(s.Path, kinds.Incident.Link(d.ID)+"/") { // a task may belong to a merged incident
 			s.Post.Set("read", strconv.FormatUint(d.Version, 10))
 		}
 	}
@@ -98,7 +100,9 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 			steps = append(steps, s)
 		}
 	}
-	link := func(verb words.Verb) nextStep { return translateAction(&d.IncidentRow, verb.With()) }
+	link := func(verb words.Verb, operation *ops.Spec) nextStep {
+		return translateAction(&d.IncidentRow, verb.With()).requiring(operation)
+	}
 	closed, exercise := !d.ClosedAt.IsZero(), d.Kind == incident.Exercise
 	resolved := d.Status == incident.StatusResolved || closed && d.Closing == incident.CloseResolved
 	contained := resolved || d.Status.Contained() && !closed
@@ -106,47 +110,49 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 	corrected, restricts := len(d.Corrections) > 0, len(d.Unended()) > 0
 	doubted := d.Step != nil && (d.Step.Repairs != "" || d.Step.Action.Is(words.ListKeys)) // the corrections may not work
 
-	add(newLinkStep(stepInvestigate, "Investigate", "/incidents/"+d.ID+"/investigation"), corrected || containable || contained || closed, true, false)
-	add(newLinkStep(stepCorrect, "Choose", addCorrectionPath(&d.IncidentRow)), corrected, true, containable || contained || closed)
+	investigate := newLinkStep(stepInvestigate, "Investigate", kinds.Incident.Link(d.ID)+"/investigation")
+	add(investigate.requiring(ops.FindRelatedCallers.Spec), corrected || containable || contained || closed, true, false)
+	correct := newLinkStep(stepCorrect, "Choose", addCorrectionPath(&d.IncidentRow))
+	add(correct.requiring(ops.CreateCorrection.Spec), corrected, true, containable || contained || closed)
 	add(newStatusStep(d.ID, incident.StatusContained), contained, restricts && !doubted, closed)
-	add(link(words.CreateEval), len(d.evals) > 0 && d.countPassedEvals() == len(d.evals), contained, resolved || closed || exercise)
+	add(link(words.CreateEval, ops.AddEvaluation.Spec), len(d.evals) > 0 && d.countPassedEvals() == len(d.evals), contained, resolved || closed || exercise)
 	if r := d.restoration; r != nil {
 		progress := newProgressStep(r.ID)
 		progress.Says = r.Says
 		steps = append(steps, progress)
 	} else {
-		add(link(words.Restore), contained && corrected && !restricts, d.CanRestore(), closed || exercise || contained && !corrected)
+		add(link(words.Restore, ops.StartRestoration.Spec), contained && corrected && !restricts, d.CanRestore(), closed || exercise || contained && !corrected)
 	}
 	add(newStatusStep(d.ID, incident.StatusResolved), resolved, contained && d.Again == "" && d.restoration == nil && (!restricts || d.hasLifted()), closed)
-	add(link(words.CloseIncident), false, true, !resolved || closed)
-	add(link(words.ShowPostmortem), d.ReviewCompletedBy != "", resolved, closed)
+	add(link(words.CloseIncident, ops.CloseIncident.Spec), false, true, !resolved || closed)
+	add(link(words.ShowPostmortem, ops.AnswerAfterAction.Spec), d.ReviewCompletedBy != "", resolved, closed)
 	return steps
 }
 
 // readPendingSteps returns a step for each approval request, open decision, unconfirmed correction, draft notice and open task.
 func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err error) {
-	list, err := get[api.ApprovalList](v, "/approvals?state=open")
+	list, err := fetch(v, ops.Call(ops.ListApprovals).With("state", "open"))
 	if err != nil {
 		return nil, err
 	}
 	for _, a := range slices.Backward(list.Approvals) {
 		if slices.Contains(a.Incidents, d.ID) && len(steps) < maxStepsOfKind {
 			s := newApprovalStep(a.ID)
-			s.Says, s.Due = short(a.Says), a.Until
+			s.Says, s.Due = words.Shorten(a.Says, maxRowText), a.Until
 			steps = append(steps, s)
 		}
 	}
 	for _, line := range d.Decisions {
 		if line.State == incident.DecisionOpen {
 			s := newDecisionStep(line.ID)
-			s.Says, s.Due = sentence(short(line.Question))+" Default: "+short(line.Default), line.Deadline
+			s.Says, s.Due = sentence(words.Shorten(line.Question, maxRowText))+" Default: "+words.Shorten(line.Default, maxRowText), line.Deadline
 			steps = append(steps, s)
 		}
 	}
 	for _, c := range d.CorrectionRows() {
 		if r := c.Ratification; r != nil && r.State != "ratified" && c.With == "" {
-			s := newViewStep("Confirm", "correction "+c.ID, "/corrections/"+c.ID+"/ratify")
-			s.Advice, s.Due = short(c.Title()), r.Until
+			s := newViewStep("Confirm", "correction "+c.ID, kinds.Correction.Link(c.ID)+"/ratify")
+			s.Advice, s.Due = words.Shorten(c.Title(), maxRowText), r.Until
 			if r.YourWord != "" {
 				s.Who = words.Either(r.CanAnswer[:min(len(r.CanAnswer), maxStepsOfKind)])
 			}
@@ -158,15 +164,15 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 		return nil, err
 	}
 	for _, n := range drafts[:min(len(drafts), maxStepsOfKind)] {
-		s := newViewStep("Send", "notice "+n.ID, "/notices/"+n.ID)
-		s.Says = "A draft is ready for " + plural(n.Recipients, "contact") + " (" + noticeChoices{}.AudienceLabel(n.Audience) + ")"
+		s := newViewStep("Send", "notice "+n.ID, kinds.Notice.Link(n.ID))
+		s.Says = "A draft is ready for " + words.Plural(int64(n.Recipients), "contact") + " (" + noticeChoices{}.AudienceLabel(n.Audience) + ")"
 		steps = append(steps, s)
 	}
 	limit := len(steps) + maxStepsOfKind
 	for _, t := range d.Tasks {
 		if t.Status == incident.TaskOpen && t.Filing == "" && len(steps) < limit {
 			s := newTaskStep(d.ID, t.ID)
-			s.Advice, s.Due = short(t.Text), t.Due
+			s.Advice, s.Due = words.Shorten(t.Text, maxRowText), t.Due
 			steps = append(steps, s)
 		}
 	}

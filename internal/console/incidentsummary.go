@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -34,7 +35,7 @@ func (d *incidentData) describeOrigin() string {
 	case "report.researcher":
 		return "a researcher's report"
 	default:
-		return "a signal from “" + short(s.Source) + "”"
+		return "a signal from “" + words.Shorten(s.Source, maxRowText) + "”"
 	}
 }
 
@@ -42,7 +43,7 @@ func (d *incidentData) describeOrigin() string {
 func (d *incidentData) Summary(now time.Time) string {
 	text := "This incident"
 	if len(d.Subject.Models) > 0 {
-		text += " on " + few(d.Subject.Models)
+		text += " on " + listNames(d.Subject.Models)
 	}
 	if origin := d.describeOrigin(); origin != "" {
 		text += " began with " + origin + " at " + clock(d.beganAt(), now) + ". "
@@ -51,7 +52,7 @@ func (d *incidentData) Summary(now time.Time) string {
 	}
 	text += d.summarizeCorrections()
 	if len(d.evals) > 0 {
-		text += fmt.Sprintf(" The fix has passed %d of %s.", d.countPassedEvals(), plural(len(d.evals), "eval"))
+		text += fmt.Sprintf(" The fix has passed %d of %s.", d.countPassedEvals(), words.Plural(int64(len(d.evals)), "eval"))
 	}
 	if r := d.restoration; r != nil {
 		text += " Restoration " + r.ID + " is " + r.State + "."
@@ -69,7 +70,7 @@ func (d *incidentData) summarizeCorrections() string {
 			}
 		}
 	}
-	text := "It has " + plural(active, "active correction")
+	text := "It has " + words.Plural(int64(active), "active correction")
 	switch {
 	case active == 0:
 		text = "No correction is active"
@@ -79,7 +80,7 @@ func (d *incidentData) summarizeCorrections() string {
 		text += fmt.Sprintf(", of which Andon has verified %d", verified)
 	}
 	if ended := len(d.Corrections) - len(d.Unended()); ended > 0 {
-		text += " (" + number(int64(ended)) + " ended)"
+		text += " (" + words.Number(int64(ended)) + " ended)"
 	}
 	return text + "."
 }
@@ -91,7 +92,7 @@ func (d *incidentData) readImpact(v *visit) {
 	if t := d.readTraffic(v); t != nil {
 		d.Chart = newTrafficChart(t, d.loaded)
 		d.Chart.Height = 152
-		d.Chart.Title += " on " + cmp.Or(few(d.Subject.Models), "all models")
+		d.Chart.Title += " on " + cmp.Or(listNames(d.Subject.Models), "all models")
 		since := timex.Later(d.beganAt(), t.Since)
 		d.MissingTraffic = slices.DeleteFunc(slices.Clone(t.Missing), func(m api.MissingRecord) bool { return !m.Until.IsZero() && m.Until.Before(since) })
 		total := countOutcomesSince(t, since, order.Outcomes...)
@@ -101,9 +102,9 @@ func (d *incidentData) readImpact(v *visit) {
 			case total == 0:
 				f.Note = "No requests recorded"
 			case len(d.MissingTraffic) > 0:
-				f.Value, f.Note = number(n)+"+", "Incomplete data"
+				f.Value, f.Note = words.Number(n)+"+", "Incomplete data"
 			default:
-				f.Value, f.Note = number(n), capital(percent(float64(n)/float64(total)))+" since "+clock(since, v.Now())
+				f.Value, f.Note = words.Number(n), capital(percent(float64(n)/float64(total)))+" since "+clock(since, v.Now())
 			}
 		}
 		set(&refused, refusedGroup.outcomes...)
@@ -123,7 +124,7 @@ func (d *incidentData) readTraffic(v *visit) *api.Traffic {
 	if model := only(d.Subject.Models); model != "" {
 		q.Set("model", model)
 	}
-	t, err := get[*api.Traffic](v, "/traffic?"+q.Encode())
+	t, err := fetchPointer(v, ops.Call(ops.GetTraffic).WithQuery(q))
 	if err != nil || t.Slots() == 0 {
 		return nil
 	}
@@ -185,7 +186,7 @@ func (d *incidentData) countFilterMatches(now time.Time) incidentFigure {
 		partial = partial || c.Hits == nil || c.Hits.Partial || c.Hits.Unheard > 0
 		if c.Hits != nil {
 			matches, last = matches+c.Hits.Calls, timex.Later(last, c.Hits.Last)
-			f.Value, f.Note = number(matches), "No match yet"
+			f.Value, f.Note = words.Number(matches), "No match yet"
 		}
 	}
 	if partial {

@@ -2,9 +2,7 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"html/template"
-	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,6 +10,8 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 const (
@@ -98,7 +98,10 @@ func (d *incidentData) readTimeline(v *visit) error {
 	if t.Full = q.Get("log") == "full"; t.Full {
 		limit = timelineShown
 	}
-	log, err := get[api.TimelinePage](v, fmt.Sprintf("/incidents/%s/timeline?limit=%d&before=%d", url.PathEscape(d.ID), limit, before))
+	request := ops.Call(ops.GetTimeline, d.ID).
+		With("limit", strconv.Itoa(limit)).
+		With("before", strconv.FormatUint(before, 10))
+	log, err := fetch(v, request)
 	if err != nil {
 		return err
 	}
@@ -123,7 +126,7 @@ func (d *incidentData) readTimeline(v *visit) error {
 	if origin := d.describeOrigin(); origin != "" && t.Before == nil {
 		t.Events = append(t.Events, &timelineEvent{
 			TimelineEntry: api.TimelineEntry{At: d.firstCase.OpenedAt, Text: origin + " opened"}, eventStyle: eventStyles["triage"],
-			Link: "triage case " + d.firstCase.ID, Path: "/triage/" + d.firstCase.ID,
+			Link: "triage case " + d.firstCase.ID, Path: kinds.TriageCase.Link(d.firstCase.ID),
 		})
 	}
 	slices.SortStableFunc(t.Events, func(a, b *timelineEvent) int { return b.When().Compare(a.When()) })
@@ -163,7 +166,7 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 	}
 	for _, file := range d.Attachments {
 		if file.Entry == entry.Seq && !d.Timeline.Full {
-			e.Text, e.Link, e.Path = "attached", cmp.Or(file.Name, file.ID), "/incidents/"+d.ID+"/details#files"
+			e.Text, e.Link, e.Path = "attached", cmp.Or(file.Name, file.ID), kinds.Incident.Link(d.ID)+"/details#files"
 		}
 	}
 	verb := map[string]string{"correction.created": "applied", "correction.ratified": "confirmed", "correction.lifted": "lifted"}[entry.Type]
@@ -175,7 +178,7 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 			if slices.ContainsFunc(c.History[i+1:], changesTitle) {
 				return e // The entry's own text says what the correction was at that time.
 			}
-			e.Text, e.Link, e.Path = verb+" "+c.ID+":", c.Title(), "/corrections/"+c.ID
+			e.Text, e.Link, e.Path = verb+" "+c.ID+":", c.Title(), kinds.Correction.Link(c.ID)
 			if reason := c.History[i].Reason; reason != d.Title {
 				e.Reason = reason
 			}

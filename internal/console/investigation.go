@@ -9,9 +9,18 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 	"andon/signaltype"
 )
+
+func investigationRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}/investigation", (*visit).investigation},
+		{"POST /incidents/{id}/hypotheses", postCause},
+	}
+}
 
 // How much of an investigation fits on its page.
 const (
@@ -47,14 +56,15 @@ func (v *visit) investigate(cases []api.TriageCase, search *relatedData) (*findi
 	}
 	d.Signals = d.Signals[:min(len(d.Signals), investigatedSignals)]
 	if len(d.Signals) > 0 && d.Signals[0].Text == "" { // lists omit the text
-		newest, err := get[api.Signal](v, "/signals/"+url.PathEscape(d.Signals[0].ID))
+		newest, err := fetch(v, ops.Call(ops.GetSignal, d.Signals[0].ID))
 		if err != nil {
 			return nil, err
 		}
 		d.Signals[0].Text = newest.Text
 	}
-	if strings.HasPrefix(d.RequestID, "r-") { // a reporter can write anything, and other values would look up a user
-		list, err := get[api.RequestList](v, "/requests?brief=true&limit=1&who="+url.QueryEscape(d.RequestID))
+	if strings.HasPrefix(d.RequestID, kinds.Request.Prefix) { // a reporter can write anything, and other values would look up a user
+		request := ops.Call(ops.ListRequests).With("brief", "true").With("limit", "1").With("who", d.RequestID)
+		list, err := fetch(v, request)
 		if err != nil && unanswerable(err) == nil {
 			return nil, err
 		}
@@ -117,14 +127,14 @@ func (*investigationData) CauseStatuses() []string {
 func (v *visit) investigation() error { return v.showInvestigation(incidentForm{}) }
 
 func (v *visit) showInvestigation(form incidentForm) error {
-	in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id")))
+	in, err := fetch(v, ops.Call(ops.GetIncident, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
 	split := max(0, len(in.Cases)-investigatedCases)
 	d := &investigationData{Form: form, Earlier: in.Cases[max(0, split-100):split]}
 	for _, id := range slices.Backward(in.Cases[split:]) {
-		k, err := get[api.TriageCase](v, "/cases/"+url.PathEscape(id))
+		k, err := fetch(v, ops.Call(ops.GetTriageCase, id))
 		if err != nil {
 			return err
 		}
@@ -140,7 +150,8 @@ func (v *visit) showInvestigation(form incidentForm) error {
 
 // postCause adds a possible cause to an incident, or updates one.
 func postCause(v *visit) error {
-	at, value := "/incidents/"+url.PathEscape(v.r.PathValue("id")), v.r.PostFormValue
+	id := v.r.PathValue("id")
+	value := v.r.PostFormValue
 	change := incident.HypothesisChange{ID: value("item"), Text: value("text"), Status: value("status"), Reason: value("reason")}
 	if text := strings.TrimSpace(value("for")); text != "" {
 		change.For = []incident.Evidence{{Text: text}}
@@ -154,7 +165,7 @@ func postCause(v *visit) error {
 		if percent != "" {
 			change.Confidence = new(likelihood / 100)
 		}
-		_, err = post[api.Incident](v, at+"/hypotheses?read="+url.QueryEscape(value("read")), change)
+		_, err = send(v, ops.Send(ops.SetHypothesis, change, id).With("read", value("read")))
 	} else {
 		err = problem("invalid_field", "Enter the likelihood as a number from 0 to 100.")
 	}
@@ -163,5 +174,5 @@ func postCause(v *visit) error {
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at + "/investigation#causes")
+	return v.goTo(kinds.Incident.Link(id) + "/investigation#causes")
 }

@@ -2,12 +2,20 @@ package console
 
 import (
 	"io"
-	"net/http"
 	"net/url"
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func ledgerRoutes() []route {
+	return []route{
+		{"GET /ledger", (*visit).ledger},
+		{"POST /ledger/verify", postVerify},
+	}
+}
 
 // ledgerData is a page of the ledger, and the witnesses that have cosigned it.
 type ledgerData struct {
@@ -22,7 +30,7 @@ type ledgerData struct {
 
 // checkpoint returns the text of the ledger's checkpoint, without the signatures.
 func checkpoint(v *visit) (string, error) {
-	resp, err := v.client().Send(v.r.Context(), http.MethodGet, "/ledger/checkpoint", nil, nil)
+	resp, err := ops.Call(ops.GetCheckpoint).Message.Open(v.r.Context(), v.client())
 	if err != nil {
 		return "", err
 	}
@@ -41,22 +49,23 @@ func (v *visit) ledger() error {
 		command = append(command, "--type", kind)
 	}
 	v.search(f, q, command)
-	list, err := get[api.Log](v, "/log?"+q.Encode())
+	list, err := fetch(v, ops.Call(ops.GetLog).WithQuery(q))
 	if err != nil {
 		return err
 	}
-	seen, err := get[api.Witnesses](v, "/ledger/witnesses")
+	seen, err := fetch(v, ops.Call(ops.ListWitnesses))
 	if err != nil {
 		return err
 	}
 	d := &ledgerData{Log: list, Witnesses: seen, Filter: f}
-	if d.Verified, err = get[api.LedgerVerification](v, "/ledger/verification"); err != nil {
+	d.Verified, err = fetch(v, ops.Call(ops.GetLedgerVerification))
+	if err != nil {
 		return err
 	}
 	if d.Checkpoint, err = checkpoint(v); err != nil { // the entries can be read without it
 		d.Unsigned = err.Error()
 	}
-	if l, err := get[api.Ledger](v, "/ledger"); err == nil { // or without the key
+	if l, err := fetch(v, ops.Call(ops.GetLedger)); err == nil { // or without the key
 		d.PublicKey = l.Key
 	}
 	return v.show("ledger", "ledger", "Audit log", d)
@@ -64,7 +73,7 @@ func (v *visit) ledger() error {
 
 // postVerify has the control plane verify its ledger. The page shows how far that is.
 func postVerify(v *visit) error {
-	if _, err := post[api.LedgerVerification](v, "/ledger/verification", nil); err != nil {
+	if _, err := send(v, ops.Call(ops.VerifyLedger)); err != nil {
 		return err
 	}
 	return v.goTo("/ledger")
@@ -89,7 +98,7 @@ func (d *ledgerData) Vouching() (v struct {
 // Alarms returns what witnesses and the last verification say against the ledger.
 func (d *ledgerData) Alarms() (out []string) {
 	if last := d.Verified.Last; last != nil && last.FirstBad != nil {
-		out = append(out, "The first bad entry is "+number(*last.FirstBad)+": "+last.Detail)
+		out = append(out, "The first bad entry is "+words.Number(*last.FirstBad)+": "+last.Detail)
 	} else if last != nil && last.Fault != "" {
 		out = append(out, capital(last.Detail))
 	}

@@ -1,18 +1,18 @@
 package console
 
 import (
-	"net/url"
 	"slices"
 	"time"
 
 	"andon/api"
+	"andon/internal/ops"
 )
 
 // readLists returns named lists, and the live gateways that lack the current version of one of them.
 // Those cannot tell who is on it, and a preview would count none of their requests.
 func readLists(v *visit, names []string) (lists []api.List, lacking []string, err error) {
 	for _, name := range names {
-		l, err := get[api.List](v, "/lists/"+url.PathEscape(name))
+		l, err := fetch(v, ops.Call(ops.GetList, name))
 		if err != nil {
 			return nil, nil, err
 		}

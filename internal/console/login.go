@@ -8,7 +8,17 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/internal/ops"
 )
+
+func loginRoutes() []route {
+	return []route{
+		{"GET /login", (*visit).login},
+		{"POST /login", postLogin},
+		{"POST /logout", postLogout},
+		{"POST /theme", postTheme},
+	}
+}
 
 const themeCookie = "andon-theme"
 
@@ -32,7 +42,7 @@ func (v *visit) login() error {
 }
 
 func askLogin(v *visit, d loginData) error {
-	if i, err := get[*api.Issuer](v, "/oidc"); err == nil && i.Enabled {
+	if i, err := fetchPointer(v, ops.Call(ops.GetIssuer)); err == nil && i.Enabled {
 		d.Issuer = i
 	}
 	status := http.StatusOK
@@ -50,7 +60,7 @@ func postLogin(v *visit) error {
 // begin opens a session, which is kept in a cookie.
 func (v *visit) begin(who api.LogIn, d loginData) error {
 	who.Cookie = true
-	resp, err := v.client().Send(v.r.Context(), http.MethodPost, "/session", nil, who)
+	resp, err := ops.Send(ops.LogIn, who).Message.Open(v.r.Context(), v.client())
 	if p := (*client.Problem)(nil); errors.As(err, &p) {
 		d.Wrong = p.Error()
 		return askLogin(v, d)
@@ -63,8 +73,8 @@ func (v *visit) begin(who api.LogIn, d loginData) error {
 }
 
 func postLogout(v *visit) error {
-	resp, err := v.client().Send(v.r.Context(), http.MethodDelete, "/session", nil, nil)
-	if p := (*client.Problem)(nil); err != nil && !(errors.As(err, &p) && p.Status == http.StatusUnauthorized) {
+	resp, err := ops.Call(ops.LogOut).Message.Open(v.r.Context(), v.client())
+	if err != nil && !hasStatus(err, http.StatusUnauthorized) {
 		return err
 	}
 	if resp != nil {
@@ -97,4 +107,14 @@ func back(r *http.Request) string {
 		return "/"
 	}
 	return local(u.RequestURI())
+}
+
+// postTheme keeps the choice between dark and light in a cookie, so that no page flashes.
+func postTheme(v *visit) error {
+	to := v.r.PostFormValue("to")
+	if to != "dark" && to != "light" {
+		to = ""
+	}
+	http.SetCookie(v.w, &http.Cookie{Name: themeCookie, Value: to, Path: "/", MaxAge: 365 * 24 * 3600, HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: v.r.TLS != nil})
+	return v.goTo(back(v.r))
 }

@@ -12,8 +12,17 @@ import (
 	"andon/api/client"
 	"andon/correction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func modelRoutes() []route {
+	return []route{
+		{"GET /models", (*visit).models},
+		{"GET /models/{name}", (*visit).model},
+		{"POST /models/{name}/retry", (*visit).retryModel},
+	}
+}
 
 const modelsPerPage = 40
 
@@ -87,9 +96,11 @@ func pageByName[T any](v *visit, all []T, size int, name func(T) string) (rows [
 	return all, "", nil
 }
 
-// restrictions returns the active corrections, by model. query says how many, and for which models.
-func (v *visit) restrictions(query string) (map[string]api.RestrictedModel, error) {
-	list, err := get[api.RestrictedModels](v, "/models/corrections?"+query)
+// restrictions returns the active corrections, by model: at most limit of each, and only those of one
+// model unless that is empty.
+func (v *visit) restrictions(model string, limit int) (map[string]api.RestrictedModel, error) {
+	request := ops.Call(ops.ListRestrictedModels).With("limit", strconv.Itoa(limit)).With("model", model)
+	list, err := fetch(v, request)
 	by := map[string]api.RestrictedModel{}
 	for _, m := range list.Models {
 		by[m.Model] = m
@@ -99,7 +110,7 @@ func (v *visit) restrictions(query string) (map[string]api.RestrictedModel, erro
 
 // dependants returns the names of the systems that depend on each model, by the plan in force.
 func dependants(v *visit) (map[string][]string, error) {
-	inForce, err := get[api.PlanVersion](v, "/plan")
+	inForce, err := fetch(v, ops.Call(ops.GetPlan))
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Code == "no_plan" {
 		return nil, nil
 	} else if err != nil {
@@ -123,12 +134,12 @@ type modelsData struct {
 }
 
 func (v *visit) models() error {
-	awaitTraffic := startReading[api.Traffic](v, "/traffic?slot=120&max_age=9")
-	list, err := get[api.ModelList](v, "/models")
+	awaitTraffic := startReading(v, ops.Call(ops.GetTraffic).With("slot", "120").With("max_age", "9"))
+	list, err := fetch(v, ops.Call(ops.ListModels))
 	if err != nil {
 		return err
 	}
-	by, err := v.restrictions("limit=1")
+	by, err := v.restrictions("", 1)
 	if err != nil {
 		return err
 	}
@@ -196,7 +207,7 @@ type outcomeCount struct {
 // model shows one model with its traffic.
 func (v *visit) model() error {
 	name := v.r.PathValue("name")
-	list, err := get[api.ModelList](v, "/models")
+	list, err := fetch(v, ops.Call(ops.ListModels))
 	if err != nil {
 		return err
 	}
@@ -204,7 +215,7 @@ func (v *visit) model() error {
 	if at < 0 {
 		return problem("not_found", "No model is called "+strconv.Quote(api.Short(name))+".")
 	}
-	by, err := v.restrictions("limit=20&model=" + url.QueryEscape(name))
+	by, err := v.restrictions(name, 20)
 	if err != nil {
 		return err
 	}
@@ -232,7 +243,9 @@ func (v *visit) model() error {
 			}
 		}
 		query := url.Values{"since": {d.Card.start.Format(time.RFC3339)}, "model": {name}, "outcome": {"not_served"}, "limit": {"10"}, "brief": {"true"}}
-		if d.Unserved, err = startReading[api.RequestList](v, "/requests?"+query.Encode())(); err != nil {
+		awaitUnserved := startReading(v, ops.Call(ops.ListRequests).WithQuery(query))
+		d.Unserved, err = awaitUnserved()
+		if err != nil {
 			d.Unavailable = explainUnavailable(err)
 		}
 	}
@@ -244,9 +257,9 @@ func (r modelRow) FailoverCause() string { return order.DescribeCause(r.Failover
 
 // retryModel ends a model's failover.
 func (v *visit) retryModel() error {
-	page := "/models/" + url.PathEscape(v.r.PathValue("name"))
-	if _, err := post[api.ModelRetry](v, page+"/retry", nil); err != nil {
+	name := v.r.PathValue("name")
+	if _, err := send(v, ops.Call(ops.RetryModel, name)); err != nil {
 		return err
 	}
-	return v.goTo(page)
+	return v.goTo(linkToModel(name))
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"andon/api"
+	"andon/internal/ops"
 )
 
 // entry is an entry of the navigation.
@@ -125,10 +125,11 @@ func (p *page) CountFor(name string) navCount {
 
 // countQueues reads the numbers of the navigation that the overview lacks. A page does not fail without them.
 func (v *visit) countQueues(p *page) {
-	if cases, err := get[api.TriageCaseList](v, "/cases?status=new&exercise=false&limit=1"); err == nil {
-		p.newCases = cases.Total
+	newCases := ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("limit", "1")
+	if list, err := fetch(v, newCases); err == nil {
+		p.newCases = list.Total
 	}
-	if list, err := get[api.ApprovalList](v, "/approvals?state=open"); err == nil {
+	if list, err := fetch(v, ops.Call(ops.ListApprovals).With("state", "open")); err == nil {
 		p.pendingApprovals = len(list.Approvals)
 	}
 }
@@ -149,12 +150,12 @@ func findPages(text string) (found []hit) {
 		{Label: "New correction", Path: "/corrections/new"},
 		{Label: "Restore access", Path: "/restorations/new"},
 	}) {
-		if strings.Contains(strings.ToLower(e.Label), text) {
-			found = append(found, hit{e.Label, "Page", e.Path})
+		if containsText(e.Label, text) {
+			found = append(found, hit{Says: e.Label, Kind: "Page", At: e.Path})
 		}
 		for _, t := range tabsByEntry[e.Name] {
-			if strings.Contains(strings.ToLower(t.Label), text) {
-				found = append(found, hit{t.Label, e.Label, t.Path})
+			if containsText(t.Label, text) {
+				found = append(found, hit{Says: t.Label, Kind: e.Label, At: t.Path})
 			}
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 // The titles of the steps that most incidents pass.
@@ -35,6 +37,14 @@ type nextStep struct {
 	Post         url.Values // if set, the button takes the step in one click
 
 	Done, Current bool
+
+	operation *ops.Spec // that the reader needs for the button; nil if the button only opens a record
+}
+
+// requiring returns the step with the operation that its button leads to.
+func (n nextStep) requiring(operation *ops.Spec) nextStep {
+	n.operation = operation
+	return n
 }
 
 // viewButton is the label of buttons that only open a record, which every reader can do.
@@ -49,31 +59,32 @@ func newViewStep(verb, object, path string) nextStep {
 }
 
 func newDecisionStep(id string) nextStep {
-	return newViewStep("Make", "decision "+id, "/decisions/"+url.PathEscape(id))
+	return newViewStep("Make", "decision "+id, kinds.Decision.Link(id))
 }
 
 func newApprovalStep(id string) nextStep {
-	return newViewStep("Review", "approval request "+id, "/approvals/"+url.PathEscape(id))
+	return newViewStep("Review", "approval request "+id, kinds.Approval.Link(id))
 }
 
 func newProgressStep(id string) nextStep {
-	return nextStep{Title: stepRestore, Button: viewButton, Object: "restoration " + id, Path: "/restorations/" + url.PathEscape(id)}
+	return nextStep{Title: stepRestore, Button: viewButton, Object: "restoration " + id, Path: kinds.Restoration.Link(id)}
 }
 
 func newTaskStep(incidentID, task string) nextStep {
 	return nextStep{
-		Title: "Finish task " + task, Button: "Complete", Object: "task " + task, Path: "/incidents/" + url.PathEscape(incidentID) + "/tasks",
-		Post: url.Values{"item": {task}, "status": {incident.TaskDone}, "back": {"summary"}},
+		Title: "Finish task " + task, Button: "Complete", Object: "task " + task, Path: kinds.Incident.Link(incidentID) + "/tasks",
+		Post:      url.Values{"item": {task}, "status": {incident.TaskDone}, "back": {"summary"}},
+		operation: ops.SetTask.Spec,
 	}
 }
 
 func newStatusStep(id string, to incident.Status) nextStep {
 	label := "Mark as " + string(to)
-	n := nextStep{Title: label, Button: label, Path: "/incidents/" + url.PathEscape(id) + "/status", Post: url.Values{"to": {string(to)}}}
+	n := nextStep{Title: label, Button: label, Path: kinds.Incident.Link(id) + "/status", Post: url.Values{"to": {string(to)}}}
 	if to == incident.StatusResolved {
 		n.Title, n.Button = stepResolve, "Resolve"
 	}
-	return n
+	return n.requiring(ops.SetStatus.Spec)
 }
 
 // consoleExplanations replace explanations that mention lists and files, which the console does not ask for.
@@ -99,7 +110,9 @@ func nextOf(i api.IncidentRow) nextStep {
 }
 
 func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
-	base, id, forIncident := "/incidents/"+url.PathEscape(i.ID), url.PathEscape(a.ID), "incident="+url.QueryEscape(i.ID)
+	base := kinds.Incident.Link(i.ID)
+	playbook := "/playbooks/" + url.PathEscape(a.ID)
+	forIncident := "incident=" + url.QueryEscape(i.ID)
 	switch a.Verb {
 	case words.FindRelated:
 		return newLinkStep(stepInvestigate, "Find related callers", base+"/investigation")
@@ -110,11 +123,11 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.ListKeys:
 		return newViewStep("Check", "the API keys", "/settings/keys")
 	case words.Contain:
-		return newLinkStep(stepCorrect, "Contain with "+a.ID, "/playbooks/"+id+"?do=stop-gap&"+forIncident)
+		return newLinkStep(stepCorrect, "Contain with "+a.ID, playbook+"?do=stop-gap&"+forIncident)
 	case words.RunPlaybook:
-		return newLinkStep(stepCorrect, "Start "+a.ID, "/playbooks/"+id+"?"+forIncident)
+		return newLinkStep(stepCorrect, "Start "+a.ID, playbook+"?"+forIncident)
 	case words.ShowRun:
-		return newViewStep("Continue", "playbook run "+a.ID, "/runs/"+id)
+		return newViewStep("Continue", "playbook run "+a.ID, kinds.Run.Link(a.ID))
 	case words.ShowDecision:
 		return newDecisionStep(a.ID)
 	case words.Approve:
@@ -125,7 +138,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newLinkStep(stepTest, "View evals", base+"/evals")
 	case words.Restore, words.Lift:
 		if a.Verb == words.Lift && i.Status != incident.StatusRecovering { // during recovery, stages come first
-			return newLinkStep(stepRestore, "Lift "+a.ID, "/corrections/"+id+"/lift")
+			return newLinkStep(stepRestore, "Lift "+a.ID, kinds.Correction.Link(a.ID)+"/lift")
 		}
 		return newLinkStep(stepRestore, stepRestore, "/restorations/new?"+forIncident)
 	case words.ShowRestoration:
@@ -148,7 +161,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.ShowPostmortem:
 		return newLinkStep(stepPostmortem, "Open postmortem", base+"/postmortem")
 	case words.ShowIncident:
-		return newViewStep("Continue in", "incident "+a.ID, "/incidents/"+id)
+		return newViewStep("Continue in", "incident "+a.ID, kinds.Incident.Link(a.ID))
 	}
 	return nextStep{Title: "Continue in a terminal"}
 }

@@ -9,7 +9,20 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func noticeRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}/notices", (*visit).incidentNotices},
+		{"GET /notices/new", (*visit).newNotice},
+		{"GET /notices", noticesPage},
+		{"POST /notices", postNotice},
+		{"GET /notices/{id}", noticePage},
+		{"POST /notices/{id}", postNoticeAct},
+	}
+}
 
 // contactsShown is how many contacts or deliveries a page lists.
 const contactsShown = 50
@@ -32,7 +45,6 @@ func (noticeChoices) AudienceLabel(audience string) string {
 
 // noticesData is the list of all notices, or the Notices tab of an incident.
 type noticesData struct {
-	roleLookup
 	noticeChoices
 	api.NoticeList        // without drafts
 	Incident       string // or a correction; "": all notices
@@ -42,18 +54,21 @@ type noticesData struct {
 }
 
 func (v *visit) readNotices(about string) (d *noticesData, err error) {
-	d = &noticesData{roleLookup: roleLookup{v}, Incident: about}
-	q := "?incident=" + url.QueryEscape(about)
-	if d.Unanswered, err = get[api.UnansweredList](v, "/notices/unanswered"+q); err != nil {
+	d = &noticesData{Incident: about}
+	d.Unanswered, err = fetch(v, ops.Call(ops.ListUnanswered).With("incident", about))
+	if err != nil {
 		return nil, err
 	}
-	if u := &d.Unanswered; len(u.Contacts) > contactsShown {
-		u.Contacts, u.More = u.Contacts[:contactsShown], u.More+len(u.Contacts)-contactsShown
+	if unanswered := &d.Unanswered; len(unanswered.Contacts) > contactsShown {
+		unanswered.More += len(unanswered.Contacts) - contactsShown
+		unanswered.Contacts = unanswered.Contacts[:contactsShown]
 	}
-	if d.Drafts, err = get[api.NoticeList](v, "/notices"+q+"&limit=20&waiting=true"); err != nil {
+	notices := ops.Call(ops.ListNotices).With("incident", about).With("limit", "20")
+	d.Drafts, err = fetch(v, notices.With("waiting", "true"))
+	if err != nil {
 		return nil, err
 	}
-	d.NoticeList, err = get[api.NoticeList](v, "/notices"+q+"&limit=20&after="+url.QueryEscape(v.r.URL.Query().Get("after")))
+	d.NoticeList, err = fetch(v, notices.With("after", v.pageCursor()))
 	d.Notices = slices.DeleteFunc(d.Notices, func(n api.Notice) bool {
 		return n.Needs > 0 && slices.ContainsFunc(d.Drafts.Notices, func(draft api.Notice) bool { return draft.ID == n.ID })
 	})
@@ -69,7 +84,7 @@ func noticesPage(v *visit) error {
 }
 
 func (v *visit) incidentNotices() error {
-	in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id")))
+	in, err := fetch(v, ops.Call(ops.GetIncident, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
@@ -89,7 +104,6 @@ func (v *visit) incidentNotices() error {
 
 // newNoticeData is the form for a new notice.
 type newNoticeData struct {
-	roleLookup
 	noticeChoices
 	Form    url.Values
 	Preview *api.NoticePreview
@@ -97,7 +111,7 @@ type newNoticeData struct {
 }
 
 func (v *visit) newNotice() error {
-	return v.show("notice-new", "incidents", "New notice", &newNoticeData{roleLookup: roleLookup{v}, Form: url.Values{"about": {v.r.URL.Query().Get("incident")}}})
+	return v.show("notice-new", "incidents", "New notice", &newNoticeData{Form: url.Values{"about": {v.r.URL.Query().Get("incident")}}})
 }
 
 // normalizeTextArea undoes what a browser does to the line breaks of a text area.
@@ -121,9 +135,9 @@ func postNotice(v *visit) error {
 	value := v.r.PostFormValue
 	b, err := parseNotice(value)
 	b.To, b.Incident, b.Kind, b.Digest = separated(value("to")), strings.TrimSpace(value("about")), value("kind"), value("digest")
-	d := &newNoticeData{roleLookup: roleLookup{v}, Form: v.r.PostForm}
+	d := &newNoticeData{Form: v.r.PostForm}
 	if err == nil && value("do") == "send" && b.Digest != "" {
-		n, err := post[api.Notice](v, "/notices", b)
+		n, err := send(v, ops.Send(ops.SendNotice, b))
 		if err == nil {
 			return v.goTo(pageAfterSending(&n))
 		}
@@ -133,7 +147,7 @@ func postNotice(v *visit) error {
 		d.Wrong = explained(unanswerable(err))
 	}
 	if err == nil {
-		d.Preview, err = post[*api.NoticePreview](v, "/notices/preview", b)
+		d.Preview, err = fetchPointer(v, ops.Send(ops.PreviewNotice, b))
 	}
 	if p := unanswerable(err); p != nil {
 		d.Preview, d.Wrong = nil, explained(p)
@@ -146,14 +160,13 @@ func postNotice(v *visit) error {
 // pageAfterSending returns the incident's summary, unless the notice still needs an approval.
 func pageAfterSending(n *api.Notice) string {
 	if n.Incident != "" && n.Needs == 0 {
-		return "/incidents/" + n.Incident
+		return kinds.Incident.Link(n.Incident)
 	}
-	return "/notices/" + n.ID
+	return kinds.Notice.Link(n.ID)
 }
 
 // noticeData is one notice.
 type noticeData struct {
-	roleLookup
 	noticeChoices
 	api.Notice
 	More int // deliveries that are not listed
@@ -167,7 +180,7 @@ func (d *noticeData) Shown() *noticeData { return d }
 
 // readNotice reads a notice, with the deliveries that have a problem first.
 func (v *visit) readNotice(id string) (*noticeData, error) {
-	n, err := get[api.Notice](v, "/notices/"+url.PathEscape(id))
+	n, err := fetch(v, ops.Call(ops.GetNotice, id))
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +192,7 @@ func (v *visit) readNotice(id string) (*noticeData, error) {
 			others = append(others, x)
 		}
 	}
-	d := &noticeData{roleLookup: roleLookup{v}, Notice: n, More: max(0, len(n.Deliveries)-contactsShown)}
+	d := &noticeData{Notice: n, More: max(0, len(n.Deliveries)-contactsShown)}
 	d.Deliveries = append(troubled, others...)[:len(n.Deliveries)-d.More]
 	return d, nil
 }
@@ -196,8 +209,8 @@ func showNotice(v *visit, form incidentForm) error {
 }
 
 // sendDraft approves a draft, or replaces it if the reader has edited it.
-func (v *visit) sendDraft(at string) (api.Notice, error) {
-	draft, err := get[api.Notice](v, at)
+func (v *visit) sendDraft(id string) (api.Notice, error) {
+	draft, err := fetch(v, ops.Call(ops.GetNotice, id))
 	if err != nil {
 		return draft, err
 	}
@@ -207,26 +220,27 @@ func (v *visit) sendDraft(at string) (api.Notice, error) {
 	}
 	unchanged := b.Subject == strings.TrimSpace(draft.DraftSubject) && b.Text == normalizeTextArea(draft.DraftText) && b.NextUpdateIn == 0
 	if unchanged || !v.r.PostForm.Has("text") {
-		return post[api.Notice](v, at+"/release", nil)
+		return send(v, ops.Call(ops.ReleaseNotice, id))
 	}
 	b.Replaces = draft.ID
-	return post[api.Notice](v, "/notices", b)
+	return send(v, ops.Send(ops.SendNotice, b))
 }
 
 func postNoticeAct(v *visit) (err error) {
-	at, value := "/notices/"+url.PathEscape(v.r.PathValue("id")), v.r.PostFormValue
-	next := at
+	id := v.r.PathValue("id")
+	value := v.r.PostFormValue
+	next := kinds.Notice.Link(id)
 	switch value("do") {
 	case "release":
 		var sent api.Notice
-		sent, err = v.sendDraft(at)
+		sent, err = v.sendDraft(id)
 		next = pageAfterSending(&sent)
 	case "withdraw":
-		_, err = post[api.Notice](v, at+"/withdraw", api.NoticeWithdrawal{Reason: value("reason")})
+		_, err = send(v, ops.Send(ops.WithdrawNotice, api.NoticeWithdrawal{Reason: value("reason")}, id))
 	default:
-		_, err = post[api.Notice](v, at+"/answers", api.NoticeAnswer{Contact: value("contact")})
-		if about := value("list"); strings.HasPrefix(about, "i-") {
-			next = "/incidents/" + url.PathEscape(about) + "/notices"
+		_, err = send(v, ops.Send(ops.AnswerNotice, api.NoticeAnswer{Contact: value("contact")}, id))
+		if about := value("list"); strings.HasPrefix(about, kinds.Incident.Prefix) {
+			next = kinds.Incident.Link(about) + "/notices"
 		} else if v.r.PostForm.Has("list") {
 			next = "/notices?incident=" + url.QueryEscape(about)
 		}

@@ -6,7 +6,14 @@ import (
 	"strconv"
 
 	"andon/api"
+	"andon/internal/ops"
 )
+
+func oversightRoutes() []route {
+	return []route{
+		{"GET /oversight", (*visit).showOversight},
+	}
+}
 
 // The page shows this much of the readiness report. Its downloads have the rest.
 const (
@@ -24,7 +31,8 @@ func (v *visit) showOversight() (err error) {
 	q := v.r.URL.Query()
 	d := &oversightPage{Period: cmp.Or(q.Get("since"), "90d")}
 	query := url.Values{"format": {"json"}, "since": {d.Period}, "public": {cmp.Or(q.Get("public"), "false")}}
-	if d.ReadinessReport, err = get[api.ReadinessReport](v, "/plan/report?"+query.Encode()); err != nil {
+	d.ReadinessReport, err = fetch(v, ops.Call(ops.GetReadinessReport).WithQuery(query))
+	if err != nil {
 		return err
 	}
 	return v.show("oversight", "oversight", "Oversight", d)

@@ -10,7 +10,15 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func overviewRoutes() []route {
+	return []route{
+		{"GET /{$}", (*visit).overview},
+		{"GET /traffic", (*visit).overview},
+	}
+}
 
 // How many incidents and gateways the overview names.
 const (
@@ -55,7 +63,12 @@ func (v *visit) overview() error {
 	if setup, err := v.readSetup(o, true); err == nil { // the overview does not depend on the checklist
 		d.SetupIncomplete = setup.Current() >= 0
 	}
-	if ended, err := get[api.CorrectionList](v, "/corrections?state=lifted&state=expired&order=newest&brief=true&limit=4"); err == nil {
+	request := ops.Call(ops.ListCorrections).
+		With("state", "lifted", "expired").
+		With("order", "newest").
+		With("brief", "true").
+		With("limit", "4")
+	if ended, err := fetch(v, request); err == nil {
 		d.Card.markEnded(ended.Corrections)
 	}
 	return v.around(http.StatusOK, "overview", "overview", "Overview", o, d)

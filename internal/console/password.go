@@ -7,7 +7,17 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/domain/people"
+	"andon/internal/ops"
 )
+
+func passwordRoutes() []route {
+	return []route{
+		{"GET /invitation", (*visit).showInvitation},
+		{"POST /invitation", (*visit).acceptInvitation},
+		{"GET /settings/password", withoutResult((*visit).showPassword)},
+		{"POST /settings/password", (*visit).changePassword},
+	}
+}
 
 // checkNewPassword validates the two fields of a new password for an operator.
 func (v *visit) checkNewPassword(name string) error {
@@ -22,7 +32,8 @@ func (v *visit) checkNewPassword(name string) error {
 
 func (v *visit) savePassword(as *client.Client) error {
 	password := api.NewPassword{Password: v.r.PostFormValue("password"), Current: v.r.PostFormValue("current")}
-	return as.Do(v.r.Context(), http.MethodPut, "/password", nil, password, nil)
+	_, err := ops.Do(v.r.Context(), as, ops.Send(ops.SetPassword, password))
+	return err
 }
 
 func (v *visit) showPassword(result settingsResult) error {
@@ -30,7 +41,7 @@ func (v *visit) showPassword(result settingsResult) error {
 }
 
 func (v *visit) changePassword() error {
-	me, err := get[api.Operator](v, "/whoami")
+	me, err := v.fetchReader()
 	if err != nil {
 		return err
 	}
@@ -76,7 +87,7 @@ func (v *visit) enrollWithPassword(d *invitationData) error {
 	}
 	invited := v.client()
 	invited.Token = d.Code
-	me, err := client.Call[api.Operator](v.r.Context(), invited, http.MethodGet, "/whoami", nil)
+	me, err := ops.Do(v.r.Context(), invited, ops.Call(ops.GetCurrentOperator))
 	if err != nil {
 		return err
 	}
@@ -88,7 +99,7 @@ func (v *visit) enrollWithPassword(d *invitationData) error {
 		return err
 	}
 	if !me.Enrolled {
-		op, err := client.Call[api.NamedOperator](v.r.Context(), invited, http.MethodPost, "/enrol", nil)
+		op, err := ops.Do(v.r.Context(), invited, ops.Call(ops.EnrollOperator))
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,21 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func peerRoutes() []route {
+	return []route{
+		{"GET /peers", (*visit).listPeers},
+		{"POST /peers/import", (*visit).importBundle},
+		{"GET /peers/send", (*visit).newBundle},
+		{"POST /peers/send", (*visit).sendBundle},
+		{"GET /peers/bundles/{id}", (*visit).serveBundle},
+		{"POST /peers/bundles/{id}/apply", (*visit).applyBundle},
+		{"POST /peers/bundles/{id}/revoke", (*visit).revokeBundle},
+	}
+}
 
 type peersData struct {
 	api.PeerList
@@ -23,10 +37,12 @@ func (v *visit) listPeers() error { return v.showPeers("") }
 
 func (v *visit) showPeers(wrong string) (err error) {
 	d := &peersData{Wrong: wrong}
-	if d.PeerBundleList, err = get[api.PeerBundleList](v, v.addPageCursor("/peers/bundles?limit=25")); err != nil {
+	d.PeerBundleList, err = fetch(v, ops.Call(ops.ListPeerBundles).With("limit", "25").With("after", v.pageCursor()))
+	if err != nil {
 		return err
 	}
-	if d.PeerList, err = get[api.PeerList](v, "/peers"); err != nil {
+	d.PeerList, err = fetch(v, ops.Call(ops.ListPeers))
+	if err != nil {
 		return err
 	}
 	return v.show("peers", "peers", "Peers", d)
@@ -43,13 +59,15 @@ func (v *visit) importBundle() error {
 	if head.Size > advisory.MaxEnvelope {
 		return v.showPeers(chooseFile)
 	}
-	bundle, err := post[api.PeerBundle](v, "/peers/import", client.Upload{Body: file, Size: head.Size})
+	request := ops.Send(ops.ImportPeerBundle, nil)
+	request.Message.Body = client.Upload{Body: file, Size: head.Size} // The API says what is wrong if it is not JSON.
+	bundle, err := send(v, request)
 	if p := correctable(err); p != nil {
 		return v.showPeers("Nothing was imported. " + explained(p))
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/peers/bundles/" + bundle.ID)
+	return v.goTo(kinds.Bundle.Link(bundle.ID))
 }
 
 type newBundleData struct {
@@ -66,10 +84,12 @@ func (v *visit) showBundleForm(values url.Values, wrong string) (err error) {
 		values.Set("for", "30d")
 	}
 	d := &newBundleData{Form: incidentForm{"send", values, wrong}, Labels: advisory.Labels}
-	if d.PeerList, err = get[api.PeerList](v, "/peers"); err != nil {
+	d.PeerList, err = fetch(v, ops.Call(ops.ListPeers))
+	if err != nil {
 		return err
 	}
-	if rules, err := post[api.AuthorityAnswer](v, "/authority/ask", api.AuthorityQuestion{Act: authority.Disclose}); err == nil && !rules.You {
+	rules, err := send(v, ops.Send(ops.AskAuthority, api.AuthorityQuestion{Act: authority.Disclose}))
+	if err == nil && !rules.You {
 		d.Ask = whoMay(v, authority.SetOf(rules.Takes.Roles...).Names())
 	}
 	return v.show("bundle-new", "peers", "Warn a peer", d)
@@ -80,37 +100,38 @@ func (v *visit) sendBundle() error {
 	if err != nil || lifetime <= 0 {
 		return v.showBundleForm(v.r.PostForm, "Nothing was sent. Enter the time until the bundle expires, such as 30d.")
 	}
-	bundle, err := post[api.PeerBundle](v, "/peers/bundles", api.NewPeerBundle{To: v.trimmedField("to"), Incident: v.trimmedField("incident"),
-		Title: v.trimmedField("title"), Text: normalizeTextArea(v.trimmedField("text")), Indicators: v.splitField("indicators", "\n"),
-		Advise: v.trimmedField("advise"), TLP: v.trimmedField("tlp"), For: lifetime})
+	bundle, err := send(v, ops.Send(ops.SendPeerBundle, api.NewPeerBundle{
+		To:         v.trimmedField("to"),
+		Incident:   v.trimmedField("incident"),
+		Title:      v.trimmedField("title"),
+		Text:       normalizeTextArea(v.trimmedField("text")),
+		Indicators: v.splitField("indicators", "\n"),
+		Advise:     v.trimmedField("advise"),
+		TLP:        v.trimmedField("tlp"),
+		For:        lifetime,
+	}))
 	if p, refused := errors.AsType[*client.Problem](err); refused && p.Status != http.StatusUnauthorized {
 		return v.showBundleForm(v.r.PostForm, "Nothing was sent. "+explained(p))
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/peers/bundles/" + bundle.ID)
+	return v.goTo(kinds.Bundle.Link(bundle.ID))
 }
 
 type bundleData struct {
-	roleLookup
 	Bundle   *api.PeerBundle
 	CanApply bool
 	Form     incidentForm
 }
 
-// formatBundlePath returns the path of the requested bundle, both in the console and below the API.
-func (v *visit) formatBundlePath() string {
-	return "/peers/bundles/" + url.PathEscape(v.r.PathValue("id"))
-}
-
 func (v *visit) serveBundle() error { return v.showBundle(incidentForm{}) }
 
 func (v *visit) showBundle(form incidentForm) error {
-	bundle, err := get[*api.PeerBundle](v, v.formatBundlePath())
+	bundle, err := fetchPointer(v, ops.Call(ops.GetPeerBundle, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	return v.show("bundle", "peers", "Bundle "+bundle.ID, &bundleData{roleLookup{v}, bundle, advisory.CanApply(bundle), form})
+	return v.show("bundle", "peers", "Bundle "+bundle.ID, &bundleData{bundle, advisory.CanApply(bundle), form})
 }
 
 func (v *visit) applyBundle() error {
@@ -119,22 +140,28 @@ func (v *visit) applyBundle() error {
 		return v.showBundle(incidentForm{"apply", v.r.PostForm, "Nothing was applied. Either enter models or organizations, or select “All requests instead”."})
 	}
 	version, _ := strconv.ParseUint(v.trimmedField("version"), 10, 64)
-	made, err := post[api.Correction](v, v.formatBundlePath()+"/apply", api.PeerApplication{Scope: scope, Version: version,
-		Mode: correction.Mode(v.trimmedField("mode")), Reason: v.trimmedField("reason")})
+	application := api.PeerApplication{
+		Scope:   scope,
+		Version: version,
+		Mode:    correction.Mode(v.trimmedField("mode")),
+		Reason:  v.trimmedField("reason"),
+	}
+	made, err := send(v, ops.Send(ops.ApplyPeerBundle, application, v.r.PathValue("id")))
 	if p := correctable(err); p != nil {
 		return v.showBundle(incidentForm{"apply", v.r.PostForm, "Nothing was applied. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/corrections/" + made.ID + "?applied=" + made.ID)
+	return v.goTo(kinds.Correction.Link(made.ID) + "?applied=" + made.ID)
 }
 
 func (v *visit) revokeBundle() error {
-	_, err := post[api.PeerBundle](v, v.formatBundlePath()+"/revoke", api.PeerRevocation{Reason: v.trimmedField("reason")})
+	id := v.r.PathValue("id")
+	_, err := send(v, ops.Send(ops.RevokePeerBundle, api.PeerRevocation{Reason: v.trimmedField("reason")}, id))
 	if p := correctable(err); p != nil {
 		return v.showBundle(incidentForm{"revoke", v.r.PostForm, "Nothing was revoked. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(v.formatBundlePath())
+	return v.goTo(kinds.Bundle.Link(id))
 }

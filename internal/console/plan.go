@@ -2,14 +2,22 @@ package console
 
 import (
 	"errors"
-	"net/http"
 
 	"andon/api"
 	"andon/api/client"
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func planRoutes() []route {
+	return []route{
+		{"GET /plan", withoutResult((*visit).showPlan)},
+		{"GET /plan/playbooks", (*visit).showPlanPlaybooks},
+		{"GET /plan/on-call", (*visit).showOnCall},
+	}
+}
 
 // planKinds are the columns of the coverage table, from the least restrictive.
 var planKinds = []struct {
@@ -38,15 +46,16 @@ type threatRow struct {
 
 func (v *visit) showPlan(result settingsResult) error {
 	d := &planData{Result: result}
-	inForce, err := get[api.PlanVersion](v, "/plan")
+	inForce, err := fetch(v, ops.Call(ops.GetPlan))
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Code == "no_plan" {
-		d.Ask = v.whoMayInstead("responder", "commander", "approver")
+		d.Ask = v.askUnlessAllowed(ops.ApplyPlan.Spec)
 		return v.show("plan", "plan", "Plan", d)
 	} else if err != nil {
 		return err
 	}
 	d.InForce = &inForce
-	if d.Report, err = get[plan.Report](v, "/readiness"); err != nil {
+	d.Report, err = fetch(v, ops.Call(ops.GetReadiness))
+	if err != nil {
 		return err
 	}
 	d.Listed = searchRows(v, "/plan", "Finding", d.Findings, func(f plan.Finding) string { return f.Subject + " " + f.Message })
@@ -63,8 +72,8 @@ func (v *visit) showPlan(result settingsResult) error {
 		}
 		d.Threats = append(d.Threats, r)
 	}
-	waiting, err := get[api.ApprovalList](v, "/approvals?state=open")
-	if p := (*client.Problem)(nil); err != nil && !(errors.As(err, &p) && p.Status == http.StatusForbidden) {
+	waiting, err := fetchIfAllowed(v, ops.Call(ops.ListApprovals).With("state", "open"))
+	if err != nil {
 		return err
 	}
 	for _, a := range waiting.Approvals {
@@ -76,7 +85,7 @@ func (v *visit) showPlan(result settingsResult) error {
 }
 
 func (v *visit) showPlanPlaybooks() error {
-	list, err := get[api.PlaybookList](v, "/playbooks")
+	list, err := fetch(v, ops.Call(ops.ListPlaybooks))
 	if err != nil {
 		return err
 	}
@@ -85,7 +94,7 @@ func (v *visit) showPlanPlaybooks() error {
 }
 
 func (v *visit) showOnCall() error {
-	duty, err := get[api.OnCall](v, "/on-call")
+	duty, err := fetch(v, ops.Call(ops.GetOnCall))
 	if err != nil {
 		return err
 	}

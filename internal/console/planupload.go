@@ -11,8 +11,16 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+func planUploadRoutes() []route {
+	return []route{
+		{"POST /plan", (*visit).applyFirstPlan},
+		{"POST /plan/example", (*visit).downloadExamplePlan},
+	}
+}
 
 // zipPlanFiles returns an archive of files, given by name.
 func zipPlanFiles(files map[string][]byte) (*bytes.Reader, error) {
@@ -32,7 +40,7 @@ func zipPlanFiles(files map[string][]byte) (*bytes.Reader, error) {
 }
 
 func (v *visit) downloadExamplePlan() error {
-	if _, err := get[api.Operator](v, "/whoami"); err != nil {
+	if _, err := v.fetchReader(); err != nil {
 		return err
 	}
 	files, err := plan.Example("company", v.Now())
@@ -51,7 +59,7 @@ func (v *visit) downloadExamplePlan() error {
 
 // applyFirstPlan applies uploaded files. It never replaces a plan, because the page shows no comparison.
 func (v *visit) applyFirstPlan() error {
-	if _, err := get[api.Operator](v, "/whoami"); err != nil { // before anything is parsed
+	if _, err := v.fetchReader(); err != nil { // before anything is parsed
 		return err
 	}
 	uploaded, err := v.readUploadedPlan()
@@ -62,7 +70,8 @@ func (v *visit) applyFirstPlan() error {
 	if err != nil {
 		return err
 	}
-	applied, err := post[api.PlanVersion](v, "/plan", api.NewPlan{Plan: canonical, Files: uploaded.FilesDigest(), Replaces: new(0), Reason: v.trimmedField("reason")})
+	first := api.NewPlan{Plan: canonical, Files: uploaded.FilesDigest(), Replaces: new(0), Reason: v.trimmedField("reason")}
+	applied, err := send(v, ops.Send(ops.ApplyPlan, first))
 	if err != nil {
 		return v.rejectSettingsForm("apply", err, v.showPlan)
 	}

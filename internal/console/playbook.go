@@ -11,10 +11,19 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/plan"
 	"andon/playbook"
 	"andon/trigger"
 )
+
+func playbookRoutes() []route {
+	return []route{
+		{"GET /playbooks/{name}", (*visit).playbook},
+		{"POST /playbooks/{name}", postPlaybook},
+	}
+}
 
 // offer is a playbook that can be started for an incident.
 type offer struct {
@@ -26,11 +35,11 @@ type offer struct {
 // offers returns the playbooks of the plan without those that run for the incident: the ones that a
 // trigger or the plan proposes for it, and the others.
 func (v *visit) offers(i *api.Incident, runs []*runData) (proposed, others []offer, err error) {
-	books, err := get[api.PlaybookList](v, "/playbooks")
+	books, err := fetch(v, ops.Call(ops.ListPlaybooks))
 	if err != nil || len(books.Playbooks) == 0 {
 		return nil, nil, err
 	}
-	triggers, err := get[api.TriggerList](v, "/triggers")
+	triggers, err := fetch(v, ops.Call(ops.ListTriggers))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -218,7 +227,7 @@ func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.
 	if c != nil {
 		request := api.NewCorrectionFrom(c.Without(^correction.EffectField))
 		request.Reason = cmp.Or(c.Reason, "preview")
-		p, err := post[api.Preview](v, "/corrections/preview", request)
+		p, err := send(v, ops.Send(ops.PreviewCorrection, request))
 		switch wrong := correctable(err); {
 		case wrong != nil:
 			x.When = "This correction cannot be applied. " + explained(wrong)
@@ -240,7 +249,7 @@ func (v *visit) playbook() error { return showPlaybook(v, v.r.URL.Query(), incid
 
 func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 	at := "/playbooks/" + url.PathEscape(v.r.PathValue("name"))
-	book, err := get[api.PlaybookView](v, at)
+	book, err := fetch(v, ops.Call(ops.GetPlaybook, v.r.PathValue("name")))
 	if err != nil {
 		return err
 	}
@@ -255,17 +264,20 @@ func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 		}
 	}
 	a.Given, a.args = url.Values{"do": {a.Do}}, []string{"playbooks", a.Do, book.Name}
-	if a.Ask = v.askUnlessResponder(); a.gap {
+	operation := ops.StartRun.Spec
+	if a.gap {
+		operation = ops.ApplyStopGap.Spec
 		a.args[1] = "contain"
 	}
+	a.Ask = v.askUnlessAllowed(operation)
 	vars := map[string]string{}
 	if id := q.Get("incident"); id != "" {
-		i, err := get[api.Incident](v, "/incidents/"+url.PathEscape(id))
+		i, err := fetch(v, ops.Call(ops.GetIncident, id))
 		if err != nil {
 			return err
 		}
 		a.Given.Set("incident", i.ID)
-		a.Back, a.Exercise, a.args = "/incidents/"+i.ID, i.Kind == incident.Exercise, append(a.args, "--incident", i.ID)
+		a.Back, a.Exercise, a.args = kinds.Incident.Link(i.ID), i.Kind == incident.Exercise, append(a.args, "--incident", i.ID)
 		s := incident.Common(i.About())
 		vars = plan.TriggerVars(&book.Playbook, trigger.Subject{Model: only(s.Models), Org: only(s.Orgs), User: only(s.Users), Key: only(s.Keys)})
 		if form.Act == "" {
@@ -293,8 +305,8 @@ func postPlaybook(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "The form could not be read.")
 	}
-	f, at := v.r.PostForm, "/playbooks/"+url.PathEscape(v.r.PathValue("name"))
-	book, err := get[api.PlaybookView](v, at)
+	f := v.r.PostForm
+	book, err := fetch(v, ops.Call(ops.GetPlaybook, v.r.PathValue("name")))
 	if err != nil {
 		return err
 	}
@@ -302,13 +314,15 @@ func postPlaybook(v *visit) error {
 		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started, because the playbook has changed. Check its new steps below."})
 	}
 	n := api.NewRun{Vars: varsOf(f), Incident: f.Get("incident"), Reason: strings.TrimSpace(f.Get("reason"))}
+	var request ops.Request[api.Run]
 	if f.Get("do") == "stop-gap" {
-		at += "/stop-gap"
 		n.AcceptOlder = f.Get("accept_older") != ""
+		request = ops.Send(ops.ApplyStopGap, n, book.Name)
 	} else {
-		at, n.Playbook = "/runs", book.Name
+		n.Playbook = book.Name
+		request = ops.Send(ops.StartRun, n)
 	}
-	r, err := post[api.Run](v, at, n)
+	r, err := send(v, request)
 	if p := correctable(err); p != nil {
 		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started. " + explained(p)})
 	} else if err != nil {

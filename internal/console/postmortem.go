@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -10,7 +9,19 @@ import (
 	"andon/api"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func postmortemRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}/review", (*visit).servePostmortem},
+		{"GET /after-actions", (*visit).listPostmortems},
+		{"GET /after-actions/{id}", (*visit).servePostmortem},
+		{"POST /after-actions/{id}/{act}", (*visit).updatePostmortem},
+	}
+}
 
 // sectionBytes is roughly how much HTML one section of a postmortem may take. The exports are complete.
 const sectionBytes = 5000
@@ -45,8 +56,12 @@ func (d *postmortemData) TitleOf(item string) string { return document.Titles[it
 
 // Subject returns the page of what the postmortem is about.
 func (d *postmortemData) Subject() string {
-	kind, _, _ := strings.Cut(d.ID, "-")
-	return cmp.Or(map[string]string{"i": "/incidents/" + d.ID, "c": "/corrections/" + d.ID}[kind], "/reviews")
+	for _, kind := range kinds.Find(d.ID) {
+		if kind.Page != "" {
+			return kind.Link(d.ID)
+		}
+	}
+	return "/reviews"
 }
 
 // ActionItems returns the action items, including those without an owner or a due date.
@@ -74,7 +89,7 @@ func (d *postmortemData) Sections() []document.Section {
 		for n := range lines {
 			lines[n].Entries = lines[n].Entries[:min(len(lines[n].Entries), 3)]
 			if size += len(lines[n].Text) + markupBytes*(1+len(lines[n].Entries)); size > sectionBytes {
-				lines[n] = api.Sentence{Text: "Export the postmortem to read " + plural(len(lines)-n, "more line") + "."}
+				lines[n] = api.Sentence{Text: "Export the postmortem to read " + words.Plural(int64(len(lines)-n), "more line") + "."}
 				sections[i].Lines = lines[:n+1]
 				break
 			}
@@ -103,16 +118,16 @@ func (d *postmortemData) Figures() (figures []postmortemFigure) {
 	}
 	exposure := postmortemFigure{"Requests exposed", "Unknown", "Before the first correction"}
 	if n := d.Exposure.Requests; n != nil {
-		exposure.Value = about[d.Exposure.Status] + number(*n)
+		exposure.Value = about[d.Exposure.Status] + words.Number(*n)
 	}
 	return append(figures, exposure)
 }
 
 func (v *visit) loadPostmortem() (d *postmortemData, err error) {
 	d = &postmortemData{Saved: v.r.URL.Query().Has("saved")}
-	d.AfterAction, err = get[api.AfterAction](v, "/after-actions/"+url.PathEscape(v.r.PathValue("id")))
-	if err == nil && strings.HasPrefix(d.ID, "i-") {
-		d.incident, err = get[*api.Incident](v, "/incidents/"+d.ID)
+	d.AfterAction, err = fetch(v, ops.Call(ops.GetAfterAction, v.r.PathValue("id")))
+	if err == nil && strings.HasPrefix(d.ID, kinds.Incident.Prefix) {
+		d.incident, err = fetchPointer(v, ops.Call(ops.GetIncident, d.ID))
 	}
 	return d, err
 }
@@ -152,16 +167,25 @@ func parseDueDate(text string) (time.Time, error) {
 
 // updatePostmortem changes an action item, or completes or waives the postmortem.
 func (v *visit) updatePostmortem() (err error) {
-	at, act := "/after-actions/"+url.PathEscape(v.r.PathValue("id")), v.r.PathValue("act")
-	value := func(name string) string { return strings.TrimSpace(v.r.PostFormValue(name)) }
+	id := v.r.PathValue("id")
+	act := v.r.PathValue("act")
+	value := v.trimmedField
 	switch act {
 	case "actions":
-		x := api.ActionChange{ID: value("item"), Text: value("text"), Owner: value("owner"), Evidence: value("evidence"), Status: value("status"), Reason: value("reason")}
-		if x.Due, err = parseDueDate(value("day")); err == nil {
-			_, err = post[api.CorrectiveAction](v, at+"/actions", x)
+		change := api.ActionChange{
+			ID:       value("item"),
+			Text:     value("text"),
+			Owner:    value("owner"),
+			Evidence: value("evidence"),
+			Status:   value("status"),
+			Reason:   value("reason"),
+		}
+		change.Due, err = parseDueDate(value("day"))
+		if err == nil {
+			_, err = send(v, ops.Send(ops.SetCorrectiveAction, change, id))
 		}
 	case "complete":
-		_, err = post[api.AfterAction](v, at+"/complete", api.AfterActionCompletion{Waive: value("waive")})
+		_, err = send(v, ops.Send(ops.CompleteAfterAction, api.AfterActionCompletion{Waive: value("waive")}, id))
 	default:
 		err = v.savePostmortemSection()
 	}
@@ -170,7 +194,7 @@ func (v *visit) updatePostmortem() (err error) {
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at)
+	return v.goTo(linkToPostmortem(id))
 }
 
 // postmortemList has all postmortems, their open actions, and their causes.
@@ -193,13 +217,16 @@ func (postmortemList) Cause(c api.CauseCount) string {
 
 func (v *visit) listPostmortems() (err error) {
 	var d postmortemList
-	if d.Reviews, err = get[api.AfterActionList](v, "/after-actions"); err != nil {
+	d.Reviews, err = fetch(v, ops.Call(ops.ListAfterActions))
+	if err != nil {
 		return err
 	}
-	if d.Actions, err = get[api.CorrectiveActionList](v, "/after-actions/actions"); err != nil {
+	d.Actions, err = fetch(v, ops.Call(ops.ListCorrectiveActions))
+	if err != nil {
 		return err
 	}
-	if d.Causes, err = get[api.CauseList](v, "/after-actions/causes"); err != nil {
+	d.Causes, err = fetch(v, ops.Call(ops.CountCauses))
+	if err != nil {
 		return err
 	}
 	d.Actions.Actions = d.Actions.Actions[:min(len(d.Actions.Actions), 3*listed)]

@@ -17,7 +17,16 @@ import (
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
+
+func postmortemFormRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}/postmortem", (*visit).servePostmortemTab},
+		{"GET /after-actions/{id}/edit", (*visit).servePostmortemTab},
+		{"POST /after-actions/{id}/edit", (*visit).submitPostmortem},
+	}
+}
 
 // actionItemDays is how far ahead a new action item's due date is suggested.
 const actionItemDays = 14
@@ -50,7 +59,7 @@ func (v *visit) servePostmortemTab() error {
 
 func (d *postmortemData) showForm(v *visit, values url.Values) error {
 	if len(values["item_text"]) == 0 || values.Get("do") == "add" {
-		me, err := get[api.Operator](v, "/whoami")
+		me, err := v.fetchReader()
 		if err != nil {
 			return err
 		}
@@ -58,7 +67,8 @@ func (d *postmortemData) showForm(v *visit, values url.Values) error {
 		values.Add("item_owner", me.Name)
 		values.Add("item_due", v.Now().UTC().AddDate(0, 0, actionItemDays).Format(time.DateOnly))
 	}
-	return d.show(v, "postmortem-form", &postmortemForm{d, values, currentOperators(v), v.askUnlessRole("commander", "approver")})
+	ask := v.askUnlessAllowed(ops.CompleteAfterAction.Spec)
+	return d.show(v, "postmortem-form", &postmortemForm{d, values, currentOperators(v), ask})
 }
 
 // savedValues returns the saved answers as the form's fields.
@@ -133,7 +143,7 @@ func (v *visit) submitPostmortem() error {
 	if do == "add" || d.Form.Wrong != "" {
 		return d.showForm(v, form)
 	}
-	failure, next := "Some of your answers were not saved. ", "/after-actions/"+d.ID+"/edit?saved=1"
+	failure, next := "Some of your answers were not saved. ", linkToPostmortem(d.ID)+"/edit?saved=1"
 	err = cmp.Or(d.saveFindings(v, form), d.saveDisclosure(v, form), d.saveActionItems(v, form))
 	if err == nil && (do == "complete" || do == "close") {
 		failure, next = "Your answers were saved. ", d.Subject()
@@ -192,7 +202,7 @@ func (d *postmortemData) saveFindings(v *visit, form url.Values) (err error) {
 		WentWell: text("went_well"), Surprised: text("surprised"), Plan: text("plan"), NoActions: text("no_actions"),
 	}
 	if err == nil && !reflect.ValueOf(x).IsZero() {
-		_, err = post[api.AfterAction](v, "/after-actions/"+d.ID+"/findings", x)
+		_, err = send(v, ops.Send(ops.AnswerAfterAction, x, d.ID))
 	}
 	return err
 }
@@ -214,7 +224,7 @@ func (d *postmortemData) saveDisclosure(v *visit, form url.Values) (err error) {
 		}
 	}
 	if x.Until, err = parseDueDate(value("until")); err == nil {
-		_, err = post[api.AfterAction](v, "/after-actions/"+d.ID+"/disclosure", x)
+		_, err = send(v, ops.Send(ops.DecideDisclosure, x, d.ID))
 	}
 	return err
 }
@@ -229,7 +239,8 @@ func (d *postmortemData) saveActionItems(v *visit, form url.Values) (err error) 
 		if x.Due, err = parseDueDate(form["item_due"][i]); err != nil {
 			return err
 		}
-		if _, err = post[api.CorrectiveAction](v, "/after-actions/"+d.ID+"/actions", x); err != nil {
+		_, err = send(v, ops.Send(ops.SetCorrectiveAction, x, d.ID))
+		if err != nil {
 			return err
 		}
 		form["item_text"][i] = ""
@@ -240,7 +251,7 @@ func (d *postmortemData) saveActionItems(v *visit, form url.Values) (err error) 
 // complete completes the postmortem. If the form asks to close the incident, that comes first, because the closing
 // would otherwise count as a change since completion. An unfinished postmortem never closes its incident.
 func (d *postmortemData) complete(v *visit, form url.Values) error {
-	saved, err := get[api.AfterAction](v, "/after-actions/"+d.ID)
+	saved, err := fetch(v, ops.Call(ops.GetAfterAction, d.ID))
 	if err != nil {
 		return err
 	}
@@ -252,10 +263,10 @@ func (d *postmortemData) complete(v *visit, form url.Values) error {
 		for id := range strings.FieldsSeq(form.Get("kept")) {
 			closing.Owners[id] = form.Get("owner")
 		}
-		if _, err := post[api.Incident](v, "/incidents/"+d.ID+"/close", closing); err != nil {
+		if _, err := send(v, ops.Send(ops.CloseIncident, closing, d.ID)); err != nil {
 			return err
 		}
 	}
-	_, err = post[api.AfterAction](v, "/after-actions/"+d.ID+"/complete", api.AfterActionCompletion{})
+	_, err = send(v, ops.Send(ops.CompleteAfterAction, api.AfterActionCompletion{}, d.ID))
 	return err
 }

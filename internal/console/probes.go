@@ -1,13 +1,20 @@
 package console
 
 import (
-	"net/url"
 	"slices"
 
 	"andon/api"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func probeRoutes() []route {
+	return []route{
+		{"POST /corrections/{id}/probe", postProbe},
+	}
+}
 
 // probed is the verdict of probes about a gateway's wires on which the same came back, or about a surface.
 type probed struct {
@@ -60,9 +67,9 @@ func (d *correctionData) AwaitsProbes() bool {
 }
 
 func postProbe(v *visit) error {
-	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
-	if _, err := post[api.Verified](v, at+"/probe", struct{}{}); err != nil {
+	id := v.r.PathValue("id")
+	if _, err := send(v, ops.Call(ops.ProbeCorrection, id)); err != nil {
 		return err
 	}
-	return v.goTo(at)
+	return v.goTo(kinds.Correction.Link(id))
 }

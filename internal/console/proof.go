@@ -1,14 +1,13 @@
 package console
 
 import (
-	"errors"
 	"net/http"
 	"net/url"
 	"time"
 
 	"andon/api"
-	"andon/api/client"
 	"andon/correction"
+	"andon/internal/ops"
 )
 
 // proof is what shows that a correction works: the first request that it refused, or else sent to a fallback.
@@ -50,13 +49,13 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	since := c.AppliedAt.UTC()
 	q := url.Values{"correction": {c.ID}, "outcome": {"refused"}, "order": {"oldest"}, "limit": {"1"}, "since": {since.Format(time.RFC3339Nano)}}
 	q.Set("brief", "true")
-	list, err := get[api.RequestList](v, "/requests?"+q.Encode())
+	list, err := fetch(v, ops.Call(ops.ListRequests).WithQuery(q))
 	fallback := err == nil && len(list.Requests) == 0
 	if fallback {
 		q.Set("outcome", "fallback")
-		list, err = get[api.RequestList](v, "/requests?"+q.Encode())
+		list, err = fetch(v, ops.Call(ops.ListRequests).WithQuery(q))
 	}
-	if x := (*client.Problem)(nil); errors.As(err, &x) && x.Status == http.StatusForbidden {
+	if hasStatus(err, http.StatusForbidden) {
 		return p, nil
 	} else if err != nil {
 		return p, err

@@ -9,7 +9,14 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func recentChangeRoutes() []route {
+	return []route{
+		{"GET /changes", (*visit).recentChanges},
+	}
+}
 
 const changesPerPage = 40
 
@@ -31,7 +38,7 @@ func (v *visit) recentChanges() error {
 	if err != nil || from < 0 {
 		return problem("invalid_query", "The parameter from must be the number of changes to skip.")
 	}
-	models, err := get[api.ModelList](v, "/models")
+	models, err := fetch(v, ops.Call(ops.ListModels))
 	if err != nil {
 		return err
 	}
@@ -45,7 +52,8 @@ func (v *visit) recentChanges() error {
 		d.Card.filters = map[string]string{"model": d.Model}
 		d.Command += " " + words.Quote("--model", d.Model)
 	}
-	if d.RecentChanges, err = get[api.RecentChanges](v, "/changes?"+asked.Encode()); err != nil {
+	d.RecentChanges, err = fetch(v, ops.Call(ops.ListChanges).WithQuery(asked))
+	if err != nil {
 		return err
 	}
 	slices.Reverse(d.Changes)

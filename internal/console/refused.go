@@ -9,7 +9,9 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/authority"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // refusedData is the page about something that was not done.
@@ -31,23 +33,26 @@ func (v *visit) refused(p *client.Problem) error {
 	}
 	o, err := read()
 	if err == nil {
-		if out.Me, err = get[*api.Operator](v, "/whoami"); err == nil {
+		out.Me, err = v.fetchReader()
+		if err == nil {
 			out.Overview = o // without them the page has no navigation
 		}
 	}
 	if p.Code == "step_up_needed" && out.Me != nil && len(out.Me.Factors) > 0 {
-		d.StepUp = "/login?next="
+		d.StepUp = "/login?next=" + url.QueryEscape(back(v.r))
 		if slices.Contains(out.Me.Factors, "oidc") {
-			d.StepUp = "/api/v1/oidc/login?fresh=true&next="
+			d.StepUp = ops.Call(ops.BeginLogIn).WithFlag("fresh", true).With("next", back(v.r)).Message.URL()
 		}
-		d.StepUp += url.QueryEscape(back(v.r))
 	}
 	if forbidden {
-		roles := slices.DeleteFunc(slices.Clone(p.Allowed), func(r string) bool { return r == "administrator" && len(p.Allowed) > 1 })
+		roles := slices.Clone(p.Allowed)
+		if len(roles) > 1 { // Administrators may do everything, so they are named only if nobody else may.
+			roles = slices.DeleteFunc(roles, func(role string) bool { return role == string(authority.Administrator) })
+		}
 		d.Takes = oneOf(roles)
 		out.Title = "Only " + d.Takes + " can do this"
 		if o != nil {
-			duty, _ := get[api.OnCall](v, "/on-call") // the page does not depend on it
+			duty, _ := fetch(v, ops.Call(ops.GetOnCall)) // the page does not depend on it
 			d.OnCall = onCall(o, duty.People, p.Allowed)
 		}
 	}
@@ -81,7 +86,7 @@ func whoMay(v *visit, roles []string) *whomToAsk {
 		return nil
 	}
 	d := &whomToAsk{Roles: roles}
-	list, _ := get[api.OperatorList](v, "/operators")
+	list, _ := fetch(v, ops.Call(ops.ListOperators))
 	for _, op := range list.Operators {
 		if op.RemovedAt.IsZero() && len(d.People) < listed && slices.ContainsFunc(op.Roles, func(r string) bool { return slices.Contains(roles, r) }) {
 			d.People = append(d.People, op.Name)
@@ -91,7 +96,7 @@ func whoMay(v *visit, roles []string) *whomToAsk {
 	if err != nil {
 		return d
 	}
-	duty, _ := get[api.OnCall](v, "/on-call")
+	duty, _ := fetch(v, ops.Call(ops.GetOnCall))
 	d.OnCall = onCall(o, duty.People, roles)
 	var them item
 	for _, r := range duty.Rosters {

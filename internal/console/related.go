@@ -11,8 +11,17 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
+
+func relatedCallerRoutes() []route {
+	return []route{
+		{"GET /related", (*visit).related},
+		{"POST /related", postRelated},
+	}
+}
 
 // relatedData is a search for related callers. It is a page of its own, and a part of an investigation.
 type relatedData struct {
@@ -39,7 +48,7 @@ func newRelatedSearch(q url.Values) *relatedData {
 	if by := q.Get("by"); by != "" {
 		d.Like.By = strings.Split(by, ",")
 	}
-	if strings.HasPrefix(d.Like.Like, "i-") {
+	if strings.HasPrefix(d.Like.Like, kinds.Incident.Prefix) {
 		d.Incident = d.Like.Like
 	}
 	return d
@@ -101,7 +110,7 @@ func (d *relatedData) Users() (users []string) {
 func (d *relatedData) More() int64 { return d.List.CallerCount - int64(len(d.List.Callers)) }
 
 func (d *relatedData) run(v *visit) (err error) {
-	d.List, err = post[api.RequestList](v, "/requests/like", d.Like)
+	d.List, err = send(v, ops.Send(ops.FindRelatedCallers, d.Like))
 	if p := unanswerable(err); p != nil {
 		d.NoResult = explained(p)
 		return nil
@@ -138,7 +147,7 @@ func unanswerable(err error) *client.Problem {
 // postRelated leads to a block of the selected callers or of a list of all, or unmasks one of them.
 func postRelated(v *visit) (err error) {
 	d := newRelatedSearch(v.r.URL.Query())
-	x, reason := d.Like, v.r.PostFormValue("reason")
+	reason := v.r.PostFormValue("reason")
 	d.Form = incidentForm{Act: v.r.PostFormValue("do"), Values: v.r.PostForm}
 	switch d.Form.Act {
 	case "block":
@@ -151,12 +160,15 @@ func postRelated(v *visit) (err error) {
 			return v.goTo(address)
 		}
 	case "unmask":
-		d.Unmasked, err = post[*api.Unmasking](v, "/users/unmask", api.NewUnmasking{User: v.r.PostFormValue("user"), Reason: reason})
+		unmasking := api.NewUnmasking{User: v.r.PostFormValue("user"), Reason: reason}
+		d.Unmasked, err = fetchPointer(v, ops.Send(ops.UnmaskUser, unmasking))
 	case "list":
 		q := d.origin()
 		q.Set("reason", reason)
+		list := api.NewLikeList{Like: d.Like, Name: v.trimmedField("name"), Reason: reason}
 		var made api.LikeLists
-		if made, err = post[api.LikeLists](v, "/requests/like/list", api.NewLikeList{Like: x, Name: strings.TrimSpace(v.r.PostFormValue("name")), Reason: reason}); err == nil {
+		made, err = send(v, ops.Send(ops.ListRelatedCallers, list))
+		if err == nil {
 			for _, l := range made.Lists {
 				q.Add("list", l.Name)
 			}

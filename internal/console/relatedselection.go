@@ -8,6 +8,8 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
 
@@ -84,7 +86,7 @@ func (g *callerGroup) Label() string {
 	if len(g.Names) == 1 {
 		return "Block this " + noun
 	}
-	return "Block these " + plural(len(g.Names), noun)
+	return "Block these " + words.Plural(int64(len(g.Names)), noun)
 }
 
 // groupCallers groups the values of selected rows.
@@ -147,7 +149,7 @@ func (d *relatedData) origin() url.Values {
 	q := url.Values{}
 	if d.Incident != "" {
 		q.Set("incident", d.Incident)
-	} else if strings.HasPrefix(d.Like.Like, "t-") {
+	} else if strings.HasPrefix(d.Like.Like, kinds.TriageCase.Prefix) {
 		q.Set("case", d.Like.Like)
 	}
 	return q

@@ -5,7 +5,14 @@ import (
 
 	"andon/api"
 	publicreport "andon/internal/domain/monitoring/report"
+	"andon/internal/ops"
 )
+
+func reportRoutes() []route {
+	return []route{
+		{"GET /reports", (*visit).reports},
+	}
+}
 
 // reportExcerpt is how many characters of a report a page with several reports shows.
 const reportExcerpt = 1500
@@ -34,14 +41,15 @@ type reportsData struct {
 }
 
 func (v *visit) readReports(q url.Values) (*reportsData, error) {
-	list, err := get[api.ReportList](v, "/reports?"+q.Encode())
+	list, err := fetch(v, ops.Call(ops.ListReports).WithQuery(q))
 	if err != nil {
 		return nil, err
 	}
 	d := &reportsData{After: list.After, Case: q.Get("case")}
 	for _, line := range list.Reports {
 		var r reportView
-		if r.Report, err = get[api.Report](v, "/reports/"+url.PathEscape(line.ID)); err != nil {
+		r.Report, err = fetch(v, ops.Call(ops.GetReport, line.ID))
+		if err != nil {
 			return nil, err
 		}
 		if text := []rune(r.Text); len(text) > reportExcerpt {
@@ -54,7 +62,7 @@ func (v *visit) readReports(q url.Values) (*reportsData, error) {
 
 func (v *visit) reports() error {
 	if id := v.r.URL.Query().Get("report"); id != "" {
-		r, err := get[api.Report](v, "/reports/"+url.PathEscape(id))
+		r, err := fetch(v, ops.Call(ops.GetReport, id))
 		if err != nil {
 			return err
 		}

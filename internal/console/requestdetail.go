@@ -13,6 +13,8 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
 
@@ -73,8 +75,9 @@ func findCorrectionByID(all []api.Correction, id string) *api.Correction {
 // openRequest adds the details of a request, which need not be in the list, and the callers that had the same result.
 func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err error) {
 	list, is := d.List, func(r order.RecordedRequest) bool { return r.ID == id }
-	if !slices.ContainsFunc(list.Requests, is) && requestID.MatchString(id) { // Any other text would be a lookup by name.
-		if list, err = get[api.RequestList](v, "/requests?limit=1&who="+url.QueryEscape(id)); err != nil {
+	if !slices.ContainsFunc(list.Requests, is) && isID(kinds.Request, id) { // Any other text would be a lookup by name.
+		list, err = fetch(v, ops.Call(ops.ListRequests).With("limit", "1").With("who", id))
+		if err != nil {
 			return err
 		}
 	}
@@ -87,7 +90,7 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 	}
 	r := list.Requests[at]
 	d.Open = &requestDetail{requestRow: requestRow{RecordedRequest: r, Why: why(&r, list.Corrections)}, named: list.Corrections}
-	explained, err := get[api.Request](v, "/requests/"+url.PathEscape(id))
+	explained, err := fetch(v, ops.Call(ops.ExplainRequest, id))
 	if p := (*client.Problem)(nil); err != nil && !errors.As(err, &p) { // Without it, there are fewer details.
 		return err
 	}
@@ -99,7 +102,7 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 	if len(r.Corrections) > 0 {
 		title, alike = "Callers affected by "+r.Corrections[0], requestFilter{Correction: r.Corrections[0]}
 	}
-	others, err := get[api.RequestList](v, "/requests?limit=1&"+alike.ask(since).Encode())
+	others, err := fetch(v, ops.Call(ops.ListRequests).With("limit", "1").WithQuery(alike.ask(since)))
 	d.setCallers(title, &others)
 	return err
 }
@@ -111,7 +114,7 @@ func (e *stillHeldError) Error() string { return "the request is still held as "
 
 // findOpenHold returns the ID of the hold in which a request is waiting, or "".
 func findOpenHold(v *visit, request string) string {
-	list, _ := get[api.HoldList](v, "/holds") // Without it, the request is not found.
+	list, _ := fetch(v, ops.Call(ops.ListHolds)) // Without it, the request is not found.
 	for _, h := range list.Holds {
 		if h.RequestID == request {
 			return h.ID

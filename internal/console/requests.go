@@ -16,8 +16,17 @@ import (
 	"andon/correction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
+
+func requestRoutes() []route {
+	return []route{
+		{"GET /requests", (*visit).requests},
+		{"GET /requests/{id}", (*visit).requests},
+	}
+}
 
 // periodOf returns the period of a page, given as one of the offered ones, another length or a
 // time. It returns its value in addresses, and its beginning.
@@ -124,15 +133,15 @@ func (v *visit) requests() error {
 	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
 		return v.goTo(d.link("who", plain))
 	}
-	if apiKeyID.MatchString(d.Who) {
-		d.APIKey, _ = get[*api.Key](v, "/keys/"+d.Who) // A proxy can name keys that Andon has not issued.
+	if isID(kinds.APIKey, d.Who) {
+		d.APIKey, _ = fetchPointer(v, ops.Call(ops.GetKey, d.Who)) // A proxy can name keys that Andon has not issued.
 	}
 	o, err := v.briefCounts()
 	if err != nil {
 		return err
 	}
 	d.Every = listEvery(len(o.Points))
-	models, err := get[api.ModelList](v, "/models")
+	models, err := fetch(v, ops.Call(ops.ListModels))
 	if err != nil {
 		return err
 	}
@@ -169,7 +178,7 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	query := d.ask(since)
 	export := maps.Clone(query)
 	export.Del("after")
-	d.Export = "/api/v1/requests?format=jsonl&" + export.Encode()
+	d.Export = ops.Call(ops.ListRequests).With("format", "jsonl").WithQuery(export).Message.URL()
 	if v.again() { // Open pages share the results, so that more of them do not cost the gateways more.
 		query.Set("max_age", strconv.Itoa(d.Every-1))
 	}
@@ -178,7 +187,8 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	if id != "" { // The page then names the callers with the same result instead.
 		listQuery.Set("brief", "true")
 	}
-	if d.List, err = get[api.RequestList](v, "/requests?"+listQuery.Encode()); err != nil {
+	d.List, err = fetch(v, ops.Call(ops.ListRequests).WithQuery(listQuery))
+	if err != nil {
 		return err
 	}
 	query.Del("after")
@@ -207,7 +217,8 @@ func (d *requestsData) readTotals(v *visit, query url.Values) error {
 	if err != nil {
 		return err
 	}
-	newest, err := get[api.CorrectionList](v, "/corrections?order=newest&brief=true&limit=20")
+	request := ops.Call(ops.ListCorrections).With("order", "newest").With("brief", "true").With("limit", "20")
+	newest, err := fetch(v, request)
 	if err != nil {
 		return err
 	}
@@ -231,7 +242,7 @@ func (d *requestsData) readTotals(v *visit, query url.Values) error {
 
 // requestLink returns the address of a request, with the parameters of the list's address.
 func requestLink(id, list string) string {
-	return "/requests/" + url.PathEscape(id) + strings.TrimPrefix(list, "/requests")
+	return kinds.Request.Link(id) + strings.TrimPrefix(list, "/requests")
 }
 
 // With returns the address of the first page with one parameter changed.

@@ -16,8 +16,19 @@ import (
 	"andon/correction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	stages "andon/recovery/stage"
 )
+
+func newRestorationRoutes() []route {
+	return []route{
+		{"GET /corrections/{id}/restore", (*visit).serveNewRestoration},
+		{"POST /corrections/{id}/restore", (*visit).serveNewRestoration},
+		{"GET /restorations/new", (*visit).serveNewRestoration},
+		{"POST /restorations/new", (*visit).serveNewRestoration},
+	}
+}
 
 // The form offers at most this many corrections to lift, and this many evals as gates.
 const maxLiftChoices, maxEvalGates = 40, 8
@@ -56,7 +67,8 @@ func (v *visit) serveRestorationForm(incidentID string, ids []string) (err error
 	form, posted := v.r.PostForm, v.r.Method == http.MethodPost
 	var in *api.Incident
 	if incidentID != "" {
-		if in, err = get[*api.Incident](v, "/incidents/"+url.PathEscape(incidentID)); err != nil {
+		in, err = fetchPointer(v, ops.Call(ops.GetIncident, incidentID))
+		if err != nil {
 			return err
 		}
 	}
@@ -89,7 +101,7 @@ func (v *visit) serveRestorationForm(incidentID string, ids []string) (err error
 		return err
 	}
 	if !posted && err != nil && len(ids) == 1 && d.Choices[0].Restoration != "" {
-		return v.goTo("/restorations/" + d.Choices[0].Restoration)
+		return v.goTo(kinds.Restoration.Link(d.Choices[0].Restoration))
 	}
 	if !posted || d.Origin != form.Get("origin") {
 		d.Request.Reason = cmp.Or(d.Request.Reason, d.suggestReason())
@@ -106,7 +118,7 @@ func (d *restorationForm) loadChoices(v *visit, in *api.Incident) error {
 	if in != nil {
 		query.Set("q", in.ID)
 	}
-	list, err := get[api.CorrectionList](v, "/corrections?"+query.Encode())
+	list, err := fetch(v, ops.Call(ops.ListCorrections).WithQuery(query))
 	if err != nil {
 		return err
 	}
@@ -125,7 +137,8 @@ func (d *restorationForm) loadChoices(v *visit, in *api.Incident) error {
 	for _, id := range ids[:min(len(ids), maxLiftChoices)] {
 		c := slicesx.FindPointer(list.Corrections, func(c *api.Correction) bool { return c.ID == id })
 		if c == nil {
-			if c, err = get[*api.Correction](v, "/corrections/"+url.PathEscape(id)); err != nil {
+			c, err = fetchPointer(v, ops.Call(ops.GetCorrection, id))
+			if err != nil {
 				return err
 			}
 		}
@@ -136,7 +149,7 @@ func (d *restorationForm) loadChoices(v *visit, in *api.Incident) error {
 
 // preselect selects every choice, except blocks of users and corrections that are already being restored.
 func (d *restorationForm) preselect(v *visit) error {
-	open, err := get[api.RestorationList](v, "/restorations?open=true")
+	open, err := fetch(v, ops.Call(ops.ListRestorations).With("open", "true"))
 	for i := range d.Choices {
 		c := &d.Choices[i]
 		blocksUsers := c.Kind == correction.Access && c.Params.Mode == "block" && len(c.Scope.Users)+len(c.Scope.Lists) > 0
@@ -149,13 +162,16 @@ func (d *restorationForm) preselect(v *visit) error {
 
 // loadPreview previews the planned stages, and then the reader's stages if they differ.
 func (d *restorationForm) loadPreview(v *visit, form url.Values) error {
-	preview, err := post[*api.Restoration](v, "/restorations", d.Request)
+	preview, err := fetchPointer(v, ops.Send(ops.StartRestoration, d.Request))
 	if err != nil {
 		return err
 	}
 	d.Request.Seed = preview.Seed
 	if preview.Incident != "" {
-		list, err := read[api.EvaluationList](v, "/evaluations?limit="+strconv.Itoa(maxEvalGates)+"&incident="+url.QueryEscape(preview.Incident))
+		request := ops.Call(ops.ListEvaluations).
+			With("limit", strconv.Itoa(maxEvalGates)).
+			With("incident", preview.Incident)
+		list, err := fetchIfAllowed(v, request)
 		if err != nil {
 			return err
 		}
@@ -167,7 +183,8 @@ func (d *restorationForm) loadPreview(v *visit, form url.Values) error {
 		return err
 	}
 	if d.Request.Steps != nil {
-		if preview, err = post[*api.Restoration](v, "/restorations", d.Request); err != nil {
+		preview, err = fetchPointer(v, ops.Send(ops.StartRestoration, d.Request))
+		if err != nil {
 			return err
 		}
 	}
@@ -218,11 +235,11 @@ func (d *restorationForm) start(v *visit, form url.Values) (string, error) {
 	}
 	request := d.Request
 	request.Preview, request.PreviewDigest, request.Reason = false, d.Preview.Digest, strings.TrimSpace(request.Reason)
-	r, err := post[api.Restoration](v, "/restorations", request)
+	r, err := send(v, ops.Send(ops.StartRestoration, request))
 	if errors.As(err, new(*client.Waiting)) && d.Preview.Incident != "" {
-		return "/incidents/" + d.Preview.Incident, nil
+		return kinds.Incident.Link(d.Preview.Incident), nil
 	}
-	return "/restorations/" + r.ID, err
+	return kinds.Restoration.Link(r.ID), err
 }
 
 func (d *restorationForm) suggestReason() string {

@@ -13,8 +13,20 @@ import (
 	"andon/correction"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	stages "andon/recovery/stage"
 )
+
+func restorationRoutes() []route {
+	return []route{
+		{"GET /incidents/{id}/restoration", (*visit).serveRestorationTab},
+		{"GET /restorations", (*visit).listRestorations},
+		{"GET /restorations/{id}", (*visit).serveRestoration},
+		{"POST /restorations/{id}", postRestoration},
+	}
+}
 
 // restorationData is the progress page of a restoration.
 type restorationData struct {
@@ -75,9 +87,9 @@ func (d *restorationData) GateValue(g stages.Reading) string {
 	case g.Why != "" || g.Holds == stages.Unknown || d.Counts == nil || d.GateLabel(g.Text) == "":
 		return cmp.Or(g.Why, g.Is)
 	case slices.Contains(reads, stages.Finds):
-		return number(d.Counts.Finds)
+		return words.Number(d.Counts.Finds)
 	case slices.Contains(reads, stages.ErrorRate):
-		return number(d.Counts.Errors) + " of " + number(d.Requests()) + " failed"
+		return words.Number(d.Counts.Errors) + " of " + words.Number(d.Requests()) + " failed"
 	}
 	return capital(string(g.Holds))
 }
@@ -108,7 +120,7 @@ func (d *restorationData) Headline() string {
 // served says whom the first n stages serve together.
 func (d *restorationData) served(n int) string {
 	if d.Steps[0].Concealed() {
-		return "the callers of " + plural(n, "stage")
+		return "the callers of " + words.Plural(int64(n), "stage")
 	}
 	open := slicesx.Map(d.Steps[:n], func(x api.RestorationStage) stages.Stage { return x.Stage })
 	return stages.OpenFor(open)
@@ -122,7 +134,7 @@ func (d *restorationData) Leaves(n int) string {
 	if n == 0 {
 		return "Every stage closes."
 	}
-	return "Access stays open for " + short(d.served(n)) + "."
+	return "Access stays open for " + words.Shorten(d.served(n), maxRowText) + "."
 }
 
 // Coming returns the first stage that has not passed; nil if all have.
@@ -133,16 +145,8 @@ func (d *restorationData) Coming() *api.RestorationStage {
 	return &d.Steps[d.Proven]
 }
 
-// addPageCursor passes the page's "after" parameter on to an API path that has a query.
-func (v *visit) addPageCursor(path string) string {
-	if after := v.r.URL.Query().Get("after"); after != "" {
-		return path + "&after=" + url.QueryEscape(after)
-	}
-	return path
-}
-
 func (v *visit) listRestorations() error {
-	list, err := get[*api.RestorationList](v, v.addPageCursor("/restorations?limit=50"))
+	list, err := fetchPointer(v, ops.Call(ops.ListRestorations).With("limit", "50").With("after", v.pageCursor()))
 	if err != nil {
 		return err
 	}
@@ -151,7 +155,8 @@ func (v *visit) listRestorations() error {
 
 // serveRestorationTab shows an incident's ongoing or latest restoration, or the form if it has none.
 func (v *visit) serveRestorationTab() error {
-	list, err := get[api.RestorationList](v, "/restorations?limit=10&incident="+url.QueryEscape(v.r.PathValue("id")))
+	request := ops.Call(ops.ListRestorations).With("limit", "10").With("incident", v.r.PathValue("id"))
+	list, err := fetch(v, request)
 	if err != nil {
 		return err
 	}
@@ -175,9 +180,9 @@ func (v *visit) chartRestoration(r *api.Restoration) *timeChart {
 	since := v.Now().Add(-min(time.Hour, v.Now().Sub(r.RequestedAt)+15*time.Minute)).Truncate(time.Minute)
 	query, subject := url.Values{"since": {since.UTC().Format(time.RFC3339)}, "slot": {"60"}}, "all models"
 	if len(r.Models) == 1 {
-		query["model"], subject = r.Models, short(r.Models[0])
+		query["model"], subject = r.Models, words.Shorten(r.Models[0], maxRowText)
 	}
-	traffic, err := get[*api.Traffic](v, "/traffic?"+query.Encode())
+	traffic, err := fetchPointer(v, ops.Call(ops.GetTraffic).WithQuery(query))
 	if err != nil {
 		return nil
 	}
@@ -194,7 +199,7 @@ func (v *visit) chartRestoration(r *api.Restoration) *timeChart {
 }
 
 func (v *visit) showRestoration(id string, d *restorationData) error {
-	r, err := get[api.Restoration](v, "/restorations/"+url.PathEscape(id))
+	r, err := fetch(v, ops.Call(ops.GetRestoration, id))
 	if err != nil {
 		return err
 	}
@@ -202,21 +207,21 @@ func (v *visit) showRestoration(id string, d *restorationData) error {
 		d.Chart = v.chartRestoration(&r)
 	}
 	for i := 0; r.Live() && i < len(r.Corrections) && d.Ask == nil; i++ {
-		c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(r.Corrections[i]))
+		c, err := fetch(v, ops.Call(ops.GetCorrection, r.Corrections[i]))
 		if err != nil {
 			return err
 		}
 		d.Ask = whoMay(v, c.LiftedBy)
 	}
 	if r.Live() || r.State == "done" {
-		list, err := read[api.CorrectionList](v, "/corrections?state=active&brief=true")
+		list, err := fetchIfAllowed(v, ops.Call(ops.ListCorrections).With("state", "active").With("brief", "true"))
 		if err != nil {
 			return err
 		}
 		d.Others = slices.DeleteFunc(list.Corrections, func(c api.Correction) bool { return !staysBeside(&r, &c) })
 	}
 	if r.Incident != "" {
-		if in, err := get[*api.Incident](v, "/incidents/"+r.Incident); err == nil { // not every role can read it
+		if in, err := fetchPointer(v, ops.Call(ops.GetIncident, r.Incident)); err == nil { // not every role can read it
 			return v.showIncidentTab("restoration", "restoration", in, d)
 		}
 	}
@@ -237,54 +242,69 @@ func staysBeside(r *api.Restoration, c *api.Correction) bool {
 
 // postRestoration acts on a restoration. What restricts needs no reason, so that it takes one click.
 func postRestoration(v *visit) error {
-	at, do, reason := "/restorations/"+url.PathEscape(v.r.PathValue("id")), v.r.PostFormValue("do"), strings.TrimSpace(v.r.PostFormValue("reason"))
-	var ask any = api.Lift{Reason: cmp.Or(reason, "no reason given")}
-	switch do {
-	case "pause", "abort":
-	case "tighten": // to the stage that the button named, so that a second click closes no more
-		to, _ := strconv.Atoi(v.r.PostFormValue("to")) // else every stage closes
-		ask = api.TightenRestoration{Reason: cmp.Or(reason, "no reason given"), Step: &to}
+	id := v.r.PathValue("id")
+	reason := cmp.Or(v.trimmedField("reason"), "no reason given")
+	var request ops.Request[api.Restoration]
+	switch do := v.r.PostFormValue("do"); do {
+	case "pause":
+		request = ops.Send(ops.PauseRestoration, api.Lift{Reason: reason}, id)
+	case "abort":
+		request = ops.Send(ops.AbortRestoration, api.Lift{Reason: reason}, id)
+	case "tighten":
+		// The button names the stage, so that a second click closes no more. Without one, every stage closes.
+		to, _ := strconv.Atoi(v.r.PostFormValue("to"))
+		request = ops.Send(ops.TightenRestoration, api.TightenRestoration{Reason: reason, Step: &to}, id)
 	case "resume", "advance", "extend", "override":
-		if reason == "" {
-			return v.rejectRestorationChange("Enter a reason for the audit log.")
-		}
+		return v.restoreMoreAccess(id, do)
 	default:
 		return v.rejectRestorationChange("Choose what to do.")
 	}
-	if do == "advance" {
-		now, err := get[api.Restoration](v, at)
-		if err != nil {
-			return err
-		} else if strconv.Itoa(now.Step) != v.r.PostFormValue("from") {
+	return v.changeRestoration(id, request)
+}
+
+// restoreMoreAccess sends a change that loosens, unless what it applies to has changed since the reader saw it.
+func (v *visit) restoreMoreAccess(id, do string) error {
+	reason := v.trimmedField("reason")
+	if reason == "" {
+		return v.rejectRestorationChange("Enter a reason for the audit log.")
+	}
+	current, err := fetch(v, ops.Call(ops.GetRestoration, id))
+	if err != nil {
+		return err
+	}
+	var request ops.Request[api.Restoration]
+	switch do {
+	case "resume":
+		request = ops.Send(ops.ResumeRestoration, api.ResumeRestoration{Reason: reason}, id)
+	case "advance":
+		if strconv.Itoa(current.Step) != v.r.PostFormValue("from") {
 			return v.rejectRestorationChange("The open stage has changed since you loaded the page.")
 		}
-	}
-	if do == "override" {
-		now, err := get[api.Restoration](v, at)
-		if err != nil {
-			return err
-		} else if (&restorationData{Restoration: now}).HoldsSeen() != v.r.PostFormValue("seen") {
+		request = ops.Send(ops.AdvanceRestoration, api.Lift{Reason: reason}, id)
+	case "override":
+		if (&restorationData{Restoration: current}).HoldsSeen() != v.r.PostFormValue("seen") {
 			return v.rejectRestorationChange("The unmet evals and criteria have changed since you saw them.")
 		}
-	}
-	if do == "extend" {
-		now, err := get[api.Restoration](v, at)
-		if err != nil {
-			return err
-		}
-		steps, wrong := extended(&now, v.r.PostForm)
+		request = ops.Send(ops.OverrideRestoration, api.Lift{Reason: reason}, id)
+	case "extend":
+		steps, wrong := extended(&current, v.r.PostForm)
 		if wrong != "" {
 			return v.rejectRestorationChange(wrong)
 		}
-		do, ask = "resume", api.ResumeRestoration{Reason: reason, Stages: stages.Stages{Steps: steps}}
+		resumption := api.ResumeRestoration{Reason: reason, Stages: stages.Stages{Steps: steps}}
+		request = ops.Send(ops.ResumeRestoration, resumption, id)
 	}
-	_, err := post[api.Restoration](v, at+"/"+do, ask)
+	return v.changeRestoration(id, request)
+}
+
+func (v *visit) changeRestoration(id string, request ops.Request[api.Restoration]) error {
+	_, err := send(v, request)
 	if p := correctable(err); p != nil {
 		return v.rejectRestorationChange(explained(p))
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at)
+	return v.goTo(kinds.Restoration.Link(id))
 }
 
 // extended returns the stages that have not passed, the first with the soak time and the calls of a form. wrong

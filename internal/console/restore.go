@@ -15,7 +15,16 @@ import (
 	"andon/correction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func revertRoutes() []route {
+	return []route{
+		{"GET /restore", (*visit).restore},
+		{"POST /restore", postRestore},
+	}
+}
 
 // restoreData is the question before all corrections return to an earlier state.
 type restoreData struct {
@@ -83,7 +92,7 @@ func showRestore(v *visit, d *restoreData) error {
 	if d.Before == "" && d.Revision == nil {
 		return v.showWithSummary("restore", "corrections", "Revert corrections", d)
 	}
-	would, err := post[api.Restored](v, "/restore", d.ask(true))
+	would, err := send(v, ops.Send(ops.RevertCorrections, d.ask(true)))
 	if p := correctable(err); p != nil {
 		d.Wrong = explained(p)
 		return v.showWithSummary("restore", "corrections", "Revert corrections", d)
@@ -98,7 +107,8 @@ func showRestore(v *visit, d *restoreData) error {
 			act = authority.Instruct
 		}
 	}
-	if d.Takes, err = post[api.AuthorityAnswer](v, "/authority/ask", api.AuthorityQuestion{Act: act}); err != nil {
+	d.Takes, err = send(v, ops.Send(ops.AskAuthority, api.AuthorityQuestion{Act: act}))
+	if err != nil {
 		return err
 	}
 	if !d.Takes.You && d.Takes.Why == "" {
@@ -139,13 +149,13 @@ func postRestore(v *visit) error {
 		d.Wrong = changeNeedsReason
 		return showRestore(v, d)
 	}
-	would, err := post[api.Restored](v, "/restore", d.ask(true))
+	would, err := send(v, ops.Send(ops.RevertCorrections, d.ask(true)))
 	if err == nil && seenRestore(&would) != v.r.PostForm.Get("seen") {
 		d.Wrong = "Nothing was reverted, because the corrections have changed since your preview. Check the new preview and confirm again."
 		return showRestore(v, d)
 	}
 	if err == nil {
-		_, err = post[api.Restored](v, "/restore", d.ask(false))
+		_, err = send(v, ops.Send(ops.RevertCorrections, d.ask(false)))
 	}
 	if p := correctable(err); p != nil {
 		d.Wrong = "Nothing was reverted. " + explained(p)
@@ -155,7 +165,7 @@ func postRestore(v *visit) error {
 	}
 	for _, changed := range [][]api.RestoreLine{would.Lift, would.Reinstate, would.Change} {
 		if len(changed) > 0 { // one order changes all: where one is in effect, all are
-			return v.goTo("/corrections/" + changed[0].ID)
+			return v.goTo(kinds.Correction.Link(changed[0].ID))
 		}
 	}
 	return v.goTo("/corrections")

@@ -9,8 +9,17 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/playbook"
 )
+
+func runRoutes() []route {
+	return []route{
+		{"GET /runs/{id}", (*visit).run},
+		{"POST /runs/{id}", postRun},
+	}
+}
 
 // runsShown is how many runs the page of an incident has.
 const runsShown = 10
@@ -80,15 +89,18 @@ type runOn struct {
 	Page *page
 }
 
-// CanDecide reports whether the run is under way and the reader can take part in it.
-func (r runOn) CanDecide() bool { return r.Live() && r.Page.Has("responder", "commander", "approver") }
+// Offers reports whether the run is under way, and the reader may use an operation on it.
+func (r runOn) Offers(id string) (bool, error) {
+	allowed, err := r.Page.May(id)
+	return allowed && r.Live(), err
+}
 
 // On returns the run for the template that shows it.
 func (d *runData) On(p *page) runOn { return runOn{d, p} }
 
 // runsOf returns the latest runs of an incident, those under way first.
 func runsOf(v *visit, id string) ([]*runData, error) {
-	list, err := get[api.RunList](v, "/runs?limit="+strconv.Itoa(runsShown)+"&incident="+url.QueryEscape(id))
+	list, err := fetch(v, ops.Call(ops.ListRuns).With("limit", strconv.Itoa(runsShown)).With("incident", id))
 	var live, over []*runData
 	for _, r := range list.Runs {
 		if d := (&runData{Run: r}); d.Live() {
@@ -104,7 +116,7 @@ func runsOf(v *visit, id string) ([]*runData, error) {
 func (v *visit) run() error { return showRun(v, v.r.URL.Query(), incidentForm{}) }
 
 func showRun(v *visit, q url.Values, form incidentForm) error {
-	r, err := get[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id")))
+	r, err := fetch(v, ops.Call(ops.GetRun, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
@@ -127,7 +139,7 @@ func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 		return nil
 	}
 	p := &d.Pending[at]
-	a := &playbookAct{Run: d.ID, Says: p.What, Action: "/runs/" + d.ID, Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"playbooks", "runs", p.Do, d.ID}}
+	a := &playbookAct{Run: d.ID, Says: p.What, Action: kinds.Run.Link(d.ID), Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"playbooks", "runs", p.Do, d.ID}}
 	offered := func(s api.RunStepState) bool { return s.Name == step && slices.Contains(s.Options, choice) }
 	switch {
 	case p.Do == "confirm":
@@ -168,9 +180,9 @@ func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 // place returns the address at which people work on the run.
 func (d *runData) place() string {
 	if d.Incident != "" {
-		return "/incidents/" + url.PathEscape(d.Incident) + "#" + d.ID
+		return kinds.Incident.Link(d.Incident) + "#" + d.ID
 	}
-	return "/runs/" + d.ID
+	return kinds.Run.Link(d.ID)
 }
 
 // showRunAct shows what a confirmation or a choice applies.
@@ -181,7 +193,7 @@ func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 			if c.Status.Ended() {
 				continue
 			}
-			p, _ := post[api.ChangePreview](v, "/corrections/"+url.PathEscape(c.ID)+"/preview", api.ChangeAsk{Do: "lift"}) // the decision checks it again
+			p, _ := send(v, ops.Send(ops.PreviewChange, api.ChangeAsk{Do: "lift"}, c.ID)) // the decision checks it again
 			if t := p.Command; t != nil && (t.Outcome == "waits" || t.Outcome == "refused") {
 				a.NotAlone = append(a.NotAlone, c.ID)
 			}
@@ -190,7 +202,7 @@ func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 	case d.Changed || d.Plan == 0:
 		a.Unknown = true
 	default:
-		book, err := get[api.PlaybookView](v, "/playbooks/"+url.PathEscape(d.Playbook))
+		book, err := fetch(v, ops.Call(ops.GetPlaybook, d.Playbook))
 		if err != nil {
 			return err
 		}
@@ -207,28 +219,54 @@ func postRun(v *visit) error {
 		return problem("invalid_field", "The form could not be read.")
 	}
 	f := v.r.PostForm
-	do, text := f.Get("do"), strings.TrimSpace(f.Get("reason"))
-	var body any
-	switch do {
-	case "confirm":
-		body = api.RunStep{Step: f.Get("step"), Note: text, AcceptOlder: f.Get("accept_older") != ""}
-	case "decide":
-		body = api.RunDecision{Step: f.Get("step"), Choice: f.Get("choice"), Reason: text, For: strings.TrimSpace(f.Get("for")), Vars: varsOf(f)}
-	case "done", "skip", "retry":
-		body = api.RunStep{Step: f.Get("item"), Reason: text}
-	case "met":
-		n, _ := strconv.Atoi(f.Get("item")) // the API refuses 0
-		body = api.RunStep{Criterion: n, Note: text}
-	case "pause", "resume", "abort", "end":
-		body = api.RunStep{Reason: text}
-	default:
+	request, ok := buildRunRequest(v.r.PathValue("id"), f)
+	if !ok {
 		return showRun(v, nil, incidentForm{Wrong: "Choose what to do."})
 	}
-	r, err := post[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, body)
+	r, err := send(v, request)
 	if p := correctable(err); p != nil {
 		return showRun(v, f, incidentForm{cmp.Or(f.Get("item"), "run"), f, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
 	return v.goTo((&runData{Run: r}).place())
+}
+
+// buildRunRequest returns the request for a form of a run. It reports false if the form names no known action.
+func buildRunRequest(id string, f url.Values) (request ops.Request[api.Run], ok bool) {
+	text := strings.TrimSpace(f.Get("reason"))
+	aboutStep := api.RunStep{Step: f.Get("item"), Reason: text}
+	aboutRun := api.RunStep{Reason: text}
+	switch f.Get("do") {
+	case "confirm":
+		confirmation := api.RunStep{Step: f.Get("step"), Note: text, AcceptOlder: f.Get("accept_older") != ""}
+		return ops.Send(ops.ConfirmStep, confirmation, id), true
+	case "decide":
+		decision := api.RunDecision{
+			Step:   f.Get("step"),
+			Choice: f.Get("choice"),
+			Reason: text,
+			For:    strings.TrimSpace(f.Get("for")),
+			Vars:   varsOf(f),
+		}
+		return ops.Send(ops.DecideRun, decision, id), true
+	case "done":
+		return ops.Send(ops.FinishStep, aboutStep, id), true
+	case "skip":
+		return ops.Send(ops.SkipStep, aboutStep, id), true
+	case "retry":
+		return ops.Send(ops.RetryStep, aboutStep, id), true
+	case "met":
+		criterion, _ := strconv.Atoi(f.Get("item")) // The API refuses 0.
+		return ops.Send(ops.MeetCriterion, api.RunStep{Criterion: criterion, Note: text}, id), true
+	case "pause":
+		return ops.Send(ops.PauseRun, aboutRun, id), true
+	case "resume":
+		return ops.Send(ops.ResumeRun, aboutRun, id), true
+	case "abort":
+		return ops.Send(ops.AbortRun, aboutRun, id), true
+	case "end":
+		return ops.Send(ops.EndRun, aboutRun, id), true
+	}
+	return request, false
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,14 +45,6 @@ func withoutResult(show func(*visit, settingsResult) error) func(*visit) error {
 	return func(v *visit) error { return show(v, settingsResult{}) }
 }
 
-// whoMayInstead returns whom to ask, or nil if the reader has one of the roles.
-func (v *visit) whoMayInstead(roles ...string) *whomToAsk {
-	if me, err := get[*api.Operator](v, "/whoami"); err == nil && (&page{Me: me}).Has(roles...) {
-		return nil
-	}
-	return whoMay(v, roles)
-}
-
 func (v *visit) trimmedField(name string) string { return strings.TrimSpace(v.r.PostFormValue(name)) }
 
 // splitField returns the parts of a submitted field that are not blank.
@@ -64,14 +55,6 @@ func (v *visit) splitField(name, separator string) (parts []string) {
 		}
 	}
 	return parts
-}
-
-// deleteWithReason deletes a record, with the reason from the submitted form.
-func (v *visit) deleteWithReason(path string, out any) error {
-	if reason := v.trimmedField("reason"); reason != "" {
-		path += "?reason=" + url.QueryEscape(reason)
-	}
-	return v.client().Do(v.r.Context(), http.MethodDelete, path, nil, nil, out)
 }
 
 // searchedRows is one page of the rows that match the search in the address.

@@ -1,10 +1,17 @@
 package console
 
 import (
-	"net/url"
-
 	"andon/api"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func channelRoutes() []route {
+	return []route{
+		{"GET /settings/channels", withoutResult((*visit).showChannels)},
+		{"POST /settings/channels", (*visit).testChannel},
+	}
+}
 
 // channelsData is the page of alert endpoints and contacts.
 type channelsData struct {
@@ -15,15 +22,15 @@ type channelsData struct {
 }
 
 func (v *visit) showChannels(result settingsResult) error {
-	alerts, err := get[api.AlertList](v, "/alerts")
+	alerts, err := fetch(v, ops.Call(ops.ListAlerts))
 	if err != nil {
 		return err
 	}
-	contacts, err := get[api.ContactList](v, "/contacts")
+	contacts, err := fetch(v, ops.Call(ops.ListContacts))
 	if err != nil {
 		return err
 	}
-	d := &channelsData{settingsResult: result, Endpoints: alerts.Alerts, Ask: v.whoMayInstead("responder", "commander")}
+	d := &channelsData{settingsResult: result, Endpoints: alerts.Alerts, Ask: v.askUnlessAllowed(ops.TestAlert.Spec)}
 	d.searchedRows = searchRows(v, "/settings/channels", "Contact", contacts.Contacts, func(c api.Contact) string { return c.Name })
 	return v.show("settings-channels", "settings", "Notification channels", d)
 }
@@ -31,13 +38,13 @@ func (v *visit) showChannels(result settingsResult) error {
 // testChannel sends a test alert to an endpoint, or a test notice to a contact.
 func (v *visit) testChannel() error {
 	if contact := v.r.PostFormValue("contact"); contact != "" {
-		notice, err := post[api.Notice](v, "/contact-tests", api.ContactTest{Contacts: []string{contact}})
+		notice, err := send(v, ops.Send(ops.TestContacts, api.ContactTest{Contacts: []string{contact}}))
 		if err != nil {
 			return v.rejectSettingsForm("test", err, v.showChannels)
 		}
-		return v.goTo("/notices/" + notice.ID) // shows the delivery on each channel
+		return v.goTo(kinds.Notice.Link(notice.ID)) // shows the delivery on each channel
 	}
-	test, err := post[api.AlertTest](v, "/alerts/"+url.PathEscape(v.r.PostFormValue("endpoint"))+"/test", nil)
+	test, err := send(v, ops.Call(ops.TestAlert, v.r.PostFormValue("endpoint")))
 	if err != nil {
 		return v.rejectSettingsForm("test", err, v.showChannels)
 	}

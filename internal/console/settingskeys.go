@@ -1,7 +1,6 @@
 package console
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -10,8 +9,21 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func apiKeyRoutes() []route {
+	return []route{
+		{"POST /setup", (*visit).createAPIKey},
+		{"GET /settings", withoutResult((*visit).showAPIKeys)},
+		{"GET /settings/keys", withoutResult((*visit).showAPIKeys)},
+		{"POST /settings/keys", (*visit).createAPIKey},
+		{"GET /settings/keys/{id}/revoke", (*visit).showKeyRevocation},
+		{"POST /settings/keys/{id}/revoke", (*visit).revokeAPIKey},
+	}
+}
 
 // appAttribute begins the attribute that names an API key's application.
 const appAttribute = "app="
@@ -43,7 +55,7 @@ func findApplication(key api.Key) string {
 }
 
 func (v *visit) showAPIKeys(result settingsResult) error {
-	list, err := get[api.KeyList](v, "/keys")
+	list, err := fetch(v, ops.Call(ops.ListKeys))
 	if err != nil {
 		return err
 	}
@@ -58,7 +70,13 @@ func (v *visit) showAPIKeys(result settingsResult) error {
 			revoked = append(revoked, key)
 		}
 	}
-	d := &apiKeysData{settingsResult: result, Known: len(list.Keys), Revoking: revoking, Usage: v.readSettingsUsage("key", 24*time.Hour), Ask: v.whoMayInstead("administrator")}
+	d := &apiKeysData{
+		settingsResult: result,
+		Known:          len(list.Keys),
+		Revoking:       revoking,
+		Usage:          v.readSettingsUsage("key", 24*time.Hour),
+		Ask:            v.askUnlessAllowed(ops.CreateKey.Spec),
+	}
 	d.searchedRows = searchRows(v, "/settings/keys", "Key ID, organization or application", append(current, revoked...), func(key api.Key) string {
 		return key.ID + " " + key.Org + " " + d.Application(key)
 	})
@@ -68,7 +86,7 @@ func (v *visit) showAPIKeys(result settingsResult) error {
 	if key := slices.IndexFunc(revoked, func(key api.Key) bool { return key.ID == v.r.PathValue("id") }); key >= 0 {
 		d.Revoked, d.Revoking = revoked[key].ID, false
 	}
-	incidents, err := read[api.IncidentList](v, "/incidents?open=true&kind=incident")
+	incidents, err := fetchIfAllowed(v, ops.Call(ops.ListIncidents).With("open", "true").With("kind", "incident"))
 	if err != nil {
 		return err
 	}
@@ -108,7 +126,7 @@ func (v *visit) createAPIKey() (err error) {
 func (v *visit) createKeyOnce(wanted api.NewKey) (api.Key, error) {
 	v.creatingKey.Lock()
 	defer v.creatingKey.Unlock()
-	list, err := get[api.KeyList](v, "/keys")
+	list, err := fetch(v, ops.Call(ops.ListKeys))
 	if err != nil {
 		return api.Key{}, err
 	}
@@ -120,7 +138,7 @@ func (v *visit) createKeyOnce(wanted api.NewKey) (api.Key, error) {
 			}
 		}
 	}
-	return post[api.Key](v, "/keys", wanted)
+	return send(v, ops.Send(ops.CreateKey, wanted))
 }
 
 func hasSameValues(key api.Key, wanted api.NewKey) bool {
@@ -132,24 +150,20 @@ func hasSameValues(key api.Key, wanted api.NewKey) bool {
 
 func (v *visit) revokeAPIKey() error {
 	id := v.r.PathValue("id")
-	query := url.Values{}
-	for _, name := range []string{"reason", "incident"} {
-		if value := v.trimmedField(name); value != "" {
-			query.Set(name, value)
-		}
-	}
-	if err := v.client().Do(v.r.Context(), http.MethodDelete, "/keys/"+url.PathEscape(id)+"?"+query.Encode(), nil, nil, new(api.Key)); err != nil {
+	incidentID := v.trimmedField("incident")
+	request := ops.Call(ops.RevokeKey, id).With("reason", v.trimmedField("reason")).With("incident", incidentID)
+	if _, err := send(v, request); err != nil {
 		return v.rejectSettingsForm(id, err, v.showAPIKeys)
 	}
-	if query.Has("incident") {
-		return v.goTo("/settings/keys/" + url.PathEscape(id) + "/revoke?incident=" + url.QueryEscape(query.Get("incident")))
+	if incidentID != "" {
+		return v.goTo("/settings/keys/" + url.PathEscape(id) + "/revoke?incident=" + url.QueryEscape(incidentID))
 	}
 	return v.goTo(v.r.URL.RequestURI())
 }
 
 // showKeyRevocation asks whether to revoke an API key, or shows where its revocation is enforced.
 func (v *visit) showKeyRevocation() error {
-	key, err := get[api.Key](v, "/keys/"+url.PathEscape(v.r.PathValue("id")))
+	key, err := fetch(v, ops.Call(ops.GetKey, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
@@ -166,7 +180,7 @@ func (v *visit) showKeyRevocation() error {
 // replaceSecrets replaces each pasted secret with the ID of its API key, or masks it if no key is found.
 func (v *visit) replaceSecrets(text string) string {
 	return order.ReplaceSecrets(text, func(secret string) string {
-		if key, err := get[api.Key](v, "/keys/"+url.PathEscape(secret)); err == nil {
+		if key, err := fetch(v, ops.Call(ops.GetKey, secret)); err == nil {
 			return key.ID
 		}
 		return order.HiddenSecret
@@ -177,7 +191,7 @@ func (v *visit) replaceSecrets(text string) string {
 func (v *visit) reportKeyChange(key *api.Key, change string) settingsResult {
 	for pause := 5 * time.Millisecond; pause < time.Second && key.Effect != nil && key.Effect.Enforcing < key.Effect.Desired; pause *= 2 {
 		time.Sleep(pause)
-		latest, err := get[api.Key](v, "/keys/"+key.ID)
+		latest, err := fetch(v, ops.Call(ops.GetKey, key.ID))
 		if err != nil {
 			break
 		}
@@ -185,7 +199,7 @@ func (v *visit) reportKeyChange(key *api.Key, change string) settingsResult {
 	}
 	result := settingsResult{Done: "API key " + key.ID + " was " + change + ".", Secret: key.Secret}
 	if e := key.Effect; e != nil && e.Enforcing < e.Desired {
-		result.Warnings = []api.Warning{{Detail: "So far, this change has reached only " + strconv.Itoa(e.Enforcing) + " of " + plural(e.Desired, "gateway") + "."}}
+		result.Warnings = []api.Warning{{Detail: "So far, this change has reached only " + strconv.Itoa(e.Enforcing) + " of " + words.Plural(int64(e.Desired), "gateway") + "."}}
 	}
 	return result
 }

@@ -2,9 +2,7 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +10,17 @@ import (
 	"andon/api"
 	"andon/api/client"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+func callerListRoutes() []route {
+	return []route{
+		{"GET /settings/lists", withoutResult((*visit).showCallerLists)},
+		{"POST /settings/lists", (*visit).createCallerList},
+		{"POST /settings/lists/{name}", (*visit).editCallerList},
+	}
+}
 
 // callerListTypes names the types of lists, by their dimension in the API.
 var callerListTypes = map[string]string{
@@ -42,11 +50,11 @@ func (*callerListsData) Behind(list api.List) (names []string) {
 func (v *visit) showCallerLists(result settingsResult) error { return v.showListAnswers(result, nil) }
 
 func (v *visit) showListAnswers(result settingsResult, answers []api.ListHas) error {
-	all, err := get[api.ListList](v, "/lists")
+	all, err := fetch(v, ops.Call(ops.ListLists))
 	if err != nil {
 		return err
 	}
-	d := &callerListsData{settingsResult: result, Answers: answers, Types: callerListTypes, Ask: v.whoMayInstead("responder", "commander")}
+	d := &callerListsData{settingsResult: result, Answers: answers, Types: callerListTypes, Ask: v.askUnlessAllowed(ops.PutList.Spec)}
 	d.searchedRows = searchRows(v, "/settings/lists", "List", all.Lists, func(l api.List) string { return l.Name })
 	name := cmp.Or(v.r.PathValue("name"), v.r.FormValue("name"))
 	if i := slices.IndexFunc(all.Lists, func(l api.List) bool { return l.Name == name }); i >= 0 {
@@ -56,19 +64,22 @@ func (v *visit) showListAnswers(result settingsResult, answers []api.ListHas) er
 }
 
 func (v *visit) createCallerList() error {
-	path := "/lists/" + url.PathEscape(v.trimmedField("name"))
+	name := v.trimmedField("name")
 	lines := v.splitField("entries", "\n")
 	if i := named.FindIDWithText(v.trimmedField("dimension"), lines); i >= 0 {
 		return v.rejectSettingsForm("create", problem("invalid_field", strconv.Quote(api.Short(lines[i]))+" looks like an ID with other text, and would match no caller. "+
 			"Remove the other text. If the name really contains a space, create the list without it, and then add it."), v.showCallerLists)
 	}
-	list, err := get[api.List](v, path)
+	list, err := fetch(v, ops.Call(ops.GetList, name))
 	if err == nil { // PUT would replace its entries
 		err = problem("invalid_field", "A list with this name already exists. Choose another name, or add the entries to that list.")
-	} else if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusNotFound {
-		query := url.Values{"dimension": {v.trimmedField("dimension")}, "reason": {v.trimmedField("reason")}, "format": {"lines"}}
+	} else if hasStatus(err, http.StatusNotFound) {
 		entries := strings.NewReader(strings.Join(lines, "\n") + "\n")
-		list, err = client.Call[api.List](v.r.Context(), v.client(), http.MethodPut, path+"?"+query.Encode(), client.Upload{Body: entries, Size: entries.Size()})
+		request := ops.Upload(ops.PutList, client.Upload{Body: entries, Size: entries.Size()}, name).
+			With("dimension", v.trimmedField("dimension")).
+			With("reason", v.trimmedField("reason")).
+			With("format", "lines")
+		list, err = send(v, request)
 	}
 	if err != nil {
 		return v.rejectSettingsForm("create", err, v.showCallerLists)
@@ -77,28 +88,36 @@ func (v *visit) createCallerList() error {
 }
 
 func (v *visit) editCallerList() error {
-	name, entries := v.r.PathValue("name"), v.splitField("entries", "\n")
-	path := "/lists/" + url.PathEscape(name)
-	switch do := v.trimmedField("do"); do {
+	name := v.r.PathValue("name")
+	switch v.trimmedField("do") {
 	case "check":
-		answer, err := post[api.ListAnswer](v, path+"/has", api.ListAsk{Entries: entries})
+		question := api.ListAsk{Entries: v.splitField("entries", "\n")}
+		answer, err := send(v, ops.Send(ops.HasListEntries, question, name))
 		if err != nil {
 			return v.rejectSettingsForm("edit", err, v.showCallerLists)
 		}
 		return v.showListAnswers(settingsResult{incidentForm: incidentForm{Act: "edit", Values: v.r.PostForm}}, answer.Entries)
-	case "add", "remove":
-		list, err := post[api.List](v, path+"/"+do, api.ListEdit{Entries: entries, Reason: v.trimmedField("reason")})
-		if err != nil {
-			return v.rejectSettingsForm("edit", err, v.showCallerLists)
-		}
-		change := map[string]string{"add": "added to ", "remove": "removed from "}[do]
-		done := "Entries " + change + name + ": " + number(whole(list.Changed)) + " of " + number(int64(len(entries))) + "."
-		return v.showCallerLists(settingsResult{Done: done, Warnings: list.Warnings})
+	case "add":
+		return v.changeListEntries(ops.AddListEntries, name, "Entries added to")
+	case "remove":
+		return v.changeListEntries(ops.RemoveListEntries, name, "Entries removed from")
 	case "delete":
-		if err := v.deleteWithReason(path, nil); err != nil {
+		_, err := send(v, ops.Call(ops.RemoveList, name).With("reason", v.trimmedField("reason")))
+		if err != nil {
 			return v.rejectSettingsForm("delete", err, v.showCallerLists)
 		}
 		return v.showCallerLists(settingsResult{Done: "List " + name + " was deleted."})
 	}
 	return problem("invalid_field", "Choose Check, Add or Remove.")
+}
+
+// changeListEntries adds or removes the form's entries. label begins the sentence that reports the result.
+func (v *visit) changeListEntries(op ops.Op[api.ListEdit, api.List], name, label string) error {
+	edit := api.ListEdit{Entries: v.splitField("entries", "\n"), Reason: v.trimmedField("reason")}
+	list, err := send(v, ops.Send(op, edit, name))
+	if err != nil {
+		return v.rejectSettingsForm("edit", err, v.showCallerLists)
+	}
+	counts := words.Number(whole(list.Changed)) + " of " + words.Number(int64(len(edit.Entries)))
+	return v.showCallerLists(settingsResult{Done: label + " " + name + ": " + counts + ".", Warnings: list.Warnings})
 }

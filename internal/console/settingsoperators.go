@@ -3,24 +3,42 @@ package console
 import (
 	"cmp"
 	"errors"
-	"net/url"
 	"slices"
 
 	"andon/api"
 	"andon/api/client"
+	"andon/authority"
+	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
+
+func operatorRoutes() []route {
+	return []route{
+		{"GET /settings/operators", withoutResult((*visit).showOperators)},
+		{"POST /settings/operators", (*visit).addOperator},
+		{"POST /settings/operators/{id}/roles", (*visit).changeOperatorRoles},
+		{"POST /settings/operators/{id}/delete", (*visit).deleteOperator},
+	}
+}
 
 // operatorRole is a role with a summary of its permissions.
 type operatorRole struct{ Name, Summary string }
 
-var operatorRoles = []operatorRole{
-	{"viewer", "Sees corrections and the plan."},
-	{"responder", "Applies corrections and works on incidents."},
-	{"commander", "Also lifts corrections and makes decisions."},
-	{"approver", "Approves and confirms the actions of others, and works on filings."},
-	{"auditor", "Reads the full audit log and erases personal data."},
-	{"reporter", "Sends signals and files reports, but cannot restrict models."},
-	{"administrator", "Manages operators and API keys."},
+var roleSummaries = map[authority.Role]string{
+	authority.Viewer:        "Sees corrections and the plan.",
+	authority.Responder:     "Applies corrections and works on incidents.",
+	authority.Commander:     "Also lifts corrections and makes decisions.",
+	authority.Approver:      "Approves and confirms the actions of others, and works on filings.",
+	authority.Auditor:       "Reads the full audit log and erases personal data.",
+	authority.Administrator: "Manages operators and API keys.",
+	authority.Reporter:      "Sends signals and files reports, but cannot restrict models.",
+}
+
+// listOperatorRoles returns the roles that the forms offer.
+func listOperatorRoles() []operatorRole {
+	return slicesx.Map(authority.Roles, func(role authority.Role) operatorRole {
+		return operatorRole{string(role), roleSummaries[role]}
+	})
 }
 
 // operatorsData is the page of operators.
@@ -39,15 +57,20 @@ func (*operatorsData) Initials(name string) string {
 }
 
 func (v *visit) showOperators(result settingsResult) error {
-	list, err := get[api.OperatorList](v, "/operators")
+	list, err := fetch(v, ops.Call(ops.ListOperators))
 	if err != nil {
 		return err
 	}
-	duty, err := get[api.OnCall](v, "/on-call")
+	duty, err := fetch(v, ops.Call(ops.GetOnCall))
 	if err != nil {
 		return err
 	}
-	d := &operatorsData{settingsResult: result, Roles: operatorRoles, OnCall: map[string]bool{}, Ask: v.whoMayInstead("administrator")}
+	d := &operatorsData{
+		settingsResult: result,
+		Roles:          listOperatorRoles(),
+		OnCall:         map[string]bool{},
+		Ask:            v.askUnlessAllowed(ops.ChangeRoles.Spec),
+	}
 	for _, roster := range duty.Rosters {
 		for _, name := range roster.OnCall {
 			d.OnCall[name] = true
@@ -67,7 +90,7 @@ func (v *visit) addOperator() error {
 	if len(v.r.PostForm["roles"]) == 0 {
 		return v.rejectSettingsForm("add", problem("invalid_field", "Select at least one role."), v.showOperators)
 	}
-	op, err := post[api.NamedOperator](v, "/operators", api.NewOperator{Name: name, Roles: v.r.PostForm["roles"]})
+	op, err := send(v, ops.Send(ops.CreateOperator, api.NewOperator{Name: name, Roles: v.r.PostForm["roles"]}))
 	if p, ok := errors.AsType[*client.Problem](err); ok && p.Code == "approval_needed" {
 		err = problem("invalid_field", p.Detail+" Add the operator as a viewer, and then select Edit to request the other roles.")
 	}
@@ -79,7 +102,7 @@ func (v *visit) addOperator() error {
 
 func (v *visit) changeOperatorRoles() error {
 	reason := v.trimmedField("reason")
-	op, err := post[api.NamedOperator](v, "/operators/"+url.PathEscape(v.r.PathValue("id"))+"/roles", api.NewRoles{Roles: v.r.PostForm["roles"], Reason: reason})
+	op, err := send(v, ops.Send(ops.ChangeRoles, api.NewRoles{Roles: v.r.PostForm["roles"], Reason: reason}, v.r.PathValue("id")))
 	if err != nil {
 		return v.rejectSettingsForm("roles", err, v.showOperators)
 	}
@@ -87,8 +110,8 @@ func (v *visit) changeOperatorRoles() error {
 }
 
 func (v *visit) deleteOperator() error {
-	var op api.NamedOperator
-	if err := v.deleteWithReason("/operators/"+url.PathEscape(v.r.PathValue("id")), &op); err != nil {
+	op, err := send(v, ops.Call(ops.RemoveOperator, v.r.PathValue("id")).With("reason", v.trimmedField("reason")))
+	if err != nil {
 		return v.rejectSettingsForm("delete", err, v.showOperators)
 	}
 	return v.showOperators(settingsResult{Done: "Operator " + op.Name + " was deleted."})

@@ -10,8 +10,16 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func usageRoutes() []route {
+	return []route{
+		{"GET /settings/organizations", (*visit).showOrganizations},
+		{"GET /settings/models", (*visit).showProviders},
+	}
+}
 
 // settingsUsage is the usage of each organization, API key or model.
 type settingsUsage struct {
@@ -72,7 +80,12 @@ type callerCorrections struct {
 }
 
 func (v *visit) readCallerCorrections() (callerCorrections, error) {
-	list, err := get[api.CorrectionList](v, "/corrections?state=active&brief=true&order=newest&limit=100")
+	request := ops.Call(ops.ListCorrections).
+		With("state", "active").
+		With("brief", "true").
+		With("order", "newest").
+		With("limit", "100")
+	list, err := fetch(v, request)
 	counts := callerCorrections{Orgs: map[string]int{}, Keys: map[string]int{}, Partial: list.Next != ""}
 	for i := range list.Corrections {
 		if c := &list.Corrections[i]; c.Mode != correction.Shadow {
@@ -97,7 +110,7 @@ type organizationsData struct {
 }
 
 func (v *visit) showOrganizations() error {
-	list, err := get[api.KeyList](v, "/keys")
+	list, err := fetch(v, ops.Call(ops.ListKeys))
 	if err != nil {
 		return err
 	}
@@ -163,11 +176,11 @@ type providerRow struct {
 func (p *providerRow) Unhealthy() bool { return 20*p.Failed > p.Requests }
 
 func (v *visit) showProviders() error {
-	list, err := get[api.ModelList](v, "/models")
+	list, err := fetch(v, ops.Call(ops.ListModels))
 	if err != nil {
 		return err
 	}
-	restricted, err := v.restrictions("limit=1")
+	restricted, err := v.restrictions("", 1)
 	if err != nil {
 		return err
 	}

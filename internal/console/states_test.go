@@ -194,7 +194,7 @@ func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
 	older, newest := o.Corrections[0], o.Corrections[1]
 	older.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 843, AfterMS: 12}}
 	newest.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 841, AfterMS: 34}, {Name: "gw-2", Revision: 839, AfterMS: 56}}
-	a["/corrections?order=newest&limit=1"] = api.CorrectionList{Corrections: []api.Correction{newest}}
+	a["/corrections?limit=1&order=newest"] = api.CorrectionList{Corrections: []api.Correction{newest}}
 	says(t, a.page(t, "/gateways"), "841 412 34 ms", "839 Unknown –", "the last change of c-40")
 
 	a["/points"] = api.PointList{Revision: 843, Points: o.Points} // orders about keys

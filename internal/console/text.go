@@ -22,7 +22,7 @@ func (s *site) functions() template.FuncMap {
 		"until":        func(t time.Time) string { return words.Until(t, s.Now()) },
 		"clock":        func(t time.Time) string { return clock(t, s.Now()) },
 		"plural":       func(n any, one string) string { return words.Plural(whole(n), one) },
-		"number":       func(n any) string { return number(whole(n)) },
+		"number":       func(n any) string { return words.Number(whole(n)) },
 		"percent":      percent,
 		"bundleStatus": advisory.DescribeStatus, "adviceText": advisory.FormatAdvice,
 		"valuesOf": values.ListCorrection,
@@ -67,9 +67,6 @@ func whole(n any) int64 {
 	}
 	return 0
 }
-
-// number writes 1234567 as 1,234,567.
-func number(n int64) string { return words.Number(n) }
 
 // percent writes a share. Only 0 is 0 %, and only all is 100 %.
 func percent(share any) string {

@@ -80,7 +80,7 @@ func newOutcomeChart(subject string, t *api.Traffic, groups []outcomeGroup, corr
 			counts[g][i/merged] += n
 			totals[i/merged] += n
 		}
-		c.summary = append(c.summary, number(group.count(t))+" "+strings.ToLower(group.label))
+		c.summary = append(c.summary, words.Number(group.count(t))+" "+strings.ToLower(group.label))
 	}
 	c.top = roundUpAxis(max(2, highestValue(totals)))
 	c.Paths = make([]chartPath, len(groups))

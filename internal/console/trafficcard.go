@@ -15,15 +15,16 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // gatewayPatience is how long a page waits for figures that come from the gateways. The API gives
 // up on a silent gateway's counts a little earlier, so those of the other gateways still arrive.
 const gatewayPatience = 700 * time.Millisecond
 
-// startReading reads a path in the background. The returned function waits for the result, but not
+// startReading sends a request in the background. The returned function waits for the result, but not
 // beyond gatewayPatience.
-func startReading[T any](v *visit, path string) func() (*T, error) {
+func startReading[T any](v *visit, request ops.Request[T]) func() (*T, error) {
 	background := *v
 	background.r = v.r.Clone(v.r.Context()) // the read may outlive the handler
 	var result *T
@@ -37,7 +38,7 @@ func startReading[T any](v *visit, path string) func() (*T, error) {
 			}
 		}()
 		var err error
-		result, err = get[*T](&background, path)
+		result, err = fetchPointer(&background, request)
 		done <- err
 	}()
 	return func() (*T, error) {
@@ -127,7 +128,8 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 	if model != "" {
 		query.Set("model", model)
 	}
-	awaitTraffic, awaitUsage := startReading[api.Traffic](v, "/traffic?"+query.Encode()), startReading[api.Usage](v, "/usage?"+query.Encode())
+	awaitTraffic := startReading(v, ops.Call(ops.GetTraffic).WithQuery(query))
+	awaitUsage := startReading(v, ops.Call(ops.GetUsage).WithQuery(query))
 	if traffic, err := awaitTraffic(); err != nil {
 		card.Warnings = append(card.Warnings, "Requests and errors are unavailable. "+explainUnavailable(err))
 	} else {
@@ -165,7 +167,7 @@ func (card *trafficCard) setFigure(name, value, note string) {
 func (card *trafficCard) addTraffic(t *api.Traffic) {
 	card.traffic, card.Missing = t, t.Missing
 	if total, failed := everyOutcome.count(t), failedGroup.count(t); total > 0 {
-		value := number(total)
+		value := words.Number(total)
 		if total >= 1e6 {
 			value = abbreviateCount(float64(total))
 		}

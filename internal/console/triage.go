@@ -10,16 +10,23 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
+
+func triageRoutes() []route {
+	return []route{
+		{"GET /mutes", (*visit).mutes},
+		{"GET /triage", (*visit).triage},
+		{"GET /triage/{id}", (*visit).triageCase},
+		{"POST /triage/{id}/{act}", postCaseAct},
+		{"POST /triage/reviews", postDetectorReview},
+		{"POST /mutes/{id}/end", postUnmute},
+	}
+}
 
 // queueShown is how many cases a page of the queue has.
 const queueShown = "50"
-
-// roleLookup lets a template ask who can act, so that only readers who lack the role pay for the lookup.
-type roleLookup struct{ v *visit }
-
-// WhoMay returns the operators who have one of the roles.
-func (l roleLookup) WhoMay(roles ...string) *whomToAsk { return whoMay(l.v, roles) }
 
 // triageRow is a triage case with what its links need.
 type triageRow struct{ api.TriageCase }
@@ -83,7 +90,7 @@ func showQueue(v *visit, form incidentForm) error {
 	} else if d.Show == "open" && !paged {
 		q.Set("order", "urgent")
 	}
-	list, err := get[api.TriageCaseList](v, "/cases?"+q.Encode())
+	list, err := fetch(v, ops.Call(ops.ListCases).WithQuery(q))
 	if err != nil {
 		return err
 	}
@@ -94,7 +101,7 @@ func showQueue(v *visit, form incidentForm) error {
 	if list.After != "" || q.Has("order") && list.Total > len(list.Cases) {
 		d.More = "/triage?" + url.Values{"show": {d.Show}, "after": {list.After}}.Encode()
 	}
-	tasks, err := get[api.DetectorTaskList](v, "/signals/outcomes/tasks")
+	tasks, err := fetch(v, ops.Call(ops.ListDetectorTasks))
 	if err != nil {
 		return err
 	}
@@ -110,7 +117,7 @@ type mutesData struct {
 
 func (v *visit) mutes() error {
 	const perPage = 50
-	list, err := get[api.MuteList](v, "/mutes")
+	list, err := fetch(v, ops.Call(ops.ListMutes))
 	if err != nil {
 		return err
 	}
@@ -124,7 +131,7 @@ func (v *visit) mutes() error {
 
 // postUnmute ends a mute.
 func postUnmute(v *visit) error {
-	if _, err := post[api.Mute](v, "/mutes/"+url.PathEscape(v.r.PathValue("id"))+"/end", api.MuteEnd{}); err != nil {
+	if _, err := send(v, ops.Send(ops.EndMute, api.MuteEnd{}, v.r.PathValue("id"))); err != nil {
 		return err
 	}
 	return v.goTo("/mutes")
@@ -133,7 +140,7 @@ func postUnmute(v *visit) error {
 // postDetectorReview ends the task about a source.
 func postDetectorReview(v *visit) error {
 	x := api.DetectorReview{Source: v.r.PostFormValue("source"), Type: v.r.PostFormValue("type"), Reason: strings.TrimSpace(v.r.PostFormValue("reason"))}
-	_, err := post[api.DetectorTaskList](v, "/signals/outcomes/reviews", x)
+	_, err := send(v, ops.Send(ops.ReviewDetector, x))
 	if p := correctable(err); p != nil {
 		return showQueue(v, incidentForm{x.Type + " " + x.Source, v.r.PostForm, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
@@ -144,7 +151,6 @@ func postDetectorReview(v *visit) error {
 
 // caseData is the page of one triage case.
 type caseData struct {
-	roleLookup
 	triageRow
 	Form      incidentForm
 	Do        string // the form that is open
@@ -200,17 +206,17 @@ func (d *caseData) History() []api.TimelineEntry {
 func (v *visit) triageCase() error { return showCase(v, incidentForm{}) }
 
 func showCase(v *visit, form incidentForm) error {
-	k, err := get[api.TriageCase](v, "/cases/"+url.PathEscape(v.r.PathValue("id")))
+	k, err := fetch(v, ops.Call(ops.GetTriageCase, v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	d := &caseData{roleLookup: roleLookup{v}, triageRow: triageRow{k}, Form: form, Do: form.Act}
+	d := &caseData{triageRow: triageRow{k}, Form: form, Do: form.Act}
 	if d.Do == "" {
 		d.Do = v.r.URL.Query().Get("do")
 	}
 	search := newRelatedSearch(url.Values{"like": {k.ID}})
 	if k.Incident != "" { // the reader may not be allowed to see it
-		in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(k.Incident))
+		in, err := fetch(v, ops.Call(ops.GetIncident, k.Incident))
 		if err != nil && unanswerable(err) == nil {
 			return err
 		}
@@ -227,14 +233,15 @@ func showCase(v *visit, form incidentForm) error {
 		if k.Exercise {
 			kind = incident.Exercise
 		}
-		open, err := get[api.IncidentList](v, "/incidents?open=true&limit=20&kind="+string(kind))
+		request := ops.Call(ops.ListIncidents).With("open", "true").With("limit", "20").With("kind", string(kind))
+		open, err := fetch(v, request)
 		if err != nil {
 			return err
 		}
 		d.Incidents = open.Incidents
 	}
 	if d.Do == "mute" {
-		d.Preview, err = post[*api.MutePreview](v, "/mutes/preview", api.NewMute{Case: k.ID})
+		d.Preview, err = fetchPointer(v, ops.Send(ops.PreviewMute, api.NewMute{Case: k.ID}))
 		if p := correctable(err); p != nil {
 			d.NoMute = explained(p)
 		} else if err != nil {
@@ -249,10 +256,10 @@ func postCaseAct(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "The form could not be read. Reload the page and try again.")
 	}
-	act, f := v.r.PathValue("act"), v.r.PostForm
-	next, err := actOnCase(v, v.r.PathValue("id"), act, func(name string) string { return strings.TrimSpace(f.Get(name)) })
+	act := v.r.PathValue("act")
+	next, err := v.actOnCase(v.r.PathValue("id"), act)
 	if p := correctable(err); p != nil {
-		return showCase(v, incidentForm{act, f, "Nothing was changed. " + explained(p)})
+		return showCase(v, incidentForm{act, v.r.PostForm, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
@@ -260,44 +267,64 @@ func postCaseAct(v *visit) error {
 }
 
 // actOnCase sends the command of a form, and returns the page that shows its result.
-func actOnCase(v *visit, id, act string, field func(name string) string) (next string, err error) {
-	at, page := "/cases/"+url.PathEscape(id), "/triage/"+url.PathEscape(id)
-	var body any
+func (v *visit) actOnCase(id, act string) (next string, err error) {
+	field := v.trimmedField
+	next = kinds.TriageCase.Link(id)
+	var request ops.Request[api.TriageCase]
 	switch act {
 	case "assess":
-		body = api.TriageAssessment{Severity: incident.Severity(field("severity")), Owner: field("owner"), Text: field("text")}
+		assessment := api.TriageAssessment{
+			Severity: incident.Severity(field("severity")),
+			Owner:    field("owner"),
+			Text:     field("text"),
+		}
+		request = ops.Send(ops.AssessCase, assessment, id)
 	case "close":
-		body = api.TriageClosing{Reason: field("reason"), Text: field("text"), Of: field("of")}
+		closing := api.TriageClosing{Reason: field("reason"), Text: field("text"), Of: field("of")}
+		request = ops.Send(ops.CloseCase, closing, id)
 	case "reopen":
-		body = api.Lift{Reason: field("reason")}
+		request = ops.Send(ops.ReopenCase, api.Lift{Reason: field("reason")}, id)
 	case "join":
-		body, page = api.TriageJoining{Incident: field("incident")}, "/incidents/"+url.PathEscape(field("incident"))
+		request = ops.Send(ops.JoinCase, api.TriageJoining{Incident: field("incident")}, id)
+		next = kinds.Incident.Link(field("incident"))
 	case "incident":
-		k, err := get[api.TriageCase](v, at)
-		if err != nil {
-			return "", err
-		}
-		x := incident.OpenSpec{Title: field("title"), Severity: incident.Severity(field("severity")), Cases: []string{k.ID}}
-		if k.Exercise {
-			x.Kind = incident.Exercise
-		}
-		if harm := field("harm"); harm != "" {
-			x.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: incident.FactSuspected}}
-		} else {
-			x.Severity = cmp.Or(x.Severity, k.Severity)
-		}
-		made, err := post[api.Incident](v, "/incidents", x)
-		return "/incidents/" + made.ID + "/investigation", err
+		opened, err := v.openIncidentFromCase(id)
+		return kinds.Incident.Link(opened.ID) + "/investigation", err
 	case "mute":
-		lasts, err := correction.ParseDuration(field("for"))
-		if err != nil {
-			return "", problem("invalid_field", "Choose the duration of the mute from the list.")
-		}
-		_, err = post[api.Mute](v, "/mutes", api.NewMute{Case: id, For: lasts, Reason: field("reason")})
-		return "/mutes", err
+		return "/mutes", v.muteCase(id)
 	default:
 		return "", v.missing()
 	}
-	_, err = post[api.TriageCase](v, at+"/"+act, body)
-	return page, err
+	_, err = send(v, request)
+	return next, err
+}
+
+func (v *visit) openIncidentFromCase(id string) (api.Incident, error) {
+	triageCase, err := fetch(v, ops.Call(ops.GetTriageCase, id))
+	if err != nil {
+		return api.Incident{}, err
+	}
+	spec := incident.OpenSpec{
+		Title:    v.trimmedField("title"),
+		Severity: incident.Severity(v.trimmedField("severity")),
+		Cases:    []string{triageCase.ID},
+	}
+	if triageCase.Exercise {
+		spec.Kind = incident.Exercise
+	}
+	if harm := v.trimmedField("harm"); harm != "" {
+		spec.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: incident.FactSuspected}}
+	} else {
+		spec.Severity = cmp.Or(spec.Severity, triageCase.Severity)
+	}
+	return send(v, ops.Send(ops.OpenIncident, spec))
+}
+
+func (v *visit) muteCase(id string) error {
+	duration, err := correction.ParseDuration(v.trimmedField("for"))
+	if err != nil {
+		return problem("invalid_field", "Choose the duration of the mute from the list.")
+	}
+	_, err = send(v, ops.Send(ops.CreateMute, api.NewMute{Case: id, For: duration, Reason: v.trimmedField("reason")}))
+	return err
 }

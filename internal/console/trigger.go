@@ -1,13 +1,19 @@
 package console
 
 import (
-	"net/url"
 	"slices"
 	"time"
 
 	"andon/api"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
+
+func triggerRoutes() []route {
+	return []route{
+		{"GET /triggers", (*visit).triggers},
+	}
+}
 
 // shownFirings is how many firings the page lists.
 const shownFirings = 20
@@ -30,7 +36,7 @@ type firingRow struct {
 func (v *visit) triggers() error {
 	d, title := &triggersData{}, "Triggers"
 	if name := v.r.URL.Query().Get("name"); name != "" {
-		t, err := get[api.Trigger](v, "/triggers/"+url.PathEscape(name))
+		t, err := fetch(v, ops.Call(ops.GetTrigger, name))
 		if err != nil {
 			return err
 		}
@@ -38,7 +44,7 @@ func (v *visit) triggers() error {
 		d.addFirings(&t)
 		return v.show("triggers", "triggers", title, d)
 	}
-	list, err := get[api.TriggerList](v, "/triggers")
+	list, err := fetch(v, ops.Call(ops.ListTriggers))
 	if err != nil {
 		return err
 	}

@@ -6,13 +6,15 @@ import (
 	"net/url"
 
 	"andon/api"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
 // readUsage asks for usage figures. The query takes the filters of the request list, with since as
 // a time, and by, slot and max_age.
 func (v *visit) readUsage(query url.Values) (api.Usage, error) {
-	return get[api.Usage](v, "/usage?"+query.Encode())
+	return fetch(v, ops.Call(ops.GetUsage).WithQuery(query))
 }
 
 // convertUsageToTraffic returns the outcomes in each slot of usage figures, for a traffic chart.
@@ -37,5 +39,5 @@ func dollars(cost *float64) string {
 		return fmt.Sprintf("$%.4f", *cost)
 	}
 	cents := int64(math.Round(*cost * 100))
-	return fmt.Sprintf("$%s.%02d", number(cents/100), cents%100)
+	return fmt.Sprintf("$%s.%02d", words.Number(cents/100), cents%100)
 }

@@ -16,6 +16,8 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 // visit is one request of a browser.
@@ -58,6 +60,7 @@ type page struct {
 
 	DraftNotices int // of the incident
 
+	visit                      *visit
 	newCases, pendingApprovals int
 	names                      func() map[string]string // of operators, by id
 }
@@ -68,20 +71,6 @@ func (p *page) Who(id string) string {
 		return cmp.Or(p.names()[id], id)
 	}
 	return id
-}
-
-// Has reports whether the reader has one of these roles. An administrator may do what any of
-// them may.
-func (p *page) Has(roles ...string) bool {
-	return p.Me != nil && slices.ContainsFunc(p.Me.Roles, func(r string) bool { return r == "administrator" || slices.Contains(roles, r) })
-}
-
-// Acts reports whether the reader may restrict models and change incidents.
-func (p *page) Acts() bool { return p.Has("responder", "commander") }
-
-// Reads reports whether the reader may read incidents, the ledger and its events.
-func (p *page) Reads() bool {
-	return p.Has("responder", "commander", "approver", "auditor", "reporter")
 }
 
 // client returns a client that sends requests to the API in this process, with what the
@@ -125,33 +114,23 @@ func (a *answer) Header() http.Header         { return a.header }
 func (a *answer) WriteHeader(status int)      { a.status = status }
 func (a *answer) Write(b []byte) (int, error) { return a.body.Write(b) }
 
-// get reads a path below /api/v1.
-func get[T any](v *visit, path string) (T, error) {
-	return client.Call[T](v.r.Context(), v.client(), http.MethodGet, path, nil)
-}
-
-// post sends a command to a path below /api/v1.
-func post[T any](v *visit, path string, in any) (T, error) {
-	return client.Call[T](v.r.Context(), v.client(), http.MethodPost, path, in)
-}
-
 // listed is how many corrections, incidents and waiting items of one kind the overview lists.
 const listed = 10
 
 // summary reads the overview. It does not list all corrections or all that waits.
 func (v *visit) summary() (*api.Overview, error) {
-	return get[*api.Overview](v, "/overview?brief=true&limit="+strconv.Itoa(listed))
+	return fetchPointer(v, ops.Call(ops.GetOverview).With("brief", "true").With("limit", strconv.Itoa(listed)))
 }
 
 // counts reads what the navigation needs of the overview: the gateways, and how many corrections and
 // incidents there are. That takes a fraction of the time.
 func (v *visit) counts() (*api.Overview, error) {
-	return get[*api.Overview](v, "/overview?counts=true")
+	return fetchPointer(v, ops.Call(ops.GetOverview).With("counts", "true"))
 }
 
 // briefCounts is counts without the details of each gateway.
 func (v *visit) briefCounts() (*api.Overview, error) {
-	return get[*api.Overview](v, "/overview?counts=true&brief=true")
+	return fetchPointer(v, ops.Call(ops.GetOverview).With("counts", "true").With("brief", "true"))
 }
 
 // show writes a page with what surrounds it. Its Overview has only the counts.
@@ -180,7 +159,7 @@ func (v *visit) showWithSummary(name, nav, title string, data any) error {
 
 // around is show for a page that has read the overview already.
 func (v *visit) around(status int, name, nav, title string, o *api.Overview, data any) error {
-	me, err := get[*api.Operator](v, "/whoami")
+	me, err := v.fetchReader()
 	if err != nil {
 		return err
 	}
@@ -200,7 +179,9 @@ func (v *visit) around(status int, name, nav, title string, o *api.Overview, dat
 }
 
 func (v *visit) write(status int, name string, p *page) error {
-	p.Now, p.Answers = v.Now().UTC(), v.r.Method == http.MethodPost
+	p.visit = v
+	p.Now = v.Now().UTC()
+	p.Answers = v.r.Method == http.MethodPost
 	if c, err := v.r.Cookie(themeCookie); err == nil && (c.Value == "dark" || c.Value == "light") {
 		p.Theme = c.Value
 	}
@@ -228,7 +209,7 @@ func (v *visit) fail(err error) {
 		return // the browser has left
 	}
 	if waits, ok := errors.AsType[*client.Waiting](err); ok {
-		_ = v.goTo("/approvals/" + waits.Approval.ID)
+		_ = v.goTo(kinds.Approval.Link(waits.Approval.ID))
 		return
 	}
 	var p *client.Problem
@@ -256,7 +237,7 @@ func (v *visit) missing() error {
 
 // operators returns the names of all operators, by id; none if the reader may not see them.
 func (v *visit) operators() map[string]string {
-	list, err := get[api.OperatorList](v, "/operators")
+	list, err := fetch(v, ops.Call(ops.ListOperators))
 	if err != nil {
 		return map[string]string{}
 	}
@@ -265,7 +246,7 @@ func (v *visit) operators() map[string]string {
 
 // currentOperators returns the sorted names of the operators who were not removed; none if the reader may not see them.
 func currentOperators(v *visit) (names []string) {
-	list, err := get[api.OperatorList](v, "/operators")
+	list, err := fetch(v, ops.Call(ops.ListOperators))
 	if err != nil {
 		return nil
 	}

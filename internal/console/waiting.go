@@ -8,14 +8,30 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func holdAndReviewRoutes() []route {
+	return []route{
+		{"GET /holds", (*visit).holds},
+		{"POST /holds/{id}", postHold},
+		{"GET /reviews", (*visit).reviews},
+		{"POST /reviews/{id}", postReview},
+	}
+}
 
 // holdsShown is how many held requests the page lists.
 const holdsShown = 20
 
-// holdDecisions maps the values of the two buttons to what they did.
-var holdDecisions = map[string]string{"release": "allowed", "reject": "rejected"}
+// holdDecisions has the two decisions about a held request, by the values of their buttons.
+var holdDecisions = map[string]struct {
+	op     ops.Op[api.Lift, ops.None]
+	result string
+}{
+	"release": {ops.ReleaseHold, "allowed"},
+	"reject":  {ops.RejectHold, "rejected"},
+}
 
 // holdsData are the requests that wait for a decision.
 type holdsData struct {
@@ -37,13 +53,13 @@ func (*holdsData) IsClipped(h order.Hold) bool { return !strings.HasSuffix(h.Exc
 func (v *visit) holds() error { return showHolds(v, incidentForm{}) }
 
 func showHolds(v *visit, form incidentForm) error {
-	list, err := get[api.HoldList](v, "/holds")
+	list, err := fetch(v, ops.Call(ops.ListHolds))
 	if err != nil {
 		return err
 	}
 	d := &holdsData{HoldList: list, Total: len(list.Holds), Form: form}
 	id := v.r.URL.Query().Get("hold")
-	d.Decided = holdDecisions[v.r.URL.Query().Get("decided")]
+	d.Decided = holdDecisions[v.r.URL.Query().Get("decided")].result
 	switch i := slices.IndexFunc(d.Holds, func(h order.Hold) bool { return h.ID == id }); {
 	case d.Decided != "" || id != "" && i < 0: // A second tap must not hit the buttons of another request.
 		d.Holds, d.Ended = nil, d.Decided == ""
@@ -54,25 +70,28 @@ func showHolds(v *visit, form incidentForm) error {
 	default:
 		d.Holds = d.Holds[:min(d.Total, holdsShown)]
 	}
-	if me, err := get[*api.Operator](v, "/whoami"); err == nil && d.Total > 0 && !(&page{Me: me}).Acts() {
-		d.Ask = whoMay(v, []string{"responder", "commander"})
+	if d.Total > 0 {
+		d.Ask = v.askUnlessAllowed(ops.RejectHold.Spec)
 	}
 	return v.show("holds", "approvals", "Held requests", d)
 }
 
 // postHold lets a held request through, or refuses it.
 func postHold(v *visit) error {
+	id := v.r.PathValue("id")
 	do := v.r.PostFormValue("do")
-	if holdDecisions[do] == "" {
-		return showHolds(v, incidentForm{v.r.PathValue("id"), v.r.PostForm, "Choose whether to allow or reject the request."})
+	decision, ok := holdDecisions[do]
+	if !ok {
+		return showHolds(v, incidentForm{id, v.r.PostForm, "Choose whether to allow or reject the request."})
 	}
-	_, err := post[any](v, "/holds/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, api.Lift{Reason: cmp.Or(strings.TrimSpace(v.r.PostFormValue("reason")), "no reason given")}) // the caller waits
+	reason := cmp.Or(v.trimmedField("reason"), "no reason given") // The caller is waiting, so a reason is optional.
+	_, err := send(v, ops.Send(decision.op, api.Lift{Reason: reason}, id))
 	if p := correctable(err); p != nil {
-		return showHolds(v, incidentForm{v.r.PathValue("id"), v.r.PostForm, explained(p)})
+		return showHolds(v, incidentForm{id, v.r.PostForm, explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo("/holds?decided=" + do + "&hold=" + url.QueryEscape(v.r.PathValue("id")))
+	return v.goTo("/holds?decided=" + do + "&hold=" + url.QueryEscape(id))
 }
 
 // findHoldStatus returns the status of a hold, or nil if it is not known.
@@ -80,7 +99,7 @@ func findHoldStatus(v *visit, id string) *api.HoldStatus {
 	if id == "" {
 		return nil
 	}
-	status, err := get[*api.HoldStatus](v, "/holds/"+url.PathEscape(id))
+	status, err := fetchPointer(v, ops.Call(ops.GetHold, id))
 	if err != nil {
 		return nil
 	}
@@ -89,7 +108,7 @@ func findHoldStatus(v *visit, id string) *api.HoldStatus {
 
 // listHeldBy returns the requests that a filter is holding. It returns none if the reader may not list them.
 func listHeldBy(v *visit, filter string) []order.Hold {
-	list, _ := get[api.HoldList](v, "/holds")
+	list, _ := fetch(v, ops.Call(ops.ListHolds))
 	return slices.DeleteFunc(list.Holds, func(h order.Hold) bool { return h.Correction != filter })
 }
 
@@ -107,11 +126,13 @@ type reviewsData struct {
 func (v *visit) reviews() error { return showReviews(v, incidentForm{}) }
 
 func showReviews(v *visit, form incidentForm) error {
-	list, err := get[api.ReviewList](v, "/reviews?state=open&limit="+strconv.Itoa(reviewsShown+1))
+	request := ops.Call(ops.ListReviews).With("state", "open").With("limit", strconv.Itoa(reviewsShown+1))
+	list, err := fetch(v, request)
 	if err != nil {
 		return err
 	}
-	done, err := get[api.ReviewList](v, "/reviews?state=concluded&limit="+strconv.Itoa(listed))
+	request = ops.Call(ops.ListReviews).With("state", "concluded").With("limit", strconv.Itoa(listed))
+	done, err := fetch(v, request)
 	if err != nil {
 		return err
 	}
@@ -126,7 +147,8 @@ func postReview(v *visit) error {
 	if v.r.PostFormValue("finding") == "not_justified" && v.r.PostFormValue("confirmed") == "" {
 		return showReviews(v, incidentForm{id, v.r.PostForm, ""})
 	}
-	_, err := post[api.Review](v, "/reviews/"+url.PathEscape(id), api.Conclusion{Finding: v.r.PostFormValue("finding"), Statement: strings.TrimSpace(v.r.PostFormValue("statement"))})
+	conclusion := api.Conclusion{Finding: v.r.PostFormValue("finding"), Statement: v.trimmedField("statement")}
+	_, err := send(v, ops.Send(ops.ConcludeReview, conclusion, id))
 	if p := correctable(err); p != nil {
 		return showReviews(v, incidentForm{id, v.r.PostForm, "The review was not saved. " + explained(p)})
 	} else if err != nil {

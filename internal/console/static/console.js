@@ -54,7 +54,7 @@
       const page = await load("/find?q=" + encodeURIComponent(words.value));
       if (mine !== turn) return;
       hits.replaceChildren(...all(".hits > li", page));
-      count.textContent = all("a", hits).length + " found";
+      count.textContent = all("li:not(.dim)", hits).length + " found";
     };
     const soon = () => show().catch(() => { hits.replaceChildren(); add(hits, "li", "The control plane is not responding.", "dim"); });
     words.addEventListener("input", soon);
