@@ -138,7 +138,13 @@ func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (group
 			items = slices.Concat(items[i:i+1], items[:i], items[i+1:])
 		}
 		kind := attentionKinds[k]
-		row := attentionRow{kind, words.Plural(int64(len(items)), kind.Noun), items[0], items[1:], slices.ContainsFunc(items, func(t item) bool { return t.Late })}
+		row := attentionRow{
+			attentionKind: kind,
+			Title:         words.Plural(int64(len(items)), kind.Noun),
+			First:         items[0],
+			Rest:          items[1:],
+			Late:          slices.ContainsFunc(items, func(t item) bool { return t.Late }),
+		}
 		if truncated[row.First.Kind] {
 			row.Title = "At least " + row.Title
 		} else if len(items) == 1 {

@@ -187,7 +187,8 @@ func postFile(v *visit) error {
 	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, incident.MaxAttachment+1<<20) // the form's other fields
 	file, head, err := v.r.FormFile("file")
 	if err != nil {
-		return showIncidentDetails(v, incidentForm{"attachments", v.r.Form, "Nothing was attached. Choose a file of at most " + words.Number(incident.MaxAttachment>>20) + " MiB."})
+		wrong := "Nothing was attached. Choose a file of at most " + words.Number(incident.MaxAttachment>>20) + " MiB."
+		return showIncidentDetails(v, incidentForm{"attachments", v.r.Form, wrong})
 	}
 	defer file.Close()
 	request := ops.Upload(ops.AttachFile, client.Upload{Body: file, Size: head.Size}, id).

@@ -109,7 +109,13 @@ func (d *incidentDetails) Editor(act, label string) incidentEditor {
 // ItemEditor is Editor for one item of a list.
 func (d *incidentDetails) ItemEditor(act, item, label string) incidentEditor {
 	name := words.Join("-", act, item)
-	e := incidentEditor{Name: name, Label: label, Path: kinds.Incident.Link(d.ID) + "/" + act, Hidden: url.Values{}, Open: d.openForm == name}
+	e := incidentEditor{
+		Name:   name,
+		Label:  label,
+		Path:   kinds.Incident.Link(d.ID) + "/" + act,
+		Hidden: url.Values{},
+		Open:   d.openForm == name,
+	}
 	if act != "merge" && act != "attachments" && act != "redactions" { // these replace nothing, so the API takes no version
 		e.Hidden.Set("read", strconv.FormatUint(d.Version, 10))
 	}

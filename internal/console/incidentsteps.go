@@ -115,13 +115,15 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 	correct := newLinkStep(stepCorrect, "Choose", addCorrectionPath(&d.IncidentRow))
 	add(correct.requiring(ops.CreateCorrection.Spec), corrected, true, containable || contained || closed)
 	add(newStatusStep(d.ID, incident.StatusContained), contained, restricts && !doubted, closed)
-	add(link(words.CreateEval, ops.AddEvaluation.Spec), len(d.evals) > 0 && d.countPassedEvals() == len(d.evals), contained, resolved || closed || exercise)
+	tested := len(d.evals) > 0 && d.countPassedEvals() == len(d.evals)
+	add(link(words.CreateEval, ops.AddEvaluation.Spec), tested, contained, resolved || closed || exercise)
 	if r := d.restoration; r != nil {
 		progress := newProgressStep(r.ID)
 		progress.Says = r.Says
 		steps = append(steps, progress)
 	} else {
-		add(link(words.Restore, ops.StartRestoration.Spec), contained && corrected && !restricts, d.CanRestore(), closed || exercise || contained && !corrected)
+		restore := link(words.Restore, ops.StartRestoration.Spec)
+		add(restore, contained && corrected && !restricts, d.CanRestore(), closed || exercise || contained && !corrected)
 	}
 	add(newStatusStep(d.ID, incident.StatusResolved), resolved, contained && d.Again == "" && d.restoration == nil && (!restricts || d.hasLifted()), closed)
 	add(link(words.CloseIncident, ops.CloseIncident.Spec), false, true, !resolved || closed)
@@ -138,21 +140,24 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 	for _, a := range slices.Backward(list.Approvals) {
 		if slices.Contains(a.Incidents, d.ID) && len(steps) < maxStepsOfKind {
 			s := newApprovalStep(a.ID)
-			s.Says, s.Due = words.Shorten(a.Says, maxRowText), a.Until
+			s.Says = words.Shorten(a.Says, maxRowText)
+			s.Due = a.Until
 			steps = append(steps, s)
 		}
 	}
 	for _, line := range d.Decisions {
 		if line.State == incident.DecisionOpen {
 			s := newDecisionStep(line.ID)
-			s.Says, s.Due = sentence(words.Shorten(line.Question, maxRowText))+" Default: "+words.Shorten(line.Default, maxRowText), line.Deadline
+			s.Says = sentence(words.Shorten(line.Question, maxRowText)) + " Default: " + words.Shorten(line.Default, maxRowText)
+			s.Due = line.Deadline
 			steps = append(steps, s)
 		}
 	}
 	for _, c := range d.CorrectionRows() {
 		if r := c.Ratification; r != nil && r.State != "ratified" && c.With == "" {
 			s := newViewStep("Confirm", "correction "+c.ID, kinds.Correction.Link(c.ID)+"/ratify")
-			s.Advice, s.Due = words.Shorten(c.Title(), maxRowText), r.Until
+			s.Advice = words.Shorten(c.Title(), maxRowText)
+			s.Due = r.Until
 			if r.YourWord != "" {
 				s.Who = words.Either(r.CanAnswer[:min(len(r.CanAnswer), maxStepsOfKind)])
 			}
@@ -165,14 +170,16 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 	}
 	for _, n := range drafts[:min(len(drafts), maxStepsOfKind)] {
 		s := newViewStep("Send", "notice "+n.ID, kinds.Notice.Link(n.ID))
-		s.Says = "A draft is ready for " + words.Plural(int64(n.Recipients), "contact") + " (" + noticeChoices{}.AudienceLabel(n.Audience) + ")"
+		audience := noticeChoices{}.AudienceLabel(n.Audience)
+		s.Says = "A draft is ready for " + words.Plural(int64(n.Recipients), "contact") + " (" + audience + ")"
 		steps = append(steps, s)
 	}
 	limit := len(steps) + maxStepsOfKind
 	for _, t := range d.Tasks {
 		if t.Status == incident.TaskOpen && t.Filing == "" && len(steps) < limit {
 			s := newTaskStep(d.ID, t.ID)
-			s.Advice, s.Due = words.Shorten(t.Text, maxRowText), t.Due
+			s.Advice = words.Shorten(t.Text, maxRowText)
+			s.Due = t.Due
 			steps = append(steps, s)
 		}
 	}

@@ -139,7 +139,16 @@ func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 		return nil
 	}
 	p := &d.Pending[at]
-	a := &playbookAct{Run: d.ID, Says: p.What, Action: kinds.Run.Link(d.ID), Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"playbooks", "runs", p.Do, d.ID}}
+	a := &playbookAct{
+		Run:      d.ID,
+		Says:     p.What,
+		Action:   kinds.Run.Link(d.ID),
+		Back:     d.place(),
+		Exercise: d.Exercise,
+		Do:       p.Do,
+		Given:    url.Values{"step": {step}, "choice": {choice}},
+		args:     []string{"playbooks", "runs", p.Do, d.ID},
+	}
 	offered := func(s api.RunStepState) bool { return s.Name == step && slices.Contains(s.Options, choice) }
 	switch {
 	case p.Do == "confirm":

@@ -199,7 +199,8 @@ func (v *visit) reportKeyChange(key *api.Key, change string) settingsResult {
 	}
 	result := settingsResult{Done: "API key " + key.ID + " was " + change + ".", Secret: key.Secret}
 	if e := key.Effect; e != nil && e.Enforcing < e.Desired {
-		result.Warnings = []api.Warning{{Detail: "So far, this change has reached only " + strconv.Itoa(e.Enforcing) + " of " + words.Plural(int64(e.Desired), "gateway") + "."}}
+		reached := strconv.Itoa(e.Enforcing) + " of " + words.Plural(int64(e.Desired), "gateway")
+		result.Warnings = []api.Warning{{Detail: "So far, this change has reached only " + reached + "."}}
 	}
 	return result
 }
