@@ -39,7 +39,6 @@ var allowedSearches = map[string][]string{
 		"correction/addedwhen.go splitWhen",
 		"correction/snapshot.go versionsOf",
 		"internal/app/restored.go isCopy",
-		"internal/console/attention.go place",
 		"internal/control/execution/approvals/changes.go listWarnings",
 		"internal/control/execution/approvals/review.go recoveredStops",
 		"internal/control/state/reminder.go alertReminded",
