@@ -206,7 +206,11 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	}
 	for _, u := range l.Undone {
 		again := func(route, says string, do *api.Action) {
-			t := api.WaitingItem{Kind: "restored", ID: u.ID, Yours: m.may("correction." + route), Says: says, Action: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route}
+			permission := "correction." + route
+			if route == "except" {
+				permission = "correction.lift"
+			}
+			t := api.WaitingItem{Kind: "restored", ID: u.ID, Yours: m.may(permission), Says: says, Action: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route}
 			m.describe(&t, says, u.ID)
 			out = append(out, t)
 		}

@@ -44,3 +44,14 @@ func TestTheNextStepsAfterARestore(t *testing.T) {
 		}
 	}
 }
+
+// Exempting users needs the permission to lift a correction, which responders have.
+func TestRecovered_RespondersCanRepeatAnExemption(t *testing.T) {
+	all := waitingOf(t, map[string]string{
+		"/whoami":    `{"id":"op-1","name":"res","roles":["responder"]}`,
+		"/recovered": `{"undone":[{"id":"c-1","users":["u-1"]}]}`,
+	})
+	if len(all) != 1 || all[0].Route != "POST /api/v1/corrections/c-1/except" || !all[0].Yours {
+		t.Errorf("%+v", all)
+	}
+}
