@@ -17,6 +17,7 @@ import (
 
 	"andon/internal/lib/credential"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 )
 
 var errWrongSecret = errors.New("the server does not know this gateway's join secret. Check gateway.join_url, and set the same control.join_secret on the control plane and on the gateway")
@@ -60,7 +61,7 @@ func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joine
 	}
 	var proof credential.PinProof
 	unverified := &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true} // The proof authenticates the response.
-	if err := callControl(ctx, a.cfg.Gateway.JoinURL, "/api/v1/join/pin", unverified, body, &proof); err != nil {
+	if err := callControl(ctx, a.cfg.Gateway.JoinURL, ops.ProveJoinPin.Spec, unverified, body, &proof); err != nil {
 		return nil, err
 	}
 	if !proof.Verify(secret, nonce) {
@@ -73,7 +74,7 @@ func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joine
 	var grant credential.Grant
 	var vouched []*x509.Certificate
 	pinned := credential.Trusted{Pin: proof.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
-	if err := callControl(ctx, a.cfg.Gateway.JoinURL, "/api/v1/join", pinned, body, &grant); err != nil {
+	if err := callControl(ctx, a.cfg.Gateway.JoinURL, ops.JoinGateway.Spec, pinned, body, &grant); err != nil {
 		return nil, err
 	}
 	return credential.Keep(dir, grant, key, credential.Token{Secret: secret}, vouched)
@@ -88,7 +89,7 @@ func (a *App) rejoin(ctx context.Context) error {
 		return err
 	}
 	var grant credential.Grant
-	if err := a.callAnyControl(ctx, "/api/v1/join", body, &grant); err != nil {
+	if err := a.callAnyControl(ctx, ops.JoinGateway.Spec, body, &grant); err != nil {
 		return fmt.Errorf("cannot join the control plane again: %w", err)
 	}
 	a.log.Info("joined the control plane again, because it no longer knew this gateway")
@@ -120,7 +121,7 @@ func (a *App) leaveFleet(ctx context.Context) error {
 		return err
 	}
 	err := a.retryControl(ctx, func() error {
-		return a.callAnyControl(ctx, "/api/v1/join/leave", []byte("{}"), nil)
+		return a.callAnyControl(ctx, ops.LeaveFleet.Spec, []byte("{}"), nil)
 	})
 	if err != nil {
 		a.log.Warn("cannot tell the control plane that this gateway has shut down, so it stays listed as stale until an operator deletes it", "error", err)

@@ -11,6 +11,7 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
 
 // connectGateway connects the gateway to the bus. A gateway in a process of its own also uses the buses
@@ -72,14 +73,14 @@ func (a *App) dialExternalBus(urls, name, defaultCA string) (*bus.Bus, error) {
 
 // callAnyControl sends a joined gateway's request to one control plane after the other, until one
 // succeeds. The request must be safe to repeat.
-func (a *App) callAnyControl(ctx context.Context, path string, body []byte, out any) error {
+func (a *App) callAnyControl(ctx context.Context, operation *ops.Spec, body []byte, out any) error {
 	var errs []error
 	first := cmp.Or(a.cfg.Gateway.JoinURL, a.joined.Grant().Control)
 	for _, base := range slicesx.AppendUnique([]string{first}, a.controlPlanes.APIs()...) {
 		if len(errs) > 0 && !strings.HasPrefix(base, "https://") {
 			continue // only TLS proves where the answer comes from
 		}
-		err := callControl(ctx, base, path, a.joined.Client(), body, out)
+		err := callControl(ctx, base, operation, a.joined.Client(), body, out)
 		if err == nil {
 			return nil
 		}

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 	"andon/ledger"
 	"andon/order"
 )
@@ -58,11 +59,11 @@ type interimFront struct {
 }
 
 func (f *interimFront) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == "/metrics" { // Kubernetes' probes expect an answer.
+	if r.URL.Path == ops.GetMetrics.Spec.Path() { // Kubernetes' probes expect an answer.
 		serveStandbyMetrics().ServeHTTP(w, r)
 		return
 	}
-	if strings.HasPrefix(r.URL.Path, "/api/v1/corrections") {
+	if strings.HasPrefix(r.URL.Path, ops.ListCorrections.Spec.Path()) {
 		select {
 		case <-f.decided:
 		case <-r.Context().Done():

@@ -19,9 +19,11 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/api"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 )
 
 // Times for a gateway that joins a control plane.
@@ -107,7 +109,7 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 	dial := credential.Trusted{Pin: t.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
 	for {
 		var g credential.Grant
-		err := callControl(ctx, t.Control, "/api/v1/join", dial, body, &g)
+		err := callControl(ctx, t.Control, ops.JoinGateway.Spec, dial, body, &g)
 		if err == nil {
 			j, err := credential.Keep(dir, g, key, t, vouched)
 			if err == nil {
@@ -186,12 +188,8 @@ func (a *App) keepJoined(ctx context.Context) {
 // it. moves reports whether the gateway can get a certificate from another authority than its
 // current one.
 func (a *App) followAuthorities(ctx context.Context) (moves bool, err error) {
-	var now struct {
-		Authorities string   `json:"authorities"`
-		Issuer      string   `json:"issuer"`
-		Buses       []string `json:"buses"`
-	}
-	if err := a.callAnyControl(ctx, "/api/v1/join/authorities", []byte("{}"), &now); err != nil {
+	var now api.JoinAuthorities
+	if err := a.callAnyControl(ctx, ops.ListJoinAuthorities.Spec, []byte("{}"), &now); err != nil {
 		return false, a.withAdvice(fmt.Errorf("cannot get the current CA certificates from the control plane: %w", err))
 	}
 	if len(now.Buses) > 0 && !a.gateway.HasLease() { // The gateway may know only the bus of a standby.
@@ -205,11 +203,11 @@ func (a *App) followAuthorities(ctx context.Context) (moves bool, err error) {
 
 func (a *App) renew(ctx context.Context) error {
 	g := a.joined.Grant()
-	body, err := json.Marshal(map[string][]string{"knows": a.joined.Knows()})
+	body, err := json.Marshal(api.Renew{Knows: a.joined.Knows()})
 	if err != nil {
 		return fmt.Errorf("cannot renew the gateway's certificate: %w", err)
 	}
-	if err := a.callAnyControl(ctx, "/api/v1/join/renew", body, &g); err != nil {
+	if err := a.callAnyControl(ctx, ops.RenewCredential.Spec, body, &g); err != nil {
 		return a.withAdvice(fmt.Errorf("cannot renew the gateway's certificate: %w", err))
 	}
 	if err := a.joined.Renewed(g); err != nil {
@@ -236,12 +234,12 @@ func (a *App) withAdvice(err error) error {
 }
 
 // callControl sends one request and decodes the answer into out. It does not follow redirects.
-func callControl(ctx context.Context, base, path string, c *tls.Config, body []byte, out any) error {
+func callControl(ctx context.Context, base string, operation *ops.Spec, c *tls.Config, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTime)
 	defer cancel()
 	tr := &http.Transport{TLSClientConfig: c, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext}
 	client := &http.Client{Transport: tr, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, operation.Method(), base+operation.URL(), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ import (
 	"andon/internal/gateway"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/postgres"
+	"andon/internal/ops"
 )
 
 // peerProtocol is offered in the TLS handshake by a node that connects to another. It then gets a certificate of the
@@ -87,7 +88,10 @@ func (n *node) serveOn(ctx context.Context, listener net.Listener) (err error) {
 	if err := n.addPeerCertificate(n.base.TLS); err != nil {
 		return err
 	}
-	own := map[string]http.Handler{"/healthz": http.HandlerFunc(n.serveHealth), "/metrics": serveStandbyMetrics()}
+	own := map[string]http.Handler{
+		ops.GetHealth.Spec.Path():  http.HandlerFunc(n.serveHealth),
+		ops.GetMetrics.Spec.Path(): serveStandbyMetrics(),
+	}
 	a.serveAPI(listener, n.router, own, n.base.TLS)
 	if a.cfg.Control.Reports.Listen == "" {
 		return nil

@@ -68,10 +68,10 @@ func TestARestorationWaitsForThoseWhoCanResumeIt(t *testing.T) {
 		"/on-call":      `{"rosters":[{"name":"first","role":"responder","on_call":["bea"]},{"name":"duty","role":"commander","on_call":["cem"]}]}`,
 		"/restorations": `{"restorations":[{"id":"rs-1","state":"tightened","next":{"roles":["commander"]}}]}`,
 	}
-	o, err := overview.Make(func(address string, into any) error {
+	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")
 		return json.Unmarshal([]byte(cmp.Or(answers[path], "{}")), into)
-	}, time.Now())
+	}), time.Now())
 	must(t, err)
 	if x := waits(t, o, "restoration", "rs-1"); x.For != "cem" {
 		t.Error(x.For)

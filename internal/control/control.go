@@ -249,13 +249,3 @@ func (c *Control) leave() {
 	}
 	c.stops = nil
 }
-
-func (c *Control) getOpenAPI(cl *core.Call) error {
-	cl.W.Header().Set("Cache-Control", "max-age=300")
-	cl.W.Header().Set("Content-Type", "application/json")
-	_, err := cl.W.Write(c.described())
-	if err != nil {
-		return nil // the client has disconnected
-	}
-	return nil
-}

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -19,7 +20,13 @@ const (
 	heartbeat = 15 * time.Second // interval of comments, so that proxies keep the stream open and a dead client is noticed
 )
 
-// getEvents streams events: ledger entries, each with its seq as id, and without id
+func (c *Control) eventRoutes() []core.Route {
+	return []core.Route{
+		core.HandleRaw(ops.WatchEvents.Spec, c.watchEvents),
+	}
+}
+
+// watchEvents streams events: ledger entries, each with its seq as id, and without id
 // acknowledgements and changes of gateways. Last-Event-ID continues after that entry;
 // without it the stream begins now. Entries about incidents that the operator may not see
 // are left out.
@@ -27,7 +34,7 @@ const (
 // With beats=true there is an event every two seconds, so that a reader notices at once when
 // the data is old. viewing names an incident that the reader has open: others who have it open see
 // that, until the stream ends.
-func (c *Control) getEvents(cl *core.Call) error {
+func (c *Control) watchEvents(cl *core.Call) error {
 	beats, err := cl.Flag("beats", "true")
 	if err != nil {
 		return err

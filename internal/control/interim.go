@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/ledger"
 	"andon/order"
 )
@@ -237,16 +238,20 @@ func (in *Interim) awaitGateway(ctx context.Context) {
 // Handler returns the few routes of the API that andon stop uses.
 func (in *Interim) Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /api/v1/points", in.api)
-	mux.Handle("GET /api/v1/models", in.api)
-	mux.HandleFunc("POST /api/v1/corrections", in.serveStop)
-	mux.HandleFunc("GET /api/v1/corrections/{id}", func(w http.ResponseWriter, r *http.Request) {
-		if !core.Read(in.Core, func(s *state.State) bool { return s.Correction(r.PathValue("id")) != nil }) {
-			RefuseWhileStarting(w, r, true)
-			return
-		}
-		in.api.ServeHTTP(w, r)
-	})
+	mux.Handle(ops.ListPoints.Spec.Pattern(), in.api)
+	mux.Handle(ops.ListModels.Spec.Pattern(), in.api)
+	mux.HandleFunc(ops.CreateCorrection.Spec.Pattern(), in.serveStop)
+	mux.HandleFunc(ops.GetCorrection.Spec.Pattern(), in.serveCorrection)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { RefuseWhileStarting(w, r, true) })
 	return mux
+}
+
+// serveCorrection shows a correction that the Skim has. The API would claim that the others do not exist.
+func (in *Interim) serveCorrection(w http.ResponseWriter, r *http.Request) {
+	isKnown := core.Read(in.Core, func(s *state.State) bool { return s.Correction(r.PathValue("id")) != nil })
+	if !isKnown {
+		RefuseWhileStarting(w, r, true)
+		return
+	}
+	in.api.ServeHTTP(w, r)
 }

@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"slices"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -10,7 +11,6 @@ import (
 	"andon/internal/control/overview"
 	"andon/internal/control/preparation/oversight"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -120,13 +120,5 @@ func (c *Control) listen(subject string, handle func(bus.Msg)) error {
 
 // controlModule has this package's own routes.
 func (c *Control) controlModule() core.Module {
-	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.WatchEvents.Spec, c.getEvents),
-			core.HandleRaw(ops.GetCluster.Spec, c.getCluster),
-			core.HandleRaw(ops.GetOpenAPI.Spec, c.getOpenAPI),
-			core.HandleRaw(ops.GetHealth.Spec, c.getHealth),
-			core.HandleRaw(ops.GetMetrics.Spec, c.getMetrics),
-		},
-	}
+	return core.Module{Routes: slices.Concat(c.eventRoutes(), c.statusRoutes())}
 }

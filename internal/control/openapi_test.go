@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/notices"
 	"andon/internal/lib/bus"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -36,6 +37,23 @@ func at(v any, keys ...string) any {
 		v = m[k]
 	}
 	return v
+}
+
+func TestRoutes_ServeEveryOperationOnce(t *testing.T) {
+	t.Parallel()
+	served := map[*ops.Spec]int{}
+	for _, route := range core.Table(declared()) {
+		served[route.Spec]++
+	}
+	for _, operation := range ops.All() {
+		if served[operation] != 1 {
+			t.Errorf("%s has %d routes, want 1", operation.ID, served[operation])
+		}
+		delete(served, operation)
+	}
+	for operation := range served {
+		t.Errorf("%s has a route, but package ops does not declare it", operation.ID)
+	}
 }
 
 func TestOpenAPIListsEveryRouteAndNoOther(t *testing.T) {

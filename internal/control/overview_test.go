@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/overview"
 	"andon/internal/lib/words/wordstest"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -213,10 +215,10 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/alerts":                `{"alerts":[{"name":"pager","state":"failing"}]}`,
 		"/ca":                    `{"authorities":[{"fingerprint":"ab","state":"current","ends_at":"2026-12-01T00:00:00Z"}],"listeners":[{"listener":"control.listen","ends_at":"2026-11-21T00:00:00Z"}]}`,
 	}
-	o, err := overview.Make(func(address string, into any) error {
+	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")
 		return json.Unmarshal([]byte(cmp.Or(answers[address], answers[path])), into)
-	}, now)
+	}), now)
 	must(t, err)
 	if i := waits(t, o, "incident", "i-1"); len(o.Unread) > 0 || !strings.HasSuffix(i.Effect, "next: andon incidents close i-1 resolved") {
 		t.Errorf("%v %s", o.Unread, jsonText(i))
@@ -248,7 +250,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 // and that waiting items cover all of them.
 func TestOverviewListsAPartOfManyCorrections(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
-	o, err := overview.Make(func(address string, into any) error {
+	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
 		if list, ok := into.(*api.CorrectionList); ok {
 			for i := range 501 {
 				list.Corrections = append(list.Corrections, api.Correction{Correction: correction.Correction{ID: fmt.Sprint("c-", i+1)}, State: "active"})
@@ -256,7 +258,7 @@ func TestOverviewListsAPartOfManyCorrections(t *testing.T) {
 			list.Corrections[500].ReviewBy = now.Add(-time.Hour)
 		}
 		return nil
-	}, now)
+	}), now)
 	must(t, err)
 	if waits(t, o, "ratification", "c-501"); len(o.Corrections) != 500 || o.Next != "c-500" {
 		t.Errorf("%d, then %q", len(o.Corrections), o.Next)
@@ -281,13 +283,13 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 		"/points":      `{}`,
 		"/corrections": `{"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-1","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"can_answer":["cem"],"your_word":"no"}}]}`,
 	}
-	o, err := overview.Make(func(address string, into any) error {
+	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")
 		if answers[path] == "" {
 			return api.NewProblem("not_found", "")
 		}
 		return json.Unmarshal([]byte(answers[path]), into)
-	}, time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC))
+	}), time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC))
 	must(t, err)
 	for _, tc := range []struct{ kind, id, whom, call string }{
 		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "the requester...ask again...", ""},
@@ -303,5 +305,15 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 		if got := strings.Join(call, ", "); !wordstest.Match(x.For, tc.whom) || got != tc.call {
 			t.Errorf("%s waits for %q, to be called at %q; want %q, %q", tc.id, x.For, got, tc.whom, tc.call)
 		}
+	}
+}
+
+// fakeOverviewSource returns a source whose responses are filled in by read, which gets the path below /api/v1 and the query.
+func fakeOverviewSource(read func(address string, into any) error) overview.Source {
+	return func(request ops.Message) (any, error) {
+		answers := request.Spec.Describe().Answers
+		into := reflect.New(reflect.TypeOf(answers[len(answers)-1].Body))
+		err := read(request.Target(), into.Interface())
+		return into.Elem().Interface(), err
 	}
 }

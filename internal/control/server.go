@@ -16,12 +16,14 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/state"
+	"andon/internal/ops"
 )
+
+// apiPathRoot begins the paths of all versions of the API. The console has no page below it.
+var apiPathRoot = path.Dir(ops.Prefix) + "/"
 
 // NewServer returns a server with the limits of the API. secure is nil for plaintext.
 func NewServer(handler http.Handler, secure *tls.Config, log *slog.Logger) *http.Server {
@@ -64,11 +66,11 @@ func (c *Control) routes() http.Handler {
 		mux.HandleFunc(p, func(w http.ResponseWriter, r *http.Request) { c.dispatch(w, r, methods) })
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		if c.pages != nil && !strings.HasPrefix(r.URL.Path, "/api/") {
+		if c.pages != nil && !strings.HasPrefix(r.URL.Path, apiPathRoot) {
 			c.pages.ServeHTTP(w, r)
 			return
 		}
-		c.fail(w, r, api.NewProblem("unknown_route", "There is no API endpoint at this path. GET /api/v1/openapi.json lists all endpoints."))
+		c.fail(w, r, api.NewProblem("unknown_route", "There is no API endpoint at this path. "+ops.GetOpenAPI.Spec.Pattern()+" lists all endpoints."))
 	})
 	return c.guarded(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -177,41 +179,4 @@ func (c *Control) fail(w http.ResponseWriter, r *http.Request, err error) {
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.WriteHeader(p.Status)
 	w.Write(append(data, '\n'))
-}
-
-func (c *Control) getCluster(cl *core.Call) error {
-	cluster := c.DescribeCluster()
-	c.AnnounceNodes(cl.R.Context()) // Whoever sees a standby listed may stop the leader.
-	return cl.Reply(http.StatusOK, cluster)
-}
-
-// AnnounceNodes makes sure that the connected gateways know where all control planes are.
-func (c *Control) AnnounceNodes(ctx context.Context) { c.fleet.AnnounceNodes(ctx) }
-
-// FindObstacle returns why a stop would fail now, or "" if nothing is known to prevent it. Anyone may read the text.
-func (c *Control) FindObstacle() string {
-	if storage := c.Storage(); !storage.Writable {
-		return storage.Problem
-	}
-	if !c.trust.Signs() {
-		return "The policy signing key is unavailable, so the control plane accepts no corrections. Gateways keep their last policy, and emergency orders still work."
-	}
-	return ""
-}
-
-func (c *Control) getMetrics(cl *core.Call) error {
-	promhttp.HandlerFor(c.Metrics.Registry, promhttp.HandlerOpts{}).ServeHTTP(cl.W, cl.R)
-	return nil
-}
-
-// getHealth reports whether the control plane accepts commands. It does not check the
-// gateways.
-func (c *Control) getHealth(cl *core.Call) error {
-	revision := core.Read(c.Core, func(s *state.State) uint64 {
-		return s.Revision
-	})
-	if obstacle := c.FindObstacle(); obstacle != "" {
-		return api.NewProblem("unavailable", obstacle)
-	}
-	return cl.Reply(http.StatusOK, api.Health{Status: "ok", Revision: revision})
 }

@@ -3,12 +3,14 @@ package repository
 import (
 	"go/ast"
 	"slices"
-	"strings"
 	"testing"
 )
 
-// TestNobodyIsAnsweredUnderALock checks that no handler holds a lock while it answers: a
-// client that reads slowly would delay every command.
+// responseWriters are the methods of package core that write a response.
+var responseWriters = []string{"Raw", "Reply", "Stream"}
+
+// TestNobodyIsAnsweredUnderALock checks that no stream or download is written under a lock, because a client that
+// reads slowly would delay every command. Other handlers return their response, which is sent afterwards.
 func TestNobodyIsAnsweredUnderALock(t *testing.T) {
 	n := 0
 	for dir, files := range packages(t) {
@@ -28,7 +30,7 @@ func TestNobodyIsAnsweredUnderALock(t *testing.T) {
 						held = held || unlocks(d.Call.Fun)
 					}
 					ast.Inspect(st, func(x ast.Node) bool {
-						if sel, ok := x.(*ast.SelectorExpr); ok && held && (sel.Sel.Name == "Raw" || strings.HasPrefix(strings.ToLower(sel.Sel.Name), "reply")) {
+						if sel, ok := x.(*ast.SelectorExpr); ok && held && slices.Contains(responseWriters, sel.Sel.Name) {
 							t.Errorf("%s: %s answers while it holds a lock", dir, fn.Name.Name)
 						}
 						return true

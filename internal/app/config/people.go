@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/people"
 	"andon/internal/gateway/settings"
+	"andon/internal/ops"
 )
 
 // OIDC is an OpenID Connect provider with which operators log in. Without one there are local
@@ -72,7 +73,7 @@ func (c *Control) Redirect() string {
 	case base == "":
 		base = "http://" + c.Listen
 	}
-	return strings.TrimRight(base, "/") + "/api/v1/oidc/callback"
+	return strings.TrimRight(base, "/") + ops.EndLogIn.Spec.URL()
 }
 
 // Issuer returns the OpenID Connect settings in the form that the control plane uses, or nil if

@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 )
 
 // maxBuffered is the size of the largest body that is kept for another attempt. Larger ones are streamed.
@@ -75,7 +76,9 @@ func failForwarding(w http.ResponseWriter, r *http.Request, code, detail string)
 
 // isIdempotent reports whether the leader recognizes a repetition of a command. Other routes ignore the header.
 func isIdempotent(site Site, r *http.Request) bool {
-	return site == API && r.Method == http.MethodPost && r.URL.Path == "/api/v1/corrections" && r.Header.Get("Idempotency-Key") != ""
+	create := ops.CreateCorrection.Spec
+	isCreation := site == API && r.Method == create.Method() && r.URL.Path == create.Path()
+	return isCreation && r.Header.Get("Idempotency-Key") != ""
 }
 
 // relay makes one attempt. After an error, nothing was written to w, and sent says whether the request may have left.

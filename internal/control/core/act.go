@@ -377,3 +377,19 @@ func (cl *Call) Flag(name, yes string) (bool, error) {
 		return false, p
 	}
 }
+
+// MayBy reports whether op may act on an answer. Both the roles of the token and those of
+// its operator have to allow it.
+func MayBy(s *state.State, a *authority.Answer, op *state.Operator) bool {
+	owner := s.Operators[op.ID]
+	return a.May(op.Roles) && (owner == nil || a.May(owner.Roles))
+}
+
+// EvidenceOptions returns the evidence options that were sent with the command of ctx.
+func EvidenceOptions(ctx context.Context) api.EvidenceWish {
+	w, _ := ctx.Value(EvidenceKey{}).(api.EvidenceWish)
+	return w
+}
+
+// EvidenceKey is the context key for the evidence options of a command.
+type EvidenceKey struct{}

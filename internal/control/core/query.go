@@ -143,3 +143,22 @@ func (q Query) Page(total int, id func(int) string) (Page, error) {
 	}
 	return p, nil
 }
+
+// Reason reads the query parameter "reason" of a DELETE, which is optional.
+func (cl *Call) Reason() (string, error) {
+	reason := cl.R.URL.Query().Get("reason")
+	if len(reason) > api.MaxReason {
+		return "", api.BadField("reason", "The reason is too long ("+strconv.Itoa(len(reason))+" bytes). Shorten it to at most "+strconv.Itoa(api.MaxReason)+" bytes.")
+	}
+	return reason, nil
+}
+
+// ListReason reads the reason for a change of a list: the parameter reason, or else the
+// header Reason.
+func (cl *Call) ListReason(q url.Values) (string, error) {
+	reason := q.Get("reason")
+	if reason == "" {
+		reason = cl.R.Header.Get("Reason")
+	}
+	return reason, api.ReasonGiven(reason)
+}

@@ -59,3 +59,12 @@ func (cl *Call) StepUp(what string) error {
 	cl.W.Header().Set("WWW-Authenticate", `Bearer realm="andon", error="insufficient_user_authentication", error_description="confirm who you are", max_age=`+strconv.Itoa(int(state.StepUpFor/time.Second)))
 	return p
 }
+
+// NotByToken refuses API tokens what only a person may do. A token that creates tokens, or
+// sets its operator's password, would outlive its own expiry.
+func (cl *Call) NotByToken(what string) error {
+	if cl.Op.Via != nil && cl.Op.Via.Cred.Kind == entry.KindAPI {
+		return api.NewProblem("forbidden", "An API token cannot "+what+". Log in, or use your personal operator token.")
+	}
+	return nil
+}

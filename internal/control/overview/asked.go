@@ -9,6 +9,7 @@ import (
 	"andon/authority"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // outcomeShown is how long an operator sees what became of their requests.
@@ -23,8 +24,8 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 	ends := map[string]string{"failed": "can no longer be carried out", "declined": "was declined", "lapsed": "expired before it was approved"}
 	var ended []api.PendingAct
 	for end := range ends { // most are carried out, and need no view
-		var got api.ApprovalList
-		if err := m.read("/approvals?state="+end, &got); err != nil {
+		got, err := read(m, ops.Call(ops.ListApprovals).With("state", end))
+		if err != nil {
 			return nil, err
 		}
 		ended = append(ended, slices.DeleteFunc(got.Approvals, func(a api.PendingAct) bool { return a.State != end })...)
@@ -32,13 +33,14 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 	slices.SortFunc(ended, func(a, b api.PendingAct) int { return incident.Number(b.ID) - incident.Number(a.ID) }) // the newest first
 	var carried *api.ApprovalList                                                                                  // nil until it is needed
 	for _, a := range ended {
-		own, approved := a.AskedBy == m.me.ID, slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID && x.Yes })
+		own := a.AskedBy == m.me.ID
+		approved := slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID && x.Yes })
 		if !own && !approved || m.now.Sub(a.EndedAt) > outcomeShown {
 			continue
 		}
 		if carried == nil {
 			carried = new(api.ApprovalList)
-			err = m.read("/approvals?state=carried", carried)
+			*carried, err = read(m, ops.Call(ops.ListApprovals).With("state", "carried"))
 		}
 		if slices.ContainsFunc(carried.Approvals, func(b api.PendingAct) bool {
 			return b.State == "carried" && incident.Number(b.ID) > incident.Number(a.ID) && b.Do == a.Do && b.Subject == a.Subject && b.Says == a.Says
@@ -53,8 +55,15 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 		if a.Why != "" && a.State != "lapsed" {
 			says += ": " + a.Why
 		}
-		out = append(out, api.WaitingItem{Kind: "answer", ID: a.ID, Yours: true, Says: whose + " " + says, Details: a.Says,
-			Action: words.ShowApproval.On(a.ID), Route: "GET /api/v1/approvals/" + a.ID})
+		out = append(out, api.WaitingItem{
+			Kind:    "answer",
+			ID:      a.ID,
+			Yours:   true,
+			Says:    whose + " " + says,
+			Details: a.Says,
+			Action:  words.ShowApproval.On(a.ID),
+			Route:   ops.GetApproval.Spec.RequestLine(a.ID),
+		})
 	}
 	return out, err
 }
@@ -62,16 +71,22 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 // lapsed are corrections that ended lately because nobody ratified them: callers are not restricted
 // by them, and the operators who applied them may think otherwise.
 func (m *maker) lapsed() (out []api.WaitingItem, err error) {
-	var got api.CorrectionList
-	err = m.read("/corrections?lapsed=true", &got)
+	got, err := read(m, m.listCorrections().WithFlag("lapsed", true))
 	for i := range got.Corrections {
 		v := &got.Corrections[i]
 		if !v.CurrentStatus.Lifted || v.With != "" {
 			continue
 		}
-		t := api.WaitingItem{Kind: "lapsed", ID: v.ID, Late: true, Action: words.ShowCorrection.On(v.ID), Route: "GET /api/v1/corrections/" + v.ID,
-			Says: "Correction " + v.ID + " by " + m.nameOf(v.CreatedBy) + " ended " + words.Until(v.LiftedAt, m.now) + ", because nobody confirmed it in time: " + v.Title()}
-		if t.Yours = m.me.ID != "" && v.CreatedBy == m.me.ID; v.Ratification != nil {
+		t := api.WaitingItem{
+			Kind:   "lapsed",
+			ID:     v.ID,
+			Late:   true,
+			Action: words.ShowCorrection.On(v.ID),
+			Route:  ops.GetCorrection.Spec.RequestLine(v.ID),
+			Says:   "Correction " + v.ID + " by " + m.nameOf(v.CreatedBy) + " ended " + words.Until(v.LiftedAt, m.now) + ", because nobody confirmed it in time: " + v.Title(),
+		}
+		t.Yours = m.me.ID != "" && v.CreatedBy == m.me.ID
+		if v.Ratification != nil {
 			t.Yours = t.Yours || m.has(authority.SetOf(v.Ratification.Approvers...))
 		}
 		out = append(out, inExercise(t, v.Exercise))
@@ -81,17 +96,25 @@ func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 
 // tasks are the caller's own tasks, and those that are overdue.
 func (m *maker) tasks() (out []api.WaitingItem, err error) {
-	var got api.TaskList
-	err = m.read("/tasks", &got)
+	got, err := read(m, ops.Call(ops.ListTasks))
 	for _, t := range got.Tasks {
 		own := m.me.ID != "" && (t.Owner == m.me.ID || t.Owner == m.me.Name)
 		if !own && !t.Late {
 			continue
 		}
-		x := api.WaitingItem{Kind: "task", ID: t.ID, Due: t.Due, Late: t.Late, Yours: own, Says: "Task " + t.ID + " of incident " + t.Incident + ": " + t.Text, Details: "Assigned to " + cmp.Or(t.Owner, "nobody yet"),
-			Action: words.CompleteTask.On(t.Incident, "--change", t.ID, "--status", incident.TaskDone), Route: "GET /api/v1/incidents/" + t.Incident}
+		x := api.WaitingItem{
+			Kind:    "task",
+			ID:      t.ID,
+			Due:     t.Due,
+			Late:    t.Late,
+			Yours:   own,
+			Says:    "Task " + t.ID + " of incident " + t.Incident + ": " + t.Text,
+			Details: "Assigned to " + cmp.Or(t.Owner, "nobody yet"),
+			Action:  words.CompleteTask.On(t.Incident, "--change", t.ID, "--status", incident.TaskDone),
+			Route:   ops.GetIncident.Spec.RequestLine(t.Incident),
+		}
 		if t.Owner != "" {
-			m.assign(&x, m.nameOf(t.Owner), "incident.task")
+			m.assign(&x, m.nameOf(t.Owner), ops.SetTask.Spec)
 		}
 		out = append(out, x)
 	}

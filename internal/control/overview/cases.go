@@ -12,13 +12,13 @@ import (
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // holds are requests that a filter holds. Only a ledger with two histories comes before
 // them, since a caller is waiting and is refused within minutes if no operator decides.
 func (m *maker) holds() (out []api.WaitingItem, err error) {
-	var got api.HoldList
-	err = m.read("/holds", &got)
+	got, err := read(m, ops.Call(ops.ListHolds))
 	for _, h := range got.Holds {
 		what := "A request to "
 		if h.Tool != "" {
@@ -30,9 +30,17 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 		if h.Org != "" {
 			what += " for organization " + h.Org
 		}
-		route := "POST /api/v1/holds/" + h.ID
-		t := api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Summary: what + " is held for review by correction " + h.Correction,
-			Action: words.AllowHeld.On(h.ID), OrAction: words.RejectHeld.On(h.ID), Route: route + "/release", OrRoute: route + "/reject"}
+		t := api.WaitingItem{
+			Kind:     "hold",
+			ID:       h.ID,
+			Due:      h.Until,
+			Yours:    m.acts(),
+			Summary:  what + " is held for review by correction " + h.Correction,
+			Action:   words.AllowHeld.On(h.ID),
+			OrAction: words.RejectHeld.On(h.ID),
+			Route:    ops.ReleaseHold.Spec.RequestLine(h.ID),
+			OrRoute:  ops.RejectHold.Spec.RequestLine(h.ID),
+		}
 		t.Says = t.Summary + " (to read it: andon approvals held)"
 		if h.Hidden { // Nobody can allow what they cannot read.
 			t.Action, t.Route = t.OrAction, t.OrRoute
@@ -48,22 +56,33 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 
 // custody are custody cases that wait for a hand-over, approvals or their next step.
 func (m *maker) custody() (out []api.WaitingItem, err error) {
-	var got custody.CaseList
-	err = m.read("/custody", &got)
+	got, err := read(m, ops.Call(ops.ListCustody))
 	for i := range got.Cases {
 		k := &got.Cases[i]
 		for j, t := range k.Transfers {
 			later := slices.ContainsFunc(k.Transfers[j+1:], func(x custody.Transfer) bool { return x.Copy == t.Copy })
 			if t.AcceptedAt.IsZero() && t.To == m.me.ID && !later && k.Live() {
-				out = append(out, api.WaitingItem{Kind: "custody", ID: k.ID, Yours: true, Says: fmt.Sprintf("Custody record %s needs you to accept the handover of copy %s of the model weights", k.ID, t.Copy),
-					Action: words.AcceptCopy.On(k.ID, t.ID), Route: "POST /api/v1/custody/" + k.ID + "/transfers/" + t.ID + "/accept"})
+				out = append(out, api.WaitingItem{
+					Kind:   "custody",
+					ID:     k.ID,
+					Yours:  true,
+					Says:   fmt.Sprintf("Custody record %s needs you to accept the handover of copy %s of the model weights", k.ID, t.Copy),
+					Action: words.AcceptCopy.On(k.ID, t.ID),
+					Route:  ops.AcceptTransfer.Spec.RequestLine(k.ID, t.ID),
+				})
 			}
 		}
 		if !k.Live() || len(k.Missing) == 0 {
 			continue
 		}
 		head := fmt.Sprintf("Custody record %s for the weights of %s (%s) is incomplete", k.ID, strings.Join(k.Models, " "), k.State)
-		t := api.WaitingItem{Kind: "custody", ID: k.ID, Says: head + ": " + k.Missing[0], Action: words.ShowCustody.On(k.ID), Route: "GET /api/v1/custody/" + k.ID}
+		t := api.WaitingItem{
+			Kind:   "custody",
+			ID:     k.ID,
+			Says:   head + ": " + k.Missing[0],
+			Action: words.ShowCustody.On(k.ID),
+			Route:  ops.GetCustody.Spec.RequestLine(k.ID),
+		}
 		if n := len(k.Missing); n > 1 {
 			t.Says = fmt.Sprintf("%s, with %d requirements to meet before its next step", head, n)
 			t.Details = head + ": " + strings.Join(k.Missing, "; ")
@@ -75,36 +94,51 @@ func (m *maker) custody() (out []api.WaitingItem, err error) {
 
 // acts reports whether the caller may restrict, and answer what nobody has taken on.
 func (m *maker) acts() bool {
-	return slices.ContainsFunc(m.me.Roles, func(r string) bool { return r == "responder" || r == "commander" || r == "administrator" })
+	return m.has(ops.CreateCorrection.Spec.Permission.Holders())
 }
 
 // triage are triage cases that wait, mutes, and sources of signals that need a review.
 func (m *maker) triage() (out []api.WaitingItem, err error) {
-	for _, read := range []func() ([]api.WaitingItem, error){m.cases, m.mutes, m.detectors} {
-		items, failed := read()
-		out, err = append(out, items...), cmp.Or(err, failed)
+	for _, part := range []func() ([]api.WaitingItem, error){m.cases, m.mutes, m.detectors} {
+		items, failed := part()
+		out = append(out, items...)
+		err = cmp.Or(err, failed)
 	}
 	return out, err
 }
 
 // cases are new triage cases, and those that have become worse since they were assessed.
 func (m *maker) cases() (out []api.WaitingItem, err error) {
-	var got api.TriageCaseList
-	err = m.read("/cases?status=new&exercise=false&order=urgent", &got)
+	got, err := read(m, ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("order", "urgent"))
 	var seen api.TriageCaseList
 	if err == nil {
-		err = m.read("/cases?status=triaged&exercise=false&limit=500", &seen)
+		seen, err = read(m, ops.Call(ops.ListCases).With("status", "triaged").With("exercise", "false").With("limit", "500"))
 	}
 	for _, k := range seen.Cases {
 		if k.Worse {
-			out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Late: true, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: "Case " + k.ID + " has received a more severe signal since it was assessed: " + strconv.Quote(k.Title),
-				Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"})
+			out = append(out, api.WaitingItem{
+				Kind:   "triage",
+				ID:     k.ID,
+				Late:   true,
+				Yours:  m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(),
+				Says:   "Case " + k.ID + " has received a more severe signal since it was assessed: " + strconv.Quote(k.Title),
+				Action: words.ShowCase.On(k.ID),
+				Route:  ops.AssessCase.Spec.RequestLine(k.ID),
+			})
 		}
 	}
 	for _, k := range got.Cases {
-		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: words.Join(" ", "New", string(k.Severity), "case", k.ID) + ": " + strconv.Quote(k.Title),
-			Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"}
-		t.Title, t.Severity, t.Since = "New case: "+strconv.Quote(k.Title), string(k.Severity), k.OpenedAt
+		t := api.WaitingItem{
+			Kind:   "triage",
+			ID:     k.ID,
+			Yours:  m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(),
+			Says:   words.Join(" ", "New", string(k.Severity), "case", k.ID) + ": " + strconv.Quote(k.Title),
+			Action: words.ShowCase.On(k.ID),
+			Route:  ops.AssessCase.Spec.RequestLine(k.ID),
+		}
+		t.Title = "New case: " + strconv.Quote(k.Title)
+		t.Severity = string(k.Severity)
+		t.Since = k.OpenedAt
 		if reports.IsFormTitle(k.Title) { // no outsider has worded it, so it needs no quotes
 			t.Title = "New " + strings.ToLower(k.Title)
 		}
@@ -119,11 +153,16 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 
 // concerns are concerns without an answer.
 func (m *maker) concerns() (out []api.WaitingItem, err error) {
-	var got api.ConcernList
-	err = m.read("/concerns?state=received", &got)
+	got, err := read(m, ops.Call(ops.ListConcerns).With("state", "received"))
 	for _, k := range got.Concerns {
-		out = append(out, api.WaitingItem{Kind: "concern", ID: k.ID, Yours: true, Says: "Staff concern " + k.ID + " about " + strings.ReplaceAll(k.Topic, "_", " ") + " needs a reply",
-			Action: words.ShowConcern.On(k.ID), Route: "POST /api/v1/concerns/" + k.ID})
+		out = append(out, api.WaitingItem{
+			Kind:   "concern",
+			ID:     k.ID,
+			Yours:  true,
+			Says:   "Staff concern " + k.ID + " about " + strings.ReplaceAll(k.Topic, "_", " ") + " needs a reply",
+			Action: words.ShowConcern.On(k.ID),
+			Route:  ops.MoveConcern.Spec.RequestLine(k.ID),
+		})
 	}
 	return out, err
 }
@@ -150,8 +189,7 @@ func accessSince(l *api.RecoveredList) string {
 }
 
 func (m *maker) recovered() (out []api.WaitingItem, err error) {
-	var l api.RecoveredList
-	err = m.read("/recovered", &l)
+	l, err := read(m, ops.Call(ops.ListRecovered))
 	if l.RevocationsError != "" {
 		says := "Andon cannot write its revocations file, so restoring a backup would bring revoked access back. Repair the disk, or set control.erasures to a writable file"
 		t := api.WaitingItem{Kind: "control", Late: true, Says: says}
@@ -163,12 +201,31 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		says, late := w.Says()
 		out = append(out, api.WaitingItem{Kind: "backup", Late: late, Says: says})
 		if len(l.Awaited) > 0 {
-			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Action: words.ListGateways.With(), Route: "GET /api/v1/points"})
+			out = append(out, api.WaitingItem{
+				Kind:   "backup",
+				Late:   true,
+				Says:   words.Awaited(l.Awaited),
+				Action: words.ListGateways.With(),
+				Route:  ops.ListPoints.Spec.RequestLine(),
+			})
 		}
-		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown || len(l.AccessLeft) > 0, Says: accessSince(&l), Action: words.ListOperators.With(), Route: "GET /api/v1/operators"})
+		out = append(out, api.WaitingItem{
+			Kind:   "backup",
+			Late:   !l.AccessKnown || len(l.AccessLeft) > 0,
+			Says:   accessSince(&l),
+			Action: words.ListOperators.With(),
+			Route:  ops.ListOperators.Spec.RequestLine(),
+		})
 		for _, r := range l.RolesLost {
 			says, do := words.RolesLost(r.Name, r.Had, r.Has)
-			out = append(out, api.WaitingItem{Kind: "backup", ID: r.Name, Late: len(r.Has) == 0, Says: says, Action: do, Route: "POST /api/v1/operators/" + r.Name + "/roles"})
+			out = append(out, api.WaitingItem{
+				Kind:   "backup",
+				ID:     r.Name,
+				Late:   len(r.Has) == 0,
+				Says:   says,
+				Action: do,
+				Route:  ops.ChangeRoles.Spec.RequestLine(r.Name),
+			})
 		}
 	}
 	for _, k := range l.Kept {
@@ -179,52 +236,73 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if !r.StartsAt.IsZero() {
 			now = "starts " + words.Until(r.StartsAt, m.now)
 		}
-		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: "Change " + r.ID + " was recovered from gateway " + r.Gateway + " after a backup was restored, and " + now + ": " + r.Says,
-			Action: words.Adopt.On(r.ID), Route: "POST /api/v1/recovered/" + r.ID + "/adopt"}
+		t := api.WaitingItem{
+			Kind:   "restored",
+			ID:     r.ID,
+			Yours:  m.may(ops.AdoptRecovered.Spec),
+			Says:   "Change " + r.ID + " was recovered from gateway " + r.Gateway + " after a backup was restored, and " + now + ": " + r.Says,
+			Action: words.Adopt.On(r.ID),
+			Route:  ops.AdoptRecovered.Spec.RequestLine(r.ID),
+		}
 		if !r.AdoptOnly {
 			t.OrAction = words.Drop.On(r.ID)
-			t.OrRoute = "POST /api/v1/recovered/" + r.ID + "/drop"
+			t.OrRoute = ops.DropRecovered.Spec.RequestLine(r.ID)
 		}
 		if r.Ended {
 			t.Says = "Correction " + r.ID + " " + now + " again because a backup was restored, although gateway " + r.Gateway + " reports that it had ended: " + r.Says
 		}
 		if r.StandIn != "" {
 			t.Says += ". " + r.StandIn
-			t.Yours, t.Action, t.Route, t.OrAction, t.OrRoute = m.may("recovered.drop"), t.OrAction, t.OrRoute, nil, ""
+			t.Yours = m.may(ops.DropRecovered.Spec)
+			t.Action = t.OrAction
+			t.Route = t.OrRoute
+			t.OrAction = nil
+			t.OrRoute = ""
 		}
 		if r.Approval != "" {
 			t.Says += ". Ending the correction is waiting for approval request " + r.Approval
-			t.OrAction, t.OrRoute = words.ShowApproval.On(r.Approval), "GET /api/v1/approvals/"+r.Approval
+			t.OrAction = words.ShowApproval.On(r.Approval)
+			t.OrRoute = ops.GetApproval.Spec.RequestLine(r.Approval)
 		}
 		out = append(out, t)
 		if r.Beside != "" {
 			says, do := words.Beside(r.ID, r.Beside)
-			t := api.WaitingItem{Kind: "restored", ID: r.Beside, Yours: m.may("correction.lift"), Says: says, Action: do, Route: "POST /api/v1/corrections/" + r.Beside + "/lift"}
+			t := api.WaitingItem{
+				Kind:   "restored",
+				ID:     r.Beside,
+				Yours:  m.may(ops.LiftCorrection.Spec),
+				Says:   says,
+				Action: do,
+				Route:  ops.LiftCorrection.Spec.RequestLine(r.Beside),
+			}
 			m.describe(&t, says, r.Beside)
 			out = append(out, t)
 		}
 	}
 	for _, u := range l.Undone {
-		again := func(route, says string, do *api.Action) {
-			permission := "correction." + route
-			if route == "except" {
-				permission = "correction.lift"
+		again := func(operation *ops.Spec, says string, do *api.Action) {
+			t := api.WaitingItem{
+				Kind:   "restored",
+				ID:     u.ID,
+				Yours:  m.may(operation),
+				Says:   says,
+				Action: do,
+				Route:  operation.RequestLine(u.ID),
 			}
-			t := api.WaitingItem{Kind: "restored", ID: u.ID, Yours: m.may(permission), Says: says, Action: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route}
 			m.describe(&t, says, u.ID)
 			out = append(out, t)
 		}
 		for _, link := range u.Links {
 			says, do := words.Unlinked(u.ID, link)
-			again("unlink", says, do)
+			again(ops.UnlinkCorrection.Spec, says, do)
 		}
 		if len(u.Users) > 0 {
 			says, do := words.TakenOut(u.ID, u.Users)
-			again("except", says, do)
+			again(ops.ExceptFromCorrection.Spec, says, do)
 		}
 		for _, who := range u.Acknowledged {
 			says, do := words.Acknowledged(u.ID, who)
-			again("acknowledge", says, do)
+			again(ops.AcknowledgeCorrection.Spec, says, do)
 		}
 	}
 	return out, err

@@ -1,18 +1,17 @@
 package overview
 
 import (
-	"net/url"
 	"strings"
 
 	"andon/api"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
 // failovers notes the models that have failed over, and returns an item for each.
 func (m *maker) failovers() (out []api.WaitingItem, err error) {
-	var got api.ModelList
-	err = m.read("/models", &got)
+	got, err := read(m, ops.Call(ops.ListModels))
 	for _, model := range got.Models {
 		f := model.Failover
 		if f == nil {
@@ -25,10 +24,16 @@ func (m *maker) failovers() (out []api.WaitingItem, err error) {
 		}
 		says := "Affected requests for model " + words.Join(" version ", f.Model, f.Version) + " try the fallback " + f.Fallback +
 			", because " + order.DescribeCause(f.Cause) + `. "` + words.Command("requests", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
-		out = append(out, api.WaitingItem{Kind: "failover", ID: f.Model, Late: true, Yours: m.may("model.retry"),
+		out = append(out, api.WaitingItem{
+			Kind:    "failover",
+			ID:      f.Model,
+			Late:    true,
+			Yours:   m.may(ops.RetryModel.Spec),
 			Says:    says,
 			Details: "Gateways: " + strings.Join(words.FewItems(f.Gateways, 5), ", "),
-			Action:  words.RetryModel.On(f.Model), Route: "POST /api/v1/models/" + url.PathEscape(f.Model) + "/retry"})
+			Action:  words.RetryModel.On(f.Model),
+			Route:   ops.RetryModel.Spec.RequestLine(f.Model),
+		})
 	}
 	return out, err
 }

@@ -6,16 +6,22 @@ import (
 	"andon/api"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
 // filings are the reports that have to be submitted, and the sent ones that lack a reference.
 func (m *maker) filings() (out []api.WaitingItem, err error) {
-	var list api.FilingList
-	err = m.read("/filings?waiting=true&brief=true", &list)
+	list, err := read(m, ops.Call(ops.ListFilings).WithFlag("waiting", true).WithFlag("brief", true))
 	for _, f := range list.Filings {
-		t := api.WaitingItem{Kind: "filing", ID: f.ID, Action: words.ShowFiling.On(f.ID), Route: "GET /api/v1/filings/" + f.ID,
-			Says: "Filing " + f.ID + " (" + words.Join(", ", f.Regime+" "+f.Report, f.Incident) + ")", Details: "Recipient: " + f.To + "."}
+		t := api.WaitingItem{
+			Kind:    "filing",
+			ID:      f.ID,
+			Action:  words.ShowFiling.On(f.ID),
+			Route:   ops.GetFiling.Spec.RequestLine(f.ID),
+			Says:    "Filing " + f.ID + " (" + words.Join(", ", f.Regime+" "+f.Report, f.Incident) + ")",
+			Details: "Recipient: " + f.To + ".",
+		}
 		switch {
 		case f.State == api.FilingSent:
 			t.Says += " was sent, but has no reference yet"
@@ -27,7 +33,9 @@ func (m *maker) filings() (out []api.WaitingItem, err error) {
 			t.Says += " needs to be finalized and submitted"
 		}
 		if f.Open() {
-			if t.Due, t.Late = f.DueAt, f.Late && !f.Exercise; f.Provisional {
+			t.Due = f.DueAt
+			t.Late = f.Late && !f.Exercise
+			if f.Provisional {
 				t.Details += " The deadline is provisional."
 			}
 		}
@@ -35,10 +43,11 @@ func (m *maker) filings() (out []api.WaitingItem, err error) {
 		if p := m.current.Plan; p != nil {
 			team = slicesx.Find(p.Teams, func(x plan.Team) bool { return x.Name == f.Owner })
 		}
-		if t.Yours = slices.Contains(team.Members, m.me.Name); len(team.Members) > 0 {
+		t.Yours = slices.Contains(team.Members, m.me.Name)
+		if len(team.Members) > 0 {
 			m.waitsFor(&t, team.Members, 0)
 		} else {
-			m.assign(&t, "", "filing.write")
+			m.assign(&t, "", ops.WriteFilingField.Spec)
 		}
 		out = append(out, inExercise(t, f.Exercise))
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"andon/api"
+	"andon/internal/ops"
 )
 
 // A page shows only the first few of each list, and is made again for every event. With a limit, the
@@ -13,14 +14,16 @@ import (
 // readSome reads the corrections that need ratification or review, and returns the newest ones,
 // oldest first.
 func (m *maker) readSome(limit int) (newest []api.Correction, err error) {
-	var due, last api.CorrectionList
-	if err := m.read(standingList+"&due=true", &due); err != nil {
+	due, err := read(m, m.listStanding().WithFlag("due", true))
+	if err != nil {
 		return nil, err
 	}
-	if err := m.read(standingList+"&order=newest&limit="+strconv.Itoa(limit), &last); err != nil {
+	last, err := read(m, m.listStanding().With("order", "newest").With("limit", strconv.Itoa(limit)))
+	if err != nil {
 		return nil, err
 	}
-	m.out.Corrections, m.out.Revision = due.Corrections, max(m.out.Revision, last.Revision)
+	m.out.Corrections = due.Corrections
+	m.out.Revision = max(m.out.Revision, last.Revision)
 	slices.Reverse(last.Corrections)
 	return last.Corrections, nil
 }
@@ -30,14 +33,14 @@ func (m *maker) counts() (*api.Overview, error) {
 	if err := m.begin(); err != nil {
 		return nil, err
 	}
-	if err := m.read("/corrections?limit=1", new(api.CorrectionList)); err != nil { // the caller may count them
+	if _, err := read(m, m.listCorrections().With("limit", "1")); err != nil { // the caller may count them
 		return nil, err
 	}
 	for i := range m.out.Points {
 		m.out.Points[i].Features = nil
 	}
-	var open api.IncidentList
-	if err := m.read("/incidents?open=true&limit=1", &open); err != nil {
+	open, err := read(m, ops.Call(ops.ListIncidents).WithFlag("open", true).With("limit", "1"))
+	if err != nil {
 		m.failed("incidents", err)
 	}
 	m.out.MoreIncidents = open.Total

@@ -6,30 +6,52 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // notices are notices that wait for their release, contacts that have to be called, promised updates
 // that are overdue, and a pause after a restore.
 func (m *maker) notices() (out []api.WaitingItem, err error) {
-	var held api.NoticeList
-	var open api.UnansweredList
-	err = cmp.Or(m.read("/notices?waiting=true", &held), m.read("/notices/unanswered?call=true", &open))
+	held, heldErr := read(m, ops.Call(ops.ListNotices).WithFlag("waiting", true))
+	open, openErr := read(m, ops.Call(ops.ListUnanswered).WithFlag("call", true))
+	err = cmp.Or(heldErr, openErr)
 	if held.Paused != "" && m.current.Plan != nil && len(m.current.Plan.Contacts) > 0 {
-		out = append(out, api.WaitingItem{Kind: "notice", Late: true, Yours: m.acts(), Says: "Sending notices is paused: " + held.Paused,
-			Action: words.ResumeNotices.With("--reason", "this is the only installation"), Route: "POST /api/v1/notices/resume"})
+		out = append(out, api.WaitingItem{
+			Kind:   "notice",
+			Late:   true,
+			Yours:  m.acts(),
+			Says:   "Sending notices is paused: " + held.Paused,
+			Action: words.ResumeNotices.With("--reason", "this is the only installation"),
+			Route:  ops.ResumeNotices.Spec.RequestLine(),
+		})
 	}
 	for _, n := range held.Notices {
 		whom := words.Plural(int64(n.Recipients), "contact") + " (" + n.Audience + ")"
 		if n.Public && n.Recipients == 0 {
 			whom = "the status page"
 		}
-		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.ReleaseAt, Yours: m.me.ID != "" && n.YourWord == "", Summary: "Draft " + n.ID + " to " + whom,
-			Says: "Draft notice " + n.ID + " to " + whom + " needs approval: " + n.Subject, Action: words.ApproveNotice.On(n.ID), Route: "POST /api/v1/notices/" + n.ID + "/release"})
+		out = append(out, api.WaitingItem{
+			Kind:    "notice",
+			ID:      n.ID,
+			Due:     n.ReleaseAt,
+			Yours:   m.me.ID != "" && n.YourWord == "",
+			Summary: "Draft " + n.ID + " to " + whom,
+			Says:    "Draft notice " + n.ID + " to " + whom + " needs approval: " + n.Subject,
+			Action:  words.ApproveNotice.On(n.ID),
+			Route:   ops.ReleaseNotice.Spec.RequestLine(n.ID),
+		})
 	}
 	const apart = 5
 	for _, x := range open.Contacts[:min(len(open.Contacts), apart)] {
-		t := api.WaitingItem{Kind: "notice", ID: x.Notice, Late: true, Yours: m.acts(), Says: "Notice " + x.Notice + " has not reached " + x.Contact + ", and the plan has no phone number for them",
-			Action: words.AcknowledgeNotice.On(x.Notice, x.Contact), Route: "POST /api/v1/notices/" + x.Notice + "/answers"}
+		t := api.WaitingItem{
+			Kind:   "notice",
+			ID:     x.Notice,
+			Late:   true,
+			Yours:  m.acts(),
+			Says:   "Notice " + x.Notice + " has not reached " + x.Contact + ", and the plan has no phone number for them",
+			Action: words.AcknowledgeNotice.On(x.Notice, x.Contact),
+			Route:  ops.AnswerNotice.Spec.RequestLine(x.Notice),
+		}
 		if x.Phone != "" {
 			t.Says = "Notice " + x.Notice + " has not reached " + x.Contact + ", so call " + x.Phone
 		}
@@ -37,12 +59,26 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 		out = append(out, t)
 	}
 	if more := len(open.Contacts) + open.More - apart; more > 0 {
-		out = append(out, api.WaitingItem{Kind: "notice", Late: true, Yours: m.acts(), Says: fmt.Sprintf("Notices have not reached %d more contacts", more),
-			Action: words.ListUnanswered.With(), Route: "GET /api/v1/notices/unanswered"})
+		out = append(out, api.WaitingItem{
+			Kind:   "notice",
+			Late:   true,
+			Yours:  m.acts(),
+			Says:   fmt.Sprintf("Notices have not reached %d more contacts", more),
+			Action: words.ListUnanswered.With(),
+			Route:  ops.ListUnanswered.Spec.RequestLine(),
+		})
 	}
 	for _, n := range open.Overdue {
-		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.NextUpdate, Late: true, Yours: m.acts(), Says: "Notice " + n.ID + " promised an update that is now overdue: " + n.Subject,
-			Action: words.ShowNotice.On(n.ID), Route: "POST /api/v1/notices"})
+		out = append(out, api.WaitingItem{
+			Kind:   "notice",
+			ID:     n.ID,
+			Due:    n.NextUpdate,
+			Late:   true,
+			Yours:  m.acts(),
+			Says:   "Notice " + n.ID + " promised an update that is now overdue: " + n.Subject,
+			Action: words.ShowNotice.On(n.ID),
+			Route:  ops.SendNotice.Spec.RequestLine(),
+		})
 	}
 	return out, err
 }

@@ -12,18 +12,19 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
-// Read performs a GET on a path below /api/v1 as the caller. into points to a value of the
-// answer's type.
-type Read func(address string, into any) error
+// Source answers a request as the caller. Its result has the type of the operation's response.
+type Source func(request ops.Message) (any, error)
 
 // maker builds an overview.
 type maker struct {
-	read Read
-	now  time.Time
-	me   api.Operator
-	out  *api.Overview
+	source Source
+	brief  bool // whether corrections are listed in their brief form
+	now    time.Time
+	me     api.Operator
+	out    *api.Overview
 
 	standing func(id string) *correction.Correction // finds one that is in force or scheduled; nil: out lists them all
 
@@ -34,26 +35,46 @@ type maker struct {
 	forked []string // gateways that report a fork of the ledger
 }
 
-// correctionsMost is how many corrections the answer lists. What waits is searched in all
-// of them.
-const correctionsMost = 500
+// read sends a request to the maker's source. After an error, the response is the zero value.
+func read[Out any](m *maker, request ops.Request[Out]) (Out, error) {
+	result, err := m.source(request.Message)
+	if err != nil {
+		return *new(Out), err
+	}
+	return result.(Out), nil
+}
 
-// standingList is the list of corrections in force or scheduled.
-const standingList = "/corrections?state=active&state=scheduled"
+// listCorrections returns the request for all corrections.
+func (m *maker) listCorrections() ops.Request[api.CorrectionList] {
+	return ops.Call(ops.ListCorrections).WithFlag("brief", m.brief)
+}
+
+// listStanding returns the request for the corrections that are in force or scheduled.
+func (m *maker) listStanding() ops.Request[api.CorrectionList] {
+	return m.listCorrections().With("state", "active", "scheduled")
+}
 
 // Make builds the overview. It leaves out what the caller may not read or what is not
 // configured. Other failures are listed in the answer; only a failure to read the gateways
 // or the corrections is an error.
-func Make(read Read, now time.Time) (*api.Overview, error) {
-	return (&maker{read: read, now: now}).make(0)
+func Make(source Source, now time.Time) (*api.Overview, error) {
+	return (&maker{source: source, now: now}).make(0)
 }
 
 // begin starts the overview with the gateways.
 func (m *maker) begin() error {
-	var ps api.PointList
-	err := m.read("/points", &ps)
-	m.out = &api.Overview{At: m.now, Revision: ps.Revision, Points: ps.Points, Trouble: ps.Trouble, Cluster: ps.Cluster,
-		Waiting: []api.WaitingItem{}, Incidents: []api.OpenIncident{}, OnCall: []string{}, Rosters: []api.OnCallRoster{}}
+	ps, err := read(m, ops.Call(ops.ListPoints))
+	m.out = &api.Overview{
+		At:        m.now,
+		Revision:  ps.Revision,
+		Points:    ps.Points,
+		Trouble:   ps.Trouble,
+		Cluster:   ps.Cluster,
+		Waiting:   []api.WaitingItem{},
+		Incidents: []api.OpenIncident{},
+		OnCall:    []string{},
+		Rosters:   []api.OnCallRoster{},
+	}
 	return err
 }
 
@@ -62,32 +83,50 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 	if err := m.begin(); err != nil {
 		return nil, err
 	}
-	read, out := m.read, m.out
+	out := m.out
 	var cs api.CorrectionList
 	if limit > 0 {
 		cs.Corrections, err = m.readSome(limit)
 	} else {
-		err = read(standingList, &cs)
-		out.Corrections, out.Revision = cs.Corrections, max(out.Revision, cs.Revision)
+		cs, err = read(m, m.listStanding())
+		out.Corrections = cs.Corrections
+		out.Revision = max(out.Revision, cs.Revision)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for _, x := range []struct {
-		what, path string
-		into       any
-	}{{"who you are", "/whoami", &m.me}, {"rosters", "/on-call", &m.duty}, {"the plan", "/plan", &m.current}} {
-		if err := read(x.path, x.into); err != nil {
-			m.failed(x.what, err)
-		}
-	}
+	m.readCommon()
 	for _, part := range []struct {
 		what string
 		read func() ([]api.WaitingItem, error)
 	}{
-		{"witnesses", m.forks}, {"probes", m.probes}, {"actuators", m.actuators}, {"models", m.failovers}, {"restorations", m.restorations}, {"held calls", m.holds}, {"what was recovered", m.recovered}, {"approvals", m.approvals}, {"", m.answered}, {"", m.lapsed}, {"", m.ratifications}, {"custody cases", m.custody}, {"decisions", m.decisions}, {"runs", m.runs}, {"tasks", m.tasks},
-		{"incidents", m.incidents}, {"filings", m.filings}, {"notices", m.notices}, {"triage cases", m.triage}, {"concerns", m.concerns}, {"legal orders and appeals", m.outside}, {"", m.onCall}, {"", m.plan}, {"alerts", m.alerts}, {"the certificate authority", m.authorities},
-		{"drills", m.drills}, {"after-action reviews", m.afterActions},
+		{"witnesses", m.forks},
+		{"probes", m.probes},
+		{"actuators", m.actuators},
+		{"models", m.failovers},
+		{"restorations", m.restorations},
+		{"held calls", m.holds},
+		{"what was recovered", m.recovered},
+		{"approvals", m.approvals},
+		{"", m.answered},
+		{"", m.lapsed},
+		{"", m.ratifications},
+		{"custody cases", m.custody},
+		{"decisions", m.decisions},
+		{"runs", m.runs},
+		{"tasks", m.tasks},
+		{"incidents", m.incidents},
+		{"filings", m.filings},
+		{"notices", m.notices},
+		{"triage cases", m.triage},
+		{"concerns", m.concerns},
+		{"legal orders and appeals", m.outside},
+		{"", m.onCall},
+		{"", m.plan},
+		{"alerts", m.alerts},
+		{"the certificate authority", m.authorities},
+		{"drills", m.drills},
+		{"after-action reviews", m.afterActions},
 		{"reviews", m.reviews}, // of what is done already
 	} {
 		items, err := part.read()
@@ -97,19 +136,39 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		out.Waiting = append(out.Waiting, items...)
 	}
 	m.order()
-	if out.Corrections = cs.Corrections; limit > 0 {
+	out.Corrections = cs.Corrections
+	if limit > 0 {
 		shorten(out, limit)
 	}
 	m.everyTaker()
 	for i := range out.Waiting {
 		t := &out.Waiting[i]
-		t.Do, t.Or, t.Effect = t.Action.Command(), t.OrAction.Command(), cmp.Or(t.Effect, t.Details, t.Says)
+		t.Do = t.Action.Command()
+		t.Or = t.OrAction.Command()
+		t.Effect = cmp.Or(t.Effect, t.Details, t.Says)
 	}
-	if len(out.Corrections) > correctionsMost {
-		out.Corrections = out.Corrections[:correctionsMost]
-		out.Next = out.Corrections[correctionsMost-1].ID
+	if len(out.Corrections) > ops.MaxOverviewItems { // What waits was searched in all of them.
+		out.Corrections = out.Corrections[:ops.MaxOverviewItems]
+		out.Next = out.Corrections[ops.MaxOverviewItems-1].ID
 	}
 	return out, nil
+}
+
+// readCommon reads what many parts of the overview need: the caller, the rosters and the plan.
+func (m *maker) readCommon() {
+	var err error
+	m.me, err = read(m, ops.Call(ops.GetCurrentOperator))
+	if err != nil {
+		m.failed("who you are", err)
+	}
+	m.duty, err = read(m, ops.Call(ops.GetOnCall))
+	if err != nil {
+		m.failed("rosters", err)
+	}
+	m.current, err = read(m, ops.Call(ops.GetPlan))
+	if err != nil {
+		m.failed("the plan", err)
+	}
 }
 
 // order adds the gateways, and sorts what waits by urgency.
@@ -196,11 +255,11 @@ func (m *maker) inFull(said, id string) string {
 }
 
 func (m *maker) incidents() (out []api.WaitingItem, err error) {
-	var got api.IncidentList
-	err = m.read("/incidents?open=true&kind=all", &got)
+	got, err := read(m, ops.Call(ops.ListIncidents).WithFlag("open", true).With("kind", "all"))
 	if err == nil && got.After != "" { // newer ones must not hide the worst
+		request := ops.Call(ops.ListIncidents).WithFlag("open", true).With("severity", "SEV-1").With("limit", "10")
 		var worst api.IncidentList
-		err = m.read("/incidents?open=true&severity=SEV-1&limit=10&after="+got.After, &worst)
+		worst, err = read(m, request.With("after", got.After))
 		got.Incidents = append(got.Incidents, worst.Incidents...)
 		m.out.MoreIncidents = max(0, got.Total-len(got.Incidents))
 	}
@@ -230,9 +289,18 @@ func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 		status += ", no incident lead"
 	}
 	about := strconv.Quote(i.Title) + " (" + status + ")"
-	t := api.WaitingItem{Kind: "incident", ID: i.ID, Action: words.ShowIncident.On(i.ID), Route: "GET /api/v1/incidents/" + i.ID,
-		Says: string(i.Severity) + " incident " + i.ID + ": " + about, Late: i.Again != "", Yours: m.me.ID != "" && i.Lead == m.me.ID,
-		Title: "Incident: " + about, Severity: string(i.Severity), Since: i.OpenedAt}
+	t := api.WaitingItem{
+		Kind:     "incident",
+		ID:       i.ID,
+		Action:   words.ShowIncident.On(i.ID),
+		Route:    ops.GetIncident.Spec.RequestLine(i.ID),
+		Says:     string(i.Severity) + " incident " + i.ID + ": " + about,
+		Late:     i.Again != "",
+		Yours:    m.me.ID != "" && i.Lead == m.me.ID,
+		Title:    "Incident: " + about,
+		Severity: string(i.Severity),
+		Since:    i.OpenedAt,
+	}
 	if i.Kind == incident.Exercise {
 		t.Title = "EXERCISE: " + about
 	}
@@ -249,8 +317,11 @@ func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 		if !t.Yours {
 			t.For = "the approval of " + action.ID
 		}
-	} else if t.Action = cmp.Or(action, t.Action); i.Lead != "" {
-		m.waitsFor(&t, []string{m.nameOf(i.Lead)}, 0)
+	} else {
+		t.Action = cmp.Or(action, t.Action)
+		if i.Lead != "" {
+			m.waitsFor(&t, []string{m.nameOf(i.Lead)}, 0)
+		}
 	}
 	return inExercise(t, i.Kind == incident.Exercise)
 }

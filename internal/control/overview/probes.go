@@ -5,18 +5,25 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/ops"
 )
 
 // probes are corrections that do not work as they should, and surfaces that are bypassed.
 func (m *maker) probes() (out []api.WaitingItem, err error) {
-	var got api.Probes
-	err = m.read("/probes", &got)
+	got, err := read(m, ops.Call(ops.GetProbes))
 	for _, f := range got.Findings {
 		about := verdict.Change{Correction: f.Correction, Surface: f.Surface}
-		t := api.WaitingItem{Kind: "probe", ID: cmp.Or(f.Correction, f.Surface), Late: true, Says: about.Subject() + " is " + verdict.Words(f.State) + ": " + f.Next.Says,
-			Details: "Test requests (probes) found: " + f.Why, Action: f.Next.Action, Route: "GET /api/v1/probes"}
+		t := api.WaitingItem{
+			Kind:    "probe",
+			ID:      cmp.Or(f.Correction, f.Surface),
+			Late:    true,
+			Says:    about.Subject() + " is " + verdict.Words(f.State) + ": " + f.Next.Says,
+			Details: "Test requests (probes) found: " + f.Why,
+			Action:  f.Next.Action,
+			Route:   ops.GetProbes.Spec.RequestLine(),
+		}
 		if f.Correction != "" {
-			t.Route = "GET /api/v1/corrections/" + f.Correction
+			t.Route = ops.GetCorrection.Spec.RequestLine(f.Correction)
 		}
 		out = append(out, t)
 	}

@@ -20,7 +20,7 @@ func TestTheNextStepsAfterARestore(t *testing.T) {
 		{}:  {"andon backups restore --help", "andon ledger witnesses"},
 		now: {"", "andon operators", "andon gateways", "andon ledger witnesses"},
 	} {
-		o, err := Make(func(_ string, into any) error {
+		o, err := Make(fakeSource(func(_ string, into any) error {
 			switch v := into.(type) {
 			case *api.PointList:
 				v.Points = points
@@ -31,7 +31,7 @@ func TestTheNextStepsAfterARestore(t *testing.T) {
 				return &api.Problem{Status: http.StatusNotFound}
 			}
 			return nil
-		}, now)
+		}), now)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,10 +5,8 @@
 package overview
 
 import (
+	"fmt"
 	"net/http"
-	"net/url"
-	"path"
-	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -21,15 +19,16 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	below map[string]*core.Route // routes that only read, by path
+	below map[*ops.Spec]*core.Route // the routes that the overview can read
 }
 
 // New returns the service. below are the routes of the other packages.
 func New(c *core.Core, below []core.Route) *Service {
-	s := &Service{c, map[string]*core.Route{}}
+	s := &Service{Core: c, below: map[*ops.Spec]*core.Route{}}
 	for i := range below {
-		if rt := &below[i]; rt.Method() == http.MethodGet && !rt.Open {
-			s.below[rt.Path()] = rt
+		route := &below[i]
+		if route.CanQuery() {
+			s.below[route.Spec] = route
 		}
 	}
 	return s
@@ -38,37 +37,37 @@ func New(c *core.Core, below []core.Route) *Service {
 // Module returns the package's route.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.HandleRaw(ops.GetOverview.Spec, c.getOverview),
+		core.Handle(ops.GetOverview, c.getOverview),
 	}}
 }
 
-func (c *Service) getOverview(cl *core.Call) error {
+func (c *Service) getOverview(cl *core.Call) (api.Overview, error) {
 	brief, err := cl.Flag("brief", "true")
 	if err != nil {
-		return err
+		return api.Overview{}, err
 	}
-	standing := func(id string) *correction.Correction { return c.standing(cl.Op, id) }
-	m := &maker{now: c.Cfg.Now().UTC().Round(0), standing: standing, read: func(address string, into any) error {
-		if brief && strings.HasPrefix(address, "/corrections?") {
-			address += "&brief=true"
-		}
-		return c.read(cl, address, into)
-	}}
-	var o *api.Overview
+	m := &maker{
+		source:   func(request ops.Message) (any, error) { return c.query(cl, request) },
+		now:      c.Cfg.Now().UTC().Round(0),
+		brief:    brief,
+		standing: func(id string) *correction.Correction { return c.standing(cl.Op, id) },
+	}
 	q := cl.Query()
-	if q.Get("counts") == "true" {
-		o, err = m.counts()
+	onlyCounts := q.Get("counts") == "true"
+	var overview *api.Overview
+	if onlyCounts {
+		overview, err = m.counts()
 	} else {
-		o, err = m.make(q.Number("limit", 0))
+		overview, err = m.make(q.Number("limit", 0))
 	}
 	if err != nil {
-		return err
+		return api.Overview{}, err
 	}
-	if brief && (q.Get("counts") == "true" || q.Has("limit")) {
-		nameModelsOnce(o.Points)
+	if brief && (onlyCounts || q.Has("limit")) {
+		nameModelsOnce(overview.Points)
 	}
-	o.InForce = c.inForce()
-	return cl.Reply(http.StatusOK, o)
+	overview.InForce = c.inForce()
+	return *overview, nil
 }
 
 // standing and inForce read the state itself, to spare a view of each correction. They are only
@@ -104,25 +103,15 @@ func (c *Service) inForce() (n int) {
 	})
 }
 
-// read calls a route on behalf of the caller.
-func (c *Service) read(cl *core.Call, address string, into any) error {
-	u, err := url.Parse("/api/v1" + address)
-	if err != nil {
-		return err
+// query calls a route on behalf of the caller.
+func (c *Service) query(cl *core.Call, request ops.Message) (any, error) {
+	route := c.below[request.Spec]
+	if route == nil {
+		return nil, fmt.Errorf("the overview cannot read the operation %s", request.Spec.ID)
 	}
-	r := cl.R.WithContext(cl.R.Context()) // a copy
-	r.Method, r.URL = http.MethodGet, u
-	rt := c.below[u.Path]
-	if rt == nil {
-		of, id := path.Split(u.Path)
-		if rt = c.below[of+"{id}"]; rt == nil {
-			return api.NewProblem("unknown_route", "The API has no route "+u.Path+".")
-		}
-		r.SetPathValue("id", id)
-	}
-	err = cl.Ask(rt, r, into)
+	result, err := route.Query(cl, request.Query)
 	if err != nil && api.AsProblem(err).Status >= http.StatusInternalServerError {
-		c.Log.Error("cannot read part of the status overview", "path", u.Path, "error", err)
+		c.Log.Error("cannot read part of the status overview", "path", route.Path(), "error", err)
 	}
-	return err
+	return result, err
 }

@@ -18,19 +18,37 @@ import (
 // mostNamed is how many people an item names.
 const mostNamed = 3
 
-// takers are the actions by which items of a kind are done, if the item itself does not say whom it
+// takers are the operations by which items of a kind are done, if the item itself does not say whom it
 // waits for. Other kinds are for administrators.
-var takers = map[string]string{
-	"probe": "correction.create", "restoration": "restoration.resume", "hold": "hold.decide", "restored": "recovered.adopt", "custody": "custody.open", "triage": "triage.assess", "task": "incident.task", "incident": "incident.status",
-	"notice": "notice.release", "concern": "concern.move", "run": "run.advance", "plan": "plan.apply", "on-call": "plan.apply", "alerts": "alert.test", "drill": "drill.start",
-	"legal-order": "legal_order.comply", "appeal": "appeal.decide",
+var takers = map[string]*ops.Spec{
+	"probe":       ops.CreateCorrection.Spec,
+	"restoration": ops.ResumeRestoration.Spec,
+	"hold":        ops.ReleaseHold.Spec,
+	"restored":    ops.AdoptRecovered.Spec,
+	"custody":     ops.OpenCustody.Spec,
+	"triage":      ops.AssessCase.Spec,
+	"task":        ops.SetTask.Spec,
+	"incident":    ops.SetStatus.Spec,
+	"notice":      ops.ReleaseNotice.Spec,
+	"concern":     ops.MoveConcern.Spec,
+	"run":         ops.AdvanceRun.Spec,
+	"plan":        ops.ApplyPlan.Spec,
+	"on-call":     ops.ApplyPlan.Spec,
+	"alerts":      ops.TestAlert.Spec,
+	"drill":       ops.StartDrill.Spec,
+	"legal-order": ops.ComplyWithLegalOrder.Spec,
+	"appeal":      ops.DecideAppeal.Spec,
 }
 
 // everyTaker says of the remaining items whom they wait for.
 func (m *maker) everyTaker() {
 	for i := range m.out.Waiting {
 		t := &m.out.Waiting[i]
-		if roles := ops.FindPermission(takers[t.Kind]).Roles; t.For == "" && m.me.ID != "" && !m.has(roles|authority.SetOf(authority.Administrator)) {
+		roles := ops.Administrators
+		if operation := takers[t.Kind]; operation != nil {
+			roles = operation.Permission.Roles
+		}
+		if t.For == "" && m.me.ID != "" && !m.has(roles|authority.SetOf(authority.Administrator)) {
 			m.waitsFor(t, nil, roles)
 		}
 	}
@@ -48,9 +66,9 @@ func (m *maker) roles() authority.Set {
 // has reports whether the reader has one of the roles.
 func (m *maker) has(roles authority.Set) bool { return m.roles().Meets(roles) }
 
-// may reports whether the reader's roles permit an action; true if it is unknown who reads.
-func (m *maker) may(action string) bool {
-	return m.me.ID == "" || m.has(ops.FindPermission(action).Holders())
+// may reports whether the reader's roles permit an operation; true if it is unknown who reads.
+func (m *maker) may(operation *ops.Spec) bool {
+	return m.me.ID == "" || m.has(operation.Permission.Holders())
 }
 
 // waitsFor says whom an item waits for, unless it is the reader: these people, or else the operators with
@@ -91,23 +109,23 @@ func (m *maker) waitsFor(t *api.WaitingItem, people []string, roles authority.Se
 	}
 }
 
-// assign says whom an item waits for that is done by an action: its owner, or those whose roles allow
-// the action if it has no owner, or the owner's roles do not.
-func (m *maker) assign(t *api.WaitingItem, owner, action string) {
-	if owner != "" && !m.lacks(owner, action) {
+// assign says whom an item waits for that is done by an operation: its owner, or those whose roles allow
+// the operation if it has no owner, or the owner's roles do not.
+func (m *maker) assign(t *api.WaitingItem, owner string, operation *ops.Spec) {
+	if owner != "" && !m.lacks(owner, operation) {
 		t.Yours = t.Yours || owner == m.me.Name
 		m.waitsFor(t, []string{owner}, 0)
 		return
 	}
-	t.Yours = m.may(action)
-	m.waitsFor(t, nil, ops.FindPermission(action).Roles)
+	t.Yours = m.may(operation)
+	m.waitsFor(t, nil, operation.Permission.Roles)
 }
 
-// lacks reports whether an operator has this name, and no role that allows an action.
-func (m *maker) lacks(name, action string) bool {
+// lacks reports whether an operator has this name, and no role that allows an operation.
+func (m *maker) lacks(name string, operation *ops.Spec) bool {
 	return slices.ContainsFunc(m.operators(), func(op api.NamedOperator) bool {
 		roles, _ := authority.ParseRoles(op.Roles...) // none, if it fails
-		return op.Name == name && !roles.Meets(ops.FindPermission(action).Holders())
+		return op.Name == name && !roles.Meets(operation.Permission.Holders())
 	})
 }
 
@@ -151,9 +169,8 @@ func (m *maker) nameOf(id string) string {
 // operators returns all operators; none if they cannot be read.
 func (m *maker) operators() []api.NamedOperator {
 	if m.staff == nil {
-		if m.staff = new(api.OperatorList); m.read("/operators", m.staff) != nil {
-			m.staff.Operators = nil
-		}
+		staff, _ := read(m, ops.Call(ops.ListOperators))
+		m.staff = &staff
 	}
 	return m.staff.Operators
 }

@@ -3,7 +3,6 @@ package alerts
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
 // States of an endpoint.
@@ -21,46 +21,73 @@ const (
 	Gone    = "disabled"
 )
 
-// getAlerts lists the endpoints in the order of the configuration.
-func (c *Service) getAlerts(cl *core.Call) error {
-	out := api.AlertList{Alerts: []api.AlertEndpoint{}}
-	for _, e := range c.Alerts.Ends {
-		v := api.AlertEndpoint{Name: e.Name, Host: e.host, Events: e.Events, State: Ready}
-		off := c.alertOff(e)
-		e.mu.Lock()
-		p := e.alertProgress
-		e.mu.Unlock()
-		v.Last, v.Failing, v.Error, v.Tries, v.Next, v.Waiting, v.More, v.GivenUp = p.last, p.failing, p.err, p.tries, p.next, p.waiting, p.more, p.givenUp
-		switch {
-		case off:
-			v.State, v.Error = Gone, "the endpoint is disabled because it returned status 410. To enable it, send a successful test or change its URL"
-		case !p.failing.IsZero():
-			v.State = Failing
-		case p.testErr != "":
-			v.State, v.Error = Failing, "the last test failed: "+p.testErr
-		}
-		out.Alerts = append(out.Alerts, v)
+func (c *Service) endpointRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListAlerts, c.listAlerts),
+		core.Handle(ops.TestAlert, c.testAlert),
 	}
-	return cl.Reply(http.StatusOK, out)
 }
 
-// postAlertTest sends an endpoint one message of type alert.test, and returns the result.
-func (c *Service) postAlertTest(cl *core.Call) error {
+// listAlerts lists the endpoints in the order of the configuration.
+func (c *Service) listAlerts(*core.Call) (api.AlertList, error) {
+	list := api.AlertList{Alerts: []api.AlertEndpoint{}}
+	for _, e := range c.Alerts.Ends {
+		list.Alerts = append(list.Alerts, c.viewEndpoint(e))
+	}
+	return list, nil
+}
+
+func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
+	isOff := c.alertOff(e)
+	e.mu.Lock()
+	progress := e.alertProgress
+	e.mu.Unlock()
+	v := api.AlertEndpoint{
+		Name:    e.Name,
+		Host:    e.host,
+		Events:  e.Events,
+		State:   Ready,
+		Last:    progress.last,
+		Failing: progress.failing,
+		Error:   progress.err,
+		Tries:   progress.tries,
+		Next:    progress.next,
+		Waiting: progress.waiting,
+		More:    progress.more,
+		GivenUp: progress.givenUp,
+	}
+	switch {
+	case isOff:
+		v.State = Gone
+		v.Error = "the endpoint is disabled because it returned status 410. To enable it, send a successful test or change its URL"
+	case !progress.failing.IsZero():
+		v.State = Failing
+	case progress.testErr != "":
+		v.State = Failing
+		v.Error = "the last test failed: " + progress.testErr
+	}
+	return v
+}
+
+// testAlert sends an endpoint one message of type alert.test, and returns the result.
+func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
 	name := cl.R.PathValue("name")
 	var e *alertEnd
 	var names []string
 	for _, x := range c.Alerts.Ends {
-		if names = append(names, x.Name); x.Name == name {
+		names = append(names, x.Name)
+		if x.Name == name {
 			e = x
 		}
 	}
 	if e == nil {
 		p := api.NewProblem("not_found", "Alert endpoint "+strconv.Quote(api.Short(name))+" was not found.")
-		p.Allowed, p.Hint = names, "Alert endpoints are configured in the control.alerts setting."
-		return p
+		p.Allowed = names
+		p.Hint = "Alert endpoints are configured in the control.alerts setting."
+		return api.AlertTest{}, p
 	}
 	if !e.testing.TryLock() {
-		return api.NewProblem("alert_busy", "A test of alert endpoint "+e.Name+" is already running. Wait for the test to finish.")
+		return api.AlertTest{}, api.NewProblem("alert_busy", "A test of alert endpoint "+e.Name+" is already running. Wait for the test to finish.")
 	}
 	defer e.testing.Unlock()
 	began := time.Now()
@@ -77,7 +104,7 @@ func (c *Service) postAlertTest(cl *core.Call) error {
 	}
 	e.note(func(p *alertProgress) { p.testErr = v.Error })
 	if err != nil {
-		return cl.Reply(http.StatusOK, v)
+		return v, nil
 	}
 	v.Delivered = true
 	e.again.Store(true)
@@ -89,9 +116,9 @@ func (c *Service) postAlertTest(cl *core.Call) error {
 			return []core.Draft{{Kind: entry.TypeAlertOn, Body: entry.AlertOnBody{Name: e.Name}}}, nil
 		})
 		if err != nil {
-			return err
+			return api.AlertTest{}, err
 		}
 		v.Enabled = true
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/ops"
 )
 
 // When an alert is over, its endpoints get another message with the same key, so that a
@@ -31,10 +32,10 @@ func keyOf(a *state.Alert, entry uint64) string {
 // LinkTo returns the address of the page on which a person can act on an alert. Without a console
 // it is that of the API's answer.
 func (c *Service) LinkTo(a *state.Alert, entry uint64) string {
-	at := fmt.Sprintf("/api/v1/ledger/entries/%d", entry)
+	at := ops.GetEntry.Spec.URL(strconv.FormatUint(entry, 10))
 	switch page := c.Cfg.Pages != nil; {
 	case a.Correction != "" && !page:
-		at = "/api/v1/corrections/" + a.Correction
+		at = ops.GetCorrection.Spec.URL(a.Correction)
 	case !page:
 	case a.Event == alertevent.Hold:
 		at = "/holds?hold=" + url.QueryEscape(a.Key)
@@ -117,12 +118,13 @@ func (c *Service) Browsed(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 	if c.operators.Logins.Issuer != nil && operators.LocalPath(r.URL.RequestURI()) {
-		w.Header().Set("Location", "/api/v1/oidc/login?next="+url.QueryEscape(r.URL.RequestURI()))
+		w.Header().Set("Location", ops.Call(ops.BeginLogIn).With("next", r.URL.RequestURI()).Message.URL())
 		w.WriteHeader(http.StatusFound)
 		return true
 	}
 	show := "andon status"
-	if id, ok := strings.CutPrefix(r.URL.Path, "/api/v1/corrections/"); ok && !strings.Contains(id, "/") {
+	id, isCorrection := strings.CutPrefix(r.URL.Path, ops.GetCorrection.Spec.URL(""))
+	if isCorrection && !strings.Contains(id, "/") {
 		show = "andon corrections " + id
 	}
 	h := w.Header()

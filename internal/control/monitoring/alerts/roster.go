@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -30,6 +30,12 @@ type rosterWatch struct {
 	duties []plan.Duty
 	looked time.Time
 	due    []entry.RosterGapBody
+}
+
+func (c *Service) rosterRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetOnCall, c.getOnCall),
+	}
 }
 
 // dutiesOf returns the duties of a plan. A plan never changes.
@@ -91,7 +97,7 @@ func gapsOf(d *plan.Duty, early, late time.Time) []plan.Gap {
 }
 
 // getOnCall returns who is on call by the current plan.
-func (c *Service) getOnCall(cl *core.Call) error {
+func (c *Service) getOnCall(cl *core.Call) (api.OnCall, error) {
 	now := c.Cfg.Now().UTC().Round(0)
 	v := api.OnCall{At: now, Rosters: []api.OnCallRoster{}, Gaps: []api.OnCallGap{}, People: []api.OnCallPerson{}}
 	var p *plan.Plan
@@ -109,7 +115,7 @@ func (c *Service) getOnCall(cl *core.Call) error {
 		}
 	})
 	if p == nil {
-		return cl.Reply(http.StatusOK, v)
+		return v, nil
 	}
 	contacts := c.Contacts(cl.R.Context(), cl.Op)
 	for i := range p.Rosters {
@@ -148,7 +154,7 @@ func (c *Service) getOnCall(cl *core.Call) error {
 	}
 	slices.SortStableFunc(v.Gaps, func(a, b api.OnCallGap) int { return a.From.Compare(b.From) })
 	v.Gaps = v.Gaps[:min(len(v.Gaps), maxGaps)]
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // contactOf returns the name of a team's contact; "" if it has none.

@@ -3,12 +3,12 @@
 package alerts
 
 import (
+	"slices"
 	"time"
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -30,12 +30,7 @@ func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Serv
 // Module returns the package's routes and clock.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListAlerts.Spec, c.getAlerts),
-			core.HandleRaw(ops.TestAlert.Spec, c.postAlertTest),
-			core.HandleRaw(ops.GetOnCall.Spec, c.getOnCall),
-			core.Unconverted(ops.TakeShift, c.postTake),
-		},
-		Clock: c.alertClock,
+		Routes: slices.Concat(c.endpointRoutes(), c.rosterRoutes(), c.shiftRoutes()),
+		Clock:  c.alertClock,
 	}
 }

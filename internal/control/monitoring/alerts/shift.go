@@ -11,12 +11,19 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 const (
 	longestTake  = 30 * 24 * time.Hour
 	withoutShift = 24 * time.Hour // how long a shift is taken over that does not end within a week
 )
+
+func (c *Service) shiftRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.TakeShift, c.takeShift),
+	}
+}
 
 // WithTaken returns who is on call for a roster, given who is by its shifts.
 func WithTaken(taken []entry.ShiftTakenBody, roster string, by []string, at time.Time) []string {
@@ -35,16 +42,16 @@ func WithTaken(taken []entry.ShiftTakenBody, roster string, by []string, at time
 	return out
 }
 
-// postTake puts the caller on call in the place of a colleague who is on call now.
-func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
+// takeShift puts the caller on call in the place of a colleague who is on call now.
+func (c *Service) takeShift(cl *core.Call, b api.TakeShift) (api.OnCall, error) {
 	if err := api.ReasonFits(b.Reason); err != nil {
-		return err
+		return api.OnCall{}, err
 	}
 	if b.For < 0 || time.Duration(b.For) > longestTake {
-		return api.BadField("for", "You can take over an on-call shift for at most 30 days.")
+		return api.OnCall{}, api.BadField("for", "You can take over an on-call shift for at most 30 days.")
 	}
 	if err := cl.Op.Enrolled(); err != nil {
-		return err
+		return api.OnCall{}, err
 	}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		p := core.Planned(s)
@@ -82,7 +89,8 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 			if b.For > 0 {
 				until = now.Add(time.Duration(b.For))
 			}
-			drafts = append(drafts, core.Draft{Kind: entry.TypeShiftTaken, Body: entry.ShiftTakenBody{Roster: r.Name, From: b.From, By: cl.Op.Name, Until: until, Reason: b.Reason}})
+			taken := entry.ShiftTakenBody{Roster: r.Name, From: b.From, By: cl.Op.Name, Until: until, Reason: b.Reason}
+			drafts = append(drafts, core.Draft{Kind: entry.TypeShiftTaken, Body: taken})
 		}
 		switch {
 		case len(drafts) > 0:
@@ -95,7 +103,7 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 		return nil, api.BadField("from", strconv.Quote(api.Short(b.From))+" is not on call now, so there is no shift to take over.", people...).WithNear(b.From)
 	})
 	if err != nil {
-		return err
+		return api.OnCall{}, err
 	}
 	return c.getOnCall(cl)
 }

@@ -2,7 +2,6 @@ package casework
 
 import (
 	"cmp"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -13,42 +12,57 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 const shownCaseEntries = 100
 
-// showTriage answers with a case, its signals and its latest entries.
-func (c *Service) showTriage(cl *core.Call, status int, id string) error {
-	var k *incident.Case
-	var err error
-	var v api.TriageCase
-	var want []seek
-	c.View(func(s *state.State) {
-		k, err = seenCase(s, cl.Op, id)
-		if err == nil {
-			v = c.queueFor(cl.Op).view(k, true)
-			v.Step, v.Threat = nextOf(s, cl.Op, k, c.EarliestNow()), threatOf(s, k)
-			for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
-				want = append(want, seek{seq: seq})
-			}
-		}
-	})
-	if err != nil {
-		return err
+func (c *Service) caseRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.OpenCase, c.openCase),
+		core.Handle(ops.GetTriageCase, c.getTriageCase),
+		core.HandleBody(ops.GroupSignals, c.groupSignals),
+		core.HandleBody(ops.AssessCase, c.assessCase),
+		core.HandleBody(ops.CloseCase, c.closeCase),
+		core.HandleBody(ops.ReopenCase, c.reopenCase),
+		core.HandleBody(ops.JoinCase, c.joinCase),
 	}
-	v.Step = c.skipEmptySearch(cl, v.Incident, v.Step)
-	if x := v.Signals; v.Status == incident.CaseNew && len(x) > 0 && defaultcase.IsCopy(x[0].By, x[0].Dedup) {
-		v.Step = cmp.Or(defaultcase.SuggestStep(x[0].Type, x[0].Request, &x[0].Subject), v.Step)
-	}
-	v.NextStep = v.Step.Line()
-	if v.Entries, err = c.readTimeline(cl.R.Context(), want, ""); err != nil {
-		return err
-	}
-	return cl.Reply(status, v)
 }
 
-func (c *Service) getTriage(cl *core.Call) error {
-	return c.showTriage(cl, http.StatusOK, cl.R.PathValue("id"))
+// readCase returns a case with its signals and its latest entries.
+func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
+	var v api.TriageCase
+	var latest []seek
+	err := core.Read(c.Core, func(s *state.State) error {
+		k, err := seenCase(s, cl.Op, id)
+		if err != nil {
+			return err
+		}
+		v = c.queueFor(cl.Op).view(k, true)
+		v.Step = nextOf(s, cl.Op, k, c.EarliestNow())
+		v.Threat = threatOf(s, k)
+		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
+			latest = append(latest, seek{seq: seq})
+		}
+		return nil
+	})
+	if err != nil {
+		return api.TriageCase{}, err
+	}
+	v.Step = c.skipEmptySearch(cl, v.Incident, v.Step)
+	if v.Status == incident.CaseNew && len(v.Signals) > 0 {
+		first := &v.Signals[0]
+		if defaultcase.IsCopy(first.By, first.Dedup) {
+			v.Step = cmp.Or(defaultcase.SuggestStep(first.Type, first.Request, &first.Subject), v.Step)
+		}
+	}
+	v.NextStep = v.Step.Line()
+	v.Entries, err = c.readTimeline(cl.R.Context(), latest, "")
+	return v, err
+}
+
+func (c *Service) getTriageCase(cl *core.Call) (api.TriageCase, error) {
+	return c.readCase(cl, cl.R.PathValue("id"))
 }
 
 // seenSignals returns an error if the operator may not see one of the signals.
@@ -61,8 +75,8 @@ func seenSignals(s *state.State, op *state.Operator, ids []string) error {
 	return nil
 }
 
-// postTriage opens a case manually.
-func (c *Service) postTriage(cl *core.Call, x incident.CaseSpec) error {
+// openCase opens a case manually.
+func (c *Service) openCase(cl *core.Call, x incident.CaseSpec) (api.TriageCase, error) {
 	id := ""
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		if err := seenSignals(s, cl.Op, x.Signals); err != nil {
@@ -83,43 +97,39 @@ func (c *Service) postTriage(cl *core.Call, x incident.CaseSpec) error {
 		return Draft(s, cl.Op, &incident.CaseOpened{Case: id, CaseSpec: x}, now)
 	})
 	if err != nil {
-		return err
+		return api.TriageCase{}, err
 	}
-	cl.W.Header().Set("Location", "/api/v1/cases/"+id)
-	return c.showTriage(cl, http.StatusCreated, id)
+	cl.SetLocation(ops.GetTriageCase.Spec, id)
+	return c.readCase(cl, id)
 }
 
-// caseStep runs a command on the case in the path and answers with the case.
-func caseStep[T any](c *Service, cl *core.Call, event func(s *state.State, id string, x T) (incident.Event, error)) error {
-	x, err := core.Decode[T](cl)
-	if err != nil {
-		return err
-	}
+// changeCase records an event of the case in the path, and returns the case.
+func (c *Service) changeCase(cl *core.Call, makeEvent func(s *state.State, id string) (incident.Event, error)) (api.TriageCase, error) {
 	id := cl.R.PathValue("id")
-	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		if _, err := seenCase(s, cl.Op, id); err != nil {
 			return nil, err
 		}
-		e, err := event(s, id, x)
+		event, err := makeEvent(s, id)
 		if err != nil {
 			return nil, err
 		}
-		return Draft(s, cl.Op, e, now)
+		return Draft(s, cl.Op, event, now)
 	})
 	if err != nil {
-		return err
+		return api.TriageCase{}, err
 	}
-	return c.showTriage(cl, http.StatusOK, id)
+	return c.readCase(cl, id)
 }
 
-func (c *Service) postTriageSignals(cl *core.Call) error {
-	return caseStep(c, cl, func(s *state.State, id string, x api.TriageSignals) (incident.Event, error) {
+func (c *Service) groupSignals(cl *core.Call, x api.TriageSignals) (api.TriageCase, error) {
+	return c.changeCase(cl, func(s *state.State, id string) (incident.Event, error) {
 		return &incident.CaseGrouped{Case: id, Signals: x.Signals}, seenSignals(s, cl.Op, x.Signals)
 	})
 }
 
-func (c *Service) postTriageAssess(cl *core.Call) error {
-	return caseStep(c, cl, func(s *state.State, id string, x api.TriageAssessment) (incident.Event, error) {
+func (c *Service) assessCase(cl *core.Call, x api.TriageAssessment) (api.TriageCase, error) {
+	return c.changeCase(cl, func(s *state.State, id string) (incident.Event, error) {
 		if x.Owner != "" {
 			if _, err := operators.Person(s, "owner", &x.Owner); err != nil {
 				return nil, err
@@ -129,8 +139,8 @@ func (c *Service) postTriageAssess(cl *core.Call) error {
 	})
 }
 
-func (c *Service) postTriageClose(cl *core.Call) error {
-	return caseStep(c, cl, func(s *state.State, id string, x api.TriageClosing) (incident.Event, error) {
+func (c *Service) closeCase(cl *core.Call, x api.TriageClosing) (api.TriageCase, error) {
+	return c.changeCase(cl, func(s *state.State, id string) (incident.Event, error) {
 		if x.Of != "" {
 			if _, err := seenCase(s, cl.Op, x.Of); err != nil {
 				return nil, api.BadField("of", incident.DescribeMissing("case", x.Of))
@@ -140,15 +150,15 @@ func (c *Service) postTriageClose(cl *core.Call) error {
 	})
 }
 
-func (c *Service) postTriageReopen(cl *core.Call) error {
-	return caseStep(c, cl, func(s *state.State, id string, x api.Lift) (incident.Event, error) {
+func (c *Service) reopenCase(cl *core.Call, x api.Lift) (api.TriageCase, error) {
+	return c.changeCase(cl, func(s *state.State, id string) (incident.Event, error) {
 		return &incident.CaseReopened{Case: id, Reason: x.Reason}, nil
 	})
 }
 
-// postTriageJoin adds a case to an existing incident.
-func (c *Service) postTriageJoin(cl *core.Call) error {
-	return caseStep(c, cl, func(s *state.State, id string, x api.TriageJoining) (incident.Event, error) {
+// joinCase adds a case to an existing incident.
+func (c *Service) joinCase(cl *core.Call, x api.TriageJoining) (api.TriageCase, error) {
+	return c.changeCase(cl, func(s *state.State, id string) (incident.Event, error) {
 		if _, err := correct.Seen(s, cl.Op, x.Incident); err != nil {
 			return nil, api.BadField("incident", incident.DescribeMissing("incident", x.Incident))
 		}

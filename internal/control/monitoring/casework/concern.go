@@ -1,11 +1,11 @@
 package casework
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/concern"
 	"andon/internal/lib/blob"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -33,6 +34,14 @@ const (
 var (
 	concernTopics = []string{"dangerous_capability", "misuse", "harm_to_people", "loss_of_control", "security", "process", "retaliation", "other"}
 )
+
+func (c *Service) reporterRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.RaiseConcern, c.raiseConcern),
+		core.HandleBody(ops.GetConcernStatus, c.getConcernStatus),
+		core.HandleBody(ops.ReplyToConcern, c.replyToConcern),
+	}
+}
 
 // concernText checks a text that may have several lines.
 func concernText(field, text string, most int, needed bool) error {
@@ -56,40 +65,43 @@ func sealed(values map[string][]byte, text string) string {
 	return name
 }
 
-// postConcern accepts a concern from anyone, without authentication. Only the request's
+// raiseConcern accepts a concern from anyone, without authentication. Only the request's
 // body is stored; nothing else about the request is stored or logged.
-func (c *Service) postConcern(cl *core.Call) error {
-	b, err := core.Decode[api.NewConcern](cl)
-	if err != nil {
-		return err
-	}
+func (c *Service) raiseConcern(cl *core.Call, b api.NewConcern) (api.ConcernReceipt, error) {
 	if !slices.Contains(concernTopics, b.Topic) {
-		return api.BadField("topic", strconv.Quote(api.Short(b.Topic))+" is not a valid topic for a concern.", concernTopics...).WithNear(b.Topic)
+		return api.ConcernReceipt{}, api.BadField("topic", strconv.Quote(api.Short(b.Topic))+" is not a valid topic for a concern.", concernTopics...).WithNear(b.Topic)
 	}
-	for _, f := range []struct {
-		name, text string
-		most       int
-	}{{"text", b.Text, MaxConcern}, {"about", b.About, maxConcernLine}, {"contact", b.Contact, maxConcernLine}} {
-		if err := concernText(f.name, f.text, f.most, f.name == "text"); err != nil {
-			return err
-		}
+	err := cmp.Or(
+		concernText("text", b.Text, MaxConcern, true),
+		concernText("about", b.About, maxConcernLine, false),
+		concernText("contact", b.Contact, maxConcernLine, false),
+	)
+	if err != nil {
+		return api.ConcernReceipt{}, err
 	}
 	name := ""
 	if b.Named {
 		op, err := c.operators.Authenticate(cl.R)
 		if err != nil {
-			return err
+			return api.ConcernReceipt{}, err
 		}
 		name = op.ID
 	}
 	if err := c.concerns.admit(c.operators.Logins.Source(cl.R), c.Cfg.Now()); err != nil {
-		return err
+		return api.ConcernReceipt{}, err
 	}
 	var raw [32]byte
 	rand.Read(raw[:])
 	receipt := receiptPrefix + base64.RawURLEncoding.EncodeToString(raw[:])
 	values := map[string][]byte{}
-	body := entry.ConcernBody{Topic: b.Topic, Receipt: blob.Digest([]byte(receipt)), Text: sealed(values, b.Text), About: sealed(values, b.About), Contact: sealed(values, b.Contact), By: sealed(values, name)}
+	body := entry.ConcernBody{
+		Topic:   b.Topic,
+		Receipt: blob.Digest([]byte(receipt)),
+		Text:    sealed(values, b.Text),
+		About:   sealed(values, b.About),
+		Contact: sealed(values, b.Contact),
+		By:      sealed(values, name),
+	}
 	_, err = c.Execute(cl.R.Context(), concern.Anonymous, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if s.Concern.Open >= maxOpenConcerns {
 			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("Your concern was not saved, because the limit of %d open concerns has been reached. Report it in person instead.", s.Concern.Open))
@@ -98,9 +110,14 @@ func (c *Service) postConcern(cl *core.Call) error {
 		return []core.Draft{{Kind: entry.TypeConcern, Body: core.Private{Body: body, Values: values}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.ConcernReceipt{}, err
 	}
-	return cl.Reply(http.StatusCreated, api.ConcernReceipt{Receipt: receipt, State: concern.States[0], Next: "Keep this receipt. You need it to read replies to your concern and to add information.", GoodFaith: authority.GoodFaith})
+	return api.ConcernReceipt{
+		Receipt:   receipt,
+		State:     concern.States[0],
+		Next:      "Keep this receipt. You need it to read replies to your concern and to add information.",
+		GoodFaith: authority.GoodFaith,
+	}, nil
 }
 
 // ofReceipt returns the concern of a receipt.
@@ -112,21 +129,13 @@ func ofReceipt(s *state.State, receipt string) (*concern.Concern, error) {
 	return k, nil
 }
 
-// postConcernStatus shows a reporter the state of their concern. It is a POST so that the
+// getConcernStatus shows a reporter the state of their concern. It is a POST so that the
 // receipt is in no log of URLs.
-func (c *Service) postConcernStatus(cl *core.Call) error {
-	b, err := core.Decode[api.WithReceipt](cl)
-	if err != nil {
-		return err
-	}
+func (c *Service) getConcernStatus(cl *core.Call, b api.WithReceipt) (api.ConcernStatus, error) {
 	if b.Text != "" {
-		return api.BadField("text", "A status check cannot include text. To add a message to your concern, send a reply instead.", "receipt")
+		return api.ConcernStatus{}, api.BadField("text", "A status check cannot include text. To add a message to your concern, send a reply instead.", "receipt")
 	}
-	v, err := c.reporterView(cl, b.Receipt)
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
+	return c.reporterView(cl, b.Receipt)
 }
 
 func (c *Service) reporterView(cl *core.Call, receipt string) (api.ConcernStatus, error) {
@@ -168,21 +177,17 @@ func (c *Service) said(cl *core.Call, ms []concern.Message, desk bool) ([]api.Co
 	return out, nil
 }
 
-// postConcernReply adds a message of the reporter, and reopens a closed concern.
-func (c *Service) postConcernReply(cl *core.Call) error {
-	b, err := core.Decode[api.WithReceipt](cl)
-	if err != nil {
-		return err
-	}
+// replyToConcern adds a message of the reporter, and reopens a closed concern.
+func (c *Service) replyToConcern(cl *core.Call, b api.WithReceipt) (api.ConcernStatus, error) {
 	if err := concernText("text", b.Text, MaxConcern, true); err != nil {
-		return err
+		return api.ConcernStatus{}, err
 	}
 	if err := c.concerns.admit(c.operators.Logins.Source(cl.R), c.Cfg.Now()); err != nil {
-		return err
+		return api.ConcernStatus{}, err
 	}
 	values := map[string][]byte{}
 	text := sealed(values, b.Text)
-	_, err = c.Execute(cl.R.Context(), concern.Anonymous, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+	_, err := c.Execute(cl.R.Context(), concern.Anonymous, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k, err := ofReceipt(s, b.Receipt)
 		if err != nil {
 			return nil, err
@@ -197,13 +202,9 @@ func (c *Service) postConcernReply(cl *core.Call) error {
 		return []core.Draft{{Kind: entry.TypeConcernMessage, Body: core.Private{Body: m, Values: values}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.ConcernStatus{}, err
 	}
-	v, err := c.reporterView(cl, b.Receipt)
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
+	return c.reporterView(cl, b.Receipt)
 }
 
 // concernLimiter limits the rate of new concerns without storing who sent them: addresses are

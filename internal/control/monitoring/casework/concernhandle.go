@@ -2,7 +2,6 @@ package casework
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,18 +13,27 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/concern"
+	"andon/internal/ops"
 )
+
+func (c *Service) concernRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListConcerns, c.listConcerns),
+		core.Handle(ops.GetConcern, c.getConcern),
+		core.Handle(ops.MoveConcern, c.moveConcern),
+	}
+}
 
 // mayHandleConcerns returns an error if an operator may not handle concerns. Auditors may;
 // administrators only if there is no auditor.
-func (c *Service) mayHandleConcerns(op *state.Operator, action string) error {
+func (c *Service) mayHandleConcerns(op *state.Operator, operation *ops.Spec) error {
 	if op.Roles.Has(authority.Auditor) {
 		return nil
 	}
 	return core.Read(c.Core, func(s *state.State) error {
 		for _, o := range s.Operators {
 			if o.Active() && o.Roles.Has(authority.Auditor) {
-				p := api.NewProblem("forbidden", "You need the auditor role to handle staff concerns ("+action+"). Administrators can handle them only if there is no auditor.")
+				p := api.NewProblem("forbidden", "You need the auditor role to handle staff concerns ("+operation.Permission.Name+"). Administrators can handle them only if there is no auditor.")
 				p.Allowed = []string{string(authority.Auditor)}
 				return p
 			}
@@ -36,13 +44,14 @@ func (c *Service) mayHandleConcerns(op *state.Operator, action string) error {
 
 const concernPage = 100
 
-// getConcerns lists concerns without their texts, newest first.
-func (c *Service) getConcerns(cl *core.Call) error {
-	if err := c.mayHandleConcerns(cl.Op, "concern.read"); err != nil {
-		return err
+// listConcerns lists concerns without their texts, newest first.
+func (c *Service) listConcerns(cl *core.Call) (api.ConcernList, error) {
+	if err := c.mayHandleConcerns(cl.Op, ops.ListConcerns.Spec); err != nil {
+		return api.ConcernList{}, err
 	}
 	q := cl.Query()
-	want, after := q.Get("state"), q.Get("after")
+	want := q.Get("state")
+	after := q.Get("after")
 	out := api.ConcernList{Concerns: []api.Concern{}}
 	c.View(func(s *state.State) {
 		out.Open = s.Concern.Open
@@ -60,22 +69,22 @@ func (c *Service) getConcerns(cl *core.Call) error {
 			}
 		}
 	})
-	return cl.Reply(http.StatusOK, out)
+	return out, nil
 }
 
 func viewConcern(k *concern.Concern) api.Concern {
 	return api.Concern{ID: k.ID, Topic: k.Topic, State: k.State, Raised: k.At, Changed: k.Changed, By: k.Named, Messages: []api.ConcernSaid{}, Entry: k.Entry}
 }
 
-func (c *Service) getConcern(cl *core.Call) error {
-	if err := c.mayHandleConcerns(cl.Op, "concern.read"); err != nil {
-		return err
+func (c *Service) getConcern(cl *core.Call) (api.Concern, error) {
+	if err := c.mayHandleConcerns(cl.Op, ops.GetConcern.Spec); err != nil {
+		return api.Concern{}, err
 	}
-	return c.replyConcern(cl, cl.R.PathValue("id"))
+	return c.readConcern(cl, cl.R.PathValue("id"))
 }
 
-// replyConcern answers with a concern and its texts.
-func (c *Service) replyConcern(cl *core.Call, id string) error {
+// readConcern returns a concern and its texts.
+func (c *Service) readConcern(cl *core.Call, id string) (api.Concern, error) {
 	copied, found := core.ReadPair(c.Core, func(s *state.State) (concern.Concern, bool) {
 		k := s.Concern.Concerns[id]
 		if k == nil {
@@ -84,7 +93,7 @@ func (c *Service) replyConcern(cl *core.Call, id string) error {
 		return *k, true
 	})
 	if !found {
-		return api.NewProblem("not_found", "There is no concern "+strconv.Quote(api.Short(id))+". Check the ID.")
+		return api.Concern{}, api.NewProblem("not_found", "There is no concern "+strconv.Quote(api.Short(id))+". Check the ID.")
 	}
 	v := viewConcern(&copied)
 	for _, f := range []struct {
@@ -96,9 +105,10 @@ func (c *Service) replyConcern(cl *core.Call, id string) error {
 		}
 		text, erased, err := c.Personal(cl.R.Context(), f.name)
 		if err != nil {
-			return err
+			return api.Concern{}, err
 		}
-		*f.to, v.Erased = text, v.Erased || erased
+		*f.to = text
+		v.Erased = v.Erased || erased
 		v.Personal = append(v.Personal, f.name)
 	}
 	v.Under = c.ErasedUnder(v.Personal...)
@@ -108,37 +118,35 @@ func (c *Service) replyConcern(cl *core.Call, id string) error {
 		}
 	}
 	var err error
-	if v.Messages, err = c.said(cl, copied.Messages, true); err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
+	v.Messages, err = c.said(cl, copied.Messages, true)
+	return v, err
 }
 
-// postConcernMove changes a concern's state or sends its reporter a message. Closing one
+// moveConcern changes a concern's state or sends its reporter a message. Closing one
 // needs a message.
-func (c *Service) postConcernMove(cl *core.Call) error {
-	if err := c.mayHandleConcerns(cl.Op, "concern.move"); err != nil {
-		return err
+func (c *Service) moveConcern(cl *core.Call) (api.Concern, error) {
+	if err := c.mayHandleConcerns(cl.Op, ops.MoveConcern.Spec); err != nil {
+		return api.Concern{}, err
 	}
 	b, err := core.Decode[api.ConcernMove](cl)
 	if err != nil {
-		return err
+		return api.Concern{}, err
 	}
 	switch {
 	case b.State == "" && strings.TrimSpace(b.Message) == "":
-		return api.BadField("state", "To update a concern, give a new state, a message to its reporter, or both.", concern.States[1:]...)
+		return api.Concern{}, api.BadField("state", "To update a concern, give a new state, a message to its reporter, or both.", concern.States[1:]...)
 	case b.State != "" && slices.Index(concern.States, b.State) < 1:
-		return api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a state that you can move a concern to.", concern.States[1:]...).WithNear(b.State)
+		return api.Concern{}, api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a state that you can move a concern to.", concern.States[1:]...).WithNear(b.State)
 	case concern.Closed(b.State) && strings.TrimSpace(b.Message) == "":
-		return api.BadField("message", "To close a concern, add a message that tells the reporter why.")
+		return api.Concern{}, api.BadField("message", "To close a concern, add a message that tells the reporter why.")
 	}
 	if err := concernText("message", b.Message, MaxConcern, false); err != nil {
-		return err
+		return api.Concern{}, err
 	}
 	id := cl.R.PathValue("id")
 	by, err := c.raisedBy(cl, id)
 	if err != nil {
-		return err
+		return api.Concern{}, err
 	}
 	values := map[string][]byte{}
 	text := sealed(values, b.Message)
@@ -153,15 +161,18 @@ func (c *Service) postConcernMove(cl *core.Call) error {
 		if len(k.Messages) >= 2*maxMessages {
 			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("This concern cannot be updated, because it has reached the limit of %d messages.", len(k.Messages)))
 		}
-		if i, j := slices.Index(concern.States, k.State), slices.Index(concern.States, b.State); j > 0 && j < i && !concern.Closed(k.State) {
-			return nil, api.BadField("state", fmt.Sprintf("The concern is already in the state %s, and cannot go back to %s.", k.State, b.State), concern.States[i:]...)
+		from := slices.Index(concern.States, k.State)
+		to := slices.Index(concern.States, b.State)
+		if to > 0 && to < from && !concern.Closed(k.State) {
+			return nil, api.BadField("state", fmt.Sprintf("The concern is already in the state %s, and cannot go back to %s.", k.State, b.State), concern.States[from:]...)
 		}
-		return []core.Draft{{Kind: entry.TypeConcernStatus, Body: core.Private{Body: entry.ConcernMessageBody{ID: id, Text: text, State: b.State}, Values: values}}}, nil
+		message := entry.ConcernMessageBody{ID: id, Text: text, State: b.State}
+		return []core.Draft{{Kind: entry.TypeConcernStatus, Body: core.Private{Body: message, Values: values}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Concern{}, err
 	}
-	return c.replyConcern(cl, id)
+	return c.readConcern(cl, id)
 }
 
 // raisedBy returns the operator who raised a concern with their name; "" if it is

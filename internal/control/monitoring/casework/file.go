@@ -17,11 +17,20 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/store"
+	"andon/internal/ops"
 )
 
 // maxFiles bounds the total size of attachments, in bytes, since the ledger may be on the
 // same disk.
 const maxFiles = 64 << 30
+
+func (c *Service) attachmentRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.AttachFile, c.attachFile),
+		core.HandleRaw(ops.GetAttachment.Spec, c.getAttachment),
+		core.Handle(ops.RemoveAttachment, c.removeAttachment),
+	}
+}
 
 // OpenFiles opens the store of attachments. Without Config.Store, attachments are
 // disabled.
@@ -33,36 +42,34 @@ func (c *Service) OpenFiles() (err error) {
 	return err
 }
 
-// postAttachment stores a file. The body has its bytes, Content-Type its media type, and
+// attachFile stores a file. The body has its bytes, Content-Type its media type, and
 // the query its name and marking. The file is durable before its ledger entry is written; a
 // file that is left over from a failure in between is used if the same content is sent
 // again.
-func (c *Service) postAttachment(cl *core.Call) error {
+func (c *Service) attachFile(cl *core.Call) (api.Incident, error) {
 	q := cl.Query()
 	if c.Files == nil {
-		return api.NewProblem("unavailable", "Cannot store the attachment, because the control plane has no folder configured for attachments.")
+		return api.Incident{}, api.NewProblem("unavailable", "Cannot store the attachment, because the control plane has no folder configured for attachments.")
 	}
 	x := incident.Attached{Name: q.Get("name"), Text: q.Get("text"), Marking: markingOf(q)}
 	id := cl.R.PathValue("id")
 	// Check access before reading the body.
-	var err error
-	c.View(func(s *state.State) {
-		_, err = correct.Seen(s, cl.Op, id)
-	})
-	if err != nil {
-		return err
+	if err := c.checkSeen(cl.Op, id); err != nil {
+		return api.Incident{}, err
 	}
 	content, err := incident.ReadAttachment(cl.R.Body)
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return api.BadField("content", "The attachment exceeds the limit of "+strconv.Itoa(incident.MaxAttachment)+" bytes. Compress or split the file.")
+		return api.Incident{}, api.BadField("content", "The attachment exceeds the limit of "+strconv.Itoa(incident.MaxAttachment)+" bytes. Compress or split the file.")
 	}
 	if err != nil {
-		return IncidentProblem(err)
+		return api.Incident{}, IncidentProblem(err)
 	}
-	if x.Media, err = incident.Media(cl.R.Header.Get("Content-Type"), content); err != nil {
-		return IncidentProblem(err)
+	x.Media, err = incident.Media(cl.R.Header.Get("Content-Type"), content)
+	if err != nil {
+		return api.Incident{}, IncidentProblem(err)
 	}
-	x.Size, x.SHA256 = int64(len(content)), blob.Digest(content)
+	x.Size = int64(len(content))
+	x.SHA256 = blob.Digest(content)
 	event := func(s *state.State, in *incident.Incident) (incident.Event, error) {
 		if err := checkNeed(s, x.Marking); err != nil {
 			return nil, err
@@ -70,27 +77,29 @@ func (c *Service) postAttachment(cl *core.Call) error {
 		return &incident.On[incident.Attached]{Incident: in.ID, Step: x}, nil
 	}
 	// Check before storing, so that refused files use no disk space.
-	var in *incident.Incident
-	c.View(func(s *state.State) {
-		in, err = correct.Seen(s, cl.Op, id)
-		if err == nil {
-			var e incident.Event
-			if e, err = event(s, in); err == nil {
-				_, err = Draft(s, cl.Op, e, c.Cfg.Now())
-			}
+	err = core.Read(c.Core, func(s *state.State) error {
+		in, err := correct.Seen(s, cl.Op, id)
+		if err != nil {
+			return err
 		}
+		e, err := event(s, in)
+		if err != nil {
+			return err
+		}
+		_, err = Draft(s, cl.Op, e, c.Cfg.Now())
+		return err
 	})
 	if err != nil {
-		return err
+		return api.Incident{}, err
 	}
 	c.Filing.Lock() // so that the same content is not deleted in between
 	defer c.Filing.Unlock()
 	if _, err := c.Files.Put(content); err != nil {
 		if errors.Is(err, blob.ErrFull) || errors.Is(err, syscall.ENOSPC) {
 			c.Log.Error("cannot store an incident's attachment", "incident", id, "error", err)
-			return api.NewProblem("incident_full", "The file was not attached, because the storage for attachments is full. Free some space on the control plane, then try again.")
+			return api.Incident{}, api.NewProblem("incident_full", "The file was not attached, because the storage for attachments is full. Free some space on the control plane, then try again.")
 		}
-		return err
+		return api.Incident{}, err
 	}
 	return c.incidentStep(cl, event)
 }
@@ -172,36 +181,36 @@ func (c *Service) getAttachment(cl *core.Call) error {
 	return nil
 }
 
-// deleteAttachment deletes a file permanently. The ledger keeps that it existed and why it
+// removeAttachment deletes a file permanently. The ledger keeps that it existed and why it
 // was deleted.
-func (c *Service) deleteAttachment(cl *core.Call) error {
+func (c *Service) removeAttachment(cl *core.Call) (api.Incident, error) {
 	if err := cl.StepUp("delete an attachment"); err != nil {
-		return err
+		return api.Incident{}, err
 	}
 	q := cl.Query()
 	if err := api.ReasonGiven(q.Get("reason")); err != nil {
-		return err
+		return api.Incident{}, err
 	}
 	confirmed, err := cl.Flag("confirm", "true")
 	if err != nil {
-		return err
+		return api.Incident{}, err
 	}
-	digest := ""
+	id := cl.R.PathValue("id")
+	step := incident.Detached{Attachment: cl.R.PathValue("attachment"), Reason: q.Get("reason")}
 	c.Filing.Lock()
 	defer c.Filing.Unlock()
-	var a *incident.Attachment
-	c.View(func(s *state.State) {
-		_, a, err = seenAttachment(s, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
-		if err == nil {
-			digest = a.SHA256
+	digest, err := core.ReadPair(c.Core, func(s *state.State) (string, error) {
+		_, a, err := seenAttachment(s, cl.Op, id, step.Attachment)
+		if err != nil {
+			return "", err
 		}
+		return a.SHA256, nil
 	})
 	if err != nil {
-		return err
+		return api.Incident{}, err
 	}
-	step := incident.Detached{Attachment: cl.R.PathValue("attachment"), Reason: q.Get("reason")}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		in, a, err := seenAttachment(s, cl.Op, cl.R.PathValue("id"), step.Attachment)
+		in, a, err := seenAttachment(s, cl.Op, id, step.Attachment)
 		if err != nil {
 			return nil, err
 		}
@@ -211,10 +220,10 @@ func (c *Service) deleteAttachment(cl *core.Call) error {
 		return Draft(s, cl.Op, &incident.On[incident.Detached]{Incident: in.ID, Step: step}, now)
 	})
 	if err != nil {
-		return err
+		return api.Incident{}, err
 	}
 	c.DropFile(digest)
-	return c.showIncident(cl, http.StatusOK, cl.R.PathValue("id"))
+	return c.readIncident(cl, id)
 }
 
 // checkDeletable refuses to delete an attachment under a legal hold, or the receipt of a filing

@@ -1,7 +1,6 @@
 package casework
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -30,6 +30,12 @@ type logQuery struct {
 // routine are types of entries that gateways cause all the time. They are only shown if
 // requested.
 var routine = []string{entry.TypeMeasured, entry.TypeJoined, entry.TypeDescribed}
+
+func (c *Service) logRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetLog, c.getLog),
+	}
+}
 
 // wants reports whether an entry is selected. The caller holds mu.
 func (q *logQuery) wants(s *state.State, e *ledger.Entry) bool {
@@ -52,65 +58,74 @@ func (q *logQuery) finds(v *api.LogEntry) bool {
 }
 
 // getLog lists who did what, as far as the reader may see it.
-func (c *Service) getLog(cl *core.Call) error {
+func (c *Service) getLog(cl *core.Call) (api.Log, error) {
 	q := cl.Query()
-	limit, end := q.Number("limit", 100), q.Seq("after")
 	want := logQuery{actor: q.Get("actor"), kind: q.Get("type"), words: strings.Fields(strings.ToLower(q.Get("q")))}
 	if q.Has("since") {
-		var err error
-		if want.since, err = time.Parse(time.RFC3339, q.Get("since")); err != nil {
-			return core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is not a valid time. Use RFC 3339, such as 2026-11-20T12:00:00Z.")
+		since, err := time.Parse(time.RFC3339, q.Get("since"))
+		if err != nil {
+			return api.Log{}, core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is not a valid time. Use RFC 3339, such as 2026-11-20T12:00:00Z.")
 		}
+		want.since = since
 	}
-	size := c.Cfg.Log.Size()
-	if end != nil {
-		size = min(size, *end)
+	limit := q.Number("limit", 100)
+	below := c.Cfg.Log.Size() // The entries before this one are still to be read.
+	if after := q.Seq("after"); after != nil {
+		below = min(below, *after)
 	}
 	page := api.Log{Entries: []api.LogEntry{}}
-	for looked := 0; size > 0; {
-		if len(page.Entries) == limit || looked >= logReads {
-			page.Next = strconv.FormatUint(size, 10)
+	for read := 0; below > 0; {
+		if len(page.Entries) == limit || read >= logReads {
+			page.Next = strconv.FormatUint(below, 10)
 			break
 		}
-		from := size - min(size, logBatch)
 		var batch []ledger.Entry
-		if err := c.Cfg.Log.Read(cl.R.Context(), from, size, func(e ledger.Entry) error {
+		err := c.Cfg.Log.Read(cl.R.Context(), below-min(below, logBatch), below, func(e ledger.Entry) error {
 			batch = append(batch, e)
 			return nil
-		}); err != nil {
-			return err
+		})
+		if err != nil {
+			return api.Log{}, err
 		}
-		looked += len(batch)
+		read += len(batch)
 		c.View(func(s *state.State) {
 			for _, e := range slices.Backward(batch) {
 				if len(page.Entries) == limit {
-					break
+					return
 				}
-				if size = e.Seq; e.At.Before(want.since) {
-					size = 0 // the ledger is ordered by time
-					break
+				if e.At.Before(want.since) {
+					below = 0 // The ledger is ordered by time.
+					return
 				}
+				below = e.Seq
 				if !want.wants(s, &e) {
 					continue
 				}
-				entry, body := VisibleTo(s, cl.Op, e)
-				if !entry {
-					continue
-				}
-				v := api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor}
-				if op := s.Operators[e.Actor]; op != nil {
-					v.Name = s.NameOf(op.ID)
-				}
-				if body {
-					v.Text, v.Incidents = core.EntryLine(s, e), incidentsOf(s, cl.Op, e)
-				}
-				if want.finds(&v) {
+				v, isVisible := viewLogEntry(s, cl.Op, e)
+				if isVisible && want.finds(&v) {
 					page.Entries = append(page.Entries, v)
 				}
 			}
 		})
 	}
-	return cl.Reply(http.StatusOK, page)
+	return page, nil
+}
+
+// viewLogEntry returns as much of an entry as the operator may see.
+func viewLogEntry(s *state.State, op *state.Operator, e ledger.Entry) (v api.LogEntry, isVisible bool) {
+	seesEntry, seesBody := VisibleTo(s, op, e)
+	if !seesEntry {
+		return api.LogEntry{}, false
+	}
+	v = api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor}
+	if actor := s.Operators[e.Actor]; actor != nil {
+		v.Name = s.NameOf(actor.ID)
+	}
+	if seesBody {
+		v.Text = core.EntryLine(s, e)
+		v.Incidents = incidentsOf(s, op, e)
+	}
+	return v, true
 }
 
 // incidentsOf returns the incidents that an entry belongs to and that the reader may see. The caller

@@ -29,24 +29,39 @@ const (
 	warnLate  = 30 * time.Minute
 )
 
-// postSignals accepts a signal, or several. Of several, those that are wrong are named, and the
-// others count.
-func (c *Inbox) postSignals(cl *core.Call, x ops.NewSignals) error {
+func (c *Service) sendingRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.SendSignal, c.sendSignal),
+	}
+}
+
+// sendSignal accepts one signal, or several. The response for several has another type.
+func (c *Service) sendSignal(cl *core.Call, x ops.NewSignals) (api.SignalTaken, error) {
 	switch {
 	case x.Signals == nil:
-		return c.postSignal(cl, x.SignalSpec)
+		return c.Inbox.acceptSignal(cl, x.SignalSpec)
 	case !reflect.ValueOf(x.SignalSpec).IsZero():
-		return api.BadField("signals", "The request has both the fields of a single signal and a list of signals. Send one or the other.")
-	case len(x.Signals) == 0 || len(x.Signals) > maxSignals:
-		return api.BadField("signals", fmt.Sprintf("The request has %d signals. Send between 1 and %d at a time.", len(x.Signals), maxSignals))
+		return api.SignalTaken{}, api.BadField("signals", "The request has both the fields of a single signal and a list of signals. Send one or the other.")
+	}
+	taken, err := c.Inbox.acceptSignals(cl, x.Signals)
+	if err != nil {
+		return api.SignalTaken{}, err
+	}
+	return api.SignalTaken{}, &core.OtherResponse{Status: http.StatusOK, Body: taken}
+}
+
+// acceptSignals stores the valid signals, and names the others in its result.
+func (c *Inbox) acceptSignals(cl *core.Call, signals []ops.JSON) (api.SignalsTaken, error) {
+	if len(signals) == 0 || len(signals) > maxSignals {
+		return api.SignalsTaken{}, api.BadField("signals", fmt.Sprintf("The request has %d signals. Send between 1 and %d at a time.", len(signals), maxSignals))
 	}
 	done, err := c.bulk.take(cl.R.Context())
 	if err != nil {
-		return err
+		return api.SignalsTaken{}, err
 	}
 	defer done()
-	all := make([]Incoming, len(x.Signals))
-	for i, raw := range x.Signals {
+	all := make([]Incoming, len(signals))
+	for i, raw := range signals {
 		all[i].SignalSpec, all[i].Err = core.Parse[incident.SignalSpec](raw)
 		if all[i].Err == nil {
 			all[i].Err = c.fleet.CheckKeys("subject.keys", all[i].Subject.Keys)
@@ -54,21 +69,19 @@ func (c *Inbox) postSignals(cl *core.Call, x ops.NewSignals) error {
 	}
 	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
 	if err != nil {
-		return err
+		return api.SignalsTaken{}, err
 	}
-	v := c.Answer(all, got)
-	done() // a client that reads slowly must not keep the turn
-	return cl.Reply(http.StatusOK, v)
+	return c.Answer(all, got), nil
 }
 
-func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
+func (c *Inbox) acceptSignal(cl *core.Call, x incident.SignalSpec) (api.SignalTaken, error) {
 	all := []Incoming{{SignalSpec: x, Err: c.fleet.CheckKeys("subject.keys", x.Subject.Keys)}}
 	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
 	if err != nil {
-		return err
+		return api.SignalTaken{}, err
 	}
 	if got[0].Err != nil {
-		return got[0].Err
+		return api.SignalTaken{}, got[0].Err
 	}
 	answer := c.Answer(all, got)
 	v := api.SignalTaken{Repeated: got[0].Repeated, Warnings: answer.Warnings, Timing: answer.Timing}
@@ -84,11 +97,11 @@ func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
 			v.NextStep = v.Step.Line()
 		}
 	})
-	cl.W.Header().Set("Location", "/api/v1/signals/"+v.ID)
-	if v.Repeated {
-		return cl.Reply(http.StatusOK, v)
+	cl.SetLocation(ops.GetSignal.Spec, v.ID)
+	if !v.Repeated {
+		cl.Status = http.StatusCreated
 	}
-	return cl.Reply(http.StatusCreated, v)
+	return v, nil
 }
 
 // Answer sums up for their sender what Receive made of signals.

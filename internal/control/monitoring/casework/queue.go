@@ -3,7 +3,6 @@ package casework
 import (
 	"cmp"
 	"math"
-	"net/http"
 	"slices"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/ops"
 )
 
 // queue shows triage cases to one reader. The caller holds mu while it is used.
@@ -24,17 +24,27 @@ type queue struct {
 	now    time.Time
 }
 
+func (c *Service) queueRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.MeasureSignals, c.measureSignals),
+		core.Handle(ops.ListCases, c.listCases),
+	}
+}
+
 func (c *Service) queueFor(op *state.Operator) *queue {
 	return &queue{c.State, c.Inbox.Counts, c.State.ReaderOf(op), c.RecordTime(c.State)}
 }
 
-// getTriages lists triage cases.
-func (c *Service) getTriages(cl *core.Call) error {
+// listCases lists triage cases.
+func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 	params := cl.Query()
-	status, exercise, overdue := params.Get("status"), params.Get("exercise"), params.Get("overdue") == "true"
+	status := params.Get("status")
+	exercise := params.Get("exercise")
+	onlyOverdue := params.Get("overdue") == "true"
 	list := api.TriageCaseList{ByStatus: map[string]int{}, Cases: []api.TriageCase{}}
 	err := core.Read(c.Core, func(s *state.State) error {
-		q, b := c.queueFor(cl.Op), s.Book()
+		q := c.queueFor(cl.Op)
+		b := s.Book()
 		owner := operators.IDOf(s, params.Get("owner"))
 		p, err := params.Page(b.CountCases(), func(i int) string { return b.CaseAt(i).ID })
 		if err != nil {
@@ -44,8 +54,12 @@ func (c *Service) getTriages(cl *core.Call) error {
 		for i := range c.casePlaces(status == "open" || status == incident.CaseNew || status == incident.CaseTriaged) {
 			c.YieldReadLock()
 			k := b.CaseAt(i)
-			if status != "" && status != "open" && k.Status != status || params.Has("owner") && k.Owner != owner ||
-				exercise != "" && k.Exercise != (exercise == "true") || !b.SeesCase(q.reader, k) || overdue && !q.overdue(k) {
+			fits := (status == "" || status == "open" || k.Status == status) &&
+				(!params.Has("owner") || k.Owner == owner) &&
+				(exercise == "" || k.Exercise == (exercise == "true")) &&
+				b.SeesCase(q.reader, k) &&
+				(!onlyOverdue || q.overdue(k))
+			if !fits {
 				continue
 			}
 			list.Total++
@@ -64,10 +78,7 @@ func (c *Service) getTriages(cl *core.Call) error {
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, list)
+	return list, err
 }
 
 func (q *queue) detection(k *incident.Case) (triage.Detection, bool) {
@@ -162,20 +173,25 @@ func (q *queue) view(k *incident.Case, whole bool) api.TriageCase {
 	return v
 }
 
-// getOutcomes returns how often signals of each source were right.
-func (c *Service) getOutcomes(cl *core.Call) error {
+// measureSignals returns how often signals of each source were right.
+func (c *Service) measureSignals(cl *core.Call) (api.SignalOutcomes, error) {
 	var list api.SignalOutcomes
 	var logged map[triage.Kind]triage.Tally
 	var others map[triage.Kind]incident.Rating
 	c.View(func(s *state.State) {
 		b := s.Book()
 		r := s.ReaderOf(cl.Op)
-		list = api.SignalOutcomes{Outcomes: b.Outcomes(func(k *incident.Case) bool { c.YieldReadLock(); return b.SeesCase(r, k) }), Tasks: DetectorTasks(s)}
+		list.Outcomes = b.Outcomes(func(k *incident.Case) bool {
+			c.YieldReadLock()
+			return b.SeesCase(r, k)
+		})
+		list.Tasks = DetectorTasks(s)
 		logged = map[triage.Kind]triage.Tally{}
 		for _, id := range c.Inbox.Counts.Cases() {
 			// The log counts by case, so only cases of one source and type say whose signals they are.
 			if kinds := s.Triage().Kinds(id); len(kinds) == 1 && b.SeesCase(r, b.Case(id)) {
-				sum, t := logged[kinds[0]], c.Inbox.Counts.Of(id)
+				sum := logged[kinds[0]]
+				t := c.Inbox.Counts.Of(id)
 				logged[kinds[0]] = triage.Tally{Signals: sum.Signals + t.Signals, Repeats: sum.Repeats + t.Repeats}
 			}
 		}
@@ -184,7 +200,8 @@ func (c *Service) getOutcomes(cl *core.Call) error {
 	for i := range list.Outcomes {
 		o := &list.Outcomes[i]
 		kind := triage.Kind{Source: o.Source, Type: o.Type}
-		o.Signals, o.Repeats = o.Signals+int(logged[kind].Signals), o.Repeats+int(logged[kind].Repeats)
+		o.Signals += int(logged[kind].Signals)
+		o.Repeats += int(logged[kind].Repeats)
 		delete(others, kind)
 	}
 	for kind, rating := range others { // detectors of gateways, which are judged by the cases of triggers
@@ -194,7 +211,7 @@ func (c *Service) getOutcomes(cl *core.Call) error {
 	slices.SortFunc(list.Outcomes, func(a, b incident.Outcome) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Type, b.Type))
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 // DetectorTasks returns the open tasks about sources that are mostly wrong. The caller holds mu.

@@ -12,19 +12,27 @@ import (
 	"andon/internal/lib/redact"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
-func (c *Service) postRedaction(cl *core.Call, b api.NewRedaction) error {
+func (c *Service) redactionRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.AddRedaction, c.addRedaction),
+	}
+}
+
+func (c *Service) addRedaction(cl *core.Call, b api.NewRedaction) (api.Incident, error) {
 	x := incident.Redacted{Rule: redact.Rule{Text: b.Text, Field: b.Field, Category: b.Category, Recipients: b.Recipients}, Reason: b.Reason}
 	if err := x.Check(); err != nil {
-		return IncidentProblem(err)
+		return api.Incident{}, IncidentProblem(err)
 	}
 	if x.Text != "" && redact.IsBlank(x.Text) {
-		return api.BadField("text", "The text has only spaces, backslashes or invisible characters, so it would match nothing. Pass the text to remove.")
+		return api.Incident{}, api.BadField("text", "The text has only spaces, backslashes or invisible characters, so it would match nothing. Pass the text to remove.")
 	}
 	if x.Text != "" && x.Category == redact.Personal {
-		x.Text, x.Digest = "", redact.NewDigest(x.Text, rand.Text())
+		x.Digest = redact.NewDigest(x.Text, rand.Text())
+		x.Text = ""
 	}
 	return c.incidentStep(cl, func(s *state.State, in *incident.Incident) (incident.Event, error) {
 		return &incident.On[incident.Redacted]{Incident: in.ID, Step: x}, checkRedactedNames(s.Plan.Current, x.Rule)

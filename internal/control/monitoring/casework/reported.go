@@ -13,6 +13,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/report"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // maxFollowedReports bounds how many reports are read to find the requests of a case or an incident.
@@ -70,7 +71,7 @@ func ReadReportedRequests(ctx context.Context, c *core.Core, op *state.Operator,
 
 // listReportTexts returns the commitments to the texts that ReadReportedRequests reads.
 func listReportTexts(s *state.State, op *state.Operator, id string) (commitments []string) {
-	if op.May("signal.read") != nil {
+	if op.MayCall(ops.GetSignal.Spec) != nil {
 		return nil
 	}
 	b, reader := s.Book(), s.ReaderOf(op)

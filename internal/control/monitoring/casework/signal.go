@@ -2,7 +2,6 @@ package casework
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -25,6 +25,13 @@ type signalQuery struct {
 	since, until                                          time.Time // of arrival
 	belowLedger                                           int       // number below which the page begins; 0: any
 	belowLogged                                           uint64
+}
+
+func (c *Service) signalRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListSignals, c.listSignals),
+		core.Handle(ops.GetSignal, c.getSignal),
+	}
 }
 
 func (q *signalQuery) exercises(is bool) bool {
@@ -71,15 +78,15 @@ func (c *Service) readSignalQuery(query core.Query) (q signalQuery, err error) {
 	return q, err
 }
 
-// getSignals lists the signals of the ledger and of the signal log together, newest first.
-func (c *Service) getSignals(cl *core.Call) error {
+// listSignals lists the signals of the ledger and of the signal log together, newest first.
+func (c *Service) listSignals(cl *core.Call) (api.SignalList, error) {
 	q, err := c.readSignalQuery(cl.Query())
 	if err != nil {
-		return err
+		return api.SignalList{}, err
 	}
 	logged, rest, err := c.searchLogged(cl.R.Context(), cl.Op, &q)
 	if err != nil {
-		return err
+		return api.SignalList{}, err
 	}
 	limit := cl.Query().Number("limit", 50)
 	list := api.SignalList{Signals: []api.Signal{}, Total: len(logged), AtLeast: rest > 0 || q.belowLogged > 0, LogSince: c.Inbox.store.Since()}
@@ -91,10 +98,13 @@ func (c *Service) getSignals(cl *core.Call) error {
 		below = cmp.Or(q.belowLedger, incident.Number(b.NextSignal()))
 		for i := range countDown(b.CountSignals()) {
 			c.YieldReadLock()
-			if x := b.SignalAt(i); q.selects(x) && b.SeesSignal(r, x) {
-				if list.Total++; len(entries) <= limit && incident.Number(x.ID) < below {
-					entries = append(entries, viewSignal(s, r, c.Inbox.Counts.Current(x)))
-				}
+			x := b.SignalAt(i)
+			if !q.selects(x) || !b.SeesSignal(r, x) {
+				continue
+			}
+			list.Total++
+			if len(entries) <= limit && incident.Number(x.ID) < below {
+				entries = append(entries, viewSignal(s, r, c.Inbox.Counts.Current(x)))
 			}
 		}
 	})
@@ -104,59 +114,64 @@ func (c *Service) getSignals(cl *core.Call) error {
 	}
 	for len(list.Signals) < limit && len(entries)+len(logged) > 0 {
 		if len(logged) > 0 && (len(entries) == 0 || !entries[0].At.After(logged[0].At)) {
-			list.Signals, belowLogged, logged = append(list.Signals, c.viewLogged(cl.Op, &logged[0], false)), logged[0].N, logged[1:]
+			list.Signals = append(list.Signals, c.viewLogged(cl.Op, &logged[0], false))
+			belowLogged = logged[0].N
+			logged = logged[1:]
 		} else {
-			list.Signals, below, entries = append(list.Signals, entries[0]), incident.Number(entries[0].ID), entries[1:]
+			list.Signals = append(list.Signals, entries[0])
+			below = incident.Number(entries[0].ID)
+			entries = entries[1:]
 		}
 	}
 	if len(logged) == 0 && rest > 0 {
 		belowLogged = rest
 	}
 	if len(entries)+len(logged) > 0 || rest > 0 {
-		if list.After = "s-" + strconv.Itoa(below); belowLogged > 0 {
+		list.After = "s-" + strconv.Itoa(below)
+		if belowLogged > 0 {
 			list.After += "," + (&signallog.Record{N: belowLogged}).ID()
 		}
 	}
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-// getLogged returns a signal of the signal log.
-func (c *Service) getLogged(cl *core.Call, id string) error {
+// readLoggedSignal returns a signal of the signal log.
+func (c *Service) readLoggedSignal(cl *core.Call, id string) (api.Signal, error) {
 	r, err := c.Inbox.store.Get(id)
 	if err != nil {
-		return err
+		return api.Signal{}, err
 	}
 	if r == nil || !c.seesLogged(cl.Op)(r) {
-		return api.NewProblem("not_found", "There is no signal "+strconv.Quote(id)+". The signal log only goes back to "+c.Inbox.store.Since().Format(time.RFC3339)+".")
+		return api.Signal{}, api.NewProblem("not_found", "There is no signal "+strconv.Quote(id)+". The signal log only goes back to "+c.Inbox.store.Since().Format(time.RFC3339)+".")
 	}
-	return cl.Reply(http.StatusOK, c.viewLogged(cl.Op, r, true))
+	return c.viewLogged(cl.Op, r, true), nil
 }
 
 // getSignal returns a signal with its text and data, which are read from the ledger.
-func (c *Service) getSignal(cl *core.Call) error {
-	if _, logged := signallog.ParseID(cl.R.PathValue("id")); logged {
-		return c.getLogged(cl, cl.R.PathValue("id"))
+func (c *Service) getSignal(cl *core.Call) (api.Signal, error) {
+	id := cl.R.PathValue("id")
+	if _, isLogged := signallog.ParseID(id); isLogged {
+		return c.readLoggedSignal(cl, id)
 	}
-	var x *incident.Signal
-	var err error
-	var v api.Signal
-	c.View(func(s *state.State) {
-		x, err = seenSignal(s, cl.Op, cl.R.PathValue("id"))
-		if err == nil {
-			v = viewSignal(s, s.ReaderOf(cl.Op), c.Inbox.Counts.Current(x))
+	v, err := core.ReadPair(c.Core, func(s *state.State) (api.Signal, error) {
+		signal, err := seenSignal(s, cl.Op, id)
+		if err != nil {
+			return api.Signal{}, err
 		}
+		return viewSignal(s, s.ReaderOf(cl.Op), c.Inbox.Counts.Current(signal)), nil
 	})
 	if err != nil {
-		return err
+		return api.Signal{}, err
 	}
+	var received incident.SignalReceived
 	err = c.Cfg.Log.Read(cl.R.Context(), v.Entry, v.Entry+1, func(e ledger.Entry) error {
-		var b incident.SignalReceived
-		err := json.Unmarshal(e.Body, &b)
-		v.Text, v.Data, v.Amounts = b.Text, b.Data, b.Amounts
-		return err
+		return json.Unmarshal(e.Body, &received)
 	})
 	if err != nil {
-		return err
+		return api.Signal{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	v.Text = received.Text
+	v.Data = received.Data
+	v.Amounts = received.Amounts
+	return v, nil
 }

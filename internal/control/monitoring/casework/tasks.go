@@ -1,23 +1,30 @@
 package casework
 
 import (
-	"net/http"
 	"slices"
 
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 // maxTasks is how many tasks a list has.
 const maxTasks = 500
 
-// getTasks lists the open tasks of incidents that are not closed. Exercises are left out. With an
+func (c *Service) taskRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListTasks, c.listTasks),
+	}
+}
+
+// listTasks lists the open tasks of incidents that are not closed. Exercises are left out. With an
 // id it lists whatever has this id, since each incident counts its own tasks.
-func (c *Service) getTasks(cl *core.Call) error {
+func (c *Service) listTasks(cl *core.Call) (api.TaskList, error) {
 	v := api.TaskList{Tasks: []api.Task{}}
-	early, id := c.EarliestNow(), cl.Query().Get("id")
+	early := c.EarliestNow()
+	id := cl.Query().Get("id")
 	c.View(func(s *state.State) {
 		b := s.Book()
 		r := s.ReaderOf(cl.Op)
@@ -29,7 +36,8 @@ func (c *Service) getTasks(cl *core.Call) error {
 			}
 			for _, t := range in.Tasks {
 				if id == "" && t.Status == incident.TaskOpen || id != "" && t.ID == id {
-					v.Tasks = append(v.Tasks, api.Task{Incident: in.ID, Task: t, Late: t.Status == incident.TaskOpen && !t.Due.IsZero() && !early.Before(t.Due)})
+					isLate := t.Status == incident.TaskOpen && !t.Due.IsZero() && !early.Before(t.Due)
+					v.Tasks = append(v.Tasks, api.Task{Incident: in.ID, Task: t, Late: isLate})
 				}
 			}
 		}
@@ -41,5 +49,5 @@ func (c *Service) getTasks(cl *core.Call) error {
 		return a.Due.Compare(b.Due)
 	})
 	v.Tasks = v.Tasks[:min(len(v.Tasks), maxTasks)]
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

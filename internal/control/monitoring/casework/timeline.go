@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io"
-	"net/http"
 	"slices"
 
 	"andon/api"
@@ -14,6 +13,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/stix"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -21,6 +21,13 @@ import (
 type place struct {
 	seq uint64
 	in  *incident.Incident
+}
+
+func (c *Service) timelineRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetTimeline, c.getTimeline),
+		core.HandleRaw(ops.ExportIncident.Spec, c.exportIncident).OrFormat(ops.MayReadIncidents, c.exportSTIX),
+	}
 }
 
 // places returns up to limit entries of an incident and of those merged into it, as far as
@@ -111,45 +118,44 @@ func (c *Service) readTimeline(ctx context.Context, want []seek, home string) ([
 }
 
 // getTimeline returns a page of an incident's timeline: the ledger entries about it.
-func (c *Service) getTimeline(cl *core.Call) error {
+func (c *Service) getTimeline(cl *core.Call) (api.TimelinePage, error) {
 	q := cl.Query()
-	limit, after, before := q.Number("limit", 100), q.Seq("after"), q.Seq("before")
+	after := q.Seq("after")
+	before := q.Seq("before")
 	if after != nil && before != nil {
-		return core.BadQuery("before", "You cannot page through a timeline in both directions at once. Pass either \"after\" or \"before\".")
+		return api.TimelinePage{}, core.BadQuery("before", "You cannot page through a timeline in both directions at once. Pass either \"after\" or \"before\".")
 	}
 	id := cl.R.PathValue("id")
-	var in *incident.Incident
-	var err error
 	var more bool
-	var want []seek
-	c.View(func(s *state.State) {
-		in, err = correct.Seen(s, cl.Op, id)
-		var at []place
-		r := s.ReaderOf(cl.Op)
-		if err == nil {
-			at, more = places(s, r, in, after, before, limit)
+	want, err := core.ReadPair(c.Core, func(s *state.State) ([]seek, error) {
+		in, err := correct.Seen(s, cl.Op, id)
+		if err != nil {
+			return nil, err
 		}
-		want = slicesx.Map(at, func(p place) seek { return seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)} })
+		var at []place
+		at, more = places(s, s.ReaderOf(cl.Op), in, after, before, q.Number("limit", 100))
+		return slicesx.Map(at, func(p place) seek { return seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)} }), nil
 	})
 	if err != nil {
-		return err
+		return api.TimelinePage{}, err
 	}
-	page := api.TimelinePage{Incident: id}
-	if page.Entries, err = c.readTimeline(cl.R.Context(), want, id); err != nil {
-		return err
+	entries, err := c.readTimeline(cl.R.Context(), want, id)
+	if err != nil {
+		return api.TimelinePage{}, err
 	}
+	page := api.TimelinePage{Incident: id, Entries: entries}
 	if more && before != nil {
 		page.Before = &want[0].seq
 	} else if more {
 		page.After = &want[len(want)-1].seq
 	}
 	slices.SortStableFunc(page.Entries, func(a, b api.TimelineEntry) int { return a.When().Compare(b.When()) })
-	return cl.Reply(http.StatusOK, page)
+	return page, nil
 }
 
-// getExtract writes the ledger entries of an incident and of those merged into it, with the
+// exportIncident writes the ledger entries of an incident and of those merged into it, with the
 // cases and signals that led to them, as far as the reader may see them, each with its proof.
-func (c *Service) getExtract(cl *core.Call) error {
+func (c *Service) exportIncident(cl *core.Call) error {
 	id := cl.R.PathValue("id")
 	var err error
 	var entries, ofCases []uint64
@@ -183,14 +189,12 @@ func (c *Service) getExtract(cl *core.Call) error {
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error { return ledger.Extract(cl.R.Context(), c.Cfg.Log, id, entries, w) })
 }
 
-func (c *Service) getSTIX(cl *core.Call) error {
+func (c *Service) exportSTIX(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	var err error
-	c.View(func(s *state.State) {
-		_, err = correct.Seen(s, cl.Op, id)
-	})
-	if err != nil {
+	if err := c.checkSeen(cl.Op, id); err != nil {
 		return err
 	}
-	return c.Stream(cl, stix.MediaType, func(w io.Writer) error { return c.ExportFor(cl.Op).WriteSTIX(cl.R.Context(), w, id, c.EarliestNow()) })
+	return c.Stream(cl, stix.MediaType, func(w io.Writer) error {
+		return c.ExportFor(cl.Op).WriteSTIX(cl.R.Context(), w, id, c.EarliestNow())
+	})
 }

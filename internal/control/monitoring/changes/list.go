@@ -2,7 +2,6 @@ package changes
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -40,10 +40,16 @@ var kindsByType = map[string]string{
 	entry.TypeFailoverBegan: api.ChangeFailover, entry.TypeFailoverEnded: api.ChangeFailover,
 }
 
-func (c *Service) getChanges(cl *core.Call) error {
+func (c *Service) listRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListChanges, c.listChanges),
+	}
+}
+
+func (c *Service) listChanges(cl *core.Call) (api.RecentChanges, error) {
 	since, err := readSince(cl.Query(), c.Cfg.Now())
 	if err != nil {
-		return err
+		return api.RecentChanges{}, err
 	}
 	var wanted []string // the model and its base, whose corrections apply to it
 	if name := cl.Query().Get("model"); name != "" {
@@ -53,20 +59,24 @@ func (c *Service) getChanges(cl *core.Call) error {
 			wanted = append(wanted, m.Base)
 		}
 	}
-	list, size := api.RecentChanges{Changes: []api.RecentChange{}}, c.Cfg.Log.Size()
-	for end, done := size, false; end > 0 && !done; end -= min(end, readBatch) {
-		if list.Truncated = len(list.Changes) >= maxListed || size-end >= maxRead; list.Truncated {
+	list := api.RecentChanges{Changes: []api.RecentChange{}}
+	size := c.Cfg.Log.Size()
+	done := false
+	for end := size; end > 0 && !done; end -= min(end, readBatch) {
+		list.Truncated = len(list.Changes) >= maxListed || size-end >= maxRead
+		if list.Truncated {
 			break
 		}
 		var batch []ledger.Entry
-		if err := c.Cfg.Log.Read(cl.R.Context(), end-min(end, readBatch), end, func(e ledger.Entry) error {
+		err := c.Cfg.Log.Read(cl.R.Context(), end-min(end, readBatch), end, func(e ledger.Entry) error {
 			done = done || e.At.Before(since.Add(-maxAhead))
 			if e.Type == change.TypeRecorded || kindsByType[e.Type] != "" {
 				batch = append(batch, e)
 			}
 			return nil
-		}); err != nil {
-			return err
+		})
+		if err != nil {
+			return api.RecentChanges{}, err
 		}
 		c.View(func(s *state.State) {
 			for _, e := range slices.Backward(batch) {
@@ -78,7 +88,7 @@ func (c *Service) getChanges(cl *core.Call) error {
 	}
 	slices.Reverse(list.Changes)
 	slices.SortStableFunc(list.Changes, func(a, b api.RecentChange) int { return a.At.Compare(b.At) })
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 func readSince(q core.Query, now time.Time) (time.Time, error) {

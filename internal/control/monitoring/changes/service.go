@@ -6,13 +6,9 @@
 package changes
 
 import (
-	"cmp"
-	"net/http"
-	"net/url"
-	"strings"
+	"slices"
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/monitoring/signallog"
@@ -20,11 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/slicesx"
-	"andon/internal/ops"
 )
-
-// maxAhead is how far in the future a deployment can be dated.
-const maxAhead = time.Hour
 
 // Service is this package's part of a control plane.
 type Service struct {
@@ -40,46 +32,11 @@ func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service) *Servic
 
 // Module returns the package's routes, clock and job.
 func (c *Service) Module() core.Module {
-	return core.Module{Clock: c.draftDetected, Jobs: []core.Job{{Name: "model versions", Run: c.watchVersions}}, Routes: []core.Route{
-		core.HandleRaw(ops.ListChanges.Spec, c.getChanges),
-		core.Unconverted(ops.CreateChange, c.postChange),
-	}}
-}
-
-func (c *Service) postChange(cl *core.Call, b api.NewChange) error {
-	now := c.Cfg.Now()
-	if err := checkChange(b, now); err != nil {
-		return err
+	return core.Module{
+		Clock:  c.draftDetected,
+		Jobs:   []core.Job{{Name: "model versions", Run: c.watchVersions}},
+		Routes: slices.Concat(c.listRoutes(), c.createRoutes()),
 	}
-	v := api.RecentChange{At: cmp.Or(b.At.UTC(), now.UTC()), Kind: api.ChangeDeployment, Says: b.Says, URL: b.URL, By: b.By}
-	if b.Model != "" {
-		names := c.fleet.ModelNames()
-		if v.Model = names.ModelMeant(b.Model); names.Catalog[v.Model] == nil {
-			return names.Unknown("model", b.Model)
-		}
-	}
-	if _, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
-		return []core.Draft{{Kind: change.TypeRecorded, Body: change.Record{RecentChange: v}}}, nil
-	}); err != nil {
-		return err
-	}
-	v.By = cmp.Or(v.By, cl.Op.Name)
-	return cl.Reply(http.StatusCreated, v)
-}
-
-func checkChange(b api.NewChange, now time.Time) error {
-	link, err := url.Parse(b.URL)
-	switch {
-	case strings.TrimSpace(b.Says) == "":
-		return api.BadField("says", "The description is empty. Say what changed.")
-	case b.At.After(now.Add(maxAhead)):
-		return api.BadField("at", "The time is more than an hour in the future. Record a change when it happens, and check the sender's clock.")
-	case !b.At.IsZero() && b.At.Unix() < 0:
-		return api.BadField("at", "The time is before 1970. Check the sender's clock.")
-	case b.URL != "" && (err != nil || link.Host == "" || link.User != nil || link.Scheme != "http" && link.Scheme != "https"):
-		return api.BadField("url", "The URL must begin with https:// or http://, and must not contain credentials.")
-	}
-	return cmp.Or(api.CheckLine("says", b.Says, 1000), api.CheckLine("url", b.URL, 1000), api.CheckLine("by", b.By, 200))
 }
 
 // draftDetected drafts the changes that gateways have reported. Those of a gateway's setup are written together with

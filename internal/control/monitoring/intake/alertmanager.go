@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 const (
@@ -38,36 +38,45 @@ type alert struct {
 	Fingerprint  string            `json:"fingerprint"`
 }
 
-func (c *Service) postAlertmanager(cl *core.Call) error {
+func (c *Service) alertmanagerRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.SendAlertmanager, c.sendAlertmanager),
+		core.Handle(ops.SendPrometheus, c.sendPrometheus),
+		core.Handle(ops.SendPrometheusV1, c.sendPrometheus),
+	}
+}
+
+func (c *Service) sendAlertmanager(cl *core.Call) (api.SignalsTaken, error) {
 	var m struct {
 		GroupKey string           `json:"groupKey"`
 		Alerts   []jsontext.Value `json:"alerts"`
 	}
 	if err := read(cl, &m); err != nil {
-		return err
+		return api.SignalsTaken{}, err
 	}
 	if m.Alerts == nil {
-		return api.BadField("alerts", "The request has no alerts field, so it is not an Alertmanager webhook message.")
+		return api.SignalsTaken{}, api.BadField("alerts", "The request has no alerts field, so it is not an Alertmanager webhook message.")
 	}
-	return c.alerts(cl, "alertmanager", m.GroupKey, m.Alerts)
+	return c.receiveAlerts(cl, "alertmanager", m.GroupKey, m.Alerts)
 }
 
-func (c *Service) postPrometheus(cl *core.Call) error {
+func (c *Service) sendPrometheus(cl *core.Call) (api.SignalsTaken, error) {
 	var all []jsontext.Value
 	if err := read(cl, &all); err != nil {
-		return err
+		return api.SignalsTaken{}, err
 	}
-	return c.alerts(cl, sourcePrometheus, "", all)
+	return c.receiveAlerts(cl, sourcePrometheus, "", all)
 }
 
-// alerts makes a signal of each alert that fires, and ends those of resolved alerts. Alerts of one
+// receiveAlerts makes a signal of each alert that fires, and ends those of resolved alerts. Alerts of one
 // group share a case; without a group, those of one name do. After an error the sender repeats the
 // message, and what was stored of it counts as repeated.
-func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Value) error {
+func (c *Service) receiveAlerts(cl *core.Call, source, group string, raw []jsontext.Value) (api.SignalsTaken, error) {
 	if len(raw) > maxAlerts {
-		return api.BadField("alerts", fmt.Sprintf("The message has %d alerts, but the limit is %d. Set max_alerts in Alertmanager's webhook configuration.", len(raw), maxAlerts))
+		return api.SignalsTaken{}, api.BadField("alerts", fmt.Sprintf("The message has %d alerts, but the limit is %d. Set max_alerts in Alertmanager's webhook configuration.", len(raw), maxAlerts))
 	}
-	all, now := make([]casework.Incoming, len(raw)), c.Cfg.Now()
+	all := make([]casework.Incoming, len(raw))
+	now := c.Cfg.Now()
 	for i, one := range raw {
 		var a alert
 		switch err := json.Unmarshal(one, &a, tolerant); {
@@ -86,13 +95,13 @@ func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Val
 	for some := range slices.Chunk(all, alertsAtOnce) {
 		more, err := c.inbox.Receive(cl.R.Context(), cl.Op.ID, some, nil)
 		if err != nil {
-			return err
+			return api.SignalsTaken{}, err
 		}
 		got = append(got, more...)
 	}
 	for some := range slices.Chunk(c.endEarlierFirings(cl.Op.ID, source, all), alertsAtOnce) {
 		if _, err := c.inbox.Receive(cl.R.Context(), cl.Op.ID, some, nil); err != nil {
-			return err
+			return api.SignalsTaken{}, err
 		}
 	}
 	v := c.inbox.Answer(all, got)
@@ -100,7 +109,7 @@ func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Val
 		r := v.Refused[0]
 		c.Log.Warn("rejected some incoming alerts and accepted the rest of the message", "source", source, "operator", cl.Op.ID, "refused", len(v.Refused), "first", r.Index, "field", r.Field, "why", r.Detail)
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // endEarlierFirings returns an end for each open firing that started before a resolved one of the same alert.

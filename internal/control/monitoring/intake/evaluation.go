@@ -3,27 +3,33 @@ package intake
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
-// postEvaluation makes evaluation.finished of each result that has a score, which only triggers see,
+func (c *Service) evaluationRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.SendEvaluation, c.sendEvaluation),
+	}
+}
+
+// sendEvaluation makes evaluation.finished of each result that has a score, which only triggers see,
 // and evaluation.failed of each failure, which opens a case.
-func (c *Service) postEvaluation(cl *core.Call, e api.Evaluation) error {
+func (c *Service) sendEvaluation(cl *core.Call, e api.Evaluation) (api.EvaluationTaken, error) {
 	switch {
 	case strings.TrimSpace(e.Name) == "":
-		return api.BadField("name", "The name of the eval is required.")
+		return api.EvaluationTaken{}, api.BadField("name", "The name of the eval is required.")
 	case len(e.Name) > maxEvaluationName:
-		return api.BadField("name", fmt.Sprintf("The eval name is %d bytes long, but the limit is %d.", len(e.Name), maxEvaluationName))
+		return api.EvaluationTaken{}, api.BadField("name", fmt.Sprintf("The eval name is %d bytes long, but the limit is %d.", len(e.Name), maxEvaluationName))
 	case e.Score == nil && !e.Failed:
-		return api.BadField("score", "The eval result needs a score. If the run produced no score, set failed instead.")
+		return api.EvaluationTaken{}, api.BadField("score", "The eval result needs a score. If the run produced no score, set failed instead.")
 	case e.Min != nil && e.Max != nil && *e.Min > *e.Max:
-		return api.BadField("min", fmt.Sprintf("The minimum score %g is above the maximum %g, so the eval could never pass.", *e.Min, *e.Max))
+		return api.EvaluationTaken{}, api.BadField("min", fmt.Sprintf("The minimum score %g is above the maximum %g, so the eval could never pass.", *e.Min, *e.Max))
 	}
 	var v api.EvaluationTaken
 	v.Passed, v.Says = judge(&e)
@@ -33,14 +39,22 @@ func (c *Service) postEvaluation(cl *core.Call, e api.Evaluation) error {
 			data[name] = value
 		}
 	}
-	x := incident.SignalSpec{Source: "evaluation:" + e.Name, Title: oneLine(v.Says), Text: e.Text, Score: e.Score, Data: core.Body(data), Exercise: e.Exercise,
-		Severity: cmp.Or(e.Severity, incident.Sev3)}
+	x := incident.SignalSpec{
+		Source:   "evaluation:" + e.Name,
+		Title:    oneLine(v.Says),
+		Text:     e.Text,
+		Score:    e.Score,
+		Data:     core.Body(data),
+		Exercise: e.Exercise,
+		Severity: cmp.Or(e.Severity, incident.Sev3),
+	}
 	if e.Model != "" {
 		x.Subject.Models = []string{e.Model}
 	}
 	var all []casework.Incoming
 	add := func(kind string, noCase bool) {
-		if x.Type = kind; e.Run != "" {
+		x.Type = kind
+		if e.Run != "" {
 			x.Dedup = key(kind + " " + e.Model + " " + e.Run)
 		}
 		all = append(all, casework.Incoming{SignalSpec: x, NoCase: noCase})
@@ -53,15 +67,16 @@ func (c *Service) postEvaluation(cl *core.Call, e api.Evaluation) error {
 	}
 	got, err := c.inbox.Receive(cl.R.Context(), cl.Op.ID, all, nil)
 	if err != nil {
-		return err
+		return api.EvaluationTaken{}, err
 	}
 	if got[0].Err != nil { // both have the same fields, so both were refused
-		return got[0].Err
+		return api.EvaluationTaken{}, got[0].Err
 	}
-	if v.Repeated = got[0].Repeated; !v.Passed {
+	v.Repeated = got[0].Repeated
+	if !v.Passed {
 		v.Case = got[0].Case
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 const maxEvaluationName = 100 // bytes

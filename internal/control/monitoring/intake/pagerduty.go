@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
 
 // maxFiring is how many alerts of one event are read.
@@ -41,23 +42,31 @@ type event struct {
 	} `json:"payload"`
 }
 
-// postPagerDuty answers as PagerDuty does. resolve ends the signal, and acknowledge changes nothing.
+func (c *Service) pagerDutyRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.SendPagerDuty, c.sendPagerDuty),
+		core.Handle(ops.EnqueuePagerDuty, c.sendPagerDuty),
+	}
+}
+
+// sendPagerDuty answers as PagerDuty does. resolve ends the signal, and acknowledge changes nothing.
 // Neither closes a case: an operator decides that.
-func (c *Service) postPagerDuty(cl *core.Call) error {
+func (c *Service) sendPagerDuty(cl *core.Call) (api.PagerDutyAnswer, error) {
 	var e event
 	if err := read(cl, &e); err != nil {
-		return invalid(cl, err)
+		return describeInvalidEvent(cl, err)
 	}
 	op, err := c.operators.ByToken(cmp.Or(e.RoutingKey, cl.R.Header.Get("X-Routing-Key")), false)
 	if err == nil {
-		err = op.May("signal.send")
+		err = op.MayCall(ops.SendSignal.Spec)
 	}
 	if err != nil {
-		return invalid(cl, api.BadField("routing_key", api.AsProblem(err).Detail))
+		return describeInvalidEvent(cl, api.BadField("routing_key", api.AsProblem(err).Detail))
 	}
 	if wait := c.operators.Logins.General.Take(op.Via.Cred.ID, c.Cfg.Now()); wait > 0 {
 		cl.W.Header().Set("Retry-After", core.Seconds(wait))
-		return cl.Reply(http.StatusTooManyRequests, api.PagerDutyAnswer{Status: "throttle exceeded", Message: "This token has sent too many events in a short time. Wait and try again."})
+		cl.Status = http.StatusTooManyRequests
+		return api.PagerDutyAnswer{Status: "throttle exceeded", Message: "This token has sent too many events in a short time. Wait and try again."}, nil
 	}
 	dedup := cmp.Or(e.Dedup, digest([]byte(rand.Text()))) // without a key, each event is a new alert
 	var x *casework.Incoming
@@ -78,9 +87,9 @@ func (c *Service) postPagerDuty(cl *core.Call) error {
 		_, err = c.receiveOne(context.WithValue(cl.R.Context(), operators.CallerKey{}, op.Via), op.ID, x)
 	}
 	if err != nil {
-		return invalid(cl, err)
+		return describeInvalidEvent(cl, err)
 	}
-	return cl.Reply(http.StatusAccepted, api.PagerDutyAnswer{Status: "success", Message: "Event processed", Dedup: dedup})
+	return api.PagerDutyAnswer{Status: "success", Message: "Event processed", Dedup: dedup}, nil
 }
 
 func (c *Service) eventSignal(e *event, dedup string) incident.SignalSpec {
@@ -169,19 +178,20 @@ func commonLabels(alerts []map[string]string) map[string]string {
 	return common
 }
 
-// invalid answers a sender's mistake in the form that clients of PagerDuty read. They send again
-// after other errors.
-func invalid(cl *core.Call, err error) error {
+// describeInvalidEvent answers a sender's mistake in the form that clients of PagerDuty read. Other errors are
+// returned unchanged, and clients send the event again after them.
+func describeInvalidEvent(cl *core.Call, err error) (api.PagerDutyAnswer, error) {
 	p := api.AsProblem(err)
-	if p.Status >= 500 {
-		return err
+	if p.Status >= http.StatusInternalServerError {
+		return api.PagerDutyAnswer{}, err
 	}
-	status, why := http.StatusBadRequest, p.Detail
+	cl.Status = http.StatusBadRequest
 	if p.Status == http.StatusRequestEntityTooLarge {
-		status = p.Status
+		cl.Status = p.Status
 	}
+	why := p.Detail
 	if p.Field != "" {
 		why = p.Field + ": " + why
 	}
-	return cl.Reply(status, api.PagerDutyAnswer{Status: "invalid event", Message: "Event object is invalid", Errors: []string{why}})
+	return api.PagerDutyAnswer{Status: "invalid event", Message: "Event object is invalid", Errors: []string{why}}, nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 // maxWebhook bounds a provider's event, in bytes. Events carry ids and no content.
@@ -31,43 +31,57 @@ var (
 	anthropic = provider{name: "anthropic", read: readAnthropic}
 )
 
-// webhook returns the handler of a provider's events. Events that are not about safety get a
-// success, since providers disable an endpoint that keeps failing.
-func (c *Service) webhook(p provider) func(*core.Call) error {
-	source := "provider:" + p.name
-	return func(cl *core.Call) error {
-		body, err := c.signedBody(cl, p)
-		if err != nil {
-			return err
-		}
-		delivery := source + " " + digest([]byte(cl.R.Header.Get("webhook-id")))
-		if c.delivered.has(delivery) {
-			return cl.Reply(http.StatusOK, api.WebhookTaken{Result: "repeated"})
-		}
-		x, err := p.read(body)
-		if err != nil {
-			return err
-		}
-		if x == nil {
-			return cl.Reply(http.StatusOK, api.WebhookTaken{Result: "ignored"})
-		}
-		x.Type, x.Source = "provider.enforced", source
-		got, err := c.receiveOne(cl.R.Context(), source, x)
-		if err != nil {
-			return err
-		}
-		c.delivered.add(delivery, c.Cfg.Now())
-		v := api.WebhookTaken{Result: "accepted", Signal: got.ID}
-		switch {
-		case x.Ends && got.ID == "":
-			v.Result = "ignored"
-		case x.Ends:
-			v.Result = "ended"
-		case got.Repeated:
-			v.Result = "repeated"
-		}
-		return cl.Reply(http.StatusOK, v)
+func (c *Service) providerRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.SendOpenAI, c.sendOpenAI),
+		core.Handle(ops.SendAnthropic, c.sendAnthropic),
 	}
+}
+
+func (c *Service) sendOpenAI(cl *core.Call) (api.WebhookTaken, error) {
+	return c.receiveWebhook(cl, openAI)
+}
+
+func (c *Service) sendAnthropic(cl *core.Call) (api.WebhookTaken, error) {
+	return c.receiveWebhook(cl, anthropic)
+}
+
+// receiveWebhook accepts an event of a provider. Events that are not about safety succeed too, because providers
+// disable an endpoint that keeps failing.
+func (c *Service) receiveWebhook(cl *core.Call, p provider) (api.WebhookTaken, error) {
+	source := "provider:" + p.name
+	body, err := c.signedBody(cl, p)
+	if err != nil {
+		return api.WebhookTaken{}, err
+	}
+	delivery := source + " " + digest([]byte(cl.R.Header.Get("webhook-id")))
+	if c.delivered.has(delivery) {
+		return api.WebhookTaken{Result: "repeated"}, nil
+	}
+	x, err := p.read(body)
+	if err != nil {
+		return api.WebhookTaken{}, err
+	}
+	if x == nil {
+		return api.WebhookTaken{Result: "ignored"}, nil
+	}
+	x.Type = "provider.enforced"
+	x.Source = source
+	got, err := c.receiveOne(cl.R.Context(), source, x)
+	if err != nil {
+		return api.WebhookTaken{}, err
+	}
+	c.delivered.add(delivery, c.Cfg.Now())
+	v := api.WebhookTaken{Result: "accepted", Signal: got.ID}
+	switch {
+	case x.Ends && got.ID == "":
+		v.Result = "ignored"
+	case x.Ends:
+		v.Result = "ended"
+	case got.Repeated:
+		v.Result = "repeated"
+	}
+	return v, nil
 }
 
 // signedBody returns the request's body byte for byte, if the provider has signed it.

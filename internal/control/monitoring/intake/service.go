@@ -25,7 +25,6 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -44,16 +43,12 @@ func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, operato
 
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
-	return core.Module{Routes: []core.Route{
-		core.HandleRaw(ops.SendAlertmanager.Spec, c.postAlertmanager),
-		core.HandleRaw(ops.SendPrometheus.Spec, c.postPrometheus),
-		core.HandleRaw(ops.SendPrometheusV1.Spec, c.postPrometheus),
-		core.HandleRaw(ops.SendPagerDuty.Spec, c.postPagerDuty),
-		core.HandleRaw(ops.EnqueuePagerDuty.Spec, c.postPagerDuty),
-		core.HandleRaw(ops.SendOpenAI.Spec, c.webhook(openAI)),
-		core.HandleRaw(ops.SendAnthropic.Spec, c.webhook(anthropic)),
-		core.Unconverted(ops.SendEvaluation, c.postEvaluation),
-	}}
+	return core.Module{Routes: slices.Concat(
+		c.alertmanagerRoutes(),
+		c.pagerDutyRoutes(),
+		c.providerRoutes(),
+		c.evaluationRoutes(),
+	)}
 }
 
 // read reads a body that other systems define.

@@ -5,7 +5,6 @@ package monitors
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -33,25 +32,25 @@ func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c,
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.HandleRaw(ops.ListMonitors.Spec, c.getMonitors),
-		core.HandleRaw(ops.GetMonitor.Spec, c.getMonitor),
+		core.Handle(ops.ListMonitors, c.listMonitors),
+		core.Handle(ops.GetMonitor, c.getMonitor),
 	}}
 }
 
-func (c *Service) getMonitors(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, api.MonitorList{Monitors: c.all()})
+func (c *Service) listMonitors(cl *core.Call) (api.MonitorList, error) {
+	return api.MonitorList{Monitors: c.all()}, nil
 }
 
-func (c *Service) getMonitor(cl *core.Call) error {
+func (c *Service) getMonitor(cl *core.Call) (api.Monitor, error) {
 	name := cl.R.PathValue("name")
 	p := api.NewProblem("not_found", "No connected gateway runs a monitor named "+strconv.Quote(api.Short(name))+".")
 	for _, m := range c.all() {
 		if m.Name == name {
-			return cl.Reply(http.StatusOK, m)
+			return m, nil
 		}
 		p.Allowed = append(p.Allowed, m.Name)
 	}
-	return p
+	return api.Monitor{}, p
 }
 
 // all returns the monitors of the connected gateways, by name.

@@ -1,7 +1,6 @@
 package paging
 
 import (
-	"net/http"
 	"time"
 
 	"andon/api"
@@ -9,18 +8,26 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/ops"
 )
 
-func (c *Service) getTasks(cl *core.Call) error {
+func (c *Service) detectorRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListDetectorTasks, c.listDetectorTasks),
+		core.HandleBody(ops.ReviewDetector, c.reviewDetector),
+	}
+}
+
+func (c *Service) listDetectorTasks(cl *core.Call) (api.DetectorTaskList, error) {
 	list := core.Read(c.Core, func(s *state.State) api.DetectorTaskList {
 		return api.DetectorTaskList{Tasks: casework.DetectorTasks(s)}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) postReview(cl *core.Call, x api.DetectorReview) error {
+func (c *Service) reviewDetector(cl *core.Call, x api.DetectorReview) (api.DetectorTaskList, error) {
 	if err := api.ReasonGiven(x.Reason); err != nil {
-		return err
+		return api.DetectorTaskList{}, err
 	}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		e, err := s.Triage().Review(triage.Kind{Source: x.Source, Type: x.Type}, x.Reason)
@@ -30,7 +37,7 @@ func (c *Service) postReview(cl *core.Call, x api.DetectorReview) error {
 		return draft(s, cl.Op.ID, now, e)
 	})
 	if err != nil {
-		return err
+		return api.DetectorTaskList{}, err
 	}
-	return c.getTasks(cl)
+	return c.listDetectorTasks(cl)
 }

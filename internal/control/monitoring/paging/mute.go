@@ -1,7 +1,6 @@
 package paging
 
 import (
-	"net/http"
 	"reflect"
 	"slices"
 	"strconv"
@@ -12,7 +11,18 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/ops"
 )
+
+func (c *Service) muteRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.CreateMute, c.createMute),
+		core.HandleBody(ops.PreviewMute, c.previewMute),
+		core.Handle(ops.ListMutes, c.listMutes),
+		core.Handle(ops.GetMute, c.getMute),
+		core.HandleBody(ops.EndMute, c.endMute),
+	}
+}
 
 // matchOf returns the values that a request names, itself or by a case.
 func matchOf(s *state.State, op *state.Operator, x *api.NewMute) (triage.Match, error) {
@@ -35,26 +45,25 @@ func viewPreview(match triage.Match, p *triage.Preview) *api.MutePreview {
 		Level: p.Level, EndsAt: triage.SpikeFactor * p.Usual}
 }
 
-func (c *Service) postPreview(cl *core.Call, x api.NewMute) error {
+func (c *Service) previewMute(cl *core.Call, x api.NewMute) (api.MutePreview, error) {
 	cl.Preview = true
-	var p triage.Preview
 	var match triage.Match
-	var err error
-	c.View(func(s *state.State) {
+	preview, err := core.ReadPair(c.Core, func(s *state.State) (_ triage.Preview, err error) {
 		match, err = matchOf(s, cl.Op, &x)
-		if err == nil {
-			p, err = s.Triage().Preview(c.situation(s, c.RecordTime(s)), &match)
+		if err != nil {
+			return triage.Preview{}, err
 		}
+		return s.Triage().Preview(c.situation(s, c.RecordTime(s)), &match)
 	})
 	if err != nil {
-		return casework.IncidentProblem(err)
+		return api.MutePreview{}, casework.IncidentProblem(err)
 	}
-	return cl.Reply(http.StatusOK, viewPreview(match, &p))
+	return *viewPreview(match, &preview), nil
 }
 
-func (c *Service) postMute(cl *core.Call, x api.NewMute) error {
+func (c *Service) createMute(cl *core.Call, x api.NewMute) (api.Mute, error) {
 	if err := api.ReasonGiven(x.Reason); err != nil {
-		return err
+		return api.Mute{}, err
 	}
 	var id string
 	var lastWeek *api.MutePreview
@@ -67,24 +76,25 @@ func (c *Service) postMute(cl *core.Call, x api.NewMute) error {
 		if err != nil {
 			return nil, casework.IncidentProblem(err)
 		}
-		id, lastWeek = e.ID, viewPreview(match, &p)
+		id = e.ID
+		lastWeek = viewPreview(match, &p)
 		return draft(s, cl.Op.ID, now, e)
 	})
 	if err != nil {
-		return err
+		return api.Mute{}, err
 	}
-	v, err := c.mute(id)
+	v, err := c.findMute(id)
 	if err != nil {
-		return err
+		return api.Mute{}, err
 	}
 	v.LastWeek = lastWeek
-	cl.W.Header().Set("Location", "/api/v1/mutes/"+id)
-	return cl.Reply(http.StatusCreated, v)
+	cl.SetLocation(ops.GetMute.Spec, id)
+	return v, nil
 }
 
-func (c *Service) postEnd(cl *core.Call, x api.MuteEnd) error {
+func (c *Service) endMute(cl *core.Call, x api.MuteEnd) (api.Mute, error) {
 	if err := api.ReasonFits(x.Reason); err != nil {
-		return err
+		return api.Mute{}, err
 	}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		m := s.Triage().Mute(cl.R.PathValue("id"))
@@ -96,20 +106,16 @@ func (c *Service) postEnd(cl *core.Call, x api.MuteEnd) error {
 		return draft(s, cl.Op.ID, now, e)
 	})
 	if err != nil {
-		return err
+		return api.Mute{}, err
 	}
 	return c.getMute(cl)
 }
 
-func (c *Service) getMute(cl *core.Call) error {
-	v, err := c.mute(cl.R.PathValue("id"))
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
+func (c *Service) getMute(cl *core.Call) (api.Mute, error) {
+	return c.findMute(cl.R.PathValue("id"))
 }
 
-func (c *Service) mute(id string) (api.Mute, error) {
+func (c *Service) findMute(id string) (api.Mute, error) {
 	return core.ReadPair(c.Core, func(s *state.State) (api.Mute, error) {
 		m := s.Triage().Mute(id)
 		if m == nil {
@@ -121,7 +127,7 @@ func (c *Service) mute(id string) (api.Mute, error) {
 
 const mostListed = 500
 
-func (c *Service) getMutes(cl *core.Call) error {
+func (c *Service) listMutes(cl *core.Call) (api.MuteList, error) {
 	all := cl.Query().Get("all") == "true"
 	list := api.MuteList{Mutes: []api.Mute{}}
 	c.View(func(s *state.State) {
@@ -132,7 +138,7 @@ func (c *Service) getMutes(cl *core.Call) error {
 			}
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 // view returns a mute. The caller holds mu.

@@ -17,7 +17,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
-	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -33,16 +32,8 @@ func New(c *core.Core, counts *triage.Counts) *Service { return &Service{Core: c
 // Module returns the package's routes and job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.Unconverted(ops.CreateMute, c.postMute),
-			core.Unconverted(ops.PreviewMute, c.postPreview),
-			core.HandleRaw(ops.ListMutes.Spec, c.getMutes),
-			core.HandleRaw(ops.GetMute.Spec, c.getMute),
-			core.Unconverted(ops.EndMute, c.postEnd),
-			core.HandleRaw(ops.ListDetectorTasks.Spec, c.getTasks),
-			core.Unconverted(ops.ReviewDetector, c.postReview),
-		},
-		Jobs: []core.Job{{Name: "paging", Run: c.run}},
+		Routes: slices.Concat(c.muteRoutes(), c.detectorRoutes()),
+		Jobs:   []core.Job{{Name: "paging", Run: c.run}},
 	}
 }
 

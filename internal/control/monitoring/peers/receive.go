@@ -14,11 +14,19 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 	"andon/signaltype"
 )
 
 // maxUploads bounds the memory that requests to the inbox can take, in envelopes.
 const maxUploads = 64
+
+func (c *Service) receiveRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ImportPeerBundle, c.importPeerBundle),
+		core.HandleBody(ops.ApplyPeerBundle, c.applyPeerBundle),
+	}
+}
 
 // ServeInbox takes an envelope from the public listener. Its responses reveal no ID and no internal error.
 func (c *Service) ServeInbox(w http.ResponseWriter, r *http.Request) {
@@ -44,15 +52,15 @@ func (c *Service) ServeInbox(w http.ResponseWriter, r *http.Request) {
 	w.Write(core.Body(problem))
 }
 
-func (c *Service) postImport(cl *core.Call) error {
+func (c *Service) importPeerBundle(cl *core.Call) (api.PeerBundle, error) {
 	id, isNew, err := c.receiveEnvelope(cl.R.Context(), cl.Op.ID, cl.R.Body)
 	if err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
-	if isNew {
-		return c.replyWithBundle(cl, http.StatusCreated, id)
+	if !isNew {
+		cl.Status = http.StatusOK
 	}
-	return c.replyWithBundle(cl, http.StatusOK, id)
+	return c.readBundle(cl, id)
 }
 
 // receiveEnvelope verifies and stores a bundle. importer is the operator who has brought it as a file, if any.
@@ -67,7 +75,7 @@ func (c *Service) receiveEnvelope(ctx context.Context, importer string, body io.
 	c.receiving.Lock()
 	defer c.receiving.Unlock()
 	c.Priority.Yield(ctx)
-	peer, a, err := advisory.Open(data, c.listPeers(), c.Cfg.Now())
+	peer, a, err := advisory.Open(data, c.listPlannedPeers(), c.Cfg.Now())
 	if err != nil {
 		return "", false, err
 	}
@@ -130,21 +138,21 @@ func newSignal(h *advisory.Header) incident.SignalSpec {
 	return signal
 }
 
-// postApply hands the advice to the route for corrections, so that all of its rules apply.
-func (c *Service) postApply(cl *core.Call, in api.PeerApplication) error {
+// applyPeerBundle hands the advice to the route for corrections, so that all of its rules apply.
+func (c *Service) applyPeerBundle(cl *core.Call, in api.PeerApplication) (api.Correction, error) {
 	b, err := c.copyBundle(cl.Op, cl.R.PathValue("id"))
-	if err == nil {
-		err = checkApplicable(&b, cmp.Or(in.Version, b.Entry), c.Cfg.Now())
-	}
 	if err != nil {
-		return err
+		return api.Correction{}, err
+	}
+	if err := checkApplicable(&b, cmp.Or(in.Version, b.Entry), c.Cfg.Now()); err != nil {
+		return api.Correction{}, err
 	}
 	contents, err := c.readContents(cl.R.Context(), &b)
 	if err != nil {
-		return explainErased(err)
+		return api.Correction{}, explainErased(err)
 	}
 	if contents.Advice == nil {
-		return api.NewProblem("out_of_order", "Bundle "+b.ID+" advises no correction. To look for its indicators, create a filter: andon filter --help")
+		return api.Correction{}, api.NewProblem("out_of_order", "Bundle "+b.ID+" advises no correction. To look for its indicators, create a filter: andon filter --help")
 	}
 	wanted := api.NewCorrection{Kind: contents.Advice.Kind, Params: contents.Advice.Params, Scope: in.Scope, Mode: in.Mode, Reason: in.Reason}
 	c.View(func(s *state.State) {
@@ -154,13 +162,10 @@ func (c *Service) postApply(cl *core.Call, in api.PeerApplication) error {
 		}
 	})
 	cl.R.Body = io.NopCloser(bytes.NewReader(core.Body(wanted)))
-	applied, err := c.correct.ApplyRequested(cl, func(s *state.State, correction string) (core.Draft, error) {
-		return core.Draft{Kind: advisory.TypeApplied, Body: advisory.Change{ID: b.ID, Correction: correction}}, checkApplicable(s.Bundles.Get(b.ID), b.Entry, c.Cfg.Now())
+	return c.correct.ApplyRequested(cl, func(s *state.State, correction string) (core.Draft, error) {
+		applied := core.Draft{Kind: advisory.TypeApplied, Body: advisory.Change{ID: b.ID, Correction: correction}}
+		return applied, checkApplicable(s.Bundles.Get(b.ID), b.Entry, c.Cfg.Now())
 	})
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusCreated, applied)
 }
 
 func checkApplicable(b *advisory.Bundle, version uint64, now time.Time) error {

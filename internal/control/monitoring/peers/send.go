@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"net/http"
 	"reflect"
 	"slices"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/redact"
 	"andon/internal/lib/stix"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -41,38 +41,54 @@ type outgoing struct {
 	Applied  redact.Set        `json:"applied"` // the redactions that Contents already has
 }
 
-func (c *Service) postBundle(cl *core.Call, in api.NewPeerBundle) error {
-	request, out, err := c.collectBundle(cl.Op, in)
-	if err == nil {
-		err = out.Contents.Check()
+func (c *Service) sendRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.SendPeerBundle, c.sendPeerBundle),
+		core.HandleBody(ops.RevokePeerBundle, c.revokePeerBundle),
 	}
+}
+
+func (c *Service) sendPeerBundle(cl *core.Call, in api.NewPeerBundle) (api.PeerBundle, error) {
+	request, out, err := c.collectBundle(cl.Op, in)
 	if err != nil {
-		return err
+		return api.PeerBundle{}, err
+	}
+	if err := out.Contents.Check(); err != nil {
+		return api.PeerBundle{}, err
 	}
 	h := &request.Header
-	if out.Contents = out.Contents.Redact(out.Applied); in.Advise != "" && out.Contents.Advice == nil {
-		return api.BadField("advise", "The incident's redactions leave no valid advice from "+in.Advise+". Send the bundle without it.")
+	out.Contents = out.Contents.Redact(out.Applied)
+	if in.Advise != "" && out.Contents.Advice == nil {
+		return api.PeerBundle{}, api.BadField("advise", "The incident's redactions leave no valid advice from "+in.Advise+". Send the bundle without it.")
 	}
 	if err := c.checkSize(advisory.Advisory{Version: h.Version, Contents: out.Contents}); err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
 	file, err := c.writeFile(core.Body(out))
 	if err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
 	file.Incident = h.Incident
-	h.File, h.Title = file.File, advisory.ShortenTitle(out.Contents.Title)
+	h.File = file.File
+	h.Title = advisory.ShortenTitle(out.Contents.Title)
 	id := ""
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		id = s.Bundles.NextID()
-		return core.Wanted{Question: core.AskToDisclose(s, h.Incident), Do: advisory.Act, Subject: h.Incident, What: request, Reason: h.Title,
-			Says:   fmt.Sprintf("send a warning about %s to peer %s (TLP:%s)", h.Incident, h.Peer, h.TLP),
-			Before: []core.Draft{file.draftEntry()}, Independent: func(jsontext.Value) bool { return true }}, nil
+		return core.Wanted{
+			Question:    core.AskToDisclose(s, h.Incident),
+			Do:          advisory.Act,
+			Subject:     h.Incident,
+			What:        request,
+			Reason:      h.Title,
+			Says:        fmt.Sprintf("send a warning about %s to peer %s (TLP:%s)", h.Incident, h.Peer, h.TLP),
+			Before:      []core.Draft{file.draftEntry()},
+			Independent: func(jsontext.Value) bool { return true },
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
-	return c.replyWithBundle(cl, http.StatusCreated, id)
+	return c.readBundle(cl, id)
 }
 
 // collectBundle reads what a new bundle needs from the state. The contents are not redacted yet.
@@ -214,9 +230,9 @@ func (c *Service) buildEnvelope(ctx context.Context, h *advisory.Header) (envelo
 	return c.signAdvisory(&advisory.Advisory{Version: h.Version, Contents: contents})
 }
 
-func (c *Service) postRevoke(cl *core.Call, in api.PeerRevocation) error {
+func (c *Service) revokePeerBundle(cl *core.Call, in api.PeerRevocation) (api.PeerBundle, error) {
 	if err := api.ReasonGiven(in.Reason); err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -229,10 +245,11 @@ func (c *Service) postRevoke(cl *core.Call, in api.PeerRevocation) error {
 		case b.Revoked && b.Delivery != advisory.Failed: // Revoking again retries a failed delivery.
 			return nil, nil
 		}
-		return []core.Draft{{Kind: advisory.TypeRevoked, Body: advisory.Change{ID: id, Incident: b.Incident, Reason: in.Reason, Delivery: chooseDelivery(s, b.Peer)}}}, nil
+		change := advisory.Change{ID: id, Incident: b.Incident, Reason: in.Reason, Delivery: chooseDelivery(s, b.Peer)}
+		return []core.Draft{{Kind: advisory.TypeRevoked, Body: change}}, nil
 	})
 	if err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
-	return c.replyWithBundle(cl, http.StatusOK, id)
+	return c.readBundle(cl, id)
 }

@@ -7,6 +7,7 @@ package peers
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,7 +19,6 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/monitoring/advisory"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -44,18 +44,8 @@ func New(c *core.Core, correct *correct.Service, inbox *casework.Inbox) *Service
 
 // Module returns the package's routes and jobs. The inbox has another listener, and is not among them.
 func (c *Service) Module() core.Module {
-	const id = "ID of the bundle, such as x-1"
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListPeers.Spec, c.getPeers),
-			core.HandleRaw(ops.ListPeerBundles.Spec, c.getBundles),
-			core.Unconverted(ops.SendPeerBundle, c.postBundle),
-			core.HandleRaw(ops.GetPeerBundle.Spec, c.getBundle),
-			core.HandleRaw(ops.ExportPeerBundle.Spec, c.getEnvelope),
-			core.HandleRaw(ops.ImportPeerBundle.Spec, c.postImport),
-			core.Unconverted(ops.ApplyPeerBundle, c.postApply),
-			core.Unconverted(ops.RevokePeerBundle, c.postRevoke),
-		},
+		Routes:  slices.Concat(c.readRoutes(), c.sendRoutes(), c.receiveRoutes()),
 		Actions: map[string]core.Action{advisory.Act: core.TypedAction(draftSending)},
 		Jobs: []core.Job{
 			{Name: "delivery of bundles", Run: c.runDeliveries},

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -12,12 +11,20 @@ import (
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
-const maxPage = 500
+func (c *Service) readRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListPeers, c.listPeers),
+		core.Handle(ops.ListPeerBundles, c.listPeerBundles),
+		core.Handle(ops.GetPeerBundle, c.getPeerBundle),
+		core.HandleRaw(ops.ExportPeerBundle.Spec, c.exportPeerBundle),
+	}
+}
 
-func (c *Service) listPeers() []plan.Peer {
+func (c *Service) listPlannedPeers() []plan.Peer {
 	return core.Read(c.Core, func(s *state.State) []plan.Peer {
 		if p := core.Planned(s); p != nil {
 			return p.Peers
@@ -26,12 +33,13 @@ func (c *Service) listPeers() []plan.Peer {
 	})
 }
 
-func (c *Service) getPeers(cl *core.Call) error {
+func (c *Service) listPeers(cl *core.Call) (api.PeerList, error) {
 	st, err := c.openStorage()
 	if err != nil {
-		return err
+		return api.PeerList{}, err
 	}
-	return cl.Reply(http.StatusOK, api.PeerList{Key: advisory.FormatPublicKey(st.key), Peers: slicesx.Map(c.listPeers(), func(p plan.Peer) api.Peer { return api.Peer(p) })})
+	peers := slicesx.Map(c.listPlannedPeers(), func(p plan.Peer) api.Peer { return api.Peer(p) })
+	return api.PeerList{Key: advisory.FormatPublicKey(st.key), Peers: peers}, nil
 }
 
 // findBundle returns a bundle if the operator can see its incident or case.
@@ -54,29 +62,34 @@ func (c *Service) copyBundle(op *state.Operator, id string) (advisory.Bundle, er
 	})
 }
 
-func (c *Service) getBundles(cl *core.Call) error {
+func (c *Service) listPeerBundles(cl *core.Call) (api.PeerBundleList, error) {
+	limit := cl.Query().Number("limit", ops.MaxListedBundles)
 	var found []advisory.Bundle
-	limit, next := cl.Query().Number("limit", maxPage), ""
-	var page core.Page
-	var err error
-	c.View(func(s *state.State) {
+	var next string
+	err := core.Read(c.Core, func(s *state.State) error {
 		idAt := func(i int) string { return paged.At(&s.Bundles.IDs, i) }
-		page, err = cl.Query().Page(paged.Len(&s.Bundles.IDs), idAt)
-		for i := page.Below - 1; err == nil && i >= 0 && next == ""; i-- {
-			c.YieldReadLock()
-			switch b, hidden := findBundle(s, cl.Op, idAt(i)); {
-			case hidden != nil:
-			case len(found) == limit:
-				next = found[limit-1].ID
-			default:
-				found = append(found, *b)
-			}
+		page, err := cl.Query().Page(paged.Len(&s.Bundles.IDs), idAt)
+		if err != nil {
+			return err
 		}
+		for i := page.Below - 1; i >= 0; i-- {
+			c.YieldReadLock()
+			bundle, err := findBundle(s, cl.Op, idAt(i))
+			if err != nil { // The operator may not see it.
+				continue
+			}
+			if len(found) == limit {
+				next = found[limit-1].ID
+				break
+			}
+			found = append(found, *bundle)
+		}
+		return nil
 	})
 	if err != nil {
-		return err
+		return api.PeerBundleList{}, err
 	}
-	return cl.Reply(http.StatusOK, api.PeerBundleList{Bundles: slicesx.Map(found, c.viewHeader), Next: next})
+	return api.PeerBundleList{Bundles: slicesx.Map(found, c.viewHeader), Next: next}, nil
 }
 
 func (c *Service) viewHeader(b advisory.Bundle) api.PeerBundle {
@@ -113,23 +126,23 @@ func (c *Service) viewBundle(ctx context.Context, b advisory.Bundle) (*api.PeerB
 	return &v, err
 }
 
-func (c *Service) getBundle(cl *core.Call) error {
-	return c.replyWithBundle(cl, http.StatusOK, cl.R.PathValue("id"))
+func (c *Service) getPeerBundle(cl *core.Call) (api.PeerBundle, error) {
+	return c.readBundle(cl, cl.R.PathValue("id"))
 }
 
-func (c *Service) replyWithBundle(cl *core.Call, status int, id string) error {
-	b, err := c.copyBundle(cl.Op, id)
+func (c *Service) readBundle(cl *core.Call, id string) (api.PeerBundle, error) {
+	bundle, err := c.copyBundle(cl.Op, id)
 	if err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
-	v, err := c.viewBundle(cl.R.Context(), b)
+	v, err := c.viewBundle(cl.R.Context(), bundle)
 	if err != nil {
-		return err
+		return api.PeerBundle{}, err
 	}
-	return cl.Reply(status, v)
+	return *v, nil
 }
 
-func (c *Service) getEnvelope(cl *core.Call) error {
+func (c *Service) exportPeerBundle(cl *core.Call) error {
 	b, err := c.copyBundle(cl.Op, cl.R.PathValue("id"))
 	if err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -30,8 +30,11 @@ const (
 	mostShown    = 500
 )
 
-// searchPrompts is the action that comparing fingerprints of prompts needs.
-const searchPrompts = "request.search_prompts"
+func (c *Service) searchRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.FindRelatedCallers, c.findRelatedCallers),
+	}
+}
 
 // check turns a search as it was sent into a question.
 func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error) {
@@ -61,7 +64,7 @@ func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error)
 	if !q.named {
 		q.by = kinds
 	}
-	if err := op.May(searchPrompts); err != nil && q.compares(order.TraitPrompt) {
+	if err := op.May(ops.MaySearchPrompts.Name); err != nil && q.compares(order.TraitPrompt) {
 		if q.named || x.Text != "" {
 			return q, err
 		}
@@ -140,7 +143,7 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 		w.note("The gateways that responded have no record of the callers behind %s in this period.", q.like)
 	}
 	if !q.named && !q.compares(order.TraitPrompt) {
-		w.note("Prompts were not compared, because your roles do not have the %s permission.", searchPrompts)
+		w.note("Prompts were not compared, because your roles do not have the %s permission.", ops.MaySearchPrompts.Name)
 	}
 	if w.comparesPrompts() {
 		err = c.recordSearch(cl, disclosure.Searched{Like: q.like, Incident: q.incident, Found: w.prompt.Callers})
@@ -174,21 +177,21 @@ func (c *Service) recordSearch(cl *core.Call, b disclosure.Searched) error {
 	return err
 }
 
-// postLike lists related callers.
-func (c *Service) postLike(cl *core.Call, x api.Like) error {
+// findRelatedCallers lists related callers.
+func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList, error) {
 	q, err := c.check(cl.Op, &x)
 	if err != nil {
-		return err
+		return api.RequestList{}, err
 	}
 	w, found, err := c.search(cl, q)
 	if err != nil {
-		return err
+		return api.RequestList{}, err
 	}
 	page := found[:min(len(found), cmp.Or(x.Limit, shown))]
 	if err := w.complete(page); err != nil {
-		return err
+		return api.RequestList{}, err
 	}
-	v := &api.RequestList{CallerCount: int64(len(found)), Lost: w.lost, Missing: w.missingByName(), Like: w.likeness(found)}
+	v := api.RequestList{CallerCount: int64(len(found)), Lost: w.lost, Missing: w.missingByName(), Like: w.likeness(found)}
 	for _, g := range w.gateways {
 		v.Since = timex.Later(v.Since, g.Since)
 	}
@@ -199,14 +202,22 @@ func (c *Service) postLike(cl *core.Call, x api.Like) error {
 			ids = append(ids, m.InForce...)
 			who := order.RequestCaller{Org: m.Org, Key: m.Key, User: m.User, Requests: m.Requests, NotServed: m.NotServed, Last: m.Last}
 			v.Callers = append(v.Callers, who)
-			v.Like.Callers = append(v.Like.Callers, api.RelatedCaller{RequestCaller: who, First: m.First, Subject: m.subject, Displaced: m.displaced, Shares: rarestFirst(w.shares(m)), InForce: m.InForce})
+			v.Like.Callers = append(v.Like.Callers, api.RelatedCaller{
+				RequestCaller: who,
+				First:         m.First,
+				Subject:       m.subject,
+				Displaced:     m.displaced,
+				Shares:        rarestFirst(w.shares(m)),
+				InForce:       m.InForce,
+			})
 		}
 	})
 	for _, m := range found {
 		v.Total += m.Requests
 	}
-	v.Corrections, v.Like.Step = c.fleet.ViewIDs(cl.Op, ids), c.chooseStep(cl.Op, q.like, found)
-	return cl.Reply(http.StatusOK, v)
+	v.Corrections = c.fleet.ViewIDs(cl.Op, ids)
+	v.Like.Step = c.chooseStep(cl.Op, q.like, found)
+	return v, nil
 }
 
 func (w *search) missingByName() []api.MissingRecord {
@@ -226,40 +237,4 @@ func (w *search) likeness(found []*match) *api.Likeness {
 		}
 	}
 	return v
-}
-
-// getRequests lists recorded requests or, with like, related callers.
-func (c *Service) getRequests(cl *core.Call) error {
-	q := cl.Query()
-	wrong, why := []string{"by", "common", "incident"}, "This parameter applies only to a search for related callers. Add the like parameter, or remove this one."
-	if q.Get("like") != "" {
-		wrong, why = []string{"model", "who", "outcome", "correction", "trace_id", "order", "after", "until"}, "This parameter filters requests, but the like parameter lists related callers. Remove one of the two."
-	}
-	export := q.Get("format") == "jsonl"
-	if export {
-		wrong, why = []string{"like", "by", "common", "incident", "order", "after", "limit"}, "An export has every matching request, so it does not take this parameter. Remove it."
-	}
-	for _, name := range wrong {
-		if q.Get(name) != "" {
-			return core.BadQuery(name, why)
-		}
-	}
-	if q.Get("like") != "" {
-		return c.postLike(cl, api.Like{Like: q.Get("like"), By: strings.FieldsFunc(q.Get("by"), func(r rune) bool { return r == ',' || r == ' ' }), Since: q.Get("since"),
-			Org: q.Get("org"), Common: q.Get("common") == "true", Incident: q.Get("incident"), Limit: q.Number("limit", 0)})
-	}
-	if export {
-		if err := c.recordLookUp(cl, q.Get("who"), &api.RequestList{Total: 2}); err != nil { // It may match several requests.
-			return err
-		}
-		return c.traffic.Export(cl)
-	}
-	v, err := c.traffic.Requests(cl)
-	if err == nil {
-		err = c.recordLookUp(cl, q.Get("who"), v)
-	}
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, v)
 }

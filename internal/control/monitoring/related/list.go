@@ -4,37 +4,45 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
+	"andon/internal/ops"
 )
 
 // mostOrgs is how many orgs of a list are named.
 const mostOrgs = 20
 
-// postList makes named lists of all related callers: of their pseudonyms, and of the keys of those
+func (c *Service) listRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.ListRelatedCallers, c.listRelatedCallers),
+	}
+}
+
+// listRelatedCallers makes named lists of all related callers: of their pseudonyms, and of the keys of those
 // without a user.
-func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
+func (c *Service) listRelatedCallers(cl *core.Call, x api.NewLikeList) (api.LikeLists, error) {
 	if err := api.ReasonGiven(x.Reason); err != nil {
-		return err
+		return api.LikeLists{}, err
 	}
 	if err := c.lists.Free(x.Name); err != nil {
-		return err
+		return api.LikeLists{}, err
 	}
 	q, err := c.check(cl.Op, &x.Like)
 	if err != nil {
-		return err
+		return api.LikeLists{}, err
 	}
 	q.within = listTime
 	w, found, err := c.search(cl, q)
 	if err != nil {
-		return err
+		return api.LikeLists{}, err
 	}
 	v := api.LikeLists{Missing: w.missingByName(), Incident: cmp.Or(q.incident, c.findIncident(cl.Op, q.like))}
-	users, keys, orgs := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	users := map[string]bool{}
+	keys := map[string]bool{}
+	orgs := map[string]bool{}
 	for _, m := range found {
 		switch {
 		case m.User != "":
@@ -44,7 +52,8 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 		default:
 			continue
 		}
-		v.Callers, orgs[m.Org] = v.Callers+1, true
+		v.Callers++
+		orgs[m.Org] = true
 	}
 	if len(orgs) <= mostOrgs && !orgs[""] {
 		v.Orgs = slices.Sorted(maps.Keys(orgs))
@@ -72,11 +81,12 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 		v.Lists = append(v.Lists, api.LikeList{Name: name, Dimension: "keys", Entries: int64(len(keys))})
 	}
 	if len(lists) == 0 {
-		return c.addNextStep(api.NewProblem("not_found", fmt.Sprintf("No list was created, because the search found no caller with a user ID or an API key (callers found: %d).", len(found))), cl.Op, q.like)
+		detail := fmt.Sprintf("No list was created, because the search found no caller with a user ID or an API key (callers found: %d).", len(found))
+		return api.LikeLists{}, c.addNextStep(api.NewProblem("not_found", detail), cl.Op, q.like)
 	}
 	overturned, err := c.lists.Create(cl, x.Reason, lists...)
 	if err != nil {
-		return err
+		return api.LikeLists{}, err
 	}
 	for _, o := range overturned {
 		v.Overturned = append(v.Overturned, o.Appeal)
@@ -86,5 +96,5 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 		w.note("%s", warning.Detail)
 	}
 	v.Notes = w.notes
-	return cl.Reply(http.StatusCreated, v)
+	return v, nil
 }

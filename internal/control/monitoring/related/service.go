@@ -12,6 +12,7 @@
 package related
 
 import (
+	"slices"
 	"time"
 
 	"andon/internal/control/core"
@@ -21,7 +22,6 @@ import (
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -46,14 +46,12 @@ func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service, lists *na
 // Module returns the package's routes, actions, message handlers and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListRequests.Spec, c.getRequests),
-			core.HandleRaw(ops.GetUsage.Spec, c.getUsage),
-			core.Unconverted(ops.FindRelatedCallers, c.postLike),
-			core.Unconverted(ops.ListRelatedCallers, c.postList),
-			core.Unconverted(ops.UnmaskUser, c.postUnmask),
-			core.Unconverted(ops.EraseUser, c.postErase),
-		},
+		Routes: slices.Concat(
+			c.requestRoutes(),
+			c.searchRoutes(),
+			c.listRoutes(),
+			c.userRoutes(),
+		),
 		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": core.TypedAction(c.draftErasure)},
 		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},
 		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}, {Name: "fingerprints of filters", Run: c.keepFingerprints}},

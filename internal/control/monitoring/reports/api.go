@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -9,20 +8,24 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/report"
+	"andon/internal/ops"
 )
+
+func (c *Service) reportRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListReports, c.listReports),
+		core.Handle(ops.GetReport, c.getReport),
+	}
+}
 
 func view(s *state.State, r *report.Report) api.Report {
 	k := CaseOf(s, r)
 	return api.Report{ID: r.ID, Kind: r.Kind, Topic: r.Topic, Model: r.Model, Status: string(statusOf(s, k)), Signal: r.Signal, Case: k.ID, ReceivedAt: r.At, Entry: r.Entry}
 }
 
-// getReports lists the reports whose cases the operator may see.
-func (c *Service) getReports(cl *core.Call) error {
-	list, err := c.list(cl.Op, cl.Query())
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, list)
+// listReports lists the reports whose cases the operator may see.
+func (c *Service) listReports(cl *core.Call) (api.ReportList, error) {
+	return c.list(cl.Op, cl.Query())
 }
 
 func (c *Service) list(op *state.Operator, q core.Query) (api.ReportList, error) {
@@ -51,8 +54,8 @@ func (c *Service) list(op *state.Operator, q core.Query) (api.ReportList, error)
 	})
 }
 
-// getReport answers with a report and those of its personal values that were not erased.
-func (c *Service) getReport(cl *core.Call) error {
+// getReport returns a report and those of its personal values that were not erased.
+func (c *Service) getReport(cl *core.Call) (api.Report, error) {
 	id := cl.R.PathValue("id")
 	var r *report.Report
 	var v api.Report
@@ -67,13 +70,18 @@ func (c *Service) getReport(cl *core.Call) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return api.Report{}, err
 	}
 
 	p, err := ReadPersonal[report.Words](cl.R.Context(), c.Core, r.Words, r.Contact)
 	if err != nil {
-		return err
+		return api.Report{}, err
 	}
-	v.Text, v.ModelNamed, v.Request, v.Contact, v.Erased, v.Personal = p.Words.Text, p.Words.Model, p.Words.Request, p.Contact, p.Erased, p.Left
-	return cl.Reply(http.StatusOK, v)
+	v.Text = p.Words.Text
+	v.ModelNamed = p.Words.Model
+	v.Request = p.Words.Request
+	v.Contact = p.Contact
+	v.Erased = p.Erased
+	v.Personal = p.Left
+	return v, nil
 }

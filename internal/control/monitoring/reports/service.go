@@ -9,7 +9,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/ops"
 )
 
 // Service is this package's part of a control plane.
@@ -26,8 +25,5 @@ func New(c *core.Core, fleet *fleet.Service, inbox *casework.Inbox) *Service {
 
 // Module returns the package's routes. The form has an address of its own, and is not among them.
 func (c *Service) Module() core.Module {
-	return core.Module{Routes: []core.Route{
-		core.HandleRaw(ops.ListReports.Spec, c.getReports),
-		core.HandleRaw(ops.GetReport.Spec, c.getReport),
-	}}
+	return core.Module{Routes: c.reportRoutes()}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 	"andon/plan"
 	"andon/signaltype"
@@ -28,6 +28,13 @@ const (
 	lateFrom   = 5 * time.Minute
 	aheadFrom  = time.Minute
 )
+
+func (c *Service) signalRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListSignalTypes, c.listSignalTypes),
+		core.Handle(ops.ListSignalSources, c.listSignalSources),
+	}
+}
 
 // since reads the query parameter; the default is KeptFor ago.
 func (c *Service) since(cl *core.Call) (time.Time, error) {
@@ -66,16 +73,14 @@ func (c *Service) tallies(op *state.Operator, since time.Time) []Tally {
 	return sum.sorted()
 }
 
-// getTypes lists the types of signals.
-func (c *Service) getTypes(cl *core.Call) error {
+// listSignalTypes lists the types of signals.
+func (c *Service) listSignalTypes(cl *core.Call) (api.SignalTypeList, error) {
 	since, err := c.since(cl)
 	if err != nil {
-		return err
+		return api.SignalTypeList{}, err
 	}
-	p := core.Read(c.Core, func(s *state.State) *plan.Plan {
-		return core.Planned(s)
-	})
-	return cl.Reply(http.StatusOK, api.SignalTypeList{Since: since, Types: typesOf(p, c.tallies(cl.Op, since))})
+	p := core.Read(c.Core, core.Planned)
+	return api.SignalTypeList{Since: since, Types: typesOf(p, c.tallies(cl.Op, since))}, nil
 }
 
 // typesOf returns the built-in types, then those that a plan declares, then unknown ones that its
@@ -111,23 +116,39 @@ func typesOf(p *plan.Plan, tallies []Tally) (all []api.SignalType) {
 	return all
 }
 
-// getSources lists who has sent signals, and what gateways have lost.
-func (c *Service) getSources(cl *core.Call) error {
+// listSignalSources lists who has sent signals, and what gateways have lost.
+func (c *Service) listSignalSources(cl *core.Call) (api.SignalSources, error) {
 	since, err := c.since(cl)
 	if err != nil {
-		return err
+		return api.SignalSources{}, err
 	}
 	now := c.Cfg.Now()
 	gaps := c.Gaps(since, now)
-	v := api.SignalSources{Since: since, LogSince: c.Since(), Complete: c.Complete(), Sources: []api.SignalSource{}, Gateways: c.gateways(gaps, now), Gaps: []api.SignalGap{}}
+	v := api.SignalSources{
+		Since:    since,
+		LogSince: c.Since(),
+		Complete: c.Complete(),
+		Sources:  []api.SignalSource{},
+		Gateways: c.gateways(gaps, now),
+		Gaps:     []api.SignalGap{},
+	}
 	for _, t := range c.tallies(cl.Op, since) {
-		v.Sources = append(v.Sources, api.SignalSource{Type: t.Type, Source: t.Source, Gateways: t.Gateway, Signals: t.Signals, Count: t.Count, LastAt: t.LastAt,
-			MinLateMS: t.MinLate, MaxLateMS: t.MaxLate, Warning: t.lateness()})
+		v.Sources = append(v.Sources, api.SignalSource{
+			Type:      t.Type,
+			Source:    t.Source,
+			Gateways:  t.Gateway,
+			Signals:   t.Signals,
+			Count:     t.Count,
+			LastAt:    t.LastAt,
+			MinLateMS: t.MinLate,
+			MaxLateMS: t.MaxLate,
+			Warning:   t.lateness(),
+		})
 	}
 	for _, g := range gaps[max(len(gaps)-shownGaps, 0):] {
 		v.Gaps = append(v.Gaps, api.SignalGap(g))
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // lateness says what is wrong with the times of a source's signals; "" if nothing is. Gateways

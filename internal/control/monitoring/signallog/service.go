@@ -27,7 +27,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -71,14 +70,10 @@ func New(c *core.Core, fleet *fleet.Service) *Service {
 
 // Module returns the package's routes, message handler and job.
 func (c *Service) Module() core.Module {
-	const sinceText = "Count signals since this RFC 3339 time (default 30 days ago)"
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListSignalTypes.Spec, c.getTypes),
-			core.HandleRaw(ops.ListSignalSources.Spec, c.getSources),
-		},
-		Bus:  map[string]func(bus.Msg){order.SubjectSignals: c.onSignals},
-		Jobs: []core.Job{{Name: "signal log", Run: c.run}},
+		Routes: c.signalRoutes(),
+		Bus:    map[string]func(bus.Msg){order.SubjectSignals: c.onSignals},
+		Jobs:   []core.Job{{Name: "signal log", Run: c.run}},
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 	"andon/ledger"
 	"andon/order"
 )
@@ -19,6 +20,14 @@ import (
 // Operators sometimes paste a key's secret where its id belongs. In their requests, a known
 // secret is therefore replaced by the key's id, and any other by order.HiddenSecret, so
 // that no secret is stored, sent to gateways or shown.
+
+func (c *Service) entryRoutes() []core.Route {
+	return []core.Route{
+		core.HandleRaw(ops.GetTile.Spec, c.getTile),
+		core.HandleRaw(ops.GetEntry.Spec, c.getEntry),
+		core.HandleRaw(ops.ExportLedger.Spec, c.exportLedger).OrFormat(ops.MayReadIncidents, c.exportOCSF),
+	}
+}
 
 // KeyOf returns the id of the key with a secret; "" if there is none.
 func (c *Service) KeyOf(secret string) string {
@@ -83,7 +92,7 @@ const textPlain = "text/plain; charset=utf-8"
 
 func (c *Service) getTile(cl *core.Call) error {
 	if strings.HasPrefix(cl.R.PathValue("path"), "entries") { // they contain entry bodies; other tiles only contain hashes
-		if err := cl.Op.May("ledger.read_entries"); err != nil {
+		if err := cl.Op.May(ops.MayReadLedgerEntries.Name); err != nil {
 			return err
 		}
 	}
@@ -97,13 +106,13 @@ func (c *Service) getEntry(cl *core.Call) error {
 	text, proof := strings.CutSuffix(cl.R.PathValue("n"), ".tlog-proof")
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || strconv.FormatUint(n, 10) != text {
-		return api.NewProblem("not_found", "The audit log entry number is not valid. Entries are numbered from 0, as in /api/v1/ledger/entries/7, or 7.tlog-proof for the proof.")
+		return api.NewProblem("not_found", "The audit log entry number is not valid. Entries are numbered from 0, as in "+ops.GetEntry.Spec.URL("7")+", or 7.tlog-proof for the proof.")
 	}
 	if proof {
 		data, err := c.Cfg.Log.Proof(cl.R.Context(), n)
 		return cl.Raw(textPlain, data, err)
 	}
-	if err := cl.Op.May("ledger.read_entries"); err != nil {
+	if err := cl.Op.May(ops.MayReadLedgerEntries.Name); err != nil {
 		return err
 	}
 	if n >= c.Cfg.Log.Size() {
@@ -117,15 +126,15 @@ func (c *Service) getEntry(cl *core.Call) error {
 	return cl.Raw("application/json", data, err)
 }
 
-// getExport writes the whole ledger.
-func (c *Service) getExport(cl *core.Call) error {
+// exportLedger writes the whole ledger.
+func (c *Service) exportLedger(cl *core.Call) error {
 	if cl.Query().Seq("from") != nil {
 		return core.BadQuery("from", "Only an OCSF export can start at a later entry, because a verifiable export needs all entries. Add format=ocsf, or remove from.")
 	}
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error { return ledger.ExportLog(cl.R.Context(), c.Cfg.Log, w) })
 }
 
-func (c *Service) getOCSF(cl *core.Call) error {
+func (c *Service) exportOCSF(cl *core.Call) error {
 	var from uint64
 	if seq := cl.Query().Seq("from"); seq != nil {
 		from = *seq

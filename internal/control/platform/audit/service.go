@@ -4,12 +4,12 @@
 package audit
 
 import (
+	"slices"
 	"time"
 
 	"andon/internal/control/core"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/witness"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -31,15 +31,7 @@ func New(c *core.Core) *Service {
 // Module returns the package's routes, message handlers and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListWitnesses.Spec, c.getWitnesses),
-			core.HandleRaw(ops.GetCheckpoint.Spec, c.getCheckpoint),
-			core.HandleRaw(ops.GetTile.Spec, c.getTile),
-			core.HandleRaw(ops.GetEntry.Spec, c.getEntry),
-			core.HandleRaw(ops.VerifyLedger.Spec, c.postVerification),
-			core.HandleRaw(ops.GetLedgerVerification.Spec, c.getVerification),
-			core.HandleRaw(ops.ExportLedger.Spec, c.getExport).OrFormat(ops.MayReadIncidents, c.getOCSF),
-		},
+		Routes: slices.Concat(c.witnessRoutes(), c.entryRoutes(), c.verificationRoutes()),
 		Bus: map[string]func(bus.Msg){
 			order.SubjectConsistency: c.onConsistency,
 		},

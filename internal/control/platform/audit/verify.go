@@ -3,13 +3,13 @@ package audit
 import (
 	"context"
 	"errors"
-	"net/http"
 	"sync"
 
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -21,6 +21,13 @@ type verification struct {
 	asked chan struct{} // has room for one
 	mu    sync.Mutex
 	now   api.LedgerVerification
+}
+
+func (c *Service) verificationRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.VerifyLedger, c.verifyLedger),
+		core.Handle(ops.GetLedgerVerification, c.getLedgerVerification),
+	}
 }
 
 func (v *verification) get() api.LedgerVerification {
@@ -51,13 +58,13 @@ func (v *verification) end(found *api.LedgerVerdict) {
 	v.now = api.LedgerVerification{Last: found}
 }
 
-func (c *Service) getVerification(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, c.verification.get())
+func (c *Service) getLedgerVerification(cl *core.Call) (api.LedgerVerification, error) {
+	return c.verification.get(), nil
 }
 
-func (c *Service) postVerification(cl *core.Call) error {
+func (c *Service) verifyLedger(cl *core.Call) (api.LedgerVerification, error) {
 	c.verification.start(c.Cfg.Log.Size())
-	return cl.Reply(http.StatusOK, c.verification.get())
+	return c.verification.get(), nil
 }
 
 // verifyWhenAsked runs the verifications.

@@ -3,7 +3,6 @@ package audit
 import (
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +11,15 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/witness"
+	"andon/internal/ops"
 )
+
+func (c *Service) witnessRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListWitnesses, c.listWitnesses),
+		core.HandleRaw(ops.GetCheckpoint.Spec, c.getCheckpoint),
+	}
+}
 
 // getCheckpoint returns the current checkpoint, or the newest with at least ?cosigned=N
 // signatures in addition to the ledger's own, with all signatures.
@@ -44,7 +51,7 @@ func (c *Service) getCheckpoint(cl *core.Call) error {
 		}
 	}
 	if least > 0 {
-		return api.NewProblem("not_found", fmt.Sprintf("No checkpoint of the audit log has %d cosignatures. GET /api/v1/ledger/witnesses shows what each cosigner has signed.", least))
+		return api.NewProblem("not_found", fmt.Sprintf("No checkpoint of the audit log has %d cosignatures. %s shows what each cosigner has signed.", least, ops.ListWitnesses.Spec.Pattern()))
 	}
 	return cl.Raw(textPlain, now, nil)
 }
@@ -66,8 +73,8 @@ func cosigners(signed []byte) (by []string, size uint64, err error) {
 
 const shownCosigned = 10
 
-// getWitnesses returns who has cosigned which size, and when.
-func (c *Service) getWitnesses(cl *core.Call) error {
+// listWitnesses returns who has cosigned which size, and when.
+func (c *Service) listWitnesses(cl *core.Call) (api.Witnesses, error) {
 	v := api.Witnesses{Size: c.Cfg.Log.Size(), Witnesses: []api.LedgerWitness{}, Cosigned: []api.Cosigned{}, Forks: c.forkViews()}
 	keys := core.Read(c.Core, func(s *state.State) map[string]string {
 		return maps.Clone(s.Witness.Keys)
@@ -83,13 +90,24 @@ func (c *Service) getWitnesses(cl *core.Call) error {
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		w := api.LedgerWitness{Name: name, Kind: "gateway", Key: keys[name]}
 		if s := c.Seen.seen[name]; s != nil {
-			w.Size, w.At, w.Heard, w.Alarm = s.size, s.at, core.UTC(s.heard), s.alarm()
+			w.Size = s.size
+			w.At = s.at
+			w.Heard = core.UTC(s.heard)
+			w.Alarm = s.alarm()
 		}
 		v.Witnesses = append(v.Witnesses, w)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Seen.outside)) {
 		s := c.Seen.outside[name]
-		v.Witnesses = append(v.Witnesses, api.LedgerWitness{Name: name, Kind: "outside", Key: s.said.Key, Size: s.size, At: s.at, Heard: core.UTC(s.heard), Alarm: s.alarm()})
+		v.Witnesses = append(v.Witnesses, api.LedgerWitness{
+			Name:  name,
+			Kind:  "outside",
+			Key:   s.said.Key,
+			Size:  s.size,
+			At:    s.at,
+			Heard: core.UTC(s.heard),
+			Alarm: s.alarm(),
+		})
 	}
 	c.Seen.Mu.Unlock()
 	for i := range v.Witnesses {
@@ -97,12 +115,12 @@ func (c *Service) getWitnesses(cl *core.Call) error {
 	}
 	kept, err := c.Cfg.Log.Cosignatures(cl.R.Context())
 	if err != nil {
-		return err
+		return api.Witnesses{}, err
 	}
 	for _, signed := range kept[:min(len(kept), shownCosigned)] {
 		if by, size, err := cosigners(signed); err == nil {
 			v.Cosigned = append(v.Cosigned, api.Cosigned{Size: size, By: by})
 		}
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -18,8 +17,15 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) requestRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ExplainRequest, c.explainRequest),
+	}
+}
 
 func (c *Service) LivePoints() int {
 	return core.Read(c.Core, func(*state.State) int {
@@ -156,11 +162,11 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 	return v, nil
 }
 
-func (c *Service) getRequest(cl *core.Call) error {
+func (c *Service) explainRequest(cl *core.Call) (api.Request, error) {
 	v, err := c.Explain(cl.R.Context(), cl.R.PathValue("id"))
 	v.Holds = c.FindHolds(v.RequestID)
 	if err != nil && len(v.Holds) == 0 { // A request that is still held has no decision yet.
-		return err
+		return api.Request{}, err
 	}
 	var ids []string
 	for _, h := range v.Holds {
@@ -170,7 +176,7 @@ func (c *Service) getRequest(cl *core.Call) error {
 		ids = append(ids, d.Corrections...)
 	}
 	v.Corrections = c.ViewIDs(cl.Op, ids)
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // ViewIDs returns the corrections with these ids, each once, as the operator may see them.

@@ -3,7 +3,6 @@ package fleet
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -13,11 +12,18 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 	"andon/order"
 )
 
 // restartGrace is how long a silent gateway keeps a failover open, so that a restart sends no alerts.
 const restartGrace = 5 * time.Minute
+
+func (c *Service) failoverRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.RetryModel, c.retryModel),
+	}
+}
 
 // noteFailovers stores the valid failovers of a heartbeat.
 func (p *Point) noteFailovers(b *order.Beat) {
@@ -84,29 +90,31 @@ func (c *Service) hasReturned(s *state.State, model string) (heard bool) {
 	return heard
 }
 
-// postRetry ends a model's failover. Gateways learn of it from their next lease, which the response waits for.
-func (c *Service) postRetry(cl *core.Call) error {
-	names, name := c.ModelNames(), cl.R.PathValue("name")
+// retryModel ends a model's failover. Gateways learn of it from their next lease, which the response waits for.
+func (c *Service) retryModel(cl *core.Call) (api.ModelRetry, error) {
+	names := c.ModelNames()
+	name := cl.R.PathValue("name")
 	model := names.ModelMeant(name)
 	if _, known := names.Models[model]; !known {
-		return names.Unknown("name", name)
+		return api.ModelRetry{}, names.Unknown("name", name)
 	}
 	failedOver := c.findGateways(func(p *Point) bool { return p.hasFailover(c.State, model, true) })
-	if _, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
 		return []core.Draft{{Kind: entry.TypeModelRetried, Body: entry.RetriedBody{Model: model}}}, nil
-	}); err != nil {
-		return err
+	})
+	if err != nil {
+		return api.ModelRetry{}, err
 	}
 	isPending := func(p *Point) bool { return p.hasFailover(c.State, model, false) }
 	isAwaited := func(p *Point) bool { return isPending(p) && c.Cfg.Now().Before(p.Lease) }
 	for began := time.Now(); len(c.findGateways(isAwaited)) > 0 && time.Since(began) < 5*time.Second; {
 		if err := timex.Sleep(cl.R.Context(), 20*time.Millisecond); err != nil {
-			return err
+			return api.ModelRetry{}, err
 		}
 	}
 	pending := c.findGateways(isPending)
 	cleared := slices.DeleteFunc(failedOver, func(name string) bool { return slices.Contains(pending, name) })
-	return cl.Reply(http.StatusOK, api.ModelRetry{Model: model, Cleared: cleared, Pending: pending})
+	return api.ModelRetry{Model: model, Cleared: cleared, Pending: pending}, nil
 }
 
 // findGateways returns the names of the gateways that match. The caller must not hold mu.

@@ -3,7 +3,6 @@ package fleet
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,9 +13,20 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
-func (c *Service) getPoints(cl *core.Call) error {
+func (c *Service) listRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListPoints, c.listPoints),
+		core.Handle(ops.RemovePoint, c.removePoint),
+		core.Handle(ops.ListKinds, c.listKinds),
+		core.Handle(ops.ListUseCases, listUseCases),
+		core.Handle(ops.ListModels, c.listModels),
+	}
+}
+
+func (c *Service) listPoints(cl *core.Call) (api.PointList, error) {
 	var list api.PointList
 	c.View(func(s *state.State) {
 		list = api.PointList{Revision: s.Revision, Points: make([]api.Point, 0, len(c.Points))}
@@ -31,11 +41,11 @@ func (c *Service) getPoints(cl *core.Call) error {
 		c.AnnounceNodes(cl.R.Context()) // Whoever sees a standby listed may stop the leader.
 	}
 	slices.SortFunc(list.Points, func(a, b api.Point) int { return strings.Compare(a.Name, b.Name) })
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-// deletePoint removes a gateway from the list that will not come back.
-func (c *Service) deletePoint(cl *core.Call) error {
+// removePoint removes a gateway from the list that will not come back.
+func (c *Service) removePoint(cl *core.Call) (ops.None, error) {
 	name := cl.R.PathValue("name")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		return core.ReadPair(c.Core, func(*state.State) ([]core.Draft, error) {
@@ -50,13 +60,12 @@ func (c *Service) deletePoint(cl *core.Call) error {
 		})
 	})
 	if err != nil {
-		return err
+		return ops.None{}, err
 	}
 	c.Lock()
 	c.dropPoint(name)
 	c.Unlock()
-	cl.W.WriteHeader(http.StatusNoContent)
-	return nil
+	return ops.None{}, nil
 }
 
 // dropPoint takes a gateway off the list. The caller holds mu.
@@ -67,7 +76,7 @@ func (c *Service) dropPoint(name string) {
 	c.names.Store(nil)
 }
 
-func (c *Service) getModels(cl *core.Call) error {
+func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 	models := c.Models()
 	list := api.ModelList{Models: []api.Model{}}
 	c.View(func(*state.State) {
@@ -84,7 +93,7 @@ func (c *Service) getModels(cl *core.Call) error {
 			list.Models = append(list.Models, m)
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
 func ViewMeasured(e *state.Effects) *api.Measured {
@@ -96,27 +105,28 @@ func ViewMeasured(e *state.Effects) *api.Measured {
 	return &api.Measured{Last: e.Last[len(e.Last)-1], P50: rank(50), P99: rank(99), Count: e.All, At: e.At}
 }
 
-func (c *Service) getKinds(cl *core.Call) error {
+func (c *Service) listKinds(cl *core.Call) (api.KindList, error) {
 	list := api.KindList{Kinds: []api.Kind{}}
 	c.View(func(s *state.State) {
 		drilled := DrilledClasses(s)
 		for _, k := range correction.Catalogue() {
 			v := api.Kind{KindInfo: k, Measured: ViewMeasured(s.Effects[string(k.Kind)]), Classes: []api.MeasuredClass{}}
 			for name, e := range s.Effects {
-				if len(name) > len(k.Kind) && name[:len(k.Kind)+1] == string(k.Kind)+"." {
+				if strings.HasPrefix(name, string(k.Kind)+".") {
 					v.Classes = append(v.Classes, api.MeasuredClass{Class: name, Measured: *ViewMeasured(e)})
 				}
 			}
 			slices.SortFunc(v.Classes, func(a, b api.MeasuredClass) int { return cmp.Compare(a.Class, b.Class) })
 			if d, ok := drilled[k.Kind]; ok {
-				v.Drilled, v.Measured = &d, cmp.Or(v.Measured, &d.Measured)
+				v.Drilled = &d
+				v.Measured = cmp.Or(v.Measured, &d.Measured)
 			}
 			list.Kinds = append(list.Kinds, v)
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func getUseCases(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, api.UseCaseList{UseCases: correction.Taxonomy()})
+func listUseCases(cl *core.Call) (api.UseCaseList, error) {
+	return api.UseCaseList{UseCases: correction.Taxonomy()}, nil
 }

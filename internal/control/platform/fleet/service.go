@@ -5,6 +5,7 @@
 package fleet
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"andon/api"
@@ -12,7 +13,6 @@ import (
 	"andon/internal/control/platform/audit"
 	"andon/internal/domain/counts"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -50,16 +50,8 @@ func New(c *core.Core, audit *audit.Service) *Service {
 // Module returns the package's routes, clock and message handlers.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListPoints.Spec, c.getPoints),
-			core.HandleRaw(ops.RemovePoint.Spec, c.deletePoint),
-			core.HandleRaw(ops.ExplainRequest.Spec, c.getRequest),
-			core.HandleRaw(ops.ListKinds.Spec, c.getKinds),
-			core.HandleRaw(ops.ListUseCases.Spec, getUseCases),
-			core.HandleRaw(ops.ListModels.Spec, c.getModels),
-			core.HandleRaw(ops.RetryModel.Spec, c.postRetry),
-		},
-		Clock: c.unrecorded,
+		Routes: slices.Concat(c.listRoutes(), c.requestRoutes(), c.failoverRoutes()),
+		Clock:  c.unrecorded,
 		Bus: map[string]func(bus.Msg){
 			order.SubjectBeat: c.onHeartbeat,
 			order.SubjectSync: c.onSync,

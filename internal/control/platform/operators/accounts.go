@@ -7,7 +7,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,12 +19,23 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
-// postEnrol gives the caller a new token. Only this answer contains it.
-func (c *Service) postEnrol(cl *core.Call) error {
+func (c *Service) accountRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.CreateOperator, c.createOperator),
+		core.Handle(ops.ListOperators, c.listOperators),
+		core.Handle(ops.RemoveOperator, c.removeOperator),
+		core.Handle(ops.ChangeRoles, c.changeRoles),
+		core.Handle(ops.EnrollOperator, c.enrollOperator),
+	}
+}
+
+// enrollOperator gives the caller a new token. Only this answer contains it.
+func (c *Service) enrollOperator(cl *core.Call) (api.NamedOperator, error) {
 	if err := cl.NotByToken("enroll an operator"); err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
 	token, hash := Secret(TokenPrefix)
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -35,13 +45,11 @@ func (c *Service) postEnrol(cl *core.Call) error {
 		return []core.Draft{{Kind: entry.TypeEnrolled, Body: entry.EnrolledBody{ID: cl.Op.ID, Token: hash}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
-		return viewOperator(s.Operators[cl.Op.ID])
-	})
+	v := c.readOperator(cl.Op.ID)
 	v.Token = token
-	return cl.Reply(http.StatusCreated, v)
+	return v, nil
 }
 
 const TokenPrefix = "op_"
@@ -139,40 +147,40 @@ func viewOperator(op *state.Operator) api.NamedOperator {
 	return v
 }
 
-func (c *Service) getOperators(cl *core.Call) error {
+func (c *Service) listOperators(cl *core.Call) (api.OperatorList, error) {
 	list := api.OperatorList{Operators: []api.NamedOperator{}}
 	c.View(func(s *state.State) {
 		for _, id := range s.OperatorList {
 			list.Operators = append(list.Operators, viewOperator(s.Operators[id]))
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-// postOperator creates an operator. Only this answer contains the token.
-func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
+// createOperator creates an operator. Only this answer contains the token.
+func (c *Service) createOperator(cl *core.Call, b api.NewOperator) (api.NamedOperator, error) {
 	if b.Name == "" {
-		return api.BadField("name", "missing")
+		return api.NamedOperator{}, api.BadField("name", "missing")
 	}
 	if err := api.CheckLine("name", b.Name, 200); err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
 	if api.ReservedName(b.Name) {
-		return api.BadField("name", strconv.Quote(api.Short(b.Name))+" looks like an operator ID or a name that Andon reserves for itself. Choose another name, such as the person's user name.")
+		return api.NamedOperator{}, api.BadField("name", strconv.Quote(api.Short(b.Name))+" looks like an operator ID or a name that Andon reserves for itself. Choose another name, such as the person's user name.")
 	}
 	if err := cl.NotByToken("create operators"); err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
 	if b.Role != "" && len(b.Roles) > 0 {
-		return api.BadField("role", "Set either role or roles, but not both.")
+		return api.NamedOperator{}, api.BadField("role", "Set either role or roles, but not both.")
 	}
 	if b.Role == "" && len(b.Roles) == 0 {
-		return api.BadField("role", "An operator needs a role. Set role, or set roles to give several.", authority.All.Names()...)
+		return api.NamedOperator{}, api.BadField("role", "An operator needs a role. Set role, or set roles to give several.", authority.All.Names()...)
 	}
 	made := entry.OperatorBody{Name: b.Name, Role: b.Role, Roles: b.Roles, Enrol: true}
 	roles, err := authority.ParseRoles(made.Names()...)
 	if err != nil {
-		return api.BadField("roles", err.Error(), authority.All.Names()...)
+		return api.NamedOperator{}, api.BadField("roles", err.Error(), authority.All.Names()...)
 	}
 	if len(b.Roles) > 0 {
 		made.Roles = roles.Names() // without duplicates
@@ -187,28 +195,28 @@ func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
 			return nil, err
 		}
 		id = "op-" + strconv.Itoa(s.NOperators+1)
-		made.ID, made.Token = id, hash
+		made.ID = id
+		made.Token = hash
 		return []core.Draft{{Kind: entry.TypeOperator, Body: made}}, nil
 	})
 	if err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
-		return viewOperator(s.Operators[id])
-	})
+	v := c.readOperator(id)
 	v.Token = token
-	cl.W.Header().Set("Location", "/api/v1/operators/"+id)
-	return cl.Reply(http.StatusCreated, v)
+	cl.SetLocation(ops.RemoveOperator.Spec, id) // No operation returns a single operator.
+	return v, nil
 }
 
-// deleteOperator removes an operator. Their token becomes invalid at once, and their
+// removeOperator removes an operator. Their token becomes invalid at once, and their
 // approvals of open requests no longer count.
-func (c *Service) deleteOperator(cl *core.Call) error {
-	id, reason := c.IDOf(cl.R.PathValue("id")), cl.R.URL.Query().Get("reason")
-	if len(reason) > api.MaxReason {
-		return api.BadField("reason", fmt.Sprintf("The reason is too long (%d bytes). Shorten it to at most %d bytes.", len(reason), api.MaxReason))
+func (c *Service) removeOperator(cl *core.Call) (api.NamedOperator, error) {
+	reason, err := cl.Reason()
+	if err != nil {
+		return api.NamedOperator{}, err
 	}
-	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+	id := c.IDOf(cl.R.PathValue("id"))
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		op := s.Operators[id]
 		if op == nil {
 			return nil, noOperator(s, id)
@@ -222,12 +230,9 @@ func (c *Service) deleteOperator(cl *core.Call) error {
 		return []core.Draft{{Kind: custody.TypeOpRemoved, Body: entry.RemovedOperatorBody{ID: id, Reason: reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
-		return viewOperator(s.Operators[id])
-	})
-	return cl.Reply(http.StatusOK, v)
+	return c.readOperator(id), nil
 }
 
 // AdministratorRemains returns an error if op is the last administrator with a local
@@ -245,29 +250,36 @@ func AdministratorRemains(s *state.State, op *state.Operator) error {
 	return api.NewProblem("last_operator", "Operator "+op.Name+" is the last administrator with a local account, and is needed to manage operators. Create another administrator first.")
 }
 
-// postRoles changes an operator's roles from now on. Earlier actions keep counting by the
+// changeRoles changes an operator's roles from now on. Earlier actions keep counting by the
 // roles at that time.
-func (c *Service) postRoles(cl *core.Call) error {
+func (c *Service) changeRoles(cl *core.Call) (api.NamedOperator, error) {
 	if err := cl.NotByToken("change roles"); err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
 	b, err := core.Decode[api.NewRoles](cl)
 	if err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
 	roles, err := authority.ParseRoles(b.Roles...)
 	if err != nil {
-		return api.BadField("roles", err.Error(), authority.All.Names()...)
+		return api.NamedOperator{}, api.BadField("roles", err.Error(), authority.All.Names()...)
 	}
 	id := c.IDOf(cl.R.PathValue("id"))
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		w := core.Wanted{Question: authority.Question{Act: authority.Staff}, Do: "roles", Subject: id, Says: "give " + api.Short(id) + " the roles " + roles.String(),
-			What: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: b.Reason}, Reason: b.Reason}
+		w := core.Wanted{
+			Question: authority.Question{Act: authority.Staff},
+			Do:       "roles",
+			Subject:  id,
+			Says:     "give " + api.Short(id) + " the roles " + roles.String(),
+			What:     entry.RolesBody{ID: id, Roles: roles.Names(), Reason: b.Reason},
+			Reason:   b.Reason,
+		}
 		if op := s.Operators[id]; op.Active() {
-			if w.Says = "give " + op.Name + " the roles " + roles.String(); op.Roles != 0 {
+			w.Says = "give " + op.Name + " the roles " + roles.String()
+			if op.Roles != 0 {
 				w.Says += " instead of " + op.Roles.String()
 			}
 			w.Tightens = roles&^op.Roles&^authority.SetOf(authority.Viewer) == 0 // removing roles needs no approval
@@ -275,12 +287,9 @@ func (c *Service) postRoles(cl *core.Call) error {
 		return w, nil
 	})
 	if err != nil {
-		return err
+		return api.NamedOperator{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.NamedOperator {
-		return viewOperator(s.Operators[id])
-	})
-	return cl.Reply(http.StatusOK, v)
+	return c.readOperator(id), nil
 }
 
 // doRoles drafts a change of roles; nothing if they stay the same.
@@ -344,4 +353,11 @@ func (c *Service) Readmit(name string) (id, token string, err error) {
 		return "", "", fmt.Errorf("cannot reset the credentials of operator %q: %w", api.Short(name), err)
 	}
 	return id, token, nil
+}
+
+// readOperator returns an operator who is known to exist.
+func (c *Service) readOperator(id string) api.NamedOperator {
+	return core.Read(c.Core, func(s *state.State) api.NamedOperator {
+		return viewOperator(s.Operators[id])
+	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/ops"
 )
 
 // deviceTrip is the state of a device log-in. The waiting program keeps it, encrypted.
@@ -33,22 +34,25 @@ const (
 	maxDeviceTrip     = 30 * time.Minute
 )
 
-// postDevice starts a device log-in. Each uses resources of the identity provider, so they
-// are limited per address.
-func (c *Service) postDevice(cl *core.Call) error {
-	b, err := core.Decode[api.BeginDevice](cl)
-	if err != nil {
-		return err
+func (c *Service) deviceRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.BeginDevice, c.beginDevice),
+		core.HandleBody(ops.EndDevice, c.endDevice),
 	}
+}
+
+// beginDevice starts a device log-in. Each uses resources of the identity provider, so they
+// are limited per address.
+func (c *Service) beginDevice(cl *core.Call, b api.BeginDevice) (api.Device, error) {
 	_, conf, ctx, err := c.atIssuer(cl)
 	if err != nil {
-		return err
+		return api.Device{}, err
 	}
 	if conf.Endpoint.DeviceAuthURL == "" {
-		return suggestBrowser(b.Fresh, "not_found", "The identity provider does not support logging in with a device code.")
+		return api.Device{}, suggestBrowser(b.Fresh, "not_found", "The identity provider does not support logging in with a device code.")
 	}
 	if wait := c.Logins.devices.Take(c.Logins.Source(cl.R), c.Cfg.Now()); wait > 0 {
-		return c.tooMany(cl, wait, "Too many device code logins were started from your address. Try again in "+core.Seconds(wait)+"s.")
+		return api.Device{}, c.tooMany(cl, wait, "Too many device code logins were started from your address. Try again in "+core.Seconds(wait)+"s.")
 	}
 	verifier := oauth2.GenerateVerifier()
 	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(verifier)}
@@ -57,17 +61,23 @@ func (c *Service) postDevice(cl *core.Call) error {
 	}
 	d, style, err := c.Logins.Issuer.beginDevice(ctx, conf, options)
 	if _, unanswered := errors.AsType[*url.Error](err); unanswered {
-		return c.reportUnreachable(err)
-	} else if err != nil {
+		return api.Device{}, c.reportUnreachable(err)
+	}
+	if err != nil {
 		c.Log.Warn("the identity provider refused to start a device code login", "error", redacted(err))
-		return suggestBrowser(b.Fresh, "oidc_unavailable", "The identity provider refused to start a device code login. The control plane's server log has the cause.")
+		return api.Device{}, suggestBrowser(b.Fresh, "oidc_unavailable", "The identity provider refused to start a device code login. The control plane's server log has the cause.")
 	}
 	until := c.LatestNow().Add(maxDeviceTrip)
 	if !d.Expiry.IsZero() && d.Expiry.Before(until) {
 		until = d.Expiry.UTC()
 	}
-	return cl.Reply(http.StatusOK, api.Device{UserCode: d.UserCode, URL: d.VerificationURI, Complete: d.VerificationURIComplete, ExpiresAt: until,
-		Handle: c.Logins.Seal(deviceTripPurpose, deviceTrip{d.DeviceCode, verifier, d.Interval, b.Fresh, until, style})})
+	return api.Device{
+		UserCode:  d.UserCode,
+		URL:       d.VerificationURI,
+		Complete:  d.VerificationURIComplete,
+		ExpiresAt: until,
+		Handle:    c.Logins.Seal(deviceTripPurpose, deviceTrip{d.DeviceCode, verifier, d.Interval, b.Fresh, until, style}),
+	}, nil
 }
 
 func suggestBrowser(stepUp bool, code, detail string) error {
@@ -108,31 +118,27 @@ func (b basicAuth) RoundTrip(r *http.Request) (*http.Response, error) {
 	return b.issuer.http.Transport.RoundTrip(r)
 }
 
-// postDeviceToken waits up to 20 s for the person to log in, and then opens the session.
-func (c *Service) postDeviceToken(cl *core.Call) error {
-	b, err := core.Decode[api.DevicePoll](cl)
-	if err != nil {
-		return err
-	}
+// endDevice waits up to 20 s for the person to log in, and then opens the session.
+func (c *Service) endDevice(cl *core.Call, b api.DevicePoll) (api.Session, error) {
 	var t deviceTrip
 	if !c.Logins.open(deviceTripPurpose, b.Handle, &t) || !c.LatestNow().Before(t.Until) {
-		return api.NewProblem("login_failed", "This login attempt is unknown or has expired. Start the login again.")
+		return api.Session{}, api.NewProblem("login_failed", "This login attempt is unknown or has expired. Start the login again.")
 	}
 	done := c.Logins.poll(c.Logins.Source(cl.R))
 	if done == nil {
-		return c.tooMany(cl, pollFor, "Too many device code logins are in progress. Use a password, a token or a browser (GET /api/v1/oidc/login) instead.")
+		return api.Session{}, c.tooMany(cl, pollFor, "Too many device code logins are in progress. Use a password, a token or a browser ("+ops.BeginLogIn.Spec.Pattern()+") instead.")
 	}
 	defer done()
 	p, conf, ctx, err := c.atIssuer(cl)
 	if err != nil {
-		return err
+		return api.Session{}, err
 	}
 	conf.Endpoint.AuthStyle = t.Style // Otherwise package oauth2 repeats each pending poll in the other style.
 	waiting, cancel := context.WithTimeout(ctx, pollFor)
 	defer cancel()
 	tok, err := conf.DeviceAccessToken(waiting, &oauth2.DeviceAuthResponse{DeviceCode: t.Code, Interval: t.Interval}, oauth2.VerifierOption(t.Verifier))
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return cl.Reply(http.StatusAccepted, api.DevicePending{State: "pending"})
+		return api.Session{}, &core.OtherResponse{Status: http.StatusAccepted, Body: api.DevicePending{State: "pending"}}
 	}
 	fail := func(err error) (identity, error) {
 		c.Log.Warn("rejected the identity provider's response to a device code login", "error", err)
@@ -141,15 +147,11 @@ func (c *Service) postDeviceToken(cl *core.Call) error {
 	}
 	if err != nil {
 		_, err = fail(redacted(err))
-		return err
+		return api.Session{}, err
 	}
 	who, err := c.fromToken(ctx, p, tok, "", t.Fresh, fail)
 	if err != nil {
-		return err
+		return api.Session{}, err
 	}
-	v, err := c.loginAs(cl.R.Context(), who)
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusCreated, v)
+	return c.loginAs(cl.R.Context(), who)
 }

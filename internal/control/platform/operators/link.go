@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"maps"
-	"net/http"
 	"net/netip"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/ops"
 )
 
 const (
@@ -32,6 +32,12 @@ type link struct {
 type links struct {
 	mu  sync.Mutex
 	all map[string]link // by the hash of their secret
+}
+
+func (c *Service) linkRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.CreateLoginLink, c.createLoginLink),
+	}
 }
 
 // add returns the secret of a new link; "" if there are too many.
@@ -78,17 +84,17 @@ func (c *Service) LocalLink(name string, many bool) string {
 	return c.links.add(link{operator: op.ID, local: true, many: many}, c.Cfg.Now())
 }
 
-// postLink makes a link that logs one browser in as the caller.
-func (c *Service) postLink(cl *core.Call) error {
+// createLoginLink makes a link that logs one browser in as the caller.
+func (c *Service) createLoginLink(cl *core.Call) (api.LoginLink, error) {
 	if err := cl.NotByToken("create a login link"); err != nil {
-		return err
+		return api.LoginLink{}, err
 	}
 	until := c.Cfg.Now().Add(linkFor)
 	secret := c.links.add(link{operator: cl.Op.ID, until: until}, c.Cfg.Now())
 	if secret == "" {
-		return api.NewProblem("too_many_attempts", "There are too many unused login links. Try again in five minutes, when they have expired.")
+		return api.LoginLink{}, api.NewProblem("too_many_attempts", "There are too many unused login links. Try again in five minutes, when they have expired.")
 	}
-	return cl.Reply(http.StatusCreated, api.LoginLink{Link: secret, Path: "/login?link=" + secret, ExpiresAt: until.UTC()})
+	return api.LoginLink{Link: secret, Path: "/login?link=" + secret, ExpiresAt: until.UTC()}, nil
 }
 
 // fromLink opens a session for the operator of a link.

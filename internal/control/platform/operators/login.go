@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/people"
+	"andon/internal/ops"
 )
 
 // deviceNote identifies a device that has logged in before. It gives no access, but its
@@ -29,48 +30,57 @@ const (
 	deviceFor     = 90 * 24 * time.Hour
 )
 
-// postSession logs an operator in.
-func (c *Service) postSession(cl *core.Call) error {
-	b, err := core.Decode[api.LogIn](cl)
-	if err != nil {
-		return err
+func (c *Service) loginRoutes() []core.Route {
+	return []core.Route{
+		core.HandleBody(ops.LogIn, c.logIn),
 	}
+}
+
+// logIn logs an operator in. A browser gets the session's token as a cookie instead.
+func (c *Service) logIn(cl *core.Call, b api.LogIn) (api.Session, error) {
 	if b.Cookie {
 		if err := c.Logins.csrf.Check(cl.R); err != nil {
-			return api.NewProblem("cross_origin", "Another site cannot request a session cookie. Log in on Andon's own login page.")
+			return api.Session{}, api.NewProblem("cross_origin", "Another site cannot request a session cookie. Log in on Andon's own login page.")
 		}
 	}
+	session, err := c.fromCredentials(cl, &b)
+	if err != nil {
+		return api.Session{}, err
+	}
+	if b.Cookie {
+		c.Logins.setCookie(cl, SessionCookie, session.Token, session.ExpiresAt.Sub(c.EarliestNow()), http.SameSiteStrictMode)
+		session.Token = ""
+	}
+	return session, nil
+}
+
+// fromCredentials opens a session with a link, a grant or a password. The request must have only one of them.
+func (c *Service) fromCredentials(cl *core.Call, b *api.LogIn) (api.Session, error) {
 	switch {
 	case b.Link != "" && b.Name+b.Password+b.Device+b.Grant+b.Verifier == "":
-		v, err := c.fromLink(cl, b.Link)
-		if err != nil {
-			return err
-		}
-		return c.replySession(cl, v, b.Cookie)
+		return c.fromLink(cl, b.Link)
 	case b.Link != "":
-		return api.BadField("link", "Log in either with a link, or with a name and password, but not both.")
+		return api.Session{}, api.BadField("link", "Log in either with a link, or with a name and password, but not both.")
 	case b.Grant != "" && b.Name+b.Password+b.Device == "":
-		v, err := c.fromGrant(cl, b.Grant, b.Verifier)
-		if err != nil {
-			return err
-		}
-		return c.replySession(cl, v, b.Cookie)
+		return c.fromGrant(cl, b.Grant, b.Verifier)
 	case b.Grant != "" || b.Verifier != "":
-		return api.BadField("grant", "Log in either with grant and verifier (single sign-on), or with name and password, but not both.")
+		return api.Session{}, api.BadField("grant", "Log in either with grant and verifier (single sign-on), or with name and password, but not both.")
 	case b.Name == "" || len(b.Name) > 200:
-		return api.BadField("name", "Enter your account name (1 to 200 bytes).")
+		return api.Session{}, api.BadField("name", "Enter your account name (1 to 200 bytes).")
 	case b.Password == "" || len(b.Password) > people.MaxPasswordBytes:
-		return api.BadField("password", "Enter your password (1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes).")
+		return api.Session{}, api.BadField("password", "Enter your password (1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes).")
 	}
-	var id string
-	var verifier string
-	c.View(func(s *state.State) {
+	return c.fromPassword(cl, b)
+}
+
+// fromPassword opens a session with a name and a password, and gives the device a note by which it is recognized.
+func (c *Service) fromPassword(cl *core.Call, b *api.LogIn) (api.Session, error) {
+	id, verifier := core.ReadPair(c.Core, func(s *state.State) (id, verifier string) {
 		op := OperatorNamed(s, b.Name)
-		id = ""
-		verifier = ""
-		if op != nil {
-			id, verifier = op.ID, op.Verifier
+		if op == nil {
+			return "", ""
 		}
+		return op.ID, op.Verifier
 	})
 	var note deviceNote
 	now := c.LatestNow()
@@ -78,34 +88,33 @@ func (c *Service) postSession(cl *core.Call) error {
 		note = deviceNote{}
 	}
 	source := c.Logins.Source(cl.R)
-	who := attempt{account: strings.ToLower(b.Name), id: id, verifier: verifier, source: source, device: note.Nonce, known: note.Nonce != "" || id != "" && c.Logins.knows(id, source)}
+	who := attempt{
+		account:  strings.ToLower(b.Name),
+		id:       id,
+		verifier: verifier,
+		source:   source,
+		device:   note.Nonce,
+		known:    note.Nonce != "" || id != "" && c.Logins.knows(id, source),
+	}
 	if err := c.tryPassword(cl, who, b.Password); err != nil {
-		return err
+		return api.Session{}, err
 	}
 	c.Logins.remember(id, source)
-	v, err := c.openSession(cl.R.Context(), entry.MethodPassword, func(s *state.State, now time.Time) (string, time.Time, []core.Draft, error) {
+	session, err := c.openSession(cl.R.Context(), entry.MethodPassword, func(s *state.State, now time.Time) (string, time.Time, []core.Draft, error) {
 		if op := s.Operators[id]; !op.Active() || op.Verifier != verifier {
 			return "", now, nil, loginFailed() // the password changed or the account ended in the meantime
 		}
 		return id, now, nil, nil
 	})
 	if err != nil {
-		return err
+		return api.Session{}, err
 	}
 	if note.Nonce == "" {
 		note = deviceNote{Operator: id, Nonce: rand.Text()}
 	}
 	note.Until = now.Add(deviceFor)
-	v.Device = c.Logins.Seal(DevicePurpose, note)
-	return c.replySession(cl, v, b.Cookie)
-}
-
-func (c *Service) replySession(cl *core.Call, v api.Session, cookie bool) error {
-	if cookie {
-		c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.EarliestNow()), http.SameSiteStrictMode)
-		v.Token = ""
-	}
-	return cl.Reply(http.StatusCreated, v)
+	session.Device = c.Logins.Seal(DevicePurpose, note)
+	return session, nil
 }
 
 // loginFailed returns the same error for every cause, including an unknown account.

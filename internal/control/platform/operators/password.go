@@ -1,9 +1,7 @@
 package operators
 
 import (
-	"context"
 	"crypto/rand"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -13,45 +11,54 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/people"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
-// putPassword sets the caller's own password. Other sessions of the account end, in case
+func (c *Service) passwordRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.RemovePassword, c.removePassword),
+		core.Handle(ops.SetPassword, c.setPassword),
+		core.Handle(ops.StepUp, c.stepUp),
+	}
+}
+
+// setPassword sets the caller's own password. Other sessions of the account end, in case
 // another person knew the old one.
-func (c *Service) putPassword(cl *core.Call) error {
+func (c *Service) setPassword(cl *core.Call) (api.Password, error) {
 	if err := cl.NotByToken("set a password"); err != nil {
-		return err
+		return api.Password{}, err
 	}
 	b, err := core.Decode[api.NewPassword](cl)
 	if err != nil {
-		return err
+		return api.Password{}, err
 	}
 	op := cl.Op
 	if !op.Own() {
-		return api.BadField("password", "Operator "+op.Name+" uses single sign-on. Change the password at the identity provider.")
+		return api.Password{}, api.BadField("password", "Operator "+op.Name+" uses single sign-on. Change the password at the identity provider.")
 	}
 	if err := people.CheckPassword(b.Password, op.Name); err != nil {
-		return api.BadField("password", words.Capital(err.Error())+".")
+		return api.Password{}, api.BadField("password", words.Capital(err.Error())+".")
 	}
 	proved := op.Via != nil && op.Via.Fresh()
 	if op.Verifier != "" && (!proved || b.Current != "") { // a wrong one may mean that the two were swapped
 		if b.Current == "" || len(b.Current) > people.MaxPasswordBytes {
-			return api.BadField("current", "To change your password, you must also enter your current password.")
+			return api.Password{}, api.BadField("current", "To change your password, you must also enter your current password.")
 		}
 		if err := c.tryPassword(cl, c.attemptBy(cl), b.Current); err != nil {
-			return err
+			return api.Password{}, err
 		}
 	}
 	hash, err := c.hashPassword(cl, b.Password)
 	if err != nil {
-		return err
+		return api.Password{}, err
 	}
 	if err := c.replacePassword(cl, hash); err != nil {
-		return err
+		return api.Password{}, err
 	}
 	v := core.Read(c.Core, func(s *state.State) api.Password {
 		return api.Password{ID: op.ID, SetAt: s.Operators[op.ID].PasswordAt}
 	})
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // replacePassword stores the hash of the caller's new password.
@@ -122,15 +129,15 @@ func (c *Service) attemptBy(cl *core.Call) attempt {
 	return a
 }
 
-// deletePassword removes an operator's password that was lost or may be known to others.
+// removePassword removes an operator's password that was lost or may be known to others.
 // The account's own token stays valid.
-func (c *Service) deletePassword(cl *core.Call) error {
+func (c *Service) removePassword(cl *core.Call) (api.Ended, error) {
 	reason, err := cl.Reason()
-	if err == nil {
-		err = api.ReasonGiven(reason)
-	}
 	if err != nil {
-		return err
+		return api.Ended{}, err
+	}
+	if err := api.ReasonGiven(reason); err != nil {
+		return api.Ended{}, err
 	}
 	id := c.IDOf(cl.R.PathValue("id"))
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -141,56 +148,60 @@ func (c *Service) deletePassword(cl *core.Call) error {
 		if op.Verifier == "" {
 			return nil, nil
 		}
-		return append([]core.Draft{{Kind: entry.TypePasswordGone, Body: entry.RemovedOperatorBody{ID: id, Reason: reason}}}, endSessions(s, id, "", "password_removed")...), nil
+		drafts := []core.Draft{{Kind: entry.TypePasswordGone, Body: entry.RemovedOperatorBody{ID: id, Reason: reason}}}
+		return append(drafts, endSessions(s, id, "", "password_removed")...), nil
 	})
 	if err != nil {
-		return err
+		return api.Ended{}, err
 	}
 	c.Logins.setting.Lock()
 	c.forgetPasswords()
 	c.Logins.setting.Unlock()
-	return cl.Reply(http.StatusOK, api.Ended{ID: id, State: "no_password"})
+	return api.Ended{ID: id, State: "no_password"}, nil
 }
 
-// postStepUp confirms the caller's identity by password, for this session or the operator's
+// stepUp confirms the caller's identity by password, for this session or the operator's
 // own token.
-func (c *Service) postStepUp(cl *core.Call) error {
+func (c *Service) stepUp(cl *core.Call) (api.SteppedUp, error) {
 	if err := cl.NotByToken("verify your identity"); err != nil {
-		return err
+		return api.SteppedUp{}, err
 	}
 	b, err := core.Decode[api.StepUp](cl)
 	if err != nil {
-		return err
+		return api.SteppedUp{}, err
 	}
 	op := cl.Op
 	switch {
 	case op.Via == nil:
-		return api.NewProblem("unauthenticated", "You must log in before you can verify your identity.")
+		return api.SteppedUp{}, api.NewProblem("unauthenticated", "You must log in before you can verify your identity.")
 	case !op.Own():
-		return api.BadField("password", "Operator "+op.Name+" uses single sign-on and has no password in Andon. Log in again with GET /api/v1/oidc/login?fresh=true, or with this command: andon auth step-up")
+		again := ops.Call(ops.BeginLogIn).WithFlag("fresh", true).Message.URL()
+		return api.SteppedUp{}, api.BadField("password", "Operator "+op.Name+" uses single sign-on and has no password in Andon. Log in again with GET "+again+", or with this command: andon auth step-up")
 	case op.Verifier == "":
 		p := api.BadField("password", "Your account has no password yet. Set one to verify your identity.")
 		p.Hint = "andon operators passwd"
-		return p
+		return api.SteppedUp{}, p
 	case b.Password == "" || len(b.Password) > people.MaxPasswordBytes:
-		return api.BadField("password", "Enter your password (1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes).")
+		return api.SteppedUp{}, api.BadField("password", "Enter your password (1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes).")
 	}
 	if err := c.tryPassword(cl, c.attemptBy(cl), b.Password); err != nil {
-		return err
+		return api.SteppedUp{}, err
 	}
-	return c.provedNow(cl.R.Context(), cl, entry.MethodPassword)
+	return c.recordStepUp(cl)
 }
 
-func (c *Service) provedNow(ctx context.Context, cl *core.Call, method string) error {
-	op, cred := cl.Op, cl.Op.Via.Cred.ID
-	entries, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+// recordStepUp records that the caller has just entered their password.
+func (c *Service) recordStepUp(cl *core.Call) (api.SteppedUp, error) {
+	op := cl.Op
+	cred := cl.Op.Via.Cred.ID
+	entries, err := c.Execute(cl.R.Context(), op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if s.Operators[op.ID].Verifier != op.Verifier {
 			return nil, loginFailed() // the password was changed in the meantime
 		}
-		return []core.Draft{{Kind: entry.TypeProved, Body: entry.ProvedBody{ID: op.ID, Credential: cred, Method: method}}}, nil
+		return []core.Draft{{Kind: entry.TypeProved, Body: entry.ProvedBody{ID: op.ID, Credential: cred, Method: entry.MethodPassword}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.SteppedUp{}, err
 	}
-	return cl.Reply(http.StatusOK, api.SteppedUp{ID: op.ID, Cred: cred, Until: entries[0].At.Add(state.StepUpFor).UTC()})
+	return api.SteppedUp{ID: op.ID, Cred: cred, Until: entries[0].At.Add(state.StepUpFor).UTC()}, nil
 }

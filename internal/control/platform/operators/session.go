@@ -11,7 +11,17 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 )
+
+func (c *Service) sessionRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetCurrentOperator, c.getCurrentOperator),
+		core.Handle(ops.LogOut, c.logOut),
+		core.Handle(ops.ListSessions, c.listSessions),
+		core.Handle(ops.RevokeSession, c.revokeSession),
+	}
+}
 
 // viewSession returns an open session as the API shows it. The caller holds mu.
 func (c *Service) viewSession(id, current string) (api.Session, bool) {
@@ -30,6 +40,10 @@ func (c *Service) viewSession(id, current string) (api.Session, bool) {
 // roleNames returns an operator's roles, never nil.
 func roleNames(op *state.Operator) []string { return append([]string{}, op.Roles.Names()...) }
 
+// actForOthers is the action of managing the sessions and tokens of other operators. No permission grants it, so
+// only administrators may do it.
+const actForOthers = "operator.others"
+
 // whose reads the query parameter "operator": the caller (default), another operator, or
 // "all". Only administrators may see others.
 func (c *Service) whose(cl *core.Call) (owner string, all bool, err error) {
@@ -40,16 +54,16 @@ func (c *Service) whose(cl *core.Call) (owner string, all bool, err error) {
 	if owner == "" || owner == cl.Op.ID {
 		return cl.Op.ID, false, nil
 	}
-	if err := cl.Op.May("operator.others"); err != nil {
+	if err := cl.Op.May(actForOthers); err != nil {
 		return "", false, err
 	}
 	return owner, owner == "all", nil
 }
 
-func (c *Service) getSessions(cl *core.Call) error {
+func (c *Service) listSessions(cl *core.Call) (api.SessionList, error) {
 	owner, all, err := c.whose(cl)
 	if err != nil {
-		return err
+		return api.SessionList{}, err
 	}
 	current := ""
 	if cl.Op.Via != nil {
@@ -65,41 +79,41 @@ func (c *Service) getSessions(cl *core.Call) error {
 		}
 	})
 	slices.SortFunc(list.Sessions, func(a, b api.Session) int { return state.Number(b.ID, "s-") - state.Number(a.ID, "s-") })
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-// deleteOwnSession logs the caller out.
-func (c *Service) deleteOwnSession(cl *core.Call) error {
+// logOut logs the caller out.
+func (c *Service) logOut(cl *core.Call) (api.Ended, error) {
 	if cl.Op.Via == nil || cl.Op.Via.Cred.Kind != entry.KindSession {
-		return api.BadField("session", "You cannot log out, because this request uses a token instead of a login session. To revoke an API token, use DELETE /api/v1/tokens/{id}.")
+		return api.Ended{}, api.BadField("session", "You cannot log out, because this request uses a token instead of a login session. To revoke an API token, use "+ops.RevokeToken.Spec.Pattern()+".")
 	}
 	id := cl.Op.Via.Cred.ID
 	if err := c.endSession(cl, id, "closed", ""); err != nil {
-		return err
+		return api.Ended{}, err
 	}
 	if cl.Op.Via.Cookie {
 		c.Logins.setCookie(cl, SessionCookie, "", 0, http.SameSiteStrictMode)
 	}
-	return cl.Reply(http.StatusOK, api.Ended{ID: id, State: "closed"})
+	return api.Ended{ID: id, State: "closed"}, nil
 }
 
-// deleteSession revokes a session: the caller's own or, for administrators, any other.
-func (c *Service) deleteSession(cl *core.Call) error {
+// revokeSession revokes a session: the caller's own or, for administrators, any other.
+func (c *Service) revokeSession(cl *core.Call) (api.Ended, error) {
 	reason, err := cl.Reason()
 	if err != nil {
-		return err
+		return api.Ended{}, err
 	}
 	id := cl.R.PathValue("id")
 	if err := c.endSession(cl, id, "revoked", reason); err != nil {
-		return err
+		return api.Ended{}, err
 	}
-	return cl.Reply(http.StatusOK, api.Ended{ID: id, State: "revoked"})
+	return api.Ended{ID: id, State: "revoked"}, nil
 }
 
 func (c *Service) endSession(cl *core.Call, id, why, reason string) error {
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k := s.People.ByID[id]
-		if k == nil || k.Kind != entry.KindSession || k.Owner != cl.Op.ID && cl.Op.May("operator.others") != nil {
+		if k == nil || k.Kind != entry.KindSession || k.Owner != cl.Op.ID && cl.Op.May(actForOthers) != nil {
 			return nil, api.NewProblem("not_found", "You have no login session "+strconv.Quote(api.Short(id))+". To see your sessions: andon auth sessions list")
 		}
 		return []core.Draft{{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: why, Reason: reason}}}, nil
@@ -107,12 +121,16 @@ func (c *Service) endSession(cl *core.Call, id, why, reason string) error {
 	return err
 }
 
-func (c *Service) getWhoami(cl *core.Call) error {
+func (c *Service) getCurrentOperator(cl *core.Call) (api.Operator, error) {
 	op := cl.Op // allowed for every role, since it returns them
 	v := api.Operator{ID: op.ID, Name: op.Name, Role: op.Roles.String(), Roles: roleNames(op), Enrolled: !op.First, Factors: factors(op)}
 	if via := op.Via; via != nil {
 		k := via.Cred
-		v.Credential, v.Kind, v.Method, v.Scopes, v.ExpiresAt = k.ID, k.Kind, k.Method, k.Scopes, k.Expires
+		v.Credential = k.ID
+		v.Kind = k.Kind
+		v.Method = k.Method
+		v.Scopes = k.Scopes
+		v.ExpiresAt = k.Expires
 		if k.Kind == entry.KindSession {
 			var s api.Session
 			c.View(func(*state.State) {
@@ -124,5 +142,5 @@ func (c *Service) getWhoami(cl *core.Call) error {
 			v.SteppedUpTill = k.Proved.Add(state.StepUpFor)
 		}
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

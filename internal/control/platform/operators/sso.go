@@ -24,6 +24,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/netproxy"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 )
 
 // trip is the state of a log-in at the identity provider. It is kept encrypted in the
@@ -56,15 +57,25 @@ const (
 	grantFor     = time.Minute
 )
 
-func (c *Service) getOIDC(cl *core.Call) error {
+func (c *Service) singleSignOnRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetIssuer, c.getIssuer),
+		core.HandleRaw(ops.BeginLogIn.Spec, c.withLoginPage(c.beginLogIn)),
+		core.HandleRaw(ops.EndLogIn.Spec, c.withLoginPage(c.endLogIn)),
+	}
+}
+
+func (c *Service) getIssuer(cl *core.Call) (api.Issuer, error) {
 	v := api.Issuer{}
 	if i := c.Logins.Issuer; i != nil {
-		v.Enabled, v.Issuer = true, i.Issuer
+		v.Enabled = true
+		v.Issuer = i.Issuer
 		if p, _, _, err := i.reach(cl.R.Context(), c.Cfg.Now()); err == nil {
-			v.Reachable, v.Device = true, p.Endpoint().DeviceAuthURL != ""
+			v.Reachable = true
+			v.Device = p.Endpoint().DeviceAuthURL != ""
 		}
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // atIssuer prepares requests to the identity provider.
@@ -113,9 +124,9 @@ func (c *Service) withLoginPage(handle func(*core.Call) error) func(*core.Call) 
 	}
 }
 
-// getOIDCLogin sends a browser to the identity provider, by the code flow with PKCE, state
+// beginLogIn sends a browser to the identity provider, by the code flow with PKCE, state
 // and nonce.
-func (c *Service) getOIDCLogin(cl *core.Call) error {
+func (c *Service) beginLogIn(cl *core.Call) error {
 	_, conf, _, err := c.atIssuer(cl)
 	if err != nil {
 		return err
@@ -176,9 +187,9 @@ func LocalPath(s string) bool {
 	return err == nil && len(s) <= 1024 && strings.HasPrefix(s, "/") && !strings.HasPrefix(s, "//") && !strings.ContainsAny(s, "\\\r\n\t") && u.Host == "" && u.Scheme == ""
 }
 
-// getOIDCCallback handles the identity provider's answer. Details of an error are only
+// endLogIn handles the identity provider's answer. Details of an error are only
 // logged.
-func (c *Service) getOIDCCallback(cl *core.Call) error {
+func (c *Service) endLogIn(cl *core.Call) error {
 	var t trip
 	now := c.LatestNow()
 	cookie, err := cl.R.Cookie(c.Logins.cookie(cl.R, LoginCookie))

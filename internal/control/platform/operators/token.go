@@ -3,7 +3,6 @@ package operators
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -24,6 +23,14 @@ const (
 	mostTokenLife  = 366 * 24 * time.Hour
 )
 
+func (c *Service) tokenRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.CreateToken, c.createToken),
+		core.Handle(ops.ListTokens, c.listTokens),
+		core.Handle(ops.RevokeToken, c.revokeToken),
+	}
+}
+
 // viewToken returns an API token as the API shows it. The caller holds mu.
 func (c *Service) viewToken(k *state.Credential, late time.Time) api.Token {
 	v := api.Token{ID: k.ID, Name: k.Name, Operator: k.Owner, Roles: k.Roles.Names(), Scopes: k.Scopes, CreatedAt: k.Made, CreatedBy: k.By, ExpiresAt: k.Expires, State: "active", EndedAt: k.Ended}
@@ -39,38 +46,38 @@ func (c *Service) viewToken(k *state.Credential, late time.Time) api.Token {
 	return v
 }
 
-// postToken creates an API token. Only this answer contains it.
-func (c *Service) postToken(cl *core.Call) error {
+// createToken creates an API token. Only this answer contains it.
+func (c *Service) createToken(cl *core.Call) (api.Token, error) {
 	if err := cl.NotByToken("create other tokens"); err != nil {
-		return err
+		return api.Token{}, err
 	}
 	b, err := core.Decode[api.NewToken](cl)
 	if err != nil {
-		return err
+		return api.Token{}, err
 	}
 	if b.Name == "" {
-		return api.BadField("name", "An API token needs a name that says what it is for.")
+		return api.Token{}, api.BadField("name", "An API token needs a name that says what it is for.")
 	}
 	if err := api.CheckLine("name", b.Name, 200); err != nil {
-		return err
+		return api.Token{}, err
 	}
 	b.Operator = cmp.Or(b.Operator, cl.Op.ID)
 	b.Operator = c.IDOf(b.Operator)
 	if b.Operator != cl.Op.ID {
-		if err := cl.Op.May("operator.others"); err != nil {
-			return err
+		if err := cl.Op.May(actForOthers); err != nil {
+			return api.Token{}, err
 		}
 	}
 	roles, err := authority.ParseRoles(b.Roles...)
 	if err != nil {
-		return api.BadField("roles", err.Error(), authority.All.Names()...)
+		return api.Token{}, api.BadField("roles", err.Error(), authority.All.Names()...)
 	}
 	scopes, err := people.ParseScopes(b.Scopes, c.Logins.actions)
 	if err != nil {
-		return api.BadField("scopes", words.Capital(err.Error())+".", c.Logins.actions...)
+		return api.Token{}, api.BadField("scopes", words.Capital(err.Error())+".", c.Logins.actions...)
 	}
 	if (b.ExpiresIn == 0) == b.ExpiresAt.IsZero() {
-		return api.BadField("expires_in", "An API token must expire. Set either expires_in (such as 30d) or expires_at, but not both.")
+		return api.Token{}, api.BadField("expires_in", "An API token must expire. Set either expires_in (such as 30d) or expires_at, but not both.")
 	}
 	token, hash := Secret(apiPrefix)
 	id := ""
@@ -102,17 +109,23 @@ func (c *Service) postToken(cl *core.Call) error {
 			return nil, api.NewProblem("too_many_api_tokens", fmt.Sprintf("Operator %s already has %d active API tokens, which is the limit. Revoke one first.", op.Name, n))
 		}
 		id = "t-" + strconv.Itoa(s.People.NTokens+1)
-		return []core.Draft{{Kind: entry.TypeAPIToken, Body: entry.APITokenBody{ID: id, Operator: op.ID, Name: b.Name, Roles: roles.Names(), Scopes: scopes, Token: hash, ExpiresAt: until}}}, nil
+		return []core.Draft{{Kind: entry.TypeAPIToken, Body: entry.APITokenBody{
+			ID:        id,
+			Operator:  op.ID,
+			Name:      b.Name,
+			Roles:     roles.Names(),
+			Scopes:    scopes,
+			Token:     hash,
+			ExpiresAt: until,
+		}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Token{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.Token {
-		return c.viewToken(s.People.ByID[id], c.LatestNow())
-	})
+	v := c.readToken(id)
 	v.Token = token
-	cl.W.Header().Set("Location", "/api/v1/tokens/"+id)
-	return cl.Reply(http.StatusCreated, v)
+	cl.SetLocation(ops.RevokeToken.Spec, id) // No operation returns a single token.
+	return v, nil
 }
 
 // KnownActions returns all actions that a scope can name.
@@ -126,18 +139,18 @@ func KnownActions(table []core.Route) []string {
 	return slicesx.SortUnique(out)
 }
 
-// getTokens lists the caller's tokens, or for administrators, by the parameter "operator",
+// listTokens lists the caller's tokens, or for administrators, by the parameter "operator",
 // those of others or of all.
-func (c *Service) getTokens(cl *core.Call) error {
+func (c *Service) listTokens(cl *core.Call) (api.TokenList, error) {
 	q := cl.Query()
 	limit := q.Number("limit", 200)
 	after, err := q.After("t-")
 	if err != nil {
-		return err
+		return api.TokenList{}, err
 	}
 	owner, all, err := c.whose(cl)
 	if err != nil {
-		return err
+		return api.TokenList{}, err
 	}
 	list := api.TokenList{Tokens: []api.Token{}}
 	late := c.LatestNow()
@@ -152,19 +165,19 @@ func (c *Service) getTokens(cl *core.Call) error {
 			}
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-// deleteToken ends an API token at once.
-func (c *Service) deleteToken(cl *core.Call) error {
+// revokeToken ends an API token at once.
+func (c *Service) revokeToken(cl *core.Call) (api.Token, error) {
 	reason, err := cl.Reason()
 	if err != nil {
-		return err
+		return api.Token{}, err
 	}
 	id := cl.R.PathValue("id")
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k := s.People.ByID[id]
-		if k == nil || k.Kind != entry.KindAPI || k.Owner != cl.Op.ID && cl.Op.May("operator.others") != nil {
+		if k == nil || k.Kind != entry.KindAPI || k.Owner != cl.Op.ID && cl.Op.May(actForOthers) != nil {
 			return nil, api.NewProblem("not_found", "You have no API token "+strconv.Quote(api.Short(id))+". To see your tokens: andon auth tokens list")
 		}
 		if !k.Ended.IsZero() {
@@ -173,10 +186,14 @@ func (c *Service) deleteToken(cl *core.Call) error {
 		return []core.Draft{{Kind: entry.TypeAPIRevoked, Body: entry.APIRevokedBody{ID: id, Reason: reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.Token{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.Token {
+	return c.readToken(id), nil
+}
+
+// readToken returns an API token that is known to exist, without its secret.
+func (c *Service) readToken(id string) api.Token {
+	return core.Read(c.Core, func(s *state.State) api.Token {
 		return c.viewToken(s.People.ByID[id], c.LatestNow())
 	})
-	return cl.Reply(http.StatusOK, v)
 }

@@ -3,7 +3,6 @@ package traffic
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -24,30 +24,38 @@ var slotLengths = []int{60, 300, 600, 1800, 3600}
 
 const mostSlots = 360
 
+func (c *Service) countRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetTraffic, c.getTraffic),
+	}
+}
+
 // getTraffic counts the requests that have ended.
-func (c *Service) getTraffic(cl *core.Call) error {
-	q, now := cl.Query(), c.Cfg.Now().UTC().Round(0)
+func (c *Service) getTraffic(cl *core.Call) (api.Traffic, error) {
+	q := cl.Query()
+	now := c.Cfg.Now().UTC().Round(0)
 	since, err := q.Time("since")
 	if err != nil {
-		return err
+		return api.Traffic{}, err
 	}
 	if since.IsZero() {
 		since = now.Add(-time.Hour)
 	}
 	if since.After(now) {
-		return core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is in the future. Use a start time in the past.")
+		return api.Traffic{}, core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is in the future. Use a start time in the past.")
 	}
 	slot := q.Number("slot", 0)
 	if slot == 0 {
 		since, slot = slotFor(since, now)
 	}
 	if slot != 10 && slot%60 != 0 {
-		return core.BadQuery("slot", strconv.Itoa(slot)+" is not a valid slot length. Use 10 seconds or a multiple of 60.")
+		return api.Traffic{}, core.BadQuery("slot", strconv.Itoa(slot)+" is not a valid slot length. Use 10 seconds or a multiple of 60.")
 	}
 	width := time.Duration(slot) * time.Second
 	ask := order.TrafficAsk{Model: q.Get("model"), Since: since.Truncate(width), Slot: slot}
-	if ask.Slots, err = countSlots(ask.Since, now, width); err != nil {
-		return err
+	ask.Slots, err = countSlots(ask.Since, now, width)
+	if err != nil {
+		return api.Traffic{}, err
 	}
 	age := max(kept, time.Duration(q.Number("max_age", 0))*time.Second)
 	// When a new slot begins, the question is another one, so only the last slot can be out of date.
@@ -59,9 +67,9 @@ func (c *Service) getTraffic(cl *core.Call) error {
 		return v, v.Missing, nil
 	})
 	if err != nil {
-		return err
+		return api.Traffic{}, err
 	}
-	return cl.Reply(http.StatusOK, v)
+	return *v, nil
 }
 
 // slotFor returns a length for slots, in seconds, and from when on such slots can be counted.

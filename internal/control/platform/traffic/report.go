@@ -2,7 +2,6 @@ package traffic
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -21,31 +21,38 @@ const (
 	maxReportedName     = 200 // characters of a model or route
 )
 
-// getReport asks one gateway to summarize its recorded requests.
-func (c *Service) getReport(cl *core.Call) error {
-	name, now := cl.R.PathValue("name"), c.Cfg.Now()
+func (c *Service) reportRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetPointReport, c.getPointReport),
+	}
+}
+
+// getPointReport asks one gateway to summarize its recorded requests.
+func (c *Service) getPointReport(cl *core.Call) (api.GatewayReport, error) {
+	name := cl.R.PathValue("name")
+	now := c.Cfg.Now()
 	since, err := cl.Query().Time("since")
 	switch {
 	case err != nil:
-		return err
+		return api.GatewayReport{}, err
 	case since.After(now):
-		return core.BadQuery("since", "The period cannot start in the future. Use an earlier time.")
+		return api.GatewayReport{}, core.BadQuery("since", "The period cannot start in the future. Use an earlier time.")
 	case since.IsZero():
 		since = now.Add(-defaultReportPeriod)
 	}
 	live, missing := c.recording()
 	if at := slices.IndexFunc(missing, func(m api.MissingRecord) bool { return m.Gateway == name }); at >= 0 {
-		return newNoReportProblem(name, missing[at].Why)
+		return api.GatewayReport{}, newNoReportProblem(name, missing[at].Why)
 	}
 	if !slices.Contains(live, name) {
 		for _, gap := range c.findDeparted(period{since: since}, nil) {
 			if gap.Gateway == name {
-				return newNoReportProblem(name, "it left at "+gap.Until.Format(time.RFC3339)+", and took its request records with it")
+				return api.GatewayReport{}, newNoReportProblem(name, "it left at "+gap.Until.Format(time.RFC3339)+", and took its request records with it")
 			}
 		}
 		p := api.NewProblem("not_found", "There is no gateway "+strconv.Quote(api.Short(name))+".")
 		p.Hint = "andon gateways"
-		return p
+		return api.GatewayReport{}, p
 	}
 	// Older gateways ignore Report and list requests instead. With Since, they have almost none to search.
 	ask := order.RequestsAsk{Since: now, Limit: 1, Report: &order.ReportAsk{Gateway: name, Since: since.UTC()}}
@@ -58,13 +65,13 @@ func (c *Service) getReport(cl *core.Call) error {
 	})
 	switch {
 	case err != nil:
-		return err
+		return api.GatewayReport{}, err
 	case reply == nil:
-		return api.NewProblem("not_answered", "Gateway "+name+" did not send its report within "+words.Span(reportTimeout)+". Try again, or ask for a shorter period.")
+		return api.GatewayReport{}, api.NewProblem("not_answered", "Gateway "+name+" did not send its report within "+words.Span(reportTimeout)+". Try again, or ask for a shorter period.")
 	case reply.Report == nil:
-		return newNoReportProblem(name, cmp.Or(reply.Why, "the gateway runs an older version of Andon. Upgrade the gateway to get reports"))
+		return api.GatewayReport{}, newNoReportProblem(name, cmp.Or(reply.Why, "the gateway runs an older version of Andon. Upgrade the gateway to get reports"))
 	}
-	return cl.Reply(http.StatusOK, tidyReport(*reply.Report))
+	return tidyReport(*reply.Report), nil
 }
 
 func newNoReportProblem(gateway, why string) error {

@@ -18,11 +18,9 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 	"andon/order"
 )
-
-// notServed stands for several outcomes.
-const notServed = "not_served"
 
 // requestsTime bounds how long gateways may take. It only passes if one of them does not answer.
 const requestsTime = 2 * time.Second
@@ -100,13 +98,13 @@ func askRecords[T any](ctx context.Context, c *Service, within time.Duration, su
 
 func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) }
 
-// readFilters reads the parameters that withFilters describes.
+// readFilters reads the parameters that select requests.
 func readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
 	q := cl.Query()
 	ask = order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction")}
 	switch o := q.Get("outcome"); o {
 	case "":
-	case notServed:
+	case ops.NotServed:
 		ask.Outcomes = []string{order.OutcomeRefused, order.OutcomeCut, order.OutcomeFailed}
 	default:
 		ask.Outcomes = []string{o}
@@ -127,7 +125,7 @@ func readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
 	return ask, err
 }
 
-// Requests returns the recorded requests of all gateways that a call of RequestsRoute asks for.
+// Requests returns the recorded requests of all gateways that a call of ops.ListRequests asks for.
 func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	q := cl.Query()
 	ask, err := readFilters(cl)

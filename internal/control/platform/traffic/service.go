@@ -5,10 +5,11 @@
 package traffic
 
 import (
+	"slices"
+
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -26,8 +27,5 @@ func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c,
 
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
-	return core.Module{Routes: []core.Route{
-		core.HandleRaw(ops.GetTraffic.Spec, c.getTraffic),
-		core.HandleRaw(ops.GetPointReport.Spec, c.getReport),
-	}}
+	return core.Module{Routes: slices.Concat(c.countRoutes(), c.reportRoutes())}
 }

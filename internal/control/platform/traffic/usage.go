@@ -14,13 +14,13 @@ import (
 	"andon/order"
 )
 
-// Usage is the answer to a call of UsageRoute. It is shared and read-only.
+// Usage is the answer to a call of ops.GetUsage. It is shared and read-only.
 type Usage struct {
 	Figures api.Usage
 	Matched *api.RequestList // the total and, with who, the callers, as the list of requests has them
 }
 
-// Usage adds up the recorded requests of all gateways that a call of UsageRoute asks for.
+// Usage adds up the recorded requests of all gateways that a call of ops.GetUsage asks for.
 func (c *Service) Usage(cl *core.Call) (*Usage, error) {
 	q, now := cl.Query(), c.Cfg.Now().UTC().Round(0)
 	ask, err := readFilters(cl)

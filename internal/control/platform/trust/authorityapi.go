@@ -2,7 +2,6 @@ package trust
 
 import (
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
 	"andon/internal/lib/credential"
+	"andon/internal/ops"
 )
 
 // States of a CA.
@@ -23,6 +23,15 @@ const (
 	CAGone       = "withdrawn"
 )
 
+func (c *Service) authorityRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ShowCA, c.showCA),
+		core.Handle(ops.RotateCA, c.rotateCA),
+		core.Handle(ops.WithdrawCA, c.withdrawCA),
+		core.Handle(ops.ListJoinAuthorities, c.listJoinAuthorities),
+	}
+}
+
 // ownCA returns what is needed for the installation's own CA.
 func (c *Service) ownCA() (*core.Joining, error) {
 	if c.Cfg.Joining == nil {
@@ -31,12 +40,12 @@ func (c *Service) ownCA() (*core.Joining, error) {
 	return c.Cfg.Joining, nil
 }
 
-func (c *Service) getCA(cl *core.Call) error {
+func (c *Service) showCA(cl *core.Call) (api.CAList, error) {
 	j, err := c.ownCA()
 	if err != nil {
-		return err
+		return api.CAList{}, err
 	}
-	return cl.Reply(http.StatusOK, c.viewCA(j))
+	return c.viewCA(j), nil
 }
 
 func (c *Service) viewCA(j *core.Joining) api.CAList {
@@ -74,18 +83,18 @@ func (c *Service) viewCA(j *core.Joining) api.CAList {
 	})
 }
 
-// postRotateCA announces a new CA. Its key is created and stored before approval is
+// rotateCA announces a new CA. Its key is created and stored before approval is
 // requested.
-func (c *Service) postRotateCA(cl *core.Call) error {
+func (c *Service) rotateCA(cl *core.Call) (api.CAList, error) {
 	if err := cl.NotByToken("replace the certificate authority"); err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	b, err := core.Decode[api.NewCA](cl)
 	if err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	what := announceWhat{Issues: defaultIssues, Withdraw: defaultWithdraw, Reason: b.Reason}
 	if b.IssuesIn != nil {
@@ -95,17 +104,17 @@ func (c *Service) postRotateCA(cl *core.Call) error {
 		what.Withdraw = *b.WithdrawIn
 	}
 	if what.Issues < 0 || what.Issues > defaultWithdraw {
-		return api.BadField("issues_in", "The delay of "+what.Issues.String()+" before the new certificate authority issues certificates is out of range.", "0s to 30d")
+		return api.CAList{}, api.BadField("issues_in", "The delay of "+what.Issues.String()+" before the new certificate authority issues certificates is out of range.", "0s to 30d")
 	}
 	if what.Withdraw != 0 && what.Withdraw < what.Issues || what.Withdraw > maxCATime {
-		return api.BadField("withdraw_in", "The delay of "+what.Withdraw.String()+" before the old certificate authority is withdrawn is out of range.", "0s to withdraw it manually", "from issues_in up to 365d")
+		return api.CAList{}, api.BadField("withdraw_in", "The delay of "+what.Withdraw.String()+" before the old certificate authority is withdrawn is out of range.", "0s to withdraw it manually", "from issues_in up to 365d")
 	}
 	j, err := c.ownCA()
 	if err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	if err := cl.StepUp("replace the certificate authority"); err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		if s.CA.Next == nil { // otherwise the action returns the error
@@ -116,33 +125,39 @@ func (c *Service) postRotateCA(cl *core.Call) error {
 			}
 			what.Authority = credential.Fingerprint(next.Certificate())
 		}
-		return core.Wanted{Question: authority.Question{Act: authority.Rekey}, Do: doesAnnounceCA, Subject: "ca",
-			Says: "switch to certificate authority " + entry.ShortPrint(what.Authority) + ", replacing " + entry.ShortPrint(credential.Fingerprint(j.CA.Certificate())), What: what, Reason: b.Reason}, nil
+		return core.Wanted{
+			Question: authority.Question{Act: authority.Rekey},
+			Do:       doesAnnounceCA,
+			Subject:  "ca",
+			Says:     "switch to certificate authority " + entry.ShortPrint(what.Authority) + ", replacing " + entry.ShortPrint(credential.Fingerprint(j.CA.Certificate())),
+			What:     what,
+			Reason:   b.Reason,
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.CAList{}, err
 	}
-	return cl.Reply(http.StatusOK, c.viewCA(j))
+	return c.viewCA(j), nil
 }
 
-// postWithdrawCA withdraws one of the two trusted CAs.
-func (c *Service) postWithdrawCA(cl *core.Call) error {
+// withdrawCA withdraws one of the two trusted CAs.
+func (c *Service) withdrawCA(cl *core.Call) (api.CAList, error) {
 	if err := cl.NotByToken("withdraw a certificate authority"); err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	b, err := core.Decode[api.CAWithdrawal](cl)
 	if err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	j, err := c.ownCA()
 	if err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	if err := cl.StepUp(core.ActWithdrawCA); err != nil {
-		return err
+		return api.CAList{}, err
 	}
 	what := withdrawCAWhat{Authority: cl.R.PathValue("fingerprint"), CutOff: b.CutOff, Reason: b.Reason}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
@@ -153,32 +168,39 @@ func (c *Service) postWithdrawCA(cl *core.Call) error {
 				}
 			}
 		}
-		return core.Wanted{Question: authority.Question{Act: authority.Rekey}, Do: doesWithdrawCA, Subject: "ca",
-			Says: "withdraw certificate authority " + entry.ShortPrint(what.Authority), What: what, Reason: b.Reason}, nil
+		return core.Wanted{
+			Question: authority.Question{Act: authority.Rekey},
+			Do:       doesWithdrawCA,
+			Subject:  "ca",
+			Says:     "withdraw certificate authority " + entry.ShortPrint(what.Authority),
+			What:     what,
+			Reason:   b.Reason,
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.CAList{}, err
 	}
-	return cl.Reply(http.StatusOK, c.viewCA(j))
+	return c.viewCA(j), nil
 }
 
-// postAuthorities tells a gateway which CAs to trust. The gateway authenticates with its
+// listJoinAuthorities tells a gateway which CAs to trust. The gateway authenticates with its
 // certificate, which also shows whether it already has one from the next CA.
-func (c *Service) postAuthorities(cl *core.Call) error {
+func (c *Service) listJoinAuthorities(cl *core.Call) (api.JoinAuthorities, error) {
 	j, err := c.joining()
 	if err != nil {
-		return err
+		return api.JoinAuthorities{}, err
 	}
 	name, cert, err := c.gatewayCalls(cl)
 	if err != nil {
-		return err
+		return api.JoinAuthorities{}, err
 	}
 	_, by, err := j.CA.Holder(cert)
 	if err != nil {
-		return api.NewProblem("credential_refused", err.Error())
+		return api.JoinAuthorities{}, api.NewProblem("credential_refused", err.Error())
 	}
 	moved := func(s *state.State) *certs.Credential {
-		n, cr := s.CA.Next, s.Join.Credentials[name]
+		n := s.CA.Next
+		cr := s.Join.Credentials[name]
 		if n == nil || !cr.Active() || (cr.Authority == n.Authority) == (by == n.Authority) {
 			return nil
 		}
@@ -188,7 +210,8 @@ func (c *Service) postAuthorities(cl *core.Call) error {
 	var v api.JoinAuthorities
 	c.View(func(s *state.State) {
 		news = moved(s) != nil
-		v = api.JoinAuthorities{Authorities: string(j.CA.PEM()), Issuer: credential.Fingerprint(j.Issuer(s, c.Cfg.Now(), func(string) bool { return true }).Certificate())}
+		issuer := j.Issuer(s, c.Cfg.Now(), func(string) bool { return true })
+		v = api.JoinAuthorities{Authorities: string(j.CA.PEM()), Issuer: credential.Fingerprint(issuer.Certificate())}
 	})
 	for _, n := range c.Cfg.Nodes() {
 		if n.Bus != "" {
@@ -204,8 +227,8 @@ func (c *Service) postAuthorities(cl *core.Call) error {
 			return []core.Draft{{Kind: entry.TypeCAMoved, Body: entry.CAMoved{ID: cr.ID, Gateway: name, Authority: by}}}, nil
 		})
 		if err != nil {
-			return err
+			return api.JoinAuthorities{}, err
 		}
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }

@@ -21,8 +21,20 @@ import (
 	"andon/internal/control/state/certs"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) joinRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.CreateJoinToken, c.createJoinToken),
+		core.Handle(ops.ListJoinTokens, c.listJoinTokens),
+		core.Handle(ops.RevokeJoinToken, c.revokeJoinToken),
+		core.Handle(ops.ListCredentials, c.listCredentials),
+		core.HandleBody(ops.RevokeCredential, c.revokeCredential),
+		core.Handle(ops.JoinGateway, c.joinGateway),
+	}
+}
 
 func (c *Service) viewJoinToken(s *state.State, t *certs.JoinToken, now time.Time) api.JoinToken {
 	v := api.JoinToken{ID: t.ID, Gateway: t.Gateway, State: "open", Control: t.Control, Hosts: append([]string{}, t.Hosts...),
@@ -99,28 +111,28 @@ func (c *Service) joining() (*core.Joining, error) {
 	return j, nil
 }
 
-func (c *Service) postJoinToken(cl *core.Call) error {
+func (c *Service) createJoinToken(cl *core.Call) (api.JoinToken, error) {
 	if err := cl.StepUp("create a join token for a gateway"); err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
 	b, err := core.Decode[api.NewJoinToken](cl)
 	if err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
 	j, err := c.joining()
 	if err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
 	if err := checkNewJoinToken(&b, cl, j); err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
 	if c.IsLocalGateway(b.Gateway) {
-		return api.BadField("gateway", "Gateway "+b.Gateway+" runs in the same process as the control plane, so it needs no join token.")
+		return api.JoinToken{}, api.BadField("gateway", "Gateway "+b.Gateway+" runs in the same process as the control plane, so it needs no join token.")
 	}
 	t := credential.NewToken(b.Control, j.Pin(), b.Gateway)
 	text, err := t.Text()
 	if err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
 	id := ""
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -129,19 +141,24 @@ func (c *Service) postJoinToken(cl *core.Call) error {
 			return nil, api.NewProblem("too_many_tokens", fmt.Sprintf("There are already %d unused join tokens, which is the limit. Revoke those that you do not need.", n))
 		}
 		id = nextTokenID(s)
-		return []core.Draft{{Kind: entry.TypeJoinToken, Body: entry.JoinBody{ID: id, Gateway: b.Gateway, Hash: t.Hash(), Control: b.Control, Hosts: b.Hosts, ExpiresAt: now.Add(time.Duration(b.For)).UTC()}}}, nil
+		return []core.Draft{{Kind: entry.TypeJoinToken, Body: entry.JoinBody{
+			ID:        id,
+			Gateway:   b.Gateway,
+			Hash:      t.Hash(),
+			Control:   b.Control,
+			Hosts:     b.Hosts,
+			ExpiresAt: now.Add(time.Duration(b.For)).UTC(),
+		}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.JoinToken {
-		return c.viewJoinToken(s, s.Join.Tokens[id], c.Cfg.Now())
-	})
+	v := c.readJoinToken(id)
 	v.Token = text
-	return cl.Reply(http.StatusCreated, v)
+	return v, nil
 }
 
-func (c *Service) getJoinTokens(cl *core.Call) error {
+func (c *Service) listJoinTokens(cl *core.Call) (api.JoinTokenList, error) {
 	list := api.JoinTokenList{Tokens: []api.JoinToken{}}
 	c.View(func(s *state.State) {
 		latest := s.Join.TokenList
@@ -149,13 +166,13 @@ func (c *Service) getJoinTokens(cl *core.Call) error {
 			list.Tokens = append(list.Tokens, c.viewJoinToken(s, t, c.Cfg.Now()))
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-func (c *Service) deleteJoinToken(cl *core.Call) error {
+func (c *Service) revokeJoinToken(cl *core.Call) (api.JoinToken, error) {
 	reason := cl.R.URL.Query().Get("reason")
 	if err := api.ReasonGiven(reason); err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -171,12 +188,9 @@ func (c *Service) deleteJoinToken(cl *core.Call) error {
 		return []core.Draft{{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.JoinToken{}, err
 	}
-	v := core.Read(c.Core, func(s *state.State) api.JoinToken {
-		return c.viewJoinToken(s, s.Join.Tokens[id], c.Cfg.Now())
-	})
-	return cl.Reply(http.StatusOK, v)
+	return c.readJoinToken(id), nil
 }
 
 func viewCredential(cr *certs.Credential, now time.Time) api.Credential {
@@ -191,12 +205,12 @@ func viewCredential(cr *certs.Credential, now time.Time) api.Credential {
 	return v
 }
 
-func (c *Service) getCredentials(cl *core.Call) error {
+func (c *Service) listCredentials(cl *core.Call) (api.CredentialList, error) {
 	q := cl.Query()
 	limit := q.Number("limit", 100)
 	after, err := q.After("cr-")
 	if err != nil {
-		return err
+		return api.CredentialList{}, err
 	}
 	list := api.CredentialList{Credentials: []api.Credential{}}
 	c.View(func(s *state.State) {
@@ -210,15 +224,15 @@ func (c *Service) getCredentials(cl *core.Call) error {
 			list.Next = "cr-" + strconv.Itoa(numbers.Number(after+limit))
 		}
 	})
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
 
-// postRevoke revokes a gateway's access: its connections end, it gets no new lease, and its
+// revokeCredential revokes a gateway's access: its connections end, it gets no new lease, and its
 // models follow their on_stale setting once its lease has run out. Open join tokens for its
 // name are revoked, too.
-func (c *Service) postRevoke(cl *core.Call, b api.Lift) error {
+func (c *Service) revokeCredential(cl *core.Call, b api.Lift) (api.Credential, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.Credential{}, err
 	}
 	name := cl.R.PathValue("name")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -234,55 +248,53 @@ func (c *Service) postRevoke(cl *core.Call, b api.Lift) error {
 		}
 		if cr == nil && len(drafts) == 0 {
 			p := api.NewProblem("not_found", "Gateway "+strconv.Quote(api.Short(name))+" has no credential of its own to revoke.")
-			p.Hint = "If the gateway uses the shared token, change control.token. GET /api/v1/credentials lists the gateways that have their own credentials."
+			p.Hint = "If the gateway uses the shared token, change control.token. " + ops.ListCredentials.Spec.Pattern() + " lists the gateways that have their own credentials."
 			return nil, p
 		}
 		return drafts, nil
 	})
 	if err != nil {
-		return err
+		return api.Credential{}, err
 	}
 	if j := c.Cfg.Joining; j != nil && j.Disconnect != nil {
 		j.Disconnect(name)
 	}
-	var v api.Credential
-	var cr *certs.Credential
-	c.View(func(s *state.State) {
-		cr = s.Join.Credentials[name]
-		if cr != nil {
-			v = viewCredential(cr, c.Cfg.Now())
+	v, exists := core.ReadPair(c.Core, func(s *state.State) (api.Credential, bool) {
+		cr := s.Join.Credentials[name]
+		if cr == nil {
+			return api.Credential{}, false
 		}
+		return viewCredential(cr, c.Cfg.Now()), true
 	})
-	if cr == nil { // only join tokens were revoked
-		cl.W.WriteHeader(http.StatusNoContent)
-		return nil
+	if !exists { // Only join tokens were revoked.
+		cl.Status = http.StatusNoContent
 	}
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
-// postJoin lets a gateway join. A token works once, but a repeated request with the same
+// joinGateway lets a gateway join. A token works once, but a repeated request with the same
 // key gets the same answer until the token expires, since an answer can be lost.
-func (c *Service) postJoin(cl *core.Call) error {
+func (c *Service) joinGateway(cl *core.Call) (credential.Grant, error) {
 	cl.R.Body = http.MaxBytesReader(cl.W, cl.R.Body, 64<<10)
 	b, err := core.Decode[api.Join](cl)
 	if err != nil {
-		return err
+		return credential.Grant{}, err
 	}
 	j, err := c.joining()
 	if err != nil {
-		return err
+		return credential.Grant{}, err
 	}
 	if !credential.NameValid(b.Gateway) {
-		return api.BadField("gateway", "The gateway name is not valid.", "1 to 64 letters, digits, - and _")
+		return credential.Grant{}, api.BadField("gateway", "The gateway name is not valid.", "1 to 64 letters, digits, - and _")
 	}
 	csr, err := credential.ReadRequest(b.Request)
 	if err != nil {
-		return api.BadField("request", err.Error())
+		return credential.Grant{}, api.BadField("request", err.Error())
 	}
 	sum := sha256.Sum256([]byte(b.Secret))
 	hash := hex.EncodeToString(sum[:]) // the map is searched by hash, so its timing reveals nothing about tokens
 	if err := c.notTooOften(cl, &c.operators.Logins.Joins, c.operators.Logins.Source(cl.R)); err != nil {
-		return err
+		return credential.Grant{}, err
 	}
 	var grant credential.Grant
 	if hash == c.secretHash() {
@@ -294,13 +306,13 @@ func (c *Service) postJoin(cl *core.Call) error {
 		if p := api.AsProblem(err); c.Complaints.First(p.Detail) {
 			c.Log.Warn("a gateway could not join", "gateway", b.Gateway, "from", cl.R.RemoteAddr, "code", p.Code, "error", p.Detail)
 		}
-		return err
+		return credential.Grant{}, err
 	}
 	if j.Disconnect != nil {
 		j.Disconnect(b.Gateway) // ends connections with the previous credential
 	}
 	c.Log.Info("a gateway has joined", "gateway", b.Gateway, "credential", grant.Credential, "from", cl.R.RemoteAddr)
-	return cl.Reply(http.StatusCreated, grant)
+	return grant, nil
 }
 
 // joinWithToken exchanges the one-time token with this hash for a credential.
@@ -366,4 +378,11 @@ func (c *Service) grant(j *core.Joining, ca *credential.CA, control, gateway, id
 		g.Bus = "tls://" + net.JoinHostPort(host, port)
 	}
 	return g
+}
+
+// readJoinToken returns a join token that is known to exist, without its secret.
+func (c *Service) readJoinToken(id string) api.JoinToken {
+	return core.Read(c.Core, func(s *state.State) api.JoinToken {
+		return c.viewJoinToken(s, s.Join.Tokens[id], c.Cfg.Now())
+	})
 }

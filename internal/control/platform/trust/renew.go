@@ -13,10 +13,17 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/people"
 	"andon/internal/lib/credential"
+	"andon/internal/ops"
 )
 
 // renewPause is how long repeated renewals are not written to the ledger.
 const renewPause = time.Hour
+
+func (c *Service) renewalRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.RenewCredential, c.renewCredential),
+	}
+}
 
 // gatewayCalls returns the gateway that sends a request, by its certificate, and applies
 // the rate limit.
@@ -44,27 +51,28 @@ func (c *Service) notTooOften(cl *core.Call, m *people.Meter, who string) error 
 	return p
 }
 
-// postRenew issues a new certificate for a gateway's key. The gateway authenticates with
+// renewCredential issues a new certificate for a gateway's key. The gateway authenticates with
 // its current one.
-func (c *Service) postRenew(cl *core.Call) error {
+func (c *Service) renewCredential(cl *core.Call) (credential.Grant, error) {
 	j, err := c.joining()
 	if err != nil {
-		return err
+		return credential.Grant{}, err
 	}
 	name, cert, err := c.gatewayCalls(cl)
 	if err != nil {
-		return err
+		return credential.Grant{}, err
 	}
 	var b api.Renew
 	if cl.R.ContentLength != 0 {
 		cl.R.Body = http.MaxBytesReader(cl.W, cl.R.Body, 4<<10)
-		if b, err = core.Decode[api.Renew](cl); err != nil {
-			return err
+		b, err = core.Decode[api.Renew](cl)
+		if err != nil {
+			return credential.Grant{}, err
 		}
 	}
 	id, err := credential.Of(cert)
 	if err != nil {
-		return api.NewProblem("credential_refused", err.Error())
+		return credential.Grant{}, api.NewProblem("credential_refused", err.Error())
 	}
 	var grant credential.Grant
 	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
@@ -81,10 +89,11 @@ func (c *Service) postRenew(cl *core.Call) error {
 		if now.Before(cr.Renewed.Add(renewPause)) {
 			return nil, nil
 		}
-		return []core.Draft{{Kind: entry.TypeCredRenewed, Body: entry.IssuedBody{ID: id.ID, Gateway: name, Token: cr.Token, Key: cr.Key, ExpiresAt: leaf.NotAfter.UTC()}}}, nil
+		issued := entry.IssuedBody{ID: id.ID, Gateway: name, Token: cr.Token, Key: cr.Key, ExpiresAt: leaf.NotAfter.UTC()}
+		return []core.Draft{{Kind: entry.TypeCredRenewed, Body: issued}}, nil
 	})
 	if err != nil {
-		return err
+		return credential.Grant{}, err
 	}
-	return cl.Reply(http.StatusOK, grant)
+	return grant, nil
 }

@@ -13,8 +13,16 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
 	"andon/internal/lib/credential"
+	"andon/internal/ops"
 	"andon/order"
 )
+
+func (c *Service) joinSecretRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ProveJoinPin, c.proveJoinPin),
+		core.Handle(ops.LeaveFleet, c.leaveFleet),
+	}
+}
 
 // secretHash returns the hash of the configured join secret, or "" if there is none.
 func (c *Service) secretHash() string {
@@ -37,20 +45,20 @@ func (c *Service) recordSecret(s *state.State) []core.Draft {
 	return []core.Draft{{Kind: entry.TypeJoinToken, Body: entry.JoinBody{ID: nextTokenID(s), Gateway: credential.AnyGateway, Hash: hash}}}
 }
 
-func (c *Service) postPin(cl *core.Call) error {
+func (c *Service) proveJoinPin(cl *core.Call) (credential.PinProof, error) {
 	cl.R.Body = http.MaxBytesReader(cl.W, cl.R.Body, 1<<10)
 	b, err := core.Decode[credential.PinRequest](cl)
 	if err != nil {
-		return err
+		return credential.PinProof{}, err
 	}
 	j, err := c.joining()
 	if err != nil {
-		return err
+		return credential.PinProof{}, err
 	}
 	if j.Secret == "" {
-		return api.NewProblem("join_unavailable", "This control plane has no join secret. Set control.join_secret to the same value as on the gateway.")
+		return credential.PinProof{}, api.NewProblem("join_unavailable", "This control plane has no join secret. Set control.join_secret to the same value as on the gateway.")
 	}
-	return cl.Reply(http.StatusOK, credential.ProvePin(j.Secret, b.Nonce, j.Pin()))
+	return credential.ProvePin(j.Secret, b.Nonce, j.Pin()), nil
 }
 
 // joinWithSecret gives an ephemeral credential to a gateway that has presented the join secret.
@@ -119,18 +127,13 @@ func (c *Service) hasLeft(r *http.Request) bool {
 	})
 }
 
-func (c *Service) postLeave(cl *core.Call) error {
+func (c *Service) leaveFleet(cl *core.Call) (ops.None, error) {
 	if c.hasLeft(cl.R) { // The response to an earlier request was lost.
-		cl.W.WriteHeader(http.StatusNoContent)
-		return nil
+		return ops.None{}, nil
 	}
 	name, _, err := c.gatewayCalls(cl)
 	if err != nil {
-		return err
+		return ops.None{}, err
 	}
-	if err := c.fleet.Leave(cl.R.Context(), name); err != nil {
-		return err
-	}
-	cl.W.WriteHeader(http.StatusNoContent)
-	return nil
+	return ops.None{}, c.fleet.Leave(cl.R.Context(), name)
 }

@@ -4,11 +4,12 @@
 package trust
 
 import (
+	"slices"
+
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/lib/bus"
-	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -29,25 +30,14 @@ func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Serv
 // Module returns the package's routes, actions, clock, message handlers and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: []core.Route{
-			core.HandleRaw(ops.ListSigningKeys.Spec, c.getSigningKeys),
-			core.Unconverted(ops.RotateSigningKey, c.postRotate),
-			core.Unconverted(ops.RevokeSigningKey, c.postRevokeSigner),
-			core.HandleRaw(ops.ShowCA.Spec, c.getCA),
-			core.HandleRaw(ops.RotateCA.Spec, c.postRotateCA),
-			core.HandleRaw(ops.WithdrawCA.Spec, c.postWithdrawCA),
-			core.HandleRaw(ops.ListJoinAuthorities.Spec, c.postAuthorities),
-			core.HandleRaw(ops.GetLedger.Spec, c.getLedger),
-			core.HandleRaw(ops.CreateJoinToken.Spec, c.postJoinToken),
-			core.HandleRaw(ops.ListJoinTokens.Spec, c.getJoinTokens),
-			core.HandleRaw(ops.RevokeJoinToken.Spec, c.deleteJoinToken),
-			core.HandleRaw(ops.ListCredentials.Spec, c.getCredentials),
-			core.Unconverted(ops.RevokeCredential, c.postRevoke),
-			core.HandleRaw(ops.JoinGateway.Spec, c.postJoin),
-			core.HandleRaw(ops.ProveJoinPin.Spec, c.postPin),
-			core.HandleRaw(ops.LeaveFleet.Spec, c.postLeave),
-			core.HandleRaw(ops.RenewCredential.Spec, c.postRenew),
-		},
+		Routes: slices.Concat(
+			c.signingKeyRoutes(),
+			c.authorityRoutes(),
+			c.ledgerRoutes(),
+			c.joinRoutes(),
+			c.joinSecretRoutes(),
+			c.renewalRoutes(),
+		),
 		Actions: map[string]core.Action{
 			"rekey":        core.TypedAction(c.doRekey),
 			doesAnnounceCA: core.TypedAction(c.doAnnounceCA),

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -14,13 +13,20 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/signing"
+	"andon/internal/ops"
 	"andon/order"
 )
 
-func (c *Service) getLedger(cl *core.Call) error {
+func (c *Service) ledgerRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.GetLedger, c.getLedger),
+	}
+}
+
+func (c *Service) getLedger(cl *core.Call) (api.Ledger, error) {
 	v := api.Ledger{Entries: c.Cfg.Log.Size(), Key: c.Cfg.LedgerKey, Orders: c.OrderKey().String()}
 	v.Origin, _, _ = strings.Cut(v.Key, "+")
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // SuccessionsOf returns the successions to be sent to gateways. It leaves out those up to a

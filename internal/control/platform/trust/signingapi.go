@@ -1,7 +1,6 @@
 package trust
 
 import (
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/signing"
+	"andon/internal/ops"
 )
 
 // States of a signing key.
@@ -22,8 +22,16 @@ const (
 	keyRevoked   = "revoked"   // may be in the hands of others: no succession starts from it
 )
 
-func (c *Service) getSigningKeys(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, c.signingKeys())
+func (c *Service) signingKeyRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ListSigningKeys, c.listSigningKeys),
+		core.HandleBody(ops.RotateSigningKey, c.rotateSigningKey),
+		core.HandleBody(ops.RevokeSigningKey, c.revokeSigningKey),
+	}
+}
+
+func (c *Service) listSigningKeys(cl *core.Call) (api.SigningKeyList, error) {
+	return c.signingKeys(), nil
 }
 
 func (c *Service) signingKeys() api.SigningKeyList {
@@ -77,63 +85,69 @@ func (c *Service) signingKeys() api.SigningKeyList {
 	})
 }
 
-// postRotate replaces the key that signs orders. The new key is opened and tested before
+// rotateSigningKey replaces the key that signs orders. The new key is opened and tested before
 // approval is requested.
-func (c *Service) postRotate(cl *core.Call, b api.Rotation) error {
+func (c *Service) rotateSigningKey(cl *core.Call, b api.Rotation) (api.SigningKeyList, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	if err := api.CheckLine("to", b.To, maxSource); err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	if b.To == "" {
-		return api.BadField("to", "The location of the new signing key is required.", "file:NAME", "agent:SHA256:…", "pkcs11:token=…;object=…")
+		return api.SigningKeyList{}, api.BadField("to", "The location of the new signing key is required.", "file:NAME", "agent:SHA256:…", "pkcs11:token=…;object=…")
 	}
 	if err := cl.StepUp("rotate a signing key"); err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	if c.Cfg.OpenSigner == nil {
-		return api.NewProblem("signer_unavailable", "This control plane is not set up to load other signing keys, so it cannot rotate its key.")
+		return api.SigningKeyList{}, api.NewProblem("signer_unavailable", "This control plane is not set up to load other signing keys, so it cannot rotate its key.")
 	}
 	if _, err := c.RootSigner(); err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	root, err := c.Cfg.OpenSigner(b.To, true)
 	if err != nil {
 		p := api.NewProblem("signer_refused", err.Error())
 		p.Field = "to"
-		return p
+		return api.SigningKeyList{}, p
 	}
 	next, err := c.activate(root, b.To)
 	if err != nil {
-		return signerProblem("The new signing key cannot be used", err)
+		return api.SigningKeyList{}, signerProblem("The new signing key cannot be used", err)
 	}
 	c.Lock()
 	c.signers.next = next
 	c.Unlock()
 	what := entry.ChosenBody{Key: next.public, Source: b.To, Reason: b.Reason}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		return core.Wanted{Question: authority.Question{Act: authority.Rekey}, Do: "rekey", Subject: "signing-key",
-			Says: "rotate the policy signing key to " + next.public.ID() + " (" + b.To + ")", What: what, Reason: b.Reason}, nil
+		return core.Wanted{
+			Question: authority.Question{Act: authority.Rekey},
+			Do:       "rekey",
+			Subject:  "signing-key",
+			Says:     "rotate the policy signing key to " + next.public.ID() + " (" + b.To + ")",
+			What:     what,
+			Reason:   b.Reason,
+		}, nil
 	})
 	if err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	if err := c.continueRotation(cl.R.Context()); err != nil {
 		c.wakeSigner()
-		return signerProblem("The rotation has not completed, so Andon keeps the previous signing key and retries automatically. The cause was", err)
+		return api.SigningKeyList{}, signerProblem("The rotation has not completed, so Andon keeps the previous signing key and retries automatically. The cause was", err)
 	}
-	return cl.Reply(http.StatusOK, c.signingKeys())
+	return c.signingKeys(), nil
 }
 
-// postRevokeSigner revokes a replaced key because others may have it.
-func (c *Service) postRevokeSigner(cl *core.Call, b api.Lift) error {
+// revokeSigningKey revokes a replaced key because others may have it.
+func (c *Service) revokeSigningKey(cl *core.Call, b api.Lift) (api.SigningKeyList, error) {
 	if err := api.ReasonGiven(b.Reason); err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	id := cl.R.PathValue("id")
 	if err := cl.StepUp("revoke a signing key"); err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if id == c.signingKey().public.ID() {
@@ -151,9 +165,9 @@ func (c *Service) postRevokeSigner(cl *core.Call, b api.Lift) error {
 		return []core.Draft{{Kind: entry.TypeKeyRevoked, Body: entry.DistrustedBody{Key: id, Reason: b.Reason}}}, nil
 	})
 	if err != nil {
-		return err
+		return api.SigningKeyList{}, err
 	}
 	list := c.signingKeys()
 	list.Note = "Gateways that trust only signing key " + id + " or older keys no longer get policy updates. Set their gateway.trust to " + strconv.Quote(c.OrderKey().String())
-	return cl.Reply(http.StatusOK, list)
+	return list, nil
 }
