@@ -35,8 +35,6 @@ func (w *world) send(token, method, path, body string, out any, header ...string
 	if token != "" {
 		header = append(header, "Authorization", "Bearer "+token)
 	}
-	keep := w.token
-	defer func() { w.token = keep }()
 	req, err := http.NewRequestWithContext(w.t.Context(), method, "http://"+w.c.Addr()+apiRoot+path, strings.NewReader(body))
 	must(w.t, err)
 	for i := 0; i+1 < len(header); i += 2 {

@@ -53,8 +53,11 @@ func TestWaitingStreamHoldsNothing(t *testing.T) {
 		t.Skip("only Linux watches without a goroutine")
 	}
 	_, _, c, _ := waiting(t)
-	if state, held := stateOf(c), c.r.Size()+cap(c.w.head)+cap(c.w.buf); state != watched || held > 16 || c.w.header != nil {
-		t.Errorf("state %d, %d bytes of buffers, header %v", state, held, c.w.header)
+	c.wmu.Lock() // The connection takes this lock before it uses its buffers again.
+	defer c.wmu.Unlock()
+	held := c.r.Size() + cap(c.w.head) + cap(c.w.buf)
+	if c.state != watched || held > 16 || c.w.header != nil {
+		t.Errorf("state %d, %d bytes of buffers, header %v", c.state, held, c.w.header)
 	}
 }
 
