@@ -175,5 +175,10 @@ func onlyDimension(s *correction.Scope) correction.Dimension {
 
 // UsesList reports whether a change of a named list can change which requests a correction applies to.
 func UsesList(c *correction.Correction, name string) bool {
-	return slices.Contains(c.Scope.Lists, name) || c.Except != nil && slices.Contains(c.Except.Lists, name)
+	for _, except := range c.Except.Alternatives() {
+		if slices.Contains(except.Lists, name) {
+			return true
+		}
+	}
+	return slices.Contains(c.Scope.Lists, name)
 }

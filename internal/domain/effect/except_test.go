@@ -115,6 +115,7 @@ func TestUsesList(t *testing.T) {
 		[]string{
 			block + `{"lists":["a"]}`,
 			block + onAll + except + `{"lists":["a"]}`,
+			block + onAll + except + `{"orgs":["acme"],"or":[{"lists":["a"]}]}`,
 		},
 		[]string{block + `{"lists":["b"]}`, block + onAll + except + `{"lists":["b"]}`})
 }
