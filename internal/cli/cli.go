@@ -9,25 +9,9 @@ package cli
 
 import (
 	"context"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"andon/internal/cli/access"
-	"andon/internal/cli/afteractions"
-	"andon/internal/cli/backup"
-	"andon/internal/cli/drills"
-	"andon/internal/cli/emergency"
-	"andon/internal/cli/evals"
-	"andon/internal/cli/filings"
-	"andon/internal/cli/notify"
-	"andon/internal/cli/outside"
-	"andon/internal/cli/prepare"
-	"andon/internal/cli/record"
-	"andon/internal/cli/respond"
-	"andon/internal/cli/restrict"
-	"andon/internal/cli/sealing"
-	"andon/internal/cli/status"
 	"andon/internal/cli/term"
 )
 
@@ -50,24 +34,12 @@ func Main(ctx context.Context, env Env) int {
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := c.buildTree()
-	addExamples(andon)
 	t.SetUpRoot(andon)
 	andon.SetHelpFunc(printHelp)
 	andon.Version = t.Version
 	andon.Flags().BoolP("version", "v", false, "print the version of this program")
 	andon.SetVersionTemplate(c.version())
 	return andon
-}
-
-// declareCommands constructs the commands of all packages. buildTree gives them their places.
-func (c *command) declareCommands() []*cobra.Command {
-	t := c.Command
-	return term.Declare(slices.Concat(
-		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t), filings.Commands(t),
-		access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), emergency.Commands(t),
-		sealing.Commands(t), backup.Commands(t), outside.Commands(t), afteractions.Commands(t),
-		[]*cobra.Command{c.devCmd(), c.demoCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()},
-	)...)
 }
 
 // command is one command of this package.

@@ -43,7 +43,11 @@ func (c *command) configCmd() *cobra.Command {
 		},
 	}
 	s.add(show)
-	return term.Group("config", "Create, check and reload the configuration", c.configInitCmd(), c.configReloadCmd(), term.Group("import", "Convert another gateway's configuration to andon.yaml", c.importLiteLLMCmd()), c.liteLLMHookCmd(), show)
+	imports := term.Group("import", "Convert another gateway's configuration to andon.yaml", c.importLiteLLMCmd())
+	term.MarkOffline(imports)
+	cmd := term.Group("config", "Create, check and reload the configuration", c.configInitCmd(), c.configReloadCmd(), imports, c.liteLLMHookCmd(), show)
+	term.MarkOffline(cmd)
+	return cmd
 }
 
 func (c *command) configInitCmd() *cobra.Command {

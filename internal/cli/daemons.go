@@ -109,6 +109,7 @@ func (c *command) daemonCmd(use, short, example string, check func(*config.Confi
 		},
 	}
 	s.add(cmd)
+	term.MarkOffline(cmd)
 	return cmd
 }
 
@@ -123,8 +124,15 @@ func (c *command) controlCmd() *cobra.Command {
 }
 
 func (c *command) gatewayCmd() *cobra.Command {
-	return c.daemonCmd("gateway", "Start only a gateway", "  andon serve gateway --config andon.yaml --gateway-name gw-2",
+	cmd := c.daemonCmd("gateway", "Start only a gateway", "  andon serve gateway --config andon.yaml --gateway-name gw-2",
 		(*config.Config).CheckGateway, c.Daemons.Gateway)
+	cmd.Args = func(_ *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return term.Usagef("andon gateways", "Unexpected argument %q. This command starts a gateway, and takes only flags.", args[0])
+		}
+		return nil
+	}
+	return cmd
 }
 
 func (c *command) devCmd() *cobra.Command {
@@ -149,11 +157,12 @@ func (c *command) simCmd() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8082", "address to listen on (ANDON_SIM_LISTEN)")
 	cmd.AddCommand(c.simIssuerCmd(), c.simWitnessCmd(), c.simSinkCmd(), c.simSMTPCmd())
+	term.MarkOffline(cmd)
 	return cmd
 }
 
 func (c *command) versionCmd() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "version", Short: "Print the version of this program", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if c.Output == "json" {
@@ -163,6 +172,8 @@ func (c *command) versionCmd() *cobra.Command {
 			return nil
 		},
 	}
+	term.MarkOffline(cmd)
+	return cmd
 }
 
 // version is what andon --version prints.

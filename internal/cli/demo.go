@@ -25,5 +25,6 @@ fails, it names the check and exits with 1.`,
 		},
 	}
 	cmd.Flags().BoolVar(&pause, "pause", false, "wait for Enter before each scene")
+	term.MarkOffline(cmd)
 	return cmd
 }

@@ -58,7 +58,7 @@ func TestTheFirstPage(t *testing.T) {
 	f.run(t, "help", "stop").want(t, 0, "--fallback")
 }
 
-// TestEveryCommandHasAnExample checks commands that take arguments, and that no example is left over.
+// TestEveryCommandHasAnExample checks commands that take arguments.
 func TestEveryCommandHasAnExample(t *testing.T) {
 	t.Parallel()
 	var walk func(cmd *cobra.Command)
@@ -70,14 +70,7 @@ func TestEveryCommandHasAnExample(t *testing.T) {
 			t.Errorf("%s has no example", cmd.UseLine())
 		}
 	}
-	andon := root(&term.Command{})
-	walk(andon)
-	for line := range strings.Lines(strings.TrimSpace(examples)) {
-		line = strings.TrimSpace(line)
-		if cmd, _, err := andon.Find(strings.Fields(line)[1:]); err != nil || !strings.Contains(cmd.Example, line) || !strings.HasPrefix(line, cmd.CommandPath()) || cmd.HasSubCommands() && line != cmd.CommandPath() && !strings.Contains(cmd.Use, "ID") {
-			t.Errorf("%s: no such command", line)
-		}
-	}
+	walk(root(&term.Command{}))
 }
 
 func TestASuggestionMeansTheSame(t *testing.T) {

@@ -19,29 +19,6 @@ const (
 	maxSummaryLines   = 4
 )
 
-// commonFlags are the flags that help lists first, for each command that has more than maxUngroupedFlags. The keys
-// are the declared paths of the commands.
-var commonFlags = map[string]string{
-	"stop":       "reason preview for fallback level except incident public-reason",
-	"block":      "reason preview for list linked except incident public-reason quiet",
-	"allow-only": "reason preview for model list fallback incident public-reason quiet",
-	"limit":      "requests total-tokens spend per reason preview for except incident",
-	"clamp":      "reason preview for except share shadow incident public-reason",
-	"filter":     "pattern action ready direction detector reason preview for incident",
-	"disable":    "reason preview for except share shadow incident public-reason",
-	"instruct":   "reason add replace unseen preview for except shadow incident",
-	"pin":        "reason preview for except share shadow incident public-reason",
-	"prohibit":   "reason preview for except share shadow incident public-reason quiet",
-
-	"emergency sign":   "key stop block disable model reason for file",
-	"incident open":    "case model harm severity lead text correction exercise",
-	"legal-orders add": "issuer basis deadline text document reference kind model",
-	"propose":          "incident apply reason for pattern fallback good-version",
-	"requests":         "since model org outcome correction like make-list export limit",
-	"restore":          "reason preview stages soak samples pass what-changed follow",
-	"signal send":      "type source severity text model org user request",
-}
-
 // printHelp prints the help of a command, followed by the global flags.
 func printHelp(cmd *cobra.Command, _ []string) {
 	text := helpText(cmd) + flagSection("Global flags:", visibleFlags(cmd.Root().PersistentFlags()))
@@ -122,7 +99,7 @@ func flagSections(cmd *cobra.Command) string {
 	if !cmd.HasParent() {
 		flags = visibleFlags(cmd.LocalNonPersistentFlags())
 	}
-	names := strings.Fields(commonFlags[term.DeclaredPath(cmd)])
+	names := term.CommonFlags(cmd)
 	if len(names) == 0 {
 		return flagSection("Flags:", flags)
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"embed"
 	"slices"
 	"strings"
@@ -59,6 +60,8 @@ func listCommands(c *cobra.Command) string {
 
 func checkCommands(t *testing.T, list string) {
 	andon := root(&term.Command{})
+	spellings := newSpellings()
+	currentPath := func(cmd *cobra.Command) string { return cmp.Or(spellings[pathOf(cmd)], pathOf(cmd)) }
 	n := 0
 	for line := range strings.Lines(list) {
 		if line[0] == '#' {
@@ -78,7 +81,7 @@ func checkCommands(t *testing.T, list string) {
 		}
 		for _, w := range words[at:] {
 			if alias, ok := strings.CutPrefix(w, "alias:"); ok {
-				if term.DeclaredPath(commandAt(c.Parent(), alias)) != term.DeclaredPath(c) {
+				if currentPath(commandAt(c.Parent(), alias)) != currentPath(c) {
 					t.Errorf("%s: the alias %s is gone", name, alias)
 				}
 				continue

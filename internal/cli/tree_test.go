@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -24,17 +25,47 @@ func visibleCommands(cmd *cobra.Command) (all []*cobra.Command) {
 
 // newSpellings maps the released path of each renamed command to its path today, both without "andon".
 func newSpellings() map[string]string {
-	spellings := map[string]string{}
-	for _, cmd := range visibleCommands(root(&term.Command{})) {
-		if old, path := term.DeclaredPath(cmd), strings.TrimPrefix(cmd.CommandPath(), "andon "); old != "" && old != path {
-			spellings[old] = path
-		}
+	andon := root(&term.Command{})
+	released := map[*cobra.Command]string{}
+	for _, old := range oldCommands {
+		released[commandAt(andon, old.current)] = old.released
 	}
-	for _, unreleased := range []string{"revert", "check", "report"} {
-		delete(spellings, unreleased)
+	spellings := map[string]string{}
+	for _, cmd := range visibleCommands(andon) {
+		if released[cmd] == "" {
+			released[cmd] = strings.TrimSpace(released[cmd.Parent()] + " " + term.FormerVerb(cmd))
+		}
+		if _, rest := term.Descend(andon, released[cmd]); rest == "" && released[cmd] != pathOf(cmd) {
+			spellings[released[cmd]] = pathOf(cmd)
+		}
 	}
 	spellings["drill"] = "plan drills run"
 	return spellings
+}
+
+func pathOf(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "andon ") }
+
+func TestTree_OldSpellingsNameCurrentCommands(t *testing.T) {
+	t.Parallel()
+	andon := root(&term.Command{})
+	paths := slices.Concat(slices.Collect(maps.Keys(oldVerbs)), slices.Collect(maps.Keys(oldAliases)))
+	for _, old := range oldCommands {
+		paths = append(paths, old.current)
+	}
+	for _, path := range paths {
+		if cmd := commandAt(andon, path); pathOf(cmd) != path || cmd.Hidden {
+			t.Errorf("legacy.go names andon %s, which is not a current command", path)
+		}
+	}
+}
+
+func TestTree_DrillListRunsNoDrill(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("GET /drills", 200, `{"drills":[]}`)
+	f.run(t, "drill", "list").want(t, 0)
+	if len(f.seen) != 1 || f.seen[0].line != "GET /drills" {
+		t.Errorf("andon drill list sent %v", f.seen)
+	}
 }
 
 func TestTree_IsSmallAndRegular(t *testing.T) {
@@ -58,7 +89,7 @@ func TestTree_IsSmallAndRegular(t *testing.T) {
 	spellings := newSpellings()
 	for _, cmd := range andon.Commands() {
 		if cmd.Hidden && spellings[cmd.Name()] == "" && !slices.Contains([]string{"show", "version", "watch"}, cmd.Name()) {
-			t.Errorf("%s is neither in helpGroups nor in moves, so nobody can find it", cmd.CommandPath())
+			t.Errorf("%s is hidden and has no current spelling, so nobody can find it", cmd.CommandPath())
 		}
 	}
 }
@@ -109,9 +140,9 @@ func TestTree_NamesThatResembleMovedCommandsStillWork(t *testing.T) {
 func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
 	t.Parallel()
 	for _, cmd := range visibleCommands(root(&term.Command{})) {
-		common := strings.Fields(commonFlags[term.DeclaredPath(cmd)])
+		common := term.CommonFlags(cmd)
 		if flags := visibleFlags(cmd.LocalFlags()); len(flags) > maxUngroupedFlags && (len(common) < 6 || len(common) > 9) {
-			t.Errorf("%q has %d flags; name about eight of them in commonFlags", term.DeclaredPath(cmd), len(flags))
+			t.Errorf("%q has %d flags; name about eight of them with term.SetCommonFlags", cmd.CommandPath(), len(flags))
 		}
 		for _, name := range common {
 			if f := cmd.Flags().Lookup(name); f == nil || f.Hidden {

@@ -102,11 +102,7 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 	for _, first := range root(&term.Command{}).Commands() {
 		for _, cmd := range append(first.Commands(), first) {
 			words := strings.Fields(cmd.Use)
-			reader := cmd
-			if term.DeclaredPath(cmd) == "" { // The noun reads the arguments of its generated list and show.
-				reader = first
-			}
-			if _, known := term.IDPrefix(reader); !known && len(words) > 1 && strings.HasPrefix(strings.Trim(words[1], "["), "ID") && first.Name() != "signing-keys" && first.Name() != "show" {
+			if _, known := term.IDPrefix(cmd); !known && len(words) > 1 && strings.HasPrefix(strings.Trim(words[1], "["), "ID") && first.Name() != "signing-keys" && first.Name() != "show" {
 				t.Errorf("%s takes ids, and not as people write them", cmd.CommandPath())
 			}
 		}

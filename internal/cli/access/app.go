@@ -23,14 +23,16 @@ type registeredApp struct {
 }
 
 func (c *command) appsCmd() *cobra.Command {
-	return term.Group("apps", "Manage applications and their declared use cases", c.appsRegisterCmd(), c.appsListCmd(), c.appsRemoveCmd())
+	cmd := term.Noun(nil, "apps", "Manage applications and their declared use cases", c.appsRegisterCmd(), c.appsListCmd(), c.appsRemoveCmd())
+	term.OfferListAndShow(cmd, "applications")
+	return cmd
 }
 
 func (c *command) appsRegisterCmd() *cobra.Command {
 	var uses []string
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: "register NAME --use-case NODE", Short: "Register an application and declare its use cases",
+		Use: "create NAME --use-case NODE", Short: "Register an application and declare its use cases",
 		Long:    "Declare what an application is used for, so that prohibiting a use case also restricts the\napplication. The use cases apply to every API key with the attribute app=NAME.",
 		Example: `  andon callers apps create reader --use-case medical --reason "as agreed with acme"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -69,7 +71,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 
 func (c *command) appsListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the registered applications", Args: cobra.NoArgs,
+		Use: "list", Short: "List the registered applications", Args: cobra.NoArgs,
 		Example: "  andon callers apps list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/apps", "apps", "", []string{"NAME", "USE CASES", "KEYS", "REGISTERED BY"}, func(a *registeredApp) []string {
@@ -82,7 +84,8 @@ func (c *command) appsListCmd() *cobra.Command {
 func (c *command) appsRemoveCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: "remove NAME", Short: "Delete an application's registration, but keep its API keys",
+		Use: "delete NAME", Short: "Delete an application's registration, but keep its API keys",
+		Example: `  andon callers apps delete reader --reason "replaced by writer"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return term.Usagef("andon callers apps list", "Name exactly one application to delete.")

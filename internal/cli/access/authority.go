@@ -15,18 +15,15 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
-
-func (c *command) authorityCmds() []*cobra.Command {
-	return []*cobra.Command{c.approveCmd(), c.declineCmd(), c.approvalsCmd(), c.ratifyCmd(), c.reviewsCmd(), c.reviewCmd(), c.authorityCmd()}
-}
 
 // answerCmd returns a command that answers a pending approval request with verb. Approving
 // needs a reason only for what cannot be undone, which the control plane checks.
-func (c *command) answerCmd(use, short, verb string) *cobra.Command {
+func (c *command) answerCmd(verb, short, example string) *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: use + " ID", Short: short, Args: term.Exactly(1),
+		Use: verb + " ID", Short: short, Example: example, Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			send := func() error { return c.sendAnswer(cmd.Context(), args[0], verb, reason, wait) }
 			err := send()
@@ -49,7 +46,7 @@ func (c *command) answerCmd(use, short, verb string) *cobra.Command {
 }
 
 func (c *command) approveCmd() *cobra.Command {
-	cmd := c.answerCmd("approve", "Approve another operator's request", "approve")
+	cmd := c.answerCmd("approve", "Approve another operator's request", "  andon approvals approve a-3")
 	cmd.Long = `Approve a change that another operator requested. The last required approval applies the change.
 
 Your approval counts only if you have enrolled, and already had the required role when the request
@@ -58,7 +55,7 @@ was made. You cannot approve your own request.`
 }
 
 func (c *command) declineCmd() *cobra.Command {
-	return c.answerCmd("decline", "Decline another operator's request", "decline")
+	return c.answerCmd("decline", "Decline another operator's request", `  andon approvals decline a-3 --reason "wait for the probe"`)
 }
 
 func (c *command) approvalsCmd() *cobra.Command {
@@ -83,6 +80,7 @@ func (c *command) approvalsCmd() *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "include approval requests that are no longer open")
 	show := &cobra.Command{
 		Use: "show ID", Short: "Show an approval request and what it would change", Args: term.Exactly(1),
+		Example: "  andon approvals show a-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/approvals/"+url.PathEscape(args[0]), func(a *term.Act) error {
 				c.PrintActInFull(cmd.Context(), a)
@@ -90,7 +88,10 @@ func (c *command) approvalsCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.AddCommand(show, c.answerCmd("withdraw", "Withdraw your own approval request", "withdraw"))
+	cmd.AddCommand(show, c.answerCmd("withdraw", "Withdraw your own approval request", `  andon approvals withdraw a-3 --reason "not needed any more"`))
+	cmd.AddCommand(c.approveCmd(), c.declineCmd(), c.authorityCmd(), c.reviewsCmd())
+	term.MarkNoun(cmd, kinds.Approval)
+	term.OfferListAndShow(cmd, "approval requests")
 	return cmd
 }
 
@@ -98,8 +99,9 @@ func (c *command) ratifyCmd() *cobra.Command {
 	var reason string
 	var preview bool
 	cmd := &cobra.Command{
-		Use: "ratify ID", Short: "Confirm a correction that another operator applied", Args: term.Exactly(1),
-		Long: "Record that you checked an active correction and agree with it. If another operator applied the\ncorrection, this counts toward the confirmations that the approval rules require. The next reminder\nto check whether the correction is still needed moves to one day from now.\n\n" + authority.GoodFaith,
+		Use: "confirm ID", Short: "Confirm a correction that another operator applied", Args: term.Exactly(1),
+		Example: `  andon corrections confirm c-12 --reason "the reports are real"`,
+		Long:    "Record that you checked an active correction and agree with it. If another operator applied the\ncorrection, this counts toward the confirmations that the approval rules require. The next reminder\nto check whether the correction is still needed moves to one day from now.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if preview {
 				return c.previewRatify(cmd, args[0])
@@ -170,8 +172,8 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 }
 
 func (c *command) reviewsCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "pulls", Aliases: []string{"reviews"}, Short: "List the reviews of hard stops and uses of break-glass", Args: term.NoneBelow,
+	cmd := &cobra.Command{
+		Use: "reviews", Short: "List the reviews of hard stops and uses of break-glass", Args: term.NoneBelow,
 		Example: "  andon approvals reviews",
 		Long:    "List every hard stop (a stop that ends running requests) and every command that skipped its approvals\nwith --break-glass. Another operator reviews each one once, to record whether it was justified.\n\nA review does not decide whether a correction is still needed. Corrections have reminders for that.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -209,12 +211,17 @@ func (c *command) reviewsCmd() *cobra.Command {
 			})
 		},
 	}
+	cmd.AddCommand(c.reviewCmd())
+	term.MarkNoun(cmd, nil)
+	term.OfferListAndShow(cmd, "reviews")
+	return cmd
 }
 
 func (c *command) reviewCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "review ID justified|not-justified", Short: "Record whether a hard stop or a use of break-glass was justified", Args: term.Exactly(2),
+		Use: "complete ID justified|not-justified", Short: "Record whether a hard stop or a use of break-glass was justified", Args: term.Exactly(2),
+		Example: `  andon approvals reviews complete v-2 justified --reason "the responses contained other users' data"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			finding := strings.ReplaceAll(args[1], "-", "_")
 			if finding != "justified" && finding != "not_justified" {
@@ -227,12 +234,13 @@ func (c *command) reviewCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "explanation of your verdict")
+	term.SetKind(cmd, kinds.Review)
 	return cmd
 }
 
 func (c *command) authorityCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "authority", Short: "Show which roles and approvals each action needs", Args: term.NoneBelow,
+		Use: "rules", Short: "Show which roles and approvals each action needs", Args: term.NoneBelow,
 		Example: "  andon approvals rules",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/authority", func(got *api.Authority) error {
@@ -260,6 +268,7 @@ func (c *command) authorityCmd() *cobra.Command {
 		},
 	}
 	cmd.AddCommand(c.authorityAskCmd())
+	term.MarkNoun(cmd, nil)
 	return cmd
 }
 

@@ -17,7 +17,7 @@ import (
 	"andon/internal/lib/words"
 )
 
-func (c *command) caCmds() []*cobra.Command {
+func (c *command) caCmd() *cobra.Command {
 	cmd := term.Group("ca", "Manage Andon's certificate authority", c.caShowCmd(), c.caRotateCmd(), c.caWithdrawCmd())
 	cmd.Long = `Manage the certificate authority (CA) whose certificates let gateways, the control plane and its
 clients authenticate each other.
@@ -25,13 +25,13 @@ clients authenticate each other.
 During a rotation, both the old and the new CA are trusted. Gateways that joined with a token switch
 automatically, but a gateway that is offline for the whole rotation must join again. Update the
 files that you pass to --ca yourself: andon gateways ca show -f ca.crt`
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 func (c *command) caShowCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "show", Short: "Show the certificate authorities and the gateways that use them", Args: cobra.NoArgs,
+		Use: "show", Aliases: []string{"list"}, Short: "Show the certificate authorities and the gateways that use them", Args: cobra.NoArgs,
 		Example: "  andon gateways ca show -f ca.crt      # update the file that --ca names",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := c.authority(cmd.Context(), http.MethodGet, "/ca", nil)
@@ -97,6 +97,7 @@ the first 8 characters of the fingerprint.
 
 If gateways or join tokens still use the CA, the command fails and lists them. With --cut-off, they
 lose access instead, and the gateways must join again.`,
+		Example: `  andon gateways ca withdraw 5f2a91c07be4d318 --reason "the rotation is complete"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "all gateways use the new CA"); err != nil {
 				return err

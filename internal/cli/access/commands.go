@@ -3,8 +3,6 @@
 package access
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
@@ -13,8 +11,31 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Approvals   *cobra.Command // andon approvals
+	Confirm     *cobra.Command // andon corrections confirm
+	Keys        *cobra.Command // andon keys
+	Apps        *cobra.Command // andon callers apps
+	Operators   *cobra.Command // andon operators
+	Auth        *cobra.Command // andon auth
+	CA          *cobra.Command // andon gateways ca
+	SigningKeys *cobra.Command // andon gateways signing-keys
+	JoinTokens  *cobra.Command // andon gateways join-tokens
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return slices.Concat(c.joinCmds(), c.authorityCmds(), c.peopleCmds(), c.caCmds(), c.signingCmds(), []*cobra.Command{c.keysCmd(), c.appsCmd(), c.operatorsCmd()})
+	return Commands{
+		Approvals:   c.approvalsCmd(),
+		Confirm:     c.ratifyCmd(),
+		Keys:        c.keysCmd(),
+		Apps:        c.appsCmd(),
+		Operators:   c.operatorsCmd(),
+		Auth:        c.authCmd(),
+		CA:          c.caCmd(),
+		SigningKeys: c.signingKeysCmd(),
+		JoinTokens:  c.joinTokensCmd(),
+	}
 }

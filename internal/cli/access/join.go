@@ -10,17 +10,22 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/credential"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
-func (c *command) joinCmds() []*cobra.Command {
-	return []*cobra.Command{term.Group("join-token", "Manage the one-time tokens that connect new gateways", c.joinAddCmd(), c.joinListCmd(), c.joinRevokeCmd())}
+func (c *command) joinTokensCmd() *cobra.Command {
+	cmd := term.Noun(kinds.JoinToken, "join-tokens", "Manage the one-time tokens that connect new gateways", c.joinAddCmd(), c.joinListCmd(), c.joinRevokeCmd())
+	term.OfferListAndShow(cmd, "join tokens")
+	term.AcceptNames(cmd, ops.Call(ops.ListJoinTokens), "gateway")
+	return cmd
 }
 
 func (c *command) joinAddCmd() *cobra.Command {
 	var gateway, control, expires string
 	var hosts []string
 	cmd := &cobra.Command{
-		Use: "add --gateway NAME", Short: "Create a one-time token that lets a gateway join",
+		Use: "create --gateway NAME", Short: "Create a one-time token that lets a gateway join",
 		Long: `Create a token that connects a new gateway to the control plane. The token is shown once and works
 once. It contains the control plane's URL and certificate fingerprint.
 
@@ -72,7 +77,7 @@ func onlyLocal(address string) bool {
 
 func (c *command) joinListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the join tokens, without their secrets", Args: cobra.NoArgs,
+		Use: "list", Short: "List the join tokens, without their secrets", Args: cobra.NoArgs,
 		Example: "  andon gateways join-tokens list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/join-tokens", "tokens", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "CREATED", "CREATOR", "CREDENTIAL"}, func(t *api.JoinToken) []string {
@@ -86,6 +91,7 @@ func (c *command) joinRevokeCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "revoke ID", Short: "Revoke an unused join token, or the join secret", Args: term.Exactly(1),
+		Example: `  andon gateways join-tokens revoke jt-1 --reason "the machine is not needed"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodDelete, "/join-tokens/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, func(t *api.JoinToken) error {
 				if t.Gateway == credential.AnyGateway {

@@ -13,10 +13,15 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) keysCmd() *cobra.Command {
-	return term.Group("keys", "Manage the API keys that callers use", c.keysCreateCmd(), c.keysListCmd(), c.keysRevokeCmd())
+	cmd := term.Noun(kinds.APIKey, "keys", "Manage the API keys that callers use", c.keysCreateCmd(), c.keysListCmd(), c.keysRevokeCmd())
+	term.OfferListAndShow(cmd, "API keys")
+	term.AcceptNames(cmd, ops.Call(ops.ListKeys), "user", "org")
+	return cmd
 }
 
 func (c *command) keysCreateCmd() *cobra.Command {
@@ -90,7 +95,7 @@ func holder(k *api.Key) string {
 
 func (c *command) keysListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List API keys, without their secrets", Args: cobra.NoArgs,
+		Use: "list", Short: "List API keys, without their secrets", Args: cobra.NoArgs,
 		Example: "  andon keys list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/keys", "keys", "", []string{"ID", "ORG", "USER", "TIER", "ATTRIBUTES", "EXPIRES", "SURFACE"}, func(k *api.Key) []string {

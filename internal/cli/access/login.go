@@ -41,6 +41,7 @@ With --browser, or if your identity provider does not support codes, you use thi
 
 The login session, the server and the --ca certificate are saved in files that only you can read.
 By default, a session expires after 12 hours, or after one hour without use (control.sessions).`,
+		Example: "  andon auth login oncall-1 --server https://andon.example.com:7070",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if web {
 				return c.webLogin(cmd.Context())

@@ -11,16 +11,19 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) operatorsCmd() *cobra.Command {
-	return term.Group("operators", "Manage the people who use Andon, and their roles", c.operatorsAddCmd(), c.operatorsListCmd(), c.operatorsRolesCmd(), c.operatorsEnrolCmd(), c.operatorsPasswdCmd(), c.operatorsRemoveCmd())
+	cmd := term.Noun(kinds.Operator, "operators", "Manage the people who use Andon, and their roles", c.operatorsAddCmd(), c.operatorsListCmd(), c.operatorsRolesCmd(), c.operatorsEnrolCmd(), c.operatorsPasswdCmd(), c.operatorsRemoveCmd())
+	term.OfferListAndShow(cmd, "operators")
+	return cmd
 }
 
 func (c *command) operatorsAddCmd() *cobra.Command {
 	var roles []string
 	cmd := &cobra.Command{
-		Use: "add NAME --role ROLE", Short: "Create an operator account", Args: term.Exactly(1),
+		Use: "create NAME --role ROLE", Short: "Create an operator account", Args: term.Exactly(1),
 		Long: `Create an account for a person who uses Andon. The initial token is shown only once. The new operator
 must enroll, which replaces that token, before their approvals count.
 
@@ -64,7 +67,7 @@ func (c *command) addOperator(cmd *cobra.Command, name string, roles []string) e
 // operatorsEnrolCmd replaces the first token of an operator, which an administrator has seen.
 func (c *command) operatorsEnrolCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "enrol", Short: "Replace your initial token with one that only you know", Args: cobra.NoArgs,
+		Use: "enroll", Short: "Replace your initial token with one that only you know", Args: cobra.NoArgs,
 		Long: `Replace your initial token with one that only you know. The administrator who created your account
 has seen that token, so your approvals, confirmations and decisions do not count until you enroll.
 
@@ -83,7 +86,7 @@ have already enrolled and you have not, someone else used your token. Tell an ad
 
 func (c *command) operatorsListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the operators", Args: cobra.NoArgs,
+		Use: "list", Short: "List the operators", Args: cobra.NoArgs,
 		Example: "  andon operators list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/operators", "operators", "", []string{"ID", "NAME", "ROLE", "SOURCE", "LOGIN", "CREATED", "CREATOR", "STATE"}, func(op *api.NamedOperator) []string {
@@ -103,8 +106,9 @@ func (c *command) operatorsListCmd() *cobra.Command {
 func (c *command) operatorsRemoveCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "rm ID", Short: "Delete an operator and revoke their access", Args: term.Exactly(1),
-		Long: "Delete an operator. Their tokens and login sessions stop working, and their approvals of open\nrequests no longer count. You cannot delete the last administrator with a local account.",
+		Use: "delete ID", Short: "Delete an operator and revoke their access", Args: term.Exactly(1),
+		Long:    "Delete an operator. Their tokens and login sessions stop working, and their approvals of open\nrequests no longer count. You cannot delete the last administrator with a local account.",
+		Example: `  andon operators delete lead-1 --reason "left the company"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodDelete, "/operators/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, func(op *api.NamedOperator) error {
 				c.Printf("Deleted operator %s (%s).\n", op.Name, op.ID)
@@ -162,6 +166,7 @@ password, if you have one, from the second line.
 
 An administrator can use --remove if an operator has lost their password. The operator's personal
 token stays valid.`,
+		Example: "  andon operators passwd",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Client()
 			if err != nil {

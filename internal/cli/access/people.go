@@ -10,12 +10,26 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
-func (c *command) peopleCmds() []*cobra.Command {
-	return []*cobra.Command{c.loginCmd(), c.logoutCmd(), c.stepUpCmd(), c.whoamiCmd(),
-		term.Group("sessions", "Manage login sessions", c.sessionsListCmd(), c.sessionsRevokeCmd()),
-		term.Group("tokens", "Manage the API tokens that programs use to control Andon", c.tokensAddCmd(), c.tokensListCmd(), c.tokensRevokeCmd())}
+func (c *command) authCmd() *cobra.Command {
+	return term.Group("auth", "Log in and out, and manage login sessions and API tokens",
+		c.loginCmd(), c.logoutCmd(), c.whoamiCmd(), c.stepUpCmd(), c.sessionsCmd(), c.tokensCmd())
+}
+
+func (c *command) sessionsCmd() *cobra.Command {
+	cmd := term.Noun(kinds.LoginSession, "sessions", "Manage login sessions", c.sessionsListCmd(), c.sessionsRevokeCmd())
+	term.OfferListAndShow(cmd, "login sessions")
+	return cmd
+}
+
+func (c *command) tokensCmd() *cobra.Command {
+	cmd := term.Noun(kinds.APIToken, "tokens", "Manage the API tokens that programs use to control Andon", c.tokensAddCmd(), c.tokensListCmd(), c.tokensRevokeCmd())
+	term.OfferListAndShow(cmd, "API tokens")
+	term.AcceptNames(cmd, ops.Call(ops.ListTokens), "name")
+	return cmd
 }
 
 func (c *command) whoamiCmd() *cobra.Command {
@@ -53,7 +67,7 @@ func (c *command) whoamiCmd() *cobra.Command {
 func (c *command) sessionsListCmd() *cobra.Command {
 	var owner string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List login sessions", Args: cobra.NoArgs,
+		Use: "list", Short: "List login sessions", Args: cobra.NoArgs,
 		Example: "  andon auth sessions list --operator all",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.Operator(cmd.Context(), "--operator", owner); err != nil {
@@ -84,17 +98,17 @@ func ownerQuery(owner string) string {
 }
 
 func (c *command) sessionsRevokeCmd() *cobra.Command {
-	return c.endCmd("login session", "/sessions/", "End one of your login sessions, or anyone's as an administrator")
+	return c.endCmd("login session", "/sessions/", "End one of your login sessions, or anyone's as an administrator", `  andon auth sessions revoke s-3 --reason "the laptop was lost"`)
 }
 
 func (c *command) tokensRevokeCmd() *cobra.Command {
-	return c.endCmd("API token", "/tokens/", "Revoke an API token immediately")
+	return c.endCmd("API token", "/tokens/", "Revoke an API token immediately", `  andon auth tokens revoke pager --reason "replaced"`)
 }
 
-func (c *command) endCmd(what, path, short string) *cobra.Command {
+func (c *command) endCmd(what, path, short, example string) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "revoke ID", Aliases: []string{"rm"}, Short: short, Args: term.Exactly(1),
+		Use: "revoke ID", Short: short, Example: example, Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.Done(cmd, http.MethodDelete, path+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, map[string]string{"id": args[0], "state": "revoked"}, "Revoked "+what+" "+args[0]+". This cannot be undone.")
 		},
@@ -107,7 +121,7 @@ func (c *command) tokensAddCmd() *cobra.Command {
 	var roles, scopes []string
 	var owner, expires string
 	cmd := &cobra.Command{
-		Use: "add NAME --roles ROLE --scopes ACTION --expires 30d", Short: "Create an API token for a program", Args: term.Exactly(1),
+		Use: "create NAME --roles ROLE --scopes ACTION --expires 30d", Short: "Create an API token for a program", Args: term.Exactly(1),
 		Long: `Create a token that lets a program use Andon's control API. The token is shown only once.
 
 A token has at most the roles of its owner, and can perform only the actions in --scopes. A scope
@@ -143,7 +157,7 @@ operators, change roles or set passwords. Operators who use single sign-on canno
 func (c *command) tokensListCmd() *cobra.Command {
 	var owner string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List API tokens, without their secrets", Args: cobra.NoArgs,
+		Use: "list", Short: "List API tokens, without their secrets", Args: cobra.NoArgs,
 		Example: "  andon auth tokens list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.Operator(cmd.Context(), "--operator", owner); err != nil {

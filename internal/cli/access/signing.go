@@ -15,8 +15,8 @@ import (
 	"andon/internal/lib/words"
 )
 
-func (c *command) signingCmds() []*cobra.Command {
-	cmd := term.Group("signing-keys", "Manage the keys that sign the policy for gateways", c.signingListCmd(), c.signingRotateCmd(), c.signingRevokeCmd())
+func (c *command) signingKeysCmd() *cobra.Command {
+	cmd := term.Noun(nil, "signing-keys", "Manage the keys that sign the policy for gateways", c.signingListCmd(), c.signingRotateCmd(), c.signingRevokeCmd())
 	cmd.Long = `Manage the signing keys that let gateways verify that a policy comes from your control plane. One key
 signs at a time. Emergency orders use separate keys.
 
@@ -25,12 +25,12 @@ offline gateway catches up when it reconnects.
 
 A key can be in a file, an ssh-agent or a PKCS#11 token. An agent or token is used only twice a day,
 to sign a temporary key that is valid for 24 hours, so a stop never has to wait for it.`
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 func (c *command) signingListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the signing keys and the gateways that trust the current key", Args: cobra.NoArgs,
+		Use: "list", Short: "List the signing keys and the gateways that trust the current key", Args: cobra.NoArgs,
 		Example: "  andon gateways signing-keys list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.signing(cmd, http.MethodGet, "/signing-keys", nil)
@@ -78,6 +78,7 @@ func (c *command) signingRevokeCmd() *cobra.Command {
 Gateways that know a newer key already refuse the old one. A gateway that trusts only the revoked key
 cannot tell a real rotation from a forged one, so it keeps its last policy until you set the current
 key in its gateway.trust.`,
+		Example: `  andon gateways signing-keys revoke 5f2a91c07be4d318 --reason "found on a laptop"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "found on a laptop"); err != nil {
 				return err

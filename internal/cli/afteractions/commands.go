@@ -21,28 +21,28 @@ import (
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 	"andon/plan"
 )
 
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// New returns the command andon postmortems.
+func New(t *term.Command) *cobra.Command {
 	c := &command{t}
-	cmd := term.Group("after-action", "Write up an incident, starting from a draft that Andon prepares",
+	cmd := term.Noun(kinds.Incident, "postmortems", "Write up an incident, starting from a draft that Andon prepares",
 		c.listCmd(), c.showCmd(), c.answerCmd(), c.actionCmd(), c.patchCmd(), c.discloseCmd(), c.completeCmd(), c.exportCmd(), c.actionsCmd(), c.causesCmd())
-	cmd.Aliases = []string{"after-actions", "postmortem"}
 	cmd.Long = postmortemsHelp
 	cmd.Example = "  andon postmortems show i-1\n  andon postmortems update i-1 --origin misuse\n  andon postmortems complete i-1"
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 func path(id string) string { return "/after-actions/" + url.PathEscape(id) }
 
 func (c *command) listCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List postmortems that are required or have been started", Args: cobra.NoArgs,
+		Use: "list", Short: "List postmortems that are required or have been started", Args: cobra.NoArgs,
 		Example: "  andon postmortems list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/after-actions", "reviews", "No postmortems are required or in progress.", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {

@@ -20,7 +20,7 @@ func names(of afteraction.Choices) string { return strings.Join(of.Names(), ", "
 func (c *command) answerCmd() *cobra.Command {
 	var x api.AfterActionFindings
 	cmd := &cobra.Command{
-		Use: "answer ID", Short: "Add causes and lessons to a postmortem", Args: term.Exactly(1),
+		Use: "update ID", Short: "Add causes and lessons to a postmortem", Args: term.Exactly(1),
 		Example: `  andon postmortems update i-1 --origin misuse --surprised "the key was a year old" --went-well "the trigger fired"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, list := range [][]string{x.Origins, x.LetThrough} {

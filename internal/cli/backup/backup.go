@@ -29,7 +29,7 @@ func (c *command) backupCmd() *cobra.Command {
 	var file, data string
 	var replace bool
 	cmd := &cobra.Command{
-		Use: "backup FILE", Short: "Back up the whole installation to one file, while Andon runs", Args: term.Exactly(1),
+		Use: "create FILE", Short: "Back up the whole installation to one file, while Andon runs", Args: term.Exactly(1),
 		Long: `Back up the data folder to one tar file, and verify that file. The backup has a consistent copy of
 the audit log, signing keys, the certificate authority, lists, evidence, attachments, operator
 accounts, and the data of gateways on this machine. It does not include andon.yaml, other files
@@ -76,7 +76,7 @@ func (c *command) restoreBackupCmd() *cobra.Command {
 	var file, data, gateways string
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "restore-backup FILE", Short: "Restore a backup into an empty data folder", Args: term.Exactly(1),
+		Use: "restore FILE", Short: "Restore a backup into an empty data folder", Args: term.Exactly(1),
 		Long: `Verify a backup and restore it into the data folder, which must be empty or missing. Stop the
 control plane and move the old data folder away first. Afterward, start Andon as usual.
 If control.store names a PostgreSQL database, the backup goes there, so that must be empty too.

@@ -10,8 +10,17 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Create  *cobra.Command // andon backups create
+	Restore *cobra.Command // andon backups restore
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return []*cobra.Command{c.backupCmd(), c.restoreBackupCmd()}
+	return Commands{
+		Create:  c.backupCmd(),
+		Restore: c.restoreBackupCmd(),
+	}
 }

@@ -32,13 +32,13 @@ var levelMeanings = [conformance.MaxLevel + 1]string{
 	"A stop refuses new requests and ends running streams, and clients get Andon's error object.",
 }
 
-// CheckCommand returns the command andon gateways check.
-func CheckCommand(t *term.Command) *cobra.Command {
-	c := &command{t}
+// checkCmd returns the command andon gateways check.
+func (c *command) checkCmd() *cobra.Command {
 	var apiKey, listen string
 	var minLevel int
 	cmd := &cobra.Command{
 		Use: "check URL", Short: "Test whether another gateway enforces Andon's corrections", Args: term.Exactly(1),
+		SuggestFor: []string{"check"},
 		Long: `Test a gateway such as Envoy or LiteLLM from outside, to see what it does when Andon stops a model.
 URL is the gateway's OpenAI base URL, including /v1.
 

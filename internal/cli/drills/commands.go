@@ -20,24 +20,37 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/timex"
+	"andon/internal/ops/kinds"
 )
 
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Drills *cobra.Command // andon plan drills
+	Check  *cobra.Command // andon gateways check
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	cmd := c.haltCmd()
-	cmd.AddCommand(c.lsCmd(), c.showCmd(), c.endCmd(), c.tabletopCmd(), c.backupCmd(), c.restoreCmd(), c.machineCmd(), c.fallbackCmd())
-	return []*cobra.Command{cmd}
+	return Commands{
+		Drills: c.drillsCmd(),
+		Check:  c.checkCmd(),
+	}
+}
+
+func (c *command) drillsCmd() *cobra.Command {
+	return term.Noun(kinds.Drill, "drills", "Practice your incident response, and list past drills",
+		c.lsCmd(), c.showCmd(), c.endCmd(), c.tabletopCmd(), c.backupCmd(), c.restoreCmd(), c.machineCmd(), c.fallbackCmd(), c.haltCmd())
 }
 
 func (c *command) lsCmd() *cobra.Command {
 	var what string
 	var limit int
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List past drills and when the next ones are due", Args: cobra.NoArgs, Example: "  andon plan drills list --what halt",
+		Use: "list", Short: "List past drills and when the next ones are due", Args: cobra.NoArgs, Example: "  andon plan drills list --what halt",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"what": what, "limit": strconv.Itoa(limit)})
 			return term.Show(c.Command, cmd, "/drills?"+q.Encode(), func(v *api.DrillList) error { c.printList(v); return nil })

@@ -23,7 +23,7 @@ func (c *command) haltCmd() *cobra.Command {
 	var key string
 	var to []string
 	cmd := &cobra.Command{
-		Use: "drill", Short: "Measure how fast each gateway enforces a correction", Args: term.NoneBelow, Annotations: map[string]string{term.Acts: "true"},
+		Use: "run", Short: "Measure how fast every gateway enforces a correction", Args: term.NoneBelow,
 		Long: `Run a halt drill, which measures how long each gateway takes to enforce a block, a filter, a rate
 limit and a stop on each API that it serves. The corrections are real, but apply only to a test caller
 in the reserved organization andon-drill. A simulator inside each gateway responds to that caller, so

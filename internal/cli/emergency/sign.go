@@ -19,8 +19,10 @@ import (
 )
 
 func (c *command) emergencyCmd() *cobra.Command {
-	return term.Group("emergency", "Restrict traffic at the gateways when the control plane is down",
+	cmd := term.Group("emergency", "Restrict traffic at the gateways when the control plane is down",
 		c.emergencyKeygenCmd(), c.emergencySignCmd(), c.emergencySendCmd())
+	term.MarkOffline(cmd)
+	return cmd
 }
 
 func (c *command) emergencyKeygenCmd() *cobra.Command {
@@ -30,6 +32,7 @@ func (c *command) emergencyKeygenCmd() *cobra.Command {
 		Long: `Create the signing key that lets you restrict traffic while the control plane is down. Store it
 where on-call staff can reach it without Andon. Add the public key to gateway.emergency_trust on the
 control plane and on every gateway. Gateways that use a join token get it from the control plane.`,
+		Example: "  andon emergency keygen -f emergency.key",
 		RunE: func(*cobra.Command, []string) error {
 			if file == "" {
 				return term.Usagef("andon emergency keygen -f emergency.key", "-f is required. Name the file in which to save the new private key.")
@@ -101,6 +104,7 @@ out or you lift it.`,
 	f.StringVar(&e.fallback, "fallback", "", "model that serves the requests instead, or none to refuse them")
 	f.StringVar(&e.lasts, "for", "", "how long the correction stays active (default: until lifted)")
 	term.MustNotBeEmpty(cmd, "for")
+	term.SetCommonFlags(cmd, "key stop block disable model reason for file")
 	return cmd
 }
 

@@ -21,18 +21,19 @@ import (
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// New returns the command andon evals.
+func New(t *term.Command) *cobra.Command {
 	c := &command{t}
-	cmd := term.Group("evals", "Test a fix with the prompts that caused an incident", c.addCmd(), c.runCmd(), c.lsCmd(), c.showCmd(), c.stopCmd(), c.exampleCmd())
+	cmd := term.Noun(kinds.Eval, "evals", "Test a fix with the prompts that caused an incident", c.addCmd(), c.runCmd(), c.lsCmd(), c.showCmd(), c.stopCmd(), c.exampleCmd())
 	cmd.Long = "An eval is a set of saved prompts that tests whether a fix works. Until an incident's evals pass,\nAndon does not lift its corrections in stages, and warns you if you lift them all at once."
 	cmd.Example = "  andon evals example > moon.yaml\n  andon evals create i-1 moon.yaml\n  andon evals run ev-1 --reason \"test the fix\""
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 func path(id string) string { return "/evaluations/" + url.PathEscape(id) }
@@ -53,7 +54,7 @@ func (c *command) exampleCmd() *cobra.Command {
 func (c *command) addCmd() *cobra.Command {
 	var o api.EvaluationDataset
 	cmd := &cobra.Command{
-		Use: "add INCIDENT FILE", Short: "Save prompts that test the fix for an incident", Args: term.Exactly(2),
+		Use: "create INCIDENT FILE", Short: "Save prompts that test the fix for an incident", Args: term.Exactly(2),
 		Example: "  andon evals create i-7 moon.yaml\n  andon evals create i-7 capitals.jsonl --match contains",
 		Long:    createHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -94,7 +95,7 @@ func (c *command) addCmd() *cobra.Command {
 func (c *command) lsCmd() *cobra.Command {
 	var incident string
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List evals and whether they pass, newest first", Args: cobra.NoArgs, Example: "  andon evals list --incident i-7",
+		Use: "list", Short: "List evals and whether they pass, newest first", Args: cobra.NoArgs, Example: "  andon evals list --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			at := "/evaluations"
 			if incident != "" {

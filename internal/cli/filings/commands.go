@@ -10,22 +10,23 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/ops/kinds"
 )
 
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// New returns the command andon filings.
+func New(t *term.Command) *cobra.Command {
 	c := &command{t}
 	list := c.listCmd()
-	cmd := term.Group("filings", "Draft reports to authorities and track their deadlines",
+	cmd := term.Noun(kinds.Filing, "filings", "Draft reports to authorities and track their deadlines",
 		list, c.showCmd(), c.regimesCmd(), c.decideCmd(), c.writeCmd(), c.finalizeCmd(), c.exportCmd(), c.sentCmd(), c.amendCmd())
 	cmd.Long = `When an incident has a harm that one of your plan's regimes names, Andon drafts the required reports
 and counts their deadlines. You complete a draft, have it approved, submit it, and record that you did.
 Andon never sends a filing, and gives no legal advice.`
 	cmd.Example = "  andon filings --incident i-1\n  andon filings show f-1\n  andon filings finalize f-1"
 	cmd.Flags().AddFlagSet(list.Flags())
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 func path(id string) string { return "/filings/" + url.PathEscape(id) }
@@ -33,7 +34,7 @@ func path(id string) string { return "/filings/" + url.PathEscape(id) }
 func (c *command) listCmd() *cobra.Command {
 	var incident string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List filings, earliest deadline first", Args: cobra.NoArgs,
+		Use: "list", Short: "List filings, earliest deadline first", Args: cobra.NoArgs,
 		Example: "  andon filings list --incident i-1",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			query := term.Query(map[string]string{"incident": incident})

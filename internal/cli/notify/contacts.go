@@ -13,7 +13,7 @@ import (
 )
 
 func (c *command) contactsCmd() *cobra.Command {
-	return term.Group("contacts", "List your plan's contacts and test that notices reach them", c.contactsListCmd(), &cobra.Command{
+	return term.Noun(nil, "contacts", "List your plan's contacts and test that notices reach them", c.contactsListCmd(), &cobra.Command{
 		Use: "show NAME", Short: "Show a contact with its channels", Args: term.Exactly(1), Example: "  andon plan contacts show globex-desk",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/contacts/"+url.PathEscape(args[0]), c.printContact)
@@ -47,7 +47,7 @@ func verified(k *api.Contact) string {
 
 func (c *command) contactsListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List contacts and when each was last verified", Example: "  andon plan contacts list", Args: cobra.NoArgs,
+		Use: "list", Short: "List contacts and when each was last verified", Example: "  andon plan contacts list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/contacts", "contacts", "No contacts found. Contacts come from your plan. To start from an example plan: andon plan init plan",
 				[]string{"NAME", "AUDIENCE", "CHANNELS", "VERIFIED", "NOTE"}, func(k *api.Contact) []string {

@@ -16,20 +16,34 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/bounded"
+	"andon/internal/ops/kinds"
 )
 
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Notices  *cobra.Command // andon notices
+	Contacts *cobra.Command // andon plan contacts
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	notices := term.Group("notices", "Notify staff, customers and others about an incident",
+	return Commands{
+		Notices:  c.noticesCmd(),
+		Contacts: c.contactsCmd(),
+	}
+}
+
+func (c *command) noticesCmd() *cobra.Command {
+	cmd := term.Noun(kinds.Notice, "notices", "Notify staff, customers and others about an incident",
 		c.listCmd(), c.showCmd(), c.sendCmd(), c.releaseCmd(), c.withdrawCmd(), c.unansweredCmd(), c.ackCmd(), c.bounceCmd(), c.resumeCmd())
-	notices.Long = `A notice is a message about an incident. When you stop a model or restrict it during an incident,
+	cmd.Long = `A notice is a message about an incident. When you stop a model or restrict it during an incident,
 Andon immediately notifies staff and the owners of dependent systems. It also drafts a notice to
 affected customers for you to approve. Everyone who was notified gets a last notice when the
 restrictions end. Contacts and templates come from your plan.`
-	return []*cobra.Command{notices, c.contactsCmd()}
+	return cmd
 }
 
 func path(id, rest string) string { return "/notices/" + url.PathEscape(id) + rest }
@@ -38,7 +52,7 @@ func (c *command) listCmd() *cobra.Command {
 	var about string
 	var waiting bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices list --incident i-7",
+		Use: "list", Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices list --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"incident": {about}, "waiting": {fmt.Sprint(waiting)}}
 			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "No notices found. Andon sends notices to the contacts in your plan: andon plan contacts list", []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
@@ -155,7 +169,7 @@ func question(before []string) string { return strings.Join(append(before, "Send
 func (c *command) releaseCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "release ID", Short: "Approve a draft notice for sending", Args: term.Exactly(1), Example: "  andon notices approve n-3",
+		Use: "approve ID", Short: "Approve a draft notice for sending", Args: term.Exactly(1), Example: "  andon notices approve n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			shown := false
 			if c.asks(yes) {

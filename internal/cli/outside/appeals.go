@@ -14,11 +14,12 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
 
 func (c *command) appealsCmd() *cobra.Command {
-	cmd := term.Group("appeals", "Review appeals from restricted callers", c.appealListCmd(), c.appealShowCmd(),
+	cmd := term.Noun(kinds.Appeal, "appeals", "Review appeals from restricted callers", c.appealListCmd(), c.appealShowCmd(),
 		c.decideCmd("uphold", appeal.Upheld, "Reject an appeal and uphold the restriction", `--reason "the key is still being misused"`),
 		c.decideCmd("overturn", appeal.Overturned, "Accept an appeal and show how to exempt the caller", `--reason "a nightly job, not misuse" --answer "We are sorry."`),
 		c.outcomesCmd(), c.appealEraseCmd())
@@ -28,7 +29,7 @@ func (c *command) appealsCmd() *cobra.Command {
 
 func (c *command) appealListCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List appeals, newest first", Args: cobra.NoArgs,
+		Use: "list", Short: "List appeals, newest first", Args: cobra.NoArgs,
 		Example: "  andon callers appeals list --status waiting",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{}
@@ -195,7 +196,7 @@ func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command
 func (c *command) outcomesCmd() *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
-		Use: "outcomes", Aliases: []string{"stats"}, Short: "Count overturned restrictions for each detector and trigger", Args: cobra.NoArgs,
+		Use: "outcomes", Short: "Count overturned restrictions for each detector and trigger", Args: cobra.NoArgs,
 		Example: "  andon callers appeals outcomes --since 30d",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/appeals/outcomes"

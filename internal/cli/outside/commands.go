@@ -16,10 +16,25 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Peers       *cobra.Command // andon peers
+	LegalOrders *cobra.Command // andon corrections legal-orders
+	Appeals     *cobra.Command // andon callers appeals
+	Pages       *cobra.Command // andon notices pages
+	StatusPage  *cobra.Command // andon serve status-page
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return []*cobra.Command{c.appealsCmd(), c.peersCmd(), c.legalOrdersCmd(), c.statusPagesCmd(), c.statusPageCmd()}
+	return Commands{
+		Peers:       c.peersCmd(),
+		LegalOrders: c.legalOrdersCmd(),
+		Appeals:     c.appealsCmd(),
+		Pages:       c.statusPagesCmd(),
+		StatusPage:  c.statusPageCmd(),
+	}
 }
 
 // row prints a labelled value, unless it is empty.

@@ -16,10 +16,11 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) legalOrdersCmd() *cobra.Command {
-	cmd := term.Group("legal-orders", "Comply with legal orders and prove that you did",
+	cmd := term.Noun(kinds.LegalOrder, "legal-orders", "Comply with legal orders and prove that you did",
 		c.orderAddCmd(), c.orderListCmd(), c.orderShowCmd(), c.complyCmd(), c.proveCmd(), c.verifyCmd(), c.orderCloseCmd())
 	cmd.Long = "Track legal orders from courts and authorities. Record a legal order with \"create\", check how much\nof it Andon can enforce with \"show\", apply it with \"comply\", and export a proof of compliance for\nthe issuer with \"prove\"."
 	return cmd
@@ -66,7 +67,7 @@ func (c *command) printDifferences(v *api.LegalOrder) {
 
 func (c *command) orderListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List legal orders, newest first", Args: cobra.NoArgs,
+		Use: "list", Short: "List legal orders, newest first", Args: cobra.NoArgs,
 		Example: "  andon corrections legal-orders list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var notes []string

@@ -31,7 +31,7 @@ type orderFlags struct {
 func (c *command) orderAddCmd() *cobra.Command {
 	var o orderFlags
 	cmd := &cobra.Command{
-		Use: "add --issuer NAME --basis LAW --deadline TIME --text TEXT", Short: "Record a legal order without restricting anything yet", Args: cobra.NoArgs,
+		Use: "create --issuer NAME --basis LAW --deadline TIME --text TEXT", Short: "Record a legal order without restricting anything yet", Args: cobra.NoArgs,
 		Long: `Record a legal order and see how much of it Andon can enforce. Describe the affected requests with
 the same scope flags as for "andon block". Without --kind, the required restriction is a block.
 
@@ -63,6 +63,7 @@ reference, so set --cite if the legal order must not be disclosed.`,
 	f.StringArrayVar(&o.Beyond, "beyond", nil, "requirement that gateways cannot check, such as a user's age; repeatable up to 20 times")
 	f.StringVar(&o.kind, "kind", "", "kind of correction required, as listed by andon corrections kinds (default: access)")
 	f.StringVar(&o.params, "params", "", `parameters of the correction as JSON, such as {"level":"L3"}`)
+	term.SetCommonFlags(cmd, "issuer basis deadline text document reference kind model")
 	return cmd
 }
 

@@ -17,10 +17,11 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/bounded"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) peersCmd() *cobra.Command {
-	cmd := term.Group("peers", "Exchange signed warnings with other organizations",
+	cmd := term.Noun(kinds.Bundle, "peers", "Exchange signed warnings with other organizations",
 		c.sendBundleCmd(), c.bundlesCmd(), c.exportBundleCmd(), c.importBundleCmd(), restrict.ApplyAdviceCmd(c.Command), c.revokeBundleCmd())
 	cmd.Long = "List the peers in your plan, and print the public key that they need from you. A warning travels\nas a signed bundle. It opens a case at the peer, and never restricts anything by itself."
 	cmd.Example = "  andon peers"
@@ -39,7 +40,7 @@ func (c *command) peersCmd() *cobra.Command {
 			return nil
 		})
 	}
-	cmd.AddCommand(&cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List your peers and print your public key", Args: cobra.NoArgs, Example: "  andon peers list", RunE: cmd.RunE})
+	cmd.AddCommand(&cobra.Command{Use: "list", Short: "List your peers and print your public key", Args: cobra.NoArgs, Example: "  andon peers list", RunE: cmd.RunE})
 	return cmd
 }
 

@@ -86,8 +86,9 @@ func (c *command) serve(ctx context.Context, dir, listen, cert, key string) erro
 }
 
 func (c *command) statusPagesCmd() *cobra.Command {
-	cmd := term.Group("status-pages", "List the public and per-customer status pages", c.pageListCmd(), c.pageShowCmd())
+	cmd := term.Noun(nil, "pages", "List the public and per-customer status pages", c.pageListCmd(), c.pageShowCmd())
 	cmd.Long = "See which incidents are on the status page, and get the private link for each affected customer.\nThe pages show only approved notices. To serve them, run \"andon serve status-page\"."
+	term.RequireFullIDs(cmd)
 	return cmd
 }
 
@@ -100,7 +101,7 @@ func pageState(p *api.StatusPage) string {
 
 func (c *command) pageListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the incidents that have a status page, newest first", Args: cobra.NoArgs,
+		Use: "list", Short: "List the incidents that have a status page, newest first", Args: cobra.NoArgs,
 		Example: "  andon notices pages list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/status-pages", func(v *api.StatusPages) error {

@@ -15,8 +15,8 @@ import (
 	"andon/internal/lib/words"
 )
 
-func (c *command) alertCmds() []*cobra.Command {
-	cmd := term.Group("alerts", "List and test the endpoints that alert your team", c.alertsListCmd(), c.alertsTestCmd())
+func (c *command) alertsCmd() *cobra.Command {
+	cmd := term.Noun(nil, "alerts", "List and test the endpoints that alert your team", c.alertsListCmd(), c.alertsTestCmd())
 	cmd.Long = `Alert endpoints page your team, for example when a stop ends running requests. Configure them in the
 control.alerts setting (url, secret, events). Andon delivers alerts as Standard Webhooks 1.0
 messages, in order and at least once, even after a crash.
@@ -62,12 +62,12 @@ The exception is the scope of a correction event.
 Only drill, split_view and endpoint alerts quote free text. Corrections in shadow mode send no
 alerts, and exercises send only drill alerts.`
 	cmd.Example = "  andon config alerts list\n  andon config alerts test pager"
-	return []*cobra.Command{cmd, c.onCallCmd()}
+	return cmd
 }
 
 func (c *command) alertsListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List alert endpoints and their delivery status", Args: cobra.NoArgs,
+		Use: "list", Short: "List alert endpoints and their delivery status", Args: cobra.NoArgs,
 		Example: "  andon config alerts list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/alerts", "alerts", "Andon is not sending alerts, because the control.alerts setting has no endpoints.", []string{"NAME", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
@@ -94,6 +94,7 @@ func (c *command) alertsListCmd() *cobra.Command {
 func (c *command) alertsTestCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "test NAME", Short: "Send a test alert to an endpoint and show the result", Args: term.Exactly(1),
+		Example: "  andon config alerts test pager",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, err := c.Client()
 			if err != nil {
@@ -133,6 +134,7 @@ func (c *command) onCallCmd() *cobra.Command {
 		},
 	}
 	cmd.AddCommand(c.onCallTakeCmd())
+	term.MarkNoun(cmd, nil)
 	return cmd
 }
 

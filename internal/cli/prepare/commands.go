@@ -3,8 +3,6 @@
 package prepare
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
@@ -13,8 +11,25 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Plan       *cobra.Command // andon plan
+	Triggers   *cobra.Command // andon plan triggers
+	Dependents *cobra.Command // andon plan dependents
+	Terms      *cobra.Command // andon callers terms
+	OnCall     *cobra.Command // andon operators on-call
+	Alerts     *cobra.Command // andon config alerts
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return slices.Concat(c.planCmds(), c.triggerCmds(), c.termsCmds(), c.alertCmds())
+	return Commands{
+		Plan:       c.planCmd(),
+		Triggers:   c.triggersCmd(),
+		Dependents: c.dependantsCmd(),
+		Terms:      c.policyCmd(),
+		OnCall:     c.onCallCmd(),
+		Alerts:     c.alertsCmd(),
+	}
 }

@@ -23,7 +23,7 @@ import (
 	"andon/plan"
 )
 
-func (c *command) planCmds() []*cobra.Command {
+func (c *command) planCmd() *cobra.Command {
 	cmd := term.Group("plan", "Write, check and apply your incident response plan", c.planInitCmd(), c.planDiffCmd(), c.planApplyCmd(),
 		c.planShowCmd(), c.planVersionsCmd(), c.planSchemaCmd(), c.planCheckCmd(), c.planReportCmd(), c.planWaiveCmd(), c.planUnwaiveCmd(), c.planWaiversCmd())
 	cmd.Long = `The plan records what you decide before an incident: your models, threats, triggers, playbooks,
@@ -33,7 +33,7 @@ Andon reads every .yaml and .yml file in the folder, up to 8 levels deep. It ski
 with a dot and refuses symbolic links. A plan can have up to 200 files of 256 KiB each, and 4 MiB in
 total. Every field is described in docs/reference/plan.md.`
 	cmd.Example = "  andon plan init plan\n  andon plan check plan\n  andon plan apply plan --reason \"first plan\""
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 func (c *command) planInitCmd() *cobra.Command {
@@ -178,6 +178,7 @@ formatting and which file an entry is in. Each line starts with + (added), - (re
 
 Changes that weaken a safeguard, such as requiring fewer approvals, are marked LOOSENS. Lines that
 start with "acts" show the combined effect of all approval rules.`,
+		Example: "  andon plan diff plan",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := "plan"
 			if len(args) == 1 {
@@ -371,7 +372,7 @@ func (c *command) sendPlan(cmd *cobra.Command, cl *term.Client, p *plan.Plan, re
 
 func (c *command) planVersionsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "versions", Short: "List the versions of the plan, newest first", Args: cobra.NoArgs,
+		Use: "versions", Aliases: []string{"list"}, Short: "List the versions of the plan, newest first", Args: cobra.NoArgs,
 		Example: "  andon plan versions",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Client()

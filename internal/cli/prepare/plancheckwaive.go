@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/ops/kinds"
 	"andon/plan"
 )
 
@@ -84,6 +85,7 @@ func (c *command) planUnwaiveCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "unwaive ID", Short: "Withdraw a waiver, so that its finding counts again", Args: term.Exactly(1),
+		Example: `  andon plan unwaive w-1 --reason "the address works again"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/readiness/waivers/"+url.PathEscape(args[0])+"/withdraw", map[string]string{"reason": reason}, func(w *api.Waiver) error {
 				c.Printf("Withdrew waiver %s. Finding %s for %s counts in the plan check again.\n", w.ID, w.Rule, w.Subject)
@@ -92,6 +94,7 @@ func (c *command) planUnwaiveCmd() *cobra.Command {
 		},
 	}
 	term.AddReason(cmd, &reason)
+	term.SetKind(cmd, kinds.Waiver)
 	return cmd
 }
 

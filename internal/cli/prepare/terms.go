@@ -14,13 +14,9 @@ import (
 	"andon/internal/cli/term"
 )
 
-func (c *command) termsCmds() []*cobra.Command {
-	return []*cobra.Command{c.dependantsCmd(), c.policyCmd()}
-}
-
 func (c *command) dependantsCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "dependants", Short: "List systems that depend on your models, and their status", Args: term.NoneBelow,
+	cmd := &cobra.Command{
+		Use: "dependents", Short: "List systems that depend on your models, and their status", Args: term.NoneBelow,
 		Long:    "List the customers and systems that depend on your models according to the plan, with the\ncorrections that affect them now and the contacts to notify.",
 		Example: "  andon plan dependents",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -37,6 +33,8 @@ func (c *command) dependantsCmd() *cobra.Command {
 			})
 		},
 	}
+	term.MarkNoun(cmd, nil)
+	return cmd
 }
 
 // dependantNow says how a dependent system is served.
@@ -67,7 +65,7 @@ func dependantNow(d *api.PlannedDependant) string {
 func (c *command) policyCmd() *cobra.Command {
 	var key string
 	cmd := &cobra.Command{
-		Use: "policy", Short: "Show which restrictions customers can expect", Args: term.NoneBelow,
+		Use: "terms", Short: "Show which restrictions customers can expect", Args: term.NoneBelow,
 		Long:    "Show what callers can expect when you apply corrections. With --key, show one customer's contract\nterms, fallbacks and notice periods. This command uses the public API, so you do not need to log in.",
 		Example: "  andon callers terms\n  andon callers terms --key \"$ANDON_CALLER_KEY\"",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -111,5 +109,6 @@ func (c *command) policyCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&key, "key", "", "API key of the customer whose terms you want to see")
+	term.MarkNoun(cmd, nil)
 	return cmd
 }

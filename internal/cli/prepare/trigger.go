@@ -15,9 +15,9 @@ import (
 	"andon/plan"
 )
 
-func (c *command) triggerCmds() []*cobra.Command {
+func (c *command) triggersCmd() *cobra.Command {
 	list := &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the plan's triggers and when each last fired", Args: cobra.NoArgs,
+		Use: "list", Short: "List the plan's triggers and when each last fired", Args: cobra.NoArgs,
 		Example: "  andon plan triggers list",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
 	}
@@ -58,7 +58,8 @@ false_positive or benign.`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
 	}
 	cmd.AddCommand(list, show, c.triggerSubjectsCmd(), c.triggerTestCmd())
-	return []*cobra.Command{cmd}
+	term.MarkNoun(cmd, nil)
+	return cmd
 }
 
 func (c *command) listTriggers(cmd *cobra.Command) error {

@@ -3,8 +3,6 @@
 package record
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
@@ -13,8 +11,25 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Ledger    *cobra.Command // andon ledger
+	Retention *cobra.Command // andon ledger retention
+	OpenC2    *cobra.Command // andon ledger openc2
+	Unmask    *cobra.Command // andon callers unmask
+	Adopt     *cobra.Command // andon backups adopt
+	Drop      *cobra.Command // andon backups drop
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return slices.Concat(c.recoveredCmds(), c.exchangeCmds(), c.retentionCmds(), []*cobra.Command{c.unmaskCmd(), c.ledgerCmd()})
+	return Commands{
+		Ledger:    c.ledgerCmd(),
+		Retention: c.retentionCmd(),
+		OpenC2:    c.openC2Cmd(),
+		Unmask:    c.unmaskCmd(),
+		Adopt:     c.adoptCmd(),
+		Drop:      c.dropCmd(),
+	}
 }

@@ -10,7 +10,7 @@ import (
 	"andon/internal/cli/term"
 )
 
-func (c *command) exchangeCmds() []*cobra.Command {
+func (c *command) openC2Cmd() *cobra.Command {
 	var from uint64
 	cmd := &cobra.Command{
 		Use: "openc2", Short: "Export the history of corrections as OpenC2 messages, one per line", Args: term.NoneBelow,
@@ -28,5 +28,5 @@ func (c *command) exchangeCmds() []*cobra.Command {
 		},
 	}
 	cmd.Flags().Uint64Var(&from, "from", 0, "number of the audit log entry at which the export starts")
-	return []*cobra.Command{cmd}
+	return cmd
 }

@@ -180,7 +180,8 @@ func (c *command) ledgerProveCmd() *cobra.Command {
 		Long: `Write a proof that entry N is in the audit log, so that a third party can check the entry without
 seeing the rest of the log. The proof has the C2SP tlog-proof format and comes from the control
 plane. If the control plane is not running, use --data to read its data folder instead.`,
-		Args: term.Exactly(1),
+		Example: "  andon ledger prove 812 -f entry-812.proof",
+		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := strconv.ParseUint(args[0], 10, 64)
 			if err != nil {

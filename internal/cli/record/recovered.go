@@ -30,13 +30,14 @@ func whatOf(r *api.Recovered, now time.Time) string {
 	return text
 }
 
-func (c *command) recoveredCmds() []*cobra.Command {
-	return []*cobra.Command{
-		c.recoveredCmd("adopt", "Keep changes recovered from gateways after restoring a backup",
-			`  andon backups adopt c-7 --reason "still needed"`),
-		c.recoveredCmd("drop", "Undo changes recovered from gateways after restoring a backup",
-			`  andon backups drop c-7 --reason "was lifted after the backup"`),
-	}
+func (c *command) adoptCmd() *cobra.Command {
+	return c.recoveredCmd("adopt", "Keep changes recovered from gateways after restoring a backup",
+		`  andon backups adopt c-7 --reason "still needed"`)
+}
+
+func (c *command) dropCmd() *cobra.Command {
+	return c.recoveredCmd("drop", "Undo changes recovered from gateways after restoring a backup",
+		`  andon backups drop c-7 --reason "was lifted after the backup"`)
 }
 
 func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
@@ -98,6 +99,7 @@ version in the backup. An application cannot be dropped.`,
 		term.AddBreakGlass(cmd, &glass)
 		term.AddWait(cmd, &wait)
 	}
+	term.RequireFullIDs(cmd)
 	return cmd
 }
 

@@ -12,12 +12,13 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/ops/kinds"
 )
 
 // shownErased is the maximum number of erasures in the text output.
 const shownErased = 10
 
-func (c *command) retentionCmds() []*cobra.Command {
+func (c *command) retentionCmd() *cobra.Command {
 	var class, state string
 	var limit int
 	cmd := &cobra.Command{
@@ -47,7 +48,8 @@ erasures. Andon erases at most 100 records at a time, ten minutes apart. Records
 	f.StringVar(&state, "state", "", "show only records in this state: due, notice, held or kept")
 	f.IntVar(&limit, "limit", 100, "maximum number of results, 1 to 500")
 	cmd.AddCommand(c.retentionHoldCmd(), c.retentionReleaseCmd(), c.retentionClockCmd(), c.retentionEraseCmd())
-	return []*cobra.Command{cmd}
+	term.MarkNoun(cmd, kinds.LegalHold)
+	return cmd
 }
 
 func (c *command) printRetention(v *api.Retention) {
@@ -138,7 +140,8 @@ func (c *command) retentionReleaseCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "release HOLD --reason TEXT", Short: "Release a legal hold, so that retention rules apply again", Args: term.Exactly(1),
-		Long: "Release a legal hold. This needs the same approvals as lifting a correction. Operators can then\ndelete the records. A day later, Andon erases those whose retention period is over.",
+		Long:    "Release a legal hold. This needs the same approvals as lifting a correction. Operators can then\ndelete the records. A day later, Andon erases those whose retention period is over.",
+		Example: `  andon ledger retention release lh-1 --reason "settled"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "the matter is closed"); err != nil {
 				return err

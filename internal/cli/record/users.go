@@ -59,6 +59,7 @@ request traits and prompt fingerprints. USER is a pseudonym or a name. The plan'
 
 The user's pseudonym is also removed from the signal log. It stays in the audit log, and in recorded
 requests until they expire. Corrections that affect the user stay active.`,
+		Example: `  andon ledger retention erase-user u-17 --reason "asked for erasure"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&x.Reason, "--reason", "the user requested erasure"); err != nil {
 				return err

@@ -277,6 +277,7 @@ hash of the data with 64 hex digits, so the log still verifies after the data is
 
 A new entry records who erased the data and why. Existing backups, and exports that were made with
 --with-personal, still contain the data.`,
+		Example: `  andon ledger erase "$COMMITMENT" --reason "request of the person"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "the person requested erasure"); err != nil {
 				return err

@@ -3,8 +3,6 @@
 package respond
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
@@ -13,8 +11,27 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Signals   *cobra.Command // andon signals
+	Concerns  *cobra.Command // andon signals concerns
+	Cases     *cobra.Command // andon cases
+	Incidents *cobra.Command // andon incidents
+	Evidence  *cobra.Command // andon incidents evidence
+	Decisions *cobra.Command // andon incidents decisions
+	Playbooks *cobra.Command // andon playbooks
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return slices.Concat(c.incidentCmds(), c.muteCmds(), c.decisionCmds(), c.playbookCmds(), c.evidenceCmds(), c.concernCmds(), []*cobra.Command{c.reportsCmd()})
+	return Commands{
+		Signals:   c.signalsCmd(),
+		Concerns:  c.concernsCmd(),
+		Cases:     c.casesCmd(),
+		Incidents: c.incidentsCmd(),
+		Evidence:  c.evidenceCmd(),
+		Decisions: c.decisionsCmd(),
+		Playbooks: c.playbooksCmd(),
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
+	"andon/internal/ops/kinds"
 )
 
 // reportInGoodFaith is the assurance that a reporter reads before and after raising a concern.
@@ -20,11 +21,11 @@ const reportInGoodFaith = "Nobody is punished for raising a concern in good fait
 // maxConcernText is the most that is read of a text, in bytes; the control plane accepts 16 KiB.
 const maxConcernText = 64 << 10
 
-func (c *command) concernCmds() []*cobra.Command {
-	cmd := term.Group("concern", "Raise a concern as a staff member, anonymously if you wish",
+func (c *command) concernsCmd() *cobra.Command {
+	cmd := term.Noun(kinds.Concern, "concerns", "Raise a concern as a staff member, anonymously if you wish",
 		c.concernRaiseCmd(), c.concernStatusCmd(), c.concernReplyCmd(), c.concernListCmd(), c.concernShowCmd(), c.concernMoveCmd())
 	cmd.Long = "Any staff member who sees a problem can raise a concern. Unless you add --named, the concern is\nanonymous: no token is sent, and neither your name nor your IP address is stored. Keep the receipt,\nbecause you need it to see the outcome.\n\n" + reportInGoodFaith
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 // longText returns the value of --text, or standard input for "-".
@@ -99,6 +100,7 @@ func (c *command) concernStatusCmd() *cobra.Command {
 	var receipt string
 	cmd := &cobra.Command{
 		Use: "status --receipt RECEIPT", Short: "Show the status of your concern and any replies", Args: term.NoneBelow,
+		Example: "  andon signals concerns status --receipt 7Q2M-RKXP",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.asReporter(cmd, receipt, "/concerns/status", "")
 		},
@@ -111,6 +113,7 @@ func (c *command) concernReplyCmd() *cobra.Command {
 	var receipt, text string
 	cmd := &cobra.Command{
 		Use: "reply --receipt RECEIPT --text TEXT", Short: "Add a message to your concern, reopening it if it is closed", Args: term.NoneBelow,
+		Example: `  andon signals concerns reply --receipt 7Q2M-RKXP --text "it happened again"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if text == "" {
 				return term.Usagef(`Add --text "your message".`, "Your reply to the concern has no text.")
@@ -169,7 +172,7 @@ func (c *command) printSaid(k *api.Concern) {
 func (c *command) concernListCmd() *cobra.Command {
 	var state string
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List the concerns that staff have raised (for auditors)", Example: "  andon signals concerns list --state open", Args: term.NoneBelow,
+		Use: "list", Short: "List the concerns that staff have raised (for auditors)", Example: "  andon signals concerns list --state open", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			query := ""
 			if state != "" {
@@ -214,6 +217,7 @@ func (c *command) printConcern(k *api.Concern) {
 func (c *command) concernShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a concern and its messages (for auditors)", Args: term.Exactly(1),
+		Example: "  andon signals concerns show k-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/concerns/"+url.PathEscape(args[0]), func(k *api.Concern) error {
 				c.printConcern(k)
@@ -228,6 +232,7 @@ func (c *command) concernMoveCmd() *cobra.Command {
 	var message string
 	cmd := &cobra.Command{
 		Use: "move ID [STATE] --message TEXT", Short: "Change a concern's state or reply to the person who raised it",
+		Example: `  andon signals concerns move k-2 looking --message "We are investigating."`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 && len(args) != 2 {
 				return term.Misusef(cmd, "Give the concern's ID and, optionally, its new state: acknowledged, looking, acted_on, no_action or referred.")

@@ -20,19 +20,19 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
-func (c *command) decisionCmds() []*cobra.Command {
-	cmd := term.Group("decide", "Compare options, choose one before a deadline and record why",
+func (c *command) decisionsCmd() *cobra.Command {
+	cmd := term.Noun(kinds.Decision, "decisions", "Compare options, choose one before a deadline and record why",
 		c.decisionOpenCmd(), c.decisionListCmd(), c.decisionShowCmd(), c.decisionCompareCmd(), c.decisionDoCmd(), c.dissentCmd(), c.criteriaCmd())
-	cmd.Aliases = []string{"decision", "decisions"}
 	cmd.Long = `Use a decision to compare ways to respond to an incident. For each option, Andon shows what it
 restricts, who is affected, how fast it takes effect, how to undo it and which approvals it needs.
 Doing nothing is always an option.
 
 If nobody decides by the deadline, Andon applies the default option. If the default would loosen a
 restriction or end running requests with a hard stop, Andon alerts your team instead.`
-	return []*cobra.Command{cmd}
+	return cmd
 }
 
 // maxOptionsFile is the largest file of options, in bytes; the control plane accepts less.
@@ -77,7 +77,7 @@ func (c *command) decisionOpenCmd() *cobra.Command {
 	var threat, inc, options, within, standing, known, missing, waiting string
 	var models, values []string
 	cmd := &cobra.Command{
-		Use: "open [QUESTION] [--threat THREAT] [model=NAME | key=ID | …] [--options FILE]", Short: "Create a decision with suggested options, your own, or both", Args: cobra.ArbitraryArgs,
+		Use: "create [QUESTION] [--threat THREAT] [model=NAME | key=ID | …] [--options FILE]", Short: "Create a decision with suggested options, your own, or both", Args: cobra.ArbitraryArgs,
 		Long: `Create a decision so that you can compare options before you act. Nothing is applied yet.
 
 --threat adds Andon's suggested corrections as options, narrowest first. For a threat in your plan,
@@ -185,6 +185,7 @@ func decisionPath(id, rest string) string { return "/decisions/" + url.PathEscap
 func (c *command) decisionShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a decision's options or its outcome", Args: term.Exactly(1),
+		Example: "  andon incidents decisions show d-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.decisionSent(cmd, decisionPath(args[0], ""), nil, func(*api.DecisionRecord) string { return "" })
 		},
@@ -194,6 +195,7 @@ func (c *command) decisionShowCmd() *cobra.Command {
 func (c *command) decisionCompareCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "compare ID", Short: "Compare a decision's options again, using current data", Args: term.Exactly(1),
+		Example: "  andon incidents decisions compare d-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.decisionSent(cmd, decisionPath(args[0], "/compare"), map[string]any{}, func(*api.DecisionRecord) string { return "" })
 		},

@@ -20,7 +20,7 @@ import (
 func (c *command) decisionListCmd() *cobra.Command {
 	var state, inc string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List decisions, including those in playbook runs", Example: "  andon incidents decisions list --incident i-3", Args: term.NoneBelow,
+		Use: "list", Short: "List decisions, including those in playbook runs", Example: "  andon incidents decisions list --incident i-3", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"state": state, "incident": inc})
 			path := "/decisions"

@@ -17,7 +17,7 @@ func (c *command) signalEvaluationCmd() *cobra.Command {
 	var score, least, most, severity string
 	var check bool
 	cmd := &cobra.Command{
-		Use: "evaluation NAME --score NUMBER", Aliases: []string{"eval"}, Short: "Report the result of an external eval, such as one run in CI", Args: term.Exactly(1),
+		Use: "evaluation NAME --score NUMBER", Short: "Report the result of an external eval, such as one run in CI", Args: term.Exactly(1),
 		Long: `Report the result of an eval that you ran outside Andon. Your plan's triggers see each score as an
 evaluation.finished signal. A result below --min, above --max or marked --failed also becomes an
 evaluation.failed signal, which opens a case for triage.`,

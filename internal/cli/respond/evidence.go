@@ -22,6 +22,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
+	"andon/internal/ops/kinds"
 	"andon/ledger"
 )
 
@@ -32,9 +33,9 @@ func erasureWords(x *api.RetentionErasure) string {
 	return fmt.Sprintf("erased under the retention rule for %s (kept for %s, plan version %d: %s) on %s", x.Class, x.Keep, x.Version, x.Basis, x.At.UTC().Format(time.RFC3339))
 }
 
-func (c *command) evidenceCmds() []*cobra.Command {
-	return []*cobra.Command{term.Group("evidence", "Keep tamper-evident snapshots of models and settings",
-		c.evidenceTakeCmd(), c.evidenceListCmd(), c.evidenceShowCmd(), c.evidenceGetCmd(), c.evidenceVerifyCmd())}
+func (c *command) evidenceCmd() *cobra.Command {
+	return term.Noun(kinds.Evidence, "evidence", "Keep tamper-evident snapshots of models and settings",
+		c.evidenceTakeCmd(), c.evidenceListCmd(), c.evidenceShowCmd(), c.evidenceGetCmd(), c.evidenceVerifyCmd())
 }
 
 func (c *command) evidenceTakeCmd() *cobra.Command {
@@ -70,7 +71,7 @@ takes a snapshot automatically when an incident's correction alters the system.`
 func (c *command) evidenceListCmd() *cobra.Command {
 	var incident, state string
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List evidence snapshots, including due, skipped and missed ones", Example: "  andon incidents evidence list --incident i-7", Args: cobra.NoArgs,
+		Use: "list", Short: "List evidence snapshots, including due, skipped and missed ones", Example: "  andon incidents evidence list --incident i-7", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"incident": incident, "state": state, "limit": "500"})
 			rows := [][]string{{"ID", "STATE", "TIME", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
@@ -134,6 +135,7 @@ func (c *command) evidenceRow(v *api.EvidenceView) []string {
 func (c *command) evidenceShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show what an evidence snapshot contains and what is missing", Args: term.Exactly(1),
+		Example: "  andon incidents evidence show e-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/evidence/"+url.PathEscape(args[0]), func(v *api.EvidenceView) error {
 				c.printEvidence(v, "")
@@ -186,7 +188,8 @@ func (c *command) evidenceGetCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "get ID [-f FILE]", Short: "Download an evidence snapshot and its proof", Args: term.Exactly(1),
-		Long: "Download a snapshot as FILE, and the proof that the audit log recorded it as FILE.proof. The\nsnapshot can contain callers' system prompts, so the files are readable only by you. Existing files\nare never overwritten.",
+		Long:    "Download a snapshot as FILE, and the proof that the audit log recorded it as FILE.proof. The\nsnapshot can contain callers' system prompts, so the files are readable only by you. Existing files\nare never overwritten.",
+		Example: "  andon incidents evidence get e-1 -f before.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if file == "" {
 				file = args[0] + ".json"

@@ -17,13 +17,13 @@ import (
 	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
-func (c *command) incidentCmds() []*cobra.Command {
-	inc := term.Group("incident", "Track an incident from the first signal until it is closed", c.incidentOpenCmd(), c.incidentListCmd(), c.incidentShowCmd(), c.incidentTimelineCmd(),
+func (c *command) incidentsCmd() *cobra.Command {
+	cmd := term.Noun(kinds.Incident, "incidents", "Track an incident from the first signal until it is closed", c.incidentOpenCmd(), c.incidentListCmd(), c.incidentShowCmd(), c.incidentTimelineCmd(),
 		c.incidentSplitCmd(), c.incidentAttachCmd(), c.incidentFetchCmd(), c.incidentDetachCmd(), c.incidentCloseCmd(), c.incidentPatternsCmd(), c.incidentExportCmd())
-	inc.Aliases = []string{"incidents"}
-	inc.Long = `Track a problem that you are responding to. Each command prints the next step.
+	cmd.Long = `Track a problem that you are responding to. Each command prints the next step.
 
   open → investigating → contained → recovering → resolved → closed
 
@@ -32,19 +32,26 @@ correction that is or was active. Pass --incident ID with each correction to lin
 
 The severity cannot be lower than the recorded harm requires. An incident with a need-to-know list
 is hidden from everyone except those on the list, its role holders, auditors and administrators.`
-	inc.Example = "  andon incidents create --case t-1\n  andon incidents show i-1"
+	cmd.Example = "  andon incidents create --case t-1\n  andon incidents show i-1"
 	for i := range incidentVerbs {
-		inc.AddCommand(c.recordCmd("incident", "/incidents/", &incidentVerbs[i]))
+		cmd.AddCommand(c.recordCmd("incident", "/incidents/", &incidentVerbs[i]))
 	}
-	sig := term.Group("signal", "Send and list observations that something may be wrong", c.signalSendCmd(), c.signalEvaluationCmd(), c.signalListCmd(), c.signalShowCmd(), c.signalTypesCmd(), c.signalSourcesCmd(), c.signalOutcomesCmd(), c.signalReviewedCmd())
-	sig.Aliases = []string{"signals"}
-	cases := term.Group("cases", "Triage groups of similar signals", c.caseListCmd(), c.caseShowCmd(), c.caseOpenCmd())
-	cases.Aliases = []string{"triage"} // as the console calls them
-	cases.Aliases = []string{"case"}
+	return cmd
+}
+
+func (c *command) signalsCmd() *cobra.Command {
+	return term.Noun(kinds.Signal, "signals", "Send and list observations that something may be wrong",
+		c.signalSendCmd(), c.signalEvaluationCmd(), c.signalListCmd(), c.signalShowCmd(), c.signalTypesCmd(), c.signalSourcesCmd(),
+		c.signalOutcomesCmd(), c.signalReviewedCmd(), c.reportsCmd())
+}
+
+func (c *command) casesCmd() *cobra.Command {
+	cmd := term.Noun(kinds.TriageCase, "cases", "Triage groups of similar signals", c.caseListCmd(), c.caseShowCmd(), c.caseOpenCmd())
 	for i := range caseVerbs {
-		cases.AddCommand(c.recordCmd("cases", "/cases/", &caseVerbs[i]))
+		cmd.AddCommand(c.recordCmd("cases", "/cases/", &caseVerbs[i]))
 	}
-	return []*cobra.Command{inc, sig, cases}
+	cmd.AddCommand(c.mutesCmd())
+	return cmd
 }
 
 // severityText returns the severity, and whether an operator set it.
@@ -267,7 +274,7 @@ func (c *command) incidentOpenCmd() *cobra.Command {
 	var subject incident.Subject
 	var mark markFlags
 	cmd := &cobra.Command{
-		Use: "open [TITLE]", Short: "Create an incident, directly or from a case", Args: cobra.MaximumNArgs(1),
+		Use: "create [TITLE]", Short: "Create an incident, directly or from a case", Args: cobra.MaximumNArgs(1),
 		Long: `Create an incident to coordinate the response to a problem. With --case, the incident takes its
 title, severity and subject from the case. Without any severity or harm, Andon assumes SEV-2.`,
 		Example: `  andon incidents create --case t-3
@@ -315,6 +322,7 @@ title, severity and subject from the case. Without any severity or harm, Andon a
 	f.StringSliceVar(&subject.Users, "user", nil, "`users` involved, by name or pseudonym")
 	f.StringSliceVar(&subject.Keys, "key", nil, "`IDs` of the API keys involved")
 	mark.add(cmd)
+	term.SetCommonFlags(cmd, "case model harm severity lead text correction exercise")
 	return cmd
 }
 
@@ -369,7 +377,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 	var status, severity, model, words, after, limit string
 	var all, exercises, texts bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List open incidents, newest first",
+		Use: "list", Short: "List open incidents, newest first",
 		Example: "  andon incidents list --severity 1\n  andon incidents list --all --search dose --texts", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{}

@@ -81,6 +81,7 @@ func (c *command) signalSendCmd() *cobra.Command {
 	f.StringVar(&body.Request, "request", "", "`ID` of the request that showed the problem")
 	f.BoolVar(&body.Exercise, "exercise", false, "mark the signal as part of an exercise")
 	mark.add(cmd)
+	term.SetCommonFlags(cmd, "type source severity text model org user request")
 	return cmd
 }
 
@@ -117,7 +118,7 @@ func (c *command) dataFile(name string) (jsontext.Value, error) {
 
 func (c *command) signalListCmd() *cobra.Command {
 	q := map[string]*string{}
-	cmd := &cobra.Command{Use: "ls", Aliases: []string{"list"}, Short: "List signals, newest first",
+	cmd := &cobra.Command{Use: "list", Short: "List signals, newest first",
 		Example: "  andon signals list --model sim-large --since 2h", Args: cobra.NoArgs,
 		Long: "List signals, newest first. Signals of the type traffic.calls appear only if you ask for them\nwith --type."}
 	since := c.sinceFlag(cmd, "show only signals received after this `time`, such as 2h or yesterday")
@@ -166,6 +167,7 @@ func encoded(q map[string]*string) string {
 func (c *command) signalShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a signal, with its text and data", Args: term.Exactly(1),
+		Example: "  andon signals show s-4",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/signals/"+url.PathEscape(args[0]), func(v *api.Signal) error {
 				row := func(name, value string) { term.Row(c.Command, name, value) }
@@ -209,7 +211,7 @@ func (c *command) caseListCmd() *cobra.Command {
 	q := map[string]*string{}
 	var urgent, overdue, all bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List open cases, newest first",
+		Use: "list", Short: "List open cases, newest first",
 		Example: "  andon cases list --urgent", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if *q["status"] == "" && !overdue && !all {
@@ -263,6 +265,7 @@ func (c *command) deadline(v *api.TriageCase) string {
 func (c *command) caseShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a case with its signals and the text of its public reports", Args: term.Exactly(1),
+		Example: "  andon cases show t-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/cases/"+url.PathEscape(args[0]), func(v *api.TriageCase) error {
 				c.printTriage(v)
@@ -391,7 +394,8 @@ func (c *command) caseOpenCmd() *cobra.Command {
 	var severity string
 	var mark markFlags
 	cmd := &cobra.Command{
-		Use: "open TITLE", Short: "Create a case manually", Args: term.Exactly(1),
+		Use: "create TITLE", Short: "Create a case manually", Args: term.Exactly(1),
+		Example: `  andon cases create "A customer reports wrong responses" --owner lead-1`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			body.Title, body.Severity = args[0], incident.Severity(severityFlag(severity))
 			if body.Marking, err = mark.marking(); err != nil {

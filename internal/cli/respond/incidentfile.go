@@ -29,6 +29,7 @@ func (c *command) incidentTimelineCmd() *cobra.Command {
 	var after string
 	cmd := &cobra.Command{
 		Use: "timeline ID", Short: "Show the last 50 events of an incident", Args: term.Exactly(1),
+		Example: "  andon incidents timeline i-7 --all",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q := url.Values{"limit": {"50"}, "before": {strconv.FormatUint(1<<63, 10)}}
 			if all || after != "" {
@@ -267,6 +268,7 @@ func (c *command) incidentFetchCmd() *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
 		Use: "fetch ID ATTACHMENT --to FILE", Short: "Download an incident's attachment", Args: term.Exactly(2),
+		Example: "  andon incidents fetch i-7 f-1 --to answers.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to == "" {
 				return term.Usagef("Add --to FILE.", "The file to save the attachment to is missing.")
@@ -331,7 +333,8 @@ func (c *command) incidentDetachCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "detach ID ATTACHMENT --reason TEXT", Short: "Permanently delete an attachment", Args: term.Exactly(2),
-		Long: "Delete an attachment from an incident. You cannot undo this. The audit log still shows that the\nattachment existed. An attachment under a legal hold cannot be deleted, and deleting the receipt of\na filing needs your confirmation.",
+		Long:    "Delete an attachment from an incident. You cannot undo this. The audit log still shows that the\nattachment existed. An attachment under a legal hold cannot be deleted, and deleting the receipt of\na filing needs your confirmation.",
+		Example: `  andon incidents detach i-7 f-1 --reason "attached by mistake"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "attached to the wrong incident"); err != nil {
 				return err
@@ -359,6 +362,7 @@ func (c *command) incidentDetachCmd() *cobra.Command {
 func (c *command) incidentPatternsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "patterns", Short: "List near misses by pattern", Args: cobra.NoArgs,
+		Example: "  andon incidents patterns",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/near-misses", "patterns", "", []string{"PATTERN", "COUNT", "SAFEGUARDS", "INCIDENTS"}, func(p *incident.Pattern) []string {
 				return []string{c.Cut(p.Pattern, 40), strconv.Itoa(p.Count), c.Cut(strings.Join(p.Barriers, "; "), 30), c.Cut(strings.Join(p.Incidents, " "), 24)}

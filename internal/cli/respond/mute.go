@@ -12,17 +12,20 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
-func (c *command) muteCmds() []*cobra.Command {
+func (c *command) mutesCmd() *cobra.Command {
 	mutes := c.muteListCmd("mutes")
-	mutes.AddCommand(c.muteListCmd("ls"), &cobra.Command{
+	mutes.AddCommand(c.muteListCmd("list"), &cobra.Command{
 		Use: "show ID", Short: "Show a mute and the alerts that it suppressed", Args: term.Exactly(1), Example: "  andon cases mutes show m-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/mutes/"+url.PathEscape(args[0]), c.printMute)
 		},
 	})
-	return []*cobra.Command{c.muteCmd(), mutes, c.unmuteCmd()}
+	mutes.AddCommand(c.muteCmd(), c.unmuteCmd())
+	term.MarkNoun(mutes, kinds.Mute)
+	return mutes
 }
 
 func (c *command) muteCmd() *cobra.Command {
@@ -30,7 +33,7 @@ func (c *command) muteCmd() *cobra.Command {
 	var lasts string
 	var preview, yes bool
 	cmd := &cobra.Command{
-		Use: "mute [ID]", Short: "Temporarily mute alerts about a noisy kind of signal", Args: cobra.MaximumNArgs(1),
+		Use: "create [ID]", Short: "Temporarily mute alerts about a noisy kind of signal", Args: cobra.MaximumNArgs(1),
 		Long: `Mute the alerts and pages about known, harmless cases for up to seven days. Name a case to mute
 cases like it, or give --type and at least one other exact value. Signals are still counted, cases
 still open and triggers still fire.
@@ -87,6 +90,7 @@ of signals arrive in one hour.`,
 	f.BoolVar(&preview, "preview", false, "show which alerts the mute would have suppressed in the last week, without creating it")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	term.RequireReason(f, &body.Reason, "reason for the change, for the audit log")
+	term.SetKind(cmd, kinds.TriageCase)
 	return cmd
 }
 
@@ -156,7 +160,7 @@ func (c *command) printMute(m *api.Mute) error {
 func (c *command) unmuteCmd() *cobra.Command {
 	var body api.MuteEnd
 	cmd := &cobra.Command{
-		Use: "unmute ID", Short: "End a mute so that its alerts are sent again", Args: term.Exactly(1), Example: "  andon cases mutes delete m-1",
+		Use: "delete ID", Short: "End a mute so that its alerts are sent again", Args: term.Exactly(1), Example: "  andon cases mutes delete m-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/mutes/"+url.PathEscape(args[0])+"/end", body, func(m *api.Mute) error {
 				c.Printf("%s\n", words.Sentence(m.Ended))

@@ -19,10 +19,9 @@ import (
 	"andon/playbook"
 )
 
-func (c *command) playbookCmds() []*cobra.Command {
-	books := term.Group("playbook", "Run or simulate the prepared response to a threat", c.playbookListCmd(), c.playbookShowCmd(), c.playbookRunCmd(),
-		c.playbookGapCmd(), c.playbookSimulateCmd(), c.playbookImportCmd(), c.playbookExportCmd())
-	return []*cobra.Command{books, c.runsCmd()}
+func (c *command) playbooksCmd() *cobra.Command {
+	return term.Noun(nil, "playbooks", "Run or simulate the prepared response to a threat", c.playbookListCmd(), c.playbookShowCmd(), c.playbookRunCmd(),
+		c.playbookGapCmd(), c.playbookSimulateCmd(), c.playbookImportCmd(), c.playbookExportCmd(), c.runsCmd())
 }
 
 // asked has the flags of the commands that start a playbook.
@@ -81,7 +80,7 @@ func pairs(flag string, list []string) (map[string]string, error) {
 
 func (c *command) playbookListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the playbooks in the active plan", Example: "  andon playbooks list", Args: cobra.NoArgs,
+		Use: "list", Short: "List the playbooks in the active plan", Example: "  andon playbooks list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/playbooks", func(list *api.PlaybookList) error {
 				if len(list.Playbooks) == 0 {
@@ -102,6 +101,7 @@ func (c *command) playbookListCmd() *cobra.Command {
 func (c *command) playbookShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a playbook's temporary containment, steps and exit criteria", Args: term.Exactly(1),
+		Example: "  andon playbooks show leaking-data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/playbooks/"+url.PathEscape(args[0]), func(p *api.PlaybookView) error {
 				c.printPlaybook(&p.Playbook)
@@ -234,7 +234,7 @@ func (c *command) playbookGapCmd() *cobra.Command {
 	var a asked
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "stop-gap NAME --reason TEXT", Short: "Apply a playbook's temporary containment to buy time",
+		Use: "contain NAME --reason TEXT", Short: "Apply a playbook's temporary containment to buy time",
 		Long: `Buy time by applying a playbook's temporary containment, which is a set of short-lived corrections.
 Either all of them are applied, or none.
 

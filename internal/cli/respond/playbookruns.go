@@ -12,20 +12,24 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) runsCmd() *cobra.Command {
-	cmd := term.Group("runs", "Track playbook runs and complete their steps", c.runsListCmd(), c.runsShowCmd())
+	cmd := term.Noun(kinds.Run, "runs", "Track playbook runs and complete their steps", c.runsListCmd(), c.runsShowCmd())
 	for i := range runVerbs {
 		cmd.AddCommand(c.runVerbCmd(&runVerbs[i]))
 	}
 	cmd.AddCommand(c.runsDecideCmd())
+	term.AcceptNames(cmd, ops.Call(ops.ListRuns).With("state", "live"), "playbook")
 	return cmd
 }
 
 // runVerb describes a command that changes a run.
 type runVerb struct {
 	name, short string
+	example     string
 	step        bool // takes the name of a step
 	criterion   bool // takes the number of an exit criterion
 	flag, help  string
@@ -34,16 +38,36 @@ type runVerb struct {
 }
 
 var runVerbs = []runVerb{
-	{name: "advance", applies: true, short: "Run the ready steps that need no confirmation, in your name", flag: "reason", help: "why you are advancing the run"},
-	{name: "confirm", applies: true, short: "Confirm a playbook step and apply its correction", step: true, flag: "note", help: "why the correction is needed"},
-	{name: "done", applies: true, short: "Mark a task or a notice as done", step: true, flag: "note", help: "what you did to complete the step", required: true},
-	{name: "skip", applies: true, short: "Skip a step of a playbook run", step: true, flag: "reason", help: "why you are skipping the step", required: true},
-	{name: "retry", applies: true, short: "Retry a failed step", step: true, flag: "reason", help: "what has changed since the step failed"},
-	{name: "met", short: "Mark an exit criterion as met", criterion: true, flag: "note", help: "evidence that the criterion is met", required: true},
-	{name: "pause", short: "Pause a run's steps and deadlines, but keep its corrections", flag: "reason", help: "why you are pausing the run", required: true},
-	{name: "resume", applies: true, short: "Resume a paused run, which then acts in your name", flag: "reason", help: "why you are resuming the run"},
-	{name: "abort", short: "Abort a playbook run, but keep its corrections", flag: "reason", help: "why you are aborting the run", required: true},
-	{name: "end", short: "Mark a playbook run as finished", flag: "reason", help: "why you are ending the run early (required if steps or exit criteria are open)"},
+	{name: "advance", applies: true, short: "Run the ready steps that need no confirmation, in your name",
+		example: "  andon playbooks runs advance r-2",
+		flag:    "reason", help: "why you are advancing the run"},
+	{name: "confirm", applies: true, short: "Confirm a playbook step and apply its correction",
+		example: `  andon playbooks runs confirm r-2 stop --note "ten more reports"`,
+		step:    true, flag: "note", help: "why the correction is needed"},
+	{name: "done", applies: true, short: "Mark a task or a notice as done",
+		example: `  andon playbooks runs done r-2 "ask the provider" --note "ticket 81"`,
+		step:    true, flag: "note", help: "what you did to complete the step", required: true},
+	{name: "skip", applies: true, short: "Skip a step of a playbook run",
+		example: `  andon playbooks runs skip r-2 "ask the provider" --reason "they called us"`,
+		step:    true, flag: "reason", help: "why you are skipping the step", required: true},
+	{name: "retry", applies: true, short: "Retry a failed step",
+		example: `  andon playbooks runs retry r-2 stop --reason "the gateway is back"`,
+		step:    true, flag: "reason", help: "what has changed since the step failed"},
+	{name: "met", short: "Mark an exit criterion as met",
+		example:   `  andon playbooks runs met r-2 1 --note "the provider's answer, ticket 81"`,
+		criterion: true, flag: "note", help: "evidence that the criterion is met", required: true},
+	{name: "pause", short: "Pause a run's steps and deadlines, but keep its corrections",
+		example: `  andon playbooks runs pause r-2 --reason "the provider is investigating"`,
+		flag:    "reason", help: "why you are pausing the run", required: true},
+	{name: "resume", applies: true, short: "Resume a paused run, which then acts in your name",
+		example: "  andon playbooks runs resume r-2",
+		flag:    "reason", help: "why you are resuming the run"},
+	{name: "abort", short: "Abort a playbook run, but keep its corrections",
+		example: `  andon playbooks runs abort r-2 --reason "a false alarm"`,
+		flag:    "reason", help: "why you are aborting the run", required: true},
+	{name: "end", short: "Mark a playbook run as finished",
+		example: "  andon playbooks runs end r-2",
+		flag:    "reason", help: "why you are ending the run early (required if steps or exit criteria are open)"},
 }
 
 func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
@@ -59,7 +83,7 @@ func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 	if v.required {
 		use += " --" + v.flag + " TEXT"
 	}
-	cmd := &cobra.Command{Use: use, Short: v.short, Args: term.Exactly(args), RunE: func(cmd *cobra.Command, args []string) error {
+	cmd := &cobra.Command{Use: use, Short: v.short, Example: v.example, Args: term.Exactly(args), RunE: func(cmd *cobra.Command, args []string) error {
 		body := map[string]any{}
 		if v.step {
 			body["step"] = args[1]
@@ -202,7 +226,7 @@ func (c *command) postRunOrAsk(cmd *cobra.Command, path string, body map[string]
 func (c *command) runsListCmd() *cobra.Command {
 	var state, incident string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List playbook runs and the steps that need attention", Example: "  andon playbooks runs list --state live", Args: cobra.NoArgs,
+		Use: "list", Short: "List playbook runs and the steps that need attention", Example: "  andon playbooks runs list --state live", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"state": state, "incident": incident})
 			return term.Show(c.Command, cmd, strings.TrimSuffix("/runs?"+q.Encode(), "?"), func(list *api.RunList) error {
@@ -256,6 +280,7 @@ func (c *command) runRow(r *api.Run) []string {
 func (c *command) runsShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show RUN", Short: "Show a playbook run's steps, deadlines and next action", Args: term.Exactly(1),
+		Example: "  andon playbooks runs show r-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/runs/"+url.PathEscape(args[0]), c.printRun)
 		},

@@ -17,7 +17,7 @@ import (
 
 func (c *command) signalOutcomesCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "outcomes", Aliases: []string{"precision"}, Short: "Show how often each source and trigger found a real problem", Example: "  andon signals outcomes", Args: cobra.NoArgs,
+		Use: "outcomes", Short: "Show how often each source and trigger found a real problem", Example: "  andon signals outcomes", Args: cobra.NoArgs,
 		Long: `Find noisy signal sources and triggers, based on how their cases were closed.
 
 A case counts as a real problem if it became a real incident or was closed as true_positive or

@@ -11,10 +11,11 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) reportsCmd() *cobra.Command {
-	cmd := term.Group("reports", "Read reports that users and researchers sent through the public form", c.reportListCmd(), c.reportShowCmd(), c.reportEraseCmd())
+	cmd := term.Noun(kinds.Report, "reports", "Read reports that users and researchers sent through the public form", c.reportListCmd(), c.reportShowCmd(), c.reportEraseCmd())
 	cmd.Long = "Read the reports that users and researchers sent through the public form, which is served at\ncontrol.reports.listen. Each report belongs to a case, and the reporter sees a status that follows\nthat case."
 	return cmd
 }
@@ -22,7 +23,7 @@ func (c *command) reportsCmd() *cobra.Command {
 func (c *command) reportListCmd() *cobra.Command {
 	q := map[string]*string{}
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List reports, newest first", Args: cobra.NoArgs,
+		Use: "list", Short: "List reports, newest first", Args: cobra.NoArgs,
 		Example: "  andon signals reports list --status received",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/reports?"+encoded(q), "reports", "No reports found.", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
 
@@ -24,8 +25,9 @@ type receipt struct {
 }
 
 func (c *command) acknowledgementsCmd() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "acknowledgements [ID]", Short: "List which customers have acknowledged a use case restriction", Args: cobra.MaximumNArgs(1),
+		Example: "  andon corrections acknowledgements c-5",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return c.listHaving(cmd, correction.Use, func(p *correction.Params) bool { return !p.AcknowledgeBy.IsZero() })
@@ -61,12 +63,16 @@ func (c *command) acknowledgementsCmd() *cobra.Command {
 			})
 		},
 	}
+	cmd.AddCommand(c.acknowledgeCmd())
+	term.MarkNoun(cmd, kinds.Correction)
+	term.OfferList(cmd, "acknowledgements of a correction")
+	return cmd
 }
 
 func (c *command) acknowledgeCmd() *cobra.Command {
 	var org, key, reason, wait string
 	cmd := &cobra.Command{
-		Use: "acknowledge ID --org NAME --reason TEXT", Short: "Record a customer's acknowledgement on their behalf", Args: term.Exactly(1),
+		Use: "create ID --org NAME --reason TEXT", Short: "Record a customer's acknowledgement on their behalf", Args: term.Exactly(1),
 		Example: `  andon corrections acknowledgements create c-5 --org acme --reason "letter of 20 November"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if (org == "") == (key == "") {
@@ -109,8 +115,9 @@ func (c *command) acknowledgeCmd() *cobra.Command {
 
 // useCasesCmd prints the taxonomy of this program.
 func (c *command) useCasesCmd() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "use-cases [NODE]", Short: "List the use cases that callers can declare and you can prohibit", Args: cobra.MaximumNArgs(1),
+		Example: "  andon callers use-cases medical",
 		RunE: func(_ *cobra.Command, args []string) error {
 			nodes := []correction.Node{}
 			for _, n := range correction.Taxonomy() {
@@ -132,4 +139,6 @@ func (c *command) useCasesCmd() *cobra.Command {
 			return nil
 		},
 	}
+	term.MarkNoun(cmd, nil)
+	return cmd
 }

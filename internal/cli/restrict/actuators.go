@@ -30,6 +30,8 @@ actuators under control.actuators in andon.yaml.`,
 	cmd.AddCommand(
 		c.switchActuatorCmd("disable", "Stop an actuator's models and disable its target", "the server is reachable directly"),
 		c.switchActuatorCmd("enable", "Restore an actuator's target to its earlier state", "the fix is deployed"))
+	term.MarkNoun(cmd, nil)
+	term.OfferListAndShow(cmd, "actuators")
 	return cmd
 }
 

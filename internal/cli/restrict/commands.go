@@ -3,21 +3,56 @@
 package restrict
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 )
 
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Verbs            []*cobra.Command // andon stop, block and the other restrictions
+	Lift             *cobra.Command   // andon lift
+	Restore          *cobra.Command   // andon restore
+	Restorations     *cobra.Command   // andon restorations
+	Actuators        *cobra.Command   // andon actuators
+	Extend           *cobra.Command   // andon corrections extend
+	Except           *cobra.Command   // andon corrections except
+	Share            *cobra.Command   // andon corrections share
+	Kinds            *cobra.Command   // andon corrections kinds
+	Suggest          *cobra.Command   // andon corrections suggest
+	Links            *cobra.Command   // andon corrections links
+	Acknowledgements *cobra.Command   // andon corrections acknowledgements
+	Revert           *cobra.Command   // andon corrections revert
+	Held             *cobra.Command   // andon approvals held
+	UseCases         *cobra.Command   // andon callers use-cases
+	Lists            *cobra.Command   // andon callers lists
+	Jobs             *cobra.Command   // andon callers jobs
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return slices.Concat(c.correctionVerbs(), c.restoreCmds(), []*cobra.Command{
-		c.proposeCmd(), c.kindsCmd(), c.worksCmd(), c.holdsCmd(), c.releaseCmd(), c.rejectCmd(),
-		c.listCmd(), c.linksCmd(), c.acknowledgementsCmd(), c.useCasesCmd(), c.actuatorsCmd(),
-	})
+	return Commands{
+		Verbs:            slicesx.Map(allVerbs(), c.correct),
+		Lift:             c.liftCmd(),
+		Restore:          c.restoreCmd(),
+		Restorations:     c.restorationsCmd(),
+		Actuators:        c.actuatorsCmd(),
+		Extend:           c.extendCmd(),
+		Except:           c.exceptCmd(),
+		Share:            c.shareCmd(),
+		Kinds:            c.kindsCmd(),
+		Suggest:          c.proposeCmd(),
+		Links:            c.linksCmd(),
+		Acknowledgements: c.acknowledgementsCmd(),
+		Revert:           c.revertCmd(),
+		Held:             c.holdsCmd(),
+		UseCases:         c.useCasesCmd(),
+		Lists:            c.listCmd(),
+		Jobs:             c.worksCmd(),
+	}
 }

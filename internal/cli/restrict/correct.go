@@ -91,6 +91,7 @@ func (c *command) correct(v *verb) *cobra.Command {
 		},
 	}
 	o.add(cmd)
+	term.SetCommonFlags(cmd, v.commonFlags)
 	if slices.Contains([]string{"block", "allow-only", "prohibit", "filter"}, cmd.Name()) {
 		cmd.Flags().BoolVar(&o.quiet, "quiet", false, "refuse with status 403 and no details; EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17)")
 	}

@@ -14,11 +14,12 @@ import (
 )
 
 func (c *command) holdsCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "holds", Short: "List the requests that a filter is holding for your decision", Args: cobra.NoArgs,
+	cmd := &cobra.Command{
+		Use: "held", Short: "List the requests that a filter is holding for your decision", Args: cobra.NoArgs,
 		Long: `List the requests that matched a filter with --action hold, and show the matching text.
 A held request is refused unless an operator allows it within the filter's --hold-for.
 It is also refused when the filter expires, is lifted or no longer applies to it.`,
+		Example: "  andon approvals held",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var list api.HoldList
 			if err := c.Call(cmd.Context(), http.MethodGet, "/holds", nil, &list); err != nil {
@@ -43,6 +44,10 @@ It is also refused when the filter expires, is lifted or no longer applies to it
 			return nil
 		},
 	}
+	cmd.AddCommand(c.releaseCmd(), c.rejectCmd())
+	term.MarkNoun(cmd, nil)
+	term.OfferListAndShow(cmd, "held requests")
+	return cmd
 }
 
 // printHold prints a held request with everything that an operator needs for a decision.
@@ -78,17 +83,19 @@ func (c *command) printExcerpt(h *order.Hold) {
 }
 
 func (c *command) releaseCmd() *cobra.Command {
-	return c.decideHoldCmd("release", "Allow a request that a filter is holding", "released", "Allowed")
+	return c.decideHoldCmd("allow", "release", "Allow a request that a filter is holding", "released", "Allowed",
+		`  andon approvals held allow h-1 --reason "only a quotation"`)
 }
 
 func (c *command) rejectCmd() *cobra.Command {
-	return c.decideHoldCmd("reject", "Reject a request that a filter is holding", "refused", "Rejected")
+	return c.decideHoldCmd("reject", "reject", "Reject a request that a filter is holding", "refused", "Rejected",
+		`  andon approvals held reject h-1 --reason "confirmed as harmful"`)
 }
 
-func (c *command) decideHoldCmd(action, short, done, result string) *cobra.Command {
+func (c *command) decideHoldCmd(verb, action, short, done, result, example string) *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: action + " ID", Short: short,
+		Use: verb + " ID", Short: short, Example: example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return term.Usagef("To list the held requests, run: andon approvals held", "Specify the ID of exactly one held request.")
@@ -126,6 +133,7 @@ func (c *command) decideHoldCmd(action, short, done, result string) *cobra.Comma
 	}
 	term.AddReason(cmd, &reason)
 	cmd.Flags().StringVar(&wait, "wait", "5s", "how long to wait for the gateway to confirm the decision; 0 does not wait")
+	term.RequireFullIDs(cmd)
 	return cmd
 }
 

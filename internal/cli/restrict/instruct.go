@@ -15,7 +15,8 @@ func instructVerb() *verb {
 	var added, replacements []string
 	return &verb{
 		use: "instruct [MODEL…] --add TEXT --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Add or replace text in the system prompt",
+		commonFlags: "reason add replace unseen preview for except shadow incident",
+		short:       "Add or replace text in the system prompt",
 		long: `Add text after the application's own system prompt, or replace text in it. User messages never
 change. Each text can have up to 4 KiB.
 

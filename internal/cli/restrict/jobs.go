@@ -22,7 +22,7 @@ func (c *command) worksCmd() *cobra.Command {
 	var model, state, kind, org, by string
 	var limit int
 	cmd := &cobra.Command{
-		Use: "works [--model M]", Short: "List batches and other background jobs at model providers", Args: cobra.NoArgs,
+		Use: "jobs [--model M]", Short: "List batches and other background jobs at model providers", Args: cobra.NoArgs,
 		Example: `  andon callers jobs --model sim-large --state running
   andon callers jobs --correction c-7`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -42,6 +42,7 @@ func (c *command) worksCmd() *cobra.Command {
 	f.StringVar(&org, "org", "", "show only jobs that this organization started")
 	f.StringVar(&by, "correction", "", "show only jobs that the correction with this ID cancels")
 	f.IntVar(&limit, "limit", 100, "maximum number of jobs to list, newest first (up to 1000)")
+	term.MarkNoun(cmd, nil)
 	return cmd
 }
 

@@ -41,6 +41,7 @@ func (c *command) kindsCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&measured, "measured", false, "show how long each kind of correction took to reach every gateway")
+	term.MarkNoun(cmd, nil)
 	return cmd
 }
 

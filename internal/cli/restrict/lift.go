@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) liftCmd() *cobra.Command {
@@ -80,6 +81,7 @@ refused unless you add --release-held.`,
 	w.add(cmd)
 	addPreview(cmd, &preview)
 	term.AddWait(cmd, &wait)
+	term.SetKind(cmd, kinds.Correction)
 	return cmd
 }
 

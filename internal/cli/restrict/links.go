@@ -12,11 +12,13 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) linksCmd() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "links [ID]", Short: "List the shared values that extend a block to other callers", Args: cobra.MaximumNArgs(1),
+		Example: "  andon corrections links c-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return c.listHaving(cmd, correction.Access, func(p *correction.Params) bool { return len(p.Linked) > 0 })
@@ -28,6 +30,10 @@ func (c *command) linksCmd() *cobra.Command {
 			return c.printLinks(&v)
 		},
 	}
+	cmd.AddCommand(c.unlinkCmd())
+	term.MarkNoun(cmd, kinds.Correction)
+	term.OfferList(cmd, "callers that are linked to a block")
+	return cmd
 }
 
 func (c *command) printLinks(v *api.Correction) error {
@@ -74,7 +80,7 @@ func (c *command) printLinks(v *api.Correction) error {
 func (c *command) unlinkCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: "unlink ID LINK --reason TEXT", Short: "Stop blocking callers that only share a value with a blocked caller",
+		Use: "delete ID LINK --reason TEXT", Short: "Stop blocking callers that only share a value with a blocked caller",
 		Example: `  andon corrections links delete c-3 device=d-1 --reason "a device in a library"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {

@@ -21,7 +21,7 @@ import (
 )
 
 func (c *command) listCmd() *cobra.Command {
-	return term.Group("list", "Manage named lists of callers for use with --list",
+	return term.Noun(nil, "lists", "Manage named lists of callers for use with --list",
 		c.listLoadCmd(), c.listLsCmd(), c.listShowCmd(), c.listHasCmd(), c.listEditCmd("add"), c.listEditCmd("remove"), c.listRmCmd())
 }
 
@@ -139,7 +139,7 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 
 func (c *command) listLsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "Show all lists and how many gateways have loaded each", Args: cobra.NoArgs,
+		Use: "list", Short: "Show all lists and how many gateways have loaded each", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/lists", "lists", "There are no lists of callers. To create one, see: andon callers lists load --help", []string{"NAME", "TYPE", "ENTRIES", "BYTES", "GATEWAYS", "CHANGED", "CORRECTIONS"}, func(v *api.List) []string {
 				held := slicesx.Count(v.Points, func(p api.ListPoint) bool { return p.State == "held" })
@@ -156,6 +156,7 @@ func (c *command) listLsCmd() *cobra.Command {
 func (c *command) listShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a list's size, last change and state on each gateway", Args: term.Exactly(1),
+		Example: "  andon callers lists show banned",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, listPath(args[0]), func(v *api.List) error {
 				c.Printf("%s  %s (%s), %d bytes\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Bytes)
@@ -189,7 +190,9 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 	var stayOff bool
 	short, long := "Add entries to a list", `Add individual entries to a list. They stay on the list when you later load a file that lacks them,
 unless you load it with --drop-added. This applies to commands with up to 1,000 entries.`
+	example := `  andon callers lists add banned u-17 u-18 --reason "abuse report 7"`
 	if verb == "remove" {
+		example = `  andon callers lists remove banned u-17 --stay-off --reason "cleared by hand"`
 		short, long = "Remove entries from a list", `Remove individual entries from a list. If nothing is removed, the exit code is 1.
 
 A file that you load later adds the entries again, unless you give --stay-off. That flag also works
@@ -200,7 +203,7 @@ warning. Remove the name exactly as your file spells it. If a user is listed onl
 remove the pseudonym. To check the result, run "andon explain user=NAME".`
 	}
 	cmd := &cobra.Command{
-		Use: verb + " NAME ENTRY…", Short: short, Long: long,
+		Use: verb + " NAME ENTRY…", Short: short, Long: long, Example: example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return term.Misusef(cmd, "Specify the name of the list and the entries to %s.", verb)
@@ -252,7 +255,8 @@ func warnOfFiles(w io.Writer, list string, entries []string) {
 func (c *command) listRmCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "rm NAME", Short: "Delete a list that no correction uses", Args: term.Exactly(1),
+		Use: "delete NAME", Short: "Delete a list that no correction uses", Args: term.Exactly(1),
+		Example: `  andon callers lists delete banned --reason "no longer used"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q := url.Values{"reason": {reason}}
 			return c.Done(cmd, http.MethodDelete, listPath(args[0])+"?"+q.Encode(), nil, map[string]any{"name": args[0], "removed": true}, "Deleted list "+args[0]+".")

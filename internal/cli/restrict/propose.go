@@ -40,7 +40,7 @@ func (c *command) proposeCmd() *cobra.Command {
 	var apply int
 	var o options // of these, a proposal takes the fallback, the public reason, how long it lasts and the wait
 	cmd := &cobra.Command{
-		Use: "propose [THREAT] [org=NAME | user=NAME | …]", Short: "Suggest corrections that mitigate a threat, narrowest first",
+		Use: "suggest [THREAT] [org=NAME | user=NAME | …]", Short: "Suggest corrections that mitigate a threat, narrowest first",
 		Long: `Compare the corrections that mitigate a threat, narrowest first. Each suggestion shows its impact and
 the command that applies it. Nothing changes unless you pass --apply.
 
@@ -96,6 +96,7 @@ suggestion is. Without THREAT, the command lists the built-in threats and those 
 	f.BoolVar(&o.yes, "yes", false, "with --apply: do not ask for confirmation")
 	term.MustNotBeEmpty(cmd, "fallback", "for")
 	term.AddWait(cmd, &o.wait)
+	term.SetCommonFlags(cmd, "incident apply reason for pattern fallback good-version")
 	return cmd
 }
 

@@ -17,6 +17,7 @@ import (
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 	"andon/recovery/stage"
 )
 
@@ -35,6 +36,7 @@ this lifts the corrections. It needs the same approvals as a lift, and is refuse
 not passed or a criterion for lifting is not met.`
 	abort := c.restorationVerb("abort", "End a restoration and restrict all its callers again", "the fix does not work", false, nil)
 	cmd.AddCommand(c.restorationsLsCmd(), c.restorationsShowCmd(), pause, advance, c.overrideCmd(), abort, c.tightenCmd(), c.resumeCmd())
+	term.MarkNoun(cmd, kinds.Restoration)
 	return cmd
 }
 
@@ -63,7 +65,7 @@ func (c *command) restorationsLsCmd() *cobra.Command {
 	var open bool
 	var limit int
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List restorations, newest first", Args: cobra.NoArgs, Example: "  andon restorations list --open",
+		Use: "list", Short: "List restorations, newest first", Args: cobra.NoArgs, Example: "  andon restorations list --open",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, fmt.Sprintf("/restorations?limit=%d&open=%t", limit, open), func(list *api.RestorationList) error {
 				if len(list.Restorations) == 0 {

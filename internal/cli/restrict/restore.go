@@ -19,10 +19,6 @@ import (
 	"andon/recovery/stage"
 )
 
-func (c *command) restoreCmds() []*cobra.Command {
-	return []*cobra.Command{c.restoreCmd(), c.restorationsCmd()}
-}
-
 func (c *command) restoreCmd() *cobra.Command {
 	var (
 		state  earlierState
@@ -65,6 +61,8 @@ func (c *command) restoreCmd() *cobra.Command {
 	stages.add(cmd)
 	addAnnouncementFlags(cmd, &stages.announcement)
 	stages.addFlags(cmd)
+	term.RequireFullIDs(cmd)
+	term.SetCommonFlags(cmd, "reason preview stages soak samples pass what-changed follow")
 	return cmd
 }
 
@@ -94,15 +92,15 @@ With --follow, the command exits with 1 if the restoration is aborted or stops f
 
 const revertExample = "andon corrections revert --before c-12 --preview"
 
-// RevertCommand returns the command that returns all corrections to an earlier state.
-func RevertCommand(t *term.Command) *cobra.Command {
+// revertCmd returns the command that returns all corrections to an earlier state.
+func (c *command) revertCmd() *cobra.Command {
 	var (
-		c     = &command{t}
 		state earlierState
 		flags restoreFlags
 	)
 	cmd := &cobra.Command{
 		Use: "revert [ID]", Short: "Return all corrections to an earlier state in one step",
+		SuggestFor: []string{"revert"},
 		Long: `Undo every change to corrections since an earlier point, in one step on all gateways. Choose the
 point with --before, --revision or --at. An ID without a flag means --before ID.
 
@@ -126,6 +124,7 @@ keys and applications do not change.`,
 	}
 	state.addFlags(cmd)
 	flags.addFlags(cmd)
+	term.RequireFullIDs(cmd)
 	return cmd
 }
 

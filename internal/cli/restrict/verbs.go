@@ -10,33 +10,29 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
-	"andon/internal/lib/slicesx"
 )
 
 // verb describes one way to apply a correction.
 type verb struct {
 	use, short, long, example string
+	commonFlags               string // the flags that help lists first
 	kind                      correction.Kind
 	bare                      string // what an argument without "=" means: "model", "" for nothing
 	flags                     func(*cobra.Command)
 	params                    func(args *[]string, now time.Time) (term.Params, error) // may take arguments away
 }
 
-// allVerbs returns the ways to apply a correction.
+// allVerbs returns the ways to apply a correction, in the order of the help.
 func allVerbs() []*verb {
-	return []*verb{stopVerb(), blockVerb(), allowOnlyVerb(), limitVerb(), disableVerb(), clampVerb(), prohibitVerb(), filterVerb(), pinVerb(), instructVerb()}
-}
-
-func (c *command) correctionVerbs() []*cobra.Command {
-	out := slicesx.Map(allVerbs(), c.correct)
-	return append(out, c.liftCmd(), c.exceptCmd(), c.extendCmd(), c.shareCmd(), c.unlinkCmd(), c.acknowledgeCmd())
+	return []*verb{stopVerb(), blockVerb(), allowOnlyVerb(), limitVerb(), clampVerb(), filterVerb(), disableVerb(), instructVerb(), pinVerb(), prohibitVerb()}
 }
 
 func stopVerb() *verb {
 	var level, drain string
 	return &verb{
 		use: "stop [MODEL…] --reason TEXT", kind: correction.Stop, bare: "model",
-		short: "Stop a model",
+		commonFlags: "reason preview for fallback level except incident public-reason",
+		short:       "Stop a model",
 		long: `Stop serving a model and its fine-tunes. Callers get the model's fallback if it has one, and
 status 503 otherwise. Use --level to choose how much to stop:
 
@@ -76,7 +72,8 @@ func blockVerb() *verb {
 	var linked []string
 	return &verb{
 		use: "block [org=NAME | user=NAME | …] --reason TEXT", kind: correction.Access,
-		short: "Block organizations, users, API keys or IP addresses",
+		commonFlags: "reason preview for list linked except incident public-reason quiet",
+		short:       "Block organizations, users, API keys or IP addresses",
 		long: `Refuse requests from specific callers with status 403, and end their running requests.
 
 Give each condition as an argument (org=acme) or a flag (--org acme), with commas between values.
@@ -104,7 +101,8 @@ attribute value with a blocked caller. To see or delete these links, use "andon 
 func allowOnlyVerb() *verb {
 	return &verb{
 		use: "allow-only [org=NAME | …] --reason TEXT", kind: correction.Access,
-		short: "Block all callers except those on an allowlist",
+		commonFlags: "reason preview for model list fallback incident public-reason quiet",
+		short:       "Block all callers except those on an allowlist",
 		long: `Serve only the callers that you name, and refuse all others with status 403. Add model=NAME to
 restrict only that model.
 
@@ -121,7 +119,8 @@ func prohibitVerb() *verb {
 	var threshold float64
 	return &verb{
 		use: "prohibit USE_CASE [MODEL…] --reason TEXT", kind: correction.Use, bare: "model",
-		short: "Prohibit a use case, such as medical advice",
+		commonFlags: "reason preview for except share shadow incident public-reason quiet",
+		short:       "Prohibit a use case, such as medical advice",
 		long: `Refuse requests for a use case and its subcategories with status 403. For example, "legal" includes
 "legal/advice". To list the use cases, run "andon callers use-cases".
 

@@ -17,7 +17,8 @@ import (
 func disableVerb() *verb {
 	return &verb{
 		use: "disable FEATURE… [MODEL…] --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Disable a tool or a feature, such as web search",
+		commonFlags: "reason preview for except share shadow incident public-reason",
+		short:       "Disable a tool or a feature, such as web search",
 		long: `Disable a built-in feature, or a single tool with tool:NAME (its name or type). The features are:
 
   ` + term.WrapWords(featureNames()) + `
@@ -115,7 +116,8 @@ func clampVerb() *verb {
 	clamps := capabilityNames(func(k *correction.KindInfo) []correction.ValueInfo { return k.Clamps })
 	return &verb{
 		use: "clamp [MODEL…] NAME=VALUE… --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Cap output tokens, temperature or agent session length",
+		commonFlags: "reason preview for except share shadow incident public-reason",
+		short:       "Cap output tokens, temperature or agent session length",
 		long: `Set an upper limit on a value of each request or agent session. You can cap these values:
 
   ` + term.WrapWords(clamps) + `
@@ -199,7 +201,8 @@ func filterVerb() *verb {
 	var command *cobra.Command
 	return &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Filter prompts or responses by pattern or classifier",
+		commonFlags: "pattern action ready direction detector reason preview for incident",
+		short:       "Filter prompts or responses by pattern or classifier",
 		long: `Keep specific text out of prompts or responses. A filter uses either literal patterns and regular
 expressions (RE2, with a bounded match length), or a classifier from gateway.detectors. You can give
 up to 10,000 patterns and 1,000 regular expressions, each of at most 1,024 bytes.
@@ -312,7 +315,8 @@ func pinQuery(cmd *cobra.Command, rest string) string {
 func pinVerb() *verb {
 	return &verb{
 		use: "pin MODEL VERSION --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Roll a model back to an earlier version",
+		commonFlags: "reason preview for except share shadow incident public-reason",
+		short:       "Roll a model back to an earlier version",
 		long: `Serve a specific version of a model, usually to roll it back. To list the versions, run
 "andon models". VERSION can be "previous", which means the only other version, or the next lower
 one if the names differ only in their numbers.

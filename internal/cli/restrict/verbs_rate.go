@@ -23,7 +23,8 @@ func limitVerb() *verb {
 	l := &limitFlags{short: make([]string, len(rateMetrics))}
 	return &verb{
 		use: "limit [MODEL…] --requests 10/1m --reason TEXT", kind: correction.Rate, bare: "model",
-		short: "Set a rate limit on requests, tokens, tool calls or spend",
+		commonFlags: "requests total-tokens spend per reason preview for except incident",
+		short:       "Set a rate limit on requests, tokens, tool calls or spend",
 		long: `Set a rate limit that all gateways share. Requests over the limit get status 429, or wait for up to
 30 seconds with --on-exceed queue. The sliding window can be from 1s to 31d.
 --requests 10/1m is short for --metric requests --limit 10 --window 1m.

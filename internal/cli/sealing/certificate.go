@@ -25,6 +25,7 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "certificate CASE -f FILE", Short: "Write a signed certificate that a model was sealed or destroyed", Args: term.Exactly(1),
+		Example: "  andon corrections custody certificate case-1 -f certificate.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/custody/" + url.PathEscape(args[0]) + "/certificate"
 			data, err := c.FetchBytes(cmd.Context(), path, "the certificate", apiclient.MaxAnswer)
@@ -57,7 +58,8 @@ func (c *command) custodyVerifyCmd() *cobra.Command {
 --key is the public key with which the control plane signs policies. Get it from a source that you
 trust, not from whoever gave you the certificate. On the control plane's machine, the default is the
 key in the data folder. To prove an audit log entry in the certificate, use "andon ledger prove".`,
-		Args: term.Exactly(1),
+		Example: "  andon corrections custody verify certificate.json --key andon-ed25519:…",
+		Args:    term.Exactly(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			signed, err := bounded.ReadFile(args[0], maxCertificateFile)
 			if err != nil {

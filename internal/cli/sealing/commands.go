@@ -10,8 +10,8 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// New returns the command andon corrections custody.
+func New(t *term.Command) *cobra.Command {
 	c := &command{t}
-	return []*cobra.Command{c.custodyCmd()}
+	return c.custodyCmd()
 }

@@ -16,10 +16,11 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/ops/kinds"
 )
 
 func (c *command) custodyCmd() *cobra.Command {
-	cmd := term.Group("custody", "Lock away (seal) or destroy a model's weights, with approvals", c.custodyOpenCmd(), c.custodyListCmd(), c.custodyShowCmd())
+	cmd := term.Noun(kinds.Custody, "custody", "Lock away (seal) or destroy a model's weights, with approvals", c.custodyOpenCmd(), c.custodyListCmd(), c.custodyShowCmd())
 	cmd.Long = `Take a model out of use by locking away (sealing, L5) or destroying (L6) every copy of its weights.
 A custody record tracks the copies and the approvals. Andon refuses steps that are out of order, and
 "andon corrections custody show CASE" lists what the next step needs.
@@ -89,32 +90,56 @@ var custodyVerbs = []custodyVerb{
 			{name: "since", field: "since", help: "date or time when you lost control of the copy, if you did", read: readSince},
 			{name: "known", field: "known", help: "how you learned that you lost control of the copy"},
 			{name: "digest", field: "digest", help: "SHA-256 hash of the copy, as sha256:HEX", required: true, unless: "since"}}},
-	{use: "inventory CASE --none partner,… --statement TEXT", short: "Declare that the inventory lists every copy of the model", path: "inventory",
-		flags: []custodyFlag{{name: "statement", field: "statement", help: "your statement that no other copies exist", required: true}},
-		lists: []custodyFlag{{name: "none", field: "none", help: "kinds of copies that do not exist for this model, such as replica,partner"}}},
+	{use: "inventory CASE --none partner,… --statement TEXT", short: "Declare that the inventory lists every copy of the model",
+		example: `  andon corrections custody inventory case-1 --none partner,replica --statement "The inventory is complete."`,
+		path:    "inventory",
+		flags:   []custodyFlag{{name: "statement", field: "statement", help: "your statement that no other copies exist", required: true}},
+		lists:   []custodyFlag{{name: "none", field: "none", help: "kinds of copies that do not exist for this model, such as replica,partner"}}},
 	{use: "transfer CASE COPY --to OPERATOR --holder … --location … --seal …", short: "Hand a copy of the model to another operator for safekeeping", example: `  andon corrections custody transfer case-1 m-1 --to lead-1 --holder vault --location "safe 3" --seal 17`, path: "transfers", args: []string{"copy"},
 		flags: []custodyFlag{{name: "to", field: "to", help: "name or ID of the operator who receives the copy", required: true}, {name: "holder", field: "holder", help: "team or organization that will keep the copy", required: true},
 			{name: "location", field: "location", help: "where the copy will be stored", required: true}, {name: "seal", field: "seal", help: "number of the physical seal, or ID of the key, that secures the copy", required: true}}},
 	{use: "out-of-control CASE COPY --since DAY --known TEXT", short: "Record that a copy of the model was published, leaked or not returned", path: "copies/%s/out-of-control", args: []string{""},
 		example: `  andon corrections custody out-of-control case-1 m-3 --since 2026-11-20 --known "posted on a forum; the digest fits"`,
 		flags:   []custodyFlag{{name: "since", field: "since", help: "date or time when you lost control of the copy", required: true, read: readSince}, {name: "known", field: "known", help: "how you learned that you lost control of the copy", required: true}}},
-	{use: "accept CASE TRANSFER --digest sha256:…", short: "Confirm that you received a copy of the model", path: "transfers/%s/accept", args: []string{""},
+	{use: "accept CASE TRANSFER --digest sha256:…", short: "Confirm that you received a copy of the model",
+		example: "  andon corrections custody accept case-1 t-1 --digest sha256:…",
+		path:    "transfers/%s/accept", args: []string{""},
 		flags: []custodyFlag{{name: "digest", field: "digest", help: "SHA-256 hash of the copy that you received, as sha256:HEX", required: true}}},
-	{use: "credential CASE NAME [--withdrawn --evidence TEXT]", short: "Record a credential for the model, or that it was revoked", path: "credentials", args: []string{"name"},
+	{use: "credential CASE NAME [--withdrawn --evidence TEXT]", short: "Record a credential for the model, or that it was revoked",
+		example: `  andon corrections custody credential case-1 "upstream openai" --withdrawn --evidence "ticket 81"`,
+		path:    "credentials", args: []string{"name"},
 		flags: []custodyFlag{{name: "evidence", field: "evidence", help: "ticket or document that proves the revocation"}}, bools: []custodyFlag{{name: "withdrawn", field: "withdrawn", help: "record that the credential was revoked"}}},
-	{use: "propose CASE seal|unseal|destroy --reason TEXT", short: "Propose to seal, unseal or destroy weights, replacing any proposal", path: "propose", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
-	{use: "approve CASE seal|unseal|destroy --reason TEXT", short: "Approve a proposal to seal, unseal or destroy a model's weights", path: "approve", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
-	{use: "withdraw CASE --reason TEXT", short: "Withdraw a proposal, and lift the stop if the model is not sealed", path: "withdraw", liftsStop: true, flags: []custodyFlag{custodyReason}},
-	{use: "seal CASE --reason TEXT", short: "Record that every copy of the model is locked away (L5)", path: "seal", flags: []custodyFlag{custodyReason}},
-	{use: "unseal CASE --reason TEXT", short: "Return a sealed model to service after approval", path: "unseal", liftsStop: true, flags: []custodyFlag{custodyReason}},
-	{use: "legal-hold CASE --clear|--held --checked-by NAME --reference TEXT", short: "Record whether there is a legal duty to keep the model", path: "legal-hold",
-		flags: []custodyFlag{{name: "checked-by", field: "checked_by", help: "person or team that checked for a legal hold", required: true}, {name: "reference", field: "reference", help: "document or ticket with the result of the check", required: true}},
-		bools: []custodyFlag{{name: "clear", field: "clear", help: "record that there is no legal duty to keep the model"}, {name: "held", field: "held", help: "record that the model must be kept, which blocks its destruction"}}},
-	{use: "destroy CASE COPY --method TEXT", short: "Record that you destroyed a copy of the model", path: "copies/%s/destroy", args: []string{""},
+	{use: "propose CASE seal|unseal|destroy --reason TEXT", short: "Propose to seal, unseal or destroy weights, replacing any proposal",
+		example: `  andon corrections custody propose case-1 destroy --reason "board decision 13"`,
+		path:    "propose", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
+	{use: "approve CASE seal|unseal|destroy --reason TEXT", short: "Approve a proposal to seal, unseal or destroy a model's weights",
+		example: `  andon corrections custody approve case-1 seal --reason "checked the list of copies"`,
+		path:    "approve", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
+	{use: "withdraw CASE --reason TEXT", short: "Withdraw a proposal, and lift the stop if the model is not sealed",
+		example: `  andon corrections custody withdraw case-1 --reason "a false alarm"`,
+		path:    "withdraw", liftsStop: true, flags: []custodyFlag{custodyReason}},
+	{use: "seal CASE --reason TEXT", short: "Record that every copy of the model is locked away (L5)",
+		example: `  andon corrections custody seal case-1 --reason "board decision 12"`,
+		path:    "seal", flags: []custodyFlag{custodyReason}},
+	{use: "unseal CASE --reason TEXT", short: "Return a sealed model to service after approval",
+		example: `  andon corrections custody unseal case-1 --reason "cleared by the board"`,
+		path:    "unseal", liftsStop: true, flags: []custodyFlag{custodyReason}},
+	{use: "legal-hold CASE --clear|--held --checked-by NAME --reference TEXT", short: "Record whether there is a legal duty to keep the model",
+		example: `  andon corrections custody legal-hold case-1 --clear --checked-by counsel --reference "memo 12"`,
+		path:    "legal-hold",
+		flags:   []custodyFlag{{name: "checked-by", field: "checked_by", help: "person or team that checked for a legal hold", required: true}, {name: "reference", field: "reference", help: "document or ticket with the result of the check", required: true}},
+		bools:   []custodyFlag{{name: "clear", field: "clear", help: "record that there is no legal duty to keep the model"}, {name: "held", field: "held", help: "record that the model must be kept, which blocks its destruction"}}},
+	{use: "destroy CASE COPY --method TEXT", short: "Record that you destroyed a copy of the model",
+		example: `  andon corrections custody destroy case-1 m-1 --method "shredded"`,
+		path:    "copies/%s/destroy", args: []string{""},
 		flags: []custodyFlag{{name: "method", field: "method", help: "how the copy was destroyed", required: true}, {name: "evidence", field: "evidence", help: "log or document that proves the destruction"}}},
-	{use: "witness CASE COPY --statement TEXT", short: "Confirm that you saw another operator destroy a copy of the model", path: "copies/%s/witness", args: []string{""},
+	{use: "witness CASE COPY --statement TEXT", short: "Confirm that you saw another operator destroy a copy of the model",
+		example: `  andon corrections custody witness case-1 m-1 --statement "I watched the destruction."`,
+		path:    "copies/%s/witness", args: []string{""},
 		flags: []custodyFlag{{name: "statement", field: "statement", help: "what you saw of the destruction", required: true}}},
-	{use: "close CASE --reason TEXT", short: "Close the custody record after every copy is destroyed (L6)", path: "destroyed", flags: []custodyFlag{custodyReason}},
+	{use: "close CASE --reason TEXT", short: "Close the custody record after every copy is destroyed (L6)",
+		example: `  andon corrections custody close case-1 --reason "all copies are destroyed"`,
+		path:    "destroyed", flags: []custodyFlag{custodyReason}},
 }
 
 func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
@@ -227,7 +252,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 	var quorum int
 	var exercise, yes bool
 	cmd := &cobra.Command{
-		Use: "open MODEL… --level L5|L6 --reason TEXT --legal-basis TEXT", Short: "Stop a model now, and start sealing or destroying its weights",
+		Use: "create MODEL… --level L5|L6 --reason TEXT --legal-basis TEXT", Short: "Stop a model now, and start sealing or destroying its weights",
 		Long: `Open a custody record, which tracks the sealing (L5) or destruction (L6) of up to 100 models.
 This stops the models immediately (L4), and "andon lift" cannot lift that stop. To return them to
 service, withdraw the record, or unseal them with approval if they are already sealed.`,
@@ -312,7 +337,7 @@ service, withdraw the record, or unseal them with approval if they are already s
 
 func (c *command) custodyListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the custody records for sealing or destroying weights", Args: cobra.NoArgs,
+		Use: "list", Short: "List the custody records for sealing or destroying weights", Args: cobra.NoArgs,
 		Example: "  andon corrections custody list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/custody", "cases", "", []string{"ID", "STATE", "LEVEL", "MODELS", "CORRECTION", "OPENED", "OPERATOR"}, func(k *custody.CaseView) []string {
@@ -325,6 +350,7 @@ func (c *command) custodyListCmd() *cobra.Command {
 func (c *command) custodyShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show CASE", Short: "Show a custody record and what its next step needs", Args: term.Exactly(1),
+		Example: "  andon corrections custody show case-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/custody/"+url.PathEscape(args[0]), c.printCase)
 		},

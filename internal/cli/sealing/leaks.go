@@ -26,7 +26,7 @@ func (c *command) leaksCmd() *cobra.Command {
 	}
 	const example = "  andon corrections custody leaks list"
 	cmd := &cobra.Command{Use: "leaks", Short: "Track leaked copies of a model without stopping the model", Example: example, Args: term.NoneBelow, RunE: list}
-	cmd.AddCommand(&cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List the model copies that are outside your control", Example: example, Args: cobra.NoArgs, RunE: list},
+	cmd.AddCommand(&cobra.Command{Use: "list", Short: "List the model copies that are outside your control", Example: example, Args: cobra.NoArgs, RunE: list},
 		c.leakCreateCmd(), c.leakWithdrawCmd())
 	return cmd
 }

@@ -13,14 +13,14 @@ import (
 )
 
 func (c *command) agentsCmd() *cobra.Command {
-	return term.Group("agents", "Inspect agent sessions and the sessions that they started", c.agentsListCmd(), c.agentsShowCmd())
+	return term.Noun(nil, "sessions", "Inspect agent sessions and the sessions that they started", c.agentsListCmd(), c.agentsShowCmd())
 }
 
 func (c *command) agentsListCmd() *cobra.Command {
 	var org, key string
 	limit := 50
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List top-level agent sessions, most recently active first", Args: cobra.NoArgs,
+		Use: "list", Short: "List top-level agent sessions, most recently active first", Args: cobra.NoArgs,
 		Long: `List the agent sessions that no other session started, so that you can find an agent to stop.
 Callers name their session in the andon-session header. Sessions are kept for 7 days, and activity
 times can be up to a minute behind.`,

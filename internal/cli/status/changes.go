@@ -41,16 +41,17 @@ system prompts, tools, model versions, gateway settings, corrections, plans, lis
 	}
 	cmd.Flags().StringVar(&since, "since", since, "start of the period, such as 6h or \"yesterday 18:00\"")
 	cmd.Flags().StringVar(&model, "model", "", "show only the traffic of this model, and changes that can affect it")
-	list := &cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List recent changes", Args: term.NoneBelow, RunE: cmd.RunE}
+	list := &cobra.Command{Use: "list", Short: "List recent changes", Args: term.NoneBelow, RunE: cmd.RunE}
 	list.Flags().AddFlagSet(cmd.Flags())
 	cmd.AddCommand(list, c.createChangeCmd())
+	term.MarkNoun(cmd, nil)
 	return cmd
 }
 
 func (c *command) createChangeCmd() *cobra.Command {
 	var b api.NewChange
 	cmd := &cobra.Command{
-		Use: "create TEXT", Aliases: []string{"add"}, Short: "Record a deployment or another change outside Andon", Args: cobra.ExactArgs(1),
+		Use: "create TEXT", Short: "Record a deployment or another change outside Andon", Args: cobra.ExactArgs(1),
 		Long:    "Run this from your deployment pipeline, with an API token that has the scope change.send.\nThe text stays in the audit log permanently, so leave out secrets and personal data.",
 		Example: `  andon changes create "Deployed chat 4.2" --url https://ci.example.com/runs/812`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -11,12 +11,43 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands returns the commands of this package.
-func Commands(t *term.Command) []*cobra.Command {
+// Commands are the commands of this package. Package cli puts them in their places.
+type Commands struct {
+	Status      *cobra.Command // andon status
+	Watch       *cobra.Command // andon watch
+	Requests    *cobra.Command // andon requests
+	Explain     *cobra.Command // andon explain
+	Traffic     *cobra.Command // andon traffic
+	Changes     *cobra.Command // andon changes
+	Models      *cobra.Command // andon models
+	Corrections *cobra.Command // andon corrections
+	Probe       *cobra.Command // andon corrections probe
+	Gateways    *cobra.Command // andon gateways
+	Report      *cobra.Command // andon gateways report
+	Monitors    *cobra.Command // andon signals monitors
+	Metrics     *cobra.Command // andon incidents metrics
+	Sessions    *cobra.Command // andon callers sessions
+	Log         *cobra.Command // andon ledger log
+}
+
+// New constructs the commands.
+func New(t *term.Command) Commands {
 	c := &command{t}
-	return []*cobra.Command{
-		c.statusCmd(), c.correctionsCmd(), c.probeCmd(), c.explainCmd(), c.requestsCmd(), c.agentsCmd(),
-		c.monitorsCmd(), c.trafficCmd(), c.changesCmd(), c.watchCmd(), c.logCmd(), c.metricsCmd(), c.pointsCmd(),
-		c.modelsCmd(),
+	return Commands{
+		Status:      c.statusCmd(),
+		Watch:       c.watchCmd(),
+		Requests:    c.requestsCmd(),
+		Explain:     c.explainCmd(),
+		Traffic:     c.trafficCmd(),
+		Changes:     c.changesCmd(),
+		Models:      c.modelsCmd(),
+		Corrections: c.correctionsCmd(),
+		Probe:       c.probeCmd(),
+		Gateways:    c.pointsCmd(),
+		Report:      c.reportCmd(),
+		Monitors:    c.monitorsCmd(),
+		Metrics:     c.metricsCmd(),
+		Sessions:    c.agentsCmd(),
+		Log:         c.logCmd(),
 	}
 }

@@ -58,6 +58,8 @@ func (c *command) modelsCmd() *cobra.Command {
 		},
 	}
 	cmd.AddCommand(c.retryModelCmd(), c.modelPricesCmd())
+	term.MarkNoun(cmd, nil)
+	term.OfferListAndShow(cmd, "models")
 	return cmd
 }
 

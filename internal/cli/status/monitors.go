@@ -15,8 +15,8 @@ import (
 )
 
 func (c *command) monitorsCmd() *cobra.Command {
-	return term.Group("monitors", "Inspect classifiers that score sampled requests in the background", &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List monitors with their flagged texts and precision", Args: cobra.NoArgs,
+	return term.Noun(nil, "monitors", "Inspect classifiers that score sampled requests in the background", &cobra.Command{
+		Use: "list", Short: "List monitors with their flagged texts and precision", Args: cobra.NoArgs,
 		Long: `See what your monitors have flagged. A monitor is a classifier that scores a sample of prompts and
 responses in the background, without delaying or changing them. PRECISION is how often its closed
 cases turned out to be real problems.

@@ -121,6 +121,8 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 		cmd.MarkFlagsMutuallyExclusive("export", other)
 	}
 	cmd.MarkFlagsMutuallyExclusive("until", "like")
+	term.MarkNoun(cmd, nil)
+	term.SetCommonFlags(cmd, "since model org outcome correction like make-list export limit")
 	return cmd
 }
 

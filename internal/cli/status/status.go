@@ -18,6 +18,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
 // overview is desired against observed, and what is in force.
@@ -264,11 +265,14 @@ func (c *command) pointsCmd() *cobra.Command {
 		},
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "remove NAME", Short: "Delete a gateway that is permanently shut down", Args: term.Exactly(1),
+		Use: "delete NAME", Short: "Delete a gateway that is permanently shut down", Args: term.Exactly(1),
+		Example: "  andon gateways delete gw-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.Done(cmd, http.MethodDelete, "/points/"+url.PathEscape(args[0]), nil, map[string]any{"name": args[0], "removed": true}, "Deleted gateway "+args[0]+".")
 		},
 	}, c.showGatewayCmd(), c.revokeCmd(), c.credentialsCmd())
+	term.MarkNoun(cmd, nil)
+	term.OfferListAndShow(cmd, "gateways")
 	return cmd
 }
 
@@ -277,6 +281,7 @@ func (c *command) correctionsCmd() *cobra.Command {
 	var words, kind string
 	cmd := &cobra.Command{
 		Use: "corrections [ID]", Short: "List, inspect and change corrections",
+		Example: "  andon corrections c-12",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return term.Usagef("andon corrections show c-12", "You can show only one correction at a time. Pass a single ID.")
@@ -319,6 +324,8 @@ func (c *command) correctionsCmd() *cobra.Command {
 	f.BoolVar(&all, "all", false, "include lifted and expired corrections")
 	f.StringVarP(&words, "search", "q", "", "show only corrections that contain these `words`")
 	f.StringVar(&kind, "kind", "", "show only corrections of this kind: stop, access, use, capability or rate")
+	term.MarkNoun(cmd, kinds.Correction)
+	term.OfferListAndShow(cmd, "corrections")
 	return cmd
 }
 

@@ -19,9 +19,6 @@ var shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\'|[^\s'"])+`)
 // citation matches a text that a sentence of Andon quotes, such as the title of a signal.
 var citation = regexp.MustCompile(`(?:: |\()"(?:[^"\\]|\\.)*"`)
 
-// offline are the declared nouns whose commands never contact a control plane.
-var offline = []string{"config", "control", "demo", "dev", "emergency", "gateway", "manual", "serve", "sim", "status-page", "version"}
-
 // commandSpan has the positions of a suggested command in a line.
 type commandSpan struct {
 	start         int // of the word andon
@@ -92,9 +89,9 @@ func (c *Command) CommandsFor(who Runner, text string) string {
 		last := 0
 		for _, at := range findCommands(line) {
 			cmd, _ := Descend(c.root, line[at.verb:max(at.verbEnd, at.flagsEnd)])
-			isSentence := cmd == c.root && kinds[line[at.verb:at.verbEnd]] == nil
+			isSentence := cmd == c.root && findKinds(line[at.verb:at.verbEnd]+"1") == nil
 			missing := omitGivenFlags(flags, line[at.verb:max(at.verbEnd, at.flagsEnd)])
-			if isSentence || len(missing) == 0 || slices.Contains(offline, declaredNoun(cmd)) {
+			if isSentence || len(missing) == 0 || hasFact(cmd, offlineFact) {
 				continue
 			}
 			b.WriteString(line[last:at.start])

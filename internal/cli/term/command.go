@@ -1,6 +1,6 @@
-// Package term has the code that all commands of andon corrections share: the global flags, the connection to the
-// control plane, output as text or JSON, errors with their exit codes, waiting until a change
-// is in effect, and how corrections are put into words.
+// Package term has the code that all commands share: the global flags, the connection to the control plane, output
+// as text or JSON, errors with their exit codes, waiting until a change is in effect, and how corrections are put
+// into words.
 //
 // Text from users, models and other operators is printed with its control characters replaced,
 // so that it cannot manipulate the terminal.
@@ -204,8 +204,6 @@ func NoneBelow(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
 		return nil
-	case DeclaredPath(cmd) == "gateway":
-		return Usagef("andon gateways", "Unexpected argument %q. This command starts a gateway, and takes only flags.", args[0])
 	case !cmd.HasAvailableSubCommands(): // it cannot be a misspelt subcommand
 		return Misusef(cmd, "Unexpected argument %q. This command takes only flags.", args[0])
 	}

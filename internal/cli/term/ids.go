@@ -6,24 +6,17 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"andon/internal/ops/kinds"
 )
 
-// idPrefixes maps the declared noun of a command to the prefix of the ids that it takes. "" means
-// several kinds of ids, or ids from gateways: users have to write these in full.
-var idPrefixes = map[string]string{
-	"peers":       "x-",
-	"acknowledge": "c-", "acknowledgements": "c-", "corrections": "c-", "except": "c-", "extend": "c-", "lift": "c-", "links": "c-", "probe": "c-", "ratify": "c-", "share": "c-", "unlink": "c-",
-	"approvals": "a-", "approve": "a-", "decline": "a-", "review": "v-", "adopt": "", "drop": "", "release": "", "reject": "",
-	"cases": "t-", "mute": "t-", "mutes": "m-", "unmute": "m-", "notices": "n-", "concern": "k-", "reports": "rp-", "appeals": "ap-", "filings": "f-", "legal-orders": "lo-", "status-pages": "", "signal": "s-", "incident": "i-", "after-action": "i-", "decide": "d-", "runs": "r-", "evidence": "e-", "custody": "case-",
-	"keys": "k-", "operators": "op-", "tokens": "t-", "sessions": "s-", "join-token": "jt-", "plan": "w-", "retention": "lh-", "drill": "dr-", "evals": "ev-", "restorations": "rs-", "restore": "", "revert": "",
+// argumentKinds maps the names of arguments in usage lines to the kinds of their IDs, for any command.
+var argumentKinds = map[string]*kinds.Kind{
+	"INCIDENT": kinds.Incident, "SIGNAL": kinds.Signal, "COPY": kinds.CustodyCopy, "TRANSFER": kinds.CustodyTransfer,
 }
 
-// argumentPrefixes maps argument names in usage lines to the prefix of their ids, if it differs
-// from that of the command.
-var argumentPrefixes = map[string]string{"INCIDENT": "i-", "SIGNAL": "s-", "COPY": "m-", "TRANSFER": "t-"}
-
-// flagPrefixes maps flags that take an id to its prefix.
-var flagPrefixes = map[string]string{"incident": "i-", "correction": "c-", "proposed": "a-"}
+// flagKinds maps the flags that take an ID to its kind, for any command.
+var flagKinds = map[string]*kinds.Kind{"incident": kinds.Incident, "correction": kinds.Correction, "proposed": kinds.Approval}
 
 // noID marks an argument that is not an id.
 const noID = "-"
@@ -34,16 +27,18 @@ func (c *Command) readIDs(root *cobra.Command) {
 	for _, cmd := range Descendants(root) {
 		own, known := IDPrefix(cmd)
 		prefixes, several := idArguments(cmd, own)
-		if !known || len(prefixes) == 0 || cmd.Parent().Name() == "leaks" { // Leaks have IDs of their own.
+		if !known || !slices.ContainsFunc(prefixes, func(prefix string) bool { return prefix != noID }) {
 			continue
 		}
-		run, ids := cmd.RunE, idReader{own, prefixes, several}
+		run := cmd.RunE
+		ids := idReader{own, prefixes, several}
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			args, err := ids.read(c, cmd, args)
 			if err != nil {
 				return err
 			}
-			if err = run(cmd, args); own == "c-" {
+			err = run(cmd, args)
+			if own == kinds.Correction.Prefix {
 				hintAtOtherID(err, args)
 			}
 			return err
@@ -54,9 +49,12 @@ func (c *Command) readIDs(root *cobra.Command) {
 // OtherID reports whether text is the id of something else than a correction. Those of emergency orders begin
 // like those of evidence.
 func OtherID(text string) bool {
-	prefix := prefixOf(text)
-	return kinds[prefix] != nil && prefix != "c-" && prefix != "e-"
+	found := findKinds(text)
+	return found != nil && found[0] != kinds.Correction && found[0].Prefix != kinds.EmergencyCorrection.Prefix
 }
+
+// findKinds returns the kinds of records that can have an ID, in any case. It returns nil if the text is not an ID.
+func findKinds(text string) []*kinds.Kind { return kinds.Find(strings.ToLower(text)) }
 
 // hintAtOtherID adds a hint to the error of a command that was given the id of something else than a correction.
 func hintAtOtherID(err error, args []string) {
@@ -67,7 +65,7 @@ func hintAtOtherID(err error, args []string) {
 	}
 	id := strings.ToLower(args[at])
 	hint := "The ID of a correction begins with c-. To see what " + id + " is, run: andon " + id
-	if prefixOf(id) == "i-" {
+	if slices.Contains(findKinds(id), kinds.Incident) {
 		hint = "This command needs the ID of a correction, not of an incident. To list the incident's corrections, run: andon incidents show " + id
 	}
 	p.Hint = hint
@@ -115,25 +113,20 @@ func (r idReader) split(i int, arg string) (prefix string, values []string, err 
 	return prefix, values, err
 }
 
-// IDPrefix returns the prefix of the ids that a command takes; known is false if it takes none.
-func IDPrefix(cmd *cobra.Command) (prefix string, known bool) {
-	prefix, known = idPrefixes[declaredNoun(cmd)]
-	return prefix, known
-}
-
 // idArguments returns the id prefix of each argument of a command. several reports whether the last
 // argument can be repeated.
 func idArguments(cmd *cobra.Command, own string) (prefixes []string, several bool) {
 	for _, word := range strings.Fields(cmd.Use)[1:] {
 		word, several = strings.CutSuffix(strings.Trim(word, "[]"), "…")
-		prefix, other := argumentPrefixes[word]
+		prefix := noID
 		switch {
 		case slices.Contains([]string{"ID", "CASE", "RUN", "HOLD", "INTO"}, word):
 			prefix = own
-		case !other:
-			prefix = noID
+		case argumentKinds[word] != nil:
+			prefix = argumentKinds[word].Prefix
 		}
-		if prefixes = append(prefixes, prefix); several {
+		prefixes = append(prefixes, prefix)
+		if several {
 			break
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
@@ -15,79 +14,94 @@ import (
 	"andon/order"
 )
 
-// named says by which members of a list people name something that has an id. Operators, gateways,
-// models, lists, apps and playbooks have names of their own, which the control plane takes.
-var named = map[string]struct {
-	path, member string
-	by           []string
-}{
-	"keys":       {"/keys", "keys", []string{"user", "org"}},
-	"tokens":     {"/tokens", "tokens", []string{"name"}},
-	"join-token": {"/join-tokens", "tokens", []string{"gateway"}},
-	"runs":       {"/runs?state=live", "runs", []string{"playbook"}},
-}
-
 // ended are the states of things that a command cannot mean any more.
 var ended = []any{"expired", "revoked", "removed", "used", "ended", "aborted"}
 
-// idOf returns the id of what a person calls by name. If several have the name, the error lists
-// them all. A text that nothing is called is returned unchanged.
+// namedRecord is a record that a user can mean by a name.
+type namedRecord struct {
+	id     string
+	names  []string
+	labels []string // each name after its field, such as "org acme"
+}
+
+// idOf returns the ID of the record that a user calls by a name. If several records have the name, the error lists
+// them all. An ID is returned unchanged, and so is any text if the command does not accept names.
 func (c *Command) idOf(cmd *cobra.Command, text string) (string, error) {
-	noun := cmd
-	for DeclaredPath(noun) != declaredNoun(cmd) {
-		noun = noun.Parent()
-	}
-	of, ok := named[declaredNoun(cmd)]
-	if !ok || isID(cmd, text) || strings.Contains(text, order.KeyPrefix) {
+	if !hasFact(cmd, nameListFact) || isID(cmd, text) || strings.Contains(text, order.KeyPrefix) {
 		return text, nil
 	}
-	cl, err := c.Client()
+	all, err := c.listNamedRecords(cmd)
 	if err != nil {
 		return "", err
 	}
-	var ids, which, names []string
-	err = cl.Pages(cmd.Context(), of.path, func(page jsontext.Value) error {
-		members, list := map[string]jsontext.Value{}, []map[string]any{}
-		if err := json.Unmarshal(page, &members); err != nil {
-			return err
+	var ids, descriptions, names []string
+	for _, record := range all {
+		names = append(names, record.names...)
+		if slices.ContainsFunc(record.names, func(name string) bool { return strings.EqualFold(name, text) }) {
+			ids = append(ids, record.id)
+			descriptions = append(descriptions, record.id+" ("+strings.Join(record.labels, ", ")+")")
 		}
-		if err := json.Unmarshal(members[of.member], &list); err != nil {
-			return err
-		}
-		for _, one := range list {
-			id, _ := one["id"].(string)
-			if one["revoked_at"] != nil || slices.Contains(ended, one["state"]) {
-				continue
+	}
+	switch len(ids) {
+	case 0:
+		return "", unknownRecord(cmd, text, names)
+	case 1:
+		return ids[0], nil
+	}
+	if !strings.Contains(cmd.Use, "…") {
+		ids = ids[:1]
+	}
+	hint := QuoteAll(append(strings.Fields(cmd.CommandPath())[1:], ids...))
+	return "", Usagef(hint, "The name %q matches several records: %s. Choose by ID.", text, strings.Join(descriptions, ", "))
+}
+
+// unknownRecord returns the error for a name that no record has. names are those that exist.
+func unknownRecord(cmd *cobra.Command, name string, names []string) error {
+	noun := cmd
+	if !hasFact(noun, nounFact) {
+		noun = cmd.Parent()
+	}
+	hint := noun.CommandPath() + " list"
+	if near := correction.Nearest(name, names); near != "" {
+		hint = QuoteAll(append(strings.Fields(cmd.CommandPath())[1:], near))
+	}
+	fields := append([]string{"ID"}, nameFields(cmd)...)
+	return Usagef(hint, "No %s has %q as its %s.", strings.TrimSuffix(noun.Name(), "s"), name, Either(fields))
+}
+
+// listNamedRecords returns the records of a command that accepts names, without those that have ended.
+func (c *Command) listNamedRecords(cmd *cobra.Command) (all []namedRecord, err error) {
+	cl, err := c.Client()
+	if err != nil {
+		return nil, err
+	}
+	target, _ := findFact(cmd, nameListFact)
+	err = cl.Pages(cmd.Context(), target, func(page jsontext.Value) error {
+		for _, raw := range records(page) {
+			var fields map[string]any
+			if err := Unmarshal(raw, &fields); err != nil {
+				return err
 			}
-			said := []string{}
-			fits := false
-			for _, by := range of.by {
-				if name, _ := one[by].(string); name != "" {
-					said, names, fits = append(said, by+" "+name), append(names, name), fits || strings.EqualFold(name, text)
-				}
-			}
-			if fits {
-				ids, which = append(ids, id), append(which, id+" ("+strings.Join(said, ", ")+")")
+			hasEnded := fields["revoked_at"] != nil || slices.Contains(ended, fields["state"])
+			if fields["id"] != nil && !hasEnded { // A page can also list things that are not records.
+				all = append(all, readNames(fields, nameFields(cmd)))
 			}
 		}
 		return nil
 	})
-	switch {
-	case err != nil || len(ids) == 1:
-		return strings.Join(ids, ""), err
-	case len(ids) == 0:
-		hint := noun.CommandPath() + " list"
-		if near := correction.Nearest(text, names); near != "" {
-			hint = QuoteAll(append(strings.Fields(cmd.CommandPath())[1:], near))
+	return all, err
+}
+
+func readNames(fields map[string]any, nameFields []string) namedRecord {
+	var record namedRecord
+	record.id, _ = fields["id"].(string)
+	for _, field := range nameFields {
+		if name, _ := fields[field].(string); name != "" {
+			record.names = append(record.names, name)
+			record.labels = append(record.labels, field+" "+name)
 		}
-		return "", Usagef(hint, "No %s has %q as its %s.", strings.TrimSuffix(noun.Name(), "s"), text, Either(append([]string{"ID"}, of.by...)))
 	}
-	path := strings.Fields(cmd.CommandPath())[1:]
-	hint := QuoteAll(append(path, ids...))
-	if !strings.Contains(cmd.Use, "…") {
-		hint = QuoteAll(append(path, ids[0]))
-	}
-	return "", Usagef(hint, "The name %q matches several records: %s. Choose by ID.", text, strings.Join(which, ", "))
+	return record
 }
 
 // Operator checks the name or id of an operator that only selects what a list shows: the control

@@ -17,116 +17,71 @@ import (
 	"andon/internal/lib/words"
 )
 
-// lists are the commands that list something themselves, without a subcommand ls.
-var lists = []string{"acknowledgements", "actuators", "approvals", "authority", "corrections", "dependants", "gateways", "holds", "kinds", "links", "models", "on-call", "policy", "pulls", "requests", "retention", "use-cases", "works"}
-
-// recordNames says what the records of a noun are called, for the help of the verbs that addReadingVerbs adds.
-var recordNames = map[string]string{
-	"acknowledgements": "acknowledgements of a correction", "approvals": "approval requests", "apps": "applications",
-	"corrections": "corrections", "gateways": "gateways", "holds": "held requests", "join-token": "join tokens",
-	"keys": "API keys", "links": "callers that are linked to a block", "models": "models", "operators": "operators",
-	"actuators": "actuators", "pulls": "reviews", "sessions": "login sessions", "tokens": "API tokens",
-}
-
-// Acts is the annotation of a command with a subcommand ls that does something else than list by itself.
-const Acts = "andon_acts"
-
-// alsoCalled are further names of commands that list something; those of a plural have the singular.
-var alsoCalled = map[string][]string{"concern": {"concerns"}, "join-token": {"join-tokens"}, "list": {"lists"}, "playbook": {"playbooks"}, "gateways": {"points", "point"}}
-
-// listedBy names the subcommand that ls stands for, in nouns of which there is only one at a time.
-var listedBy = map[string]string{"ca": "show", "plan": "versions"}
-
-// sameVerbs are names of subcommands that mean the same in different nouns.
-var sameVerbs = map[string]string{"add": "create", "create": "add", "rm": "remove", "remove": "rm"}
-
-// addNouns makes every command that lists something accept ls, show ID and a bare ID, where it has
-// no such subcommand.
+// addNouns makes every noun accept list, show ID and a bare ID, where it has no such subcommand.
 func (c *Command) addNouns(root *cobra.Command) {
 	for _, cmd := range Descendants(root) {
-		name := DeclaredPath(cmd)
-		if name == "" || name != declaredNoun(cmd) {
-			continue
+		if hasFact(cmd, nounFact) {
+			c.setUpNoun(cmd)
 		}
-		if sub := below(cmd, listedBy[name]); sub != nil {
-			sub.Aliases = append(sub.Aliases, "ls", "list")
-			continue
-		}
-		n := noun{Command: c, list: below(cmd, "ls"), show: below(cmd, "show"), valid: cmd.Args, run: cmd.RunE}
-		if n.list != nil {
-			if cmd.Annotations[Acts] == "" {
-				n.run = n.listed
-			}
-		} else {
-			if !slices.Contains(lists, name) {
-				continue
-			}
-			own := *cmd // with the function that lists
-			n.list = &own
-		}
-		if words := strings.Fields(cmd.Use); len(words) > 1 {
-			n.reads = !strings.HasPrefix(words[1], "[--")
-		}
-		cmd.Args, cmd.RunE = n.args, n.do
-		for _, sub := range cmd.Commands() {
-			if other := sameVerbs[strings.TrimPrefix(DeclaredPath(sub), name+" ")]; other != "" && below(cmd, other) == nil {
-				sub.Aliases = append(sub.Aliases, other)
-			}
-		}
-		if !cmd.Hidden {
-			addReadingVerbs(cmd, n.reads)
-		}
-		for _, alias := range append(alsoCalled[name], strings.TrimSuffix(name, "s")) {
-			if cmd.Parent() == root && cmd.Name() == name && below(root, alias) == nil {
-				cmd.Aliases = append(cmd.Aliases, alias)
-			}
-		}
+	}
+}
+
+func (c *Command) setUpNoun(cmd *cobra.Command) {
+	n := noun{Command: c, list: below(cmd, "list"), show: below(cmd, "show"), valid: cmd.Args, run: cmd.RunE}
+	switch {
+	case n.list == nil:
+		original := *cmd // It keeps the function that lists.
+		n.list = &original
+	case !hasFact(cmd, keepsActionFact):
+		n.run = n.listed
+	}
+	if usage := strings.Fields(cmd.Use); len(usage) > 1 {
+		n.reads = !strings.HasPrefix(usage[1], "[--")
+	}
+	cmd.Args = n.args
+	cmd.RunE = n.do
+	if hasFact(cmd, recordsFact) && !cmd.Hidden {
+		addReadingVerbs(cmd)
 	}
 }
 
 // addReadingVerbs adds list and show as subcommands to a noun that handles these verbs itself, so that help and
-// completion offer them. takesID says that the noun has an argument, which list then accepts too.
-func addReadingVerbs(noun *cobra.Command, takesID bool) {
-	var added []*cobra.Command
-	addVerb := func(verb, argument, short string) {
-		if below(noun, verb) != nil {
-			return
-		}
-		sub := &cobra.Command{Use: verb + argument, Short: short}
-		sub.Flags().AddFlagSet(noun.Flags())
-		sub.Args = func(_ *cobra.Command, args []string) error { return noun.Args(noun, append([]string{verb}, args...)) }
-		sub.RunE = func(cmd *cobra.Command, args []string) error {
-			noun.SetContext(cmd.Context())
-			return noun.RunE(noun, append([]string{verb}, args...))
-		}
-		if argument != "" {
-			id := "NAME"
-			if prefix, _ := IDPrefix(noun); prefix != "" {
-				id = prefix + "1"
-			}
-			sub.Example = "  " + noun.CommandPath() + " " + verb + " " + id
-		}
-		added = append(added, sub)
+// completion offer them.
+func addReadingVerbs(noun *cobra.Command) {
+	records := noun.Annotations[recordsFact]
+	prefix, hasIDs := IDPrefix(noun)
+	argument, example := "NAME", "NAME"
+	if hasIDs {
+		argument, example = "ID", prefix+"1"
 	}
-	records, listed := recordNames[DeclaredPath(noun)]
-	if !listed {
-		return
+	list := newReadingVerb(noun, "list", "List the "+records)
+	verbs := []*cobra.Command{list}
+	if hasFact(noun, offersShowFact) {
+		show := newReadingVerb(noun, "show", "Show one of the "+records+" in detail")
+		show.Use += " " + argument
+		show.Example = "  " + noun.CommandPath() + " show " + example
+		verbs = append(verbs, show)
+	} else {
+		list.Use += " [ID]"
+		list.Example = "  " + noun.CommandPath() + " list " + example
 	}
-	optionalID := ""
-	if takesID && noun.Name() != "corrections" {
-		optionalID = " [ID]"
+	verbs = slices.DeleteFunc(verbs, func(verb *cobra.Command) bool { return below(noun, verb.Name()) != nil })
+	declared := noun.Commands()
+	noun.RemoveCommand(declared...)
+	noun.AddCommand(append(verbs, declared...)...)
+}
+
+// newReadingVerb returns a subcommand that passes its name and its arguments on to the noun.
+func newReadingVerb(noun *cobra.Command, verb, short string) *cobra.Command {
+	sub := &cobra.Command{Use: verb, Short: short}
+	setFact(sub, generatedFact, "")
+	sub.Flags().AddFlagSet(noun.Flags())
+	sub.Args = func(_ *cobra.Command, args []string) error { return noun.Args(noun, append([]string{verb}, args...)) }
+	sub.RunE = func(cmd *cobra.Command, args []string) error {
+		noun.SetContext(cmd.Context())
+		return noun.RunE(noun, append([]string{verb}, args...))
 	}
-	addVerb("list", optionalID, "List the "+records)
-	if optionalID == "" {
-		argument := " NAME"
-		if _, hasIDs := IDPrefix(noun); hasIDs {
-			argument = " ID"
-		}
-		addVerb("show", argument, "Show one of the "+records+" in detail")
-	}
-	others := noun.Commands()
-	noun.RemoveCommand(others...)
-	noun.AddCommand(append(added, others...)...)
+	return sub
 }
 
 // noun is a command that lists something.
@@ -166,8 +121,8 @@ func (n *noun) args(cmd *cobra.Command, args []string) error {
 // the verbs that were declared with the noun count, so that a name does not stop working when a command moves there.
 func resemblesVerb(noun *cobra.Command, argument string) bool {
 	return slices.ContainsFunc(noun.Commands(), func(sub *cobra.Command) bool {
-		path := strings.Fields(DeclaredPath(sub))
-		return len(path) == 2 && resembles(argument, path[1])
+		hasMovedHere := len(sub.SuggestFor) > 0
+		return !hasMovedHere && !hasFact(sub, generatedFact) && resembles(argument, FormerVerb(sub))
 	})
 }
 
@@ -235,7 +190,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 	for _, record := range records(listed.Bytes()) {
 		var of map[string]any
 		if json.Unmarshal(record, &of) != nil || of["id"] != id && of["name"] != id &&
-			!slices.ContainsFunc(named[declaredNoun(cmd)].by, func(member string) bool { return of[member] == id }) {
+			!slices.ContainsFunc(nameFields(cmd), func(member string) bool { return of[member] == id }) {
 			continue
 		}
 		if found++; n.Output == "json" {
@@ -248,7 +203,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 		err = errors.Join(err, n.Command.printRecord(record, ""))
 	}
 	if found == 0 {
-		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the %s has the ID or name %q.", cmp.Or(recordNames[DeclaredPath(cmd)], "records"), id), Hint: cmd.CommandPath() + " list"}
+		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the %s has the ID or name %q.", cmp.Or(cmd.Annotations[recordsFact], "records"), id), Hint: cmd.CommandPath() + " list"}
 	}
 	return err
 }

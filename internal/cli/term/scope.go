@@ -7,6 +7,7 @@ import (
 	"andon/correction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
 
 // App is the flag and the short form for an application. A caller belongs to one by the attribute
@@ -101,7 +102,7 @@ func Unnamed(args []string, i int, names ...string) error {
 func Conditions(value string, names ...string) string {
 	var out []string
 	for _, name := range names {
-		if name == "key" && prefixOf(value) == "k-" {
+		if name == "key" && slices.Contains(findKinds(value), kinds.APIKey) {
 			out = slices.Insert(out, 0, words.Quote(words.Condition(name, value)))
 		} else {
 			out = append(out, words.Quote(words.Condition(name, value)))

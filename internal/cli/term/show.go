@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,22 +16,8 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
 )
-
-// kind is something that an id can stand for.
-type kind struct{ name, command string }
-
-// kinds are those of each prefix, with the commands that show one.
-var kinds = map[string][]kind{
-	"x-": {{"bundle", "peers bundles"}},
-	"a-": {{"approval", "approvals"}}, "c-": {{"correction", "corrections"}}, "case-": {{"custody case", "custody"}}, "d-": {{"decision", "decide"}},
-	"e-": {{"evidence", "evidence"}}, "g-": {{"signal", "signal"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
-	"f-": {{"filing", "filings"}}, "ev-": {{"eval", "evals"}}, "ap-": {{"appeal", "appeals"}}, "lo-": {{"legal order", "legal-orders"}}, "m-": {{"mute", "mutes"}},
-	"n-": {{"notice", "notices"}}, "op-": {{"operator", "operators"}}, "rp-": {{"report", "reports"}}, "r-": {{"playbook run", "runs"}}, "s-": {{"signal", "signal"}, {"session", "sessions"}},
-	"rs-": {{"restoration", "restorations"}}, "dr-": {{"drill", "drill"}}, "t-": {{"triage case", "cases"}, {"API token", "tokens"}}, "v-": {{"review", "pulls"}},
-}
-
-var anyID = regexp.MustCompile(`^([a-z]+-)[0-9][0-9a-z-]*$`)
 
 // addShow adds andon show ID, which also works without the word show: andon c-12.
 func (c *Command) addShow(root *cobra.Command) {
@@ -46,7 +31,7 @@ example, k-1 can be an API key, a concern and a task. You can leave out the word
 	root.AddCommand(cmd)
 	first := root.RunE
 	root.Args = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 1 && kinds[prefixOf(args[0])] != nil {
+		if len(args) == 1 && findKinds(args[0]) != nil {
 			return nil
 		}
 		return NoneBelow(cmd, args)
@@ -59,21 +44,10 @@ example, k-1 can be an API key, a concern and a task. You can leave out the word
 	}
 }
 
-// prefixOf returns the prefix of an id; "" if text is none.
-func prefixOf(text string) string {
-	if at := anyID.FindStringSubmatch(strings.ToLower(text)); at != nil {
-		return at[1]
-	}
-	return ""
-}
-
 // showAny shows everything that has an id, each with its kind.
 func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) error {
 	id = strings.ToLower(id)
-	all := kinds[prefixOf(id)]
-	if strings.HasPrefix(id, "r-") && strings.Count(id, "-") == 2 { // as gateways number them
-		all = []kind{{"request", "explain"}}
-	}
+	all := kinds.Find(id)
 	if all == nil {
 		return Usagef("andon status", "%q is not an ID. An ID has a prefix and a number, such as i-7 for an incident.", id)
 	}
@@ -93,11 +67,11 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 					c.Printf("\n")
 				}
 				if len(all) > 1 {
-					c.Printf("%s %s\n", words.Capital(k.name), id)
+					c.Printf("%s %s\n", words.Capital(k.Name), id)
 				}
 				_, _ = c.Stdout.Write(text)
 			}
-			found[k.name] = jsontext.Value(text)
+			found[k.Name] = jsontext.Value(text)
 		}
 	}
 	switch {
@@ -108,30 +82,23 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 	case denied != nil:
 		return denied
 	}
-	names := slicesx.Map(all, func(k kind) string { return k.name })
+	names := slicesx.Map(all, func(k *kinds.Kind) string { return k.Name })
 	return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "There is no " + Either(names) + " with the ID " + id + "."}
 }
 
 // shown returns what the command of a kind prints about an id.
-func (c *Command) shown(ctx context.Context, root *cobra.Command, k kind, id string) ([]byte, error) {
+func (c *Command) shown(ctx context.Context, root *cobra.Command, k *kinds.Kind, id string) ([]byte, error) {
 	var out bytes.Buffer
 	stdout := c.Stdout
 	c.Stdout = &out
 	defer func() { c.Stdout = stdout }()
-	if k.command == "" {
+	if k == kinds.Task {
 		err := c.showTasks(ctx, id)
 		return out.Bytes(), err
 	}
-	cmd, _, err := root.Find(strings.Fields(k.command))
-	if err != nil {
-		return nil, err
-	}
+	cmd, _ := Descend(root, strings.Join(words.Commands[k.Command], " "))
 	cmd.SetContext(ctx)
-	args := []string{"show", id}
-	if k.command == "explain" || k.command == "peers bundles" {
-		args = args[1:]
-	}
-	err = cmd.RunE(cmd, args)
+	err := cmd.RunE(cmd, []string{id})
 	return out.Bytes(), err
 }
 

@@ -64,14 +64,12 @@ func likeCommands(cmd *cobra.Command, name string) []string {
 			continue
 		}
 		for _, sub := range append([]*cobra.Command{child}, Descendants(child)...) {
-			declared := strings.Fields(DeclaredPath(sub))
-			wasChild := len(declared) == 1 || len(declared) > 1 && sub == child
 			switch {
 			case sub.Name() == name, sub == child && sub.Name() == guessedVerbs[name]:
 				exact = append(exact, sub.CommandPath())
 			case sub == child && resembles(name, sub.Name()):
 				similar = append(similar, sub.CommandPath())
-			case wasChild && (resembles(name, declared[len(declared)-1]) || resembles(name, sub.Name())):
+			case sub == child && resembles(name, FormerVerb(sub)), resemblesMoved(name, sub):
 				renamed = append(renamed, sub.CommandPath())
 			}
 		}
@@ -83,6 +81,14 @@ func likeCommands(cmd *cobra.Command, name string) []string {
 		}
 	}
 	return exact[:min(len(exact), maxSuggestions)]
+}
+
+// resemblesMoved reports whether a typed word resembles a name of a command that users expect further up, which the
+// command says with SuggestFor.
+func resemblesMoved(typed string, cmd *cobra.Command) bool {
+	return slices.ContainsFunc(cmd.SuggestFor, func(name string) bool {
+		return resembles(typed, name) || resembles(typed, cmd.Name())
+	})
 }
 
 // guessedVerbs maps verbs that users try below a noun to the verb that Andon has.

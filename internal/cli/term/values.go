@@ -82,8 +82,8 @@ func (v *textValue) Set(text string) error {
 			return err
 		}
 	}
-	if prefix, ok := flagPrefixes[v.flag.Name]; ok && v.flag.Annotations[cobra.BashCompFilenameExt] == nil {
-		text = readID(prefix, text)
+	if kind := flagKinds[v.flag.Name]; kind != nil && v.flag.Annotations[cobra.BashCompFilenameExt] == nil {
+		text = readID(kind.Prefix, text)
 	}
 	if v.Type() == "string" && v.flag.Changed && v.String() != text {
 		if v.flag.Annotations[single] != nil {
