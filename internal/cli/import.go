@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/app/setup"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) importLiteLLMCmd() *cobra.Command {
@@ -36,7 +37,7 @@ and with the models that go to a public API. An existing file is not overwritten
 			if c.Output == "json" {
 				return c.JSON(map[string]any{"file": file, "providers": f.ProviderNames(), "models": len(f.Models), "variables": variables, "notes": f.Notes})
 			}
-			c.Printf("Created %s with %s from these providers: %s.\n", file, term.Plural(int64(len(f.Models)), "model"), strings.Join(f.ProviderNames(), ", "))
+			c.Printf("Created %s with %s from these providers: %s.\n", file, words.Plural(int64(len(f.Models)), "model"), strings.Join(f.ProviderNames(), ", "))
 			for _, n := range f.Notes[1:] {
 				c.Printf("\n%s\n", term.Lines(n))
 			}

@@ -52,7 +52,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 				return err
 			}
 			if c.Output != "json" {
-				c.Printf("Registered application %s for %s. This applies to %s.\n", a.Name, strings.Join(a.UseCases, ", "), term.Plural(int64(a.Keys), "API key"))
+				c.Printf("Registered application %s for %s. This applies to %s.\n", a.Name, strings.Join(a.UseCases, ", "), words.Plural(int64(a.Keys), "API key"))
 				c.unknownUses(a.UseCases)
 			}
 			a.Pending, err = c.Everywhere(cmd.Context(), cl, a.Name, sent, limit)

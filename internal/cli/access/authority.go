@@ -71,7 +71,7 @@ func (c *command) approvalsCmd() *cobra.Command {
 			return term.List(c.Command, cmd, path, "approvals", "No changes need approval. For anything else that is waiting: andon status", []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"}, func(a *term.Act) []string {
 				until := ""
 				if a.State == "open" {
-					until = term.Until(a.Until, c.Now())
+					until = words.Until(a.Until, c.Now())
 				}
 				return []string{a.ID, words.DescribeApprovalState(a.State), fmt.Sprintf("%d of %d", a.Counted, a.Takes.Approvals), term.Dash(until), c.Person(a.AskedBy), c.Titled(a.Says, 60, a.Exercise)}
 			})
@@ -125,7 +125,7 @@ func (c *command) ratifyCmd() *cobra.Command {
 					c.Printf("The approval rules required no confirmation, but yours is recorded in the correction's history.\n")
 				}
 				if !v.ReviewBy.IsZero() {
-					c.Printf("The next reminder to check whether the correction is still needed is %s.\n", term.Until(v.ReviewBy, c.Now()))
+					c.Printf("The next reminder to check whether the correction is still needed is %s.\n", words.Until(v.ReviewBy, c.Now()))
 				}
 				return nil
 			})
@@ -180,7 +180,7 @@ func (c *command) reviewsCmd() *cobra.Command {
 			return term.Show(c.Command, cmd, "/reviews", func(got *api.ReviewList) error {
 				rows := [][]string{{"ID", "TIME", "OPERATOR", "ACTION", "REASON", "VERDICT"}}
 				for _, v := range got.Reviews {
-					state := "due " + term.Until(v.Due, c.Now())
+					state := "due " + words.Until(v.Due, c.Now())
 					switch {
 					case v.Finding != "":
 						state = strings.ReplaceAll(v.Finding, "_", " ") + ", " + c.Person(v.ReviewedBy)
@@ -193,7 +193,7 @@ func (c *command) reviewsCmd() *cobra.Command {
 					if v.Of == "break-glass" {
 						what = "BREAK-GLASS: " + what
 					}
-					rows = append(rows, []string{v.ID, term.Until(v.At, c.Now()), c.Person(v.By), c.Cut(what, 44), c.Cut(v.Reason, 30), state})
+					rows = append(rows, []string{v.ID, words.Until(v.At, c.Now()), c.Person(v.By), c.Cut(what, 44), c.Cut(v.Reason, 30), state})
 				}
 				if len(rows) > 1 {
 					term.Table(c.Stdout, rows)
@@ -201,7 +201,7 @@ func (c *command) reviewsCmd() *cobra.Command {
 					c.Printf("There is nothing to review. Nobody has applied a hard stop or skipped approvals with break-glass.\n")
 				}
 				for _, r := range got.Recovered {
-					c.Printf("Hard stop %s has no review, because it was recovered from a gateway %s: %s\n", r.Correction, term.Until(r.At, c.Now()), r.Says)
+					c.Printf("Hard stop %s has no review, because it was recovered from a gateway %s: %s\n", r.Correction, words.Until(r.At, c.Now()), r.Says)
 				}
 				if got.Lost != "" {
 					c.Printf("%s\n", got.Lost)
@@ -300,7 +300,7 @@ func (c *command) ruleRow(r *authority.Rule) []string {
 		if len(names) == 0 {
 			names = authority.SetOf(authority.Commander, authority.Approver).Names()
 		}
-		others = fmt.Sprintf("%d %s", r.Approvals, term.Either(names))
+		others = fmt.Sprintf("%d %s", r.Approvals, words.Either(names))
 		within = "1h"
 		if r.Within != 0 {
 			within = r.Within.String()
@@ -336,12 +336,12 @@ func (c *command) authorityAskCmd() *cobra.Command {
 				if got.You {
 					you = "You are allowed to perform it."
 				}
-				c.Printf("The action %s requires the role %s (held by %s). %s\n", args[0], term.Either(authority.SetOf(got.Takes.Roles...).Names()), cmp.Or(strings.Join(got.People, ", "), "nobody"), you)
+				c.Printf("The action %s requires the role %s (held by %s). %s\n", args[0], words.Either(authority.SetOf(got.Takes.Roles...).Names()), cmp.Or(strings.Join(got.People, ", "), "nobody"), you)
 				if got.Why != "" {
 					c.Printf("Right now, your command would be refused: %s\n", got.Why)
 				}
-				approvers := fmt.Sprintf("%s (%s: %s) within %s", term.Plural(int64(got.Takes.Approvals), "other operator"),
-					term.Either(authority.SetOf(got.Takes.Approvers...).Names()), cmp.Or(strings.Join(got.Others, ", "), "nobody"), got.Takes.Within)
+				approvers := fmt.Sprintf("%s (%s: %s) within %s", words.Plural(int64(got.Takes.Approvals), "other operator"),
+					words.Either(authority.SetOf(got.Takes.Approvers...).Names()), cmp.Or(strings.Join(got.Others, ", "), "nobody"), got.Takes.Within)
 				switch {
 				case got.Takes.Approvals == 0:
 					c.Printf("No approval is needed.\n")

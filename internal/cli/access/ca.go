@@ -127,17 +127,17 @@ func (c *command) authority(ctx context.Context, method, path string, body any) 
 			ends = a.EndsAt.Format(time.DateOnly)
 		}
 		if at := cmp.Or(a.WithdrawnAt, a.AnnouncedAt); !at.IsZero() {
-			since = term.Until(at, c.Now())
+			since = words.Until(at, c.Now())
 		}
 		rows = append(rows, []string{a.Fingerprint[:min(16, len(a.Fingerprint))], a.State, ends, since, c.Person(a.By), c.Cut(a.Reason, 40)})
 	}
 	term.Table(c.Stdout, rows)
 	for _, a := range list.Authorities {
 		if a.State == "announced" {
-			c.Printf("Certificate authority %s takes over issuing gateway certificates (start: %s).\n", short16(a.Fingerprint), term.Until(a.IssuesFrom, c.Now()))
+			c.Printf("Certificate authority %s takes over issuing gateway certificates (start: %s).\n", short16(a.Fingerprint), words.Until(a.IssuesFrom, c.Now()))
 		}
 		if !a.WithdrawAfter.IsZero() {
-			c.Printf("Certificate authority %s is due to be withdrawn %s, once nothing uses it.\n", short16(a.Fingerprint), term.Until(a.WithdrawAfter, c.Now()))
+			c.Printf("Certificate authority %s is due to be withdrawn %s, once nothing uses it.\n", short16(a.Fingerprint), words.Until(a.WithdrawAfter, c.Now()))
 		}
 		if on := append(a.Gateways, a.Tokens...); len(on) > 0 {
 			c.Printf("Certificate authority %s is used by %s.\n", short16(a.Fingerprint), words.Few(on, 20))

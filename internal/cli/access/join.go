@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -45,7 +46,7 @@ using the token revokes its old credential.`,
 				ask["hosts"] = hosts
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/join-tokens", ask, func(t *api.JoinToken) error {
-				c.Printf("Created join token %s for gateway %s. It expires %s and connects to %s.\n%s\nThe token is not shown again. Keep it secret, because anyone who has it can join as this gateway.\n", t.ID, t.Gateway, term.Until(t.ExpiresAt, c.Now()), t.Control, t.Token)
+				c.Printf("Created join token %s for gateway %s. It expires %s and connects to %s.\n%s\nThe token is not shown again. Keep it secret, because anyone who has it can join as this gateway.\n", t.ID, t.Gateway, words.Until(t.ExpiresAt, c.Now()), t.Control, t.Token)
 				if t.Replaces != "" {
 					c.Printf("Gateway %s already has a credential (%s), which is revoked when this token is used.\n", t.Gateway, t.Replaces)
 				}
@@ -81,7 +82,7 @@ func (c *command) joinListCmd() *cobra.Command {
 		Example: "  andon gateways join-tokens list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/join-tokens", "tokens", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "CREATED", "CREATOR", "CREDENTIAL"}, func(t *api.JoinToken) []string {
-				return []string{t.ID, t.Gateway, t.State, term.Until(t.ExpiresAt, c.Now()), term.Until(t.CreatedAt, c.Now()), c.Person(t.CreatedBy), t.Used}
+				return []string{t.ID, t.Gateway, t.State, words.Until(t.ExpiresAt, c.Now()), words.Until(t.CreatedAt, c.Now()), c.Person(t.CreatedBy), t.Used}
 			})
 		},
 	}

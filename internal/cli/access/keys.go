@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -104,7 +105,7 @@ func (c *command) keysListCmd() *cobra.Command {
 				case !k.RevokedAt.IsZero():
 					ends = "revoked"
 				case !k.ExpiresAt.IsZero():
-					ends = term.Until(k.ExpiresAt, c.Now())
+					ends = words.Until(k.ExpiresAt, c.Now())
 				}
 				return []string{k.ID, k.Org, term.Dash(k.User), term.Dash(k.Tier), term.Dash(strings.Join(k.Attributes, " ")), ends, term.Dash(k.Surface)}
 			})

@@ -21,6 +21,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // loginFor is how long a log-in may take.
@@ -80,7 +81,7 @@ func (c *command) webLogin(ctx context.Context) error {
 	if c.Output == "json" {
 		return c.JSON(l)
 	}
-	c.Printf("%s\nThis link logs in the first browser that opens it as you. It expires %s.\n", l.Path, term.Until(l.ExpiresAt, c.Now()))
+	c.Printf("%s\nThis link logs in the first browser that opens it as you. It expires %s.\n", l.Path, words.Until(l.ExpiresAt, c.Now()))
 	return nil
 }
 
@@ -105,7 +106,7 @@ func (c *command) loggedIn(cl *term.Client, s api.Session) error {
 		return c.JSON(s)
 	}
 	c.Printf("Logged in as %s (%s) with the role %s.\nThe login session expires %s, or %s if you do not use it. It is saved in %s.\nundo: andon auth logout\n",
-		s.Name, s.Operator, term.Dash(strings.Join(s.Roles, ", ")), term.Until(s.ExpiresAt, c.Now()), term.Until(s.IdleUntil, c.Now()), file)
+		s.Name, s.Operator, term.Dash(strings.Join(s.Roles, ", ")), words.Until(s.ExpiresAt, c.Now()), words.Until(s.IdleUntil, c.Now()), file)
 	return nil
 }
 
@@ -212,8 +213,8 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 		return api.Session{}, errors.New("the login timed out; start it again: andon auth login")
 	case got := <-came:
 		if code := got.Get("error"); code != "" {
-			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: term.Shorten(code, 64), Detail: term.Shorten(got.Get("detail"), 300),
-				Hint: cmp.Or(term.Shorten(got.Get("hint"), 300), "andon auth login")}
+			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: words.Shorten(code, 64), Detail: words.Shorten(got.Get("detail"), 300),
+				Hint: cmp.Or(words.Shorten(got.Get("hint"), 300), "andon auth login")}
 		}
 		var s api.Session
 		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"grant": got.Get("grant"), "verifier": verifier}, &s)
@@ -302,7 +303,7 @@ need it if you have a password or use single sign-on, or if control.step_up is s
 			if c.Output == "json" {
 				return c.JSON(v)
 			}
-			c.Printf("Verified your identity as %s. The verification expires %s.\n", me.Name, term.Until(v.Until, c.Now()))
+			c.Printf("Verified your identity as %s. The verification expires %s.\n", me.Name, words.Until(v.Until, c.Now()))
 			return nil
 		},
 	}

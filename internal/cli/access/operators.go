@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -95,9 +96,9 @@ func (c *command) operatorsListCmd() *cobra.Command {
 					state = "not enrolled"
 				}
 				if !op.RemovedAt.IsZero() {
-					state = "deleted " + term.Until(op.RemovedAt, c.Now())
+					state = "deleted " + words.Until(op.RemovedAt, c.Now())
 				}
-				return []string{op.ID, c.Cut(op.Name, 24), op.Role, op.Source, term.Dash(strings.Join(op.Factors, ", ")), term.Until(op.CreatedAt, c.Now()), c.Person(op.CreatedBy), state}
+				return []string{op.ID, c.Cut(op.Name, 24), op.Role, op.Source, term.Dash(strings.Join(op.Factors, ", ")), words.Until(op.CreatedAt, c.Now()), c.Person(op.CreatedBy), state}
 			})
 		},
 	}

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -41,9 +42,9 @@ func (c *command) whoamiCmd() *cobra.Command {
 				how := map[string]string{"operator_token": "your personal operator token", "api_token": "API token " + me.Credential, "session": "login session " + me.Credential + " (" + me.Method + ")"}[me.Kind]
 				c.Printf("You are %s (%s), with the role %s.\nYou are using %s.\n", me.Name, me.ID, me.Role, how)
 				if !me.ExpiresAt.IsZero() {
-					c.Printf("Your access expires %s", term.Until(me.ExpiresAt, c.Now()))
+					c.Printf("Your access expires %s", words.Until(me.ExpiresAt, c.Now()))
 					if !me.IdleUntil.IsZero() {
-						c.Printf(", or %s if you do not use it", term.Until(me.IdleUntil, c.Now()))
+						c.Printf(", or %s if you do not use it", words.Until(me.IdleUntil, c.Now()))
 					}
 					c.Printf(".\n")
 				}
@@ -52,7 +53,7 @@ func (c *command) whoamiCmd() *cobra.Command {
 				}
 				switch {
 				case !me.SteppedUpTill.IsZero():
-					c.Printf("Your identity is verified for sensitive actions. The verification expires %s.\n", term.Until(me.SteppedUpTill, c.Now()))
+					c.Printf("Your identity is verified for sensitive actions. The verification expires %s.\n", words.Until(me.SteppedUpTill, c.Now()))
 				case len(me.Factors) > 0:
 					c.Printf("Before a sensitive action, you must verify your identity: andon auth step-up\n")
 				default:
@@ -82,7 +83,7 @@ func (c *command) sessionsListCmd() *cobra.Command {
 				if used.Before(s.OpenedAt) {
 					used = s.OpenedAt
 				}
-				return []string{s.ID, c.Cut(s.Name, 24), s.Method, term.Until(s.OpenedAt, c.Now()), term.Until(used, c.Now()), term.Until(s.ExpiresAt, c.Now()), this}
+				return []string{s.ID, c.Cut(s.Name, 24), s.Method, words.Until(s.OpenedAt, c.Now()), words.Until(used, c.Now()), words.Until(s.ExpiresAt, c.Now()), this}
 			})
 		},
 	}
@@ -142,7 +143,7 @@ operators, change roles or set passwords. Operators who use single sign-on canno
 				body["operator"] = owner
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/tokens", body, func(t *api.Token) error {
-				c.Printf("Created API token %s (%s) for %s. It expires %s.\n%s\nCopy the token now. It is not shown again.\nundo: andon auth tokens revoke %s\n", t.ID, t.Name, strings.Join(t.Scopes, ", "), term.Until(t.ExpiresAt, c.Now()), t.Token, t.ID)
+				c.Printf("Created API token %s (%s) for %s. It expires %s.\n%s\nCopy the token now. It is not shown again.\nundo: andon auth tokens revoke %s\n", t.ID, t.Name, strings.Join(t.Scopes, ", "), words.Until(t.ExpiresAt, c.Now()), t.Token, t.ID)
 				return nil
 			})
 		},
@@ -164,7 +165,7 @@ func (c *command) tokensListCmd() *cobra.Command {
 				return err
 			}
 			return term.List(c.Command, cmd, "/tokens"+ownerQuery(owner), "tokens", "", []string{"ID", "NAME", "OWNER", "ROLES", "SCOPES", "LAST USE", "EXPIRES", "STATE"}, func(t *api.Token) []string {
-				return []string{t.ID, c.Cut(t.Name, 20), c.Person(t.Operator), c.Cut(strings.Join(t.Roles, ","), 20), c.Cut(strings.Join(t.Scopes, ","), 30), c.used(t.LastUsedAt), term.Until(t.ExpiresAt, c.Now()), t.State}
+				return []string{t.ID, c.Cut(t.Name, 20), c.Person(t.Operator), c.Cut(strings.Join(t.Roles, ","), 20), c.Cut(strings.Join(t.Scopes, ","), 30), c.used(t.LastUsedAt), words.Until(t.ExpiresAt, c.Now()), t.State}
 			})
 		},
 	}

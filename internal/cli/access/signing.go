@@ -97,7 +97,7 @@ func (c *command) signing(cmd *cobra.Command, method, path string, body any) err
 		for _, k := range list.Keys {
 			since := "setup"
 			if !k.Since.IsZero() {
-				since = term.Until(k.Since, c.Now())
+				since = words.Until(k.Since, c.Now())
 			}
 			where := cmp.Or(k.Source, "-")
 			rows = append(rows, []string{k.ID, k.State, since, c.Person(k.By), c.Cut(where, 60)})

@@ -53,7 +53,7 @@ func (c *command) listCmd() *cobra.Command {
 				if v.Late {
 					state = "OVERDUE"
 				}
-				return []string{v.ID, state, term.Until(v.Due, c.Now()), term.Dash(v.Owner), strconv.Itoa(v.OpenActions), c.Titled(v.Title, 60, v.Exercise)}
+				return []string{v.ID, state, words.Until(v.Due, c.Now()), term.Dash(v.Owner), strconv.Itoa(v.OpenActions), c.Titled(v.Title, 60, v.Exercise)}
 			})
 		},
 	}
@@ -210,7 +210,7 @@ func (c *command) actionsCmd() *cobra.Command {
 		Example: "  andon postmortems actions",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/after-actions/actions", "actions", "No action items are open.", []string{"POSTMORTEM", "ID", "OWNER", "DUE", "ACTION"}, func(a *api.CorrectiveAction) []string {
-				due := term.Until(a.Due, c.Now())
+				due := words.Until(a.Due, c.Now())
 				if a.Late {
 					due += ", OVERDUE"
 				}

@@ -14,6 +14,7 @@ import (
 
 	"andon/internal/app/transfer"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // owned explains a permission error: the data folder belongs to the user that Andon runs as.
@@ -59,7 +60,7 @@ least daily, and immediately after you rotate a signing key or the certificate a
 			if b.database != nil {
 				source = "the database and " + conf.Data
 			}
-			c.Printf("Created and verified the backup %s, with %s from %s (%s).\n", args[0], term.Plural(int64(m.Files), "file"), source, term.Size(m.Bytes))
+			c.Printf("Created and verified the backup %s, with %s from %s (%s).\n", args[0], words.Plural(int64(m.Files), "file"), source, term.Size(m.Bytes))
 			c.Printf("warning: The backup contains private keys. Store it where only you can read it.\n")
 			return nil
 		},

@@ -6,12 +6,13 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // Backup writes a backup of an installation to a new file, as andon backups create does, and describes it.
 func Backup(ctx context.Context, t *term.Command, conf *config.Config, file string) (string, error) {
 	m, err := (&command{t}).newWriter(conf).write(ctx, file, false)
-	return term.Plural(int64(m.Files), "file") + ", " + term.Size(m.Bytes), err
+	return words.Plural(int64(m.Files), "file") + ", " + term.Size(m.Bytes), err
 }
 
 // Unpack verifies a backup and restores it into an empty folder, as andon backups restore does, but without

@@ -20,6 +20,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -141,7 +142,7 @@ func (c *command) begin(ctx context.Context, what, subject string) (*result, err
 	return &result{api.DrillResult{What: what, Subject: line(subject)}, time.Now()}, err
 }
 
-func line(text string) string { return term.Shorten(term.Tidy(text), 240) }
+func line(text string) string { return words.Shorten(term.Tidy(text), 240) }
 
 // check adds a check that has passed with detail, or has failed with err. It reports which.
 func (r *result) check(name, detail string, err error) bool {

@@ -90,9 +90,9 @@ Under "make run", Andon finds the gateway and the API key for you.`,
 			l.parallel = min(l.parallel, l.calls)
 			speed := fmt.Sprintf("%d at a time", l.parallel)
 			if l.duration > 0 {
-				speed = "spread over " + term.Span(l.duration)
+				speed = "spread over " + words.Span(l.duration)
 			}
-			c.say("This drill sends %s to %s through %s, %s, each with up to %d output tokens.", term.Plural(int64(l.calls), "real request"), model, l.gateway, speed, answerTokens)
+			c.say("This drill sends %s to %s through %s, %s, each with up to %d output tokens.", words.Plural(int64(l.calls), "real request"), model, l.gateway, speed, answerTokens)
 			if !yes && (!c.Interactive || !c.Confirm("Send the requests?")) {
 				return errors.New("the drill was not confirmed, so no requests were sent; add --yes to skip the confirmation")
 			}
@@ -164,7 +164,7 @@ func (l *load) pace(hasCalls, hasParallel bool) error {
 	case hasCalls:
 		return term.Usagef(example, "You cannot combine --calls with --duration, because the rate determines the number of requests.")
 	case l.duration < plan.MinLoadTest || l.duration > maxDuration:
-		return term.Usagef(example, "The value of --duration must be %s to %s.", term.Span(plan.MinLoadTest), term.Span(maxDuration))
+		return term.Usagef(example, "The value of --duration must be %s to %s.", words.Span(plan.MinLoadTest), words.Span(maxDuration))
 	case l.rate == 0:
 		return term.Usagef(example, "The active plan has no fallback with this model, so the load test needs --rate.")
 	case l.rate > maxRate:
@@ -226,7 +226,7 @@ func (l *load) call(ctx context.Context) (wire.Usage, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	switch {
 	case resp.StatusCode != http.StatusOK:
-		err = fmt.Errorf("the gateway returned status %d: %s", resp.StatusCode, term.Shorten(errorMessage(body), 150))
+		err = fmt.Errorf("the gateway returned status %d: %s", resp.StatusCode, words.Shorten(errorMessage(body), 150))
 	case resp.Header.Get("Andon-Fallback-From") != "":
 		err = errors.New("the model under test is stopped, so its own fallback responded instead")
 	}
@@ -258,7 +258,7 @@ func (l *load) judge(r *result, took time.Duration) {
 		rate = float64(len(l.took)-1) / max(took-l.took[0], l.duration).Seconds()
 	}
 	r.PerSecond = rate
-	detail := fmt.Sprintf("%.1f requests per second for %s (median latency %s, slowest %s)", rate, term.Span(took), term.Span(l.took[len(l.took)/2]), term.Span(l.took[len(l.took)-1]))
+	detail := fmt.Sprintf("%.1f requests per second for %s (median latency %s, slowest %s)", rate, words.Span(took), words.Span(l.took[len(l.took)/2]), words.Span(l.took[len(l.took)-1]))
 	var err error
 	if l.rate > 0 {
 		detail += fmt.Sprintf("; the required rate is %g", l.rate)
@@ -287,7 +287,7 @@ func (c *command) capacity(cmd *cobra.Command, model string) (most float64) {
 
 // cost says what the calls have used, in dollars if the configuration on this machine has the model's price.
 func (c *command) cost(model string, u wire.Usage) string {
-	text := term.Number(u.Input) + " input and " + term.Number(u.Output) + " output tokens"
+	text := words.Number(u.Input) + " input and " + words.Number(u.Output) + " output tokens"
 	if conf, err := c.Installation("", ""); err == nil {
 		if m := conf.Gateway.Model(model); m != nil {
 			if price := conf.FindPrice(m); price != nil && !price.OnlyPerRequest {

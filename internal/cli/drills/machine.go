@@ -19,6 +19,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -115,7 +116,7 @@ func (l *loss) survey(ctx context.Context) error {
 	}
 	p, connected := l.before[l.name]
 	if !connected && l.name != controlName {
-		return term.Usagef("Specify "+term.Either(append(slices.Sorted(maps.Keys(l.before)), controlName))+".", "No connected gateway is named %q.", l.name)
+		return term.Usagef("Specify "+words.Either(append(slices.Sorted(maps.Keys(l.before)), controlName))+".", "No connected gateway is named %q.", l.name)
 	}
 	l.control = l.name == controlName || p.Credential == "local"
 	return nil
@@ -168,7 +169,7 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 		if err != nil && p == nil {
 			return fmt.Errorf("the drill did not see %s go down: %w", l.name, err)
 		}
-		detail := "after " + term.Span(took)
+		detail := "after " + words.Span(took)
 		if p == nil { // when it was ended is not known, so times count from now
 			detail, l.began = "an operator killed the process", time.Now()
 		}
@@ -176,9 +177,9 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 			return l.record(ctx, l.result)
 		}
 	}
-	l.say("The process of %s is down. Waiting up to %s for it to restart.", l.name, term.Span(patience))
+	l.say("The process of %s is down. Waiting up to %s for it to restart.", l.name, words.Span(patience))
 	_, err = l.await(ctx, patience, l.back)
-	if l.check("recovered", "enforcing the latest policy after "+term.Span(time.Since(l.began)), err) {
+	if l.check("recovered", "enforcing the latest policy after "+words.Span(time.Since(l.began)), err) {
 		l.checkHalt(ctx)
 	}
 	if !l.control && len(l.before) > 1 {
@@ -219,7 +220,7 @@ func (l *loss) await(ctx context.Context, patience time.Duration, left func(now 
 			return time.Since(began), nil
 		}
 		if time.Since(began) > patience {
-			return 0, fmt.Errorf("%s after %s", what, term.Span(patience))
+			return 0, fmt.Errorf("%s after %s", what, words.Span(patience))
 		}
 		if err := timex.Sleep(ctx, lookPace); err != nil {
 			return 0, err

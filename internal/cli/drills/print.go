@@ -9,13 +9,14 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
 func (c *command) printList(v *api.DrillList) {
 	rows := [][]string{{"ID", "KIND", "STATE", "STARTED", "OPERATOR", "RESULT"}}
 	for _, d := range v.Drills {
-		rows = append(rows, []string{d.ID, d.What, d.State, term.Until(d.StartedAt, c.Now()), c.Person(d.By), c.Cut(d.Summary, 80)})
+		rows = append(rows, []string{d.ID, d.What, d.State, words.Until(d.StartedAt, c.Now()), c.Person(d.By), c.Cut(d.Summary, 80)})
 	}
 	if len(v.Drills) == 0 {
 		c.Printf("No drills were found. To measure how fast gateways enforce a correction, run: andon plan drills run\n")
@@ -27,7 +28,7 @@ func (c *command) printList(v *api.DrillList) {
 	}
 	for _, d := range v.Schedule {
 		if !d.Due.IsZero() {
-			c.Printf("Next %s drill: due %s, owned by team %s.\n", d.What, term.Until(d.Due, c.Now()), d.Owner)
+			c.Printf("Next %s drill: due %s, owned by team %s.\n", d.What, words.Until(d.Due, c.Now()), d.Owner)
 		}
 	}
 }
@@ -112,10 +113,10 @@ func (c *command) printGateways(v *api.Drill, all bool) {
 		c.Printf("warning: Gateway %s\n", note)
 	}
 	if overBus > 0 {
-		c.Printf("The times for %s include a trip over the message bus. To measure gateways directly, list them in the control.probes.points setting.\n", term.Plural(overBus, "gateway"))
+		c.Printf("The times for %s include a trip over the message bus. To measure gateways directly, list them in the control.probes.points setting.\n", words.Plural(overBus, "gateway"))
 	}
 	if withoutEmergency > 0 {
-		c.Printf("The emergency order was not tested on %s. To include a gateway, pass its admin address with --to NAME=URL.\n", term.Plural(withoutEmergency, "gateway"))
+		c.Printf("The emergency order was not tested on %s. To include a gateway, pass its admin address with --to NAME=URL.\n", words.Plural(withoutEmergency, "gateway"))
 	}
 }
 

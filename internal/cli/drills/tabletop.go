@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -61,7 +62,7 @@ event, or when you run "andon plan drills end".`,
 			if err != nil {
 				return err
 			}
-			c.say("Started exercise %s (%s), which lasts up to %s. To end it early, run: andon plan drills end %s", a.ID, s.Name, term.Span(s.Duration()), a.ID)
+			c.say("Started exercise %s (%s), which lasts up to %s. To end it early, run: andon plan drills end %s", a.ID, s.Name, words.Span(s.Duration()), a.ID)
 			c.say("Create the incident with --exercise, and apply corrections with --shadow and --incident, so that no real caller is restricted.")
 			if detach && c.Output == "json" {
 				return c.JSON(a.raw)
@@ -105,6 +106,6 @@ func (c *command) printScenario(s *drill.Scenario) error {
 	if c.Output == "json" {
 		return c.JSON(s)
 	}
-	c.Printf("Scenario %s is valid. It has %s over %s, and participants need %d of %d points to pass.\n", s.Name, term.Plural(int64(len(s.Injects)), "scripted event"), term.Span(s.Duration()), s.Needed(), s.Possible())
+	c.Printf("Scenario %s is valid. It has %s over %s, and participants need %d of %d points to pass.\n", s.Name, words.Plural(int64(len(s.Injects)), "scripted event"), words.Span(s.Duration()), s.Needed(), s.Possible())
 	return nil
 }

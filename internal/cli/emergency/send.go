@@ -17,6 +17,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -127,7 +128,7 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 		return err
 	}
 	if names := unknownToAll(results); len(names) > 0 {
-		return term.Exits(term.ExitFailed, "no gateway serves a model named "+term.Either(names)+", so the emergency order has no effect on that name; any other models in the order are restricted")
+		return term.Exits(term.ExitFailed, "no gateway serves a model named "+words.Either(names)+", so the emergency order has no effect on that name; any other models in the order are restricted")
 	}
 	if slices.ContainsFunc(results, func(r sendResult) bool { return len(r.Gaps) > 0 }) {
 		return term.Exits(term.ExitPending, "not every gateway can fully enforce the emergency order")
@@ -159,7 +160,7 @@ func (c *command) printSendResult(r *sendResult) {
 		if len(r.Gaps) > 0 {
 			enforcing = "is only partly enforcing"
 		}
-		c.Printf("The gateway at %s %s emergency order %s. It ended %s and responded in %s.\n", r.Gateway, enforcing, r.ID, term.Plural(r.Cut, "running request"), term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
+		c.Printf("The gateway at %s %s emergency order %s. It ended %s and responded in %s.\n", r.Gateway, enforcing, r.ID, words.Plural(r.Cut, "running request"), words.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
 		for _, gap := range r.Gaps {
 			c.Printf("  warning: %s\n", gap)
 		}

@@ -20,7 +20,7 @@ func (c *command) printCase(v *api.EvaluationView) {
 	}
 	term.Row(c.Command, "Old version", cmp.Or(v.IncidentVersion, v.Model))
 	term.Row(c.Command, "Fix", fix)
-	term.Row(c.Command, "Test", term.Plural(int64(v.Runs), "run")+" of "+term.Plural(int64(v.Requests), "request"))
+	term.Row(c.Command, "Test", words.Plural(int64(v.Runs), "run")+" of "+words.Plural(int64(v.Requests), "request"))
 	term.Row(c.Command, "Judge", v.Judge)
 }
 
@@ -46,7 +46,7 @@ func (c *command) printAllowance(v *api.EvaluationView) {
 		return
 	}
 	c.Printf("Eval %s may use %s until %s. So far it has used %s and $%.4f.\n", v.ID, evaluation.Bounds(u.Calls, u.Dollars),
-		u.Until.UTC().Format("2006-01-02 15:04 UTC"), term.Plural(int64(u.UsedCalls), "request"), u.UsedDollars)
+		u.Until.UTC().Format("2006-01-02 15:04 UTC"), words.Plural(int64(u.UsedCalls), "request"), u.UsedDollars)
 	if len(u.Except) > 0 {
 		c.Printf("Until then, the eval's requests are exempt from %s. To end the exception: andon evals stop %s\n", strings.Join(u.Except, ", "), v.ID)
 	}
@@ -75,7 +75,7 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 		outcome := map[string]string{evaluation.Passed: "passed", evaluation.Failed: "failed", evaluation.Unknown: "was inconclusive"}[r.State]
 		c.Printf("Eval %s %s: %s.\n", v.ID, cmp.Or(outcome, "is "+r.State), r.Summary)
 		if r.Gateway != "" {
-			c.Printf("The eval sent %s through gateway %s, which cost $%.4f.\n", term.Plural(int64(r.Calls), "request"), r.Gateway, r.Dollars)
+			c.Printf("The eval sent %s through gateway %s, which cost $%.4f.\n", words.Plural(int64(r.Calls), "request"), r.Gateway, r.Dollars)
 		}
 		if f := r.Fallback; f.Why != "" {
 			c.Printf("The fallback model %s was not fully tested: %s.\n", f.Model, f.Why)
@@ -105,7 +105,7 @@ func (c *command) printAll(v *api.EvaluationView) {
 	}
 	rows := [][]string{{"RUN", "TIME", "OPERATOR", "STATE", "RESULT", "REASON"}}
 	for _, r := range v.Results {
-		rows = append(rows, []string{strconv.Itoa(r.Number), term.Until(r.AskedAt, c.Now()), c.Person(r.By), r.State, r.Summary, term.Dash(r.Reason)})
+		rows = append(rows, []string{strconv.Itoa(r.Number), words.Until(r.AskedAt, c.Now()), c.Person(r.By), r.State, r.Summary, term.Dash(r.Reason)})
 	}
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) contactsCmd() *cobra.Command {
@@ -70,7 +71,7 @@ func (c *command) printContact(k *api.Contact) error {
 		if ch.Exercise {
 			ch.Kind += " (also for exercises)"
 		}
-		rows = append(rows, []string{ch.Kind, term.Dash(ch.Address), term.Until(ch.AnsweredAt, c.Now()), ch.Trouble})
+		rows = append(rows, []string{ch.Kind, term.Dash(ch.Address), words.Until(ch.AnsweredAt, c.Now()), ch.Trouble})
 	}
 	term.Table(c.Stdout, rows)
 	c.Printf("next: andon plan contacts test %s\n", k.Name)

@@ -16,6 +16,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/bounded"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -57,7 +58,7 @@ func (c *command) listCmd() *cobra.Command {
 			q := url.Values{"incident": {about}, "waiting": {fmt.Sprint(waiting)}}
 			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "No notices found. Andon sends notices to the contacts in your plan: andon plan contacts list", []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
 				func(n *api.Notice) []string {
-					return []string{n.ID, describeNoticeState(n), term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), term.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
+					return []string{n.ID, describeNoticeState(n), term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), words.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
 				})
 		},
 	}

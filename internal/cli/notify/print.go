@@ -19,7 +19,7 @@ func quoted(subject, text string) string {
 }
 
 func audience(contacts int, name string, public bool) string {
-	switch whom := term.Plural(int64(contacts), "contact"); {
+	switch whom := words.Plural(int64(contacts), "contact"); {
 	case public && contacts == 0:
 		return "to the status page"
 	case public:
@@ -37,7 +37,7 @@ func totals(n *api.Notice) string {
 	t := n.Totals
 	for i, count := range []int{t.Held, t.Queued, t.Sent, t.Answered, t.Failed} {
 		if count > 0 {
-			parts = append(parts, term.Number(int64(count))+" "+describeState([]string{notice.Held, notice.Queued, notice.Sent, notice.Answered, notice.Failed}[i]))
+			parts = append(parts, words.Number(int64(count))+" "+describeState([]string{notice.Held, notice.Queued, notice.Sent, notice.Answered, notice.Failed}[i]))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -47,7 +47,7 @@ func untold(u *api.UntoldOrgs) string {
 	if u == nil {
 		return ""
 	}
-	return fmt.Sprintf("warning: Andon cannot notify %s (%s of traffic), because the plan has no contact for: %s.\n", term.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
+	return fmt.Sprintf("warning: Andon cannot notify %s (%s of traffic), because the plan has no contact for: %s.\n", words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
 }
 
 // troubles returns a warning for each delivery with a cause.
@@ -71,7 +71,7 @@ func previewText(p *api.NoticePreview) string {
 		var counts []string
 		for _, name := range notice.Audiences {
 			if n := p.ByAudience[name]; n > 0 {
-				counts = append(counts, name+" "+term.Number(int64(n)))
+				counts = append(counts, name+" "+words.Number(int64(n)))
 			}
 		}
 		text = head + audience(p.Recipients, notice.Named, p.Public) + " (" + strings.Join(counts, ", ") + ")"
@@ -116,7 +116,7 @@ func (c *command) printNotice(n *api.Notice) error {
 			if d.State == notice.Answered && d.Cause != "" { // an operator recorded it; the channel is not known
 				d.Channel = "-"
 			}
-			rows = append(rows, []string{d.Contact, d.Channel, describeState(d.State), term.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
+			rows = append(rows, []string{d.Contact, d.Channel, describeState(d.State), words.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
 		}
 		term.Table(c.Stdout, rows)
 	}
@@ -132,7 +132,7 @@ func (c *command) printNotice(n *api.Notice) error {
 	case n.Needs > 0 && len(n.ReleasedBy) > 0:
 		c.Printf("A second operator must approve this notice before it is sent.\nnext: andon notices approve %s\n", n.ID)
 	case n.Needs > 0 && !n.ReleaseAt.IsZero():
-		c.Printf("This notice will be sent automatically %s. Approve it to send it now.\nnext: andon notices approve %s\n", term.Until(n.ReleaseAt, c.Now()), n.ID)
+		c.Printf("This notice will be sent automatically %s. Approve it to send it now.\nnext: andon notices approve %s\n", words.Until(n.ReleaseAt, c.Now()), n.ID)
 	case n.Needs > 0:
 		c.Printf("This notice will not be sent until you approve it.\nnext: andon notices approve %s\n", n.ID)
 	case n.State == notice.Queued:
@@ -148,7 +148,7 @@ func (c *command) note(d *api.NoticeDelivery) string {
 	if d.Next.IsZero() {
 		return d.Cause
 	}
-	return d.Cause + "; next attempt " + term.Until(d.Next, c.Now())
+	return d.Cause + "; next attempt " + words.Until(d.Next, c.Now())
 }
 
 func (c *command) printUnanswered(l *api.UnansweredList) error {
@@ -165,7 +165,7 @@ func (c *command) printUnanswered(l *api.UnansweredList) error {
 		if x.Call {
 			state += ", PLEASE CALL"
 		}
-		rows = append(rows, []string{x.Contact, term.Dash(x.Phone), x.Notice, term.Until(x.Since, c.Now()), state, c.note(&x.NoticeDelivery)})
+		rows = append(rows, []string{x.Contact, term.Dash(x.Phone), x.Notice, words.Until(x.Since, c.Now()), state, c.note(&x.NoticeDelivery)})
 	}
 	if term.Table(c.Stdout, rows); l.More > 0 {
 		c.Printf("%d more contacts are not shown.\n", l.More)

@@ -39,7 +39,7 @@ func (c *command) appealListCmd() *cobra.Command {
 				}
 			}
 			return term.List(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "No appeals found.", []string{"ID", "RECEIVED", "STATUS", "SUBJECT", "CALLER"}, func(v *api.Appeal) []string {
-				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), appealStatus(v), cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
+				return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), appealStatus(v), cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
 			})
 		},
 	}
@@ -118,9 +118,9 @@ var lookups = map[string]string{
 }
 
 func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
-	c.Printf("%s  %s  received %s (%s)\n", v.ID, v.Status, v.ReceivedAt.Format(time.RFC3339), term.Until(v.ReceivedAt, c.Now()))
+	c.Printf("%s  %s  received %s (%s)\n", v.ID, v.Status, v.ReceivedAt.Format(time.RFC3339), words.Until(v.ReceivedAt, c.Now()))
 	if call := v.Call; call != nil {
-		c.row("Request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+term.Until(call.At, c.Now()))
+		c.row("Request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+words.Until(call.At, c.Now()))
 		c.row("Caller", cmp.Or(caller(call), "not identified")+" (someone else may have sent the appeal)")
 	} else {
 		c.row("Request", v.Request)
@@ -134,7 +134,7 @@ func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
 	}
 	c.row("Corrections", strings.Join(v.Corrections, ", "))
 	if d := v.Decision; d != nil {
-		c.row("Decision", "by "+c.Person(d.By)+" "+term.Until(d.At, c.Now())+": "+d.Reason)
+		c.row("Decision", "by "+c.Person(d.By)+" "+words.Until(d.At, c.Now())+": "+d.Reason)
 		c.row("Reply", term.Tidy(d.Answer))
 	}
 	c.row("Erased", strings.Join(v.Erased, ", "))

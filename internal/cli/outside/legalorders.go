@@ -77,7 +77,7 @@ func (c *command) orderListCmd() *cobra.Command {
 						notes = append(notes, v.ID+": "+d)
 					}
 				}
-				return []string{v.ID, stateOf(v), term.Until(v.Deadline, c.Now()), term.Dash(strings.Join(v.Standing, ", ")), legalorder.Title(&v.LegalOrderTerms)}
+				return []string{v.ID, stateOf(v), words.Until(v.Deadline, c.Now()), term.Dash(strings.Join(v.Standing, ", ")), legalorder.Title(&v.LegalOrderTerms)}
 			})
 			for _, note := range notes {
 				c.Printf("! %s\n", note)
@@ -105,7 +105,7 @@ func (c *command) when(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return t.UTC().Format(time.RFC3339) + " (" + term.Until(t, c.Now()) + ")"
+	return t.UTC().Format(time.RFC3339) + " (" + words.Until(t, c.Now()) + ")"
 }
 
 func (c *command) printTerms(t *api.LegalOrderTerms) {
@@ -147,7 +147,7 @@ func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 
 func (c *command) printFeasibility(f *api.Feasibility) {
 	verdict := map[string]string{legalorder.Fully: "Andon can fully enforce this legal order", legalorder.Partly: "Andon can enforce only part of this legal order", legalorder.Not: "Andon CANNOT enforce this legal order"}[f.Enforceable]
-	c.Printf("%s. It matches %d of %s.\n", cmp.Or(verdict, "Andon cannot tell whether this legal order is enforceable"), f.Reached, term.Plural(f.Recorded, "recorded request"))
+	c.Printf("%s. It matches %d of %s.\n", cmp.Or(verdict, "Andon cannot tell whether this legal order is enforceable"), f.Reached, words.Plural(f.Recorded, "recorded request"))
 	for _, x := range f.Conditions {
 		if x.Enforceable == legalorder.Fully {
 			c.Printf("  the value of %s is known for every recorded request\n", x.Dimension)

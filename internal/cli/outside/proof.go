@@ -18,6 +18,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/lib/bounded"
+	"andon/internal/lib/words"
 	"andon/ledger"
 )
 
@@ -122,7 +123,7 @@ func (c *command) printStatement(s *legalorder.Statement) {
 		if m.Status.Ended() {
 			continue
 		}
-		c.row("Affected", term.Plural(m.Calls, "request"))
+		c.row("Affected", words.Plural(m.Calls, "request"))
 		for _, p := range m.Effect.Points {
 			text := fmt.Sprintf("%s: %s, policy revision %d", p.Name, p.State, p.Revision)
 			if !p.EnforcingAt.IsZero() {

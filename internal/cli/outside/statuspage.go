@@ -22,6 +22,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/words"
 )
 
 func (c *command) statusPageCmd() *cobra.Command {
@@ -112,7 +113,7 @@ func (c *command) pageListCmd() *cobra.Command {
 				rows := [][]string{{"INCIDENT", "STATE", "UPDATED", "CUSTOMERS", "PUBLIC PAGE"}}
 				for i := range v.Pages {
 					p := &v.Pages[i]
-					rows = append(rows, []string{p.Incident, pageState(p), term.Until(p.UpdatedAt, c.Now()), strconv.Itoa(p.Customers), term.Dash(p.URL)})
+					rows = append(rows, []string{p.Incident, pageState(p), words.Until(p.UpdatedAt, c.Now()), strconv.Itoa(p.Customers), term.Dash(p.URL)})
 				}
 				if len(rows) == 1 {
 					c.Printf("No notices have been published to the public or to customers.\n")
@@ -139,7 +140,7 @@ func (c *command) pageShowCmd() *cobra.Command {
 				c.Printf("%s  %s  updated %s\n", p.Incident, pageState(p), c.when(p.UpdatedAt))
 				c.row("Next update", c.when(p.NextUpdate))
 				c.row("Public page", cmp.Or(p.URL, "None, because no public notice was approved"))
-				c.Printf("Private pages exist for %s. Share each link only with that customer.\n", term.Plural(int64(p.Customers), "customer"))
+				c.Printf("Private pages exist for %s. Share each link only with that customer.\n", words.Plural(int64(p.Customers), "customer"))
 				for _, link := range p.Links {
 					c.row(link.Org, link.URL)
 				}

@@ -73,7 +73,7 @@ func (c *command) alertsListCmd() *cobra.Command {
 			return term.List(c.Command, cmd, "/alerts", "alerts", "Andon is not sending alerts, because the control.alerts setting has no endpoints.", []string{"NAME", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
 				last, waiting, events := "-", fmt.Sprint(e.Waiting), strings.Join(e.Events, " ")
 				if e.Last != nil {
-					last = fmt.Sprintf("entry %d, %s", e.Last.Entry, term.Until(e.Last.At, c.Now()))
+					last = fmt.Sprintf("entry %d, %s", e.Last.Entry, words.Until(e.Last.At, c.Now()))
 				}
 				if e.More {
 					waiting += "+"
@@ -83,7 +83,7 @@ func (c *command) alertsListCmd() *cobra.Command {
 				}
 				note := e.Error
 				if e.State == "failing" && !e.Failing.IsZero() {
-					note = fmt.Sprintf("first failed %s, next retry %s: %s", term.Until(e.Failing, c.Now()), term.Until(e.Next, c.Now()), e.Error)
+					note = fmt.Sprintf("first failed %s, next retry %s: %s", words.Until(e.Failing, c.Now()), words.Until(e.Next, c.Now()), e.Error)
 				}
 				return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 400)}
 			})
@@ -107,7 +107,7 @@ func (c *command) alertsTestCmd() *cobra.Command {
 			if c.Output == "json" {
 				err = c.JSON(got)
 			} else if got.Delivered {
-				c.Printf("Endpoint %s accepted the test alert (HTTP %d) in %s. Check that the people on call received it.\n", got.Name, got.Status, term.Span(time.Duration(got.TookMS*float64(time.Millisecond))))
+				c.Printf("Endpoint %s accepted the test alert (HTTP %d) in %s. Check that the people on call received it.\n", got.Name, got.Status, words.Span(time.Duration(got.TookMS*float64(time.Millisecond))))
 				if got.Enabled {
 					c.Printf("The endpoint was disabled, and is now enabled again.\n")
 				}
@@ -197,7 +197,7 @@ func (c *command) printOnCall(o *api.OnCall) {
 		on, change := strings.Join(r.OnCall, ", "), "-"
 		on = cmp.Or(on, "NO ONE")
 		if !r.Until.IsZero() {
-			change = r.Until.UTC().Format("Mon 15:04 UTC") + " (" + term.Until(r.Until, now) + ")"
+			change = r.Until.UTC().Format("Mon 15:04 UTC") + " (" + words.Until(r.Until, now) + ")"
 		}
 		then := strings.Join(r.Then, ", ")
 		if then == "" && !r.Until.IsZero() {

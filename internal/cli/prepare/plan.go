@@ -127,7 +127,7 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 			faults[i].File = filepath.Join(dir, filepath.FromSlash(faults[i].File))
 		}
 	}
-	n := term.Plural(int64(len(faults)), "error")
+	n := words.Plural(int64(len(faults)), "error")
 	summary := fmt.Sprintf("The plan in %s has %s. Fix the plan and try again.", dir, n)
 	if c.Output == "json" {
 		b, err := json.Marshal(map[string]any{"error": map[string]any{"code": "plan_faulty", "detail": summary}, "faults": faults, "exit": term.ExitUsage}, json.Deterministic(true))
@@ -234,7 +234,7 @@ func (c *command) printChanges(changes []plan.Change, replaces int, proposesOnly
 		}
 	}
 	if replaces > 0 {
-		c.Printf("\nThis plan makes %s to version %d, of which %d would loosen a safeguard.\n", term.Plural(int64(len(changes)), "change"), replaces, loosens)
+		c.Printf("\nThis plan makes %s to version %d, of which %d would loosen a safeguard.\n", words.Plural(int64(len(changes)), "change"), replaces, loosens)
 	}
 }
 
@@ -404,7 +404,7 @@ func (c *command) planVersionsCmd() *cobra.Command {
 				if err := json.Unmarshal(raw, &v); err != nil {
 					return fmt.Errorf("cannot read a plan version in the control plane's response: %w", err)
 				}
-				rows = append(rows, []string{strconv.Itoa(v.Version), term.Until(v.AppliedAt, c.Now()), c.Person(v.AppliedBy), c.Cut(v.Digest, 13), c.Cut(v.Reason, 60)})
+				rows = append(rows, []string{strconv.Itoa(v.Version), words.Until(v.AppliedAt, c.Now()), c.Person(v.AppliedBy), c.Cut(v.Digest, 13), c.Cut(v.Reason, 60)})
 			}
 			term.Table(c.Stdout, rows)
 			return nil

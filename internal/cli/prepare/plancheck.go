@@ -126,7 +126,7 @@ func (c *command) warnIfNotReady(ctx context.Context, cl *term.Client, p *plan.P
 	seen.ReviewDue = nil // applying the plan completes the review
 	if r := plan.Check(p, seen, now); r.Blocking > 0 {
 		c.Printf("\nwarning: This plan is not ready, because it has %s. To list them, run: %s\n",
-			term.Plural(int64(r.Blocking), "blocking finding"), words.Command(append([]string{"plan", "check"}, args...)...))
+			words.Plural(int64(r.Blocking), "blocking finding"), words.Command(append([]string{"plan", "check"}, args...)...))
 	}
 }
 
@@ -191,7 +191,7 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 		what = "Version " + r.Version + " of the plan for " + r.Org
 	}
 	c.Printf("%s is %s.\n", what, verdict)
-	term.Row(c.Command, "Findings", fmt.Sprintf("%d blocking, %s, %s, %d waived", r.Blocking, term.Plural(int64(r.Warnings), "warning"), term.Plural(int64(r.Notes), "note"), r.Waived))
+	term.Row(c.Command, "Findings", fmt.Sprintf("%d blocking, %s, %s, %d waived", r.Blocking, words.Plural(int64(r.Warnings), "warning"), words.Plural(int64(r.Notes), "note"), r.Waived))
 	term.Row(c.Command, "Score", fmt.Sprintf("%d of 100", r.Score.Value))
 	for _, d := range r.Drills {
 		term.Row(c.Command, words.Capital(d.What)+" drill", d.Text())
@@ -266,7 +266,7 @@ func (c *command) printNotMade(r *plan.Report) {
 				rules = append(rules, strings.TrimPrefix(m.Rule, "ANDON-PLAN-"))
 			}
 		}
-		c.Printf("  Skipped %s, because %s (ANDON-PLAN-%s).\n", term.Plural(int64(len(rules)), "check"), n.Why, strings.Join(rules, ", "))
+		c.Printf("  Skipped %s, because %s (ANDON-PLAN-%s).\n", words.Plural(int64(len(rules)), "check"), n.Why, strings.Join(rules, ", "))
 	}
 }
 

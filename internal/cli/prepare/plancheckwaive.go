@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 	"andon/plan"
 )
@@ -109,7 +110,7 @@ func (c *command) planWaiversCmd() *cobra.Command {
 				path += "&state=active"
 			}
 			return term.List(c.Command, cmd, path, "waivers", "No findings of the plan check are waived.", []string{"ID", "STATE", "RULE", "SUBJECT", "BY", "UNTIL", "REASON"}, func(w *api.Waiver) []string {
-				return []string{w.ID, w.State, w.Rule, c.Cut(w.Subject, 28), c.Cut(w.ByName, 12), term.Until(w.Until, c.Now()), c.Cut(w.Reason, 26)}
+				return []string{w.ID, w.State, w.Rule, c.Cut(w.Subject, 28), c.Cut(w.ByName, 12), words.Until(w.Until, c.Now()), c.Cut(w.Reason, 26)}
 			})
 		},
 	}

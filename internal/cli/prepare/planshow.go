@@ -12,6 +12,7 @@ import (
 	"andon/authority"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -75,7 +76,7 @@ func (c *command) printProposal(v *api.PlanProposal) error {
 func (c *command) printPlan(p *plan.Plan) {
 	term.Row(c.Command, "Owner", p.Owner)
 	term.Row(c.Command, "Auditing team", term.Dash(p.Assurance))
-	term.Row(c.Command, "Next review", fmt.Sprintf("%s (%s)", p.ReviewBy, term.Until(p.ReviewBy.Time, c.Now())))
+	term.Row(c.Command, "Next review", fmt.Sprintf("%s (%s)", p.ReviewBy, words.Until(p.ReviewBy.Time, c.Now())))
 	if p.UndoAlone != 0 {
 		c.Printf("Operators can lift their own correction without approval for %s, unless it has been confirmed or something depends on it.\n", p.UndoAlone)
 	}
@@ -105,7 +106,7 @@ func (c *command) printPlan(p *plan.Plan) {
 	for _, b := range p.Playbooks {
 		gap := "-"
 		if b.StopGap != nil {
-			gap = term.Plural(int64(len(b.StopGap.Corrections)), "correction") + " for " + b.StopGap.For.String()
+			gap = words.Plural(int64(len(b.StopGap.Corrections)), "correction") + " for " + b.StopGap.For.String()
 		}
 		rows = append(rows, []string{b.Name, gap, strconv.Itoa(len(b.Steps)), term.Dash(b.TestedAt)})
 	}
@@ -134,8 +135,8 @@ func (c *command) printPlan(p *plan.Plan) {
 		rows = append(rows, []string{d.Name, d.Criticality, few(d.Models), term.Dash(d.Fallback), held, notice})
 	}
 	list("Dependent systems", rows)
-	c.Printf("\nThe plan also has %s, %s, %s, %s, %s and %s.\n", term.Plural(int64(len(p.Surfaces)), "surface"), term.Plural(int64(len(p.Partners)), "partner"),
-		term.Plural(int64(len(p.Triggers)), "trigger"), term.Plural(int64(len(p.Teams)), "team"), term.Plural(int64(len(p.Contacts)), "contact"), term.Plural(int64(len(p.Terms)), "contract"))
+	c.Printf("\nThe plan also has %s, %s, %s, %s, %s and %s.\n", words.Plural(int64(len(p.Surfaces)), "surface"), words.Plural(int64(len(p.Partners)), "partner"),
+		words.Plural(int64(len(p.Triggers)), "trigger"), words.Plural(int64(len(p.Teams)), "team"), words.Plural(int64(len(p.Contacts)), "contact"), words.Plural(int64(len(p.Terms)), "contract"))
 	c.printUnused(plan.NotImplemented(p))
 }
 

@@ -67,7 +67,7 @@ func (c *command) listTriggers(cmd *cobra.Command) error {
 		last := "-"
 		if len(t.Latest) > 0 {
 			f := &t.Latest[0]
-			last = term.Until(f.At, c.Now()) + ", " + f.Subject + ", " + f.Incident
+			last = words.Until(f.At, c.Now()) + ", " + f.Subject + ", " + f.Incident
 		}
 		var states []string
 		for _, s := range t.States {

@@ -161,7 +161,7 @@ func (c *command) verified(r *ledger.Report, bad *ledger.Fault) error {
 	if c.Output != "json" {
 		c.Printf("sound: %s passed verification. The audit log is signed by %s.\nRoot hash: %s\n", term.Entries(r.Size), r.Key, r.Root)
 		if r.Personal+r.Erased > 0 {
-			c.Printf("Personal data: %s matched the hashes in the audit log, and %d had been erased.\n", term.Plural(int64(r.Personal), "stored value"), r.Erased)
+			c.Printf("Personal data: %s matched the hashes in the audit log, and %d had been erased.\n", words.Plural(int64(r.Personal), "stored value"), r.Erased)
 		}
 		if len(r.CosignedBy) > 0 {
 			c.Printf("These witness servers cosigned the first %s of the audit log: %s.\n", term.Entries(r.Cosigned), strings.Join(r.CosignedBy, ", "))

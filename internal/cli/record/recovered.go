@@ -22,7 +22,7 @@ import (
 func whatOf(r *api.Recovered, now time.Time) string {
 	text := r.Says
 	if !r.StartsAt.IsZero() {
-		text += "; starts " + term.Until(r.StartsAt, now)
+		text += "; starts " + words.Until(r.StartsAt, now)
 	}
 	if r.Ended {
 		text += "; had ended after the backup was taken"
@@ -155,7 +155,7 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 	}
 	rows := [][]string{{"ID", "CHANGE", "GATEWAY", "RECOVERED"}}
 	for _, r := range l.Recovered {
-		rows = append(rows, []string{r.ID, whatOf(r, c.Now()), r.Gateway, term.Until(r.At, c.Now())})
+		rows = append(rows, []string{r.ID, whatOf(r, c.Now()), r.Gateway, words.Until(r.At, c.Now())})
 	}
 	if len(l.Recovered) > 0 {
 		term.Table(c.Stdout, rows)

@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -72,13 +73,13 @@ func (c *command) printRetention(v *api.Retention) {
 				keep += ", " + k.Former.String() + " until then"
 			}
 		}
-		rows = append(rows, []string{k.Class, keep, strconv.Itoa(k.Due), strconv.Itoa(k.Notice), strconv.Itoa(k.Held), strconv.Itoa(k.Kept), strconv.Itoa(k.Erased), term.Until(k.Next, now), basis})
+		rows = append(rows, []string{k.Class, keep, strconv.Itoa(k.Due), strconv.Itoa(k.Notice), strconv.Itoa(k.Held), strconv.Itoa(k.Kept), strconv.Itoa(k.Erased), words.Until(k.Next, now), basis})
 	}
 	term.Table(c.Stdout, rows)
 	if len(v.Items) > 0 {
 		rows = [][]string{{"RECORD", "CONTENT", "STATE", "SINCE", "ERASURE", "HOLD REASON"}}
 		for _, x := range v.Items {
-			rows = append(rows, []string{x.Item, c.Cut(x.What, 30), x.State, x.Since.UTC().Format("2006-01-02"), term.Until(x.Due, now), x.Why})
+			rows = append(rows, []string{x.Item, c.Cut(x.What, 30), x.State, x.Since.UTC().Format("2006-01-02"), words.Until(x.Due, now), x.Why})
 		}
 		c.Printf("\n")
 		term.Table(c.Stdout, rows)
@@ -107,7 +108,7 @@ func (c *command) holdWords(h *api.RecordHold) string {
 		out += " (" + h.Reference + ")"
 	}
 	if !h.ReleasedAt.IsZero() {
-		out += ". The hold was released, and retention rules apply again " + term.Until(h.Until, c.Now())
+		out += ". The hold was released, and retention rules apply again " + words.Until(h.Until, c.Now())
 	}
 	return out
 }

@@ -18,6 +18,7 @@ import (
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/keyfile"
 	"andon/internal/lib/witness"
+	"andon/internal/lib/words"
 	"andon/ledger"
 )
 
@@ -171,7 +172,7 @@ func (c *command) printWitnesses(l *api.Witnesses) error {
 		if w.Size > l.Size {
 			behind = fmt.Sprintf("%d ahead", w.Size-l.Size)
 		}
-		rows = append(rows, []string{w.Name, w.Kind, strconv.FormatUint(w.Size, 10), behind, term.Until(w.At, c.Now()), term.Until(w.Heard, c.Now())})
+		rows = append(rows, []string{w.Name, w.Kind, strconv.FormatUint(w.Size, 10), behind, words.Until(w.At, c.Now()), words.Until(w.Heard, c.Now())})
 	}
 	term.Table(c.Stdout, rows)
 	for _, k := range l.Cosigned {
@@ -212,7 +213,7 @@ func (c *command) printForks(forks []api.LedgerFork) (err error) {
 			c.Printf("  The audit log's key signed both versions, but the current log matches only one of them.\n")
 		}
 		if f.Entry != nil {
-			c.Printf("  The conflict was recorded in audit log entry %d, %s.\n", *f.Entry, term.Until(f.At, c.Now()))
+			c.Printf("  The conflict was recorded in audit log entry %d, %s.\n", *f.Entry, words.Until(f.At, c.Now()))
 		}
 		for _, s := range f.Sides {
 			c.Printf("  Gateway %s cosigned this version with key %s:\n    %s\n", s.Gateway, s.Key, term.Lines(strings.ReplaceAll(strings.TrimSpace(s.Note), "\n", "\n    ")))

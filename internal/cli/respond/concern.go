@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -150,7 +151,7 @@ func (c *command) asReporter(cmd *cobra.Command, receipt, path, text string) err
 	if c.Output == "json" {
 		return c.JSON(k)
 	}
-	c.Printf("%s  raised %s, updated %s\n", strings.ReplaceAll(k.State, "_", " "), term.Until(k.Raised, c.Now()), term.Until(k.Changed, c.Now()))
+	c.Printf("%s  raised %s, updated %s\n", strings.ReplaceAll(k.State, "_", " "), words.Until(k.Raised, c.Now()), words.Until(k.Changed, c.Now()))
 	c.printSaid(&k)
 	return nil
 }
@@ -165,7 +166,7 @@ func (c *command) printSaid(k *api.Concern) {
 		if m.State != "" {
 			who += ", " + strings.ReplaceAll(m.State, "_", " ")
 		}
-		c.Printf("  %s (%s): %s\n", who, term.Until(m.At, c.Now()), text)
+		c.Printf("  %s (%s): %s\n", who, words.Until(m.At, c.Now()), text)
 	}
 }
 
@@ -182,12 +183,12 @@ func (c *command) concernListCmd() *cobra.Command {
 				rows := [][]string{{"ID", "RAISED", "STATE", "TOPIC", "REPORTER"}}
 				for _, k := range got.Concerns {
 					by := cmp.Or(k.By, "anonymous")
-					rows = append(rows, []string{k.ID, term.Until(k.Raised, c.Now()), strings.ReplaceAll(k.State, "_", " "), k.Topic, by})
+					rows = append(rows, []string{k.ID, words.Until(k.Raised, c.Now()), strings.ReplaceAll(k.State, "_", " "), k.Topic, by})
 				}
 				if len(rows) > 1 {
 					term.Table(c.Stdout, rows)
 				}
-				c.Printf("%s still open.\n", term.Plural(int64(got.Open), "concern"))
+				c.Printf("%s still open.\n", words.Plural(int64(got.Open), "concern"))
 				if got.Next != "" {
 					c.Printf("Older concerns are not shown. To list them, use the API with ?after=%s.\n", got.Next)
 				}
@@ -200,7 +201,7 @@ func (c *command) concernListCmd() *cobra.Command {
 }
 
 func (c *command) printConcern(k *api.Concern) {
-	c.Printf("%s  %s  %s  raised %s\n", k.ID, strings.ReplaceAll(k.State, "_", " "), k.Topic, term.Until(k.Raised, c.Now()))
+	c.Printf("%s  %s  %s  raised %s\n", k.ID, strings.ReplaceAll(k.State, "_", " "), k.Topic, words.Until(k.Raised, c.Now()))
 	if k.About != "" {
 		c.Printf("  Subject: %s\n", k.About)
 	}

@@ -15,6 +15,7 @@ import (
 	"andon/authority"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 func (c *command) decisionListCmd() *cobra.Command {
@@ -43,10 +44,10 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 	if len(list.Decisions) > 0 {
 		rows := [][]string{{"ID", "STATE", "INCIDENT", "QUESTION", "OUTCOME", "TIME"}}
 		for _, d := range list.Decisions {
-			state, what, when := d.State, "default: "+d.Default, term.Until(d.Deadline, c.Now())
+			state, what, when := d.State, "default: "+d.Default, words.Until(d.Deadline, c.Now())
 			switch {
 			case d.State != incident.DecisionOpen:
-				what, when = d.Chosen+" ("+c.Person(d.By)+")", term.Until(d.At, c.Now())
+				what, when = d.Chosen+" ("+c.Person(d.By)+")", words.Until(d.At, c.Now())
 			case d.Approval != "":
 				what = "needs approval " + d.Approval
 			case d.Overdue:
@@ -75,7 +76,7 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 		for n, o := range x.Options {
 			options = append(options, strconv.Itoa(n+1)+" "+o)
 		}
-		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon incidents decisions do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), cmp.Or(x.Default, "none"), term.Until(x.Due, c.Now()), late, x.ID)
+		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon incidents decisions do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), cmp.Or(x.Default, "none"), words.Until(x.Due, c.Now()), late, x.ID)
 	}
 	return nil
 }
@@ -118,7 +119,7 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 		case d.Manual != "":
 			then = "if nobody decides, Andon alerts your team and does not apply the default (" + optionTitle(d, d.Default) + "), because " + d.Manual
 		}
-		row("Deadline", term.Until(d.Deadline, c.Now())+" ("+d.Deadline.UTC().Format(time.RFC3339)+"); "+then)
+		row("Deadline", words.Until(d.Deadline, c.Now())+" ("+d.Deadline.UTC().Format(time.RFC3339)+"); "+then)
 		if d.Approval != "" {
 			row("Approval", "The chosen option needs approval: andon approvals show "+d.Approval)
 		}
@@ -130,7 +131,7 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 	}
 	c.printAround(d, row)
 	if len(d.Options) > 0 && len(d.Options[0].Seen.Takes.Rules) > 0 {
-		c.Printf("Options (compared %s):\n", term.Until(d.Options[0].Seen.At, c.Now()))
+		c.Printf("Options (compared %s):\n", words.Until(d.Options[0].Seen.At, c.Now()))
 	}
 	c.printOptions(d)
 	for _, x := range d.Dissents {
@@ -175,7 +176,7 @@ func (c *command) printAround(d *api.DecisionRecord, row func(name, text string)
 	}
 	for _, x := range d.Outcomes {
 		if d.Decided != nil {
-			row("Overridden", "The decision has no effect while stop "+term.Either(x.Under)+" is active: andon lift "+strings.Join(x.Under, " "))
+			row("Overridden", "The decision has no effect while stop "+words.Either(x.Under)+" is active: andon lift "+strings.Join(x.Under, " "))
 		}
 	}
 }
@@ -215,7 +216,7 @@ func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) 
 	case m.Glass:
 		how = ", bypassing approvals with break-glass"
 	}
-	text := fmt.Sprintf("option %d, %s, by %s %s%s", m.Option, optionTitle(d, m.Option), c.Person(m.By), term.Until(m.At, c.Now()), how)
+	text := fmt.Sprintf("option %d, %s, by %s %s%s", m.Option, optionTitle(d, m.Option), c.Person(m.By), words.Until(m.At, c.Now()), how)
 	if d.Run == "" && len(m.Takes.Rules) > 0 {
 		text += fmt.Sprintf(" (audit log entry %d, approval rule %s)", m.Entry, strings.Join(m.Takes.Rules, ", "))
 	}
@@ -232,7 +233,7 @@ func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) 
 		row("Lifted", strings.Join(m.Lifted, ", "))
 	}
 	if !m.ReviewBy.IsZero() {
-		row("Reminder", term.Until(m.ReviewBy, c.Now()))
+		row("Reminder", words.Until(m.ReviewBy, c.Now()))
 	}
 }
 
@@ -286,7 +287,7 @@ func (c *command) printOptions(d *api.DecisionRecord) {
 // optionRow returns an option's row in the table of printOptions.
 func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 	s := &o.Seen
-	title, narrowness := term.Shorten(term.Tidy(o.Title), 36), "none"
+	title, narrowness := words.Shorten(term.Tidy(o.Title), 36), "none"
 	if s.Narrowness > 0 {
 		narrowness = strconv.Itoa(s.Narrowness) + " of 15"
 	}
@@ -296,7 +297,7 @@ func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 	}
 	served, speed := ifKnown(s.PerMinute, rateWords), "not measured"
 	if b.Speed != nil {
-		speed = term.Span(time.Duration(b.Speed.P50*float64(time.Millisecond))) + "/" + term.Span(time.Duration(b.Speed.P99*float64(time.Millisecond)))
+		speed = words.Span(time.Duration(b.Speed.P50*float64(time.Millisecond))) + "/" + words.Span(time.Duration(b.Speed.P99*float64(time.Millisecond)))
 	}
 	if len(o.Lift) > 0 && len(o.Apply) == 0 || o.Restore != nil {
 		narrowness, served, speed = "loosens", "-", "-"
@@ -308,7 +309,7 @@ func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 	if b.Reach.Share != nil && !b.Reach.Known() && served != "-" {
 		served = "unknown"
 	}
-	return []string{mark, title, narrowness, b.Reach.Qualify(ifKnown(b.Reach.Share, term.Percent)), ifKnown(users, term.Number), ifKnown(b.Reach.Streams, term.Number), served, speed, takesWords(&s.Takes)}
+	return []string{mark, title, narrowness, b.Reach.Qualify(ifKnown(b.Reach.Share, term.Percent)), ifKnown(users, words.Number), ifKnown(b.Reach.Streams, words.Number), served, speed, takesWords(&s.Takes)}
 }
 
 // ifKnown formats a figure that may be missing.
@@ -322,7 +323,7 @@ func ifKnown[T any](figure *T, format func(T) string) string {
 // printOption prints what an option does, and what it takes to choose it.
 func (c *command) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) {
 	line := func(text string) { c.Wrapped("  ", "    ", text) }
-	c.Printf("%d  %s\n", o.N, term.Shorten(term.Tidy(o.Title), 100))
+	c.Printf("%d  %s\n", o.N, words.Shorten(term.Tidy(o.Title), 100))
 	for i := range d.Outcomes {
 		if d.Outcomes[i].N == o.N && d.Decided == nil {
 			c.printOutcome(&d.Outcomes[i])
@@ -362,15 +363,15 @@ func effectLines(e *incident.Effect) []string {
 
 // takesLine names the roles, approvals and ratifications that an option needs.
 func takesLine(t *incident.Takes) string {
-	text := "Requires the role " + term.Either(authority.SetOf(t.Roles...).Names()) + " (approval rule " + strings.Join(t.Rules, ", ") + ")"
+	text := "Requires the role " + words.Either(authority.SetOf(t.Roles...).Names()) + " (approval rule " + strings.Join(t.Rules, ", ") + ")"
 	if len(t.Roles) == 0 {
 		text = "Nobody can choose this option, because the approval rules " + strings.Join(t.Rules, ", ") + " allow no role"
 	}
 	if t.Approvals > 0 {
-		text += fmt.Sprintf(". First needs approval from %d with the role %s, within %s", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
+		text += fmt.Sprintf(". First needs approval from %d with the role %s, within %s", t.Approvals, words.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
 	}
 	if t.Ratify > 0 {
-		text += fmt.Sprintf(". %s must confirm afterward", term.Plural(int64(t.Ratify), "other operator"))
+		text += fmt.Sprintf(". %s must confirm afterward", words.Plural(int64(t.Ratify), "other operator"))
 	}
 	return text
 }
@@ -402,7 +403,7 @@ func (c *command) printCriteria(d *api.DecisionRecord) {
 	for i, k := range d.Criteria {
 		mark, text := "[ ]", k.Text
 		if !k.MetAt.IsZero() {
-			mark, text = "[x]", k.Text+" ("+c.Person(k.By)+" "+term.Until(k.MetAt, c.Now())+": "+k.Evidence+")"
+			mark, text = "[x]", k.Text+" ("+c.Person(k.By)+" "+words.Until(k.MetAt, c.Now())+": "+k.Evidence+")"
 		}
 		c.Wrapped(fmt.Sprintf("%-15s%s %d  ", "Lift criterion", mark, i+1), strings.Repeat(" ", 22), text)
 	}
@@ -413,5 +414,5 @@ func rateWords(n float64) string {
 	if n < 10 {
 		return strconv.FormatFloat(n, 'f', 1, 64)
 	}
-	return term.Number(int64(n + 0.5))
+	return words.Number(int64(n + 0.5))
 }

@@ -74,7 +74,7 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
 	p.work()
 	p.times()
 	if all {
-		p.row("Timeline", term.Plural(int64(v.Entries), "entry")+": andon incidents timeline "+v.ID)
+		p.row("Timeline", words.Plural(int64(v.Entries), "entry")+": andon incidents timeline "+v.ID)
 	}
 	width := 0
 	for _, r := range *p.rows {
@@ -117,9 +117,9 @@ func (p incidentPage) addStatus() {
 	}
 	status := words.Capital(string(v.Status))
 	if !v.ClosedAt.IsZero() {
-		status += " " + term.Until(v.ClosedAt, p.now) + " as " + v.Closing
+		status += " " + words.Until(v.ClosedAt, p.now) + " as " + v.Closing
 	}
-	p.row("Status", status+", "+severityText(v)+", "+what+" "+term.Until(since, p.now))
+	p.row("Status", status+", "+severityText(v)+", "+what+" "+words.Until(since, p.now))
 	if v.Kind == incident.Exercise {
 		p.row("Type", "EXERCISE (no requests are refused)")
 	}
@@ -221,7 +221,7 @@ func (p incidentPage) work() {
 			s += " (" + p.Person(t.Owner) + ")"
 		}
 		if !t.Due.IsZero() && t.Status == "open" {
-			s += ", due " + term.Until(t.Due, p.now)
+			s += ", due " + words.Until(t.Due, p.now)
 		}
 		p.row("Task", s)
 	}
@@ -363,7 +363,7 @@ func undoOpen(id string, exercise bool, facts []incident.Fact) string {
 // printFound prints where the words were found, and how far the search went.
 func (c *command) printFound(found []api.IncidentFound, cut []string, searched int, after string) {
 	for _, f := range found {
-		c.Printf("  %s, entry %d, %s, %s: %s\n", f.Incident, f.Seq, term.Until(f.At, c.Now()), f.Type, c.Cut(f.Text, 120))
+		c.Printf("  %s, entry %d, %s, %s: %s\n", f.Incident, f.Seq, words.Until(f.At, c.Now()), f.Type, c.Cut(f.Text, 120))
 	}
 	if len(cut) > 0 {
 		c.Printf("warning: These incidents have long timelines, so only their newest entries were searched: %s.\n", c.Cut(strings.Join(cut, ", "), 200))
@@ -374,7 +374,7 @@ func (c *command) printFound(found []api.IncidentFound, cut []string, searched i
 }
 
 func (c *command) incidentListCmd() *cobra.Command {
-	var status, severity, model, words, after, limit string
+	var status, severity, model, search, after, limit string
 	var all, exercises, texts bool
 	cmd := &cobra.Command{
 		Use: "list", Short: "List open incidents, newest first",
@@ -388,12 +388,12 @@ func (c *command) incidentListCmd() *cobra.Command {
 				q.Set("kind", "all")
 			}
 			if texts {
-				if words == "" {
+				if search == "" {
 					return term.Usagef(`andon incidents list --texts --search "wrong dose"`, "--texts searches timelines, so it needs search words. Pass them with --search.")
 				}
 				q.Set("in", "texts")
 			}
-			for name, v := range map[string]string{"status": status, "severity": severityFlag(severity), "model": model, "q": words, "after": after, "limit": limit} {
+			for name, v := range map[string]string{"status": status, "severity": severityFlag(severity), "model": model, "q": search, "after": after, "limit": limit} {
 				if v != "" {
 					q.Set(name, v)
 				}
@@ -421,7 +421,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 				if err := term.Unmarshal(raw, &v); err != nil {
 					return fmt.Errorf("cannot decode an incident in the control plane's response: %w", err)
 				}
-				rows = append(rows, []string{v.ID, string(v.Status), severityText(&v), c.Titled(v.Title, 48, v.Kind == incident.Exercise), term.Dash(c.Person(v.Lead)), strconv.Itoa(v.InForce), term.Until(v.OpenedAt, c.Now())})
+				rows = append(rows, []string{v.ID, string(v.Status), severityText(&v), c.Titled(v.Title, 48, v.Kind == incident.Exercise), term.Dash(c.Person(v.Lead)), strconv.Itoa(v.InForce), words.Until(v.OpenedAt, c.Now())})
 			}
 			term.Table(c.Stdout, rows)
 			if texts {
@@ -441,7 +441,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 	f.StringVar(&severity, "severity", "", "show only incidents with this severity, such as SEV-1")
 	f.StringVar(&model, "model", "", "show only incidents that affect this model")
 	f.BoolVar(&texts, "texts", false, "with --search: also search notes, hypotheses, evidence and the rest of the timeline")
-	f.StringVarP(&words, "search", "q", "", "`words` to find in the title or the subject")
+	f.StringVarP(&search, "search", "q", "", "`words` to find in the title or the subject")
 	f.StringVar(&after, "after", "", "show the page after this incident `ID`")
 	f.StringVar(&limit, "limit", "", "maximum number of results")
 	return cmd

@@ -129,9 +129,9 @@ func (c *command) signalListCmd() *cobra.Command {
 		}
 		q["since"] = &from
 		return term.List(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "SUBJECT", "SEVERITY", "COUNT", "LAST SEEN"}, func(v *api.Signal) []string {
-			last := term.Until(v.LastAt, c.Now())
+			last := words.Until(v.LastAt, c.Now())
 			if c.hasEnded(v) {
-				last = "ended " + term.Until(v.EndedAt, c.Now())
+				last = "ended " + words.Until(v.EndedAt, c.Now())
 			}
 			return []string{v.ID, term.Dash(v.Case), c.Cut(v.Type, 16), c.Cut(v.Source, 16), c.Titled(v.Title, 36, v.Exercise), c.Cut(append(about(v), "-")[0], 22), term.Dash(v.Severity),
 				strconv.Itoa(v.Count), last}
@@ -173,11 +173,11 @@ func (c *command) signalShowCmd() *cobra.Command {
 				row := func(name, value string) { term.Row(c.Command, name, value) }
 				c.Printf("%s  %s  %s  from %s\n  | %s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title)
 				row("Observed", v.ObservedAt.UTC().Format(time.RFC3339))
-				row("Received", term.Plural(int64(v.Count), "time")+", most recently "+term.Until(v.LastAt, c.Now()))
+				row("Received", words.Plural(int64(v.Count), "time")+", most recently "+words.Until(v.LastAt, c.Now()))
 				row("Sender", c.Person(v.By))
 				row("Case", v.Case)
 				row("Visibility", "TLP:"+string(v.TLP))
-				if end := term.Until(v.EndedAt, c.Now()) + " (" + v.EndedAt.UTC().Format(time.RFC3339) + ")"; c.hasEnded(v) {
+				if end := words.Until(v.EndedAt, c.Now()) + " (" + v.EndedAt.UTC().Format(time.RFC3339) + ")"; c.hasEnded(v) {
 					row("Ended", end)
 				} else if !v.EndedAt.IsZero() {
 					row("Ends", end+", unless the signal is sent again")
@@ -235,8 +235,8 @@ func (c *command) caseListCmd() *cobra.Command {
 				if v.Precision != nil {
 					right = v.Precision.Says()
 				}
-				return []string{v.ID, status, term.Dash(v.Severity), c.Titled(v.Title, 44, v.Exercise), c.Cut(v.Key.String(), 32), term.Number(int64(v.Count + v.Repeats)), c.deadline(v), term.Dash(right),
-					term.Dash(c.Person(v.Owner)), term.Dash(cmp.Or(v.Incident, v.Closing)), term.Until(v.OpenedAt, c.Now())}
+				return []string{v.ID, status, term.Dash(v.Severity), c.Titled(v.Title, 44, v.Exercise), c.Cut(v.Key.String(), 32), words.Number(int64(v.Count + v.Repeats)), c.deadline(v), term.Dash(right),
+					term.Dash(c.Person(v.Owner)), term.Dash(cmp.Or(v.Incident, v.Closing)), words.Until(v.OpenedAt, c.Now())}
 			})
 		},
 	}
@@ -257,7 +257,7 @@ func (c *command) deadline(v *api.TriageCase) string {
 	case d.Breached:
 		return "missed"
 	case v.LookedAt.IsZero():
-		return term.Until(d.Due, c.Now())
+		return words.Until(d.Due, c.Now())
 	}
 	return "met"
 }
@@ -322,11 +322,11 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 		row("Previous case", v.Follows)
 	}
 	if !v.FirstAt.IsZero() {
-		text := term.Number(int64(v.Count))
+		text := words.Number(int64(v.Count))
 		if v.Repeats > 0 {
-			text += ", repeated " + term.Plural(int64(v.Repeats), "time")
+			text += ", repeated " + words.Plural(int64(v.Repeats), "time")
 		}
-		if text += ", first seen " + term.Until(v.FirstAt, c.Now()) + ", last seen " + term.Until(v.LastAt, c.Now()); v.Quiet {
+		if text += ", first seen " + words.Until(v.FirstAt, c.Now()) + ", last seen " + words.Until(v.LastAt, c.Now()); v.Quiet {
 			text += " (now quiet)"
 		}
 		row("Signals", text)
@@ -336,7 +336,7 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 		if !v.LookedAt.IsZero() {
 			took = "triaged after "
 		}
-		row("Deadline", fmt.Sprintf("%s (%s%s; the plan allows %s for threat %s)", c.deadline(v), took, term.Span(time.Duration(d.TookMS)*time.Millisecond), d.Within, d.Threat))
+		row("Deadline", fmt.Sprintf("%s (%s%s; the plan allows %s for threat %s)", c.deadline(v), took, words.Span(time.Duration(d.TookMS)*time.Millisecond), d.Within, d.Threat))
 	}
 	if p := v.Precision; p != nil && p.Judged > 0 {
 		row("Precision", "Source "+p.Source+" reported a real problem in "+p.Says()+" cases")
@@ -356,7 +356,7 @@ func (c *command) printTriage(v *api.TriageCase) {
 	c.printCaseFacts(v)
 	counted := 0
 	for _, s := range v.Signals[:min(len(v.Signals), printedSignals)] {
-		c.Printf("  %s  %s  %s from %s, %s, last seen %s\n", s.ID, s.Title, s.Type, s.Source, term.Plural(int64(s.Count), "time"), term.Until(s.LastAt, c.Now()))
+		c.Printf("  %s  %s  %s from %s, %s, last seen %s\n", s.ID, s.Title, s.Type, s.Source, words.Plural(int64(s.Count), "time"), words.Until(s.LastAt, c.Now()))
 		counted += s.Count
 	}
 	all := counted >= v.Count+v.Repeats

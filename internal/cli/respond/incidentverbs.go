@@ -18,6 +18,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // recordVerb describes a command that changes an incident or a triage case with a POST request.
@@ -358,7 +359,7 @@ func (v *recordVerb) arguments(cmd *cobra.Command, args []string) (map[string]an
 		}
 	}
 	if len(args) < least || len(args) > most {
-		return nil, term.Misusef(cmd, "This command needs %s, but you passed %d.", term.Plural(int64(least), "argument"), len(args))
+		return nil, term.Misusef(cmd, "This command needs %s, but you passed %d.", words.Plural(int64(least), "argument"), len(args))
 	}
 	body := map[string]any{}
 	for i, field := range v.args {

@@ -75,7 +75,7 @@ of signals arrive in one hour.`,
 				if !asks && m.LastWeek != nil {
 					c.Printf("%s", term.Lines(mutePreview(m.LastWeek)))
 				}
-				c.Printf("Created mute %s for alerts about %s. The mute ends %s.\nundo: andon cases mutes delete %s\n", m.ID, m.Says, term.Until(m.ExpiresAt, c.Now()), m.ID)
+				c.Printf("Created mute %s for alerts about %s. The mute ends %s.\nundo: andon cases mutes delete %s\n", m.ID, m.Says, words.Until(m.ExpiresAt, c.Now()), m.ID)
 				return nil
 			})
 		},
@@ -108,15 +108,15 @@ func (c *command) confirmMute(cmd *cobra.Command, body *api.NewMute) error {
 
 // mutePreview returns the lines of a preview.
 func mutePreview(p *api.MutePreview) string {
-	text := "The mute covers " + term.Tidy(p.Says) + ", up to " + string(p.Level) + ".\nIn the last week, it would have suppressed " + term.Plural(int64(p.Messages), "alert") + " about " +
-		term.Plural(int64(len(p.Cases)), "case") + " with " + term.Plural(p.Signals, "signal") + listed(p.Cases) + "\n"
+	text := "The mute covers " + term.Tidy(p.Says) + ", up to " + string(p.Level) + ".\nIn the last week, it would have suppressed " + words.Plural(int64(p.Messages), "alert") + " about " +
+		words.Plural(int64(len(p.Cases)), "case") + " with " + words.Plural(p.Signals, "signal") + listed(p.Cases) + "\n"
 	if len(p.Right) > 0 {
 		text += "warning: " + strconv.Itoa(len(p.Right)) + " of these cases turned out to be real" + listed(p.Right) + "\n"
 	}
 	if len(p.Kept) > 0 {
 		text += "Cases that are too severe or too new to mute" + listed(p.Kept) + "\n"
 	}
-	return text + "The mute ends early if the severity rises or " + term.Number(p.EndsAt) + " signals arrive in one hour.\n"
+	return text + "The mute ends early if the severity rises or " + words.Number(p.EndsAt) + " signals arrive in one hour.\n"
 }
 
 // listed returns the first ten ids after a colon; "" if there are none.
@@ -138,7 +138,7 @@ func (c *command) muteListCmd(use string) *cobra.Command {
 				if !m.EndedAt.IsZero() {
 					ends = m.EndedAt
 				}
-				return []string{m.ID, m.State, c.Cut(m.Says, 50), term.Number(m.Signals), strconv.Itoa(m.Messages), c.Person(m.CreatedBy), term.Until(ends, c.Now()), c.Cut(m.Reason, 40)}
+				return []string{m.ID, m.State, c.Cut(m.Says, 50), words.Number(m.Signals), strconv.Itoa(m.Messages), c.Person(m.CreatedBy), words.Until(ends, c.Now()), c.Cut(m.Reason, 40)}
 			})
 		},
 	}
@@ -147,13 +147,13 @@ func (c *command) muteListCmd(use string) *cobra.Command {
 }
 
 func (c *command) printMute(m *api.Mute) error {
-	c.Printf("%s  %s  %s, up to %s\nCreated by %s %s: %s\n", m.ID, strings.ToUpper(m.State), m.Says, m.Level, c.Person(m.CreatedBy), term.Until(m.CreatedAt, c.Now()), m.Reason)
+	c.Printf("%s  %s  %s, up to %s\nCreated by %s %s: %s\n", m.ID, strings.ToUpper(m.State), m.Says, m.Level, c.Person(m.CreatedBy), words.Until(m.CreatedAt, c.Now()), m.Reason)
 	if m.Ended != "" {
 		c.Printf("%s\n", m.Ended)
 		return nil
 	}
 	c.Printf("The mute has matched %s and suppressed %s%s\nIt ends %s, or earlier if the severity rises or %s signals arrive in one hour.\nundo: andon cases mutes delete %s\n",
-		term.Plural(m.Signals, "signal"), term.Plural(int64(m.Messages), "alert"), listed(m.Cases), term.Until(m.ExpiresAt, c.Now()), term.Number(m.EndsAt), m.ID)
+		words.Plural(m.Signals, "signal"), words.Plural(int64(m.Messages), "alert"), listed(m.Cases), words.Until(m.ExpiresAt, c.Now()), words.Number(m.EndsAt), m.ID)
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 	"andon/plan"
 	"andon/playbook"
 )
@@ -333,7 +334,7 @@ func (c *command) printImport(v *imported, out string) error {
 		if s.Trusted {
 			word = "a trusted key"
 		}
-		fmt.Fprintf(w, "The playbook was signed by %q at %s with %s: %s\n", term.Shorten(s.By, 80), s.At, word, s.Key)
+		fmt.Fprintf(w, "The playbook was signed by %q at %s with %s: %s\n", words.Shorten(s.By, 80), s.At, word, s.Key)
 	}
 	for _, n := range v.Notes {
 		fmt.Fprintf(w, "note: %s\n", n)

@@ -44,7 +44,7 @@ func (c *command) printRun(r *api.Run) error {
 	for _, e := range r.Exit {
 		mark, by := "[ ]", ""
 		if !e.MetAt.IsZero() {
-			mark, by = "[x]", "  "+term.Until(e.MetAt, now)+": "+e.Evidence
+			mark, by = "[x]", "  "+words.Until(e.MetAt, now)+": "+e.Evidence
 		}
 		c.Printf("%s Exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
 	}
@@ -69,7 +69,7 @@ func (c *command) printRunHead(r *api.Run, now time.Time) {
 	if r.StopGap != nil {
 		what = "temporary containment of " + what
 	}
-	c.Printf("%s  %s  %s  started %s by %s", r.ID, what, r.State, term.Until(r.StartedAt, now), c.Person(r.By))
+	c.Printf("%s  %s  %s  started %s by %s", r.ID, what, r.State, words.Until(r.StartedAt, now), c.Person(r.By))
 	if r.Incident != "" {
 		c.Printf("  %s", r.Incident)
 	}
@@ -106,7 +106,7 @@ func (c *command) stepProgress(s *api.RunStepState, correctionState string, now 
 		if s.Evidence != "" {
 			where = s.Evidence + ", " + where
 		}
-		return "[x]", where + " " + term.Until(s.SettledAt, now)
+		return "[x]", where + " " + words.Until(s.SettledAt, now)
 	case "skipped":
 		return "[-]", "skipped: " + s.Note
 	case "passed over":
@@ -133,7 +133,7 @@ func readyProgress(s *api.RunStepState, now time.Time) (mark, where string) {
 		mark, where = "[!]", "blocked: "+s.Held
 	}
 	if !s.Due.IsZero() {
-		where += ", " + term.Until(s.Due, now)
+		where += ", " + words.Until(s.Due, now)
 	}
 	if s.Default != "" {
 		where += ": " + s.Default
@@ -146,9 +146,9 @@ func (c *command) printRunCorrections(r *api.Run, now time.Time) {
 	for _, k := range r.Corrections {
 		ends := ""
 		if runInForce(k) && !k.ExpiresAt.IsZero() {
-			ends = "  expires " + term.Until(k.ExpiresAt, now)
+			ends = "  expires " + words.Until(k.ExpiresAt, now)
 			if g := r.StopGap; g != nil && g.Choice == "" && g.Then != "lapse" && k.ExpiresAt.Equal(g.ExpiresAt) {
-				ends = "\n    The correction stays active until an operator decides. If the control plane is down, it expires " + term.Until(k.ExpiresAt, now) + ".\n    Refused callers see that expiry time, but notices say \"until further notice\"."
+				ends = "\n    The correction stays active until an operator decides. If the control plane is down, it expires " + words.Until(k.ExpiresAt, now) + ".\n    Refused callers see that expiry time, but notices say \"until further notice\"."
 			}
 		}
 		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), term.Lines(ends))
@@ -164,14 +164,14 @@ func runInForce(k api.RunCorrection) bool { return !k.Status.Ended() }
 func (c *command) printDecision(r *api.Run, now time.Time) {
 	over := len(r.Corrections) > 0 && !slices.ContainsFunc(r.Corrections, runInForce)
 	g := r.StopGap
-	switch due := term.Until(g.DecideBy, now); {
+	switch due := words.Until(g.DecideBy, now); {
 	case g.Choice != "":
 		c.Printf("Decision: %s\n", g.Choice)
 	case over: // nothing is left to decide
 	case g.Overdue:
 		c.Printf("OVERDUE: A decision was due %s. The temporary containment stays active until an operator decides.\n", due)
 	case g.Then == "lapse":
-		c.Printf("A decision is due %s. If nobody decides, the temporary containment expires %s.\n", due, term.Until(g.ExpiresAt, now))
+		c.Printf("A decision is due %s. If nobody decides, the temporary containment expires %s.\n", due, words.Until(g.ExpiresAt, now))
 	default:
 		c.Printf("A decision is due %s. If nobody decides, the temporary containment stays active and Andon alerts your team.\n", due)
 	}
@@ -191,9 +191,9 @@ func (c *command) printPending(list []api.RunPending, r *api.Run) {
 		}
 		when := ""
 		if !p.Due.IsZero() {
-			when = " (" + term.Until(p.Due, c.Now()) + ")"
+			when = " (" + words.Until(p.Due, c.Now()) + ")"
 			if p.Late {
-				when = " (overdue, was due " + term.Until(p.Due, c.Now()) + ")"
+				when = " (overdue, was due " + words.Until(p.Due, c.Now()) + ")"
 			}
 		}
 		c.Printf("To do%s: %s\n      %s\n", when, c.Titled(p.What, 100, p.Exercise && r == nil), words.RunStep(p.Do, p.Run, p.Step, choices...))
@@ -238,7 +238,7 @@ func (c *command) printSimulation(v *api.Simulation) error {
 		leftOut = cmp.Or(leftOut, e.Preview.LeftOut())
 		out := e.Preview.Qualify(e.Preview.Requests, fmt.Sprintf("%.1f%% of traffic", 100**e.Preview.ShareOfTraffic))
 		if n := e.Preview.LiveStreams; n != nil && *n > 0 {
-			out += ", " + term.Plural(*n, "stream")
+			out += ", " + words.Plural(*n, "stream")
 		}
 		return out
 	}
@@ -251,7 +251,7 @@ func (c *command) printSimulation(v *api.Simulation) error {
 	rows := [][]string{{"", "STEP", "ACTION", "ELAPSED", "OWNER", "IMPACT"}}
 	for i := range v.Steps {
 		s := &v.Steps[i]
-		mark, at := " ", term.Span(s.Earliest.Sub(v.Start))
+		mark, at := " ", words.Span(s.Earliest.Sub(v.Start))
 		if s.Critical {
 			mark = "*"
 		}
@@ -262,7 +262,7 @@ func (c *command) printSimulation(v *api.Simulation) error {
 	}
 	if len(v.Steps) > 0 {
 		term.Table(c.Stdout, rows)
-		c.Printf("The playbook takes %s if everyone acts immediately, or %s if every step uses its full time limit.\n* marks the critical path.\n", term.Span(v.Earliest.Sub(v.Start)), term.Span(v.Latest.Sub(v.Start)))
+		c.Printf("The playbook takes %s if everyone acts immediately, or %s if every step uses its full time limit.\n* marks the critical path.\n", words.Span(v.Earliest.Sub(v.Start)), words.Span(v.Latest.Sub(v.Start)))
 	}
 	if leftOut != "" {
 		c.Printf("%s\n", leftOut)

@@ -274,7 +274,7 @@ func (c *command) runRow(r *api.Run) []string {
 	if r.StopGap != nil {
 		name += " (containment)"
 	}
-	return []string{r.ID, c.Titled(name, 34, r.Exercise), r.State, fmt.Sprintf("%d/%d", settled, len(r.Steps)), fmt.Sprintf("%d/%d", met, len(r.Exit)), strconv.Itoa(force), term.Until(r.StartedAt, c.Now()), c.Person(r.By), term.Dash(r.Incident)}
+	return []string{r.ID, c.Titled(name, 34, r.Exercise), r.State, fmt.Sprintf("%d/%d", settled, len(r.Steps)), fmt.Sprintf("%d/%d", met, len(r.Exit)), strconv.Itoa(force), words.Until(r.StartedAt, c.Now()), c.Person(r.By), term.Dash(r.Incident)}
 }
 
 func (c *command) runsShowCmd() *cobra.Command {

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) signalOutcomesCmd() *cobra.Command {
@@ -35,7 +36,7 @@ are ignored. If fewer than half of a source's last ten cases were real, its owne
 					for _, k := range slices.Sorted(maps.Keys(o.Closed)) {
 						closed = append(closed, fmt.Sprintf("%s %d", k, o.Closed[k]))
 					}
-					rows = append(rows, []string{c.Cut(o.Source, 32), c.Cut(o.Type, 20), term.Number(int64(o.Signals)), term.Number(int64(o.Repeats)), strconv.Itoa(o.Cases), strconv.Itoa(o.Open),
+					rows = append(rows, []string{c.Cut(o.Source, 32), c.Cut(o.Type, 20), words.Number(int64(o.Signals)), words.Number(int64(o.Repeats)), strconv.Itoa(o.Cases), strconv.Itoa(o.Open),
 						strconv.Itoa(o.Promoted), term.Dash(o.Says()), c.Cut(strings.Join(closed, ", "), 40)})
 				}
 				term.Table(c.Stdout, rows)

@@ -27,7 +27,7 @@ func (c *command) reportListCmd() *cobra.Command {
 		Example: "  andon signals reports list --status received",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/reports?"+encoded(q), "reports", "No reports found.", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {
-				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), v.Status, v.Kind, v.Topic, term.Dash(v.Model), v.Case}
+				return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), v.Status, v.Kind, v.Topic, term.Dash(v.Model), v.Case}
 			})
 		},
 	}
@@ -44,7 +44,7 @@ func (c *command) reportShowCmd() *cobra.Command {
 			return term.Show(c.Command, cmd, "/reports/"+url.PathEscape(args[0]), func(v *api.Report) error {
 				c.Printf("%s  %s report about %s\n", v.ID, words.Capital(v.Kind), v.Topic)
 				term.Row(c.Command, "Status", v.Status)
-				term.Row(c.Command, "Received", v.ReceivedAt.UTC().Format(time.RFC3339)+" ("+term.Until(v.ReceivedAt, c.Now())+")")
+				term.Row(c.Command, "Received", v.ReceivedAt.UTC().Format(time.RFC3339)+" ("+words.Until(v.ReceivedAt, c.Now())+")")
 				term.Row(c.Command, "Case", v.Case)
 				c.printReportText(v)
 				c.PrintNext(words.ShowCase.On(v.Case).Command())

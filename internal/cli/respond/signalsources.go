@@ -49,7 +49,7 @@ func (c *command) signalTypesCmd() *cobra.Command {
 		for _, t := range v.Types {
 			seen := "none received"
 			if t.Count > 0 {
-				seen = fmt.Sprintf("%d received, last %s", t.Count, term.Until(t.LastAt, c.Now()))
+				seen = fmt.Sprintf("%d received, last %s", t.Count, words.Until(t.LastAt, c.Now()))
 			}
 			c.Printf("%-21s %s\n", t.Name, seen)
 			says := cmp.Or(t.Says, "Declared in the plan.")
@@ -75,7 +75,7 @@ func (c *command) signalSourcesCmd() *cobra.Command {
 		var warnings []string
 		rows := [][]string{{"SOURCE", "TYPE", "COUNT", "LAST SEEN", "DELAY"}}
 		for _, s := range v.Sources {
-			rows = append(rows, []string{c.Cut(s.Source, 24), c.Cut(s.Type, 24), number(s.Count), term.Until(s.LastAt, c.Now()), lateness(&s)})
+			rows = append(rows, []string{c.Cut(s.Source, 24), c.Cut(s.Type, 24), number(s.Count), words.Until(s.LastAt, c.Now()), lateness(&s)})
 			if s.Warning != "" {
 				warnings = append(warnings, s.Source+" ("+s.Type+"): "+s.Warning)
 			}
@@ -87,7 +87,7 @@ func (c *command) signalSourcesCmd() *cobra.Command {
 		}
 		rows = [][]string{{"GATEWAY", "STATE", "COMPLETE UP TO", "LOST", "UNATTRIBUTED"}}
 		for _, g := range v.Gateways {
-			rows = append(rows, []string{g.Name, g.State, term.Until(g.Complete, c.Now()), number(g.Lost), number(g.Unnamed)})
+			rows = append(rows, []string{g.Name, g.State, words.Until(g.Complete, c.Now()), number(g.Lost), number(g.Unnamed)})
 			if g.Warning != "" {
 				warnings = append(warnings, g.Name+": "+g.Warning)
 			}

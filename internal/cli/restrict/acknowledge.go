@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 	"andon/order"
 )
@@ -33,7 +34,7 @@ func (c *command) acknowledgementsCmd() *cobra.Command {
 				return c.listHaving(cmd, correction.Use, func(p *correction.Params) bool { return !p.AcknowledgeBy.IsZero() })
 			}
 			return term.Show(c.Command, cmd, "/corrections/"+url.PathEscape(args[0])+"/acknowledgements", func(v *api.Acknowledgements) error {
-				c.Printf("Correction %s requires customers to acknowledge the restriction on use case %s by %s (%s).\n", v.Correction, v.UseCase, v.By.UTC().Format(time.RFC3339), term.Until(v.By, c.Now()))
+				c.Printf("Correction %s requires customers to acknowledge the restriction on use case %s by %s (%s).\n", v.Correction, v.UseCase, v.By.UTC().Format(time.RFC3339), words.Until(v.By, c.Now()))
 				rows := [][]string{{"CUSTOMER", "STATE", "TIME", "RECEIPT", "LOG ENTRY", "STATEMENT"}}
 				for _, a := range v.Acknowledged {
 					who, said := a.Org, a.Statement
@@ -41,7 +42,7 @@ func (c *command) acknowledgementsCmd() *cobra.Command {
 					if a.By != "" {
 						said = "recorded by " + c.Person(a.By) + ": " + said
 					}
-					rows = append(rows, []string{who, "acknowledged", term.Until(a.At, c.Now()), a.ID, strconv.FormatUint(a.Entry, 10), c.Cut(said, 60)})
+					rows = append(rows, []string{who, "acknowledged", words.Until(a.At, c.Now()), a.ID, strconv.FormatUint(a.Entry, 10), c.Cut(said, 60)})
 				}
 				for _, m := range v.Missing {
 					who, why := m.Org, []string{}
@@ -51,7 +52,7 @@ func (c *command) acknowledgementsCmd() *cobra.Command {
 						why = append(why, "API keys "+strings.Join(m.Keys, " "))
 					}
 					if m.Requests > 0 {
-						why = append(why, term.Plural(m.Requests, "recent request"))
+						why = append(why, words.Plural(m.Requests, "recent request"))
 					}
 					rows = append(rows, []string{who, "missing", "-", "-", "-", strings.Join(why, ", ")})
 				}

@@ -44,7 +44,7 @@ func (c *command) printActuators(list *api.ActuatorList) error {
 	for _, a := range list.Actuators {
 		checked := "never"
 		if !a.CheckedAt.IsZero() {
-			checked = term.Until(a.CheckedAt, c.Now())
+			checked = words.Until(a.CheckedAt, c.Now())
 		}
 		rows = append(rows, []string{a.Name, a.Driver, term.Dash(a.Desired), string(a.State), checked})
 	}

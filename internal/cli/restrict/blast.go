@@ -99,7 +99,7 @@ func (s *sheet) blast(p *api.Preview, namesCallers bool, now time.Time) {
 		s.describePeriod(&p.Coverage, now)
 	}
 	if n := p.LiveStreams; n != nil && *n > 0 {
-		s.line("This would end %s.", term.Plural(*n, "running request"))
+		s.line("This would end %s.", words.Plural(*n, "running request"))
 	}
 	for _, m := range term.Meant(p.Named) {
 		s.line("%s", term.Tidy(m))
@@ -108,7 +108,7 @@ func (s *sheet) blast(p *api.Preview, namesCallers bool, now time.Time) {
 		s.line("Agent sessions: %s", term.Tidy(text))
 	}
 	if m := p.Monitor; m != nil && m.Scored > 0 {
-		s.line("While only monitoring, detector %s flagged %s of %s (%s) with threshold %g.", term.Tidy(m.Name), term.Number(m.Flagged), term.Plural(m.Scored, "text"), term.Percent(float64(m.Flagged)/float64(m.Scored)), m.Threshold)
+		s.line("While only monitoring, detector %s flagged %s of %s (%s) with threshold %g.", term.Tidy(m.Name), words.Number(m.Flagged), words.Plural(m.Scored, "text"), term.Percent(float64(m.Flagged)/float64(m.Scored)), m.Threshold)
 	}
 	for _, f := range term.Fallen(p.Instead) {
 		s.line("With this correction, callers of %s.", term.Tidy(f))
@@ -130,17 +130,17 @@ func (s *sheet) summarizeImpact(p *api.Preview) (column string) {
 		if p.ShareOfTraffic != nil {
 			share = " (" + term.Percent(*p.ShareOfTraffic) + ")"
 		}
-		s.line("This would have %s %s of %s recent requests%s.", verb, p.Qualify(p.Requests, term.Number(total)), term.Number(p.Coverage.Recorded), share)
+		s.line("This would have %s %s of %s recent requests%s.", verb, p.Qualify(p.Requests, words.Number(total)), words.Number(p.Coverage.Recorded), share)
 	case p.Coverage.Answered == 0:
 		s.line("The impact is unknown, because no gateway responded.")
 	case p.Coverage.Recorded == 0:
 		s.line("The impact is unknown, because the gateways have not recorded any requests.")
 	default:
-		s.line("The impact is unknown, because the records of %s cannot show it.", term.Plural(p.Coverage.Recorded, "recent request"))
+		s.line("The impact is unknown, because the records of %s cannot show it.", words.Plural(p.Coverage.Recorded, "recent request"))
 	}
 	row := func(n *int64, outcome string) {
 		if count(n) > 0 {
-			s.line("  %s %s", pad(term.Number(*n), len(term.Number(p.Coverage.Recorded))), outcome)
+			s.line("  %s %s", pad(words.Number(*n), len(words.Number(p.Coverage.Recorded))), outcome)
 		}
 	}
 	if verb != "refused" {
@@ -160,7 +160,7 @@ func (s *sheet) countCallers(p *api.Preview) {
 		if !p.Known(n) || *n == 0 {
 			return
 		}
-		text := p.Qualify(n, term.Number(*n)+" "+words.Metric(*n, noun))
+		text := p.Qualify(n, words.Number(*n)+" "+words.Metric(*n, noun))
 		if slices.Contains(p.Estimated, field) {
 			text += " (estimated)"
 		}
@@ -176,7 +176,7 @@ func (s *sheet) countCallers(p *api.Preview) {
 
 func (s *sheet) describePeriod(v *api.Coverage, now time.Time) {
 	if v.Recorded > 0 {
-		s.line("Based on requests that %d of %d gateways recorded from %s until %s.", v.Answered, v.Points, v.Since.UTC().Format("2006-01-02 15:04 UTC"), term.Until(v.Until, now))
+		s.line("Based on requests that %d of %d gateways recorded from %s until %s.", v.Answered, v.Points, v.Since.UTC().Format("2006-01-02 15:04 UTC"), words.Until(v.Until, now))
 	}
 }
 
@@ -203,7 +203,7 @@ func (s *sheet) coverage(v *api.Coverage) {
 		s.line("%s", s.warn(text))
 	}
 	if v.Lost > 0 {
-		s.line("%s", s.warn("The figures leave out "+term.Plural(v.Lost, "request")+" that the gateways had no space to record."))
+		s.line("%s", s.warn("The figures leave out "+words.Plural(v.Lost, "request")+" that the gateways had no space to record."))
 	}
 	for _, n := range v.Notes {
 		s.line("%s", s.dim(words.Sentence(n)))
@@ -219,7 +219,7 @@ var rules = map[string]string{
 // parts draws how the requests are spread.
 func (s *sheet) parts(name, column string, list []api.Reach) {
 	s.drawTable([]string{"  " + name, column, "TOTAL", "SHARE"}, slicesx.Map(list, func(p api.Reach) []string {
-		return []string{"  " + s.c.Cut(called(p.Name), 28), term.Number(p.Requests), term.Number(p.Of), term.Percent(p.Share)}
+		return []string{"  " + s.c.Cut(called(p.Name), 28), words.Number(p.Requests), words.Number(p.Of), term.Percent(p.Share)}
 	}))
 }
 
@@ -245,7 +245,7 @@ func called(name string) string {
 // busiest.
 func (s *sheet) dependants(list []api.Dependant) {
 	s.drawTable([]string{"  API KEY", "ORG", "AFFECTED", "SHARE", "CRITICALITY"}, slicesx.Map(list, func(d api.Dependant) []string {
-		return []string{"  " + s.c.Cut(called(d.Key), 24), s.c.Cut(called(d.Org), 24), term.Number(d.Requests), term.Percent(d.Share), d.Criticality}
+		return []string{"  " + s.c.Cut(called(d.Key), 24), s.c.Cut(called(d.Org), 24), words.Number(d.Requests), term.Percent(d.Share), d.Criticality}
 	}))
 }
 

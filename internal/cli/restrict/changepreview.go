@@ -15,6 +15,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // printTrial says what the same command would need or do without --preview, and reports whether it is worth running.
@@ -22,8 +23,8 @@ func (c *command) printTrial(t *api.Trial) bool {
 	if t == nil { // an earlier control plane does not say
 		return true
 	}
-	who := fmt.Sprintf("%s with the role %s", term.Plural(int64(t.Approvals), "other operator"), term.Either(authority.SetOf(t.Approvers...).Names()))
-	due := term.Until(t.Until, c.Now())
+	who := fmt.Sprintf("%s with the role %s", words.Plural(int64(t.Approvals), "other operator"), words.Either(authority.SetOf(t.Approvers...).Names()))
+	due := words.Until(t.Until, c.Now())
 	switch {
 	case t.Outcome == "refused":
 		c.Printf("warning: Andon would refuse this command. %s\n", term.Tidy(t.Problem.Detail))
@@ -46,12 +47,12 @@ func (c *command) printTrial(t *api.Trial) bool {
 		c.Printf("The correction would apply immediately and need confirmation from %s, due %s. It ends if nobody confirms it.\n", who, due)
 	}
 	if len(t.CanAnswer) > 0 {
-		c.Printf("You can ask %s.\n", term.Tidy(term.Either(t.CanAnswer)))
+		c.Printf("You can ask %s.\n", term.Tidy(words.Either(t.CanAnswer)))
 	} else if len(t.ToEnrol) == 0 {
 		c.Printf("warning: No other operator has the required role. To add an operator, see: andon operators create --help\n")
 	}
 	if len(t.ToEnrol) > 0 {
-		c.PrintfFor(term.Others, "%s could approve after enrolling with: andon operators enroll\n", term.Tidy(term.Either(t.ToEnrol)))
+		c.PrintfFor(term.Others, "%s could approve after enrolling with: andon operators enroll\n", term.Tidy(words.Either(t.ToEnrol)))
 	}
 	return t.Waiting == ""
 }
@@ -60,7 +61,7 @@ func endsAt(s *api.Standing, now time.Time) string {
 	if s.ExpiresAt.IsZero() {
 		return "when it is lifted"
 	}
-	return term.Until(s.ExpiresAt, now) + " (" + s.ExpiresAt.UTC().Format(time.RFC3339) + ")"
+	return words.Until(s.ExpiresAt, now) + " (" + s.ExpiresAt.UTC().Format(time.RFC3339) + ")"
 }
 
 func addPreview(cmd *cobra.Command, preview *bool) {
@@ -107,7 +108,7 @@ func (c *command) previewChange(cmd *cobra.Command, ids []string, do string, gla
 		}
 		s.change(&p, do, c.Now())
 		if h := v.Hits; h != nil && p.Now.Reach != nil && p.Now.Reach.Partial() && v.Mode != correction.Shadow {
-			s.line("The correction has refused or changed %s %s.", term.Plural(h.Calls, "request"), h.Period())
+			s.line("The correction has refused or changed %s %s.", words.Plural(h.Calls, "request"), h.Period())
 		}
 		if err := s.flush(); err != nil {
 			return err
@@ -135,7 +136,7 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 	row := func(label string, n *int64, also string) {
 		value := "unknown"
 		if n != nil {
-			value = r.Qualify(n, term.Number(*n))
+			value = r.Qualify(n, words.Number(*n))
 		}
 		s.line("  %-24s %s  %s", label, value, also)
 	}
@@ -166,7 +167,7 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 		if p.Command == nil || p.Command.Outcome != "refused" {
 			s.line("After this change, the correction would end %s.", endsAt(p.Next, now))
 			if !p.Next.ReviewBy.Equal(p.Now.ReviewBy) {
-				s.line("The next reminder about the correction would be %s.", term.Until(p.Next.ReviewBy, now))
+				s.line("The next reminder about the correction would be %s.", words.Until(p.Next.ReviewBy, now))
 			}
 		}
 		s.line("%s", s.bold("The correction would continue to affect:"))
@@ -211,7 +212,7 @@ func (s *sheet) difference(was, then *api.Preview, more bool, row func(label str
 			continue
 		}
 		n := max(0, *x.b-*x.a)
-		row(x.label, &n, s.dim(term.Number(*counted(was, x.label))+" now, "+term.Number(*counted(then, x.label))+" after the change"))
+		row(x.label, &n, s.dim(words.Number(*counted(was, x.label))+" now, "+words.Number(*counted(then, x.label))+" after the change"))
 	}
 	var orgs []api.Reach
 	for _, o := range to.ByOrg {

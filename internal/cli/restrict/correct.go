@@ -17,6 +17,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // options are the flags that every correction verb has.
@@ -204,7 +205,7 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	streams := "The number of running requests that this would end is unknown"
 	var p api.Preview
 	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err == nil && p.LiveStreams != nil {
-		streams = "This would end " + term.Plural(*p.LiveStreams, "running request")
+		streams = "This would end " + words.Plural(*p.LiveStreams, "running request")
 	}
 	text := "You are about to " + term.Tidy(d.DescribeEffect(p.ListSize).Imperative) + ".\n"
 	for _, m := range term.Meant(p.Named) {
@@ -248,7 +249,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 	fallbacks := c.Fallbacks(ctx, cl, d, v.Instead)
 	o.Result = describeApplied(&v, len(fallbacks) > 0)
 	if f := v.Params.Filter; f != nil && f.Like != "" { // Unlike other corrections, this filter expires without --for.
-		o.Result += " The filter expires " + term.Until(v.ExpiresAt, c.Now()) + "."
+		o.Result += " The filter expires " + words.Until(v.ExpiresAt, c.Now()) + "."
 	}
 	o.Details = func() {
 		if sessions := term.Sessions(v.Reached, v.ReachedMore); sessions != "" {

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // coverageLine says what is unknown about the recorded traffic; "" if nothing is, or if the control plane does not say.
@@ -55,7 +56,7 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 		c.Printf("%s\n", known)
 	}
 	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 && d.Scope.Sessions == nil { // recorded calls have no sessions
-		c.Printf("warning: None of the %s recent requests matches this correction. Check the names in its scope.\n", term.Number(p.Coverage.Recorded))
+		c.Printf("warning: None of the %s recent requests matches this correction. Check the names in its scope.\n", words.Number(p.Coverage.Recorded))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -52,7 +53,7 @@ It is also refused when the filter expires, is lifted or no longer applies to it
 
 // printHold prints a held request with everything that an operator needs for a decision.
 func (c *command) printHold(h *order.Hold) {
-	c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). The request will be refused %s.\n", h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
+	c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). The request will be refused %s.\n", h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), words.Until(h.Until, c.Now()))
 	if h.Hidden {
 		c.Printf("  You cannot read or allow this request, because its filter belongs to a restricted incident.\n")
 		return

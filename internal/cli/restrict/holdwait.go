@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -65,7 +66,7 @@ func (c *command) printHeld(held heldAtLift) {
 	for _, h := range held.holds {
 		c.printHold(&h)
 	}
-	count := term.Plural(int64(len(held.holds)), "held request")
+	count := words.Plural(int64(len(held.holds)), "held request")
 	if held.release {
 		c.Printf("The lift allows %s.\n", count)
 	} else {

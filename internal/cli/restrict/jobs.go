@@ -15,6 +15,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -71,11 +72,11 @@ func (c *command) works(list *api.WorkList, some bool) {
 		if w.AnyModel {
 			model = "any of " + model
 		}
-		rows = append(rows, []string{c.Cut(w.ID, 48), w.Kind, c.Cut(model, 40), term.Dash(w.Org), term.Until(w.Created, c.Now()), w.State, term.StopWords(w)})
+		rows = append(rows, []string{c.Cut(w.ID, 48), w.Kind, c.Cut(model, 40), term.Dash(w.Org), words.Until(w.Created, c.Now()), w.State, term.StopWords(w)})
 	}
 	term.Table(c.Stdout, rows)
 	if more := list.Total - len(list.Works); more > 0 {
-		c.Printf("The table omits %s. To list more, add --limit %d.\n", term.Plural(int64(more), "more job"), order.MaxWorks)
+		c.Printf("The table omits %s. To list more, add --limit %d.\n", words.Plural(int64(more), "more job"), order.MaxWorks)
 	}
 }
 
@@ -106,7 +107,7 @@ func (c *command) worksAfter(ctx context.Context, cl *term.Client, v *api.Correc
 		return
 	}
 	not := list.Total - list.Stops[order.StopCancelled] - list.Stops[order.StopEnded]
-	text := fmt.Sprintf("Canceled %d of %s at providers.", list.Stops[order.StopCancelled], term.Plural(int64(list.Total), "background job"))
+	text := fmt.Sprintf("Canceled %d of %s at providers.", list.Stops[order.StopCancelled], words.Plural(int64(list.Total), "background job"))
 	if n := list.Stops[order.StopEnded]; n > 0 {
 		text += fmt.Sprintf(" %d had already finished.", n)
 	}

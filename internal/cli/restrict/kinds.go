@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // kindsCmd prints the closed catalogue of this program. It asks nobody: what a
@@ -53,18 +54,18 @@ func (c *command) measured(ctx context.Context) error {
 	if c.Output == "json" {
 		return c.JSON(list.Kinds)
 	}
-	ms := func(n float64) string { return term.Span(time.Duration(n * float64(time.Millisecond))) }
+	ms := func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) }
 	rows := [][]string{{"KIND", "RANK", "LAST", "P50", "P99", "MEASURED", "TIME"}}
 	row := func(name, rank string, m *api.Measured) {
 		if m == nil {
 			rows = append(rows, []string{name, rank, "-", "-", "-", "never", "-"})
 			return
 		}
-		count := term.Plural(int64(m.Count), "time")
+		count := words.Plural(int64(m.Count), "time")
 		if m.InDrills {
-			count = term.Plural(int64(m.Count), "drill")
+			count = words.Plural(int64(m.Count), "drill")
 		}
-		rows = append(rows, []string{name, rank, ms(m.Last), ms(m.P50), ms(m.P99), count, term.Until(m.At, c.Now())})
+		rows = append(rows, []string{name, rank, ms(m.Last), ms(m.P50), ms(m.P99), count, words.Until(m.At, c.Now())})
 	}
 	for _, k := range list.Kinds {
 		row(strings.Join(k.Kind.Commands(), ", "), strconv.Itoa(k.Narrowness), k.Measured)

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -297,7 +298,7 @@ func changeOutcome(v *api.Correction, id, action string, now time.Time) term.Out
 		o.Result += " The correction now expires at " + v.ExpiresAt.UTC().Format(time.RFC3339) + "."
 	}
 	if !v.ReviewBy.IsZero() {
-		o.Result += " The next reminder is " + term.Until(v.ReviewBy, now) + "."
+		o.Result += " The next reminder is " + words.Until(v.ReviewBy, now) + "."
 	}
 	return o
 }

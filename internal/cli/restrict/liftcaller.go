@@ -84,7 +84,7 @@ func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lif
 	}
 	for i, q := range callers {
 		if i == mostExplained {
-			c.Warnf("warning: Andon did not check whether other corrections still refuse %s. To check a caller, run: andon explain\n", term.Plural(int64(len(callers)-i), "more caller"))
+			c.Warnf("warning: Andon did not check whether other corrections still refuse %s. To check a caller, run: andon explain\n", words.Plural(int64(len(callers)-i), "more caller"))
 			return
 		}
 		var who []string

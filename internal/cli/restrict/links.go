@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -63,7 +64,7 @@ func (c *command) printLinks(v *api.Correction) error {
 			if x.Gateway != "" {
 				why += ", refused by gateway " + x.Gateway
 			}
-			rows = append(rows, []string{x.Link, why, term.Until(x.At, c.Now()), strconv.FormatUint(x.Entry, 10)})
+			rows = append(rows, []string{x.Link, why, words.Until(x.At, c.Now()), strconv.FormatUint(x.Entry, 10)})
 		}
 		term.Table(c.Stdout, rows)
 		c.Printf("To delete a link permanently, run: %s\n", term.QuoteAll([]string{"corrections", "links", "delete", v.ID, l.Links[len(l.Links)-1].Link}))

@@ -130,7 +130,7 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 	case len(v.Points) == 0:
 		c.Printf("warning: No gateway is connected, so no gateway has the list yet.\n")
 	case len(pending) > 0 && wait > 0:
-		c.Printf("warning: Not every gateway has loaded the list after %s.\n", term.Span(wait))
+		c.Printf("warning: Not every gateway has loaded the list after %s.\n", words.Span(wait))
 	case len(pending) > 0:
 		c.Printf("Did not wait for the gateways to load the list.\n")
 	}
@@ -147,7 +147,7 @@ func (c *command) listLsCmd() *cobra.Command {
 				if v.Lost != "" {
 					text += " LOST"
 				}
-				return []string{v.Name, v.Dimension, fmt.Sprint(v.Entries), fmt.Sprint(v.Bytes), text, term.Until(v.Since, c.Now()), term.Dash(strings.Join(v.Corrections, " "))}
+				return []string{v.Name, v.Dimension, fmt.Sprint(v.Entries), fmt.Sprint(v.Bytes), text, words.Until(v.Since, c.Now()), term.Dash(strings.Join(v.Corrections, " "))}
 			})
 		},
 	}
@@ -171,7 +171,7 @@ func (c *command) listShowCmd() *cobra.Command {
 				if action != "loaded" {
 					action = "entries " + action
 				}
-				term.Row(c.Command, "Last change", fmt.Sprintf("%s %s by %s, revision %d, audit log entry %d%s", action, term.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason)))
+				term.Row(c.Command, "Last change", fmt.Sprintf("%s %s by %s, revision %d, audit log entry %d%s", action, words.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason)))
 				term.Row(c.Command, "Corrections", term.Dash(strings.Join(v.Corrections, " ")))
 				for i := range v.Points {
 					c.Printf("  %s  %s\n", v.Points[i].Name, pointWords(&v.Points[i]))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // counting reads and tells how far it has come.
@@ -55,7 +56,7 @@ func (t *ticker) tick(text string) {
 	t.last = now
 	if t.c.Terminal {
 		io.WriteString(t.c.Stderr, "\r\x1b[K")
-		fmt.Fprint(term.Clean(t.c.Stderr), term.Shorten(t.what+": "+text, 120))
+		fmt.Fprint(term.Clean(t.c.Stderr), words.Shorten(t.what+": "+text, 120))
 		t.shown = true
 		return
 	}

@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // A file can have more than its patterns: bullets, comments, or several patterns on one line. If
@@ -32,7 +33,7 @@ func countSeparators(text string) int { return strings.Count(text, ", ") + strin
 func checkPatternLines(name string, lines []patternLine, total int) error {
 	refuse := func(l patternLine, problem, fix string) error {
 		return term.Usagef(fix+`. To match a line exactly as written, put it in "quotation marks".`,
-			"In pattern file %s, line %d (%q) %s.", name, l.number, term.Shorten(l.text, 80), problem)
+			"In pattern file %s, line %d (%q) %s.", name, l.number, words.Shorten(l.text, 80), problem)
 	}
 	for _, l := range lines {
 		if markupLine.MatchString(l.text) {
@@ -62,7 +63,7 @@ func patternWarnings(name string, patterns []string) (warnings []string) {
 	} {
 		if found := slicesx.Filter(patterns, kind.matches); len(found) > 0 {
 			warnings = append(warnings, fmt.Sprintf("In pattern file %s, %q looks like %s, but the filter matches only the whole line (%s like this).",
-				name, term.Shorten(found[0], 80), kind.looksLike, term.Plural(int64(len(found)), "line")))
+				name, words.Shorten(found[0], 80), kind.looksLike, words.Plural(int64(len(found)), "line")))
 		}
 	}
 	return warnings

@@ -11,6 +11,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 )
 
 // maxPatternFile bounds a file of patterns, in bytes: what a filter may hold in
@@ -62,7 +63,7 @@ func readPatterns(name string) ([]string, error) {
 	}
 	if len(columns) == 1 && !columns[""] {
 		return nil, term.Usagef(`Put one pattern on each line. If a pattern contains a column separator, put it in quotation marks or use --pattern.`,
-			"The pattern file %s looks like a table with several columns. Its first line is %q.", name, term.Shorten(out[0], 80))
+			"The pattern file %s looks like a table with several columns. Its first line is %q.", name, words.Shorten(out[0], 80))
 	}
 	if len(out) > 1 && slices.Contains(columnNames, strings.ToLower(out[0])) {
 		return nil, term.Usagef("Remove the first line. If you do want to match this word, add --pattern "+out[0], "The pattern file %s starts with %q, which looks like a column header. The filter would match every text with that word.", name, out[0])

@@ -240,23 +240,23 @@ func (s *sheet) proposal(p *proposal) {
 func (s *sheet) would(v *api.Preview) string {
 	var parts []string
 	if v.Known(v.Requests) && v.ShareOfTraffic != nil {
-		parts = append(parts, v.Qualify(v.Requests, term.Number(*v.Requests))+" of "+term.Number(v.Coverage.Recorded)+" recorded requests ("+term.Percent(*v.ShareOfTraffic)+") "+s.bar(*v.ShareOfTraffic))
+		parts = append(parts, v.Qualify(v.Requests, words.Number(*v.Requests))+" of "+words.Number(v.Coverage.Recorded)+" recorded requests ("+term.Percent(*v.ShareOfTraffic)+") "+s.bar(*v.ShareOfTraffic))
 	} else {
 		parts = append(parts, "number of affected requests unknown")
 	}
 	if v.Undecided != nil && *v.Undecided > 0 {
-		parts = append(parts, term.Number(*v.Undecided)+" more may be affected")
+		parts = append(parts, words.Number(*v.Undecided)+" more may be affected")
 	}
 	for _, n := range []struct {
 		n   *int64
 		one string
 	}{{v.Users, "user"}, {v.Orgs, "organization"}, {v.Keys, "API key"}} {
 		if v.Known(n.n) {
-			parts = append(parts, v.Qualify(n.n, term.Plural(*n.n, n.one)))
+			parts = append(parts, v.Qualify(n.n, words.Plural(*n.n, n.one)))
 		}
 	}
 	if v.LiveStreams != nil && *v.LiveStreams > 0 {
-		parts = append(parts, term.Plural(*v.LiveStreams, "running request")+" would be ended")
+		parts = append(parts, words.Plural(*v.LiveStreams, "running request")+" would be ended")
 	}
 	if why := v.LeftOut(); why != "" {
 		parts = append(parts, why)

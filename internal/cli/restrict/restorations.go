@@ -78,7 +78,7 @@ func (c *command) restorationsLsCmd() *cobra.Command {
 					if v.Live() {
 						next = c.Cut(v.Next.Says, 100)
 					}
-					rows = append(rows, []string{v.ID, v.State, fmt.Sprintf("%d of %d", v.Step, len(v.Steps)), c.Cut(strings.Join(v.Corrections, ","), 40), term.Until(v.RequestedAt, c.Now()), next})
+					rows = append(rows, []string{v.ID, v.State, fmt.Sprintf("%d of %d", v.Step, len(v.Steps)), c.Cut(strings.Join(v.Corrections, ","), 40), words.Until(v.RequestedAt, c.Now()), next})
 				}
 				term.Table(c.Stdout, rows)
 				return nil

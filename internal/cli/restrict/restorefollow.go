@@ -23,7 +23,7 @@ const (
 func (c *command) followRestoration(ctx context.Context, v *api.Restoration) error {
 	id, printed := v.ID, ""
 	if c.Output != "json" && continuesAlone(v) {
-		c.Printf("Restoration %s is lifting %s in %s. It continues if you press Ctrl-C.\n", id, words.And(v.Corrections), term.Plural(int64(len(v.Steps)), "stage"))
+		c.Printf("Restoration %s is lifting %s in %s. It continues if you press Ctrl-C.\n", id, words.And(v.Corrections), words.Plural(int64(len(v.Steps)), "stage"))
 		for _, w := range v.Warnings {
 			c.Printf("warning: %s\n", w)
 		}
@@ -68,7 +68,7 @@ func describeProgress(v *api.Restoration) string {
 		return fmt.Sprintf("Restoration %s is paused until more data arrives: %s.", v.ID, v.Why)
 	case v.Step > v.Proven:
 		x := &v.Steps[v.Step-1]
-		return fmt.Sprintf("Stage %d of %d is open for %s. It can pass after %s and %s.", v.Step, len(v.Steps), x.Whom, x.Soak, term.Plural(x.Needs(), "request"))
+		return fmt.Sprintf("Stage %d of %d is open for %s. It can pass after %s and %s.", v.Step, len(v.Steps), x.Whom, x.Soak, words.Plural(x.Needs(), "request"))
 	case len(v.Needs) > 0:
 		return fmt.Sprintf("Stage %d cannot open yet, because %s.", v.Step+1, words.And(v.Needs))
 	}

@@ -18,7 +18,7 @@ import (
 
 // printRestorePreview prints what a restoration would do.
 func (c *command) printRestorePreview(v *api.Restoration) {
-	c.Printf("Preview: lift %s in %s. Nothing has changed.\n", words.And(v.Corrections), term.Plural(int64(len(v.Steps)), "stage"))
+	c.Printf("Preview: lift %s in %s. Nothing has changed.\n", words.And(v.Corrections), words.Plural(int64(len(v.Steps)), "stage"))
 	rows := [][]string{{"  STAGE", "CALLERS", "SOAK", "REQUESTS NEEDED", "EXPECTED"}}
 	for i, x := range v.Steps {
 		expected := "unknown"
@@ -46,7 +46,7 @@ func (c *command) printRestorePreview(v *api.Restoration) {
 	case t.Problem != nil:
 		c.Printf("warning: Andon would refuse this restoration. %s\n", t.Problem.Detail)
 	case t.Outcome == "waits":
-		c.Printf("This restoration would need approval from %s (%s).\n", term.Plural(int64(t.Approvals), "other operator"), term.Either(authority.SetOf(t.Approvers...).Names()))
+		c.Printf("This restoration would need approval from %s (%s).\n", words.Plural(int64(t.Approvals), "other operator"), words.Either(authority.SetOf(t.Approvers...).Names()))
 	}
 }
 
@@ -122,7 +122,7 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 	args, omit := slices.Clone(ids), []string{"preview", "follow"}
 	if shares, soak := mergeIdleStages(v.Steps); shares != nil {
 		c.Printf("A stage without traffic cannot pass, so the next command uses %s of %s instead of %d, with the same gates.\n",
-			term.Plural(int64(len(shares)), "stage"), soak, len(v.Steps))
+			words.Plural(int64(len(shares)), "stage"), soak, len(v.Steps))
 		args, omit = append(args, "--stages", strings.Join(shares, ","), "--soak", soak.String()), append(omit, "stages", "soak")
 	} else if slices.ContainsFunc(v.Steps, func(x api.RestorationStage) bool { return x.NoTraffic }) {
 		c.Printf("A stage stays open until it gets the requests that it needs. To use other stages, add --stages or --file.\n")

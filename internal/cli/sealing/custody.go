@@ -16,6 +16,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -149,7 +150,7 @@ func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
 		Use: v.use, Short: v.short, Example: v.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1+len(v.args) {
-				return term.Misusef(cmd, "This command takes %s, but you passed %d.", term.Plural(int64(1+len(v.args)), "argument"), len(args))
+				return term.Misusef(cmd, "This command takes %s, but you passed %d.", words.Plural(int64(1+len(v.args)), "argument"), len(args))
 			}
 			path, body := v.request(args[1:])
 			if err := s.putTexts(c.Command, body); err != nil {
@@ -341,7 +342,7 @@ func (c *command) custodyListCmd() *cobra.Command {
 		Example: "  andon corrections custody list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/custody", "cases", "", []string{"ID", "STATE", "LEVEL", "MODELS", "CORRECTION", "OPENED", "OPERATOR"}, func(k *custody.CaseView) []string {
-				return []string{k.ID, k.State, k.Level, strings.Join(k.Models, " "), k.Correction, term.Until(k.OpenedAt, c.Now()), c.Person(k.OpenedBy)}
+				return []string{k.ID, k.State, k.Level, strings.Join(k.Models, " "), k.Correction, words.Until(k.OpenedAt, c.Now()), c.Person(k.OpenedBy)}
 			})
 		},
 	}
@@ -403,10 +404,10 @@ func (c *command) printCase(k *custody.CaseView) error {
 		}
 		c.Printf("The proposal to %s the weights, made by %s, has %d of %d approvals: %s\n", m.Action, c.Person(m.By), len(yes), max(k.Quorum, m.Quorum), term.Dash(strings.Join(yes, ", ")))
 		if !m.Until.IsZero() && k.CoolsUntil.IsZero() {
-			c.Printf("Approvals for the proposal are due by %s (%s).\n", m.Until.UTC().Format(time.RFC3339), term.Until(m.Until, c.Now()))
+			c.Printf("Approvals for the proposal are due by %s (%s).\n", m.Until.UTC().Format(time.RFC3339), words.Until(m.Until, c.Now()))
 		}
 		if !k.CoolsUntil.IsZero() {
-			c.Printf("The cooling-off period before the weights can be destroyed ends at %s (%s).\n", k.CoolsUntil.UTC().Format(time.RFC3339), term.Until(k.CoolsUntil, c.Now()))
+			c.Printf("The cooling-off period before the weights can be destroyed ends at %s (%s).\n", k.CoolsUntil.UTC().Format(time.RFC3339), words.Until(k.CoolsUntil, c.Now()))
 		}
 	}
 	for _, m := range k.Remain {

@@ -34,7 +34,7 @@ times can be up to a minute behind.`,
 					c.printAgents(l.Agents)
 				}
 				if l.Total > len(l.Agents) {
-					c.Printf("Showing %d of %s sessions. Use --limit to show up to 500.\n", len(l.Agents), term.Number(int64(l.Total)))
+					c.Printf("Showing %d of %s sessions. Use --limit to show up to 500.\n", len(l.Agents), words.Number(int64(l.Total)))
 				}
 				c.printUnknown(l.Unknown)
 				return nil
@@ -56,7 +56,7 @@ func (c *command) agentsShowCmd() *cobra.Command {
 			return term.Show(c.Command, cmd, "/agents/"+url.PathEscape(args[0])+"?org="+url.QueryEscape(org), func(t *api.AgentTree) error {
 				c.printAgents(t.Sessions)
 				if t.More > 0 {
-					c.Printf("The list omits %s.\n", term.Plural(int64(t.More), "more session"))
+					c.Printf("The list omits %s.\n", words.Plural(int64(t.More), "more session"))
 				}
 				c.printUnknown(t.Unknown)
 				for _, s := range t.Sessions {
@@ -80,7 +80,7 @@ func (c *command) printAgents(all []api.Agent) {
 		if s.Depth > 0 {
 			name = strings.Repeat("| ", min(s.Depth, deepest)-1) + "+ " + name
 		}
-		rows = append(rows, []string{name, c.Cut(term.Dash(s.Org), 40), c.Cut(term.Dash(s.Key), 40), c.Cut(term.Dash(s.Model), 40), term.Until(s.Last, c.Now()),
+		rows = append(rows, []string{name, c.Cut(term.Dash(s.Org), 40), c.Cut(term.Dash(s.Key), 40), c.Cut(term.Dash(s.Model), 40), words.Until(s.Last, c.Now()),
 			strconv.Itoa(s.Started), strconv.Itoa(s.Responses), strings.Join(s.Corrections, " ")})
 	}
 	term.Table(c.Stdout, rows)

@@ -95,7 +95,7 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 		c.Printf("warning: The traffic is unavailable: %v\n", err)
 		return
 	}
-	c.Printf("\nEach row counts the requests until the next change, with times rounded down to %s.\n", term.Span(time.Duration(t.Slot)*time.Second))
+	c.Printf("\nEach row counts the requests until the next change, with times rounded down to %s.\n", words.Span(time.Duration(t.Slot)*time.Second))
 	c.printMissing(t.Missing, t.Lost)
 }
 
@@ -116,5 +116,5 @@ func countBetween(t *api.Traffic, from, until time.Time, outcomes ...string) str
 			}
 		}
 	}
-	return term.Number(sum)
+	return words.Number(sum)
 }

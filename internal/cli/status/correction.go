@@ -126,7 +126,7 @@ func (p correctionPage) terms() {
 
 func (p correctionPage) filterTexts(name string, texts []string) {
 	for _, text := range texts[:min(len(texts), mostTexts)] {
-		p.row(name, strconv.Quote(term.Shorten(text, 100)))
+		p.row(name, strconv.Quote(words.Shorten(text, 100)))
 	}
 	if more := len(texts) - mostTexts; more > 0 {
 		p.row(name, fmt.Sprintf("and %d more (add -o json to see all)", more))
@@ -138,7 +138,7 @@ func (p correctionPage) times() {
 		if t.IsZero() {
 			return ""
 		}
-		return t.UTC().Format(time.RFC3339) + " (" + term.Until(t, p.now) + ")"
+		return t.UTC().Format(time.RFC3339) + " (" + words.Until(t, p.now) + ")"
 	}
 	v := p.v
 	p.row("applied", at(v.AppliedAt))
@@ -172,7 +172,7 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 				p.row("Review", "No other operator is available to review "+what+" ("+r.ID+").")
 				continue
 			}
-			p.row("Review due", r.Due.UTC().Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"). Another operator must review "+what+when+" ("+r.ID+"): andon approvals reviews")
+			p.row("Review due", r.Due.UTC().Format(time.RFC3339)+" ("+words.Until(r.Due, p.now)+"). Another operator must review "+what+when+" ("+r.ID+"): andon approvals reviews")
 		}
 	}
 }
@@ -185,24 +185,24 @@ func (p correctionPage) hits() {
 	}
 	text := "No requests affected"
 	if h.Calls > 0 {
-		text = term.Plural(h.Calls, "request") + " affected, most recently " + term.Until(h.Last, p.now)
+		text = words.Plural(h.Calls, "request") + " affected, most recently " + words.Until(h.Last, p.now)
 	}
 	if h.Users > 0 && p.v.Effect.Desired == 1 {
-		text += ", from about " + term.Plural(h.Users, "end user")
+		text += ", from about " + words.Plural(h.Users, "end user")
 	} else if h.Users > 0 {
-		text += ", from up to about " + term.Plural(h.Users, "end user") + " (each gateway counts users separately)"
+		text += ", from up to about " + words.Plural(h.Users, "end user") + " (each gateway counts users separately)"
 	}
 	if h.Partial {
 		text += ", counted " + h.Period()
 	}
 	p.row("Impact", text)
 	if h.Observed > 0 {
-		p.row("Observed", term.Plural(h.Observed, "request")+" matched, but served in observe mode")
+		p.row("Observed", words.Plural(h.Observed, "request")+" matched, but served in observe mode")
 	}
 	if h.LastMinute != nil && h.Calls > 0 {
-		text = term.Plural(*h.LastMinute, "request")
+		text = words.Plural(*h.LastMinute, "request")
 		if h.Unheard > 0 {
-			text += " (no data from " + term.Plural(int64(h.Unheard), "gateway") + ")"
+			text += " (no data from " + words.Plural(int64(h.Unheard), "gateway") + ")"
 		}
 		p.row("last minute", text)
 	}
@@ -212,11 +212,11 @@ func (p correctionPage) hits() {
 func (p correctionPage) effect() {
 	v := p.v
 	if v.Displaced > 0 {
-		p.row("Evasion", term.Plural(int64(v.Displaced), "new caller")+" may be evading the block, because of a rare trait in common with blocked callers: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
+		p.row("Evasion", words.Plural(int64(v.Displaced), "new caller")+" may be evading the block, because of a rare trait in common with blocked callers: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
 	}
 	p.row("revision", strconv.FormatUint(v.Revision, 10))
 	after := func(ms float64) string {
-		return term.Span(time.Duration(ms*float64(time.Millisecond))) + " to reach all gateways"
+		return words.Span(time.Duration(ms*float64(time.Millisecond))) + " to reach all gateways"
 	}
 	if took := v.TimeToFirstEffect(); took != nil {
 		p.row("Latency", after(*took))
@@ -227,7 +227,7 @@ func (p correctionPage) effect() {
 			cut += int64(g.Cut)
 		}
 		if cut > 0 {
-			text := term.Plural(cut, "running request") + " when the correction was applied"
+			text := words.Plural(cut, "running request") + " when the correction was applied"
 			if len(v.Held) > 0 {
 				text += ", including those of " + strings.Join(v.Held, ", ")
 			}

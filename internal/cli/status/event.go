@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -47,7 +48,7 @@ func (v *watchView) line(e apiclient.Event) string {
 		parts = []string{t.At.Local().Format("15:04:05.000"), name}
 	}
 	if text != "" {
-		parts = append(parts, term.Shorten(text, 240))
+		parts = append(parts, words.Shorten(text, 240))
 	}
 	return strings.Join(parts, "  ")
 }
@@ -61,7 +62,7 @@ func ackWords(data []byte) string {
 	case order.PhaseEnforcing:
 		text := fmt.Sprintf("%s now enforces policy revision %d", a.Gateway, a.Revision)
 		if a.Cut > 0 {
-			text += " and interrupted " + term.Plural(int64(a.Cut), "running request")
+			text += " and interrupted " + words.Plural(int64(a.Cut), "running request")
 		}
 		return text
 	case order.PhaseRefused:

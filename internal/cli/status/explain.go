@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -69,7 +70,7 @@ func (c *command) printDecision(d *order.Decision) {
 		what += " after its response began with " + status
 	}
 	c.Printf("%s  %s\n", d.RequestID, what)
-	term.Row(c.Command, "Time", d.At.UTC().Format("2006-01-02T15:04:05.000Z")+" ("+term.Until(d.At, c.Now())+")")
+	term.Row(c.Command, "Time", d.At.UTC().Format("2006-01-02T15:04:05.000Z")+" ("+words.Until(d.At, c.Now())+")")
 	gateway := d.Gateway
 	if d.Revision > 0 { // else it is recalled from the record
 		gateway += ", policy revision " + strconv.FormatUint(d.Revision, 10)

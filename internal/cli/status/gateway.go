@@ -67,7 +67,7 @@ func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Poin
 	add("Limitation", p.Limits)
 	check := "None"
 	if p.Check != nil {
-		check = fmt.Sprintf("Level %d of 3 through %s, %s", p.Check.Level, p.Check.URL, term.Until(p.Check.At, c.Now()))
+		check = fmt.Sprintf("Level %d of 3 through %s, %s", p.Check.Level, p.Check.URL, words.Until(p.Check.At, c.Now()))
 	}
 	add("Last check", check)
 	add("Last probe", c.describeLastProbe(ctx, cl, p.Name))
@@ -77,8 +77,8 @@ func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Poin
 	add("Emergency orders", strings.Join(p.Emergencies, ", "))
 	add("Running requests", words.Number(p.Live))
 	if !p.LastSeen.IsZero() {
-		add("Last seen", term.Until(p.LastSeen, c.Now()))
-		add("Lease ends", term.Until(p.Lease, c.Now()))
+		add("Last seen", words.Until(p.LastSeen, c.Now()))
+		add("Lease ends", words.Until(p.Lease, c.Now()))
 	}
 	add("Credential", p.Credential)
 	add("Version", p.Version)
@@ -97,7 +97,7 @@ func (c *command) describeLastProbe(ctx context.Context, cl *term.Client, gatewa
 		for _, p := range cmp.Or(v.Verified, &api.Verified{}).Points {
 			if p.Name == gateway && !p.At.Before(newest) {
 				if text, newest = v.ID+" "+term.ProbeResult(p.State), p.At; !p.At.IsZero() {
-					text += ", " + term.Until(p.At, c.Now())
+					text += ", " + words.Until(p.At, c.Now())
 				}
 			}
 		}
@@ -124,6 +124,6 @@ func (c *command) describeLastHaltDrill(ctx context.Context, cl *term.Client, ga
 		return words.Join(": ", d.ID+" did not halt all test traffic", d.Gateways[at].Problem)
 	default:
 		took := time.Duration(*d.Gateways[at].HaltMS * float64(time.Millisecond))
-		return d.ID + " halted the test traffic within " + term.Span(took) + ", " + term.Until(d.StartedAt, c.Now())
+		return d.ID + " halted the test traffic within " + words.Span(took) + ", " + words.Until(d.StartedAt, c.Now())
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // revokeCmd shuts a gateway out.
@@ -47,7 +48,7 @@ func (c *command) credentialsCmd() *cobra.Command {
 		Example: "  andon gateways credentials",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/credentials?limit=1000", "credentials", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "ISSUED", "RENEWED", "REASON"}, func(cr *api.Credential) []string {
-				return []string{cr.ID, cr.Gateway, cr.State, term.Until(cr.ExpiresAt, c.Now()), term.Until(cr.IssuedAt, c.Now()), term.Until(cr.RenewedAt, c.Now()), c.Cut(cr.Reason, 40)}
+				return []string{cr.ID, cr.Gateway, cr.State, words.Until(cr.ExpiresAt, c.Now()), words.Until(cr.IssuedAt, c.Now()), words.Until(cr.RenewedAt, c.Now()), c.Cut(cr.Reason, 40)}
 			})
 		},
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func (c *command) logCmd() *cobra.Command {
-	var by, kind, since, words string
+	var by, kind, since, search string
 	limit := 50
 	cmd := &cobra.Command{
 		Use: "log", Short: "Show the audit log of who did what, newest first", Args: term.NoneBelow,
@@ -23,7 +23,7 @@ func (c *command) logCmd() *cobra.Command {
 			if err := c.Operator(cmd.Context(), "--by", by); err != nil {
 				return err
 			}
-			q := term.Query(map[string]string{"actor": by, "type": kind, "q": words, "limit": strconv.Itoa(limit)})
+			q := term.Query(map[string]string{"actor": by, "type": kind, "q": search, "limit": strconv.Itoa(limit)})
 			if since != "" {
 				at, err := term.Past("--since", since, c.Now())
 				if err != nil {
@@ -54,7 +54,7 @@ func (c *command) logCmd() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&by, "by", "", "show only actions of the operator with this name or ID")
 	f.StringVar(&kind, "type", "", "show only entries of this type, such as correction or correction.lifted")
-	f.StringVarP(&words, "search", "q", "", "show only entries that contain these `words`")
+	f.StringVarP(&search, "search", "q", "", "show only entries that contain these `words`")
 	f.StringVar(&since, "since", "", "show only entries since this time, such as 12h or \"yesterday 18:00\"")
 	f.IntVar(&limit, "limit", limit, "maximum number of entries to show, up to 500")
 	return cmd

@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 var metricNames = []string{"detect", "triage", "decide", "effect", "verify", "restore", "exposure"}
@@ -85,14 +86,14 @@ func inUnit(d *api.Distribution, v *float64) string {
 	case d.Unit == "seconds":
 		return inSeconds(*v)
 	}
-	return term.Number(int64(*v))
+	return words.Number(int64(*v))
 }
 
 func inSeconds(s float64) string {
 	if s == 0 {
 		return "0 s"
 	}
-	return term.Span(time.Duration(min(s, 1e9) * float64(time.Second)))
+	return words.Span(time.Duration(min(s, 1e9) * float64(time.Second)))
 }
 
 const ownThreshold = "For detect, the OVER column uses the threat's detect_within from the plan, if set, instead of THRESHOLD."

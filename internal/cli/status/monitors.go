@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -52,17 +53,17 @@ prompts. Counts reset when a gateway restarts.`,
 func (c *command) printMonitor(m *api.Monitor) error {
 	rows := [][]string{append(monitorHead("GATEWAY"), "QUEUED", "ERROR")}
 	for _, p := range m.Gateways {
-		rows = append(rows, append(monitorRow(p.Gateway, &p.Monitor), term.Number(p.Waiting), p.Error))
+		rows = append(rows, append(monitorRow(p.Gateway, &p.Monitor), words.Number(p.Waiting), p.Error))
 	}
 	term.Table(c.Stdout, rows)
 	if len(m.Missing) > 0 {
 		c.Printf("warning: This monitor does not run on these gateways: %s.\n", strings.Join(m.Missing, ", "))
 	}
 	if m.Dropped > 0 {
-		c.Printf("warning: The monitor skipped %s because its queue was full. Lower monitor.share, or add capacity.\n", term.Plural(m.Dropped, "text"))
+		c.Printf("warning: The monitor skipped %s because its queue was full. Lower monitor.share, or add capacity.\n", words.Plural(m.Dropped, "text"))
 	}
 	if m.Shortened > 0 {
-		c.Printf("The monitor scored only the beginning and the end of %s.\n", term.Plural(m.Shortened, "long text"))
+		c.Printf("The monitor scored only the beginning and the end of %s.\n", words.Plural(m.Shortened, "long text"))
 	}
 	c.Printf("Precision in closed cases: %s\nTo see what the monitor flagged, run: andon signals list --source %s\n", precision(m), m.Source)
 	if len(m.Filters) > 0 {
@@ -86,7 +87,7 @@ func monitorRow(name string, m *order.Monitor) []string {
 	if len(m.Models) > 0 {
 		texts += " of " + strings.Join(m.Models, ", ")
 	}
-	return []string{name, term.Percent(m.Share), texts, fmt.Sprint(m.Threshold), term.Number(m.Scored), term.Number(m.Flagged), term.Number(m.Dropped), term.Number(m.Failed)}
+	return []string{name, term.Percent(m.Share), texts, fmt.Sprint(m.Threshold), words.Number(m.Scored), words.Number(m.Flagged), words.Number(m.Dropped), words.Number(m.Failed)}
 }
 
 // precision says how many closed cases were right, with a percentage from ten on.

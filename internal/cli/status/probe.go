@@ -147,7 +147,7 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 // is older.
 func (c *command) printVerified(id string, v *api.Verified, assessment *api.Assessment) {
 	if assessment.IsVerified() && v.State == verdict.Effective {
-		c.Printf("%s  verified on %d of %s\n", id, v.Effective, term.Plural(int64(v.Gateways), "gateway"))
+		c.Printf("%s  verified on %d of %s\n", id, v.Effective, words.Plural(int64(v.Gateways), "gateway"))
 	} else {
 		c.Printf("%s  %s\n", id, verifiedWords(v, time.Time{}))
 	}
@@ -187,10 +187,10 @@ func (c *command) printProbed(points []api.VerifiedPoint) {
 func verifiedWords(v *api.Verified, now time.Time) string {
 	text := term.ProbeResult(v.State)
 	if v.State == verdict.Effective && v.Gateways > 0 {
-		text += " on " + strconv.Itoa(v.Effective) + " of " + term.Plural(int64(v.Gateways), "gateway")
+		text += " on " + strconv.Itoa(v.Effective) + " of " + words.Plural(int64(v.Gateways), "gateway")
 	}
 	if !now.IsZero() && !v.At.IsZero() {
-		text += ", probed " + term.Until(v.At, now)
+		text += ", probed " + words.Until(v.At, now)
 	}
 	if v.Why != "" {
 		text += ": " + v.Why

@@ -158,9 +158,9 @@ func (c *command) printRelated(v *api.RequestList) {
 	like := v.Like
 	among := ""
 	if like.Known > 0 {
-		among = ", among at least " + term.Plural(like.Known, "caller")
+		among = ", among at least " + words.Plural(like.Known, "caller")
 	}
-	c.Printf("Found %s related to %s since %s%s.\n", term.Plural(like.Others, "other caller"), cmp.Or(like.Like, "the text"), c.Clock(like.Since), among)
+	c.Printf("Found %s related to %s since %s%s.\n", words.Plural(like.Others, "other caller"), cmp.Or(like.Like, "the text"), c.Clock(like.Since), among)
 	if len(like.Traits) > 0 {
 		rows := [][]string{{"CALLERS", "DISTINCTIVE", "TRAIT"}}
 		for _, t := range like.Traits[:min(len(like.Traits), shownTraits)] {
@@ -169,7 +169,7 @@ func (c *command) printRelated(v *api.RequestList) {
 		c.Printf("\n")
 		term.Table(c.Stdout, rows)
 		if more := len(like.Traits) - shownTraits; more > 0 {
-			c.Printf("To see %s, add -o json.\n", term.Plural(int64(more), "other trait"))
+			c.Printf("To see %s, add -o json.\n", words.Plural(int64(more), "other trait"))
 		}
 	}
 	if len(v.Callers) == 0 {
@@ -179,20 +179,20 @@ func (c *command) printRelated(v *api.RequestList) {
 	for i := range like.Callers {
 		r := &like.Callers[i]
 		rows = append(rows, []string{term.Dash(r.User), c.Cut(term.Dash(r.Org), 30), term.Dash(r.Key), c.Clock(r.First), c.Clock(r.Last),
-			term.Number(r.Requests), term.Number(r.NotServed), term.Dash(strings.Join(r.InForce, " ")), c.Cut(shares(r), 90)})
+			words.Number(r.Requests), words.Number(r.NotServed), term.Dash(strings.Join(r.InForce, " ")), c.Cut(shares(r), 90)})
 	}
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)
 	if more := v.CallerCount - int64(len(v.Callers)); more > 0 {
-		c.Printf("The table omits %s. Use --limit to show up to 500, or --make-list to save them all.\n", term.Plural(more, "other caller"))
+		c.Printf("The table omits %s. Use --limit to show up to 500, or --make-list to save them all.\n", words.Plural(more, "other caller"))
 	}
 }
 
 func holders(t *api.Shared) string {
 	if t.AtLeast {
-		return term.Number(t.Callers) + "+"
+		return words.Number(t.Callers) + "+"
 	}
-	return term.Number(t.Callers)
+	return words.Number(t.Callers)
 }
 
 // shares says why a caller is listed.
@@ -217,7 +217,7 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 	c.Printf("\n")
 	for i, g := range v.Like.Gateways {
 		if i == mostMissing {
-			c.Printf("To see %s, add -o json.\n", term.Plural(int64(len(v.Like.Gateways)-i), "other gateway"))
+			c.Printf("To see %s, add -o json.\n", words.Plural(int64(len(v.Like.Gateways)-i), "other gateway"))
 			break
 		}
 		prompts := ""
@@ -256,7 +256,7 @@ func (c *command) printNotes(notes []string, missing []api.MissingRecord, lost i
 func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags) error {
 	block := []string{"block"}
 	for _, list := range v.Lists {
-		c.Printf("Created list %s with %s. Nobody is restricted yet.\n", list.Name, term.Plural(list.Entries, map[string]string{"users": "user", "keys": "API key"}[list.Dimension]))
+		c.Printf("Created list %s with %s. Nobody is restricted yet.\n", list.Name, words.Plural(list.Entries, map[string]string{"users": "user", "keys": "API key"}[list.Dimension]))
 		block = append(block, "--list", list.Name)
 	}
 	for _, org := range v.Orgs {

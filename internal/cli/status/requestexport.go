@@ -17,6 +17,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // exportResult is what andon requests --export reports.
@@ -52,7 +53,7 @@ func (c *command) exportRequests(ctx context.Context, q url.Values, name string)
 	if c.Output == "json" {
 		err = c.JSON(result)
 	} else {
-		c.Printf("Exported %s to %s.\n", term.Plural(result.Requests, "request"), name)
+		c.Printf("Exported %s to %s.\n", words.Plural(result.Requests, "request"), name)
 		for _, m := range result.Missing {
 			when := ""
 			if !m.Until.IsZero() {

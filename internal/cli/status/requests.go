@@ -106,7 +106,7 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 	f.StringVar(&model, "model", "", "show only requests for this model")
 	f.BoolVar(&answered, "answered", false, "with --model: match the model that served the request, including fallbacks and fine-tunes")
 	f.StringVar(&org, "org", "", "show only requests from this organization")
-	f.StringVar(&outcome, "outcome", "", "show only requests with this outcome: "+term.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
+	f.StringVar(&outcome, "outcome", "", "show only requests with this outcome: "+words.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
 	f.StringVar(&correction, "correction", "", "show only requests that this correction affected, or would have in shadow mode")
 	f.StringVar(&trace, "trace", "", "show only requests with this trace ID or traceparent header")
 	f.StringVar(&since, "since", "", "start of the period, such as 2h or \"yesterday 18:00\" (default with --like: 7d)")
@@ -177,7 +177,7 @@ func (c *command) printRequests(l *api.RequestList) {
 	}
 	term.Table(c.Stdout, rows)
 	if l.Next != "" {
-		c.Printf("Showing %d of %s requests. Use --limit to show up to 500.\n", len(l.Requests), term.Number(l.Total))
+		c.Printf("Showing %d of %s requests. Use --limit to show up to 500.\n", len(l.Requests), words.Number(l.Total))
 	}
 	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
 	c.printMissing(l.Missing, l.Lost)
@@ -214,11 +214,11 @@ func (c *command) printCallers(l *api.RequestList) {
 	}
 	rows := [][]string{{"REQUESTS", "NOT SERVED", "LAST SEEN", "ORG", "KEY", "USER"}}
 	for _, r := range l.Callers {
-		rows = append(rows, []string{term.Number(r.Requests), term.Number(r.NotServed), term.Until(r.Last, c.Now()), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User)})
+		rows = append(rows, []string{words.Number(r.Requests), words.Number(r.NotServed), words.Until(r.Last, c.Now()), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User)})
 	}
 	term.Table(c.Stdout, rows)
 	if more := l.CallerCount - int64(len(l.Callers)); more > 0 {
-		c.Printf("The table omits %s.\n", term.Plural(more, "other caller"))
+		c.Printf("The table omits %s.\n", words.Plural(more, "other caller"))
 	}
 	c.blockBusiest(l)
 }
@@ -254,7 +254,7 @@ const mostMissing = 10
 func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
 	for i, m := range missing {
 		if i == mostMissing {
-			c.Printf("warning: Requests from %s are also missing. To list the gateways, add -o json.\n", term.Plural(int64(len(missing)-i), "other gateway"))
+			c.Printf("warning: Requests from %s are also missing. To list the gateways, add -o json.\n", words.Plural(int64(len(missing)-i), "other gateway"))
 			break
 		}
 		what := "all requests"
@@ -264,6 +264,6 @@ func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
 		c.Printf("warning: The results omit %s from gateway %s (%s).\n", what, m.Gateway, m.Why)
 	}
 	if lost > 0 {
-		c.Printf("warning: The results may be incomplete, because gateways could not record %s.\n", term.Plural(lost, "request"))
+		c.Printf("warning: The results may be incomplete, because gateways could not record %s.\n", words.Plural(lost, "request"))
 	}
 }

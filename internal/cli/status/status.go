@@ -170,7 +170,7 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 		}
 		rows = append(rows, []string{
 			p.Name, p.State, strconv.FormatUint(desired, 10), received,
-			term.Until(p.Lease, now), strconv.FormatInt(p.Live, 10), p.Credential, version, c.Cut(note, 200),
+			words.Until(p.Lease, now), strconv.FormatInt(p.Live, 10), p.Credential, version, c.Cut(note, 200),
 		})
 	}
 	term.Table(w, rows)
@@ -195,19 +195,19 @@ func notAdopted(w io.Writer, ps []api.Point) {
 func hits(v *api.Correction, now time.Time) string {
 	switch h := v.Hits; {
 	case h == nil && v.Counted != nil: // an older control plane
-		return term.Number(*v.Counted)
+		return words.Number(*v.Counted)
 	case h == nil:
 		return "-"
 	case h.Observed > 0:
-		return term.Number(h.Calls) + " (" + term.Number(h.Observed) + " served in observe mode)"
+		return words.Number(h.Calls) + " (" + words.Number(h.Observed) + " served in observe mode)"
 	case h.Calls == 0 && h.Partial:
-		return "0 in " + term.Span(now.Sub(h.Since))
+		return "0 in " + words.Span(now.Sub(h.Since))
 	case h.Calls == 0:
 		return "0"
 	case h.Partial:
-		return "at least " + term.Number(h.Calls) + ", " + term.Until(h.Last, now)
+		return "at least " + words.Number(h.Calls) + ", " + words.Until(h.Last, now)
 	default:
-		return term.Number(h.Calls) + ", " + term.Until(h.Last, now)
+		return words.Number(h.Calls) + ", " + words.Until(h.Last, now)
 	}
 }
 
@@ -217,9 +217,9 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	for _, v := range vs {
 		ends := "when lifted"
 		if !v.DecideBy.IsZero() {
-			ends = "when decided (due " + term.Until(v.DecideBy, now) + ")"
+			ends = "when decided (due " + words.Until(v.DecideBy, now) + ")"
 		} else if !v.ExpiresAt.IsZero() {
-			ends = term.Until(v.ExpiresAt, now)
+			ends = words.Until(v.ExpiresAt, now)
 		}
 		enforced := "-"
 		if v.Effect.Points != nil {
@@ -230,9 +230,9 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		}
 		switch {
 		case !v.LiftedAt.IsZero():
-			ends = term.Until(v.LiftedAt, now)
+			ends = words.Until(v.LiftedAt, now)
 		case v.CurrentStatus.Scheduled():
-			ends = "starts " + term.Until(v.StartsAt, now) + ", ends " + ends
+			ends = "starts " + words.Until(v.StartsAt, now) + ", ends " + ends
 		}
 		state := v.State
 		if v.Recovered {
@@ -278,7 +278,7 @@ func (c *command) pointsCmd() *cobra.Command {
 
 func (c *command) correctionsCmd() *cobra.Command {
 	var all bool
-	var words, kind string
+	var search, kind string
 	cmd := &cobra.Command{
 		Use: "corrections [ID]", Short: "List, inspect and change corrections",
 		Example: "  andon corrections c-12",
@@ -293,7 +293,7 @@ func (c *command) correctionsCmd() *cobra.Command {
 			if len(args) == 1 {
 				return c.oneCorrection(cmd.Context(), cl, args[0])
 			}
-			cs, err := cl.CorrectionsLike(cmd.Context(), all, "", words, kind)
+			cs, err := cl.CorrectionsLike(cmd.Context(), all, "", search, kind)
 			if err != nil {
 				return err
 			}
@@ -306,7 +306,7 @@ func (c *command) correctionsCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(shown)
 			}
-			if len(shown) == 0 && words+kind != "" {
+			if len(shown) == 0 && search+kind != "" {
 				c.Printf("No corrections match your search.\n")
 				return nil
 			}
@@ -322,7 +322,7 @@ func (c *command) correctionsCmd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "include lifted and expired corrections")
-	f.StringVarP(&words, "search", "q", "", "show only corrections that contain these `words`")
+	f.StringVarP(&search, "search", "q", "", "show only corrections that contain these `words`")
 	f.StringVar(&kind, "kind", "", "show only corrections of this kind: stop, access, use, capability or rate")
 	term.MarkNoun(cmd, kinds.Correction)
 	term.OfferListAndShow(cmd, "corrections")

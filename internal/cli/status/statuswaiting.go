@@ -96,15 +96,15 @@ func (c *command) printItem(t *api.WaitingItem, next string) {
 		mark = "! "
 	}
 	if t.Title != "" {
-		line = words.Join("  ", t.ID, t.Severity, c.Cut(t.Title, 150), term.Until(t.Since, c.Now()))
+		line = words.Join("  ", t.ID, t.Severity, c.Cut(t.Title, 150), words.Until(t.Since, c.Now()))
 	}
 	more := whom(t)
 	switch {
 	case t.Due.IsZero():
 	case t.Kind == "hold":
-		more += ", will be refused " + term.Until(t.Due, c.Now())
+		more += ", will be refused " + words.Until(t.Due, c.Now())
 	default:
-		more += ", due " + term.Until(t.Due, c.Now())
+		more += ", due " + words.Until(t.Due, c.Now())
 	}
 	if commands := words.Join(", or ", t.Action.CommandOr(t.Do), t.OrAction.CommandOr(t.Or)); commands != next && commands != "" {
 		more += ": " + commands

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -64,7 +65,7 @@ func (c *command) printTraffic(t *api.Traffic) {
 		return
 	}
 	c.Printf("Requests from %s to %s UTC. Each bar covers %s.\n", t.Since.UTC().Format(time.DateTime), t.Until.UTC().Format(time.TimeOnly),
-		term.Span(time.Duration(t.Slot)*time.Second))
+		words.Span(time.Duration(t.Slot)*time.Second))
 	worst := ""
 	for i := range t.Models {
 		m := &t.Models[i]
@@ -75,7 +76,7 @@ func (c *command) printTraffic(t *api.Traffic) {
 		}
 		for _, o := range order.Outcomes {
 			if n := m.Sum(o); n > 0 {
-				c.Printf("  %-11s  %9s  %s\n", strings.ReplaceAll(o, "_", " "), term.Number(n), bars(*m.Of(o), most))
+				c.Printf("  %-11s  %9s  %s\n", strings.ReplaceAll(o, "_", " "), words.Number(n), bars(*m.Of(o), most))
 			}
 		}
 		if worst == "" && m.Sum(order.OutcomeRefused, order.OutcomeCut, order.OutcomeFailed) > 0 {

@@ -28,7 +28,7 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 	if r == nil || r.State == "ratified" {
 		return ""
 	}
-	text := fmt.Sprintf("Correction %s needs confirmation from %s (%s), due %s.", id, Plural(int64(r.Approvals-len(r.By)), "more operator"), Either(authority.SetOf(r.Approvers...).Names()), Until(r.Until, now))
+	text := fmt.Sprintf("Correction %s needs confirmation from %s (%s), due %s.", id, words.Plural(int64(r.Approvals-len(r.By)), "more operator"), words.Either(authority.SetOf(r.Approvers...).Names()), words.Until(r.Until, now))
 	switch {
 	case r.State == "overdue":
 		text += " The confirmation is OVERDUE."
@@ -53,7 +53,7 @@ func (c *Command) PrintAct(a *Act) {
 func (c *Command) printActHeading(a *Act) {
 	state := words.DescribeApprovalState(a.State)
 	c.Printf("Approval request %s (%s): %s\n", a.ID, state, a.Says)
-	c.Printf("  Requested by %s (%s): %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
+	c.Printf("  Requested by %s (%s): %s\n", c.Person(a.AskedBy), words.Until(a.AskedAt, c.Now()), a.Reason)
 	c.printRequestedBundle(a.Bundle)
 	for line := range strings.Lines(a.Document) {
 		c.Printf("    | %s\n", strings.TrimRight(line, " \n"))
@@ -91,18 +91,18 @@ func (c *Command) printActStatus(a *Act) {
 		if x.Reason != "" {
 			note = ": " + x.Reason + note
 		}
-		c.Printf("  %s by %s %s%s\n", word, c.Person(x.By), Until(x.At, c.Now()), note)
+		c.Printf("  %s by %s %s%s\n", word, c.Person(x.By), words.Until(x.At, c.Now()), note)
 	}
 	if a.State != "open" {
 		why := "."
 		if a.Why != "" {
 			why = ": " + a.Why
 		}
-		c.Printf("  The request was closed as %s %s%s\n", words.DescribeApprovalState(a.State), Until(a.EndedAt, c.Now()), why)
+		c.Printf("  The request was closed as %s %s%s\n", words.DescribeApprovalState(a.State), words.Until(a.EndedAt, c.Now()), why)
 		c.printExecuted(a)
 		return
 	}
-	c.Printf("  The request has %d of %d approvals from the role %s, due %s (approval rule: %s).\n", a.Counted, a.Takes.Approvals, Either(authority.SetOf(a.Takes.Approvers...).Names()), Until(a.Until, c.Now()), strings.Join(a.Takes.Rules, ", "))
+	c.Printf("  The request has %d of %d approvals from the role %s, due %s (approval rule: %s).\n", a.Counted, a.Takes.Approvals, words.Either(authority.SetOf(a.Takes.Approvers...).Names()), words.Until(a.Until, c.Now()), strings.Join(a.Takes.Rules, ", "))
 	switch {
 	case len(a.CanAnswer) > 0:
 		c.Printf("  Eligible approvers: %s\n", strings.Join(a.CanAnswer, ", "))
@@ -217,6 +217,6 @@ func (c *Command) printExecuted(a *Act) {
 	case len(pending) > 0:
 		c.Printf("  These gateways do not enforce the change yet: %s\n", strings.Join(pending, ", "))
 	case a.TimeToEffect != nil:
-		c.Printf("  Enforced on every connected gateway in %s.\n", Span(time.Duration(*a.TimeToEffect*float64(time.Millisecond))))
+		c.Printf("  Enforced on every connected gateway in %s.\n", words.Span(time.Duration(*a.TimeToEffect*float64(time.Millisecond))))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/values"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // printValues prints settings, one in each line. inFull is the command that shows those that are too long.
@@ -32,10 +33,10 @@ func (c *Command) printValues(rows values.Rows, inFull string) {
 func (c *Command) PrintCorrectionValues(cor *correction.Correction, inFull string) {
 	c.printValues(values.ListCorrection(*cor), inFull)
 	if cor.StartsAt.After(c.Now()) {
-		c.Printf("      Starts: %s\n", Until(cor.StartsAt, c.Now()))
+		c.Printf("      Starts: %s\n", words.Until(cor.StartsAt, c.Now()))
 	}
 	if !cor.ExpiresAt.IsZero() {
-		c.Printf("      Expires: %s\n", Until(cor.ExpiresAt, c.Now()))
+		c.Printf("      Expires: %s\n", words.Until(cor.ExpiresAt, c.Now()))
 	}
 }
 

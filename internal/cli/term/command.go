@@ -21,6 +21,7 @@ import (
 
 	"andon/api"
 	"andon/internal/app/config"
+	"andon/internal/lib/words"
 )
 
 // Env is the environment of a command.
@@ -175,7 +176,7 @@ func Exactly(n int) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return Misusef(cmd, "This command needs %s, but you gave %d.", Plural(int64(n), "argument"), len(args))
+		return Misusef(cmd, "This command needs %s, but you gave %d.", words.Plural(int64(n), "argument"), len(args))
 	}
 }
 
@@ -189,7 +190,7 @@ func explainArguments(cmd *cobra.Command) {
 				return NoneBelow(cmd, args)
 			}
 			if u := (*UsageError)(nil); err != nil && !errors.As(err, &u) { // Cobra writes "accepts 1 arg(s), received 2".
-				return Misusef(cmd, "This command cannot run with %s.", Plural(int64(len(args)), "argument"))
+				return Misusef(cmd, "This command cannot run with %s.", words.Plural(int64(len(args)), "argument"))
 			}
 			return err
 		}

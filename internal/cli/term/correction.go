@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -47,10 +48,10 @@ func (cl *Client) Corrections(ctx context.Context, all bool, after string) (api.
 	return cl.CorrectionsLike(ctx, all, after, "", "")
 }
 
-// CorrectionsLike is Corrections with only those that contain words and are of a kind. "" leaves
+// CorrectionsLike is Corrections with only those that contain the words in search and are of a kind. "" leaves
 // either out.
-func (cl *Client) CorrectionsLike(ctx context.Context, all bool, after, words, kind string) (api.CorrectionList, error) {
-	q := Query(map[string]string{"q": words, "kind": kind, "after": after, "limit": "500"})
+func (cl *Client) CorrectionsLike(ctx context.Context, all bool, after, search, kind string) (api.CorrectionList, error) {
+	q := Query(map[string]string{"q": search, "kind": kind, "after": after, "limit": "500"})
 	if !all {
 		q["state"] = []string{"active", "scheduled"}
 	}
@@ -91,7 +92,7 @@ func StopWords(w *order.Work) string {
 		text += " by " + w.Correction
 	}
 	if w.Error != "" {
-		text += fmt.Sprintf(" after %s: %s", Plural(int64(w.Attempts), "attempt"), w.Error)
+		text += fmt.Sprintf(" after %s: %s", words.Plural(int64(w.Attempts), "attempt"), w.Error)
 	}
 	return text
 }

@@ -56,7 +56,7 @@ func (c *Command) loginFile(base string) string {
 		return '_'
 	}, strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(base, "https://"), "http://")))
 	sum := sha256.Sum256([]byte(base))
-	return filepath.Join(dir, "andon", "logins", Shorten(host, 60)+"-"+hex.EncodeToString(sum[:4])+".json")
+	return filepath.Join(dir, "andon", "logins", words.Shorten(host, 60)+"-"+hex.EncodeToString(sum[:4])+".json")
 }
 
 // lastFile has the address of the last login, in the folder of the logins.

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -66,7 +67,7 @@ func unknownRecord(cmd *cobra.Command, name string, names []string) error {
 		hint = QuoteAll(append(strings.Fields(cmd.CommandPath())[1:], near))
 	}
 	fields := append([]string{"ID"}, nameFields(cmd)...)
-	return Usagef(hint, "No %s has %q as its %s.", strings.TrimSuffix(noun.Name(), "s"), name, Either(fields))
+	return Usagef(hint, "No %s has %q as its %s.", strings.TrimSuffix(noun.Name(), "s"), name, words.Either(fields))
 }
 
 // listNamedRecords returns the records of a command that accepts names, without those that have ended.

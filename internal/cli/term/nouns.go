@@ -273,7 +273,7 @@ func (c *Command) printRecord(record jsontext.Value, indent string) error {
 			text = strings.Join(list, ", ")
 		}
 		if at, err := time.Parse(time.RFC3339, text); err == nil {
-			text = at.Format(time.RFC3339) + " (" + Until(at, c.Now()) + ")"
+			text = at.Format(time.RFC3339) + " (" + words.Until(at, c.Now()) + ")"
 		}
 		c.Printf("%-*s %s\n", 14+len(indent), label, text)
 	}

@@ -128,16 +128,13 @@ func alignNumbers(rows [][]string) {
 	}
 }
 
-// Shorten cuts a text to at most n characters.
-func Shorten(s string, n int) string { return words.Shorten(s, n) }
-
 // Cut shortens a text for a table on a terminal. Output to a file or pipe is not cut, since the
 // reader could not get the rest.
 func (c *Command) Cut(s string, n int) string {
 	if !c.Terminal {
 		return s
 	}
-	return Shorten(s, n)
+	return words.Shorten(s, n)
 }
 
 // Titled is Cut for the title of something that may belong to an exercise, and then says so.
@@ -148,15 +145,6 @@ func (c *Command) Titled(s string, n int, exercise bool) string {
 	}
 	return c.Cut(s, n)
 }
-
-// Plural writes "1 stream", "2 streams".
-func Plural(n int64, one string) string { return words.Plural(n, one) }
-
-// Span formats a time span for people: 3.2 ms, 41 s, 2 h 5 min, 3 d.
-func Span(d time.Duration) string { return words.Span(d) }
-
-// Until formats the time between now and t: "in 5m", "2h ago".
-func Until(t, now time.Time) string { return words.Until(t, now) }
 
 // Clock formats a time for a table, in the zone in which commands read times: "11-26 14:05:30".
 func (c *Command) Clock(t time.Time) string { return t.In(c.Now().Location()).Format("01-02 15:04:05") }

@@ -108,7 +108,7 @@ func Conditions(value string, names ...string) string {
 			out = append(out, words.Quote(words.Condition(name, value)))
 		}
 	}
-	return Either(out)
+	return words.Either(out)
 }
 
 // Given reports whether a scope has any condition.

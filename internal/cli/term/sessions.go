@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // Sessions names the sessions that a correction reaches, and says if there are more that it does
@@ -15,15 +16,15 @@ func Sessions(reached []correction.Session, more bool) string {
 	var ids []string
 	several := slices.ContainsFunc(reached, func(s correction.Session) bool { return s.Org != reached[0].Org })
 	for _, s := range reached[:min(len(reached), shown)] {
-		id := Shorten(s.ID, 80)
+		id := words.Shorten(s.ID, 80)
 		if several {
-			id += " (" + Shorten(Dash(s.Org), 40) + ")"
+			id += " (" + words.Shorten(Dash(s.Org), 40) + ")"
 		}
 		ids = append(ids, Tidy(id))
 	}
 	text := strings.Join(ids, ", ")
 	if n := len(reached) - shown; n > 0 {
-		text += fmt.Sprintf(" and %s more (-o json lists all)", Number(int64(n)))
+		text += fmt.Sprintf(" and %s more (-o json lists all)", words.Number(int64(n)))
 	}
 	if more {
 		text += ". These sessions started too many others to include them all, so block their API key or user to be sure"

@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 )
 
 // Outcome is what Settle prints about an accepted command.
@@ -194,7 +195,7 @@ func (c *Command) printEnforcement(v *api.Correction, everywhere, countedElsewhe
 		points = v.First.Points
 	}
 	if everywhere && v.TimeToEffect != nil {
-		latency = " in " + Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond)))
+		latency = " in " + words.Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond)))
 	}
 	var cut int64
 	for _, p := range points {
@@ -205,7 +206,7 @@ func (c *Command) printEnforcement(v *api.Correction, everywhere, countedElsewhe
 	switch {
 	case countedElsewhere:
 	case cut > 0:
-		text += " Ended " + Plural(cut, "running request") + "."
+		text += " Ended " + words.Plural(cut, "running request") + "."
 	case everywhere && v.Level() >= 3 && v.CurrentStatus.Phase == api.PhaseEnforced && !v.Revised():
 		text += " No requests were running."
 	}
@@ -216,7 +217,7 @@ func (c *Command) printEnforcement(v *api.Correction, everywhere, countedElsewhe
 
 // liftNeeds says what it takes to lift a correction, such as " (needs the role commander)"; "" if the user can do it alone.
 func liftNeeds(v *api.Correction) string {
-	approvals := "approval from " + Plural(int64(v.LiftTakes), "other operator")
+	approvals := "approval from " + words.Plural(int64(v.LiftTakes), "other operator")
 	switch {
 	case !v.UndoAlone.IsZero():
 		return byRole(v.LiftedBy) + " (no approval needed until " + v.UndoAlone.Format("15:04:05") + " UTC)"
@@ -225,7 +226,7 @@ func liftNeeds(v *api.Correction) string {
 	case len(v.LiftedBy) == 0:
 		return " (needs " + approvals + ")"
 	}
-	return " (needs the role " + Either(v.LiftedBy) + " and " + approvals + ")"
+	return " (needs the role " + words.Either(v.LiftedBy) + " and " + approvals + ")"
 }
 
 // byRole says which role a command needs; "" if the user has it.
@@ -233,7 +234,7 @@ func byRole(roles []string) string {
 	if len(roles) == 0 {
 		return ""
 	}
-	return " (needs the role " + Either(roles) + ")"
+	return " (needs the role " + words.Either(roles) + ")"
 }
 
 // Points prints the state of a change on each gateway.
@@ -244,7 +245,7 @@ func (c *Command) Points(e *api.Effect) {
 	for _, p := range e.Points {
 		line := "  " + p.Name + "  " + p.State
 		if p.Cut > 0 {
-			line += ", ended " + Plural(int64(p.Cut), "running request")
+			line += ", ended " + words.Plural(int64(p.Cut), "running request")
 		}
 		if p.State != "stale" && p.Error != "" {
 			line += "  " + p.Error
@@ -263,7 +264,7 @@ func (c *Command) Missing(pending []string, hope bool, wait time.Duration) {
 	case wait == 0:
 		c.Printf("Did not wait for the gateways to confirm the change. Pending: %s.\n", names)
 	case hope:
-		c.Printf("warning: Not every gateway has confirmed the change after %s. Pending: %s.\n", Span(wait), names)
+		c.Printf("warning: Not every gateway has confirmed the change after %s. Pending: %s.\n", words.Span(wait), names)
 	default:
 		c.Printf("warning: Disconnected gateways do not have the change: %s.\n", names)
 	}

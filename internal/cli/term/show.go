@@ -83,7 +83,7 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 		return denied
 	}
 	names := slicesx.Map(all, func(k *kinds.Kind) string { return k.Name })
-	return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "There is no " + Either(names) + " with the ID " + id + "."}
+	return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "There is no " + words.Either(names) + " with the ID " + id + "."}
 }
 
 // shown returns what the command of a kind prints about an id.
@@ -125,7 +125,7 @@ func (c *Command) showTasks(ctx context.Context, id string) error {
 		if t.Status != "" && t.Status != incident.TaskOpen {
 			due = ", " + string(t.Status)
 		} else if !t.Due.IsZero() {
-			due = ", due " + Until(t.Due, c.Now())
+			due = ", due " + words.Until(t.Due, c.Now())
 		}
 		c.Printf("%s of %s  %s%s\n", t.ID, t.Incident, t.Text, due)
 	}

@@ -8,18 +8,12 @@ import (
 	"andon/internal/lib/words"
 )
 
-// Either joins names: "a, b or c".
-func Either(names []string) string { return words.Either(names) }
-
 // Tidy replaces control characters in a text and puts it on one line.
 func Tidy(text string) string {
 	var b strings.Builder
 	fmt.Fprint(Clean(&b), strings.NewReplacer("\n", " ", "\t", " ").Replace(text))
 	return b.String()
 }
-
-// Number formats 1204331 as 1,204,331.
-func Number(n int64) string { return words.Number(n) }
 
 // Percent formats a share of 1. It rounds only 0 to 0 % and only 1 to 100 %.
 func Percent(share float64) string {

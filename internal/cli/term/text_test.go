@@ -2,11 +2,13 @@ package term
 
 import (
 	"testing"
+
+	"andon/internal/lib/words"
 )
 
 func TestNumbersForPeople(t *testing.T) {
 	for n, want := range map[int64]string{0: "0", 999: "999", 1000: "1,000", 1204331: "1,204,331", -1000: "-1,000", -100: "-100"} {
-		if got := Number(n); got != want {
+		if got := words.Number(n); got != want {
 			t.Errorf("%d: %s", n, got)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -42,7 +43,7 @@ func (c *Command) Took(v *api.Correction, latency string) string {
 	gateways := fmt.Sprintf("%d of %d gateways%s", synced+limited, len(v.Effect.Points), latency)
 	switch {
 	case v.CurrentStatus.Scheduled():
-		return "Sent to " + gateways + ". The correction starts " + Until(v.StartsAt, c.Now()) + "."
+		return "Sent to " + gateways + ". The correction starts " + words.Until(v.StartsAt, c.Now()) + "."
 	case synced+limited == 0:
 		return "No gateway has confirmed the change yet."
 	case v.CurrentStatus.Ended():
