@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/types"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,26 +15,32 @@ import (
 	"andon/internal/lib/words"
 )
 
-// declaredVerbs holds the verbs by the names of their variables in package words.
+// declaredVerbs holds the verbs by the names of their variables, in package words and beside the commands.
 var declaredVerbs = sync.OnceValue(func() map[string]words.Verb {
-	source, err := os.ReadFile("../lib/words/verbs.go")
-	if err != nil {
-		panic(err)
-	}
+	own, _ := filepath.Glob("*.go")
+	below, _ := filepath.Glob("*/*.go")
+	declaration := regexp.MustCompile(`(\w+) += (?:words\.)?NewVerb\("([^"]+)"`)
 	verbs := map[string]words.Verb{}
-	for _, m := range regexp.MustCompile(`(\w+) += NewVerb\("([^"]+)"`).FindAllStringSubmatch(string(source), -1) {
-		verbs[m[1]] = words.Verb(m[2])
+	for _, name := range slices.Concat(own, below, []string{"../lib/words/verbs.go"}) {
+		source, err := os.ReadFile(name)
+		if err != nil {
+			panic(err)
+		}
+		for _, m := range declaration.FindAllStringSubmatch(string(source), -1) {
+			verbs[m[1]] = words.Verb(m[2])
+		}
 	}
 	return verbs
 })
 
 // commandOfAction returns the words of the command if a call makes an action, as words.Lift.On(id) does; else nil.
 func commandOfAction(call *ast.CallExpr) []string {
-	parts := strings.Split(strings.TrimPrefix(types.ExprString(call.Fun), "words."), ".")
-	if len(parts) != 2 || parts[1] != "On" && parts[1] != "With" {
+	parts := strings.Split(types.ExprString(call.Fun), ".")
+	last := len(parts) - 1
+	if last < 1 || last > 2 || parts[last] != "On" && parts[last] != "With" {
 		return nil
 	}
-	return slices.Clone(words.Commands[declaredVerbs()[parts[0]]])
+	return slices.Clone(words.Commands[declaredVerbs()[parts[last-1]]])
 }
 
 func TestVerbs_NameCommands(t *testing.T) {
@@ -43,8 +50,19 @@ func TestVerbs_NameCommands(t *testing.T) {
 		t.Errorf("%d variables declare %d verbs: two have the same name", len(declaredVerbs()), len(words.Commands))
 	}
 	for verb, path := range words.Commands {
-		if cmd, rest, err := andon.Find(path); err != nil || (cmd == andon) != (verb == words.ShowRecord) || len(rest) > 0 {
+		hasNoWords := verb == words.ShowRecord || verb == term.AnyCommand
+		if cmd, rest, err := andon.Find(path); err != nil || (cmd == andon) != hasNoWords || len(rest) > 0 {
 			t.Errorf("%s is rendered as %q, which is not a command: %v", verb, path, err)
+		}
+	}
+}
+
+func TestSuggestions_NameCommands(t *testing.T) {
+	t.Parallel()
+	andon := root(&term.Command{})
+	for _, line := range term.ListSuggestions() {
+		if wrong := wrongCommand(andon, strings.Fields(line), false); wrong != "" {
+			t.Errorf("andon %s: %s", line, wrong)
 		}
 	}
 }

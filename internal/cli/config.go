@@ -19,6 +19,15 @@ import (
 	"andon/internal/wire"
 )
 
+// The verbs of the hints in this package.
+var (
+	serve           = words.NewVerb("installation.serve", "serve")
+	runDemo         = words.NewVerb("installation.run_demo", "demo")
+	printConfig     = words.NewVerb("config.print", "config", "print")
+	reloadConfig    = words.NewVerb("config.reload", "config", "reload")
+	createJoinToken = words.NewVerb("join_token.create", "gateways", "join-tokens", "create")
+)
+
 func (c *command) configCmd() *cobra.Command {
 	var s settings
 	show := &cobra.Command{
@@ -97,12 +106,12 @@ Andon asks the server for its models, at its usual port on this machine or at --
 				}
 			}
 			c.printMovedPort(f)
-			start := "andon serve"
 			if gateway != "" {
-				c.Printf("Check the models in the file. Then create a join token, which comes with the command that starts the gateway.\nnext: andon gateways join-tokens create --gateway %s\n", words.Quote(gateway))
+				c.Printf("Check the models in the file. Then create a join token, which comes with the command that starts the gateway.\n")
+				c.PrintNext(createJoinToken.With("--gateway", gateway))
 				return nil
 			}
-			c.Printf("Check the models in the file, and then start Andon.\nnext: %s%s\n", start, named(file))
+			c.printHowToStart(file)
 			return nil
 		},
 	}
@@ -149,11 +158,11 @@ func (c *command) readServerModels(ctx context.Context, server *setup.Server) {
 	switch err := server.ReadModels(ctx); {
 	case err == nil:
 	case len(server.Models) == 0:
-		c.Warnf("warning: Could not list the models of %s: %v. Replace %s in the file with a model's name.\n",
-			server.Kind, err, server.Placeholder())
+		c.Eprintf("%s Could not list the models of %s: %v. Replace %s in the file with a model's name.\n",
+			term.Warning, server.Kind, err, server.Placeholder())
 	default:
-		c.Warnf("warning: Could not ask %s which models are derived from others: %v. Add base: MODEL to each derived model.\n",
-			server.Kind, err)
+		c.Eprintf("%s Could not ask %s which models are derived from others: %v. Add base: MODEL to each derived model.\n",
+			term.Warning, server.Kind, err)
 	}
 }
 
@@ -164,12 +173,14 @@ func (c *command) printMovedPort(f *setup.File) {
 	}
 }
 
-// named returns the flag that names a configuration file, if a command does not find it by itself.
-func named(file string) string {
+// printHowToStart prints the command that starts Andon with a new configuration file.
+func (c *command) printHowToStart(file string) {
+	c.Printf("Check the models in the file, and then start Andon.\n")
 	if file == "andon.yaml" {
-		return ""
+		c.PrintNext(serve.With())
+		return
 	}
-	return " --config " + file
+	c.PrintNext(serve.With("--config", file))
 }
 
 // writeConfig writes a new configuration file, or prints it if name is "-".

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"runtime/debug"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) simSinkCmd() *cobra.Command {
@@ -86,7 +86,7 @@ func (s *settings) load(c *command, cmd *cobra.Command) (*config.Config, error) 
 		return nil, term.Usagef("", "%v", err)
 	}
 	for _, w := range conf.Warnings() {
-		fmt.Fprintf(term.Clean(c.Stderr), "warning: %s\n", w)
+		c.Eprintf("%s %s\n", term.Warning, w)
 	}
 	return conf, nil
 }
@@ -103,7 +103,8 @@ func (c *command) daemonCmd(use, short, example string, check func(*config.Confi
 				return err
 			}
 			if err := check(conf); err != nil {
-				return term.Usagef("To see every setting and where it comes from, run: andon config print", "%v", err)
+				hint := term.Textf("To see every setting and where it comes from, run: %s", printConfig.With())
+				return term.Usagef(hint, "%v", err)
 			}
 			return run(cmd.Context(), conf, c.Stdout)
 		},
@@ -128,7 +129,7 @@ func (c *command) gatewayCmd() *cobra.Command {
 		(*config.Config).CheckGateway, c.Daemons.Gateway)
 	cmd.Args = func(_ *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return term.Usagef("andon gateways", "Unexpected argument %q. This command starts a gateway, and takes only flags.", args[0])
+			return term.Usagef(words.ListGateways.With(), "Unexpected argument %q. This command starts a gateway, and takes only flags.", args[0])
 		}
 		return nil
 	}

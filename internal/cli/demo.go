@@ -19,7 +19,7 @@ fails, it names the check and exits with 1.`,
 		Example: "  andon demo\n  andon demo --pause",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if c.Output == "json" {
-				return term.Usagef("andon demo", "The demo has no JSON output. Run it without -o json.")
+				return term.Usagef(runDemo.With(), "The demo has no JSON output. Run it without -o json.")
 			}
 			return c.Daemons.Demo(cmd.Context(), term.Demo{In: c.Stdin, Out: c.Stdout, Pause: pause, Terminal: c.Terminal && c.Interactive, Colour: c.UsesColor()})
 		},

@@ -39,7 +39,7 @@ and with the models that go to a public API. An existing file is not overwritten
 			}
 			c.Printf("Created %s with %s from these providers: %s.\n", file, words.Plural(int64(len(f.Models)), "model"), strings.Join(f.ProviderNames(), ", "))
 			for _, n := range f.Notes[1:] {
-				c.Printf("\n%s\n", term.Lines(n))
+				c.Printf("\n%s\n", term.ProseLines(n))
 			}
 			c.Printf("\n")
 			c.printMovedPort(f)
@@ -48,7 +48,7 @@ and with the models that go to a public API. An existing file is not overwritten
 					c.Printf("Set the environment variable %s before you start Andon.\n", name)
 				}
 			}
-			c.Printf("Check the models in the file, and then start Andon.\nnext: %s%s\n", "andon serve", named(file))
+			c.printHowToStart(file)
 			return nil
 		},
 	}

@@ -89,9 +89,9 @@ func notReloaded(runs string, err error) error {
 	if !errors.As(err, &refused) {
 		return fmt.Errorf("%s: %w", runs, err)
 	}
-	hint := ""
+	var hint term.Text
 	if refused.Unset != "" {
-		hint = "If the variable is set in this shell, run: andon config reload --env " + refused.Unset
+		hint = term.Textf("If the variable is set in this shell, run: %s", reloadConfig.With("--env", refused.Unset))
 	}
 	return term.Usagef(hint, "The configuration was not reloaded, because it has errors:\n%s", refused.Why)
 }
@@ -106,9 +106,9 @@ func (c *command) printReloaded(runs string, r running.Reloaded) {
 		c.Printf("Reloaded %s. These changes apply to new requests: %s.\n", runs, strings.Join(r.Changed, ", "))
 	}
 	if len(r.Restart) > 0 {
-		c.Printf("warning: Restart Andon to apply these changes: %s.\n", strings.Join(r.Restart, ", "))
+		c.PrintWarning("Restart Andon to apply these changes: %s.", strings.Join(r.Restart, ", "))
 	}
 	for _, w := range r.Warnings {
-		c.Printf("warning: %s\n", w)
+		c.PrintWarning("%s", w)
 	}
 }

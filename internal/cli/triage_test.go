@@ -23,7 +23,7 @@ func TestTriageByCommands(t *testing.T) {
 	ann("mute", "t-2", "--for", "1h", "--reason", "r").want(t, 2, "cannot be muted", "andon cases assess t-2")
 	ann("mute", "t-1", "--reason", "r").want(t, 2, "Use --for")
 	ann("mute", "t-1", "--for", "8d", "--reason", "r").want(t, 2, "up to 7d")
-	ann("mute", "1", "--preview").want(t, 0, "would have suppressed", "t-1", "Nothing was muted")
+	ann("mute", "1", "--preview").want(t, 0, "would have suppressed", "t-1", "\nThis is a preview. Nothing was muted")
 	asked := runWith(t, term.Env{Args: []string{"mute", "t-1", "--for", "1h", "--reason", "r"}, Lookup: at("http://"+r.c.Addr(), r.tokens["ann"]), Now: r.now, Stdin: strings.NewReader("n\n"), Interactive: true})
 	if asked.want(t, 1); !strings.Contains(asked.err, "would have suppressed") {
 		t.Errorf("the question has no preview: %s", asked.err)

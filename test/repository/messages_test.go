@@ -60,7 +60,7 @@ var allowedSearches = map[string][]string{
 	},
 	"it finds an ID, a time, a placeholder or a command, whatever words surround it": {
 		"internal/app/history/about.go remedyOf",
-		"internal/cli/term/again.go suggested",
+		"internal/cli/term/prose.go suggested",
 		"internal/control/execution/notices/own.go checkTrue",
 		"internal/control/execution/notices/own.go compose",
 		"internal/control/execution/notices/own.go draftOwn",
@@ -73,10 +73,10 @@ var allowedSearches = map[string][]string{
 		"internal/domain/preparation/drill/conformance/outside/request.go describeResponse",
 	},
 	"it decides only the color or the label of a line, and never what the line says": {
-		"internal/cli/term/color.go highlights",
+		"internal/cli/term/unconverted.go highlights",
 	},
 	"it decides only whether an error names its field before the detail, or on a line of its own": {
-		"internal/cli/term/errors.go problemLines",
+		"internal/cli/term/report.go describeProblem",
 	},
 }
 

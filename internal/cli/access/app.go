@@ -74,7 +74,7 @@ func (c *command) appsListCmd() *cobra.Command {
 		Use: "list", Short: "List the registered applications", Args: cobra.NoArgs,
 		Example: "  andon callers apps list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/apps", "apps", "", []string{"NAME", "USE CASES", "KEYS", "REGISTERED BY"}, func(a *registeredApp) []string {
+			return term.ListPath(c.Command, cmd, "/apps", "apps", "", []string{"NAME", "USE CASES", "KEYS", "REGISTERED BY"}, func(a *registeredApp) []string {
 				return []string{a.Name, strings.Join(a.UseCases, " "), strconv.Itoa(a.Keys), c.Person(a.RegisteredBy)}
 			})
 		},

@@ -68,7 +68,7 @@ func (c *command) approvalsCmd() *cobra.Command {
 			if all {
 				path = "/approvals"
 			}
-			return term.List(c.Command, cmd, path, "approvals", "No changes need approval. For anything else that is waiting: andon status", []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"}, func(a *term.Act) []string {
+			return term.ListPath(c.Command, cmd, path, "approvals", "No changes need approval. For anything else that is waiting: andon status", []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"}, func(a *term.Act) []string {
 				until := ""
 				if a.State == "open" {
 					until = words.Until(a.Until, c.Now())
@@ -112,12 +112,12 @@ func (c *command) ratifyCmd() *cobra.Command {
 			return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/ratify", map[string]string{"reason": reason}, func(v *api.Correction) error {
 				c.Printf("Confirmed correction %s (%s): %s.\n", v.ID, v.State, term.Words(&v.Correction))
 				if v.Params.Instruct != nil && !c.Interactive {
-					c.PrintCorrectionValues(&v.Correction, "andon corrections show "+v.ID+" -o json")
+					c.PrintCorrectionValues(&v.Correction, term.Unconverted("andon corrections show "+v.ID+" -o json"))
 				}
 				if with := cmp.Or(v.With, strings.Join(v.Held, ", ")); with != "" {
 					c.Printf("Your confirmation also covers %s, applied by the same command.\n", with)
 				}
-				if left := term.ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 {
+				if left := term.UnconvertedString(term.ToRatify(v.Ratification, v.ID, c.Now())); left != "" && v.Ratification.Approvals > 0 {
 					c.Printf("%s\n", left)
 				} else if v.Ratification != nil && len(v.Ratification.By) > 0 {
 					c.Printf("The correction is now confirmed by %s.\n", strings.Join(c.People(v.Ratification.By), ", "))
@@ -145,7 +145,7 @@ func (c *command) askAboutInstruction(cmd *cobra.Command, id string) error {
 		if v.Params.Instruct == nil {
 			return nil
 		}
-		c.PrintCorrectionValues(&v.Correction, "andon corrections show "+v.ID+" -o json")
+		c.PrintCorrectionValues(&v.Correction, term.Unconverted("andon corrections show "+v.ID+" -o json"))
 		if !c.Confirm("Confirm this change to the system prompt?") {
 			c.Printf("Canceled. Nothing has changed.\n")
 			return term.Exits(term.ExitFailed, "not confirmed")

@@ -81,7 +81,7 @@ func (c *command) joinListCmd() *cobra.Command {
 		Use: "list", Short: "List the join tokens, without their secrets", Args: cobra.NoArgs,
 		Example: "  andon gateways join-tokens list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/join-tokens", "tokens", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "CREATED", "CREATOR", "CREDENTIAL"}, func(t *api.JoinToken) []string {
+			return term.ListPath(c.Command, cmd, "/join-tokens", "tokens", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "CREATED", "CREATOR", "CREDENTIAL"}, func(t *api.JoinToken) []string {
 				return []string{t.ID, t.Gateway, t.State, words.Until(t.ExpiresAt, c.Now()), words.Until(t.CreatedAt, c.Now()), c.Person(t.CreatedBy), t.Used}
 			})
 		},

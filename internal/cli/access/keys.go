@@ -18,6 +18,8 @@ import (
 	"andon/internal/ops/kinds"
 )
 
+var revokeKey = words.NewVerb("key.revoke", "keys", "revoke")
+
 func (c *command) keysCmd() *cobra.Command {
 	cmd := term.Noun(kinds.APIKey, "keys", "Manage the API keys that callers use", c.keysCreateCmd(), c.keysListCmd(), c.keysRevokeCmd())
 	term.OfferListAndShow(cmd, "API keys")
@@ -99,7 +101,7 @@ func (c *command) keysListCmd() *cobra.Command {
 		Use: "list", Short: "List API keys, without their secrets", Args: cobra.NoArgs,
 		Example: "  andon keys list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/keys", "keys", "", []string{"ID", "ORG", "USER", "TIER", "ATTRIBUTES", "EXPIRES", "SURFACE"}, func(k *api.Key) []string {
+			return term.ListPath(c.Command, cmd, "/keys", "keys", "", []string{"ID", "ORG", "USER", "TIER", "ATTRIBUTES", "EXPIRES", "SURFACE"}, func(k *api.Key) []string {
 				ends := "never"
 				switch {
 				case !k.RevokedAt.IsZero():
@@ -140,7 +142,7 @@ can also name a user or organization that has only one key.`,
 			for i, id := range args { // revoke all keys before waiting for any
 				var k api.Key
 				if err = cl.Do(cmd.Context(), http.MethodDelete, "/keys/"+url.PathEscape(id)+query, nil, nil, &k); err != nil {
-					err = term.Untouched(err, "keys revoke", args[i+1:])
+					err = term.Untouched(err, revokeKey, args[i+1:])
 					break
 				}
 				revoked = append(revoked, k)
@@ -188,7 +190,7 @@ func (c *command) keyGone(ctx context.Context, cl *term.Client, k *api.Key, sent
 // keyed waits until every gateway has the last change of a key, and updates k.
 func (c *command) keyed(ctx context.Context, cl *term.Client, k *api.Key, deadline time.Time) (pending []string, hope bool, err error) {
 	var now api.Key
-	pending, hope, err = term.Await(ctx, cl, "/keys/"+url.PathEscape(k.ID), deadline, func() (any, func() *api.Effect) {
+	pending, hope, err = term.AwaitPath(ctx, cl, "/keys/"+url.PathEscape(k.ID), deadline, func() (any, func() *api.Effect) {
 		now = api.Key{}
 		return &now, func() *api.Effect { return now.Effect }
 	})

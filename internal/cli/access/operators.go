@@ -90,7 +90,7 @@ func (c *command) operatorsListCmd() *cobra.Command {
 		Use: "list", Short: "List the operators", Args: cobra.NoArgs,
 		Example: "  andon operators list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/operators", "operators", "", []string{"ID", "NAME", "ROLE", "SOURCE", "LOGIN", "CREATED", "CREATOR", "STATE"}, func(op *api.NamedOperator) []string {
+			return term.ListPath(c.Command, cmd, "/operators", "operators", "", []string{"ID", "NAME", "ROLE", "SOURCE", "LOGIN", "CREATED", "CREATOR", "STATE"}, func(op *api.NamedOperator) []string {
 				state := "active"
 				if !op.Enrolled {
 					state = "not enrolled"

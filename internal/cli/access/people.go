@@ -74,7 +74,7 @@ func (c *command) sessionsListCmd() *cobra.Command {
 			if err := c.Operator(cmd.Context(), "--operator", owner); err != nil {
 				return err
 			}
-			return term.List(c.Command, cmd, "/sessions"+ownerQuery(owner), "sessions", "", []string{"ID", "OPERATOR", "METHOD", "STARTED", "LAST USE", "EXPIRES", ""}, func(s *api.Session) []string {
+			return term.ListPath(c.Command, cmd, "/sessions"+ownerQuery(owner), "sessions", "", []string{"ID", "OPERATOR", "METHOD", "STARTED", "LAST USE", "EXPIRES", ""}, func(s *api.Session) []string {
 				this := ""
 				if s.Current {
 					this = "current"
@@ -111,7 +111,7 @@ func (c *command) endCmd(what, path, short, example string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revoke ID", Short: short, Example: example, Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.Done(cmd, http.MethodDelete, path+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, map[string]string{"id": args[0], "state": "revoked"}, "Revoked "+what+" "+args[0]+". This cannot be undone.")
+			return c.DonePath(cmd, http.MethodDelete, path+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, map[string]string{"id": args[0], "state": "revoked"}, "Revoked "+what+" "+args[0]+". This cannot be undone.")
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "reason for the revocation, recorded in the audit log")
@@ -164,7 +164,7 @@ func (c *command) tokensListCmd() *cobra.Command {
 			if err := c.Operator(cmd.Context(), "--operator", owner); err != nil {
 				return err
 			}
-			return term.List(c.Command, cmd, "/tokens"+ownerQuery(owner), "tokens", "", []string{"ID", "NAME", "OWNER", "ROLES", "SCOPES", "LAST USE", "EXPIRES", "STATE"}, func(t *api.Token) []string {
+			return term.ListPath(c.Command, cmd, "/tokens"+ownerQuery(owner), "tokens", "", []string{"ID", "NAME", "OWNER", "ROLES", "SCOPES", "LAST USE", "EXPIRES", "STATE"}, func(t *api.Token) []string {
 				return []string{t.ID, c.Cut(t.Name, 20), c.Person(t.Operator), c.Cut(strings.Join(t.Roles, ","), 20), c.Cut(strings.Join(t.Scopes, ","), 30), c.used(t.LastUsedAt), words.Until(t.ExpiresAt, c.Now()), t.State}
 			})
 		},

@@ -45,7 +45,7 @@ func (c *command) listCmd() *cobra.Command {
 		Use: "list", Short: "List postmortems that are required or have been started", Args: cobra.NoArgs,
 		Example: "  andon postmortems list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/after-actions", "reviews", "No postmortems are required or in progress.", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {
+			return term.ListPath(c.Command, cmd, "/after-actions", "reviews", "No postmortems are required or in progress.", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {
 				state := v.State
 				if v.HasChanged {
 					state += ", changed since completion"
@@ -117,7 +117,7 @@ func (c *command) printNext(v *api.AfterAction) error {
 	if next == "" && (v.State == afteraction.Draft || len(v.Changed) > 0) {
 		next = "andon postmortems complete " + v.ID
 	}
-	c.PrintNext(next)
+	c.PrintNextString(next)
 	return nil
 }
 
@@ -137,7 +137,7 @@ func (c *command) exportCmd() *cobra.Command {
 			if format != "" {
 				query = "?format=" + url.QueryEscape(format)
 			}
-			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), path(args[0])+"/export"+query, w) })
+			return c.Save(file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), path(args[0])+"/export"+query, w) })
 		},
 	}
 	cmd.Flags().StringVar(&format, "format", "", "markdown, html, json, or patch for the proposed plan change as a diff (default: from the file extension, or markdown)")
@@ -152,7 +152,7 @@ func (c *command) patchCmd() *cobra.Command {
 		Example: "  andon postmortems patch i-1 plan",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var v api.AfterAction
-			if err := c.Fetch(cmd, path(args[0]), &v); err != nil {
+			if err := c.FetchPath(cmd, path(args[0]), &v); err != nil {
 				return err
 			}
 			file, err := writePatch(args[1], &v.Plan)
@@ -209,7 +209,7 @@ func (c *command) actionsCmd() *cobra.Command {
 		Use: "actions", Short: "List the open action items of all postmortems", Args: cobra.NoArgs,
 		Example: "  andon postmortems actions",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/after-actions/actions", "actions", "No action items are open.", []string{"POSTMORTEM", "ID", "OWNER", "DUE", "ACTION"}, func(a *api.CorrectiveAction) []string {
+			return term.ListPath(c.Command, cmd, "/after-actions/actions", "actions", "No action items are open.", []string{"POSTMORTEM", "ID", "OWNER", "DUE", "ACTION"}, func(a *api.CorrectiveAction) []string {
 				due := words.Until(a.Due, c.Now())
 				if a.Late {
 					due += ", OVERDUE"
@@ -225,7 +225,7 @@ func (c *command) causesCmd() *cobra.Command {
 		Use: "causes", Short: "Count the causes in the past year's postmortems", Args: cobra.NoArgs,
 		Example: "  andon postmortems causes",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/after-actions/causes", "causes", "No postmortem from the past year names a cause.", []string{"TYPE", "CAUSE", "COUNT", "OPEN ACTIONS", "POSTMORTEMS"}, func(n *api.CauseCount) []string {
+			return term.ListPath(c.Command, cmd, "/after-actions/causes", "causes", "No postmortem from the past year names a cause.", []string{"TYPE", "CAUSE", "COUNT", "OPEN ACTIONS", "POSTMORTEMS"}, func(n *api.CauseCount) []string {
 				kind := cmp.Or(map[string]string{"origin": "root cause", "let_through": "contributing factor"}[n.Question], n.Question)
 				return []string{kind, n.Cause, strconv.Itoa(len(n.Reviews)), strconv.Itoa(n.OpenActions), c.Cut(strings.Join(n.Reviews, ", "), 60)}
 			})

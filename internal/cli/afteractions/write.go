@@ -83,7 +83,7 @@ func (c *command) actionCmd() *cobra.Command {
 				if c.Printf("%s\n", document.Action(a)); afteraction.IsIdea(a) && a.Status == afteraction.ActionOpen {
 					c.Printf("Andon sends no reminders until this action item has an owner and a due date.\nnext: %s\n", words.Command("postmortems", "action", a.Review, a.ID, "--owner", "me", "--due", "14d"))
 				} else {
-					c.PrintNext(words.ShowPostmortem.On(a.Review).Command())
+					c.PrintNextString(words.ShowPostmortem.On(a.Review).Command())
 				}
 				return nil
 			})

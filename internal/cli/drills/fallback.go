@@ -123,7 +123,7 @@ Under "make run", Andon finds the gateway and the API key for you.`,
 // prepare finds gateway, key and request.
 func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 	var list api.ModelList
-	if err := c.Fetch(cmd, "/models", &list); err != nil {
+	if err := c.FetchPath(cmd, "/models", &list); err != nil {
 		return err
 	}
 	made := false
@@ -274,7 +274,7 @@ func (l *load) judge(r *result, took time.Duration) {
 // capacity returns what the plan in force expects of a fallback model; 0 if it says nothing.
 func (c *command) capacity(cmd *cobra.Command, model string) (most float64) {
 	var v api.PlanVersion
-	if c.Fetch(cmd, "/plan", &v) != nil || v.Plan == nil {
+	if c.FetchPath(cmd, "/plan", &v) != nil || v.Plan == nil {
 		return 0
 	}
 	for _, f := range v.Plan.Fallbacks {

@@ -191,7 +191,7 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 // checkpoint returns the size and the root of the ledger.
 func (l *loss) checkpoint(ctx context.Context) (*api.DrillCopy, error) {
 	var text strings.Builder
-	if err := l.Command.Copy(ctx, "/ledger/checkpoint", &text); err != nil {
+	if err := l.Command.CopyPath(ctx, "/ledger/checkpoint", &text); err != nil {
 		return nil, err
 	}
 	if lines := strings.Split(text.String(), "\n"); len(lines) > 2 {

@@ -101,7 +101,7 @@ func (c *command) lsCmd() *cobra.Command {
 			if incident != "" {
 				at += "?incident=" + url.QueryEscape(incident)
 			}
-			return term.List(c.Command, cmd, at, "evaluations", "No evals found. To see how to write one: andon evals example", []string{"ID", "NAME", "INCIDENT", "MODEL", "PASSING", "RESULT"},
+			return term.ListPath(c.Command, cmd, at, "evaluations", "No evals found. To see how to write one: andon evals example", []string{"ID", "NAME", "INCIDENT", "MODEL", "PASSING", "RESULT"},
 				func(v *api.EvaluationView) []string {
 					return []string{v.ID, v.Name, v.Incident, v.Model, v.Holds, v.Why}
 				})
@@ -218,7 +218,7 @@ func (c *command) followRun(ctx context.Context, method, at string, body any) er
 		if c.printVerdict(&v); v.Holds == evaluation.Yes {
 			c.Next(ctx, v.Incident)
 		} else {
-			c.PrintNext(words.ShowEval.On(v.ID).Command())
+			c.PrintNextString(words.ShowEval.On(v.ID).Command())
 		}
 	} else if err := c.JSON(raw); err != nil {
 		return err

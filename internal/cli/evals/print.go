@@ -28,14 +28,14 @@ func (c *command) printCase(v *api.EvaluationView) {
 func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 	switch {
 	case len(v.Results) > 0 && v.Results[0].EndedAt.IsZero():
-		c.PrintNext(words.ShowEval.On(v.ID, "--follow").Command())
+		c.PrintNextString(words.ShowEval.On(v.ID, "--follow").Command())
 	case v.Holds == evaluation.Yes:
 		c.Next(ctx, v.Incident)
 	default:
 		if step := c.FetchStep(ctx, v.Incident); step != nil && step.Action.Is(words.RunEval) && step.Action.ID == v.ID {
 			c.PrintStep(step, "")
 		} else {
-			c.PrintNext("andon evals run " + v.ID + ` --reason "test the fix"`)
+			c.PrintNextString("andon evals run " + v.ID + ` --reason "test the fix"`)
 		}
 	}
 }

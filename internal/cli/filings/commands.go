@@ -164,7 +164,9 @@ func (c *command) exportCmd() *cobra.Command {
 			if unredacted {
 				query.Set("unredacted", "true")
 			}
-			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), path(args[0])+"/document?"+query.Encode(), w) })
+			return c.Save(file, func(w io.Writer) error {
+				return c.CopyPath(cmd.Context(), path(args[0])+"/document?"+query.Encode(), w)
+			})
 		},
 	}
 	cmd.Flags().StringVar(&format, "format", "", "markdown or json (default: from the file extension, or markdown)")

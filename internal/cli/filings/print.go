@@ -60,18 +60,18 @@ func (c *command) printState(v *api.Filing) error {
 	switch {
 	case v.Approval != "":
 		c.Printf("Filing %s is waiting for approval.\n", v.ID)
-		c.PrintNext(words.ShowApproval.On(v.Approval).Command())
+		c.PrintNextString(words.ShowApproval.On(v.Approval).Command())
 	case v.State == api.FilingDraft:
 		c.Printf("Filing %s is a draft, and %d of its %d fields have a text.\n", v.ID, slicesx.Count(v.Fields, func(f api.FilingField) bool { return f.Text != "" }), len(v.Fields))
 		if missing := slicesx.Find(v.Fields, func(f api.FilingField) bool { return f.Text == "" }); missing.Name != "" {
 			c.Printf("To write the next missing field: andon filings write %s %s TEXT\n", v.ID, missing.Name)
 		}
-		c.PrintNext("andon filings finalize " + v.ID)
+		c.PrintNextString("andon filings finalize " + v.ID)
 	case v.State == api.FilingApproved && v.Exercise:
 		c.Printf("Filing %s is approved. Do not submit it, because it belongs to an exercise.\n", v.ID)
 	case v.State == api.FilingApproved:
 		c.Printf("Filing %s is approved. Andon does not send it, so export and submit it: andon filings export %s\n", v.ID, v.ID)
-		c.PrintNext("andon filings sent " + v.ID + " --reference TEXT")
+		c.PrintNextString("andon filings sent " + v.ID + " --reference TEXT")
 	case v.State == api.FilingSent:
 		if c.Printf("Filing %s was sent at %s.\n", v.ID, filing.FormatTime(v.SentAt)); v.Reference == "" {
 			c.Printf("When you have the recipient's reference, add it: andon filings sent %s --reference TEXT\n", v.ID)

@@ -50,7 +50,7 @@ func (c *command) contactsListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List contacts and when each was last verified", Example: "  andon plan contacts list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/contacts", "contacts", "No contacts found. Contacts come from your plan. To start from an example plan: andon plan init plan",
+			return term.ListPath(c.Command, cmd, "/contacts", "contacts", "No contacts found. Contacts come from your plan. To start from an example plan: andon plan init plan",
 				[]string{"NAME", "AUDIENCE", "CHANNELS", "VERIFIED", "NOTE"}, func(k *api.Contact) []string {
 					var kinds, notes []string
 					for _, ch := range k.Channels {

@@ -56,7 +56,7 @@ func (c *command) listCmd() *cobra.Command {
 		Use: "list", Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices list --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"incident": {about}, "waiting": {fmt.Sprint(waiting)}}
-			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "No notices found. Andon sends notices to the contacts in your plan: andon plan contacts list", []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
+			return term.ListPath(c.Command, cmd, "/notices?"+q.Encode(), "notices", "No notices found. Andon sends notices to the contacts in your plan: andon plan contacts list", []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
 				func(n *api.Notice) []string {
 					return []string{n.ID, describeNoticeState(n), term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), words.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
 				})
@@ -175,7 +175,7 @@ func (c *command) releaseCmd() *cobra.Command {
 			shown := false
 			if c.asks(yes) {
 				var n api.Notice
-				if err := c.Fetch(cmd, path(args[0], ""), &n); err != nil {
+				if err := c.FetchPath(cmd, path(args[0], ""), &n); err != nil {
 					return err
 				}
 				if shown = n.Needs > 0; shown && !c.Confirm(quoted(n.Subject, n.Text)+"\n"+audience(n.Recipients, n.Audience, n.Public)+"\n"+untold(n.Untold)+troubles(n.Deliveries)+question(n.Questions)) {
@@ -239,7 +239,7 @@ func (c *command) bounceCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.Done(cmd, http.MethodPost, "/notices/bounces", api.Bounce{Mail: mail}, map[string]bool{"read": true}, "Processed the delivery status notification.")
+			return c.DonePath(cmd, http.MethodPost, "/notices/bounces", api.Bounce{Mail: mail}, map[string]bool{"read": true}, "Processed the delivery status notification.")
 		},
 	}
 }
@@ -253,7 +253,7 @@ func (c *command) resumeCmd() *cobra.Command {
 			if err := c.Need(&b.Reason, "--reason", "why this installation should send notices"); err != nil {
 				return err
 			}
-			return c.Done(cmd, http.MethodPost, "/notices/resume", b, map[string]bool{"paused": false}, "Resumed sending notices.")
+			return c.DonePath(cmd, http.MethodPost, "/notices/resume", b, map[string]bool{"paused": false}, "Resumed sending notices.")
 		},
 	}
 	term.RequireReason(cmd.Flags(), &b.Reason, "reason for the change, for the audit log")

@@ -14,6 +14,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 	"andon/order"
 )
@@ -38,7 +39,7 @@ func (c *command) appealListCmd() *cobra.Command {
 					q.Set(name, value)
 				}
 			}
-			return term.List(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "No appeals found.", []string{"ID", "RECEIVED", "STATUS", "SUBJECT", "CALLER"}, func(v *api.Appeal) []string {
+			return term.ListPath(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "No appeals found.", []string{"ID", "RECEIVED", "STATUS", "SUBJECT", "CALLER"}, func(v *api.Appeal) []string {
 				return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), appealStatus(v), cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
 			})
 		},
@@ -74,7 +75,7 @@ func outcome(v *api.Appeal) string {
 // cause says why the request of an appeal was not served, as far as its gateway still knows.
 func (c *command) cause(cmd *cobra.Command, call *api.AppealedCall) string {
 	var r api.Request
-	if c.Fetch(cmd, "/requests/"+url.PathEscape(call.Request), &r) != nil || len(r.Decisions) == 0 {
+	if c.FetchPath(cmd, "/requests/"+url.PathEscape(call.Request), &r) != nil || len(r.Decisions) == 0 {
 		return "Unknown. To ask the gateway that handled the request: andon explain " + call.Request
 	}
 	switch d := &r.Decisions[0]; {
@@ -234,7 +235,7 @@ func (c *command) appealEraseCmd() *cobra.Command {
 			if err := c.Need(&reason, "--reason", "why you are erasing the appeal"); err != nil {
 				return err
 			}
-			return term.EraseSubmitted(cmd.Context(), c.Command, "/appeals", args[0], reason, false)
+			return term.EraseSubmitted(cmd.Context(), c.Command, ops.Call(ops.GetAppeal, args[0]), reason, false)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for the change, for the audit log")

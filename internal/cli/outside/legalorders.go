@@ -71,7 +71,7 @@ func (c *command) orderListCmd() *cobra.Command {
 		Example: "  andon corrections legal-orders list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var notes []string
-			err := term.List(c.Command, cmd, "/legal-orders", "orders", "No legal orders found.", []string{"ID", "STATE", "DEADLINE", "CORRECTIONS", "ISSUER"}, func(v *api.LegalOrder) []string {
+			err := term.ListPath(c.Command, cmd, "/legal-orders", "orders", "No legal orders found.", []string{"ID", "STATE", "DEADLINE", "CORRECTIONS", "ISSUER"}, func(v *api.LegalOrder) []string {
 				if differs(v) {
 					for _, d := range v.Differences {
 						notes = append(notes, v.ID+": "+d)
@@ -184,7 +184,7 @@ correction and the legal order.`,
 			}
 			if !yes && c.Interactive && c.Output != "json" && x.Correction == "" {
 				var v api.LegalOrder
-				if err := c.Fetch(cmd, orderPath(args[0]), &v); err != nil {
+				if err := c.FetchPath(cmd, orderPath(args[0]), &v); err != nil {
 					return err
 				}
 				if c.printOrder(&v, false); !c.Confirm("Restrict these callers?") {
@@ -201,7 +201,7 @@ correction and the legal order.`,
 			if done.Order.Differs || len(done.Order.Gaps) > 0 || slices.Contains(done.Order.Differing, done.Correction) {
 				does = "is applied for"
 			}
-			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s legal order %s from %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction, Warn: done.Warnings})
+			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s legal order %s from %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: term.Unconverted("andon lift " + done.Correction), Warn: done.Warnings})
 			if c.Output != "json" {
 				if done.Says != "" {
 					c.Printf("%s: %s\n", done.Correction, done.Says)

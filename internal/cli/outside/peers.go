@@ -86,7 +86,7 @@ func (c *command) bundlesCmd() *cobra.Command {
 			if len(args) == 1 {
 				return term.Show(c.Command, cmd, formatBundlePath(args[0]), c.printBundle)
 			}
-			return term.List(c.Command, cmd, "/peers/bundles", "bundles", "No bundles have been sent or received.",
+			return term.ListPath(c.Command, cmd, "/peers/bundles", "bundles", "No bundles have been sent or received.",
 				[]string{"ID", "DIRECTION", "PEER", "TLP", "STATUS", "ABOUT", "TITLE"}, func(v *api.PeerBundle) []string {
 					return []string{v.ID, v.Direction, v.Peer, v.TLP, advisory.DescribeStatus(v), cmp.Or(v.Case, v.Incident), c.Cut(v.Title, 60)}
 				})
@@ -103,11 +103,11 @@ func (c *command) printBundle(v *api.PeerBundle) error {
 	c.PrintBundleContents(v)
 	switch {
 	case v.Delivery == advisory.AsFile || v.Delivery == advisory.Failed:
-		c.PrintNext("andon peers export " + v.ID + " -f FILE")
+		c.PrintNextString("andon peers export " + v.ID + " -f FILE")
 	case v.Revoked && len(v.Corrections) > 0:
 		c.Printf("The revocation did not lift your corrections.\n")
 	case advisory.CanApply(v) && len(v.Corrections) == 0:
-		c.PrintNext("andon peers apply " + v.ID + " --all --shadow --reason TEXT")
+		c.PrintNextString("andon peers apply " + v.ID + " --all --shadow --reason TEXT")
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (c *command) exportBundleCmd() *cobra.Command {
 		Use: "export ID", Short: "Save the latest version of a bundle as a signed file", Args: term.Exactly(1),
 		Example: "  andon peers export x-1 -f warning.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), formatBundlePath(args[0])+"/envelope", w) })
+			return c.Save(file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), formatBundlePath(args[0])+"/envelope", w) })
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file to create (default: standard output)")

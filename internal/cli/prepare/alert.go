@@ -70,7 +70,7 @@ func (c *command) alertsListCmd() *cobra.Command {
 		Use: "list", Short: "List alert endpoints and their delivery status", Args: cobra.NoArgs,
 		Example: "  andon config alerts list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/alerts", "alerts", "Andon is not sending alerts, because the control.alerts setting has no endpoints.", []string{"NAME", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
+			return term.ListPath(c.Command, cmd, "/alerts", "alerts", "Andon is not sending alerts, because the control.alerts setting has no endpoints.", []string{"NAME", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
 				last, waiting, events := "-", fmt.Sprint(e.Waiting), strings.Join(e.Events, " ")
 				if e.Last != nil {
 					last = fmt.Sprintf("entry %d, %s", e.Last.Entry, words.Until(e.Last.At, c.Now()))

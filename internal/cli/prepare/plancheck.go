@@ -86,7 +86,7 @@ func (c *command) checked(ctx context.Context, args []string, offline bool) (*pl
 	cl, err := c.Client()
 	if err != nil {
 		if u, ok := err.(*term.UsageError); ok && p != nil {
-			return nil, term.Usagef(u.Hint, "%s. To check only the plan's files, add --offline.", strings.TrimSuffix(u.Detail, "."))
+			return nil, term.Usagef(u.Hint, "%s. To check only the plan's files, add --offline.", strings.TrimSuffix(u.Error(), "."))
 		}
 		return nil, err
 	}

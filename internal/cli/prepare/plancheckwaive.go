@@ -109,7 +109,7 @@ func (c *command) planWaiversCmd() *cobra.Command {
 			if !all {
 				path += "&state=active"
 			}
-			return term.List(c.Command, cmd, path, "waivers", "No findings of the plan check are waived.", []string{"ID", "STATE", "RULE", "SUBJECT", "BY", "UNTIL", "REASON"}, func(w *api.Waiver) []string {
+			return term.ListPath(c.Command, cmd, path, "waivers", "No findings of the plan check are waived.", []string{"ID", "STATE", "RULE", "SUBJECT", "BY", "UNTIL", "REASON"}, func(w *api.Waiver) []string {
 				return []string{w.ID, w.State, w.Rule, c.Cut(w.Subject, 28), c.Cut(w.ByName, 12), words.Until(w.Until, c.Now()), c.Cut(w.Reason, 26)}
 			})
 		},

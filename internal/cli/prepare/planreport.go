@@ -32,7 +32,7 @@ evidence, and makes no claim of legal compliance.`,
 			if public {
 				query.Set("public", "true")
 			}
-			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), "/plan/report?"+query.Encode(), w) })
+			return c.Save(file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), "/plan/report?"+query.Encode(), w) })
 		},
 	}
 	cmd.Flags().BoolVar(&public, "public", false, "write a summary without names, contacts, thresholds or patterns")

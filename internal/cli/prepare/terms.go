@@ -20,7 +20,7 @@ func (c *command) dependantsCmd() *cobra.Command {
 		Long:    "List the customers and systems that depend on your models according to the plan, with the\ncorrections that affect them now and the contacts to notify.",
 		Example: "  andon plan dependents",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/dependants", "dependants", "No dependent systems are defined. Add them to the dependants section of your plan, and apply the plan.", []string{"NAME", "CRITICALITY", "MODELS", "FALLBACK", "KEYS", "STATUS", "CONTACTS"}, func(d *api.PlannedDependant) []string {
+			return term.ListPath(c.Command, cmd, "/dependants", "dependants", "No dependent systems are defined. Add them to the dependants section of your plan, and apply the plan.", []string{"NAME", "CRITICALITY", "MODELS", "FALLBACK", "KEYS", "STATUS", "CONTACTS"}, func(d *api.PlannedDependant) []string {
 				fallback := cmp.Or(d.Fallback, "none")
 				if d.HoldDown {
 					fallback += " first"

@@ -63,7 +63,7 @@ false_positive or benign.`,
 }
 
 func (c *command) listTriggers(cmd *cobra.Command) error {
-	return term.List(c.Command, cmd, "/triggers", "triggers", "No triggers are active. To start from an example plan, run: andon plan init plan", []string{"NAME", "STATE", "CONDITION", "FIRINGS", "LAST FIRING", "ACTION"}, func(t *api.Trigger) []string {
+	return term.ListPath(c.Command, cmd, "/triggers", "triggers", "No triggers are active. To start from an example plan, run: andon plan init plan", []string{"NAME", "STATE", "CONDITION", "FIRINGS", "LAST FIRING", "ACTION"}, func(t *api.Trigger) []string {
 		last := "-"
 		if len(t.Latest) > 0 {
 			f := &t.Latest[0]

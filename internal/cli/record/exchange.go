@@ -16,7 +16,7 @@ func (c *command) openC2Cmd() *cobra.Command {
 		Use: "openc2", Short: "Export the history of corrections as OpenC2 messages, one per line", Args: term.NoneBelow,
 		Example: "  andon ledger openc2 > history.ndjson",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			body, err := c.Download(cmd.Context(), "/openc2?from="+strconv.FormatUint(from, 10))
+			body, err := c.DownloadPath(cmd.Context(), "/openc2?from="+strconv.FormatUint(from, 10))
 			if err != nil {
 				return err
 			}

@@ -214,7 +214,7 @@ func (c *command) ledgerProof(ctx context.Context, n uint64, data string) ([]byt
 	if data != "" {
 		return offlineProof(ctx, n, config.LayoutOf(data))
 	}
-	return c.FetchBytes(ctx, fmt.Sprintf("/ledger/entries/%d.tlog-proof", n), "proof", 1<<20)
+	return c.FetchBytesPath(ctx, fmt.Sprintf("/ledger/entries/%d.tlog-proof", n), "proof", 1<<20)
 }
 
 // currentSigner opens the ledger's current key, if it is a file in the data folder.
@@ -286,14 +286,14 @@ wording of legal orders, and the plan's contact addresses. Andon cannot erase ex
 				return term.Misusef(cmd, "An OCSF export comes from the running control plane, not from a data folder. Remove --data and --with-personal.")
 			case format != "":
 				return c.Save(file, func(w io.Writer) error {
-					return c.Copy(cmd.Context(), fmt.Sprint("/ledger/export?format=ocsf&from=", from), w)
+					return c.CopyPath(cmd.Context(), fmt.Sprint("/ledger/export?format=ocsf&from=", from), w)
 				})
 			}
 			if c.elsewhere(data) {
 				if personal {
 					return term.Usagef("Run this command on the control plane's machine, with --data FOLDER.", "--with-personal needs access to the data folder, because the control plane does not export personal data over the network.")
 				}
-				return term.SaveEntries(c.Command, file, func(w io.Writer) error { return c.Copy(cmd.Context(), "/ledger/export", w) })
+				return term.SaveEntries(c.Command, file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), "/ledger/export", w) })
 			}
 			dir, err := c.DataDir(data)
 			if err != nil {

@@ -59,7 +59,7 @@ func (c *command) verifyThere(ctx context.Context, key string, a *assurance) err
 	if err != nil {
 		return term.IfMissing(err, term.WhereKey)
 	}
-	in, err := c.Download(ctx, "/ledger/export")
+	in, err := c.DownloadPath(ctx, "/ledger/export")
 	if err != nil {
 		return err
 	}

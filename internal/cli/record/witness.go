@@ -253,7 +253,7 @@ that the log was rewritten or replaced with an older copy.`,
 			if least != 0 {
 				path += "?cosigned=" + strconv.Itoa(least)
 			}
-			note, err := c.FetchBytes(cmd.Context(), path, "checkpoint", witness.MaxNote)
+			note, err := c.FetchBytesPath(cmd.Context(), path, "checkpoint", witness.MaxNote)
 			if err != nil {
 				return err
 			}

@@ -217,7 +217,7 @@ func (c *command) chosenOption(cmd *cobra.Command, decision, text string) (int, 
 		return optionNumber(decision, "an option", text)
 	}
 	var d api.DecisionRecord
-	if err := c.Fetch(cmd, decisionPath(decision, ""), &d); err != nil {
+	if err := c.FetchPath(cmd, decisionPath(decision, ""), &d); err != nil {
 		return 0, err
 	}
 	var all []string
@@ -338,7 +338,7 @@ func (c *command) decide(cmd *cobra.Command, path string, body any, limit time.D
 	}
 	var late error
 	for _, a := range d.Decided.Applied {
-		err := c.Settle(cmd.Context(), cl, a.ID, sent, limit, term.Outcome{What: term.Tidy(a.Says), Undo: "andon lift " + a.ID, Together: true})
+		err := c.Settle(cmd.Context(), cl, a.ID, sent, limit, term.Outcome{What: term.Tidy(a.Says), Undo: term.Unconverted("andon lift " + a.ID), Together: true})
 		if err != nil && term.ExitCode(err) != term.ExitPending {
 			return err
 		}
@@ -409,7 +409,7 @@ func (c *command) criteriaCmd() *cobra.Command {
 
 func (c *command) showCriteria(cmd *cobra.Command, id string) error {
 	var d api.DecisionRecord
-	if err := c.Fetch(cmd, decisionPath(id, ""), &d); err != nil {
+	if err := c.FetchPath(cmd, decisionPath(id, ""), &d); err != nil {
 		return err
 	}
 	if c.Output == "json" {

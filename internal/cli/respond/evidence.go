@@ -80,7 +80,7 @@ func (c *command) evidenceListCmd() *cobra.Command {
 					Evidence []jsontext.Value `json:"evidence"`
 					After    string           `json:"after"`
 				}
-				if err := c.Fetch(cmd, "/evidence?"+q.Encode(), &page); err != nil {
+				if err := c.FetchPath(cmd, "/evidence?"+q.Encode(), &page); err != nil {
 					return err
 				}
 				for _, raw := range page.Evidence {

@@ -142,7 +142,7 @@ func (p incidentPage) addCorrections() {
 		}
 		p.row(name, s)
 		for _, doubt := range x.Assessment.ListDoubts() {
-			p.row("", "  "+term.DescribeDoubt(doubt))
+			p.row("", "  "+term.UnconvertedString(term.DescribeDoubt(doubt)))
 		}
 		if x.Assessment == nil && x.Warning != "" {
 			p.row("", "warning: "+x.Warning)
@@ -338,7 +338,7 @@ func (c *command) titleOf(cmd *cobra.Command, args, cases []string) (title strin
 		return args[0], nil
 	case len(cases) > 0:
 		var v api.TriageCase
-		err = c.Fetch(cmd, "/cases/"+url.PathEscape(cases[0]), &v)
+		err = c.FetchPath(cmd, "/cases/"+url.PathEscape(cases[0]), &v)
 		return v.Title, err
 	}
 	return title, c.Need(&title, "TITLE", "what happened, in one line")
@@ -406,7 +406,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 				Found     []api.IncidentFound `json:"found"`
 				Cut       []string            `json:"cut"`
 			}
-			if err := c.Fetch(cmd, "/incidents?"+q.Encode(), &list); err != nil {
+			if err := c.FetchPath(cmd, "/incidents?"+q.Encode(), &list); err != nil {
 				return err
 			}
 			switch {
@@ -455,7 +455,7 @@ func (c *command) incidentShowCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/incidents/"+url.PathEscape(args[0]), func(v *api.Incident) error {
 				var live api.RunList
-				_ = c.Fetch(cmd, "/runs?state=live&incident="+url.QueryEscape(v.ID), &live) // not every reader may see runs
+				_ = c.FetchPath(cmd, "/runs?state=live&incident="+url.QueryEscape(v.ID), &live) // not every reader may see runs
 				c.printIncident(v, live.Runs, all)
 				return nil
 			})

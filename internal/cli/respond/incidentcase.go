@@ -128,7 +128,7 @@ func (c *command) signalListCmd() *cobra.Command {
 			return err
 		}
 		q["since"] = &from
-		return term.List(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "SUBJECT", "SEVERITY", "COUNT", "LAST SEEN"}, func(v *api.Signal) []string {
+		return term.ListPath(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "SUBJECT", "SEVERITY", "COUNT", "LAST SEEN"}, func(v *api.Signal) []string {
 			last := words.Until(v.LastAt, c.Now())
 			if c.hasEnded(v) {
 				last = "ended " + words.Until(v.EndedAt, c.Now())
@@ -199,7 +199,7 @@ func (c *command) signalShowCmd() *cobra.Command {
 					c.PrintQuoted(string(v.Data))
 				}
 				if v.Request != "" {
-					c.PrintNext(words.Command(append([]string{"explain"}, words.Operands([]string{v.Request})...)...))
+					c.PrintNextString(words.Command(append([]string{"explain"}, words.Operands([]string{v.Request})...)...))
 				}
 				return nil
 			})
@@ -227,7 +227,7 @@ func (c *command) caseListCmd() *cobra.Command {
 				return err
 			}
 			head := []string{"ID", "STATUS", "SEVERITY", "TITLE", "GROUP", "SIGNALS", "DEADLINE", "PRECISION", "OWNER", "OUTCOME", "OPENED"}
-			return term.List(c.Command, cmd, "/cases?"+encoded(q), "cases", "", head, func(v *api.TriageCase) []string {
+			return term.ListPath(c.Command, cmd, "/cases?"+encoded(q), "cases", "", head, func(v *api.TriageCase) []string {
 				status, right := v.Status, ""
 				if v.Mute != "" {
 					status += ", muted"
@@ -291,7 +291,7 @@ func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
 		return
 	}
 	var newest api.Signal
-	if err := c.Fetch(cmd, "/signals/"+url.PathEscape(k.Signals[0].ID), &newest); err != nil {
+	if err := c.FetchPath(cmd, "/signals/"+url.PathEscape(k.Signals[0].ID), &newest); err != nil {
 		c.Printf("warning: Cannot read signal %s: %v\n", k.Signals[0].ID, err)
 		return
 	}

@@ -45,7 +45,7 @@ func (c *command) incidentTimelineCmd() *cobra.Command {
 					After   *uint64          `json:"after"`
 					Before  *uint64          `json:"before"`
 				}
-				if err := c.Fetch(cmd, "/incidents/"+url.PathEscape(args[0])+"/timeline?"+q.Encode(), &page); err != nil {
+				if err := c.FetchPath(cmd, "/incidents/"+url.PathEscape(args[0])+"/timeline?"+q.Encode(), &page); err != nil {
 					return err
 				}
 				if page.Before != nil && c.Output != "json" {
@@ -319,7 +319,7 @@ With --format stix, the export is a STIX 2.1 bundle instead, with the incident's
 				path += "?format=" + url.QueryEscape(format)
 			}
 			return term.SaveEntries(c.Command, file, func(w io.Writer) error {
-				return c.Copy(cmd.Context(), path, w)
+				return c.CopyPath(cmd.Context(), path, w)
 			})
 		},
 	}
@@ -364,7 +364,7 @@ func (c *command) incidentPatternsCmd() *cobra.Command {
 		Use: "patterns", Short: "List near misses by pattern", Args: cobra.NoArgs,
 		Example: "  andon incidents patterns",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/near-misses", "patterns", "", []string{"PATTERN", "COUNT", "SAFEGUARDS", "INCIDENTS"}, func(p *incident.Pattern) []string {
+			return term.ListPath(c.Command, cmd, "/near-misses", "patterns", "", []string{"PATTERN", "COUNT", "SAFEGUARDS", "INCIDENTS"}, func(p *incident.Pattern) []string {
 				return []string{c.Cut(p.Pattern, 40), strconv.Itoa(p.Count), c.Cut(strings.Join(p.Barriers, "; "), 30), c.Cut(strings.Join(p.Incidents, " "), 24)}
 			})
 		},

@@ -49,7 +49,7 @@ func (c *command) printRun(r *api.Run) error {
 		c.Printf("%s Exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
 	}
 	for _, k := range r.Corrections {
-		if left := term.ToRatify(k.Ratification, k.ID, now); left != "" && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
+		if left := term.UnconvertedString(term.ToRatify(k.Ratification, k.ID, now)); left != "" && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
 			c.Printf("%s\n", left)
 		}
 	}

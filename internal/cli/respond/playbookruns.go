@@ -175,7 +175,7 @@ For a temporary containment, choose what happens next:
 // containment. It is an error if no step or several steps wait.
 func (c *command) openDecision(cmd *cobra.Command, run string) (string, error) {
 	var r api.Run
-	if err := c.Fetch(cmd, "/runs/"+url.PathEscape(run), &r); err != nil {
+	if err := c.FetchPath(cmd, "/runs/"+url.PathEscape(run), &r); err != nil {
 		return "", err
 	}
 	if r.StopGap != nil {

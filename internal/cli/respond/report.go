@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -26,7 +27,7 @@ func (c *command) reportListCmd() *cobra.Command {
 		Use: "list", Short: "List reports, newest first", Args: cobra.NoArgs,
 		Example: "  andon signals reports list --status received",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/reports?"+encoded(q), "reports", "No reports found.", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {
+			return term.ListPath(c.Command, cmd, "/reports?"+encoded(q), "reports", "No reports found.", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {
 				return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), v.Status, v.Kind, v.Topic, term.Dash(v.Model), v.Case}
 			})
 		},
@@ -47,7 +48,7 @@ func (c *command) reportShowCmd() *cobra.Command {
 				term.Row(c.Command, "Received", v.ReceivedAt.UTC().Format(time.RFC3339)+" ("+words.Until(v.ReceivedAt, c.Now())+")")
 				term.Row(c.Command, "Case", v.Case)
 				c.printReportText(v)
-				c.PrintNext(words.ShowCase.On(v.Case).Command())
+				c.PrintNextString(words.ShowCase.On(v.Case).Command())
 				return nil
 			})
 		},
@@ -81,11 +82,11 @@ func (c *command) printReportText(v *api.Report) {
 func (c *command) printCaseReports(cmd *cobra.Command, k *api.TriageCase) (namesRequest bool) {
 	var list api.ReportList
 	fromForm := func(s api.Signal) bool { return strings.HasPrefix(s.Type, "report.") }
-	if !slices.ContainsFunc(k.Signals, fromForm) || c.Fetch(cmd, "/reports?limit=3&case="+url.QueryEscape(k.ID), &list) != nil {
+	if !slices.ContainsFunc(k.Signals, fromForm) || c.FetchPath(cmd, "/reports?limit=3&case="+url.QueryEscape(k.ID), &list) != nil {
 		return false
 	}
 	for _, v := range list.Reports {
-		if err := c.Fetch(cmd, "/reports/"+url.PathEscape(v.ID), &v); err != nil {
+		if err := c.FetchPath(cmd, "/reports/"+url.PathEscape(v.ID), &v); err != nil {
 			c.Printf("warning: Cannot read report %s: %v\n", v.ID, err)
 			continue
 		}
@@ -110,7 +111,7 @@ func (c *command) reportEraseCmd() *cobra.Command {
 			if err := c.Need(&reason, "--reason", "asked for by the reporter"); err != nil {
 				return err
 			}
-			return term.EraseSubmitted(cmd.Context(), c.Command, "/reports", args[0], reason, onlyContact)
+			return term.EraseSubmitted(cmd.Context(), c.Command, ops.Call(ops.GetReport, args[0]), reason, onlyContact)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for erasing the report, for the audit log")

@@ -55,7 +55,7 @@ func (c *command) printActuators(list *api.ActuatorList) error {
 		}
 		for _, id := range a.Stops {
 			for _, doubt := range a.Assessments[id].ListDoubts() {
-				c.Printf("warning: The stop %s of actuator %s may not work. %s\n", id, a.Name, term.DescribeDoubt(doubt))
+				c.Printf("warning: The stop %s of actuator %s may not work. %s\n", id, a.Name, term.UnconvertedString(term.DescribeDoubt(doubt)))
 			}
 		}
 	}
@@ -125,7 +125,7 @@ func (c *command) printActuatorPreview(verb string, body api.ActuatorCommand, p 
 		next = append(next, "--incident", body.Incident)
 	}
 	if c.printTrial(p.Trial) {
-		c.PrintNext(words.Command(next...))
+		c.PrintNextString(words.Command(next...))
 	}
 }
 
@@ -158,7 +158,7 @@ func (c *command) awaitActuator(cmd *cobra.Command, a *api.Actuator, limit time.
 // refreshActuator returns the current state of an actuator. If that cannot be read, the state is unknown.
 func (c *command) refreshActuator(cmd *cobra.Command, a *api.Actuator) *api.Actuator {
 	var list api.ActuatorList
-	if err := c.Fetch(cmd, "/actuators", &list); err != nil { // The command is saved, and a new leader continues it.
+	if err := c.FetchPath(cmd, "/actuators", &list); err != nil { // The command is saved, and a new leader continues it.
 		a.State, a.Error = api.ActuatorUnknown, "The command was saved, but its result cannot be read: "+err.Error()
 	}
 	return cmp.Or(slicesx.FindPointer(list.Actuators, func(b *api.Actuator) bool { return b.Name == a.Name }), a)
@@ -177,7 +177,7 @@ func (c *command) awaitStops(cmd *cobra.Command, ids []string, sent time.Time, l
 			continue
 		}
 		var stop api.Correction
-		pending, _, err := term.Await(cmd.Context(), cl, "/corrections/"+url.PathEscape(id), sent.Add(limit), func() (any, func() *api.Effect) {
+		pending, _, err := term.AwaitPath(cmd.Context(), cl, "/corrections/"+url.PathEscape(id), sent.Add(limit), func() (any, func() *api.Effect) {
 			stop = api.Correction{}
 			return &stop, func() *api.Effect { return &stop.Effect }
 		})
@@ -197,10 +197,10 @@ func (c *command) printSwitched(a *api.Actuator) {
 	}
 	switch {
 	case !a.Confirmed:
-		c.PrintNext(words.ListActuators.With().Command())
+		c.PrintNextString(words.ListActuators.With().Command())
 	case a.Desired == api.ActuatorDisabled:
 		c.Printf("undo: %s\n", words.EnableActuator.On(a.Name).Command())
 	case len(a.Stops) > 0:
-		c.PrintNext(words.Lift.On(a.Stops[0]).Command())
+		c.PrintNextString(words.Lift.On(a.Stops[0]).Command())
 	}
 }

@@ -52,7 +52,7 @@ func ApplyAdviceCmd(t *term.Command) *cobra.Command {
 				return err
 			}
 			return c.settleApplied(cmd.Context(), cl, &v, sent, limit,
-				term.Outcome{Result: describeApplied(&v, false), What: v.Title(), Undo: "andon lift " + v.ID, Warn: v.Warnings, Named: v.Named})
+				term.Outcome{Result: describeApplied(&v, false), What: v.Title(), Undo: term.Unconverted("andon lift " + v.ID), Warn: v.Warnings, Named: v.Named})
 		},
 	}
 	f := cmd.Flags()

@@ -239,9 +239,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 	if err != nil {
 		return err
 	}
-	o := term.Outcome{What: v.Title(), Undo: "andon lift " + v.ID, Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
+	o := term.Outcome{What: v.Title(), Undo: term.Unconverted("andon lift " + v.ID), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
 	if d.InsteadOf != "" { // A lift would leave no limit at all, instead of restoring the earlier one.
-		o.Undo = ""
+		o.Undo = term.Text{}
 	}
 	if c.Output == "json" {
 		return c.settleApplied(ctx, cl, &v, sent, wait, o)
@@ -270,7 +270,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 // settleApplied is Settle for a new correction. It offers no undo if another operator has just made the same one.
 func (c *command) settleApplied(ctx context.Context, cl *term.Client, v *api.Correction, sent time.Time, wait time.Duration, o term.Outcome) error {
 	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "already" }) {
-		o.Result, o.Undo = "Correction "+v.ID+" already exists: "+v.Title()+".", ""
+		o.Result, o.Undo = "Correction "+v.ID+" already exists: "+v.Title()+".", term.Text{}
 	}
 	return c.Settle(ctx, cl, v.ID, sent, wait, o)
 }

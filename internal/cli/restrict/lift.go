@@ -244,7 +244,7 @@ func (c *command) change(ctx context.Context, ids []string, action, reason, wait
 			}
 		}
 		if err != nil {
-			return term.Untouched(withIDHint(ctx, cl, err, id, lifts), action, ids[i+1:])
+			return term.Untouched(withIDHint(ctx, cl, err, id, lifts), term.UnconvertedVerb(action), ids[i+1:])
 		}
 		changed, incidents = append(changed, v), append(incidents, v.Incident)
 		err = c.Settle(ctx, cl, id, sent, limit, changeOutcome(&v, id, action, c.Now()))
@@ -293,7 +293,7 @@ func changeOutcome(v *api.Correction, id, action string, now time.Time) term.Out
 	if action != "extend" {
 		return o
 	}
-	o.Undo = "andon lift " + id
+	o.Undo = term.TextOf(words.Lift.On(id))
 	if !v.ExpiresAt.IsZero() {
 		o.Result += " The correction now expires at " + v.ExpiresAt.UTC().Format(time.RFC3339) + "."
 	}

@@ -25,7 +25,7 @@ func (c *command) linksCmd() *cobra.Command {
 				return c.listHaving(cmd, correction.Access, func(p *correction.Params) bool { return len(p.Linked) > 0 })
 			}
 			var v api.Correction
-			if err := c.Fetch(cmd, "/corrections/"+url.PathEscape(args[0]), &v); err != nil {
+			if err := c.FetchPath(cmd, "/corrections/"+url.PathEscape(args[0]), &v); err != nil {
 				return err
 			}
 			return c.printLinks(&v)

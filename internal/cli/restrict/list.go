@@ -141,7 +141,7 @@ func (c *command) listLsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "Show all lists and how many gateways have loaded each", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/lists", "lists", "There are no lists of callers. To create one, see: andon callers lists load --help", []string{"NAME", "TYPE", "ENTRIES", "BYTES", "GATEWAYS", "CHANGED", "CORRECTIONS"}, func(v *api.List) []string {
+			return term.ListPath(c.Command, cmd, "/lists", "lists", "There are no lists of callers. To create one, see: andon callers lists load --help", []string{"NAME", "TYPE", "ENTRIES", "BYTES", "GATEWAYS", "CHANGED", "CORRECTIONS"}, func(v *api.List) []string {
 				held := slicesx.Count(v.Points, func(p api.ListPoint) bool { return p.State == "held" })
 				text := fmt.Sprintf("%d/%d", held, len(v.Points))
 				if v.Lost != "" {
@@ -259,7 +259,7 @@ func (c *command) listRmCmd() *cobra.Command {
 		Example: `  andon callers lists delete banned --reason "no longer used"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q := url.Values{"reason": {reason}}
-			return c.Done(cmd, http.MethodDelete, listPath(args[0])+"?"+q.Encode(), nil, map[string]any{"name": args[0], "removed": true}, "Deleted list "+args[0]+".")
+			return c.DonePath(cmd, http.MethodDelete, listPath(args[0])+"?"+q.Encode(), nil, map[string]any{"name": args[0], "removed": true}, "Deleted list "+args[0]+".")
 		},
 	}
 	term.AddReason(cmd, &reason)

@@ -77,7 +77,7 @@ func TestPatternFilesAsPeopleSaveThem(t *testing.T) {
 		write(c.data)
 		_, err := readPatterns(name)
 		e, ok := errors.AsType[*term.UsageError](err)
-		if !ok || !strings.Contains(e.Detail, c.detail) || !strings.Contains(e.Detail, name) || !strings.Contains(e.Hint, c.hint) {
+		if !ok || !strings.Contains(e.Error(), c.detail) || !strings.Contains(e.Error(), name) || !strings.Contains(e.Hint.Plain(), c.hint) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

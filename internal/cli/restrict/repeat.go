@@ -40,7 +40,7 @@ func repeatCommand(cmd *cobra.Command, typed []string, edit func(string) string,
 
 // suggestApplying ends a preview with the same command without --preview.
 func (c *command) suggestApplying(cmd *cobra.Command) {
-	c.PrintNext(repeatCommand(cmd, c.Args, nil, "preview"))
+	c.PrintNextString(repeatCommand(cmd, c.Args, nil, "preview"))
 }
 
 // suggestTool rewords the error of a disable that names no feature, because the user probably meant a tool.

@@ -25,7 +25,7 @@ func TestRepeatCommand_DropsPreviewAndToken(t *testing.T) {
 func TestDisable_SuggestsToolPrefix(t *testing.T) {
 	c := &command{Command: &term.Command{Env: term.Env{Args: strings.Fields("disable send_email sim-large --reason misuse")}}}
 	err := c.suggestTool(c.correct(disableVerb()), c.Args[1:3], errNoScope)
-	if usage, ok := errors.AsType[*term.UsageError](err); !ok || usage.Hint != "andon disable tool:send_email sim-large --reason misuse" {
+	if usage, ok := errors.AsType[*term.UsageError](err); !ok || usage.Hint.Plain() != "andon disable tool:send_email sim-large --reason misuse" {
 		t.Errorf("got %#v", err)
 	}
 }

@@ -184,7 +184,7 @@ func (c *command) sendRestoration(ctx context.Context, path string, body any, wa
 		return err
 	}
 	id, waits := v.ID, err
-	pending, _, err := term.Await(ctx, cl, restorationPath(id), sent.Add(limit), func() (any, func() *api.Effect) {
+	pending, _, err := term.AwaitPath(ctx, cl, restorationPath(id), sent.Add(limit), func() (any, func() *api.Effect) {
 		v = api.Restoration{}
 		return &v, func() *api.Effect { return v.Effect }
 	})
@@ -281,7 +281,7 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 	if v.Step > 0 {
 		c.Printf("To restrict access again: andon restorations tighten %s\n", v.ID)
 	}
-	c.PrintNext(cmp.Or(v.Next.Command, "andon restorations show "+v.ID+" --follow"))
+	c.PrintNextString(cmp.Or(v.Next.Command, "andon restorations show "+v.ID+" --follow"))
 }
 
 func (c *command) printGatesAndHistory(v *api.Restoration) {

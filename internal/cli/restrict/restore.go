@@ -230,7 +230,7 @@ func (c *command) restoreState(ctx context.Context, ask map[string]any, wait str
 	if len(moved) == 0 {
 		return nil
 	}
-	err = c.Settle(ctx, cl, chooseAwaited(ctx, cl, &v), sent, limit, term.Outcome{Told: true, Undo: undoRestore(&v)})
+	err = c.Settle(ctx, cl, chooseAwaited(ctx, cl, &v), sent, limit, term.Outcome{Told: true, Undo: term.Unconverted(undoRestore(&v))})
 	c.Next(ctx, v.Incidents...)
 	return err
 }
@@ -255,7 +255,7 @@ func chooseAwaited(ctx context.Context, cl *term.Client, v *api.Restored) string
 // restoredJSON waits as settle does, and prints the restoration with its effect.
 func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Restored, id string, sent time.Time, wait time.Duration) error {
 	var now api.Correction
-	pending, _, err := term.Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
+	pending, _, err := term.AwaitPath(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
 		now = api.Correction{}
 		return &now, func() *api.Effect { return &now.Effect }
 	})
@@ -296,7 +296,7 @@ func (c *command) printRestored(v *api.Restored, done bool) {
 		for _, r := range x.rows {
 			c.Printf("  %-9s  %s  %s\n", x.what, r.ID, r.Says)
 			if r.Correction != nil && !v.Done {
-				c.PrintCorrectionValues(r.Correction, "add -o json")
+				c.PrintCorrectionValues(r.Correction, term.Unconverted("add -o json"))
 			}
 		}
 	}

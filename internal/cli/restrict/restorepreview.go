@@ -105,7 +105,7 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 			words.And(v.Corrections), v.Incident, words.Command(closing...))
 	}
 	if next := suggestEvalCommand(v); next != "" {
-		c.PrintNext(next)
+		c.PrintNextString(next)
 		return
 	}
 	var step api.Step
@@ -113,7 +113,7 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 		p := v.Command.Problem
 		if p.Code != "not_authorised" || len(p.Allowed) == 0 {
 			if v.Incident != "" && (p.Code == "restoration_state" || p.Code == "not_in_force") { // another operator was first
-				c.PrintNext(words.ShowIncident.On(v.Incident).Command())
+				c.PrintNextString(words.ShowIncident.On(v.Incident).Command())
 			}
 			return
 		}

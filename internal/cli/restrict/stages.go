@@ -175,7 +175,7 @@ func (c *command) restoreInStages(cmd *cobra.Command, ids []string, o *staged) (
 	ctx := cmd.Context()
 	defer func() {
 		if p, ok := errors.AsType[*term.Problem](err); ok && p.Code == "not_in_force" && len(ids) == 1 && strings.HasPrefix(ids[0], "i-") {
-			p.Hint = cmp.Or(c.SuggestStep(ctx, ids[0]), p.Hint) // its corrections ended while this command ran
+			p.Hint = cmp.Or(term.UnconvertedString(c.SuggestStep(ctx, ids[0])), p.Hint) // its corrections ended while this command ran
 		}
 		err = o.located(err, c.Output)
 	}()
@@ -233,7 +233,7 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 			own := slices.DeleteFunc(all.Corrections, func(v api.Correction) bool { return v.Incident != id || !v.CurrentStatus.EnforcedOrSuspended() })
 			if len(own) == 0 {
 				return nil, term.WithHint(errors.New("there is nothing to restore, because incident "+id+" has no active corrections"),
-					cmp.Or(c.SuggestStep(ctx, id), "andon corrections"))
+					cmp.Or(term.UnconvertedString(c.SuggestStep(ctx, id)), "andon corrections"))
 			}
 			for _, v := range own {
 				ids = append(ids, v.ID)

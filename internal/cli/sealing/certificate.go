@@ -28,7 +28,7 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 		Example: "  andon corrections custody certificate case-1 -f certificate.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/custody/" + url.PathEscape(args[0]) + "/certificate"
-			data, err := c.FetchBytes(cmd.Context(), path, "the certificate", apiclient.MaxAnswer)
+			data, err := c.FetchBytesPath(cmd.Context(), path, "the certificate", apiclient.MaxAnswer)
 			if err != nil {
 				return err
 			}

@@ -314,7 +314,7 @@ service, withdraw the record, or unseal them with approval if they are already s
 			if exercise {
 				stopped = fmt.Sprintf("Created a practice stop for %s (%s), which refuses no requests.", strings.Join(models, ", "), k.Correction)
 			}
-			result := c.Settle(cmd.Context(), cl, k.Correction, sent, until, term.Outcome{Result: stopped, What: "stop L4: model " + strings.Join(models, ", "), Undo: "andon corrections custody withdraw " + k.ID})
+			result := c.Settle(cmd.Context(), cl, k.Correction, sent, until, term.Outcome{Result: stopped, What: "stop L4: model " + strings.Join(models, ", "), Undo: term.Unconverted("andon corrections custody withdraw " + k.ID)})
 			c.Printf("\n")
 			if err := c.printCase(&k); err != nil {
 				return err
@@ -341,7 +341,7 @@ func (c *command) custodyListCmd() *cobra.Command {
 		Use: "list", Short: "List the custody records for sealing or destroying weights", Args: cobra.NoArgs,
 		Example: "  andon corrections custody list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/custody", "cases", "", []string{"ID", "STATE", "LEVEL", "MODELS", "CORRECTION", "OPENED", "OPERATOR"}, func(k *custody.CaseView) []string {
+			return term.ListPath(c.Command, cmd, "/custody", "cases", "", []string{"ID", "STATE", "LEVEL", "MODELS", "CORRECTION", "OPENED", "OPERATOR"}, func(k *custody.CaseView) []string {
 				return []string{k.ID, k.State, k.Level, strings.Join(k.Models, " "), k.Correction, words.Until(k.OpenedAt, c.Now()), c.Person(k.OpenedBy)}
 			})
 		},
@@ -397,7 +397,7 @@ func (c *command) printCase(k *custody.CaseView) error {
 			if a.Counts {
 				name := c.Person(a.By)
 				if a.Note != "" {
-					name += " (" + c.Named(a.Note) + ")"
+					name += " (" + string(c.Named(a.Note)) + ")"
 				}
 				yes = append(yes, name)
 			}

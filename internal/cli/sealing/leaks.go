@@ -16,7 +16,7 @@ import (
 func (c *command) leaksCmd() *cobra.Command {
 	list := func(cmd *cobra.Command, _ []string) error {
 		head := []string{"ID", "MODEL", "STATUS", "SINCE", "LOCATION", "HOLDER", "SOURCE"}
-		return term.List(c.Command, cmd, "/leaks", "leaks", "", head, func(l *custody.Leak) []string {
+		return term.ListPath(c.Command, cmd, "/leaks", "leaks", "", head, func(l *custody.Leak) []string {
 			status := "not correctable"
 			if l.Withdrawn != "" {
 				status = "withdrawn"

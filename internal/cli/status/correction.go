@@ -58,7 +58,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	}
 	if found := v.Verified; found != nil && found.Next != nil {
 		c.Printf("%s\n", words.Sentence(found.Next.Says))
-		c.PrintNext(found.Next.Action.CommandOr(found.Next.Command))
+		c.PrintNextString(found.Next.Action.CommandOr(found.Next.Command))
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (p correctionPage) terms() {
 		}
 	}
 	if !v.CurrentStatus.Ended() {
-		p.row("Confirmation", term.ToRatify(v.Ratification, v.ID, p.now))
+		p.row("Confirmation", term.UnconvertedString(term.ToRatify(v.Ratification, v.ID, p.now)))
 	}
 	if v.Ratification != nil {
 		for _, note := range v.Ratification.Notes {
@@ -260,7 +260,7 @@ func (p correctionPage) assessment() {
 		if p.v.CurrentStatus.Ended() {
 			p.row("Doubt", words.Capital(doubt.Code.Summary())+".")
 		} else {
-			p.row("Doubt", term.DescribeDoubt(doubt))
+			p.row("Doubt", term.UnconvertedString(term.DescribeDoubt(doubt)))
 		}
 	}
 }

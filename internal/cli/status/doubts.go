@@ -45,7 +45,7 @@ func printDoubts(w io.Writer, corrections []api.Correction) {
 			continue
 		}
 		for _, doubt := range findAssessment(v).ListDoubts() {
-			text := term.DescribeDoubt(doubt)
+			text := term.UnconvertedString(term.DescribeDoubt(doubt))
 			if ids[text] == nil {
 				texts = append(texts, text)
 			}

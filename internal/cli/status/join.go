@@ -47,7 +47,7 @@ func (c *command) credentialsCmd() *cobra.Command {
 		Use: "credentials", Short: "List the credentials of gateways that have joined", Args: cobra.NoArgs,
 		Example: "  andon gateways credentials",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/credentials?limit=1000", "credentials", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "ISSUED", "RENEWED", "REASON"}, func(cr *api.Credential) []string {
+			return term.ListPath(c.Command, cmd, "/credentials?limit=1000", "credentials", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "ISSUED", "RENEWED", "REASON"}, func(cr *api.Credential) []string {
 				return []string{cr.ID, cr.Gateway, cr.State, words.Until(cr.ExpiresAt, c.Now()), words.Until(cr.IssuedAt, c.Now()), words.Until(cr.RenewedAt, c.Now()), c.Cut(cr.Reason, 40)}
 			})
 		},

@@ -68,7 +68,7 @@ control.thresholds in the configuration.`,
 					}
 				}
 				c.printMetrics(set)
-				c.PrintNext(term.QuoteAll(slices.Insert(again, 2, "detect")))
+				c.PrintNextString(term.QuoteAll(slices.Insert(again, 2, "detect")))
 				return nil
 			})
 		},

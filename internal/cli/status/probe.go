@@ -90,7 +90,7 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 	named := len(ids) > 0
 	var list api.CorrectionList
 	if !named {
-		if err := c.Fetch(cmd, "/corrections?state=active&order=newest&brief=true&limit="+strconv.Itoa(mostProbed), &list); err != nil {
+		if err := c.FetchPath(cmd, "/corrections?state=active&order=newest&brief=true&limit="+strconv.Itoa(mostProbed), &list); err != nil {
 			return err
 		}
 		for _, v := range slices.Backward(list.Corrections) {
@@ -106,7 +106,7 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 			return err
 		}
 		var after api.Correction
-		if err := c.Fetch(cmd, "/corrections/"+url.PathEscape(id), &after); err != nil {
+		if err := c.FetchPath(cmd, "/corrections/"+url.PathEscape(id), &after); err != nil {
 			return err
 		}
 		out.Corrections = append(out.Corrections, probedCorrection{id, v, after.Assessment})
@@ -119,7 +119,7 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 		}
 	}
 	var found api.Probes
-	if err := c.Fetch(cmd, "/probes", &found); err != nil {
+	if err := c.FetchPath(cmd, "/probes", &found); err != nil {
 		return err
 	}
 	out.Surfaces = found.Surfaces

@@ -240,7 +240,7 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 	if step != nil {
 		c.PrintStep(step, "")
 	} else if v.Like.Others > 0 && l.textFile != "-" {
-		c.PrintNext(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
+		c.PrintNextString(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
 	} else if v.Like.Others > 0 {
 		c.Printf("hint: To save these callers as a list, add --make-list and --reason.\n")
 	}
@@ -267,6 +267,6 @@ func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags
 		block = append(block, "--incident", id)
 	}
 	err := c.awaitLists(ctx, v.Lists)
-	c.PrintNext(term.QuoteAll(append(block, "--reason", l.reason, "--preview")))
+	c.PrintNextString(term.QuoteAll(append(block, "--reason", l.reason, "--preview")))
 	return err
 }

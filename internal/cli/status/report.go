@@ -64,7 +64,7 @@ func (c *command) printReport(gateway string, r *api.GatewayReport) {
 	c.printRequestCounts("Enforce mode refuses these routes, because Andon does not know them or they need account: pass.", "ROUTE", r.UnknownRoutes)
 	c.Printf("\nIf LiteLLM is in front of Andon, remove its second deployment, its fallbacks and its cache before\n" +
 		"you enforce, because they can serve a request that Andon refuses. Then run the conformance check.\n")
-	c.PrintNext("andon gateways check --help")
+	c.PrintNextString("andon gateways check --help")
 }
 
 // printRequestCounts prints a table with its introduction, unless it has no rows.

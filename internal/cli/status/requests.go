@@ -183,7 +183,7 @@ func (c *command) printRequests(l *api.RequestList) {
 	c.printMissing(l.Missing, l.Lost)
 	c.Printf("hint: To find related callers: %s\n", term.QuoteAll([]string{"requests", "--like", l.Requests[max(affected, 0)].ID}))
 	c.blockBusiest(l)
-	c.PrintNext(term.QuoteAll([]string{"explain", l.Requests[max(affected, 0)].ID}))
+	c.PrintNextString(term.QuoteAll([]string{"explain", l.Requests[max(affected, 0)].ID}))
 }
 
 // ended says how a request ended, with its HTTP status.

@@ -268,7 +268,7 @@ func (c *command) pointsCmd() *cobra.Command {
 		Use: "delete NAME", Short: "Delete a gateway that is permanently shut down", Args: term.Exactly(1),
 		Example: "  andon gateways delete gw-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.Done(cmd, http.MethodDelete, "/points/"+url.PathEscape(args[0]), nil, map[string]any{"name": args[0], "removed": true}, "Deleted gateway "+args[0]+".")
+			return c.DonePath(cmd, http.MethodDelete, "/points/"+url.PathEscape(args[0]), nil, map[string]any{"name": args[0], "removed": true}, "Deleted gateway "+args[0]+".")
 		},
 	}, c.showGatewayCmd(), c.revokeCmd(), c.credentialsCmd())
 	term.MarkNoun(cmd, nil)

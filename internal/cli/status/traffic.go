@@ -85,7 +85,7 @@ func (c *command) printTraffic(t *api.Traffic) {
 	}
 	if worst != "" {
 		c.Printf("\n")
-		c.PrintNext(term.QuoteAll([]string{"requests", "--model", worst, "--outcome", "not_served"}))
+		c.PrintNextString(term.QuoteAll([]string{"requests", "--model", worst, "--outcome", "not_served"}))
 	}
 }
 

@@ -20,13 +20,13 @@ type Act struct {
 	Effect   *api.Effect       `json:"effect,omitempty"`
 }
 
-// ToRatify describes the ratifications that are still missing, or why none was needed after all; else "".
-func ToRatify(r *api.Ratification, id string, now time.Time) string {
+// ToRatify describes the ratifications that are still missing, or why none was needed after all.
+func ToRatify(r *api.Ratification, id string, now time.Time) Text {
 	if r != nil && r.Approvals == 0 && len(r.By) == 0 {
-		return words.NoRatification(r.Share, r.Rules)
+		return TextOf(words.NoRatification(r.Share, r.Rules))
 	}
 	if r == nil || r.State == "ratified" {
-		return ""
+		return Text{}
 	}
 	text := fmt.Sprintf("Correction %s needs confirmation from %s (%s), due %s.", id, words.Plural(int64(r.Approvals-len(r.By)), "more operator"), words.Either(authority.SetOf(r.Approvers...).Names()), words.Until(r.Until, now))
 	switch {
@@ -38,14 +38,15 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 	if r.Provisional {
 		text += " This may change once Andon has measured how much traffic is affected."
 	}
-	return text + " To confirm: andon corrections confirm " + id
+	return Textf("%s To confirm: %s", text, words.Ratify.On(id))
 }
 
 // PrintAct prints an approval request, with the commands to answer it.
 func (c *Command) PrintAct(a *Act) {
 	c.printActHeading(a)
-	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
-		c.Printf("    To see the remaining changes (%d): andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
+	c.PrintChanges(a.Changes)
+	if len(a.Changes) > shownChanges {
+		c.Printf("    To see the remaining changes (%d): %s\n", len(a.Changes)-shownChanges, words.ShowApproval.On(a.ID, "-o", "json"))
 	}
 	c.printActStatus(a)
 }
@@ -64,15 +65,15 @@ func (c *Command) printActHeading(a *Act) {
 func (c *Command) printActStatus(a *Act) {
 	for _, t := range a.Traffic {
 		if !slices.ContainsFunc(a.Warnings, func(w api.Warning) bool { return w.Detail == t.Says }) {
-			c.Printf("  Traffic: %s\n", t.Says)
+			c.Printf("  Traffic: %s\n", Prose(t.Says))
 		}
 	}
 	c.PrintChanges(a.Results)
 	for _, w := range a.Warnings {
-		c.Printf("  warning: %s\n", w.Detail)
+		c.Printf("  %s %s\n", Warning, Prose(w.Detail))
 	}
 	if e := a.Evidence; e != nil && e.Take == "skip" {
-		c.Printf("  warning: No evidence snapshot is saved before this change, because %s chose to skip it: %s\n", c.Person(a.AskedBy), e.Reason)
+		c.Printf("  %s No evidence snapshot is saved before this change, because %s chose to skip it: %s\n", Warning, c.Person(a.AskedBy), e.Reason)
 	} else if e != nil {
 		c.Printf("  Andon saves an evidence snapshot of the state before this change.\n")
 	}
@@ -98,7 +99,7 @@ func (c *Command) printActStatus(a *Act) {
 		if a.Why != "" {
 			why = ": " + a.Why
 		}
-		c.Printf("  The request was closed as %s %s%s\n", words.DescribeApprovalState(a.State), words.Until(a.EndedAt, c.Now()), why)
+		c.Printf("  The request was closed as %s %s%s\n", words.DescribeApprovalState(a.State), words.Until(a.EndedAt, c.Now()), Prose(why))
 		c.printExecuted(a)
 		return
 	}
@@ -112,23 +113,23 @@ func (c *Command) printActStatus(a *Act) {
 		c.Printf("  No operator can approve this request.\n")
 	}
 	if len(a.ToEnrol) > 0 {
-		c.PrintfFor(Others, "  These operators can approve after they enroll: %s. Each must run: andon operators enroll\n", strings.Join(a.ToEnrol, ", "))
+		c.PrintfFor(Others, "  These operators can approve after they enroll: %s. Each must run: %s\n", strings.Join(a.ToEnrol, ", "), EnrollOperator.With())
 	}
 	if a.LacksApprovers() {
 		c.Printf("  There are too few approvers, because only operators who had the role at the time of the request count.\n")
 		if api.TakesBreakGlass(a.Act, a.Do) {
 			c.Printf("  If the change cannot wait, repeat the command with --break-glass to skip approval.\n")
 		}
-		c.Printf("  Once enough operators have the role, %s must withdraw this request and repeat the command: andon approvals withdraw %s\n", c.Person(a.AskedBy), a.ID)
+		c.Printf("  Once enough operators have the role, %s must withdraw this request and repeat the command: %s\n", c.Person(a.AskedBy), WithdrawApproval.On(a.ID))
 		if len(a.CanAnswer)+len(a.ToEnrol) == 0 {
 			return
 		}
 	}
 	if a.YourWord != "" {
-		c.PrintfFor(Others, "  %s\nAsk an eligible approver to run: andon approvals approve %s\n", a.YourWord, a.ID)
+		c.PrintfFor(Others, "  %s\nAsk an eligible approver to run: %s\n", Prose(a.YourWord), words.Approve.On(a.ID))
 		return
 	}
-	c.Printf("To approve: andon approvals approve %s\n", a.ID)
+	c.Printf("To approve: %s\n", words.Approve.On(a.ID))
 }
 
 // shownChanges is how many changes of a command are printed.
@@ -157,12 +158,12 @@ func describeChange(ch api.ActChange) string {
 }
 
 func (c *Command) printChange(ch api.ActChange, line string) {
-	c.Printf("    %s\n", line)
+	c.Printf("    %s\n", Prose(line))
 	for _, s := range ch.Still {
 		c.Printf("      Still active: %s\n", s)
 	}
 	for _, u := range ch.Unmet {
-		c.Printf("      Condition NOT met: %s\n", u)
+		c.Printf("      Condition NOT met: %s\n", Prose(u))
 	}
 	if ch.Loosens != "" {
 		c.Printf("      Less strict than before: %s\n", ch.Loosens)
@@ -185,7 +186,7 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 		}
 	} else {
 		for _, x := range w.Warnings {
-			c.Printf("warning: %s\n", x.Detail)
+			c.PrintWarning("%s", Prose(x.Detail))
 		}
 		a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), func(ch api.ActChange) bool { return ch.Subject == api.SubjectWarning })
 		if w.Done != "" {
@@ -194,7 +195,7 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 			c.Printf("This change needs approval, so it has not been applied yet.\n")
 		}
 		c.PrintAct(&a)
-		c.Printf("undo: andon approvals withdraw %s\n", a.ID)
+		c.PrintUndo(WithdrawApproval.On(a.ID))
 		c.Next(context.Background(), a.Incidents...)
 	}
 	return Exits(ExitRefused, w.Error())

@@ -3,21 +3,19 @@ package term
 import (
 	"cmp"
 	"context"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/values"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // printValues prints settings, one in each line. inFull is the command that shows those that are too long.
-func (c *Command) printValues(rows values.Rows, inFull string) {
+func (c *Command) printValues(rows values.Rows, inFull Text) {
 	for _, row := range rows {
 		if row.Literal {
 			row.Values = slicesx.Map(row.Values, strconv.Quote)
@@ -30,7 +28,7 @@ func (c *Command) printValues(rows values.Rows, inFull string) {
 }
 
 // PrintCorrectionValues prints the settings of a correction. inFull says how to see those that are too long.
-func (c *Command) PrintCorrectionValues(cor *correction.Correction, inFull string) {
+func (c *Command) PrintCorrectionValues(cor *correction.Correction, inFull Text) {
 	c.printValues(values.ListCorrection(*cor), inFull)
 	if cor.StartsAt.After(c.Now()) {
 		c.Printf("      Starts: %s\n", words.Until(cor.StartsAt, c.Now()))
@@ -42,17 +40,13 @@ func (c *Command) PrintCorrectionValues(cor *correction.Correction, inFull strin
 
 // PrintCurrentValues reads a correction and prints its settings, or why they cannot be read.
 func (c *Command) PrintCurrentValues(ctx context.Context, id string) {
-	var v api.Correction
-	cl, err := c.Client()
-	if err == nil {
-		err = cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v)
-	}
+	v, err := Fetch(ctx, c, ops.Call(ops.GetCorrection, id))
 	if err != nil {
-		c.Printf("  warning: The values of %s cannot be shown: %s\n", id, err)
+		c.Printf("  %s The values of %s cannot be shown: %s\n", Warning, id, err)
 		return
 	}
 	c.Printf("  Current values of %s:\n", id)
-	c.PrintCorrectionValues(&v.Correction, "andon corrections show "+id+" -o json")
+	c.PrintCorrectionValues(&v.Correction, TextOf(words.ShowCorrection.On(id, "-o", "json")))
 }
 
 // PrintActInFull is PrintAct for an approver. It shortens no change, and adds the values of the corrections and the eval.
@@ -65,7 +59,7 @@ func (c *Command) PrintActInFull(ctx context.Context, a *Act) {
 			c.Printf("      Selected by: %s\n", cmp.Or(s.By, "user"))
 		}
 		if change.Correction != nil {
-			c.PrintCorrectionValues(change.Correction, "andon approvals show "+a.ID+" -o json")
+			c.PrintCorrectionValues(change.Correction, TextOf(words.ShowApproval.On(a.ID, "-o", "json")))
 			ids = slices.DeleteFunc(ids, func(id string) bool { return id == change.Subject })
 		}
 	}
@@ -76,7 +70,7 @@ func (c *Command) PrintActInFull(ctx context.Context, a *Act) {
 	}
 	if a.Do == "evaluate" {
 		if err := c.printEvalValues(ctx, a.Subject); err != nil {
-			c.Printf("  warning: The prompts of eval %s cannot be shown: %s\n", a.Subject, err)
+			c.Printf("  %s The prompts of eval %s cannot be shown: %s\n", Warning, a.Subject, err)
 		}
 	}
 	c.printActStatus(a)
@@ -87,12 +81,12 @@ func (c *Command) printEvalValues(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	var eval api.EvaluationView
-	if err := cl.Do(ctx, http.MethodGet, "/evaluations/"+url.PathEscape(id), nil, nil, &eval); err != nil {
+	eval, err := Do(ctx, cl, ops.Call(ops.GetEvaluation, id))
+	if err != nil {
 		return err
 	}
 	c.Printf("  Eval %s tests %s (%s):\n", eval.Name, eval.Model, cmp.Or(eval.FixVersion, "the version that is served"))
 	rows, err := values.ReadEval(ctx, cl.Send, &eval.EvaluationCase)
-	c.printValues(rows, "andon incidents fetch "+eval.Incident+" "+eval.Attachment)
+	c.printValues(rows, TextOf(FetchAttachment.On(eval.Incident, eval.Attachment)))
 	return err
 }

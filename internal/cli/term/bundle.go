@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/lib/words"
 )
 
 // printRequestedBundle prints the bundle of an approval request, if it has one.
@@ -12,10 +13,11 @@ func (c *Command) printRequestedBundle(v *api.PeerBundle) {
 	if v == nil {
 		return
 	}
-	if c.PrintBundleContents(v); v.ID != "" {
-		c.Printf("  This is bundle %s (%s): andon peers bundles %s\n", v.ID, advisory.DescribeStatus(v), v.ID)
+	c.PrintBundleContents(v)
+	if v.ID != "" {
+		c.Printf("  This is bundle %s (%s): %s\n", v.ID, advisory.DescribeStatus(v), words.ShowBundle.On(v.ID))
 		if v.Delivery == advisory.AsFile {
-			c.Printf("  Andon does not deliver it, because the peer has no URL. To save the file: andon peers export %s -f FILE\n", v.ID)
+			c.Printf("  Andon does not deliver it, because the peer has no URL. To save the file: %s\n", ExportBundle.On(v.ID, "-f", "FILE"))
 		}
 	}
 }

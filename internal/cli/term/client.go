@@ -1,7 +1,6 @@
 package term
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -14,11 +13,11 @@ import (
 // Client talks to the control planes of one installation.
 type Client struct {
 	apiclient.Client
-	Authority      string        // the certificates in PEM that the control plane's has to come from, if they were given
-	loggedIn       bool          // the token is that of a saved login
-	instead        string        // the hint if the control plane does not answer
-	otherAuthority string        // hint if the control plane's certificate comes from an unknown authority
-	start          func() string // replaces instead if nothing listens at the address; "": it does not
+	Authority      string      // the certificates in PEM that the control plane's has to come from, if they were given
+	loggedIn       bool        // the token is that of a saved login
+	instead        Text        // the hint if the control plane does not answer
+	otherAuthority string      // hint if the control plane's certificate comes from an unknown authority
+	start          func() Text // replaces instead if nothing listens at the address, unless it is empty
 }
 
 func (c *Command) Getenv(name string) string {
@@ -35,13 +34,15 @@ func (c *Command) Client() (*Client, error) {
 	cl, err := c.Reach()
 	if err == nil && cl.Token == "" && c.Interactive && c.Output != "json" {
 		var secrets []string
-		if secrets, err = c.Secrets("Operator token for " + cl.Base + " (or press Ctrl-C and run \"andon auth login\"): "); err == nil {
+		secrets, err = c.Secrets(fmt.Sprintf("Operator token for %s (or press Ctrl-C and run %q): ", cl.Base, LogIn.With().Command()))
+		if err == nil {
 			c.token = strings.TrimSpace(secrets[0])
 			cl.Token = c.token
 		}
 	}
 	if err == nil && cl.Token == "" {
-		err = Usagef(orPackagedToken("andon auth login --server "+cl.Addresses()), "You are not logged in to %s. Log in, or give an operator token with --token or ANDON_TOKEN.", cl.Base)
+		hint := orPackagedToken(TextOf(LogIn.With("--server", cl.Addresses())))
+		err = Usagef(hint, "You are not logged in to %s. Log in, or give an operator token with --token or ANDON_TOKEN.", cl.Base)
 	}
 	if err != nil {
 		return nil, err
@@ -105,18 +106,18 @@ func (c *Command) Reach() (*Client, error) {
 	if authority != "" {
 		cl.otherAuthority = "The CA file from --ca, ANDON_CA or your last login does not match this server's certificate. If the CA was rotated, use " + whereCA + ". Otherwise, another server is using this address."
 	}
-	cl.instead = "Gateways keep enforcing their last policy. To add a restriction without the control plane, see: andon emergency --help"
-	late := "To stop a model without the control plane, see: andon emergency --help"
+	cl.instead = Textf("Gateways keep enforcing their last policy. To add a restriction without the control plane, see: %s", Emergency.With("--help"))
+	late := Textf("To stop a model without the control plane, see: %s", Emergency.With("--help"))
 	if c.verb() == "ledger" { // its user is not about to stop a model
-		late = "Check the address, and that the control plane is running. To verify a data folder or an export offline, see: andon ledger verify --help"
+		late = Textf("Check the address, and that the control plane is running. To verify a data folder or an export offline, see: %s", VerifyLedger.With("--help"))
 		cl.instead = late
 	}
-	cl.start = func() string { return startDev(c, base) }
+	cl.start = func() Text { return startDev(c, base) }
 	cl.Explain = cl.explain
 	if c.token == "" && c.Getenv("ANDON_TOKEN") == "" && kept.Token != "" && kept.findAddress(cl.Base) != "" {
 		cl.Token, cl.loggedIn = kept.Token, true // a login takes precedence over the first operator
 	}
-	cl.Warn = func(text string) { c.Warnf("Warning: %s\n", text) }
+	cl.Warn = func(text string) { c.Eprintf("%s %s\n", Caution("Warning:"), text) }
 	if c.Output != "json" {
 		cl.Late = sayLate(c, cl, late)
 	}
@@ -124,9 +125,9 @@ func (c *Command) Reach() (*Client, error) {
 }
 
 // sayLate returns the function that says that an answer is late. late is the hint if the control plane is down.
-func sayLate(c *Command, cl *Client, late string) func(answered <-chan struct{}) {
+func sayLate(c *Command, cl *Client, late Text) func(answered <-chan struct{}) {
 	return func(answered <-chan struct{}) {
-		text := fmt.Sprintf("Still waiting for the control plane at %s (address from %s). %s\n", cl.Current(), cl.From, late)
+		text := fmt.Sprintf("Still waiting for the control plane at %s (address from %s). %s\n", cl.Current(), cl.From, late.Plain())
 		if cl.Healthy() {
 			text = "The control plane is running, but has not responded to this command yet.\n" // the cause is not known here
 		}
@@ -140,11 +141,14 @@ func sayLate(c *Command, cl *Client, late string) func(answered <-chan struct{})
 
 // noServer returns the error of a command that has found no control plane.
 func noServer(c *Command) error {
-	hint, orPackaged := "Give its address with --server or ANDON_SERVER, or run this command in the folder that contains andon-data. To start a local instance, run: andon dev", orPackagedToken
-	if takesData(c) {
-		orPackaged = OrPackagedData
+	hint := Textf("Give its address with --server or ANDON_SERVER, or run this command in the folder that contains andon-data. "+
+		"To start a local instance, run: %s", StartDev.With())
+	if !takesData(c) {
+		hint = orPackagedToken(hint)
+	} else if packaged() {
+		hint = Textf("%s. For the installed package, %s", hint, asPackaged)
 	}
-	return Usagef(orPackaged(hint), "Andon does not know which control plane to connect to.")
+	return Usagef(hint, "Andon does not know which control plane to connect to.")
 }
 
 // OtherServer returns the address that --server, or else ANDON_SERVER, names, unless the Andon of the
@@ -176,7 +180,7 @@ func (cl *Client) explain(err error) error {
 	case answered && p.Code == "unknown_route":
 		p.Hint = "The control plane runs an earlier release that lacks this feature. Upgrade the control plane first."
 	case answered && p.Status == http.StatusUnauthorized && cl.loggedIn:
-		p.Hint = "andon auth login"
+		p.Hint = LogIn.With().Command()
 	case answered && p.Status == http.StatusUnauthorized:
 		p.Hint = "Check the token that you gave with --token or ANDON_TOKEN."
 	case answered && p.Status == http.StatusNotFound && p.Code == "":
@@ -188,10 +192,12 @@ func (cl *Client) explain(err error) error {
 	case errors.As(err, &away):
 		hint := cl.instead
 		if cl.start != nil && errors.Is(err, syscall.ECONNREFUSED) {
-			hint = cmp.Or(cl.start(), hint)
+			if start := cl.start(); !start.IsEmpty() {
+				hint = start
+			}
 		}
 		if away.Unsure {
-			hint = "Your change may or may not have been applied, so check the list of corrections when the control plane is back. " + hint
+			hint = Textf("Your change may or may not have been applied, so check the list of corrections when the control plane is back. %s", hint)
 		}
 		return WithHint(err, hint)
 	}

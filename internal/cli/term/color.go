@@ -2,35 +2,104 @@ package term
 
 import (
 	"io"
-	"regexp"
 	"strings"
+
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
-// The ANSI codes of the styles.
+// style is an ANSI code. The empty style is plain text.
+type style string
+
 const (
-	bold   = "1"
-	red    = "31"
-	green  = "32"
-	yellow = "33"
+	bold   style = "1"
+	faint  style = "2"
+	red    style = "31"
+	green  style = "32"
+	yellow style = "33"
 )
 
-// highlights says which parts of a line get a style: the second group of each pattern. A status is colored only if it
-// fills a whole column, so "not verified" is never green.
-var highlights = []struct {
-	pattern *regexp.Regexp
-	style   string
-}{
-	{regexp.MustCompile(`^( *(?:next|undo|try): )(andon .*)()`), bold},
-	{regexp.MustCompile(`^( *)(error:|Stopped\b|Blocking:|NOT READY)()`), red},
-	{regexp.MustCompile(`^( *)([Ww]arning:|Needs your attention|Waiting\b)()`), yellow},
-	{regexp.MustCompile(`()\b(SEV-[12])\b()`), red},
-	{regexp.MustCompile(`(?im)(  )(failed|stopped|ineffective|overdue)(  |$)`), red},
-	{regexp.MustCompile(`(?im)(  )(waiting|pending|paused|doubtful)(  |$)`), yellow},
-	{regexp.MustCompile(`(?im)(  )(verified|passed)(  |$)`), green},
+// Alarm is a label or a heading that is printed in red.
+type Alarm string
+
+// Caution is a label or a heading that is printed in yellow.
+type Caution string
+
+// Faint is a remark that is printed in gray.
+type Faint string
+
+// The labels of errors and warnings.
+const (
+	Error   Alarm   = "error:"
+	Warning Caution = "warning:"
+)
+
+// Status is the state of a record, in any case. Some states have a color.
+type Status string
+
+var statusStyles = map[string]style{
+	"failed": red, "stopped": red, "ineffective": red, "overdue": red,
+	"waiting": yellow, "pending": yellow, "paused": yellow, "doubtful": yellow,
+	"verified": green, "passed": green,
 }
 
-// colorTerminal marks a writer to which Clean adds color.
+// styleOf returns the style of a typed value.
+func styleOf(value any) style {
+	switch value := value.(type) {
+	case Alarm:
+		return red
+	case Caution:
+		return yellow
+	case Faint:
+		return faint
+	case Status:
+		return statusStyles[strings.ToLower(string(value))]
+	case incident.Severity:
+		if value == "SEV-1" || value == "SEV-2" {
+			return red
+		}
+	}
+	return ""
+}
+
+// Emphasize returns a text in bold if it begins with a command. Use it after the labels next:, undo: and try:.
+func Emphasize(text Text) Text {
+	if text.startsWithCommand() {
+		text.style = bold
+	}
+	return text
+}
+
+func (t Text) startsWithCommand() bool {
+	if !strings.HasPrefix(t.format, "%s") {
+		return false
+	}
+	switch first := t.args[0].(type) {
+	case *words.Action, commandLine:
+		return true
+	case Text:
+		return first.startsWithCommand()
+	case Prose:
+		commands := findCommands(string(first))
+		return len(commands) > 0 && commands[0].start == 0
+	}
+	return false
+}
+
+func (r renderer) paint(s style, text string) string {
+	if !r.colors || s == "" {
+		return text
+	}
+	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"
+}
+
+// colorTerminal marks a writer that takes color.
 type colorTerminal struct{ io.Writer }
+
+func hasColor(w io.Writer) bool {
+	_, ok := w.(colorTerminal)
+	return ok
+}
 
 // UsesColor reports whether standard output may have color.
 func (c *Command) UsesColor() bool {
@@ -49,18 +118,4 @@ func (c *Command) enableColor() {
 	if c.Interactive { // Standard error is a terminal too.
 		c.Stderr = colorTerminal{c.Stderr}
 	}
-}
-
-// highlight adds color to a text, except to the lines that an outsider has written.
-func highlight(text string) string {
-	var out strings.Builder
-	for line := range strings.Lines(text) {
-		if !quotedLine.MatchString(line) {
-			for _, h := range highlights {
-				line = h.pattern.ReplaceAllString(line, "${1}\x1b["+h.style+"m${2}\x1b[0m${3}")
-			}
-		}
-		out.WriteString(line)
-	}
-	return out.String()
 }

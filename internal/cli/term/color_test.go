@@ -3,12 +3,14 @@ package term
 import (
 	"strings"
 	"testing"
+
+	"andon/internal/domain/monitoring/incident"
 )
 
 func TestColor_OnlyOnATerminalThatWantsIt(t *testing.T) {
 	t.Parallel()
-	const text = "i-1  SEV-1  not verified\nc-1  verified\n  | error: SEV-1\nnext: andon status\n"
-	const colored = "i-1  \x1b[31mSEV-1\x1b[0m  not verified\nc-1  \x1b[32mverified\x1b[0m\n  | error: SEV-1\nnext: \x1b[1mandon status\x1b[0m\n"
+	const text = "i-1 SEV-1 not verified\n  | error: SEV-1\nnext: andon status\nID   RESULT\nc-1  verified\n"
+	const colored = "i-1 \x1b[31mSEV-1\x1b[0m not verified\n  | error: SEV-1\nnext: \x1b[1mandon status\x1b[0m\nID   RESULT\nc-1  \x1b[32mverified\x1b[0m\n"
 	for _, tc := range []struct {
 		terminal, noColor bool
 		want              string
@@ -16,7 +18,11 @@ func TestColor_OnlyOnATerminalThatWantsIt(t *testing.T) {
 		var out strings.Builder
 		c := &Command{Env: Env{Stdout: &out, Terminal: tc.terminal, Lookup: func(string) (string, bool) { return "1", tc.noColor }}}
 		c.enableColor()
-		if c.Printf(text); out.String() != tc.want {
+		c.Printf("i-1 %s %s\n", incident.Severity("SEV-1"), Status("not verified"))
+		c.PrintQuoted("error: SEV-1")
+		c.PrintNext(ShowStatus.With())
+		Table(c.Stdout, [][]string{{"ID", "RESULT"}, {"c-1", "verified"}}, StatusColumn("RESULT"))
+		if out.String() != tc.want {
 			t.Errorf("%+v: got %q", tc, out.String())
 		}
 	}

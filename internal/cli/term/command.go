@@ -76,7 +76,7 @@ type Command struct {
 	asked                      *Client           // the last client that was created
 	names                      map[string]string // of operators, by id; nil until they are loaded
 	root                       *cobra.Command
-	again                      *[2][]string // the result of repeated
+	repeatedFlags              map[Runner][]string // the result of findConnectionFlags
 }
 
 // SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.
@@ -123,7 +123,7 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 	root.SetIn(c.Stdin)
 	root.SetOut(c.Stdout)
 	root.SetErr(c.Stderr)
-	if name := c.verb(); slices.Contains(c.Args, "--help") && below(root, name) == nil && meant[name] != "" {
+	if name := c.verb(); slices.Contains(c.Args, "--help") && below(root, name) == nil && meant[name] != nil {
 		return c.end(unknownCommand(root, name)) // Cobra would print the general help.
 	}
 	return c.end(root.ExecuteContext(ctx))
@@ -143,12 +143,12 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	if plain := flagError(err); plain != nil {
 		return plain
 	}
-	hint := cmd.CommandPath() + " --help"
+	hint := TextOf(ActionOf(cmd, "--help"))
 	if name, unknown := strings.CutPrefix(err.Error(), "unknown flag: --"); unknown {
 		if IsDimension(name) && strings.Contains(cmd.Long+cmd.Example, " "+name+"=") { // the command takes it as an argument
-			hint = name + "=" + cmp.Or(valueOf(c.Args, "--"+name), "VALUE")
+			hint = Textf("%s=%s", name, cmp.Or(valueOf(c.Args, "--"+name), "VALUE"))
 		} else if like := likeFlags(cmd, name); len(like) > 0 {
-			hint = strings.Join(like, ", or ")
+			hint = TextOf(strings.Join(like, ", or "))
 		}
 	}
 	if strings.HasPrefix(err.Error(), "unknown shorthand flag") && strings.Contains(cmd.Use, " ") { // the command takes arguments

@@ -3,13 +3,13 @@ package term
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -19,18 +19,19 @@ type Draft struct {
 	Params Params `json:"params"`
 }
 
-// Untouched adds to an error the corrections that the command did not process.
-func Untouched(err error, action string, rest []string) error {
-	action, _, _ = strings.Cut(action, "?")
+// SendDraft returns a request with a draft as its body.
+func SendDraft[Out any](op ops.Op[api.NewCorrection, Out], d *Draft) ops.Request[Out] {
+	return ops.Request[Out]{Message: ops.Message{Spec: op.Spec, Body: d}}
+}
+
+// Untouched adds to an error the IDs that a command did not process, and the verb with which to continue.
+func Untouched(err error, verb words.Verb, rest []string) error {
 	p, ok := err.(*Problem)
 	if !ok || len(rest) == 0 {
 		return err
 	}
 	out := *p
-	if action == "extend" || action == "share" || action == "except" {
-		action = "corrections " + action
-	}
-	out.Hint = "The command did not process " + strings.Join(rest, ", ") + ". To continue, run: andon " + action + " " + strings.Join(rest, " ")
+	out.Hint = "The command did not process " + strings.Join(rest, ", ") + ". To continue, run: " + verb.With(rest...).Command()
 	if hint := p.Action.CommandOr(p.Hint); hint != "" {
 		out.Action = nil
 		if strings.HasSuffix(hint, ".") { // A sentence can go first, so that the command stays last.
@@ -51,21 +52,22 @@ func (cl *Client) Corrections(ctx context.Context, all bool, after string) (api.
 // CorrectionsLike is Corrections with only those that contain the words in search and are of a kind. "" leaves
 // either out.
 func (cl *Client) CorrectionsLike(ctx context.Context, all bool, after, search, kind string) (api.CorrectionList, error) {
-	q := Query(map[string]string{"q": search, "kind": kind, "after": after, "limit": "500"})
+	request := ops.Call(ops.ListCorrections).With("q", search).With("kind", kind).With("limit", "500")
 	if !all {
-		q["state"] = []string{"active", "scheduled"}
+		request = request.With("state", "active", "scheduled")
 	}
-	var cs api.CorrectionList
+	var list api.CorrectionList
 	for {
-		var page api.CorrectionList
-		if err := cl.Do(ctx, http.MethodGet, "/corrections?"+q.Encode(), nil, nil, &page); err != nil {
-			return cs, err
+		page, err := Do(ctx, cl, request.With("after", after))
+		if err != nil {
+			return list, err
 		}
-		cs.Revision, cs.Corrections = page.Revision, append(cs.Corrections, page.Corrections...)
+		list.Revision = page.Revision
+		list.Corrections = append(list.Corrections, page.Corrections...)
 		if page.Next == "" {
-			return cs, nil
+			return list, nil
 		}
-		q.Set("after", page.Next)
+		after = page.Next
 	}
 }
 

@@ -37,7 +37,7 @@ func TestErrorsNameTheDataFolderOfAPackage(t *testing.T) {
 		c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
 		c.root = &cobra.Command{Use: "backup"}
 		c.root.Flags().String("data", "", "")
-		of := func(_ any, err error) string { return err.(*UsageError).Hint }
+		of := func(_ any, err error) string { return err.(*UsageError).Hint.Plain() }
 		all := map[string]string{
 			"no folder": folderHint(c, &fs.PathError{Op: "stat", Path: "andon-data/ledger.db", Err: fs.ErrNotExist}),
 			"no server": of(c.Client()),

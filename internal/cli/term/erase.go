@@ -3,27 +3,30 @@ package term
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
 	"andon/api"
+	"andon/internal/ops"
 )
 
 // EraseSubmitted erases the contact and, unless onlyContact, the text of something that was sent
-// to a public form, and prints the result. list is its route, such as "/reports".
-func EraseSubmitted(ctx context.Context, c *Command, list, id, reason string, onlyContact bool) error {
+// to a public form, and prints the result. get is the request that returns it.
+func EraseSubmitted[Out api.Report | api.Appeal](ctx context.Context, c *Command, get ops.Request[Out], reason string, onlyContact bool) error {
+	return c.eraseSubmitted(ctx, get.Message, reason, onlyContact)
+}
+
+func (c *Command) eraseSubmitted(ctx context.Context, get ops.Message, reason string, onlyContact bool) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
 	}
-	var v struct {
+	var v struct { // the fields that reports and appeals share
 		ID       string            `json:"id"`
 		Personal map[string]string `json:"personal"`
 		Erased   []string          `json:"erased"`
 	}
-	if err := cl.Do(ctx, http.MethodGet, list+"/"+url.PathEscape(id), nil, nil, &v); err != nil {
+	if err := get.Do(ctx, &cl.Client, &v); err != nil {
 		return err
 	}
 	var erased []string
@@ -31,7 +34,8 @@ func EraseSubmitted(ctx context.Context, c *Command, list, id, reason string, on
 		if v.Personal[field] == "" || onlyContact && field != "contact" {
 			continue
 		}
-		if err := cl.Do(ctx, http.MethodPost, "/personal/"+v.Personal[field]+"/erase", nil, api.Lift{Reason: reason}, nil); err != nil {
+		erase := ops.Send(ops.ErasePersonal, api.Lift{Reason: reason}, v.Personal[field])
+		if _, err := Do(ctx, cl, erase); err != nil {
 			if !onlyContact && field == "contact" && v.Personal["text"] != "" {
 				fmt.Fprintf(c.Stderr, "The text of %s has not been erased yet either. Run this command again after the contact details are erased.\n", v.ID)
 			}

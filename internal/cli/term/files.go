@@ -2,12 +2,10 @@ package term
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,17 +18,20 @@ import (
 func EndsEarly(err error) bool { return errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) }
 
 // Incomplete returns an error for a truncated file that Andon wrote. do is the hint.
-func Incomplete(file, why, do string) error {
+func Incomplete[P Printable](file, why string, do P) error {
 	return WithHint(fmt.Errorf("the file %s is incomplete: %s", file, why), do)
 }
 
-// IfMissing adds a hint to an error that says that a file does not exist. from says how to get the
-// file. Other errors are returned as they are.
-func IfMissing(err error, from string) error {
-	if errors.Is(err, fs.ErrNotExist) {
-		return WithHint(err, "Check the path. "+words.Sentence(from))
+// IfMissing adds a hint to an error that says that a file does not exist. from is a sentence that says how to get
+// the file. Other errors are returned as they are.
+func IfMissing[P Printable](err error, from P) error {
+	if !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	return err
+	if text, ok := any(from).(string); ok {
+		return WithHint(err, "Check the path. "+words.Sentence(text))
+	}
+	return WithHint(err, Textf("Check the path. %s", from))
 }
 
 // folderHint returns a hint if err says that this user may not use a file of the data folder, or that
@@ -141,33 +142,6 @@ func (c *Command) Save(name string, write func(w io.Writer) error) error {
 		return c.JSON(map[string]any{"file": name})
 	}
 	c.Printf("Exported to %s.\n", name)
-	return nil
-}
-
-// Download returns the answer to a GET, however long it is.
-func (c *Command) Download(ctx context.Context, path string) (io.ReadCloser, error) {
-	cl, err := c.Client()
-	if err != nil {
-		return nil, err
-	}
-	cl.HTTP.Timeout = 0
-	resp, err := cl.Send(ctx, http.MethodGet, path, nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	return resp.Body, nil
-}
-
-// Copy writes the answer to a GET, however long it is.
-func (c *Command) Copy(ctx context.Context, path string, w io.Writer) error {
-	body, err := c.Download(ctx, path)
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	if _, err := io.Copy(w, body); err != nil {
-		return fmt.Errorf("the export is incomplete, because the download failed: %w", err)
-	}
 	return nil
 }
 

@@ -38,7 +38,7 @@ const rootExamples = `  andon status
 // addFirstPage makes andon and andon help print the first page, and andon help --all everything.
 func (c *Command) addFirstPage(root *cobra.Command) {
 	first := func(*cobra.Command, []string) error {
-		c.Printf("%s", Lines(firstPage))
+		c.Printf("%s", ProseLines(firstPage))
 		return nil
 	}
 	root.RunE = first

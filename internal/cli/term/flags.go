@@ -15,24 +15,6 @@ func AddBreakGlass(cmd *cobra.Command, glass *bool) {
 	cmd.Flags().BoolVar(glass, "break-glass", false, "skip the required approvals in an emergency; this sends an alert and is reviewed afterward")
 }
 
-func BreakGlassQuery(glass bool) string { return CommandQuery(glass, false) }
-
-// CommandQuery returns the query of a command: glass uses break-glass, unheld overrides the hold-down
-// list.
-func CommandQuery(glass, unheld bool) string {
-	q := url.Values{}
-	if glass {
-		q.Set("break_glass", "true")
-	}
-	if unheld {
-		q.Set("hold_down", "override")
-	}
-	if len(q) == 0 {
-		return ""
-	}
-	return "?" + q.Encode()
-}
-
 func AddWait(cmd *cobra.Command, wait *string) {
 	cmd.Flags().StringVar(wait, "wait", "5s", "how long to wait for every gateway to enforce the change; 0 does not wait")
 }
@@ -117,14 +99,7 @@ func (e *EvidenceFlags) Add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&e.reason, "evidence-reason", "", "why you are skipping the evidence, for the audit log")
 }
 
-// Query adds the flags to the query parameters of a command.
-func (e *EvidenceFlags) Query(rest string) string {
-	q := Query(map[string]string{"evidence": e.take, "evidence_reason": e.reason})
-	switch {
-	case len(q) == 0:
-		return rest
-	case rest == "":
-		return "?" + q.Encode()
-	}
-	return rest + "&" + q.Encode()
+// Values returns the flags as parameters of a query, for Request.WithQuery.
+func (e *EvidenceFlags) Values() url.Values {
+	return url.Values{"evidence": {e.take}, "evidence_reason": {e.reason}}
 }

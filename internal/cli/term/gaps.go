@@ -46,7 +46,7 @@ func (c *Command) PrintGaps(e *api.Effect) {
 		return
 	}
 	for _, gap := range e.Gaps() {
-		c.Printf("%s\n", Tidy(gap))
+		c.Printf("%s\n", Prose(Tidy(gap)))
 	}
 }
 

@@ -65,19 +65,19 @@ func (c *Command) Here() (Here, error) {
 	return h, nil
 }
 
-// startDev returns how to start andon dev again if its last run in the data folder had an address; else "".
-func startDev(c *Command, address string) string {
+// startDev returns how to start andon dev again if its last run in the data folder had an address.
+func startDev(c *Command, address string) Text {
 	here, _ := c.Here()
 	dir := here.data
 	var d devFile
 	if dir == "" || d.read(config.LayoutOf(dir).Dev()) != nil || !sameOrigin(address, d.Control) {
-		return ""
+		return Text{}
 	}
-	args := []string{"dev"}
+	var args []string
 	if filepath.Clean(dir) != filepath.Clean(config.Default().Data) {
 		args = append(args, "--data", dir)
 	}
-	return "Andon is not running. Start it again, with any other flags that you used before: " + QuoteAll(args)
+	return Textf("Andon is not running. Start it again, with any other flags that you used before: %s", StartDev.With(args...))
 }
 
 // devFile is what commands need of the file that andon dev writes.

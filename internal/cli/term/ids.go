@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
 
@@ -64,11 +65,11 @@ func hintAtOtherID(err error, args []string) {
 		return
 	}
 	id := strings.ToLower(args[at])
-	hint := "The ID of a correction begins with c-. To see what " + id + " is, run: andon " + id
+	hint := Textf("The ID of a correction begins with c-. To see what %s is, run: %s", id, words.ShowRecord.On(id))
 	if slices.Contains(findKinds(id), kinds.Incident) {
-		hint = "This command needs the ID of a correction, not of an incident. To list the incident's corrections, run: andon incidents show " + id
+		hint = Textf("This command needs the ID of a correction, not of an incident. To list the incident's corrections, run: %s", words.ShowIncident.On(id))
 	}
-	p.Hint = hint
+	p.Hint = hint.Plain()
 }
 
 // idReader reads the ids among the arguments of one command.

@@ -94,7 +94,8 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 	var data []byte
 	if err == nil {
 		if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
-			return k, WithHint(fmt.Errorf("your saved login was not used, because other users can read the file %s", name), "Run chmod 600 "+words.Quote(name)+", and then revoke the exposed login session: andon auth sessions revoke")
+			return k, WithHint(fmt.Errorf("your saved login was not used, because other users can read the file %s", name),
+				Textf("Run chmod 600 %s, and then revoke the exposed login session: %s", words.Quote(name), RevokeLoginSession.With()))
 		}
 		data, err = os.ReadFile(name)
 	}
@@ -102,7 +103,7 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 		err = json.Unmarshal(data, &k)
 	}
 	if err != nil {
-		return k, WithHint(fmt.Errorf("cannot read the saved login %s: %w", name, err), "Delete the file, and log in again: andon auth login")
+		return k, WithHint(fmt.Errorf("cannot read the saved login %s: %w", name, err), Textf("Delete the file, and log in again: %s", LogIn.With()))
 	}
 	if k.Server != base {
 		return KeptLogin{}, nil

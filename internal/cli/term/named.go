@@ -2,16 +2,15 @@ package term
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -52,7 +51,7 @@ func (c *Command) idOf(cmd *cobra.Command, text string) (string, error) {
 	if !strings.Contains(cmd.Use, "…") {
 		ids = ids[:1]
 	}
-	hint := QuoteAll(append(strings.Fields(cmd.CommandPath())[1:], ids...))
+	hint := ActionOf(cmd, ids...)
 	return "", Usagef(hint, "The name %q matches several records: %s. Choose by ID.", text, strings.Join(descriptions, ", "))
 }
 
@@ -62,9 +61,9 @@ func unknownRecord(cmd *cobra.Command, name string, names []string) error {
 	if !hasFact(noun, nounFact) {
 		noun = cmd.Parent()
 	}
-	hint := noun.CommandPath() + " list"
+	hint := ActionOf(noun, "list")
 	if near := correction.Nearest(name, names); near != "" {
-		hint = QuoteAll(append(strings.Fields(cmd.CommandPath())[1:], near))
+		hint = ActionOf(cmd, near)
 	}
 	fields := append([]string{"ID"}, nameFields(cmd)...)
 	return Usagef(hint, "No %s has %q as its %s.", strings.TrimSuffix(noun.Name(), "s"), name, words.Either(fields))
@@ -111,8 +110,8 @@ func (c *Command) Operator(ctx context.Context, flag, who string) error {
 	if who == "" || who == "all" || who == "control" { // control: what the control plane did by itself
 		return nil
 	}
-	var list api.OperatorList
-	if c.Call(ctx, http.MethodGet, "/operators", nil, &list) != nil || len(list.Operators) == 0 {
+	list, err := Fetch(ctx, c, ops.Call(ops.ListOperators))
+	if err != nil || len(list.Operators) == 0 {
 		return nil // the list itself says what is wrong
 	}
 	var names []string
@@ -122,9 +121,9 @@ func (c *Command) Operator(ctx context.Context, flag, who string) error {
 		}
 		names = append(names, op.Name)
 	}
-	hint := "andon operators list"
+	hint := TextOf(words.ListOperators.With("list"))
 	if near := correction.Nearest(who, names); near != "" {
-		hint = flag + " " + near
+		hint = Textf("%s %s", flag, near)
 	}
 	return Usagef(hint, "The flag %s names %q, but there is no such operator.", flag, who)
 }

@@ -106,7 +106,7 @@ func (n *noun) args(cmd *cobra.Command, args []string) error {
 	named := n.show == nil || strings.Contains(n.show.Use, "NAME")
 	switch {
 	case verb == "show" && len(rest) != 1:
-		return Usagef(cmd.CommandPath()+" show ID", "This command needs 1 argument, but you gave %d.", len(rest))
+		return Usagef(ActionOf(cmd, "show", "ID"), "This command needs 1 argument, but you gave %d.", len(rest))
 	case !n.reads && len(rest) == 1 && (verb == "show" || verb == "" && (isID(cmd, rest[0]) || named && !resemblesVerb(cmd, rest[0]))):
 		return nil
 	case verb == "" && len(rest) > 1 && len(likeCommands(cmd, rest[0])) > 0:
@@ -135,7 +135,7 @@ func (n *noun) listed(cmd *cobra.Command, _ []string) error {
 	case errors.As(err, &u):
 		return cmd.Help()
 	case err == nil && n.Interactive && n.Output != "json":
-		n.Printf("To see more commands, run: %s --help\n", cmd.CommandPath())
+		n.Printf("To see more commands, run: %s\n", ActionOf(cmd, "--help"))
 	}
 	return err
 }
@@ -158,7 +158,7 @@ func (n *noun) do(cmd *cobra.Command, args []string) error {
 	if cmd.HasAvailableSubCommands() {
 		return unknownName(cmd, args[0])
 	}
-	return Usagef(cmd.CommandPath()+" list", "%v", err)
+	return Usagef(ActionOf(cmd, "list"), "%v", err)
 }
 
 // isID reports whether text is an id of the kind that a command takes.
@@ -203,7 +203,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 		err = errors.Join(err, n.Command.printRecord(record, ""))
 	}
 	if found == 0 {
-		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the %s has the ID or name %q.", cmp.Or(cmd.Annotations[recordsFact], "records"), id), Hint: cmd.CommandPath() + " list"}
+		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the %s has the ID or name %q.", cmp.Or(cmd.Annotations[recordsFact], "records"), id), Hint: ActionOf(cmd, "list").Command()}
 	}
 	return err
 }

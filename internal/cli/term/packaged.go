@@ -36,9 +36,9 @@ func OrPackagedData(hint string) string {
 }
 
 // orPackagedToken adds to a hint where a package has its token, if this machine has one.
-func orPackagedToken(hint string) string {
+func orPackagedToken(hint Text) Text {
 	if !packaged() {
 		return hint
 	}
-	return hint + ", or, to use the installed package's first operator token: export ANDON_TOKEN=$(sudo --user=andon cat " + packagedData + "/operator.token)"
+	return Textf("%s, or, to use the installed package's first operator token: export ANDON_TOKEN=$(sudo --user=andon cat %s/operator.token)", hint, packagedData)
 }

@@ -2,13 +2,12 @@ package term
 
 import (
 	"context"
-	"net/http"
-	"regexp"
 	"time"
 
 	"andon/api"
 	"andon/authority"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 )
 
 // Nameless returns a client that sends no token.
@@ -30,8 +29,7 @@ func (c *Command) Person(id string) string {
 		c.names = map[string]string{}
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
-		var list api.OperatorList
-		if err := c.asked.Do(ctx, http.MethodGet, "/operators", nil, nil, &list); err == nil {
+		if list, err := Do(ctx, c.asked, ops.Call(ops.ListOperators)); err == nil {
 			c.names = list.Labels()
 		}
 	}
@@ -43,24 +41,11 @@ func (c *Command) Person(id string) string {
 
 // By says which role an act needs, such as " (needs the role commander)"; "" if the user has it.
 func (c *Command) By(ctx context.Context, act authority.Act) string {
-	var a api.AuthorityAnswer
-	if err := c.asked.Do(ctx, http.MethodPost, "/authority/ask", nil, api.AuthorityQuestion{Act: act}, &a); err != nil || a.You {
+	a, err := Do(ctx, c.asked, ops.Send(ops.AskAuthority, api.AuthorityQuestion{Act: act}))
+	if err != nil || a.You {
 		return ""
 	}
 	return byRole(authority.SetOf(a.Takes.Roles...).Names())
-}
-
-// byWhom matches the operator id in a text of the control plane.
-// operatorID matches the id of an operator that stands alone, and the beginning of a name in parentheses after it.
-var operatorID = regexp.MustCompile(` op-[0-9]+\b( \()?`)
-
-// Named replaces operator ids in a text of the control plane by names.
-func (c *Command) Named(text string) string {
-	prose := len(text) // The values in a suggested command must stay as they are.
-	if commands := findCommands(text); commands != nil {
-		prose = commands[0].start
-	}
-	return operatorID.ReplaceAllStringFunc(text[:prose], func(id string) string { return " " + c.Person(id[1:]) }) + text[prose:]
 }
 
 // People returns the names of several operators.

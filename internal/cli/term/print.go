@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
 
@@ -21,42 +23,22 @@ func Clean(w io.Writer) io.Writer { return cleaner{w} }
 
 type cleaner struct{ w io.Writer }
 
-// Write replaces control characters and bidirectional overrides. Since fmt passes whole texts, a
-// character is never split between two calls.
+// Write replaces control characters. Since fmt passes whole texts, a character is never split between two calls.
 func (c cleaner) Write(p []byte) (int, error) {
-	out := make([]byte, 0, len(p))
-	for b := p; len(b) > 0; {
-		r, n := utf8.DecodeRune(b)
-		b = b[n:]
-		if words.Misleads(r) {
-			r = utf8.RuneError
-		}
-		out = utf8.AppendRune(out, r)
-	}
-	if _, colored := c.w.(colorTerminal); colored {
-		out = []byte(highlight(string(out)))
-	}
-	if _, err := c.w.Write(out); err != nil {
+	if _, err := io.WriteString(c.w, highlightUnconverted(c.w, replaceControls(string(p)))); err != nil {
 		return 0, err
 	}
 	return len(p), nil
 }
 
-// Printf prints one piece of text for people. Commands in it reach the same control plane as this one. Lines that
-// begin inside an argument are marked as quoted, unless the argument has the type Lines.
-func (c *Command) Printf(format string, args ...any) { c.PrintfFor(You, format, args...) }
-
-// Runner says who runs a printed command.
-type Runner bool
-
-const (
-	You    Runner = false
-	Others Runner = true // they have no use for your data folder, with your token
-)
-
-// PrintfFor is Printf for a text whose commands may be run by another person.
-func (c *Command) PrintfFor(who Runner, format string, args ...any) {
-	fmt.Fprint(Clean(c.Stdout), c.CommandsFor(who, c.lacking(Sprintf(format, args...))))
+// replaceControls replaces control characters, bidirectional overrides and invalid UTF-8.
+func replaceControls(text string) string {
+	return strings.Map(func(r rune) rune {
+		if words.Misleads(r) {
+			return utf8.RuneError
+		}
+		return r
+	}, text)
 }
 
 // JSON prints a value as JSON.
@@ -87,19 +69,60 @@ func EscapeJSON(text []byte) []byte {
 	return out
 }
 
+// ColoredColumn says which type of value the cells under a heading have, and so gives them their color.
+type ColoredColumn struct {
+	heading string
+	styleOf func(cell string) style
+}
+
+// StatusColumn returns the column with a heading, whose cells are a Status.
+func StatusColumn(heading string) ColoredColumn {
+	return ColoredColumn{heading, func(cell string) style { return styleOf(Status(cell)) }}
+}
+
+// SeverityColumn returns the column with a heading, whose cells are a severity.
+func SeverityColumn(heading string) ColoredColumn {
+	return ColoredColumn{heading, func(cell string) style { return styleOf(incident.Severity(cell)) }}
+}
+
 // Table prints rows in columns, with numbers aligned right. The first row is the heading.
-func Table(w io.Writer, rows [][]string) {
+func Table(w io.Writer, rows [][]string, colored ...ColoredColumn) {
 	alignNumbers(rows)
 	var table strings.Builder
 	tw := tabwriter.NewWriter(&table, 0, 4, 2, ' ', 0)
-	for _, r := range rows {
-		for i, cell := range r {
-			r[i] = strings.NewReplacer("\t", " ", "\n", " ").Replace(cell)
+	for _, row := range rows {
+		for i, cell := range row {
+			row[i] = Tidy(cell)
 		}
-		fmt.Fprintln(tw, strings.TrimRight(strings.Join(r, "\t"), "\t "))
+		fmt.Fprintln(tw, strings.TrimRight(strings.Join(row, "\t"), "\t "))
 	}
 	_ = tw.Flush()
-	fmt.Fprint(Clean(w), table.String())
+	lines := slices.Collect(strings.Lines(table.String()))
+	if hasColor(w) {
+		for i := 1; i < len(rows); i++ {
+			lines[i] = paintRow(lines[i], rows[0], rows[i], colored)
+		}
+	}
+	_, _ = io.WriteString(w, highlightUnconverted(w, strings.Join(lines, "")))
+}
+
+// paintRow adds color to the cells in a line of a table. Color must come after the alignment, which would count its
+// codes as characters.
+func paintRow(line string, head, cells []string, colored []ColoredColumn) string {
+	var out strings.Builder
+	for i, cell := range cells[:min(len(cells), len(head))] {
+		cell = strings.TrimSpace(cell)
+		var cellStyle style
+		for _, column := range colored {
+			if column.heading == head[i] {
+				cellStyle = column.styleOf(cell)
+			}
+		}
+		padding, rest, _ := strings.Cut(line, cell)
+		out.WriteString(padding + renderer{colors: true}.paint(cellStyle, cell))
+		line = rest
+	}
+	return out.String() + line
 }
 
 var numericCell = regexp.MustCompile(`^\$?[0-9][0-9,]*(\.[0-9]+)? ?(%|ms|s|m|h|d|min|[kMG]?B)?$`)

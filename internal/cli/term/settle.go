@@ -3,25 +3,24 @@ package term
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"andon/api"
 	"andon/authority"
-	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // Outcome is what Settle prints about an accepted command.
 type Outcome struct {
 	Result   string // the first line, in complete sentences; if it is empty, the ID and the state are printed with What
+	IsStop   bool   // Result announces a stop, so its first word stands out
 	Details  func() // prints further details, before the warnings; may be nil
 	What     string // description
 	Told     bool   // what was done is printed already
-	Undo     string // the command that undoes it; "" if there is none
+	Undo     Text   // the command that undoes it; may be empty
 	Warn     []api.Warning
 	Named    []api.NamedModel
 	Instead  []api.Instead
@@ -31,11 +30,7 @@ type Outcome struct {
 // Settle waits until every gateway enforces an accepted change, and prints the state of each. If
 // that takes longer than wait, it returns an error with exit code 4; the change stays valid.
 func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.Time, wait time.Duration, o Outcome) error {
-	var v api.Correction
-	pending, _, err := Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
-		v = api.Correction{}
-		return &v, func() *api.Effect { return &v.Effect }
-	})
+	v, pending, err := AwaitCorrection(ctx, cl, id, sent.Add(wait))
 	if err != nil {
 		if c.Output != "json" {
 			c.Printf("The control plane accepted the command for correction %s: %s\n", id, o.What)
@@ -52,41 +47,17 @@ func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.T
 // StandIn reports whether a warning says that a gateway enforces a stricter form.
 func StandIn(w api.Warning) bool { return w.Code == "stand_in" }
 
-// Await polls path until every gateway enforces the change, waiting for the others is pointless, or
-// the deadline has passed. fresh returns a new value to decode each answer into, and a function that
-// returns the effect in it.
-func Await(ctx context.Context, cl *Client, path string, deadline time.Time, fresh func() (any, func() *api.Effect)) (pending []string, hope bool, err error) {
-	pause := 2 * time.Millisecond
-	for {
-		v, e := fresh()
-		if err := cl.Do(ctx, http.MethodGet, path, nil, nil, v); err != nil {
-			return nil, false, err
-		}
-		pending, hope = Pending(e())
-		if !hope || !time.Now().Before(deadline) {
-			return pending, hope, nil
-		}
-		if err := timex.Sleep(ctx, min(pause, time.Until(deadline))); err != nil {
-			return nil, false, err
-		}
-		pause = min(2*pause, 100*time.Millisecond)
-	}
-}
-
 // Everywhere waits until every gateway has an accepted change, and prints those that do not. The
 // change stays valid in either case. what describes it in errors.
 func (c *Command) Everywhere(ctx context.Context, cl *Client, what string, sent time.Time, wait time.Duration) (pending []string, err error) {
-	now := &api.Effect{}
-	pending, hope, err := Await(ctx, cl, "/points", sent.Add(wait), func() (any, func() *api.Effect) {
-		now = &api.Effect{}
-		return now, func() *api.Effect { return now }
-	})
+	list, err := Await(ctx, cl, ops.Call(ops.ListPoints), sent.Add(wait), effectOfPolicy)
 	if err != nil {
 		return nil, Uncertain(fmt.Errorf("%s was accepted, but Andon cannot check whether every gateway has received it: %w", what, err), "")
 	}
-	if len(now.Points) == 0 { // gateways that join later get it with their first order
+	if len(list.Points) == 0 { // gateways that join later get it with their first order
 		return nil, nil
 	}
+	pending, hope := Pending(effectOfPolicy(&list))
 	if len(pending) > 0 && c.Output != "json" {
 		c.Missing(pending, hope, wait)
 	}
@@ -94,6 +65,15 @@ func (c *Command) Everywhere(ctx context.Context, cl *Client, what string, sent 
 		err = Exits(ExitPending, "not every gateway has confirmed the change yet")
 	}
 	return pending, err
+}
+
+// effectOfPolicy returns which gateways have the latest policy.
+func effectOfPolicy(list *api.PointList) *api.Effect {
+	effect := &api.Effect{}
+	for _, p := range list.Points {
+		effect.Points = append(effect.Points, api.PointEffect{Name: p.Name, State: p.State, Error: p.Error})
+	}
+	return effect
 }
 
 // Pending returns the gateways that do not enforce a change yet, with their state, and whether
@@ -131,15 +111,15 @@ func (c *Command) settled(v *api.Correction, pending []string, wait time.Duratio
 			*api.Correction
 			Pending []string `json:"pending,omitempty"`
 			Undo    string   `json:"undo,omitempty"`
-		}{v, pending, o.Undo}); err != nil {
+		}{v, pending, o.Undo.Plain()}); err != nil {
 			return err
 		}
 		return result
 	}
 	if o.Result != "" {
-		c.Printf("%s\n", o.Result)
+		c.printResult(o)
 	} else if !o.Told {
-		c.Printf("%s  %s  %s\n", v.ID, v.State, o.What)
+		c.Printf("%s  %s  %s\n", v.ID, Status(v.State), o.What)
 	}
 	c.printEnforcement(v, len(pending) == 0, o.Together && v.With != "")
 	for _, m := range Meant(o.Named) {
@@ -148,23 +128,37 @@ func (c *Command) settled(v *api.Correction, pending []string, wait time.Duratio
 	if o.Details != nil {
 		o.Details()
 	}
-	if left := ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 && v.LiftedAt.IsZero() {
+	if left := ToRatify(v.Ratification, v.ID, c.Now()); !left.IsEmpty() && v.Ratification.Approvals > 0 && v.LiftedAt.IsZero() {
 		c.Printf("%s\n", left)
 	}
-	if v.Level() >= 3 && v.CurrentStatus.Active() && o.Undo != "" {
+	if v.Level() >= 3 && v.CurrentStatus.Active() && !o.Undo.IsEmpty() {
 		c.Printf("%s\n", authority.GoodFaith)
 	}
 	c.PrintUnconfirmed(&v.Effect, wait)
 	for _, w := range v.Warnings {
 		if !slices.Contains(v.Effect.Gaps(), w.Detail) {
-			c.Printf("warning: %s\n", w.Detail)
+			c.PrintWarning("%s", Prose(w.Detail))
 		}
 	}
 	c.printOtherDoubts(v)
-	if o.Undo != "" {
-		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), o.Undo)
+	if !o.Undo.IsEmpty() {
+		undo := o.Undo
+		if liftNeeds(v) == "" {
+			undo = Emphasize(undo)
+		}
+		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), undo)
 	}
 	return result
+}
+
+// printResult prints the first line about an accepted command.
+func (c *Command) printResult(o Outcome) {
+	if !o.IsStop {
+		c.Printf("%s\n", o.Result)
+		return
+	}
+	verb, rest, _ := strings.Cut(o.Result, " ")
+	c.Printf("%s %s\n", Alarm(verb), rest)
 }
 
 // printOtherDoubts prints the doubts about an active correction that the command's other lines have not explained.
@@ -182,7 +176,7 @@ func (c *Command) printOtherDoubts(v *api.Correction) {
 		case doubt.Code == api.DoubtNeverMatched && len(v.Warnings) > 0:
 		case slices.Contains(explained, doubt.Text):
 		default:
-			c.Printf("warning: %s\n", Tidy(doubt.Text))
+			c.PrintWarning("%s", Prose(Tidy(doubt.Text)))
 		}
 	}
 }
@@ -250,10 +244,13 @@ func (c *Command) Points(e *api.Effect) {
 		if p.State != "stale" && p.Error != "" {
 			line += "  " + p.Error
 		}
+		var advice Text
 		if p.State == "stale" {
-			line += "  This gateway is disconnected and keeps its last policy, without this change. Models with on_stale set to refuse or fallback follow that setting. If the gateway is gone permanently, run: andon gateways delete " + p.Name
+			advice = Textf("  This gateway is disconnected and keeps its last policy, without this change. "+
+				"Models with on_stale set to refuse or fallback follow that setting. "+
+				"If the gateway is gone permanently, run: %s", DeleteGateway.On(p.Name))
 		}
-		c.Printf("%s\n", line)
+		c.Printf("%s%s\n", line, advice)
 	}
 }
 
@@ -264,8 +261,8 @@ func (c *Command) Missing(pending []string, hope bool, wait time.Duration) {
 	case wait == 0:
 		c.Printf("Did not wait for the gateways to confirm the change. Pending: %s.\n", names)
 	case hope:
-		c.Printf("warning: Not every gateway has confirmed the change after %s. Pending: %s.\n", words.Span(wait), names)
+		c.PrintWarning("Not every gateway has confirmed the change after %s. Pending: %s.", words.Span(wait), names)
 	default:
-		c.Printf("warning: Disconnected gateways do not have the change: %s.\n", names)
+		c.PrintWarning("Disconnected gateways do not have the change: %s.", names)
 	}
 }

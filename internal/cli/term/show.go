@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -49,7 +49,7 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 	id = strings.ToLower(id)
 	all := kinds.Find(id)
 	if all == nil {
-		return Usagef("andon status", "%q is not an ID. An ID has a prefix and a number, such as i-7 for an incident.", id)
+		return Usagef(ShowStatus.With(), "%q is not an ID. An ID has a prefix and a number, such as i-7 for an incident.", id)
 	}
 	found := map[string]jsontext.Value{}
 	var denied error
@@ -96,7 +96,7 @@ func (c *Command) shown(ctx context.Context, root *cobra.Command, k *kinds.Kind,
 		err := c.showTasks(ctx, id)
 		return out.Bytes(), err
 	}
-	cmd, _ := Descend(root, strings.Join(words.Commands[k.Command], " "))
+	cmd, _ := descendWords(root, words.Commands[k.Command])
 	cmd.SetContext(ctx)
 	err := cmd.RunE(cmd, []string{id})
 	return out.Bytes(), err
@@ -108,10 +108,9 @@ func (c *Command) showTasks(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	var list api.TaskList
-	err = cl.Do(ctx, http.MethodGet, "/tasks?id="+url.QueryEscape(id), nil, nil, &list)
+	list, err := Do(ctx, cl, ops.Call(ops.ListTasks).With("id", id))
 	if p := (*Problem)(nil); errors.As(err, &p) && p.Code == "invalid_query" { // an earlier control plane, which only lists open tasks
-		err = cl.Do(ctx, http.MethodGet, "/tasks", nil, nil, &list)
+		list, err = Do(ctx, cl, ops.Call(ops.ListTasks))
 	}
 	if err != nil {
 		return err

@@ -1,44 +1,48 @@
 package term
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
-// lifting is the answer to everything that means the opposite of a correction.
-const lifting = "andon lift"
-
-// meant maps words that users try to the command that means the same.
-var meant = map[string]string{
-	"allow": lifting, "enable": lifting, "resume": lifting, "undo": lifting,
-	"unban": lifting, "unblock": lifting, "unclamp": lifting, "undisable": lifting, "unfilter": lifting,
-	"unlimit": lifting, "unlock": lifting, "unpin": lifting, "unprohibit": lifting, "unstop": lifting,
-	"start": lifting + ", or andon serve", "restart": lifting,
-	"revert": lifting + ", or andon corrections revert",
-	"audit":  "andon ledger log", "audit-log": "andon ledger log", "history": "andon ledger log", "logs": "andon ledger log",
-	"halt": "andon stop", "kill": "andon stop", "pause": "andon stop", "shutdown": "andon stop", "ban": "andon block",
-	"throttle": "andon limit", "rate-limit": "andon limit", "ratelimit": "andon limit",
-	"rollback": "andon pin MODEL previous", "roll-back": "andon pin MODEL previous",
-	"init":  "andon config init, or andon plan init",
-	"usage": "andon traffic", "stats": "andon traffic", "why": "andon explain", "health": "andon status",
-	"ack": "andon notices ack", "related": "andon requests --like ID", "triage": "andon cases",
-	"exempt": "andon corrections except", "allowlist": "andon allow-only", "api-keys": "andon keys",
-	"users": "andon operators, or andon callers",
+// meant maps words that users try to the commands that mean the same.
+var meant = map[string][]string{
+	"allow": {"lift"}, "enable": {"lift"}, "resume": {"lift"}, "undo": {"lift"}, "restart": {"lift"},
+	"unban": {"lift"}, "unblock": {"lift"}, "unclamp": {"lift"}, "undisable": {"lift"}, "unfilter": {"lift"},
+	"unlimit": {"lift"}, "unlock": {"lift"}, "unpin": {"lift"}, "unprohibit": {"lift"}, "unstop": {"lift"},
+	"start":  {"lift", "serve"},
+	"revert": {"lift", "corrections revert"},
+	"audit":  {"ledger log"}, "audit-log": {"ledger log"}, "history": {"ledger log"}, "logs": {"ledger log"},
+	"halt": {"stop"}, "kill": {"stop"}, "pause": {"stop"}, "shutdown": {"stop"}, "ban": {"block"},
+	"throttle": {"limit"}, "rate-limit": {"limit"}, "ratelimit": {"limit"},
+	"rollback": {"pin MODEL previous"}, "roll-back": {"pin MODEL previous"},
+	"init":  {"config init", "plan init"},
+	"usage": {"traffic"}, "stats": {"traffic"}, "why": {"explain"}, "health": {"status"},
+	"ack": {"notices ack"}, "related": {"requests --like ID"}, "triage": {"cases"},
+	"exempt": {"corrections except"}, "allowlist": {"allow-only"}, "api-keys": {"keys"},
+	"users": {"operators", "callers"},
 }
+
+// ListSuggestions returns every command that an unknown word can be answered with, so that a test can check them.
+func ListSuggestions() []string { return slices.Concat(slices.Collect(maps.Values(meant))...) }
 
 // widening are flags that make a command reach more or skip a safeguard. They are never suggested.
 var widening = []string{"all", "break-glass", "override-hold-down", "no-preview", "yes"}
 
 // unknownCommand names the commands that mean what the user wrote.
 func unknownCommand(cmd *cobra.Command, name string) error {
-	hint := cmd.CommandPath() + " --help"
-	if like := likeCommands(cmd, name); len(like) > 0 {
-		hint = strings.Join(like, ", or ")
+	like := likeCommands(cmd, name)
+	if len(like) == 0 {
+		return Usagef(ActionOf(cmd, "--help"), "Unknown command %q.", name)
 	}
-	return Usagef(hint, "Unknown command %q.", name)
+	return Usagef(AnyOf(like...), "Unknown command %q.", name)
 }
 
 // unknownName is unknownCommand for a name that the command's list does not have either.
@@ -46,7 +50,7 @@ func unknownName(cmd *cobra.Command, name string) error {
 	if len(likeCommands(cmd, name)) > 0 {
 		return unknownCommand(cmd, name)
 	}
-	return Usagef(cmd.CommandPath()+" list, or "+cmd.CommandPath()+" --help", "%q is neither a command nor the name of a record.", name)
+	return Usagef(AnyOf(ActionOf(cmd, "list"), ActionOf(cmd, "--help")), "%q is neither a command nor the name of a record.", name)
 }
 
 // maxSuggestions is the number of commands that an error suggests at most.
@@ -54,11 +58,11 @@ const maxSuggestions = 3
 
 // likeCommands returns the visible commands that a user may have meant by an unknown subcommand of cmd. It prefers a
 // command with exactly this name further down, then a similar subcommand, and then a similar old spelling.
-func likeCommands(cmd *cobra.Command, name string) []string {
-	if same := meant[strings.ToLower(name)]; same != "" && !cmd.HasParent() {
-		return []string{same}
+func likeCommands(cmd *cobra.Command, name string) []*words.Action {
+	if same := meant[strings.ToLower(name)]; same != nil && !cmd.HasParent() {
+		return slicesx.Map(same, func(line string) *words.Action { return CommandLine(strings.Fields(line)...) })
 	}
-	var exact, similar, renamed []string
+	var exact, similar, renamed []*words.Action
 	for _, child := range cmd.Commands() {
 		if child.Hidden {
 			continue
@@ -66,11 +70,11 @@ func likeCommands(cmd *cobra.Command, name string) []string {
 		for _, sub := range append([]*cobra.Command{child}, Descendants(child)...) {
 			switch {
 			case sub.Name() == name, sub == child && sub.Name() == guessedVerbs[name]:
-				exact = append(exact, sub.CommandPath())
+				exact = append(exact, ActionOf(sub))
 			case sub == child && resembles(name, sub.Name()):
-				similar = append(similar, sub.CommandPath())
+				similar = append(similar, ActionOf(sub))
 			case sub == child && resembles(name, FormerVerb(sub)), resemblesMoved(name, sub):
-				renamed = append(renamed, sub.CommandPath())
+				renamed = append(renamed, ActionOf(sub))
 			}
 		}
 	}

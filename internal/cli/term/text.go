@@ -1,19 +1,14 @@
 package term
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
-
-	"andon/internal/lib/words"
 )
 
 // Tidy replaces control characters in a text and puts it on one line.
-func Tidy(text string) string {
-	var b strings.Builder
-	fmt.Fprint(Clean(&b), strings.NewReplacer("\n", " ", "\t", " ").Replace(text))
-	return b.String()
-}
+func Tidy(text string) string { return replaceControls(oneLine.Replace(text)) }
+
+var oneLine = strings.NewReplacer("\n", " ", "\t", " ")
 
 // Percent formats a share of 1. It rounds only 0 to 0 % and only 1 to 100 %.
 func Percent(share float64) string {
@@ -28,9 +23,6 @@ func Percent(share float64) string {
 		return strconv.FormatFloat(p, 'f', 1, 64) + "%"
 	}
 }
-
-// QuoteAll formats a command of andon for a POSIX shell.
-func QuoteAll(args []string) string { return words.Command(args...) }
 
 func Because(reason string) string {
 	if reason == "" {

@@ -29,6 +29,18 @@ func Descend(cmd *cobra.Command, line string) (found *cobra.Command, rest string
 	return cmd, line
 }
 
+// descendWords is Descend for a line that is split into its words.
+func descendWords(cmd *cobra.Command, args []string) (found *cobra.Command, rest []string) {
+	for len(args) > 0 {
+		sub := below(cmd, args[0])
+		if sub == nil {
+			break
+		}
+		cmd, args = sub, args[1:]
+	}
+	return cmd, args
+}
+
 // below returns the subcommand with a name or alias.
 func below(cmd *cobra.Command, name string) *cobra.Command {
 	return slicesx.Find(cmd.Commands(), func(sub *cobra.Command) bool {

@@ -16,9 +16,10 @@ func ProbeResult(state string) string {
 }
 
 // DescribeDoubt returns the text of a doubt, followed by its command if it has one.
-func DescribeDoubt(d api.Doubt) string {
-	if command := d.Action.Command(); command != "" {
-		return Tidy(d.Text) + " Run: " + command
+func DescribeDoubt(d api.Doubt) Text {
+	text := TextOf(Prose(Tidy(d.Text)))
+	if d.Action.Command() == "" {
+		return text
 	}
-	return Tidy(d.Text)
+	return Textf("%s Run: %s", text, d.Action)
 }

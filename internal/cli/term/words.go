@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -113,8 +113,7 @@ func Fallen(instead []api.Instead) (out []string) {
 }
 
 func (cl *Client) models(ctx context.Context) ([]api.Model, error) {
-	var list api.ModelList
-	err := cl.Do(ctx, http.MethodGet, "/models", nil, nil, &list)
+	list, err := Do(ctx, cl, ops.Call(ops.ListModels))
 	return list.Models, err
 }
 
@@ -130,7 +129,7 @@ func (c *Command) UnknownModels(ctx context.Context, names []string) {
 	}
 	for _, n := range names {
 		if !slices.ContainsFunc(served, func(m api.Model) bool { return m.Name == n || slices.Contains(m.Aliases, n) || m.Versions[n] != "" }) {
-			c.Printf("warning: No gateway serves a model named %q. To check the name, run: andon models\n", n)
+			c.PrintWarning("No gateway serves a model named %q. To check the name, run: %s", n, words.ListModels.With())
 		}
 	}
 }
@@ -188,13 +187,17 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 		}
 	}
 	if more > most {
-		c.Printf("To see the other %d corrections, run: andon corrections\n", more-most)
+		c.Printf("To see the other %d corrections, run: %s\n", more-most, ListCorrections.With())
 	}
 	for _, v := range active {
-		if !effect.OffersFallback(&v.Correction) || cl.Do(ctx, http.MethodGet, "/corrections/"+v.ID, nil, nil, &v) != nil {
+		if !effect.OffersFallback(&v.Correction) {
 			continue
 		}
-		served := slices.DeleteFunc(v.Instead, func(i api.Instead) bool { return len(i.RefusedBy) > 0 && i.RefusedBy[0].All })
+		full, err := Do(ctx, cl, ops.Call(ops.GetCorrection, v.ID))
+		if err != nil {
+			continue
+		}
+		served := slices.DeleteFunc(full.Instead, func(i api.Instead) bool { return len(i.RefusedBy) > 0 && i.RefusedBy[0].All })
 		for _, text := range Fallen(served) {
 			c.Printf("Because of correction %s, callers of %s.\n", v.ID, text)
 		}

@@ -3,60 +3,15 @@ package term
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// Printed commands leave out texts for which a command asks at a terminal, such as a reason. Where
-// nobody would be asked, as in a script, the command gets the flag with a placeholder: --reason TEXT.
-
 var (
 	bracketed = regexp.MustCompile(`\[[^\]]*\]`)
 	needs     = regexp.MustCompile(`--([a-z-]+) (?:TEXT|ROLE)`) // in the form of a command
-	onlyID    = regexp.MustCompile(`^ *[a-z]+-[0-9.]+$`)
 )
-
-// lacking adds to each command in a text what it needs besides.
-func (c *Command) lacking(text string) string {
-	if c.Interactive || c.root == nil || c.Output == "json" || !suggested.MatchString(text) {
-		return text
-	}
-	var b strings.Builder
-	for line := range strings.Lines(text) {
-		last := 0
-		for _, at := range findCommands(line) {
-			if add := c.lacks(line[at.verb:at.flagsEnd]); add != nil {
-				b.WriteString(line[last:at.flagsEnd] + " " + strings.Join(add, " "))
-				last = at.flagsEnd
-			}
-		}
-		b.WriteString(line[last:])
-	}
-	return b.String()
-}
-
-// lacks returns what a command, given without "andon", needs besides.
-func (c *Command) lacks(text string) (out []string) {
-	cmd, rest := Descend(c.root, text)
-	args := shellWord.FindAllString(rest, -1)
-	hasFlag := func(name string) bool {
-		return slices.ContainsFunc(args, func(arg string) bool { return arg == "--"+name || strings.HasPrefix(arg, "--"+name+"=") })
-	}
-	if cmd == c.root || len(args) == 0 || hasFlag("help") || hasFlag("preview") {
-		return nil // it is only mentioned, or changes nothing
-	}
-	if strings.Contains(cmd.Use, " [OPTION]") && onlyID.MatchString(rest) {
-		out = append(out, "OPTION")
-	}
-	for _, name := range required(cmd) {
-		if !slices.ContainsFunc(append(alternatives(cmd, name), name), hasFlag) {
-			out = append(out, "--"+name+" "+map[bool]string{true: "ROLE", false: "TEXT"}[name == "role"])
-		}
-	}
-	return out
-}
 
 // required returns the flags without which a command asks or fails.
 func required(cmd *cobra.Command) (names []string) {

@@ -1,0 +1,322 @@
+package respond
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+)
+
+// recordCmd returns the command for v.
+func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
+	r := &recordCall{c: c, verb: v, noun: name, below: below, values: make([]recordValue, len(v.flags))}
+	cmd := &cobra.Command{Use: v.use, Short: v.short, Long: v.long, Example: v.example, RunE: r.run}
+	for i, f := range v.flags {
+		switch value := &r.values[i]; {
+		case f.yes:
+			cmd.Flags().BoolVar(&value.yes, f.name, false, f.help)
+		case f.many:
+			cmd.Flags().StringArrayVar(&value.list, f.name, nil, f.help)
+		default:
+			cmd.Flags().StringVar(&value.text, f.name, "", f.help)
+		}
+		switch f.name {
+		case "owner", "due", "operator", "team", "role": // an empty value removes it
+			term.EmptyMeans(cmd, f.name)
+		case "lead":
+			addCommanderAlias(cmd)
+		}
+	}
+	return cmd
+}
+
+// recordCall is a recordVerb with the values of its flags.
+type recordCall struct {
+	c           *command
+	verb        *recordVerb
+	noun, below string // the command above it, and the path of its records in the API
+	values      []recordValue
+}
+
+// recordValue is the value of a recordFlag, in the field of the flag's type.
+type recordValue struct {
+	text string
+	list []string
+	yes  bool
+}
+
+// timeFlags are the flags that take a time as people write it.
+var timeFlags = map[string]func(flag, text string, now time.Time) (time.Time, error){"due": term.Future, "at": term.Past}
+
+// run sends the request. If the control plane asks for a reason, it sends it again with one.
+func (r *recordCall) run(cmd *cobra.Command, args []string) error {
+	c, v := r.c, r.verb
+	if n := len(args); c.Interactive && n > 0 && n == len(v.args) && v.args[n-1] == "text" {
+		args = append(args, "")
+		if err := c.Need(&args[n], "TEXT", "in your words"); err != nil {
+			return err
+		}
+	}
+	body, err := r.body(cmd, args)
+	if err != nil {
+		return err
+	}
+	err = r.send(cmd, args, body)
+	at := slices.IndexFunc(v.flags, func(f recordFlag) bool { return f.name == "reason" })
+	if p := (*term.Problem)(nil); at < 0 || body["reason"] != nil || !errors.As(err, &p) || p.Where() != "reason" {
+		return err
+	}
+	reason := ""
+	if !v.flags[at].needed {
+		reason = term.NoReason // it has to have one
+	} else if err := c.Need(&reason, "--reason", "why"); err != nil {
+		return err
+	}
+	body["reason"] = reason
+	return r.send(cmd, args, body)
+}
+
+func (r *recordCall) body(cmd *cobra.Command, args []string) (map[string]any, error) {
+	body, err := r.verb.arguments(cmd, args)
+	if err != nil {
+		return nil, err
+	}
+	for i, f := range r.verb.flags {
+		if !cmd.Flags().Changed(f.name) && (f.name != "lead" || !cmd.Flags().Changed("commander")) {
+			continue
+		}
+		value := r.values[i]
+		if read := timeFlags[f.name]; read != nil && value.text != "" {
+			at, err := read("--"+f.name, value.text, r.c.Now())
+			if err != nil {
+				return nil, err
+			}
+			value.text = at.Format(time.RFC3339)
+		}
+		if err := f.put(body, value.text, value.list, value.yes); err != nil {
+			return nil, err
+		}
+	}
+	switch r.verb.path {
+	case "marking":
+		return markingBody(body), nil
+	case "times":
+		return body, r.c.readTime(args, body)
+	}
+	return body, nil
+}
+
+func (r *recordCall) send(cmd *cobra.Command, args []string, body map[string]any) error {
+	path := r.below + url.PathEscape(args[0]) + "/" + r.verb.path
+	undo := func(id string, next []incident.Status) string {
+		if r.verb.undo == nil {
+			return ""
+		}
+		return r.verb.undo(id, next, args[1:])
+	}
+	if r.verb.path == "redactions" {
+		return term.Send(r.c.Command, cmd, http.MethodPost, path, body, func(v *api.Incident) error {
+			r.c.Printf("Added the redaction to %s. Recipients see [redacted: %s] instead. Anything already sent is unchanged.\n", v.ID, body["category"])
+			return nil
+		})
+	}
+	if r.noun == "cases" {
+		return r.c.caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
+	}
+	return r.c.incidentAct(cmd, http.MethodPost, path, body, func(in *api.Incident) string { return undo(in.ID, in.Next) })
+}
+
+// readTime accepts the time of an incident's milestone in the forms that other commands take, and its
+// name without "_at".
+func (c *command) readTime(args []string, body map[string]any) error {
+	name, _ := body["name"].(string)
+	if slices.Contains(incident.TimeNames, name+"_at") {
+		body["name"] = name + "_at"
+	}
+	text, _ := body["value"].(string)
+	if _, _, err := incident.ParseTime(text); text == "" || err == nil {
+		return nil
+	}
+	at, err := term.Past("VALUE", text, c.Now())
+	if err != nil {
+		return term.Usagef(term.QuoteAll([]string{"incidents", "time", args[0], name, "yesterday 18:40"}), "%q is not a valid time. Use a form such as 2026-11-26, 2026-11-26T14:05Z or \"20m ago\".", text)
+	}
+	switch local := at.In(c.Now().Location()); {
+	case local.Format("15:04:05") == "00:00:00": // only a day was given
+		body["value"] = local.Format("2006-01-02")
+	case strings.Count(text, ":") == 2:
+		body["value"] = at.Format(time.RFC3339)
+	default:
+		body["value"] = at.Format("2006-01-02T15:04Z")
+	}
+	return nil
+}
+
+// arguments parses the arguments after the id. A field with "?" is optional; one with "…" takes
+// all remaining arguments.
+func (v *recordVerb) arguments(cmd *cobra.Command, args []string) (map[string]any, error) {
+	least, most := 1, 1+len(v.args)
+	for _, a := range v.args {
+		if !strings.HasPrefix(a, "?") {
+			least++
+		}
+		if strings.HasSuffix(a, "…") {
+			most = 1 << 10
+		}
+	}
+	if len(args) < least || len(args) > most {
+		return nil, term.Misusef(cmd, "This command needs %s, but you passed %d.", words.Plural(int64(least), "argument"), len(args))
+	}
+	body := map[string]any{}
+	for i, field := range v.args {
+		if i+1 >= len(args) {
+			break
+		}
+		field = strings.TrimPrefix(field, "?")
+		switch {
+		case strings.HasSuffix(field, "…"):
+			body[strings.TrimSuffix(field, "…")] = args[i+1:]
+		case field == "severity":
+			body[field] = severityFlag(args[i+1])
+		case field == "role" && args[i+1] == "lead":
+			body[field] = incident.Commander
+		case field == "tlp":
+			body[field] = strings.TrimPrefix(strings.ToUpper(args[i+1]), "TLP:")
+		default:
+			body[field] = args[i+1]
+		}
+	}
+	return body, nil
+}
+
+// put sets the field of a flag in the body.
+func (f *recordFlag) put(body map[string]any, text string, list []string, yes bool) error {
+	read := f.read
+	if read == nil {
+		read = func(s string) (any, error) { return s, nil }
+	}
+	switch {
+	case f.yes:
+		body[f.field] = yes
+	case f.field == "harm":
+		facts, err := harmFlag(list)
+		if err != nil {
+			return err
+		}
+		body[f.field] = facts
+	case f.many:
+		var out []any
+		for _, s := range list {
+			if f.read == nil && f.field != "refs" {
+				for _, one := range strings.Split(s, ",") {
+					out = append(out, one)
+				}
+				continue
+			}
+			x, err := read(s)
+			if err != nil {
+				return term.Usagef("", "The value of --%s is invalid: %v.", f.name, err)
+			}
+			out = append(out, x)
+		}
+		body[f.field] = out
+	default:
+		x, err := read(text)
+		if err != nil {
+			return term.Usagef("", "The value of --%s is invalid: %v.", f.name, err)
+		}
+		body[f.field] = x
+	}
+	return nil
+}
+
+// markingBody puts the marking together.
+func markingBody(flat map[string]any) map[string]any {
+	need, marking, body := map[string]any{}, map[string]any{"tlp": flat["tlp"]}, map[string]any{}
+	for name, v := range flat {
+		switch name {
+		case "operators", "teams", "roles":
+			need[name] = v
+		case "tlp":
+		default:
+			body[name] = v
+		}
+	}
+	if len(need) > 0 {
+		marking["need_to_know"] = need
+	}
+	body["marking"] = marking
+	return body
+}
+
+// markFlags are the flags that restrict who may see an incident.
+type markFlags struct {
+	tlp                     string
+	operators, teams, roles []string
+}
+
+func (m *markFlags) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&m.tlp, "tlp", "", "Traffic Light Protocol label for sharing: RED, AMBER+STRICT, AMBER (default), GREEN or CLEAR")
+	f.StringSliceVar(&m.operators, "need-operator", nil, "`IDs` of the operators who need to know; the record is hidden from others")
+	f.StringSliceVar(&m.teams, "need-team", nil, "`teams` that need to know")
+	f.StringSliceVar(&m.roles, "need-role", nil, "`roles` that need to know")
+}
+
+func (m *markFlags) marking() (*incident.Marking, error) {
+	if m.tlp == "" && len(m.operators)+len(m.teams)+len(m.roles) == 0 {
+		return nil, nil
+	}
+	out := &incident.Marking{TLP: incident.TLP(strings.TrimPrefix(strings.ToUpper(m.tlp), "TLP:"))}
+	if out.TLP != "" && !slices.Contains(incident.TLPs, out.TLP) {
+		return nil, term.Usagef("--tlp AMBER", "%q is not a Traffic Light Protocol label. Use RED, AMBER+STRICT, AMBER, GREEN or CLEAR.", m.tlp)
+	}
+	if len(m.operators)+len(m.teams)+len(m.roles) > 0 {
+		out.Need = &incident.Need{Operators: m.operators, Teams: m.teams, Roles: m.roles}
+	}
+	return out, nil
+}
+
+// incidentAct sends a command about an incident and prints the result, the next step and how to
+// undo it.
+func (c *command) incidentAct(cmd *cobra.Command, method, path string, body any, undo func(*api.Incident) string) error {
+	return term.Send(c.Command, cmd, method, path, body, func(v *api.Incident) error {
+		if x, ok := body.(map[string]any); ok && x["to"] != nil && x["to"] != string(v.Status) { // it had passed this status
+			undo = func(*api.Incident) string { return "" }
+		}
+		if strings.HasSuffix(path, "/times") { // Deadlines count from an incident's times.
+			c.printNextDeadline(v)
+		}
+		return c.printIncidentAct(v, undo)
+	})
+}
+
+func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) string) error {
+	lead := ""
+	if v.Lead != "" {
+		lead = ", led by " + c.Person(v.Lead)
+	}
+	c.Printf("Incident %s is %s (%s%s): %s\n", v.ID, v.Status, severityText(v), lead, c.Titled(v.Title, 2*incident.MaxTitle, v.Kind == incident.Exercise))
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s\n", w)
+	}
+	if v.ReviewCompletedBy != "" {
+		c.Printf("warning: %s has already completed this incident's postmortem. To see what has changed since: andon postmortems show %s\n", v.ReviewCompletedBy, v.ID)
+	} else if v.Status == incident.StatusContained && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
+		c.Printf("hint: A draft of the postmortem is ready: andon postmortems show %s\n", v.ID)
+	}
+	if u := undo(v); u != "" {
+		c.Printf("undo: %s\n", u)
+	}
+	c.PrintStep(v.Step, v.NextStep)
+	return nil
+}
