@@ -83,3 +83,19 @@ func TestTheLedgerOfANamedServerIsNotTakenFromAFolderHere(t *testing.T) {
 	}
 	run("", "export", "--with-personal", "--server", address).want(t, term.ExitUsage, "--data FOLDER")
 }
+
+func TestADrillFindsTheControlPlaneOfItsDataFolder(t *testing.T) {
+	t.Parallel()
+	data := t.TempDir()
+	if err := os.WriteFile(filepath.Join(data, "running.json"), []byte(`{"control":"http://127.0.0.1:1"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, spelling := range []string{"drill restore", "plan drills restore"} {
+		args := append(strings.Fields(spelling), "b.tar", "--data", data)
+		c := &term.Command{Env: term.Env{Args: args, Lookup: func(string) (string, bool) { return "", false }}}
+		root(c)
+		if here, err := c.Here(); err != nil || here.Control != "http://127.0.0.1:1" {
+			t.Errorf("andon %s finds %q: %v", spelling, here.Control, err)
+		}
+	}
+}

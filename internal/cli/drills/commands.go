@@ -43,8 +43,10 @@ func New(t *term.Command) Commands {
 }
 
 func (c *command) drillsCmd() *cobra.Command {
-	return term.Noun(kinds.Drill, "drills", "Practice your incident response, and list past drills",
+	cmd := term.Noun(kinds.Drill, "drills", "Practice your incident response, and list past drills",
 		c.lsCmd(), c.showCmd(), c.endCmd(), c.tabletopCmd(), c.backupCmd(), c.restoreCmd(), c.machineCmd(), c.fallbackCmd(), c.haltCmd())
+	term.ConnectByDataFolder(cmd)
+	return cmd
 }
 
 func (c *command) lsCmd() *cobra.Command {

@@ -12,17 +12,6 @@ import (
 	"andon/internal/app/setup"
 )
 
-func TestADrillFindsTheControlPlaneOfItsDataFolder(t *testing.T) {
-	data := t.TempDir()
-	if err := os.WriteFile(filepath.Join(data, "running.json"), []byte(`{"control":"http://127.0.0.1:1"}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c := &Command{Env: Env{Args: []string{"drill", "restore", "b.tar", "--data", data}, Lookup: func(string) (string, bool) { return "", false }}}
-	if h, err := c.Here(); err != nil || h.Control != "http://127.0.0.1:1" {
-		t.Errorf("%+v, %v", h, err)
-	}
-}
-
 func TestErrorsNameTheDataFolderOfAPackage(t *testing.T) {
 	t.Chdir(t.TempDir())
 	data := setup.Packaged().Data

@@ -23,12 +23,13 @@ const (
 	nameListFact    = "andon.name_list"
 	nameFieldsFact  = "andon.name_fields"
 	offlineFact     = "andon.offline"
+	dataFolderFact  = "andon.data_folder"
 	commonFlagsFact = "andon.common_flags"
 	formerVerbFact  = "andon.former_verb"
 )
 
 // inheritedFacts also hold for the verbs directly below a command, but not for a noun or a group below it.
-var inheritedFacts = []string{idPrefixFact, nameListFact, nameFieldsFact, offlineFact}
+var inheritedFacts = []string{idPrefixFact, nameListFact, nameFieldsFact, offlineFact, dataFolderFact}
 
 // Noun returns a command whose subcommands manage one kind of record. See MarkNoun.
 func Noun(kind *kinds.Kind, use, short string, subs ...*cobra.Command) *cobra.Command {
@@ -84,6 +85,10 @@ func nameFields(cmd *cobra.Command) []string {
 
 // MarkOffline says that a command and its verbs never contact a control plane, so hints print them without --server.
 func MarkOffline(cmd *cobra.Command) { setFact(cmd, offlineFact, "") }
+
+// ConnectByDataFolder makes a command and its verbs use the control plane that runs in the data folder of their
+// flag --data or --config.
+func ConnectByDataFolder(cmd *cobra.Command) { setFact(cmd, dataFolderFact, "") }
 
 // SetCommonFlags names the flags that help lists first, separated by spaces. A command with many flags needs this.
 func SetCommonFlags(cmd *cobra.Command, names string) { setFact(cmd, commonFlagsFact, names) }

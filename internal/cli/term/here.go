@@ -95,7 +95,10 @@ func (d *devFile) read(name string) error {
 // of a gateway or nothing runs in it.
 func drilled(c *Command) string {
 	file, data := valueOf(c.Args, "--config"), valueOf(c.Args, "--data")
-	if c.dev != "" || file == "" && data == "" || c.verb() != "drill" {
+	if c.dev != "" || file == "" && data == "" || c.root == nil {
+		return ""
+	}
+	if cmd, _, err := c.root.Find(c.Args); err != nil || !hasFact(cmd, dataFolderFact) {
 		return ""
 	}
 	conf, err := c.Installation(file, data)

@@ -145,7 +145,7 @@ func (c *Command) findConnectionFlags() map[Runner][]string {
 	if c.asked != nil {
 		address = c.asked.Addresses()
 	}
-	bare := &Command{Env: c.Env}
+	bare := &Command{Env: c.Env, root: c.root}
 	withoutFlags, err := bare.Reach()
 	findsServer := err == nil && address != "" && withoutFlags.Addresses() == address
 	findsCA := findsServer && c.asked != nil && withoutFlags.Authority == c.asked.Authority
