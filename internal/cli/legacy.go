@@ -225,7 +225,7 @@ func copyAsReleased(current *cobra.Command, name string, moved map[*cobra.Comman
 		verb := term.FormerVerb(sub)
 		subCopy := copyAsReleased(sub, verb, moved)
 		subCopy.Aliases = slices.DeleteFunc(slices.Clone(sub.Aliases), func(alias string) bool { return alias == verb })
-		if verb == "ls" || verb == "add" { // These have always accepted today's verbs too.
+		if verb == "ls" || verb == "add" && sub.Name() == "create" { // These have always accepted today's verbs too.
 			subCopy.Aliases = append(subCopy.Aliases, sub.Name())
 		}
 		cmd.AddCommand(subCopy)
