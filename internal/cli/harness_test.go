@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ import (
 	control "andon/internal/control/overview"
 	"andon/internal/lib/golden"
 	"andon/internal/lib/words/wordstest"
+	"andon/internal/ops"
 )
 
 // fake is a control plane that answers from a table and records the requests.
@@ -101,24 +103,30 @@ func echoCorrection(response string, requested map[string]any) string {
 	return response
 }
 
+// answerOverviewPart returns the first answer to a request, with the type of its operation's response.
+func (f *fake) answerOverviewPart(request ops.Message) (any, error) {
+	path, _, _ := strings.Cut(request.Target(), "?")
+	answers := f.answers["GET "+path]
+	if len(answers) == 0 {
+		return nil, api.NewProblem("not_found", "nothing here")
+	}
+	body := []byte(answers[0].body)
+	if answers[0].status != http.StatusOK {
+		p := &api.Problem{}
+		return nil, cmp.Or(json.Unmarshal(body, p), error(p))
+	}
+	responses := request.Spec.Describe().Answers
+	out := reflect.New(reflect.TypeOf(responses[len(responses)-1].Body))
+	err := json.Unmarshal(body, out.Interface())
+	if list, ok := out.Interface().(*api.CorrectionList); ok { // it is asked for those in force alone
+		list.Corrections = slices.DeleteFunc(list.Corrections, func(c api.Correction) bool { return c.State == "lifted" })
+	}
+	return out.Elem().Interface(), err
+}
+
 // overview builds the answer of the overview from those of the other routes.
 func (f *fake) overview() answer {
-	o, err := control.Make(func(address string, into any) error {
-		path, _, _ := strings.Cut(address, "?")
-		as := f.answers["GET "+path]
-		switch {
-		case len(as) == 0:
-			return api.NewProblem("not_found", "nothing here")
-		case as[0].status != http.StatusOK:
-			p := &api.Problem{}
-			return cmp.Or(json.Unmarshal([]byte(as[0].body), p), error(p))
-		}
-		err := json.Unmarshal([]byte(as[0].body), into)
-		if list, ok := into.(*api.CorrectionList); ok { // it is asked for those in force alone
-			list.Corrections = slices.DeleteFunc(list.Corrections, func(c api.Correction) bool { return c.State == "lifted" })
-		}
-		return err
-	}, noon)
+	o, err := control.Make(f.answerOverviewPart, noon)
 	status, body := http.StatusOK, any(o)
 	if err != nil {
 		p := api.AsProblem(err)
