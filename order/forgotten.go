@@ -219,10 +219,11 @@ func Suffixed(name string, revision uint64, most int) string {
 
 // listsOf returns the lists that a correction names.
 func listsOf(c *correction.Correction) []string {
-	if c.Except == nil {
-		return c.Scope.Lists
+	lists := c.Scope.Lists
+	for _, except := range c.Except.Alternatives() {
+		lists = slices.Concat(lists, except.Lists)
 	}
-	return slices.Concat(c.Scope.Lists, c.Except.Lists)
+	return lists
 }
 
 // renamed returns c with new names for its lists, or c itself if none of them has one.
@@ -241,11 +242,10 @@ func renamed(c *correction.Correction, names map[string]string) *correction.Corr
 	}
 	next := *c
 	next.Scope.Lists = other(c.Scope.Lists)
-	if c.Except != nil {
-		e := *c.Except
-		e.Lists = other(e.Lists)
-		next.Except = &e
-	}
+	next.Except = c.Except.MapAlternatives(func(except correction.Scope) (correction.Scope, bool) {
+		except.Lists = other(except.Lists)
+		return except, true
+	})
 	return &next
 }
 
