@@ -123,3 +123,10 @@ func TestParseDuration_SaysWhatIsWrong(t *testing.T) {
 	_, err := Duration(0).MarshalText()
 	checkEqual(t, "zero", err, nil)
 }
+
+func TestClamps_SayWhichNumbersTheyTake(t *testing.T) {
+	t.Parallel()
+	for _, info := range clampInfos() {
+		golden.Record(t, info.Name, info.Bounds)
+	}
+}

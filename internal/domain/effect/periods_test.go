@@ -52,6 +52,7 @@ func TestAnyApplied_JoinsPeriods(t *testing.T) {
 		checkEqual(t, tc.name+", gaps", got.Gaps(), tc.gaps)
 	}
 	uncertain := AnyApplied([]*Applied{{}, {AtMost: true}, {}})
+	checkEqual(t, "the only one is certain", AnyApplied([]*Applied{{}}).AtMost, false)
 	checkEqual(t, "one is uncertain", uncertain.AtMost, true)
 	checkEqual(t, "never applied", uncertain.Whole(), Period{})
 }
