@@ -20,7 +20,7 @@ var importRules = []struct {
 	from, never []string
 }{
 	{
-		from:  append([]string{"internal/domain", "internal/wire", "internal/lib", "internal/sim"}, public...),
+		from:  append([]string{"internal/ops", "internal/domain", "internal/wire", "internal/lib", "internal/sim"}, public...),
 		never: []string{"internal/gateway", "internal/control", "internal/cli", "internal/console", "internal/app"},
 	},
 	{from: []string{"internal/lib", "internal/wire"}, never: []string{"internal/domain", "api", "plan"}},
