@@ -2,10 +2,13 @@ package order
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
@@ -123,4 +126,109 @@ func FuzzOpenCertificate(f *testing.F) {
 			t.Fatalf("opened what nobody signed: %s", data)
 		}
 	})
+}
+
+// markSealed turns a certificate of destruction into one of sealing.
+func markSealed(c *Certificate) {
+	c.State = "sealed"
+	c.Level = "L5"
+	c.Resolutions = c.Resolutions[:1]
+	c.Copies[0].Destroyed = nil
+}
+
+// addLeakedCopy adds a copy that is out of control, and returns its details.
+func addLeakedCopy(c *Certificate) *OutOfControl {
+	out := &OutOfControl{Since: c.OpenedAt, Known: "it is published", At: c.OpenedAt}
+	c.Copies = append(c.Copies, CustodyCopy{ID: "m-2", Out: out})
+	return out
+}
+
+func TestCertificate_CheckNamesTheBrokenRule(t *testing.T) {
+	t.Parallel()
+	const incomplete = "details are incomplete"
+	for name, c := range map[string]struct {
+		change func(*Certificate)
+		want   string
+	}{
+		"a leaked copy":             {func(c *Certificate) { addLeakedCopy(c) }, ""},
+		"a leak without a source":   {func(c *Certificate) { addLeakedCopy(c).Known = "" }, incomplete},
+		"a leak without a date":     {func(c *Certificate) { addLeakedCopy(c).Since = time.Time{} }, incomplete},
+		"a leak in the future":      {func(c *Certificate) { addLeakedCopy(c).Since = c.ClosedAt }, incomplete},
+		"a leak noted after ending": {func(c *Certificate) { addLeakedCopy(c).At = c.ClosedAt.Add(1) }, incomplete},
+		"a leak noted after sealing": {func(c *Certificate) {
+			markSealed(c)
+			addLeakedCopy(c).At = c.ClosedAt.Add(1)
+		}, ""},
+		"a leaked copy that is destroyed": {func(c *Certificate) {
+			addLeakedCopy(c)
+			c.Copies[1].Destroyed = c.Copies[0].Destroyed
+		}, incomplete},
+		"only leaked copies": {func(c *Certificate) {
+			addLeakedCopy(c)
+			c.Copies = c.Copies[1:]
+		}, "nothing was sealed"},
+		"an exercise without cooling-off": {func(c *Certificate) {
+			c.Exercise = true
+			c.CoolingOff = 0
+		}, ""},
+		"an unknown state": {func(c *Certificate) {
+			markSealed(c)
+			c.State = "gone"
+		}, "are inconsistent"},
+		"sealed with a withdrawn credential": {func(c *Certificate) {
+			markSealed(c)
+			c.Credentials = []WithdrawnCredential{{Name: "token", At: c.OpenedAt}}
+		}, ""},
+		"destroyed with a remaining credential": {func(c *Certificate) { c.Credentials = []WithdrawnCredential{{Name: "token"}} }, ""},
+		"no copies":                             {func(c *Certificate) { c.Copies = nil }, "are inconsistent"},
+		"no decision to destroy":                {func(c *Certificate) { c.Resolutions = c.Resolutions[:1] }, "lacks the matching"},
+		"three entries":                         {func(c *Certificate) { c.Entries = c.Entries[:3] }, "references"},
+		"one approval to seal":                  {func(c *Certificate) { c.Resolutions[0].Approvals = c.Resolutions[0].Approvals[:1] }, "only 1 of 2"},
+		"the last approval starts cooling-off":  {func(c *Certificate) { c.Resolutions[1].Approvals[1].At = c.Copies[0].Destroyed.At }, "before the cooling-off"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			certificate := validCertificate()
+			c.change(&certificate)
+			expectError(t, certificate.Check(), c.want)
+		})
+	}
+}
+
+func TestSignCertificate_Refuses(t *testing.T) {
+	t.Parallel()
+	_, err := SignCertificate(validCertificate(), newSession(t))
+	expectError(t, err, "long-lived")
+
+	unencodable := validCertificate()
+	unencodable.Reason = notUTF8
+	_, err = SignCertificate(unencodable, control)
+	expectError(t, err, "UTF-8")
+}
+
+func TestOpenCertificate_ChecksSignedContent(t *testing.T) {
+	t.Parallel()
+	valid, err := json.Marshal(validCertificate())
+	ok(t, err)
+	for name, c := range map[string]struct {
+		old, new string
+		want     error
+	}{
+		"unchanged":        {"", "", nil},
+		"an unknown field": {`"transfers"`, `"zone"`, ErrMalformed},
+		"a quorum of one":  {`"quorum":2`, `"quorum":1`, ErrMalformed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			content := jsontext.Value(strings.Replace(string(valid), c.old, c.new, 1))
+			ok(t, content.Canonicalize())
+			file, err := canonical(signedCertificate{
+				Certificate: content,
+				Hash:        Hash(sha256.Sum256(content)).String(),
+				KeyID:       control.Public().ID(),
+				Signature:   edSign(control, pae(TypeCertificate, content)),
+			})
+			ok(t, err)
+			_, _, err = OpenCertificate(file, trust.Control)
+			expectErrorIs(t, err, c.want)
+		})
+	}
 }

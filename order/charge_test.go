@@ -101,3 +101,135 @@ func TestNormalizeTier(t *testing.T) {
 		}
 	}
 }
+
+func TestCharge_Defaults(t *testing.T) {
+	t.Parallel()
+	const million = 1_000_000
+	plain := &Price{InputPerM: 2, OutputPerM: 10}
+	cached := &Price{InputPerM: 2, CachedPerM: new(0.5), AudioInputPerM: new(30.0), ImageInputPerM: new(5.0)}
+	uncached := &Price{InputPerM: 2, AudioInputPerM: new(30.0), ImageInputPerM: new(5.0)}
+	perImage := &Price{OutputPerM: 10, PerImage: new(0.5)}
+	perRequest := &Price{InputPerM: 2, PerRequest: new(0.25)}
+	audio := Consumption{Input: million, Cached: million, Breakdown: Breakdown{CachedAudio: million}}
+	image := Consumption{Input: million, Cached: million, Breakdown: Breakdown{CachedImage: million}}
+	oneImage := Breakdown{Images: 1}
+	descendingTiers := &Price{InputPerM: 1, Options: &PriceOptions{Tiers: []PriceTier{
+		{AboveTokens: 20, Rates: Price{InputPerM: 3}},
+		{AboveTokens: 10, Rates: Price{InputPerM: 2}},
+	}}}
+	freeInput := &Price{OutputPerM: 1, CachedPerM: new(0.5), Options: &PriceOptions{Tiers: []PriceTier{
+		{AboveTokens: 10, Rates: Price{InputPerM: 2}},
+	}}}
+	for name, c := range map[string]struct {
+		price   *Price
+		used    Consumption
+		dollars float64
+		priced  bool
+	}{
+		"no price":                             {nil, Consumption{Input: 1}, 0, false},
+		"a free model":                         {&Price{}, Consumption{Tokenless: true}, 0, true},
+		"no tokens and no fee":                 {plain, Consumption{Tokenless: true}, 0, false},
+		"an image without tokens or a fee":     {plain, Consumption{Tokenless: true, Breakdown: oneImage}, 0, false},
+		"no tokens and no image":               {perImage, Consumption{Tokenless: true}, 0, false},
+		"an image without tokens":              {perImage, Consumption{Tokenless: true, Breakdown: oneImage}, 0.5, true},
+		"a fee for a request without tokens":   {perRequest, Consumption{Tokenless: true}, 0.25, true},
+		"tokens replace the fee":               {perRequest, Consumption{Input: million}, 2, true},
+		"tokens without token rates":           {&Price{OnlyPerRequest: true, PerRequest: new(0.25)}, Consumption{Input: 1}, 0, false},
+		"an image route that reports tokens":   {plain, Consumption{MediaRoute: true, Output: million, Breakdown: oneImage}, 10, true},
+		"an image route that reports none":     {plain, Consumption{MediaRoute: true, Breakdown: oneImage}, assumedPerImage, true},
+		"an image beside text":                 {plain, Consumption{Output: million, Breakdown: oneImage}, 10 + assumedPerImage, true},
+		"a fee replaces image tokens":          {perImage, Consumption{Output: million, Breakdown: Breakdown{Images: 1, ImageOutput: million}}, 0.5, true},
+		"image tokens without an image":        {perImage, Consumption{Output: million, Breakdown: Breakdown{ImageOutput: million}}, assumedImageOutputPerM, true},
+		"cached audio at the cache rate":       {cached, audio, 0.5, true},
+		"cached audio without a cache rate":    {uncached, audio, 30, true},
+		"cached images at the cache rate":      {cached, image, 0.5, true},
+		"cached images without a cache rate":   {uncached, image, 5, true},
+		"the highest threshold applies":        {descendingTiers, Consumption{Input: million}, 3, true},
+		"no surcharge on a free standard rate": {freeInput, Consumption{Input: million, Cached: million}, 0.5, true},
+		"the standard tier and any region":     {plain, Consumption{Input: million, Breakdown: Breakdown{Tier: TierStandard, Region: RegionGlobal}}, 2, true},
+		"a batch without a discount":           {plain, Consumption{Input: million, Breakdown: Breakdown{Tier: TierBatch}}, 2, true},
+		"fast mode without a rate":             {plain, Consumption{Input: million, Breakdown: Breakdown{Tier: TierFast}}, 2 * assumedTierFactor, true},
+	} {
+		dollars, priced := c.price.Charge(c.used)
+		if priced != c.priced || !(math.Abs(dollars-c.dollars) < 1e-9) {
+			t.Errorf("%s: got %v, %t, want %v, %t", name, dollars, priced, c.dollars, c.priced)
+		}
+	}
+}
+
+func TestFindUnpriced_NamesEachOptionOnce(t *testing.T) {
+	t.Parallel()
+	used := Consumption{Input: 10, Cached: 2, Breakdown: Breakdown{AudioInput: 5, CachedAudio: 2}}
+	got := (&Price{InputPerM: 2}).FindUnpriced(used)
+	expectEqual(t, "options", got, []UnpricedOption{{"audio input", "audio_input_per_m"}})
+}
+
+func TestListUnpricedOptions(t *testing.T) {
+	t.Parallel()
+	var names []string
+	for _, option := range (&Price{InputPerM: 2}).ListUnpricedOptions() {
+		names = append(names, option.Name)
+	}
+	expectEqual(t, "options", names, []string{
+		"priority or fast mode", "the region us", "audio input", "audio output", "image output",
+		"web search", "file search", "code interpreter",
+	})
+}
+
+func TestPrice_LooksPerToken(t *testing.T) {
+	t.Parallel()
+	tiny := &PriceOptions{Tiers: []PriceTier{{Rates: Price{InputPerM: 2e-6}}}}
+	for name, c := range map[string]struct {
+		price *Price
+		want  bool
+	}{
+		"no price":                {nil, false},
+		"free":                    {&Price{}, false},
+		"the lowest usual rate":   {&Price{InputPerM: minPlausiblePerM}, false},
+		"half of that":            {&Price{OutputPerM: minPlausiblePerM / 2}, true},
+		"half of that, if cached": {&Price{CachedPerM: new(minPlausiblePerM / 2)}, false},
+		"a tiny cache rate":       {&Price{CachedPerM: new(2e-7)}, true},
+		"a tiny rate in a tier":   {&Price{InputPerM: 2, Options: tiny}, true},
+	} {
+		expectEqual(t, name, c.price.LooksPerToken(), c.want)
+	}
+}
+
+func TestPrice_IsFreeAndHasTokenRates(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		price          Price
+		free, hasRates bool
+	}{
+		"all zero":      {Price{PerRequest: new(0.0)}, true, false},
+		"input":         {Price{InputPerM: 1}, false, true},
+		"output":        {Price{OutputPerM: 1}, false, true},
+		"only audio":    {Price{AudioInputPerM: new(1.0)}, false, true},
+		"only a fee":    {Price{PerSearch: new(1.0)}, false, false},
+		"empty options": {Price{Options: &PriceOptions{}}, true, true},
+	} {
+		expectEqual(t, name+": free", c.price.IsFree(), c.free)
+		expectEqual(t, name+": has token rates", c.price.HasTokenRates(), c.hasRates)
+	}
+}
+
+func TestIsPremiumTier(t *testing.T) {
+	t.Parallel()
+	for tier, want := range map[string]bool{
+		"": false, TierStandard: false, TierFlex: false, TierBatch: false, TierPriority: true, TierFast: true, "new": true,
+	} {
+		expectEqual(t, tier, IsPremiumTier(tier), want)
+	}
+}
+
+func TestNormalizeRegion(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{
+		"Global":        RegionGlobal,
+		"not_available": RegionGlobal,
+		"AZ-az.09":      "az-az.09",
+		"@[`{/:":        "______",
+	} {
+		expectEqual(t, name, NormalizeRegion(name), want)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -209,5 +210,60 @@ func TestEmergency_L2StopLetsRunningCallsDrain(t *testing.T) {
 		if verdict.Allowed() != c.allowed {
 			t.Errorf("%s: allowed is %v, want %v", name, verdict.Allowed(), c.allowed)
 		}
+	}
+}
+
+func TestEmergency_ValidateLimits(t *testing.T) {
+	t.Parallel()
+	setCount := func(e *Emergency, n int) {
+		e.Corrections = slices.Repeat(e.Corrections[:1], n)
+		for i := range e.Corrections {
+			e.Corrections[i].ID = e.correctionID(i)
+		}
+	}
+	const badID, badWindow = "16 hex digits", "not_after must be later"
+	for name, c := range map[string]struct {
+		change func(*Emergency)
+		want   string
+	}{
+		"an ID without its prefix":   {func(e *Emergency) { e.ID = "0123456789abcdef" }, badID},
+		"a short ID":                 {func(e *Emergency) { e.ID = "e-0123" }, badID},
+		"an ID with more characters": {func(e *Emergency) { e.ID = "e-0123456789abcdefx" }, badID},
+		"an ID in upper case":        {func(e *Emergency) { e.ID = "e-0123456789ABCDEF" }, badID},
+		"the longest signer":         {func(e *Emergency) { e.By = strings.Repeat("a", 200) }, ""},
+		"a longer signer":            {func(e *Emergency) { e.By = strings.Repeat("a", 201) }, "at most 200"},
+		"the longest window":         {func(e *Emergency) { e.NotAfter = t0.Add(MaxEmergencyWindow) }, ""},
+		"a longer window":            {func(e *Emergency) { e.NotAfter = t0.Add(MaxEmergencyWindow + 1) }, badWindow},
+		"an empty window":            {func(e *Emergency) { e.NotAfter = t0 }, badWindow},
+		"no time of issue": {func(e *Emergency) {
+			e.IssuedAt = time.Time{}
+			e.NotAfter = e.IssuedAt.Add(time.Hour)
+		}, badWindow},
+		"the most corrections": {func(e *Emergency) { setCount(e, maxEmergencyCorrections) }, ""},
+		"more corrections":     {func(e *Emergency) { setCount(e, maxEmergencyCorrections+1) }, "must have 1 to"},
+		"the mode enforce":     {func(e *Emergency) { e.Corrections[0].Mode = correction.Enforce }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			expectError(t, new(with(emergencyStop(t), c.change)).Validate(), c.want)
+		})
+	}
+}
+
+func TestEmergency_Unadopted(t *testing.T) {
+	t.Parallel()
+	e := emergencyStop(t)
+	for name, c := range map[string]struct {
+		adopted []string
+		wantID  string // "": it is adopted
+	}{
+		"nothing is adopted":                 {nil, e.ID},
+		"adopted":                            {[]string{e.ID, e.ContentID()}, ""},
+		"adopted by an earlier release":      {[]string{e.ID}, ""},
+		"the same, before another entry":     {[]string{e.ID, "r2-0"}, ""},
+		"another order with its ID is taken": {[]string{e.ID, e.ID + "-0"}, e.ContentID()},
+	} {
+		form, active := e.Unadopted(c.adopted)
+		expectEqual(t, name, form.ID, c.wantID)
+		expectEqual(t, name, active, c.wantID != "")
 	}
 }

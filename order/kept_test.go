@@ -3,11 +3,15 @@ package order
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"andon/correction"
+	"andon/internal/lib/durable"
 )
 
 func ok(t testing.TB, err error) {
@@ -230,4 +234,186 @@ func TestKept_LostLiftIsHandedIn(t *testing.T) {
 	if got := f.enforced(); !slices.Equal(got, []string{"c-1", "c-2", "c-3"}) || len(f.Kept()) != 1 || f.Kept()[0].Position != held.Position() {
 		t.Error(got, f.Kept())
 	}
+}
+
+// restoration has two histories that part after revision 1. The gateway's ends at revision 2.
+type restoration struct {
+	lost, restored *chain
+}
+
+func newRestoration(t *testing.T) restoration {
+	lost := &chain{t: t}
+	lost.put("c-1")
+	restored := fork(t, lost.state)
+	lost.put("c-2")
+	restored.put("c-3")
+	restored.put("c-4")
+	return restoration{lost, restored}
+}
+
+// openFollower returns a follower that has stored the lost history.
+func (r restoration) openFollower(t *testing.T) *Follower {
+	dir := t.TempDir()
+	writeTail(t, dir, r.lost.sent...)
+	return reopen(t, dir)
+}
+
+// resync gives the follower the restored history.
+func (r restoration) resync(t *testing.T, f *Follower) {
+	t.Helper()
+	ok(t, f.ResyncAfter(sign(t, r.restored.state, control), descends(f.State(), &r.restored.state, false)))
+}
+
+func TestResyncAfter_ChecksTheDescent(t *testing.T) {
+	t.Parallel()
+	r := newRestoration(t)
+	own, restored := &r.lost.state, &r.restored.state
+	other := &State{Revision: 2, Head: Hash{2}}
+	adopted := *restored
+	adopted.Adopted = []string{own.Position().Name()}
+	for name, c := range map[string]struct {
+		state    *State
+		by       Signer
+		descent  Descent
+		want     error
+		enforced []string
+	}{
+		"another history":            {restored, control, descends(own, restored, false), nil, []string{"c-1", "c-2", "c-3", "c-4"}},
+		"one that took it over":      {&adopted, control, descends(own, &adopted, false), nil, []string{"c-1", "c-3", "c-4"}},
+		"the active state":           {own, control, descends(&State{}, own, false), nil, []string{"c-1", "c-2"}},
+		"an untrusted state":         {restored, stranger, descends(own, restored, false), ErrSignature, []string{"c-1", "c-2"}},
+		"a descent of another state": {restored, control, descends(own, other, true), ErrMismatch, []string{"c-1", "c-2"}},
+		"a descent from elsewhere":   {restored, control, descends(other, restored, true), ErrMismatch, []string{"c-1", "c-2"}},
+		"a conflicting revision":     {other, control, descends(own, other, false), ErrRollback, []string{"c-1", "c-2"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := r.openFollower(t)
+			expectErrorIs(t, f.ResyncAfter(sign(t, *c.state, c.by), c.descent), c.want)
+			expectEqual(t, "enforced", f.enforced(), c.enforced)
+			expectEqual(t, "something is kept", len(f.Kept()) > 0, name == "another history")
+		})
+	}
+}
+
+func TestResyncAfter_KeepsNothingOfAnEmptyPolicy(t *testing.T) {
+	t.Parallel()
+	r := newRestoration(t)
+	r.restored.next(Order{PutKeys: []Key{{ID: "k-1", Hash: "01"}}})
+	f := reopen(t, t.TempDir())
+	r.resync(t, f)
+	expectEqual(t, "enforced", *f.InForce(), r.restored.state)
+}
+
+func TestResyncAfter_KeepsCorrectionsThatItCannotProve(t *testing.T) {
+	t.Parallel()
+	r := newRestoration(t)
+	f := r.openFollower(t)
+	ok(t, os.Remove(f.path(tailFile)))
+	writeTail(t, f.dir, r.lost.sent[0])
+	r.resync(t, f)
+	persist(t, f)
+
+	f = reopen(t, f.dir)
+	ok(t, f.Damage())
+	expectEqual(t, "enforced", f.enforced(), []string{"c-1", "c-2", "c-3", "c-4"})
+	expectEqual(t, "proof", f.Kept()[0].Held, Held{})
+}
+
+func TestFollower_Held(t *testing.T) {
+	t.Parallel()
+	c := chain{t: t}
+	first := c.put("c-1")
+	state := sign(t, c.state, control)
+	second := c.put("c-2")
+	for name, row := range map[string]struct {
+		damage func(t *testing.T, dir string)
+		want   string
+	}{
+		"intact":                  {func(*testing.T, string) {}, ""},
+		"only the copy is left":   {func(t *testing.T, dir string) { ok(t, os.Remove(filepath.Join(dir, stateFile))) }, ""},
+		"the tail repeats orders": {func(t *testing.T, dir string) { writeTail(t, dir, first, second) }, ""},
+		"an unreadable state":     {func(t *testing.T, dir string) { blockFile(t, dir, stateFile) }, "directory"},
+		"a damaged state":         {func(t *testing.T, dir string) { writeFile(t, dir, stateFile, []byte("junk")) }, "cannot verify"},
+		"an unreadable tail":      {func(t *testing.T, dir string) { blockFile(t, dir, tailFile) }, "directory"},
+		"a forged order":          {func(t *testing.T, dir string) { writeTail(t, dir, c.by(stranger)) }, "not trusted"},
+		"a gap":                   {func(t *testing.T, dir string) { writeTail(t, dir, sign(t, Order{Revision: 9}, control)) }, "are missing"},
+		"an empty tail":           {func(t *testing.T, dir string) { writeFile(t, dir, tailFile, nil) }, "on disk has revision 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			writeFile(t, dir, stateFile, state)
+			writeTail(t, dir, second)
+			f := reopen(t, dir)
+			row.damage(t, dir)
+			_, err := f.Held()
+			expectError(t, err, row.want)
+		})
+	}
+}
+
+func TestOpenFollower_ChecksWhatIsKept(t *testing.T) {
+	t.Parallel()
+	r := newRestoration(t)
+	position := r.lost.state.Position()
+	encode := func(orders ...jsontext.Value) []byte {
+		data, err := canonical(Kept{Position: position, Held: Held{Orders: orders}})
+		ok(t, err)
+		return data
+	}
+	valid := encode(r.lost.sent[0], r.lost.sent[1])
+	own := filepath.Join(keptDir, position.Name())
+	for name, c := range map[string]struct {
+		file   string
+		data   []byte
+		kept   int
+		damage string
+	}{
+		"valid":                      {own, valid, 1, ""},
+		"partly written":             {own + durable.Suffix, nil, 0, ""},
+		"set aside":                  {own + brokenSuffix, nil, 0, ""},
+		"an unknown field":           {own, []byte(`{"new":1}`), 0, "unknown"},
+		"another name":               {own + "0", valid, 0, "contains a different policy"},
+		"a proof of another policy":  {own, encode(r.lost.sent[0]), 0, "belongs to a different policy"},
+		"a forged proof":             {own, encode(r.lost.by(stranger)), 0, "not trusted"},
+		"a file in place of folders": {keptDir, nil, 0, "cannot read the policy folder"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			writeFile(t, dir, c.file, c.data)
+			f := reopen(t, dir)
+			expectEqual(t, "kept", len(f.Kept()), c.kept)
+			expectEqual(t, "lost", f.Lost(), c.damage != "")
+			expectError(t, f.Damage(), c.damage)
+		})
+	}
+}
+
+// The restored state must not reach the disk first, because a restart would then lift the lost corrections.
+func TestPersist_StoresWhatIsKeptFirst(t *testing.T) {
+	t.Parallel()
+	r := newRestoration(t)
+	f := r.openFollower(t)
+	r.resync(t, f)
+
+	writeFile(t, f.dir, keptDir, nil)
+	expectError(t, f.Persist(), "mkdir")
+	ok(t, os.Remove(f.path(keptDir)))
+	blockFile(t, f.path(keptDir), r.lost.state.Position().Name())
+	expectError(t, f.Persist(), "cannot write")
+	expectEqual(t, "files", listFiles(t, f.dir), []string{emergencyDir, keptDir, tailFile})
+}
+
+func TestPersist_RemovesWhatWasTakenOver(t *testing.T) {
+	t.Parallel()
+	r := newRestoration(t)
+	f := r.openFollower(t)
+	r.resync(t, f)
+	persist(t, f)
+	writeFile(t, f.path(keptDir), "r1"+brokenSuffix, nil)
+	offer(t, f, r.restored.next(Order{Adopted: []string{r.lost.state.Position().Name()}}), Applied)
+	persist(t, f)
+	expectEqual(t, "files", listFiles(t, f.path(keptDir)), []string{"r1" + brokenSuffix})
+
+	blockFile(t, f.path(keptDir), "r1")
+	expectError(t, f.Persist(), "cannot store")
 }

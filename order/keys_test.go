@@ -3,6 +3,7 @@ package order
 import (
 	"crypto/ed25519"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -86,4 +87,33 @@ func TestLoadOrCreate(t *testing.T) {
 	if _, err := LoadOrCreate(path); err == nil {
 		t.Error("garbage was replaced, or read")
 	}
+}
+
+func TestPublicKey_FromBytes(t *testing.T) {
+	t.Parallel()
+	key, err := NewPublicKey(control.Public().Bytes())
+	ok(t, err)
+	expectEqual(t, "key", key, control.Public())
+	_, err = NewPublicKey(key.Bytes()[1:])
+	expectError(t, err, "31 bytes")
+	expectEqual(t, "the zero key", PublicKey{}.String(), "")
+	expectEqual(t, "the zero signer", Signer{}.Secret(), "")
+}
+
+func TestLoadOrCreate_ReportsUnusablePaths(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	folder := filepath.Join(dir, "folder")
+	ok(t, os.Mkdir(folder, 0o700))
+	brokenLink := filepath.Join(dir, "link")
+	ok(t, os.Symlink("missing", brokenLink))
+
+	_, err := LoadOrCreate(folder)
+	expectError(t, err, "cannot read the signing key file: ")
+	_, err = LoadOrCreate(filepath.Join(brokenLink, "order.key"))
+	expectError(t, err, "cannot create the signing key folder")
+	_, err = LoadOrCreate(brokenLink) // The link keeps the new key from being stored.
+	expectErrorIs(t, err, fs.ErrNotExist)
+	_, err = LoadOrCreate(filepath.Join(dir, strings.Repeat("k", 250))) // The temporary name is too long.
+	expectError(t, err, "cannot write")
 }

@@ -328,3 +328,82 @@ func TestStateForFeatures(t *testing.T) {
 		t.Errorf("got %+v, want an except when %s", got, want)
 	}
 }
+
+// expectError checks that err contains a phrase, or that it is nil if the phrase is empty.
+func expectError(t testing.TB, err error, phrase string) {
+	t.Helper()
+	switch {
+	case phrase == "" && err != nil:
+		t.Errorf("unexpected error: %v", err)
+	case phrase != "" && (err == nil || !strings.Contains(err.Error(), phrase)):
+		t.Errorf("the error is %v, want one with %q", err, phrase)
+	}
+}
+
+// expectErrorIs checks that err wraps want, or that both are nil.
+func expectErrorIs(t testing.TB, err, want error) {
+	t.Helper()
+	if !errors.Is(err, want) {
+		t.Errorf("the error is %v, want %v", err, want)
+	}
+}
+
+func expectEqual[T any](t testing.TB, what string, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("%s: got %+v, want %+v", what, got, want)
+	}
+}
+
+// notUTF8 is a text that JSON cannot encode.
+const notUTF8 = "\xff"
+
+func TestHash_UnmarshalText(t *testing.T) {
+	t.Parallel()
+	var h Hash
+	ok(t, h.UnmarshalText([]byte(Hash{7}.String())))
+	expectEqual(t, "hash", h, Hash{7})
+	expectError(t, h.UnmarshalText(bytes.Repeat([]byte("x"), 64)), "cannot parse")
+	expectError(t, h.UnmarshalText([]byte("07")), "2 characters")
+}
+
+func TestApply_RejectsIncompleteOrders(t *testing.T) {
+	t.Parallel()
+	var s State
+	expectErrorIs(t, s.Apply(&Order{Revision: 1}, Hash{}), ErrMalformed)
+	expectErrorIs(t, s.Apply(&Order{Revision: 1, Adopted: []string{""}}, Hash{1}), ErrMalformed)
+	expectEqual(t, "state", s, State{})
+
+	_, err := (&Order{Drop: []string{notUTF8}}).Head()
+	expectError(t, err, "cannot hash")
+}
+
+func TestState_Check(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		state State
+		want  error
+	}{
+		"empty":                          {State{}, nil},
+		"revision 0 with a head":         {State{Head: Hash{1}}, ErrMalformed},
+		"revision 0 with a correction":   {State{Corrections: held("c-1")}, ErrMalformed},
+		"revision 0 with a key":          {State{Keys: []Key{{ID: "k-1"}}}, ErrMalformed},
+		"revision 0 with an emergency":   {State{Adopted: []string{"e-1"}}, ErrMalformed},
+		"revision 0 with a list":         {State{Lists: []ListRef{listed("a", 1)}}, ErrMalformed},
+		"unsorted emergency orders":      {State{Revision: 1, Head: Hash{1}, Adopted: []string{"e-2", "e-1"}}, ErrMalformed},
+		"unsorted keys":                  {State{Revision: 1, Head: Hash{1}, Keys: []Key{{ID: "k-2"}, {ID: "k-1"}}}, ErrMalformed},
+		"a correction that is null":      {State{Revision: 1, Head: Hash{1}, Corrections: []*correction.Correction{nil}}, ErrMalformed},
+		"a list without content":         {withListOf(1, 0), ErrMalformed},
+		"a list without entries":         {withListOf(0, 1), ErrMalformed},
+		"a list of one entry and a byte": {withListOf(1, 1), nil},
+	} {
+		t.Run(name, func(t *testing.T) { expectErrorIs(t, c.state.Check(), c.want) })
+	}
+}
+
+func withListOf(entries, size int64) State {
+	ref := listed("a", 1)
+	ref.Entries = entries
+	ref.Bytes = size
+	return State{Revision: 1, Head: Hash{1}, Lists: []ListRef{ref}}
+}

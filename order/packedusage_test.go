@@ -1,6 +1,9 @@
 package order
 
 import (
+	"encoding/binary"
+	"fmt"
+	"math"
 	"reflect"
 	"testing"
 
@@ -42,5 +45,40 @@ func BenchmarkRecordedUsage_Decode(b *testing.B) {
 		if err := json.Unmarshal(data, new(Requests)); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+func TestRecordedUsage_Limits(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		usage RecordedUsage
+		want  error
+	}{
+		"the most rows":        {RecordedUsage{Rows: make([]UsageSum, MaxUsageRows)}, nil},
+		"more rows":            {RecordedUsage{Rows: make([]UsageSum, MaxUsageRows+1)}, errPackedUsage},
+		"the most buckets":     {RecordedUsage{Total: UsageSum{Latency: make(Latencies, latencyBuckets)}}, nil},
+		"more buckets":         {RecordedUsage{Total: UsageSum{Latency: make(Latencies, latencyBuckets+1)}}, errPackedUsage},
+		"an infinite cost":     {RecordedUsage{Total: UsageSum{Cost: math.Inf(1)}}, errPackedUsage},
+		"a cost that is a NaN": {RecordedUsage{Total: UsageSum{Cost: math.NaN()}}, errPackedUsage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			expectErrorIs(t, json.Unmarshal(encodePadded(t, &c.usage, 0), new(RecordedUsage)), c.want)
+		})
+	}
+
+	negativeLength := binary.AppendUvarint(make([]byte, 6), math.MaxUint64)
+	for _, packed := range []packedUsage{{}, {Names: []string{""}}, {Names: []string{""}, Sums: negativeLength}} {
+		expectErrorIs(t, json.Unmarshal(encodePadded(t, packed, 0), new(RecordedUsage)), errPackedUsage)
+	}
+}
+
+func TestLatencies_Percentile(t *testing.T) {
+	t.Parallel()
+	var l Latencies
+	expectEqual(t, "without requests", l.Percentile(50), 0)
+	l.Add(16)
+	l.Add(256)
+	for percent, want := range map[int64]int64{0: 16, 50: 16, 51: 256, 100: 256} {
+		expectEqual(t, fmt.Sprint(percent), l.Percentile(percent), want)
 	}
 }

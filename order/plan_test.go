@@ -74,3 +74,11 @@ func TestPlanVersionsAreSigned(t *testing.T) {
 		}
 	}
 }
+
+func TestSignPlan_Refuses(t *testing.T) {
+	t.Parallel()
+	_, err := SignPlan(PlanVersion{}, newSession(t))
+	expectError(t, err, "long-lived")
+	_, err = SignPlan(PlanVersion{Org: notUTF8}, control)
+	expectError(t, err, "cannot sign")
+}

@@ -1,8 +1,11 @@
 package order
 
 import (
+	"encoding/base64"
+	"encoding/binary"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/go-json-experiment/json"
@@ -58,4 +61,81 @@ func FuzzSketch(f *testing.F) {
 			t.Fatalf("%d, merged %d", n, m)
 		}
 	})
+}
+
+// newSketch returns a sketch of the values from first to last.
+func newSketch(first, last uint64) *Sketch {
+	s := new(Sketch)
+	for v := first; v <= last; v++ {
+		s.Add(v)
+	}
+	return s
+}
+
+func TestSketch_MergeKnowsWhetherItIsExact(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		a, b  *Sketch
+		exact bool
+	}{
+		"together they fill it":     {newSketch(1, 10), newSketch(5, SketchSize), true},
+		"together they overflow":    {newSketch(1, 10), newSketch(5, SketchSize+1), false},
+		"an estimate gets a subset": {newSketch(1, SketchSize+1), newSketch(1, 10), false},
+		"an estimate of the same":   {newSketch(1, SketchSize), newSketch(1, SketchSize+1), false},
+		"a subset gets an estimate": {newSketch(1, 10), newSketch(1, SketchSize+1), false},
+	} {
+		c.a.Merge(c.b)
+		_, exact := c.a.Count()
+		expectEqual(t, name+": exact", exact, c.exact)
+		if !slices.Equal(c.a.values, newSketch(1, SketchSize).values) {
+			t.Errorf("%s: the sketch does not have the smallest values", name)
+		}
+	}
+}
+
+func TestSketch_BoundsItsMemory(t *testing.T) {
+	t.Parallel()
+	expectEqual(t, "values", len(newSketch(1, 6*SketchSize).values), SketchSize)
+}
+
+func TestSketch_MayHave(t *testing.T) {
+	t.Parallel()
+	hash := HashName("acme")
+	for name, c := range map[string]struct {
+		sketch *Sketch
+		want   bool
+	}{
+		"counted":                    {newSketch(hash, hash), true},
+		"not counted":                {newSketch(1, 2), false},
+		"above the values that stay": {newSketch(1, SketchSize+1), true},
+		"among the values that stay": {newSketch(hash+1, hash+SketchSize+1), false},
+	} {
+		expectEqual(t, name, c.sketch.MayHave("acme"), c.want)
+	}
+}
+
+func TestSketch_UnmarshalText(t *testing.T) {
+	t.Parallel()
+	encode := func(flag byte, values ...uint64) string {
+		data := []byte{flag}
+		for _, v := range values {
+			data = binary.BigEndian.AppendUint64(data, v)
+		}
+		return base64.StdEncoding.EncodeToString(data)
+	}
+	many := newSketch(1, SketchSize+1).values
+	for name, c := range map[string]struct{ text, want string }{
+		"empty":             {encode(0), ""},
+		"the most values":   {encode(0, many[:SketchSize]...), ""},
+		"an estimate":       {encode(1, many[:SketchSize]...), ""},
+		"more values":       {encode(0, many...), "malformed"},
+		"a short estimate":  {encode(1, 1), "malformed"},
+		"an unknown flag":   {encode(2, 1), "malformed"},
+		"a part of a value": {"AAAA", "malformed"},
+		"not base64":        {encode(0, 1) + "!", "malformed"},
+		"a value twice":     {encode(0, 1, 1), "unsorted"},
+		"descending values": {encode(0, 2, 1), "unsorted"},
+	} {
+		t.Run(name, func(t *testing.T) { expectError(t, new(Sketch).UnmarshalText([]byte(c.text)), c.want) })
+	}
 }

@@ -74,3 +74,21 @@ func TestMergingWhatASketchHasAlready(t *testing.T) {
 		}
 	}
 }
+
+func TestPackedReaches_UnmarshalText(t *testing.T) {
+	t.Parallel()
+	encode := func(data ...byte) string { return base64.StdEncoding.EncodeToString(data) }
+	for name, c := range map[string]struct {
+		text  string
+		valid bool
+	}{
+		"empty":                 {"", true},
+		"one item":              {encode(1, 0, 0, 0, 1, 2), true},
+		"not base64":            {encode(1, 0, 0, 0, 1, 2) + "!", false},
+		"a number is missing":   {encode(1, 0, 0, 0, 1), false},
+		"a text beyond the end": {encode(1, 9, 0, 0, 1, 2), false},
+		"excess data":           {encode(1, 0, 0, 0, 1, 2, 3), false},
+	} {
+		expectEqual(t, name, new(PackedReaches).UnmarshalText([]byte(c.text)) == nil, c.valid)
+	}
+}

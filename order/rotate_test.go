@@ -496,3 +496,116 @@ func FuzzFollow(f *testing.F) {
 		}
 	})
 }
+
+func TestSignSuccession_Refuses(t *testing.T) {
+	t.Parallel()
+	session := newSession(t)
+	between := func(from, to Signer) Succession { return Succession{N: 1, From: from.Public(), To: to.Public()} }
+	const bothKeys = "both the old and the new"
+	for name, c := range map[string]struct {
+		succession Succession
+		from, to   Signer
+		want       string
+	}{
+		"another old key":     {between(emergency, stranger), control, stranger, bothKeys},
+		"another new key":     {between(control, emergency), control, stranger, bothKeys},
+		"a temporary old key": {between(session, stranger), session, stranger, bothKeys},
+		"a temporary new key": {between(control, session), control, session, bothKeys},
+		"no old key":          {between(Signer{}, control), Signer{}, control, "needs a sequence number"},
+		"no new key":          {between(control, Signer{}), control, Signer{}, "needs a sequence number"},
+		"no number":           {Succession{From: control.Public(), To: stranger.Public()}, control, stranger, "needs a sequence number"},
+		"the same key":        {between(control, control), control, control, "to itself"},
+		"a revision without a head": {
+			Succession{N: 1, From: control.Public(), To: stranger.Public(), Revision: 1}, control, stranger, "inconsistent",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := SignSuccession(c.succession, c.from, c.to)
+			expectError(t, err, c.want)
+		})
+	}
+}
+
+func TestOpenSuccession_Refuses(t *testing.T) {
+	t.Parallel()
+	keys := fmt.Sprintf(`"from":%q,"to":%q`, control.Public(), stranger.Public())
+	for name, c := range map[string]struct {
+		kind, payload string
+		warrant       []byte
+		want          error
+	}{
+		"valid":            {TypeSuccession, `{"n":1,` + keys + `}`, nil, nil},
+		"another type":     {TypeLease, `{"n":1,` + keys + `}`, nil, ErrSignature},
+		"a warrant":        {TypeSuccession, `{"n":1,` + keys + `}`, newSession(t).warrant, ErrSignature},
+		"an unknown field": {TypeSuccession, `{"n":1,` + keys + `,"new":1}`, nil, ErrMalformed},
+		"no number":        {TypeSuccession, `{` + keys + `}`, nil, ErrMalformed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			signed, err := seal(c.kind, []byte(c.payload), c.warrant, control, stranger)
+			ok(t, err)
+			_, err = OpenSuccession(signed)
+			expectErrorIs(t, err, c.want)
+		})
+	}
+}
+
+func TestFollow_LimitsTheRotations(t *testing.T) {
+	t.Parallel()
+	rotation := list(succeed(t, 1, control, stranger, State{}))
+	for earlier, want := range map[int]string{MaxSuccessions - 1: "", MaxSuccessions: "has been reached"} {
+		f := reopen(t, t.TempDir())
+		f.line.links = make([]Succession, earlier)
+		followed, err := f.Follow(rotation)
+		expectError(t, err, want)
+		expectEqual(t, "followed", followed, want == "")
+	}
+}
+
+func TestFollow_ComparesTheRotationWithThePolicy(t *testing.T) {
+	t.Parallel()
+	c := chain{t: t}
+	first := c.put("c-1")
+	for name, row := range map[string]struct {
+		at   State
+		want error
+	}{
+		"at the active revision": {c.state, nil},
+		"at a later revision":    {State{Revision: 2, Head: Hash{2}}, nil},
+		"at an earlier revision": {State{}, ErrRollback},
+		"in another history":     {State{Revision: 1, Head: Hash{1}}, ErrRollback},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := reopen(t, t.TempDir())
+			offer(t, f, first, Applied)
+			followed, err := f.Follow(list(succeed(t, 1, control, stranger, row.at)))
+			expectErrorIs(t, err, row.want)
+			expectEqual(t, "followed", followed, row.want == nil)
+		})
+	}
+}
+
+func TestLineage_AcceptsARetiredKeyOnlyUpToItsLastRevision(t *testing.T) {
+	t.Parallel()
+	line := lineage{links: []Succession{{From: control.Public(), To: stranger.Public(), Revision: 2, Head: Hash{2}}}}
+	for position, want := range map[Position]error{
+		{1, Hash{1}}: nil,
+		{2, Hash{2}}: nil,
+		{2, Hash{9}}: ErrSignature,
+		{3, Hash{2}}: ErrSignature,
+	} {
+		expectErrorIs(t, line.kept(control.Public(), position.Revision, position.Head), want)
+	}
+}
+
+func TestOpenFollower_RepairsTheRotations(t *testing.T) {
+	t.Parallel()
+	rotation := list(succeed(t, 1, control, stranger, State{}))
+	for _, name := range []string{linksFile, linksCopy} {
+		dir := t.TempDir()
+		writeFile(t, dir, name, rotation)
+		f := reopen(t, dir)
+		expectEqual(t, "trusted keys", f.Trust().Control, []PublicKey{stranger.Public()})
+		expectEqual(t, "lost", f.Lost(), false)
+		expectEqual(t, "files", listFiles(t, dir), []string{emergencyDir, linksCopy, linksFile})
+	}
+}

@@ -1,6 +1,7 @@
 package order
 
 import (
+	"fmt"
 	"reflect"
 	"testing"
 	"time"
@@ -58,5 +59,31 @@ func TestARestoredBackupOpensNoStage(t *testing.T) {
 		if got := Forgotten(c.held, c.restored, Since{}).Corrections; !reflect.DeepEqual(got, c.kept.Corrections) {
 			t.Errorf("%s: the gateway keeps %+v", name, got)
 		}
+	}
+}
+
+func TestLatency_Quantile(t *testing.T) {
+	t.Parallel()
+	var l Latency
+	l.Count(0)
+	expectEqual(t, "buckets", l, Latency{1})
+
+	l = nil
+	l.Count(16 * time.Millisecond)
+	l.Count(256 * time.Millisecond)
+	for part, want := range map[float64]float64{0: 16, 0.5: 16, 0.51: 256, 1: 256} {
+		got, _ := l.Quantile(part)
+		expectEqual(t, fmt.Sprint(part), got, want)
+	}
+}
+
+func TestStageCounts_ErrorRate(t *testing.T) {
+	t.Parallel()
+	if _, known := (&StageCounts{Refused: 3}).ErrorRate(); known {
+		t.Error("there is a rate although no call reached the provider")
+	}
+	rate, known := (&StageCounts{Served: 3, Errors: 1, Refused: 9}).ErrorRate()
+	if rate != 0.25 || !known {
+		t.Errorf("got %v, %t", rate, known)
 	}
 }

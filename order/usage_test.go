@@ -3,6 +3,7 @@ package order
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"testing"
 )
 
@@ -32,5 +33,41 @@ func TestUsageThatIsCutShortIsRefused(t *testing.T) {
 	}
 	if _, err := OpenUsage(append(bytes.Clone(data), 0)); err == nil {
 		t.Error("a byte too many is taken")
+	}
+}
+
+func TestUsage_Encoding(t *testing.T) {
+	t.Parallel()
+	none := []UsageBucket{}
+	for name, c := range map[string]struct {
+		usage Usage
+		want  error
+	}{
+		"a question":       {Usage{Ask: true, Buckets: none}, nil},
+		"all counts":       {Usage{All: true, Buckets: none}, nil},
+		"both flags":       {Usage{Ask: true, All: true, Buckets: none}, nil},
+		"the last part":    {Usage{Part: 1 << 20, Buckets: none}, nil},
+		"a later part":     {Usage{Part: 1<<20 + 1}, errUsage},
+		"the most buckets": {Usage{Buckets: make([]UsageBucket, maxUsageBuckets)}, nil},
+		"more buckets":     {Usage{Buckets: make([]UsageBucket, maxUsageBuckets+1)}, errUsage},
+		"values":           {Usage{Buckets: []UsageBucket{{Seen: true}, {N: 2, Values: []uint64{1, 2}}}}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, err := OpenUsage(c.usage.Append(nil))
+			expectErrorIs(t, err, c.want)
+			if err == nil {
+				expectEqual(t, "usage", got, c.usage)
+			}
+		})
+	}
+
+	valid := (&Usage{}).Append(nil)
+	for name, data := range map[string][]byte{
+		"another version": slices.Concat([]byte{usageVersion + 1}, valid[1:]),
+		"an unknown flag": slices.Concat([]byte{usageVersion, 4}, valid[2:]),
+		"excess data":     slices.Concat(valid, []byte{0}),
+	} {
+		_, err := OpenUsage(data)
+		expectEqual(t, name, err, errUsage)
 	}
 }
