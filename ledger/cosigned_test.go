@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
-	"andon/ledger"
-
 	"golang.org/x/mod/sumdb/note"
+
+	"andon/ledger"
+	"andon/ledger/ledgertest"
 )
 
 // TestVerifyWitnesses checks which cosignatures count, and for how many entries.
@@ -88,4 +90,54 @@ func TestVerifyWitnesses(t *testing.T) {
 	if _, err := ledger.VerifyExport(t.Context(), bytes.NewReader(forgedDump), s.v, ledger.VerifyOptions{}); !errors.As(err, &f) || f.Kind != ledger.FaultRolledBack {
 		t.Errorf("rewritten, export: %v", err)
 	}
+}
+
+func TestCosigned_Refuses(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	other := ledgertest.Open(t, l.s)
+	fill(t, other, 3)
+	expectError(t, l.log.Cosigned(t.Context(), must(other.Checkpoint(t.Context()))(t)), "conflicting version")
+	fill(t, other, variedSize)
+	expectErrorIs(t, l.log.Cosigned(t.Context(), must(other.Checkpoint(t.Context()))(t)), ledger.ErrNotFound)
+	expectError(t, l.log.Cosigned(t.Context(), []byte("text\n")), "must consist of text")
+}
+
+func TestCosigned_LimitsTheSignatures(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	signed := must(l.log.Checkpoint(t.Context()))(t)
+	for n := range 70 {
+		signed = fmt.Appendf(signed, "— example.com/w%d AAAAAAAA\n", n)
+	}
+	ok(t, l.log.Cosigned(t.Context(), signed))
+	newest := must(l.log.Cosignatures(t.Context()))(t)[0]
+	if n := bytes.Count(newest, []byte("— ")); n != 64 {
+		t.Errorf("%d signatures are kept", n)
+	}
+}
+
+func TestVerify_ChecksTheCosignaturesOfASuppliedCheckpoint(t *testing.T) {
+	t.Parallel()
+	signer, verifier := keys(t, "example.com/log")
+	witness, witnessKey := keys(t, "example.com/witness")
+	l := ledgertest.Open(t, signer)
+	empty := must(l.Checkpoint(t.Context()))(t)
+	cosigned := with(t, empty, witness)
+	fill(t, l, 2)
+	verify := func(trusted []byte) (ledger.Report, error) {
+		options := ledger.VerifyOptions{Witnesses: []note.Verifier{witnessKey}, Trusted: trusted}
+		return ledger.VerifyExport(t.Context(), bytes.NewReader(exportLog(t, l)), verifier, options)
+	}
+
+	report := must(verify(cosigned))(t)
+	if report.Cosigned != 0 || len(report.CosignedBy) != 1 || len(report.Notes) != 1 {
+		t.Errorf("the report is %+v", report)
+	}
+
+	current := must(l.Checkpoint(t.Context()))(t)
+	if report := must(verify(with(t, current, witness)))(t); report.Cosigned != 2 || len(report.Notes) != 0 {
+		t.Errorf("the report is %+v", report)
+	}
+	expectError(t, errorOf(verify(slices.Concat(current, cosigned[len(empty):]))), "does not verify")
 }

@@ -4,10 +4,17 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
+	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
+	"testing/iotest"
+
+	"golang.org/x/mod/sumdb/note"
 
 	"andon/ledger"
+	"andon/ledger/ledgertest"
 )
 
 func exported(t *testing.T, s sample) []byte {
@@ -138,3 +145,92 @@ func TestExportRefuses(t *testing.T) {
 type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+func TestVerifyExport_Options(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	dump := exportLog(t, l.log)
+	otherKey, _ := keys(t, "example.com/other")
+	otherLog := must(ledgertest.Open(t, otherKey).Checkpoint(t.Context()))(t)
+	refuse := func(ledger.Entry) error { return errInjected }
+	for name, c := range map[string]struct {
+		options ledger.VerifyOptions
+		want    string
+	}{
+		"a malformed checkpoint":      {ledger.VerifyOptions{Trusted: []byte("x")}, "cannot parse"},
+		"a checkpoint of another log": {ledger.VerifyOptions{Trusted: otherLog}, "belongs to audit log"},
+		"a negative quorum":           {ledger.VerifyOptions{Quorum: -1}, "cannot require a quorum"},
+		"a quorum without witnesses":  {ledger.VerifyOptions{Quorum: 1}, "cannot require a quorum"},
+		"a witness twice":             {ledger.VerifyOptions{Witnesses: []note.Verifier{l.v, l.v}}, "given twice"},
+		"a callback that fails":       {ledger.VerifyOptions{Each: refuse}, errInjected.Error()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			report, err := ledger.VerifyExport(t.Context(), bytes.NewReader(dump), l.v, c.options)
+			expectError(t, err, c.want)
+			if report.Fault != nil {
+				t.Error("the export is blamed")
+			}
+		})
+	}
+
+	count := 0
+	each := func(ledger.Entry) error {
+		count++
+		return nil
+	}
+	must(ledger.VerifyExport(t.Context(), bytes.NewReader(dump), l.v, ledger.VerifyOptions{Each: each}))(t)
+	if count != variedSize {
+		t.Errorf("the callback got %d entries", count)
+	}
+}
+
+func TestVerifyExport_AFailedReadIsNoFault(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	dump := exportLog(t, l.log)
+	edited := bytes.Replace(dump, []byte(`"n":0`), []byte(`"n":9`), 1)
+	for _, data := range [][]byte{dump, edited} {
+		in := io.MultiReader(bytes.NewReader(data), iotest.ErrReader(errInjected))
+		expectErrorIs(t, errorOf(ledger.VerifyExport(t.Context(), in, l.v, ledger.VerifyOptions{})), errInjected)
+	}
+}
+
+func TestVerifyExport_NamesTheMalformedLine(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	var out bytes.Buffer
+	ok(t, ledger.Export(t.Context(), l.writeFile(t).db(), &out, ledger.ExportOptions{Personal: true}))
+	for name, c := range map[string]struct{ old, new, want string }{
+		"an escape in a cosigned checkpoint": {`{"cosigned":"e`, `{"cosigned":"\u0065`, "malformed cosigned"},
+		"a cosigned text that is no note":    {`\n\n— `, `\n— `, "invalid cosigned checkpoint after"},
+		"a cosigned checkpoint of another":   {`{"cosigned":"e`, `{"cosigned":"E`, "public key is for"},
+		"an escape in the last checkpoint":   {`{"checkpoint":"e`, `{"checkpoint":"\u0065`, "final line"},
+		"a line break in a personal value":   {`"sealed":"`, "\"sealed\":\"\r", "personal data after this entry is malformed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := strings.NewReader(strings.Replace(out.String(), c.old, c.new, 1))
+			expectError(t, errorOf(ledger.VerifyExport(t.Context(), in, l.v, ledger.VerifyOptions{})), c.want)
+		})
+	}
+}
+
+func TestExport_NamesTheDamage(t *testing.T) {
+	t.Parallel()
+	s := makeVaried(t).writeFile(t)
+	export := func(path string) error {
+		return ledger.Export(t.Context(), path, io.Discard, ledger.ExportOptions{Personal: true})
+	}
+	expectErrorIs(t, export(filepath.Join(s.dir, "missing", "ledger.db")), fs.ErrNotExist)
+	for statement, want := range map[string]string{
+		"DELETE FROM checkpoint":          "its signed checkpoint cannot be read",
+		"DROP TABLE cosigned":             "its cosigned checkpoints cannot be read",
+		"DROP TABLE personal":             "no such table",
+		"DELETE FROM entry WHERE seq = 4": "entry 4 is missing",
+		"DELETE FROM entry WHERE seq = 6": "entry 6 is missing",
+		"DELETE FROM body":                "cannot read audit log entry 1",
+	} {
+		damaged := s.copied(t)
+		damaged.sql(t, statement)
+		expectError(t, export(damaged.db()), want)
+	}
+}

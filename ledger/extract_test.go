@@ -1,9 +1,12 @@
 package ledger_test
 
 import (
+	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -56,5 +59,57 @@ func TestExtract(t *testing.T) {
 	var f *ledger.Fault
 	if _, err := ledger.VerifyExtract(t.Context(), strings.NewReader(part.String()), other); !errors.As(err, &f) || f.Kind != ledger.FaultKey {
 		t.Errorf("another key: %v", err)
+	}
+}
+
+// extractLines returns the lines of an extract of entries 0 and 4: the header, and each entry with its proof.
+func extractLines(t *testing.T, l varied) []string {
+	t.Helper()
+	var out strings.Builder
+	ok(t, ledger.Extract(t.Context(), l.log, "i-1", []uint64{0, 4}, &out))
+	return slices.Collect(strings.Lines(out.String()))
+}
+
+func TestVerifyExtract_NamesTheFault(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	lines := extractLines(t, l)
+	header, first, proof := lines[0], lines[1], lines[2]
+	for name, c := range map[string]struct {
+		text  string
+		kind  ledger.FaultKind
+		entry int64
+		want  string
+	}{
+		"a cut header":          {header[:12], ledger.FaultTruncated, -1, "first line"},
+		"another header":        {`{"EXTRACT":"i-1"}` + "\n", ledger.FaultAltered, -1, "valid header"},
+		"a malformed header":    {`{"extract":1}` + "\n", ledger.FaultAltered, -1, "valid header"},
+		"only a header":         {header, ledger.FaultTruncated, -1, "no entry"},
+		"a cut entry":           {header + first[:20], ledger.FaultTruncated, -1, "cannot be read"},
+		"a proof without entry": {header + proof, ledger.FaultMissing, -1, "without its entry"},
+		"an invalid entry":      {header + "x\n", ledger.FaultAltered, -1, "is invalid"},
+		"an entry twice":        {header + first + proof + first + proof, ledger.FaultMoved, 0, "out of order"},
+		"no proof":              {header + first, ledger.FaultTruncated, 0, "proof is missing"},
+		"a malformed proof":     {header + first + `{"proof":1}` + "\n", ledger.FaultAltered, 0, "proof in the export is malformed"},
+		"another proof":         {header + first + lines[4], ledger.FaultAltered, 0, "not for entry 0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := ledger.VerifyExtract(t.Context(), strings.NewReader(c.text), l.v)
+			expectFault(t, err, c.kind, c.entry)
+			expectError(t, err, c.want)
+		})
+	}
+
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	expectErrorIs(t, errorOf(ledger.VerifyExtract(canceled, strings.NewReader(header+first+proof), l.v)), context.Canceled)
+}
+
+func TestIsExtract(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]bool{`{"extract":"i-1"}`: true, `{"actor":"op-1"}`: false, `{`: false} {
+		if got := ledger.IsExtract(bufio.NewReader(strings.NewReader(text))); got != want {
+			t.Errorf("%s: got %t", text, got)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package ledger
 import (
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -167,6 +168,82 @@ func TestEdge(t *testing.T) {
 	for n := range long {
 		if LeafHash(long[:n]) != tlog.RecordHash(long[:n]) {
 			t.Fatalf("hash of a leaf of %d bytes", n)
+		}
+	}
+}
+
+// ExpectError checks that err contains a phrase, or that it is nil if the phrase is empty.
+func ExpectError(t testing.TB, err error, phrase string) {
+	t.Helper()
+	switch {
+	case phrase == "" && err != nil:
+		t.Errorf("unexpected error: %v", err)
+	case phrase != "" && (err == nil || !strings.Contains(err.Error(), phrase)):
+		t.Errorf("the error is %v, want one with %q", err, phrase)
+	}
+}
+
+// ExpectErrorIs checks that err wraps want, or that both are nil.
+func ExpectErrorIs(t testing.TB, err, want error) {
+	t.Helper()
+	if !errors.Is(err, want) {
+		t.Errorf("the error is %v, want %v", err, want)
+	}
+}
+
+// ExpectFault checks the kind and the entry of a fault.
+func ExpectFault(t testing.TB, err error, kind FaultKind, entry int64) {
+	t.Helper()
+	f, isFault := errors.AsType[*Fault](err)
+	if !isFault || f.Kind != kind || f.Entry != entry {
+		t.Errorf("the error is %v, want the fault %q in entry %d", err, kind, entry)
+	}
+}
+
+func mustSucceed(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+type keyPair struct {
+	signer   note.Signer
+	verifier note.Verifier
+	public   string
+}
+
+func newKeyPair(t testing.TB, name string) keyPair {
+	t.Helper()
+	private, public, err := NewSigner(name)
+	mustSucceed(t, err)
+	signer, err := note.NewSigner(private)
+	mustSucceed(t, err)
+	verifier, err := note.NewVerifier(public)
+	mustSucceed(t, err)
+	return keyPair{signer, verifier, public}
+}
+
+func TestDescribe_ExplainsAnErrorOnce(t *testing.T) {
+	t.Parallel()
+	for name, err := range map[string]error{
+		"damage":        describe(code(codeCorrupt)),
+		"a full disk":   describeWrite(code(codeFull)),
+		"a failed sync": describeWrite(code(codeFsync)),
+	} {
+		if again := describeWrite(err); again != err {
+			t.Errorf("%s is explained twice: %v", name, again)
+		}
+	}
+}
+
+func TestUnreadable(t *testing.T) {
+	t.Parallel()
+	for err, want := range map[error]bool{
+		code(codeCorrupt): true, code(codeNotADB): true, code(codeError): true, code(codeBusy): false, io.EOF: false,
+	} {
+		if got := unreadable(err); got != want {
+			t.Errorf("%v: got %t", err, got)
 		}
 	}
 }

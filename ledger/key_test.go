@@ -1,15 +1,16 @@
 package ledger_test
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 
-	"andon/ledger"
-
 	"golang.org/x/mod/sumdb/note"
+
+	"andon/ledger"
 )
 
 func TestLoadOrCreateSigner(t *testing.T) {
@@ -88,4 +89,33 @@ func TestCreateSignerRace(t *testing.T) {
 			t.Errorf("two keys were made: %s and %s", got[0], vkey)
 		}
 	}
+}
+
+func TestKeyFiles_ReportUnusablePaths(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	load := func(file, name string) error {
+		_, _, err := ledger.LoadOrCreateSigner(filepath.Join(dir, file), name)
+		return err
+	}
+	expectError(t, load("ledger.key", "a name with spaces"), "cannot generate")
+	expectError(t, load("missing/ledger.key", "example.com/log"), "cannot save")
+
+	ok(t, os.Mkdir(filepath.Join(dir, "ledger.key.pub"), 0o700))
+	expectError(t, load("ledger.key", "example.com/log"), "cannot write the audit log's public key")
+
+	longName := strings.Repeat("k", 245) // It leaves no room for the temporary name of the public key.
+	ok(t, os.Rename(filepath.Join(dir, "ledger.key"), filepath.Join(dir, longName)))
+	expectError(t, load(longName, "example.com/log"), "cannot write the audit log's public key")
+
+	expectErrorIs(t, errorOf(ledger.ReadVerifier(filepath.Join(dir, "missing"))), fs.ErrNotExist)
+	expectError(t, errorOf(ledger.ReadVerifier(filepath.Join(dir, longName))), "is not the public key")
+}
+
+func TestRemoteSigner_RefusesInvalidKeys(t *testing.T) {
+	t.Parallel()
+	_, _, err := ledger.RemoteSigner("example.com/log", make([]byte, 31), nil)
+	expectError(t, err, "invalid public key size")
+	_, _, err = ledger.RemoteSigner("a name with spaces", make([]byte, 32), nil)
+	expectError(t, err, "malformed verifier")
 }

@@ -2,6 +2,7 @@ package ledger_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -9,13 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"andon/ledger"
-	"andon/ledger/ledgertest"
-
 	"github.com/transparency-dev/merkle/proof"
 	"github.com/transparency-dev/merkle/rfc6962"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"andon/ledger"
+	"andon/ledger/ledgertest"
 )
 
 const (
@@ -246,5 +247,26 @@ func TestProofErrors(t *testing.T) {
 	s.sql(t, "UPDATE hash SET hash = zeroblob(32) WHERE idx = 0")
 	if _, err := l.Proof(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "andon ledger verify") {
 		t.Errorf("from damaged hashes: %v", err)
+	}
+}
+
+func TestVerifyProof_RefusesAnEntryBeyondTheCheckpoint(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	proof := append([]byte("c2sp.org/tlog-proof@v1\nindex 3\n\n"), l.cosigned...)
+	expectError(t, ledger.VerifyProof(leafOf(t, forged(3)), proof, l.v), "covers only 3 entries")
+}
+
+func TestTile_HasOnePathForEachResource(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	sum := sha256.Sum256(bigBody(ledger.MaxLeaf))
+	for path, want := range map[string]error{
+		fmt.Sprintf("body/%x", sum):                     nil,
+		fmt.Sprintf("body/%X", sum):                     ledger.ErrNotFound,
+		fmt.Sprintf("body/%x", sum[1:]):                 ledger.ErrNotFound,
+		"tile/entries/x072/x057/x594/x037/x927/936.p/1": ledger.ErrNotFound, // Its first entry would be 2^64.
+	} {
+		expectErrorIs(t, errorOf(l.log.Tile(t.Context(), path)), want)
 	}
 }

@@ -105,3 +105,68 @@ func FuzzPlain(f *testing.F) {
 	f.Add([]byte(`{"actor":"","at":"2026-11-23T14:00:00.5Z","body":["x"],"personal":["` + strings.Repeat("0", 64) + `"],"seq":0,"type":"t"}`))
 	f.Fuzz(func(t *testing.T, leaf []byte) { agree(t, leaf) })
 }
+
+func TestPlainValue(t *testing.T) {
+	t.Parallel()
+	nest := func(depth int) string { return strings.Repeat("[", depth) + "0" + strings.Repeat("]", depth) }
+	for _, text := range []string{
+		`0`, `9`, `-1`, `109`, `true`, `false`, `null`, `""`, `" ~"`, `"é"`, `{}`, `[]`, `[1,[],{}]`,
+		`{"":1}`, `{" ":1,"a":{"b":[]}}`, nest(maxPlainDepth),
+	} {
+		if end, ok := plainValue([]byte(text), 0); !ok || end != len(text) {
+			t.Errorf("%s ends at %d, %t", text, end, ok)
+		}
+	}
+	for _, text := range []string{
+		``, `-`, `-0`, `01`, `1.5`, `1e2`, `1E2`, `/`, `:`, `tru`, `"a`, `"\n"`, "\"\x1f\"", "\"\x80\"",
+		`[`, `[1`, `[1,`, `[1 2]`, `[,1]`, `[1,]`, nest(maxPlainDepth + 1),
+		`{`, `{"a`, `{"a"`, `{"a" 1}`, `{"a":`, `{"a":}`, `{"a":1`, `{"a":1,`, `{"a":1 "b":2}`, `{a":1}`,
+		`{"b":1,"a":2}`, `{"a":1,"a":2}`, `{"\n":1}`, "{\"\x1f\":1}", "{\"\x80\":1}",
+	} {
+		if end, ok := plainValue([]byte(text), 0); ok {
+			t.Errorf("%q is taken for a plain value of %d bytes", text, end)
+		}
+	}
+}
+
+func TestParsePlain_Limits(t *testing.T) {
+	t.Parallel()
+	const leaf = `{"actor":"ACTOR","at":"2026-11-23T14:00:00Z","body":"BODY","seq":7,"type":"TYPE"}`
+	const largestBody = MaxLeaf - len(leaf) + len("BODY")
+	for name, c := range map[string]struct {
+		old, new string
+		plain    bool
+	}{
+		"the longest actor":     {"ACTOR", strings.Repeat("a", MaxActor), true},
+		"a longer actor":        {"ACTOR", strings.Repeat("a", MaxActor+1), false},
+		"the longest type":      {"TYPE", strings.Repeat("t", MaxType), true},
+		"a longer type":         {"TYPE", strings.Repeat("t", MaxType+1), false},
+		"no type":               {"TYPE", "", false},
+		"the largest leaf":      {"BODY", strings.Repeat("b", largestBody), true},
+		"a larger leaf":         {"BODY", strings.Repeat("b", largestBody+1), false},
+		"the first year":        {"2026", "0001", true},
+		"the last year":         {"2026", "9999", true},
+		"the year 0":            {"2026", "0000", false},
+		"the zero time":         {"2026-11-23T14", "0001-01-01T00", false},
+		"another time zone":     {"00Z", "00+01:00", false},
+		"a padded fraction":     {"00Z", "00.10Z", false},
+		"entry 0":               {":7", ":0", true},
+		"a padded number":       {":7", ":07", false},
+		"a negative number":     {":7", ":-7", false},
+		"no number":             {":7", ":", false},
+		"no field for a number": {`,"seq":7`, "", false},
+		"no start":              {`{"actor":"`, "", false},
+		"no name for the time":  {`,"at":"`, "", false},
+		"no name for the body":  {`,"body":`, "", false},
+		"no name for the type":  {`,"type":"`, ",", false},
+		"no body":               {`"BODY"`, "", false},
+		"a second body":         {`"BODY"`, "1,2", false},
+		"excess data":           {"}", "} ", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := agree(t, []byte(strings.Replace(leaf, c.old, c.new, 1))); got != c.plain {
+				t.Errorf("the fast path takes it: %t", got)
+			}
+		})
+	}
+}

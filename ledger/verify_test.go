@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"andon/ledger"
-
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"andon/ledger"
 )
 
 const (
@@ -536,4 +536,34 @@ func TestVerifyWhileAppending(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestVerify_AMalformedKeyRotation(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	rotation := entry(variedSize)
+	rotation.Type = ledger.TypeRekeyed
+	must(l.log.Append(t.Context(), variedSize, rotation))(t)
+
+	_, err := ledger.VerifyStore(t.Context(), l.store, l.v, ledger.VerifyOptions{})
+	expectFault(t, err, ledger.FaultKey, variedSize)
+	_, err = ledger.VerifyExport(t.Context(), bytes.NewReader(exportLog(t, l.log)), l.v, ledger.VerifyOptions{})
+	expectFault(t, err, ledger.FaultKey, variedSize)
+
+	rotation.Seq = variedSize
+	moved := &damagedStore{Store: l.store, leaves: map[uint64][]byte{4: leafOf(t, rotation), variedSize: nil}}
+	expectFault(t, errorOf(ledger.VerifyStore(t.Context(), moved, l.v, ledger.VerifyOptions{})), ledger.FaultMoved, 4)
+}
+
+func TestVerify_CheckpointsBesideTheEntries(t *testing.T) {
+	t.Parallel()
+	s := makeVaried(t).writeFile(t)
+	s.file(t, nil) // A power loss can leave the file empty.
+	report := must(ledger.Verify(t.Context(), s.db(), s.v, ledger.VerifyOptions{}))(t)
+	if !strings.Contains(report.Notes[0], "no checkpoint file") {
+		t.Errorf("the notes are %q", report.Notes)
+	}
+
+	s.sql(t, "UPDATE cosigned SET note = x'00'")
+	expectError(t, errorOf(ledger.Verify(t.Context(), s.db(), s.v, ledger.VerifyOptions{})), "invalid cosigned checkpoint")
 }
