@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -167,10 +168,11 @@ func parseAny(data []byte) (e Entry, apart *digest, err error) {
 	}
 	var again []byte
 	if r.Body == nil {
-		apart = &digest{size: r.BodySize}
-		if n, err := hex.Decode(apart.sum[:], []byte(r.BodySHA256)); err != nil || n != sha256.Size || len(r.BodySHA256) != 2*sha256.Size {
+		sum, ok := parseSum(r.BodySHA256)
+		if !ok {
 			return Entry{}, nil, errors.New("the audit log entry has neither a body nor a valid body_sha256")
 		}
+		apart = &digest{sum: sum, size: r.BodySize}
 		if _, err = e.check(); err == nil {
 			again = e.digestLeaf(apart.sum, apart.size)
 		}
@@ -184,6 +186,15 @@ func parseAny(data []byte) (e Entry, apart *digest, err error) {
 		return Entry{}, nil, errors.New("the audit log entry was reformatted and is not in canonical form")
 	}
 	return e, apart, nil
+}
+
+// parseSum parses a SHA-256 in lower-case hex digits.
+func parseSum(text string) (sum [sha256.Size]byte, ok bool) {
+	if len(text) != hexSumSize { // hex.Decode panics on a longer text.
+		return sum, false
+	}
+	_, err := hex.Decode(sum[:], []byte(text))
+	return sum, err == nil && strings.ToLower(text) == text
 }
 
 // Decode parses what Encode returned. It refuses other encodings of the same values.

@@ -95,3 +95,21 @@ func TestTally_CountsOnlyErasuresOfEarlierValues(t *testing.T) {
 	mustSucceed(t, values.take(new(naming(0))))
 	ExpectFault(t, values.take(new(naming(1))), FaultPersonal, 1)
 }
+
+func TestParse_RefusesMalformedHashes(t *testing.T) {
+	t.Parallel()
+	const start, end = `{"actor":"","at":"2026-11-23T14:00:00Z",`, `,"seq":0,"type":"t"}`
+	for hash, valid := range map[string]bool{
+		strings.Repeat("a", 64): true,
+		strings.Repeat("a", 62): false,
+		strings.Repeat("a", 66): false,
+		strings.Repeat("A", 64): false,
+		strings.Repeat("x", 64): false,
+	} {
+		for _, middle := range []string{`"body_sha256":"` + hash + `","body_size":1`, `"body":1,"personal":["` + hash + `"]`} {
+			if _, _, err := parse([]byte(start + middle + end)); (err == nil) != valid {
+				t.Errorf("%s: %v", middle, err)
+			}
+		}
+	}
+}

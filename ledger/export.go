@@ -30,9 +30,10 @@ func quotedNote(head string, signed []byte) []byte {
 
 // noteIn parses the line of a signed note. It accepts only the form that quotedNote writes.
 func noteIn(line []byte, head string) ([]byte, bool) {
-	quoted, ok := bytes.CutSuffix(line[len(head):], []byte(checkpointTail))
+	quoted := bytes.TrimPrefix(line, []byte(head))
+	quoted = bytes.TrimSuffix(quoted, []byte(checkpointTail))
 	signed, err := jsontext.AppendUnquote(nil, quoted)
-	return signed, ok && err == nil && bytes.Equal(quotedNote(head, signed), line)
+	return signed, err == nil && bytes.Equal(quotedNote(head, signed), line)
 }
 
 // maxLine is the largest size of a line: a body of MaxBody bytes and the rest.

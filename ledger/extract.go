@@ -77,7 +77,7 @@ func VerifyExtract(ctx context.Context, r io.Reader, v note.Verifier) (Extracted
 		return out, fault(FaultTruncated, -1, "the export is truncated in its first line")
 	}
 	about, ok := noteIn(line, extractHead)
-	if !bytes.HasPrefix(line, []byte(extractHead)) || !ok {
+	if !ok {
 		return out, fault(FaultAltered, -1, "the export's first line is not a valid header that names its subject")
 	}
 	out.About = string(about)
@@ -111,7 +111,7 @@ func VerifyExtract(ctx context.Context, r io.Reader, v note.Verifier) (Extracted
 			return out, fault(FaultTruncated, last, "the entry's proof is missing from the export")
 		}
 		proof, ok := noteIn(line, proofHead)
-		if !bytes.HasPrefix(line, []byte(proofHead)) || !ok {
+		if !ok {
 			return out, fault(FaultAltered, last, "the entry's proof in the export is malformed")
 		}
 		if err := VerifyProof(entry, proof, v); errors.Is(err, ErrOtherKey) {

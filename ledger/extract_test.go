@@ -81,17 +81,19 @@ func TestVerifyExtract_NamesTheFault(t *testing.T) {
 		entry int64
 		want  string
 	}{
-		"a cut header":          {header[:12], ledger.FaultTruncated, -1, "first line"},
-		"another header":        {`{"EXTRACT":"i-1"}` + "\n", ledger.FaultAltered, -1, "valid header"},
-		"a malformed header":    {`{"extract":1}` + "\n", ledger.FaultAltered, -1, "valid header"},
-		"only a header":         {header, ledger.FaultTruncated, -1, "no entry"},
-		"a cut entry":           {header + first[:20], ledger.FaultTruncated, -1, "cannot be read"},
-		"a proof without entry": {header + proof, ledger.FaultMissing, -1, "without its entry"},
-		"an invalid entry":      {header + "x\n", ledger.FaultAltered, -1, "is invalid"},
-		"an entry twice":        {header + first + proof + first + proof, ledger.FaultMoved, 0, "out of order"},
-		"no proof":              {header + first, ledger.FaultTruncated, 0, "proof is missing"},
-		"a malformed proof":     {header + first + `{"proof":1}` + "\n", ledger.FaultAltered, 0, "proof in the export is malformed"},
-		"another proof":         {header + first + lines[4], ledger.FaultAltered, 0, "not for entry 0"},
+		"a cut header":           {header[:12], ledger.FaultTruncated, -1, "first line"},
+		"another header":         {`{"EXTRACT":"i-1"}` + "\n", ledger.FaultAltered, -1, "valid header"},
+		"a malformed header":     {`{"extract":1}` + "\n", ledger.FaultAltered, -1, "valid header"},
+		"a short header":         {"x\n", ledger.FaultAltered, -1, "valid header"},
+		"an empty line as proof": {header + first + "\n", ledger.FaultAltered, 0, "proof in the export is malformed"},
+		"only a header":          {header, ledger.FaultTruncated, -1, "no entry"},
+		"a cut entry":            {header + first[:20], ledger.FaultTruncated, -1, "cannot be read"},
+		"a proof without entry":  {header + proof, ledger.FaultMissing, -1, "without its entry"},
+		"an invalid entry":       {header + "x\n", ledger.FaultAltered, -1, "is invalid"},
+		"an entry twice":         {header + first + proof + first + proof, ledger.FaultMoved, 0, "out of order"},
+		"no proof":               {header + first, ledger.FaultTruncated, 0, "proof is missing"},
+		"a malformed proof":      {header + first + `{"proof":1}` + "\n", ledger.FaultAltered, 0, "proof in the export is malformed"},
+		"another proof":          {header + first + lines[4], ledger.FaultAltered, 0, "not for entry 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := ledger.VerifyExtract(t.Context(), strings.NewReader(c.text), l.v)

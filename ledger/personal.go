@@ -89,10 +89,11 @@ func (c commitment) check(sealed []byte) error {
 }
 
 func parseCommitment(s string) (c commitment, err error) {
-	if n, err := hex.Decode(c[:], []byte(s)); err != nil || n != len(c) || len(s) != hexSumSize || c.String() != s {
+	sum, ok := parseSum(s)
+	if !ok {
 		return c, fmt.Errorf("%.80q is not a hash of personal data (a commitment), which has 64 lowercase hex digits", s)
 	}
-	return c, nil
+	return sum, nil
 }
 
 // names returns the sorted commitments of e, or an error if they are invalid.
