@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -79,5 +80,37 @@ func TestLeaseNeverShortensAndEnds(t *testing.T) {
 	l.renew(50)
 	if l.Over(99) || !l.Over(100) {
 		t.Error("the lease does not end when it was granted to")
+	}
+}
+
+func TestClock_ControlIsReliableOnlyDuringALease(t *testing.T) {
+	t.Parallel()
+	c := newClock((&jumpy{base: noon}).now, time.Time{})
+	_, reliable := c.Control(-1)
+	expectEqual(t, "before the first lease", reliable, false)
+	c.Heard(noon, 0, 10)
+	for mono, want := range map[int64]bool{9: true, 10: false} {
+		_, reliable := c.Control(mono)
+		expectEqual(t, fmt.Sprint("at ", mono), reliable, want)
+	}
+}
+
+func TestClock_Span(t *testing.T) {
+	t.Parallel()
+	const s = time.Second
+	for name, c := range map[string]struct {
+		stored, control time.Duration // relative to the machine's clock at the start
+		lease           int64
+		early, late     time.Duration
+	}{
+		"the clocks agree":                  {0, agree - 1, 1, agree - 1, agree - 1},
+		"the lease has just ended":          {0, s, 0, 0, s},
+		"too far from the machine's clock":  {s, agree, 1, 0, agree},
+		"too far from the last stored time": {s + agree, s, 1, 0, s + agree},
+	} {
+		clock := newClock((&jumpy{base: noon}).now, noon.Add(c.stored))
+		clock.Heard(noon.Add(c.control), 0, c.lease)
+		got, _ := clock.Span()
+		expectEqual(t, name, got, correction.Span{Early: noon.Add(c.early).UnixNano(), Late: noon.Add(c.late).UnixNano()})
 	}
 }

@@ -135,3 +135,48 @@ func TestCluster_DeposedLeaderCannotLift(t *testing.T) {
 		}
 	}
 }
+
+func TestCluster_Seed(t *testing.T) {
+	t.Parallel()
+	withRig(t, func(t *testing.T, r *rig) {
+		c := r.a.cfg.Cluster
+		nodes := []order.Node{{API: "a"}}
+		c.Seed(nodes)
+		c.Seed([]order.Node{{API: "b"}})
+		r.expectError(c.acceptLease(&order.Lease{Nodes: nodes}, 0, 0), "")
+		expectEqual(t, "stored", OpenCluster(r.dir, r.a.log).APIs(), []string{"a"})
+	})
+}
+
+func TestCluster_StoresOnlyChangesAndRetries(t *testing.T) {
+	t.Parallel()
+	withRig(t, func(t *testing.T, r *rig) {
+		c := r.a.cfg.Cluster
+		c.OnBuses = func([]string) { t.Error("the buses have not changed") }
+		c.LeaveServer = func() { t.Error("an external bus reaches every leader") }
+		c.seekLeader()
+		c.Seed(nil)
+		r.blockFile(clusterFile)
+		r.expectError(c.acceptLease(&order.Lease{}, 0, 0), "")
+		r.expectWarnings()
+
+		for range 2 {
+			r.expectError(c.acceptLease(&order.Lease{Term: 1}, 0, 0), "")
+		}
+		r.expectWarnings("cannot store")
+		r.removeFile(clusterFile)
+		r.expectError(c.acceptLease(&order.Lease{Term: 1}, 0, 0), "")
+		expectEqual(t, "stored term", OpenCluster(r.dir, r.a.log).term(), 1)
+	})
+}
+
+func TestCluster_OnlyStopsPassFromAnEarlierTerm(t *testing.T) {
+	t.Parallel()
+	withRig(t, func(t *testing.T, r *rig) {
+		limit := putStop("c-1")
+		limit.Put[0].Kind = correction.Rate
+		expectEqual(t, "a stop", r.a.onlyAddsStops(must(order.Sign(order.Order{Revision: 1, Put: putStop("c-1").Put}, controlKey))), true)
+		expectEqual(t, "a limit", r.a.onlyAddsStops(r.issue(limit)), false)
+		expectEqual(t, "junk", r.a.onlyAddsStops([]byte("junk")), false)
+	})
+}

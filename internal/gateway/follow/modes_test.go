@@ -63,3 +63,12 @@ func TestModes_AFullHistoryJoinsPeriodsOfObserving(t *testing.T) {
 		}
 	}
 }
+
+func TestModes_AFailingDiskIsLogged(t *testing.T) {
+	t.Parallel()
+	withRig(t, func(t *testing.T, r *rig) {
+		r.blockFile(modesFile)
+		r.restart()
+		r.expectWarnings("cannot read the gateway's earlier modes", "cannot store the gateway's mode")
+	})
+}

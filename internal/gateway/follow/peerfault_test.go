@@ -3,6 +3,7 @@ package follow
 import (
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -26,4 +27,31 @@ func TestPeerFault_EndsOnlyAfterAQuietTime(t *testing.T) {
 			t.Fatalf("after %+v, the fault exists: %v", step, fault.exists())
 		}
 	}
+}
+
+func TestPeerFault_IsReportedAtOnceAndSurvivesARestart(t *testing.T) {
+	t.Parallel()
+	withRig(t, func(t *testing.T, r *rig) {
+		note := func(observes bool) string {
+			r.a.NoteEnvoyMode(observes)
+			synctest.Wait()
+			return r.takeRequests()
+		}
+		expectEqual(t, "without a fault", note(false), "")
+		expectEqual(t, "a new fault", note(true), "heartbeat")
+		expectEqual(t, "the same fault", note(true), "")
+		r.restart()
+		expectEqual(t, "after a restart", r.a.EnvoyObserves(), true)
+		expectEqual(t, "its end", note(false), "heartbeat")
+		r.restart()
+		expectEqual(t, "after its end", r.a.EnvoyObserves(), false)
+
+		r.blockFile("envoy-observes")
+		note(true)
+		r.expectWarnings("cannot store how Envoy")
+		r.removeFile("envoy-observes")
+		r.do(r.a.storePeerFaults)
+		r.restart()
+		expectEqual(t, "after a second attempt to store it", r.a.EnvoyObserves(), true)
+	})
 }
