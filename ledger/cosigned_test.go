@@ -101,6 +101,7 @@ func TestCosigned_Refuses(t *testing.T) {
 	fill(t, other, variedSize)
 	expectErrorIs(t, l.log.Cosigned(t.Context(), must(other.Checkpoint(t.Context()))(t)), ledger.ErrNotFound)
 	expectError(t, l.log.Cosigned(t.Context(), []byte("text\n")), "must consist of text")
+	expectError(t, l.log.Cosigned(t.Context(), slices.Concat(l.cosigned, []byte("— example.com/w2 !!!!!!!!\n"))), "malformed")
 }
 
 func TestCosigned_LimitsTheSignatures(t *testing.T) {

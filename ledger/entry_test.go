@@ -113,3 +113,9 @@ func TestParse_RefusesMalformedHashes(t *testing.T) {
 		}
 	}
 }
+
+func TestFault_NamesTheEntryIfThereIsOne(t *testing.T) {
+	t.Parallel()
+	ExpectError(t, fault(FaultAltered, 0, "detail"), "entry 0 failed")
+	ExpectError(t, fault(FaultAltered, -1, "detail"), "the audit log failed")
+}

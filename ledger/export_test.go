@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -233,4 +234,13 @@ func TestExport_NamesTheDamage(t *testing.T) {
 		damaged.sql(t, statement)
 		expectError(t, export(damaged.db()), want)
 	}
+}
+
+func TestVerifyExport_RefusesARepeatedCosignedCheckpoint(t *testing.T) {
+	t.Parallel()
+	l := makeVaried(t)
+	lines := slices.Collect(bytes.Lines(exportLog(t, l.log)))
+	repeated := bytes.Join(slices.Insert(lines, 3, lines[3]), nil)
+	_, err := ledger.VerifyExport(t.Context(), bytes.NewReader(repeated), l.v, ledger.VerifyOptions{})
+	expectError(t, err, "second cosigned checkpoint")
 }

@@ -241,6 +241,7 @@ func TestEmergency_ValidateLimits(t *testing.T) {
 		}, badWindow},
 		"the most corrections": {func(e *Emergency) { setCount(e, maxEmergencyCorrections) }, ""},
 		"more corrections":     {func(e *Emergency) { setCount(e, maxEmergencyCorrections+1) }, "must have 1 to"},
+		"an instruction":       {func(e *Emergency) { e.Corrections[0].Params.Instruct = new(correction.Instruction) }, "cannot change the system prompt"},
 		"the mode enforce":     {func(e *Emergency) { e.Corrections[0].Mode = correction.Enforce }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -54,12 +54,12 @@ func TestRecordedUsage_Limits(t *testing.T) {
 		usage RecordedUsage
 		want  error
 	}{
-		"the most rows":        {RecordedUsage{Rows: make([]UsageSum, MaxUsageRows)}, nil},
-		"more rows":            {RecordedUsage{Rows: make([]UsageSum, MaxUsageRows+1)}, errPackedUsage},
-		"the most buckets":     {RecordedUsage{Total: UsageSum{Latency: make(Latencies, latencyBuckets)}}, nil},
-		"more buckets":         {RecordedUsage{Total: UsageSum{Latency: make(Latencies, latencyBuckets+1)}}, errPackedUsage},
-		"an infinite cost":     {RecordedUsage{Total: UsageSum{Cost: math.Inf(1)}}, errPackedUsage},
-		"a cost that is a NaN": {RecordedUsage{Total: UsageSum{Cost: math.NaN()}}, errPackedUsage},
+		"the most rows":            {RecordedUsage{Rows: make([]UsageSum, MaxUsageRows)}, nil},
+		"more rows":                {RecordedUsage{Rows: make([]UsageSum, MaxUsageRows+1)}, errPackedUsage},
+		"the most buckets":         {RecordedUsage{Total: UsageSum{Latency: make(Latencies, latencyBuckets)}}, nil},
+		"more buckets":             {RecordedUsage{Total: UsageSum{Latency: make(Latencies, latencyBuckets+1)}}, errPackedUsage},
+		"an infinite cost":         {RecordedUsage{Total: UsageSum{Cost: math.Inf(1)}}, errPackedUsage},
+		"a cost that is no number": {RecordedUsage{Total: UsageSum{Cost: math.NaN()}}, errPackedUsage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			expectErrorIs(t, json.Unmarshal(encodePadded(t, &c.usage, 0), new(RecordedUsage)), c.want)

@@ -167,6 +167,8 @@ func TestCluster_StoresOnlyChangesAndRetries(t *testing.T) {
 		r.removeFile(clusterFile)
 		r.expectError(c.acceptLease(&order.Lease{Term: 1}, 0, 0), "")
 		expectEqual(t, "stored term", OpenCluster(r.dir, r.a.log).term(), 1)
+		r.expectError(c.acceptLease(&order.Lease{Term: 2}, 0, 0), "")
+		r.expectWarnings()
 	})
 }
 

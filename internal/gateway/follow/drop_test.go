@@ -44,6 +44,7 @@ func TestDrop_RenamesFilesByTheirOutcome(t *testing.T) {
 	t.Parallel()
 	withSyncedRig(t, "in one pass", func(t *testing.T, r *rig) {
 		r.writeFile("drop/valid.json", must(order.Sign(newEmergency(), emergencyKey)))
+		r.writeFile("drop/with-bom.json", append([]byte("\ufeff"), must(order.Sign(newEmergency(), emergencyKey))...))
 		r.writeFile("drop/forged.json", must(order.Sign(newEmergency(), strangerKey)))
 		r.writeFile("drop/largest.json", make([]byte, MaxEmergency))
 		r.writeFile("drop/larger.json", make([]byte, MaxEmergency+1))
@@ -52,7 +53,8 @@ func TestDrop_RenamesFilesByTheirOutcome(t *testing.T) {
 
 		r.a.obeyDropped(t.Context(), filepath.Join(r.dir, dropDir))
 		expectEqual(t, "files", r.listFiles(dropDir), []string{
-			"folder.json", "forged.json.refused", "larger.json", "largest.json.refused", "link.json", "valid.json.obeyed",
+			"folder.json", "forged.json.refused", "larger.json", "largest.json.refused", "link.json",
+			"valid.json.obeyed", "with-bom.json.obeyed",
 		})
 	})
 	withSyncedRig(t, "but not while the gateway stops", func(t *testing.T, r *rig) {

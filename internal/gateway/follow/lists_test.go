@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/correction"
 	named "andon/internal/lib/list"
 	"andon/order"
 )
@@ -161,6 +162,14 @@ func TestLists_AreCheckedWhenTheyAreRead(t *testing.T) {
 	l := newTestList("users", "u1")
 	other := newTestList("users", "u2")
 	withRig(t, func(t *testing.T, r *rig) {
+		r.writeFile(l.path(), l.content)
+		r.a.lists.open([]order.ListRef{l.ref, other.ref})
+		r.expectWarnings("cannot read a stored caller list")
+		missing := other.ref
+		missing.Name = "missing"
+		policy := r.a.lists.resolve([]order.ListRef{l.ref, missing}, nil).Policy()
+		expectEqual(t, "lists", policy, correction.Lists{"banned": l.set, "missing": correction.Lost})
+
 		r.writeFile(l.path(), other.content)
 		_, err := r.a.lists.read(l.ref, nil)
 		r.expectError(err, "does not match its digest")
