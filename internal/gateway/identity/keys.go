@@ -72,8 +72,8 @@ func NewKeys(listed []order.Key, before Keys) (Keys, error) {
 			UseCases:   key.UseCases,
 			expires:    key.ExpiresAt,
 		}
-		n, err := hex.Decode(c.hash[:], []byte(key.Hash))
-		if err != nil || n != sha256.Size {
+		hash, err := hex.AppendDecode(c.hash[:0], []byte(key.Hash)) // A hash of the right length fills c.hash.
+		if err != nil || len(hash) != sha256.Size {
 			return Keys{}, fmt.Errorf("the hash of API key %s must have 64 hex digits", key.ID)
 		}
 		byHash[c.hash] = c
