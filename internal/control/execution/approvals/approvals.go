@@ -164,12 +164,12 @@ func whyNotYou(act state.Signoff, why authority.Refusal) string {
 
 func (c *Service) withdrawAct(ctx context.Context, op *state.Operator, id, reason string) error {
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if !casework.SeesAct(s, op, s.Authority.Acts[id]) {
+			return nil, noAct(id)
+		}
 		p, err := openAct(s, id, now)
 		if err != nil {
 			return nil, err
-		}
-		if !casework.SeesAct(s, op, p) {
-			return nil, noAct(id)
 		}
 		if p.By != op.ID {
 			return nil, api.NewProblem("not_independent", fmt.Sprintf("Only the requester, %[2]s, can withdraw approval request %[1]s. You can decline it instead.", p.ID, s.NameOf(p.By)))
