@@ -29,8 +29,10 @@ func (c *Control) recordInBackground(ctx context.Context) {
 	}
 }
 
-// recordOnce is one round of recordInBackground.
+// recordOnce is one round of recordInBackground. Rounds never overlap, even if a test starts one of its own.
 func (c *Control) recordOnce(ctx context.Context) {
+	c.recording.Lock()
+	defer c.recording.Unlock()
 	c.Guard.Do("leases", c.fleet.WatchLeases)
 	c.Guard.Do("steps of playbooks", func() { c.runs.TakeSteps(ctx) })
 	c.Guard.Do("defaults of decisions", func() { c.decide.TakeDefaults(ctx) })

@@ -114,6 +114,7 @@ type Control struct {
 	server       *http.Server
 	stops        []func() // of bus subscriptions
 	stopOnce     sync.Once
+	recording    sync.Mutex // held during a round of recordInBackground
 	modules      []core.Module
 	described    func() []byte // returns the OpenAPI document, which is generated once
 }
