@@ -21,11 +21,10 @@ import (
 
 // The verbs of the hints in this package.
 var (
-	serve           = words.NewVerb("installation.serve", "serve")
-	runDemo         = words.NewVerb("installation.run_demo", "demo")
-	printConfig     = words.NewVerb("config.print", "config", "print")
-	reloadConfig    = words.NewVerb("config.reload", "config", "reload")
-	createJoinToken = words.NewVerb("join_token.create", "gateways", "join-tokens", "create")
+	serve        = words.NewVerb("installation.serve", "serve")
+	runDemo      = words.NewVerb("installation.run_demo", "demo")
+	printConfig  = words.NewVerb("config.print", "config", "print")
+	reloadConfig = words.NewVerb("config.reload", "config", "reload")
 )
 
 func (c *command) configCmd() *cobra.Command {
@@ -108,7 +107,7 @@ Andon asks the server for its models, at its usual port on this machine or at --
 			c.printMovedPort(f)
 			if gateway != "" {
 				c.Printf("Check the models in the file. Then create a join token, which comes with the command that starts the gateway.\n")
-				c.PrintNext(createJoinToken.With("--gateway", gateway))
+				c.PrintNext(term.CreateJoinToken.With("--gateway", gateway))
 				return nil
 			}
 			c.printHowToStart(file)

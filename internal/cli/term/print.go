@@ -80,9 +80,12 @@ func StatusColumn(heading string) ColoredColumn {
 	return ColoredColumn{heading, func(cell string) style { return styleOf(Status(cell)) }}
 }
 
-// SeverityColumn returns the column with a heading, whose cells are a severity.
+// SeverityColumn returns the column with a heading, whose cells begin with a severity, as "SEV-2 (assumed)" does.
 func SeverityColumn(heading string) ColoredColumn {
-	return ColoredColumn{heading, func(cell string) style { return styleOf(incident.Severity(cell)) }}
+	return ColoredColumn{heading, func(cell string) style {
+		severity, _, _ := strings.Cut(cell, " ")
+		return styleOf(incident.Severity(severity))
+	}}
 }
 
 // Table prints rows in columns, with numbers aligned right. The first row is the heading.
