@@ -2,9 +2,8 @@ package respond
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +12,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -42,47 +42,50 @@ func (c *command) longText(text string) (string, error) {
 }
 
 func (c *command) concernRaiseCmd() *cobra.Command {
-	var topic, text, about, contact string
-	var named bool
+	var concern api.NewConcern
 	cmd := &cobra.Command{
 		Use: "raise --topic TOPIC --text TEXT", Short: "Raise a concern and get a receipt, which is shown only once", Args: term.NoneBelow,
 		Example: `  andon signals concerns raise --topic dangerous_capability --about sim-large --text "…"
   andon signals concerns raise --topic process --text - < what-i-saw.txt`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if topic == "" || text == "" {
-				return term.Usagef(`andon signals concerns raise --topic other --text "what you saw"`, "To raise a concern, give its category with --topic and describe it with --text.")
-			}
-			text, err := c.longText(text)
-			if err != nil {
-				return err
-			}
-			find := c.Nameless
-			if named {
-				find = c.Client
-			}
-			cl, err := find()
-			if err != nil {
-				return err
-			}
-			var got api.ConcernReceipt
-			body := map[string]any{"topic": topic, "text": text, "about": about, "contact": contact, "named": named}
-			if err := cl.Do(cmd.Context(), http.MethodPost, "/concerns", nil, body, &got); err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(got)
-			}
-			c.Printf("%s\n%s\n%s\nnext: andon signals concerns status --receipt %s\n", got.Receipt, got.Next, reportInGoodFaith, got.Receipt)
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.raiseConcern(cmd.Context(), concern) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&topic, "topic", "", "dangerous_capability, misuse, harm_to_people, loss_of_control, security, process, retaliation or other (required)")
-	f.StringVar(&text, "text", "", "description of what you saw, or - for standard input (required)")
-	f.StringVar(&about, "about", "", "subject of the concern, such as a model, an incident or a team")
-	f.StringVar(&contact, "contact", "", "your contact details (optional)")
-	f.BoolVar(&named, "named", false, "attach your operator name instead of staying anonymous")
+	f.StringVar(&concern.Topic, "topic", "", "dangerous_capability, misuse, harm_to_people, loss_of_control, security, process, retaliation or other (required)")
+	f.StringVar(&concern.Text, "text", "", "description of what you saw, or - for standard input (required)")
+	f.StringVar(&concern.About, "about", "", "subject of the concern, such as a model, an incident or a team")
+	f.StringVar(&concern.Contact, "contact", "", "your contact details (optional)")
+	f.BoolVar(&concern.Named, "named", false, "attach your operator name instead of staying anonymous")
 	return cmd
+}
+
+func (c *command) raiseConcern(ctx context.Context, concern api.NewConcern) error {
+	if concern.Topic == "" || concern.Text == "" {
+		example := term.WithShellText(raiseConcern.With("--topic", "other"), `--text "what you saw"`)
+		return term.Usagef(example, "To raise a concern, give its category with --topic and describe it with --text.")
+	}
+	text, err := c.longText(concern.Text)
+	if err != nil {
+		return err
+	}
+	concern.Text = text
+	connect := c.Nameless
+	if concern.Named {
+		connect = c.Client
+	}
+	cl, err := connect()
+	if err != nil {
+		return err
+	}
+	got, err := term.Do(ctx, cl, ops.Send(ops.RaiseConcern, concern))
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(got)
+	}
+	c.Printf("%s\n%s\n%s\n", got.Receipt, term.Prose(got.Next), reportInGoodFaith)
+	c.PrintNext(showConcernStatus.With("--receipt", got.Receipt))
+	return nil
 }
 
 // receiptOf returns the receipt from the flag, from ANDON_RECEIPT, or from standard input for "-".
@@ -103,7 +106,7 @@ func (c *command) concernStatusCmd() *cobra.Command {
 		Use: "status --receipt RECEIPT", Short: "Show the status of your concern and any replies", Args: term.NoneBelow,
 		Example: "  andon signals concerns status --receipt 7Q2M-RKXP",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.asReporter(cmd, receipt, "/concerns/status", "")
+			return c.sendAsReporter(cmd.Context(), ops.GetConcernStatus, receipt, "")
 		},
 	}
 	cmd.Flags().StringVar(&receipt, "receipt", "", "receipt for your concern, or - for standard input (ANDON_RECEIPT)")
@@ -123,7 +126,7 @@ func (c *command) concernReplyCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.asReporter(cmd, receipt, "/concerns/reply", text)
+			return c.sendAsReporter(cmd.Context(), ops.ReplyToConcern, receipt, text)
 		},
 	}
 	cmd.Flags().StringVar(&receipt, "receipt", "", "receipt for your concern (ANDON_RECEIPT)")
@@ -131,7 +134,8 @@ func (c *command) concernReplyCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) asReporter(cmd *cobra.Command, receipt, path, text string) error {
+// sendAsReporter sends a request with a receipt instead of a token, and prints the status of the concern.
+func (c *command) sendAsReporter(ctx context.Context, op ops.Op[api.WithReceipt, api.ConcernStatus], receipt, text string) error {
 	receipt, err := c.receiptOf(receipt)
 	if err != nil {
 		return err
@@ -140,12 +144,9 @@ func (c *command) asReporter(cmd *cobra.Command, receipt, path, text string) err
 	if err != nil {
 		return err
 	}
-	body := map[string]string{"receipt": receipt}
-	if text != "" {
-		body["text"] = text
-	}
-	var k api.Concern
-	if err := cl.Do(cmd.Context(), http.MethodPost, path, nil, body, &k); err != nil {
+	request := ops.Send(op, api.WithReceipt{Receipt: receipt, Text: text})
+	var k api.Concern // The JSON output has all fields of a concern, not only those of its status.
+	if err := request.Message.Do(ctx, &cl.Client, &k); err != nil {
 		return err
 	}
 	if c.Output == "json" {
@@ -175,29 +176,27 @@ func (c *command) concernListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List the concerns that staff have raised (for auditors)", Example: "  andon signals concerns list --state open", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			query := ""
-			if state != "" {
-				query = "?state=" + url.QueryEscape(state)
-			}
-			return term.Show(c.Command, cmd, "/concerns"+query, func(got *api.ConcernList) error {
-				rows := [][]string{{"ID", "RAISED", "STATE", "TOPIC", "REPORTER"}}
-				for _, k := range got.Concerns {
-					by := cmp.Or(k.By, "anonymous")
-					rows = append(rows, []string{k.ID, words.Until(k.Raised, c.Now()), strings.ReplaceAll(k.State, "_", " "), k.Topic, by})
-				}
-				if len(rows) > 1 {
-					term.Table(c.Stdout, rows)
-				}
-				c.Printf("%s still open.\n", words.Plural(int64(got.Open), "concern"))
-				if got.Next != "" {
-					c.Printf("Older concerns are not shown. To list them, use the API with ?after=%s.\n", got.Next)
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListConcerns).With("state", state), c.printConcerns)
 		},
 	}
 	cmd.Flags().StringVar(&state, "state", "", "show only concerns in this state, or \"open\" for all that are not closed")
 	return cmd
+}
+
+func (c *command) printConcerns(list *api.ConcernList) error {
+	rows := [][]string{{"ID", "RAISED", "STATE", "TOPIC", "REPORTER"}}
+	for _, k := range list.Concerns {
+		state := strings.ReplaceAll(k.State, "_", " ")
+		rows = append(rows, []string{k.ID, words.Until(k.Raised, c.Now()), state, k.Topic, cmp.Or(k.By, "anonymous")})
+	}
+	if len(list.Concerns) > 0 {
+		term.Table(c.Stdout, rows)
+	}
+	c.Printf("%s still open.\n", words.Plural(int64(list.Open), "concern"))
+	if list.Next != "" {
+		c.Printf("Older concerns are not shown. To list them, use the API with ?after=%s.\n", list.Next)
+	}
+	return nil
 }
 
 func (c *command) printConcern(k *api.Concern) {
@@ -220,9 +219,9 @@ func (c *command) concernShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show a concern and its messages (for auditors)", Args: term.Exactly(1),
 		Example: "  andon signals concerns show k-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/concerns/"+url.PathEscape(args[0]), func(k *api.Concern) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.GetConcern, args[0]), func(k *api.Concern) error {
 				c.printConcern(k)
-				c.Printf("next: andon signals concerns move %s acknowledged\n", k.ID)
+				c.PrintNext(moveConcern.On(k.ID, "acknowledged"))
 				return nil
 			})
 		},
@@ -240,23 +239,23 @@ func (c *command) concernMoveCmd() *cobra.Command {
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			var err error
-			body := map[string]string{}
-			if len(args) == 2 {
-				body["state"] = strings.ReplaceAll(args[1], "-", "_")
-			}
-			if message != "" {
-				if body["message"], err = c.longText(message); err != nil {
-					return err
-				}
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/concerns/"+url.PathEscape(args[0]), body, func(k *api.Concern) error {
-				c.printConcern(k)
-				return nil
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.moveConcern(cmd, args, message) },
 	}
 	cmd.Flags().StringVar(&message, "message", "", "message to the person who raised the concern, or - for standard input (required to close it)")
 	return cmd
+}
+
+func (c *command) moveConcern(cmd *cobra.Command, args []string, message string) error {
+	message, err := c.longText(message)
+	if err != nil {
+		return err
+	}
+	move := api.ConcernMove{Message: message}
+	if len(args) == 2 {
+		move.State = strings.ReplaceAll(args[1], "-", "_")
+	}
+	return term.Run(c.Command, cmd, ops.Send(ops.MoveConcern, move, args[0]), func(k *api.Concern) error {
+		c.printConcern(k)
+		return nil
+	})
 }

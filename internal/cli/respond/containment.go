@@ -2,21 +2,23 @@ package respond
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // printContainment prints what is in force for the incident of a case, and how to go further. It
 // only adds to the case, so an incident that cannot be read is left out.
 func (c *command) printContainment(ctx context.Context, incidentID string) {
-	var v api.Incident
-	cl, err := c.Client()
-	if incidentID == "" || err != nil || cl.Do(ctx, http.MethodGet, "/incidents/"+url.PathEscape(incidentID), nil, nil, &v) != nil {
+	if incidentID == "" {
+		return
+	}
+	v, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetIncident, incidentID))
+	if err != nil {
 		return
 	}
 	for _, x := range v.Corrections {
@@ -37,7 +39,7 @@ func (c *command) printBlockHints(v *api.Incident) {
 // blockCommands returns the commands that together block the keys or users of an incident that is not contained
 // yet or has begun again, if its corrections only limit or filter, or name keys that were not issued. Without any
 // correction, its next step says what to do.
-func blockCommands(v *api.Incident) (out []string) {
+func blockCommands(v *api.Incident) (out []*words.Action) {
 	if v.Kind == incident.Exercise || v.Status == incident.StatusClosed || v.Status.Contained() && v.Again == "" {
 		return nil
 	}
@@ -53,7 +55,8 @@ func blockCommands(v *api.Incident) (out []string) {
 	}
 	for _, who := range v.About() {
 		if args := who.BlockArgs(); limited && args != nil {
-			out = append(out, term.QuoteAll(append(append([]string{"block"}, args...), "--incident", v.ID, "--reason", incident.SuggestedReason(v.Title, v.TLP, v.Restricted))))
+			reason := incident.SuggestedReason(v.Title, v.TLP, v.Restricted)
+			out = append(out, words.Block.With(append(args, "--incident", v.ID, "--reason", reason)...))
 		}
 	}
 	return out

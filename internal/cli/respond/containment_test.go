@@ -26,7 +26,7 @@ func TestABlockIsOfferedUntilOneRestrictsTheCaller(t *testing.T) {
 		var v api.Incident
 		v.Subject.Keys, v.Status, v.Again, v.Corrections = []string{"k-4"}, x.status, x.again, []api.IncidentCorrection{x.in}
 		if got := blockCommands(&v); len(got) != x.want {
-			t.Errorf("%+v: %q", x, got)
+			t.Errorf("%+v: %v", x, got)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 func (c *command) decisionListCmd() *cobra.Command {
@@ -23,12 +24,8 @@ func (c *command) decisionListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List decisions, including those in playbook runs", Example: "  andon incidents decisions list --incident i-3", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := term.Query(map[string]string{"state": state, "incident": inc})
-			path := "/decisions"
-			if len(q) > 0 {
-				path += "?" + q.Encode()
-			}
-			return term.Show(c.Command, cmd, path, c.printDecisions)
+			request := ops.Call(ops.ListDecisions).With("state", state).With("incident", inc)
+			return term.Run(c.Command, cmd, request, c.printDecisions)
 		},
 	}
 	cmd.Flags().StringVar(&state, "state", "", strings.Join(incident.DecisionStates, ", "))
@@ -38,7 +35,8 @@ func (c *command) decisionListCmd() *cobra.Command {
 
 func (c *command) printDecisions(list *api.DecisionList) error {
 	if len(list.Decisions)+len(list.Choices) == 0 {
-		c.Printf("No decisions found.\nnext: andon incidents decisions create --help\n")
+		c.Printf("No decisions found.\n")
+		c.PrintNext(createDecision.With("--help"))
 		return nil
 	}
 	if len(list.Decisions) > 0 {
@@ -55,7 +53,7 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 			}
 			rows = append(rows, []string{d.ID, state, cmp.Or(d.Incident, "-"), c.Titled(d.Question, 40, d.Exercise), c.Cut(what, 32), when})
 		}
-		term.Table(c.Stdout, rows)
+		term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 	}
 	if list.After != "" {
 		c.Printf("Decisions older than %s are not shown.\n", list.After)
@@ -64,9 +62,9 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 		if i == 0 {
 			c.Printf("Playbook runs that need a decision:\n")
 		}
-		late := ""
+		var late term.Text
 		if x.Late {
-			late = "  OVERDUE"
+			late = term.Textf("  %s", term.Status("OVERDUE"))
 		}
 		what := x.Run + " " + x.Step
 		if x.Step == "" {
@@ -76,7 +74,9 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 		for n, o := range x.Options {
 			options = append(options, strconv.Itoa(n+1)+" "+o)
 		}
-		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon incidents decisions do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), cmp.Or(x.Default, "none"), words.Until(x.Due, c.Now()), late, x.ID)
+		c.Printf("  %s  %s (%s; default %s), %s%s\n",
+			what, c.Cut(x.Question, 60), strings.Join(options, " | "), cmp.Or(x.Default, "none"), words.Until(x.Due, c.Now()), late)
+		c.Printf("    %s\n", makeDecision.On(x.ID))
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 		}
 		row("Deadline", words.Until(d.Deadline, c.Now())+" ("+d.Deadline.UTC().Format(time.RFC3339)+"); "+then)
 		if d.Approval != "" {
-			row("Approval", "The chosen option needs approval: andon approvals show "+d.Approval)
+			row("Approval", c.Render(term.Textf("The chosen option needs approval: %s", words.ShowApproval.On(d.Approval))))
 		}
 		row("Known facts", d.Known)
 		row("Unknowns", d.Missing)
@@ -146,13 +146,18 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 	}
 	c.printCriteria(d)
 	for _, n := range d.Notes {
-		row("Note", n)
+		row("Note", c.renderProse(n))
 	}
 	if d.State == incident.DecisionOpen {
 		role := c.By(context.Background(), authority.Decide)
-		c.PrintfFor(term.Runner(role != ""), "To decide%s: andon incidents decisions do %s\n", role, d.ID)
+		c.PrintfFor(term.Runner(role != ""), "To decide%s: %s\n", role, makeDecision.On(d.ID))
 	}
 	return nil
+}
+
+// renderProse returns a sentence of the control plane with complete commands, for Wrapped or an error.
+func (c *command) renderProse(sentence string) string {
+	return c.Render(term.TextOf(term.Prose(sentence)))
 }
 
 // printAround prints what is in force on the same matter, and the other open decisions about it.
@@ -172,11 +177,12 @@ func (c *command) printAround(d *api.DecisionRecord, row func(name, text string)
 		row("Active", "No related corrections")
 	}
 	for _, x := range d.Others {
-		row("Also open", x.ID+" "+x.Question+": andon incidents decisions show "+x.ID)
+		row("Also open", c.Render(term.Textf("%s %s: %s", x.ID, x.Question, words.ShowDecision.On(x.ID))))
 	}
 	for _, x := range d.Outcomes {
 		if d.Decided != nil {
-			row("Overridden", "The decision has no effect while stop "+words.Either(x.Under)+" is active: andon lift "+strings.Join(x.Under, " "))
+			text := term.Textf("The decision has no effect while stop %s is active: %s", words.Either(x.Under), words.Lift.With(x.Under...))
+			row("Overridden", c.Render(text))
 		}
 	}
 }
@@ -331,7 +337,7 @@ func (c *command) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) 
 	}
 	for i := range o.Seen.Each {
 		for _, text := range effectLines(&o.Seen.Each[i]) {
-			line(text)
+			line(c.renderProse(text))
 		}
 	}
 	if o.Why != "" {
@@ -342,7 +348,7 @@ func (c *command) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) 
 	}
 	line(takesLine(&o.Seen.Takes))
 	if o.Seen.Unfit != "" {
-		line("! This option cannot be applied: " + o.Seen.Unfit)
+		line("! This option cannot be applied: " + c.renderProse(o.Seen.Unfit))
 	}
 }
 

@@ -1,8 +1,8 @@
 package respond
 
 import (
+	"cmp"
 	"math"
-	"net/http"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -10,12 +10,19 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
+// evaluationOptions are the flags of andon signals evaluation.
+type evaluationOptions struct {
+	body                         api.Evaluation
+	score, least, most, severity string
+	check                        bool
+}
+
 func (c *command) signalEvaluationCmd() *cobra.Command {
-	var body api.Evaluation
-	var score, least, most, severity string
-	var check bool
+	var o evaluationOptions
 	cmd := &cobra.Command{
 		Use: "evaluation NAME --score NUMBER", Short: "Report the result of an external eval, such as one run in CI", Args: term.Exactly(1),
 		Long: `Report the result of an eval that you ran outside Andon. Your plan's triggers see each score as an
@@ -23,54 +30,71 @@ evaluation.finished signal. A result below --min, above --max or marked --failed
 evaluation.failed signal, which opens a case for triage.`,
 		Example: `  andon signals evaluation refusals --model sim-large --score 0.93 --min 0.95 --run build-812
   andon signals evaluation refusals --model sim-large --failed --text "the run timed out"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			for _, f := range []struct {
-				flag, text string
-				to         **float64
-			}{{"score", score, &body.Score}, {"min", least, &body.Min}, {"max", most, &body.Max}} {
-				if !cmd.Flags().Changed(f.flag) {
-					continue
-				}
-				n, err := strconv.ParseFloat(f.text, 64)
-				if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
-					return term.Usagef("Use a value such as --"+f.flag+" 0.95.", "The value of --%s must be a number, not %q.", f.flag, f.text)
-				}
-				*f.to = &n
-			}
-			if body.Score == nil && !body.Failed {
-				return term.Usagef("Add a score such as --score 0.93, or --failed if the run produced no score.", "The result of the eval is missing.")
-			}
-			body.Name, body.Severity = args[0], incident.Severity(severityFlag(severity))
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var v api.EvaluationTaken
-			if err := cl.Do(cmd.Context(), http.MethodPost, "/signals/evaluation", nil, body, &v); err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				err = c.JSON(v)
-			} else if c.Printf("%s.\n", v.Says); v.Case != "" {
-				c.Printf("next: andon cases show %s\n", v.Case)
-			}
-			if err == nil && check && !v.Passed {
-				return term.Exits(term.ExitFailed, "the eval failed")
-			}
-			return err
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.sendEvaluation(cmd, args[0], o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&body.Model, "model", "", "the `model` that was evaluated")
-	f.StringVar(&score, "score", "", "the eval's score, as a `number`")
-	f.StringVar(&least, "min", "", "fail the eval if the score is below this `number`")
-	f.StringVar(&most, "max", "", "fail the eval if the score is above this `number`")
-	f.BoolVar(&body.Failed, "failed", false, "mark the eval as failed, with or without a score")
-	f.StringVar(&body.Run, "run", "", "`ID` of the eval run; results with the same ID count only once")
-	f.StringVar(&body.URL, "url", "", "`URL` of a page with the run's details")
-	f.StringVar(&body.Text, "text", "", "details for the operator who triages a failure")
-	f.StringVar(&severity, "severity", "", "severity of a failure, SEV-1 to SEV-4 (default SEV-3)")
-	f.BoolVar(&body.Exercise, "exercise", false, "mark the result as part of an exercise")
-	f.BoolVar(&check, "check", false, "exit with code 1 if the eval failed, after storing the result")
+	f.StringVar(&o.body.Model, "model", "", "the `model` that was evaluated")
+	f.StringVar(&o.score, "score", "", "the eval's score, as a `number`")
+	f.StringVar(&o.least, "min", "", "fail the eval if the score is below this `number`")
+	f.StringVar(&o.most, "max", "", "fail the eval if the score is above this `number`")
+	f.BoolVar(&o.body.Failed, "failed", false, "mark the eval as failed, with or without a score")
+	f.StringVar(&o.body.Run, "run", "", "`ID` of the eval run; results with the same ID count only once")
+	f.StringVar(&o.body.URL, "url", "", "`URL` of a page with the run's details")
+	f.StringVar(&o.body.Text, "text", "", "details for the operator who triages a failure")
+	f.StringVar(&o.severity, "severity", "", "severity of a failure, SEV-1 to SEV-4 (default SEV-3)")
+	f.BoolVar(&o.body.Exercise, "exercise", false, "mark the result as part of an exercise")
+	f.BoolVar(&o.check, "check", false, "exit with code 1 if the eval failed, after storing the result")
 	return cmd
+}
+
+func (c *command) sendEvaluation(cmd *cobra.Command, name string, o evaluationOptions) error {
+	body := o.body
+	body.Name = name
+	body.Severity = incident.Severity(severityFlag(o.severity))
+	err := cmp.Or(
+		readNumberFlag(cmd, "score", o.score, &body.Score),
+		readNumberFlag(cmd, "min", o.least, &body.Min),
+		readNumberFlag(cmd, "max", o.most, &body.Max),
+	)
+	if err != nil {
+		return err
+	}
+	if body.Score == nil && !body.Failed {
+		return term.Usagef("Add a score such as --score 0.93, or --failed if the run produced no score.", "The result of the eval is missing.")
+	}
+	taken, err := term.Fetch(cmd.Context(), c.Command, ops.Send(ops.SendEvaluation, body))
+	if err != nil {
+		return err
+	}
+	if err := c.printEvaluation(&taken); err != nil {
+		return err
+	}
+	if o.check && !taken.Passed {
+		return term.Exits(term.ExitFailed, "the eval failed")
+	}
+	return nil
+}
+
+// readNumberFlag sets a field to the number in a flag, if the flag was given.
+func readNumberFlag(cmd *cobra.Command, flag, text string, field **float64) error {
+	if !cmd.Flags().Changed(flag) {
+		return nil
+	}
+	n, err := strconv.ParseFloat(text, 64)
+	if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
+		return term.Usagef("Use a value such as --"+flag+" 0.95.", "The value of --%s must be a number, not %q.", flag, text)
+	}
+	*field = &n
+	return nil
+}
+
+func (c *command) printEvaluation(taken *api.EvaluationTaken) error {
+	if c.Output == "json" {
+		return c.JSON(taken)
+	}
+	c.Printf("%s.\n", term.Prose(taken.Says))
+	if taken.Case != "" {
+		c.PrintNext(words.ShowCase.On(taken.Case))
+	}
+	return nil
 }

@@ -2,13 +2,12 @@ package respond
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
-	"net/url"
 	"os"
 	"strconv"
 	"strings"
@@ -22,6 +21,8 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 	"andon/ledger"
 )
@@ -54,8 +55,8 @@ takes a snapshot automatically when an incident's correction alters the system.`
 			if without {
 				body.Prompts = new(bool)
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/evidence", body, func(v *api.EvidenceView) error {
-				c.printEvidence(v, "next: andon incidents evidence get %s\n")
+			return term.Run(c.Command, cmd, ops.Send(ops.TakeEvidence, body), func(v *api.EvidenceView) error {
+				c.printEvidence(v, getEvidence.On(v.ID))
 				return nil
 			})
 		},
@@ -72,48 +73,51 @@ func (c *command) evidenceListCmd() *cobra.Command {
 	var incident, state string
 	cmd := &cobra.Command{
 		Use: "list", Short: "List evidence snapshots, including due, skipped and missed ones", Example: "  andon incidents evidence list --incident i-7", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := term.Query(map[string]string{"incident": incident, "state": state, "limit": "500"})
-			rows := [][]string{{"ID", "STATE", "TIME", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
-			for {
-				var page struct {
-					Evidence []jsontext.Value `json:"evidence"`
-					After    string           `json:"after"`
-				}
-				if err := c.FetchPath(cmd, "/evidence?"+q.Encode(), &page); err != nil {
-					return err
-				}
-				for _, raw := range page.Evidence {
-					if c.Output == "json" {
-						if err := c.JSON(raw); err != nil {
-							return err
-						}
-						continue
-					}
-					var v api.EvidenceView
-					if err := term.Unmarshal(raw, &v); err != nil {
-						return err
-					}
-					rows = append(rows, c.evidenceRow(&v))
-				}
-				if page.After == "" {
-					break
-				}
-				q.Set("after", page.After)
-			}
-			switch {
-			case c.Output == "json":
-			case len(rows) == 1:
-				c.Printf("No evidence snapshots found.\n")
-			default:
-				term.Table(c.Stdout, rows)
-			}
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.listEvidence(cmd.Context(), incident, state) },
 	}
 	cmd.Flags().StringVar(&incident, "incident", "", "show only snapshots of the incident with this ID")
 	cmd.Flags().StringVar(&state, "state", "", "show only snapshots in this state: due, sealed, skipped or missed")
 	return cmd
+}
+
+func (c *command) listEvidence(ctx context.Context, incident, state string) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	request := ops.Call(ops.ListEvidence).With("incident", incident).With("state", state).With("limit", "500")
+	var all []api.EvidenceView
+	for after := ""; ; {
+		page, raw, err := term.DoWithJSON(ctx, cl, request.With("after", after))
+		if err != nil {
+			return err
+		}
+		if c.Output != "json" {
+			all = append(all, page.Evidence...)
+		} else if err := c.printJSONLines(raw, "evidence"); err != nil {
+			return err
+		}
+		if page.After == "" {
+			break
+		}
+		after = page.After
+	}
+	if c.Output != "json" {
+		c.printEvidenceList(all)
+	}
+	return nil
+}
+
+func (c *command) printEvidenceList(all []api.EvidenceView) {
+	if len(all) == 0 {
+		c.Printf("No evidence snapshots found.\n")
+		return
+	}
+	rows := [][]string{{"ID", "STATE", "TIME", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
+	for i := range all {
+		rows = append(rows, c.evidenceRow(&all[i]))
+	}
+	term.Table(c.Stdout, rows)
 }
 
 func (c *command) evidenceRow(v *api.EvidenceView) []string {
@@ -137,16 +141,16 @@ func (c *command) evidenceShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show what an evidence snapshot contains and what is missing", Args: term.Exactly(1),
 		Example: "  andon incidents evidence show e-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/evidence/"+url.PathEscape(args[0]), func(v *api.EvidenceView) error {
-				c.printEvidence(v, "")
+			return term.Run(c.Command, cmd, ops.Call(ops.GetEvidence, args[0]), func(v *api.EvidenceView) error {
+				c.printEvidence(v, nil)
 				return nil
 			})
 		},
 	}
 }
 
-// printEvidence prints one snapshot. If it is sealed, next follows, formatted with its id.
-func (c *command) printEvidence(v *api.EvidenceView, next string) {
+// printEvidence prints one snapshot. If it is sealed, the command next follows, unless that is nil.
+func (c *command) printEvidence(v *api.EvidenceView, next *words.Action) {
 	of := "all models"
 	if len(v.Models) > 0 {
 		of = strings.Join(v.Models, ", ")
@@ -167,7 +171,7 @@ func (c *command) printEvidence(v *api.EvidenceView, next string) {
 	c.Printf("  %d bytes, SHA-256 %s, audit log entry %d\n  %d of %d gateways responded.\n", v.Size, v.SHA256, v.Entry, v.Answered, v.Asked)
 	for _, m := range v.Missing {
 		point := cmp.Or(m.Point, "control")
-		c.Printf("  Missing from %s: %s (%s)\n", point, m.What, m.Why)
+		c.Printf("  Missing from %s: %s (%s)\n", point, m.What, term.Prose(m.Why))
 	}
 	if v.Redacted != nil {
 		c.Printf("  The system prompts were %s.\n", erasureWords(v.Redacted))
@@ -177,11 +181,9 @@ func (c *command) printEvidence(v *api.EvidenceView, next string) {
 		return
 	}
 	if v.Stored != "intact" {
-		c.Printf("warning: The snapshot file on the control plane is missing or was changed. Restore the file from a backup.\n")
+		c.PrintWarning("The snapshot file on the control plane is missing or was changed. Restore the file from a backup.")
 	}
-	if next != "" {
-		c.Printf(next, v.ID)
-	}
+	c.PrintNext(next)
 }
 
 func (c *command) evidenceGetCmd() *cobra.Command {
@@ -191,49 +193,66 @@ func (c *command) evidenceGetCmd() *cobra.Command {
 		Long:    "Download a snapshot as FILE, and the proof that the audit log recorded it as FILE.proof. The\nsnapshot can contain callers' system prompts, so the files are readable only by you. Existing files\nare never overwritten.",
 		Example: "  andon incidents evidence get e-1 -f before.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if file == "" {
-				file = args[0] + ".json"
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			path := "/evidence/" + url.PathEscape(args[0])
-			var proof jsontext.Value
-			if err := cl.Do(cmd.Context(), http.MethodGet, path+"/proof", nil, nil, &proof); err != nil {
-				return err
-			}
-			resp, err := cl.Send(cmd.Context(), http.MethodGet, path+"/content", nil, nil)
-			if err != nil {
-				return err
-			}
-			defer resp.Body.Close()
-			data, err := bounded.ReadAll("the snapshot", resp.Body, maxEvidenceFile)
-			if err != nil {
-				return fmt.Errorf("cannot download the evidence snapshot: %w", err)
-			}
-			if err := checkEvidence(data, proof, nil); err != nil {
-				return fmt.Errorf("the downloaded snapshot was not saved because it does not match its proof: %w", err)
-			}
-			for _, f := range []struct {
-				name string
-				data []byte
-			}{{file, data}, {file + ".proof", proof}} {
-				if err := writePrivateNew(f.name, f.data); errors.Is(err, fs.ErrExist) {
-					return term.Usagef("Choose another file name with -f.", "The snapshot cannot be saved because the file %s already exists.", f.name)
-				} else if err != nil {
-					return fmt.Errorf("cannot save the evidence snapshot: %w", err)
-				}
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]any{"file": file, "proof": file + ".proof", "size": len(data)})
-			}
-			c.Printf("Saved the snapshot as %s (%d bytes) and its proof as %s.proof.\nTo verify the files on any machine: andon incidents evidence verify --help\n", file, len(data), file)
-			return nil
+			return c.saveEvidence(cmd.Context(), args[0], cmp.Or(file, args[0]+".json"))
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "new `file` to write (default ID.json)")
 	return cmd
+}
+
+func (c *command) saveEvidence(ctx context.Context, id, file string) error {
+	data, proof, err := c.downloadEvidence(ctx, id)
+	if err != nil {
+		return err
+	}
+	if err := checkEvidence(data, proof, nil); err != nil {
+		return fmt.Errorf("the downloaded snapshot was not saved because it does not match its proof: %s", c.renderProse(err.Error()))
+	}
+	proofFile := file + ".proof"
+	if err := writeEvidenceFile(file, data); err != nil {
+		return err
+	}
+	if err := writeEvidenceFile(proofFile, proof); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]any{"file": file, "proof": proofFile, "size": len(data)})
+	}
+	c.Printf("Saved the snapshot as %s (%d bytes) and its proof as %s.\n", file, len(data), proofFile)
+	c.Printf("To verify the files on any machine: %s\n", verifyEvidence.With("--help"))
+	return nil
+}
+
+// downloadEvidence returns a snapshot and its proof, both exactly as the control plane sent them.
+func (c *command) downloadEvidence(ctx context.Context, id string) (data []byte, proof jsontext.Value, err error) {
+	cl, err := c.Client()
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := ops.Call(ops.GetEvidenceProof, id).Message.Do(ctx, &cl.Client, &proof); err != nil {
+		return nil, nil, err
+	}
+	resp, err := ops.Call(ops.GetEvidenceContent, id).Message.Open(ctx, &cl.Client)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer resp.Body.Close()
+	data, err = bounded.ReadAll("the snapshot", resp.Body, maxEvidenceFile)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot download the evidence snapshot: %w", err)
+	}
+	return data, proof, nil
+}
+
+func writeEvidenceFile(name string, data []byte) error {
+	err := writePrivateNew(name, data)
+	if errors.Is(err, fs.ErrExist) {
+		return term.Usagef("Choose another file name with -f.", "The snapshot cannot be saved because the file %s already exists.", name)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot save the evidence snapshot: %w", err)
+	}
+	return nil
 }
 
 func writePrivateNew(name string, data []byte) error {
@@ -275,20 +294,22 @@ to the audit log that was signed with the given key.`,
 }
 
 func (c *command) evidenceVerify(file, proof, key string) error {
+	howToDownload := getEvidence.With("--help")
+	downloadFirst := term.Textf("Download the snapshot and its proof first: %s", howToDownload)
 	content, err := bounded.ReadFile(file, maxEvidenceFile)
 	if err != nil {
-		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
+		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), downloadFirst)
 	}
 	p, err := bounded.ReadFile(proof, maxEvidenceFile)
 	if err != nil {
-		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
+		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), downloadFirst)
 	}
 	v, err := ledger.ReadVerifier(key)
 	if err != nil {
 		return term.IfMissing(err, term.WhereKey)
 	}
 	if err := json.Unmarshal(p, new(jsontext.Value)); term.EndsEarly(err) {
-		return term.Incomplete(proof, "the file is truncated", "Download the snapshot and its proof again: andon incidents evidence get --help")
+		return term.Incomplete(proof, "the file is truncated", term.Textf("Download the snapshot and its proof again: %s", howToDownload))
 	}
 	var sealed sealedText
 	if err := checkEvidence(content, p, &sealed); err != nil {
@@ -310,7 +331,7 @@ func (c *command) unsound(file string, err error) error {
 			return jerr
 		}
 	} else {
-		c.Printf("NOT SOUND: %s failed verification: %s\n", file, err)
+		c.Printf("NOT SOUND: %s failed verification: %s\n", file, term.Prose(err.Error()))
 	}
 	return term.Exits(term.ExitFailed, "the evidence snapshot failed verification: "+err.Error())
 }
@@ -325,11 +346,11 @@ type sealedText struct {
 }
 
 // checkEvidence compares a document with the entry in its proof file. It does not check that
-// the entry is in the ledger.
+// the entry is in the ledger. Its errors go into JSON output, so their commands are text; print them as Prose.
 func checkEvidence(content, beside []byte, out *sealedText) error {
 	var p api.EvidenceProof
 	if err := json.Unmarshal(beside, &p); err != nil || p.Entry == "" {
-		return errors.New("the proof file is damaged or was not written by andon incidents evidence get")
+		return fmt.Errorf("the proof file is damaged or was not written by %s", getEvidence.With().Command())
 	}
 	var e struct {
 		Seq  uint64     `json:"seq"`
@@ -342,7 +363,8 @@ func checkEvidence(content, beside []byte, out *sealedText) error {
 	sum := sha256.Sum256(content)
 	if digest := hex.EncodeToString(sum[:]); digest != e.Body.SHA256 || int64(len(content)) != e.Body.Size {
 		if int64(len(content)) < e.Body.Size {
-			return fmt.Errorf("the snapshot is incomplete or was changed, because it has %d bytes but audit log entry %d records %d. Download it again: andon incidents evidence get %s -f NEW-FILE", len(content), e.Seq, e.Body.Size, e.Body.ID)
+			return fmt.Errorf("the snapshot is incomplete or was changed, because it has %d bytes but audit log entry %d records %d. Download it again: %s",
+				len(content), e.Seq, e.Body.Size, getEvidence.On(e.Body.ID, "-f", "NEW-FILE").Command())
 		}
 		return fmt.Errorf("the snapshot has %d bytes and SHA-256 %s, but audit log entry %d records %d bytes and SHA-256 %s", len(content), digest, e.Seq, e.Body.Size, e.Body.SHA256)
 	}

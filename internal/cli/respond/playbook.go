@@ -1,9 +1,8 @@
 package respond
 
 import (
+	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"os"
 	"strconv"
 	"strings"
@@ -16,13 +15,14 @@ import (
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 	"andon/playbook"
 )
 
 func (c *command) playbooksCmd() *cobra.Command {
 	return term.Noun(nil, "playbooks", "Run or simulate the prepared response to a threat", c.playbookListCmd(), c.playbookShowCmd(), c.playbookRunCmd(),
-		c.playbookGapCmd(), c.playbookSimulateCmd(), c.playbookImportCmd(), c.playbookExportCmd(), c.runsCmd())
+		c.playbookContainCmd(), c.playbookSimulateCmd(), c.playbookImportCmd(), c.playbookExportCmd(), c.runsCmd())
 }
 
 // asked has the flags of the commands that start a playbook.
@@ -42,22 +42,13 @@ func (a *asked) add(cmd *cobra.Command) {
 	term.AddWait(cmd, &a.wait)
 }
 
-func (a *asked) body(c *command) (map[string]any, error) {
+// newRun returns the request's body, and asks for the reason if it is missing.
+func (a *asked) newRun(c *command) (api.NewRun, error) {
 	if err := c.Need(&a.reason, "--reason", "what happened"); err != nil {
-		return nil, err
-	}
-	body := map[string]any{"reason": a.reason}
-	if a.incident != "" {
-		body["incident"] = a.incident
-	}
-	if a.again {
-		body["again"] = true
+		return api.NewRun{}, err
 	}
 	vars, err := pairs("var", a.vars)
-	if err == nil && vars != nil {
-		body["vars"] = vars
-	}
-	return body, err
+	return api.NewRun{Reason: a.reason, Incident: a.incident, Again: a.again, Vars: vars}, err
 }
 
 // pairs parses a list of NAME=VALUE.
@@ -83,20 +74,26 @@ func (c *command) playbookListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the playbooks in the active plan", Example: "  andon playbooks list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/playbooks", func(list *api.PlaybookList) error {
-				if len(list.Playbooks) == 0 {
-					c.Printf("No playbooks found. Playbooks come from your incident response plan.\nTo start from an example plan: andon plan init plan\n")
-					return nil
-				}
-				rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "CONTAINMENT", "DECLARED TEST", "RUNS", "PURPOSE"}}
-				for _, p := range list.Playbooks {
-					rows = append(rows, []string{p.Name, strconv.Itoa(p.Steps), strconv.Itoa(p.Corrections), term.Dash(p.StopGap), term.Dash(p.TestedAt), term.Dash(strings.Join(p.Runs, " ")), c.Cut(p.Description, 44)})
-				}
-				term.Table(c.Stdout, rows)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListPlaybooks), c.printPlaybooks)
 		},
 	}
+}
+
+func (c *command) printPlaybooks(list *api.PlaybookList) error {
+	if len(list.Playbooks) == 0 {
+		c.Printf("No playbooks found. Playbooks come from your incident response plan.\n")
+		c.Printf("To start from an example plan: %s\n", term.InitPlan.With("plan"))
+		return nil
+	}
+	rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "CONTAINMENT", "DECLARED TEST", "RUNS", "PURPOSE"}}
+	for _, p := range list.Playbooks {
+		rows = append(rows, []string{
+			p.Name, strconv.Itoa(p.Steps), strconv.Itoa(p.Corrections), term.Dash(p.StopGap),
+			term.Dash(p.TestedAt), term.Dash(strings.Join(p.Runs, " ")), c.Cut(p.Description, 44),
+		})
+	}
+	term.Table(c.Stdout, rows)
+	return nil
 }
 
 func (c *command) playbookShowCmd() *cobra.Command {
@@ -104,28 +101,30 @@ func (c *command) playbookShowCmd() *cobra.Command {
 		Use: "show NAME", Short: "Show a playbook's temporary containment, steps and exit criteria", Args: term.Exactly(1),
 		Example: "  andon playbooks show leaking-data",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/playbooks/"+url.PathEscape(args[0]), func(p *api.PlaybookView) error {
-				c.printPlaybook(&p.Playbook)
-				for _, f := range p.Faults {
-					word := "fault"
-					if f.Warning {
-						word = "warning"
-					}
-					c.Printf("%s: %s: %s\n", word, f.Field, f.Detail)
-				}
-				if len(p.Runs) > 0 {
-					c.Printf("Active runs: %s\n", strings.Join(p.Runs, ", "))
-				}
-				if p.StopGap != nil {
-					c.Printf("To apply the containment: %s\n", term.QuoteAll(append([]string{"playbooks", "contain", p.Name}, needs(&p.Playbook)...)))
-				}
-				if len(p.Steps) > 0 {
-					c.Printf("To run the playbook:      %s\n", term.QuoteAll(append([]string{"playbooks", "run", p.Name}, needs(&p.Playbook)...)))
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetPlaybook, args[0]), c.printPlaybookView)
 		},
 	}
+}
+
+func (c *command) printPlaybookView(p *api.PlaybookView) error {
+	c.printPlaybook(&p.Playbook)
+	for _, f := range p.Faults {
+		if f.Warning {
+			c.PrintWarning("%s: %s", f.Field, term.Prose(f.Detail))
+		} else {
+			c.Printf("fault: %s: %s\n", f.Field, term.Prose(f.Detail))
+		}
+	}
+	if len(p.Runs) > 0 {
+		c.Printf("Active runs: %s\n", strings.Join(p.Runs, ", "))
+	}
+	if p.StopGap != nil {
+		c.Printf("To apply the containment: %s\n", words.Contain.On(p.Name, needs(&p.Playbook)...))
+	}
+	if len(p.Steps) > 0 {
+		c.Printf("To run the playbook:      %s\n", words.RunPlaybook.On(p.Name, needs(&p.Playbook)...))
+	}
+	return nil
 }
 
 // needs returns the flags that are required to start a playbook.
@@ -191,31 +190,34 @@ given with --file can have up to 100 steps and 1 MiB.`,
 		Example: `  andon playbooks run jailbreak --reason "phrase seen in three orgs" --incident i-7
   andon playbooks run --file mine.yaml --reason "nothing in the plan fits"`,
 		Args: cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := a.body(c)
-			if err != nil {
-				return err
-			}
-			if (len(args) == 1) == (file != "") {
-				return term.Misusef(cmd, "Give either the name of a playbook or --file, but not both.")
-			}
-			if file != "" {
-				if body["inline"], err = readPlaybook(file); err != nil {
-					return err
-				}
-			} else {
-				body["playbook"] = args[0]
-			}
-			return c.postRunAndWait(cmd, "/runs", body, a.wait)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.runPlaybook(cmd, args, file, a) },
 	}
 	a.add(cmd)
 	cmd.Flags().StringVar(&file, "file", "", "YAML or JSON file with a playbook that is not in the plan")
 	return cmd
 }
 
+func (c *command) runPlaybook(cmd *cobra.Command, args []string, file string, a asked) error {
+	run, err := a.newRun(c)
+	if err != nil {
+		return err
+	}
+	if (len(args) == 1) == (file != "") {
+		return term.Misusef(cmd, "Give either the name of a playbook or --file, but not both.")
+	}
+	if file == "" {
+		run.Playbook = args[0]
+	} else {
+		run.Inline, err = readPlaybook(file)
+		if err != nil {
+			return err
+		}
+	}
+	return c.changeRunAndWait(cmd, sendWithoutZeros(ops.StartRun, run), a.wait)
+}
+
 // readPlaybook reads one playbook from a file and rejects unknown fields.
-func readPlaybook(file string) (jsontext.Value, error) {
+func readPlaybook(file string) (*playbook.Playbook, error) {
 	data, err := bounded.ReadFile(file, playbook.MaxSize)
 	if bounded.IsTooLarge(err) {
 		return nil, term.Usagef("Use a smaller file.", "The playbook file %s is larger than the limit of %d bytes.", file, playbook.MaxSize)
@@ -223,15 +225,10 @@ func readPlaybook(file string) (jsontext.Value, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the playbook file %s: %w", file, err)
 	}
-	p, err := plan.LoadPlaybook(file, data)
-	if err != nil {
-		return nil, err
-	}
-	doc, err := p.Canonical()
-	return doc, err
+	return plan.LoadPlaybook(file, data)
 }
 
-func (c *command) playbookGapCmd() *cobra.Command {
+func (c *command) playbookContainCmd() *cobra.Command {
 	var a asked
 	var yes bool
 	cmd := &cobra.Command{
@@ -251,17 +248,22 @@ If nobody decides, Andon extends the containment one day at a time. It expires a
 if the playbook has "then: lapse", or a day later if the control plane is down.`,
 		Example: `  andon playbooks contain jailbreak --reason "phrase seen in three orgs"`,
 		Args:    term.Exactly(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := a.body(c)
-			if err != nil {
-				return err
-			}
-			return c.postRunOrAsk(cmd, "/playbooks/"+url.PathEscape(args[0])+"/stop-gap", body, a.wait, yes)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.applyContainment(cmd, args[0], a, yes) },
 	}
 	a.add(cmd)
 	cmd.Flags().BoolVar(&yes, "yes", false, acceptSubstituteHelp)
 	return cmd
+}
+
+func (c *command) applyContainment(cmd *cobra.Command, name string, a asked, yes bool) error {
+	run, err := a.newRun(c)
+	if err != nil {
+		return err
+	}
+	return c.changeRunOrAsk(cmd, a.wait, yes, func(acceptsSubstitute bool) ops.Request[api.Run] {
+		run.AcceptOlder = acceptsSubstitute
+		return sendWithoutZeros(ops.ApplyStopGap, run, name)
+	})
 }
 
 func (c *command) playbookImportCmd() *cobra.Command {
@@ -281,23 +283,39 @@ the owner yourself. A task is assigned only if its CACAO agent matches a team or
 		Example: "  andon playbooks import isolate.json --trust andon-ed25519:… --out plan/isolate.yaml",
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			doc, err := readBounded(args[0], 4<<20)
-			if err != nil {
-				return err
-			}
-			if !jsontext.Value(doc).IsValid() {
-				return term.Usagef("Use a file that contains one CACAO playbook as JSON.", "The file %s is not valid JSON, or repeats a field name.", args[0])
-			}
-			body := map[string]any{"document": jsontext.Value(doc)}
-			if len(trust) > 0 {
-				body["trust"] = trust
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/cacao", body, func(v *imported) error { return c.printImport(v, out) })
+			return c.importPlaybook(cmd.Context(), args[0], trust, out)
 		},
 	}
 	cmd.Flags().StringArrayVar(&trust, "trust", nil, "public key to trust for signatures, in addition to the control plane's own")
 	cmd.Flags().StringVar(&out, "out", "", "file to write (default: stdout)")
 	return cmd
+}
+
+func (c *command) importPlaybook(ctx context.Context, file string, trust []string, out string) error {
+	doc, err := readBounded(file, 4<<20)
+	if err != nil {
+		return err
+	}
+	if !jsontext.Value(doc).IsValid() {
+		return term.Usagef("Use a file that contains one CACAO playbook as JSON.", "The file %s is not valid JSON, or repeats a field name.", file)
+	}
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	var raw jsontext.Value
+	request := ops.Send(ops.ReadCACAO, api.NewImport{Document: doc, Trust: trust})
+	if err := request.Message.Do(ctx, &cl.Client, &raw); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(raw)
+	}
+	var v imported
+	if err := term.Unmarshal(raw, &v); err != nil {
+		return err
+	}
+	return c.printImport(&v, out)
 }
 
 func readBounded(file string, most int) ([]byte, error) {
@@ -325,22 +343,21 @@ func (c *command) printImport(v *imported, out string) error {
 	if err != nil {
 		return fmt.Errorf("cannot convert the playbook to YAML: %w", err)
 	}
-	w := term.Clean(c.Stderr)
 	if len(v.Signatures) == 0 {
-		fmt.Fprintf(w, "warning: The playbook is not signed. Check where it came from before you use it.\n")
+		c.Eprintf("%s The playbook is not signed. Check where it came from before you use it.\n", term.Warning)
 	}
 	for _, s := range v.Signatures {
 		word := "an unknown key (to trust the key, add --trust)"
 		if s.Trusted {
 			word = "a trusted key"
 		}
-		fmt.Fprintf(w, "The playbook was signed by %q at %s with %s: %s\n", words.Shorten(s.By, 80), s.At, word, s.Key)
+		c.Eprintf("The playbook was signed by %q at %s with %s: %s\n", words.Shorten(s.By, 80), s.At, word, s.Key)
 	}
 	for _, n := range v.Notes {
-		fmt.Fprintf(w, "note: %s\n", n)
+		c.Eprintf("note: %s\n", n)
 	}
 	for _, f := range v.Faults {
-		fmt.Fprintf(w, "warning: %s: %s\n", f.Field, f.Detail)
+		c.Eprintf("%s %s: %s\n", term.Warning, f.Field, f.Detail)
 	}
 	if out == "" {
 		_, err := term.Clean(c.Stdout).Write(text)
@@ -367,33 +384,38 @@ func (c *command) playbookExportCmd() *cobra.Command {
 		Use: "export NAME --cacao", Short: "Export a playbook as signed OASIS CACAO 2.0", Args: term.Exactly(1),
 		Example: "  andon playbooks export jailbreak --cacao > jailbreak.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !asCACAO {
-				return term.Usagef("Add --cacao.", "Specify the export format. OASIS CACAO 2.0 is the only supported format.")
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var raw jsontext.Value
-			if err := cl.Do(cmd.Context(), http.MethodGet, "/playbooks/"+url.PathEscape(args[0])+"/cacao", nil, nil, &raw); err != nil {
-				return err
-			}
-			if c.Terminal {
-				if err := raw.Indent(); err != nil {
-					return err
-				}
-			}
-			_, err = fmt.Fprintf(c.Stdout, "%s\n", raw)
-			return err
+			return c.exportPlaybook(cmd.Context(), args[0], asCACAO)
 		},
 	}
 	cmd.Flags().BoolVar(&asCACAO, "cacao", false, "export as OASIS CACAO 2.0, signed with the policy signing key (required)")
 	return cmd
 }
 
+func (c *command) exportPlaybook(ctx context.Context, name string, asCACAO bool) error {
+	if !asCACAO {
+		return term.Usagef("Add --cacao.", "Specify the export format. OASIS CACAO 2.0 is the only supported format.")
+	}
+	doc, err := term.Fetch(ctx, c.Command, ops.Call(ops.ExportPlaybook, name))
+	if err != nil {
+		return err
+	}
+	if c.Terminal {
+		if err := doc.Indent(); err != nil {
+			return err
+		}
+	}
+	_, err = fmt.Fprintf(c.Stdout, "%s\n", doc)
+	return err
+}
+
+// simulationOptions are the flags of andon playbooks simulate.
+type simulationOptions struct {
+	at, incident string
+	vars, choose []string
+}
+
 func (c *command) playbookSimulateCmd() *cobra.Command {
-	var at, incident string
-	var vars, choose []string
+	var o simulationOptions
 	cmd := &cobra.Command{
 		Use: "simulate NAME", Short: "Simulate a playbook without applying anything",
 		Long: `See what a playbook would do before you run it. For each step, the simulation shows what would be
@@ -403,37 +425,31 @@ steps that Andon would refuse, given the current state and your permissions.
 Decision steps use their default option unless you set --choose.`,
 		Example: `  andon playbooks simulate jailbreak --var orgs=acme --choose "widen=no" --at 2026-11-29T03:00:00Z`,
 		Args:    term.Exactly(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body := map[string]any{}
-			if at != "" {
-				t, err := term.Future("--at", at, c.Now())
-				if err != nil {
-					return err
-				}
-				body["at"] = t
-			}
-			if incident != "" {
-				body["incident"] = incident
-			}
-			for _, f := range []struct {
-				flag, field string
-				list        []string
-			}{{"var", "vars", vars}, {"choose", "choices", choose}} {
-				m, err := pairs(f.flag, f.list)
-				if err != nil {
-					return err
-				}
-				if m != nil {
-					body[f.field] = m
-				}
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/playbooks/"+url.PathEscape(args[0])+"/simulate", body, c.printSimulation)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.simulatePlaybook(cmd, args[0], o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&at, "at", "", "simulated start time (default: now)")
-	f.StringVar(&incident, "incident", "", "ID of the incident that the run would belong to")
-	f.StringArrayVar(&vars, "var", nil, "playbook variable, as NAME=VALUE")
-	f.StringArrayVar(&choose, "choose", nil, "option to choose in a decision step, STEP=OPTION")
+	f.StringVar(&o.at, "at", "", "simulated start time (default: now)")
+	f.StringVar(&o.incident, "incident", "", "ID of the incident that the run would belong to")
+	f.StringArrayVar(&o.vars, "var", nil, "playbook variable, as NAME=VALUE")
+	f.StringArrayVar(&o.choose, "choose", nil, "option to choose in a decision step, STEP=OPTION")
 	return cmd
+}
+
+func (c *command) simulatePlaybook(cmd *cobra.Command, name string, o simulationOptions) (err error) {
+	simulation := api.NewSimulation{Incident: o.incident}
+	if o.at != "" {
+		simulation.At, err = term.Future("--at", o.at, c.Now())
+		if err != nil {
+			return err
+		}
+	}
+	simulation.Vars, err = pairs("var", o.vars)
+	if err != nil {
+		return err
+	}
+	simulation.Choices, err = pairs("choose", o.choose)
+	if err != nil {
+		return err
+	}
+	return term.Run(c.Command, cmd, ops.Send(ops.SimulatePlaybook, simulation, name), c.printSimulation)
 }

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -39,7 +40,7 @@ func (c *command) printRun(r *api.Run) error {
 	}
 	c.printRunCorrections(r, now)
 	for _, w := range r.Warnings {
-		c.Printf("warning: %s\n", w.Detail)
+		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
 	for _, e := range r.Exit {
 		mark, by := "[ ]", ""
@@ -49,16 +50,17 @@ func (c *command) printRun(r *api.Run) error {
 		c.Printf("%s Exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
 	}
 	for _, k := range r.Corrections {
-		if left := term.UnconvertedString(term.ToRatify(k.Ratification, k.ID, now)); left != "" && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
+		left := term.ToRatify(k.Ratification, k.ID, now)
+		if !left.IsEmpty() && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
 			c.Printf("%s\n", left)
 		}
 	}
 	c.printPending(r.Pending, r)
 	if r.State == "running" {
-		c.Printf("To pause the run without lifting its corrections: %s\n", term.QuoteAll([]string{"playbooks", "runs", "pause", r.ID}))
+		c.Printf("To pause the run without lifting its corrections: %s\n", words.AdvanceRun.With("pause", r.ID))
 	}
 	if (r.State == "aborted" || r.State == "ended") && len(inForce) > 0 {
-		c.Printf("These corrections from the run are still active: %s. To lift the first: andon lift %s\n", strings.Join(inForce, ", "), inForce[0])
+		c.Printf("These corrections from the run are still active: %s. To lift the first: %s\n", strings.Join(inForce, ", "), words.Lift.On(inForce[0]))
 	}
 	return nil
 }
@@ -69,7 +71,7 @@ func (c *command) printRunHead(r *api.Run, now time.Time) {
 	if r.StopGap != nil {
 		what = "temporary containment of " + what
 	}
-	c.Printf("%s  %s  %s  started %s by %s", r.ID, what, r.State, words.Until(r.StartedAt, now), c.Person(r.By))
+	c.Printf("%s  %s  %s  started %s by %s", r.ID, what, term.Status(r.State), words.Until(r.StartedAt, now), c.Person(r.By))
 	if r.Incident != "" {
 		c.Printf("  %s", r.Incident)
 	}
@@ -81,7 +83,7 @@ func (c *command) printRunHead(r *api.Run, now time.Time) {
 	}
 	c.Printf("\n%s\n", r.Reason)
 	if r.Note != "" {
-		c.Printf("%s: %s\n", r.State, r.Note)
+		c.Printf("%s: %s\n", r.State, term.Prose(r.Note))
 	}
 	if r.Changed {
 		c.Printf("The playbook was changed or removed after this run started. The run still uses the original steps.\n")
@@ -153,7 +155,7 @@ func (c *command) printRunCorrections(r *api.Run, now time.Time) {
 		}
 		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), term.Lines(ends))
 		for _, w := range k.Warnings {
-			c.Printf("warning: %s\n", w.Detail)
+			c.PrintWarning("%s", term.Prose(w.Detail))
 		}
 	}
 }
@@ -196,8 +198,17 @@ func (c *command) printPending(list []api.RunPending, r *api.Run) {
 				when = " (overdue, was due " + words.Until(p.Due, c.Now()) + ")"
 			}
 		}
-		c.Printf("To do%s: %s\n      %s\n", when, c.Titled(p.What, 100, p.Exercise && r == nil), words.RunStep(p.Do, p.Run, p.Step, choices...))
+		c.Printf("To do%s: %s\n      %s\n", when, c.Titled(p.What, 100, p.Exercise && r == nil), describeRunStep(p.Do, p.Run, p.Step, choices))
 	}
+}
+
+// describeRunStep returns the command that does what a run waits for, or one command for each choice.
+func describeRunStep(do, run, step string, choices []string) term.Text {
+	if len(choices) == 0 {
+		return term.TextOf(words.RunAction(do, run, step))
+	}
+	actions := slicesx.Map(choices, func(choice string) *words.Action { return words.RunAction(do, run, step, choice) })
+	return term.AnyOf(actions...)
 }
 
 // choicesOf returns what an operator can choose from: the options of a decision, or the exit
@@ -265,11 +276,11 @@ func (c *command) printSimulation(v *api.Simulation) error {
 		c.Printf("The playbook takes %s if everyone acts immediately, or %s if every step uses its full time limit.\n* marks the critical path.\n", words.Span(v.Earliest.Sub(v.Start)), words.Span(v.Latest.Sub(v.Start)))
 	}
 	if leftOut != "" {
-		c.Printf("%s\n", leftOut)
+		c.Printf("%s\n", term.Prose(leftOut))
 	}
 	c.printSimulatedWarnings(v)
 	for _, r := range v.Refused {
-		c.Printf("Andon would refuse: %s\n", r)
+		c.Printf("Andon would refuse: %s\n", term.Prose(r))
 	}
 	c.Printf("This was a simulation. Nothing has changed.\n")
 	return nil
@@ -282,7 +293,7 @@ func (c *command) printSimulatedWarnings(v *api.Simulation) {
 			return
 		}
 		for _, w := range e.Preview.Warnings {
-			c.Printf("warning: %s: %s\n", where, w.Detail)
+			c.PrintWarning("%s: %s", where, term.Prose(w.Detail))
 		}
 	}
 	if g := v.StopGap; g != nil {

@@ -1,9 +1,9 @@
 package respond
 
 import (
+	"cmp"
+	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 
@@ -30,8 +30,9 @@ func (c *command) runsCmd() *cobra.Command {
 type runVerb struct {
 	name, short string
 	example     string
-	step        bool // takes the name of a step
-	criterion   bool // takes the number of an exit criterion
+	op          ops.Op[api.RunStep, api.Run] // not set for advance, which has another body
+	step        bool                         // takes the name of a step
+	criterion   bool                         // takes the number of an exit criterion
 	flag, help  string
 	required    bool
 	applies     bool // it can apply corrections, directly or by making later steps ready
@@ -41,38 +42,43 @@ var runVerbs = []runVerb{
 	{name: "advance", applies: true, short: "Run the ready steps that need no confirmation, in your name",
 		example: "  andon playbooks runs advance r-2",
 		flag:    "reason", help: "why you are advancing the run"},
-	{name: "confirm", applies: true, short: "Confirm a playbook step and apply its correction",
+	{name: "confirm", op: ops.ConfirmStep, applies: true, short: "Confirm a playbook step and apply its correction",
 		example: `  andon playbooks runs confirm r-2 stop --note "ten more reports"`,
 		step:    true, flag: "note", help: "why the correction is needed"},
-	{name: "done", applies: true, short: "Mark a task or a notice as done",
+	{name: "done", op: ops.FinishStep, applies: true, short: "Mark a task or a notice as done",
 		example: `  andon playbooks runs done r-2 "ask the provider" --note "ticket 81"`,
 		step:    true, flag: "note", help: "what you did to complete the step", required: true},
-	{name: "skip", applies: true, short: "Skip a step of a playbook run",
+	{name: "skip", op: ops.SkipStep, applies: true, short: "Skip a step of a playbook run",
 		example: `  andon playbooks runs skip r-2 "ask the provider" --reason "they called us"`,
 		step:    true, flag: "reason", help: "why you are skipping the step", required: true},
-	{name: "retry", applies: true, short: "Retry a failed step",
+	{name: "retry", op: ops.RetryStep, applies: true, short: "Retry a failed step",
 		example: `  andon playbooks runs retry r-2 stop --reason "the gateway is back"`,
 		step:    true, flag: "reason", help: "what has changed since the step failed"},
-	{name: "met", short: "Mark an exit criterion as met",
+	{name: "met", op: ops.MeetCriterion, short: "Mark an exit criterion as met",
 		example:   `  andon playbooks runs met r-2 1 --note "the provider's answer, ticket 81"`,
 		criterion: true, flag: "note", help: "evidence that the criterion is met", required: true},
-	{name: "pause", short: "Pause a run's steps and deadlines, but keep its corrections",
+	{name: "pause", op: ops.PauseRun, short: "Pause a run's steps and deadlines, but keep its corrections",
 		example: `  andon playbooks runs pause r-2 --reason "the provider is investigating"`,
 		flag:    "reason", help: "why you are pausing the run", required: true},
-	{name: "resume", applies: true, short: "Resume a paused run, which then acts in your name",
+	{name: "resume", op: ops.ResumeRun, applies: true, short: "Resume a paused run, which then acts in your name",
 		example: "  andon playbooks runs resume r-2",
 		flag:    "reason", help: "why you are resuming the run"},
-	{name: "abort", short: "Abort a playbook run, but keep its corrections",
+	{name: "abort", op: ops.AbortRun, short: "Abort a playbook run, but keep its corrections",
 		example: `  andon playbooks runs abort r-2 --reason "a false alarm"`,
 		flag:    "reason", help: "why you are aborting the run", required: true},
-	{name: "end", short: "Mark a playbook run as finished",
+	{name: "end", op: ops.EndRun, short: "Mark a playbook run as finished",
 		example: "  andon playbooks runs end r-2",
 		flag:    "reason", help: "why you are ending the run early (required if steps or exit criteria are open)"},
 }
 
+// runOptions are the flags of a runVerb.
+type runOptions struct {
+	text, wait string
+	yes        bool
+}
+
 func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
-	var text, wait string
-	var yes bool
+	var o runOptions
 	use, args := v.name+" RUN", 1
 	if v.step {
 		use, args = use+" STEP", 2
@@ -83,51 +89,78 @@ func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 	if v.required {
 		use += " --" + v.flag + " TEXT"
 	}
-	cmd := &cobra.Command{Use: use, Short: v.short, Example: v.example, Args: term.Exactly(args), RunE: func(cmd *cobra.Command, args []string) error {
-		body := map[string]any{}
-		if v.step {
-			body["step"] = args[1]
-		}
-		if v.criterion {
-			n, err := strconv.Atoi(args[1])
-			if err != nil || n < 1 {
-				return term.Usagef("andon playbooks runs met "+args[0]+" 1", "%s is not the number of an exit criterion of playbook run %s. Numbering starts at 1.", args[1], args[0])
-			}
-			body["criterion"] = n
-		}
-		if v.required {
-			if err := c.Need(&text, "--"+v.flag, v.help); err != nil {
-				return err
-			}
-		}
-		switch {
-		case text != "":
-			body[v.flag] = text
-		case v.name == "advance":
-			body["reason"] = "advanced"
-		}
-		path := "/runs/" + url.PathEscape(args[0]) + "/" + v.name
-		if v.name == "confirm" {
-			return c.postRunOrAsk(cmd, path, body, wait, yes)
-		}
-		if v.applies {
-			return c.postRunAndWait(cmd, path, body, wait)
-		}
-		return term.Send(c.Command, cmd, http.MethodPost, path, body, c.printRun)
-	}}
+	cmd := &cobra.Command{
+		Use: use, Short: v.short, Example: v.example, Args: term.Exactly(args),
+		RunE: func(cmd *cobra.Command, args []string) error { return c.changeRun(cmd, v, args, o) },
+	}
 	if v.applies {
-		term.AddWait(cmd, &wait)
+		term.AddWait(cmd, &o.wait)
 	}
 	if v.name == "confirm" {
-		cmd.Flags().BoolVar(&yes, "yes", false, acceptSubstituteHelp)
+		cmd.Flags().BoolVar(&o.yes, "yes", false, acceptSubstituteHelp)
 	}
-	cmd.Flags().StringVar(&text, v.flag, "", v.help)
+	cmd.Flags().StringVar(&o.text, v.flag, "", v.help)
 	return cmd
 }
 
+func (c *command) changeRun(cmd *cobra.Command, v *runVerb, args []string, o runOptions) error {
+	id := args[0]
+	if v.name == "advance" {
+		body := api.Lift{Reason: cmp.Or(o.text, "advanced")}
+		return c.changeRunAndWait(cmd, ops.Send(ops.AdvanceRun, body, id), o.wait)
+	}
+	step, err := c.readRunStep(v, args, o.text)
+	if err != nil {
+		return err
+	}
+	newRequest := func(acceptsSubstitute bool) ops.Request[api.Run] {
+		step.AcceptOlder = acceptsSubstitute
+		return sendWithoutZeros(v.op, step, id)
+	}
+	switch {
+	case v.name == "confirm":
+		return c.changeRunOrAsk(cmd, o.wait, o.yes, newRequest)
+	case v.applies:
+		return c.changeRunAndWait(cmd, newRequest(false), o.wait)
+	}
+	return term.Run(c.Command, cmd, newRequest(false), c.printRun)
+}
+
+// readRunStep returns the body for a verb. text is the value of its flag --note or --reason.
+func (c *command) readRunStep(v *runVerb, args []string, text string) (api.RunStep, error) {
+	var step api.RunStep
+	if v.step {
+		step.Step = args[1]
+	}
+	if v.criterion {
+		n, err := strconv.Atoi(args[1])
+		if err != nil || n < 1 {
+			return step, term.Usagef(words.AdvanceRun.With("met", args[0], "1"),
+				"%s is not the number of an exit criterion of playbook run %s. Numbering starts at 1.", args[1], args[0])
+		}
+		step.Criterion = n
+	}
+	if v.required {
+		if err := c.Need(&text, "--"+v.flag, v.help); err != nil {
+			return step, err
+		}
+	}
+	if v.flag == "note" {
+		step.Note = text
+	} else {
+		step.Reason = text
+	}
+	return step, nil
+}
+
+// runDecisionOptions are the flags of andon playbooks runs decide.
+type runDecisionOptions struct {
+	reason, extend, wait string
+	values               []string
+}
+
 func (c *command) runsDecideCmd() *cobra.Command {
-	var reason, extend, wait string
-	var values []string
+	var o runDecisionOptions
 	cmd := &cobra.Command{
 		Use: "decide RUN [STEP] CHOICE --reason TEXT", Short: "Make a decision that a playbook run is waiting for",
 		Example: `  andon playbooks runs decide r-3 widen no --reason "still three orgs an hour"
@@ -141,65 +174,67 @@ For a temporary containment, choose what happens next:
            one day unless the playbook has "then: lapse".
   lapse    Let the containment expire at its deadline, or now if the deadline has passed.`,
 		Args: cobra.RangeArgs(2, 3),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "why you chose this option"); err != nil {
-				return err
-			}
-			body := map[string]any{"choice": args[len(args)-1], "reason": reason}
-			if len(args) == 3 {
-				body["step"] = args[1]
-			} else if step, err := c.openDecision(cmd, args[0]); err != nil {
-				return err
-			} else if step != "" {
-				body["step"] = step
-			}
-			if extend != "" {
-				body["for"] = extend
-			}
-			if vars, err := pairs("var", values); err != nil {
-				return err
-			} else if len(vars) > 0 {
-				body["vars"] = vars
-			}
-			return c.postRunAndWait(cmd, "/runs/"+url.PathEscape(args[0])+"/decide", body, wait)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.decideRun(cmd, args, o) },
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why you chose this option, for the audit log")
-	term.AddWait(cmd, &wait)
-	cmd.Flags().StringVar(&extend, "for", "", "with extend: how long to keep the containment from now, 5m to 3d")
-	cmd.Flags().StringArrayVar(&values, "var", nil, "with replace: variable that only the playbook's steps need, NAME=VALUE")
+	term.RequireReason(cmd.Flags(), &o.reason, "why you chose this option, for the audit log")
+	term.AddWait(cmd, &o.wait)
+	cmd.Flags().StringVar(&o.extend, "for", "", "with extend: how long to keep the containment from now, 5m to 3d")
+	cmd.Flags().StringArrayVar(&o.values, "var", nil, "with replace: variable that only the playbook's steps need, NAME=VALUE")
 	return cmd
 }
 
-// openDecision returns the step of a run that waits for a decision; "" if the run is a temporary
+func (c *command) decideRun(cmd *cobra.Command, args []string, o runDecisionOptions) (err error) {
+	if err := c.Need(&o.reason, "--reason", "why you chose this option"); err != nil {
+		return err
+	}
+	decision := api.RunDecision{Choice: args[len(args)-1], Reason: o.reason, For: o.extend}
+	if len(args) == 3 {
+		decision.Step = args[1]
+	} else {
+		decision.Step, err = c.findOpenDecision(cmd.Context(), args[0])
+		if err != nil {
+			return err
+		}
+	}
+	decision.Vars, err = pairs("var", o.values)
+	if err != nil {
+		return err
+	}
+	return c.changeRunAndWait(cmd, ops.Send(ops.DecideRun, decision, args[0]), o.wait)
+}
+
+// findOpenDecision returns the step of a run that waits for a decision; "" if the run is a temporary
 // containment. It is an error if no step or several steps wait.
-func (c *command) openDecision(cmd *cobra.Command, run string) (string, error) {
-	var r api.Run
-	if err := c.FetchPath(cmd, "/runs/"+url.PathEscape(run), &r); err != nil {
+func (c *command) findOpenDecision(ctx context.Context, run string) (string, error) {
+	r, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetRun, run))
+	if err != nil {
 		return "", err
 	}
 	if r.StopGap != nil {
 		return "", nil
 	}
-	var steps, commands []string
+	var steps []string
+	var commands []term.Text
 	for _, s := range r.Steps {
 		if s.Kind == "decision" && s.State == "ready" {
-			steps, commands = append(steps, s.Name), append(commands, words.RunStep("decide", r.ID, s.Name, s.Options...))
+			steps = append(steps, s.Name)
+			commands = append(commands, describeRunStep("decide", r.ID, s.Name, s.Options))
 		}
 	}
 	switch len(steps) {
 	case 0:
-		return "", term.Usagef("andon playbooks runs show "+r.ID, "Playbook run %s is not waiting for a decision.", r.ID)
+		return "", term.Usagef(words.ShowRun.On(r.ID), "Playbook run %s is not waiting for a decision.", r.ID)
 	case 1:
 		return steps[0], nil
 	}
-	return "", term.Usagef(strings.Join(commands, ", or "), "Playbook run %s is waiting for %d decisions (%s). Name the step that you want to decide.", r.ID, len(steps), strings.Join(steps, ", "))
+	return "", term.Usagef(term.JoinTexts(", or ", commands...),
+		"Playbook run %s is waiting for %d decisions (%s). Name the step that you want to decide.", r.ID, len(steps), strings.Join(steps, ", "))
 }
 
-// postRunAndWait sends a command about a run, prints the resulting run, and waits until every gateway enforces
+// changeRunAndWait sends a command about a run, prints the resulting run, and waits until every gateway enforces
 // its active corrections.
-func (c *command) postRunAndWait(cmd *cobra.Command, path string, body any, wait string) error {
-	return term.SendAndWait(c.Command, cmd, path, body, wait, c.printRun, func(r *api.Run) (ids []string) {
+func (c *command) changeRunAndWait(cmd *cobra.Command, request ops.Request[api.Run], wait string) error {
+	return term.RunAndWait(c.Command, cmd, request, wait, c.printRun, func(r *api.Run) (ids []string) {
 		for _, k := range r.Corrections {
 			if k.Status.Active() {
 				ids = append(ids, k.ID)
@@ -211,16 +246,15 @@ func (c *command) postRunAndWait(cmd *cobra.Command, path string, body any, wait
 
 const acceptSubstituteHelp = "apply corrections even where an older gateway or an endpoint refuses requests instead"
 
-// postRunOrAsk is postRunAndWait for a request that can accept the much stricter substitute of a correction.
-func (c *command) postRunOrAsk(cmd *cobra.Command, path string, body map[string]any, wait string, yes bool) error {
+// changeRunOrAsk is changeRunAndWait for a request that can accept the much stricter substitute of a correction.
+func (c *command) changeRunOrAsk(cmd *cobra.Command, wait string, yes bool, newRequest func(acceptsSubstitute bool) ops.Request[api.Run]) error {
 	if !yes {
-		err := c.postRunAndWait(cmd, path, body, wait)
+		err := c.changeRunAndWait(cmd, newRequest(false), wait)
 		if !c.AcceptsSubstitute(err, false) {
 			return err
 		}
 	}
-	body["accept_older"] = true
-	return c.postRunAndWait(cmd, path, body, wait)
+	return c.changeRunAndWait(cmd, newRequest(true), wait)
 }
 
 func (c *command) runsListCmd() *cobra.Command {
@@ -228,29 +262,30 @@ func (c *command) runsListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List playbook runs and the steps that need attention", Example: "  andon playbooks runs list --state live", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := term.Query(map[string]string{"state": state, "incident": incident})
-			return term.Show(c.Command, cmd, strings.TrimSuffix("/runs?"+q.Encode(), "?"), func(list *api.RunList) error {
-				if len(list.Runs) == 0 {
-					c.Printf("No playbook runs found.\nnext: andon playbooks list\n")
-					return nil
-				}
-				rows := [][]string{{"RUN", "PLAYBOOK", "STATE", "STEPS", "CRITERIA", "CORRECTIONS", "STARTED", "OPERATOR", "INCIDENT"}}
-				for i := range list.Runs {
-					r := &list.Runs[i]
-					rows = append(rows, c.runRow(r))
-				}
-				term.Table(c.Stdout, rows)
-				if list.Next != "" {
-					c.Printf("Runs older than %s are not shown.\n", list.Next)
-				}
-				c.printPending(list.Pending, nil)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListRuns).With("state", state).With("incident", incident), c.printRuns)
 		},
 	}
 	cmd.Flags().StringVar(&state, "state", "", "show only runs in this state: running, paused, live (either of those), ended or aborted")
 	cmd.Flags().StringVar(&incident, "incident", "", "show only runs of the incident with this ID")
 	return cmd
+}
+
+func (c *command) printRuns(list *api.RunList) error {
+	if len(list.Runs) == 0 {
+		c.Printf("No playbook runs found.\n")
+		c.PrintNext(listPlaybooks.With())
+		return nil
+	}
+	rows := [][]string{{"RUN", "PLAYBOOK", "STATE", "STEPS", "CRITERIA", "CORRECTIONS", "STARTED", "OPERATOR", "INCIDENT"}}
+	for i := range list.Runs {
+		rows = append(rows, c.runRow(&list.Runs[i]))
+	}
+	term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
+	if list.Next != "" {
+		c.Printf("Runs older than %s are not shown.\n", list.Next)
+	}
+	c.printPending(list.Pending, nil)
+	return nil
 }
 
 func (c *command) runRow(r *api.Run) []string {
@@ -282,7 +317,7 @@ func (c *command) runsShowCmd() *cobra.Command {
 		Use: "show RUN", Short: "Show a playbook run's steps, deadlines and next action", Args: term.Exactly(1),
 		Example: "  andon playbooks runs show r-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/runs/"+url.PathEscape(args[0]), c.printRun)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetRun, args[0]), c.printRun)
 		},
 	}
 }

@@ -2,8 +2,6 @@ package respond
 
 import (
 	"errors"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -14,11 +12,13 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
-// recordCmd returns the command for v.
-func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
-	r := &recordCall{c: c, verb: v, noun: name, below: below, values: make([]recordValue, len(v.flags))}
+// recordCmd returns the command for v, which changes a record of a kind.
+func (c *command) recordCmd(kind *kinds.Kind, v *recordVerb) *cobra.Command {
+	r := &recordCall{c: c, verb: v, kind: kind, values: make([]recordValue, len(v.flags))}
 	cmd := &cobra.Command{Use: v.use, Short: v.short, Long: v.long, Example: v.example, RunE: r.run}
 	for i, f := range v.flags {
 		switch value := &r.values[i]; {
@@ -41,10 +41,10 @@ func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
 
 // recordCall is a recordVerb with the values of its flags.
 type recordCall struct {
-	c           *command
-	verb        *recordVerb
-	noun, below string // the command above it, and the path of its records in the API
-	values      []recordValue
+	c      *command
+	verb   *recordVerb
+	kind   *kinds.Kind // an incident or a triage case
+	values []recordValue
 }
 
 // recordValue is the value of a recordFlag, in the field of the flag's type.
@@ -106,33 +106,53 @@ func (r *recordCall) body(cmd *cobra.Command, args []string) (map[string]any, er
 			return nil, err
 		}
 	}
-	switch r.verb.path {
-	case "marking":
+	switch r.verb.op {
+	case ops.SetMarking.Spec:
 		return markingBody(body), nil
-	case "times":
+	case ops.SetTime.Spec:
 		return body, r.c.readTime(args, body)
 	}
 	return body, nil
 }
 
+// send sends the fields that were given, and prints the result. The body is a map because an empty value removes a
+// field, and the operation's type could not tell that from a flag that was left out.
 func (r *recordCall) send(cmd *cobra.Command, args []string, body map[string]any) error {
-	path := r.below + url.PathEscape(args[0]) + "/" + r.verb.path
-	undo := func(id string, next []incident.Status) string {
-		if r.verb.undo == nil {
-			return ""
-		}
-		return r.verb.undo(id, next, args[1:])
-	}
-	if r.verb.path == "redactions" {
-		return term.Send(r.c.Command, cmd, http.MethodPost, path, body, func(v *api.Incident) error {
-			r.c.Printf("Added the redaction to %s. Recipients see [redacted: %s] instead. Anything already sent is unchanged.\n", v.ID, body["category"])
+	message := ops.Message{Spec: r.verb.op, Args: args[:1], Body: body}
+	if r.kind == kinds.TriageCase {
+		return term.Run(r.c.Command, cmd, ops.Request[api.TriageCase]{Message: message}, func(v *api.TriageCase) error {
+			r.c.printCaseChange(v, r.verb.findUndo(v.ID, nil))
 			return nil
 		})
 	}
-	if r.noun == "cases" {
-		return r.c.caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
+	return term.Run(r.c.Command, cmd, ops.Request[api.Incident]{Message: message}, func(v *api.Incident) error {
+		r.printIncident(v, body)
+		return nil
+	})
+}
+
+func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
+	undo := r.verb.findUndo(v.ID, v.Next)
+	switch r.verb.op {
+	case ops.AddRedaction.Spec:
+		r.c.Printf("Added the redaction to %s. Recipients see [redacted: %s] instead. Anything already sent is unchanged.\n", v.ID, body["category"])
+		return
+	case ops.SetTime.Spec: // Deadlines count from an incident's times.
+		r.c.printNextDeadline(v)
+	case ops.SetStatus.Spec:
+		if body["to"] != string(v.Status) { // The incident had already passed this status.
+			undo = nil
+		}
 	}
-	return r.c.incidentAct(cmd, http.MethodPost, path, body, func(in *api.Incident) string { return undo(in.ID, in.Next) })
+	r.c.printIncidentChange(v, term.TextOf(undo))
+}
+
+// findUndo returns the action that undoes the verb, or nil. next has the statuses that an incident can change to.
+func (v *recordVerb) findUndo(id string, next []incident.Status) *words.Action {
+	if v.undo == nil {
+		return nil
+	}
+	return v.undo(id, next)
 }
 
 // readTime accepts the time of an incident's milestone in the forms that other commands take, and its
@@ -148,7 +168,8 @@ func (c *command) readTime(args []string, body map[string]any) error {
 	}
 	at, err := term.Past("VALUE", text, c.Now())
 	if err != nil {
-		return term.Usagef(term.QuoteAll([]string{"incidents", "time", args[0], name, "yesterday 18:40"}), "%q is not a valid time. Use a form such as 2026-11-26, 2026-11-26T14:05Z or \"20m ago\".", text)
+		return term.Usagef(setIncidentTime.On(args[0], name, "yesterday 18:40"),
+			"%q is not a valid time. Use a form such as 2026-11-26, 2026-11-26T14:05Z or \"20m ago\".", text)
 	}
 	switch local := at.In(c.Now().Location()); {
 	case local.Format("15:04:05") == "00:00:00": // only a day was given
@@ -286,37 +307,25 @@ func (m *markFlags) marking() (*incident.Marking, error) {
 	return out, nil
 }
 
-// incidentAct sends a command about an incident and prints the result, the next step and how to
-// undo it.
-func (c *command) incidentAct(cmd *cobra.Command, method, path string, body any, undo func(*api.Incident) string) error {
-	return term.Send(c.Command, cmd, method, path, body, func(v *api.Incident) error {
-		if x, ok := body.(map[string]any); ok && x["to"] != nil && x["to"] != string(v.Status) { // it had passed this status
-			undo = func(*api.Incident) string { return "" }
-		}
-		if strings.HasSuffix(path, "/times") { // Deadlines count from an incident's times.
-			c.printNextDeadline(v)
-		}
-		return c.printIncidentAct(v, undo)
-	})
-}
-
-func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) string) error {
+// printIncidentChange prints an incident briefly after a command has changed it, with its next step. undo may be empty.
+func (c *command) printIncidentChange(v *api.Incident, undo term.Text) {
 	lead := ""
 	if v.Lead != "" {
 		lead = ", led by " + c.Person(v.Lead)
 	}
-	c.Printf("Incident %s is %s (%s%s): %s\n", v.ID, v.Status, severityText(v), lead, c.Titled(v.Title, 2*incident.MaxTitle, v.Kind == incident.Exercise))
+	title := c.Titled(v.Title, 2*incident.MaxTitle, v.Kind == incident.Exercise)
+	c.Printf("Incident %s is %s (%s%s): %s\n", v.ID, v.Status, severityText(&v.IncidentRow), lead, title)
 	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w)
+		c.PrintWarning("%s", term.Prose(w))
 	}
+	postmortem := words.ShowPostmortem.On(v.ID)
 	if v.ReviewCompletedBy != "" {
-		c.Printf("warning: %s has already completed this incident's postmortem. To see what has changed since: andon postmortems show %s\n", v.ReviewCompletedBy, v.ID)
+		c.PrintWarning("%s has already completed this incident's postmortem. To see what has changed since: %s", v.ReviewCompletedBy, postmortem)
 	} else if v.Status == incident.StatusContained && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
-		c.Printf("hint: A draft of the postmortem is ready: andon postmortems show %s\n", v.ID)
+		c.Printf("hint: A draft of the postmortem is ready: %s\n", postmortem)
 	}
-	if u := undo(v); u != "" {
-		c.Printf("undo: %s\n", u)
+	if !undo.IsEmpty() {
+		c.Printf("undo: %s\n", term.Emphasize(undo))
 	}
 	c.PrintStep(v.Step, v.NextStep)
-	return nil
 }

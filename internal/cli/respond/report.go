@@ -22,19 +22,26 @@ func (c *command) reportsCmd() *cobra.Command {
 }
 
 func (c *command) reportListCmd() *cobra.Command {
-	q := map[string]*string{}
+	q := queryFlags{}
 	cmd := &cobra.Command{
 		Use: "list", Short: "List reports, newest first", Args: cobra.NoArgs,
 		Example: "  andon signals reports list --status received",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/reports?"+encoded(q), "reports", "No reports found.", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {
-				return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), v.Status, v.Kind, v.Topic, term.Dash(v.Model), v.Case}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listReports(cmd, q.values()) },
 	}
-	filters(cmd, q, "case", "after", "limit")
+	q.add(cmd, "case", "after", "limit")
 	q["status"] = cmd.Flags().String("status", "", "show only reports with this status: received, in_review or closed")
 	return cmd
+}
+
+func (c *command) listReports(cmd *cobra.Command, query url.Values) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListReports).WithQuery(query), term.Listing[api.ReportList, api.Report]{
+		Items: func(list *api.ReportList) *[]api.Report { return &list.Reports },
+		Empty: term.Textf("No reports found."),
+		Head:  []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"},
+		Row: func(v *api.Report) []string {
+			return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), v.Status, v.Kind, v.Topic, term.Dash(v.Model), v.Case}
+		},
+	})
 }
 
 func (c *command) reportShowCmd() *cobra.Command {
@@ -42,17 +49,19 @@ func (c *command) reportShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show a report with its text and the reporter's contact details", Args: term.Exactly(1),
 		Example: "  andon signals reports show rp-482019375561",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/reports/"+url.PathEscape(args[0]), func(v *api.Report) error {
-				c.Printf("%s  %s report about %s\n", v.ID, words.Capital(v.Kind), v.Topic)
-				term.Row(c.Command, "Status", v.Status)
-				term.Row(c.Command, "Received", v.ReceivedAt.UTC().Format(time.RFC3339)+" ("+words.Until(v.ReceivedAt, c.Now())+")")
-				term.Row(c.Command, "Case", v.Case)
-				c.printReportText(v)
-				c.PrintNextString(words.ShowCase.On(v.Case).Command())
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetReport, args[0]), c.printReport)
 		},
 	}
+}
+
+func (c *command) printReport(v *api.Report) error {
+	c.Printf("%s  %s report about %s\n", v.ID, words.Capital(v.Kind), v.Topic)
+	term.Row(c.Command, "Status", v.Status)
+	term.Row(c.Command, "Received", v.ReceivedAt.UTC().Format(time.RFC3339)+" ("+words.Until(v.ReceivedAt, c.Now())+")")
+	term.Row(c.Command, "Case", v.Case)
+	c.printReportText(v)
+	c.PrintNext(words.ShowCase.On(v.Case))
+	return nil
 }
 
 // printReportText prints what a reporter wrote. Each line is marked, so that none can pass for a line of Andon.
@@ -80,14 +89,18 @@ func (c *command) printReportText(v *api.Report) {
 // printCaseReports prints the newest public reports of a case that the operator may read, without contact details.
 // It reports whether one of them names a request.
 func (c *command) printCaseReports(cmd *cobra.Command, k *api.TriageCase) (namesRequest bool) {
-	var list api.ReportList
 	fromForm := func(s api.Signal) bool { return strings.HasPrefix(s.Type, "report.") }
-	if !slices.ContainsFunc(k.Signals, fromForm) || c.FetchPath(cmd, "/reports?limit=3&case="+url.QueryEscape(k.ID), &list) != nil {
+	if !slices.ContainsFunc(k.Signals, fromForm) {
 		return false
 	}
-	for _, v := range list.Reports {
-		if err := c.FetchPath(cmd, "/reports/"+url.PathEscape(v.ID), &v); err != nil {
-			c.Printf("warning: Cannot read report %s: %v\n", v.ID, err)
+	list, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.ListReports).With("limit", "3").With("case", k.ID))
+	if err != nil {
+		return false
+	}
+	for _, listed := range list.Reports {
+		v, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetReport, listed.ID))
+		if err != nil {
+			c.PrintWarning("Cannot read report %s: %v", listed.ID, err)
 			continue
 		}
 		v.Contact = ""
@@ -95,7 +108,7 @@ func (c *command) printCaseReports(cmd *cobra.Command, k *api.TriageCase) (names
 		namesRequest = namesRequest || api.IsRequestID(v.Request)
 	}
 	if list.Total > len(list.Reports) {
-		c.Printf("hint: To list all %d reports in this case: andon signals reports list --case %s\n", list.Total, k.ID)
+		c.Printf("hint: To list all %d reports in this case: %s\n", list.Total, listReports.With("--case", k.ID))
 	}
 	return namesRequest
 }

@@ -3,7 +3,6 @@ package respond
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // sinceFlag adds --since. The function that it returns gives its value as the API takes it; "" if it is not set.
@@ -27,8 +27,8 @@ func (c *command) sinceFlag(cmd *cobra.Command, help string) func() (string, err
 	}
 }
 
-// countedSince returns a command that shows the answer of a route that counts signals since a time.
-func countedSince[T any](c *command, cmd *cobra.Command, path string, show func(*T) error) *cobra.Command {
+// countedSince returns a command that shows the answer of a request that counts signals since a time.
+func countedSince[T any](c *command, cmd *cobra.Command, request ops.Request[T], show func(*T) error) *cobra.Command {
 	since := c.sinceFlag(cmd, "count signals since this `time`, such as 2h or yesterday (default: 30d)")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -36,75 +36,85 @@ func countedSince[T any](c *command, cmd *cobra.Command, path string, show func(
 		if err != nil {
 			return err
 		}
-		if from != "" {
-			from = "?since=" + url.QueryEscape(from)
-		}
-		return term.Show(c.Command, cmd, path+from, show)
+		return term.Run(c.Command, cmd, request.With("since", from), show)
 	}
 	return cmd
 }
 
 func (c *command) signalTypesCmd() *cobra.Command {
-	return countedSince(c, &cobra.Command{Use: "types", Short: "List signal types with their senders, fields and counts", Example: "  andon signals types --since 7d"}, "/signals/types", func(v *api.SignalTypeList) error {
-		for _, t := range v.Types {
-			seen := "none received"
-			if t.Count > 0 {
-				seen = fmt.Sprintf("%d received, last %s", t.Count, words.Until(t.LastAt, c.Now()))
-			}
-			c.Printf("%-21s %s\n", t.Name, seen)
-			says := cmp.Or(t.Says, "Declared in the plan.")
-			if t.Known == "unknown" {
-				if says = "This type is neither built in nor declared under signals in the plan."; t.Nearest != "" {
-					says += " Did you mean " + t.Nearest + "?"
-				}
-			}
-			for _, part := range [][2]string{{"from", t.Sender}, {"fields", strings.Join(t.Fields, ", ")}, {"amounts", strings.Join(t.Amounts, ", ")}, {"triggers", strings.Join(t.Triggers, ", ")}} {
-				if part[1] != "" {
-					says += "; " + part[0] + ": " + part[1]
-				}
-			}
-			c.Wrapped("    ", "    ", says)
+	cmd := &cobra.Command{
+		Use: "types", Short: "List signal types with their senders, fields and counts",
+		Example: "  andon signals types --since 7d",
+	}
+	return countedSince(c, cmd, ops.Call(ops.ListSignalTypes), c.printSignalTypes)
+}
+
+func (c *command) printSignalTypes(v *api.SignalTypeList) error {
+	for _, t := range v.Types {
+		seen := "none received"
+		if t.Count > 0 {
+			seen = fmt.Sprintf("%d received, last %s", t.Count, words.Until(t.LastAt, c.Now()))
 		}
-		return nil
-	})
+		c.Printf("%-21s %s\n", t.Name, seen)
+		says := cmp.Or(t.Says, "Declared in the plan.")
+		if t.Known == "unknown" {
+			says = "This type is neither built in nor declared under signals in the plan."
+			if t.Nearest != "" {
+				says += " Did you mean " + t.Nearest + "?"
+			}
+		}
+		for _, part := range [][2]string{{"from", t.Sender}, {"fields", strings.Join(t.Fields, ", ")}, {"amounts", strings.Join(t.Amounts, ", ")}, {"triggers", strings.Join(t.Triggers, ", ")}} {
+			if part[1] != "" {
+				says += "; " + part[0] + ": " + part[1]
+			}
+		}
+		c.Wrapped("    ", "    ", c.renderProse(says))
+	}
+	return nil
 }
 
 func (c *command) signalSourcesCmd() *cobra.Command {
-	return countedSince(c, &cobra.Command{Use: "sources", Short: "List signal sources with their delays and lost signals", Example: "  andon signals sources --since 2h"}, "/signals/sources", func(v *api.SignalSources) error {
-		number := func(n int64) string { return strconv.FormatInt(n, 10) }
-		var warnings []string
-		rows := [][]string{{"SOURCE", "TYPE", "COUNT", "LAST SEEN", "DELAY"}}
-		for _, s := range v.Sources {
-			rows = append(rows, []string{c.Cut(s.Source, 24), c.Cut(s.Type, 24), number(s.Count), words.Until(s.LastAt, c.Now()), lateness(&s)})
-			if s.Warning != "" {
-				warnings = append(warnings, s.Source+" ("+s.Type+"): "+s.Warning)
-			}
+	cmd := &cobra.Command{
+		Use: "sources", Short: "List signal sources with their delays and lost signals",
+		Example: "  andon signals sources --since 2h",
+	}
+	return countedSince(c, cmd, ops.Call(ops.ListSignalSources), c.printSignalSources)
+}
+
+func (c *command) printSignalSources(v *api.SignalSources) error {
+	number := func(n int64) string { return strconv.FormatInt(n, 10) }
+	var warnings []string
+	rows := [][]string{{"SOURCE", "TYPE", "COUNT", "LAST SEEN", "DELAY"}}
+	for _, s := range v.Sources {
+		rows = append(rows, []string{c.Cut(s.Source, 24), c.Cut(s.Type, 24), number(s.Count), words.Until(s.LastAt, c.Now()), lateness(&s)})
+		if s.Warning != "" {
+			warnings = append(warnings, s.Source+" ("+s.Type+"): "+s.Warning)
 		}
-		if len(v.Sources) == 0 {
-			c.Printf("No signals have been received since %s.\n", c.Clock(v.Since))
-		} else {
-			term.Table(c.Stdout, rows)
+	}
+	if len(v.Sources) == 0 {
+		c.Printf("No signals have been received since %s.\n", c.Clock(v.Since))
+	} else {
+		term.Table(c.Stdout, rows)
+	}
+	rows = [][]string{{"GATEWAY", "STATE", "COMPLETE UP TO", "LOST", "UNATTRIBUTED"}}
+	for _, g := range v.Gateways {
+		rows = append(rows, []string{g.Name, g.State, words.Until(g.Complete, c.Now()), number(g.Lost), number(g.Unnamed)})
+		if g.Warning != "" {
+			warnings = append(warnings, g.Name+": "+g.Warning)
 		}
-		rows = [][]string{{"GATEWAY", "STATE", "COMPLETE UP TO", "LOST", "UNATTRIBUTED"}}
-		for _, g := range v.Gateways {
-			rows = append(rows, []string{g.Name, g.State, words.Until(g.Complete, c.Now()), number(g.Lost), number(g.Unnamed)})
-			if g.Warning != "" {
-				warnings = append(warnings, g.Name+": "+g.Warning)
-			}
-		}
-		if len(v.Gateways) > 0 {
-			c.Printf("\n")
-			term.Table(c.Stdout, rows)
-		}
-		c.Printf("\nThe signal log has data since %s.\n", c.Clock(v.LogSince))
-		for _, g := range v.Gaps {
-			c.Printf("Data from %s is incomplete for %s starting at %s: %s.\n", cmp.Or(g.Gateway, "signal log"), words.Span(g.To.Sub(g.From)), c.Clock(g.From), missing(&g))
-		}
-		for _, text := range warnings {
-			c.Printf("warning: %s\n", text)
-		}
-		return nil
-	})
+	}
+	if len(v.Gateways) > 0 {
+		c.Printf("\n")
+		term.Table(c.Stdout, rows)
+	}
+	c.Printf("\nThe signal log has data since %s.\n", c.Clock(v.LogSince))
+	for _, g := range v.Gaps {
+		c.Printf("Data from %s is incomplete for %s starting at %s: %s.\n", cmp.Or(g.Gateway, "signal log"), words.Span(g.To.Sub(g.From)), c.Clock(g.From), missing(&g))
+	}
+	for _, text := range warnings {
+		c.PrintWarning("%s", term.Prose(text))
+	}
+	return nil
 }
 
 // lateness returns the largest delay of a source's signals, or how far ahead they were dated.

@@ -17,9 +17,16 @@ func TestFilesAreReadAsEditorsSaveThem(t *testing.T) {
 		text string
 		read func(file string) (string, error)
 	}{
-		"playbook": {"name: p\n", func(file string) (string, error) { v, err := readPlaybook(file); return string(v), err }},
-		"CACAO":    {`{"type":"playbook"}`, func(file string) (string, error) { v, err := readBounded(file, 1<<20); return string(v), err }},
-		"data":     {`{"a":1}`, func(file string) (string, error) { v, err := c.dataFile(file); return string(v), err }},
+		"playbook": {"name: p\n", func(file string) (string, error) {
+			p, err := readPlaybook(file)
+			if err != nil {
+				return "", err
+			}
+			text, err := p.Canonical()
+			return string(text), err
+		}},
+		"CACAO": {`{"type":"playbook"}`, func(file string) (string, error) { v, err := readBounded(file, 1<<20); return string(v), err }},
+		"data":  {`{"a":1}`, func(file string) (string, error) { v, err := c.dataFile(file); return string(v), err }},
 		"options": {`[{"title":"t"}]`, func(file string) (string, error) {
 			v, err := c.optionsFrom(file)
 			return string(v["options"]), err
