@@ -7,11 +7,8 @@ package evals
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
 	"andon/api"
@@ -20,7 +17,9 @@ import (
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -30,13 +29,18 @@ type command struct{ *term.Command }
 // New returns the command andon evals.
 func New(t *term.Command) *cobra.Command {
 	c := &command{t}
-	cmd := term.Noun(kinds.Eval, "evals", "Test a fix with the prompts that caused an incident", c.addCmd(), c.runCmd(), c.lsCmd(), c.showCmd(), c.stopCmd(), c.exampleCmd())
+	cmd := term.Noun(kinds.Eval, "evals", "Test a fix with the prompts that caused an incident", c.createCmd(), c.runCmd(), c.listCmd(), c.showCmd(), c.stopCmd(), c.exampleCmd())
 	cmd.Long = "An eval is a set of saved prompts that tests whether a fix works. Until an incident's evals pass,\nAndon does not lift its corrections in stages, and warns you if you lift them all at once."
 	cmd.Example = "  andon evals example > moon.yaml\n  andon evals create i-1 moon.yaml\n  andon evals run ev-1 --reason \"test the fix\""
 	return cmd
 }
 
-func path(id string) string { return "/evaluations/" + url.PathEscape(id) }
+var stopEval = words.NewVerb("eval.stop", "evals", "stop")
+
+// suggestRun returns the command that runs an eval.
+func suggestRun(id string) term.Text {
+	return term.WithShellText(words.RunEval.On(id), `--reason "test the fix"`)
+}
 
 func (c *command) exampleCmd() *cobra.Command {
 	return &cobra.Command{
@@ -51,35 +55,13 @@ func (c *command) exampleCmd() *cobra.Command {
 	}
 }
 
-func (c *command) addCmd() *cobra.Command {
+func (c *command) createCmd() *cobra.Command {
 	var o api.EvaluationDataset
 	cmd := &cobra.Command{
 		Use: "create INCIDENT FILE", Short: "Save prompts that test the fix for an incident", Args: term.Exactly(2),
 		Example: "  andon evals create i-7 moon.yaml\n  andon evals create i-7 capitals.jsonl --match contains",
 		Long:    createHelp,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := bounded.ReadFile(args[1], 2*casefile.MaxSize) // UTF-16 has twice the size.
-			if err == nil {
-				data, err = textfile.Decode(data)
-			}
-			if err != nil {
-				return term.WithHint(fmt.Errorf("cannot read the eval file: %w", err), "To start from an example: andon evals example > eval.yaml")
-			}
-			isDataset := casefile.IsDataset(args[1], data)
-			if !isDataset || len(data) > casefile.MaxSize { // The control plane converts a dataset.
-				if _, err := casefile.Read(args[1], data); err != nil {
-					return term.WithHint(err, casefile.Hint)
-				}
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/evaluations", api.NewEvaluation{Incident: args[0], Source: string(data), File: args[1], Dataset: o}, func(v *api.EvaluationView) error {
-				c.Printf("Created eval %s (%s) for incident %s.\n", v.ID, v.Name, v.Incident)
-				if c.printCase(v); isDataset && o.Match == "" && o.FailIf == "" {
-					c.Printf("Each response must equal the expected text of its row, unless the row has its own check. To change this, use --match.\n")
-				}
-				c.printNextStep(cmd.Context(), v)
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.createEval(cmd, args[0], args[1], o) },
 	}
 	cmd.Flags().StringVar(&o.Name, "name", "", "name of the eval (default: the file name)")
 	cmd.Flags().StringVar(&o.Model, "model", "", "model to test (default: the incident's model)")
@@ -92,23 +74,53 @@ func (c *command) addCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) lsCmd() *cobra.Command {
+func (c *command) createEval(cmd *cobra.Command, incident, file string, dataset api.EvaluationDataset) error {
+	data, err := bounded.ReadFile(file, 2*casefile.MaxSize) // UTF-16 has twice the size.
+	if err == nil {
+		data, err = textfile.Decode(data)
+	}
+	if err != nil {
+		hint := term.Textf("To start from an example: %s > eval.yaml", term.ShowEvalExample.With())
+		return term.WithHint(fmt.Errorf("cannot read the eval file: %w", err), hint)
+	}
+	isDataset := casefile.IsDataset(file, data)
+	if !isDataset || len(data) > casefile.MaxSize { // The control plane converts a dataset.
+		if _, err := casefile.Read(file, data); err != nil {
+			return term.WithHint(err, term.Prose(casefile.Hint))
+		}
+	}
+	eval := api.NewEvaluation{Incident: incident, Source: string(data), File: file, Dataset: dataset}
+	return term.Run(c.Command, cmd, ops.Send(ops.AddEvaluation, eval), func(v *api.EvaluationView) error {
+		c.Printf("Created eval %s (%s) for incident %s.\n", v.ID, v.Name, v.Incident)
+		c.printCase(v)
+		if isDataset && dataset.Match == "" && dataset.FailIf == "" {
+			c.Printf("Each response must equal the expected text of its row, unless the row has its own check. To change this, use --match.\n")
+		}
+		c.printNextStep(cmd.Context(), v)
+		return nil
+	})
+}
+
+func (c *command) listCmd() *cobra.Command {
 	var incident string
 	cmd := &cobra.Command{
 		Use: "list", Short: "List evals and whether they pass, newest first", Args: cobra.NoArgs, Example: "  andon evals list --incident i-7",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			at := "/evaluations"
-			if incident != "" {
-				at += "?incident=" + url.QueryEscape(incident)
-			}
-			return term.ListPath(c.Command, cmd, at, "evaluations", "No evals found. To see how to write one: andon evals example", []string{"ID", "NAME", "INCIDENT", "MODEL", "PASSING", "RESULT"},
-				func(v *api.EvaluationView) []string {
-					return []string{v.ID, v.Name, v.Incident, v.Model, v.Holds, v.Why}
-				})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.listEvals(cmd, incident) },
 	}
 	cmd.Flags().StringVar(&incident, "incident", "", "list only the evals of this incident")
 	return cmd
+}
+
+func (c *command) listEvals(cmd *cobra.Command, incident string) error {
+	request := ops.Call(ops.ListEvaluations).With("incident", incident)
+	return term.List(c.Command, cmd, request, term.Listing[api.EvaluationList, api.EvaluationView]{
+		Items: func(list *api.EvaluationList) *[]api.EvaluationView { return &list.Evaluations },
+		Empty: term.Textf("No evals found. To see how to write one: %s", term.ShowEvalExample.With()),
+		Head:  []string{"ID", "NAME", "INCIDENT", "MODEL", "PASSING", "RESULT"},
+		Row: func(v *api.EvaluationView) []string {
+			return []string{v.ID, v.Name, v.Incident, v.Model, v.Holds, c.Render(term.TextOf(term.Prose(v.Why)))}
+		},
+	})
 }
 
 func (c *command) showCmd() *cobra.Command {
@@ -116,10 +128,11 @@ func (c *command) showCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show an eval and its results, by ID or name", Args: term.Exactly(1), Example: "  andon evals show ev-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			request := ops.Call(ops.GetEvaluation, args[0])
 			if follow {
-				return c.followRun(cmd.Context(), http.MethodGet, path(args[0]), nil)
+				return c.followRun(cmd.Context(), request)
 			}
-			return term.Show(c.Command, cmd, path(args[0]), func(v *api.EvaluationView) error {
+			return term.Run(c.Command, cmd, request, func(v *api.EvaluationView) error {
 				c.printAll(v)
 				c.printNextStep(cmd.Context(), v)
 				return nil
@@ -135,91 +148,91 @@ func (c *command) stopCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "stop ID", Short: "Stop an eval and turn off its automatic runs", Args: term.Exactly(1), Example: "  andon evals stop ev-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Send(c.Command, cmd, http.MethodPost, path(args[0])+"/stop?reason="+url.QueryEscape(reason), nil, func(v *api.EvaluationView) error {
-				c.Printf("Stopped eval %s. It sends no more requests and is no longer exempt from any correction.\nundo: andon evals run %s --reason \"test the fix\"\n", v.ID, v.ID)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.StopEvaluation, args[0]).With("reason", reason), c.printStopped)
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "reason for stopping the eval, recorded in the audit log")
 	return cmd
 }
 
+func (c *command) printStopped(v *api.EvaluationView) error {
+	c.Printf("%s eval %s. It sends no more requests and is no longer exempt from any correction.\n", term.Alarm("Stopped"), v.ID)
+	c.Printf("undo: %s\n", term.Emphasize(suggestRun(v.ID)))
+	return nil
+}
+
+// runOptions are the flags of andon evals run.
+type runOptions struct {
+	run      api.RunEvaluation
+	duration string
+	dollars  float64
+	glass    bool
+}
+
 func (c *command) runCmd() *cobra.Command {
-	var x api.RunEvaluation
-	var lasts string
-	var dollars float64
-	var glass bool
+	var o runOptions
 	cmd := &cobra.Command{
 		Use: "run ID", Short: "Run an eval on the faulty model version and on the fix", Args: term.Exactly(1),
 		Long:    runHelp,
 		Example: "  andon evals run ev-1 --reason \"test the fix\"\n  andon evals run ev-1 --calls 500 --dollars 20 --reason \"a rare failure\"",
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if lasts != "" {
-				if x.For, err = term.Lasting("--for", lasts); err != nil {
-					return err
-				}
-			}
-			if cmd.Flags().Changed("dollars") {
-				x.Dollars = &dollars
-			}
-			return c.followRun(cmd.Context(), http.MethodPost, path(args[0])+"/run"+term.BreakGlassQuery(glass), x)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.runEval(cmd, args[0], o) },
 	}
-	cmd.Flags().StringVar(&x.Reason, "reason", "", "reason for the run; required if the eval must be exempted from a correction")
-	cmd.Flags().IntVar(&x.Calls, "calls", 0, "maximum number of requests to send (default: from the plan, or 200)")
-	cmd.Flags().StringVar(&lasts, "for", "", "how long the eval stays exempt from corrections (default: from the plan, or 1h)")
-	cmd.Flags().Float64Var(&dollars, "dollars", 0, "maximum cost of the requests in dollars, or 0 for no limit (default: from the plan)")
-	term.AddBreakGlass(cmd, &glass)
+	cmd.Flags().StringVar(&o.run.Reason, "reason", "", "reason for the run; required if the eval must be exempted from a correction")
+	cmd.Flags().IntVar(&o.run.Calls, "calls", 0, "maximum number of requests to send (default: from the plan, or 200)")
+	cmd.Flags().StringVar(&o.duration, "for", "", "how long the eval stays exempt from corrections (default: from the plan, or 1h)")
+	cmd.Flags().Float64Var(&o.dollars, "dollars", 0, "maximum cost of the requests in dollars, or 0 for no limit (default: from the plan)")
+	term.AddBreakGlass(cmd, &o.glass)
 	return cmd
+}
+
+func (c *command) runEval(cmd *cobra.Command, id string, o runOptions) (err error) {
+	run := o.run
+	if o.duration != "" {
+		run.For, err = term.Lasting("--for", o.duration)
+		if err != nil {
+			return err
+		}
+	}
+	if cmd.Flags().Changed("dollars") {
+		run.Dollars = &o.dollars
+	}
+	return c.followRun(cmd.Context(), ops.Send(ops.RunEvaluation, run, id).WithFlag("break_glass", o.glass))
 }
 
 // pace is the time between two questions about a run.
 const pace = 200 * time.Millisecond
 
 // followRun sends a request that returns an eval, and follows the latest run to its end.
-func (c *command) followRun(ctx context.Context, method, at string, body any) error {
+func (c *command) followRun(ctx context.Context, request ops.Request[api.EvaluationView]) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
 	}
-	var raw jsontext.Value // a newer control plane may send more fields
-	var v api.EvaluationView
-	ask := func(method, at string, body any) error {
-		if err := cl.Do(ctx, method, at, nil, body, &raw); err != nil {
-			return err
-		}
-		v = api.EvaluationView{}
-		return term.Unmarshal(raw, &v)
-	}
-	if err := ask(method, at, body); err != nil {
+	v, raw, err := term.DoWithJSON(ctx, cl, request)
+	if err != nil {
 		return err
 	}
-	people, id, last := c.Output != "json", v.ID, ""
-	if people && v.Allowance != nil && len(v.Allowance.Except) > 0 {
+	printsText := c.Output != "json"
+	if printsText && v.Allowance != nil && len(v.Allowance.Except) > 0 {
 		c.printAllowance(&v)
 	}
-	for len(v.Results) > 0 && v.Results[0].EndedAt.IsZero() {
-		if now := progress(&v); people && c.Terminal && now != last {
-			last = now
-			c.Printf("  %s\n", now)
+	id := v.ID
+	printed := ""
+	for isRunning(&v) {
+		if line := progress(&v); printsText && c.Terminal && line != printed {
+			printed = line
+			c.Printf("  %s\n", line)
 		}
-		select {
-		case <-ctx.Done():
-			err = ctx.Err()
-		case <-time.After(pace):
-			err = ask(http.MethodGet, path(id), nil)
+		err := timex.Sleep(ctx, pace)
+		if err == nil {
+			v, raw, err = term.DoWithJSON(ctx, cl, ops.Call(ops.GetEvaluation, id))
 		}
 		if err != nil {
-			return term.WithHint(err, "The eval keeps running without this command. To see its result: andon evals show "+id)
+			return term.WithHint(err, term.Textf("The eval keeps running without this command. To see its result: %s", words.ShowEval.On(id)))
 		}
 	}
-	if people {
-		if c.printVerdict(&v); v.Holds == evaluation.Yes {
-			c.Next(ctx, v.Incident)
-		} else {
-			c.PrintNextString(words.ShowEval.On(v.ID).Command())
-		}
+	if printsText {
+		c.printEndedRun(ctx, &v)
 	} else if err := c.JSON(raw); err != nil {
 		return err
 	}
@@ -227,4 +240,17 @@ func (c *command) followRun(ctx context.Context, method, at string, body any) er
 		return term.Exits(term.ExitFailed, "the eval has not passed")
 	}
 	return nil
+}
+
+func isRunning(v *api.EvaluationView) bool {
+	return len(v.Results) > 0 && v.Results[0].EndedAt.IsZero()
+}
+
+func (c *command) printEndedRun(ctx context.Context, v *api.EvaluationView) {
+	c.printVerdict(v)
+	if v.Holds == evaluation.Yes {
+		c.Next(ctx, v.Incident)
+	} else {
+		c.PrintNext(words.ShowEval.On(v.ID))
+	}
 }

@@ -27,15 +27,15 @@ func (c *command) printCase(v *api.EvaluationView) {
 // printNextStep prints the command that runs or follows an eval, or the incident's next step once the eval passes.
 func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 	switch {
-	case len(v.Results) > 0 && v.Results[0].EndedAt.IsZero():
-		c.PrintNextString(words.ShowEval.On(v.ID, "--follow").Command())
+	case isRunning(v):
+		c.PrintNext(words.ShowEval.On(v.ID, "--follow"))
 	case v.Holds == evaluation.Yes:
 		c.Next(ctx, v.Incident)
 	default:
 		if step := c.FetchStep(ctx, v.Incident); step != nil && step.Action.Is(words.RunEval) && step.Action.ID == v.ID {
 			c.PrintStep(step, "")
 		} else {
-			c.PrintNextString("andon evals run " + v.ID + ` --reason "test the fix"`)
+			c.PrintNextText(suggestRun(v.ID))
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (c *command) printAllowance(v *api.EvaluationView) {
 	c.Printf("Eval %s may use %s until %s. So far it has used %s and $%.4f.\n", v.ID, evaluation.Bounds(u.Calls, u.Dollars),
 		u.Until.UTC().Format("2006-01-02 15:04 UTC"), words.Plural(int64(u.UsedCalls), "request"), u.UsedDollars)
 	if len(u.Except) > 0 {
-		c.Printf("Until then, the eval's requests are exempt from %s. To end the exception: andon evals stop %s\n", strings.Join(u.Except, ", "), v.ID)
+		c.Printf("Until then, the eval's requests are exempt from %s. To end the exception: %s\n", strings.Join(u.Except, ", "), stopEval.On(v.ID))
 	}
 }
 
@@ -73,12 +73,12 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 	if len(v.Results) > 0 {
 		r := &v.Results[0]
 		outcome := map[string]string{evaluation.Passed: "passed", evaluation.Failed: "failed", evaluation.Unknown: "was inconclusive"}[r.State]
-		c.Printf("Eval %s %s: %s.\n", v.ID, cmp.Or(outcome, "is "+r.State), r.Summary)
+		c.Printf("Eval %s %s: %s.\n", v.ID, cmp.Or(outcome, "is "+r.State), term.Prose(r.Summary))
 		if r.Gateway != "" {
 			c.Printf("The eval sent %s through gateway %s, which cost $%.4f.\n", words.Plural(int64(r.Calls), "request"), r.Gateway, r.Dollars)
 		}
 		if f := r.Fallback; f.Why != "" {
-			c.Printf("The fallback model %s was not fully tested: %s.\n", f.Model, f.Why)
+			c.Printf("The fallback model %s was not fully tested: %s.\n", f.Model, term.Prose(f.Why))
 		} else if f.Runs > 0 {
 			c.Printf("The fallback model %s failed %d of %d runs.\n", f.Model, f.Failed, f.Runs)
 		}
@@ -86,9 +86,9 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 	switch {
 	case v.Holds == evaluation.Yes:
 	case len(v.Results) > 0 && v.Why == v.Results[0].Summary:
-		c.Printf("warning: Until eval %s passes, it blocks restorations of incident %s.\n", v.ID, v.Incident)
+		c.PrintWarning("Until eval %s passes, it blocks restorations of incident %s.", v.ID, v.Incident)
 	default:
-		c.Printf("warning: Eval %s does not count as passed: %s.\n", v.ID, v.Why)
+		c.PrintWarning("Eval %s does not count as passed: %s.", v.ID, term.Prose(v.Why))
 	}
 }
 
@@ -97,7 +97,7 @@ func (c *command) printAll(v *api.EvaluationView) {
 	term.Row(c.Command, "Incident", v.Incident)
 	c.printCase(v)
 	term.Row(c.Command, "Gate value", fmt.Sprintf("eval['%s'] is %s", v.Name, v.Holds))
-	term.Row(c.Command, "File", fmt.Sprintf("andon incidents fetch %s %s --to %s.yaml", v.Incident, v.Attachment, v.Name))
+	term.Row(c.Command, "File", term.FetchAttachment.On(v.Incident, v.Attachment, "--to", v.Name+".yaml"))
 	c.printAllowance(v)
 	c.printVerdict(v)
 	if len(v.Results) < 2 {
@@ -108,5 +108,5 @@ func (c *command) printAll(v *api.EvaluationView) {
 		rows = append(rows, []string{strconv.Itoa(r.Number), words.Until(r.AskedAt, c.Now()), c.Person(r.By), r.State, r.Summary, term.Dash(r.Reason)})
 	}
 	c.Printf("\n")
-	term.Table(c.Stdout, rows)
+	term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 }

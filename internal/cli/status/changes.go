@@ -2,7 +2,6 @@ package status
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -20,24 +20,7 @@ func (c *command) changesCmd() *cobra.Command {
 		Long: `Find out what changed before a problem began. The list has deployments, failovers, and changes to
 system prompts, tools, model versions, gateway settings, corrections, plans, lists and API keys.`,
 		Example: `  andon changes --since 6h --model sim-large`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			at, err := term.Past("--since", since, c.Now())
-			if err != nil {
-				return err
-			}
-			q := term.Query(map[string]string{"since": at.UTC().Format(time.RFC3339), "model": model})
-			return term.Show(c.Command, cmd, "/changes?"+q.Encode(), func(list *api.RecentChanges) error {
-				if len(list.Changes) == 0 {
-					c.Printf("No changes were found since %s UTC.\n", at.UTC().Format(time.DateTime))
-				} else {
-					c.printChanges(cmd.Context(), list.Changes, model)
-				}
-				if list.Truncated {
-					c.Printf("warning: This period has too many records, so earlier changes may be missing.\n")
-				}
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listChanges(cmd, since, model) },
 	}
 	cmd.Flags().StringVar(&since, "since", since, "start of the period, such as 6h or \"yesterday 18:00\"")
 	cmd.Flags().StringVar(&model, "model", "", "show only the traffic of this model, and changes that can affect it")
@@ -48,6 +31,25 @@ system prompts, tools, model versions, gateway settings, corrections, plans, lis
 	return cmd
 }
 
+func (c *command) listChanges(cmd *cobra.Command, since, model string) error {
+	start, err := term.Past("--since", since, c.Now())
+	if err != nil {
+		return err
+	}
+	request := ops.Call(ops.ListChanges).With("since", start.UTC().Format(time.RFC3339)).With("model", model)
+	return term.Run(c.Command, cmd, request, func(list *api.RecentChanges) error {
+		if len(list.Changes) == 0 {
+			c.Printf("No changes were found since %s UTC.\n", start.UTC().Format(time.DateTime))
+		} else {
+			c.printChanges(cmd.Context(), list.Changes, model)
+		}
+		if list.Truncated {
+			c.PrintWarning("This period has too many records, so earlier changes may be missing.")
+		}
+		return nil
+	})
+}
+
 func (c *command) createChangeCmd() *cobra.Command {
 	var b api.NewChange
 	cmd := &cobra.Command{
@@ -56,7 +58,7 @@ func (c *command) createChangeCmd() *cobra.Command {
 		Example: `  andon changes create "Deployed chat 4.2" --url https://ci.example.com/runs/812`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.Says = args[0]
-			return term.Send(c.Command, cmd, http.MethodPost, "/changes", b, func(v *api.RecentChange) error {
+			return term.Run(c.Command, cmd, ops.Send(ops.CreateChange, b), func(v *api.RecentChange) error {
 				c.Printf("Recorded the change at %s UTC.\n", v.At.UTC().Format(time.DateTime))
 				return nil
 			})
@@ -73,9 +75,8 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 	if start.After(c.Now()) {
 		start = c.Now()
 	}
-	var t api.Traffic
-	q := term.Query(map[string]string{"since": start.Add(-10 * time.Minute).UTC().Format(time.RFC3339), "model": model})
-	err := c.Call(ctx, http.MethodGet, "/traffic?"+q.Encode(), nil, &t)
+	since := start.Add(-10 * time.Minute).UTC().Format(time.RFC3339)
+	t, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetTraffic).With("since", since).With("model", model))
 	if err == nil && t.Since.Before(start) {
 		changes = append([]api.RecentChange{{At: t.Since, Says: "(before these changes)"}}, changes...)
 	}
@@ -92,7 +93,7 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 	}
 	term.Table(c.Stdout, rows)
 	if err != nil {
-		c.Printf("warning: The traffic is unavailable: %v\n", err)
+		c.PrintWarning("The traffic is unavailable: %v", err)
 		return
 	}
 	c.Printf("\nEach row counts the requests until the next change, with times rounded down to %s.\n", words.Span(time.Duration(t.Slot)*time.Second))

@@ -43,11 +43,11 @@ func New(t *term.Command) Commands {
 		Models:      c.modelsCmd(),
 		Corrections: c.correctionsCmd(),
 		Probe:       c.probeCmd(),
-		Gateways:    c.pointsCmd(),
+		Gateways:    c.gatewaysCmd(),
 		Report:      c.reportCmd(),
 		Monitors:    c.monitorsCmd(),
 		Metrics:     c.metricsCmd(),
-		Sessions:    c.agentsCmd(),
+		Sessions:    c.sessionsCmd(),
 		Log:         c.logCmd(),
 	}
 }

@@ -4,14 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/correction"
@@ -19,30 +15,21 @@ import (
 	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
-// oneCorrection is andon corrections ID.
-func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string) error {
-	var raw jsontext.Value // as it came: a newer control plane may say more
-	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &raw); err != nil {
-		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") && !term.OtherID(id) {
-			p.Hint = "To see what restricts a model (or a user, with user=), run: " + term.QuoteAll([]string{"explain", words.Condition("model", id)})
-			if name, _, is := strings.Cut(id, "="); is && term.IsDimension(name) {
-				p.Hint = "To list the corrections that contain this value, run: " + term.QuoteAll([]string{"corrections", "--search", id[len(name)+1:]})
-				var who correction.Scope
-				if ok, _ := term.Pair(id, &who); ok && len(who.Tools)+len(who.Lists)+len(who.Versions) == 0 {
-					p.Hint = "To see which corrections apply, run: " + term.QuoteAll([]string{"explain", id})
-				}
-			}
+// showCorrection is andon corrections ID.
+func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string) error {
+	v, raw, err := term.DoWithJSON(ctx, cl, ops.Call(ops.GetCorrection, id))
+	if err != nil {
+		p, isProblem := err.(*term.Problem)
+		if isProblem && p.Code == "not_found" && !strings.HasPrefix(id, "c-") && !term.OtherID(id) {
+			p.Hint = suggestLookup(id).Plain()
 		}
 		return err
 	}
 	if c.Output == "json" {
 		return c.JSON(raw)
-	}
-	var v api.Correction
-	if err := term.Unmarshal(raw, &v); err != nil {
-		return fmt.Errorf("cannot read correction %s: %w", id, err)
 	}
 	p := correctionPage{c.Command, &v, c.Now()}
 	p.terms()
@@ -54,13 +41,27 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	p.probes()
 	p.history()
 	for _, w := range v.OtherWarnings() {
-		c.Printf("warning: %s\n", w.Detail)
+		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
 	if found := v.Verified; found != nil && found.Next != nil {
-		c.Printf("%s\n", words.Sentence(found.Next.Says))
-		c.PrintNextString(found.Next.Action.CommandOr(found.Next.Command))
+		c.Printf("%s\n", term.Prose(words.Sentence(found.Next.Says)))
+		c.PrintNextText(term.ActionOr(found.Next.Action, found.Next.Command))
 	}
 	return nil
+}
+
+// suggestLookup returns a hint for an argument that is not the ID of a correction.
+func suggestLookup(arg string) term.Text {
+	name, value, isPair := strings.Cut(arg, "=")
+	if !isPair || !term.IsDimension(name) {
+		explain := words.ExplainRequest.With(words.Condition("model", arg))
+		return term.Textf("To see what restricts a model (or a user, with user=), run: %s", explain)
+	}
+	var who correction.Scope
+	if ok, _ := term.Pair(arg, &who); ok && !who.Has(notOfCallers) {
+		return term.Textf("To see which corrections apply, run: %s", words.ExplainRequest.With(arg))
+	}
+	return term.Textf("To list the corrections that contain this value, run: %s", term.ListCorrections.With("--search", value))
 }
 
 // correctionPage prints one correction in full, a fact in each row.
@@ -72,11 +73,16 @@ type correctionPage struct {
 
 func (p correctionPage) row(name, value string) { term.Row(p.Command, words.Capital(name), value) }
 
+// textRow is row for a value with a command or a color.
+func (p correctionPage) textRow(name string, value term.Text) {
+	term.Row(p.Command, words.Capital(name), value)
+}
+
 // terms prints what the correction does, to whom, and on whose authority.
 func (p correctionPage) terms() {
 	v := p.v
 	p.Printf("%s  %s\n", v.ID, v.Title())
-	p.row("Status", words.Capital(v.State))
+	p.textRow("Status", term.TextOf(term.Status(words.Capital(v.State))))
 	if v.Exercise {
 		p.row("exercise", "This correction is part of an exercise and does not affect callers.")
 	}
@@ -111,11 +117,11 @@ func (p correctionPage) terms() {
 	}
 	if v.Fallback == "" && v.CurrentStatus.Phase != api.PhaseSuspended {
 		for _, text := range term.Fallen(v.Instead) {
-			p.row("fallback", "Callers of "+text)
+			p.textRow("fallback", term.Textf("Callers of %s", term.Prose(text)))
 		}
 	}
 	if !v.CurrentStatus.Ended() {
-		p.row("Confirmation", term.UnconvertedString(term.ToRatify(v.Ratification, v.ID, p.now)))
+		p.textRow("Confirmation", term.ToRatify(v.Ratification, v.ID, p.now))
 	}
 	if v.Ratification != nil {
 		for _, note := range v.Ratification.Notes {
@@ -158,8 +164,8 @@ func (p correctionPage) times() {
 // justified prints the open reviews of the decision to apply the correction, and of uses of
 // break-glass on it. Their dates are not its review date.
 func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
-	var open api.ReviewList
-	if cl.Do(ctx, http.MethodGet, "/reviews?state=open", nil, nil, &open) != nil {
+	open, err := term.Do(ctx, cl, ops.Call(ops.ListReviews).With("state", "open"))
+	if err != nil {
 		return // not every role may read them
 	}
 	for _, r := range open.Reviews {
@@ -172,7 +178,8 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 				p.row("Review", "No other operator is available to review "+what+" ("+r.ID+").")
 				continue
 			}
-			p.row("Review due", r.Due.UTC().Format(time.RFC3339)+" ("+words.Until(r.Due, p.now)+"). Another operator must review "+what+when+" ("+r.ID+"): andon approvals reviews")
+			p.textRow("Review due", term.Textf("%s (%s). Another operator must review %s%s (%s): %s",
+				r.Due.UTC().Format(time.RFC3339), words.Until(r.Due, p.now), what, when, r.ID, words.ListReviews.With()))
 		}
 	}
 }
@@ -212,7 +219,8 @@ func (p correctionPage) hits() {
 func (p correctionPage) effect() {
 	v := p.v
 	if v.Displaced > 0 {
-		p.row("Evasion", words.Plural(int64(v.Displaced), "new caller")+" may be evading the block, because of a rare trait in common with blocked callers: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
+		p.textRow("Evasion", term.Textf("%s may be evading the block, because of a rare trait in common with blocked callers: %s",
+			words.Plural(int64(v.Displaced), "new caller"), words.FindRelated.With("--like", v.ID)))
 	}
 	p.row("revision", strconv.FormatUint(v.Revision, 10))
 	after := func(ms float64) string {
@@ -233,7 +241,8 @@ func (p correctionPage) effect() {
 			}
 			p.row("Interrupted", text)
 		} else if v.Level() == 2 { // gateways count only what a new order cuts at once
-			p.row("Interrupted", "To list the requests that were ended after the drain period, run: "+term.QuoteAll([]string{"requests", "--correction", v.ID}))
+			p.textRow("Interrupted", term.Textf("To list the requests that were ended after the drain period, run: %s",
+				words.ListRequests.With("--correction", v.ID)))
 		}
 	}
 	switch {
@@ -247,20 +256,20 @@ func (p correctionPage) effect() {
 		p.row("gateway", strings.TrimSpace(g.Name+" "+g.State+" "+g.Error))
 		isDoubt := slices.ContainsFunc(v.Assessment.ListDoubts(), func(d api.Doubt) bool { return d.Text == g.Gap })
 		if g.Gap != "" && !isDoubt {
-			p.row("Limitation", g.Gap)
+			p.textRow("Limitation", term.TextOf(term.Prose(g.Gap)))
 		}
 	}
 }
 
 func (p correctionPage) assessment() {
 	if verdict := describeVerdict(p.v); verdict != "-" {
-		p.row("Verdict", verdict)
+		p.textRow("Verdict", term.TextOf(term.Status(verdict)))
 	}
 	for _, doubt := range findAssessment(p.v).ListDoubts() {
 		if p.v.CurrentStatus.Ended() {
 			p.row("Doubt", words.Capital(doubt.Code.Summary())+".")
 		} else {
-			p.row("Doubt", term.UnconvertedString(term.DescribeDoubt(doubt)))
+			p.textRow("Doubt", term.DescribeDoubt(doubt))
 		}
 	}
 }
@@ -273,9 +282,9 @@ func (p correctionPage) probes() {
 	name := "probe"
 	if p.v.CurrentStatus.Ended() { // the verdict is the last one from before its end
 		name = "Last probe"
-		p.row("probes", "While the correction was active: "+verifiedWords(found, time.Time{}))
+		p.textRow("probes", term.Textf("While the correction was active: %s", verifiedWords(found, time.Time{})))
 	} else {
-		p.row("probes", verifiedWords(found, p.now))
+		p.textRow("probes", verifiedWords(found, p.now))
 	}
 	for _, g := range found.Points {
 		parts := []string{g.Name, g.Wire, strings.TrimSuffix(term.ProbeResult(g.State)+": "+cmp.Or(g.Affected, g.Why), ": ")}

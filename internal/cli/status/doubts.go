@@ -1,7 +1,6 @@
 package status
 
 import (
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -36,7 +35,7 @@ func describeVerdict(v *api.Correction) string {
 
 // printDoubts lists the doubts about the corrections that have not ended. A doubt that several share, such as one about
 // a gateway, is printed once.
-func printDoubts(w io.Writer, corrections []api.Correction) {
+func (c *command) printDoubts(w io.Writer, corrections []api.Correction) {
 	var texts []string
 	ids := map[string][]string{}
 	for i := range corrections {
@@ -45,7 +44,7 @@ func printDoubts(w io.Writer, corrections []api.Correction) {
 			continue
 		}
 		for _, doubt := range findAssessment(v).ListDoubts() {
-			text := term.UnconvertedString(term.DescribeDoubt(doubt))
+			text := c.Render(term.DescribeDoubt(doubt))
 			if ids[text] == nil {
 				texts = append(texts, text)
 			}
@@ -57,9 +56,8 @@ func printDoubts(w io.Writer, corrections []api.Correction) {
 	if len(texts) == 0 {
 		return
 	}
-	out := term.Clean(w)
-	fmt.Fprintln(out, "\nDoubts:")
+	c.Fprintf(w, "\nDoubts:\n")
 	for _, text := range texts {
-		fmt.Fprintf(out, "  %s: %s\n", strings.Join(words.FewItems(ids[text], maxIDsPerDoubt), ", "), text)
+		c.Fprintf(w, "  %s: %s\n", strings.Join(words.FewItems(ids[text], maxIDsPerDoubt), ", "), text)
 	}
 }

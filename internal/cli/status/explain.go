@@ -2,7 +2,6 @@ package status
 
 import (
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -28,34 +28,40 @@ shows what a gateway would decide right now.`,
 		Example: `  andon explain r-0a1b2c3d-1
   andon explain user=mallory
   andon explain org=acme app=support-bot model=sim-large`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, "=") }) {
-				return c.explainCaller(cmd, args)
-			}
-			if len(args) != 1 {
-				return term.Usagef("andon explain r-0a1b2c3d-1", "Specify one request ID, or describe a caller with a condition such as user=NAME.")
-			}
-			if a := args[0]; !strings.HasPrefix(a, "r-") {
-				return term.Usagef("andon explain "+term.Conditions(a, "user", "org", "key"), "%q is not a request ID, such as r-0a1b2c3d-1. To look up a caller, say whether it is a user, organization or API key.", a)
-			}
-			return term.Show(c.Command, cmd, "/requests/"+url.PathEscape(args[0]), func(e *api.Request) error {
-				for _, d := range e.Decisions {
-					c.printDecision(&d)
-				}
-				for _, h := range e.Holds {
-					term.Row(c.Command, "Held", h.ID+" by filter "+h.Correction+". "+h.Describe())
-				}
-				if len(e.Silent) > 0 {
-					c.Printf("warning: The result may be incomplete, because these gateways did not respond: %s.\n", c.Cut(strings.Join(e.Silent, ", "), 200))
-				}
-				if len(e.Corrections) > 0 {
-					c.Printf("\n")
-					c.printCorrections(c.Stdout, e.Corrections)
-				}
-				return nil
-			})
-		},
+		RunE: c.explain,
 	}
+}
+
+func (c *command) explain(cmd *cobra.Command, args []string) error {
+	if slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, "=") }) {
+		return c.explainCaller(cmd, args)
+	}
+	if len(args) != 1 {
+		return term.Usagef(words.ExplainRequest.On("r-0a1b2c3d-1"), "Specify one request ID, or describe a caller with a condition such as user=NAME.")
+	}
+	id := args[0]
+	if !strings.HasPrefix(id, "r-") {
+		hint := term.Textf("%s %s", words.ExplainRequest.With(), term.Conditions(id, "user", "org", "key"))
+		return term.Usagef(hint, "%q is not a request ID, such as r-0a1b2c3d-1. To look up a caller, say whether it is a user, organization or API key.", id)
+	}
+	return term.Run(c.Command, cmd, ops.Call(ops.ExplainRequest, id), c.printExplainedRequest)
+}
+
+func (c *command) printExplainedRequest(e *api.Request) error {
+	for _, d := range e.Decisions {
+		c.printDecision(&d)
+	}
+	for _, h := range e.Holds {
+		term.Row(c.Command, "Held", term.Textf("%s by filter %s. %s", h.ID, h.Correction, term.Prose(h.Describe())))
+	}
+	if len(e.Silent) > 0 {
+		c.PrintWarning("The result may be incomplete, because these gateways did not respond: %s.", c.Cut(strings.Join(e.Silent, ", "), 200))
+	}
+	if len(e.Corrections) > 0 {
+		c.Printf("\n")
+		c.printCorrections(c.Stdout, e.Corrections)
+	}
+	return nil
 }
 
 func (c *command) printDecision(d *order.Decision) {

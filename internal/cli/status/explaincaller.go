@@ -2,7 +2,6 @@ package status
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -29,7 +29,7 @@ const (
 func (c *command) callerAmong(args []string) (who correction.Scope, err error) {
 	for _, a := range args {
 		if name, is := strings.CutPrefix(a, "user="); is && len(term.SplitList(strings.Trim(name, ", "))) > 1 { // a caller has one user
-			fmt.Fprintf(term.Clean(c.Stderr), "warning: %q is treated as one user name. To check several users, run the command once for each.\n", name)
+			c.Eprintf("%s %q is treated as one user name. To check several users, run the command once for each.\n", term.Warning, name)
 			who.Users = append(who.Users, name)
 			continue
 		}
@@ -51,45 +51,49 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if who.Has(notOfCallers) {
-		return term.Usagef("andon explain user=mallory", "A tool, list or version does not identify a caller. Use a condition such as user=, org= or key=.")
+		return term.Usagef(words.ExplainRequest.With("user=mallory"),
+			"A tool, list or version does not identify a caller. Use a condition such as user=, org= or key=.")
 	}
 	q := url.Values{}
 	for d := range correction.AllDims.Each() {
 		name, values := strings.ReplaceAll(d.Flag(), "-", "_"), *who.Values(d)
 		if len(values) > 1 && d&repeatable == 0 {
-			return term.Usagef(words.Command("explain", words.Condition(name, values[0])), "You gave %d values for %s, but a caller has only one. Run the command once for each value.", len(values), name)
+			return term.Usagef(words.ExplainRequest.With(words.Condition(name, values[0])),
+				"You gave %d values for %s, but a caller has only one. Run the command once for each value.", len(values), name)
 		}
 		for _, v := range values {
 			q.Add(name, v)
 		}
 	}
-	return term.Show(c.Command, cmd, "/explain?"+q.Encode(), func(e *api.Explanation) error {
-		c.Printf("Current access for %s:\n", callerWords(&e.Caller))
-		for _, n := range e.Notes {
-			c.Printf("note: %s\n", n)
+	return term.Run(c.Command, cmd, ops.Call(ops.ExplainCaller).WithQuery(q), c.printExplainedCaller)
+}
+
+func (c *command) printExplainedCaller(e *api.Explanation) error {
+	c.Printf("Current access for %s:\n", callerWords(&e.Caller))
+	for _, n := range e.Notes {
+		c.Printf("note: %s\n", term.Prose(n))
+	}
+	rows := [][]string{{"MODEL", "OUTCOME", "CORRECTIONS"}}
+	for i := range e.Models {
+		now, ids := outcomeOf(e, &e.Models[i])
+		rows = append(rows, []string{modelWords(e.Models, i), now, term.Dash(strings.Join(ids, " "))})
+	}
+	term.Table(c.Stdout, rows)
+	if ids := besideRefusal(e.Models); len(ids) > 0 {
+		c.Printf("%s: %s\n", besideWords(e.Models), strings.Join(ids, " "))
+	}
+	for _, d := range e.Depends {
+		if inStages(e.Corrections, d.ID) {
+			c.Printf("Correction %s is being lifted in stages, so whether it applies depends on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+			continue
 		}
-		rows := [][]string{{"MODEL", "OUTCOME", "CORRECTIONS"}}
-		for i := range e.Models {
-			now, ids := outcomeOf(e, &e.Models[i])
-			rows = append(rows, []string{modelWords(e.Models, i), now, term.Dash(strings.Join(ids, " "))})
-		}
-		term.Table(c.Stdout, rows)
-		if ids := besideRefusal(e.Models); len(ids) > 0 {
-			c.Printf("%s: %s\n", besideWords(e.Models), strings.Join(ids, " "))
-		}
-		for _, d := range e.Depends {
-			if inStages(e.Corrections, d.ID) {
-				c.Printf("Correction %s is being lifted in stages, so whether it applies depends on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
-				continue
-			}
-			c.Printf("Correction %s may also apply to this caller, depending on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
-		}
-		if len(e.Corrections) > 0 {
-			c.Printf("\n")
-			c.printCorrections(c.Stdout, e.Corrections)
-		}
-		return nil
-	})
+		c.Printf("Correction %s may also apply to this caller, depending on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+	}
+	if len(e.Corrections) > 0 {
+		c.Printf("\n")
+		c.printCorrections(c.Stdout, e.Corrections)
+	}
+	return nil
 }
 
 // modelWords says which requests the entry at index i is about.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -24,26 +24,33 @@ func (c *command) showGatewayCmd() *cobra.Command {
 		Use: "show NAME", Short: "Show a gateway and what it can enforce", Args: term.Exactly(1),
 		Long:    "Show a gateway's mode, the capabilities of each of its endpoints, and its last conformance check, probe\nand halt drill.",
 		Example: "  andon gateways show gw-1",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var list api.PointList
-			if err := cl.Do(cmd.Context(), http.MethodGet, "/points", nil, nil, &list); err != nil {
-				return err
-			}
-			p := slicesx.FindPointer(list.Points, func(p *api.Point) bool { return p.Name == args[0] })
-			if p == nil {
-				return &term.Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the gateways has the ID or name %q.", args[0]), Hint: "andon gateways list"}
-			}
-			if c.Output == "json" {
-				return c.JSON(p)
-			}
-			c.printGateway(cmd.Context(), cl, p, list.Revision)
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.showGateway(cmd.Context(), args[0]) },
 	}
+}
+
+func (c *command) showGateway(ctx context.Context, name string) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	list, err := term.Do(ctx, cl, ops.Call(ops.ListPoints))
+	if err != nil {
+		return err
+	}
+	p := slicesx.FindPointer(list.Points, func(p *api.Point) bool { return p.Name == name })
+	if p == nil {
+		return &term.Problem{
+			Status: http.StatusNotFound,
+			Code:   "not_found",
+			Detail: fmt.Sprintf("None of the gateways has the ID or name %q.", name),
+			Hint:   words.ListGateways.With("list").Command(),
+		}
+	}
+	if c.Output == "json" {
+		return c.JSON(p)
+	}
+	c.printGateway(ctx, cl, p, list.Revision)
+	return nil
 }
 
 func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Point, latest uint64) {
@@ -107,11 +114,10 @@ func (c *command) describeLastProbe(ctx context.Context, cl *term.Client, gatewa
 
 // describeLastHaltDrill returns how a gateway did in the newest halt drill.
 func (c *command) describeLastHaltDrill(ctx context.Context, cl *term.Client, gateway string) string {
-	var list api.DrillList
 	var d api.Drill
-	err := cl.Do(ctx, http.MethodGet, "/drills?what=halt&limit=1", nil, nil, &list)
+	list, err := term.Do(ctx, cl, ops.Call(ops.ListDrills).With("what", "halt").With("limit", "1"))
 	if err == nil && len(list.Drills) > 0 {
-		err = cl.Do(ctx, http.MethodGet, "/drills/"+url.PathEscape(list.Drills[0].ID), nil, nil, &d)
+		d, err = term.Do(ctx, cl, ops.Call(ops.GetDrill, list.Drills[0].ID))
 	}
 	switch at := slices.IndexFunc(d.Gateways, func(g api.DrillGateway) bool { return g.Name == gateway }); {
 	case err != nil:

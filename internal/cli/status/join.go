@@ -1,14 +1,12 @@
 package status
 
 import (
-	"net/http"
-	"net/url"
-
 	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // revokeCmd shuts a gateway out.
@@ -21,24 +19,27 @@ func (c *command) revokeCmd() *cobra.Command {
 This does not shut the gateway down. It keeps serving requests under its last policy. Once its
 lease expires, each model follows its on_stale setting.`,
 		Example: `  andon gateways revoke gw-2 --reason "the machine was lost"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "the machine was lost"); err != nil {
-				return err
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/points/"+url.PathEscape(args[0])+"/revoke", map[string]string{"reason": reason}, func(cr *api.Credential) error {
-				if cr.ID == "" {
-					c.Printf("Revoked the unused join tokens of gateway %s. The gateway had no credential to revoke.\n", args[0])
-					return nil
-				}
-				c.Printf("Revoked credential %s of gateway %s. The gateway gets no more policy updates until it joins again with a new token.\n", cr.ID, cr.Gateway)
-				c.Printf("warning: The gateway keeps serving requests under its last policy. Once its lease expires, each model follows its on_stale setting.\n")
-				c.Printf("undo: andon gateways join-tokens create --gateway %s\n", cr.Gateway)
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.revokeGateway(cmd, args[0], reason) },
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for revoking the credential, for the audit log")
 	return cmd
+}
+
+func (c *command) revokeGateway(cmd *cobra.Command, name, reason string) error {
+	if err := c.Need(&reason, "--reason", "the machine was lost"); err != nil {
+		return err
+	}
+	request := ops.Send(ops.RevokeCredential, api.Lift{Reason: reason}, name)
+	return term.Run(c.Command, cmd, request, func(cr *api.Credential) error {
+		if cr.ID == "" {
+			c.Printf("Revoked the unused join tokens of gateway %s. The gateway had no credential to revoke.\n", name)
+			return nil
+		}
+		c.Printf("Revoked credential %s of gateway %s. The gateway gets no more policy updates until it joins again with a new token.\n", cr.ID, cr.Gateway)
+		c.PrintWarning("The gateway keeps serving requests under its last policy. Once its lease expires, each model follows its on_stale setting.")
+		c.PrintUndo(term.CreateJoinToken.With("--gateway", cr.Gateway))
+		return nil
+	})
 }
 
 // credentialsCmd lists the credentials of gateways.
@@ -46,10 +47,21 @@ func (c *command) credentialsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "credentials", Short: "List the credentials of gateways that have joined", Args: cobra.NoArgs,
 		Example: "  andon gateways credentials",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/credentials?limit=1000", "credentials", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "ISSUED", "RENEWED", "REASON"}, func(cr *api.Credential) []string {
-				return []string{cr.ID, cr.Gateway, cr.State, words.Until(cr.ExpiresAt, c.Now()), words.Until(cr.IssuedAt, c.Now()), words.Until(cr.RenewedAt, c.Now()), c.Cut(cr.Reason, 40)}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listCredentials(cmd) },
 	}
+}
+
+func (c *command) listCredentials(cmd *cobra.Command) error {
+	request := ops.Call(ops.ListCredentials).With("limit", "1000")
+	return term.List(c.Command, cmd, request, term.Listing[api.CredentialList, api.Credential]{
+		Items: func(list *api.CredentialList) *[]api.Credential { return &list.Credentials },
+		Head:  []string{"ID", "GATEWAY", "STATE", "EXPIRES", "ISSUED", "RENEWED", "REASON"},
+		Row: func(cr *api.Credential) []string {
+			now := c.Now()
+			return []string{
+				cr.ID, cr.Gateway, cr.State, words.Until(cr.ExpiresAt, now),
+				words.Until(cr.IssuedAt, now), words.Until(cr.RenewedAt, now), c.Cut(cr.Reason, 40),
+			}
+		},
+	})
 }

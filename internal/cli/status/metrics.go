@@ -2,7 +2,6 @@ package status
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,13 +12,19 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 var metricNames = []string{"detect", "triage", "decide", "effect", "verify", "restore", "exposure"}
 
+// metricsOptions are the flags of andon incidents metrics.
+type metricsOptions struct {
+	since     string
+	exercises bool
+}
+
 func (c *command) metricsCmd() *cobra.Command {
-	var since string
-	var exercises bool
+	var o metricsOptions
 	cmd := &cobra.Command{
 		Use: "metrics [NAME]", Short: "Show how fast and how well incidents were handled", Args: cobra.ArbitraryArgs, ValidArgs: metricNames,
 		Long: `Measure how quickly your team responds to incidents, and how many restrictions were unjustified.
@@ -37,45 +42,58 @@ The figures come from the audit log and cover the incidents that you may see, ex
 as tests. Pending and unknown values do not count toward the percentiles. Set the thresholds under
 control.thresholds in the configuration.`,
 		Example: "  andon incidents metrics --since 30d\n  andon incidents metrics triage\n  andon incidents metrics --exercises",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 && slices.Contains([]string{"ls", "list", "show"}, args[0]) {
-				args = args[1:]
-			}
-			if len(args) > 1 || len(args) == 1 && !slices.Contains(metricNames, args[0]) {
-				return term.Usagef("andon incidents metrics triage", "%q is not an incident response metric. Choose from %s.", strings.Join(args, " "), strings.Join(metricNames, ", "))
-			}
-			path := "/metrics"
-			if since != "" {
-				at, err := term.Past("--since", since, c.Now())
-				if err != nil {
-					return err
-				}
-				path += "?since=" + url.QueryEscape(at.Format(time.RFC3339))
-			}
-			return term.Show(c.Command, cmd, path, func(v *api.Metrics) error {
-				set, head, again := &v.Real, "real incidents", []string{"incidents", "metrics"}
-				if exercises {
-					set, head, again = &v.Exercises, "exercises", append(again, "--exercises")
-				}
-				if !v.Since.IsZero() {
-					head, again = head+" since "+v.Since.Format(time.RFC3339), append(again, "--since", since)
-				}
-				c.Printf("Response metrics for %s\n", head)
-				for i := range set.Distributions {
-					if d := &set.Distributions[i]; len(args) == 1 && d.Name == args[0] {
-						c.printMetric(d)
-						return nil
-					}
-				}
-				c.printMetrics(set)
-				c.PrintNextString(term.QuoteAll(slices.Insert(again, 2, "detect")))
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.showMetrics(cmd, args, o) },
 	}
-	cmd.Flags().StringVar(&since, "since", "", "include only what began after this time, such as 30d or 2026-11-01 (default: all)")
-	cmd.Flags().BoolVar(&exercises, "exercises", false, "show exercises instead of real incidents; JSON always has both")
+	cmd.Flags().StringVar(&o.since, "since", "", "include only what began after this time, such as 30d or 2026-11-01 (default: all)")
+	cmd.Flags().BoolVar(&o.exercises, "exercises", false, "show exercises instead of real incidents; JSON always has both")
 	return cmd
+}
+
+func (c *command) showMetrics(cmd *cobra.Command, args []string, o metricsOptions) error {
+	if len(args) > 0 && slices.Contains([]string{"ls", "list", "show"}, args[0]) {
+		args = args[1:]
+	}
+	name := strings.Join(args, " ")
+	if len(args) > 0 && !slices.Contains(metricNames, name) {
+		return term.Usagef(showMetrics.With("triage"), "%q is not an incident response metric. Choose from %s.", name, strings.Join(metricNames, ", "))
+	}
+	request := ops.Call(ops.GetResponseMetrics)
+	if o.since != "" {
+		start, err := term.Past("--since", o.since, c.Now())
+		if err != nil {
+			return err
+		}
+		request = request.With("since", start.Format(time.RFC3339))
+	}
+	return term.Run(c.Command, cmd, request, func(v *api.Metrics) error {
+		c.printResponseMetrics(v, name, o)
+		return nil
+	})
+}
+
+// printResponseMetrics prints the metric with a name, or all metrics if there is none with that name.
+func (c *command) printResponseMetrics(v *api.Metrics, name string, o metricsOptions) {
+	set := &v.Real
+	subject := "real incidents"
+	nextArgs := []string{"detect"}
+	if o.exercises {
+		set = &v.Exercises
+		subject = "exercises"
+		nextArgs = append(nextArgs, "--exercises")
+	}
+	if !v.Since.IsZero() {
+		subject += " since " + v.Since.Format(time.RFC3339)
+		nextArgs = append(nextArgs, "--since", o.since)
+	}
+	c.Printf("Response metrics for %s\n", subject)
+	for _, d := range set.Distributions {
+		if d.Name == name {
+			c.printMetric(&d)
+			return
+		}
+	}
+	c.printMetrics(set)
+	c.PrintNext(showMetrics.With(nextArgs...))
 }
 
 // inUnit formats a value of a distribution.
@@ -145,5 +163,5 @@ func (c *command) printMetric(d *api.Distribution) {
 		rows = append(rows, []string{x.ID, inUnit(d, &x.Value), inUnit(d, &x.Threshold), term.Dash(x.Note)})
 	}
 	c.Printf("\nLargest values\n")
-	term.Table(c.Stdout, rows)
+	term.Table(c.Stdout, rows, term.StatusColumn("NOTE"))
 }

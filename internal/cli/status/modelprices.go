@@ -6,6 +6,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/pricetext"
+	"andon/internal/ops"
 )
 
 func (c *command) modelPricesCmd() *cobra.Command {
@@ -16,22 +17,24 @@ from the model's own price setting, or from an entry of gateway.prices_file, to 
 rates. Add -o json to see all rates.`,
 		Example: "  andon models prices",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/models", func(l *api.ModelList) error {
-				rows := [][]string{{"MODEL", "PRICE", "SOURCE", "OTHER RATES"}}
-				isAnyMissing := false
-				for _, m := range l.Models {
-					rows = append(rows, describePrice(&m))
-					isAnyMissing = isAnyMissing || m.Price == nil
-				}
-				term.Table(c.Stdout, rows)
-				c.Printf("Token rates are per million, as input / output. Add -o json to see all rates.\n")
-				if isAnyMissing {
-					c.Printf("A dash means that the model has no price, or that gateways differ. Spend limits refuse models without a price.\n")
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListModels), c.printPrices)
 		},
 	}
+}
+
+func (c *command) printPrices(l *api.ModelList) error {
+	rows := [][]string{{"MODEL", "PRICE", "SOURCE", "OTHER RATES"}}
+	isAnyMissing := false
+	for _, m := range l.Models {
+		rows = append(rows, describePrice(&m))
+		isAnyMissing = isAnyMissing || m.Price == nil
+	}
+	term.Table(c.Stdout, rows)
+	c.Printf("Token rates are per million, as input / output. Add -o json to see all rates.\n")
+	if isAnyMissing {
+		c.Printf("A dash means that the model has no price, or that gateways differ. Spend limits refuse models without a price.\n")
+	}
+	return nil
 }
 
 func describePrice(m *api.Model) []string {

@@ -2,8 +2,6 @@ package status
 
 import (
 	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -12,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -29,38 +28,43 @@ func (c *command) modelsCmd() *cobra.Command {
                   policy), refuse or fallback; mixed means that gateways differ`,
 		Example: "  andon models",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/models", func(l *api.ModelList) error {
-				if len(l.Models) == 0 {
-					c.Printf("No models were found. Connect a gateway, or add models to gateway.models in the configuration.\n")
-					return nil
-				}
-				rows := [][]string{{"MODEL", "VERSION", "OTHER VERSIONS", "FALLBACK", "BASE", "ALIASES", "ON STALE"}}
-				for _, m := range l.Models {
-					others := slices.Sorted(maps.Values(m.Versions))
-					others = slices.DeleteFunc(slices.Compact(others), func(v string) bool { return v == m.Version })
-					rows = append(rows, []string{m.Name, term.Dash(m.Version), c.Cut(term.Dash(strings.Join(others, " ")), 60), term.Dash(m.Fallback), term.Dash(m.Base), c.Cut(term.Dash(strings.Join(m.Aliases, " ")), 60), term.Dash(m.OnStale)})
-				}
-				term.Table(c.Stdout, rows)
-				for _, m := range l.Models {
-					if f := m.Failover; f != nil {
-						c.Printf("Affected requests for model %s try the fallback %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
-						c.Printf("To see whether they are served, run: %s\n", words.Command("requests", "--model", m.Name))
-					}
-					if m.SameAs != "" {
-						c.Printf("%s is the same model as %s, so corrections on %[2]s apply to it too.\n", term.Tidy(m.Name), term.Tidy(m.SameAs))
-					}
-					if len(m.StoppedWith) > 0 {
-						c.Printf("Stopping %s also stops %s, because they are the same model on the same server.\n", term.Tidy(m.Name), term.Tidy(strings.Join(m.StoppedWith, ", ")))
-					}
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListModels), c.printModels)
 		},
 	}
 	cmd.AddCommand(c.retryModelCmd(), c.modelPricesCmd())
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "models")
 	return cmd
+}
+
+func (c *command) printModels(l *api.ModelList) error {
+	if len(l.Models) == 0 {
+		c.Printf("No models were found. Connect a gateway, or add models to gateway.models in the configuration.\n")
+		return nil
+	}
+	rows := [][]string{{"MODEL", "VERSION", "OTHER VERSIONS", "FALLBACK", "BASE", "ALIASES", "ON STALE"}}
+	for _, m := range l.Models {
+		others := slices.Sorted(maps.Values(m.Versions))
+		others = slices.DeleteFunc(slices.Compact(others), func(v string) bool { return v == m.Version })
+		rows = append(rows, []string{
+			m.Name, term.Dash(m.Version), c.Cut(term.Dash(strings.Join(others, " ")), 60), term.Dash(m.Fallback),
+			term.Dash(m.Base), c.Cut(term.Dash(strings.Join(m.Aliases, " ")), 60), term.Dash(m.OnStale),
+		})
+	}
+	term.Table(c.Stdout, rows)
+	for _, m := range l.Models {
+		if f := m.Failover; f != nil {
+			c.Printf("Affected requests for model %s try the fallback %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
+			c.Printf("To see whether they are served, run: %s\n", words.ListRequests.With("--model", m.Name))
+		}
+		if m.SameAs != "" {
+			c.Printf("%s is the same model as %s, so corrections on %[2]s apply to it too.\n", term.Tidy(m.Name), term.Tidy(m.SameAs))
+		}
+		if len(m.StoppedWith) > 0 {
+			c.Printf("Stopping %s also stops %s, because they are the same model on the same server.\n", term.Tidy(m.Name), term.Tidy(strings.Join(m.StoppedWith, ", ")))
+		}
+	}
+	return nil
 }
 
 func (c *command) retryModelCmd() *cobra.Command {
@@ -70,17 +74,19 @@ func (c *command) retryModelCmd() *cobra.Command {
 fails, the fallback serves those requests and a new failover begins.`,
 		Example: "  andon models retry sim-large",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Send(c.Command, cmd, http.MethodPost, "/models/"+url.PathEscape(args[0])+"/retry", nil, func(r *api.ModelRetry) error {
-				if len(r.Cleared) > 0 {
-					c.Printf("Requests go to %s again on %s.\n", term.Tidy(r.Model), words.Plural(int64(len(r.Cleared)), "gateway"))
-				} else if len(r.Pending) == 0 {
-					c.Printf("No gateway has reported a failover of %s.\n", term.Tidy(r.Model))
-				}
-				if len(r.Pending) > 0 {
-					c.Printf("These gateways have not answered, and will end their failover when they reconnect: %s\n", c.Cut(strings.Join(r.Pending, ", "), 250))
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.RetryModel, args[0]), c.printRetry)
 		},
 	}
+}
+
+func (c *command) printRetry(r *api.ModelRetry) error {
+	if len(r.Cleared) > 0 {
+		c.Printf("Requests go to %s again on %s.\n", term.Tidy(r.Model), words.Plural(int64(len(r.Cleared)), "gateway"))
+	} else if len(r.Pending) == 0 {
+		c.Printf("No gateway has reported a failover of %s.\n", term.Tidy(r.Model))
+	}
+	if len(r.Pending) > 0 {
+		c.Printf("These gateways have not answered, and will end their failover when they reconnect: %s\n", c.Cut(strings.Join(r.Pending, ", "), 250))
+	}
+	return nil
 }

@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +11,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -27,27 +27,29 @@ Each gateway queues up to 1,024 texts or 32 MiB per monitor, and drops the rest.
 prompts. Counts reset when a gateway restarts.`,
 		Example: "  andon signals monitors list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/monitors", func(l *api.MonitorList) error {
-				if len(l.Monitors) == 0 {
-					c.Printf("No connected gateway runs a monitor. To score 10%% of requests in the background, add monitor: {share: 0.1} to a detector in gateway.detectors.\n")
-					return nil
-				}
-				rows := [][]string{append(monitorHead("MONITOR"), "PRECISION", "FILTER")}
-				for _, m := range l.Monitors {
-					rows = append(rows, append(monitorRow(m.Name, &m.Monitor), precision(&m), term.Dash(strings.Join(m.Filters, " "))))
-				}
-				term.Table(c.Stdout, rows)
-				c.Printf("next: andon signals monitors show %s\n", l.Monitors[0].Name)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListMonitors), c.printMonitors)
 		},
 	}, &cobra.Command{
 		Use: "show NAME", Short: "Show a monitor's results per gateway and how to make it a filter", Args: cobra.ExactArgs(1),
 		Example: "  andon signals monitors show guard",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/monitors/"+url.PathEscape(args[0]), c.printMonitor)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetMonitor, args[0]), c.printMonitor)
 		},
 	})
+}
+
+func (c *command) printMonitors(l *api.MonitorList) error {
+	if len(l.Monitors) == 0 {
+		c.Printf("No connected gateway runs a monitor. To score 10%% of requests in the background, add monitor: {share: 0.1} to a detector in gateway.detectors.\n")
+		return nil
+	}
+	rows := [][]string{append(monitorHead("MONITOR"), "PRECISION", "FILTER")}
+	for _, m := range l.Monitors {
+		rows = append(rows, append(monitorRow(m.Name, &m.Monitor), precision(&m), term.Dash(strings.Join(m.Filters, " "))))
+	}
+	term.Table(c.Stdout, rows)
+	c.PrintNext(showMonitor.On(l.Monitors[0].Name))
+	return nil
 }
 
 func (c *command) printMonitor(m *api.Monitor) error {
@@ -57,24 +59,25 @@ func (c *command) printMonitor(m *api.Monitor) error {
 	}
 	term.Table(c.Stdout, rows)
 	if len(m.Missing) > 0 {
-		c.Printf("warning: This monitor does not run on these gateways: %s.\n", strings.Join(m.Missing, ", "))
+		c.PrintWarning("This monitor does not run on these gateways: %s.", strings.Join(m.Missing, ", "))
 	}
 	if m.Dropped > 0 {
-		c.Printf("warning: The monitor skipped %s because its queue was full. Lower monitor.share, or add capacity.\n", words.Plural(m.Dropped, "text"))
+		c.PrintWarning("The monitor skipped %s because its queue was full. Lower monitor.share, or add capacity.", words.Plural(m.Dropped, "text"))
 	}
 	if m.Shortened > 0 {
 		c.Printf("The monitor scored only the beginning and the end of %s.\n", words.Plural(m.Shortened, "long text"))
 	}
-	c.Printf("Precision in closed cases: %s\nTo see what the monitor flagged, run: andon signals list --source %s\n", precision(m), m.Source)
+	c.Printf("Precision in closed cases: %s\n", precision(m))
+	c.Printf("To see what the monitor flagged, run: %s\n", term.ListSignals.With("--source", m.Source))
 	if len(m.Filters) > 0 {
 		c.Printf("This monitor's classifier is already used as a content filter in %s.\n", strings.Join(m.Filters, ", "))
 		return nil
 	}
 	if m.Scored == 0 && m.Failed > 0 {
-		c.Printf("warning: The classifier has failed on every text, so a filter would refuse all requests. Fix the error above first.\n")
+		c.PrintWarning("The classifier has failed on every text, so a filter would refuse all requests. Fix the error above first.")
 		return nil
 	}
-	c.Printf("To preview this monitor as a content filter, run: %s\nTo apply that filter, run: %s\n", m.Preview, m.Promote)
+	c.Printf("To preview this monitor as a content filter, run: %s\nTo apply that filter, run: %s\n", term.Prose(m.Preview), term.Prose(m.Promote))
 	return nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -18,6 +17,7 @@ import (
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // mostProbed is how many corrections andon corrections probe takes if none is named.
@@ -35,9 +35,14 @@ type probedCorrection struct {
 	Assessment *api.Assessment `json:"assessment,omitempty"`
 }
 
+// probeOptions are the flags of andon corrections probe.
+type probeOptions struct {
+	url  string
+	here bool
+}
+
 func (c *command) probeCmd() *cobra.Command {
-	var from sender
-	var here bool
+	var o probeOptions
 	cmd := &cobra.Command{
 		Use: "probe [ID…]", Short: "Verify corrections by sending test requests through every gateway",
 		Long: `Check that corrections work. Andon sends test requests (probes) as a restricted caller and as
@@ -59,38 +64,54 @@ A correction is called verified only if Andon has no other doubt. Otherwise, its
 		Example: `  andon corrections probe c-12
   andon corrections probe --from-here
   andon corrections probe c-12 --url https://api.example.com`,
-		RunE: func(cmd *cobra.Command, ids []string) error {
-			if u, err := url.Parse(from.url); from.url != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
-				return term.Usagef("andon corrections probe --url https://api.example.com", "The --url value %q is not a gateway's base URL. It must start with http:// or https:// and name a host.", from.url)
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			one := func(ctx context.Context, id string) (v api.Verified, err error) {
-				err = cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/probe", nil, struct{}{}, &v)
-				return v, err
-			}
-			if here || from.url != "" {
-				if err := from.open(c, cl); err != nil {
-					return err
-				}
-				defer from.client.CloseIdleConnections()
-				one = from.probe
-			}
-			return c.probe(cmd, ids, one)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.probeCorrections(cmd.Context(), args, o) },
 	}
-	cmd.Flags().BoolVar(&here, "from-here", false, "send the test requests from this machine to each gateway's own address")
-	cmd.Flags().StringVar(&from.url, "url", "", "send the test requests from this machine to this `address`, such as your public API URL")
+	cmd.Flags().BoolVar(&o.here, "from-here", false, "send the test requests from this machine to each gateway's own address")
+	cmd.Flags().StringVar(&o.url, "url", "", "send the test requests from this machine to this `address`, such as your public API URL")
 	return cmd
 }
 
-func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Context, string) (api.Verified, error)) error {
+// prober sends the probes for one correction, and returns their result.
+type prober func(ctx context.Context, id string) (api.Verified, error)
+
+func (c *command) probeCorrections(ctx context.Context, ids []string, o probeOptions) error {
+	if o.url != "" && !isBaseURL(o.url) {
+		return term.Usagef(words.Probe.With("--url", "https://api.example.com"),
+			"The --url value %q is not a gateway's base URL. It must start with http:// or https:// and name a host.", o.url)
+	}
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	if !o.here && o.url == "" {
+		return c.probe(ctx, cl, ids, func(ctx context.Context, id string) (api.Verified, error) {
+			return term.Do(ctx, cl, ops.Call(ops.ProbeCorrection, id))
+		})
+	}
+	from := sender{url: o.url}
+	if err := from.open(c, cl); err != nil {
+		return err
+	}
+	defer from.client.CloseIdleConnections()
+	return c.probe(ctx, cl, ids, from.probe)
+}
+
+func isBaseURL(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
+}
+
+func (c *command) probe(ctx context.Context, cl *term.Client, ids []string, one prober) (err error) {
 	named := len(ids) > 0
 	var list api.CorrectionList
 	if !named {
-		if err := c.FetchPath(cmd, "/corrections?state=active&order=newest&brief=true&limit="+strconv.Itoa(mostProbed), &list); err != nil {
+		newest := ops.Call(ops.ListCorrections).
+			With("state", "active").
+			With("order", "newest").
+			WithFlag("brief", true).
+			With("limit", strconv.Itoa(mostProbed))
+		list, err = term.Do(ctx, cl, newest)
+		if err != nil {
 			return err
 		}
 		for _, v := range slices.Backward(list.Corrections) {
@@ -99,14 +120,14 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 	}
 	out, effective := probed{Corrections: []probedCorrection{}}, true
 	for _, id := range ids {
-		v, err := one(cmd.Context(), id)
+		v, err := one(ctx, id)
 		if p := (*term.Problem)(nil); !named && errors.As(err, &p) && p.Code == "not_in_force" {
 			continue
 		} else if err != nil {
 			return err
 		}
-		var after api.Correction
-		if err := c.FetchPath(cmd, "/corrections/"+url.PathEscape(id), &after); err != nil {
+		after, err := term.Do(ctx, cl, ops.Call(ops.GetCorrection, id))
+		if err != nil {
 			return err
 		}
 		out.Corrections = append(out.Corrections, probedCorrection{id, v, after.Assessment})
@@ -118,8 +139,8 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 			c.printVerified(id, &v, after.Assessment)
 		}
 	}
-	var found api.Probes
-	if err := c.FetchPath(cmd, "/probes", &found); err != nil {
+	found, err := term.Do(ctx, cl, ops.Call(ops.GetProbes))
+	if err != nil {
 		return err
 	}
 	out.Surfaces = found.Surfaces
@@ -135,7 +156,7 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 		c.Printf("There are no active corrections to test.\n")
 		c.printProbed(found.Surfaces)
 	case list.Next != "":
-		c.Printf("Only the %d newest corrections were tested. To see the latest results of the others, run: andon corrections list\n", mostProbed)
+		c.Printf("Only the %d newest corrections were tested. To see the latest results of the others, run: %s\n", mostProbed, term.ListCorrections.With("list"))
 	}
 	if !effective {
 		return term.Exits(term.ExitFailed, "the test requests did not confirm that every correction is effective")
@@ -157,15 +178,15 @@ func (c *command) printVerified(id string, v *api.Verified, assessment *api.Asse
 	}
 	for _, doubt := range assessment.ListDoubts() {
 		if doubt.Code != api.DoubtProbeFailed {
-			c.Printf("  %s\n", term.Tidy(doubt.Text))
+			c.Printf("  %s\n", term.Prose(term.Tidy(doubt.Text)))
 		}
 	}
 	if i := slices.IndexFunc(v.Points, func(p api.VerifiedPoint) bool { return p.Via == "itself" && p.State == verdict.Effective }); i >= 0 {
-		c.Printf("warning: Gateway %s sent the test requests to itself, so its network path was not tested (%s).\n", v.Points[i].Name, v.Points[i].Why)
+		c.PrintWarning("Gateway %s sent the test requests to itself, so its network path was not tested (%s).", v.Points[i].Name, term.Prose(v.Points[i].Why))
 	}
 	if v.Next != nil {
-		c.Printf("%s.\n", strings.TrimSuffix(words.Capital(v.Next.Says), "."))
-		c.Printf("next: %s\n", v.Next.Action.CommandOr(v.Next.Command))
+		c.Printf("%s.\n", term.Prose(strings.TrimSuffix(words.Capital(v.Next.Says), ".")))
+		c.PrintNextText(term.ActionOr(v.Next.Action, v.Next.Command))
 	}
 }
 
@@ -179,12 +200,12 @@ func (c *command) printProbed(points []api.VerifiedPoint) {
 		rows = append(rows, []string{p.Name, term.Dash(p.Wire), term.Dash(p.Via), verdict.Words(p.State), p.Affected, term.Dash(p.Neighbour)})
 	}
 	if len(points) > 0 {
-		term.Table(c.Stdout, rows)
+		term.Table(c.Stdout, rows, term.StatusColumn("RESULT"))
 	}
 }
 
 // verifiedWords says the result of probes in one line, with its age unless now is zero.
-func verifiedWords(v *api.Verified, now time.Time) string {
+func verifiedWords(v *api.Verified, now time.Time) term.Text {
 	text := term.ProbeResult(v.State)
 	if v.State == verdict.Effective && v.Gateways > 0 {
 		text += " on " + strconv.Itoa(v.Effective) + " of " + words.Plural(int64(v.Gateways), "gateway")
@@ -192,8 +213,5 @@ func verifiedWords(v *api.Verified, now time.Time) string {
 	if !now.IsZero() && !v.At.IsZero() {
 		text += ", probed " + words.Until(v.At, now)
 	}
-	if v.Why != "" {
-		text += ": " + v.Why
-	}
-	return text
+	return term.JoinTexts(": ", term.TextOf(term.Status(text)), term.TextOf(term.Prose(v.Why)))
 }

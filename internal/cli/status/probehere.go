@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -48,8 +48,8 @@ func (s *sender) open(c *command, cl *term.Client) error {
 
 // probe returns the verdict about a correction, as it is seen from here.
 func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
-	var c api.Correction
-	if err := s.control.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &c); err != nil {
+	c, err := term.Do(ctx, s.control, ops.Call(ops.GetCorrection, id))
+	if err != nil {
 		return api.Verified{}, err
 	}
 	names := slicesx.Map(c.Effect.Points, func(p api.PointEffect) string { return p.Name })
@@ -102,8 +102,8 @@ func (s *sender) notOurs(err error) api.VerifiedPoint {
 
 // gateway fetches the probes for a gateway, and sends them to an address at which that gateway signs an answer.
 func (s *sender) gateway(ctx context.Context, id, name string) ([]api.VerifiedPoint, error) {
-	var calls api.ProbeCalls
-	if err := s.control.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/probe/calls", nil, api.ProbeCallsAsk{Gateway: name}, &calls); err != nil {
+	calls, err := term.Do(ctx, s.control, ops.Send(ops.SignProbes, api.ProbeCallsAsk{Gateway: name}, id))
+	if err != nil {
 		return nil, err
 	}
 	unknown := func(why string) []api.VerifiedPoint {

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"regexp"
 	"slices"
@@ -19,6 +17,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -59,8 +58,8 @@ func (l *likeFlags) asked(cmd *cobra.Command, args []string) (bool, error) {
 }
 
 // command returns the same search as a command, with more arguments.
-func (l *likeFlags) command(since string, more ...string) string {
-	args := []string{"requests"}
+func (l *likeFlags) command(since string, more ...string) *words.Action {
+	var args []string
 	for _, f := range [][2]string{{"--like", l.Like.Like}, {"--text-file", l.textFile}, {"--by", strings.Join(l.By, ",")}, {"--since", since}, {"--org", l.Org}, {"--incident", l.Incident}} {
 		if f[1] != "" {
 			args = append(args, f[0], f[1])
@@ -69,7 +68,7 @@ func (l *likeFlags) command(since string, more ...string) string {
 	if l.Common {
 		args = append(args, "--common")
 	}
-	return term.QuoteAll(append(args, more...))
+	return words.FindRelated.With(append(args, more...)...)
 }
 
 // about returns what the search is about, for a reason and the name of a list.
@@ -85,7 +84,7 @@ func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (er
 		}
 	}
 	if l.list == "" {
-		return term.Send(c.Command, cmd, http.MethodPost, "/requests/like", l.Like, func(v *api.RequestList) error {
+		return term.Run(c.Command, cmd, ops.Send(ops.FindRelatedCallers, l.Like), func(v *api.RequestList) error {
 			c.printRelated(v)
 			c.printAfterRelated(v, l, since)
 			return nil
@@ -94,7 +93,8 @@ func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (er
 	if err := c.Need(&l.reason, "--reason", "accounts of one campaign"); err != nil {
 		return err
 	}
-	return term.Send(c.Command, cmd, http.MethodPost, "/requests/like/list", api.NewLikeList{Like: l.Like, Name: l.list, Reason: l.reason}, func(v *api.LikeLists) error {
+	request := ops.Send(ops.ListRelatedCallers, api.NewLikeList{Like: l.Like, Name: l.list, Reason: l.reason})
+	return term.Run(c.Command, cmd, request, func(v *api.LikeLists) error {
 		return c.printLists(cmd.Context(), v, l)
 	})
 }
@@ -111,8 +111,8 @@ func (c *command) awaitLists(ctx context.Context, lists []api.LikeList) error {
 	}
 	deadline := time.Now().Add(listWait)
 	for len(lists) > 0 {
-		var now api.List
-		if err := cl.Do(ctx, http.MethodGet, "/lists/"+url.PathEscape(lists[0].Name), nil, nil, &now); err != nil {
+		now, err := term.Do(ctx, cl, ops.Call(ops.GetList, lists[0].Name))
+		if err != nil {
 			return fmt.Errorf("the list was created, but checking whether the gateways have loaded it failed: %w", err)
 		}
 		i := slices.IndexFunc(now.Points, func(p api.ListPoint) bool { return p.State != "held" && !p.Stale })
@@ -120,7 +120,7 @@ func (c *command) awaitLists(ctx context.Context, lists []api.LikeList) error {
 		case i < 0:
 			lists = lists[1:]
 		case time.Now().After(deadline):
-			c.Printf("warning: Gateway %s has not loaded list %s yet. Until it does, previews omit that gateway's requests.\n", now.Points[i].Name, now.Name)
+			c.PrintWarning("Gateway %s has not loaded list %s yet. Until it does, previews omit that gateway's requests.", now.Points[i].Name, now.Name)
 			return nil
 		default:
 			time.Sleep(20 * time.Millisecond)
@@ -231,7 +231,7 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 		c.Printf("hint: To include callers who share only widespread traits: %s\n", l.command(since, "--common"))
 	}
 	if strings.HasPrefix(l.Like.Like, "r-") && slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return t.Kind == order.TraitPrompt }) {
-		c.Printf("hint: To preview blocking this prompt: %s\n", term.QuoteAll([]string{"filter", "--like", l.Like.Like, "--all", "--preview"}))
+		c.Printf("hint: To preview blocking this prompt: %s\n", term.FilterContent.With("--like", l.Like.Like, "--all", "--preview"))
 	}
 	step := v.Like.Step
 	if step != nil && step.Action.Is(words.FindRelated) && (len(l.By) > 0 || l.Common || since+l.Org+l.Incident != "") {
@@ -240,7 +240,7 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 	if step != nil {
 		c.PrintStep(step, "")
 	} else if v.Like.Others > 0 && l.textFile != "-" {
-		c.PrintNextString(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
+		c.PrintNext(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
 	} else if v.Like.Others > 0 {
 		c.Printf("hint: To save these callers as a list, add --make-list and --reason.\n")
 	}
@@ -248,13 +248,13 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 
 func (c *command) printNotes(notes []string, missing []api.MissingRecord, lost int64) {
 	for _, note := range notes {
-		c.Printf("warning: %s\n", note)
+		c.PrintWarning("%s", term.Prose(note))
 	}
 	c.printMissing(missing, lost)
 }
 
 func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags) error {
-	block := []string{"block"}
+	var block []string
 	for _, list := range v.Lists {
 		c.Printf("Created list %s with %s. Nobody is restricted yet.\n", list.Name, words.Plural(list.Entries, map[string]string{"users": "user", "keys": "API key"}[list.Dimension]))
 		block = append(block, "--list", list.Name)
@@ -267,6 +267,6 @@ func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags
 		block = append(block, "--incident", id)
 	}
 	err := c.awaitLists(ctx, v.Lists)
-	c.PrintNextString(term.QuoteAll(append(block, "--reason", l.reason, "--preview")))
+	c.PrintNext(words.Block.With(append(block, "--reason", l.reason, "--preview")...))
 	return err
 }

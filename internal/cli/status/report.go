@@ -1,7 +1,6 @@
 package status
 
 import (
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +9,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -31,8 +31,8 @@ the passthrough upstream. In enforce mode, they are refused.`,
 			if err != nil {
 				return err
 			}
-			query := url.Values{"since": {start.UTC().Format(time.RFC3339Nano)}}
-			return term.Show(c.Command, cmd, "/points/"+url.PathEscape(args[0])+"/report?"+query.Encode(), func(r *api.GatewayReport) error {
+			request := ops.Call(ops.GetPointReport, args[0]).With("since", start.UTC().Format(time.RFC3339Nano))
+			return term.Run(c.Command, cmd, request, func(r *api.GatewayReport) error {
 				c.printReport(args[0], r)
 				return nil
 			})
@@ -64,7 +64,7 @@ func (c *command) printReport(gateway string, r *api.GatewayReport) {
 	c.printRequestCounts("Enforce mode refuses these routes, because Andon does not know them or they need account: pass.", "ROUTE", r.UnknownRoutes)
 	c.Printf("\nIf LiteLLM is in front of Andon, remove its second deployment, its fallbacks and its cache before\n" +
 		"you enforce, because they can serve a request that Andon refuses. Then run the conformance check.\n")
-	c.PrintNextString("andon gateways check --help")
+	c.PrintNext(term.CheckGateway.With("--help"))
 }
 
 // printRequestCounts prints a table with its introduction, unless it has no rows.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // exportResult is what andon requests --export reports.
@@ -27,20 +27,18 @@ type exportResult struct {
 	Missing  []api.MissingRecord `json:"missing"`
 }
 
-// exportRequests writes the requests that match q to a new file. It keeps what it gets even if there are gaps.
-func (c *command) exportRequests(ctx context.Context, q url.Values, name string) error {
+// exportRequests writes the requests that a request selects to a new file. It keeps what it gets even if there are gaps.
+func (c *command) exportRequests(ctx context.Context, request ops.Request[api.RequestList], name string) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
 	}
-	q.Del("limit")
-	q.Set("format", "jsonl")
 	cl.HTTP.Timeout = 0
 	file, err := term.CreateExport(name) // first, because the audit log records the request as an export
 	if err != nil {
 		return err
 	}
-	resp, err := cl.Send(ctx, http.MethodGet, "/requests?"+q.Encode(), nil, nil)
+	resp, err := request.With("format", "jsonl").Message.Open(ctx, &cl.Client)
 	if err != nil {
 		_, _ = file.Close(), os.Remove(name)
 		return err
@@ -59,7 +57,7 @@ func (c *command) exportRequests(ctx context.Context, q url.Values, name string)
 			if !m.Until.IsZero() {
 				when = " before " + m.Until.Format(time.RFC3339)
 			}
-			c.Printf("warning: The export may lack requests from gateway %s%s, because %s.\n", m.Gateway, when, m.Why)
+			c.PrintWarning("The export may lack requests from gateway %s%s, because %s.", m.Gateway, when, term.Prose(m.Why))
 		}
 	}
 	if len(result.Missing) > 0 {

@@ -11,14 +11,20 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
+// requestsOptions are the flags of andon requests.
+type requestsOptions struct {
+	model, org, outcome, correction, trace, since, until, export string
+	oldest, callers, answered                                    bool
+	like                                                         likeFlags
+	limit                                                        int
+}
+
 func (c *command) requestsCmd() *cobra.Command {
-	var model, org, outcome, correction, trace, since, until, export string
-	var oldest, callers, answered bool
-	var like likeFlags
-	limit := 50
+	var o requestsOptions
 	cmd := &cobra.Command{
 		Use: "requests [WHO]", Short: "List recent requests, or find related callers",
 		Long: `List finished requests, newest first. Gateways record no prompts or responses, and replace user names
@@ -38,85 +44,23 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
   andon requests --like i-7 --by prompt,network --since 24h
   andon requests --like i-7 --make-list campaign --reason "accounts of one campaign"`,
 		Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			args, err := whoAmong(cmd, args)
-			if err != nil {
-				return err
-			}
-			related, err := like.asked(cmd, args)
-			if err != nil {
-				return err
-			}
-			q := term.Query(map[string]string{
-				"model":      model,
-				"org":        org,
-				"outcome":    strings.ReplaceAll(outcome, " ", "_"),
-				"correction": correction,
-				"trace_id":   trace,
-				"who":        strings.Join(args, ""),
-				"limit":      strconv.Itoa(limit),
-			})
-			if answered && model == "" {
-				return term.Usagef("Name the model, such as --model sim-small --answered.", "--answered selects requests by the model that served them, so it needs --model.")
-			} else if answered {
-				q.Set("answered", "true")
-			}
-			if oldest {
-				q.Set("order", "oldest")
-			}
-			for name, text := range map[string]string{"since": since, "until": until} {
-				if text == "" {
-					continue
-				}
-				at, err := term.Past("--"+name, text, c.Now())
-				if err != nil {
-					return err
-				}
-				q.Set(name, at.UTC().Format(time.RFC3339Nano))
-			}
-			if export != "" {
-				return c.exportRequests(cmd.Context(), q, export)
-			}
-			if related {
-				if like.Org, like.Since = org, q.Get("since"); cmd.Flags().Changed("limit") {
-					like.Limit = limit
-				}
-				return c.searchLike(cmd, &like, since)
-			}
-			return term.Show(c.Command, cmd, "/requests?"+q.Encode(), func(l *api.RequestList) error {
-				if callers {
-					c.printCallers(l)
-				} else {
-					c.printRequests(l)
-				}
-				if model != "" && !answered && len(l.Requests) == 0 {
-					c.Printf("hint: --model matches the model that callers asked for. To find requests that it served as a fallback, add --answered.\n")
-				}
-				if len(l.Requests) == 0 && len(args) == 1 && len(args[0]) == 32 && strings.Trim(args[0], "0123456789abcdef") == "" {
-					c.Printf("hint: If you meant a trace ID, run: %s\n", term.QuoteAll([]string{"requests", "--trace", args[0]}))
-				}
-				if callers || len(l.Requests) == 0 { // otherwise printRequests has done it
-					c.printMissing(l.Missing, l.Lost)
-				}
-				return nil
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.listRequests(cmd, args, &o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&model, "model", "", "show only requests for this model")
-	f.BoolVar(&answered, "answered", false, "with --model: match the model that served the request, including fallbacks and fine-tunes")
-	f.StringVar(&org, "org", "", "show only requests from this organization")
-	f.StringVar(&outcome, "outcome", "", "show only requests with this outcome: "+words.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
-	f.StringVar(&correction, "correction", "", "show only requests that this correction affected, or would have in shadow mode")
-	f.StringVar(&trace, "trace", "", "show only requests with this trace ID or traceparent header")
-	f.StringVar(&since, "since", "", "start of the period, such as 2h or \"yesterday 18:00\" (default with --like: 7d)")
-	f.BoolVar(&oldest, "oldest", false, "list the oldest requests first")
-	f.BoolVar(&callers, "callers", false, "list the callers instead of their requests")
-	f.IntVar(&limit, "limit", limit, "maximum number of results, up to 500")
-	f.StringVar(&until, "until", "", "end of the period, such as 1h (default: now)")
-	f.StringVar(&export, "export", "", "write every matching request to this new `FILE`")
+	f.StringVar(&o.model, "model", "", "show only requests for this model")
+	f.BoolVar(&o.answered, "answered", false, "with --model: match the model that served the request, including fallbacks and fine-tunes")
+	f.StringVar(&o.org, "org", "", "show only requests from this organization")
+	f.StringVar(&o.outcome, "outcome", "", "show only requests with this outcome: "+words.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
+	f.StringVar(&o.correction, "correction", "", "show only requests that this correction affected, or would have in shadow mode")
+	f.StringVar(&o.trace, "trace", "", "show only requests with this trace ID or traceparent header")
+	f.StringVar(&o.since, "since", "", "start of the period, such as 2h or \"yesterday 18:00\" (default with --like: 7d)")
+	f.BoolVar(&o.oldest, "oldest", false, "list the oldest requests first")
+	f.BoolVar(&o.callers, "callers", false, "list the callers instead of their requests")
+	f.IntVar(&o.limit, "limit", 50, "maximum number of results, up to 500")
+	f.StringVar(&o.until, "until", "", "end of the period, such as 1h (default: now)")
+	f.StringVar(&o.export, "export", "", "write every matching request to this new `FILE`")
 	term.MustNotBeEmpty(cmd, "export")
-	like.add(cmd)
+	o.like.add(cmd)
 	for _, other := range []string{"like", "callers", "limit", "oldest"} {
 		cmd.MarkFlagsMutuallyExclusive("export", other)
 	}
@@ -124,6 +68,86 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 	term.MarkNoun(cmd, nil)
 	term.SetCommonFlags(cmd, "since model org outcome correction like make-list export limit")
 	return cmd
+}
+
+// listRequests takes the address of the options, because arguments such as org=acme set flags.
+func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOptions) error {
+	args, err := whoAmong(cmd, args)
+	if err != nil {
+		return err
+	}
+	related, err := o.like.asked(cmd, args)
+	if err != nil {
+		return err
+	}
+	who := strings.Join(args, "")
+	request, err := c.selectRequests(who, o)
+	if err != nil {
+		return err
+	}
+	if o.export != "" {
+		return c.exportRequests(cmd.Context(), request, o.export)
+	}
+	if related {
+		o.like.Org = o.org
+		o.like.Since = request.Message.Query.Get("since")
+		if cmd.Flags().Changed("limit") {
+			o.like.Limit = o.limit
+		}
+		return c.searchLike(cmd, &o.like, o.since)
+	}
+	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
+		c.printRequestList(l, who, o)
+		return nil
+	})
+}
+
+// selectRequests returns the API request with all filters, but without a limit.
+func (c *command) selectRequests(who string, o *requestsOptions) (ops.Request[api.RequestList], error) {
+	request := ops.Call(ops.ListRequests).
+		With("who", who).
+		With("model", o.model).
+		WithFlag("answered", o.answered).
+		With("org", o.org).
+		With("outcome", strings.ReplaceAll(o.outcome, " ", "_")).
+		With("correction", o.correction).
+		With("trace_id", o.trace)
+	if o.answered && o.model == "" {
+		return request, term.Usagef("Name the model, such as --model sim-small --answered.",
+			"--answered selects requests by the model that served them, so it needs --model.")
+	}
+	if o.oldest {
+		request = request.With("order", "oldest")
+	}
+	for _, flag := range []struct{ name, text string }{{"since", o.since}, {"until", o.until}} {
+		if flag.text == "" {
+			continue
+		}
+		at, err := term.Past("--"+flag.name, flag.text, c.Now())
+		if err != nil {
+			return request, err
+		}
+		request = request.With(flag.name, at.UTC().Format(time.RFC3339Nano))
+	}
+	return request, nil
+}
+
+func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOptions) {
+	if o.callers {
+		c.printCallers(l)
+	} else {
+		c.printRequests(l)
+	}
+	isEmpty := len(l.Requests) == 0
+	if isEmpty && o.model != "" && !o.answered {
+		c.Printf("hint: --model matches the model that callers asked for. To find requests that it served as a fallback, add --answered.\n")
+	}
+	if isEmpty && len(who) == 32 && strings.Trim(who, "0123456789abcdef") == "" {
+		c.Printf("hint: If you meant a trace ID, run: %s\n", words.ListRequests.With("--trace", who))
+	}
+	if isEmpty || o.callers { // Otherwise, printRequests has done it.
+		c.printMissing(l.Missing, l.Lost)
+	}
 }
 
 // whoAmong reads arguments that are written as for corrections: org=acme and model=sim-large set
@@ -154,7 +178,7 @@ func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 		}
 	}
 	if len(who) > 1 {
-		return nil, term.Usagef("andon requests k-17", "You can look up only one API key, user or request at a time.")
+		return nil, term.Usagef(words.ListRequests.With("k-17"), "You can look up only one API key, user or request at a time.")
 	}
 	return who, nil
 }
@@ -175,15 +199,16 @@ func (c *command) printRequests(l *api.RequestList) {
 			rows[i+1] = append(rows[i+1], term.Dash(r.TraceID))
 		}
 	}
-	term.Table(c.Stdout, rows)
+	term.Table(c.Stdout, rows, term.StatusColumn("OUTCOME"))
 	if l.Next != "" {
 		c.Printf("Showing %d of %s requests. Use --limit to show up to 500.\n", len(l.Requests), words.Number(l.Total))
 	}
 	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
 	c.printMissing(l.Missing, l.Lost)
-	c.Printf("hint: To find related callers: %s\n", term.QuoteAll([]string{"requests", "--like", l.Requests[max(affected, 0)].ID}))
+	example := l.Requests[max(affected, 0)].ID
+	c.Printf("hint: To find related callers: %s\n", words.FindRelated.With("--like", example))
 	c.blockBusiest(l)
-	c.PrintNextString(term.QuoteAll([]string{"explain", l.Requests[max(affected, 0)].ID}))
+	c.PrintNext(words.ExplainRequest.On(example))
 }
 
 // ended says how a request ended, with its HTTP status.
@@ -230,13 +255,14 @@ func (c *command) blockBusiest(l *api.RequestList) {
 		return
 	}
 	who := &l.Callers[0]
-	args := []string{"block", words.Condition("key", who.Key)}
+	args := []string{words.Condition("key", who.Key)}
 	if who.User != "" {
-		if args[1] = words.Condition("user", order.Pseudonym(who.User)); who.Org != "" {
+		args[0] = words.Condition("user", order.Pseudonym(who.User))
+		if who.Org != "" {
 			args = append(args, words.Condition("org", who.Org))
 		}
 	}
-	c.Printf("hint: To preview blocking the caller with the most requests: %s\n", term.QuoteAll(append(args, "--preview")))
+	c.Printf("hint: To preview blocking the caller with the most requests: %s\n", words.Block.With(append(args, "--preview")...))
 }
 
 // printNone says that an answer is empty. It says none only if no gateway's requests are missing.
@@ -254,16 +280,16 @@ const mostMissing = 10
 func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
 	for i, m := range missing {
 		if i == mostMissing {
-			c.Printf("warning: Requests from %s are also missing. To list the gateways, add -o json.\n", words.Plural(int64(len(missing)-i), "other gateway"))
+			c.PrintWarning("Requests from %s are also missing. To list the gateways, add -o json.", words.Plural(int64(len(missing)-i), "other gateway"))
 			break
 		}
 		what := "all requests"
 		if !m.Until.IsZero() {
 			what = "requests before " + m.Until.Local().Format("2006-01-02 15:04:05")
 		}
-		c.Printf("warning: The results omit %s from gateway %s (%s).\n", what, m.Gateway, m.Why)
+		c.PrintWarning("The results omit %s from gateway %s (%s).", what, m.Gateway, term.Prose(m.Why))
 	}
 	if lost > 0 {
-		c.Printf("warning: The results may be incomplete, because gateways could not record %s.\n", words.Plural(lost, "request"))
+		c.PrintWarning("The results may be incomplete, because gateways could not record %s.", words.Plural(lost, "request"))
 	}
 }

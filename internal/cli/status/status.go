@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +16,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -32,8 +31,8 @@ type overview struct {
 
 // overview reads it by the single routes.
 func (c *command) overview(ctx context.Context, cl *term.Client) (*overview, error) {
-	var ps api.PointList
-	if err := cl.Do(ctx, http.MethodGet, "/points", nil, nil, &ps); err != nil {
+	ps, err := term.Do(ctx, cl, ops.Call(ops.ListPoints))
+	if err != nil {
 		return nil, err
 	}
 	cs, err := cl.Corrections(ctx, false, "")
@@ -58,72 +57,78 @@ func (c *command) statusCmd() *cobra.Command {
 are up to date. A "!" marks items that are overdue or failing. If you cannot handle an item yourself,
 it names who can. Gateways are listed individually only if one of them has a problem.`,
 		Example: "  andon status\n  andon status --watch",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if from != "" && !watch {
-				return term.Usagef(term.QuoteAll([]string{"status", "--watch", "--from", from}), "--from resumes a stream of events, so it needs --watch.")
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			if watch {
-				return c.watch(cmd.Context(), cl, from)
-			}
-			o, err := c.status(cmd.Context(), cl)
-			if err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(o)
-			}
-			next := chooseNext(o.Waiting)
-			c.printLook(&o.outlook, next.Action.CommandOr(next.Do))
-			c.printOverview(c.Stdout, &o.overview)
-			c.PrintStep(next.Step, next.Action.CommandOr(next.Do))
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.showStatus(cmd.Context(), watch, from) },
 	}
 	cmd.Flags().BoolVar(&watch, "watch", false, "follow events live until you press Ctrl-C")
 	cmd.Flags().StringVar(&from, "from", "", "with --watch: resume after the event with this `ID`")
 	return cmd
 }
 
+func (c *command) showStatus(ctx context.Context, watch bool, from string) error {
+	if from != "" && !watch {
+		return term.Usagef(term.ShowStatus.With("--watch", "--from", from), "--from resumes a stream of events, so it needs --watch.")
+	}
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	if watch {
+		return c.watch(ctx, cl, from)
+	}
+	s, err := c.status(ctx, cl)
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(s)
+	}
+	next := chooseNext(s.Waiting)
+	nextCommand := term.ActionOr(next.Action, next.Do)
+	c.printLook(&s.outlook, nextCommand)
+	c.printOverview(c.Stdout, &s.overview)
+	if next.Step != nil && next.Step.Action.Command() != "" {
+		c.PrintStep(next.Step, "")
+	} else {
+		c.PrintNextText(nextCommand)
+	}
+	return nil
+}
+
 func (c *command) printOverview(w io.Writer, o *overview) {
-	cw := term.Clean(w)
 	if len(o.Cluster.Nodes) > 0 {
 		rows := [][]string{{"CONTROL PLANE", "ROLE", "VERSION", "ENTRIES"}}
 		for _, n := range o.Cluster.Nodes {
 			rows = append(rows, []string{n.Name, n.Role, term.Dash(n.Version), strconv.FormatUint(n.LedgerSize, 10)})
 		}
 		term.Table(w, rows)
-		fmt.Fprintln(cw)
+		c.Fprintf(w, "\n")
 	}
 	if slices.ContainsFunc(o.Points, hasProblem) {
 		c.printPoints(w, o.Points, o.Revision)
-		notAdopted(cw, o.Points)
-		fmt.Fprintln(cw)
+		c.warnOfUnrecordedOrders(w, o.Points)
+		c.Fprintf(w, "\n")
 	}
 	if len(o.Corrections) == 0 {
-		fmt.Fprint(cw, noneInForce(o.Points)+" ")
+		c.Fprintf(w, "%s ", noneInForce(o.Points))
 	} else {
 		c.printCorrections(w, o.Corrections)
-		fmt.Fprintln(cw)
+		c.Fprintf(w, "\n")
 	}
 	switch synced := slicesx.Count(o.Points, func(p api.Point) bool { return p.State == "synced" }); {
 	case len(o.Points) == 0:
-		fmt.Fprintln(cw, "No gateway is connected.")
+		c.Fprintf(w, "No gateway is connected.\n")
 	case synced < len(o.Points) && synced+slicesx.Count(o.Points, isReconnecting) == len(o.Points):
-		fmt.Fprintf(cw, "The control plane has just started or taken over, and is waiting for %d of %d gateways to report. Gateways keep their last policy meanwhile.\n",
+		c.Fprintf(w, "The control plane has just started or taken over, and is waiting for %d of %d gateways to report. Gateways keep their last policy meanwhile.\n",
 			len(o.Points)-synced, len(o.Points))
 	case synced < len(o.Points):
-		fmt.Fprintf(cw, "The latest policy is NOT enforced on %d of %d gateways.\n", len(o.Points)-synced, len(o.Points))
+		c.Fprintf(w, "The latest policy is NOT enforced on %d of %d gateways.\n", len(o.Points)-synced, len(o.Points))
 	case synced == 1:
-		fmt.Fprintln(cw, "1 of 1 gateways is up to date.")
+		c.Fprintf(w, "1 of 1 gateways is up to date.\n")
 	default:
-		fmt.Fprintf(cw, "%d of %d gateways are up to date.\n", synced, synced)
+		c.Fprintf(w, "%d of %d gateways are up to date.\n", synced, synced)
 	}
 	if limited := slicesx.Count(o.Points, func(p api.Point) bool { return p.Limits != "" }); limited > 0 {
-		fmt.Fprintf(cw, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
+		c.Fprintf(w, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
 	}
 }
 
@@ -176,9 +181,9 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 	term.Table(w, rows)
 }
 
-// notAdopted names the emergency orders that gateways obey and the control plane
+// warnOfUnrecordedOrders names the emergency orders that gateways obey and the control plane
 // has not taken over: nothing else here shows them, and nobody can lift them.
-func notAdopted(w io.Writer, ps []api.Point) {
+func (c *command) warnOfUnrecordedOrders(w io.Writer, ps []api.Point) {
 	held := map[string][]string{}
 	for _, p := range ps {
 		for _, id := range p.Emergencies {
@@ -186,8 +191,9 @@ func notAdopted(w io.Writer, ps []api.Point) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(held)) {
-		fmt.Fprintf(w, "\nwarning: Emergency order %s is enforced by %s, but you cannot lift it until the control plane has recorded it.\n", id, strings.Join(held[id], ", "))
-		fmt.Fprintf(w, "hint: If this persists, add the public key that signed the emergency order to the control plane's gateway.emergency_trust setting, and restart the control plane.\n")
+		c.Fprintf(w, "\n%s Emergency order %s is enforced by %s, but you cannot lift it until the control plane has recorded it.\n",
+			term.Warning, id, strings.Join(held[id], ", "))
+		c.Fprintf(w, "hint: If this persists, add the public key that signed the emergency order to the control plane's gateway.emergency_trust setting, and restart the control plane.\n")
 	}
 }
 
@@ -243,23 +249,23 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		}
 		rows = append(rows, []string{v.ID, state, c.Cut(v.Title(), 80), enforced, describeVerdict(&v), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
-	term.Table(w, rows)
+	term.Table(w, rows, term.StatusColumn("STATE"), term.StatusColumn("VERDICT"))
 	for _, v := range vs {
 		for _, text := range v.Unspared() {
-			fmt.Fprintf(term.Clean(w), "warning: Correction %s: %s\n", v.ID, term.Tidy(text))
+			c.Fprintf(w, "%s Correction %s: %s\n", term.Warning, v.ID, term.Prose(term.Tidy(text)))
 		}
 	}
-	printDoubts(w, vs)
+	c.printDoubts(w, vs)
 }
 
-func (c *command) pointsCmd() *cobra.Command {
+func (c *command) gatewaysCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "gateways", Short: "List and manage the gateways that enforce corrections", Args: term.NoneBelow,
 		Long: "List the gateways and check that they are up to date. LATEST is the newest revision of the policy,\nand RECEIVED is the revision that the gateway has. REQUESTS counts its running requests.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/points", func(ps *api.PointList) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.ListPoints), func(ps *api.PointList) error {
 				c.printPoints(c.Stdout, ps.Points, ps.Revision)
-				notAdopted(term.Clean(c.Stdout), ps.Points)
+				c.warnOfUnrecordedOrders(c.Stdout, ps.Points)
 				return nil
 			})
 		},
@@ -268,7 +274,8 @@ func (c *command) pointsCmd() *cobra.Command {
 		Use: "delete NAME", Short: "Delete a gateway that is permanently shut down", Args: term.Exactly(1),
 		Example: "  andon gateways delete gw-2",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.DonePath(cmd, http.MethodDelete, "/points/"+url.PathEscape(args[0]), nil, map[string]any{"name": args[0], "removed": true}, "Deleted gateway "+args[0]+".")
+			result := map[string]any{"name": args[0], "removed": true}
+			return term.Done(c.Command, cmd, ops.Call(ops.RemovePoint, args[0]), result, term.Textf("Deleted gateway %s.", args[0]))
 		},
 	}, c.showGatewayCmd(), c.revokeCmd(), c.credentialsCmd())
 	term.MarkNoun(cmd, nil)
@@ -276,57 +283,61 @@ func (c *command) pointsCmd() *cobra.Command {
 	return cmd
 }
 
+// correctionsOptions are the flags of andon corrections.
+type correctionsOptions struct {
+	all          bool
+	search, kind string
+}
+
 func (c *command) correctionsCmd() *cobra.Command {
-	var all bool
-	var search, kind string
+	var o correctionsOptions
 	cmd := &cobra.Command{
 		Use: "corrections [ID]", Short: "List, inspect and change corrections",
 		Example: "  andon corrections c-12",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 1 {
-				return term.Usagef("andon corrections show c-12", "You can show only one correction at a time. Pass a single ID.")
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			if len(args) == 1 {
-				return c.oneCorrection(cmd.Context(), cl, args[0])
-			}
-			cs, err := cl.CorrectionsLike(cmd.Context(), all, "", search, kind)
-			if err != nil {
-				return err
-			}
-			shown := []api.Correction{}
-			for _, v := range cs.Corrections {
-				if all || !v.CurrentStatus.Ended() {
-					shown = append(shown, v)
-				}
-			}
-			if c.Output == "json" {
-				return c.JSON(shown)
-			}
-			if len(shown) == 0 && search+kind != "" {
-				c.Printf("No corrections match your search.\n")
-				return nil
-			}
-			if len(shown) == 0 {
-				var ps api.PointList
-				_ = cl.Do(cmd.Context(), http.MethodGet, "/points", nil, nil, &ps) // it only adds to the answer
-				c.Printf("%s\n", noneInForce(ps.Points))
-				return nil
-			}
-			c.printCorrections(c.Stdout, shown)
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.listOrShowCorrections(cmd.Context(), args, o) },
 	}
 	f := cmd.Flags()
-	f.BoolVar(&all, "all", false, "include lifted and expired corrections")
-	f.StringVarP(&search, "search", "q", "", "show only corrections that contain these `words`")
-	f.StringVar(&kind, "kind", "", "show only corrections of this kind: stop, access, use, capability or rate")
+	f.BoolVar(&o.all, "all", false, "include lifted and expired corrections")
+	f.StringVarP(&o.search, "search", "q", "", "show only corrections that contain these `words`")
+	f.StringVar(&o.kind, "kind", "", "show only corrections of this kind: stop, access, use, capability or rate")
 	term.MarkNoun(cmd, kinds.Correction)
 	term.OfferListAndShow(cmd, "corrections")
 	return cmd
+}
+
+func (c *command) listOrShowCorrections(ctx context.Context, args []string, o correctionsOptions) error {
+	if len(args) > 1 {
+		return term.Usagef(words.ShowCorrection.On("c-12"), "You can show only one correction at a time. Pass a single ID.")
+	}
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	if len(args) == 1 {
+		return c.showCorrection(ctx, cl, args[0])
+	}
+	list, err := cl.CorrectionsLike(ctx, o.all, "", o.search, o.kind)
+	if err != nil {
+		return err
+	}
+	shown := []api.Correction{}
+	for _, v := range list.Corrections {
+		if o.all || !v.CurrentStatus.Ended() {
+			shown = append(shown, v)
+		}
+	}
+	switch {
+	case c.Output == "json":
+		return c.JSON(shown)
+	case len(shown) > 0:
+		c.printCorrections(c.Stdout, shown)
+	case o.search != "" || o.kind != "":
+		c.Printf("No corrections match your search.\n")
+	default:
+		gateways, _ := term.Do(ctx, cl, ops.Call(ops.ListPoints)) // They only add to the answer.
+		c.Printf("%s\n", noneInForce(gateways.Points))
+	}
+	return nil
 }
 
 // mostTexts bounds how many texts of a filter are shown to people.

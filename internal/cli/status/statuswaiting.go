@@ -14,8 +14,10 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/actuator"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -45,14 +47,17 @@ type status struct {
 	Next      string         `json:"next,omitempty"` // there are more corrections
 }
 
-// olderControl is said by status where the control plane does not say what waits.
-const olderControl = "the items that need attention, because the control plane runs an older release. Upgrade it. Until then, use: andon approvals, andon incidents list, andon operators on-call"
+// describeOlderControl says what is unread if the control plane has no overview. The text is part of the JSON output.
+func describeOlderControl() string {
+	return "the items that need attention, because the control plane runs an older release. Upgrade it. Until then, use: " +
+		words.Join(", ", allOf["approval"].Command(), allOf["incident"].Command(), allOf["on-call"].Command())
+}
 
 // status asks for the overview. A control plane of an earlier release has none: it is
 // asked for its gateways and for what is in force.
 func (c *command) status(ctx context.Context, cl *term.Client) (*status, error) {
 	s := &status{}
-	err := cl.Do(ctx, http.MethodGet, "/overview", nil, nil, s)
+	err := ops.Call(ops.GetOverview).Message.Do(ctx, &cl.Client, s)
 	if err == nil && s.Next != "" {
 		var rest api.CorrectionList
 		rest, err = cl.Corrections(ctx, false, s.Next)
@@ -66,7 +71,7 @@ func (c *command) status(ctx context.Context, cl *term.Client) (*status, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &status{overview: *o, outlook: outlook{Waiting: []api.WaitingItem{}, OnCall: []string{}, Unread: []string{olderControl}}}, nil
+	return &status{overview: *o, outlook: outlook{Waiting: []api.WaitingItem{}, OnCall: []string{}, Unread: []string{describeOlderControl()}}}, nil
 }
 
 // chooseNext returns the most urgent item that the reader can act on, with the command to suggest for it. The result
@@ -81,7 +86,7 @@ func chooseNext(all []api.WaitingItem) api.WaitingItem {
 	}
 	t := all[i]
 	if t.OrAction.CommandOr(t.Or) != "" { // do not favor one of two opposite decisions
-		return api.WaitingItem{Do: allOf[t.Kind]}
+		return api.WaitingItem{Action: allOf[t.Kind]}
 	}
 	if t.Step != nil && t.Step.Action.Command() != t.Action.Command() {
 		t.Step = nil
@@ -90,36 +95,49 @@ func chooseNext(all []api.WaitingItem) api.WaitingItem {
 }
 
 // printItem prints an item that needs attention. It leaves out the command next, which ends the output.
-func (c *command) printItem(t *api.WaitingItem, next string) {
-	mark, line := "  ", c.Cut(t.Says, 250)
+func (c *command) printItem(t *api.WaitingItem, next term.Text) {
+	mark := "  "
 	if t.Late {
 		mark = "! "
 	}
-	if t.Title != "" {
-		line = words.Join("  ", t.ID, t.Severity, c.Cut(t.Title, 150), words.Until(t.Since, c.Now()))
-	}
-	more := whom(t)
+	details := whom(t)
 	switch {
 	case t.Due.IsZero():
 	case t.Kind == "hold":
-		more += ", will be refused " + words.Until(t.Due, c.Now())
+		details += ", will be refused " + words.Until(t.Due, c.Now())
 	default:
-		more += ", due " + words.Until(t.Due, c.Now())
+		details += ", due " + words.Until(t.Due, c.Now())
 	}
-	if commands := words.Join(", or ", t.Action.CommandOr(t.Do), t.OrAction.CommandOr(t.Or)); commands != next && commands != "" {
-		more += ": " + commands
+	ending := term.TextOf(details)
+	commands := term.JoinTexts(", or ", term.ActionOr(t.Action, t.Do), term.ActionOr(t.OrAction, t.Or))
+	if !commands.IsEmpty() && commands.Plain() != next.Plain() {
+		ending = term.Textf("%s: %s", details, commands)
 	}
-	if more != "" {
-		line = strings.TrimRight(line, ".")
+	c.Printf("%s%s%s\n", mark, c.describeItem(t, !ending.IsEmpty()), ending)
+}
+
+// describeItem returns the beginning of an item's line. If the line continues, the text loses its final period.
+func (c *command) describeItem(t *api.WaitingItem, continues bool) term.Text {
+	if t.Title != "" {
+		return term.JoinTexts("  ",
+			term.TextOf(t.ID),
+			term.TextOf(incident.Severity(t.Severity)),
+			term.TextOf(c.Cut(t.Title, 150)),
+			term.TextOf(words.Until(t.Since, c.Now())),
+		)
 	}
-	c.Printf("%s%s%s\n", mark, line, more)
+	says := c.Cut(t.Says, 250)
+	if continues {
+		says = strings.TrimRight(says, ".")
+	}
+	return term.TextOf(term.Prose(says))
 }
 
 // printLook prints it, and nothing where there is nothing.
-func (c *command) printLook(o *outlook, next string) {
+func (c *command) printLook(o *outlook, next term.Text) {
 	count, printed := map[string]int{}, len(o.Waiting) > 0
 	if printed {
-		c.Printf("Needs your attention\n")
+		c.Printf("%s\n", term.Caution("Needs your attention"))
 	}
 	for _, t := range o.Waiting {
 		count[t.Kind]++
@@ -129,7 +147,8 @@ func (c *command) printLook(o *outlook, next string) {
 		if shown[t.Kind]++; shown[t.Kind] <= shownTodos {
 			c.printItem(&t, next)
 		} else if shown[t.Kind] == shownTodos+1 {
-			c.Printf("  %s\n", words.Join(": ", fmt.Sprintf("… and %d more of this kind", count[t.Kind]-shownTodos), allOf[t.Kind]))
+			more := term.Textf("… and %d more of this kind", count[t.Kind]-shownTodos)
+			c.Printf("  %s\n", term.JoinTexts(": ", more, term.TextOf(allOf[t.Kind])))
 		}
 	}
 	for _, a := range o.Actuators {
@@ -138,7 +157,7 @@ func (c *command) printLook(o *outlook, next string) {
 	}
 	for _, r := range o.Restorations {
 		if r.State == "running" || r.State == "waiting" { // the others are among what waits
-			c.Printf("Restoration %s is %s: %s.\n  %s.\n", r.ID, r.State, c.Cut(r.Says, 150), words.Capital(c.Cut(r.Next.Says, 150)))
+			c.Printf("Restoration %s is %s: %s.\n  %s.\n", r.ID, r.State, c.Cut(r.Says, 150), term.Prose(words.Capital(c.Cut(r.Next.Says, 150))))
 			printed = true
 		}
 	}
@@ -147,7 +166,7 @@ func (c *command) printLook(o *outlook, next string) {
 		printed = true
 	}
 	if len(o.Drills) > 0 && o.Drills[0].Last != nil { // the halt drill
-		c.Printf("Halt drill: %s\n", c.Cut(o.Drills[0].Text(), 150))
+		c.Printf("Halt drill: %s\n", term.Prose(c.Cut(o.Drills[0].Text(), 150)))
 		printed = true
 	}
 	if len(o.Hidden) > 0 {
@@ -155,7 +174,7 @@ func (c *command) printLook(o *outlook, next string) {
 		printed = true
 	}
 	for _, u := range o.Unread {
-		c.Printf("warning: Could not read %s\n", c.Cut(u, 250))
+		c.PrintWarning("Could not read %s", term.Prose(c.Cut(u, 250)))
 		printed = true
 	}
 	if printed {
@@ -191,7 +210,7 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 	if len(reviews) < 2 {
 		return append(out, reviews...)
 	}
-	sum, late := api.WaitingItem{Kind: "review", Do: allOf["review"]}, 0
+	sum, late := api.WaitingItem{Kind: "review", Action: allOf["review"]}, 0
 	for _, t := range reviews {
 		sum.Yours = sum.Yours || t.Yours
 		if t.Late {
@@ -206,9 +225,38 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 }
 
 // allOf is the command that lists all of a kind.
-var allOf = map[string]string{
-	"actuator": "andon actuators", "probe": "andon corrections", "restored": "andon backups adopt", "hold": "andon approvals held", "custody": "andon corrections custody list", "triage": "andon cases", "concern": "andon signals concerns list",
-	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incidents list", "ratification": "andon corrections", "review": "andon approvals reviews", "run": "andon playbooks runs", "decision": "andon incidents decisions list",
-	"incident": "andon incidents list", "gateway": "andon gateways", "failover": "andon models", "cluster": "andon status", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
-	"filing": "andon filings list", "after-action": "andon postmortems list", "restoration": "andon restorations list", "drill": "andon plan drills list", "appeal": "andon callers appeals list", "legal-order": "andon corrections legal-orders list", "notice": "andon notices list", "mute": "andon cases mutes", "detector": "andon signals outcomes",
+var allOf = map[string]*words.Action{
+	"actuator":     words.ListActuators.With(),
+	"after-action": term.ListPostmortems.With(),
+	"alerts":       words.ListAlerts.With("list"),
+	"answer":       term.ListApprovals.With("--all"),
+	"appeal":       words.ListAppeals.With(),
+	"approval":     term.ListApprovals.With(),
+	"authority":    words.ShowCA.With(),
+	"cluster":      term.ShowStatus.With(),
+	"concern":      term.ListConcerns.With(),
+	"custody":      term.ListCustody.With(),
+	"decision":     term.ListDecisions.With(),
+	"detector":     words.ListOutcomes.With(),
+	"drill":        words.RunDrill.With("list"),
+	"failover":     words.ListModels.With(),
+	"filing":       term.ListFilings.With(),
+	"gateway":      words.ListGateways.With(),
+	"hold":         term.ListHeld.With(),
+	"incident":     term.ListIncidents.With(),
+	"lapsed":       term.ListCorrections.With("--all"),
+	"ledger":       words.ListWitnesses.With(),
+	"legal-order":  term.ListLegalOrders.With(),
+	"mute":         term.ListMutes.With(),
+	"notice":       term.ListNotices.With(),
+	"on-call":      words.ShowOnCall.With(),
+	"plan":         term.ShowPlan.With(),
+	"probe":        term.ListCorrections.With(),
+	"ratification": term.ListCorrections.With(),
+	"restoration":  term.ListRestorations.With(),
+	"restored":     words.Adopt.With(),
+	"review":       words.ListReviews.With(),
+	"run":          words.AdvanceRun.With(),
+	"task":         term.ListIncidents.With(),
+	"triage":       term.ListCases.With(),
 }

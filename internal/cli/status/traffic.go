@@ -1,7 +1,6 @@
 package status
 
 import (
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -25,28 +25,31 @@ func (c *command) trafficCmd() *cobra.Command {
 		Long: `See how traffic has changed, for example after a correction. The chart has one row per model and
 outcome, and counts each request when it ends. Give a MODEL to see only that model.`,
 		Example: `  andon traffic sim-large --since 6h`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			at, err := term.Past("--since", since, c.Now())
-			if err != nil {
-				return err
-			}
-			q := url.Values{"since": {at.UTC().Format(time.RFC3339)}, "slot": {strconv.Itoa(slotFor(c.Now().Sub(at)))}}
-			if len(args) > 0 {
-				model := strings.TrimPrefix(args[0], "model=")
-				if name, _, isPair := strings.Cut(model, "="); isPair && term.IsDimension(name) {
-					return term.Usagef(term.QuoteAll([]string{"requests", args[0]}), "Traffic is charted only by model. To filter by %s, list the requests instead.", name)
-				}
-				q.Set("model", model)
-			}
-			return term.Show(c.Command, cmd, "/traffic?"+q.Encode(), func(t *api.Traffic) error {
-				c.printTraffic(t)
-				c.printMissing(t.Missing, t.Lost)
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.showTraffic(cmd, args, since) },
 	}
 	cmd.Flags().StringVar(&since, "since", since, "start of the period, such as 6h or \"yesterday 18:00\"")
 	return cmd
+}
+
+func (c *command) showTraffic(cmd *cobra.Command, args []string, since string) error {
+	start, err := term.Past("--since", since, c.Now())
+	if err != nil {
+		return err
+	}
+	slot := slotFor(c.Now().Sub(start))
+	request := ops.Call(ops.GetTraffic).With("since", start.UTC().Format(time.RFC3339)).With("slot", strconv.Itoa(slot))
+	if len(args) > 0 {
+		model := strings.TrimPrefix(args[0], "model=")
+		if name, _, isPair := strings.Cut(model, "="); isPair && term.IsDimension(name) {
+			return term.Usagef(words.ListRequests.With(args[0]), "Traffic is charted only by model. To filter by %s, list the requests instead.", name)
+		}
+		request = request.With("model", model)
+	}
+	return term.Run(c.Command, cmd, request, func(t *api.Traffic) error {
+		c.printTraffic(t)
+		c.printMissing(t.Missing, t.Lost)
+		return nil
+	})
 }
 
 // slotFor returns a length for slots, in seconds, so that a chart of the period has at most
@@ -76,7 +79,7 @@ func (c *command) printTraffic(t *api.Traffic) {
 		}
 		for _, o := range order.Outcomes {
 			if n := m.Sum(o); n > 0 {
-				c.Printf("  %-11s  %9s  %s\n", strings.ReplaceAll(o, "_", " "), words.Number(n), bars(*m.Of(o), most))
+				c.Printf("  %-11s  %9s  %s\n", term.Status(strings.ReplaceAll(o, "_", " ")), words.Number(n), bars(*m.Of(o), most))
 			}
 		}
 		if worst == "" && m.Sum(order.OutcomeRefused, order.OutcomeCut, order.OutcomeFailed) > 0 {
@@ -85,7 +88,7 @@ func (c *command) printTraffic(t *api.Traffic) {
 	}
 	if worst != "" {
 		c.Printf("\n")
-		c.PrintNextString(term.QuoteAll([]string{"requests", "--model", worst, "--outcome", "not_served"}))
+		c.PrintNext(words.ListRequests.With("--model", worst, "--outcome", "not_served"))
 	}
 }
 

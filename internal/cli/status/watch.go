@@ -39,7 +39,7 @@ func (c *command) watch(ctx context.Context, cl *term.Client, last string) error
 		go v.refresh(ctx)
 	}
 	return cl.Events(ctx, last, func(e apiclient.Event) error { return v.show(ctx, e) }, func(err error) {
-		fmt.Fprintf(term.Clean(c.Stderr), "warning: Lost the connection to the control plane (%v). Reconnecting.\n", err)
+		c.Eprintf("%s Lost the connection to the control plane (%v). Reconnecting.\n", term.Warning, err)
 	})
 }
 
@@ -104,7 +104,7 @@ func (v *watchView) draw(ctx context.Context) {
 	if o, err := v.c.overview(ctx, v.cl); err == nil {
 		v.c.printOverview(&b, o)
 	} else {
-		fmt.Fprintf(term.Clean(&b), "%v\n", err)
+		v.c.Fprintf(&b, "%v\n", err)
 	}
 	b.WriteString("\n")
 	for _, l := range v.lines {
