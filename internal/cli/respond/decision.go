@@ -205,7 +205,9 @@ func (c *command) decisionCompareCmd() *cobra.Command {
 		Use: "compare ID", Short: "Compare a decision's options again, using current data", Args: term.Exactly(1),
 		Example: "  andon incidents decisions compare d-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Run(c.Command, cmd, ops.Call(ops.CompareOptions, args[0]), c.printQuestion)
+			request := ops.Call(ops.CompareOptions, args[0])
+			request.Message.Body = struct{}{} // Earlier releases also send an empty object.
+			return term.Run(c.Command, cmd, request, c.printQuestion)
 		},
 	}
 }

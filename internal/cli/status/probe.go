@@ -85,7 +85,9 @@ func (c *command) probeCorrections(ctx context.Context, ids []string, o probeOpt
 	}
 	if !o.here && o.url == "" {
 		return c.probe(ctx, cl, ids, func(ctx context.Context, id string) (api.Verified, error) {
-			return term.Do(ctx, cl, ops.Call(ops.ProbeCorrection, id))
+			request := ops.Call(ops.ProbeCorrection, id)
+			request.Message.Body = struct{}{} // Earlier releases also send an empty object.
+			return term.Do(ctx, cl, request)
 		})
 	}
 	from := sender{url: o.url}
