@@ -5,6 +5,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+var (
+	generateKey = words.NewVerb("emergency.generate_key", "emergency", "keygen")
+	signOrder   = words.NewVerb("emergency.sign", "emergency", "sign")
+	sendOrder   = words.NewVerb("emergency.send", "emergency", "send")
 )
 
 // command is one command of this package.

@@ -34,29 +34,33 @@ If you cannot reach a gateway's admin address, copy the file to gateway/NAME/dro
 data folder. Within two seconds, the gateway renames it to stop.json.obeyed or stop.json.refused.`,
 		Example: "  andon emergency send order.json --to http://10.0.0.5:8081,http://10.0.0.6:8081",
 		Args:    term.Exactly(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := readInput(args[0], c.Stdin)
-			if err != nil {
-				return err
-			}
-			if err := isEmergency(args[0], data); err != nil {
-				return err
-			}
-			if len(to) == 0 {
-				d, err := c.Here()
-				if err != nil {
-					return err
-				}
-				if d.Admin == "" {
-					return term.Usagef("For example, add --to http://127.0.0.1:8081.", "--to is required. Pass the admin address of each gateway that should enforce the emergency order.")
-				}
-				to = []string{d.Admin}
-			}
-			return c.emergencySend(cmd.Context(), data, to)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.sendOrderFile(cmd.Context(), args[0], to) },
 	}
 	cmd.Flags().StringSliceVar(&to, "to", nil, "admin addresses of the gateways, separated by commas")
 	return cmd
+}
+
+// sendOrderFile sends an order to the gateways at the addresses, or else to the gateway that runs from this folder.
+func (c *command) sendOrderFile(ctx context.Context, name string, to []string) error {
+	data, err := readInput(name, c.Stdin)
+	if err != nil {
+		return err
+	}
+	if err := isEmergency(name, data); err != nil {
+		return err
+	}
+	if len(to) > 0 {
+		return c.emergencySend(ctx, data, to)
+	}
+	local, err := c.Here()
+	if err != nil {
+		return err
+	}
+	if local.Admin == "" {
+		return term.Usagef("For example, add --to http://127.0.0.1:8081.",
+			"--to is required. Pass the admin address of each gateway that should enforce the emergency order.")
+	}
+	return c.emergencySend(ctx, data, []string{local.Admin})
 }
 
 // isEmergency checks, before anything is sent, that data is an emergency order. It does not verify
@@ -67,10 +71,12 @@ func isEmergency(name string, data []byte) error {
 	}
 	err := json.Unmarshal(data, &envelope)
 	if term.EndsEarly(err) {
-		return term.Usagef("Copy the file again, or sign a new emergency order: andon emergency sign --help", "The emergency order file %s is incomplete.", name)
+		hint := term.Textf("Copy the file again, or sign a new emergency order: %s", signOrder.With("--help"))
+		return term.Usagef(hint, "The emergency order file %s is incomplete.", name)
 	}
 	if err != nil || envelope.Type != order.TypeEmergency {
-		return term.Usagef("To learn how to sign an emergency order, run: andon emergency sign --help", "The file %s is not a signed emergency order.", name)
+		hint := term.Textf("To learn how to sign an emergency order, run: %s", signOrder.With("--help"))
+		return term.Usagef(hint, "The file %s is not a signed emergency order.", name)
 	}
 	return nil
 }
@@ -122,7 +128,8 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 			return err
 		}
 	} else if i := slices.IndexFunc(results, func(r sendResult) bool { return len(r.Corrections) > 0 }); i >= 0 {
-		c.Printf("You can lift the emergency order after the control plane has recorded it.\nundo: andon lift %s\n", strings.Join(results[i].Corrections, " "))
+		c.Printf("You can lift the emergency order after the control plane has recorded it.\n")
+		c.PrintUndo(words.Lift.With(results[i].Corrections...))
 	}
 	if err := c.reportNotAccepted(results); err != nil {
 		return err
@@ -154,7 +161,7 @@ func (c *command) printSendResult(r *sendResult) {
 	case r.Error != "":
 		c.Printf("The gateway at %s refused the emergency order: %s\n", r.Gateway, r.Error)
 	case r.Enforces != nil && !*r.Enforces:
-		c.Printf("The gateway at %s has accepted emergency order %s, but does NOT enforce it. %s\n", r.Gateway, r.ID, strings.Join(r.Gaps, " "))
+		c.Printf("The gateway at %s has accepted emergency order %s, but does NOT enforce it. %s\n", r.Gateway, r.ID, term.Prose(strings.Join(r.Gaps, " ")))
 	default:
 		enforcing := "is enforcing"
 		if len(r.Gaps) > 0 {
@@ -162,22 +169,24 @@ func (c *command) printSendResult(r *sendResult) {
 		}
 		c.Printf("The gateway at %s %s emergency order %s. It ended %s and responded in %s.\n", r.Gateway, enforcing, r.ID, words.Plural(r.Cut, "running request"), words.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
 		for _, gap := range r.Gaps {
-			c.Printf("  warning: %s\n", gap)
+			c.Printf("  %s %s\n", term.Warning, term.Prose(gap))
 		}
 		if r.Enforces == nil {
-			c.Printf("  warning: This gateway runs an older version of Andon, which does not say whether it is in observe mode. Send a request to check that it is refused.\n")
+			c.Printf("  %s This gateway runs an older version of Andon, which does not say whether it is in observe mode. "+
+				"Send a request to check that it is refused.\n", term.Warning)
 		}
 		if len(r.Unknown) > 0 {
-			c.Printf("  warning: The emergency order has NO EFFECT on %s, because this gateway has no such model, version or alias. Check the spelling.\n", strings.Join(r.Unknown, ", "))
+			c.Printf("  %s The emergency order has NO EFFECT on %s, because this gateway has no such model, version or alias. Check the spelling.\n",
+				term.Warning, strings.Join(r.Unknown, ", "))
 		}
 		for _, i := range r.Instead {
 			c.Printf("  Requests for %s go to the fallback model %s%s. To refuse them instead, sign an emergency order with --fallback none.\n", i.Model, i.By, term.UnlessRefused)
 		}
 		for _, w := range r.Warnings {
-			c.Printf("  warning: %s\n", w)
+			c.Printf("  %s %s\n", term.Warning, term.Prose(w))
 		}
 		if !r.Kept {
-			c.Printf("  warning: The gateway could not save the emergency order to disk, and will lose it at a restart. Send the order again.\n")
+			c.Printf("  %s The gateway could not save the emergency order to disk, and will lose it at a restart. Send the order again.\n", term.Warning)
 		}
 	}
 }
@@ -203,17 +212,19 @@ func (c *command) reportNotAccepted(results []sendResult) error {
 	if failed == adopted && failed < len(results) {
 		// The control plane can take the order from one gateway, and pass it on before this command reaches the next.
 		if c.Output != "json" {
-			c.Printf("The control plane has already recorded this order, so %d of %d gateways get it from there. To check that they enforce it, run: andon status\n", adopted, len(results))
+			c.Printf("The control plane has already recorded this order, so %d of %d gateways get it from there. "+
+				"To check that they enforce it, run: %s\n", adopted, len(results), term.ShowStatus.With())
 		}
 		return term.Exits(term.ExitPending, "not every gateway has confirmed the emergency order")
 	}
 	if c.Output != "json" {
-		next := "Send the order again, or copy the file to gateway/NAME/drop/stop.json in each gateway's data folder."
+		next := term.Textf("Send the order again, or copy the file to gateway/NAME/drop/stop.json in each gateway's data folder.")
 		switch failed {
 		case adopted:
-			next = "The control plane has already recorded this order, so it cannot be used again. Sign a new order, or check whether this one is still active: andon status"
+			next = term.Textf("The control plane has already recorded this order, so it cannot be used again. "+
+				"Sign a new order, or check whether this one is still active: %s", term.ShowStatus.With())
 		case untrusted:
-			next = "Sign the order with a key that is listed in the gateways' gateway.emergency_trust setting."
+			next = term.Textf("Sign the order with a key that is listed in the gateways' gateway.emergency_trust setting.")
 		}
 		c.Printf("%d of %d gateways did NOT accept the emergency order. %s\n", failed, len(results), next)
 	}

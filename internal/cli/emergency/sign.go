@@ -15,6 +15,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/restrict"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -33,28 +34,32 @@ func (c *command) emergencyKeygenCmd() *cobra.Command {
 where on-call staff can reach it without Andon. Add the public key to gateway.emergency_trust on the
 control plane and on every gateway. Gateways that use a join token get it from the control plane.`,
 		Example: "  andon emergency keygen -f emergency.key",
-		RunE: func(*cobra.Command, []string) error {
-			if file == "" {
-				return term.Usagef("andon emergency keygen -f emergency.key", "-f is required. Name the file in which to save the new private key.")
-			}
-			if _, err := os.Lstat(file); err == nil {
-				return fmt.Errorf("the file %s already exists, and Andon never overwrites a key; choose another file name", file)
-			}
-			s, err := order.LoadOrCreate(file)
-			if err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]string{"file": file, "id": s.Public().ID(), "public": s.Public().String()})
-			}
-			c.Printf("Saved the private key to %s. Do not keep it on the machines that it can stop.\n", file)
-			c.Printf("Public key: %s\n", s.Public())
-			c.Printf("To trust the key, add this to andon.yaml on every gateway and on the control plane:\n  gateway:\n    emergency_trust: [%q]\n", s.Public().String())
-			return nil
-		},
+		RunE:    func(*cobra.Command, []string) error { return c.createSigningKey(file) },
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file for the private key (required)")
 	return cmd
+}
+
+func (c *command) createSigningKey(file string) error {
+	if file == "" {
+		return term.Usagef(generateKey.With("-f", "emergency.key"), "-f is required. Name the file in which to save the new private key.")
+	}
+	if _, err := os.Lstat(file); err == nil {
+		return fmt.Errorf("the file %s already exists, and Andon never overwrites a key; choose another file name", file)
+	}
+	signer, err := order.LoadOrCreate(file)
+	if err != nil {
+		return err
+	}
+	public := signer.Public()
+	if c.Output == "json" {
+		return c.JSON(map[string]string{"file": file, "id": public.ID(), "public": public.String()})
+	}
+	c.Printf("Saved the private key to %s. Do not keep it on the machines that it can stop.\n", file)
+	c.Printf("Public key: %s\n", public)
+	c.Printf("To trust the key, add this to andon.yaml on every gateway and on the control plane:\n")
+	c.Printf("  gateway:\n    emergency_trust: [%q]\n", public.String())
+	return nil
 }
 
 // emergencyFlags are the flags that define an emergency order.
@@ -144,7 +149,8 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	// that it cannot read. So it is written in a form that every release can read.
 	for f, text := range one.Texts() {
 		if *text != "" && !f.InOrders {
-			fmt.Fprintf(c.Stderr, "warning: Emergency orders cannot include the %s, so it will be missing from the audit log. To keep it, add it to the reason.\n", f.Label)
+			c.Eprintf("%s Emergency orders cannot include the %s, so it will be missing from the audit log. To keep it, add it to the reason.\n",
+				term.Warning, f.Label)
 		}
 	}
 	if one.IsSpendLimit() {
@@ -179,13 +185,14 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	}
 	c.Printf("Signed emergency order %s (%s). It has no effect until you send it.\n", em.ID, meant)
 	if beyond != nil {
-		c.Printf("warning: To stay compatible with older gateways, the emergency order %s.\n", strings.Join(beyond, ", and "))
+		c.PrintWarning("To stay compatible with older gateways, the emergency order %s.", strings.Join(beyond, ", and "))
 	}
 	if one.Kind == correction.Stop && one.Fallback == "" {
 		c.Printf("If the stopped model has a fallback, gateways send its requests there. To refuse them instead, sign with --fallback none.\n")
 	}
 	c.Printf("Gateways that trust signing key %s accept the emergency order until %s.\n", signer.Public().ID(), em.NotAfter.Format(time.RFC3339))
-	c.Printf("For gateways that do not run from this folder, add --to with their admin addresses.\nnext: %s\n", term.QuoteAll([]string{"emergency", "send", e.file}))
+	c.Printf("For gateways that do not run from this folder, add --to with their admin addresses.\n")
+	c.PrintNext(sendOrder.With(e.file))
 	return nil
 }
 
@@ -279,7 +286,8 @@ func parseCorrection(data []byte) (correction.Correction, error) {
 		return one, fieldProblem(err)
 	}
 	if order.HideSecrets(string(data)) != string(data) { // the order would contain the secret, and only the control plane knows the key's id
-		return one, term.Usagef("To find the ID for --key-id, run: andon keys list", "The emergency order would expose the secret of an API key. Use the key's ID, such as k-1, instead.")
+		return one, term.Usagef(term.Textf("To find the ID for --key-id, run: %s", words.ListKeys.With()),
+			"The emergency order would expose the secret of an API key. Use the key's ID, such as k-1, instead.")
 	}
 	one.Params.Filter = one.Params.Filter.SingleBlanks()
 	return one, nil

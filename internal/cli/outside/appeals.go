@@ -2,8 +2,7 @@ package outside
 
 import (
 	"cmp"
-	"net/http"
-	"net/url"
+	"context"
 	"strconv"
 	"strings"
 	"time"
@@ -32,17 +31,7 @@ func (c *command) appealListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List appeals, newest first", Args: cobra.NoArgs,
 		Example: "  andon callers appeals list --status waiting",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{}
-			for _, name := range []string{"status", "correction", "after", "limit"} {
-				if value := cmd.Flag(name).Value.String(); value != "" {
-					q.Set(name, value)
-				}
-			}
-			return term.ListPath(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "No appeals found.", []string{"ID", "RECEIVED", "STATUS", "SUBJECT", "CALLER"}, func(v *api.Appeal) []string {
-				return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), appealStatus(v), cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
-			})
-		},
+		RunE:    c.listAppeals,
 	}
 	f := cmd.Flags()
 	f.String("status", "", "show only appeals with this status: waiting, upheld or overturned")
@@ -50,6 +39,25 @@ func (c *command) appealListCmd() *cobra.Command {
 	f.String("after", "", "continue the list after this appeal ID")
 	f.String("limit", "", "maximum number of appeals to list (default 50)")
 	return cmd
+}
+
+func (c *command) listAppeals(cmd *cobra.Command, _ []string) error {
+	request := ops.Call(ops.ListAppeals)
+	for _, name := range []string{"status", "correction", "after", "limit"} {
+		request = request.With(name, cmd.Flag(name).Value.String())
+	}
+	return term.List(c.Command, cmd, request, term.Listing[api.AppealList, api.Appeal]{
+		Items:  func(list *api.AppealList) *[]api.Appeal { return &list.Appeals },
+		Empty:  term.Textf("No appeals found."),
+		Head:   []string{"ID", "RECEIVED", "STATUS", "SUBJECT", "CALLER"},
+		Row:    c.formatAppealRow,
+		Colors: []term.ColoredColumn{term.StatusColumn("STATUS")},
+	})
+}
+
+func (c *command) formatAppealRow(v *api.Appeal) []string {
+	subject := cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v))
+	return []string{v.ID, words.Until(v.ReceivedAt, c.Now()), appealStatus(v), subject, term.Dash(caller(v.Call))}
 }
 
 // appealStatus is the status of an appeal, and says if its caller is restricted although it was overturned.
@@ -72,19 +80,20 @@ func outcome(v *api.Appeal) string {
 	return text
 }
 
-// cause says why the request of an appeal was not served, as far as its gateway still knows.
-func (c *command) cause(cmd *cobra.Command, call *api.AppealedCall) string {
-	var r api.Request
-	if c.FetchPath(cmd, "/requests/"+url.PathEscape(call.Request), &r) != nil || len(r.Decisions) == 0 {
-		return "Unknown. To ask the gateway that handled the request: andon explain " + call.Request
+// fetchCause says why the request of an appeal was not served, as far as its gateway still knows.
+func (c *command) fetchCause(ctx context.Context, call *api.AppealedCall) term.Text {
+	request, err := term.Fetch(ctx, c.Command, ops.Call(ops.ExplainRequest, call.Request))
+	if err != nil || len(request.Decisions) == 0 {
+		return term.Textf("Unknown. To ask the gateway that handled the request: %s", words.ExplainRequest.On(call.Request))
 	}
-	switch d := &r.Decisions[0]; {
-	case d.Detail != "":
-		return c.Cut(d.Detail, 600)
-	case d.Action == order.OutcomeFailed:
-		return "The model provider failed or ended the response early."
+	decision := &request.Decisions[0]
+	switch {
+	case decision.Detail != "":
+		return term.TextOf(term.Prose(c.Cut(decision.Detail, 600)))
+	case decision.Action == order.OutcomeFailed:
+		return term.Textf("The model provider failed or ended the response early.")
 	}
-	return "Not recorded"
+	return term.Textf("Not recorded")
 }
 
 // caller names who made a request.
@@ -106,8 +115,8 @@ func (c *command) appealShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show an appeal and what happened to the caller's request", Args: term.Exactly(1),
 		Example: "  andon callers appeals show ap-482019375561",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/appeals/"+url.PathEscape(args[0]), func(v *api.Appeal) error {
-				c.printAppeal(cmd, v)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetAppeal, args[0]), func(v *api.Appeal) error {
+				c.printAppeal(cmd.Context(), v)
 				return nil
 			})
 		},
@@ -118,8 +127,8 @@ var lookups = map[string]string{
 	appeal.Pending: "The gateway that handled the request has not responded yet.", appeal.Unknown: "No gateway has a record of the request.", appeal.Served: "No correction affected the request.",
 }
 
-func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
-	c.Printf("%s  %s  received %s (%s)\n", v.ID, v.Status, v.ReceivedAt.Format(time.RFC3339), words.Until(v.ReceivedAt, c.Now()))
+func (c *command) printAppeal(ctx context.Context, v *api.Appeal) {
+	c.Printf("%s  %s  received %s (%s)\n", v.ID, term.Status(v.Status), v.ReceivedAt.Format(time.RFC3339), words.Until(v.ReceivedAt, c.Now()))
 	if call := v.Call; call != nil {
 		c.row("Request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+words.Until(call.At, c.Now()))
 		c.row("Caller", cmp.Or(caller(call), "not identified")+" (someone else may have sent the appeal)")
@@ -128,9 +137,10 @@ func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
 	}
 	c.row("Lookup", lookups[v.Lookup])
 	if appeal.NotServed(v) {
-		c.row("Cause", c.cause(cmd, v.Call))
+		c.printTextRow("Cause", c.fetchCause(ctx, v.Call))
 		if v.Call.Key != "" && v.Call.Action != order.OutcomeFailed {
-			c.row("API key", "If API key "+v.Call.Key+" was revoked or has expired, the caller needs a new one: andon keys create --help")
+			c.printTextRow("API key", term.Textf("If API key %s was revoked or has expired, the caller needs a new one: %s",
+				v.Call.Key, createKey.With("--help")))
 		}
 	}
 	c.row("Corrections", strings.Join(v.Corrections, ", "))
@@ -148,21 +158,24 @@ func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
 	if v.Text != "" {
 		c.quote(v.Text)
 	}
-	if c.printRemedies(v); v.Status == appeal.Waiting {
-		if len(v.Corrections) > 0 {
-			c.Printf("To see the restriction: andon corrections %s\nTo accept the appeal: andon callers appeals overturn %s\n", v.Corrections[0], v.ID)
-		}
-		c.Printf("To reject the appeal: andon callers appeals uphold %s\n", v.ID)
+	c.printRemedies(v)
+	if v.Status != appeal.Waiting {
+		return
 	}
+	if len(v.Corrections) > 0 {
+		c.Printf("To see the restriction: %s\n", term.ListCorrections.On(v.Corrections[0]))
+		c.Printf("To accept the appeal: %s\n", overturnAppeal.On(v.ID))
+	}
+	c.Printf("To reject the appeal: %s\n", upholdAppeal.On(v.ID))
 }
 
 func (c *command) printRemedies(v *api.Appeal) {
 	for _, r := range v.Remedies {
 		if r.Approval != "" {
-			c.Printf("The caller is still restricted (%s).\n  The change needs approval: andon approvals show %s\n", r.Says, r.Approval)
+			c.Printf("The caller is still restricted (%s).\n  The change needs approval: %s\n", term.Prose(r.Says), words.ShowApproval.On(r.Approval))
 			continue
 		}
-		c.Printf("The caller is still restricted. %s:\n  %s\n", words.Capital(r.Says), r.Command)
+		c.Printf("The caller is still restricted. %s:\n  %s\n", term.Prose(words.Capital(r.Says)), term.ActionOr(r.Action, r.Command))
 	}
 }
 
@@ -171,21 +184,7 @@ func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command
 	cmd := &cobra.Command{
 		Use: verb + " ID --reason TEXT", Short: short, Args: term.Exactly(1),
 		Example: "  andon callers appeals " + verb + " ap-482019375561 " + example,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&x.Reason, "--reason", "what your review found"); err != nil {
-				return err
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/appeals/"+url.PathEscape(args[0])+"/decide", x, func(v *api.Appeal) error {
-				c.Printf("%s  %s  %s\n", v.ID, v.Status, strings.Join(v.Corrections, ", "))
-				for _, o := range v.Origins {
-					c.row("Origin", o.Kind+" "+o.Name)
-				}
-				if c.printRemedies(v); outcome == appeal.Overturned && v.Call == nil {
-					c.Printf("Andon cannot suggest an exception because the caller is unknown. To exempt the caller yourself: andon corrections except --help\n")
-				}
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.decideAppeal(cmd, args[0], x) },
 	}
 	f := cmd.Flags()
 	term.RequireReason(f, &x.Reason, "internal reason for your decision, for the audit log")
@@ -194,35 +193,57 @@ func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command
 	return cmd
 }
 
+func (c *command) decideAppeal(cmd *cobra.Command, id string, decision api.AppealDecision) error {
+	if err := c.Need(&decision.Reason, "--reason", "what your review found"); err != nil {
+		return err
+	}
+	return term.Run(c.Command, cmd, ops.Send(ops.DecideAppeal, decision, id), func(v *api.Appeal) error {
+		c.Printf("%s  %s  %s\n", v.ID, term.Status(v.Status), strings.Join(v.Corrections, ", "))
+		for _, origin := range v.Origins {
+			c.row("Origin", origin.Kind+" "+origin.Name)
+		}
+		c.printRemedies(v)
+		if decision.Outcome == appeal.Overturned && v.Call == nil {
+			c.Printf("Andon cannot suggest an exception because the caller is unknown. To exempt the caller yourself: %s\n", words.Except.With("--help"))
+		}
+		return nil
+	})
+}
+
 func (c *command) outcomesCmd() *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
 		Use: "outcomes", Short: "Count overturned restrictions for each detector and trigger", Args: cobra.NoArgs,
 		Example: "  andon callers appeals outcomes --since 30d",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := "/appeals/outcomes"
-			if since != "" {
-				at, err := term.Past("--since", since, c.Now())
-				if err != nil {
-					return err
-				}
-				path += "?since=" + url.QueryEscape(at.Format(time.RFC3339))
-			}
-			return term.Show(c.Command, cmd, path, func(v *api.AppealOutcomes) error {
-				c.Printf("Appeals: %d overturned, %d upheld, %d waiting.\n", v.Overturned, v.Upheld, v.Waiting)
-				rows := [][]string{{"KIND", "NAME", "OVERTURNED", "UPHELD"}}
-				for _, o := range v.Origins {
-					rows = append(rows, []string{o.Kind, o.Name, strconv.Itoa(o.Overturned), strconv.Itoa(o.Upheld)})
-				}
-				if len(rows) > 1 {
-					term.Table(c.Stdout, rows)
-				}
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.showOutcomes(cmd, since) },
 	}
 	cmd.Flags().StringVar(&since, "since", "", "count only appeals decided since this time, such as 30d (default: all)")
 	return cmd
+}
+
+func (c *command) showOutcomes(cmd *cobra.Command, since string) error {
+	request := ops.Call(ops.GetAppealOutcomes)
+	if since != "" {
+		at, err := term.Past("--since", since, c.Now())
+		if err != nil {
+			return err
+		}
+		request = request.With("since", at.Format(time.RFC3339))
+	}
+	return term.Run(c.Command, cmd, request, c.printOutcomes)
+}
+
+func (c *command) printOutcomes(v *api.AppealOutcomes) error {
+	c.Printf("Appeals: %d overturned, %d upheld, %d waiting.\n", v.Overturned, v.Upheld, v.Waiting)
+	if len(v.Origins) == 0 {
+		return nil
+	}
+	rows := [][]string{{"KIND", "NAME", "OVERTURNED", "UPHELD"}}
+	for _, origin := range v.Origins {
+		rows = append(rows, []string{origin.Kind, origin.Name, strconv.Itoa(origin.Overturned), strconv.Itoa(origin.Upheld)})
+	}
+	term.Table(c.Stdout, rows)
+	return nil
 }
 
 func (c *command) appealEraseCmd() *cobra.Command {

@@ -11,6 +11,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+var (
+	overturnAppeal   = words.NewVerb("appeal.overturn", "callers", "appeals", "overturn")
+	upholdAppeal     = words.NewVerb("appeal.uphold", "callers", "appeals", "uphold")
+	complyWithOrder  = words.NewVerb("legal_order.comply", "corrections", "legal-orders", "comply")
+	proveCompliance  = words.NewVerb("legal_order.prove", "corrections", "legal-orders", "prove")
+	verifyCompliance = words.NewVerb("legal_order.verify", "corrections", "legal-orders", "verify")
+	applyBundle      = words.NewVerb("peer.apply_bundle", "peers", "apply")
+	listKinds        = words.NewVerb("correction.list_kinds", "corrections", "kinds")
+	createKey        = words.NewVerb("key.create", "keys", "create")
 )
 
 // command is one command of this package.
@@ -38,8 +50,11 @@ func New(t *term.Command) Commands {
 }
 
 // row prints a labelled value, unless it is empty.
-func (c *command) row(label, value string) {
-	if value != "" {
+func (c *command) row(label, value string) { c.printTextRow(label, term.TextOf(value)) }
+
+// printTextRow is row for a value that has a command or a color.
+func (c *command) printTextRow(label string, value term.Text) {
+	if !value.IsEmpty() {
 		c.Printf("  %-14s %s\n", label, value)
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +15,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/bounded"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -26,25 +25,25 @@ func (c *command) peersCmd() *cobra.Command {
 	cmd.Long = "List the peers in your plan, and print the public key that they need from you. A warning travels\nas a signed bundle. It opens a case at the peer, and never restricts anything by itself."
 	cmd.Example = "  andon peers"
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return term.Show(c.Command, cmd, "/peers", func(v *api.PeerList) error {
-			c.Printf("Your public key: %s\n\n", v.Key)
-			if len(v.Peers) == 0 {
-				c.Printf("Your plan has no peers. Exchange public keys with another organization, and list it under peers.\n")
-				return nil
-			}
-			rows := [][]string{{"PEER", "INBOX", "KEY"}}
-			for _, p := range v.Peers {
-				rows = append(rows, []string{p.Name, cmp.Or(p.URL, "none (files only)"), p.Key})
-			}
-			term.Table(c.Stdout, rows)
-			return nil
-		})
+		return term.Run(c.Command, cmd, ops.Call(ops.ListPeers), c.printPeers)
 	}
 	cmd.AddCommand(&cobra.Command{Use: "list", Short: "List your peers and print your public key", Args: cobra.NoArgs, Example: "  andon peers list", RunE: cmd.RunE})
 	return cmd
 }
 
-func formatBundlePath(id string) string { return "/peers/bundles/" + url.PathEscape(id) }
+func (c *command) printPeers(v *api.PeerList) error {
+	c.Printf("Your public key: %s\n\n", v.Key)
+	if len(v.Peers) == 0 {
+		c.Printf("Your plan has no peers. Exchange public keys with another organization, and list it under peers.\n")
+		return nil
+	}
+	rows := [][]string{{"PEER", "INBOX", "KEY"}}
+	for _, p := range v.Peers {
+		rows = append(rows, []string{p.Name, cmp.Or(p.URL, "none (files only)"), p.Key})
+	}
+	term.Table(c.Stdout, rows)
+	return nil
+}
 
 func (c *command) sendBundleCmd() *cobra.Command {
 	var in api.NewPeerBundle
@@ -61,7 +60,7 @@ func (c *command) sendBundleCmd() *cobra.Command {
 			if in.For, err = term.Lasting("--for", lifetime); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/peers/bundles", in, c.printBundle)
+			return term.Run(c.Command, cmd, ops.Send(ops.SendPeerBundle, in), c.printBundle)
 		},
 	}
 	f := cmd.Flags()
@@ -83,19 +82,28 @@ func (c *command) bundlesCmd() *cobra.Command {
 		Use: "bundles [ID]", Aliases: []string{"show"}, Short: "List sent and received bundles, or show one", Args: cobra.MaximumNArgs(1),
 		Example: "  andon peers bundles\n  andon peers bundles x-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 {
-				return term.Show(c.Command, cmd, formatBundlePath(args[0]), c.printBundle)
+			if len(args) == 0 {
+				return c.listBundles(cmd)
 			}
-			return term.ListPath(c.Command, cmd, "/peers/bundles", "bundles", "No bundles have been sent or received.",
-				[]string{"ID", "DIRECTION", "PEER", "TLP", "STATUS", "ABOUT", "TITLE"}, func(v *api.PeerBundle) []string {
-					return []string{v.ID, v.Direction, v.Peer, v.TLP, advisory.DescribeStatus(v), cmp.Or(v.Case, v.Incident), c.Cut(v.Title, 60)}
-				})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetPeerBundle, args[0]), c.printBundle)
 		},
 	}
 }
 
+func (c *command) listBundles(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListPeerBundles), term.Listing[api.PeerBundleList, api.PeerBundle]{
+		Items: func(list *api.PeerBundleList) *[]api.PeerBundle { return &list.Bundles },
+		Empty: term.Textf("No bundles have been sent or received."),
+		Head:  []string{"ID", "DIRECTION", "PEER", "TLP", "STATUS", "ABOUT", "TITLE"},
+		Row: func(v *api.PeerBundle) []string {
+			return []string{v.ID, v.Direction, v.Peer, v.TLP, advisory.DescribeStatus(v), cmp.Or(v.Case, v.Incident), c.Cut(v.Title, 60)}
+		},
+		Colors: []term.ColoredColumn{term.StatusColumn("STATUS")},
+	})
+}
+
 func (c *command) printBundle(v *api.PeerBundle) error {
-	c.Printf("%s  %s  %s\n", v.ID, v.Direction, advisory.DescribeStatus(v))
+	c.Printf("%s  %s  %s\n", v.ID, v.Direction, term.Status(advisory.DescribeStatus(v)))
 	c.row("Last attempt", v.DeliveryError)
 	c.row("Incident", v.Incident)
 	c.row("Case", v.Case)
@@ -103,11 +111,11 @@ func (c *command) printBundle(v *api.PeerBundle) error {
 	c.PrintBundleContents(v)
 	switch {
 	case v.Delivery == advisory.AsFile || v.Delivery == advisory.Failed:
-		c.PrintNextString("andon peers export " + v.ID + " -f FILE")
+		c.PrintNext(term.ExportBundle.On(v.ID, "-f", "FILE"))
 	case v.Revoked && len(v.Corrections) > 0:
 		c.Printf("The revocation did not lift your corrections.\n")
 	case advisory.CanApply(v) && len(v.Corrections) == 0:
-		c.PrintNextString("andon peers apply " + v.ID + " --all --shadow --reason TEXT")
+		c.PrintNext(applyBundle.On(v.ID, "--all", "--shadow", "--reason", "TEXT"))
 	}
 	return nil
 }
@@ -118,7 +126,8 @@ func (c *command) exportBundleCmd() *cobra.Command {
 		Use: "export ID", Short: "Save the latest version of a bundle as a signed file", Args: term.Exactly(1),
 		Example: "  andon peers export x-1 -f warning.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.Save(file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), formatBundlePath(args[0])+"/envelope", w) })
+			request := ops.Call(ops.ExportPeerBundle, args[0])
+			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), request.Message, w) })
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file to create (default: standard output)")
@@ -129,14 +138,19 @@ func (c *command) importBundleCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "import FILE", Short: "Verify a peer's bundle and open a case for it", Args: term.Exactly(1),
 		Example: "  andon peers import warning.json",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := bounded.ReadInput(args[0], c.Stdin, advisory.MaxEnvelope)
-			if err != nil {
-				return fmt.Errorf("cannot read the bundle: %w", err)
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/peers/import", client.Upload{Body: bytes.NewReader(data), Size: int64(len(data))}, c.printBundle)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.importBundle(cmd, args[0]) },
 	}
+}
+
+// importBundle uploads a file byte for byte, so that the control plane judges it even if it is not valid JSON.
+func (c *command) importBundle(cmd *cobra.Command, file string) error {
+	data, err := bounded.ReadInput(file, c.Stdin, advisory.MaxEnvelope)
+	if err != nil {
+		return fmt.Errorf("cannot read the bundle: %w", err)
+	}
+	request := ops.SendJSON(ops.ImportPeerBundle, data)
+	request.Message.Body = client.Upload{Body: bytes.NewReader(data), Size: int64(len(data))}
+	return term.Run(c.Command, cmd, request, c.printBundle)
 }
 
 func (c *command) revokeBundleCmd() *cobra.Command {
@@ -149,7 +163,7 @@ func (c *command) revokeBundleCmd() *cobra.Command {
 			if err := c.Need(&in.Reason, "--reason", "why you are revoking the bundle"); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, formatBundlePath(args[0])+"/revoke", in, c.printBundle)
+			return term.Run(c.Command, cmd, ops.Send(ops.RevokePeerBundle, in, args[0]), c.printBundle)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &in.Reason, "reason for your audit log; the peer does not get it")

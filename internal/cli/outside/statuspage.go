@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -23,10 +22,21 @@ import (
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
+// serveOptions are the flags of andon serve status-page.
+type serveOptions struct {
+	listen     string
+	dir        string
+	data       string
+	configFile string
+	cert       string
+	key        string
+}
+
 func (c *command) statusPageCmd() *cobra.Command {
-	var listen, dir, data, file, cert, key string
+	var o serveOptions
 	cmd := &cobra.Command{
 		Use: "status-page", Short: "Serve the public status page as a separate process", Args: cobra.NoArgs,
 		Long: `Serve the status page from the folder that the control plane writes it to. This process only reads
@@ -34,28 +44,30 @@ that folder, so it needs no token and keeps working while the control plane is d
 
 To see what is published, run "andon notices pages".`,
 		Example: "  andon serve status-page\n  andon serve status-page --dir /srv/status --listen 0.0.0.0:8443 --cert status.crt --key status.key",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if (cert == "") != (key == "") {
-				return term.Usagef("Use both flags, as in --cert status.crt --key status.key.", "Serving HTTPS requires both --cert and --key.")
-			}
-			if dir == "" {
-				conf, err := c.Installation(file, data)
-				if err != nil {
-					return err
-				}
-				dir = conf.StatusPageDir()
-			}
-			return c.serve(cmd.Context(), dir, listen, cert, key)
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.serveStatusPage(cmd.Context(), o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&listen, "listen", config.StatusPageListen, "address")
-	f.StringVar(&dir, "dir", "", "`folder` with the status page files (default: the local control plane's folder)")
-	f.StringVar(&data, "data", "", term.DataHelp)
-	f.StringVar(&file, "config", "", "configuration `file` (default: ./andon.yaml if it exists, ANDON_CONFIG)")
-	f.StringVar(&cert, "cert", "", "TLS certificate `file` (default: plain HTTP, for use behind a proxy)")
-	f.StringVar(&key, "key", "", "TLS private key `file`")
+	f.StringVar(&o.listen, "listen", config.StatusPageListen, "address")
+	f.StringVar(&o.dir, "dir", "", "`folder` with the status page files (default: the local control plane's folder)")
+	f.StringVar(&o.data, "data", "", term.DataHelp)
+	f.StringVar(&o.configFile, "config", "", "configuration `file` (default: ./andon.yaml if it exists, ANDON_CONFIG)")
+	f.StringVar(&o.cert, "cert", "", "TLS certificate `file` (default: plain HTTP, for use behind a proxy)")
+	f.StringVar(&o.key, "key", "", "TLS private key `file`")
 	return cmd
+}
+
+func (c *command) serveStatusPage(ctx context.Context, o serveOptions) error {
+	if (o.cert == "") != (o.key == "") {
+		return term.Usagef("Use both flags, as in --cert status.crt --key status.key.", "Serving HTTPS requires both --cert and --key.")
+	}
+	if o.dir == "" {
+		conf, err := c.Installation(o.configFile, o.data)
+		if err != nil {
+			return err
+		}
+		o.dir = conf.StatusPageDir()
+	}
+	return c.serve(ctx, o.dir, o.listen, o.cert, o.key)
 }
 
 // serve serves a folder until ctx ends.
@@ -74,7 +86,7 @@ func (c *command) serve(ctx context.Context, dir, listen, cert, key string) erro
 		scheme, l = "https", tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12})
 	}
 	if _, err := os.Stat(filepath.Join(dir, "index.html")); err != nil {
-		fmt.Fprintf(term.Clean(c.Stderr), "warning: There is no status page to serve yet (%v). The control plane writes the page when it starts.\n", err)
+		c.Eprintf("%s There is no status page to serve yet (%v). The control plane writes the page when it starts.\n", term.Warning, err)
 	}
 	c.Printf("Serving the status page at %s://%s/ from %s.\n", scheme, l.Addr(), dir)
 	server := &http.Server{Handler: statuspage.Handler(dir, c.Now), MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelWarn),
@@ -105,25 +117,27 @@ func (c *command) pageListCmd() *cobra.Command {
 		Use: "list", Short: "List the incidents that have a status page, newest first", Args: cobra.NoArgs,
 		Example: "  andon notices pages list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/status-pages", func(v *api.StatusPages) error {
-				c.Printf("Status page: %s (last written: %s)\n", cmp.Or(v.URL, "control.status_page.url is not set"), cmp.Or(c.when(v.WrittenAt), "never"))
-				if v.Trouble != "" {
-					c.Printf("! %s\n", v.Trouble)
-				}
-				rows := [][]string{{"INCIDENT", "STATE", "UPDATED", "CUSTOMERS", "PUBLIC PAGE"}}
-				for i := range v.Pages {
-					p := &v.Pages[i]
-					rows = append(rows, []string{p.Incident, pageState(p), words.Until(p.UpdatedAt, c.Now()), strconv.Itoa(p.Customers), term.Dash(p.URL)})
-				}
-				if len(rows) == 1 {
-					c.Printf("No notices have been published to the public or to customers.\n")
-				} else {
-					term.Table(c.Stdout, rows)
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListStatusPages), c.printPages)
 		},
 	}
+}
+
+func (c *command) printPages(v *api.StatusPages) error {
+	c.Printf("Status page: %s (last written: %s)\n", cmp.Or(v.URL, "control.status_page.url is not set"), cmp.Or(c.when(v.WrittenAt), "never"))
+	if v.Trouble != "" {
+		c.Printf("! %s\n", term.Prose(v.Trouble))
+	}
+	if len(v.Pages) == 0 {
+		c.Printf("No notices have been published to the public or to customers.\n")
+		return nil
+	}
+	rows := [][]string{{"INCIDENT", "STATE", "UPDATED", "CUSTOMERS", "PUBLIC PAGE"}}
+	for i := range v.Pages {
+		p := &v.Pages[i]
+		rows = append(rows, []string{p.Incident, pageState(p), words.Until(p.UpdatedAt, c.Now()), strconv.Itoa(p.Customers), term.Dash(p.URL)})
+	}
+	term.Table(c.Stdout, rows)
+	return nil
 }
 
 func (c *command) pageShowCmd() *cobra.Command {
@@ -132,22 +146,20 @@ func (c *command) pageShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show the URLs of an incident's status pages", Args: term.Exactly(1),
 		Example: "  andon notices pages show i-7 --org acme",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path := "/status-pages/" + url.PathEscape(args[0])
-			if org != "" {
-				path += "?org=" + url.QueryEscape(org)
-			}
-			return term.Show(c.Command, cmd, path, func(p *api.StatusPage) error {
-				c.Printf("%s  %s  updated %s\n", p.Incident, pageState(p), c.when(p.UpdatedAt))
-				c.row("Next update", c.when(p.NextUpdate))
-				c.row("Public page", cmp.Or(p.URL, "None, because no public notice was approved"))
-				c.Printf("Private pages exist for %s. Share each link only with that customer.\n", words.Plural(int64(p.Customers), "customer"))
-				for _, link := range p.Links {
-					c.row(link.Org, link.URL)
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetStatusPage, args[0]).With("org", org), c.printPage)
 		},
 	}
 	cmd.Flags().StringVar(&org, "org", "", "show only the page for this organization")
 	return cmd
+}
+
+func (c *command) printPage(p *api.StatusPage) error {
+	c.Printf("%s  %s  updated %s\n", p.Incident, pageState(p), c.when(p.UpdatedAt))
+	c.row("Next update", c.when(p.NextUpdate))
+	c.row("Public page", cmp.Or(p.URL, "None, because no public notice was approved"))
+	c.Printf("Private pages exist for %s. Share each link only with that customer.\n", words.Plural(int64(p.Customers), "customer"))
+	for _, link := range p.Links {
+		c.row(link.Org, link.URL)
+	}
+	return nil
 }

@@ -2,8 +2,6 @@ package restrict
 
 import (
 	"cmp"
-	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -14,6 +12,7 @@ import (
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 func (c *command) actuatorsCmd() *cobra.Command {
@@ -24,12 +23,10 @@ for something that gateways cannot stop, such as a model server. Define
 actuators under control.actuators in andon.yaml.`,
 		Example: "  andon actuators\n  andon actuators disable large-eu --preview",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/actuators", c.printActuators)
+			return term.Run(c.Command, cmd, ops.Call(ops.ListActuators), c.printActuators)
 		},
 	}
-	cmd.AddCommand(
-		c.switchActuatorCmd("disable", "Stop an actuator's models and disable its target", "the server is reachable directly"),
-		c.switchActuatorCmd("enable", "Restore an actuator's target to its earlier state", "the fix is deployed"))
+	cmd.AddCommand(c.switchActuatorCmd(disableActuator), c.switchActuatorCmd(enableActuator))
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "actuators")
 	return cmd
@@ -48,14 +45,14 @@ func (c *command) printActuators(list *api.ActuatorList) error {
 		}
 		rows = append(rows, []string{a.Name, a.Driver, term.Dash(a.Desired), string(a.State), checked})
 	}
-	term.Table(c.Stdout, rows)
+	term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 	for _, a := range list.Actuators {
 		if a.Error != "" || a.Pending || a.Suspended || a.Comebacks > 0 || len(a.Unstopped) > 0 || a.Warning != "" {
 			c.printActuator(&a)
 		}
 		for _, id := range a.Stops {
 			for _, doubt := range a.Assessments[id].ListDoubts() {
-				c.Printf("warning: The stop %s of actuator %s may not work. %s\n", id, a.Name, term.UnconvertedString(term.DescribeDoubt(doubt)))
+				c.PrintWarning("The stop %s of actuator %s may not work. %s", id, a.Name, term.DescribeDoubt(doubt))
 			}
 		}
 	}
@@ -63,69 +60,105 @@ func (c *command) printActuators(list *api.ActuatorList) error {
 }
 
 func (c *command) printActuator(a *api.Actuator) {
-	c.Printf("%s\n", actuator.Describe(a))
+	c.Printf("%s\n", term.Prose(actuator.Describe(a)))
 	if a.Error != "" {
-		c.Printf("  %s\n", a.Error)
+		c.Printf("  %s\n", term.Prose(a.Error))
 	}
 	for _, m := range a.Unstopped {
-		c.Printf("warning: %s\n", actuator.DescribeUnstopped(m))
+		c.PrintWarning("%s", term.Prose(actuator.DescribeUnstopped(m)))
 	}
 	if a.Warning != "" {
-		c.Printf("warning: %s\n", a.Warning)
+		c.PrintWarning("%s", term.Prose(a.Warning))
 	}
 }
 
-func (c *command) switchActuatorCmd(verb, short, example string) *cobra.Command {
-	var body api.ActuatorCommand
-	var preview, glass bool
-	var wait string
+// actuatorSwitch describes the command that disables an actuator, or the one that enables it.
+type actuatorSwitch struct {
+	name          string
+	short         string
+	exampleReason string
+	verb          words.Verb
+	apply         ops.Op[api.ActuatorCommand, api.Actuator]
+	preview       ops.Op[api.ActuatorCommand, api.ActuatorPreview]
+}
+
+var disableActuator = actuatorSwitch{
+	name:          "disable",
+	short:         "Stop an actuator's models and disable its target",
+	exampleReason: "the server is reachable directly",
+	verb:          words.DisableActuator,
+	apply:         ops.DisableActuator,
+	preview:       ops.PreviewDisableActuator,
+}
+
+var enableActuator = actuatorSwitch{
+	name:          "enable",
+	short:         "Restore an actuator's target to its earlier state",
+	exampleReason: "the fix is deployed",
+	verb:          words.EnableActuator,
+	apply:         ops.EnableActuator,
+	preview:       ops.PreviewEnableActuator,
+}
+
+// switchOptions are the flags of an actuatorSwitch.
+type switchOptions struct {
+	body    api.ActuatorCommand
+	preview bool
+	glass   bool
+	wait    string
+}
+
+func (c *command) switchActuatorCmd(s actuatorSwitch) *cobra.Command {
+	var o switchOptions
 	cmd := &cobra.Command{
-		Use: verb + " NAME", Short: short, Args: term.Exactly(1),
-		Long:    short + ".\n\nThe command exits with 4 if no check confirms the state within --wait. Andon\nkeeps trying after that. Disabling also exits with 4 if a gateway does not\nenforce the stop of the actuator's models.",
-		Example: "  andon actuators " + verb + ` large-eu --reason "` + example + `"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			limit, err := term.Waiting(wait)
-			if err != nil {
-				return err
-			}
-			path := "/actuators/" + url.PathEscape(args[0]) + "/" + verb
-			if preview {
-				return term.Send(c.Command, cmd, http.MethodPost, path+"/preview"+term.BreakGlassQuery(glass), body, func(p *api.ActuatorPreview) error {
-					c.printActuatorPreview(verb, body, p)
-					return nil
-				})
-			}
-			if err := c.Need(&body.Reason, "--reason", example); err != nil {
-				return err
-			}
-			var a api.Actuator
-			if err := c.Call(cmd.Context(), http.MethodPost, path+term.BreakGlassQuery(glass), body, &a); err != nil {
-				return err
-			}
-			return c.awaitActuator(cmd, &a, limit)
-		},
+		Use: s.name + " NAME", Short: s.short, Args: term.Exactly(1),
+		Long:    s.short + ".\n\nThe command exits with 4 if no check confirms the state within --wait. Andon\nkeeps trying after that. Disabling also exits with 4 if a gateway does not\nenforce the stop of the actuator's models.",
+		Example: "  andon actuators " + s.name + ` large-eu --reason "` + s.exampleReason + `"`,
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.switchActuator(cmd, s, args[0], o) },
 	}
-	term.RequireReason(cmd.Flags(), &body.Reason, "reason for the change, for the audit log")
-	cmd.Flags().StringVar(&body.Incident, "incident", "", "ID of the incident that the change belongs to")
-	cmd.Flags().BoolVar(&preview, "preview", false, "show what would happen without changing anything")
-	cmd.Flags().StringVar(&wait, "wait", "30s", "how long to wait for a check to confirm the state; 0 does not wait")
+	term.RequireReason(cmd.Flags(), &o.body.Reason, "reason for the change, for the audit log")
+	cmd.Flags().StringVar(&o.body.Incident, "incident", "", "ID of the incident that the change belongs to")
+	cmd.Flags().BoolVar(&o.preview, "preview", false, "show what would happen without changing anything")
+	cmd.Flags().StringVar(&o.wait, "wait", "30s", "how long to wait for a check to confirm the state; 0 does not wait")
 	term.Instead(cmd, "reason", "preview")
-	term.AddBreakGlass(cmd, &glass)
+	term.AddBreakGlass(cmd, &o.glass)
 	return cmd
 }
 
-func (c *command) printActuatorPreview(verb string, body api.ActuatorCommand, p *api.ActuatorPreview) {
-	c.Printf("Preview: %s actuator %s. Nothing has changed.\n", verb, p.Actuator.Name)
+func (c *command) switchActuator(cmd *cobra.Command, s actuatorSwitch, name string, o switchOptions) error {
+	limit, err := term.Waiting(o.wait)
+	if err != nil {
+		return err
+	}
+	if o.preview {
+		request := ops.Send(s.preview, o.body, name).WithFlag("break_glass", o.glass)
+		return term.Run(c.Command, cmd, request, func(p *api.ActuatorPreview) error {
+			c.printActuatorPreview(s, o.body, p)
+			return nil
+		})
+	}
+	if err := c.Need(&o.body.Reason, "--reason", s.exampleReason); err != nil {
+		return err
+	}
+	a, err := term.Fetch(cmd.Context(), c.Command, ops.Send(s.apply, o.body, name).WithFlag("break_glass", o.glass))
+	if err != nil {
+		return err
+	}
+	return c.awaitActuator(cmd, &a, limit)
+}
+
+func (c *command) printActuatorPreview(s actuatorSwitch, body api.ActuatorCommand, p *api.ActuatorPreview) {
+	c.Printf("Preview: %s actuator %s. Nothing has changed.\n", s.name, p.Actuator.Name)
 	for i, step := range p.Steps {
-		c.Printf("  %d. %s\n", i+1, step)
+		c.Printf("  %d. %s\n", i+1, term.Prose(step))
 	}
 	c.printActuator(&p.Actuator)
-	next := []string{"actuators", verb, p.Actuator.Name, "--reason", cmp.Or(body.Reason, "TEXT")}
+	flags := []string{"--reason", cmp.Or(body.Reason, "TEXT")}
 	if body.Incident != "" {
-		next = append(next, "--incident", body.Incident)
+		flags = append(flags, "--incident", body.Incident)
 	}
 	if c.printTrial(p.Trial) {
-		c.PrintNextString(words.Command(next...))
+		c.PrintNext(s.verb.On(p.Actuator.Name, flags...))
 	}
 }
 
@@ -157,8 +190,8 @@ func (c *command) awaitActuator(cmd *cobra.Command, a *api.Actuator, limit time.
 
 // refreshActuator returns the current state of an actuator. If that cannot be read, the state is unknown.
 func (c *command) refreshActuator(cmd *cobra.Command, a *api.Actuator) *api.Actuator {
-	var list api.ActuatorList
-	if err := c.FetchPath(cmd, "/actuators", &list); err != nil { // The command is saved, and a new leader continues it.
+	list, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.ListActuators))
+	if err != nil { // The command is saved, and a new leader continues it.
 		a.State, a.Error = api.ActuatorUnknown, "The command was saved, but its result cannot be read: "+err.Error()
 	}
 	return cmp.Or(slicesx.FindPointer(list.Actuators, func(b *api.Actuator) bool { return b.Name == a.Name }), a)
@@ -176,11 +209,7 @@ func (c *command) awaitStops(cmd *cobra.Command, ids []string, sent time.Time, l
 			result = cmp.Or(result, c.Settle(cmd.Context(), cl, id, sent, limit, outcome))
 			continue
 		}
-		var stop api.Correction
-		pending, _, err := term.AwaitPath(cmd.Context(), cl, "/corrections/"+url.PathEscape(id), sent.Add(limit), func() (any, func() *api.Effect) {
-			stop = api.Correction{}
-			return &stop, func() *api.Effect { return &stop.Effect }
-		})
+		stop, pending, err := term.AwaitCorrection(cmd.Context(), cl, id, sent.Add(limit))
 		if err != nil || term.FallsShort(&stop.Effect, pending, limit) {
 			result = term.NotEnforced(&stop.Effect)
 		}
@@ -197,10 +226,10 @@ func (c *command) printSwitched(a *api.Actuator) {
 	}
 	switch {
 	case !a.Confirmed:
-		c.PrintNextString(words.ListActuators.With().Command())
+		c.PrintNext(words.ListActuators.With())
 	case a.Desired == api.ActuatorDisabled:
-		c.Printf("undo: %s\n", words.EnableActuator.On(a.Name).Command())
+		c.PrintUndo(words.EnableActuator.On(a.Name))
 	case len(a.Stops) > 0:
-		c.PrintNextString(words.Lift.On(a.Stops[0]).Command())
+		c.PrintNext(words.Lift.On(a.Stops[0]))
 	}
 }

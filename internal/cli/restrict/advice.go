@@ -1,9 +1,8 @@
 package restrict
 
 import (
+	"context"
 	"crypto/rand"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,55 +11,77 @@ import (
 	apiclient "andon/api/client"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+// adviceOptions are the flags of andon peers apply.
+type adviceOptions struct {
+	reason string
+	scope  ScopeFlags
+	shadow bool
+	glass  bool
+	wait   string
+}
 
 // ApplyAdviceCmd returns the command that makes a correction from a peer's advice.
 func ApplyAdviceCmd(t *term.Command) *cobra.Command {
 	c := &command{t}
-	var in api.PeerApplication
-	var scope ScopeFlags
-	var shadow, glass bool
-	var wait string
+	var o adviceOptions
 	cmd := &cobra.Command{
 		Use: "apply ID [SCOPE…] --reason TEXT", Short: "Apply the correction that a peer advises", Args: cobra.MinimumNArgs(1),
 		Long:    "The scope is your own: name models, or conditions such as org=acme. The result is an ordinary\ncorrection under your approval rules. To decline the advice, close the bundle's case.",
 		Example: `  andon peers apply x-1 sim-large --shadow --reason "trying the advice of acme"`,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			for _, arg := range args[1:] {
-				if isCondition, err := term.Pair(arg, &scope.reach); err != nil {
-					return err
-				} else if !isCondition {
-					scope.reach.Models = append(scope.reach.Models, term.SplitList(arg)...)
-				}
-			}
-			if in.Scope, _, err = scope.Scopes(); err != nil {
-				return err
-			}
-			if err := c.Need(&in.Reason, "--reason", "why you are applying the advice"); err != nil {
-				return err
-			}
-			if shadow {
-				in.Mode = correction.Shadow
-			}
-			cl, limit, err := c.Waiter(wait)
-			if err != nil {
-				return err
-			}
-			var v api.Correction
-			sent, path := time.Now(), "/peers/bundles/"+url.PathEscape(args[0])+"/apply"+term.BreakGlassQuery(glass)
-			if err := cl.Do(cmd.Context(), http.MethodPost, path, apiclient.Once(rand.Text()), in, &v); err != nil {
-				return err
-			}
-			return c.settleApplied(cmd.Context(), cl, &v, sent, limit,
-				term.Outcome{Result: describeApplied(&v, false), What: v.Title(), Undo: term.Unconverted("andon lift " + v.ID), Warn: v.Warnings, Named: v.Named})
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.applyAdvice(cmd.Context(), args[0], args[1:], &o)
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&scope.reach.Models, "model", nil, "match these models")
-	f.BoolVar(&scope.reach.All, "all", false, "match every request")
-	f.BoolVar(&shadow, "shadow", false, "only count what the correction would do")
-	term.AddReason(cmd, &in.Reason)
-	term.AddBreakGlass(cmd, &glass)
-	term.AddWait(cmd, &wait)
+	f.StringSliceVar(&o.scope.reach.Models, "model", nil, "match these models")
+	f.BoolVar(&o.scope.reach.All, "all", false, "match every request")
+	f.BoolVar(&o.shadow, "shadow", false, "only count what the correction would do")
+	term.AddReason(cmd, &o.reason)
+	term.AddBreakGlass(cmd, &o.glass)
+	term.AddWait(cmd, &o.wait)
 	return cmd
+}
+
+func (c *command) applyAdvice(ctx context.Context, bundle string, scopeArgs []string, o *adviceOptions) error {
+	for _, arg := range scopeArgs {
+		isCondition, err := term.Pair(arg, &o.scope.reach)
+		if err != nil {
+			return err
+		}
+		if !isCondition {
+			o.scope.reach.Models = append(o.scope.reach.Models, term.SplitList(arg)...)
+		}
+	}
+	scope, _, err := o.scope.Scopes()
+	if err != nil {
+		return err
+	}
+	if err := c.Need(&o.reason, "--reason", "why you are applying the advice"); err != nil {
+		return err
+	}
+	body := api.PeerApplication{Scope: scope, Reason: o.reason}
+	if o.shadow {
+		body.Mode = correction.Shadow
+	}
+	cl, limit, err := c.Waiter(o.wait)
+	if err != nil {
+		return err
+	}
+	request := ops.Send(ops.ApplyPeerBundle, body, bundle).WithFlag("break_glass", o.glass).WithHeader(apiclient.Once(rand.Text()))
+	sent := time.Now()
+	v, err := term.Do(ctx, cl, request)
+	if err != nil {
+		return err
+	}
+	return c.settleApplied(ctx, cl, &v, sent, limit, term.Outcome{
+		Result: describeApplied(&v, false),
+		What:   v.Title(),
+		Undo:   term.TextOf(words.Lift.On(v.ID)),
+		Warn:   v.Warnings,
+		Named:  v.Named,
+	})
 }

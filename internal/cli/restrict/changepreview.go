@@ -1,10 +1,8 @@
 package restrict
 
 import (
+	"context"
 	"fmt"
-	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // printTrial says what the same command would need or do without --preview, and reports whether it is worth running.
@@ -27,16 +26,16 @@ func (c *command) printTrial(t *api.Trial) bool {
 	due := words.Until(t.Until, c.Now())
 	switch {
 	case t.Outcome == "refused":
-		c.Printf("warning: Andon would refuse this command. %s\n", term.Tidy(t.Problem.Detail))
+		c.PrintWarning("Andon would refuse this command. %s", term.Prose(term.Tidy(t.Problem.Detail)))
 		if t.Problem.Hint != "" {
-			c.Printf("hint: %s\n", term.Tidy(t.Problem.Hint))
+			c.Printf("hint: %s\n", term.Prose(term.Tidy(t.Problem.Hint)))
 		}
 		return false
 	case t.Outcome == "unchanged":
 		c.Printf("This command would have no effect, because the change has already been made.\n")
 		return false
 	case t.Waiting != "":
-		c.Printf("This change is already waiting for approval from %s: andon approvals show %s\n", who, t.Waiting)
+		c.Printf("This change is already waiting for approval from %s: %s\n", who, words.ShowApproval.On(t.Waiting))
 	case t.Outcome == "waits":
 		c.Printf("This change would first need approval from %s, due %s.\n", who, due)
 	case t.Approvals == 0:
@@ -49,10 +48,10 @@ func (c *command) printTrial(t *api.Trial) bool {
 	if len(t.CanAnswer) > 0 {
 		c.Printf("You can ask %s.\n", term.Tidy(words.Either(t.CanAnswer)))
 	} else if len(t.ToEnrol) == 0 {
-		c.Printf("warning: No other operator has the required role. To add an operator, see: andon operators create --help\n")
+		c.PrintWarning("No other operator has the required role. To add an operator, see: %s", createOperator.With("--help"))
 	}
 	if len(t.ToEnrol) > 0 {
-		c.PrintfFor(term.Others, "%s could approve after enrolling with: andon operators enroll\n", term.Tidy(words.Either(t.ToEnrol)))
+		c.PrintfFor(term.Others, "%s could approve after enrolling with: %s\n", term.Tidy(words.Either(t.ToEnrol)), term.EnrollOperator.With())
 	}
 	return t.Waiting == ""
 }
@@ -69,52 +68,30 @@ func addPreview(cmd *cobra.Command, preview *bool) {
 }
 
 // previewChange shows what a change of corrections would do, and applies nothing.
-func (c *command) previewChange(cmd *cobra.Command, ids []string, do string, glass bool, body map[string]any) error {
-	ctx, proceeds := cmd.Context(), c.Output != "json"
+func (c *command) previewChange(cmd *cobra.Command, ids []string, ask api.ChangeAsk, glass bool) error {
+	ctx := cmd.Context()
 	cl, err := c.Client()
 	if err != nil {
 		return err
 	}
-	ask := map[string]any{"do": do}
-	maps.Copy(ask, body)
+	proceeds := c.Output != "json"
 	for i, id := range ids {
-		if do == "lift" && len(ids) > 1 {
-			ask["also"] = slices.Concat(ids[:i], ids[i+1:])
+		if ask.Do == "lift" {
+			ask.Also = slices.Concat(ids[:i], ids[i+1:])
 		}
-		path := "/corrections/" + url.PathEscape(id)
+		request := sendSparse(ops.PreviewChange, ask, id).WithFlag("break_glass", glass)
 		if c.Output == "json" {
-			var raw map[string]any
-			if err := cl.Do(ctx, http.MethodPost, path+"/preview"+term.BreakGlassQuery(glass), nil, ask, &raw); err != nil {
-				return err
-			}
-			if err := c.JSON(raw); err != nil {
+			if err := c.printSortedJSON(ctx, cl, request.Message); err != nil {
 				return err
 			}
 			continue
 		}
-		var p api.ChangePreview
-		if err := cl.Do(ctx, http.MethodPost, path+"/preview"+term.BreakGlassQuery(glass), nil, ask, &p); err != nil {
+		p, err := term.Do(ctx, cl, request)
+		if err != nil {
 			return err
 		}
-		var v api.Correction
-		if err := cl.Do(ctx, http.MethodGet, path, nil, nil, &v); err != nil {
+		if err := c.printChangePreview(ctx, cl, id, ask.Do, &p); err != nil {
 			return err
-		}
-		s := c.sheet()
-		verb := map[string]string{"lift": "lift", "extend": "extend", "share": "change the share of", "except": "exempt callers from"}[do]
-		s.line("Preview: %s %s (%s). Nothing has changed.", verb, id, term.Tidy(v.Title()))
-		if len(p.With) > 0 {
-			s.line("The change also applies to %s, created by the same command.", strings.Join(p.With, ", "))
-		}
-		s.change(&p, do, c.Now())
-		if h := v.Hits; h != nil && p.Now.Reach != nil && p.Now.Reach.Partial() && v.Mode != correction.Shadow {
-			s.line("The correction has refused or changed %s %s.", words.Plural(h.Calls, "request"), h.Period())
-		}
-		if err := s.flush(); err != nil {
-			return err
-		}
-		if c.PrintChanges(p.Changes); do == "lift" && p.Changes == nil { // an earlier control plane does not say
-			c.Remaining(ctx, cl, []api.Correction{v})
 		}
 		proceeds = c.printTrial(p.Command) && proceeds
 	}
@@ -124,34 +101,58 @@ func (c *command) previewChange(cmd *cobra.Command, ids []string, do string, gla
 	return nil
 }
 
-// change draws what a change does to whom.
-func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
+// changePhrases has the words for each value of api.ChangeAsk.Do.
+var changePhrases = map[string]string{"lift": "lift", "extend": "extend", "share": "change the share of", "except": "exempt callers from"}
+
+// printChangePreview prints the preview for one correction.
+func (c *command) printChangePreview(ctx context.Context, cl *term.Client, id, do string, p *api.ChangePreview) error {
+	v, err := fetchCorrection(ctx, cl, id)
+	if err != nil {
+		return err
+	}
+	c.Printf("Preview: %s %s (%s). Nothing has changed.\n", changePhrases[do], id, term.Tidy(v.Title()))
+	if len(p.With) > 0 {
+		c.Printf("The change also applies to %s, created by the same command.\n", strings.Join(p.With, ", "))
+	}
+	c.printChangeImpact(p, do, c.Now())
+	if h := v.Hits; h != nil && p.Now.Reach != nil && p.Now.Reach.Partial() && v.Mode != correction.Shadow {
+		c.Printf("The correction has refused or changed %s %s.\n", words.Plural(h.Calls, "request"), h.Period())
+	}
+	c.PrintChanges(p.Changes)
+	if do == "lift" && p.Changes == nil { // An earlier control plane does not say what remains.
+		c.Remaining(ctx, cl, []api.Correction{v})
+	}
+	return nil
+}
+
+// printChangeImpact prints what a change does to whom.
+func (c *command) printChangeImpact(p *api.ChangePreview, do string, now time.Time) {
 	r := p.Now.Reach
 	if r == nil {
 		r = &api.Preview{}
 	}
 	if p.Status.Scheduled() {
-		s.line("The correction has not started, so it affects no callers yet.")
+		c.Printf("The correction has not started, so it affects no callers yet.\n")
 	}
-	row := func(label string, n *int64, also string) {
+	row := func(label string, n *int64, remark term.Faint) {
 		value := "unknown"
 		if n != nil {
 			value = r.Qualify(n, words.Number(*n))
 		}
-		s.line("  %-24s %s  %s", label, value, also)
+		c.Printf("  %-24s %s\n", label, term.JoinTexts("  ", term.TextOf(value), term.Textf("%s", remark)))
 	}
 	switch {
 	case p.Next == nil:
-		s.line("%s", s.bold("Recent requests under this correction:"))
+		c.Printf("%s\n", term.Heading("Recent requests under this correction:"))
 		row("Affected", r.Requests, "")
 		if r.Known(r.Requests) {
-			row("  Still restricted", r.Already, s.dim("other corrections refuse them or send them to a fallback model"))
+			row("  Still restricted", r.Already, "other corrections refuse them or send them to a fallback model")
 			switch {
 			case r.Already == nil:
 			case r.Maybe == nil:
 				row("  Served again", new(*r.Requests-*r.Already), "")
 			default:
-				row("  Limited or filtered", r.Maybe, s.dim("other corrections may still refuse them"))
+				row("  Limited or filtered", r.Maybe, "other corrections may still refuse them")
 				label := "  Served again, at least"
 				if r.Partial() { // the value says so
 					label = "  Served again"
@@ -159,50 +160,50 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 				row(label, new(*r.Requests-*r.Already-*r.Maybe), "")
 			}
 		}
-		s.counts(r, row)
-		s.parts("ORG", "AFFECTED", r.ByOrg)
-		s.dependants(r.Dependants)
+		c.printCountRows(r, row)
+		c.printShares("ORG", "AFFECTED", r.ByOrg)
+		c.printDependants(r.Dependants)
 	case do == "extend":
-		s.line("The correction currently ends %s.", endsAt(&p.Now, now))
+		c.Printf("The correction currently ends %s.\n", endsAt(&p.Now, now))
 		if p.Command == nil || p.Command.Outcome != "refused" {
-			s.line("After this change, the correction would end %s.", endsAt(p.Next, now))
+			c.Printf("After this change, the correction would end %s.\n", endsAt(p.Next, now))
 			if !p.Next.ReviewBy.Equal(p.Now.ReviewBy) {
-				s.line("The next reminder about the correction would be %s.", words.Until(p.Next.ReviewBy, now))
+				c.Printf("The next reminder about the correction would be %s.\n", words.Until(p.Next.ReviewBy, now))
 			}
 		}
-		s.line("%s", s.bold("The correction would continue to affect:"))
+		c.Printf("%s\n", term.Heading("The correction would continue to affect:"))
 		row("Recent requests", r.Requests, "")
-		s.counts(r, row)
+		c.printCountRows(r, row)
 	case do == "except":
 		if p.Next.Reach != nil {
-			s.difference(r, p.Next.Reach, false, row)
+			c.printDifference(r, p.Next.Reach, false, row)
 		}
 	default:
-		s.line("The correction would go from %s to %s of the callers in scope. It ends %s.", term.Percent(p.Now.Share), term.Percent(p.Next.Share), endsAt(p.Next, now))
+		c.Printf("The correction would go from %s to %s of the callers in scope. It ends %s.\n", term.Percent(p.Now.Share), term.Percent(p.Next.Share), endsAt(p.Next, now))
 		if n := p.Next.Reach; n != nil {
-			s.difference(r, n, p.Next.Share > p.Now.Share, row)
+			c.printDifference(r, n, p.Next.Share > p.Now.Share, row)
 		}
 	}
-	s.describePeriod(&r.Coverage, now)
-	s.coverage(&r.Coverage)
+	c.printPeriod(&r.Coverage, now)
+	c.printCoverage(&r.Coverage)
 	if r.Partial() {
-		s.listUnknown(r.Unknown)
+		c.printUnknown(r.Unknown)
 	}
 }
 
-func (s *sheet) counts(r *api.Preview, row func(label string, n *int64, also string)) {
+func (c *command) printCountRows(r *api.Preview, row func(label string, n *int64, remark term.Faint)) {
 	row("Users", r.Users, "")
 	row("Organizations", r.Orgs, "")
 	row("API keys", r.Keys, "")
 }
 
-// difference draws who is reached in addition by a larger share, or let go by a smaller.
-func (s *sheet) difference(was, then *api.Preview, more bool, row func(label string, n *int64, also string)) {
+// printDifference prints who is reached in addition by a larger share, or let go by a smaller.
+func (c *command) printDifference(was, then *api.Preview, more bool, row func(label string, n *int64, remark term.Faint)) {
 	title, from, to := "Newly affected:", was, then
 	if !more {
 		title, from, to = "No longer affected:", then, was
 	}
-	s.line("%s", s.bold(title))
+	c.Printf("%s\n", term.Heading(title))
 	for _, x := range []struct {
 		label string
 		a, b  *int64
@@ -212,7 +213,7 @@ func (s *sheet) difference(was, then *api.Preview, more bool, row func(label str
 			continue
 		}
 		n := max(0, *x.b-*x.a)
-		row(x.label, &n, s.dim(words.Number(*counted(was, x.label))+" now, "+words.Number(*counted(then, x.label))+" after the change"))
+		row(x.label, &n, term.Faint(words.Number(*counted(was, x.label))+" now, "+words.Number(*counted(then, x.label))+" after the change"))
 	}
 	var orgs []api.Reach
 	for _, o := range to.ByOrg {
@@ -224,10 +225,10 @@ func (s *sheet) difference(was, then *api.Preview, more bool, row func(label str
 			orgs = append(orgs, o)
 		}
 	}
-	s.parts("ORG", "REQUESTS", orgs)
+	c.printShares("ORG", "REQUESTS", orgs)
 }
 
-// of is a count by its label in difference.
+// counted returns a count by its label in printDifference.
 func counted(p *api.Preview, label string) *int64 {
 	return map[string]*int64{"Recent requests": p.Requests, "Users": p.Users, "Running requests": p.LiveStreams}[label]
 }

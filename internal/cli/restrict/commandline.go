@@ -16,14 +16,13 @@ import (
 	"andon/internal/lib/words"
 )
 
-// commandLine is the command that applies a correction, quoted for a shell. ok is
-// false where no command says exactly that.
-func (c *command) commandLine(want *correction.Correction) (line string, ok bool) {
+// findCommand returns the command that applies a correction, or nil if no command says exactly that.
+func (c *command) findCommand(want *correction.Correction) *words.Action {
 	args, ok := arguments(want)
 	if !ok || !c.says(args, want) {
-		return "", false
+		return nil
 	}
-	return term.QuoteAll(args), true
+	return term.CommandLine(args...)
 }
 
 // says reads a command the way it will be read, and compares what it would apply.
@@ -191,9 +190,9 @@ func scopeArgs(s *correction.Scope) (a []string) {
 	return a
 }
 
-// commandLine is the command that applies a proposal by its number.
-func (s *situation) commandLine(rank int) string {
-	a := []string{"corrections", "suggest", s.Threat}
+// applyByRank returns the command that applies a proposal by its number.
+func (s *situation) applyByRank(rank int) *words.Action {
+	a := []string{s.Threat}
 	scope := s.Scope
 	scope.Tools = slices.Concat(s.Tools, scope.Tools)
 	if s.UseCase != "" {
@@ -209,7 +208,7 @@ func (s *situation) commandLine(rank int) string {
 		a = append(a, "--pattern", text)
 	}
 	reason := cmp.Or(s.Reason, "TEXT")
-	return term.QuoteAll(append(a, "--apply", strconv.Itoa(rank), "--reason", reason))
+	return words.Suggest.With(append(a, "--apply", strconv.Itoa(rank), "--reason", reason)...)
 }
 
 // csv writes values the way a flag that takes several reads them.

@@ -5,8 +5,24 @@ package restrict
 import (
 	"github.com/spf13/cobra"
 
+	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// The verbs that only the hints of this package use.
+var (
+	disableFeature     = words.NewVerb("correction.disable", "disable")
+	revertCorrections  = words.NewVerb("correction.revert", "corrections", "revert")
+	createCustody      = words.NewVerb("custody.create", "corrections", "custody", "create")
+	abortRestoration   = words.NewVerb("restoration.abort", "restorations", "abort")
+	tightenRestoration = words.NewVerb("restoration.tighten", "restorations", "tighten")
+	listUseCases       = words.NewVerb("use_case.list", "callers", "use-cases")
+	listJobs           = words.NewVerb("job.list", "callers", "jobs")
+	loadList           = words.NewVerb("list.load", "callers", "lists", "load")
+	showPlaybook       = words.NewVerb("playbook.show", "playbooks", "show")
+	createOperator     = words.NewVerb("operator.create", "operators", "create")
 )
 
 // command is one command of this package.
@@ -46,13 +62,26 @@ func New(t *term.Command) Commands {
 		Except:           c.exceptCmd(),
 		Share:            c.shareCmd(),
 		Kinds:            c.kindsCmd(),
-		Suggest:          c.proposeCmd(),
+		Suggest:          c.suggestCmd(),
 		Links:            c.linksCmd(),
 		Acknowledgements: c.acknowledgementsCmd(),
 		Revert:           c.revertCmd(),
-		Held:             c.holdsCmd(),
+		Held:             c.heldCmd(),
 		UseCases:         c.useCasesCmd(),
-		Lists:            c.listCmd(),
-		Jobs:             c.worksCmd(),
+		Lists:            c.listsCmd(),
+		Jobs:             c.jobsCmd(),
+	}
+}
+
+// reportCanceled returns the error of a command that the operator did not confirm.
+func (c *command) reportCanceled() error {
+	c.Printf("Canceled. Nothing has changed.\n")
+	return term.Exits(term.ExitFailed, "not confirmed")
+}
+
+// printWarnings prints the warnings of the control plane.
+func (c *command) printWarnings(warnings []api.Warning) {
+	for _, w := range warnings {
+		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
 }

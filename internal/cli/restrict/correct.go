@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // options are the flags that every correction verb has.
@@ -29,6 +29,7 @@ type options struct {
 	share                          float64
 	shadow, preview, yes           bool
 	glass, unheld, quiet           bool
+	acceptsUnknownVersion          bool // only andon pin has this flag
 	evidence                       term.EvidenceFlags
 }
 
@@ -65,36 +66,17 @@ func (c *command) correct(v *verb) *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
 		Use: v.use, Short: v.short, Long: v.long, Example: v.example,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			defer func() { err = c.suggestTool(cmd, args, err) }()
-			d, err := c.draft(v, &o, args)
-			if err != nil {
-				return err
-			}
-			wait, err := term.Waiting(o.wait)
-			if err != nil {
-				return err
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			if o.preview {
-				return term.NotYet(c.preview(cmd, cl, d, o.glass), cmd.Name(), d.Params)
-			}
-			if (c.asks(d, o.yes) || c.stricter(cmd.Context(), cl, d, o.yes)) && !c.agreed(cmd.Context(), cl, d) {
-				c.Printf("Canceled. Nothing has changed.\n")
-				return term.Exits(term.ExitFailed, "not confirmed")
-			}
-			query := o.evidence.Query(pinQuery(cmd, term.CommandQuery(o.glass, o.unheld)))
-			err = c.applyOrAsk(cmd.Context(), cl, d, &o, wait, query)
-			return term.NotYet(err, cmd.Name(), d.Params)
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.suggestTool(cmd, args, c.runVerb(cmd, v, &o, args))
 		},
 	}
 	o.add(cmd)
 	term.SetCommonFlags(cmd, v.commonFlags)
 	if slices.Contains([]string{"block", "allow-only", "prohibit", "filter"}, cmd.Name()) {
 		cmd.Flags().BoolVar(&o.quiet, "quiet", false, "refuse with status 403 and no details; EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17)")
+	}
+	if cmd.Name() == "pin" {
+		cmd.Flags().BoolVar(&o.acceptsUnknownVersion, "unknown-version", false, "accept a version that no gateway has, although every request will then be refused")
 	}
 	if v.flags != nil {
 		v.flags(cmd)
@@ -106,9 +88,33 @@ func (c *command) correct(v *verb) *cobra.Command {
 	return cmd
 }
 
+// runVerb previews or applies the correction that a command describes.
+func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string) error {
+	ctx := cmd.Context()
+	d, err := c.draft(v, o, args)
+	if err != nil {
+		return err
+	}
+	cl, wait, err := c.Waiter(o.wait)
+	if err != nil {
+		return err
+	}
+	if o.preview {
+		return term.NotYet(c.preview(cmd, cl, d, o.glass), cmd.Name(), d.Params)
+	}
+	needsConsent := c.asks(d, o.yes) || c.stricter(ctx, cl, d, o.yes)
+	if needsConsent && !c.agreed(ctx, cl, d) {
+		return c.reportCanceled()
+	}
+	return term.NotYet(c.applyOrAsk(ctx, cl, d, o, wait), cmd.Name(), d.Params)
+}
+
 func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error) {
 	args = append([]string(nil), args...)
 	p, err := v.params(&args, c.Now())
+	for _, warning := range v.warnings {
+		c.Eprintf("%s %s\n", term.Warning, warning)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +143,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 	}
 	scope, except, err := o.scope.Scopes()
 	if id, replaces := p["instead_of"].(string); replaces && !o.scope.reached().All && !term.Given(o.scope.reached()) {
-		return nil, term.Usagef("andon corrections show "+id, "To replace %s, repeat its scope, its --per and its window.", id)
+		return nil, term.Usagef(words.ShowCorrection.On(id), "To replace %s, repeat its scope, its --per and its window.", id)
 	}
 	if err != nil {
 		return nil, err
@@ -188,13 +194,13 @@ func (c *command) asks(d *term.Draft, yes bool) bool {
 }
 
 // applyOrAsk applies a correction. If a gateway would enforce a much stricter substitute, the operator has to accept it.
-func (c *command) applyOrAsk(ctx context.Context, cl *term.Client, d *term.Draft, o *options, wait time.Duration, query string) error {
-	err := c.apply(ctx, cl, d, o.idempotency, wait, query)
+func (c *command) applyOrAsk(ctx context.Context, cl *term.Client, d *term.Draft, o *options, wait time.Duration) error {
+	err := c.apply(ctx, cl, d, o, wait)
 	if !c.AcceptsSubstitute(err, o.yes) {
 		return err
 	}
 	d.AcceptOlder = true // It is not sent at first, because an older control plane rejects it.
-	return c.apply(ctx, cl, d, o.idempotency, wait, query)
+	return c.apply(ctx, cl, d, o, wait)
 }
 
 // agreed shows the consequence and asks. A preview that fails does not stand in
@@ -203,43 +209,51 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	streams := "The number of running requests that this would end is unknown"
-	var p api.Preview
-	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err == nil && p.LiveStreams != nil {
+	p, err := fetchPreview(ctx, cl, d)
+	if err == nil && p.LiveStreams != nil {
 		streams = "This would end " + words.Plural(*p.LiveStreams, "running request")
 	}
-	text := "You are about to " + term.Tidy(d.DescribeEffect(p.ListSize).Imperative) + ".\n"
-	for _, m := range term.Meant(p.Named) {
-		text += m + "\n"
+	for _, fallback := range c.Fallbacks(ctx, cl, d, p.Instead) {
+		streams += ". Callers of " + fallback
+	}
+	c.Eprintf("You are about to %s.\n", term.Tidy(d.DescribeEffect(p.ListSize).Imperative))
+	for _, meant := range term.Meant(p.Named) {
+		c.Eprintf("%s\n", meant)
 	}
 	if sessions := term.Sessions(p.Sessions, p.MoreSessions); sessions != "" {
-		text += "Agent sessions: " + term.Tidy(sessions) + "\n"
+		c.Eprintf("Agent sessions: %s\n", term.Tidy(sessions))
 	}
 	if known := coverageLine(&p.Coverage); known != "" {
-		text += known + "\n"
+		c.Eprintf("%s\n", known)
 	}
 	for _, w := range p.Warnings {
-		text += "warning: " + term.Tidy(w.Detail) + "\n"
-	}
-	if fallen := c.Fallbacks(ctx, cl, d, p.Instead); len(fallen) > 0 {
-		streams += ". Callers of " + strings.Join(fallen, ". Callers of ")
+		c.Eprintf("%s %s\n", term.Warning, term.Prose(term.Tidy(w.Detail)))
 	}
 	if d.Kind == correction.Stop {
-		text += authority.GoodFaith + "\n"
+		c.Eprintf("%s\n", authority.GoodFaith)
 	}
-	return c.Confirm(text + streams + ". Continue?")
+	return c.Confirm(streams + ". Continue?")
 }
 
-func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key string, wait time.Duration, query string) error {
-	if key == "" {
-		key = rand.Text()
+// makeRequest returns the request that applies a draft.
+func (o *options) makeRequest(d *term.Draft) ops.Request[api.Correction] {
+	request := term.SendDraft(ops.CreateCorrection, d).WithFlag("break_glass", o.glass).WithQuery(o.evidence.Values())
+	if o.unheld {
+		request = request.With("hold_down", "override")
 	}
+	if o.acceptsUnknownVersion {
+		request = request.With("unknown_version", "accept")
+	}
+	return request.WithHeader(apiclient.Once(cmp.Or(o.idempotency, rand.Text())))
+}
+
+func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, flags *options, wait time.Duration) error {
 	sent := time.Now()
-	var v api.Correction
-	err := cl.Do(ctx, http.MethodPost, "/corrections"+query, apiclient.Once(key), d, &v)
+	v, err := term.Do(ctx, cl, flags.makeRequest(d))
 	if err != nil {
 		return err
 	}
-	o := term.Outcome{What: v.Title(), Undo: term.Unconverted("andon lift " + v.ID), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
+	o := term.Outcome{What: v.Title(), Undo: term.TextOf(words.Lift.On(v.ID)), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
 	if d.InsteadOf != "" { // A lift would leave no limit at all, instead of restoring the earlier one.
 		o.Undo = term.Text{}
 	}
@@ -258,7 +272,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 		for _, f := range fallbacks {
 			c.Printf("Callers of %s. To refuse their requests, use --fallback none.\n", f)
 		}
-		c.worksAfter(ctx, cl, &v, d, sent, wait)
+		c.reportCanceledJobs(ctx, cl, &v, d, sent, wait)
 		c.covered(ctx, cl, d)
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
@@ -270,7 +284,10 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 // settleApplied is Settle for a new correction. It offers no undo if another operator has just made the same one.
 func (c *command) settleApplied(ctx context.Context, cl *term.Client, v *api.Correction, sent time.Time, wait time.Duration, o term.Outcome) error {
 	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "already" }) {
-		o.Result, o.Undo = "Correction "+v.ID+" already exists: "+v.Title()+".", term.Text{}
+		o.Result = "Correction " + v.ID + " already exists: " + v.Title() + "."
+		o.Undo = term.Text{}
+	} else {
+		o.IsStop = v.Kind == correction.Stop && v.Mode != correction.Shadow && !v.CurrentStatus.Scheduled()
 	}
 	return c.Settle(ctx, cl, v.ID, sent, wait, o)
 }

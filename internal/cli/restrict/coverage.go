@@ -3,7 +3,6 @@ package restrict
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -48,15 +47,15 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	var p api.Preview
-	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err != nil {
+	p, err := fetchPreview(ctx, cl, d)
+	if err != nil {
 		return
 	}
 	if known := coverageLine(&p.Coverage); known != "" {
 		c.Printf("%s\n", known)
 	}
 	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 && d.Scope.Sessions == nil { // recorded calls have no sessions
-		c.Printf("warning: None of the %s recent requests matches this correction. Check the names in its scope.\n", words.Number(p.Coverage.Recorded))
+		c.PrintWarning("None of the %s recent requests matches this correction. Check the names in its scope.", words.Number(p.Coverage.Recorded))
 	}
 }
 

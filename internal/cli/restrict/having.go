@@ -37,7 +37,7 @@ func (c *command) listHaving(cmd *cobra.Command, kind correction.Kind, has func(
 		c.Printf("No active correction has %s.\n", map[correction.Kind]string{correction.Access: "links to other callers", correction.Use: "acknowledgements"}[kind])
 	default:
 		term.Table(c.Stdout, rows)
-		c.Printf("next: %s %s\n", cmd.CommandPath(), found.Corrections[0].ID)
+		c.PrintNext(term.ActionOf(cmd, found.Corrections[0].ID))
 	}
 	return nil
 }

@@ -1,8 +1,7 @@
 package restrict
 
 import (
-	"net/http"
-	"net/url"
+	"context"
 	"strings"
 	"time"
 
@@ -11,44 +10,47 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
-func (c *command) holdsCmd() *cobra.Command {
+func (c *command) heldCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "held", Short: "List the requests that a filter is holding for your decision", Args: cobra.NoArgs,
 		Long: `List the requests that matched a filter with --action hold, and show the matching text.
 A held request is refused unless an operator allows it within the filter's --hold-for.
 It is also refused when the filter expires, is lifted or no longer applies to it.`,
 		Example: "  andon approvals held",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			var list api.HoldList
-			if err := c.Call(cmd.Context(), http.MethodGet, "/holds", nil, &list); err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(list.Holds)
-			}
-			if len(list.Holds) == 0 {
-				c.Printf("No requests are being held by a filter.\n")
-			}
-			for _, h := range list.Holds {
-				c.printHold(&h)
-				if !h.Hidden {
-					c.Printf("  To allow the request: andon approvals held allow %s\n", h.ID)
-				}
-				c.Printf("  To reject the request: andon approvals held reject %s\n", h.ID)
-			}
-			for _, status := range list.Unconfirmed {
-				c.Printf("%s  %s\n", status.ID, status.Describe())
-			}
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listHolds(cmd.Context()) },
 	}
-	cmd.AddCommand(c.releaseCmd(), c.rejectCmd())
+	cmd.AddCommand(c.decideHoldCmd(allowHold), c.decideHoldCmd(rejectHold))
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "held requests")
 	return cmd
+}
+
+func (c *command) listHolds(ctx context.Context) error {
+	list, err := term.Fetch(ctx, c.Command, ops.Call(ops.ListHolds))
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(list.Holds)
+	}
+	if len(list.Holds) == 0 {
+		c.Printf("No requests are being held by a filter.\n")
+	}
+	for _, h := range list.Holds {
+		c.printHold(&h)
+		if !h.Hidden {
+			c.Printf("  To allow the request: %s\n", words.AllowHeld.On(h.ID))
+		}
+		c.Printf("  To reject the request: %s\n", words.RejectHeld.On(h.ID))
+	}
+	for _, status := range list.Unconfirmed {
+		c.Printf("%s  %s\n", status.ID, status.Describe())
+	}
+	return nil
 }
 
 // printHold prints a held request with everything that an operator needs for a decision.
@@ -83,59 +85,82 @@ func (c *command) printExcerpt(h *order.Hold) {
 	}
 }
 
-func (c *command) releaseCmd() *cobra.Command {
-	return c.decideHoldCmd("allow", "release", "Allow a request that a filter is holding", "released", "Allowed",
-		`  andon approvals held allow h-1 --reason "only a quotation"`)
+// holdDecision describes the command that allows a held request, or the one that rejects it.
+type holdDecision struct {
+	use     string
+	short   string
+	example string
+	op      ops.Op[api.Lift, ops.None]
+	state   string // for JSON output
+	result  string // the first word of the confirmation
 }
 
-func (c *command) rejectCmd() *cobra.Command {
-	return c.decideHoldCmd("reject", "reject", "Reject a request that a filter is holding", "refused", "Rejected",
-		`  andon approvals held reject h-1 --reason "confirmed as harmful"`)
+var allowHold = holdDecision{
+	use:     "allow ID",
+	short:   "Allow a request that a filter is holding",
+	example: `  andon approvals held allow h-1 --reason "only a quotation"`,
+	op:      ops.ReleaseHold,
+	state:   "released",
+	result:  "Allowed",
 }
 
-func (c *command) decideHoldCmd(verb, action, short, done, result, example string) *cobra.Command {
+var rejectHold = holdDecision{
+	use:     "reject ID",
+	short:   "Reject a request that a filter is holding",
+	example: `  andon approvals held reject h-1 --reason "confirmed as harmful"`,
+	op:      ops.RejectHold,
+	state:   "refused",
+	result:  "Rejected",
+}
+
+func (c *command) decideHoldCmd(d holdDecision) *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: verb + " ID", Short: short, Example: example,
+		Use: d.use, Short: d.short, Example: d.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return term.Usagef("To list the held requests, run: andon approvals held", "Specify the ID of exactly one held request.")
-			}
-			ctx, id := cmd.Context(), args[0]
-			cl, limit, err := c.Waiter(wait)
-			if err != nil {
-				return err
-			}
-			err = cl.Do(ctx, http.MethodPost, "/holds/"+url.PathEscape(id)+"/"+action, nil, map[string]string{"reason": reason}, nil)
-			if err != nil {
-				return err
-			}
-			status, err := awaitHoldEnd(ctx, cl, id, time.Now().Add(limit))
-			isOlder := isNotFound(err) // A control plane of an earlier release does not know more.
-			switch {
-			case c.Output == "json":
-				if err := c.JSON(decidedHold{id, done, status.IsConfirmed(), status.Outcome}); err != nil {
-					return err
-				}
-			case status.IsConfirmed() || isOlder:
-				c.Printf("%s held request %s.\n", result, id)
-			case err != nil:
-				c.Printf("Your decision on %s is recorded, but unconfirmed, because its status cannot be read: %v\n", id, err)
-			case status.IsUnconfirmed():
-				c.Printf("Your decision on %s is recorded, but unconfirmed. %s\nTo check again, run: andon explain %s\n", id, status.Describe(), status.RequestID)
-			default:
-				c.Printf("%s\n", status.Describe())
-			}
-			if limit == 0 || isOlder || status.IsConfirmed() || status.Decision == order.HoldRejected && wasRefused(status) {
-				return nil
-			}
-			return term.Exits(term.ExitPending, "the gateway has not confirmed the decision")
+			return c.decideHold(cmd.Context(), d, args, reason, wait)
 		},
 	}
 	term.AddReason(cmd, &reason)
 	cmd.Flags().StringVar(&wait, "wait", "5s", "how long to wait for the gateway to confirm the decision; 0 does not wait")
 	term.RequireFullIDs(cmd)
 	return cmd
+}
+
+func (c *command) decideHold(ctx context.Context, d holdDecision, args []string, reason, wait string) error {
+	if len(args) != 1 {
+		hint := term.Textf("To list the held requests, run: %s", term.ListHeld.With())
+		return term.Usagef(hint, "Specify the ID of exactly one held request.")
+	}
+	id := args[0]
+	cl, limit, err := c.Waiter(wait)
+	if err != nil {
+		return err
+	}
+	if _, err := term.Do(ctx, cl, ops.Send(d.op, api.Lift{Reason: reason}, id)); err != nil {
+		return err
+	}
+	status, err := awaitHoldEnd(ctx, cl, id, time.Now().Add(limit))
+	isOlder := isNotFound(err) // A control plane of an earlier release does not know more.
+	switch {
+	case c.Output == "json":
+		if err := c.JSON(decidedHold{id, d.state, status.IsConfirmed(), status.Outcome}); err != nil {
+			return err
+		}
+	case status.IsConfirmed() || isOlder:
+		c.Printf("%s held request %s.\n", d.result, id)
+	case err != nil:
+		c.Printf("Your decision on %s is recorded, but unconfirmed, because its status cannot be read: %v\n", id, err)
+	case status.IsUnconfirmed():
+		c.Printf("Your decision on %s is recorded, but unconfirmed. %s\n", id, status.Describe())
+		c.Printf("To check again, run: %s\n", words.ExplainRequest.On(status.RequestID))
+	default:
+		c.Printf("%s\n", status.Describe())
+	}
+	if limit == 0 || isOlder || status.IsConfirmed() || status.Decision == order.HoldRejected && wasRefused(status) {
+		return nil
+	}
+	return term.Exits(term.ExitPending, "the gateway has not confirmed the decision")
 }
 
 // decidedHold is the JSON output of a decision.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -19,8 +19,7 @@ import (
 // because the leader may be changing.
 func awaitHoldEnd(ctx context.Context, cl *term.Client, id string, deadline time.Time) (api.HoldStatus, error) {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {
-		var status api.HoldStatus
-		err := cl.Do(ctx, http.MethodGet, "/holds/"+url.PathEscape(id), nil, nil, &status)
+		status, err := term.Do(ctx, cl, ops.Call(ops.GetHold, id))
 		if status.Outcome != "" || isNotFound(err) || !time.Now().Before(deadline) {
 			return status, err
 		}
@@ -49,8 +48,7 @@ type heldAtLift struct {
 // findHeld lists the requests that these corrections are holding. Without --release-held, a failure does not stand in
 // the way of the lift, which refuses them anyway.
 func (c *command) findHeld(ctx context.Context, ids []string, release bool) (heldAtLift, error) {
-	var list api.HoldList
-	err := c.Call(ctx, http.MethodGet, "/holds", nil, &list)
+	list, err := term.Fetch(ctx, c.Command, ops.Call(ops.ListHolds))
 	if err != nil && release {
 		return heldAtLift{}, err
 	}
@@ -80,21 +78,19 @@ func (c *command) confirmHeld(held heldAtLift, yes bool) error {
 	if len(held.holds) == 0 || yes || !c.Interactive || c.Output == "json" || c.Confirm("Continue?") {
 		return nil
 	}
-	c.Printf("Canceled. Nothing has changed.\n")
-	return term.Exits(term.ExitFailed, "not confirmed")
+	return c.reportCanceled()
 }
 
 // addTo adds --release-held to the body of a lift. It allows only the requests that the operator was shown.
-func (held heldAtLift) addTo(body map[string]any) {
+func (held heldAtLift) addTo(body *api.LiftCorrections) {
 	if !held.release {
 		return
 	}
-	ids := []string{}
+	body.ReleaseHeld = true
+	body.Held = []string{} // An empty list allows no request, but a missing one allows all.
 	for _, h := range held.holds {
-		ids = append(ids, h.ID)
+		body.Held = append(body.Held, h.ID)
 	}
-	body["release_held"] = true
-	body["held"] = ids
 }
 
 // reportHeld prints what has become of the held requests after a lift.

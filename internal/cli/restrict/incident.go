@@ -2,7 +2,6 @@ package restrict
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -10,6 +9,8 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // offerIncident prints how to add a new correction to the open incident about one of its keys or users.
@@ -22,16 +23,19 @@ func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Cor
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	var open api.IncidentList
-	if cl.Do(ctx, http.MethodGet, "/incidents?open=true", nil, nil, &open) != nil {
+	open, err := term.Do(ctx, cl, ops.Call(ops.ListIncidents).WithFlag("open", true))
+	if err != nil {
 		return
 	}
 	shared := func(a, b []string) bool {
 		return slices.ContainsFunc(a, func(x string) bool { return slices.Contains(b, x) })
 	}
 	for i := range open.Incidents {
-		if in := &open.Incidents[i]; shared(in.Subject.Keys, scope.Keys) || shared(slicesx.Map(in.Subject.Users, correction.FoldUser), slicesx.Map(scope.Users, correction.FoldUser)) {
-			c.Printf("hint: If this correction is for incident %s (%q), add it to the incident: %s\n", in.ID, c.Cut(in.Title, 60), term.QuoteAll([]string{"incidents", "update", in.ID, "--correction", v.ID}))
+		in := &open.Incidents[i]
+		sharesUser := shared(slicesx.Map(in.Subject.Users, correction.FoldUser), slicesx.Map(scope.Users, correction.FoldUser))
+		if sharesUser || shared(in.Subject.Keys, scope.Keys) {
+			c.Printf("hint: If this correction is for incident %s (%q), add it to the incident: %s\n",
+				in.ID, c.Cut(in.Title, 60), words.AddCorrection.On(in.ID, "--correction", v.ID))
 			return
 		}
 	}

@@ -3,8 +3,6 @@ package restrict
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -16,50 +14,61 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/order"
 )
 
-func (c *command) worksCmd() *cobra.Command {
-	var model, state, kind, org, by string
-	var limit int
+// jobOptions are the flags of andon callers jobs.
+type jobOptions struct {
+	model      string
+	state      string
+	kind       string
+	org        string
+	correction string
+	limit      int
+}
+
+func (c *command) jobsCmd() *cobra.Command {
+	var o jobOptions
 	cmd := &cobra.Command{
 		Use: "jobs [--model M]", Short: "List batches and other background jobs at model providers", Args: cobra.NoArgs,
 		Example: `  andon callers jobs --model sim-large --state running
   andon callers jobs --correction c-7`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := term.Query(map[string]string{"model": model, "state": state, "kind": kind, "org": org, "correction": by})
-			q.Set("limit", strconv.Itoa(limit))
-			return term.Show(c.Command, cmd, "/works?"+q.Encode(), func(list *api.WorkList) error {
-				q.Del("limit")
-				c.works(list, len(q) > 0)
-				return nil
-			})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.showJobs(cmd, o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&model, "model", "", "show only jobs that use this model")
-	f.StringVar(&state, "state", "", "show only jobs in this state: running, cancelling, cancelled, ended or kept")
-	f.StringVar(&kind, "kind", "", "show only jobs of this kind, such as batch, file, fine_tuning_job or background_response")
-	f.StringVar(&org, "org", "", "show only jobs that this organization started")
-	f.StringVar(&by, "correction", "", "show only jobs that the correction with this ID cancels")
-	f.IntVar(&limit, "limit", 100, "maximum number of jobs to list, newest first (up to 1000)")
+	f.StringVar(&o.model, "model", "", "show only jobs that use this model")
+	f.StringVar(&o.state, "state", "", "show only jobs in this state: running, cancelling, cancelled, ended or kept")
+	f.StringVar(&o.kind, "kind", "", "show only jobs of this kind, such as batch, file, fine_tuning_job or background_response")
+	f.StringVar(&o.org, "org", "", "show only jobs that this organization started")
+	f.StringVar(&o.correction, "correction", "", "show only jobs that the correction with this ID cancels")
+	f.IntVar(&o.limit, "limit", 100, "maximum number of jobs to list, newest first (up to 1000)")
 	term.MarkNoun(cmd, nil)
 	return cmd
 }
 
-// works prints a list of works; some tells whether not all were asked for.
-func (c *command) works(list *api.WorkList, some bool) {
+func (c *command) showJobs(cmd *cobra.Command, o jobOptions) error {
+	request := ops.Call(ops.ListWorks).
+		With("model", o.model).With("state", o.state).With("kind", o.kind).With("org", o.org).With("correction", o.correction)
+	isFiltered := len(request.Message.Query) > 0
+	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(list *api.WorkList) error {
+		c.printJobs(list, isFiltered)
+		return nil
+	})
+}
+
+func (c *command) printJobs(list *api.WorkList, isFiltered bool) {
 	if list.Points == 0 {
 		c.Printf("Background jobs cannot be listed, because no gateway is connected.\n")
 		return
 	}
 	if list.Answered < list.Points {
-		c.Printf("warning: Only %d of %d connected gateways responded, so some background jobs may be missing.\n", list.Answered, list.Points)
+		c.PrintWarning("Only %d of %d connected gateways responded, so some background jobs may be missing.", list.Answered, list.Points)
 	}
 	switch {
 	case len(list.Works) > 0:
-	case some:
-		c.Printf("No background jobs match. To list all jobs, run: andon callers jobs\n")
+	case isFiltered:
+		c.Printf("No background jobs match. To list all jobs, run: %s\n", listJobs.With())
 		return
 	default:
 		c.Printf("There are no background jobs at any provider.\n")
@@ -80,17 +89,18 @@ func (c *command) works(list *api.WorkList, some bool) {
 	}
 }
 
-// worksAfter says what became of what was running at providers, once a stop is
+// reportCanceledJobs says what became of what was running at providers, once a stop is
 // in force.
-func (c *command) worksAfter(ctx context.Context, cl *term.Client, v *api.Correction, d *term.Draft, sent time.Time, wait time.Duration) {
+func (c *command) reportCanceledJobs(ctx context.Context, cl *term.Client, v *api.Correction, d *term.Draft, sent time.Time, wait time.Duration) {
 	if d.Kind != correction.Stop || d.Mode == correction.Shadow || c.Output == "json" || wait == 0 || d.Params["level"] == "L0" || d.Params["level"] == "L1" {
 		return
 	}
 	deadline := sent.Add(wait)
 	var list api.WorkList
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 200*time.Millisecond) {
-		list = api.WorkList{}
-		if err := cl.Do(ctx, http.MethodGet, "/works?correction="+url.QueryEscape(v.ID), nil, nil, &list); err != nil {
+		var err error
+		list, err = term.Do(ctx, cl, ops.Call(ops.ListWorks).With("correction", v.ID))
+		if err != nil {
 			return // the stop is valid; this only adds information
 		}
 		if list.Answered == list.Points && list.Revision >= v.Revision && list.Stops[order.StopPending] == 0 || !time.Now().Before(deadline) {
@@ -101,7 +111,7 @@ func (c *command) worksAfter(ctx context.Context, cl *term.Client, v *api.Correc
 		}
 	}
 	if list.Answered < list.Points {
-		c.Printf("warning: Only %d of %d connected gateways reported their background jobs, so some jobs may still be running.\n", list.Answered, list.Points)
+		c.PrintWarning("Only %d of %d connected gateways reported their background jobs, so some jobs may still be running.", list.Answered, list.Points)
 	}
 	if list.Total == 0 {
 		return
@@ -120,5 +130,5 @@ func (c *command) worksAfter(ctx context.Context, cl *term.Client, v *api.Correc
 			}
 		}
 	}
-	c.Printf("%s For details, run: andon callers jobs --correction %s\n", text, v.ID)
+	c.Printf("%s For details, run: %s\n", text, listJobs.With("--correction", v.ID))
 }

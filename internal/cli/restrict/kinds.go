@@ -2,7 +2,6 @@ package restrict
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // kindsCmd prints the closed catalogue of this program. It asks nobody: what a
@@ -25,20 +25,9 @@ func (c *command) kindsCmd() *cobra.Command {
 		Use: "kinds", Short: "List the kinds of corrections and their parameters", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if measured {
-				return c.measured(cmd.Context())
+				return c.showLatencies(cmd.Context())
 			}
-			list := correction.Catalogue()
-			if c.Output == "json" {
-				return c.JSON(list)
-			}
-			for i, k := range list {
-				if i > 0 {
-					c.Printf("\n")
-				}
-				c.printKind(&k)
-			}
-			c.Printf("\nRANK says how restrictive a correction is, from 1 (least) to 15 (most). APIS lists the provider APIs that have the feature.\nGateways use the first EFFECT that preserves the meaning of the request.\n")
-			return nil
+			return c.printKinds()
 		},
 	}
 	cmd.Flags().BoolVar(&measured, "measured", false, "show how long each kind of correction took to reach every gateway")
@@ -46,9 +35,23 @@ func (c *command) kindsCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) measured(ctx context.Context) error {
-	var list api.KindList
-	if err := c.Call(ctx, http.MethodGet, "/kinds", nil, &list); err != nil {
+func (c *command) printKinds() error {
+	list := correction.Catalogue()
+	if c.Output == "json" {
+		return c.JSON(list)
+	}
+	for _, k := range list {
+		c.printKind(&k)
+		c.Printf("\n")
+	}
+	c.Printf("RANK says how restrictive a correction is, from 1 (least) to 15 (most). APIS lists the provider APIs that have the feature.\n")
+	c.Printf("Gateways use the first EFFECT that preserves the meaning of the request.\n")
+	return nil
+}
+
+func (c *command) showLatencies(ctx context.Context) error {
+	list, err := term.Fetch(ctx, c.Command, ops.Call(ops.ListKinds))
+	if err != nil {
 		return err
 	}
 	if c.Output == "json" {

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
-	"net/url"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,16 +11,23 @@ import (
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
+// liftOptions are the flags of andon lift.
+type liftOptions struct {
+	changeOptions
+	which        which
+	atOnce       bool
+	releaseHeld  bool
+	announcement api.Announcement
+}
+
 func (c *command) liftCmd() *cobra.Command {
-	var reason, wait string
-	var glass, preview, atOnce, releaseHeld bool
-	var evidence term.EvidenceFlags
-	var announcement api.Announcement
-	var w which
+	var o liftOptions
 	cmd := &cobra.Command{
 		Use: "lift [ID… | user=NAME | key=ID | org=NAME | model=NAME] [--mine | --all]", Short: "End corrections and restore access immediately",
 		Long: `End one or more corrections in a single step. To restore access in stages, use "andon restore".
@@ -43,60 +47,49 @@ refused unless you add --release-held.`,
   andon lift user=u-17 --reason "it was a test"
   andon lift model=sim-large --reason "patched and probed"
   andon lift --mine --reason "the exercise is over"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			args, err := c.ids(cmd.Context(), args, &w, !preview)
-			if err != nil {
-				return err
-			}
-			if len(args) == 0 {
-				return term.Usagef("To list the active corrections, run: andon corrections", "Specify the ID of the correction to lift.")
-			}
-			ctx := cmd.Context()
-			held, err := c.findHeld(ctx, args, releaseHeld)
-			if err != nil {
-				return err
-			}
-			if preview {
-				c.printHeld(held)
-				return c.previewChange(cmd, args, "lift", glass, nil)
-			}
-			if err := c.confirmHeld(held, w.yes); err != nil {
-				return err
-			}
-			body := makeLiftBody(reason, atOnce, announcement)
-			held.addTo(body)
-			defer c.stillRefused(ctx, &w.named, args)
-			err = c.liftAll(ctx, args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, body)
-			if len(held.holds) == 0 || err != nil && term.ExitCode(err) != term.ExitPending {
-				return err
-			}
-			return cmp.Or(err, c.reportHeld(ctx, held, wait))
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.lift(cmd, args, &o) },
 	}
-	cmd.Flags().BoolVar(&atOnce, "at-once", false, "lift in one step even if the plan requires a staged restoration")
-	cmd.Flags().BoolVar(&releaseHeld, "release-held", false, "allow the requests that these filters are holding, instead of refusing them")
-	term.AddReason(cmd, &reason)
-	addAnnouncementFlags(cmd, &announcement)
-	term.AddBreakGlass(cmd, &glass)
-	evidence.Add(cmd)
-	w.add(cmd)
-	addPreview(cmd, &preview)
-	term.AddWait(cmd, &wait)
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "lift in one step even if the plan requires a staged restoration")
+	cmd.Flags().BoolVar(&o.releaseHeld, "release-held", false, "allow the requests that these filters are holding, instead of refusing them")
+	term.AddReason(cmd, &o.reason)
+	addAnnouncementFlags(cmd, &o.announcement)
+	term.AddBreakGlass(cmd, &o.glass)
+	o.evidence.Add(cmd)
+	o.which.add(cmd)
+	addPreview(cmd, &o.preview)
+	term.AddWait(cmd, &o.wait)
 	term.SetKind(cmd, kinds.Correction)
 	return cmd
 }
 
-// makeLiftBody returns the body of a lift. It leaves out unused members, which earlier control planes do not know.
-func makeLiftBody(reason string, atOnce bool, a api.Announcement) map[string]any {
-	body := map[string]any{"reason": reason}
-	if atOnce {
-		body["at_once"] = true
+func (c *command) lift(cmd *cobra.Command, args []string, o *liftOptions) error {
+	ctx := cmd.Context()
+	ids, err := c.ids(ctx, args, &o.which, !o.preview)
+	if err != nil {
+		return err
 	}
-	if a != (api.Announcement{}) {
-		body["new_version"] = a.NewVersion
-		body["what_changed"] = a.WhatChanged
+	if len(ids) == 0 {
+		return term.Usagef(listCorrectionsHint, "Specify the ID of the correction to lift.")
 	}
-	return body
+	held, err := c.findHeld(ctx, ids, o.releaseHeld)
+	if err != nil {
+		return err
+	}
+	if o.preview {
+		c.printHeld(held)
+		return c.previewChange(cmd, ids, api.ChangeAsk{Do: "lift"}, o.glass)
+	}
+	if err := c.confirmHeld(held, o.which.yes); err != nil {
+		return err
+	}
+	body := api.LiftCorrections{Reason: o.reason, AtOnce: o.atOnce, Announcement: o.announcement}
+	held.addTo(&body)
+	defer c.stillRefused(ctx, &o.which.named, ids)
+	err = c.liftAll(ctx, ids, body, &o.changeOptions)
+	if len(held.holds) == 0 || err != nil && term.ExitCode(err) != term.ExitPending {
+		return err
+	}
+	return cmp.Or(err, c.reportHeld(ctx, held, o.wait))
 }
 
 // addAnnouncementFlags adds the flags with which the notices of a lift or a restoration say what has changed.
@@ -105,200 +98,79 @@ func addAnnouncementFlags(cmd *cobra.Command, a *api.Announcement) {
 	cmd.Flags().StringVar(&a.WhatChanged, "what-changed", "", "one line for notices about what has changed; customers can read it")
 }
 
-func (c *command) extendCmd() *cobra.Command {
-	var reason, lasts, reviewIn, wait string
-	var preview bool
-	cmd := &cobra.Command{
-		Use: "extend ID --for 2h", Short: "Postpone the expiry or the reminder of a correction",
-		Long: `Keep a correction active for longer, or postpone the reminder that asks whether it is still needed.
-Both durations count from now. You cannot move the expiry earlier; lift the correction instead.`,
-		Example: `  andon corrections extend c-12 --for 4h --reason "still under investigation"
-  andon corrections extend c-13 --remind-in 7d --reason "the provider's fix comes next week"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				for i, a := range args { // the time belongs to the flag
-					if _, err := term.Lasting("--for", a); err == nil && len(args) == 2 && lasts == "" {
-						return term.Usagef("andon corrections extend "+args[1-i]+" --for "+a, "Specify one correction ID, and give the duration with --for.")
-					}
-				}
-				return term.Misusef(cmd, "Specify the ID of exactly one correction to extend.")
-			}
-			if lasts == "" && reviewIn == "" {
-				return term.Usagef("--for 2h", "Use --for to say how much longer the correction lasts, or --remind-in to postpone only its reminder.")
-			}
-			body := map[string]any{}
-			if lasts != "" {
-				d, err := term.Lasting("--for", lasts)
-				if body["for"] = d; err != nil {
-					return err
-				}
-			}
-			if reviewIn != "" {
-				d, err := term.Lasting("--remind-in", reviewIn)
-				if err != nil {
-					return err
-				}
-				if preview { // it changes nothing, so this machine's clock will do
-					body["review_by"] = c.Now().Add(time.Duration(d))
-				} else {
-					body["review_in"] = d
-				}
-			}
-			if preview {
-				return c.previewChange(cmd, args, "extend", false, body)
-			}
-			return c.change(cmd.Context(), args, "extend", reason, wait, body)
-		},
+// liftAll lifts corrections. Several are one command, so that what needs approval is one request.
+func (c *command) liftAll(ctx context.Context, ids []string, body api.LiftCorrections, o *changeOptions) error {
+	liftEach := func() error {
+		return c.changeEach(ctx, words.Lift, ids, o, func(id string) changeRequest { return sendSparse(ops.LiftCorrection, body, id) })
 	}
-	cmd.Flags().StringVar(&lasts, "for", "", "time from now until the correction expires, such as 4h")
-	addRemindIn(cmd, &reviewIn, "time from now until Andon asks whether the correction is still needed, such as 7d")
-	term.AddReason(cmd, &reason)
-	addPreview(cmd, &preview)
-	term.AddWait(cmd, &wait)
-	return cmd
-}
-
-func (c *command) shareCmd() *cobra.Command {
-	var reason, wait string
-	var glass, preview bool
-	var evidence term.EvidenceFlags
-	cmd := &cobra.Command{
-		Use: "share ID SHARE", Short: "Change the percentage of callers that a correction affects",
-		Long: `Roll a correction out to more or fewer of the callers in its scope. SHARE is a fraction above 0 and
-up to 1, or a percentage such as 60%.
-
-Andon samples callers by user, or else by API key, organization or IP address. A larger share always
-includes the callers of a smaller one. An increase applies immediately, and a decrease needs the
-same approvals as a lift.`,
-		Example: `  andon corrections share c-12 0.6 --reason "no complaints so far"`,
-		Args:    term.Exactly(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			share, err := term.ReadShare("", args[1])
-			if err != nil {
-				if _, swapped := term.ReadShare("", args[0]); swapped == nil {
-					return term.Usagef("andon corrections share "+args[1]+" "+args[0], "Put the correction ID before the share of callers.")
-				}
-				return term.Usagef("Use a value such as 0.6 or 60%. To end "+args[0]+" for all callers, run: andon lift "+args[0], "%q is not a valid share of callers (%s).", args[1], term.ShareBounds)
-			}
-			if preview {
-				return c.previewChange(cmd, args[:1], "share", glass, map[string]any{"share": share})
-			}
-			return c.change(cmd.Context(), args[:1], "share"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, map[string]any{"share": share})
-		},
+	if len(ids) == 1 {
+		return liftEach()
 	}
-	term.AddReason(cmd, &reason)
-	term.AddBreakGlass(cmd, &glass)
-	evidence.Add(cmd)
-	addPreview(cmd, &preview)
-	term.AddWait(cmd, &wait)
-	return cmd
-}
-
-// gone says of a correction that was to be lifted that it was not in force any more,
-// which is what was wanted.
-func (c *command) gone(ctx context.Context, cl *term.Client, id string, err error) (bool, error) {
-	p, ok := err.(*term.Problem)
-	if !ok || p.Code != "not_in_force" {
-		return false, err
-	}
-	if c.Output != "json" {
-		c.Printf("There is nothing to lift for %s. %s\n", id, p.Detail)
-		return true, nil
-	}
-	var v api.Correction
-	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v); err != nil {
-		return true, err
-	}
-	return true, c.JSON(&v)
-}
-
-// change sends an action on existing corrections, one after the other, and stops at
-// the first that fails. One to be lifted that is not in force is none that fails.
-func (c *command) change(ctx context.Context, ids []string, action, reason, wait string, body map[string]any) error {
-	cl, limit, err := c.Waiter(wait)
+	cl, limit, err := c.Waiter(o.wait)
 	if err != nil {
 		return err
 	}
-	if body == nil {
-		body = map[string]any{}
+	active, ended, err := separateEnded(ctx, cl, ids)
+	if err != nil || len(active) < 2 {
+		return liftEach() // It reports what is wrong with an ID.
 	}
-	body["reason"] = reason
-	lifts := strings.HasPrefix(action, "lift")
+	if c.Output != "json" {
+		for _, v := range ended {
+			c.Printf("There is nothing to lift for %s. The correction has already ended (%s).\n", v.ID, v.State)
+		}
+	}
+	together := body
+	together.Also = active[1:]
+	sent := time.Now()
+	answer, err := term.Do(ctx, cl, o.addQuery(sendSparse(ops.LiftCorrection, together, active[0])))
+	if problem, ok := errors.AsType[*term.Problem](err); ok && problem.Code == "unknown_field" {
+		return liftEach() // A control plane of an earlier release lifts one at a time.
+	}
+	waiting, needsApproval := errors.AsType[*apiclient.Waiting](err)
+	if err != nil && !needsApproval {
+		return err
+	}
 	var late error
-	var changed []api.Correction
-	var incidents []string
-	defer func() { c.Next(ctx, incidents...) }()
-	for i, id := range ids {
-		sent := time.Now()
-		var v api.Correction
-		err := cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/"+action, nil, body, &v)
-		if w := (*apiclient.Waiting)(nil); errors.As(err, &w) { // the others may need no approval
-			late = c.Waited(w)
+	var lifted []api.Correction
+	warnings := answer.Warnings
+	for _, id := range active {
+		v, err := fetchCorrection(ctx, cl, id)
+		if err != nil {
+			return err
+		}
+		if !v.CurrentStatus.Ended() { // Its lift waits for approval.
 			continue
 		}
-		if err != nil && lifts {
-			var gone bool
-			if gone, err = c.gone(ctx, cl, id, err); gone && err == nil {
-				incidents = append(incidents, c.incidentOf(ctx, cl, id)...)
-				continue
-			}
-		}
-		if err != nil {
-			return term.Untouched(withIDHint(ctx, cl, err, id, lifts), term.UnconvertedVerb(action), ids[i+1:])
-		}
-		changed, incidents = append(changed, v), append(incidents, v.Incident)
-		err = c.Settle(ctx, cl, id, sent, limit, changeOutcome(&v, id, action, c.Now()))
+		lifted = append(lifted, v)
+		outcome := describeChange(&v, id, words.Lift, c.Now())
+		outcome.Warn = warnings
+		warnings = nil // They are printed once.
+		err = c.Settle(ctx, cl, id, sent, limit, outcome)
 		if err != nil && term.ExitCode(err) != term.ExitPending {
 			return err
 		}
-		late = cmp.Or(late, err)
+		late = cmp.Or(err, late)
 	}
-	if lifts {
-		c.Remaining(ctx, cl, changed)
+	if needsApproval {
+		late = c.Waited(waiting)
 	}
+	c.Remaining(ctx, cl, lifted)
+	c.Next(ctx, slicesx.Map(lifted, func(v api.Correction) string { return v.Incident })...)
 	return late
 }
 
-// incidentOf returns the incident of a correction for the hints after a command; nothing if there
-// will be no hints, or if it cannot be read.
-func (c *command) incidentOf(ctx context.Context, cl *term.Client, id string) []string {
-	var v api.Correction
-	if c.Output == "json" || cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v) != nil {
-		return nil
+// separateEnded returns the IDs of the corrections that can still be lifted, and the corrections that have ended.
+func separateEnded(ctx context.Context, cl *term.Client, ids []string) (active []string, ended []api.Correction, err error) {
+	for _, id := range ids {
+		v, err := fetchCorrection(ctx, cl, id)
+		if err != nil {
+			return nil, nil, err
+		}
+		if v.CurrentStatus.Ended() {
+			ended = append(ended, v)
+		} else {
+			active = append(active, id)
+		}
 	}
-	return []string{v.Incident}
-}
-
-// withIDHint says how to find a correction, if err is that id names none.
-func withIDHint(ctx context.Context, cl *term.Client, err error, id string, lifts bool) error {
-	p, ok := err.(*term.Problem)
-	if !ok || p.Code != "not_found" || p.Hint != "" || term.OtherID(id) {
-		return err
-	}
-	hinted := *p
-	hinted.Hint = "To list the active corrections, run: andon corrections"
-	if n := strings.TrimLeft(id, "cC-"); n != "" && strings.Trim(n, "0123456789") == "" && id != "c-"+n {
-		hinted.Detail = strings.TrimSuffix(hinted.Detail, ".") + ". Did you mean c-" + n + "?"
-	} else if lifts && !strings.HasPrefix(id, "c-") {
-		hinted.Hint = cmp.Or(strings.TrimSuffix(liftsOf(ctx, cl, id), "; "), hinted.Hint)
-	}
-	return &hinted
-}
-
-// changeOutcome describes a correction after an action.
-func changeOutcome(v *api.Correction, id, action string, now time.Time) term.Outcome {
-	action, _, _ = strings.Cut(action, "?")
-	verb := cmp.Or(map[string]string{"lift": "Lifted", "extend": "Extended"}[action], "Updated")
-	o := term.Outcome{What: v.Title(), Result: verb + " " + id + " (" + v.Title() + ").", Warn: v.Warnings}
-	if action != "extend" {
-		return o
-	}
-	o.Undo = term.TextOf(words.Lift.On(id))
-	if !v.ExpiresAt.IsZero() {
-		o.Result += " The correction now expires at " + v.ExpiresAt.UTC().Format(time.RFC3339) + "."
-	}
-	if !v.ReviewBy.IsZero() {
-		o.Result += " The next reminder is " + words.Until(v.ReviewBy, now) + "."
-	}
-	return o
+	return active, ended, nil
 }

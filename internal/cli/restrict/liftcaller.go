@@ -3,7 +3,6 @@ package restrict
 import (
 	"context"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,12 +12,13 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // mostExplained limits the callers of which one lift says what still refuses them.
 const mostExplained = 20
 
-// callersOf returns a query of /explain for each combination of the users, keys and orgs of a scope.
+// callersOf returns a query of ops.ExplainCaller for each combination of the users, keys and orgs of a scope.
 func callersOf(s *correction.Scope) []url.Values {
 	if len(s.Users)+len(s.Keys)+len(s.Orgs) == 0 {
 		return nil
@@ -50,9 +50,12 @@ func byPseudonym(ctx context.Context, cl *term.Client, all []api.Correction, nam
 	}
 	out := map[string][]string{}
 	for _, q := range callersOf(named) {
-		var e api.Explanation
 		user := q.Get("user")
-		if correction.IsPseudonym(user) || cl.Do(ctx, http.MethodGet, "/explain?"+q.Encode(), nil, nil, &e) != nil {
+		if correction.IsPseudonym(user) {
+			continue
+		}
+		e, err := term.Do(ctx, cl, ops.Call(ops.ExplainCaller).WithQuery(q))
+		if err != nil {
 			continue // stillRefused says what is left
 		}
 		for _, v := range e.Corrections {
@@ -84,21 +87,23 @@ func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lif
 	}
 	for i, q := range callers {
 		if i == mostExplained {
-			c.Warnf("warning: Andon did not check whether other corrections still refuse %s. To check a caller, run: andon explain\n", words.Plural(int64(len(callers)-i), "more caller"))
+			c.Eprintf("%s Andon did not check whether other corrections still refuse %s. To check a caller, run: %s\n",
+				term.Warning, words.Plural(int64(len(callers)-i), "more caller"), words.ExplainRequest.With())
 			return
 		}
-		var who []string
+		var conditions []string
 		for _, name := range slices.Sorted(maps.Keys(q)) {
-			who = append(who, words.Condition(name, q.Get(name)))
+			conditions = append(conditions, words.Condition(name, q.Get(name)))
 		}
-		explain := c.Again(term.QuoteAll(append([]string{"explain"}, who...)))
-		var e api.Explanation
-		if err := cl.Do(ctx, http.MethodGet, "/explain?"+q.Encode(), nil, nil, &e); err != nil {
-			c.Warnf("warning: Andon could not check whether other corrections still refuse %s. To check, run: %s\n", strings.Join(who, " "), explain)
+		caller := strings.Join(conditions, " ")
+		explain := words.ExplainRequest.With(conditions...)
+		e, err := term.Do(ctx, cl, ops.Call(ops.ExplainCaller).WithQuery(q))
+		if err != nil {
+			c.Eprintf("%s Andon could not check whether other corrections still refuse %s. To check, run: %s\n", term.Warning, caller, explain)
 			continue
 		}
 		for _, line := range refusals(&e, lifted) {
-			c.Warnf("warning: Caller %s: %s. For details, run: %s\n", strings.Join(who, " "), strings.TrimSuffix(line, "."), explain)
+			c.Eprintf("%s Caller %s: %s. For details, run: %s\n", term.Warning, caller, strings.TrimSuffix(line, "."), explain)
 		}
 	}
 }

@@ -1,11 +1,8 @@
 package restrict
 
 import (
-	"cmp"
 	"context"
-	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +11,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // which says which corrections in force to lift, other than by their ids.
@@ -48,21 +46,21 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 		return ids, nil
 	}
 	if len(ids) > 0 {
-		return nil, term.Usagef("andon lift "+ids[0], "You cannot combine correction IDs with --all, --mine or a condition. Lift them in separate commands.")
+		return nil, term.Usagef(words.Lift.On(ids[0]), "You cannot combine correction IDs with --all, --mine or a condition. Lift them in separate commands.")
 	}
 	cl, err := c.Client()
 	if err != nil {
 		return nil, err
 	}
-	var me api.Operator
-	if err := cl.Do(ctx, http.MethodGet, "/whoami", nil, nil, &me); err != nil {
+	me, err := term.Do(ctx, cl, ops.Call(ops.GetCurrentOperator))
+	if err != nil {
 		return nil, err
 	}
-	var list api.CorrectionList
-	if err := cl.Do(ctx, http.MethodGet, "/corrections?state=active&state=scheduled", nil, nil, &list); err != nil {
+	liftable, err := fetchLiftable(ctx, cl)
+	if err != nil {
 		return nil, err
 	}
-	found, stay := c.matching(ctx, cl, slices.DeleteFunc(slices.Clone(list.Corrections), func(v api.Correction) bool {
+	found, stay := c.matching(ctx, cl, slices.DeleteFunc(slices.Clone(liftable), func(v api.Correction) bool {
 		return v.With != "" || w.mine && v.CreatedBy != me.ID
 	}), named)
 	others := false
@@ -78,11 +76,7 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 	}
 	if len(ids) == 0 {
 		c.stillRefused(ctx, named, nil)
-		hint := listHint(ctx, cl, list.Corrections, named.Users)
-		if len(stay) > 0 {
-			return nil, term.Usagef(hint+strings.Join(stay, "; "), "Nothing was lifted, because each matching correction also affects other callers or models.")
-		}
-		return nil, term.Usagef(cmp.Or(strings.TrimSuffix(hint, "; "), "To list the active corrections, run: andon corrections"), "Nothing was lifted, because no active correction matches.")
+		return nil, explainNothingLifted(suggestListRemovals(ctx, cl, liftable, named.Users), stay)
 	}
 	if c.Output != "json" {
 		term.Table(c.Stdout, rows)
@@ -91,15 +85,27 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 		return nil, term.Usagef("Add --yes to lift them too, or use --mine to lift only your own.", "Nothing was lifted, because other operators created some of these corrections.")
 	}
 	if ask && others && c.Interactive && !w.yes && c.Output != "json" && !c.Confirm("This lifts all these corrections, including those of other operators. Continue?") {
-		c.Printf("Canceled. Nothing has changed.\n")
-		return nil, term.Exits(term.ExitFailed, "not confirmed")
+		return nil, c.reportCanceled()
 	}
 	return ids, nil
 }
 
+// explainNothingLifted returns the error of a lift whose conditions select no correction. It takes the hints about
+// lists, and those about the corrections that also affect others.
+func explainNothingLifted(listHints, widerHints []term.Text) error {
+	hint := term.JoinTexts("; ", slices.Concat(listHints, widerHints)...)
+	if len(widerHints) > 0 {
+		return term.Usagef(hint, "Nothing was lifted, because each matching correction also affects other callers or models.")
+	}
+	if hint.IsEmpty() {
+		hint = listCorrectionsHint
+	}
+	return term.Usagef(hint, "Nothing was lifted, because no active correction matches.")
+}
+
 // matching returns the corrections that name what the conditions do, and nothing further. It prints those
 // that also reach others; stay has a command for each of them.
-func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Correction, named *correction.Scope) (found []*api.Correction, stay []string) {
+func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Correction, named *correction.Scope) (found []*api.Correction, stay []term.Text) {
 	masked := byPseudonym(ctx, cl, all, named)
 	for i := range all {
 		v := &all[i]
@@ -114,7 +120,8 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 		case !names(&scope, &want):
 		case reachesMore(&scope, &want):
 			do := freeing(v, &scope, named)
-			c.Warnf("warning: Correction %s stays active, because its scope (%s) is wider than what you named. %s\n", v.ID, v.Reaches(), c.Again(do))
+			c.Eprintf("%s Correction %s stays active, because its scope (%s) is wider than what you named. %s\n",
+				term.Warning, v.ID, v.Reaches(), do)
 			stay = append(stay, do)
 		default:
 			found = append(found, v)
@@ -125,12 +132,12 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 
 // freeing says how to end a correction for the named callers alone, or else for all. scope is its
 // scope with the users as matching compares them.
-func freeing(v *api.Correction, scope, named *correction.Scope) string {
+func freeing(v *api.Correction, scope, named *correction.Scope) term.Text {
 	byName := named.HasOnly(correction.DimUsers | correction.DimKeys | correction.DimOrgs)
-	args := []string{"corrections", "except", v.ID}
+	var args []string
 	switch {
 	case v.Action() == correction.ActionAllowOnly || !byName, len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
-		return "To lift the correction for everyone, run: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "TEXT"})
+		return term.Textf("To lift the correction for everyone, run: %s", words.Lift.On(v.ID, "--reason", "TEXT"))
 	case len(named.Users) > 0:
 		in := slices.DeleteFunc(slices.Clone(named.Users), func(u string) bool { return !slices.Contains(scope.Users, correction.FoldUser(u)) })
 		args = append(args, words.Condition("user", in...), "--from-scope")
@@ -141,25 +148,27 @@ func freeing(v *api.Correction, scope, named *correction.Scope) string {
 	if len(named.Keys) > 0 {
 		args = append(args, words.Condition("key", named.Keys...))
 	}
-	return "To exempt only these callers, run: " + term.QuoteAll(append(args, "--reason", "TEXT"))
+	args = append(args, "--reason", "TEXT")
+	return term.Textf("To exempt only these callers, run: %s", words.Except.On(v.ID, args...))
 }
 
-// liftsOf returns the commands that lift the corrections whose scope has a value, each followed by "; ".
-func liftsOf(ctx context.Context, cl *term.Client, value string) (hint string) {
-	var list api.CorrectionList
-	if cl.Do(ctx, http.MethodGet, "/corrections?state=active&state=scheduled", nil, nil, &list) != nil {
-		return ""
+// suggestLifts returns the commands that lift the corrections whose scope has a value. It may be empty.
+func suggestLifts(ctx context.Context, cl *term.Client, value string) term.Text {
+	liftable, err := fetchLiftable(ctx, cl)
+	if err != nil {
+		return term.Text{}
 	}
+	var commands []term.Text
 	for d := range correction.AllDims.Each() {
-		if slices.ContainsFunc(list.Corrections, func(v api.Correction) bool { return slices.Contains(*v.Scope.Values(d), value) }) {
-			hint += term.QuoteAll([]string{"lift", words.Condition(d.Flag(), value)}) + "; "
+		if slices.ContainsFunc(liftable, func(v api.Correction) bool { return slices.Contains(*v.Scope.Values(d), value) }) {
+			commands = append(commands, term.TextOf(words.Lift.With(words.Condition(d.Flag(), value))))
 		}
 	}
-	return hint
+	return term.JoinTexts("; ", commands...)
 }
 
-// listHint returns the commands that take users off the lists by which corrections restrict them.
-func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users []string) (hint string) {
+// suggestListRemovals says how to take users off the lists by which corrections restrict them.
+func suggestListRemovals(ctx context.Context, cl *term.Client, all []api.Correction, users []string) (hints []term.Text) {
 	var lists []string
 	for i := range all {
 		if v := &all[i]; len(users) > 0 && v.Action() != correction.ActionAllowOnly {
@@ -168,21 +177,25 @@ func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users 
 	}
 	slices.Sort(lists)
 	for _, name := range slices.Compact(lists) {
-		var l api.List
-		var a api.ListAnswer
-		if cl.Do(ctx, http.MethodGet, listPath(name), nil, nil, &l) != nil || l.Dimension != "users" ||
-			cl.Do(ctx, http.MethodPost, listPath(name)+"/has", nil, api.ListAsk{Entries: users}, &a) != nil {
-			continue // it only adds to the answer
+		list, err := fetchList(ctx, cl, name)
+		if err != nil || list.Dimension != "users" {
+			continue // The hints only add to the error.
 		}
-		for _, e := range a.Entries {
+		answer, err := term.Do(ctx, cl, ops.Send(ops.HasListEntries, api.ListAsk{Entries: users}, name))
+		if err != nil {
+			continue
+		}
+		for _, e := range answer.Entries {
 			if e.Listed {
-				hint += "User " + e.Entry + " is on list " + name + ". To remove the user, run: " + words.RemoveEntries(name, []string{e.Entry}, "TEXT") + "; "
+				remove := words.RemoveFromList.On(name, words.Operands([]string{e.Entry}, "--stay-off", "--reason", "TEXT")...)
+				hints = append(hints, term.Textf("User %s is on list %s. To remove the user, run: %s", e.Entry, name, remove))
 			} else if e.Note != "" && !correction.IsPseudonym(e.Entry) {
-				hint += "List " + name + " may contain user " + e.Entry + " under a pseudonym or another spelling. To check, run: " + term.QuoteAll([]string{"explain", words.Condition("user", e.Entry)}) + "; "
+				explain := words.ExplainRequest.With(words.Condition("user", e.Entry))
+				hints = append(hints, term.Textf("List %s may contain user %s under a pseudonym or another spelling. To check, run: %s", name, e.Entry, explain))
 			}
 		}
 	}
-	return hint
+	return hints
 }
 
 // names reports whether a scope names at least one of the values in each dimension of want.

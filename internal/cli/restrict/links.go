@@ -1,8 +1,6 @@
 package restrict
 
 import (
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -24,14 +23,14 @@ func (c *command) linksCmd() *cobra.Command {
 			if len(args) == 0 {
 				return c.listHaving(cmd, correction.Access, func(p *correction.Params) bool { return len(p.Linked) > 0 })
 			}
-			var v api.Correction
-			if err := c.FetchPath(cmd, "/corrections/"+url.PathEscape(args[0]), &v); err != nil {
+			v, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetCorrection, args[0]))
+			if err != nil {
 				return err
 			}
 			return c.printLinks(&v)
 		},
 	}
-	cmd.AddCommand(c.unlinkCmd())
+	cmd.AddCommand(c.deleteLinkCmd())
 	term.MarkNoun(cmd, kinds.Correction)
 	term.OfferList(cmd, "callers that are linked to a block")
 	return cmd
@@ -67,7 +66,7 @@ func (c *command) printLinks(v *api.Correction) error {
 			rows = append(rows, []string{x.Link, why, words.Until(x.At, c.Now()), strconv.FormatUint(x.Entry, 10)})
 		}
 		term.Table(c.Stdout, rows)
-		c.Printf("To delete a link permanently, run: %s\n", term.QuoteAll([]string{"corrections", "links", "delete", v.ID, l.Links[len(l.Links)-1].Link}))
+		c.Printf("To delete a link permanently, run: %s\n", words.Unlink.On(v.ID, l.Links[len(l.Links)-1].Link))
 	}
 	for _, x := range l.Refused {
 		c.Printf("The block does not extend to callers with %s, because too many callers (%d) share that value.\n", x.Link, x.Shared)
@@ -78,35 +77,40 @@ func (c *command) printLinks(v *api.Correction) error {
 	return nil
 }
 
-func (c *command) unlinkCmd() *cobra.Command {
+func (c *command) deleteLinkCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
 		Use: "delete ID LINK --reason TEXT", Short: "Stop blocking callers that only share a value with a blocked caller",
 		Example: `  andon corrections links delete c-3 device=d-1 --reason "a device in a library"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 2 {
-				return term.Misusef(cmd, "Specify a correction ID and the link to delete, such as device=d-1.")
-			}
-			if strings.Contains(args[0], "=") && !strings.Contains(args[1], "=") {
-				return term.Usagef("andon corrections links delete "+args[1]+" "+args[0], "Put the correction ID before the link.")
-			}
-			if err := c.Need(&reason, "--reason", "shared device"); err != nil {
-				return err
-			}
-			cl, until, err := c.Waiter(wait)
-			if err != nil {
-				return err
-			}
-			sent := time.Now()
-			var v api.Correction
-			if err := cl.Do(cmd.Context(), http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/unlink", nil, map[string]string{"link": args[1], "reason": reason}, &v); err != nil {
-				return err
-			}
-			return c.Settle(cmd.Context(), cl, v.ID, sent, until, term.Outcome{What: "link " + args[1] + " deleted",
-				Result: "Deleted link " + args[1] + ". Correction " + v.ID + " no longer blocks callers for sharing this value."})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.deleteLink(cmd, args, reason, wait) },
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for the change, for the audit log")
 	term.AddWait(cmd, &wait)
 	return cmd
+}
+
+func (c *command) deleteLink(cmd *cobra.Command, args []string, reason, wait string) error {
+	if len(args) != 2 {
+		return term.Misusef(cmd, "Specify a correction ID and the link to delete, such as device=d-1.")
+	}
+	id, link := args[0], args[1]
+	if strings.Contains(id, "=") && !strings.Contains(link, "=") {
+		return term.Usagef(words.Unlink.On(link, id), "Put the correction ID before the link.")
+	}
+	if err := c.Need(&reason, "--reason", "shared device"); err != nil {
+		return err
+	}
+	cl, limit, err := c.Waiter(wait)
+	if err != nil {
+		return err
+	}
+	sent := time.Now()
+	v, err := term.Do(cmd.Context(), cl, ops.Send(ops.UnlinkCorrection, api.Unlink{Link: link, Reason: reason}, id))
+	if err != nil {
+		return err
+	}
+	return c.Settle(cmd.Context(), cl, v.ID, sent, limit, term.Outcome{
+		What:   "link " + link + " deleted",
+		Result: "Deleted link " + link + ". Correction " + v.ID + " no longer blocks callers for sharing this value.",
+	})
 }

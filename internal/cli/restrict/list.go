@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -18,11 +15,12 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
-func (c *command) listCmd() *cobra.Command {
+func (c *command) listsCmd() *cobra.Command {
 	return term.Noun(nil, "lists", "Manage named lists of callers for use with --list",
-		c.listLoadCmd(), c.listLsCmd(), c.listShowCmd(), c.listHasCmd(), c.listEditCmd("add"), c.listEditCmd("remove"), c.listRmCmd())
+		c.listLoadCmd(), c.listListsCmd(), c.listShowCmd(), c.listHasCmd(), c.listEditCmd("add"), c.listEditCmd("remove"), c.listDeleteCmd())
 }
 
 func pointWords(p *api.ListPoint) string {
@@ -64,12 +62,14 @@ func addListFlags(cmd *cobra.Command, reason, wait *string) {
 	cmd.Flags().StringVar(wait, "wait", listWait, "how long to wait until every gateway has the list (0 does not wait)")
 }
 
-func listPath(name string) string { return "/lists/" + url.PathEscape(name) }
+func fetchList(ctx context.Context, cl *term.Client, name string) (api.List, error) {
+	return term.Do(ctx, cl, ops.Call(ops.GetList, name))
+}
 
 // AwaitList waits until every gateway holds a list as it is now, and prints where it stands.
 func AwaitList(ctx context.Context, t *term.Command, cl *term.Client, name string, wait time.Duration) error {
-	var v api.List
-	if err := cl.Do(ctx, http.MethodGet, listPath(name), nil, nil, &v); err != nil {
+	v, err := fetchList(ctx, cl, name)
+	if err != nil {
 		return fmt.Errorf("the list was saved, but Andon cannot check which gateways have it: %w", err)
 	}
 	return (&command{t}).listSettle(ctx, cl, &v, wait)
@@ -89,8 +89,8 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 			return fmt.Errorf("the list was saved, but waiting for the gateways to load it was interrupted: %w", err)
 		}
 		pause = min(2*pause, 200*time.Millisecond)
-		var now api.List
-		if err := cl.Do(ctx, http.MethodGet, listPath(v.Name), nil, nil, &now); err != nil {
+		now, err := fetchList(ctx, cl, v.Name)
+		if err != nil {
 			ticker.end()
 			return fmt.Errorf("the list was saved, but Andon cannot check which gateways have it: %w", err)
 		}
@@ -128,29 +128,39 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 	}
 	switch {
 	case len(v.Points) == 0:
-		c.Printf("warning: No gateway is connected, so no gateway has the list yet.\n")
+		c.PrintWarning("No gateway is connected, so no gateway has the list yet.")
 	case len(pending) > 0 && wait > 0:
-		c.Printf("warning: Not every gateway has loaded the list after %s.\n", words.Span(wait))
+		c.PrintWarning("Not every gateway has loaded the list after %s.", words.Span(wait))
 	case len(pending) > 0:
 		c.Printf("Did not wait for the gateways to load the list.\n")
 	}
 	return result
 }
 
-func (c *command) listLsCmd() *cobra.Command {
+func (c *command) listListsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "Show all lists and how many gateways have loaded each", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/lists", "lists", "There are no lists of callers. To create one, see: andon callers lists load --help", []string{"NAME", "TYPE", "ENTRIES", "BYTES", "GATEWAYS", "CHANGED", "CORRECTIONS"}, func(v *api.List) []string {
-				held := slicesx.Count(v.Points, func(p api.ListPoint) bool { return p.State == "held" })
-				text := fmt.Sprintf("%d/%d", held, len(v.Points))
-				if v.Lost != "" {
-					text += " LOST"
-				}
-				return []string{v.Name, v.Dimension, fmt.Sprint(v.Entries), fmt.Sprint(v.Bytes), text, words.Until(v.Since, c.Now()), term.Dash(strings.Join(v.Corrections, " "))}
-			})
-		},
+		RunE: c.listLists,
 	}
+}
+
+func (c *command) listLists(cmd *cobra.Command, _ []string) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListLists), term.Listing[api.ListList, api.List]{
+		Items: func(page *api.ListList) *[]api.List { return &page.Lists },
+		Empty: term.Textf("There are no lists of callers. To create one, see: %s", loadList.With("--help")),
+		Head:  []string{"NAME", "TYPE", "ENTRIES", "BYTES", "GATEWAYS", "CHANGED", "CORRECTIONS"},
+		Row:   c.formatListRow,
+	})
+}
+
+func (c *command) formatListRow(v *api.List) []string {
+	loaded := slicesx.Count(v.Points, func(p api.ListPoint) bool { return p.State == "held" })
+	gateways := fmt.Sprintf("%d/%d", loaded, len(v.Points))
+	if v.Lost != "" {
+		gateways += " LOST"
+	}
+	corrections := term.Dash(strings.Join(v.Corrections, " "))
+	return []string{v.Name, v.Dimension, fmt.Sprint(v.Entries), fmt.Sprint(v.Bytes), gateways, words.Until(v.Since, c.Now()), corrections}
 }
 
 func (c *command) listShowCmd() *cobra.Command {
@@ -158,36 +168,37 @@ func (c *command) listShowCmd() *cobra.Command {
 		Use: "show NAME", Short: "Show a list's size, last change and state on each gateway", Args: term.Exactly(1),
 		Example: "  andon callers lists show banned",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, listPath(args[0]), func(v *api.List) error {
-				c.Printf("%s  %s (%s), %d bytes\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Bytes)
-				if v.Lost != "" {
-					term.Row(c.Command, "Status", "LOST: "+v.Lost)
-				}
-				term.Row(c.Command, "Digest", v.Digest.String())
-				if v.Source != "" {
-					term.Row(c.Command, "Source", v.Source+" (SHA-256 of the loaded file)")
-				}
-				action := v.Action
-				if action != "loaded" {
-					action = "entries " + action
-				}
-				term.Row(c.Command, "Last change", fmt.Sprintf("%s %s by %s, revision %d, audit log entry %d%s", action, words.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason)))
-				term.Row(c.Command, "Corrections", term.Dash(strings.Join(v.Corrections, " ")))
-				for i := range v.Points {
-					c.Printf("  %s  %s\n", v.Points[i].Name, pointWords(&v.Points[i]))
-				}
-				for _, w := range v.Warnings {
-					c.Printf("warning: %s\n", w.Detail)
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetList, args[0]), c.printList)
 		},
 	}
 }
 
+func (c *command) printList(v *api.List) error {
+	c.Printf("%s  %s (%s), %d bytes\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Bytes)
+	if v.Lost != "" {
+		term.Row(c.Command, "Status", term.Prose("LOST: "+v.Lost))
+	}
+	term.Row(c.Command, "Digest", v.Digest.String())
+	if v.Source != "" {
+		term.Row(c.Command, "Source", v.Source+" (SHA-256 of the loaded file)")
+	}
+	action := v.Action
+	if action != "loaded" {
+		action = "entries " + action
+	}
+	term.Row(c.Command, "Last change", term.Textf("%s %s by %s, revision %d, audit log entry %d%s",
+		action, words.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason)))
+	term.Row(c.Command, "Corrections", term.Dash(strings.Join(v.Corrections, " ")))
+	for i := range v.Points {
+		c.Printf("  %s  %s\n", v.Points[i].Name, pointWords(&v.Points[i]))
+	}
+	c.printWarnings(v.Warnings)
+	return nil
+}
+
 func (c *command) listEditCmd(verb string) *cobra.Command {
-	var reason, wait string
-	var stayOff bool
+	var body api.ListEdit
+	var wait string
 	short, long := "Add entries to a list", `Add individual entries to a list. They stay on the list when you later load a file that lacks them,
 unless you load it with --drop-added. This applies to commands with up to 1,000 entries.`
 	example := `  andon callers lists add banned u-17 u-18 --reason "abuse report 7"`
@@ -204,62 +215,69 @@ remove the pseudonym. To check the result, run "andon explain user=NAME".`
 	}
 	cmd := &cobra.Command{
 		Use: verb + " NAME ENTRY…", Short: short, Long: long, Example: example,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) < 2 {
-				return term.Misusef(cmd, "Specify the name of the list and the entries to %s.", verb)
-			}
-			d, err := term.Waiting(wait)
-			if err != nil {
-				return err
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			warnOfFiles(term.Clean(c.Stderr), args[0], args[1:])
-			var v api.List
-			in := api.ListEdit{Entries: args[1:], Reason: reason, StayOff: stayOff}
-			if err := cl.Do(cmd.Context(), http.MethodPost, listPath(args[0])+"/"+verb, nil, in, &v); err != nil {
-				return err
-			}
-			err = c.listSettle(cmd.Context(), cl, &v, d)
-			if verb != "remove" || v.Changed == nil || *v.Changed > 0 {
-				return err
-			}
-			if !stayOff {
-				return fmt.Errorf("nothing was removed from list %s, for the reason in the warning above", v.Name)
-			}
-			if c.Output != "json" {
-				c.Printf("warning: Nothing was removed from list %s. These entries will only be ignored in files that you load later.\n", v.Name)
-			}
-			return err
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.editList(cmd, args, body, wait) },
 	}
 	if verb == "remove" {
-		cmd.Flags().BoolVar(&stayOff, "stay-off", false, "keep the entries off the list even if a file that you load later contains them")
+		cmd.Flags().BoolVar(&body.StayOff, "stay-off", false, "keep the entries off the list even if a file that you load later contains them")
 	}
-	addListFlags(cmd, &reason, &wait)
+	addListFlags(cmd, &body.Reason, &wait)
 	return cmd
 }
 
+// editList runs the commands add and remove.
+func (c *command) editList(cmd *cobra.Command, args []string, body api.ListEdit, wait string) error {
+	if len(args) < 2 {
+		return term.Misusef(cmd, "Specify the name of the list and the entries to %s.", cmd.Name())
+	}
+	cl, limit, err := c.Waiter(wait)
+	if err != nil {
+		return err
+	}
+	name := args[0]
+	body.Entries = args[1:]
+	c.warnOfFiles(name, body.Entries)
+	removes := cmd.Name() == "remove"
+	op := ops.AddListEntries
+	if removes {
+		op = ops.RemoveListEntries
+	}
+	v, err := term.Do(cmd.Context(), cl, ops.Send(op, body, name))
+	if err != nil {
+		return err
+	}
+	err = c.listSettle(cmd.Context(), cl, &v, limit)
+	if !removes || v.Changed == nil || *v.Changed > 0 {
+		return err
+	}
+	if !body.StayOff {
+		return fmt.Errorf("nothing was removed from list %s, for the reason in the warning above", v.Name)
+	}
+	if c.Output != "json" {
+		c.PrintWarning("Nothing was removed from list %s. These entries will only be ignored in files that you load later.", v.Name)
+	}
+	return err
+}
+
 // warnOfFiles warns of entries that are the names of files, whose content the operator may have meant.
-func warnOfFiles(w io.Writer, list string, entries []string) {
+func (c *command) warnOfFiles(list string, entries []string) {
 	for _, entry := range entries {
 		if info, err := os.Stat(entry); err == nil && info.Mode().IsRegular() {
-			fmt.Fprintf(w, "warning: %q is a file, but this command uses its name as a list entry and does not read it. To replace the list with the contents of the file, run: %s\n",
-				entry, words.Command("callers", "lists", "load", list, entry, "--reason", "TEXT"))
+			c.Eprintf("%s %q is a file, but this command uses its name as a list entry and does not read it. "+
+				"To replace the list with the contents of the file, run: %s\n",
+				term.Warning, entry, loadList.On(list, entry, "--reason", "TEXT"))
 		}
 	}
 }
 
-func (c *command) listRmCmd() *cobra.Command {
+func (c *command) listDeleteCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a list that no correction uses", Args: term.Exactly(1),
 		Example: `  andon callers lists delete banned --reason "no longer used"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			q := url.Values{"reason": {reason}}
-			return c.DonePath(cmd, http.MethodDelete, listPath(args[0])+"?"+q.Encode(), nil, map[string]any{"name": args[0], "removed": true}, "Deleted list "+args[0]+".")
+			request := ops.Call(ops.RemoveList, args[0]).With("reason", reason)
+			result := map[string]any{"name": args[0], "removed": true}
+			return term.Done(c.Command, cmd, request, result, term.Textf("Deleted list %s.", args[0]))
 		},
 	}
 	term.AddReason(cmd, &reason)

@@ -2,8 +2,6 @@ package restrict
 
 import (
 	"errors"
-	"net/http"
-	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -11,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/api"
+	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 )
 
 const listFileHint = "Give a file with one entry per line, a CSV table, or - for standard input."
@@ -23,26 +23,15 @@ type listText struct {
 	dropAdded                 bool
 }
 
-func (t *listText) query() url.Values {
-	q := url.Values{"reason": {t.reason}, "format": {"auto"}}
+// makeRequest returns the request that loads a text into a list.
+func (t *listText) makeRequest(name string, text apiclient.Upload) ops.Request[api.List] {
+	format := "auto"
 	if t.lines {
-		q.Set("format", "lines")
+		format = "lines"
 	}
-	for name, value := range map[string]string{"dimension": t.dimension, "column": t.column} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	if t.yes {
-		q.Set("confirm", "true")
-	}
-	if t.keepRemoved {
-		q.Set("keep_removed", "true")
-	}
-	if t.dropAdded {
-		q.Set("drop_added", "true")
-	}
-	return q
+	return ops.Upload(ops.PutList, text, name).
+		With("reason", t.reason).With("format", format).With("dimension", t.dimension).With("column", t.column).
+		WithFlag("confirm", t.yes).WithFlag("keep_removed", t.keepRemoved).WithFlag("drop_added", t.dropAdded)
 }
 
 func (c *command) listLoadCmd() *cobra.Command {
@@ -70,29 +59,7 @@ changes that restrict more callers apply immediately, and the others wait for ap
 approval request for the list is open, a new file's removals are refused, so load the file again
 afterward. In a spreadsheet, store IDs as text, because Andon cannot tell that 00417 became 417.`,
 		Example: "  andon callers lists load banned banned.txt --dimension users --reason \"abuse report 7\"\n  andon callers lists load banned export.csv --column user_id --reason \"abuse report 7\"\n  andon block --list banned --reason \"abuse report 7\"",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if t.lines && t.column != "" {
-				return term.Usagef("Use either --column "+t.column+" or --lines.", "You cannot combine --lines with --column, because --lines treats each whole line as one entry.")
-			}
-			d, err := term.Waiting(wait)
-			if err != nil {
-				return err
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			v, err := c.sendList(cmd, cl, args[0], args[1], &t)
-			var refused *term.Problem
-			if errors.As(err, &refused) && refused.Code == "list_shrinks" && args[1] != "-" && c.Interactive && c.Output != "json" && c.Confirm(refused.Detail+"\nRemove these entries?") {
-				t.yes = true
-				v, err = c.sendList(cmd, cl, args[0], args[1], &t)
-			}
-			if err != nil {
-				return err
-			}
-			return c.listSettle(cmd.Context(), cl, v, d)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.loadListFile(cmd, args[0], args[1], &t, wait) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&t.dimension, "dimension", "", "type of the entries: users, orgs, keys, ips, attributes or tiers (required for a new list)")
@@ -103,6 +70,28 @@ afterward. In a spreadsheet, store IDs as text, because Andon cannot tell that 0
 	f.BoolVar(&t.dropAdded, "drop-added", false, "also remove manually added entries that the file does not contain")
 	addListFlags(cmd, &t.reason, &wait)
 	return cmd
+}
+
+func (c *command) loadListFile(cmd *cobra.Command, name, file string, t *listText, wait string) error {
+	if t.lines && t.column != "" {
+		return term.Usagef("Use either --column "+t.column+" or --lines.",
+			"You cannot combine --lines with --column, because --lines treats each whole line as one entry.")
+	}
+	cl, limit, err := c.Waiter(wait)
+	if err != nil {
+		return err
+	}
+	v, err := c.sendList(cmd, cl, name, file, t)
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	canAsk := file != "-" && c.Interactive && c.Output != "json"
+	if isProblem && problem.Code == "list_shrinks" && canAsk && c.Confirm(problem.Detail+"\nRemove these entries?") {
+		t.yes = true
+		v, err = c.sendList(cmd, cl, name, file, t)
+	}
+	if err != nil {
+		return err
+	}
+	return c.listSettle(cmd.Context(), cl, v, limit)
 }
 
 // sendList sends the text of a list.
@@ -123,11 +112,11 @@ func (c *command) sendList(cmd *cobra.Command, cl *term.Client, name, file strin
 	ticker := &ticker{c: c, began: time.Now(), what: "loading " + name}
 	defer ticker.end()
 	sent := &counting{r: in, size: size, tick: ticker.tick}
-	var v api.List
-	err := cl.Upload(cmd.Context(), listPath(name)+"?"+t.query().Encode(), sent, size, &v)
+	v, err := term.Do(cmd.Context(), cl, t.makeRequest(name, apiclient.Upload{Body: sent, Size: size}))
 	if p, ok := err.(*term.Problem); ok && p.Field == "body" && c.Output != "json" { // people sent a file
 		at := *p
-		if at.Field = file; file == "-" {
+		at.Field = file
+		if file == "-" {
 			at.Field = "standard input"
 		}
 		err = &at
@@ -139,9 +128,7 @@ func (c *command) sendList(cmd *cobra.Command, cl *term.Client, name, file strin
 func (c *command) loaded(v *api.List) {
 	l := v.Load
 	if l == nil {
-		for _, w := range v.Warnings {
-			c.Printf("warning: %s\n", w.Detail)
-		}
+		c.printWarnings(v.Warnings)
 		return
 	}
 	c.Printf("Added %d and removed %d, for a total of %d.\n", l.Added, l.Removed, v.Entries)
@@ -152,9 +139,7 @@ func (c *command) loaded(v *api.List) {
 	if l.First != "" {
 		c.Printf("The first entry in %s is %s, and the last is %s.\n", from, l.First, l.Last)
 	}
-	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w.Detail)
-	}
+	c.printWarnings(v.Warnings)
 }
 
 func (c *command) listHasCmd() *cobra.Command {
@@ -162,42 +147,44 @@ func (c *command) listHasCmd() *cobra.Command {
 		Use: "has NAME ENTRY…", Short: "Check whether entries are on a list",
 		Long:    "Check whether gateways treat the entries as listed. The exit code is 1 if any entry is not listed.",
 		Example: "  andon callers lists has banned u-5",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) < 2 {
-				return term.Misusef(cmd, "Specify the name of the list and the entries to look for.")
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var a api.ListAnswer
-			if err := cl.Do(cmd.Context(), http.MethodPost, listPath(args[0])+"/has", nil, map[string]any{"entries": args[1:]}, &a); err != nil {
-				return err
-			}
-			var missing []string
-			for _, e := range a.Entries {
-				if !e.Listed {
-					missing = append(missing, e.Entry)
-				}
-			}
-			if c.Output == "json" {
-				err = c.JSON(a)
-			} else {
-				for _, e := range a.Entries {
-					says := "is on"
-					if !e.Listed {
-						says = "is not on"
-					}
-					c.Printf("%s %s list %s.\n", e.Entry, says, a.Name)
-					if e.Note != "" {
-						c.Printf("  note: %s\n", e.Note)
-					}
-				}
-			}
-			if err == nil && len(missing) > 0 {
-				err = term.Exits(term.ExitFailed, "not on the list: "+strings.Join(missing, ", "))
-			}
-			return err
-		},
+		RunE:    c.checkEntries,
+	}
+}
+
+func (c *command) checkEntries(cmd *cobra.Command, args []string) error {
+	if len(args) < 2 {
+		return term.Misusef(cmd, "Specify the name of the list and the entries to look for.")
+	}
+	answer, err := term.Fetch(cmd.Context(), c.Command, ops.Send(ops.HasListEntries, api.ListAsk{Entries: args[1:]}, args[0]))
+	if err != nil {
+		return err
+	}
+	if c.Output != "json" {
+		c.printListAnswer(&answer)
+	} else if err := c.JSON(answer); err != nil {
+		return err
+	}
+	var missing []string
+	for _, e := range answer.Entries {
+		if !e.Listed {
+			missing = append(missing, e.Entry)
+		}
+	}
+	if len(missing) > 0 {
+		return term.Exits(term.ExitFailed, "not on the list: "+strings.Join(missing, ", "))
+	}
+	return nil
+}
+
+func (c *command) printListAnswer(answer *api.ListAnswer) {
+	for _, e := range answer.Entries {
+		relation := "is on"
+		if !e.Listed {
+			relation = "is not on"
+		}
+		c.Printf("%s %s list %s.\n", e.Entry, relation, answer.Name)
+		if e.Note != "" {
+			c.Printf("  note: %s\n", term.Prose(e.Note))
+		}
 	}
 }

@@ -3,7 +3,6 @@ package restrict
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -24,7 +24,8 @@ type situation api.ProposalRequest
 // proposal is one proposed correction and the command that applies it.
 type proposal struct {
 	api.Proposal
-	Command string `json:"command"`
+	Command string        `json:"command"`
+	action  *words.Action // the typed form of Command
 }
 
 type proposals struct {
@@ -33,12 +34,18 @@ type proposals struct {
 	Playbooks []string       `json:"playbooks,omitempty"`
 }
 
-func (c *command) proposeCmd() *cobra.Command {
-	var s situation
-	var scope ScopeFlags
-	var blind bool
-	var apply int
-	var o options // of these, a proposal takes the fallback, the public reason, how long it lasts and the wait
+// suggestOptions are the flags of andon corrections suggest.
+type suggestOptions struct {
+	situation situation
+	scope     ScopeFlags
+	noPreview bool
+	apply     int
+	// Of these, a proposal takes the fallback, the public reason, how long it lasts, the wait and yes.
+	correction options
+}
+
+func (c *command) suggestCmd() *cobra.Command {
+	var o suggestOptions
 	cmd := &cobra.Command{
 		Use: "suggest [THREAT] [org=NAME | user=NAME | …]", Short: "Suggest corrections that mitigate a threat, narrowest first",
 		Long: `Compare the corrections that mitigate a threat, narrowest first. Each suggestion shows its impact and
@@ -51,54 +58,61 @@ suggestion is. Without THREAT, the command lists the built-in threats and those 
   andon corrections suggest data_exfiltration --pattern "internal only" --all
   andon corrections suggest tool_misuse --tool shell model=sim-large --apply 1 --reason "ran commands"`,
 		Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			if len(args) == 0 {
-				return c.threats(cmd.Context(), cl)
-			}
-			s.Threat = threatName(args[0])
-			if strings.Contains(args[0], "=") {
-				return term.Usagef("To list the threats: andon corrections suggest", "The first argument must be the name of a threat, such as account_misuse.")
-			}
-			if err := s.scope(&scope, args[1:]); err != nil {
-				return cmp.Or(unknownThreat(cmd.Context(), cl, s.Threat), err)
-			}
-			if cmd.Flags().Changed("apply") {
-				return c.applyProposal(cmd.Context(), cl, &s, apply, &o)
-			}
-			if o.texts.Fallback != "" || o.lasting != "" || o.texts.PublicReason != "" {
-				return term.Usagef("Add --apply with the number of a suggestion, or remove these flags.", "--fallback, --for and --public-reason work only when you apply a suggestion.")
-			}
-			if blind {
-				s.Preview = new(bool)
-			}
-			return c.propose(cmd.Context(), cl, &s)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.suggest(cmd, args, &o) },
 	}
-	scope.Add(cmd, "key")
+	o.scope.Add(cmd, "key")
 	f := cmd.Flags()
 	_ = f.MarkHidden("except") // it is refused, with a hint
-	f.StringVar(&s.Detector, "detector", "", "name of a configured classifier that detects the threat")
-	f.StringArrayVar(&s.Patterns, "pattern", nil, "text that identifies the harmful requests or responses")
-	f.StringVar(&s.Version, "good-version", "", "earlier model version that is safe to roll back to")
-	f.StringSliceVar(&s.Trusted, "trusted", nil, "organizations that should keep their access")
-	f.StringSliceVar(&s.Linked, "linked", nil, "how to recognize other accounts of the same caller: org, or names of attributes")
-	f.StringVar(&s.Reason, "reason", "", "reason for the correction, for the audit log")
-	f.StringVar(&s.Incident, "incident", "", "ID of the incident that the correction belongs to")
-	f.BoolVar(&blind, "no-preview", false, "do not estimate the impact of each suggestion")
-	f.IntVar(&apply, "apply", 0, "apply the suggestion with this `number` (needs --reason)")
-	f.StringVar(&o.texts.Fallback, "fallback", "", "with --apply: model to serve instead, or none")
-	f.StringVar(&o.lasting, "for", "", "with --apply: duration of the correction, such as 2h or 7d (default: until lifted)")
-	f.StringVar(&o.texts.PublicReason, "public-reason", "", "with --apply: explanation that callers see")
-	f.BoolVar(&o.yes, "yes", false, "with --apply: do not ask for confirmation")
+	f.StringVar(&o.situation.Detector, "detector", "", "name of a configured classifier that detects the threat")
+	f.StringArrayVar(&o.situation.Patterns, "pattern", nil, "text that identifies the harmful requests or responses")
+	f.StringVar(&o.situation.Version, "good-version", "", "earlier model version that is safe to roll back to")
+	f.StringSliceVar(&o.situation.Trusted, "trusted", nil, "organizations that should keep their access")
+	f.StringSliceVar(&o.situation.Linked, "linked", nil, "how to recognize other accounts of the same caller: org, or names of attributes")
+	f.StringVar(&o.situation.Reason, "reason", "", "reason for the correction, for the audit log")
+	f.StringVar(&o.situation.Incident, "incident", "", "ID of the incident that the correction belongs to")
+	f.BoolVar(&o.noPreview, "no-preview", false, "do not estimate the impact of each suggestion")
+	f.IntVar(&o.apply, "apply", 0, "apply the suggestion with this `number` (needs --reason)")
+	f.StringVar(&o.correction.texts.Fallback, "fallback", "", "with --apply: model to serve instead, or none")
+	f.StringVar(&o.correction.lasting, "for", "", "with --apply: duration of the correction, such as 2h or 7d (default: until lifted)")
+	f.StringVar(&o.correction.texts.PublicReason, "public-reason", "", "with --apply: explanation that callers see")
+	f.BoolVar(&o.correction.yes, "yes", false, "with --apply: do not ask for confirmation")
 	term.MustNotBeEmpty(cmd, "fallback", "for")
-	term.AddWait(cmd, &o.wait)
+	term.AddWait(cmd, &o.correction.wait)
 	term.SetCommonFlags(cmd, "incident apply reason for pattern fallback good-version")
 	return cmd
 }
+
+func (c *command) suggest(cmd *cobra.Command, args []string, o *suggestOptions) error {
+	ctx := cmd.Context()
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	if len(args) == 0 {
+		return c.listThreats(ctx, cl)
+	}
+	if strings.Contains(args[0], "=") {
+		return term.Usagef(listThreatsHint, "The first argument must be the name of a threat, such as account_misuse.")
+	}
+	s := &o.situation
+	s.Threat = threatName(args[0])
+	if err := s.scope(&o.scope, args[1:]); err != nil {
+		return cmp.Or(unknownThreat(ctx, cl, s.Threat), err)
+	}
+	if cmd.Flags().Changed("apply") {
+		return c.applyProposal(ctx, cl, s, o.apply, &o.correction)
+	}
+	if o.correction.texts.Fallback != "" || o.correction.lasting != "" || o.correction.texts.PublicReason != "" {
+		return term.Usagef("Add --apply with the number of a suggestion, or remove these flags.",
+			"--fallback, --for and --public-reason work only when you apply a suggestion.")
+	}
+	if o.noPreview {
+		s.Preview = new(false)
+	}
+	return c.listProposals(ctx, cl, s)
+}
+
+var listThreatsHint = term.Textf("To list the threats: %s", words.Suggest.With())
 
 // threatName accepts hyphens in the name of a built-in threat, and leaves the names of the plan's threats as they are.
 func threatName(typed string) string {
@@ -142,8 +156,8 @@ func (s *situation) scope(flags *ScopeFlags, args []string) error {
 
 // unknownThreat returns an error if the control plane lists its threats, and none has this name.
 func unknownThreat(ctx context.Context, cl *term.Client, name string) error {
-	var l api.ThreatList
-	if cl.Do(ctx, http.MethodGet, "/proposals/threats", nil, nil, &l) != nil {
+	l, err := term.Do(ctx, cl, ops.Call(ops.ListThreats))
+	if err != nil {
 		return nil
 	}
 	for _, t := range l.Threats {
@@ -151,99 +165,99 @@ func unknownThreat(ctx context.Context, cl *term.Client, name string) error {
 			return nil
 		}
 	}
-	return term.Usagef("To list the threats: andon corrections suggest", "%q is not a known threat.", name)
+	return term.Usagef(listThreatsHint, "%q is not a known threat.", name)
 }
 
-func (c *command) threats(ctx context.Context, cl *term.Client) error {
-	var l api.ThreatList
-	if err := cl.Do(ctx, http.MethodGet, "/proposals/threats", nil, nil, &l); err != nil {
+func (c *command) listThreats(ctx context.Context, cl *term.Client) error {
+	list, err := term.Do(ctx, cl, ops.Call(ops.ListThreats))
+	if err != nil {
 		return err
 	}
 	if c.Output == "json" {
-		return c.JSON(l)
+		return c.JSON(list)
 	}
-	sh := c.sheet()
-	for i, t := range l.Threats {
+	for i, t := range list.Threats {
 		if i > 0 {
-			sh.line("")
+			c.Printf("\n")
 		}
-		sh.line("%s  %s", sh.bold(t.Name), term.Tidy(t.Title))
-		sh.line("  %s", term.Tidy(t.Definition))
-		sh.line("  %s", sh.dim("Useful details: "+term.Tidy(t.Helps)))
+		c.Printf("%s  %s\n", term.Heading(term.Tidy(t.Name)), term.Tidy(t.Title))
+		c.Printf("  %s\n", term.Tidy(t.Definition))
+		c.Printf("  %s\n", term.Faint("Useful details: "+term.Tidy(t.Helps)))
 	}
-	return sh.flush()
+	return nil
 }
 
-func (c *command) ask(ctx context.Context, cl *term.Client, s *situation) (l proposals, err error) {
-	err = cl.Do(ctx, http.MethodPost, "/proposals", nil, s, &l)
-	for i := range l.Proposals {
-		p := &l.Proposals[i]
-		var ok bool
-		if p.Command, ok = c.commandLine(&p.Correction); !ok {
-			p.Command = s.commandLine(p.Rank)
-		}
+// fetchProposals returns the proposals for a situation, each with the command that applies it.
+func (c *command) fetchProposals(ctx context.Context, cl *term.Client, s *situation) (proposals, error) {
+	list, err := term.Do(ctx, cl, ops.Send(ops.ProposeCorrections, api.ProposalRequest(*s)))
+	if err != nil {
+		return proposals{}, err
 	}
-	return l, err
+	out := proposals{Threat: list.Threat, Playbooks: list.Playbooks}
+	for _, p := range list.Proposals {
+		action := cmp.Or(c.findCommand(&p.Correction), s.applyByRank(p.Rank))
+		out.Proposals = append(out.Proposals, proposal{Proposal: p, Command: action.Command(), action: action})
+	}
+	return out, nil
 }
 
-func (c *command) propose(ctx context.Context, cl *term.Client, s *situation) error {
-	l, err := c.ask(ctx, cl, s)
+func (c *command) listProposals(ctx context.Context, cl *term.Client, s *situation) error {
+	l, err := c.fetchProposals(ctx, cl, s)
 	if err != nil {
 		return err
 	}
 	if c.Output == "json" {
 		return c.JSON(l)
 	}
-	sh := c.sheet()
-	sh.line("%s  %s", sh.bold(l.Threat.Title), term.Tidy(l.Threat.Definition))
+	c.Printf("%s  %s\n", term.Heading(term.Tidy(l.Threat.Title)), term.Tidy(l.Threat.Definition))
 	if len(l.Proposals) > 0 && l.Proposals[0].Preview != nil {
-		sh.coverage(&l.Proposals[0].Preview.Coverage)
+		c.printCoverage(&l.Proposals[0].Preview.Coverage)
 	}
 	for i := range l.Proposals {
-		sh.proposal(&l.Proposals[i])
+		c.printProposal(&l.Proposals[i])
 	}
-	sh.line("")
+	c.Printf("\n")
 	for _, name := range l.Playbooks {
-		sh.line("The plan has a playbook for this threat: %s", words.Command("playbooks", "show", name))
+		c.Printf("The plan has a playbook for this threat: %s\n", showPlaybook.On(name))
 	}
-	sh.line("Nothing has changed.")
-	sh.line("hint: For more targeted suggestions, name the callers, or add --pattern (a filter), --tool or --good-version (a rollback).")
+	c.Printf("Nothing has changed.\n")
+	c.Printf("hint: For more targeted suggestions, name the callers, or add --pattern (a filter), --tool or --good-version (a rollback).\n")
 	if len(l.Proposals) > 0 && l.Proposals[0].Correction.Kind != correction.Stop && !l.Proposals[0].Wider {
-		sh.line("The first suggestion is the least disruptive. After you apply it, check that the problem has stopped.")
-		sh.line("next: %s", l.Proposals[0].Command)
+		c.Printf("The first suggestion is the least disruptive. After you apply it, check that the problem has stopped.\n")
+		c.PrintNext(l.Proposals[0].action)
 	}
-	return sh.flush()
+	return nil
 }
 
-// proposal draws one proposal.
-func (s *sheet) proposal(p *proposal) {
-	s.line("")
-	wider := ""
+func (c *command) printProposal(p *proposal) {
+	heading := term.Textf("%s", term.Heading(strconv.Itoa(p.Rank)+"  "+term.Tidy(p.Title)))
+	toolkit := term.Textf("%s", term.Faint(term.Tidy(p.Toolkit)))
+	var wider term.Text
 	if p.Wider {
-		wider = "  " + s.warn("affects more than the scope you gave")
+		wider = term.Textf("%s", term.Caution("affects more than the scope you gave"))
 	}
-	s.line("%s  %s%s", s.bold(strconv.Itoa(p.Rank)+"  "+p.Title), s.dim(term.Tidy(p.Toolkit)), wider)
+	c.Printf("\n%s\n", term.JoinTexts("  ", heading, toolkit, wider))
 	if v := p.Preview; v != nil {
-		s.line("   %s", s.would(v))
+		c.Printf("   Impact: %s\n", summarizePreview(v))
 		for _, w := range v.Warnings {
-			s.line("   %s %s", s.warn("warning:"), term.Tidy(w.Detail))
+			c.Printf("   %s %s\n", term.Warning, term.Prose(term.Tidy(w.Detail)))
 		}
 	}
-	s.line("   %s", term.Tidy(p.Why))
-	s.line("   Remaining risk: %s", term.Tidy(p.LeavesOpen))
-	s.line("   Time to take effect: %s", term.Tidy(p.Speed))
-	s.line("   Lifting restores everything %s.", term.Tidy(p.Reversible))
-	s.line("   %s", s.bold(p.Command))
+	c.Printf("   %s\n", term.Prose(term.Tidy(p.Why)))
+	c.Printf("   Remaining risk: %s\n", term.Prose(term.Tidy(p.LeavesOpen)))
+	c.Printf("   Time to take effect: %s\n", term.Tidy(p.Speed))
+	c.Printf("   Lifting restores everything %s.\n", term.Tidy(p.Reversible))
+	c.Printf("   %s\n", term.Emphasize(term.TextOf(p.action)))
 }
 
-// would says a preview in one line.
-func (s *sheet) would(v *api.Preview) string {
-	var parts []string
+// summarizePreview says the impact of a correction in one line.
+func summarizePreview(v *api.Preview) term.Text {
+	requests := term.Textf("number of affected requests unknown")
 	if v.Known(v.Requests) && v.ShareOfTraffic != nil {
-		parts = append(parts, v.Qualify(v.Requests, words.Number(*v.Requests))+" of "+words.Number(v.Coverage.Recorded)+" recorded requests ("+term.Percent(*v.ShareOfTraffic)+") "+s.bar(*v.ShareOfTraffic))
-	} else {
-		parts = append(parts, "number of affected requests unknown")
+		requests = term.Textf("%s of %s recorded requests (%s) %s", v.Qualify(v.Requests, words.Number(*v.Requests)),
+			words.Number(v.Coverage.Recorded), term.Percent(*v.ShareOfTraffic), drawBar(*v.ShareOfTraffic))
 	}
+	var parts []string
 	if v.Undecided != nil && *v.Undecided > 0 {
 		parts = append(parts, words.Number(*v.Undecided)+" more may be affected")
 	}
@@ -261,7 +275,7 @@ func (s *sheet) would(v *api.Preview) string {
 	if why := v.LeftOut(); why != "" {
 		parts = append(parts, why)
 	}
-	return "Impact: " + strings.Join(parts, ", ")
+	return term.JoinTexts(", ", requests, term.TextOf(strings.Join(parts, ", ")))
 }
 
 // applyProposal posts one of the proposals.
@@ -269,12 +283,12 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 	if err := c.Need(&s.Reason, "--reason", "what happened"); err != nil {
 		return err
 	}
-	for_, err := term.Waiting(o.wait)
+	wait, err := term.Waiting(o.wait)
 	if err != nil {
 		return err
 	}
 	s.Preview = new(bool)
-	l, err := c.ask(ctx, cl, s)
+	l, err := c.fetchProposals(ctx, cl, s)
 	if err != nil {
 		return err
 	}
@@ -294,8 +308,7 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 		}
 	}
 	if c.asks(d, o.yes) && !c.agreed(ctx, cl, d) {
-		c.Printf("Canceled. Nothing has changed.\n")
-		return term.Exits(term.ExitFailed, "not confirmed")
+		return c.reportCanceled()
 	}
-	return c.applyOrAsk(ctx, cl, d, o, for_, "")
+	return c.applyOrAsk(ctx, cl, d, o, wait)
 }

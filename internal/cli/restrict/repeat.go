@@ -9,12 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
 // repeatCommand returns the typed command for a hint, with edit applied to each operand. It leaves out secrets, the
 // flags in drop, and the connection flags, which are added again when the hint is printed.
-func repeatCommand(cmd *cobra.Command, typed []string, edit func(string) string, drop ...string) string {
+func repeatCommand(cmd *cobra.Command, typed []string, edit func(string) string, drop ...string) *words.Action {
 	drop = append(drop, "server", "dev", "ca", "token")
 	var args []string
 	for i, flags := 0, true; i < len(typed); i++ {
@@ -35,12 +37,12 @@ func repeatCommand(cmd *cobra.Command, typed []string, edit func(string) string,
 			args = append(args, typed[first:i+1]...)
 		}
 	}
-	return order.HideSecrets(term.QuoteAll(args))
+	return term.CommandLine(slicesx.Map(args, order.HideSecrets)...)
 }
 
 // suggestApplying ends a preview with the same command without --preview.
 func (c *command) suggestApplying(cmd *cobra.Command) {
-	c.PrintNextString(repeatCommand(cmd, c.Args, nil, "preview"))
+	c.PrintNext(repeatCommand(cmd, c.Args, nil, "preview"))
 }
 
 // suggestTool rewords the error of a disable that names no feature, because the user probably meant a tool.
@@ -53,21 +55,24 @@ func (c *command) suggestTool(cmd *cobra.Command, args []string, err error) erro
 	if cmd.Name() != "disable" || len(names) == 0 || slices.ContainsFunc(names, looksLikeFeature) {
 		return err
 	}
-	name, hint := names[0], "To list the features, run: andon disable --help"
+	name := names[0]
+	hint := term.Textf("To list the features, run: %s", disableFeature.With("--help"))
 	// Names of models usually have a hyphen, and names of tools usually do not.
 	if at := slices.IndexFunc(names, func(n string) bool { return !strings.Contains(n, "-") }); at >= 0 && slices.Contains(c.Args, names[at]) {
 		name = names[at]
-		hint = repeatCommand(cmd, c.Args, func(arg string) string {
+		addPrefix := func(arg string) string {
 			if arg == name {
 				return "tool:" + arg
 			}
 			return arg
-		})
+		}
+		hint = term.TextOf(repeatCommand(cmd, c.Args, addPrefix))
 	}
 	detail := fmt.Sprintf(`%q is not a built-in feature. For a tool, add "tool:".`, name)
 	if !rejected {
 		return term.Usagef(hint, "%s", detail)
 	}
-	problem.Detail, problem.Hint = detail, hint
+	problem.Detail = detail
+	problem.Hint = hint.Plain()
 	return problem
 }

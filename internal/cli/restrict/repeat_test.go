@@ -16,7 +16,7 @@ func TestRepeatCommand_DropsPreviewAndToken(t *testing.T) {
 		"--token secret block org=acme --preview=true":              "andon block org=acme",
 		"block org=acme --reason --preview --preview --token=x":     "andon block org=acme --reason --preview",
 	} {
-		if got := repeatCommand(cmd, strings.Fields(typed), nil, "preview"); got != want {
+		if got := repeatCommand(cmd, strings.Fields(typed), nil, "preview").Command(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -17,25 +15,37 @@ import (
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 	"andon/recovery/stage"
 )
 
-func restorationPath(id string) string { return "/restorations/" + url.PathEscape(id) }
+// restorationRequest is a request that returns a restoration.
+type restorationRequest = ops.Request[api.Restoration]
+
+// requestMaker returns the request of a command that acts on a restoration.
+type requestMaker func(ctx context.Context, id, reason string) (restorationRequest, error)
+
+// sendReason returns the requestMaker for an operation that takes only a reason.
+func sendReason(op ops.Op[api.Lift, api.Restoration]) requestMaker {
+	return func(_ context.Context, id, reason string) (restorationRequest, error) {
+		return ops.Send(op, api.Lift{Reason: reason}, id), nil
+	}
+}
 
 func (c *command) restorationsCmd() *cobra.Command {
 	cmd := &cobra.Command{Use: "restorations", Short: "Follow and control corrections that are being lifted in stages",
 		Long: `A restoration lifts corrections for a growing share of callers. Each stage opens when the previous
 one passes its gates, and closes again if Andon sees trouble. To start one: andon restore ID`,
 		Example: "  andon restorations list --open\n  andon restorations show rs-1 --follow"}
-	pause := c.restorationVerb("pause", "Stop a restoration from opening more stages", "wait for the night shift", false, nil)
+	pause := c.restorationVerb("pause", "Stop a restoration from opening more stages", "wait for the night shift", false, sendReason(ops.PauseRestoration))
 	pause.Long = "Stop a restoration from opening more stages until you resume it. Open stages stay open, and Andon\nstill closes them if their breach gate becomes true."
-	advance := c.restorationVerb("advance", "Open the next stage without waiting for the gates", "checked with the only customer", true, nil)
+	advance := c.restorationVerb("advance", "Open the next stage without waiting for the gates", "checked with the only customer", true, sendReason(ops.AdvanceRestoration))
 	advance.Long = `Treat the current stage of a restoration as passed, and open the next one. After the last stage,
 this lifts the corrections. It needs the same approvals as a lift, and is refused while an eval has
 not passed or a criterion for lifting is not met.`
-	abort := c.restorationVerb("abort", "End a restoration and restrict all its callers again", "the fix does not work", false, nil)
-	cmd.AddCommand(c.restorationsLsCmd(), c.restorationsShowCmd(), pause, advance, c.overrideCmd(), abort, c.tightenCmd(), c.resumeCmd())
+	abort := c.restorationVerb("abort", "End a restoration and restrict all its callers again", "the fix does not work", false, sendReason(ops.AbortRestoration))
+	cmd.AddCommand(c.restorationsListCmd(), c.restorationsShowCmd(), pause, advance, c.overrideCmd(), abort, c.tightenCmd(), c.resumeCmd())
 	term.MarkNoun(cmd, kinds.Restoration)
 	return cmd
 }
@@ -45,44 +55,36 @@ func (c *command) restorationsShowCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show the stages, gates and history of a restoration", Args: term.Exactly(1),
 		Example: "  andon restorations show rs-1\n  andon restorations show rs-1 --follow",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, path := cmd.Context(), restorationPath(args[0])
-			if !follow {
-				return term.Show(c.Command, cmd, path, func(v *api.Restoration) error { c.printRestoration(ctx, v, true); return nil })
-			}
-			var v api.Restoration
-			if err := c.Call(ctx, http.MethodGet, path, nil, &v); err != nil {
-				return err
-			}
-			return c.followRestoration(ctx, &v)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.showRestoration(cmd, args[0], follow) },
 	}
 	cmd.Flags().BoolVar(&follow, "follow", false, followUsage)
 	return cmd
 }
 
-func (c *command) restorationsLsCmd() *cobra.Command {
+func (c *command) showRestoration(cmd *cobra.Command, id string, follow bool) error {
+	ctx := cmd.Context()
+	request := ops.Call(ops.GetRestoration, id)
+	if !follow {
+		return term.Run(c.Command, cmd, request, func(v *api.Restoration) error {
+			c.printRestoration(ctx, v, true)
+			return nil
+		})
+	}
+	v, err := term.Fetch(ctx, c.Command, request)
+	if err != nil {
+		return err
+	}
+	return c.followRestoration(ctx, &v)
+}
+
+func (c *command) restorationsListCmd() *cobra.Command {
 	var open bool
 	var limit int
 	cmd := &cobra.Command{
 		Use: "list", Short: "List restorations, newest first", Args: cobra.NoArgs, Example: "  andon restorations list --open",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, fmt.Sprintf("/restorations?limit=%d&open=%t", limit, open), func(list *api.RestorationList) error {
-				if len(list.Restorations) == 0 {
-					c.Printf("No restorations found.\n")
-					return nil
-				}
-				rows := [][]string{{"ID", "STATE", "STAGE", "CORRECTIONS", "REQUESTED", "NEXT"}}
-				for _, v := range list.Restorations {
-					next := "-"
-					if v.Live() {
-						next = c.Cut(v.Next.Says, 100)
-					}
-					rows = append(rows, []string{v.ID, v.State, fmt.Sprintf("%d of %d", v.Step, len(v.Steps)), c.Cut(strings.Join(v.Corrections, ","), 40), words.Until(v.RequestedAt, c.Now()), next})
-				}
-				term.Table(c.Stdout, rows)
-				return nil
-			})
+			request := ops.Call(ops.ListRestorations).With("limit", strconv.Itoa(limit)).WithFlag("open", open)
+			return term.Run(c.Command, cmd, request, c.printRestorations)
 		},
 	}
 	cmd.Flags().BoolVar(&open, "open", false, "list only restorations that have not ended")
@@ -90,24 +92,42 @@ func (c *command) restorationsLsCmd() *cobra.Command {
 	return cmd
 }
 
-// restorationVerb returns a command that acts on a restoration. body returns its request; nil sends only the reason.
-func (c *command) restorationVerb(name, short, example string, loosens bool, body func(ctx context.Context, id, reason string) (any, error)) *cobra.Command {
+func (c *command) printRestorations(list *api.RestorationList) error {
+	if len(list.Restorations) == 0 {
+		c.Printf("No restorations found.\n")
+		return nil
+	}
+	rows := [][]string{{"ID", "STATE", "STAGE", "CORRECTIONS", "REQUESTED", "NEXT"}}
+	for _, v := range list.Restorations {
+		next := "-"
+		if v.Live() {
+			next = c.Cut(v.Next.Says, 100)
+		}
+		progress := fmt.Sprintf("%d of %d", v.Step, len(v.Steps))
+		corrections := c.Cut(strings.Join(v.Corrections, ","), 40)
+		rows = append(rows, []string{v.ID, v.State, progress, corrections, words.Until(v.RequestedAt, c.Now()), next})
+	}
+	term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
+	return nil
+}
+
+// restorationVerb returns a command that acts on a restoration.
+func (c *command) restorationVerb(name, short, example string, loosens bool, makeRequest requestMaker) *cobra.Command {
 	var reason, wait string
 	var glass bool
 	cmd := &cobra.Command{
 		Use: name + " ID", Short: short, Args: term.Exactly(1), Example: fmt.Sprintf("  andon restorations %s rs-1 --reason %q", name, example),
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			var ask any = api.Lift{Reason: reason}
-			if body != nil {
-				if ask, err = body(cmd.Context(), args[0], reason); err != nil {
-					return err
-				}
+		RunE: func(cmd *cobra.Command, args []string) error {
+			request, err := makeRequest(cmd.Context(), args[0], reason)
+			if err != nil {
+				return err
 			}
-			return c.sendRestoration(cmd.Context(), restorationPath(args[0])+"/"+name+term.BreakGlassQuery(glass), ask, wait, false)
+			return c.sendRestoration(cmd.Context(), request.WithFlag("break_glass", glass), wait, false)
 		},
 	}
 	term.AddReason(cmd, &reason)
-	if term.AddWait(cmd, &wait); loosens {
+	term.AddWait(cmd, &wait)
+	if loosens {
 		term.AddBreakGlass(cmd, &glass)
 	}
 	return cmd
@@ -116,9 +136,9 @@ func (c *command) restorationVerb(name, short, example string, loosens bool, bod
 func (c *command) overrideCmd() *cobra.Command {
 	const short = "Continue a restoration despite failing evals or unmet criteria"
 	const example = "the eval tests an unrelated fault"
-	cmd := c.restorationVerb("override", short, example, true, func(_ context.Context, _, reason string) (any, error) {
+	cmd := c.restorationVerb("override", short, example, true, func(_ context.Context, id, reason string) (restorationRequest, error) {
 		err := c.Need(&reason, "--reason", example)
-		return api.Lift{Reason: reason}, err
+		return ops.Send(ops.OverrideRestoration, api.Lift{Reason: reason}, id), err
 	})
 	cmd.Long = `Let a restoration continue although an eval has not passed or a criterion for lifting is not met.
 An override needs the same approvals as a lift, and appears in the audit log and the postmortem.
@@ -134,12 +154,12 @@ affect a gate that names the eval, such as eval['moon'].`
 func (c *command) tightenCmd() *cobra.Command {
 	var to int
 	var cmd *cobra.Command
-	cmd = c.restorationVerb("tighten", "Close the latest stage and restrict its callers again", "complaints are rising", false, func(_ context.Context, _, reason string) (any, error) {
+	cmd = c.restorationVerb("tighten", "Close the latest stage and restrict its callers again", "complaints are rising", false, func(_ context.Context, id, reason string) (restorationRequest, error) {
 		ask := api.TightenRestoration{Reason: reason}
 		if cmd.Flags().Changed("to") {
 			ask.Step = &to
 		}
-		return ask, nil
+		return ops.Send(ops.TightenRestoration, ask, id), nil
 	})
 	cmd.Long = "Close the latest stage of a restoration immediately, or every stage after --to. A stage that has not\npassed always closes. Resuming afterward needs the same approvals as a lift."
 	cmd.Flags().IntVar(&to, "to", 0, "number of the last stage to keep open, or 0 to close all (default: the previous stage)")
@@ -148,15 +168,15 @@ func (c *command) tightenCmd() *cobra.Command {
 
 func (c *command) resumeCmd() *cobra.Command {
 	var flags stageFlags
-	cmd := c.restorationVerb("resume", "Continue a paused or tightened restoration", "the fix is deployed", true, func(ctx context.Context, id, reason string) (any, error) {
+	cmd := c.restorationVerb("resume", "Continue a paused or tightened restoration", "the fix is deployed", true, func(ctx context.Context, id, reason string) (restorationRequest, error) {
 		stages, err := flags.stages(func() (stage.Stages, error) {
-			var v api.Restoration
-			if err := c.Call(ctx, http.MethodGet, restorationPath(id), nil, &v); err != nil {
+			v, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetRestoration, id))
+			if err != nil {
 				return stage.Stages{}, err
 			}
 			return stepsOf(&v, v.Proven)
 		})
-		return api.ResumeRestoration{Reason: reason, Stages: stages}, err
+		return ops.Send(ops.ResumeRestoration, api.ResumeRestoration{Reason: reason, Stages: stages}, id), err
 	})
 	cmd.Long = `Continue a paused or tightened restoration. Flags such as --soak change the stages that have not
 passed, whose time and requests then count from zero. If the restoration was tightened or breached,
@@ -168,47 +188,50 @@ or if you change its stages, resuming needs the same approvals as a lift.`
 }
 
 // sendRestoration sends a command, waits until gateways enforce its result, and prints that.
-func (c *command) sendRestoration(ctx context.Context, path string, body any, wait string, follow bool) error {
+func (c *command) sendRestoration(ctx context.Context, request restorationRequest, wait string, follow bool) error {
 	cl, limit, err := c.Waiter(wait)
 	if err != nil {
 		return err
 	}
-	sent, v := time.Now(), api.Restoration{}
-	err = cl.Do(ctx, http.MethodPost, path, nil, body, &v)
-	if w, ok := errors.AsType[*apiclient.Waiting](err); ok {
-		if c.Output != "json" {
-			return c.Waited(w)
-		}
-		v.ID, limit = w.Approval.Subject, 0
-	} else if err != nil {
+	sent := time.Now()
+	v, err := term.Do(ctx, cl, request)
+	id := v.ID
+	waiting, needsApproval := errors.AsType[*apiclient.Waiting](err)
+	switch {
+	case needsApproval && c.Output != "json":
+		return c.Waited(waiting)
+	case needsApproval: // JSON output is the restoration as it is now.
+		id = waiting.Approval.Subject
+		limit = 0
+	case err != nil:
 		return err
 	}
-	id, waits := v.ID, err
-	pending, _, err := term.AwaitPath(ctx, cl, restorationPath(id), sent.Add(limit), func() (any, func() *api.Effect) {
-		v = api.Restoration{}
-		return &v, func() *api.Effect { return v.Effect }
-	})
+	v, err = term.Await(ctx, cl, ops.Call(ops.GetRestoration, id), sent.Add(limit), func(v *api.Restoration) *api.Effect { return v.Effect })
 	if err != nil {
 		return term.Uncertain(fmt.Errorf("the change to restoration %s was accepted, but Andon cannot tell which gateways enforce it: %w", id, err), "")
 	}
-	if follow && waits == nil && (len(pending) == 0 || limit == 0 || term.OnlyLimited(v.Effect)) {
+	pending, _ := term.Pending(v.Effect)
+	if follow && !needsApproval && (len(pending) == 0 || limit == 0 || term.OnlyLimited(v.Effect)) {
 		return c.followRestoration(ctx, &v)
 	}
-	if c.Output == "json" {
-		err = c.JSON(&v)
-	} else if c.printRestoration(ctx, &v, false); len(pending) > 0 {
-		c.PrintGaps(v.Effect)
-		c.PrintUnconfirmed(v.Effect, limit)
+	if c.Output != "json" {
+		c.printRestoration(ctx, &v, false)
+		if len(pending) > 0 {
+			c.PrintGaps(v.Effect)
+			c.PrintUnconfirmed(v.Effect, limit)
+		}
+	} else if err := c.JSON(&v); err != nil {
+		return err
 	}
 	switch {
-	case err == nil && waits != nil:
-		return term.Exits(term.ExitRefused, waits.Error())
-	case err == nil && term.HasGaps(v.Effect):
+	case needsApproval:
+		return term.Exits(term.ExitRefused, waiting.Error())
+	case term.HasGaps(v.Effect):
 		return term.NotEnforced(v.Effect)
-	case err == nil && len(pending) > 0 && limit > 0:
+	case len(pending) > 0 && limit > 0:
 		return term.Exits(term.ExitPending, "some gateways do not enforce the change yet")
 	}
-	return err
+	return nil
 }
 
 func (c *command) printStages(v *api.Restoration) {
@@ -216,7 +239,7 @@ func (c *command) printStages(v *api.Restoration) {
 	for i, x := range v.Steps {
 		rows = append(rows, []string{"  " + strconv.Itoa(i+1), c.describeCallers(&x), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), x.Shown()})
 	}
-	term.Table(c.Stdout, rows)
+	term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 }
 
 // printConditions prints what notices will announce, and the evals and criteria that are unmet.
@@ -226,9 +249,9 @@ func (c *command) printConditions(v *api.Restoration) {
 	}
 	for _, u := range v.Unmet {
 		if u.Overridden {
-			c.Printf("warning: An override lets the restoration continue although %s.\n", u.Says)
+			c.PrintWarning("An override lets the restoration continue although %s.", term.Prose(u.Says))
 		} else {
-			c.Printf("warning: No stage can open or pass, because %s.\n", u.Says)
+			c.PrintWarning("No stage can open or pass, because %s.", term.Prose(u.Says))
 		}
 	}
 }
@@ -255,33 +278,38 @@ func (c *command) printReadings(title string, all []stage.Reading) {
 
 // printRestoration prints a restoration; in full also its gates and its history.
 func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full bool) {
-	c.Printf("Restoration %s is %s: %s.\n", v.ID, v.State, v.Says)
+	c.Printf("Restoration %s is %s: %s.\n", v.ID, v.State, term.Prose(v.Says))
 	if v.Why != "" {
-		c.Printf("Cause (%s): %s\n", strings.ReplaceAll(v.Cause, "_", " "), v.Why)
+		c.Printf("Cause (%s): %s\n", strings.ReplaceAll(v.Cause, "_", " "), term.Prose(v.Why))
 	}
-	if c.printStages(v); full {
+	c.printStages(v)
+	if full {
 		c.printGatesAndHistory(v)
 	}
 	if v.Live() {
-		c.Printf("%s.\n", words.Capital(v.Next.Says))
+		c.Printf("%s.\n", term.Prose(words.Capital(v.Next.Says)))
 		for _, need := range v.Needs {
 			if v.Step == v.Proven && need != v.Next.Says { // the gates say the rest
-				c.Printf("  %s\n", need)
+				c.Printf("  %s\n", term.Prose(need))
 			}
 		}
 	}
 	c.printConditions(v)
 	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w)
+		c.PrintWarning("%s", term.Prose(w))
 	}
 	if !v.Live() {
 		c.Next(ctx, v.Incident)
 		return
 	}
 	if v.Step > 0 {
-		c.Printf("To restrict access again: andon restorations tighten %s\n", v.ID)
+		c.Printf("To restrict access again: %s\n", tightenRestoration.On(v.ID))
 	}
-	c.PrintNextString(cmp.Or(v.Next.Command, "andon restorations show "+v.ID+" --follow"))
+	if v.Next.Command != "" {
+		c.PrintNextText(term.TextOf(term.Prose(v.Next.Command)))
+	} else {
+		c.PrintNext(words.ShowRestoration.On(v.ID, "--follow"))
+	}
 }
 
 func (c *command) printGatesAndHistory(v *api.Restoration) {
@@ -296,7 +324,7 @@ func (c *command) printGatesAndHistory(v *api.Restoration) {
 	}
 	c.Printf("The stages come from %s (digest %.12s).\nHistory\n", v.Source, v.Digest)
 	for _, h := range v.History {
-		c.Printf("  %s  %s  %s\n", c.Clock(h.At), h.By, c.Cut(h.Says, 200))
+		c.Printf("  %s  %s  %s\n", c.Clock(h.At), h.By, term.Prose(c.Cut(h.Says, 200)))
 	}
 }
 

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +13,8 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/recovery/stage"
 )
 
@@ -30,27 +29,7 @@ func (c *command) restoreCmd() *cobra.Command {
 		Example: `  andon restore i-1 --preview
   andon restore i-1 --reason "the fix is deployed" --follow
   andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			const example = "andon restore c-12 --preview"
-			reverts := countStateFlags(cmd) > 0
-			switch {
-			case len(args) == 1 && (strings.Contains(args[0], ".tar") || strings.HasSuffix(args[0], ".tgz")):
-				return term.Usagef(term.QuoteAll([]string{"backups", "restore", args[0]}), "%s looks like a backup, but this command takes the IDs of corrections or incidents.", args[0])
-			case len(args) > 0 && reverts:
-				return term.Usagef("To lift corrections in stages, pass only their IDs. To return to an earlier state: "+revertExample, "You cannot combine IDs with --before, --revision or --at.")
-			case len(args) > 0:
-				return c.restoreInStages(cmd, args, &stages)
-			case stages.given() != "" || stages.incident != "":
-				return term.Usagef(example, "%s applies only when you lift corrections in stages. Pass the ID of a correction or an incident.", cmp.Or(stages.given(), "--incident"))
-			case stages.follow:
-				return term.Usagef("andon restorations show rs-1 --follow", "--follow needs the ID of a correction or an incident to restore.")
-			case stages.announcement != api.Announcement{}:
-				return term.Usagef(example, "--new-version and --what-changed apply only when you lift corrections in stages. Pass the ID of a correction or an incident.")
-			case !reverts:
-				return term.Usagef(example, "Pass the IDs of the corrections to lift in stages, or the ID of their incident.")
-			}
-			return c.revertState(cmd, &state, &stages.restoreFlags)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.restore(cmd, args, &state, &stages) },
 	}
 	state.addFlags(cmd)
 	for _, name := range stateFlags {
@@ -64,6 +43,33 @@ func (c *command) restoreCmd() *cobra.Command {
 	term.RequireFullIDs(cmd)
 	term.SetCommonFlags(cmd, "reason preview stages soak samples pass what-changed follow")
 	return cmd
+}
+
+// restore lifts corrections in stages. With the hidden flags of earlier releases, it reverts to an earlier state.
+func (c *command) restore(cmd *cobra.Command, args []string, state *earlierState, stages *staged) error {
+	example := words.Restore.On("c-12", "--preview")
+	reverts := countStateFlags(cmd) > 0
+	switch {
+	case len(args) == 1 && (strings.Contains(args[0], ".tar") || strings.HasSuffix(args[0], ".tgz")):
+		return term.Usagef(words.RestoreBackup.With(args[0]),
+			"%s looks like a backup, but this command takes the IDs of corrections or incidents.", args[0])
+	case len(args) > 0 && reverts:
+		hint := term.Textf("To lift corrections in stages, pass only their IDs. To return to an earlier state: %s", revertExample)
+		return term.Usagef(hint, "You cannot combine IDs with --before, --revision or --at.")
+	case len(args) > 0:
+		return c.restoreInStages(cmd, args, stages)
+	case stages.given() != "" || stages.incident != "":
+		return term.Usagef(example, "%s applies only when you lift corrections in stages. Pass the ID of a correction or an incident.",
+			cmp.Or(stages.given(), "--incident"))
+	case stages.follow:
+		return term.Usagef(words.ShowRestoration.On("rs-1", "--follow"), "--follow needs the ID of a correction or an incident to restore.")
+	case stages.announcement != api.Announcement{}:
+		return term.Usagef(example,
+			"--new-version and --what-changed apply only when you lift corrections in stages. Pass the ID of a correction or an incident.")
+	case !reverts:
+		return term.Usagef(example, "Pass the IDs of the corrections to lift in stages, or the ID of their incident.")
+	}
+	return c.revertState(cmd, state, &stages.restoreFlags)
 }
 
 const restoreHelp = `Lift corrections for a growing share of callers, so that a fix that does not work affects few of
@@ -90,7 +96,7 @@ request's "user" field get access back together with their API key.
 
 With --follow, the command exits with 1 if the restoration is aborted or stops for an operator.`
 
-const revertExample = "andon corrections revert --before c-12 --preview"
+var revertExample = revertCorrections.With("--before", "c-12", "--preview")
 
 // revertCmd returns the command that returns all corrections to an earlier state.
 func (c *command) revertCmd() *cobra.Command {
@@ -168,106 +174,110 @@ func countStateFlags(cmd *cobra.Command) (n int) {
 
 // revertState checks that the flags choose exactly one state, and reverts to it.
 func (c *command) revertState(cmd *cobra.Command, s *earlierState, o *restoreFlags) error {
-	ask := map[string]any{"reason": o.reason, "preview": o.preview}
+	body := api.Restore{Reason: o.reason, Preview: o.preview}
 	switch {
 	case countStateFlags(cmd) > 1:
 		return term.Usagef(revertExample, "You can revert to only one point in time. Pass one of --before, --revision and --at.")
 	case s.before != "":
-		ask["before"] = strings.ToLower(s.before)
+		body.Before = strings.ToLower(s.before)
 	case cmd.Flags().Changed("revision"):
-		ask["revision"] = s.revision
+		body.Revision = &s.revision
 	case s.at != "":
 		t, err := term.Past("--at", s.at, c.Now())
 		if err != nil {
 			return err
 		}
-		ask["at"] = t
+		body.At = t
 	default:
 		return term.Usagef(revertExample, "Choose the point in time to revert to with --before, --revision or --at.")
 	}
-	return c.restoreState(cmd.Context(), ask, o.wait, o.yes, o.glass)
+	return c.sendRevert(cmd.Context(), body, o)
 }
 
-// restoreState returns to the earlier state that ask names. In a terminal it first shows what that does.
-func (c *command) restoreState(ctx context.Context, ask map[string]any, wait string, yes, glass bool) error {
-	preview := ask["preview"] == true
-	cl, limit, err := c.Waiter(wait)
+// sendRevert returns to the earlier state that body names. In a terminal it first shows what that does.
+func (c *command) sendRevert(ctx context.Context, body api.Restore, o *restoreFlags) error {
+	cl, limit, err := c.Waiter(o.wait)
 	if err != nil {
 		return err
 	}
-	if c.Interactive && !yes && !preview && c.Output != "json" {
-		first := maps.Clone(ask)
-		first["preview"] = true
-		var v api.Restored
-		if err := cl.Do(ctx, http.MethodPost, "/restore", nil, first, &v); err != nil {
+	if c.Interactive && !o.yes && !o.preview && c.Output != "json" {
+		if err := c.confirmRevert(ctx, cl, body); err != nil {
 			return err
-		}
-		c.printRestored(&v, false)
-		if !c.Confirm("Revert these corrections?") {
-			c.Printf("Canceled. Nothing has changed.\n")
-			return term.Exits(term.ExitFailed, "not confirmed")
 		}
 	}
 	sent := time.Now()
-	var v api.Restored
-	if err := cl.Do(ctx, http.MethodPost, "/restore"+term.BreakGlassQuery(glass), nil, ask, &v); err != nil {
+	v, err := term.Do(ctx, cl, ops.Send(ops.RevertCorrections, body).WithFlag("break_glass", o.glass))
+	if err != nil {
 		return err
 	}
-	moved := slices.Concat(v.Lift, v.Reinstate, v.Change)
+	isUnchanged := o.preview || len(v.Lift)+len(v.Reinstate)+len(v.Change) == 0
 	if c.Output == "json" {
-		if preview || len(moved) == 0 {
+		if isUnchanged {
 			return c.JSON(v)
 		}
 		return c.restoredJSON(ctx, cl, &v, chooseAwaited(ctx, cl, &v), sent, limit)
 	}
-	c.printRestored(&v, !preview)
-	if preview {
+	c.printRestored(&v, !o.preview)
+	if !o.preview && !v.Done {
+		c.PrintWarning("Another change happened during the revert, so the result differs from the earlier state. Check it: %s",
+			term.ListCorrections.With())
+	}
+	if isUnchanged {
 		return nil
 	}
-	if !v.Done {
-		c.Printf("warning: Another change happened during the revert, so the result differs from the earlier state. Check it: andon corrections\n")
-	}
-	if len(moved) == 0 {
-		return nil
-	}
-	err = c.Settle(ctx, cl, chooseAwaited(ctx, cl, &v), sent, limit, term.Outcome{Told: true, Undo: term.Unconverted(undoRestore(&v))})
+	outcome := term.Outcome{Told: true, Undo: term.TextOf(undoRevert(&v))}
+	err = c.Settle(ctx, cl, chooseAwaited(ctx, cl, &v), sent, limit, outcome)
 	c.Next(ctx, v.Incidents...)
 	return err
+}
+
+// confirmRevert shows what a revert would change, and returns an error unless the operator agrees.
+func (c *command) confirmRevert(ctx context.Context, cl *term.Client, body api.Restore) error {
+	body.Preview = true
+	preview, err := term.Do(ctx, cl, ops.Send(ops.RevertCorrections, body))
+	if err != nil {
+		return err
+	}
+	c.printRestored(&preview, false)
+	if !c.Confirm("Revert these corrections?") {
+		return c.reportCanceled()
+	}
+	return nil
 }
 
 // chooseAwaited returns the correction whose effect stands for a whole revert. A gateway gets all of them in one
 // revision, so any will do, unless a gateway cannot fully enforce one of them.
 func chooseAwaited(ctx context.Context, cl *term.Client, v *api.Restored) string {
 	applied := slices.Concat(v.Reinstate, v.Change)
-	var gateways api.PointList
-	if len(applied) > 0 && (cl.Do(ctx, http.MethodGet, "/points", nil, nil, &gateways) != nil ||
-		slices.ContainsFunc(gateways.Points, func(p api.Point) bool { return p.Limits != "" })) {
-		for _, moved := range applied {
-			var now api.Correction
-			if cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(moved.ID), nil, nil, &now) == nil && len(now.Effect.Gaps()) > 0 {
-				return moved.ID
+	if len(applied) > 0 && mayHaveLimitedGateway(ctx, cl) {
+		for _, line := range applied {
+			now, err := fetchCorrection(ctx, cl, line.ID)
+			if err == nil && term.HasGaps(&now.Effect) {
+				return line.ID
 			}
 		}
 	}
 	return slices.Concat(v.Lift, applied)[0].ID
 }
 
+// mayHaveLimitedGateway reports whether a gateway cannot enforce everything, or the gateways cannot be listed.
+func mayHaveLimitedGateway(ctx context.Context, cl *term.Client) bool {
+	gateways, err := term.Do(ctx, cl, ops.Call(ops.ListPoints))
+	return err != nil || slices.ContainsFunc(gateways.Points, func(p api.Point) bool { return p.Limits != "" })
+}
+
 // restoredJSON waits as settle does, and prints the restoration with its effect.
 func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Restored, id string, sent time.Time, wait time.Duration) error {
-	var now api.Correction
-	pending, _, err := term.AwaitPath(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
-		now = api.Correction{}
-		return &now, func() *api.Effect { return &now.Effect }
-	})
+	now, pending, err := term.AwaitCorrection(ctx, cl, id, sent.Add(wait))
 	if err != nil {
-		return term.Uncertain(fmt.Errorf("the revert was accepted, but Andon cannot tell which gateways enforce it: %w", err), undoRestore(v))
+		return term.Uncertain(fmt.Errorf("the revert was accepted, but Andon cannot tell which gateways enforce it: %w", err), undoRevert(v))
 	}
 	if err := c.JSON(struct {
 		*api.Restored
 		TimeToEffectMS *float64 `json:"time_to_effect_ms,omitempty"`
 		Pending        []string `json:"pending,omitempty"`
 		Undo           string   `json:"undo"`
-	}{v, now.TimeToEffect, pending, undoRestore(v)}); err != nil {
+	}{v, now.TimeToEffect, pending, undoRevert(v).Command()}); err != nil {
 		return err
 	}
 	if term.FallsShort(&now.Effect, pending, wait) {
@@ -276,8 +286,8 @@ func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Rest
 	return nil
 }
 
-func undoRestore(v *api.Restored) string {
-	return "andon corrections revert --revision " + strconv.FormatUint(v.Revision-1, 10)
+func undoRevert(v *api.Restored) *words.Action {
+	return revertCorrections.With("--revision", strconv.FormatUint(v.Revision-1, 10))
 }
 
 // printRestored prints each correction that a restoration changes, or has changed.
@@ -296,7 +306,7 @@ func (c *command) printRestored(v *api.Restored, done bool) {
 		for _, r := range x.rows {
 			c.Printf("  %-9s  %s  %s\n", x.what, r.ID, r.Says)
 			if r.Correction != nil && !v.Done {
-				c.PrintCorrectionValues(r.Correction, term.Unconverted("add -o json"))
+				c.PrintCorrectionValues(r.Correction, term.Textf("add -o json"))
 			}
 		}
 	}
@@ -304,12 +314,10 @@ func (c *command) printRestored(v *api.Restored, done bool) {
 		c.Printf("These corrections have since ended on their own and are not reapplied: %s.\n", strings.Join(v.EndedSince, ", "))
 	}
 	for _, l := range v.Left {
-		c.Printf("Not reverted: %s\n", l)
+		c.Printf("Not reverted: %s\n", term.Prose(l))
 	}
 	if len(v.Lift)+len(v.Reinstate)+len(v.Change) == 0 {
 		c.Printf("The corrections already match that revision.\n")
 	}
-	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w.Detail)
-	}
+	c.printWarnings(v.Warnings)
 }

@@ -3,7 +3,6 @@ package restrict
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"time"
 
 	"andon/api"
@@ -11,6 +10,7 @@ import (
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 const (
@@ -25,22 +25,21 @@ func (c *command) followRestoration(ctx context.Context, v *api.Restoration) err
 	if c.Output != "json" && continuesAlone(v) {
 		c.Printf("Restoration %s is lifting %s in %s. It continues if you press Ctrl-C.\n", id, words.And(v.Corrections), words.Plural(int64(len(v.Steps)), "stage"))
 		for _, w := range v.Warnings {
-			c.Printf("warning: %s\n", w)
+			c.PrintWarning("%s", term.Prose(w))
 		}
-		c.Printf("undo: andon restorations abort %s\n", id)
+		c.PrintUndo(abortRestoration.On(id))
 	}
 	for continuesAlone(v) {
 		if now := describeProgress(v); now != printed && now != "" && c.Output != "json" {
 			printed = now
-			c.Printf("%s\n", now)
+			c.Printf("%s\n", term.Prose(now))
 		}
-		err := timex.Sleep(ctx, followInterval)
-		if v = new(api.Restoration); err == nil {
-			err = c.Call(ctx, http.MethodGet, restorationPath(id), nil, v)
-		}
+		latest, err := c.refetchRestoration(ctx, id)
 		if err != nil {
-			return term.WithHint(fmt.Errorf("stopped following restoration %s, which continues without this command: %w", id, err), "andon restorations show "+id+" --follow")
+			err = fmt.Errorf("stopped following restoration %s, which continues without this command: %w", id, err)
+			return term.WithHint(err, words.ShowRestoration.On(id, "--follow"))
 		}
+		v = &latest
 	}
 	if c.Output != "json" {
 		c.printRestoration(ctx, v, false)
@@ -51,6 +50,14 @@ func (c *command) followRestoration(ctx context.Context, v *api.Restoration) err
 		return term.Exits(term.ExitFailed, "the restoration has not finished")
 	}
 	return nil
+}
+
+// refetchRestoration returns a restoration after a pause.
+func (c *command) refetchRestoration(ctx context.Context, id string) (api.Restoration, error) {
+	if err := timex.Sleep(ctx, followInterval); err != nil {
+		return api.Restoration{}, err
+	}
+	return term.Fetch(ctx, c.Command, ops.Call(ops.GetRestoration, id))
 }
 
 // continuesAlone reports whether a restoration can make progress without an operator.

@@ -32,19 +32,19 @@ func (c *command) printRestorePreview(v *api.Restoration) {
 	c.Printf("Until it passes, a stage also restricts access again after %s without gateway data or the control plane.\n", v.Unwatched)
 	c.Printf("The stages come from %s.\n", v.Source)
 	for _, t := range v.Traffic {
-		c.Printf("%s\n", t.Says)
+		c.Printf("%s\n", term.Prose(t.Says))
 	}
 	c.printConditions(v)
 	for _, need := range v.Needs {
-		c.Printf("warning: Stage 1 would not open yet, because %s.\n", need)
+		c.PrintWarning("Stage 1 would not open yet, because %s.", term.Prose(need))
 	}
 	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w)
+		c.PrintWarning("%s", term.Prose(w))
 	}
 	switch t := v.Command; {
 	case t == nil:
 	case t.Problem != nil:
-		c.Printf("warning: Andon would refuse this restoration. %s\n", t.Problem.Detail)
+		c.PrintWarning("Andon would refuse this restoration. %s", term.Prose(t.Problem.Detail))
 	case t.Outcome == "waits":
 		c.Printf("This restoration would need approval from %s (%s).\n", words.Plural(int64(t.Approvals), "other operator"), words.Either(authority.SetOf(t.Approvers...).Names()))
 	}
@@ -97,15 +97,15 @@ func (c *command) printGates(v *api.Restoration) {
 // printRestoreHints ends a preview with the command that keeps the corrections, and the command that restores them.
 func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pflag.FlagSet) {
 	if v.Incident != "" {
-		closing := []string{"incidents", "close", v.Incident, "resolved"}
+		closing := []string{"resolved"}
 		for _, id := range v.Corrections {
 			closing = append(closing, "--owner", id+"="+v.RequestedBy)
 		}
-		c.Printf("To keep %s active instead, close the incident without restoring:\n  andon incidents status %s resolved\n  %s\n",
-			words.And(v.Corrections), v.Incident, words.Command(closing...))
+		c.Printf("To keep %s active instead, close the incident without restoring:\n  %s\n  %s\n",
+			words.And(v.Corrections), words.SetStatus.On(v.Incident, "resolved"), words.CloseIncident.On(v.Incident, closing...))
 	}
-	if next := suggestEvalCommand(v); next != "" {
-		c.PrintNextString(next)
+	if next := suggestEvalCommand(v); next != nil {
+		c.PrintNext(next)
 		return
 	}
 	var step api.Step
@@ -113,7 +113,7 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 		p := v.Command.Problem
 		if p.Code != "not_authorised" || len(p.Allowed) == 0 {
 			if v.Incident != "" && (p.Code == "restoration_state" || p.Code == "not_in_force") { // another operator was first
-				c.PrintNextString(words.ShowIncident.On(v.Incident).Command())
+				c.PrintNext(words.ShowIncident.On(v.Incident))
 			}
 			return
 		}
@@ -127,7 +127,8 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 	} else if slices.ContainsFunc(v.Steps, func(x api.RestorationStage) bool { return x.NoTraffic }) {
 		c.Printf("A stage stays open until it gets the requests that it needs. To use other stages, add --stages or --file.\n")
 	}
-	if args = append(args, repeatFlags(flags, omit)...); !flags.Changed("reason") {
+	args = append(args, repeatFlags(flags, omit)...)
+	if !flags.Changed("reason") {
 		args = append(args, "--reason", "TEXT")
 	}
 	step.Action = words.Restore.With(append(args, "--follow")...)
@@ -169,12 +170,12 @@ func repeatFlags(flags *pflag.FlagSet, omit []string) (args []string) {
 	return args
 }
 
-// suggestEvalCommand returns the command that shows the first eval that blocks a restoration, or "" if none does.
-func suggestEvalCommand(v *api.Restoration) string {
+// suggestEvalCommand returns the command that shows the first eval that blocks a restoration, or nil if none does.
+func suggestEvalCommand(v *api.Restoration) *words.Action {
 	for _, u := range v.Unmet {
 		if u.Kind == "eval" && !u.Overridden {
-			return words.Command("evals", "show", u.ID)
+			return words.ShowEval.On(u.ID)
 		}
 	}
-	return ""
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"regexp"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/yamlfile"
+	"andon/internal/ops"
 	"andon/plan"
 	"andon/recovery/stage"
 )
@@ -171,51 +171,68 @@ type staged struct {
 }
 
 // restoreInStages starts a restoration of corrections, or of those of an incident.
-func (c *command) restoreInStages(cmd *cobra.Command, ids []string, o *staged) (err error) {
+func (c *command) restoreInStages(cmd *cobra.Command, ids []string, o *staged) error {
+	err := c.startRestoration(cmd, ids, o)
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	namesIncident := len(ids) == 1 && strings.HasPrefix(ids[0], "i-")
+	if isProblem && problem.Code == "not_in_force" && namesIncident { // Its corrections ended while this command ran.
+		problem.Hint = cmp.Or(c.SuggestStep(cmd.Context(), ids[0]).Plain(), problem.Hint)
+	}
+	return o.located(err, c.Output)
+}
+
+func (c *command) startRestoration(cmd *cobra.Command, ids []string, o *staged) error {
 	ctx := cmd.Context()
-	defer func() {
-		if p, ok := errors.AsType[*term.Problem](err); ok && p.Code == "not_in_force" && len(ids) == 1 && strings.HasPrefix(ids[0], "i-") {
-			p.Hint = cmp.Or(term.UnconvertedString(c.SuggestStep(ctx, ids[0])), p.Hint) // its corrections ended while this command ran
-		}
-		err = o.located(err, c.Output)
-	}()
 	cl, err := c.Client()
 	if err != nil {
 		return err
 	}
-	ask := api.NewRestoration{Incident: o.incident, Reason: o.reason, Announcement: o.announcement, Preview: true}
-	if ask.Corrections, err = c.correctionsOf(ctx, cl, ids); err != nil {
+	body, err := c.draftRestoration(ctx, cl, ids, o)
+	if err != nil {
 		return err
 	}
-	var would api.Restoration
-	try := func() error {
-		would = api.Restoration{}
-		return cl.Do(ctx, http.MethodPost, "/restorations", nil, ask, &would)
+	asks := c.Interactive && !o.yes && c.Output != "json"
+	if o.preview || asks {
+		preview, err := previewRestoration(ctx, cl, body)
+		if err != nil {
+			return err
+		}
+		if c.Output == "json" {
+			return c.JSON(&preview)
+		}
+		c.printRestorePreview(&preview)
+		if o.preview {
+			c.printRestoreHints(&preview, ids, cmd.LocalFlags())
+			return nil
+		}
+		if !c.Confirm("Start this restoration?") {
+			return c.reportCanceled()
+		}
 	}
-	if ask.Stages, err = o.stages(func() (stage.Stages, error) {
-		if err := try(); err != nil {
+	return c.sendRestoration(ctx, ops.Send(ops.StartRestoration, body).WithFlag("break_glass", o.glass), o.wait, o.follow)
+}
+
+// draftRestoration turns the arguments and flags into a request. If the flags change single values of the stages, a
+// preview supplies the rest.
+func (c *command) draftRestoration(ctx context.Context, cl *term.Client, ids []string, o *staged) (api.NewRestoration, error) {
+	corrections, err := c.correctionsOf(ctx, cl, ids)
+	if err != nil {
+		return api.NewRestoration{}, err
+	}
+	body := api.NewRestoration{Corrections: corrections, Incident: o.incident, Reason: o.reason, Announcement: o.announcement}
+	body.Stages, err = o.stages(func() (stage.Stages, error) {
+		preview, err := previewRestoration(ctx, cl, body)
+		if err != nil {
 			return stage.Stages{}, err
 		}
-		return stepsOf(&would, 0)
-	}); err != nil {
-		return err
-	}
-	if o.preview || c.Interactive && !o.yes && c.Output != "json" {
-		if err := try(); err != nil {
-			return err
-		} else if c.Output == "json" {
-			return c.JSON(&would)
-		}
-		if c.printRestorePreview(&would); o.preview {
-			c.printRestoreHints(&would, ids, cmd.LocalFlags())
-			return nil
-		} else if !c.Confirm("Start this restoration?") {
-			c.Printf("Canceled. Nothing has changed.\n")
-			return term.Exits(term.ExitFailed, "not confirmed")
-		}
-	}
-	ask.Preview = false
-	return c.sendRestoration(ctx, "/restorations"+term.BreakGlassQuery(o.glass), ask, o.wait, o.follow)
+		return stepsOf(&preview, 0)
+	})
+	return body, err
+}
+
+func previewRestoration(ctx context.Context, cl *term.Client, body api.NewRestoration) (api.Restoration, error) {
+	body.Preview = true
+	return term.Do(ctx, cl, ops.Send(ops.StartRestoration, body))
 }
 
 // correctionsOf replaces the ids of incidents by those of their corrections in force.
@@ -232,8 +249,7 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 			}
 			own := slices.DeleteFunc(all.Corrections, func(v api.Correction) bool { return v.Incident != id || !v.CurrentStatus.EnforcedOrSuspended() })
 			if len(own) == 0 {
-				return nil, term.WithHint(errors.New("there is nothing to restore, because incident "+id+" has no active corrections"),
-					cmp.Or(term.UnconvertedString(c.SuggestStep(ctx, id)), "andon corrections"))
+				return nil, c.explainNothingToRestore(ctx, id)
 			}
 			for _, v := range own {
 				ids = append(ids, v.ID)
@@ -241,4 +257,12 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 		}
 	}
 	return ids, nil
+}
+
+func (c *command) explainNothingToRestore(ctx context.Context, incident string) error {
+	hint := c.SuggestStep(ctx, incident)
+	if hint.IsEmpty() {
+		hint = term.TextOf(term.ListCorrections.With())
+	}
+	return term.WithHint(fmt.Errorf("there is nothing to restore, because incident %s has no active corrections", incident), hint)
 }

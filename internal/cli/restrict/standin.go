@@ -2,13 +2,12 @@ package restrict
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 )
 
 // stricter tells whether a gateway of an earlier release would enforce more than
@@ -20,12 +19,12 @@ func (c *command) stricter(ctx context.Context, cl *term.Client, d *term.Draft, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	var ps api.PointList
-	if err := cl.Do(ctx, http.MethodGet, "/points", nil, nil, &ps); err != nil || !slices.ContainsFunc(ps.Points, term.Older) {
+	gateways, err := term.Do(ctx, cl, ops.Call(ops.ListPoints))
+	if err != nil || !slices.ContainsFunc(gateways.Points, term.Older) {
 		return false
 	}
-	var p api.Preview
-	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err != nil {
+	p, err := fetchPreview(ctx, cl, d)
+	if err != nil {
 		return false
 	}
 	if p.Command != nil && p.Command.Problem != nil && p.Command.Problem.Code == "older_gateways" {

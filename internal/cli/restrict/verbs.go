@@ -20,6 +20,7 @@ type verb struct {
 	bare                      string // what an argument without "=" means: "model", "" for nothing
 	flags                     func(*cobra.Command)
 	params                    func(args *[]string, now time.Time) (term.Params, error) // may take arguments away
+	warnings                  []string                                                 // what params has found doubtful
 }
 
 // allVerbs returns the ways to apply a correction, in the order of the help.
@@ -58,7 +59,8 @@ Add --org, or the session ID matches in every organization.
 		params: func(*[]string, time.Time) (term.Params, error) {
 			p := term.Params{"level": term.StopLevel(level)}
 			if l := p["level"]; l == "L5" || l == "L6" {
-				return nil, term.Usagef("andon corrections custody create --help", "Level %s seals or destroys model weights, so it needs a custody record and several approvals. Creating the record stops the model immediately.", l)
+				return nil, term.Usagef(createCustody.With("--help"),
+					"Level %s seals or destroys model weights, so it needs a custody record and several approvals. Creating the record stops the model immediately.", l)
 			}
 			if drain != "" {
 				p["drain"] = drain
@@ -151,7 +153,8 @@ after the deadline, and only if they have not acknowledged the restriction.`,
 				}
 			}
 			if len(names) != 1 {
-				return nil, term.Usagef("To list the use cases, run: andon callers use-cases", "Specify exactly one use case to prohibit.")
+				hint := term.Textf("To list the use cases, run: %s", listUseCases.With())
+				return nil, term.Usagef(hint, "Specify exactly one use case to prohibit.")
 			}
 			p := term.Params{"use_case": names[0]}
 			if detector != "" && basis == "" {

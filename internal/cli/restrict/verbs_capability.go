@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/ready"
+	"andon/internal/lib/words"
 )
 
 func disableVerb() *verb {
@@ -80,8 +81,8 @@ func splitFeatures(names []string) (features, models []string) {
 
 // disableExample is how a disable is written that names no feature: with the tool that is
 // probably meant, if tool=NAME says only which requests it reaches.
-func disableExample(args []string) string {
-	example := []string{"disable"}
+func disableExample(args []string) *words.Action {
+	var example []string
 	for _, a := range args {
 		if name, value, _ := strings.Cut(a, "="); strings.TrimSuffix(name, "s") == "tool" && value != "" {
 			for one := range strings.SplitSeq(value, ",") {
@@ -89,15 +90,15 @@ func disableExample(args []string) string {
 			}
 		}
 	}
-	if len(example) == 1 {
-		return "andon disable --help"
+	if len(example) == 0 {
+		return disableFeature.With("--help")
 	}
 	for _, a := range args {
 		if name, _, _ := strings.Cut(a, "="); strings.TrimSuffix(name, "s") != "tool" {
 			example = append(example, a)
 		}
 	}
-	return term.QuoteAll(example)
+	return disableFeature.With(example...)
 }
 
 // capabilityNames are the names of a registry of capability.
@@ -199,7 +200,8 @@ func filterVerb() *verb {
 	var file, holdFor string
 	var sets []string
 	var command *cobra.Command
-	return &verb{
+	var v *verb
+	v = &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
 		commonFlags: "pattern action ready direction detector reason preview for incident",
 		short:       "Filter prompts or responses by pattern or classifier",
@@ -274,9 +276,7 @@ To use such a line as a pattern, put it in quotation marks.`,
 				if err != nil {
 					return nil, err
 				}
-				for _, warning := range patternWarnings(file, lines) {
-					fmt.Fprintf(term.Clean(command.ErrOrStderr()), "warning: %s\n", warning)
-				}
+				v.warnings = patternWarnings(file, lines)
 				own.Patterns = slices.Concat(own.Patterns, lines)
 			}
 			patterns := len(own.Patterns)+len(own.Regexps) > 0
@@ -297,19 +297,7 @@ To use such a line as a pattern, put it in quotation marks.`,
 			return term.Params{"filter": own}, nil
 		},
 	}
-}
-
-const unknownVersion = "unknown-version"
-
-// pinQuery adds to a command's query what only a pin has.
-func pinQuery(cmd *cobra.Command, rest string) string {
-	if meant, err := cmd.Flags().GetBool(unknownVersion); err != nil || !meant {
-		return rest
-	}
-	if rest == "" {
-		return "?unknown_version=accept"
-	}
-	return rest + "&unknown_version=accept"
+	return v
 }
 
 func pinVerb() *verb {
@@ -326,9 +314,6 @@ a request, the newest pin applies. Fine-tunes keep their own version. A pin does
 stop.`,
 		example: `  andon pin sim-large previous --reason "the new weights are worse"
   andon pin sim-large sim-large-0 --reason "the new weights are worse"`,
-		flags: func(cmd *cobra.Command) {
-			cmd.Flags().Bool(unknownVersion, false, "accept a version that no gateway has, although every request will then be refused")
-		},
 		params: func(args *[]string, _ time.Time) (term.Params, error) {
 			a, at, bare := *args, -1, 0 // the version is the last of those that say no dimension
 			for i := range a {
@@ -337,7 +322,8 @@ stop.`,
 				}
 			}
 			if at < 0 || bare < 2 && !slices.ContainsFunc(a, func(s string) bool { return strings.HasPrefix(s, "model") }) {
-				return nil, term.Usagef("To list the models and their versions, run: andon models", "Specify both the model and the version to pin it to.")
+				hint := term.Textf("To list the models and their versions, run: %s", words.ListModels.With())
+				return nil, term.Usagef(hint, "Specify both the model and the version to pin it to.")
 			}
 			version := a[at]
 			*args = slices.Delete(slices.Clone(a), at, at+1)

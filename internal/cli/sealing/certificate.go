@@ -2,8 +2,8 @@ package sealing
 
 import (
 	"bytes"
+	"context"
 	"fmt"
-	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -15,6 +15,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/slicesx"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -26,28 +27,30 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "certificate CASE -f FILE", Short: "Write a signed certificate that a model was sealed or destroyed", Args: term.Exactly(1),
 		Example: "  andon corrections custody certificate case-1 -f certificate.json",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path := "/custody/" + url.PathEscape(args[0]) + "/certificate"
-			data, err := c.FetchBytesPath(cmd.Context(), path, "the certificate", apiclient.MaxAnswer)
-			if err != nil {
-				return err
-			}
-			if file == "" || file == "-" {
-				_, err = c.Stdout.Write(data)
-				return err
-			}
-			if err := term.WriteNew(file, data); err != nil {
-				return fmt.Errorf("cannot write the certificate file: %w", err)
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]string{"file": file})
-			}
-			c.Printf("Wrote the signed certificate to %s.\nTo learn how to verify it on any machine, run: andon corrections custody verify --help\n", file)
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.saveCertificate(cmd.Context(), args[0], file) },
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file to create for the certificate (default: stdout)")
 	return cmd
+}
+
+func (c *command) saveCertificate(ctx context.Context, id, file string) error {
+	data, err := c.FetchBytes(ctx, ops.Call(ops.GetCertificate, id).Message, "the certificate", apiclient.MaxAnswer)
+	if err != nil {
+		return err
+	}
+	if file == "" || file == "-" {
+		_, err = c.Stdout.Write(data)
+		return err
+	}
+	if err := term.WriteNew(file, data); err != nil {
+		return fmt.Errorf("cannot write the certificate file: %w", err)
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]string{"file": file})
+	}
+	c.Printf("Wrote the signed certificate to %s.\n", file)
+	c.Printf("To learn how to verify it on any machine, run: %s\n", verifyCertificate.With("--help"))
+	return nil
 }
 
 func (c *command) custodyVerifyCmd() *cobra.Command {
@@ -60,39 +63,44 @@ trust, not from whoever gave you the certificate. On the control plane's machine
 key in the data folder. To prove an audit log entry in the certificate, use "andon ledger prove".`,
 		Example: "  andon corrections custody verify certificate.json --key andon-ed25519:…",
 		Args:    term.Exactly(1),
-		RunE: func(_ *cobra.Command, args []string) error {
-			signed, err := bounded.ReadFile(args[0], maxCertificateFile)
-			if err != nil {
-				return term.IfMissing(fmt.Errorf("cannot read the certificate file: %w", err), "To learn how to create a certificate, run: andon corrections custody certificate --help")
-			}
-			trusted, err := c.orderKey(key, data)
-			if err != nil {
-				return err
-			}
-			cert, hash, err := order.OpenCertificate(bytes.TrimSpace(signed), []order.PublicKey{trusted})
-			if term.EndsEarly(err) {
-				err = fmt.Errorf("the certificate %s is incomplete; copy it again, or create it again: andon corrections custody certificate", args[0])
-			}
-			if err != nil {
-				if c.Output == "json" {
-					if err := c.JSON(map[string]any{"valid": false, "detail": err.Error()}); err != nil {
-						return err
-					}
-				} else {
-					c.Printf("NOT VALID: The certificate failed verification.\n  %s\n", err)
-				}
-				return term.Exits(term.ExitFailed, err.Error())
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]any{"valid": true, "hash": hash.String(), "keyid": trusted.ID(), "certificate": cert})
-			}
-			c.printCertificate(&cert, hash, trusted)
-			return nil
-		},
+		RunE:    func(_ *cobra.Command, args []string) error { return c.verifyCertificateFile(args[0], key, data) },
 	}
 	cmd.Flags().StringVar(&key, "key", "", "public key of the control plane that signed the certificate")
 	cmd.Flags().StringVar(&data, "data", "", "control plane data folder from which to read the key "+term.DataDefault)
 	return cmd
+}
+
+func (c *command) verifyCertificateFile(file, key, dataFolder string) error {
+	signed, err := bounded.ReadFile(file, maxCertificateFile)
+	if err != nil {
+		hint := term.Textf("To learn how to create a certificate, run: %s", writeCertificate.With("--help"))
+		return term.IfMissing(fmt.Errorf("cannot read the certificate file: %w", err), hint)
+	}
+	trusted, err := c.orderKey(key, dataFolder)
+	if err != nil {
+		return err
+	}
+	cert, hash, err := order.OpenCertificate(bytes.TrimSpace(signed), []order.PublicKey{trusted})
+	switch {
+	case term.EndsEarly(err):
+		return c.reportInvalid(term.Textf("the certificate %s is incomplete; copy it again, or create it again: %s", file, writeCertificate.With()))
+	case err != nil:
+		return c.reportInvalid(term.TextOf(err.Error()))
+	case c.Output == "json":
+		return c.JSON(map[string]any{"valid": true, "hash": hash.String(), "keyid": trusted.ID(), "certificate": cert})
+	}
+	c.printCertificate(&cert, hash, trusted)
+	return nil
+}
+
+// reportInvalid prints why a certificate failed verification, and returns the command's error.
+func (c *command) reportInvalid(detail term.Text) error {
+	if c.Output != "json" {
+		c.Printf("NOT VALID: The certificate failed verification.\n  %s\n", detail)
+	} else if err := c.JSON(map[string]any{"valid": false, "detail": detail.Plain()}); err != nil {
+		return err
+	}
+	return term.Exits(term.ExitFailed, detail.Plain())
 }
 
 // orderKey parses a public key, or reads that of a data folder if text is empty.
@@ -110,7 +118,8 @@ func (c *command) orderKey(text, data string) (order.PublicKey, error) {
 	}
 	name := config.LayoutOf(dir).OrderKey()
 	if _, err := os.Stat(name); err != nil {
-		return order.PublicKey{}, term.Usagef("The key starts with andon-ed25519: and is in the field orders_key of GET /api/v1/ledger.", "--key is required. Pass the public key of the control plane that signed the certificate.")
+		hint := term.Textf("The key starts with andon-ed25519: and is in the field orders_key of %s.", ops.GetLedger.Spec.RequestLine())
+		return order.PublicKey{}, term.Usagef(hint, "--key is required. Pass the public key of the control plane that signed the certificate.")
 	}
 	s, err := order.LoadOrCreate(name)
 	return s.Public(), err

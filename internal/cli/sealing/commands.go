@@ -5,6 +5,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+var (
+	withdrawCustody   = words.NewVerb("custody.withdraw", "corrections", "custody", "withdraw")
+	writeCertificate  = words.NewVerb("custody.write_certificate", "corrections", "custody", "certificate")
+	verifyCertificate = words.NewVerb("custody.verify_certificate", "corrections", "custody", "verify")
 )
 
 // command is one command of this package.

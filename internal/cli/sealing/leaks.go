@@ -2,8 +2,6 @@ package sealing
 
 import (
 	"cmp"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,24 +9,31 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/ops"
 )
 
 func (c *command) leaksCmd() *cobra.Command {
-	list := func(cmd *cobra.Command, _ []string) error {
-		head := []string{"ID", "MODEL", "STATUS", "SINCE", "LOCATION", "HOLDER", "SOURCE"}
-		return term.ListPath(c.Command, cmd, "/leaks", "leaks", "", head, func(l *custody.Leak) []string {
-			status := "not correctable"
-			if l.Withdrawn != "" {
-				status = "withdrawn"
-			}
-			return []string{l.ID, l.Model, status, l.Since.Format(time.DateOnly), c.Cut(l.Location, 30), c.Cut(l.Holder, 20), c.Cut(l.Known, 40)}
-		})
-	}
 	const example = "  andon corrections custody leaks list"
-	cmd := &cobra.Command{Use: "leaks", Short: "Track leaked copies of a model without stopping the model", Example: example, Args: term.NoneBelow, RunE: list}
-	cmd.AddCommand(&cobra.Command{Use: "list", Short: "List the model copies that are outside your control", Example: example, Args: cobra.NoArgs, RunE: list},
-		c.leakCreateCmd(), c.leakWithdrawCmd())
+	cmd := &cobra.Command{Use: "leaks", Short: "Track leaked copies of a model without stopping the model", Example: example, Args: term.NoneBelow, RunE: c.listLeaks}
+	list := &cobra.Command{Use: "list", Short: "List the model copies that are outside your control", Example: example, Args: cobra.NoArgs, RunE: c.listLeaks}
+	cmd.AddCommand(list, c.leakCreateCmd(), c.leakWithdrawCmd())
 	return cmd
+}
+
+func (c *command) listLeaks(cmd *cobra.Command, _ []string) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListLeaks), term.Listing[custody.LeakList, custody.Leak]{
+		Items: func(list *custody.LeakList) *[]custody.Leak { return &list.Leaks },
+		Head:  []string{"ID", "MODEL", "STATUS", "SINCE", "LOCATION", "HOLDER", "SOURCE"},
+		Row:   c.formatLeakRow,
+	})
+}
+
+func (c *command) formatLeakRow(l *custody.Leak) []string {
+	status := "not correctable"
+	if l.Withdrawn != "" {
+		status = "withdrawn"
+	}
+	return []string{l.ID, l.Model, status, l.Since.Format(time.DateOnly), c.Cut(l.Location, 30), c.Cut(l.Holder, 20), c.Cut(l.Known, 40)}
 }
 
 func (c *command) leakCreateCmd() *cobra.Command {
@@ -41,19 +46,7 @@ func (c *command) leakCreateCmd() *cobra.Command {
 restrict such a copy, so it warns you about the copy whenever a new correction names the model.
 Custody records for the model list the copy automatically.`,
 		Example: `  andon corrections custody leaks create sim-large --location "a public forum" --since 2026-11-20 --known "report rp-4"`,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if err := cmp.Or(c.Need(&spec.Location, "--location", "where the copy is"), c.Need(&since, "--since", "2026-11-20"), c.Need(&spec.Known, "--known", "how you learned about the leak")); err != nil {
-				return err
-			}
-			if spec.Since, err = parseSince(since); err != nil {
-				return err
-			}
-			spec.Model = args[0]
-			return term.Send(c.Command, cmd, http.MethodPost, "/leaks", spec, func(l *custody.Leak) error {
-				c.Printf("Recorded that a copy of %s is outside your control (%s). This did not stop the model.\n%s.\n", l.Model, l.ID, custody.NotCorrectable)
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.recordLeak(cmd, args[0], since, spec) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&spec.Location, "location", "", "where the copy is, as far as you know (required)")
@@ -65,6 +58,27 @@ Custody records for the model list the copy automatically.`,
 	return cmd
 }
 
+func (c *command) recordLeak(cmd *cobra.Command, model, since string, spec custody.LeakSpec) error {
+	err := cmp.Or(
+		c.Need(&spec.Location, "--location", "where the copy is"),
+		c.Need(&since, "--since", "2026-11-20"),
+		c.Need(&spec.Known, "--known", "how you learned about the leak"),
+	)
+	if err != nil {
+		return err
+	}
+	spec.Model = model
+	spec.Since, err = parseSince(since)
+	if err != nil {
+		return err
+	}
+	return term.Run(c.Command, cmd, ops.Send(ops.RecordLeak, spec), func(l *custody.Leak) error {
+		c.Printf("Recorded that a copy of %s is outside your control (%s). This did not stop the model.\n", l.Model, l.ID)
+		c.Printf("%s.\n", custody.NotCorrectable)
+		return nil
+	})
+}
+
 func (c *command) leakWithdrawCmd() *cobra.Command {
 	var body api.Lift
 	cmd := &cobra.Command{
@@ -74,7 +88,7 @@ func (c *command) leakWithdrawCmd() *cobra.Command {
 			if err := c.Need(&body.Reason, "--reason", "the copy was returned"); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/leaks/"+url.PathEscape(args[0])+"/withdraw", body, func(l *custody.Leak) error {
+			return term.Run(c.Command, cmd, ops.Send(ops.WithdrawLeak, body, args[0]), func(l *custody.Leak) error {
 				c.Printf("Withdrew leak record %s. If the model is being sealed or destroyed, this copy of its weights is still listed there.\n", l.ID)
 				return nil
 			})

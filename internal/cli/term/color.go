@@ -28,6 +28,9 @@ type Caution string
 // Faint is a remark that is printed in gray.
 type Faint string
 
+// Heading is a title that is printed in bold.
+type Heading string
+
 // The labels of errors and warnings.
 const (
 	Error   Alarm   = "error:"
@@ -52,6 +55,8 @@ func styleOf(value any) style {
 		return yellow
 	case Faint:
 		return faint
+	case Heading:
+		return bold
 	case Status:
 		return statusStyles[strings.ToLower(string(value))]
 	case incident.Severity:
@@ -87,7 +92,7 @@ func (t Text) startsWithCommand() bool {
 }
 
 func (r renderer) paint(s style, text string) string {
-	if !r.colors || s == "" {
+	if !r.colors || s == "" || text == "" {
 		return text
 	}
 	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"

@@ -17,7 +17,7 @@ import (
 //
 //	*words.Action      a command line, with the flags that it needs
 //	Prose              a sentence of the control plane, whose commands get those flags too
-//	Status, Alarm, Caution, Faint, incident.Severity
+//	Status, Alarm, Caution, Faint, Heading, incident.Severity
 //	                   in color, on a terminal
 //	Text, Lines        with their line breaks
 //

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 
 	"github.com/go-json-experiment/json"
@@ -18,9 +17,10 @@ import (
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
+	"andon/internal/ops"
 )
 
-// orderFlags are the flags of legal-orders add.
+// orderFlags are the flags of andon corrections legal-orders create.
 type orderFlags struct {
 	api.NewLegalOrder
 	scope                                     restrict.ScopeFlags
@@ -28,7 +28,7 @@ type orderFlags struct {
 	params                                    string
 }
 
-func (c *command) orderAddCmd() *cobra.Command {
+func (c *command) orderCreateCmd() *cobra.Command {
 	var o orderFlags
 	cmd := &cobra.Command{
 		Use: "create --issuer NAME --basis LAW --deadline TIME --text TEXT", Short: "Record a legal order without restricting anything yet", Args: cobra.NoArgs,
@@ -43,7 +43,7 @@ reference, so set --cite if the legal order must not be disclosed.`,
 			if err := c.completeOrder(&o); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/legal-orders", &o.NewLegalOrder, func(v *api.LegalOrder) error {
+			return term.Run(c.Command, cmd, ops.Send(ops.RecordLegalOrder, o.NewLegalOrder), func(v *api.LegalOrder) error {
 				c.printOrder(v, false)
 				return nil
 			})
@@ -101,9 +101,11 @@ func (c *command) completeOrder(o *orderFlags) (err error) {
 			return err
 		}
 	}
-	if o.Kind = correction.Kind(o.kind); o.params != "" {
+	o.Kind = correction.Kind(o.kind)
+	if o.params != "" {
 		if err := json.Unmarshal([]byte(o.params), &o.Params, json.RejectUnknownMembers(true)); err != nil {
-			return term.Usagef("To see the parameters of each kind of correction: andon corrections kinds", "The JSON in --params is not valid: %v.", err)
+			hint := term.Textf("To see the parameters of each kind of correction: %s", listKinds.With())
+			return term.Usagef(hint, "The JSON in --params is not valid: %v.", err)
 		}
 	}
 	if o.document != "" {
