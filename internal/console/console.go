@@ -35,7 +35,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -101,10 +100,35 @@ func (s *site) listPages() error {
 			continue
 		}
 		s.pages[name[len("pages/"):len(name)-len(".html")]] = sync.OnceValues(func() (*template.Template, error) {
-			return template.New("layout.html").Funcs(s.functions()).Funcs(s.more()).Funcs(s.trafficFunctions()).ParseFS(pages, slices.Concat(shared, []string{name})...)
+			return s.parsePage(name)
 		})
 	}
 	return err
+}
+
+// parseShared parses the shared templates once, because they are many times as long as most pages.
+// Parsing needs only the names of the functions, so an empty site provides them.
+var parseShared = sync.OnceValues(func() (*template.Template, error) {
+	var empty site
+	return empty.bindFunctions(template.New("layout.html")).ParseFS(pages, shared...)
+})
+
+// parsePage returns the template of a page together with its own copy of the shared templates.
+func (s *site) parsePage(file string) (*template.Template, error) {
+	base, err := parseShared()
+	if err != nil {
+		return nil, err
+	}
+	page, err := base.Clone()
+	if err != nil {
+		return nil, err
+	}
+	return s.bindFunctions(page).ParseFS(pages, file)
+}
+
+// bindFunctions gives a template the functions of this site, and returns it.
+func (s *site) bindFunctions(t *template.Template) *template.Template {
+	return t.Funcs(s.functions()).Funcs(s.more()).Funcs(s.trafficFunctions())
 }
 
 // render returns a page, or with the name of one of its templates a part of it.
