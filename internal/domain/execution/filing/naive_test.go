@@ -142,8 +142,12 @@ func takeRandomStep(r *rand.Rand, h *history, n *naive, due []string) {
 func TestDeadlines_EqualANaiveImplementation(t *testing.T) {
 	t.Parallel()
 	regimes := slicesx.Filter(plan.BuiltInRegimes(), func(r plan.Regime) bool { return len(r.Harms) > 0 })
+	histories := 10_000
+	if testing.Short() {
+		histories = 2000
+	}
 	compared := 0
-	for seed := range uint64(10_000) {
+	for seed := range uint64(histories) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		start := parseTime("2026-11-01").Add(time.Duration(r.IntN(700_000)) * time.Minute)
 		n := &naive{regime: pick(r, regimes...), times: []map[string]time.Time{{"opened": start, "aware_at": start}},
@@ -160,7 +164,8 @@ func TestDeadlines_EqualANaiveImplementation(t *testing.T) {
 			compared += len(want)
 		}
 	}
-	if t.Logf("compared %d deadlines", compared); compared < 30_000 {
+	t.Logf("compared %d deadlines", compared)
+	if compared < 3*histories {
 		t.Error("too few histories have a deadline")
 	}
 }
