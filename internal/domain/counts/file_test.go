@@ -1,0 +1,62 @@
+package counts
+
+import (
+	"bytes"
+	"testing"
+	"time"
+)
+
+func TestBook_AppendsOnlyWhatHasChanged(t *testing.T) {
+	t.Parallel()
+	model := Model{Target: "digest", Answered: 5}
+	for name, tc := range map[string]struct {
+		request Request
+		lines   int
+	}{
+		"nothing":           {Request{}, 0},
+		"a known model":     {Request{Models: []Model{model}}, 0},
+		"a count":           {Request{Own: Records{count(1, 6)}}, 1},
+		"a new model":       {Request{Models: []Model{{Target: "other", Answered: 5}}}, 1},
+		"a session":         {Request{Sessions: []Session{{ID: 2}}}, 1},
+		"the gateway's end": {Request{Final: true}, 1},
+	} {
+		b := NewBook()
+		first := Request{Gateway: "gw-1", Boot: "first", Own: Records{count(1, 5)}, Models: []Model{model}, Sessions: []Session{{ID: 1}}}
+		b.Apply(&first, start, nil)
+		b.Encode(true)
+		tc.request.Gateway = first.Gateway
+		tc.request.Boot = first.Boot
+		b.Apply(&tc.request, start, nil)
+		checkEqual(t, name, bytes.Count(b.Encode(false), []byte("\n")), tc.lines)
+	}
+}
+
+func TestBook_RewriteKeepsEverything(t *testing.T) {
+	t.Parallel()
+	b := NewBook()
+	b.Apply(&Request{Gateway: "gw-1", Own: Records{count(1, 5)}, Models: []Model{{Target: "digest", Answered: 5}}, Sessions: []Session{{ID: 1}}}, start, nil)
+	b.Encode(false)
+	checkEqual(t, "a new book needs a rewrite", b.NeedsRewrite(), false)
+
+	stored := DecodeBook(b.Encode(true), start)
+	checkEqual(t, "total", loadTotal(stored, start), 5)
+	checkEqual(t, "models", stored.Models, b.Models)
+	checkEqual(t, "sessions", stored.sessions, b.sessions)
+
+	stored.Encode(false)
+	checkEqual(t, "a rewrite is due after an append", stored.NeedsRewrite(), true)
+	stored.Encode(true)
+	checkEqual(t, "a rewrite is due after a rewrite", stored.NeedsRewrite(), false)
+	checkEqual(t, "a rewrite is due without a file", DecodeBook(nil, start).NeedsRewrite(), false)
+}
+
+func TestDecodeBook_ReportsDamage(t *testing.T) {
+	t.Parallel()
+	now := start.Add(time.Hour)
+	for name, file := range map[string]string{
+		"the only line is cut short":      `{"holder":"gw`,
+		"a bad line before one cut short": "x\n" + `{"holder":"gw`,
+	} {
+		checkEqual(t, name, DecodeBook([]byte(file), now).ListLosses(), []Loss{{Cause: CauseDamaged, At: now}})
+	}
+}

@@ -1,0 +1,153 @@
+package counts
+
+import (
+	"testing"
+	"time"
+)
+
+func TestLoss_AffectsOnlySavedWindows(t *testing.T) {
+	t.Parallel()
+	for window, want := range map[time.Duration]bool{MinWindow: true, MinWindow - 1: false} {
+		checkEqual(t, window.String(), Loss{At: start}.Affects(start.Add(-time.Hour), window, start), want)
+	}
+}
+
+func TestBook_KeepsTheLatestLossOfEachCauseAndGateway(t *testing.T) {
+	t.Parallel()
+	first := Loss{CauseOutage, "gw-1", start}
+	second := start.Add(time.Second)
+	for name, tc := range map[string]struct {
+		next Loss
+		want []Loss
+	}{
+		"within a second": {Loss{CauseOutage, "gw-1", second.Add(-1)}, []Loss{first}},
+		"a second later":  {Loss{CauseOutage, "gw-1", second}, []Loss{{CauseOutage, "gw-1", second}}},
+		"another cause":   {Loss{CauseOlder, "gw-1", second}, []Loss{{CauseOlder, "gw-1", second}, first}},
+		"another gateway": {Loss{CauseOutage, "gw-2", start}, []Loss{first, {CauseOutage, "gw-2", start}}},
+	} {
+		b := NewBook()
+		b.addLoss(first)
+		b.addLoss(tc.next)
+		checkEqual(t, name, b.ListLosses(), tc.want)
+	}
+}
+
+func TestBook_ARequestEndsTheRiskOfALoss(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		boot      string
+		witnessed bool
+		want      []Cause
+	}{
+		"the same process saves after all":   {"older", false, nil},
+		"another process":                    {"second", false, []Cause{CauseOlder}},
+		"another gateway has saved the rest": {"second", true, nil},
+	} {
+		b := NewBook()
+		b.holders["gw-1"] = &holder{status: status{Risk: CauseOlder, RiskBoot: "older", Witnessed: tc.witnessed}}
+		b.Apply(&Request{Gateway: "gw-1", Boot: tc.boot}, start, nil)
+		checkEqual(t, name, listCauses(b), tc.want)
+	}
+}
+
+func TestBook_ReleasesOnlyAGatewayThatHasStopped(t *testing.T) {
+	t.Parallel()
+	for _, r := range []Request{{Final: true}, {Released: true}, {Final: true, Released: true}} {
+		b := NewBook()
+		r.Gateway = "gw-1"
+		b.Apply(&r, start, nil)
+		want := status{Seen: start, Running: !r.Final, Final: r.Final, Released: r.Final && r.Released}
+		checkEqual(t, "status", b.holders["gw-1"].status, want)
+	}
+}
+
+func TestBook_Observe(t *testing.T) {
+	t.Parallel()
+	later := start.Add(time.Second)
+	late := start.Add(returnWithin + 1)
+	running := status{Boot: "first", Seen: start, Running: true}
+	stillRunning := status{Boot: "first", Seen: later, Running: true}
+	stopped := status{Boot: "first", Seen: start, Final: true}
+	missed := status{Boot: "first", Seen: start}
+	older := status{Boot: "first", Seen: later, Running: true, Risk: CauseOlder, RiskBoot: "older", RiskSince: later}
+	witnessed := running
+	witnessed.Witnessed = true
+	for name, tc := range map[string]struct {
+		before  status
+		beats   []Process
+		now     time.Time
+		want    status
+		changed bool
+		older   []string
+	}{
+		"a heartbeat":                   {running, []Process{{"gw-1", "first", later}}, later, stillRunning, false, nil},
+		"from before the last request":  {running, []Process{{"gw-1", "older", start}}, later, running, false, nil},
+		"an outdated heartbeat":         {stillRunning, []Process{{"gw-1", "first", later.Add(-1)}}, later, stillRunning, false, nil},
+		"a process that saves nothing":  {running, []Process{{"gw-1", "older", later}}, later, older, true, []string{"gw-1"}},
+		"that process again":            {older, []Process{{"gw-1", "older", later}}, later, older, false, []string{"gw-1"}},
+		"that process is silent":        {older, nil, later, older, false, nil},
+		"after the final request":       {stopped, []Process{{"gw-1", "first", later}}, later, stopped, false, nil},
+		"a missed gateway returns":      {missed, []Process{{"gw-1", "first", later}}, later, stillRunning, true, nil},
+		"a witnessed gateway counts on": {witnessed, []Process{{"gw-1", "first", later}}, later, stillRunning, true, nil},
+		"silent, with time to return":   {running, nil, start.Add(returnWithin), running, false, nil},
+		"silent for longer":             {running, nil, late, missed, true, nil},
+		"missed already":                {missed, nil, late, missed, false, nil},
+		"listed, with an old heartbeat": {running, []Process{{"gw-1", "first", start}}, late, running, false, nil},
+	} {
+		b := NewBook()
+		h := &holder{status: tc.before, requested: start}
+		b.holders["gw-1"] = h
+		b.Observe(tc.beats, tc.now)
+		checkEqual(t, name, h.status, tc.want)
+		checkEqual(t, name+": needs storing", h.changed, tc.changed)
+		checkEqual(t, name+": older gateways", b.older, tc.older)
+	}
+}
+
+func TestBook_AHeartbeatKeepsAChangeUnstored(t *testing.T) {
+	t.Parallel()
+	b := NewBook()
+	save(b, "gw-1", start, count(1, 5))
+	later := start.Add(time.Second)
+	b.Observe([]Process{{"gw-1", "first", later}}, later)
+	checkEqual(t, "stored total", loadTotal(DecodeBook(b.Encode(false), later), later), 5)
+}
+
+func TestBook_ListsWhatAnOlderGatewayIsUnawareOf(t *testing.T) {
+	t.Parallel()
+	before := start.Add(-time.Minute)
+	counted := map[[16]byte]Record{{1}: count(1, 5)}
+	older := status{Running: true, Risk: CauseOlder, RiskSince: start, Seen: start.Add(time.Second)}
+	for name, tc := range map[string]struct {
+		gateway status
+		other   holder
+		lost    bool
+	}{
+		"the other left before it started": {older, holder{status: status{Seen: before}, records: counted}, true},
+		"the other left later":             {older, holder{status: status{Seen: older.Seen}, records: counted}, false},
+		"the other still runs":             {older, holder{status: status{Seen: before, Running: true}, records: counted}, false},
+		"the other counted nothing":        {older, holder{status: status{Seen: before}}, false},
+		"it was seen only once":            {status{Running: true, Risk: CauseOlder, RiskSince: start, Seen: start}, holder{status: status{Seen: before}, records: counted}, false},
+		"it does load counts":              {status{Running: true, Risk: CauseOutage, RiskSince: start, Seen: older.Seen}, holder{status: status{Seen: before}, records: counted}, false},
+		"it is gone and witnessed":         {status{Witnessed: true, Risk: CauseOlder, RiskSince: start, Seen: older.Seen}, holder{status: status{Seen: before}, records: counted}, false},
+	} {
+		b := NewBook()
+		b.holders = map[string]*holder{"gw-1": {status: tc.gateway}, "gw-2": &tc.other}
+		var want []Loss
+		if tc.lost {
+			want = []Loss{{CauseUnaware, "gw-1", before}}
+		}
+		checkEqual(t, name, b.ListLosses(), want)
+	}
+}
+
+func TestBook_FindsTheLastDeparture(t *testing.T) {
+	t.Parallel()
+	b := NewBook()
+	for i := range 100 {
+		h := b.findHolder(time.Duration(i).String())
+		h.Seen = start.Add(-time.Duration(i))
+		b.put(h, count(1, 1))
+	}
+	checkEqual(t, "last departure", b.findLastDeparture(start.Add(time.Second)), start)
+}
