@@ -1,6 +1,7 @@
 package limit
 
 import (
+	"crypto/sha256"
 	"math"
 	"reflect"
 	"testing"
@@ -372,4 +373,16 @@ func TestUsed_LeavesOutADeletedBucket(t *testing.T) {
 	l, b := newBucket(5)
 	b.gone = true
 	checkEqual(t, "uses", l.Used(testStart, func(string) bool { return true }, 1), map[string]Use{})
+}
+
+// Gateways of all releases, and their stored files, identify a bucket by this hash.
+func TestKey_HashStaysTheSame(t *testing.T) {
+	t.Parallel()
+	for text, k := range map[string]Key{
+		"c\x00u":                 {Rule: "c", Value: "u"},
+		"\x00\x03c\x00u\x00acme": User("c", "u", "acme", ""),
+	} {
+		sum := sha256.Sum256([]byte(text))
+		checkEqual(t, "hash", k.hash(), Hash(sum[:16]))
+	}
 }

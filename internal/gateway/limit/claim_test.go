@@ -173,3 +173,30 @@ func TestOpen_TakesItsPartOncePerRound(t *testing.T) {
 		checkEqual(t, name, b.rest, tc.want)
 	}
 }
+
+func TestFleet_KeepsOneClaimForEachGateway(t *testing.T) {
+	t.Parallel()
+	f, b := newFleet(0, "gw-1", "gw-2")
+	for _, step := range []struct {
+		from     string
+		n, total int64
+	}{{"gw-1", 5, 5}, {"gw-1", 6, 6}, {"gw-2", 1, 7}, {"gw-1", 0, 1}} {
+		f.hear(f.peers[step.from], &Count{Hash: testHash, N: step.n}, testStart)
+		checkEqual(t, "running requests a day later", b.othersLocked(testStart+longest), step.total)
+	}
+	checkEqual(t, "claims", len(b.others), 1)
+
+	f.hear(f.peers["gw-2"], &Count{Hash: testHash, N: 1, Window: testWindow}, testStart)
+	checkEqual(t, "a count in its window's last step", b.othersLocked(testStart+steps*second), 1)
+	checkEqual(t, "a count after that", b.othersLocked(testStart+steps*second+1), 0)
+}
+
+func TestFleet_LeavesASharedValueToTheFirstName(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]int64{"gw-1": 0, "gw-9": 1} {
+		f, b := newFleet(1, name)
+		b.addLocked(testUser)
+		f.hear(f.peers[name], &Count{Hash: testHash, N: 1, Window: testWindow, Values: []uint64{testUser}}, testStart)
+		checkEqual(t, "counted beside "+name, b.sum, want)
+	}
+}

@@ -428,3 +428,24 @@ func TestFleet_GivesUpItsPartAfterAPause(t *testing.T) {
 		checkEqual(t, name, b.rest, tc.rest)
 	}
 }
+
+func TestFleet_KeepsOnlyTheQuotaThatRequestsAskFor(t *testing.T) {
+	t.Parallel()
+	f, b := newFleet(0, "gw-1")
+	f.l.Take(testKey, testSpec, testStart, Ask{N: 80})
+	checkEqual(t, "claim while a large request waits", f.close(testStart)[0].Counts[0].N, 50)
+	f.open()
+	checkEqual(t, "claim after a round without requests", f.close(testStart)[0].Counts[0].N, 0)
+	checkEqual(t, "quota", b.rest, 0)
+}
+
+func TestFleet_CatchesUpBeforeItOpensARound(t *testing.T) {
+	t.Parallel()
+	f, _ := newFleet(0, "gw-1")
+	f.peers["gw-1"].round = 10
+	woken := testStart + second
+	for _, after := range []time.Duration{0, catchUp - 1, catchUp} {
+		f.Tick(woken+int64(after), false)
+		checkEqual(t, "open after "+after.String(), f.l.turn.Load().open, after == catchUp)
+	}
+}

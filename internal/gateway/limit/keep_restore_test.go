@@ -128,3 +128,20 @@ func TestPassed_DoesNotAgeTheClaimsOfOthers(t *testing.T) {
 	l.Passed(testStart, time.Hour)
 	checkEqual(t, "places", l.bucket(testKey).sum, 1)
 }
+
+func TestPassed_KeepsWhatWasCountedSinceTheRestart(t *testing.T) {
+	t.Parallel()
+	l, b := restart(t, New(), testStart)
+	takeUser(l, "u-1", testStart)
+	l.Passed(testStart, time.Hour)
+	checkEqual(t, "the user counts only once", takeUser(l, "u-1", l.Now(testStart)).value, 0)
+	checkEqual(t, "users", b.sum, 1)
+
+	l = New()
+	l.Reserve(testKey, Spec{100, KeptFrom}, testStart, 5, false)
+	l, b = restart(t, l, testStart)
+	checkEqual(t, "restored from the shortest window", b.sum, 5)
+	l.Reserve(testKey, Spec{100, KeptFrom}, testStart, 3, false)
+	l.Passed(testStart, time.Hour)
+	checkEqual(t, "counted in the current step", b.sum, 3)
+}
