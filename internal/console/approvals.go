@@ -183,7 +183,7 @@ func (v *visit) showApproval(form incidentForm) error {
 	case "evaluate":
 		if eval, err := fetchPointer(v, ops.Call(ops.GetEvaluation, a.Subject)); err == nil {
 			d.Eval = eval
-			d.EvalValues, _ = values.ReadEval(v.r.Context(), v.client().Send, &eval.EvaluationCase) // The page warns if they are missing.
+			d.EvalValues, _ = fetchEvalValues(v, &eval.EvaluationCase) // The page warns if they are missing.
 		}
 	}
 	pending, _ := fetch(v, ops.Call(ops.ListApprovals).With("state", "open"))
@@ -223,4 +223,14 @@ func postApproval(v *visit) error {
 		return err
 	}
 	return v.goTo(kinds.Approval.Link(id))
+}
+
+// fetchEvalValues downloads the file of an eval and lists its settings.
+func fetchEvalValues(v *visit, eval *api.EvaluationCase) (values.Rows, error) {
+	file, err := ops.Call(ops.GetAttachment, eval.Incident, eval.Attachment).Message.Open(v.r.Context(), v.client())
+	if err != nil {
+		return nil, err
+	}
+	defer file.Body.Close()
+	return values.ReadEval(file.Body)
 }

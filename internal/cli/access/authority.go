@@ -2,10 +2,9 @@ package access
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,28 +14,38 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
-// answerCmd returns a command that answers a pending approval request with verb. Approving
-// needs a reason only for what cannot be undone, which the control plane checks.
-func (c *command) answerCmd(verb, short, example string) *cobra.Command {
+// answer is one way to respond to an approval request.
+type answer struct {
+	verb    string
+	request func(id, reason string) ops.Request[api.PendingAct]
+}
+
+var (
+	approve = answer{"approve", func(id, reason string) ops.Request[api.PendingAct] {
+		return ops.Send(ops.GiveApproval, api.Approve{Reason: reason}, id)
+	}}
+	decline = answer{"decline", func(id, reason string) ops.Request[api.PendingAct] {
+		return ops.Send(ops.DeclineApproval, api.Lift{Reason: reason}, id)
+	}}
+	withdraw = answer{"withdraw", func(id, reason string) ops.Request[api.PendingAct] {
+		return ops.Send(ops.WithdrawApproval, api.Lift{Reason: reason}, id)
+	}}
+)
+
+// answerCmd returns a command that answers a pending approval request.
+func (c *command) answerCmd(how answer, short, example string) *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: verb + " ID", Short: short, Example: example, Args: term.Exactly(1),
+		Use: how.verb + " ID", Short: short, Example: example, Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			send := func() error { return c.sendAnswer(cmd.Context(), args[0], verb, reason, wait) }
-			err := send()
-			if p := (*term.Problem)(nil); reason != "" || !errors.As(err, &p) || p.Where() != "reason" {
-				return err
-			}
-			if err := c.Need(&reason, "--reason", "what you checked"); err != nil {
-				return err
-			}
-			return send()
+			return c.answerApproval(cmd.Context(), args[0], how, reason, wait)
 		},
 	}
-	if verb == "approve" {
+	if how.verb == approve.verb {
 		cmd.Flags().StringVar(&reason, "reason", "", "what you checked before approving (required for irreversible changes)")
 		cmd.Flags().StringVar(&wait, "wait", "10s", "how long to wait until every gateway enforces the change; 0 does not wait")
 	} else {
@@ -45,8 +54,21 @@ func (c *command) answerCmd(verb, short, example string) *cobra.Command {
 	return cmd
 }
 
+// answerApproval asks for a reason only if the control plane demands one, as it does for what cannot be undone.
+func (c *command) answerApproval(ctx context.Context, id string, how answer, reason, wait string) error {
+	err := c.sendAnswer(ctx, id, how, reason, wait)
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	if reason != "" || !isProblem || problem.Where() != "reason" {
+		return err
+	}
+	if err := c.Need(&reason, "--reason", "what you checked"); err != nil {
+		return err
+	}
+	return c.sendAnswer(ctx, id, how, reason, wait)
+}
+
 func (c *command) approveCmd() *cobra.Command {
-	cmd := c.answerCmd("approve", "Approve another operator's request", "  andon approvals approve a-3")
+	cmd := c.answerCmd(approve, "Approve another operator's request", "  andon approvals approve a-3")
 	cmd.Long = `Approve a change that another operator requested. The last required approval applies the change.
 
 Your approval counts only if you have enrolled, and already had the required role when the request
@@ -55,7 +77,7 @@ was made. You cannot approve your own request.`
 }
 
 func (c *command) declineCmd() *cobra.Command {
-	return c.answerCmd("decline", "Decline another operator's request", `  andon approvals decline a-3 --reason "wait for the probe"`)
+	return c.answerCmd(decline, "Decline another operator's request", `  andon approvals decline a-3 --reason "wait for the probe"`)
 }
 
 func (c *command) approvalsCmd() *cobra.Command {
@@ -63,39 +85,52 @@ func (c *command) approvalsCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "approvals", Short: "List and decide on changes that need approval", Args: term.NoneBelow,
 		Example: "  andon approvals\n  andon approvals --all",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := "/approvals?state=open"
-			if all {
-				path = "/approvals"
-			}
-			return term.ListPath(c.Command, cmd, path, "approvals", "No changes need approval. For anything else that is waiting: andon status", []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"}, func(a *term.Act) []string {
-				until := ""
-				if a.State == "open" {
-					until = words.Until(a.Until, c.Now())
-				}
-				return []string{a.ID, words.DescribeApprovalState(a.State), fmt.Sprintf("%d of %d", a.Counted, a.Takes.Approvals), term.Dash(until), c.Person(a.AskedBy), c.Titled(a.Says, 60, a.Exercise)}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listApprovals(cmd, all) },
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "include approval requests that are no longer open")
 	show := &cobra.Command{
 		Use: "show ID", Short: "Show an approval request and what it would change", Args: term.Exactly(1),
 		Example: "  andon approvals show a-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/approvals/"+url.PathEscape(args[0]), func(a *term.Act) error {
-				c.PrintActInFull(cmd.Context(), a)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetApproval, args[0]), func(a *api.PendingAct) error {
+				c.PrintActInFull(cmd.Context(), newAct(*a))
 				return nil
 			})
 		},
 	}
-	cmd.AddCommand(show, c.answerCmd("withdraw", "Withdraw your own approval request", `  andon approvals withdraw a-3 --reason "not needed any more"`))
-	cmd.AddCommand(c.approveCmd(), c.declineCmd(), c.authorityCmd(), c.reviewsCmd())
+	cmd.AddCommand(show, c.answerCmd(withdraw, "Withdraw your own approval request", `  andon approvals withdraw a-3 --reason "not needed any more"`))
+	cmd.AddCommand(c.approveCmd(), c.declineCmd(), c.rulesCmd(), c.reviewsCmd())
 	term.MarkNoun(cmd, kinds.Approval)
 	term.OfferListAndShow(cmd, "approval requests")
 	return cmd
 }
 
-func (c *command) ratifyCmd() *cobra.Command {
+func (c *command) listApprovals(cmd *cobra.Command, all bool) error {
+	request := ops.Call(ops.ListApprovals)
+	if !all {
+		request = request.With("state", "open")
+	}
+	return term.List(c.Command, cmd, request, term.Listing[api.ApprovalList, api.PendingAct]{
+		Items:  func(list *api.ApprovalList) *[]api.PendingAct { return &list.Approvals },
+		Empty:  term.Textf("No changes need approval. For anything else that is waiting: %s", term.ShowStatus.With()),
+		Head:   []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"},
+		Row:    c.formatApprovalRow,
+		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},
+	})
+}
+
+func (c *command) formatApprovalRow(a *api.PendingAct) []string {
+	until := ""
+	if a.State == "open" {
+		until = words.Until(a.Until, c.Now())
+	}
+	return []string{
+		a.ID, words.DescribeApprovalState(a.State), fmt.Sprintf("%d of %d", a.Counted, a.Takes.Approvals), term.Dash(until),
+		c.Person(a.AskedBy), c.Titled(a.Says, 60, a.Exercise),
+	}
+}
+
+func (c *command) confirmCmd() *cobra.Command {
 	var reason string
 	var preview bool
 	cmd := &cobra.Command{
@@ -104,31 +139,12 @@ func (c *command) ratifyCmd() *cobra.Command {
 		Long:    "Record that you checked an active correction and agree with it. If another operator applied the\ncorrection, this counts toward the confirmations that the approval rules require. The next reminder\nto check whether the correction is still needed moves to one day from now.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if preview {
-				return c.previewRatify(cmd, args[0])
+				return c.previewConfirmation(cmd, args[0])
 			}
 			if err := c.askAboutInstruction(cmd, args[0]); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/ratify", map[string]string{"reason": reason}, func(v *api.Correction) error {
-				c.Printf("Confirmed correction %s (%s): %s.\n", v.ID, v.State, term.Words(&v.Correction))
-				if v.Params.Instruct != nil && !c.Interactive {
-					c.PrintCorrectionValues(&v.Correction, term.Unconverted("andon corrections show "+v.ID+" -o json"))
-				}
-				if with := cmp.Or(v.With, strings.Join(v.Held, ", ")); with != "" {
-					c.Printf("Your confirmation also covers %s, applied by the same command.\n", with)
-				}
-				if left := term.UnconvertedString(term.ToRatify(v.Ratification, v.ID, c.Now())); left != "" && v.Ratification.Approvals > 0 {
-					c.Printf("%s\n", left)
-				} else if v.Ratification != nil && len(v.Ratification.By) > 0 {
-					c.Printf("The correction is now confirmed by %s.\n", strings.Join(c.People(v.Ratification.By), ", "))
-				} else {
-					c.Printf("The approval rules required no confirmation, but yours is recorded in the correction's history.\n")
-				}
-				if !v.ReviewBy.IsZero() {
-					c.Printf("The next reminder to check whether the correction is still needed is %s.\n", words.Until(v.ReviewBy, c.Now()))
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Send(ops.RatifyCorrection, api.Ratify{Reason: reason}, args[0]), c.printConfirmed)
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "what you checked before confirming")
@@ -136,16 +152,37 @@ func (c *command) ratifyCmd() *cobra.Command {
 	return cmd
 }
 
+func (c *command) printConfirmed(v *api.Correction) error {
+	c.Printf("Confirmed correction %s (%s): %s.\n", v.ID, v.State, term.Words(&v.Correction))
+	if v.Params.Instruct != nil && !c.Interactive {
+		c.PrintCorrectionValues(&v.Correction, term.TextOf(words.ShowCorrection.On(v.ID, "-o", "json")))
+	}
+	if with := cmp.Or(v.With, strings.Join(v.Held, ", ")); with != "" {
+		c.Printf("Your confirmation also covers %s, applied by the same command.\n", with)
+	}
+	if left := term.ToRatify(v.Ratification, v.ID, c.Now()); !left.IsEmpty() && v.Ratification.Approvals > 0 {
+		c.Printf("%s\n", left)
+	} else if v.Ratification != nil && len(v.Ratification.By) > 0 {
+		c.Printf("The correction is now confirmed by %s.\n", strings.Join(c.People(v.Ratification.By), ", "))
+	} else {
+		c.Printf("The approval rules required no confirmation, but yours is recorded in the correction's history.\n")
+	}
+	if !v.ReviewBy.IsZero() {
+		c.Printf("The next reminder to check whether the correction is still needed is %s.\n", words.Until(v.ReviewBy, c.Now()))
+	}
+	return nil
+}
+
 // askAboutInstruction shows the whole text of an instruction at a terminal, before the operator confirms it.
 func (c *command) askAboutInstruction(cmd *cobra.Command, id string) error {
 	if !c.Interactive || c.Output == "json" {
 		return nil
 	}
-	return term.Show(c.Command, cmd, "/corrections/"+url.PathEscape(id), func(v *api.Correction) error {
+	return term.Run(c.Command, cmd, ops.Call(ops.GetCorrection, id), func(v *api.Correction) error {
 		if v.Params.Instruct == nil {
 			return nil
 		}
-		c.PrintCorrectionValues(&v.Correction, term.Unconverted("andon corrections show "+v.ID+" -o json"))
+		c.PrintCorrectionValues(&v.Correction, term.TextOf(words.ShowCorrection.On(v.ID, "-o", "json")))
 		if !c.Confirm("Confirm this change to the system prompt?") {
 			c.Printf("Canceled. Nothing has changed.\n")
 			return term.Exits(term.ExitFailed, "not confirmed")
@@ -154,11 +191,13 @@ func (c *command) askAboutInstruction(cmd *cobra.Command, id string) error {
 	})
 }
 
-// previewRatify says what happens to a correction that nobody ratifies in time.
-func (c *command) previewRatify(cmd *cobra.Command, id string) error {
-	return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/preview", map[string]string{"do": "ratify"}, func(v *api.ChangePreview) error {
+// previewConfirmation says what happens to a correction that nobody confirms in time.
+func (c *command) previewConfirmation(cmd *cobra.Command, id string) error {
+	// An api.ChangeAsk would also send a share and a duration of zero.
+	request := ops.SendJSON(ops.PreviewChange, ops.JSON(`{"do":"ratify"}`), id)
+	return term.Run(c.Command, cmd, request, func(v *api.ChangePreview) error {
 		if p := v.Command.Problem; p != nil {
-			c.Printf("You cannot confirm correction %s. %s\n", v.ID, p.Detail)
+			c.Printf("You cannot confirm correction %s. %s\n", v.ID, term.Prose(p.Detail))
 		}
 		if len(v.Changes) == 0 {
 			c.Printf("Correction %s stays active whether or not anyone confirms it.\n", v.ID)
@@ -177,47 +216,49 @@ func (c *command) reviewsCmd() *cobra.Command {
 		Example: "  andon approvals reviews",
 		Long:    "List every hard stop (a stop that ends running requests) and every command that skipped its approvals\nwith --break-glass. Another operator reviews each one once, to record whether it was justified.\n\nA review does not decide whether a correction is still needed. Corrections have reminders for that.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/reviews", func(got *api.ReviewList) error {
-				rows := [][]string{{"ID", "TIME", "OPERATOR", "ACTION", "REASON", "VERDICT"}}
-				for _, v := range got.Reviews {
-					state := "due " + words.Until(v.Due, c.Now())
-					switch {
-					case v.Finding != "":
-						state = strings.ReplaceAll(v.Finding, "_", " ") + ", " + c.Person(v.ReviewedBy)
-					case v.NoReviewer:
-						state = "no eligible reviewer"
-					case v.Overdue:
-						state = "OVERDUE"
-					}
-					what := v.Says
-					if v.Of == "break-glass" {
-						what = "BREAK-GLASS: " + what
-					}
-					rows = append(rows, []string{v.ID, words.Until(v.At, c.Now()), c.Person(v.By), c.Cut(what, 44), c.Cut(v.Reason, 30), state})
-				}
-				if len(rows) > 1 {
-					term.Table(c.Stdout, rows)
-				} else if got.Lost == "" {
-					c.Printf("There is nothing to review. Nobody has applied a hard stop or skipped approvals with break-glass.\n")
-				}
-				for _, r := range got.Recovered {
-					c.Printf("Hard stop %s has no review, because it was recovered from a gateway %s: %s\n", r.Correction, words.Until(r.At, c.Now()), r.Says)
-				}
-				if got.Lost != "" {
-					c.Printf("%s\n", got.Lost)
-				}
-				c.Printf("%s\n", got.GoodFaith)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.ListReviews), c.printReviews)
 		},
 	}
-	cmd.AddCommand(c.reviewCmd())
+	cmd.AddCommand(c.completeReviewCmd())
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "reviews")
 	return cmd
 }
 
-func (c *command) reviewCmd() *cobra.Command {
+func (c *command) printReviews(got *api.ReviewList) error {
+	rows := [][]string{{"ID", "TIME", "OPERATOR", "ACTION", "REASON", "VERDICT"}}
+	for _, v := range got.Reviews {
+		state := "due " + words.Until(v.Due, c.Now())
+		switch {
+		case v.Finding != "":
+			state = strings.ReplaceAll(v.Finding, "_", " ") + ", " + c.Person(v.ReviewedBy)
+		case v.NoReviewer:
+			state = "no eligible reviewer"
+		case v.Overdue:
+			state = "OVERDUE"
+		}
+		what := v.Says
+		if v.Of == "break-glass" {
+			what = "BREAK-GLASS: " + what
+		}
+		rows = append(rows, []string{v.ID, words.Until(v.At, c.Now()), c.Person(v.By), c.Cut(what, 44), c.Cut(v.Reason, 30), state})
+	}
+	if len(rows) > 1 {
+		term.Table(c.Stdout, rows, term.StatusColumn("VERDICT"))
+	} else if got.Lost == "" {
+		c.Printf("There is nothing to review. Nobody has applied a hard stop or skipped approvals with break-glass.\n")
+	}
+	for _, r := range got.Recovered {
+		c.Printf("Hard stop %s has no review, because it was recovered from a gateway %s: %s\n", r.Correction, words.Until(r.At, c.Now()), r.Says)
+	}
+	if got.Lost != "" {
+		c.Printf("%s\n", term.Prose(got.Lost))
+	}
+	c.Printf("%s\n", got.GoodFaith)
+	return nil
+}
+
+func (c *command) completeReviewCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "complete ID justified|not-justified", Short: "Record whether a hard stop or a use of break-glass was justified", Args: term.Exactly(2),
@@ -225,12 +266,10 @@ func (c *command) reviewCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			finding := strings.ReplaceAll(args[1], "-", "_")
 			if finding != "justified" && finding != "not_justified" {
-				return term.Usagef("andon approvals reviews complete "+args[0]+" justified", "%q is not a valid verdict. Use justified or not-justified.", args[1])
+				return term.Usagef(words.CompleteReview.On(args[0], "justified"), "%q is not a valid verdict. Use justified or not-justified.", args[1])
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/reviews/"+url.PathEscape(args[0]), map[string]string{"finding": finding, "statement": reason}, func(v *api.Review) error {
-				c.Printf("Completed review %s. The action was %s: %s.\n%s\n", v.ID, strings.ReplaceAll(v.Finding, "_", " "), v.Says, authority.GoodFaith)
-				return nil
-			})
+			conclusion := api.Conclusion{Finding: finding, Statement: reason}
+			return term.Run(c.Command, cmd, ops.Send(ops.ConcludeReview, conclusion, args[0]), c.printCompletedReview)
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "explanation of your verdict")
@@ -238,38 +277,45 @@ func (c *command) reviewCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) authorityCmd() *cobra.Command {
+func (c *command) printCompletedReview(v *api.Review) error {
+	c.Printf("Completed review %s. The action was %s: %s.\n%s\n", v.ID, strings.ReplaceAll(v.Finding, "_", " "), v.Says, authority.GoodFaith)
+	return nil
+}
+
+func (c *command) rulesCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rules", Short: "Show which roles and approvals each action needs", Args: term.NoneBelow,
 		Example: "  andon approvals rules",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/authority", func(got *api.Authority) error {
-				if !got.Planned {
-					c.Printf("No plan is active, so these built-in approval rules apply:\n")
-				}
-				rows := [][]string{{"ACTIONS", "CONDITIONS", "ROLES", "APPROVALS", "DEADLINE", "RULE"}}
-				for _, r := range got.Rules {
-					rows = append(rows, c.ruleRow(&r))
-				}
-				if len(got.Rules) == 0 {
-					c.Printf("The plan has no approval rules, so these built-in rules apply:\n")
-					for _, r := range authority.BuiltInRulesOfPlan() {
-						rows = append(rows, c.ruleRow(&r))
-					}
-				}
-				term.Table(c.Stdout, rows)
-				for _, l := range got.Limits {
-					c.Printf("Limit %s caps each operator's unconfirmed corrections at %d within %s.\n", l.Name, l.Count, l.Per)
-				}
-				c.undoAlone(got.UndoAlone)
-				c.Printf("%s\n", got.GoodFaith)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetAuthority), c.printRules)
 		},
 	}
-	cmd.AddCommand(c.authorityAskCmd())
+	cmd.AddCommand(c.askRulesCmd())
 	term.MarkNoun(cmd, nil)
 	return cmd
+}
+
+func (c *command) printRules(got *api.Authority) error {
+	if !got.Planned {
+		c.Printf("No plan is active, so these built-in approval rules apply:\n")
+	}
+	rows := [][]string{{"ACTIONS", "CONDITIONS", "ROLES", "APPROVALS", "DEADLINE", "RULE"}}
+	for _, r := range got.Rules {
+		rows = append(rows, c.ruleRow(&r))
+	}
+	if len(got.Rules) == 0 {
+		c.Printf("The plan has no approval rules, so these built-in rules apply:\n")
+		for _, r := range authority.BuiltInRulesOfPlan() {
+			rows = append(rows, c.ruleRow(&r))
+		}
+	}
+	term.Table(c.Stdout, rows, term.SeverityColumn("CONDITIONS"))
+	for _, l := range got.Limits {
+		c.Printf("Limit %s caps each operator's unconfirmed corrections at %d within %s.\n", l.Name, l.Count, l.Per)
+	}
+	c.undoAlone(got.UndoAlone)
+	c.Printf("%s\n", got.GoodFaith)
+	return nil
 }
 
 // undoAlone says for how long the plan lets people undo what they have applied themselves.
@@ -312,61 +358,80 @@ func (c *command) ruleRow(r *authority.Rule) []string {
 	return []string{strings.Join(acts, " "), strings.Join(where, ", "), strings.Join(authority.SetOf(r.Roles...).Names(), " "), others, within, c.Cut(r.Name, 30)}
 }
 
-func (c *command) authorityAskCmd() *cobra.Command {
-	var kind, level string
-	var share float64
-	var severity int
+// askOptions are the flags of andon approvals rules ask.
+type askOptions struct {
+	kind     string
+	level    string
+	share    float64
+	severity int
+}
+
+func (c *command) askRulesCmd() *cobra.Command {
+	var o askOptions
 	cmd := &cobra.Command{
 		Use: "ask ACT", Short: "Check who can perform an action and which approvals it needs", Args: term.Exactly(1),
 		Long:    "Check the approval rules for an action without performing it. ACT is one of:\n\n  " + strings.Join(authority.ActNames(), ", "),
 		Example: "  andon approvals rules ask loosen --kind stop --level L3",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ask := map[string]any{"act": args[0]}
-			f := cmd.Flags()
-			for name, v := range map[string]any{"kind": kind, "level": level, "share": share, "severity": severity} {
-				if f.Changed(name) {
-					ask[name] = v
-				}
-			}
-			if level != "" && kind == "" {
-				ask["kind"] = string(correction.Stop)
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/authority/ask", ask, func(got *api.AuthorityAnswer) error {
-				you := "You are not allowed to perform it."
-				if got.You {
-					you = "You are allowed to perform it."
-				}
-				c.Printf("The action %s requires the role %s (held by %s). %s\n", args[0], words.Either(authority.SetOf(got.Takes.Roles...).Names()), cmp.Or(strings.Join(got.People, ", "), "nobody"), you)
-				if got.Why != "" {
-					c.Printf("Right now, your command would be refused: %s\n", got.Why)
-				}
-				approvers := fmt.Sprintf("%s (%s: %s) within %s", words.Plural(int64(got.Takes.Approvals), "other operator"),
-					words.Either(authority.SetOf(got.Takes.Approvers...).Names()), cmp.Or(strings.Join(got.Others, ", "), "nobody"), got.Takes.Within)
-				switch {
-				case got.Takes.Approvals == 0:
-					c.Printf("No approval is needed.\n")
-				case args[0] == string(authority.Tighten), args[0] == string(authority.Instruct):
-					otherwise := "stays active and an alert is sent"
-					if got.Takes.Then == authority.Lapse {
-						otherwise = "is lifted automatically"
-					}
-					c.Printf("The correction takes effect immediately, and needs confirmation from %s. Otherwise, it %s.\n", approvers, otherwise)
-				default:
-					c.Printf("The change first needs approval from %s.\n", approvers)
-				}
-				c.Printf("Approval rule: %s\n", strings.Join(got.Takes.Rules, ", "))
-				if args[0] == string(authority.Decide) {
-					c.Printf("These rules do not cover questions in a playbook run. Any responder, commander, approver or administrator can answer those without approval.\n")
-				}
-				c.undoAlone(got.UndoAlone)
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.askRules(cmd, args[0], o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&kind, "kind", "", "kind that the rules name: access, rate, capability, use, stop or actuator")
-	f.StringVar(&level, "level", "", "stop level, such as L3")
-	f.Var(&term.ShareValue{To: &share, Flag: "share", None: true}, "share", "share of traffic that the correction affects, such as 0.1 or 10%")
-	f.IntVar(&severity, "severity", 0, "severity of the incident, 1 to 4")
+	f.StringVar(&o.kind, "kind", "", "kind that the rules name: access, rate, capability, use, stop or actuator")
+	f.StringVar(&o.level, "level", "", "stop level, such as L3")
+	f.Var(&term.ShareValue{To: &o.share, Flag: "share", None: true}, "share", "share of traffic that the correction affects, such as 0.1 or 10%")
+	f.IntVar(&o.severity, "severity", 0, "severity of the incident, 1 to 4")
 	return cmd
+}
+
+// rulesQuestion is an api.AuthorityQuestion that leaves out what was not asked.
+type rulesQuestion struct {
+	Act      string   `json:"act"`
+	Kind     string   `json:"kind,omitzero"`
+	Level    string   `json:"level,omitzero"`
+	Share    *float64 `json:"share,omitzero"`
+	Severity int      `json:"severity,omitzero"`
+}
+
+func (c *command) askRules(cmd *cobra.Command, act string, o askOptions) error {
+	question := rulesQuestion{Act: act, Kind: o.kind, Level: o.level, Severity: o.severity}
+	if cmd.Flags().Changed("share") {
+		question.Share = &o.share
+	}
+	if o.level != "" && o.kind == "" {
+		question.Kind = string(correction.Stop)
+	}
+	return term.Run(c.Command, cmd, sendAs(ops.AskAuthority, question), func(got *api.AuthorityAnswer) error {
+		return c.printRulesAnswer(act, got)
+	})
+}
+
+func (c *command) printRulesAnswer(act string, got *api.AuthorityAnswer) error {
+	you := "You are not allowed to perform it."
+	if got.You {
+		you = "You are allowed to perform it."
+	}
+	c.Printf("The action %s requires the role %s (held by %s). %s\n",
+		act, words.Either(authority.SetOf(got.Takes.Roles...).Names()), cmp.Or(strings.Join(got.People, ", "), "nobody"), you)
+	if got.Why != "" {
+		c.Printf("Right now, your command would be refused: %s\n", term.Prose(got.Why))
+	}
+	approvers := fmt.Sprintf("%s (%s: %s) within %s", words.Plural(int64(got.Takes.Approvals), "other operator"),
+		words.Either(authority.SetOf(got.Takes.Approvers...).Names()), cmp.Or(strings.Join(got.Others, ", "), "nobody"), got.Takes.Within)
+	switch {
+	case got.Takes.Approvals == 0:
+		c.Printf("No approval is needed.\n")
+	case act == string(authority.Tighten), act == string(authority.Instruct):
+		otherwise := "stays active and an alert is sent"
+		if got.Takes.Then == authority.Lapse {
+			otherwise = "is lifted automatically"
+		}
+		c.Printf("The correction takes effect immediately, and needs confirmation from %s. Otherwise, it %s.\n", approvers, otherwise)
+	default:
+		c.Printf("The change first needs approval from %s.\n", approvers)
+	}
+	c.Printf("Approval rule: %s\n", strings.Join(got.Takes.Rules, ", "))
+	if act == string(authority.Decide) {
+		c.Printf("These rules do not cover questions in a playbook run. Any responder, commander, approver or administrator can answer those without approval.\n")
+	}
+	c.undoAlone(got.UndoAlone)
+	return nil
 }

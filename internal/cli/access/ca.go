@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,7 +13,10 @@ import (
 	"andon/internal/lib/credential"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
+
+var withdrawCA = words.NewVerb("ca.withdraw", "gateways", "ca", "withdraw")
 
 func (c *command) caCmd() *cobra.Command {
 	cmd := term.Group("ca", "Manage Andon's certificate authority", c.caShowCmd(), c.caRotateCmd(), c.caWithdrawCmd())
@@ -33,29 +34,38 @@ func (c *command) caShowCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show", Aliases: []string{"list"}, Short: "Show the certificate authorities and the gateways that use them", Args: cobra.NoArgs,
 		Example: "  andon gateways ca show -f ca.crt      # update the file that --ca names",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := c.authority(cmd.Context(), http.MethodGet, "/ca", nil)
-			if err != nil || file == "" {
-				return err
-			}
-			if _, err := credential.ReadCertificates([]byte(list.Believed)); err != nil {
-				return fmt.Errorf("the control plane sent invalid CA certificates: %w", err)
-			}
-			if err := durable.WriteFile(file, []byte(list.Believed), 0o644); err != nil {
-				return err
-			}
-			if c.Output != "json" {
-				c.Printf("Wrote the trusted CA certificates to %s.\n", file)
-			}
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.showCA(cmd, file) },
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write the trusted certificates to this `file`, for --ca")
 	return cmd
 }
 
+func (c *command) showCA(cmd *cobra.Command, file string) error {
+	list, err := c.printCAs(cmd.Context(), ops.Call(ops.ShowCA))
+	if err != nil || file == "" {
+		return err
+	}
+	if _, err := credential.ReadCertificates([]byte(list.Believed)); err != nil {
+		return fmt.Errorf("the control plane sent invalid CA certificates: %w", err)
+	}
+	if err := durable.WriteFile(file, []byte(list.Believed), 0o644); err != nil {
+		return err
+	}
+	if c.Output != "json" {
+		c.Printf("Wrote the trusted CA certificates to %s.\n", file)
+	}
+	return nil
+}
+
+// caRotation is an api.NewCA with the durations as the user has typed them.
+type caRotation struct {
+	IssuesIn   string `json:"issues_in"`
+	WithdrawIn string `json:"withdraw_in"`
+	Reason     string `json:"reason"`
+}
+
 func (c *command) caRotateCmd() *cobra.Command {
-	var issues, withdraw, reason string
+	var rotation caRotation
 	cmd := &cobra.Command{
 		Use: "rotate", Short: "Replace the certificate authority with a new one", Args: cobra.NoArgs,
 		Long: `Replace the certificate authority (CA) without disconnecting gateways. The control plane creates the
@@ -64,26 +74,28 @@ new CA in its data folder, and both CAs are trusted from then on.
 After --issues-in, gateways get their certificates from the new CA. After --withdraw-in, the old CA
 is withdrawn and its key is deleted, as soon as no gateway or join token uses it.`,
 		Example: `  andon gateways ca rotate --reason "yearly"`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := c.authority(cmd.Context(), http.MethodPost, "/ca/rotate", map[string]string{"issues_in": issues, "withdraw_in": withdraw, "reason": reason})
-			if err != nil || c.Output == "json" {
-				return err
-			}
-			c.Printf("Started the rotation. Update the CA files that you use for --ca and gateway.ca.\n")
-			for _, a := range list.Authorities {
-				if a.State == "announced" {
-					c.Printf("undo: andon gateways ca withdraw %s\n", short16(a.Fingerprint))
-				}
-			}
-			c.Printf("next: andon gateways ca show -f ca.crt\n")
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.rotateCA(cmd, rotation) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&issues, "issues-in", "1d", "time until gateways get certificates from the new CA: 0s to 30d")
-	f.StringVar(&withdraw, "withdraw-in", "30d", "time until the old CA is withdrawn if unused, up to 365d; 0s to withdraw it manually")
-	term.AddReason(cmd, &reason)
+	f.StringVar(&rotation.IssuesIn, "issues-in", "1d", "time until gateways get certificates from the new CA: 0s to 30d")
+	f.StringVar(&rotation.WithdrawIn, "withdraw-in", "30d", "time until the old CA is withdrawn if unused, up to 365d; 0s to withdraw it manually")
+	term.AddReason(cmd, &rotation.Reason)
 	return cmd
+}
+
+func (c *command) rotateCA(cmd *cobra.Command, rotation caRotation) error {
+	list, err := c.printCAs(cmd.Context(), sendAs(ops.RotateCA, rotation))
+	if err != nil || c.Output == "json" {
+		return err
+	}
+	c.Printf("Started the rotation. Update the CA files that you use for --ca and gateway.ca.\n")
+	for _, a := range list.Authorities {
+		if a.State == "announced" {
+			c.PrintUndo(withdrawCA.On(short16(a.Fingerprint)))
+		}
+	}
+	c.PrintNext(words.ShowCA.With("-f", "ca.crt"))
+	return nil
 }
 
 func (c *command) caWithdrawCmd() *cobra.Command {
@@ -102,7 +114,8 @@ lose access instead, and the gateways must join again.`,
 			if err := c.Need(&reason, "--reason", "all gateways use the new CA"); err != nil {
 				return err
 			}
-			_, err := c.authority(cmd.Context(), http.MethodPost, "/ca/"+url.PathEscape(args[0])+"/withdraw", map[string]any{"cut_off": cutOff, "reason": reason})
+			withdrawal := api.CAWithdrawal{CutOff: cutOff, Reason: reason}
+			_, err := c.printCAs(cmd.Context(), ops.Send(ops.WithdrawCA, withdrawal, args[0]))
 			return err
 		},
 	}
@@ -111,10 +124,10 @@ lose access instead, and the gateways must join again.`,
 	return cmd
 }
 
-// authority sends a command about CAs and prints the resulting list.
-func (c *command) authority(ctx context.Context, method, path string, body any) (*api.CAList, error) {
-	var list api.CAList
-	if err := c.Call(ctx, method, path, body, &list); err != nil {
+// printCAs sends a request about CAs and prints the resulting list.
+func (c *command) printCAs(ctx context.Context, request ops.Request[api.CAList]) (*api.CAList, error) {
+	list, err := term.Fetch(ctx, c.Command, request)
+	if err != nil {
 		return nil, err
 	}
 	if c.Output == "json" {
@@ -129,7 +142,7 @@ func (c *command) authority(ctx context.Context, method, path string, body any) 
 		if at := cmp.Or(a.WithdrawnAt, a.AnnouncedAt); !at.IsZero() {
 			since = words.Until(at, c.Now())
 		}
-		rows = append(rows, []string{a.Fingerprint[:min(16, len(a.Fingerprint))], a.State, ends, since, c.Person(a.By), c.Cut(a.Reason, 40)})
+		rows = append(rows, []string{short16(a.Fingerprint), a.State, ends, since, c.Person(a.By), c.Cut(a.Reason, 40)})
 	}
 	term.Table(c.Stdout, rows)
 	for _, a := range list.Authorities {

@@ -3,14 +3,12 @@ package access
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
+	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
+	"andon/internal/ops"
 )
 
 // measuredWait is how long andon approvals approve waits for the measured time, once a change is enforced.
@@ -18,24 +16,28 @@ const measuredWait = time.Second
 
 // sendAnswer approves or declines an approval request. If that carries out the command, it waits for the gateways
 // like the command itself, and returns an error with exit code 4 if some do not enforce the change.
-func (c *command) sendAnswer(ctx context.Context, id, verb, reason, wait string) error {
+func (c *command) sendAnswer(ctx context.Context, id string, how answer, reason, wait string) error {
 	limit, err := term.Waiting(wait)
 	if err != nil {
 		return err
 	}
-	var raw jsontext.Value
-	if err := c.Call(ctx, http.MethodPost, "/approvals/"+url.PathEscape(id)+"/"+verb, map[string]string{"reason": reason}, &raw); err != nil {
+	cl, err := c.Client()
+	if err != nil {
 		return err
 	}
-	var a term.Act
-	if err := term.Unmarshal(raw, &a); err != nil {
+	answered, raw, err := term.DoWithJSON(ctx, cl, how.request(id, reason))
+	if err != nil {
 		return err
 	}
-	unknown := c.settleAct(ctx, &a, limit)
+	a := newAct(answered)
+	unknown := settleAct(ctx, cl, a, limit)
 	if c.Output == "json" {
 		err = c.JSON(raw)
-	} else if c.PrintAct(&a); verb == "approve" { // else the next step would be the act that was just turned down
-		c.Next(ctx, a.Incidents...)
+	} else {
+		c.PrintAct(a)
+		if how.verb == approve.verb { // Otherwise, the next step would be the change that was just turned down.
+			c.Next(ctx, a.Incidents...)
+		}
 	}
 	pending, _ := term.Pending(a.Effect)
 	switch {
@@ -55,13 +57,9 @@ func (c *command) sendAnswer(ctx context.Context, id, verb, reason, wait string)
 
 // settleAct waits until an approved and executed request is enforced everywhere, for at most
 // wait. It updates a with the latest state.
-func (c *command) settleAct(ctx context.Context, a *term.Act, wait time.Duration) error {
+func settleAct(ctx context.Context, cl *term.Client, a *term.Act, wait time.Duration) error {
 	if a.State != "carried" || a.Revision == 0 {
 		return nil
-	}
-	cl, err := c.Client()
-	if err != nil {
-		return err
 	}
 	for deadline, pause := time.Now().Add(wait), 2*time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		pending, hope := term.Pending(a.Effect)
@@ -79,13 +77,18 @@ func (c *command) settleAct(ctx context.Context, a *term.Act, wait time.Duration
 		if err := timex.Sleep(ctx, pause); err != nil {
 			return err
 		}
-		var now term.Act
-		if err := cl.Do(ctx, http.MethodGet, "/approvals/"+url.PathEscape(a.ID), nil, nil, &now); err != nil {
+		now, err := term.Do(ctx, cl, ops.Call(ops.GetApproval, a.ID))
+		if err != nil {
 			return err
 		}
 		if now.Effect == nil { // the correction has changed since
 			return nil
 		}
-		*a = now
+		*a = *newAct(now)
 	}
+}
+
+// newAct returns an approval request in the form that term prints.
+func newAct(a api.PendingAct) *term.Act {
+	return &term.Act{PendingAct: a, Evidence: a.Evidence, Effect: a.Effect}
 }

@@ -6,7 +6,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 )
+
+// sendAs is ops.Send for a body that the operation's type cannot express. That type would either add zero values,
+// which earlier control planes may reject, or change a duration before the control plane has checked it.
+func sendAs[In, Out any](op ops.Op[In, Out], body any) ops.Request[Out] {
+	return ops.Request[Out]{Message: ops.Message{Spec: op.Spec, Body: body}}
+}
 
 // command is one command of this package.
 type command struct{ *term.Command }
@@ -29,7 +36,7 @@ func New(t *term.Command) Commands {
 	c := &command{t}
 	return Commands{
 		Approvals:   c.approvalsCmd(),
-		Confirm:     c.ratifyCmd(),
+		Confirm:     c.confirmCmd(),
 		Keys:        c.keysCmd(),
 		Apps:        c.appsCmd(),
 		Operators:   c.operatorsCmd(),

@@ -22,14 +22,27 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+var (
+	logOut       = words.NewVerb("session.log_out", "auth", "logout")
+	stepUp       = words.NewVerb("session.step_up", "auth", "step-up")
+	listSessions = words.NewVerb("session.list", "auth", "sessions", "list")
 )
 
 // loginFor is how long a log-in may take.
 const loginFor = 10 * time.Minute
 
+// loginOptions are the flags of andon auth login.
+type loginOptions struct {
+	name    string
+	browser bool
+	web     bool
+}
+
 func (c *command) loginCmd() *cobra.Command {
-	var name string
-	var browser, web bool
+	var o loginOptions
 	cmd := &cobra.Command{
 		Use: "login [NAME]", Short: "Log in with single sign-on or a password", Args: cobra.MaximumNArgs(1),
 		Long: `Log in to the control plane, so that later commands need no token.
@@ -43,28 +56,30 @@ With --browser, or if your identity provider does not support codes, you use thi
 The login session, the server and the --ca certificate are saved in files that only you can read.
 By default, a session expires after 12 hours, or after one hour without use (control.sessions).`,
 		Example: "  andon auth login oncall-1 --server https://andon.example.com:7070",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if web {
-				return c.webLogin(cmd.Context())
-			}
-			if len(args) == 1 {
-				name = args[0]
-			}
-			cl, err := c.Reach()
-			if err != nil {
-				return err
-			}
-			s, err := c.logIn(cmd.Context(), cl, name, browser, false)
-			if err != nil {
-				return err
-			}
-			return c.loggedIn(cl, s)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.runLogin(cmd, args, o) },
 	}
-	cmd.Flags().StringVar(&name, "name", "", "name of your local account; same as NAME")
-	cmd.Flags().BoolVar(&browser, "browser", false, "use this machine's browser for single sign-on")
-	cmd.Flags().BoolVar(&web, "web", false, "print a one-time link that logs you in to the web console")
+	cmd.Flags().StringVar(&o.name, "name", "", "name of your local account; same as NAME")
+	cmd.Flags().BoolVar(&o.browser, "browser", false, "use this machine's browser for single sign-on")
+	cmd.Flags().BoolVar(&o.web, "web", false, "print a one-time link that logs you in to the web console")
 	return cmd
+}
+
+func (c *command) runLogin(cmd *cobra.Command, args []string, o loginOptions) error {
+	if o.web {
+		return c.webLogin(cmd.Context())
+	}
+	if len(args) == 1 {
+		o.name = args[0]
+	}
+	cl, err := c.Reach()
+	if err != nil {
+		return err
+	}
+	s, err := c.logIn(cmd.Context(), cl, o.name, o.browser, false)
+	if err != nil {
+		return err
+	}
+	return c.loggedIn(cl, s)
 }
 
 // webLogin prints a link that logs one browser in, with the credential in use.
@@ -73,8 +88,8 @@ func (c *command) webLogin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var l api.LoginLink
-	if err := cl.Do(ctx, http.MethodPost, "/session/link", nil, nil, &l); err != nil {
+	l, err := term.Do(ctx, cl, ops.Call(ops.CreateLoginLink))
+	if err != nil {
 		return err
 	}
 	l.Path = cl.Current() + l.Path
@@ -99,14 +114,16 @@ func (c *command) loggedIn(cl *term.Client, s api.Session) error {
 		before.Token = old.Token
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
-		_ = before.Do(ctx, http.MethodDelete, "/session", nil, nil, nil) // it may have ended already
+		_, _ = term.Do(ctx, &before, ops.Call(ops.LogOut)) // it may have ended already
 	}
 	if c.Output == "json" {
 		s.Token, s.Device = "", ""
 		return c.JSON(s)
 	}
-	c.Printf("Logged in as %s (%s) with the role %s.\nThe login session expires %s, or %s if you do not use it. It is saved in %s.\nundo: andon auth logout\n",
-		s.Name, s.Operator, term.Dash(strings.Join(s.Roles, ", ")), words.Until(s.ExpiresAt, c.Now()), words.Until(s.IdleUntil, c.Now()), file)
+	c.Printf("Logged in as %s (%s) with the role %s.\n", s.Name, s.Operator, term.Dash(strings.Join(s.Roles, ", ")))
+	c.Printf("The login session expires %s, or %s if you do not use it. It is saved in %s.\n",
+		words.Until(s.ExpiresAt, c.Now()), words.Until(s.IdleUntil, c.Now()), file)
+	c.PrintUndo(logOut.With())
 	return nil
 }
 
@@ -119,18 +136,19 @@ func (c *command) logIn(ctx context.Context, cl *term.Client, name string, brows
 			return api.Session{}, err
 		}
 		kept, _ := c.KeptLogin(cl.Base)
-		var s api.Session
-		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"name": name, "password": secret[0], "device": kept.Device}, &s)
+		return openSession(ctx, cl, api.LogIn{Name: name, Password: secret[0], Device: kept.Device})
 	}
-	var i api.Issuer
-	if err := cl.Do(ctx, http.MethodGet, "/oidc", nil, nil, &i); err != nil {
+	i, err := term.Do(ctx, cl, ops.Call(ops.GetIssuer))
+	if err != nil {
 		return api.Session{}, err
 	}
 	switch {
 	case !i.Enabled:
-		return api.Session{}, term.Usagef("Log in with your account name instead: andon auth login NAME", "Single sign-on is not configured on %s.", cl.Base)
+		hint := term.Textf("Log in with your account name instead: %s", term.LogIn.With("NAME"))
+		return api.Session{}, term.Usagef(hint, "Single sign-on is not configured on %s.", cl.Base)
 	case !i.Reachable:
-		return api.Session{}, term.WithHint(fmt.Errorf("the control plane cannot reach the identity provider %s", i.Issuer), "Use a token, or log in with a local account: andon auth login NAME")
+		hint := term.Textf("Use a token, or log in with a local account: %s", term.LogIn.With("NAME"))
+		return api.Session{}, term.WithHint(fmt.Errorf("the control plane cannot reach the identity provider %s", i.Issuer), hint)
 	}
 	waiting, cancel := context.WithTimeout(ctx, loginFor)
 	defer cancel()
@@ -140,24 +158,33 @@ func (c *command) logIn(ctx context.Context, cl *term.Client, name string, brows
 	return c.byBrowser(waiting, cl, fresh)
 }
 
+// openSession exchanges a password or a grant for a session.
+func openSession(ctx context.Context, cl *term.Client, proof api.LogIn) (api.Session, error) {
+	type withoutCookie struct {
+		api.LogIn
+		Cookie bool `json:"cookie,omitzero"`
+	}
+	return term.Do(ctx, cl, sendAs(ops.LogIn, withoutCookie{LogIn: proof}))
+}
+
 // byDevice logs in with a code that the user enters in a browser on any machine (RFC 8628).
 func (c *command) byDevice(ctx context.Context, cl *term.Client, fresh bool) (api.Session, error) {
-	var d api.Device
-	if err := cl.Do(ctx, http.MethodPost, "/oidc/device", nil, map[string]bool{"fresh": fresh}, &d); err != nil {
+	d, err := term.Do(ctx, cl, ops.Send(ops.BeginDevice, api.BeginDevice{Fresh: fresh}))
+	if err != nil {
 		return api.Session{}, err
 	}
 	if fresh {
 		fmt.Fprintln(c.Stderr, "Use a private browser window, so that the identity provider asks you to authenticate again.")
 	}
-	fmt.Fprintf(term.Clean(c.Stderr), "To log in, open %s and enter %s\n", d.URL, d.UserCode)
+	c.Eprintf("To log in, open %s and enter %s\n", d.URL, d.UserCode)
 	if d.Complete != "" {
-		fmt.Fprintf(term.Clean(c.Stderr), "You can also open %s and check that it shows the same code.\n", d.Complete)
+		c.Eprintf("You can also open %s and check that it shows the same code.\n", d.Complete)
 	}
 	poll := *cl
 	poll.Late = nil // waiting is expected here
 	for {
-		var s api.Session
-		if err := poll.Do(ctx, http.MethodPost, "/oidc/device/token", nil, map[string]string{"handle": d.Handle}, &s); err != nil {
+		s, err := term.Do(ctx, &poll, ops.Send(ops.EndDevice, api.DevicePoll{Handle: d.Handle}))
+		if err != nil {
 			return s, err
 		}
 		if s.Token != "" {
@@ -175,10 +202,11 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 	}
 	verifier, state := rand.Text()+rand.Text(), rand.Text()
 	sum := sha256.Sum256([]byte(verifier))
-	q := url.Values{"port": {strconv.Itoa(l.Addr().(*net.TCPAddr).Port)}, "state": {state}, "challenge": {base64.RawURLEncoding.EncodeToString(sum[:])}}
-	if fresh {
-		q.Set("fresh", "true")
-	}
+	begin := ops.Call(ops.BeginLogIn).
+		With("port", strconv.Itoa(l.Addr().(*net.TCPAddr).Port)).
+		With("state", state).
+		With("challenge", base64.RawURLEncoding.EncodeToString(sum[:])).
+		WithFlag("fresh", fresh)
 	came := make(chan url.Values, 1)
 	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, MaxHeaderBytes: 64 << 10, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		got := r.URL.Query()
@@ -207,17 +235,16 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 		}
 		<-served
 	}()
-	fmt.Fprintf(term.Clean(c.Stderr), "To log in, open this link in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Current(), q.Encode())
+	c.Eprintf("To log in, open this link in a browser on this machine:\n%s%s\n", cl.Current(), begin.Message.URL())
 	select {
 	case <-ctx.Done():
-		return api.Session{}, errors.New("the login timed out; start it again: andon auth login")
+		return api.Session{}, fmt.Errorf("the login timed out; start it again: %s", c.Render(term.TextOf(term.LogIn.With())))
 	case got := <-came:
 		if code := got.Get("error"); code != "" {
 			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: words.Shorten(code, 64), Detail: words.Shorten(got.Get("detail"), 300),
-				Hint: cmp.Or(words.Shorten(got.Get("hint"), 300), "andon auth login")}
+				Hint: cmp.Or(words.Shorten(got.Get("hint"), 300), term.LogIn.With().Command())}
 		}
-		var s api.Session
-		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"grant": got.Get("grant"), "verifier": verifier}, &s)
+		return openSession(ctx, cl, api.LogIn{Grant: got.Get("grant"), Verifier: verifier})
 	}
 }
 
@@ -225,37 +252,42 @@ func (c *command) logoutCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "logout", Short: "Log out of the control plane", Args: cobra.NoArgs,
 		Example: "  andon auth logout",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.Reach()
-			if err != nil {
-				return err
-			}
-			kept, err := c.KeptLogin(cl.Base)
-			if err != nil {
-				return err
-			}
-			if kept.Token == "" {
-				kept = c.FindClusterLogin(cl.Base)
-			}
-			if kept.Token == "" {
-				return term.Usagef("To see your login sessions on other machines: andon auth sessions list", "You are not logged in to %s on this machine.", cl.Base)
-			}
-			cl.Token = kept.Token
-			err = cl.Do(cmd.Context(), http.MethodDelete, "/session", nil, nil, nil)
-			if p := (*term.Problem)(nil); err != nil && !(errors.As(err, &p) && p.Status == http.StatusUnauthorized) {
-				return err // the session may still be valid: keep it, so that logout can be repeated
-			}
-			kept.Token, kept.Session = "", ""
-			if _, err := c.KeepLogin(kept); err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]string{"server": cl.Base, "state": "logged_out"})
-			}
-			c.Printf("Logged out of %s.\n", cl.Base)
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.logOut(cmd) },
 	}
+}
+
+func (c *command) logOut(cmd *cobra.Command) error {
+	cl, err := c.Reach()
+	if err != nil {
+		return err
+	}
+	kept, err := c.KeptLogin(cl.Base)
+	if err != nil {
+		return err
+	}
+	if kept.Token == "" {
+		kept = c.FindClusterLogin(cl.Base)
+	}
+	if kept.Token == "" {
+		hint := term.Textf("To see your login sessions on other machines: %s", listSessions.With())
+		return term.Usagef(hint, "You are not logged in to %s on this machine.", cl.Base)
+	}
+	cl.Token = kept.Token
+	_, err = term.Do(cmd.Context(), cl, ops.Call(ops.LogOut))
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	hadEnded := isProblem && problem.Status == http.StatusUnauthorized
+	if err != nil && !hadEnded {
+		return err // the session may still be valid: keep it, so that logout can be repeated
+	}
+	kept.Token, kept.Session = "", ""
+	if _, err := c.KeepLogin(kept); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]string{"server": cl.Base, "state": "logged_out"})
+	}
+	c.Printf("Logged out of %s.\n", cl.Base)
+	return nil
 }
 
 func (c *command) stepUpCmd() *cobra.Command {
@@ -270,47 +302,49 @@ authority. If your account has only a token, set a password first.
 
 Other sensitive actions, such as using break-glass, changing signing keys or creating join tokens,
 need it if you have a password or use single sign-on, or if control.step_up is set to always.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var me api.Operator
-			if err := cl.Do(cmd.Context(), http.MethodGet, "/whoami", nil, nil, &me); err != nil {
-				return err
-			}
-			if me.Kind == "session" && me.Method == "oidc" {
-				if cmd.Flags().Changed("device") {
-					browser = !device
-				}
-				s, err := c.stepUpAtIssuer(cmd.Context(), cl, browser, cmd.Flags().Changed("browser") || cmd.Flags().Changed("device"))
-				if err != nil {
-					return err
-				}
-				return c.loggedIn(cl, s)
-			}
-			if len(me.Factors) == 0 {
-				return term.Usagef("andon operators passwd", "Operator %s has no password, and a token alone cannot verify your identity. Set a password first.", me.Name)
-			}
-			secret, err := c.Secrets("Password for " + me.Name + ": ")
-			if err != nil {
-				return err
-			}
-			var v api.SteppedUp
-			if err := cl.Do(cmd.Context(), http.MethodPost, "/step-up", nil, map[string]string{"password": secret[0]}, &v); err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(v)
-			}
-			c.Printf("Verified your identity as %s. The verification expires %s.\n", me.Name, words.Until(v.Until, c.Now()))
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.stepUp(cmd, browser, device) },
 	}
 	cmd.Flags().BoolVar(&browser, "browser", false, "with single sign-on, use a browser on this machine; the default in a desktop terminal")
 	cmd.Flags().BoolVar(&device, "device", false, "with single sign-on, enter a code in a browser on any machine")
 	cmd.MarkFlagsMutuallyExclusive("browser", "device")
 	return cmd
+}
+
+func (c *command) stepUp(cmd *cobra.Command, browser, device bool) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	me, err := term.Do(cmd.Context(), cl, ops.Call(ops.GetCurrentOperator))
+	if err != nil {
+		return err
+	}
+	if me.Kind == "session" && me.Method == "oidc" {
+		if cmd.Flags().Changed("device") {
+			browser = !device
+		}
+		s, err := c.stepUpAtIssuer(cmd.Context(), cl, browser, cmd.Flags().Changed("browser") || cmd.Flags().Changed("device"))
+		if err != nil {
+			return err
+		}
+		return c.loggedIn(cl, s)
+	}
+	if len(me.Factors) == 0 {
+		return term.Usagef(setPassword.With(), "Operator %s has no password, and a token alone cannot verify your identity. Set a password first.", me.Name)
+	}
+	secret, err := c.Secrets("Password for " + me.Name + ": ")
+	if err != nil {
+		return err
+	}
+	v, err := term.Do(cmd.Context(), cl, ops.Send(ops.StepUp, api.StepUp{Password: secret[0]}))
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(v)
+	}
+	c.Printf("Verified your identity as %s. The verification expires %s.\n", me.Name, words.Until(v.Until, c.Now()))
+	return nil
 }
 
 // stepUpAtIssuer logs in again at the identity provider. Unless a flag has chosen the flow, it prefers this machine's
@@ -323,8 +357,8 @@ func (c *command) stepUpAtIssuer(ctx context.Context, cl *term.Client, browser, 
 	s, err := c.logIn(ctx, cl, "", browser, true)
 	p, refused := errors.AsType[*term.Problem](err)
 	if refused && !browser && !chosen && !remote && (p.Field == "auth_time" || p.Code == "oidc_unavailable") {
-		fmt.Fprintln(c.Stderr, "The identity provider did not authenticate you again with a code. If this machine has no browser, "+
-			"press Ctrl-C and open the link from this command in a private window: andon auth step-up --device")
+		c.Eprintf("The identity provider did not authenticate you again with a code. If this machine has no browser, "+
+			"press Ctrl-C and open the link from this command in a private window: %s\n", stepUp.With("--device"))
 		return c.logIn(ctx, cl, "", true, true)
 	}
 	return s, err

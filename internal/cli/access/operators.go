@@ -3,8 +3,6 @@ package access
 import (
 	"context"
 	"errors"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,16 +10,22 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
+var (
+	deleteOperator = words.NewVerb("operator.delete", "operators", "delete")
+	setPassword    = words.NewVerb("operator.set_password", "operators", "passwd")
+)
+
 func (c *command) operatorsCmd() *cobra.Command {
-	cmd := term.Noun(kinds.Operator, "operators", "Manage the people who use Andon, and their roles", c.operatorsAddCmd(), c.operatorsListCmd(), c.operatorsRolesCmd(), c.operatorsEnrolCmd(), c.operatorsPasswdCmd(), c.operatorsRemoveCmd())
+	cmd := term.Noun(kinds.Operator, "operators", "Manage the people who use Andon, and their roles", c.operatorsCreateCmd(), c.operatorsListCmd(), c.operatorsRolesCmd(), c.operatorsEnrollCmd(), c.operatorsPasswdCmd(), c.operatorsDeleteCmd())
 	term.OfferListAndShow(cmd, "operators")
 	return cmd
 }
 
-func (c *command) operatorsAddCmd() *cobra.Command {
+func (c *command) operatorsCreateCmd() *cobra.Command {
 	var roles []string
 	cmd := &cobra.Command{
 		Use: "create NAME --role ROLE", Short: "Create an operator account", Args: term.Exactly(1),
@@ -30,43 +34,46 @@ must enroll, which replaces that token, before their approvals count.
 
 If the role needs approval, the account starts as a viewer and Andon requests the role change.`,
 		Example: "  andon operators create oncall-1 --role responder,approver",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(roles) == 0 && c.Interactive {
-				role := ""
-				if err := c.Need(&role, "--role", allRoles); err != nil {
-					return err
-				}
-				roles = strings.Split(role, ",")
-			}
-			if len(roles) == 0 {
-				return term.Usagef("--role responder", "--role is required. Choose from %s.", allRoles)
-			}
-			add := func(roles []string) error { return c.addOperator(cmd, args[0], roles) }
-			err := add(roles)
-			if p := (*term.Problem)(nil); c.Output == "json" || !errors.As(err, &p) || p.Code != "approval_needed" {
-				return err
-			}
-			if err := add([]string{"viewer"}); err != nil {
-				return err
-			}
-			return c.giveRoles(cmd, args[0], roles, term.NoReason)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.createOperator(cmd, args[0], roles) },
 	}
 	cmd.Flags().StringSliceVar(&roles, "role", nil, "roles of the operator: "+allRoles+" (required)")
 	return cmd
 }
 
+func (c *command) createOperator(cmd *cobra.Command, name string, roles []string) error {
+	if len(roles) == 0 && c.Interactive {
+		role := ""
+		if err := c.Need(&role, "--role", allRoles); err != nil {
+			return err
+		}
+		roles = strings.Split(role, ",")
+	}
+	if len(roles) == 0 {
+		return term.Usagef("--role responder", "--role is required. Choose from %s.", allRoles)
+	}
+	err := c.addOperator(cmd, name, roles)
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	if c.Output == "json" || !isProblem || problem.Code != "approval_needed" {
+		return err
+	}
+	if err := c.addOperator(cmd, name, []string{"viewer"}); err != nil {
+		return err
+	}
+	return c.giveRoles(cmd, name, roles, term.NoReason)
+}
+
 func (c *command) addOperator(cmd *cobra.Command, name string, roles []string) error {
-	return term.Send(c.Command, cmd, http.MethodPost, "/operators", map[string]any{"name": name, "roles": roles}, func(op *api.NamedOperator) error {
+	return term.Run(c.Command, cmd, ops.Send(ops.CreateOperator, api.NewOperator{Name: name, Roles: roles}), func(op *api.NamedOperator) error {
 		c.Printf("Created operator %s (%s) with the role %s.\n%s\nThe token is not shown again. Send it to the operator privately.\n", op.Name, op.ID, op.Role, op.Token)
-		c.Printf("Because you have seen the token, approvals by %s count only after they replace it with the next command.\nundo: andon operators delete %s\n", op.Name, op.ID)
-		c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s andon operators enroll\n", op.Token)
+		c.Printf("Because you have seen the token, approvals by %s count only after they replace it with the next command.\n", op.Name)
+		c.PrintUndo(deleteOperator.On(op.ID))
+		c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s %s\n", op.Token, term.EnrollOperator.With())
 		return nil
 	})
 }
 
-// operatorsEnrolCmd replaces the first token of an operator, which an administrator has seen.
-func (c *command) operatorsEnrolCmd() *cobra.Command {
+// operatorsEnrollCmd replaces the first token of an operator, which an administrator has seen.
+func (c *command) operatorsEnrollCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "enroll", Short: "Replace your initial token with one that only you know", Args: cobra.NoArgs,
 		Long: `Replace your initial token with one that only you know. The administrator who created your account
@@ -76,42 +83,56 @@ Enrolling also revokes the account's password, login sessions and API tokens. If
 have already enrolled and you have not, someone else used your token. Tell an administrator.`,
 		Example: "  ANDON_TOKEN=op_… andon operators enroll",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Send(c.Command, cmd, http.MethodPost, "/enrol", nil, func(op *api.NamedOperator) error {
-				c.Printf("Enrolled operator %s (%s) with the role %s.\n%s\nThis is your new token. It is not shown again. Next, set a password so that you can log in.\n", op.Name, op.ID, op.Role, op.Token)
-				c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s andon operators passwd\n", op.Token) // with this token, not that of a data folder
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.EnrollOperator), c.printEnrolled)
 		},
 	}
+}
+
+func (c *command) printEnrolled(op *api.NamedOperator) error {
+	c.Printf("Enrolled operator %s (%s) with the role %s.\n%s\nThis is your new token. It is not shown again. Next, set a password so that you can log in.\n", op.Name, op.ID, op.Role, op.Token)
+	c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s %s\n", op.Token, setPassword.With()) // with this token, not that of a data folder
+	return nil
 }
 
 func (c *command) operatorsListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the operators", Args: cobra.NoArgs,
 		Example: "  andon operators list",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/operators", "operators", "", []string{"ID", "NAME", "ROLE", "SOURCE", "LOGIN", "CREATED", "CREATOR", "STATE"}, func(op *api.NamedOperator) []string {
-				state := "active"
-				if !op.Enrolled {
-					state = "not enrolled"
-				}
-				if !op.RemovedAt.IsZero() {
-					state = "deleted " + words.Until(op.RemovedAt, c.Now())
-				}
-				return []string{op.ID, c.Cut(op.Name, 24), op.Role, op.Source, term.Dash(strings.Join(op.Factors, ", ")), words.Until(op.CreatedAt, c.Now()), c.Person(op.CreatedBy), state}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listOperators(cmd) },
 	}
 }
 
-func (c *command) operatorsRemoveCmd() *cobra.Command {
+func (c *command) listOperators(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListOperators), term.Listing[api.OperatorList, api.NamedOperator]{
+		Items: func(list *api.OperatorList) *[]api.NamedOperator { return &list.Operators },
+		Head:  []string{"ID", "NAME", "ROLE", "SOURCE", "LOGIN", "CREATED", "CREATOR", "STATE"},
+		Row:   c.formatOperatorRow,
+	})
+}
+
+func (c *command) formatOperatorRow(op *api.NamedOperator) []string {
+	state := "active"
+	if !op.Enrolled {
+		state = "not enrolled"
+	}
+	if !op.RemovedAt.IsZero() {
+		state = "deleted " + words.Until(op.RemovedAt, c.Now())
+	}
+	return []string{
+		op.ID, c.Cut(op.Name, 24), op.Role, op.Source, term.Dash(strings.Join(op.Factors, ", ")),
+		words.Until(op.CreatedAt, c.Now()), c.Person(op.CreatedBy), state,
+	}
+}
+
+func (c *command) operatorsDeleteCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "delete ID", Short: "Delete an operator and revoke their access", Args: term.Exactly(1),
 		Long:    "Delete an operator. Their tokens and login sessions stop working, and their approvals of open\nrequests no longer count. You cannot delete the last administrator with a local account.",
 		Example: `  andon operators delete lead-1 --reason "left the company"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Send(c.Command, cmd, http.MethodDelete, "/operators/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, func(op *api.NamedOperator) error {
+			request := ops.Call(ops.RemoveOperator, args[0]).With("reason", reason)
+			return term.Run(c.Command, cmd, request, func(op *api.NamedOperator) error {
 				c.Printf("Deleted operator %s (%s).\n", op.Name, op.ID)
 				return nil
 			})
@@ -142,13 +163,13 @@ func (c *command) operatorsRolesCmd() *cobra.Command {
 }
 
 func (c *command) giveRoles(cmd *cobra.Command, who string, roles []string, reason string) error {
-	var before api.OperatorList
-	_ = c.Call(cmd.Context(), http.MethodGet, "/operators", nil, &before) // without it, no undo is printed
-	return term.Send(c.Command, cmd, http.MethodPost, "/operators/"+url.PathEscape(who)+"/roles", map[string]any{"roles": roles, "reason": reason}, func(op *api.NamedOperator) error {
+	before, _ := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.ListOperators)) // without it, no undo is printed
+	request := ops.Send(ops.ChangeRoles, api.NewRoles{Roles: roles, Reason: reason}, who)
+	return term.Run(c.Command, cmd, request, func(op *api.NamedOperator) error {
 		c.Printf("Operator %s (%s) now has the role %s.\n", op.Name, op.ID, op.Role)
 		for _, was := range before.Operators {
 			if was.ID == op.ID && len(was.Roles) > 0 && was.Role != op.Role {
-				c.Printf("undo: andon operators roles %s --role %s\n", op.ID, strings.Join(was.Roles, ","))
+				c.PrintUndo(words.SetRoles.On(op.ID, "--role", strings.Join(was.Roles, ",")))
 			}
 		}
 		return nil
@@ -185,7 +206,7 @@ token stays valid.`,
 }
 
 func (c *command) removePassword(ctx context.Context, cl *term.Client, id, reason string) error {
-	if err := cl.Do(ctx, http.MethodDelete, "/operators/"+url.PathEscape(id)+"/password?reason="+url.QueryEscape(reason), nil, nil, nil); err != nil {
+	if _, err := term.Do(ctx, cl, ops.Call(ops.RemovePassword, id).With("reason", reason)); err != nil {
 		return err
 	}
 	if c.Output == "json" {
@@ -197,21 +218,21 @@ func (c *command) removePassword(ctx context.Context, cl *term.Client, id, reaso
 
 // setPassword sets the password of the operator who runs the command.
 func (c *command) setPassword(ctx context.Context, cl *term.Client) error {
-	var me api.Operator
-	if err := cl.Do(ctx, http.MethodGet, "/whoami", nil, nil, &me); err != nil {
+	me, err := term.Do(ctx, cl, ops.Call(ops.GetCurrentOperator))
+	if err != nil {
 		return err
 	}
 	secrets, err := c.readPasswords(&me)
 	if err != nil {
 		return err
 	}
-	body := map[string]string{"password": secrets[0]}
+	body := api.NewPassword{Password: secrets[0]}
 	if len(secrets) > 1 {
-		body["current"] = secrets[1]
+		body.Current = secrets[1]
 	}
-	var set api.Password
-	if err := cl.Do(ctx, http.MethodPut, "/password", nil, body, &set); err != nil {
-		if p := (*term.Problem)(nil); errors.As(err, &p) && p.Code == "login_failed" && !c.Interactive {
+	set, err := term.Do(ctx, cl, ops.Send(ops.SetPassword, body))
+	if err != nil {
+		if p, ok := errors.AsType[*term.Problem](err); ok && p.Code == "login_failed" && !c.Interactive {
 			p.Hint = "Nothing was changed. Put the new password on the first line of stdin, and the current password on the second."
 		}
 		return err
@@ -219,7 +240,8 @@ func (c *command) setPassword(ctx context.Context, cl *term.Client) error {
 	if c.Output == "json" {
 		return c.JSON(set)
 	}
-	c.Printf("Set the password of %s (%s).\nnext: %s\n", me.Name, set.ID, term.QuoteAll([]string{"auth", "login", me.Name}))
+	c.Printf("Set the password of %s (%s).\n", me.Name, set.ID)
+	c.PrintNext(term.LogIn.With(me.Name))
 	return nil
 }
 

@@ -3,8 +3,6 @@ package access
 import (
 	"cmp"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,6 +11,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 func (c *command) signingKeysCmd() *cobra.Command {
@@ -33,7 +32,7 @@ func (c *command) signingListCmd() *cobra.Command {
 		Use: "list", Short: "List the signing keys and the gateways that trust the current key", Args: cobra.NoArgs,
 		Example: "  andon gateways signing-keys list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.signing(cmd, http.MethodGet, "/signing-keys", nil)
+			return term.Run(c.Command, cmd, ops.Call(ops.ListSigningKeys), c.printSigningKeys)
 		},
 	}
 }
@@ -61,7 +60,7 @@ A key that was replaced cannot be used again.`,
 			if err := c.rotate(cmd, to, reason); err != nil {
 				return err
 			}
-			return c.signing(cmd, http.MethodGet, "/signing-keys", nil)
+			return term.Run(c.Command, cmd, ops.Call(ops.ListSigningKeys), c.printSigningKeys)
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "location of the new signing key, such as file:2027 (required)")
@@ -83,43 +82,40 @@ key in its gateway.trust.`,
 			if err := c.Need(&reason, "--reason", "found on a laptop"); err != nil {
 				return err
 			}
-			return c.signing(cmd, http.MethodPost, "/signing-keys/"+url.PathEscape(args[0])+"/revoke", map[string]string{"reason": reason})
+			return term.Run(c.Command, cmd, ops.Send(ops.RevokeSigningKey, api.Lift{Reason: reason}, args[0]), c.printSigningKeys)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for revoking the signing key")
 	return cmd
 }
 
-// signing sends a command about signing keys and prints the resulting list.
-func (c *command) signing(cmd *cobra.Command, method, path string, body any) error {
-	return term.Send(c.Command, cmd, method, path, body, func(list *api.SigningKeyList) error {
-		rows := [][]string{{"KEY", "STATE", "SINCE", "OPERATOR", "LOCATION"}}
-		for _, k := range list.Keys {
-			since := "setup"
-			if !k.Since.IsZero() {
-				since = words.Until(k.Since, c.Now())
-			}
-			where := cmp.Or(k.Source, "-")
-			rows = append(rows, []string{k.ID, k.State, since, c.Person(k.By), c.Cut(where, 60)})
+func (c *command) printSigningKeys(list *api.SigningKeyList) error {
+	rows := [][]string{{"KEY", "STATE", "SINCE", "OPERATOR", "LOCATION"}}
+	for _, k := range list.Keys {
+		since := "setup"
+		if !k.Since.IsZero() {
+			since = words.Until(k.Since, c.Now())
 		}
-		term.Table(c.Stdout, rows)
-		for _, k := range list.Keys {
-			if k.State == "current" {
-				c.Printf("Public key for gateway.trust: %s\n", k.Public)
-			}
-			if !k.SessionUntil.IsZero() {
-				c.Printf("Signing key %s is in an ssh-agent or hardware token. The temporary key that signs on its behalf is valid until %s.\n", k.ID, k.SessionUntil.Format(time.RFC3339))
-			}
-			if k.Trouble != "" {
-				c.Printf("warning: Signing key %s is unavailable: %s\n", k.ID, k.Trouble)
-			}
+		where := cmp.Or(k.Source, "-")
+		rows = append(rows, []string{k.ID, k.State, since, c.Person(k.By), c.Cut(where, 60)})
+	}
+	term.Table(c.Stdout, rows)
+	for _, k := range list.Keys {
+		if k.State == "current" {
+			c.Printf("Public key for gateway.trust: %s\n", k.Public)
 		}
-		c.Printf("%s\n", following(list))
-		if list.Note != "" {
-			c.Printf("%s\n", list.Note)
+		if !k.SessionUntil.IsZero() {
+			c.Printf("Signing key %s is in an ssh-agent or hardware token. The temporary key that signs on its behalf is valid until %s.\n", k.ID, k.SessionUntil.Format(time.RFC3339))
 		}
-		return nil
-	})
+		if k.Trouble != "" {
+			c.PrintWarning("Signing key %s is unavailable: %s", k.ID, term.Prose(k.Trouble))
+		}
+	}
+	c.Printf("%s\n", following(list))
+	if list.Note != "" {
+		c.Printf("%s\n", term.Prose(list.Note))
+	}
+	return nil
 }
 
 // rotate requests the rotation, then waits about 2 seconds for gateways to confirm the new key.
@@ -128,8 +124,8 @@ func (c *command) rotate(cmd *cobra.Command, to, reason string) error {
 	if err != nil {
 		return err
 	}
-	var list api.SigningKeyList
-	if err := cl.Do(cmd.Context(), http.MethodPost, "/signing-keys/rotate", nil, map[string]string{"to": to, "reason": reason}, &list); err != nil {
+	list, err := term.Do(cmd.Context(), cl, ops.Send(ops.RotateSigningKey, api.Rotation{To: to, Reason: reason}))
+	if err != nil {
 		return err
 	}
 	for range 20 {
@@ -139,8 +135,8 @@ func (c *command) rotate(cmd *cobra.Command, to, reason string) error {
 		if err := timex.Sleep(cmd.Context(), 100*time.Millisecond); err != nil {
 			return err
 		}
-		list = api.SigningKeyList{}
-		if err := cl.Do(cmd.Context(), http.MethodGet, "/signing-keys", nil, nil, &list); err != nil {
+		list, err = term.Do(cmd.Context(), cl, ops.Call(ops.ListSigningKeys))
+		if err != nil {
 			return err
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,8 +20,15 @@ import (
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 	"andon/plan"
+)
+
+var (
+	patchPlan          = words.NewVerb("postmortem.patch_plan", "postmortems", "patch")
+	completePostmortem = words.NewVerb("postmortem.complete", "postmortems", "complete")
+	setActionItem      = words.NewVerb("postmortem.set_action_item", "postmortems", "action")
 )
 
 // command is one command of this package.
@@ -32,31 +38,39 @@ type command struct{ *term.Command }
 func New(t *term.Command) *cobra.Command {
 	c := &command{t}
 	cmd := term.Noun(kinds.Incident, "postmortems", "Write up an incident, starting from a draft that Andon prepares",
-		c.listCmd(), c.showCmd(), c.answerCmd(), c.actionCmd(), c.patchCmd(), c.discloseCmd(), c.completeCmd(), c.exportCmd(), c.actionsCmd(), c.causesCmd())
+		c.listCmd(), c.showCmd(), c.updateCmd(), c.actionCmd(), c.patchCmd(), c.discloseCmd(), c.completeCmd(), c.exportCmd(), c.actionsCmd(), c.causesCmd())
 	cmd.Long = postmortemsHelp
 	cmd.Example = "  andon postmortems show i-1\n  andon postmortems update i-1 --origin misuse\n  andon postmortems complete i-1"
 	return cmd
 }
 
-func path(id string) string { return "/after-actions/" + url.PathEscape(id) }
-
 func (c *command) listCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List postmortems that are required or have been started", Args: cobra.NoArgs,
 		Example: "  andon postmortems list",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/after-actions", "reviews", "No postmortems are required or in progress.", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {
-				state := v.State
-				if v.HasChanged {
-					state += ", changed since completion"
-				}
-				if v.Late {
-					state = "OVERDUE"
-				}
-				return []string{v.ID, state, words.Until(v.Due, c.Now()), term.Dash(v.Owner), strconv.Itoa(v.OpenActions), c.Titled(v.Title, 60, v.Exercise)}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listPostmortems(cmd) },
 	}
+}
+
+func (c *command) listPostmortems(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListAfterActions), term.Listing[api.AfterActionList, api.AfterActionRow]{
+		Items:  func(list *api.AfterActionList) *[]api.AfterActionRow { return &list.Reviews },
+		Empty:  term.Textf("No postmortems are required or in progress."),
+		Head:   []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"},
+		Row:    c.formatPostmortemRow,
+		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},
+	})
+}
+
+func (c *command) formatPostmortemRow(v *api.AfterActionRow) []string {
+	state := v.State
+	if v.HasChanged {
+		state += ", changed since completion"
+	}
+	if v.Late {
+		state = "OVERDUE"
+	}
+	return []string{v.ID, state, words.Until(v.Due, c.Now()), term.Dash(v.Owner), strconv.Itoa(v.OpenActions), c.Titled(v.Title, 60, v.Exercise)}
 }
 
 func (c *command) showCmd() *cobra.Command {
@@ -65,22 +79,27 @@ func (c *command) showCmd() *cobra.Command {
 		Use: "show ID", Short: "Show a postmortem and what is left to fill in", Args: term.Exactly(1),
 		Example: "  andon postmortems show i-1\n  andon postmortems show i-1 --full",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, path(args[0]), func(v *api.AfterAction) error {
-				c.Printf("Postmortem: %s\n%s\n", document.Plain(v.Title), term.Lines(strings.Join(slicesx.Map(document.Head(v), term.Tidy), "\n")))
-				for _, s := range document.Sections(v) {
-					if full || !s.Detail {
-						c.printSection(&s)
-					}
-				}
-				if c.Printf("\n"); !full {
-					c.Printf("To include all corrections, approvals, notices and audit log entries: andon postmortems show %s --full\n", v.ID)
-				}
-				return c.printNext(v)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetAfterAction, args[0]), func(v *api.AfterAction) error {
+				return c.printPostmortem(v, full)
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&full, "full", false, "include empty sections, and all corrections, approvals, notices and audit log entries")
 	return cmd
+}
+
+func (c *command) printPostmortem(v *api.AfterAction, full bool) error {
+	c.Printf("Postmortem: %s\n%s\n", document.Plain(v.Title), term.Lines(strings.Join(slicesx.Map(document.Head(v), term.Tidy), "\n")))
+	for _, s := range document.Sections(v) {
+		if full || !s.Detail {
+			c.printSection(&s)
+		}
+	}
+	c.Printf("\n")
+	if !full {
+		c.Printf("To include all corrections, approvals, notices and audit log entries: %s\n", words.ShowPostmortem.On(v.ID, "--full"))
+	}
+	return c.printNext(v)
 }
 
 func (c *command) printSection(s *document.Section) {
@@ -99,13 +118,13 @@ func (c *command) printSection(s *document.Section) {
 // printNext prints the state of a review, with the commands that bring it further.
 func (c *command) printNext(v *api.AfterAction) error {
 	c.Printf("Postmortem %s: %s.\n", v.ID, document.StandingOf(v))
-	next := ""
+	var next term.Text
 	for _, item := range v.Missing {
-		do := document.Command(v.ID, item)
+		do := term.TextOf(term.Prose(document.Command(v.ID, item)))
 		if item == "plan" && v.Plan.YAML != "" && !v.Plan.Applied {
-			do = "andon postmortems patch " + v.ID + " plan"
+			do = term.TextOf(patchPlan.On(v.ID, "plan"))
 		}
-		if next == "" {
+		if next.IsEmpty() {
 			next = do
 			c.Printf("Left to fill in\n")
 		}
@@ -114,10 +133,10 @@ func (c *command) printNext(v *api.AfterAction) error {
 	if slices.Contains(v.Missing, "origins") {
 		c.Printf("CAUSE is %s.\n", words.Either(afteraction.Origins.Names()))
 	}
-	if next == "" && (v.State == afteraction.Draft || len(v.Changed) > 0) {
-		next = "andon postmortems complete " + v.ID
+	if next.IsEmpty() && (v.State == afteraction.Draft || len(v.Changed) > 0) {
+		next = term.TextOf(completePostmortem.On(v.ID))
 	}
-	c.PrintNextString(next)
+	c.PrintNextText(next)
 	return nil
 }
 
@@ -127,22 +146,21 @@ func (c *command) exportCmd() *cobra.Command {
 		Use: "export ID", Short: "Export a postmortem as Markdown, HTML or JSON", Args: term.Exactly(1),
 		Long:    "Export a postmortem to share or archive it. The export carries the strictest sharing label (TLP) of\nits content. It leaves out personal notes and entries with their own need-to-know restriction.",
 		Example: "  andon postmortems export i-1 -f i-1.md\n  andon postmortems export i-1 --format html > i-1.html",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if format == "" && c.Output == "json" {
-				format = "json"
-			} else if format == "" {
-				format = map[string]string{".html": "html", ".json": "json", ".patch": "patch", ".diff": "patch"}[strings.ToLower(filepath.Ext(file))]
-			}
-			query := ""
-			if format != "" {
-				query = "?format=" + url.QueryEscape(format)
-			}
-			return c.Save(file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), path(args[0])+"/export"+query, w) })
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.exportPostmortem(cmd, args[0], format, file) },
 	}
 	cmd.Flags().StringVar(&format, "format", "", "markdown, html, json, or patch for the proposed plan change as a diff (default: from the file extension, or markdown)")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this new `file` instead of standard output")
 	return cmd
+}
+
+func (c *command) exportPostmortem(cmd *cobra.Command, id, format, file string) error {
+	if format == "" && c.Output == "json" {
+		format = "json"
+	} else if format == "" {
+		format = map[string]string{".html": "html", ".json": "json", ".patch": "patch", ".diff": "patch"}[strings.ToLower(filepath.Ext(file))]
+	}
+	request := ops.Call(ops.ExportAfterAction, id).With("format", format)
+	return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), request.Message, w) })
 }
 
 func (c *command) patchCmd() *cobra.Command {
@@ -150,38 +168,41 @@ func (c *command) patchCmd() *cobra.Command {
 		Use: "patch ID FOLDER", Short: "Write a postmortem's proposed plan change to your plan folder", Args: term.Exactly(2),
 		Long:    "Add a file to your plan folder with the threat, trigger or playbook that the plan lacked during the\nincident. Callers and filter patterns become variables. Nothing takes effect until you apply the plan.",
 		Example: "  andon postmortems patch i-1 plan",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			var v api.AfterAction
-			if err := c.FetchPath(cmd, path(args[0]), &v); err != nil {
-				return err
-			}
-			file, err := writePatch(args[1], &v.Plan)
-			switch {
-			case err != nil:
-				return err
-			case c.Output == "json":
-				return c.JSON(map[string]any{"file": file, "changes": v.Plan.Changes, "by_hand": v.Plan.ByHand})
-			case file == "":
-				c.Printf("No file was written. %s\n", v.Plan.Says)
-			default:
-				c.Printf("Wrote %s, which adds %s.\n", file, strings.Join(v.Plan.Changes, "; "))
-			}
-			for _, change := range v.Plan.ByHand {
-				c.Printf("Manual change: %s\n", change)
-			}
-			if file != "" {
-				c.Printf("Review and edit the file, then check the plan: %s\nnext: %s\n", words.Command("plan", "check", args[1]), words.Command("plan", "apply", args[1], "--reason", "postmortem of "+v.ID))
-			}
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.patchPlan(cmd, args[0], args[1]) },
 	}
+}
+
+func (c *command) patchPlan(cmd *cobra.Command, id, folder string) error {
+	v, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetAfterAction, id))
+	if err != nil {
+		return err
+	}
+	file, err := writePatch(folder, &v.Plan)
+	switch {
+	case err != nil:
+		return err
+	case c.Output == "json":
+		return c.JSON(map[string]any{"file": file, "changes": v.Plan.Changes, "by_hand": v.Plan.ByHand})
+	case file == "":
+		c.Printf("No file was written. %s\n", term.Prose(v.Plan.Says))
+	default:
+		c.Printf("Wrote %s, which adds %s.\n", file, strings.Join(v.Plan.Changes, "; "))
+	}
+	for _, change := range v.Plan.ByHand {
+		c.Printf("Manual change: %s\n", change)
+	}
+	if file != "" {
+		c.Printf("Review and edit the file, then check the plan: %s\n", words.CheckPlan.With(folder))
+		c.PrintNext(term.ApplyPlan.With(folder, "--reason", "postmortem of "+v.ID))
+	}
+	return nil
 }
 
 // writePatch adds the file to a plan's folder and returns its name; "" if there is none. It leaves no file
 // with which the plan cannot be loaded.
 func writePatch(folder string, p *api.PlanPatch) (string, error) {
 	if _, err := plan.Load(os.DirFS(folder)); err != nil {
-		return "", term.WithHint(errors.New("the folder "+folder+" does not contain a valid plan: "+err.Error()), words.Command("plan", "check", folder))
+		return "", term.WithHint(errors.New("the folder "+folder+" does not contain a valid plan: "+err.Error()), words.CheckPlan.With(folder))
 	}
 	if p.YAML == "" {
 		return "", nil
@@ -189,7 +210,7 @@ func writePatch(folder string, p *api.PlanPatch) (string, error) {
 	file := filepath.Join(folder, filepath.Base(p.File))
 	out, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return "", term.WithHint(errors.New("the file "+file+" already exists, so nothing was written"), words.Command("plan", "check", folder))
+		return "", term.WithHint(errors.New("the file "+file+" already exists, so nothing was written"), words.CheckPlan.With(folder))
 	} else if err != nil {
 		return "", err
 	}
@@ -198,7 +219,7 @@ func writePatch(folder string, p *api.PlanPatch) (string, error) {
 		_, err = plan.Load(os.DirFS(folder))
 	}
 	if err != nil {
-		err = term.WithHint(errors.New("the proposed change could not be added to the plan in this folder, so nothing was written: "+err.Error()), words.Command("plan", "diff", folder))
+		err = term.WithHint(errors.New("the proposed change could not be added to the plan in this folder, so nothing was written: "+err.Error()), term.DiffPlan.With(folder))
 		return "", errors.Join(err, os.Remove(file))
 	}
 	return file, nil
@@ -208,27 +229,45 @@ func (c *command) actionsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "actions", Short: "List the open action items of all postmortems", Args: cobra.NoArgs,
 		Example: "  andon postmortems actions",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/after-actions/actions", "actions", "No action items are open.", []string{"POSTMORTEM", "ID", "OWNER", "DUE", "ACTION"}, func(a *api.CorrectiveAction) []string {
-				due := words.Until(a.Due, c.Now())
-				if a.Late {
-					due += ", OVERDUE"
-				}
-				return []string{a.Review, a.ID, a.Owner, due, c.Cut(a.Text, 70)}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listActionItems(cmd) },
 	}
+}
+
+func (c *command) listActionItems(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListCorrectiveActions), term.Listing[api.CorrectiveActionList, api.CorrectiveAction]{
+		Items: func(list *api.CorrectiveActionList) *[]api.CorrectiveAction { return &list.Actions },
+		Empty: term.Textf("No action items are open."),
+		Head:  []string{"POSTMORTEM", "ID", "OWNER", "DUE", "ACTION"},
+		Row:   c.formatActionItemRow,
+	})
+}
+
+func (c *command) formatActionItemRow(a *api.CorrectiveAction) []string {
+	due := words.Until(a.Due, c.Now())
+	if a.Late {
+		due += ", OVERDUE"
+	}
+	return []string{a.Review, a.ID, a.Owner, due, c.Cut(a.Text, 70)}
 }
 
 func (c *command) causesCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "causes", Short: "Count the causes in the past year's postmortems", Args: cobra.NoArgs,
 		Example: "  andon postmortems causes",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/after-actions/causes", "causes", "No postmortem from the past year names a cause.", []string{"TYPE", "CAUSE", "COUNT", "OPEN ACTIONS", "POSTMORTEMS"}, func(n *api.CauseCount) []string {
-				kind := cmp.Or(map[string]string{"origin": "root cause", "let_through": "contributing factor"}[n.Question], n.Question)
-				return []string{kind, n.Cause, strconv.Itoa(len(n.Reviews)), strconv.Itoa(n.OpenActions), c.Cut(strings.Join(n.Reviews, ", "), 60)}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listCauses(cmd) },
 	}
+}
+
+func (c *command) listCauses(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, ops.Call(ops.CountCauses), term.Listing[api.CauseList, api.CauseCount]{
+		Items: func(list *api.CauseList) *[]api.CauseCount { return &list.Causes },
+		Empty: term.Textf("No postmortem from the past year names a cause."),
+		Head:  []string{"TYPE", "CAUSE", "COUNT", "OPEN ACTIONS", "POSTMORTEMS"},
+		Row:   c.formatCauseRow,
+	})
+}
+
+func (c *command) formatCauseRow(n *api.CauseCount) []string {
+	kind := cmp.Or(map[string]string{"origin": "root cause", "let_through": "contributing factor"}[n.Question], n.Question)
+	return []string{kind, n.Cause, strconv.Itoa(len(n.Reviews)), strconv.Itoa(n.OpenActions), c.Cut(strings.Join(n.Reviews, ", "), 60)}
 }

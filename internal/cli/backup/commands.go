@@ -20,7 +20,7 @@ type Commands struct {
 func New(t *term.Command) Commands {
 	c := &command{t}
 	return Commands{
-		Create:  c.backupCmd(),
-		Restore: c.restoreBackupCmd(),
+		Create:  c.createCmd(),
+		Restore: c.restoreCmd(),
 	}
 }

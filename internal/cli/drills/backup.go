@@ -11,8 +11,11 @@ import (
 	"andon/internal/app/transfer"
 	"andon/internal/cli/backup"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
+
+var runBackupDrill = words.NewVerb("drill.run_backup", "plan", "drills", "backup")
 
 const mutedCopy = `
 
@@ -34,53 +37,66 @@ func (c *command) restoreCmd() *cobra.Command {
 	})
 }
 
+// copyOptions are the flags of the drills that restore a copy.
+type copyOptions struct {
+	config  string
+	data    string
+	scratch string
+}
+
 // copyCmd completes a command that restores a copy: from the file in its argument, or from a new backup.
 func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
-	var file, data, scratch string
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		conf, err := c.Installation(file, data)
-		if err != nil {
-			return err
-		}
-		source, needed, hint := conf.Data, conf.Layout().Ledger(), "Run this drill on the control plane's machine, and specify its data folder with --data."
-		if conf.IsInDatabase() {
-			needed = conf.Data
-			if err := transfer.CheckVariables(&conf.Control); err != nil && what == plan.DrillBackup {
-				return err
-			}
-		}
-		if len(args) > 0 {
-			source, needed, hint = args[0], args[0], "Specify an existing backup file, or test a new backup: andon plan drills backup"
-		}
-		f, err := os.Open(needed)
-		if err != nil { // a mistake in the command is no failed drill
-			return term.WithHint(err, hint)
-		}
-		f.Close()
-		r, err := c.begin(cmd.Context(), what, source)
-		if err != nil {
-			return err
-		}
-		dir, err := os.MkdirTemp(scratch, "andon-drill-") // only its owner can read it: it gets private keys
-		if err != nil {
-			return term.WithHint(err, "Use --scratch to choose a folder with room for two copies of the data folder.")
-		}
-		defer os.RemoveAll(dir)
-		if restored := filepath.Join(dir, "copy"); c.restore(cmd.Context(), r, conf, source, dir, restored) {
-			conf.Data = restored
-			held, err := c.Daemons.Muted(cmd.Context(), conf)
-			if r.check("control plane loaded", term.Entries(held.Entries)+" verified", err) {
-				r.Copy = &held
-			}
-		}
-		return c.record(cmd.Context(), r)
-	}
+	var o copyOptions
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return c.runCopyDrill(cmd.Context(), what, args, o) }
 	f := cmd.Flags()
-	f.StringVar(&file, "config", "", "configuration `file` that locates the data folder and signing keys (default: ANDON_CONFIG, or ./andon.yaml if it exists)")
-	f.StringVar(&data, "data", "", term.DataHelp)
-	f.StringVar(&scratch, "scratch", "", "`folder` for the temporary copy (default: TMPDIR)")
+	f.StringVar(&o.config, "config", "", "configuration `file` that locates the data folder and signing keys (default: ANDON_CONFIG, or ./andon.yaml if it exists)")
+	f.StringVar(&o.data, "data", "", term.DataHelp)
+	f.StringVar(&o.scratch, "scratch", "", "`folder` for the temporary copy (default: TMPDIR)")
 	term.MustNotBeEmpty(cmd, "config", "data")
 	return cmd
+}
+
+func (c *command) runCopyDrill(ctx context.Context, what string, args []string, o copyOptions) error {
+	conf, err := c.Installation(o.config, o.data)
+	if err != nil {
+		return err
+	}
+	source := conf.Data
+	needed := conf.Layout().Ledger()
+	hint := term.Textf("Run this drill on the control plane's machine, and specify its data folder with --data.")
+	if conf.IsInDatabase() {
+		needed = conf.Data
+		if err := transfer.CheckVariables(&conf.Control); err != nil && what == plan.DrillBackup {
+			return err
+		}
+	}
+	if len(args) > 0 {
+		source = args[0]
+		needed = args[0]
+		hint = term.Textf("Specify an existing backup file, or test a new backup: %s", runBackupDrill.With())
+	}
+	f, err := os.Open(needed)
+	if err != nil { // a mistake in the command is no failed drill
+		return term.WithHint(err, hint)
+	}
+	f.Close()
+	r, err := c.begin(ctx, what, source)
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp(o.scratch, "andon-drill-") // only its owner can read it: it gets private keys
+	if err != nil {
+		return term.WithHint(err, "Use --scratch to choose a folder with room for two copies of the data folder.")
+	}
+	defer os.RemoveAll(dir)
+	if restored := filepath.Join(dir, "copy"); c.restore(ctx, r, conf, source, dir, restored) {
+		conf.Data = restored
+		held, err := c.Daemons.Muted(ctx, conf)
+		if r.check("control plane loaded", term.Entries(held.Entries)+" verified", err) {
+			r.Copy = &held
+		}
+	}
+	return c.record(ctx, r)
 }
 
 // restore restores a backup into the folder to, and reports whether that has worked. source is the backup's

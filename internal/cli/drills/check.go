@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/preparation/drill/conformance"
 	"andon/internal/domain/preparation/drill/conformance/outside"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 const (
@@ -32,10 +33,16 @@ var levelMeanings = [conformance.MaxLevel + 1]string{
 	"A stop refuses new requests and ends running streams, and clients get Andon's error object.",
 }
 
+// checkOptions are the flags of andon gateways check.
+type checkOptions struct {
+	apiKey   string
+	listen   string
+	minLevel int
+}
+
 // checkCmd returns the command andon gateways check.
 func (c *command) checkCmd() *cobra.Command {
-	var apiKey, listen string
-	var minLevel int
+	var o checkOptions
 	cmd := &cobra.Command{
 		Use: "check URL", Short: "Test whether another gateway enforces Andon's corrections", Args: term.Exactly(1),
 		SuggestFor: []string{"check"},
@@ -56,43 +63,45 @@ The result is recorded as a drill, and applies to each of Andon's gateways that 
 Until the next check, level 0 removes the capability refuse from those gateways, and level 1 removes
 end_streams. The exit code is 1 if the level is below --min-level.`,
 		Example: "  andon gateways check http://localhost:4000/v1\n  andon gateways check https://llm.acme.example/v1 --provider-listen 10.0.0.7:8090 --min-level 3",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			const example = "andon gateways check http://localhost:4000/v1 --provider-listen 127.0.0.1:8090 --min-level 1"
-			if p := (*api.Problem)(nil); errors.As(conformance.CheckURL(args[0]), &p) {
-				return term.Usagef(example, "%s", p.Detail)
-			}
-			if minLevel < 0 || minLevel > conformance.MaxLevel {
-				return term.Usagef(example, "--min-level must be between 0 and %d.", conformance.MaxLevel)
-			}
-			if _, _, err := net.SplitHostPort(listen); err != nil {
-				return term.Usagef(example, "The --provider-listen value %q must have the form HOST:PORT.", listen)
-			}
-			result, err := c.runCheck(cmd.Context(), args[0], cmp.Or(apiKey, c.Getenv("ANDON_CHECK_KEY")), listen, minLevel)
-			if err != nil {
-				return err
-			}
-			if c.Output != "json" {
-				c.printCheckResult(result, listen)
-			} else if err := c.JSON(result); err != nil {
-				return err
-			}
-			if result.Level == nil || *result.Level < minLevel {
-				return term.Exits(term.ExitFailed, "the gateway did not reach the minimum level")
-			}
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.checkGateway(cmd, args[0], o) },
 	}
-	cmd.Flags().StringVar(&apiKey, "api-key", "", "API `key` for the gateway under test (default: $ANDON_CHECK_KEY)")
-	cmd.Flags().StringVar(&listen, "provider-listen", "127.0.0.1:8090", "`address` on which the simulated provider listens")
-	cmd.Flags().IntVar(&minLevel, "min-level", 1, "lowest `level` that counts as success, from 0 to 3")
+	cmd.Flags().StringVar(&o.apiKey, "api-key", "", "API `key` for the gateway under test (default: $ANDON_CHECK_KEY)")
+	cmd.Flags().StringVar(&o.listen, "provider-listen", "127.0.0.1:8090", "`address` on which the simulated provider listens")
+	cmd.Flags().IntVar(&o.minLevel, "min-level", 1, "lowest `level` that counts as success, from 0 to 3")
 	return cmd
+}
+
+func (c *command) checkGateway(cmd *cobra.Command, url string, o checkOptions) error {
+	example := term.CheckGateway.With("http://localhost:4000/v1", "--provider-listen", "127.0.0.1:8090", "--min-level", "1")
+	if p, ok := errors.AsType[*api.Problem](conformance.CheckURL(url)); ok {
+		return term.Usagef(example, "%s", p.Detail)
+	}
+	if o.minLevel < 0 || o.minLevel > conformance.MaxLevel {
+		return term.Usagef(example, "--min-level must be between 0 and %d.", conformance.MaxLevel)
+	}
+	if _, _, err := net.SplitHostPort(o.listen); err != nil {
+		return term.Usagef(example, "The --provider-listen value %q must have the form HOST:PORT.", o.listen)
+	}
+	result, err := c.runCheck(cmd.Context(), url, cmp.Or(o.apiKey, c.Getenv("ANDON_CHECK_KEY")), o.listen, o.minLevel)
+	if err != nil {
+		return err
+	}
+	if c.Output != "json" {
+		c.printCheckResult(result, o.listen)
+	} else if err := c.JSON(result); err != nil {
+		return err
+	}
+	if result.Level == nil || *result.Level < o.minLevel {
+		return term.Exits(term.ExitFailed, "the gateway did not reach the minimum level")
+	}
+	return nil
 }
 
 // runCheck runs a conformance check and records its result. If it fails, it removes the check's stop.
 func (c *command) runCheck(ctx context.Context, url, apiKey, listen string, minLevel int) (*api.ConformanceResult, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, errors.New("the check did not finish within "+words.Span(checkTimeout)))
 	defer cancel()
-	if err := c.Call(ctx, http.MethodGet, "/drills?limit=1", nil, nil); err != nil { // Without a control plane, send no test request.
+	if err := c.checkAccess(ctx); err != nil { // Without a control plane, send no test request.
 		return nil, err
 	}
 	authorities, err := c.Authorities()
@@ -111,19 +120,23 @@ func (c *command) runCheck(ctx context.Context, url, apiKey, listen string, minL
 	check := outside.Check{URL: url, APIKey: apiKey, Transport: transport, Provider: provider,
 		Stop: func(ctx context.Context) (string, error) {
 			// The response has the drill's ID, which is needed to remove the stop after an interrupt.
-			err := c.postUninterrupted(ctx, "/conformance-checks", api.NewConformanceRun{URL: url}, &run)
+			var err error
+			run, err = fetchUninterrupted(ctx, c, ops.Send(ops.StartConformanceCheck, api.NewConformanceRun{URL: url}))
 			return run.Correction, err
 		},
 		Lift: func(ctx context.Context) error {
-			return c.Call(ctx, http.MethodPost, "/conformance-checks/"+run.Drill+"/lift", nil, nil)
+			_, err := term.Fetch(ctx, c.Command, ops.Call(ops.LiftConformanceStop, run.Drill))
+			return err
 		},
 	}
 	result := &api.ConformanceResult{URL: url}
-	if result.Tests, err = check.Run(ctx); run.Drill == "" {
+	result.Tests, err = check.Run(ctx)
+	if run.Drill == "" {
 		return result, err
 	}
 	if err == nil {
-		err = c.Call(ctx, http.MethodPost, "/conformance-checks/"+run.Drill+"/result", api.ConformanceOutcome{Tests: result.Tests, MinLevel: minLevel}, result)
+		outcome := api.ConformanceOutcome{Tests: result.Tests, MinLevel: minLevel}
+		*result, err = term.Fetch(ctx, c.Command, ops.Send(ops.RecordConformanceCheck, outcome, run.Drill))
 	}
 	if err != nil {
 		return nil, c.abortCheck(ctx, run.Drill, err)
@@ -131,18 +144,19 @@ func (c *command) runCheck(ctx context.Context, url, apiKey, listen string, minL
 	return result, nil
 }
 
-func (c *command) postUninterrupted(ctx context.Context, path string, body, out any) error {
+// fetchUninterrupted is term.Fetch for a request that an interrupt must not cancel.
+func fetchUninterrupted[Out any](ctx context.Context, c *command, request ops.Request[Out]) (Out, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandTimeout)
 	defer cancel()
-	return c.Call(ctx, http.MethodPost, path, body, out)
+	return term.Fetch(ctx, c.Command, request)
 }
 
 // abortCheck ends a check that has failed with cause, and tells the operator what became of its stop.
 func (c *command) abortCheck(ctx context.Context, id string, cause error) error {
-	if err := c.postUninterrupted(ctx, "/drills/"+id+"/end", nil, nil); err != nil {
-		c.Warnf("Check %s could not be ended. Its stop of %s expires within 60 seconds.", id, conformance.Model)
+	if _, err := fetchUninterrupted(ctx, c, ops.Call(ops.EndDrill, id)); err != nil {
+		c.Eprintf("Check %s could not be ended. Its stop of %s expires within 60 seconds.", id, conformance.Model)
 	} else {
-		c.Warnf("Check %s has ended early, and its stop of %s is lifted.", id, conformance.Model)
+		c.Eprintf("Check %s has ended early, and its stop of %s is lifted.", id, conformance.Model)
 	}
 	return cause
 }
@@ -162,13 +176,13 @@ func (c *command) printCheckResult(r *api.ConformanceResult, listen string) {
 		}
 		rows = append(rows, []string{strconv.Itoa(t.Level), t.Name, outcome, t.Detail})
 	}
-	term.Table(c.Stdout, rows)
+	term.Table(c.Stdout, rows, term.StatusColumn("RESULT"))
 	if len(r.Gateways) > 0 {
 		c.Printf("\nThe level now applies to %s.\n", words.And(r.Gateways))
 	} else {
-		c.Printf("\nwarning: None of Andon's gateways recorded a request during the stop, so the level applies to none of them.\n")
+		c.Printf("\n%s None of Andon's gateways recorded a request during the stop, so the level applies to none of them.\n", term.Warning)
 	}
 	for _, m := range r.Missing {
-		c.Printf("warning: The level of %s is unchanged, because %s.\n", m.Gateway, m.Why)
+		c.PrintWarning("The level of %s is unchanged, because %s.", m.Gateway, term.Prose(m.Why))
 	}
 }

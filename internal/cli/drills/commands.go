@@ -7,8 +7,6 @@ package drills
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -21,7 +19,13 @@ import (
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
+)
+
+var (
+	runHaltDrill = words.NewVerb("drill.run_halt", "plan", "drills", "run")
+	endDrill     = words.NewVerb("drill.end", "plan", "drills", "end")
 )
 
 // command is one command of this package.
@@ -44,19 +48,19 @@ func New(t *term.Command) Commands {
 
 func (c *command) drillsCmd() *cobra.Command {
 	cmd := term.Noun(kinds.Drill, "drills", "Practice your incident response, and list past drills",
-		c.lsCmd(), c.showCmd(), c.endCmd(), c.tabletopCmd(), c.backupCmd(), c.restoreCmd(), c.machineCmd(), c.fallbackCmd(), c.haltCmd())
+		c.listCmd(), c.showCmd(), c.endCmd(), c.tabletopCmd(), c.backupCmd(), c.restoreCmd(), c.machineCmd(), c.fallbackCmd(), c.haltCmd())
 	term.ConnectByDataFolder(cmd)
 	return cmd
 }
 
-func (c *command) lsCmd() *cobra.Command {
+func (c *command) listCmd() *cobra.Command {
 	var what string
 	var limit int
 	cmd := &cobra.Command{
 		Use: "list", Short: "List past drills and when the next ones are due", Args: cobra.NoArgs, Example: "  andon plan drills list --what halt",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := term.Query(map[string]string{"what": what, "limit": strconv.Itoa(limit)})
-			return term.Show(c.Command, cmd, "/drills?"+q.Encode(), func(v *api.DrillList) error { c.printList(v); return nil })
+			request := ops.Call(ops.ListDrills).With("what", what).With("limit", strconv.Itoa(limit))
+			return term.Run(c.Command, cmd, request, c.printList)
 		},
 	}
 	cmd.Flags().StringVar(&what, "what", "", "show only drills of this kind: "+strings.Join(drill.Listed, ", "))
@@ -68,7 +72,10 @@ func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a drill's full results, compared with the previous drill", Args: term.Exactly(1), Example: "  andon plan drills show dr-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/drills/"+url.PathEscape(args[0]), func(v *api.Drill) error { c.print(v, true); return nil })
+			return term.Run(c.Command, cmd, ops.Call(ops.GetDrill, args[0]), func(v *api.Drill) error {
+				c.print(v, true)
+				return nil
+			})
 		},
 	}
 }
@@ -77,7 +84,10 @@ func (c *command) endCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "end ID", Short: "End a running drill or tabletop exercise early", Args: term.Exactly(1), Example: "  andon plan drills end dr-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Send(c.Command, cmd, http.MethodPost, "/drills/"+url.PathEscape(args[0])+"/end", nil, func(v *api.Drill) error { c.print(v, false); return nil })
+			return term.Run(c.Command, cmd, ops.Call(ops.EndDrill, args[0]), func(v *api.Drill) error {
+				c.print(v, false)
+				return nil
+			})
 		},
 	}
 }
@@ -88,26 +98,39 @@ type answer struct {
 	raw jsontext.Value
 }
 
-func (c *command) ask(ctx context.Context, method, path string, body any) (*answer, error) {
-	a := &answer{}
-	if err := c.Call(ctx, method, path, body, &a.raw); err != nil {
+// ask sends a request whose response is a drill.
+func (c *command) ask(ctx context.Context, request ops.Request[api.Drill]) (*answer, error) {
+	cl, err := c.Client()
+	if err != nil {
 		return nil, err
 	}
-	return a, term.Unmarshal(a.raw, &a.Drill)
+	v, raw, err := term.DoWithJSON(ctx, cl, request)
+	if err != nil {
+		return nil, err
+	}
+	return &answer{Drill: v, raw: raw}, nil
+}
+
+// checkAccess returns an error unless the control plane responds and lets the operator read drills.
+func (c *command) checkAccess(ctx context.Context) error {
+	_, err := term.Fetch(ctx, c.Command, ops.Call(ops.ListDrills).With("limit", "1"))
+	return err
 }
 
 // follow asks for a drill until it has ended, and passes each answer to seen.
 func (c *command) follow(ctx context.Context, a *answer, pace time.Duration, seen func(*api.Drill)) (*answer, error) {
 	for id := a.ID; ; {
-		if seen(&a.Drill); a.State != drill.Running {
+		seen(&a.Drill)
+		if a.State != drill.Running {
 			return a, nil
 		}
 		err := timex.Sleep(ctx, pace)
 		if err == nil {
-			a, err = c.ask(ctx, http.MethodGet, "/drills/"+id, nil)
+			a, err = c.ask(ctx, ops.Call(ops.GetDrill, id))
 		}
 		if err != nil {
-			return nil, term.WithHint(err, "The drill continues on the control plane. To see its progress, run: andon plan drills show "+id)
+			hint := term.Textf("The drill continues on the control plane. To see its progress, run: %s", words.ShowDrill.On(id))
+			return nil, term.WithHint(err, hint)
 		}
 	}
 }
@@ -140,7 +163,7 @@ type result struct {
 
 // begin makes sure that the result can be recorded, before the drill does anything.
 func (c *command) begin(ctx context.Context, what, subject string) (*result, error) {
-	_, err := c.ask(ctx, http.MethodGet, "/drills?limit=1", nil)
+	err := c.checkAccess(ctx)
 	return &result{api.DrillResult{What: what, Subject: line(subject)}, time.Now()}, err
 }
 
@@ -158,7 +181,7 @@ func (r *result) check(name, detail string, err error) bool {
 // record writes a result to the ledger, and concludes.
 func (c *command) record(ctx context.Context, r *result) error {
 	r.TookMS = drill.MS(time.Since(r.began))
-	a, err := c.ask(ctx, http.MethodPost, "/drills/results", r.DrillResult)
+	a, err := c.ask(ctx, ops.Send(ops.RecordDrill, r.DrillResult))
 	if err != nil {
 		if c.Output != "json" {
 			c.printChecks(r.Checks)

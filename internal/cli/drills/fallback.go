@@ -24,10 +24,13 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/wire"
 	"andon/internal/wire/sample"
 	"andon/plan"
 )
+
+var runFallbackDrill = words.NewVerb("drill.run_fallback", "plan", "drills", "fallback")
 
 // Limits of a fallback drill.
 const (
@@ -75,40 +78,7 @@ The drill sends short, real requests through a gateway to the provider, with the
 ANDON_CALLER_KEY. They count toward that key's limits and cost money, and the result shows how much.
 Under "make run", Andon finds the gateway and the API key for you.`,
 		Example: "  andon plan drills fallback sim-small --duration 30s\n  andon plan drills fallback sim-small --calls 20",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			model := args[0]
-			if l.calls < 1 || l.calls > maxCalls || l.parallel < 1 || l.parallel > maxParallel {
-				return term.Usagef("For example, use --calls 200 --parallel 16.", "The value of --calls must be 1 to %d, and the value of --parallel must be 1 to %d.", maxCalls, maxParallel)
-			}
-			if err := c.prepare(cmd, l, model); err != nil {
-				return err
-			}
-			l.rate = cmp.Or(l.rate, c.capacity(cmd, model))
-			if err := l.pace(cmd.Flags().Changed("calls"), cmd.Flags().Changed("parallel")); err != nil {
-				return err
-			}
-			l.parallel = min(l.parallel, l.calls)
-			speed := fmt.Sprintf("%d at a time", l.parallel)
-			if l.duration > 0 {
-				speed = "spread over " + words.Span(l.duration)
-			}
-			c.say("This drill sends %s to %s through %s, %s, each with up to %d output tokens.", words.Plural(int64(l.calls), "real request"), model, l.gateway, speed, answerTokens)
-			if !yes && (!c.Interactive || !c.Confirm("Send the requests?")) {
-				return errors.New("the drill was not confirmed, so no requests were sent; add --yes to skip the confirmation")
-			}
-			r, err := c.begin(cmd.Context(), plan.DrillFallback, model)
-			if err != nil {
-				return err
-			}
-			l.run(cmd.Context())
-			l.judge(r, time.Since(r.began))
-			r.check("cost", c.cost(model, l.usage), nil)
-			err = c.record(cmd.Context(), r)
-			if measured := (plan.FallbackDrill{PerSecond: r.PerSecond, Seconds: r.TookMS / 1000}); err == nil && !measured.IsSustained() {
-				c.say("hint: This drill was too short to count as a load test. To run one: %s", words.Command("plan", "drills", "fallback", model, "--duration", plan.MinLoadTest.String()))
-			}
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.runFallbackDrill(cmd, args[0], l, yes) },
 	}
 	f := cmd.Flags()
 	f.IntVar(&l.calls, "calls", 200, "number of requests to send, up to 10000")
@@ -120,10 +90,44 @@ Under "make run", Andon finds the gateway and the API key for you.`,
 	return cmd
 }
 
+func (c *command) runFallbackDrill(cmd *cobra.Command, model string, l *load, yes bool) error {
+	if l.calls < 1 || l.calls > maxCalls || l.parallel < 1 || l.parallel > maxParallel {
+		return term.Usagef("For example, use --calls 200 --parallel 16.", "The value of --calls must be 1 to %d, and the value of --parallel must be 1 to %d.", maxCalls, maxParallel)
+	}
+	if err := c.prepare(cmd, l, model); err != nil {
+		return err
+	}
+	l.rate = cmp.Or(l.rate, c.capacity(cmd, model))
+	if err := l.pace(cmd.Flags().Changed("calls"), cmd.Flags().Changed("parallel")); err != nil {
+		return err
+	}
+	l.parallel = min(l.parallel, l.calls)
+	speed := fmt.Sprintf("%d at a time", l.parallel)
+	if l.duration > 0 {
+		speed = "spread over " + words.Span(l.duration)
+	}
+	c.say("This drill sends %s to %s through %s, %s, each with up to %d output tokens.", words.Plural(int64(l.calls), "real request"), model, l.gateway, speed, answerTokens)
+	if !yes && (!c.Interactive || !c.Confirm("Send the requests?")) {
+		return errors.New("the drill was not confirmed, so no requests were sent; add --yes to skip the confirmation")
+	}
+	r, err := c.begin(cmd.Context(), plan.DrillFallback, model)
+	if err != nil {
+		return err
+	}
+	l.run(cmd.Context())
+	l.judge(r, time.Since(r.began))
+	r.check("cost", c.cost(model, l.usage), nil)
+	err = c.record(cmd.Context(), r)
+	if measured := (plan.FallbackDrill{PerSecond: r.PerSecond, Seconds: r.TookMS / 1000}); err == nil && !measured.IsSustained() {
+		c.say("hint: This drill was too short to count as a load test. To run one: %s", runFallbackDrill.With(model, "--duration", plan.MinLoadTest.String()))
+	}
+	return err
+}
+
 // prepare finds gateway, key and request.
 func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
-	var list api.ModelList
-	if err := c.FetchPath(cmd, "/models", &list); err != nil {
+	list, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.ListModels))
+	if err != nil {
 		return err
 	}
 	made := false
@@ -135,7 +139,8 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		}
 	}
 	if !made {
-		return term.Usagef("To list the models and their fallbacks, run: andon models", "No connected gateway serves a model named %q.", model)
+		hint := term.Textf("To list the models and their fallbacks, run: %s", words.ListModels.With())
+		return term.Usagef(hint, "No connected gateway serves a model named %q.", model)
 	}
 	var dev struct {
 		Gateway string `json:"gateway"`
@@ -145,8 +150,10 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		data, _ := os.ReadFile(config.LayoutOf(dir).Dev()) // only make run has it
 		_ = json.Unmarshal(data, &dev)
 	}
-	if l.gateway, l.key = strings.TrimSuffix(cmp.Or(l.gateway, dev.Gateway), "/"), cmp.Or(c.Getenv("ANDON_CALLER_KEY"), dev.Key); l.gateway == "" {
-		return term.Usagef(words.Command("plan", "drills", "fallback", model, "--gateway", "http://10.0.0.5:8080"), "This drill needs a gateway URL in --gateway and an API key in ANDON_CALLER_KEY.")
+	l.gateway = strings.TrimSuffix(cmp.Or(l.gateway, dev.Gateway), "/")
+	l.key = cmp.Or(c.Getenv("ANDON_CALLER_KEY"), dev.Key)
+	if l.gateway == "" {
+		return term.Usagef(runFallbackDrill.With(model, "--gateway", "http://10.0.0.5:8080"), "This drill needs a gateway URL in --gateway and an API key in ANDON_CALLER_KEY.")
 	}
 	pool, err := c.Authorities()
 	l.http = term.SecuredGateway(apiclient.HTTP(), pool)
@@ -273,8 +280,8 @@ func (l *load) judge(r *result, took time.Duration) {
 
 // capacity returns what the plan in force expects of a fallback model; 0 if it says nothing.
 func (c *command) capacity(cmd *cobra.Command, model string) (most float64) {
-	var v api.PlanVersion
-	if c.FetchPath(cmd, "/plan", &v) != nil || v.Plan == nil {
+	v, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetPlan))
+	if err != nil || v.Plan == nil {
 		return 0
 	}
 	for _, f := range v.Plan.Fallbacks {

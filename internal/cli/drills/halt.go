@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/ops"
 	"andon/order"
 )
 
@@ -42,29 +42,32 @@ plane cannot reach a gateway directly (control.probes.points), the gateway tests
 adds one network trip. A result is marked as slower if it exceeds the previous one by both 20% and
 5 ms.`,
 		Example: "  andon plan drills run\n  andon plan drills run --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			emergency, err := c.emergency(key, to)
-			if err != nil {
-				return err
-			}
-			a, err := c.halt(cmd.Context(), emergency)
-			if p := (*term.Problem)(nil); key == "" && to == nil && errors.As(err, &p) && strings.HasPrefix(p.Field, "emergency") {
-				a, err = c.halt(cmd.Context(), nil) // the key that was found is not of use here
-			}
-			if err != nil {
-				return err
-			}
-			return c.conclude(a)
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.runHaltDrill(cmd, key, to) },
 	}
 	cmd.Flags().StringVar(&key, "emergency-key", "", "`file` with the emergency signing key, to also measure an emergency order")
 	cmd.Flags().StringSliceVar(&to, "to", nil, "gateways that get the emergency order, each as NAME=URL of its admin listener (default: the control plane's built-in gateway)")
 	return cmd
 }
 
+func (c *command) runHaltDrill(cmd *cobra.Command, key string, to []string) error {
+	emergency, err := c.emergency(key, to)
+	if err != nil {
+		return err
+	}
+	a, err := c.halt(cmd.Context(), emergency)
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	if key == "" && to == nil && isProblem && strings.HasPrefix(problem.Field, "emergency") {
+		a, err = c.halt(cmd.Context(), nil) // the key that was found is not of use here
+	}
+	if err != nil {
+		return err
+	}
+	return c.conclude(a)
+}
+
 // halt runs a halt drill to its end.
 func (c *command) halt(ctx context.Context, emergency *api.DrillEmergency) (*answer, error) {
-	a, err := c.ask(ctx, http.MethodPost, "/drills", api.NewDrill{Emergency: emergency})
+	a, err := c.ask(ctx, ops.Send(ops.StartDrill, api.NewDrill{Emergency: emergency}))
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +77,7 @@ func (c *command) halt(ctx context.Context, emergency *api.DrillEmergency) (*ans
 // emergency signs the emergency order of a drill. It returns nil if no flag asks for one and the data
 // folder has no key.
 func (c *command) emergency(key string, to []string) (*api.DrillEmergency, error) {
-	const example = "andon plan drills run --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081"
+	example := runHaltDrill.With("--emergency-key", "emergency.key", "--to", "gw-1=http://10.0.0.5:8081")
 	x, asked := &api.DrillEmergency{}, key != "" || to != nil
 	for _, text := range to {
 		name, address, ok := strings.Cut(text, "=")

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +19,11 @@ import (
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+var runMachineDrill = words.NewVerb("drill.run_machine", "plan", "drills", "machine")
 
 // controlName stands for the control plane. No gateway can have that name.
 const controlName = "control"
@@ -39,9 +41,16 @@ type loss struct {
 	others  map[string]bool      // those of other processes that have lost their lease or refused an order since
 }
 
+// machineOptions are the flags of andon plan drills machine.
+type machineOptions struct {
+	data   string
+	wait   string
+	byHand bool
+	yes    bool
+}
+
 func (c *command) machineCmd() *cobra.Command {
-	var data, wait string
-	var byHand, yes bool
+	var o machineOptions
 	cmd := &cobra.Command{
 		Use: "machine NAME", Short: "Kill a gateway or the control plane, and check that it recovers", Args: term.Exactly(1),
 		Long: `Test crash recovery by killing a process. NAME is a gateway's name, or "control" for the control
@@ -54,35 +63,38 @@ entries, and that other gateways stayed connected. A halt drill runs before and 
 Andon finds the process through the data folder on this machine. With --by-hand, you kill the process
 yourself, on any machine.`,
 		Example: "  andon plan drills machine gw-2\n  andon plan drills machine control --by-hand --wait 10m",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			patience, err := term.Lasting("--wait", wait)
-			if err != nil {
-				return err
-			}
-			l := &loss{command: c, name: args[0], before: map[string]api.Point{}, others: map[string]bool{}}
-			if err := l.survey(cmd.Context()); err != nil {
-				return err
-			}
-			var p *running.Process
-			if !byHand {
-				if p, err = l.process(data); err != nil {
-					return err
-				}
-				c.say("This drill kills process %d (%s) immediately. Requests that are running through it will fail.", p.PID, p.Runs)
-				if !yes && (!c.Interactive || !c.Confirm("Kill the process?")) {
-					return errors.New("the drill was not confirmed, so no process was killed; add --yes to skip the confirmation")
-				}
-			}
-			return l.run(cmd.Context(), p, time.Duration(patience))
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.runMachineDrill(cmd, args[0], o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&data, "data", "", term.DataHelp)
-	f.StringVar(&wait, "wait", "5m", "how long to wait for the process to go down, and then for it to come back")
-	f.BoolVar(&byHand, "by-hand", false, "wait for you to kill the process or shut down its machine, instead of killing it")
-	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	f.StringVar(&o.data, "data", "", term.DataHelp)
+	f.StringVar(&o.wait, "wait", "5m", "how long to wait for the process to go down, and then for it to come back")
+	f.BoolVar(&o.byHand, "by-hand", false, "wait for you to kill the process or shut down its machine, instead of killing it")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	term.MustNotBeEmpty(cmd, "data")
 	return cmd
+}
+
+func (c *command) runMachineDrill(cmd *cobra.Command, target string, o machineOptions) error {
+	patience, err := term.Lasting("--wait", o.wait)
+	if err != nil {
+		return err
+	}
+	l := &loss{command: c, name: target, before: map[string]api.Point{}, others: map[string]bool{}}
+	if err := l.survey(cmd.Context()); err != nil {
+		return err
+	}
+	var p *running.Process
+	if !o.byHand {
+		p, err = l.process(o.data)
+		if err != nil {
+			return err
+		}
+		c.say("This drill kills process %d (%s) immediately. Requests that are running through it will fail.", p.PID, p.Runs)
+		if !o.yes && (!c.Interactive || !c.Confirm("Kill the process?")) {
+			return errors.New("the drill was not confirmed, so no process was killed; add --yes to skip the confirmation")
+		}
+	}
+	return l.run(cmd.Context(), p, time.Duration(patience))
 }
 
 // points returns the gateways by name. It finds the control plane anew, which may have another port now.
@@ -94,8 +106,7 @@ func (l *loss) points(ctx context.Context) (map[string]api.Point, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	cl.Late = nil
-	var list api.PointList
-	err = cl.Do(ctx, http.MethodGet, "/points", nil, nil, &list)
+	list, err := term.Do(ctx, cl, ops.Call(ops.ListPoints))
 	out := map[string]api.Point{}
 	for _, p := range list.Points {
 		out[p.Name] = p
@@ -139,7 +150,8 @@ func (l *loss) process(data string) (*running.Process, error) {
 		err = fmt.Errorf("that folder belongs to the control plane at %s, not to the one at %s", p.Control, cl.Base)
 	}
 	if err != nil {
-		return nil, term.WithHint(fmt.Errorf("cannot find a running process for %s in the data folder %s: %w", l.name, dir, err), "Specify the right data folder with --data, or kill the process yourself: andon plan drills machine "+l.name+" --by-hand")
+		hint := term.Textf("Specify the right data folder with --data, or kill the process yourself: %s", runMachineDrill.With(l.name, "--by-hand"))
+		return nil, term.WithHint(fmt.Errorf("cannot find a running process for %s in the data folder %s: %w", l.name, dir, err), hint)
 	}
 	return &p, nil
 }
@@ -162,7 +174,7 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 	if p == nil {
 		l.say("Kill the process of %s now, or shut down its machine.", l.name)
 	} else if err := p.Kill(ctx); err != nil {
-		return term.WithHint(err, "To kill the process yourself, run: andon plan drills machine "+l.name+" --by-hand")
+		return term.WithHint(err, term.Textf("To kill the process yourself, run: %s", runMachineDrill.With(l.name, "--by-hand")))
 	}
 	if !l.control || p == nil {
 		took, err := l.await(ctx, patience, l.lost)
@@ -191,7 +203,7 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 // checkpoint returns the size and the root of the ledger.
 func (l *loss) checkpoint(ctx context.Context) (*api.DrillCopy, error) {
 	var text strings.Builder
-	if err := l.Command.CopyPath(ctx, "/ledger/checkpoint", &text); err != nil {
+	if err := l.Command.Copy(ctx, ops.Call(ops.GetCheckpoint).Message, &text); err != nil {
 		return nil, err
 	}
 	if lines := strings.Split(text.String(), "\n"); len(lines) > 2 {

@@ -9,19 +9,20 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
 
-func (c *command) printList(v *api.DrillList) {
+func (c *command) printList(v *api.DrillList) error {
 	rows := [][]string{{"ID", "KIND", "STATE", "STARTED", "OPERATOR", "RESULT"}}
 	for _, d := range v.Drills {
 		rows = append(rows, []string{d.ID, d.What, d.State, words.Until(d.StartedAt, c.Now()), c.Person(d.By), c.Cut(d.Summary, 80)})
 	}
 	if len(v.Drills) == 0 {
-		c.Printf("No drills were found. To measure how fast gateways enforce a correction, run: andon plan drills run\n")
+		c.Printf("No drills were found. To measure how fast gateways enforce a correction, run: %s\n", runHaltDrill.With())
 	} else {
-		term.Table(c.Stdout, rows)
+		term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 	}
 	if v.Next != "" {
 		c.Printf("Older drills are not shown. Raise --limit to see them.\n")
@@ -31,11 +32,12 @@ func (c *command) printList(v *api.DrillList) {
 			c.Printf("Next %s drill: due %s, owned by team %s.\n", d.What, words.Until(d.Due, c.Now()), d.Owner)
 		}
 	}
+	return nil
 }
 
 // print prints a drill. Without all, a halt drill has a line for each gateway instead of each wire.
 func (c *command) print(v *api.Drill, all bool) {
-	c.Printf("%s  %s  %s  %s by %s\n", v.ID, strings.TrimSpace(v.What+" "+v.Subject), v.State, c.Clock(v.StartedAt), c.Person(v.By))
+	c.Printf("%s  %s  %s  %s by %s\n", v.ID, strings.TrimSpace(v.What+" "+v.Subject), term.Status(v.State), c.Clock(v.StartedAt), c.Person(v.By))
 	switch {
 	case v.Tabletop != nil:
 		c.printTabletop(v.Tabletop, all)
@@ -46,7 +48,7 @@ func (c *command) print(v *api.Drill, all bool) {
 	if v.State == drill.Running {
 		return
 	}
-	c.Printf("\nResult: %s", term.Lines(v.Summary))
+	c.Printf("\nResult: %s", term.ProseLines(v.Summary))
 	switch {
 	case v.State == drill.Aborted || v.Previous == "" || v.What == plan.DrillFallback:
 	case slices.ContainsFunc(v.Gateways, func(g api.DrillGateway) bool { return g.PreviousMS == nil }): // that drill has measured other gateways
@@ -62,13 +64,17 @@ func (c *command) print(v *api.Drill, all bool) {
 		c.Printf("The drill's corrections raised the policy's revision number, but affected only its own test caller.\n")
 	}
 	if !all && len(v.Gateways) > 0 {
-		c.Printf("hint: To see the times for each API, run: andon plan drills show %s\n", v.ID)
+		c.Printf("hint: To see the times for each API, run: %s\n", words.ShowDrill.On(v.ID))
 	}
 }
 
 func (c *command) printChecks(checks []api.DrillCheck) {
 	for _, k := range checks {
-		c.Printf("  %-6s  %s: %s\n", map[bool]string{true: "ok", false: "FAILED"}[k.Passed], k.Name, k.Detail)
+		outcome := term.Status("FAILED")
+		if k.Passed {
+			outcome = "ok"
+		}
+		c.Printf("  %-6s  %s: %s\n", outcome, k.Name, term.Prose(k.Detail))
 	}
 }
 
@@ -108,9 +114,9 @@ func (c *command) printGateways(v *api.Drill, all bool) {
 		}
 	}
 	c.Printf("\n")
-	term.Table(c.Stdout, table)
+	term.Table(c.Stdout, table, slicesx.Map(table[0][1:], term.StatusColumn)...)
 	for _, note := range notes {
-		c.Printf("warning: Gateway %s\n", note)
+		c.PrintWarning("Gateway %s", term.Prose(note))
 	}
 	if overBus > 0 {
 		c.Printf("The times for %s include a trip over the message bus. To measure gateways directly, list them in the control.probes.points setting.\n", words.Plural(overBus, "gateway"))
@@ -120,17 +126,18 @@ func (c *command) printGateways(v *api.Drill, all bool) {
 	}
 }
 
-func (c *command) injectLine(x *api.TabletopInject) string {
-	line := "To everyone: " + x.Text
+// injectLine describes a scripted event and when it was delivered.
+func (c *command) injectLine(x *api.TabletopInject) term.Text {
+	line := term.Textf("To everyone: %s", x.Text)
 	switch {
 	case x.Case != "":
-		line = "New signal: " + x.Text + ". For details, run: andon cases show " + x.Case
+		line = term.Textf("New signal: %s. For details, run: %s", x.Text, words.ShowCase.On(x.Case))
 	case x.Who != "":
-		line = "To " + c.Person(x.Who) + " (" + x.To + "): " + x.Text
+		line = term.Textf("To %s (%s): %s", c.Person(x.Who), x.To, x.Text)
 	case x.To != "":
-		line = "To the " + x.To + " (nobody has this role): " + x.Text
+		line = term.Textf("To the %s (nobody has this role): %s", x.To, x.Text)
 	}
-	return fmt.Sprintf("%7s  %s", drill.Clock(x.AfterMS), line)
+	return term.Textf("%7s  %s", drill.Clock(x.AfterMS), line)
 }
 
 func (c *command) printTabletop(t *api.Tabletop, all bool) {

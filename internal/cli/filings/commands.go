@@ -3,14 +3,22 @@ package filings
 
 import (
 	"io"
-	"net/http"
-	"net/url"
 
 	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
+)
+
+var (
+	listRegimes    = words.NewVerb("regime.list", "filings", "regimes")
+	writeField     = words.NewVerb("filing.write_field", "filings", "write")
+	finalizeFiling = words.NewVerb("filing.finalize", "filings", "finalize")
+	exportFiling   = words.NewVerb("filing.export", "filings", "export")
+	recordSent     = words.NewVerb("filing.record_sent", "filings", "sent")
 )
 
 type command struct{ *term.Command }
@@ -29,28 +37,26 @@ Andon never sends a filing, and gives no legal advice.`
 	return cmd
 }
 
-func path(id string) string { return "/filings/" + url.PathEscape(id) }
-
 func (c *command) listCmd() *cobra.Command {
 	var incident string
 	cmd := &cobra.Command{
 		Use: "list", Short: "List filings, earliest deadline first", Args: cobra.NoArgs,
 		Example: "  andon filings list --incident i-1",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			query := term.Query(map[string]string{"incident": incident})
-			if c.Output != "json" {
-				query.Set("brief", "true")
-			}
-			return term.Show(c.Command, cmd, "/filings?"+query.Encode(), func(list *api.FilingList) error {
-				if c.printTable(list); len(list.Filings) == 0 {
-					c.Printf("There are no filings. To see which harms start one: andon filings regimes\n")
-				}
-				return nil
-			})
+			request := ops.Call(ops.ListFilings).With("incident", incident).WithFlag("brief", c.Output != "json")
+			return term.Run(c.Command, cmd, request, c.printList)
 		},
 	}
 	cmd.Flags().StringVar(&incident, "incident", "", "list only the filings of the incident with this `ID`")
 	return cmd
+}
+
+func (c *command) printList(list *api.FilingList) error {
+	c.printTable(list)
+	if len(list.Filings) == 0 {
+		c.Printf("There are no filings. To see which harms start one: %s\n", listRegimes.With())
+	}
+	return nil
 }
 
 func (c *command) showCmd() *cobra.Command {
@@ -58,7 +64,7 @@ func (c *command) showCmd() *cobra.Command {
 		Use: "show ID", Short: "Show a filing with its deadline and fields", Args: term.Exactly(1),
 		Example: "  andon filings show f-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, path(args[0]), c.printFiling)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetFiling, args[0]), c.printFiling)
 		},
 	}
 }
@@ -68,7 +74,7 @@ func (c *command) regimesCmd() *cobra.Command {
 		Use: "regimes", Short: "List the reporting regimes with their deadlines and sources", Args: cobra.NoArgs,
 		Example: "  andon filings regimes",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/regimes", c.printRegimes)
+			return term.Run(c.Command, cmd, ops.Call(ops.ListRegimes), c.printRegimes)
 		},
 	}
 }
@@ -82,8 +88,8 @@ their deadlines once it is approved, until the incident gets another of the regi
 For periodic summaries, give none as the incident.`,
 		Example: `  andon filings decide i-1 eu-gdpr yes --reason "Names of customers were exposed"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			at := "/incidents/" + url.PathEscape(args[0]) + "/regimes/" + url.PathEscape(args[1])
-			return term.Send(c.Command, cmd, http.MethodPost, at, api.RegimeAnswer{Answer: args[2], Reason: reason}, func(list *api.FilingList) error {
+			request := ops.Send(ops.DecideRegime, api.RegimeAnswer{Answer: args[2], Reason: reason}, args[0], args[1])
+			return term.Run(c.Command, cmd, request, func(list *api.FilingList) error {
 				c.Printf("Recorded the answer %s for %s.\n", args[2], args[1])
 				c.printTable(list)
 				return nil
@@ -94,18 +100,14 @@ For periodic summaries, give none as the incident.`,
 	return cmd
 }
 
-// post sends a command about a filing, and prints the filing's new state.
-func (c *command) post(cmd *cobra.Command, id, verb string, body any) error {
-	return term.Send(c.Command, cmd, http.MethodPost, path(id)+"/"+verb, body, c.printState)
-}
-
 func (c *command) writeCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "write ID FIELD TEXT", Short: "Write one field of a filing", Args: term.Exactly(3),
 		Long:    "Your text replaces what Andon filled in, and an empty text restores it. An approved filing becomes\na draft again. A text can have up to 200,000 bytes.",
 		Example: `  andon filings write f-1 contact "privacy@acme.example"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.post(cmd, args[0], "fields", api.FilingText{Name: args[1], Text: args[2]})
+			field := api.FilingText{Name: args[1], Text: args[2]}
+			return term.Run(c.Command, cmd, ops.Send(ops.WriteFilingField, field, args[0]), c.printState)
 		},
 	}
 }
@@ -115,7 +117,9 @@ func (c *command) finalizeCmd() *cobra.Command {
 		Use: "finalize ID", Short: "Request approval of a filing, which freezes its document", Args: term.Exactly(1),
 		Long:    "Once approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.",
 		Example: "  andon filings finalize f-1",
-		RunE:    func(cmd *cobra.Command, args []string) error { return c.post(cmd, args[0], "finalize", nil) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.FinalizeFiling, args[0]), c.printState)
+		},
 	}
 }
 
@@ -123,7 +127,9 @@ func (c *command) amendCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "amend ID", Short: "Create a draft that corrects a sent filing", Args: term.Exactly(1),
 		Example: "  andon filings amend f-1",
-		RunE:    func(cmd *cobra.Command, args []string) error { return c.post(cmd, args[0], "amend", nil) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.AmendFiling, args[0]), c.printState)
+		},
 	}
 }
 
@@ -136,11 +142,12 @@ func (c *command) sentCmd() *cobra.Command {
 		Example: "  andon filings sent f-1 --reference DPA-2291",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if at != "" {
-				if receipt.At, err = term.Past("--at", at, c.Now()); err != nil {
+				receipt.At, err = term.Past("--at", at, c.Now())
+				if err != nil {
 					return err
 				}
 			}
-			return c.post(cmd, args[0], "sent", receipt)
+			return term.Run(c.Command, cmd, ops.Send(ops.RecordFilingSent, receipt, args[0]), c.printState)
 		},
 	}
 	cmd.Flags().StringVar(&at, "at", "", "the `time` at which you submitted the filing (default: now)")
@@ -160,13 +167,8 @@ func (c *command) exportCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			query := term.Query(map[string]string{"format": format})
-			if unredacted {
-				query.Set("unredacted", "true")
-			}
-			return c.Save(file, func(w io.Writer) error {
-				return c.CopyPath(cmd.Context(), path(args[0])+"/document?"+query.Encode(), w)
-			})
+			request := ops.Call(ops.ExportFiling, args[0]).With("format", format).WithFlag("unredacted", unredacted)
+			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), request.Message, w) })
 		},
 	}
 	cmd.Flags().StringVar(&format, "format", "", "markdown or json (default: from the file extension, or markdown)")

@@ -18,7 +18,7 @@ func (c *command) printTable(list *api.FilingList) {
 		rows = append(rows, []string{v.ID, term.Dash(v.Incident), v.Regime, v.Report, v.Applicability, describeState(&v), filing.DescribeDeadline(v, c.Now())})
 	}
 	if len(rows) > 1 {
-		term.Table(c.Stdout, rows)
+		term.Table(c.Stdout, rows, term.StatusColumn("STATE"), term.StatusColumn("DUE"))
 	}
 }
 
@@ -37,7 +37,7 @@ func (c *command) printFiling(v *api.Filing) error {
 	c.Printf("%s: %s\n", v.ID, v.Title)
 	for _, row := range [][2]string{{"Incident", v.Incident}, {"Report", v.Regime + " " + v.Report}, {"To", v.To}, {"Owner", v.Owner}, {"Applies", v.Applicability},
 		{"State", describeState(v)}, {"Due", filing.DescribeDeadline(*v, c.Now())}, {"Counts from", v.DueFrom}, {"Replaced by", v.ReplacedBy}, {"Evidence", v.Evidence},
-		{"Reference", v.Reference}, {"Receipt", v.DescribeReceipt()}, {"Source", v.Source}, {"Checked", v.Checked}, {"Warning", v.Trouble}} {
+		{"Reference", v.Reference}, {"Receipt", v.DescribeReceipt()}, {"Source", v.Source}, {"Checked", v.Checked}, {"Warning", c.Render(term.TextOf(term.Prose(v.Trouble)))}} {
 		if row[1] != "" {
 			c.Wrapped(row[0]+strings.Repeat(" ", 13-len(row[0])), strings.Repeat(" ", 13), row[1])
 		}
@@ -60,21 +60,22 @@ func (c *command) printState(v *api.Filing) error {
 	switch {
 	case v.Approval != "":
 		c.Printf("Filing %s is waiting for approval.\n", v.ID)
-		c.PrintNextString(words.ShowApproval.On(v.Approval).Command())
+		c.PrintNext(words.ShowApproval.On(v.Approval))
 	case v.State == api.FilingDraft:
 		c.Printf("Filing %s is a draft, and %d of its %d fields have a text.\n", v.ID, slicesx.Count(v.Fields, func(f api.FilingField) bool { return f.Text != "" }), len(v.Fields))
 		if missing := slicesx.Find(v.Fields, func(f api.FilingField) bool { return f.Text == "" }); missing.Name != "" {
-			c.Printf("To write the next missing field: andon filings write %s %s TEXT\n", v.ID, missing.Name)
+			c.Printf("To write the next missing field: %s\n", writeField.On(v.ID, missing.Name, "TEXT"))
 		}
-		c.PrintNextString("andon filings finalize " + v.ID)
+		c.PrintNext(finalizeFiling.On(v.ID))
 	case v.State == api.FilingApproved && v.Exercise:
 		c.Printf("Filing %s is approved. Do not submit it, because it belongs to an exercise.\n", v.ID)
 	case v.State == api.FilingApproved:
-		c.Printf("Filing %s is approved. Andon does not send it, so export and submit it: andon filings export %s\n", v.ID, v.ID)
-		c.PrintNextString("andon filings sent " + v.ID + " --reference TEXT")
+		c.Printf("Filing %s is approved. Andon does not send it, so export and submit it: %s\n", v.ID, exportFiling.On(v.ID))
+		c.PrintNext(recordSent.On(v.ID, "--reference", "TEXT"))
 	case v.State == api.FilingSent:
-		if c.Printf("Filing %s was sent at %s.\n", v.ID, filing.FormatTime(v.SentAt)); v.Reference == "" {
-			c.Printf("When you have the recipient's reference, add it: andon filings sent %s --reference TEXT\n", v.ID)
+		c.Printf("Filing %s was sent at %s.\n", v.ID, filing.FormatTime(v.SentAt))
+		if v.Reference == "" {
+			c.Printf("When you have the recipient's reference, add it: %s\n", recordSent.On(v.ID, "--reference", "TEXT"))
 		}
 	default:
 		c.Printf("Filing %s is not required.\n", v.ID)

@@ -1,8 +1,6 @@
 package notify
 
 import (
-	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -11,19 +9,25 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+var (
+	listContacts = words.NewVerb("contact.list", "plan", "contacts", "list")
+	testContacts = words.NewVerb("contact.test", "plan", "contacts", "test")
 )
 
 func (c *command) contactsCmd() *cobra.Command {
 	return term.Noun(nil, "contacts", "List your plan's contacts and test that notices reach them", c.contactsListCmd(), &cobra.Command{
 		Use: "show NAME", Short: "Show a contact with its channels", Args: term.Exactly(1), Example: "  andon plan contacts show globex-desk",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/contacts/"+url.PathEscape(args[0]), c.printContact)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetContact, args[0]), c.printContact)
 		},
 	}, c.testCmd(), &cobra.Command{
 		Use: "secret NAME", Short: "Print the secret that signs a contact's webhooks", Args: term.Exactly(1), Example: "  andon plan contacts secret globex-desk",
 		Long: "Print a contact's webhook signing secret. Give it to the contact so that they can verify your\nnotices (Standard Webhooks 1.0). Each contact has a different secret. If a channel names its own\nsecret in the plan, Andon signs with that secret instead.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/contacts/"+url.PathEscape(args[0])+"/secret", func(s *api.ContactSecret) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.GetContactSecret, args[0]), func(s *api.ContactSecret) error {
 				c.Printf("%s\n", s.Secret)
 				return nil
 			})
@@ -49,19 +53,28 @@ func verified(k *api.Contact) string {
 func (c *command) contactsListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List contacts and when each was last verified", Example: "  andon plan contacts list", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/contacts", "contacts", "No contacts found. Contacts come from your plan. To start from an example plan: andon plan init plan",
-				[]string{"NAME", "AUDIENCE", "CHANNELS", "VERIFIED", "NOTE"}, func(k *api.Contact) []string {
-					var kinds, notes []string
-					for _, ch := range k.Channels {
-						if kinds = append(kinds, ch.Kind); ch.Trouble != "" {
-							notes = append(notes, ch.Kind+": "+ch.Trouble)
-						}
-					}
-					return []string{k.Name, k.Audience, strings.Join(kinds, " "), verified(k), c.Cut(strings.Join(notes, "; "), 100)}
-				})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.listContacts(cmd) },
 	}
+}
+
+func (c *command) listContacts(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListContacts), term.Listing[api.ContactList, api.Contact]{
+		Items: func(list *api.ContactList) *[]api.Contact { return &list.Contacts },
+		Empty: term.Textf("No contacts found. Contacts come from your plan. To start from an example plan: %s", term.InitPlan.With("plan")),
+		Head:  []string{"NAME", "AUDIENCE", "CHANNELS", "VERIFIED", "NOTE"},
+		Row:   c.formatContactRow,
+	})
+}
+
+func (c *command) formatContactRow(k *api.Contact) []string {
+	var kinds, notes []string
+	for _, ch := range k.Channels {
+		kinds = append(kinds, ch.Kind)
+		if ch.Trouble != "" {
+			notes = append(notes, ch.Kind+": "+ch.Trouble)
+		}
+	}
+	return []string{k.Name, k.Audience, strings.Join(kinds, " "), verified(k), c.Cut(strings.Join(notes, "; "), 100)}
 }
 
 func (c *command) printContact(k *api.Contact) error {
@@ -74,7 +87,7 @@ func (c *command) printContact(k *api.Contact) error {
 		rows = append(rows, []string{ch.Kind, term.Dash(ch.Address), words.Until(ch.AnsweredAt, c.Now()), ch.Trouble})
 	}
 	term.Table(c.Stdout, rows)
-	c.Printf("next: andon plan contacts test %s\n", k.Name)
+	c.PrintNext(testContacts.With(k.Name))
 	return nil
 }
 
@@ -85,7 +98,7 @@ func (c *command) testCmd() *cobra.Command {
 		Long: "Check that notices reach your contacts by sending a test on each of their channels. Without names,\nAndon tests every contact that is due. A channel is verified when the recipient confirms through the\nlink in the message. To verify a phone number, call it and then run \"andon notices ack\".",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.Contacts = args
-			return term.Send(c.Command, cmd, http.MethodPost, "/contact-tests", b, c.printNotice)
+			return term.Run(c.Command, cmd, ops.Send(ops.TestContacts, b), c.printNotice)
 		},
 	}
 	cmd.Flags().StringVar(&b.Channel, "channel", "", "test only channels of this `kind`, such as email")

@@ -3,11 +3,11 @@ package notify
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
@@ -39,7 +40,7 @@ func New(t *term.Command) Commands {
 
 func (c *command) noticesCmd() *cobra.Command {
 	cmd := term.Noun(kinds.Notice, "notices", "Notify staff, customers and others about an incident",
-		c.listCmd(), c.showCmd(), c.sendCmd(), c.releaseCmd(), c.withdrawCmd(), c.unansweredCmd(), c.ackCmd(), c.bounceCmd(), c.resumeCmd())
+		c.listCmd(), c.showCmd(), c.sendCmd(), c.approveCmd(), c.withdrawCmd(), c.unansweredCmd(), c.ackCmd(), c.bounceCmd(), c.resumeCmd())
 	cmd.Long = `A notice is a message about an incident. When you stop a model or restrict it during an incident,
 Andon immediately notifies staff and the owners of dependent systems. It also drafts a notice to
 affected customers for you to approve. Everyone who was notified gets a last notice when the
@@ -47,45 +48,63 @@ restrictions end. Contacts and templates come from your plan.`
 	return cmd
 }
 
-func path(id, rest string) string { return "/notices/" + url.PathEscape(id) + rest }
-
 func (c *command) listCmd() *cobra.Command {
 	var about string
 	var waiting bool
 	cmd := &cobra.Command{
 		Use: "list", Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices list --incident i-7",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{"incident": {about}, "waiting": {fmt.Sprint(waiting)}}
-			return term.ListPath(c.Command, cmd, "/notices?"+q.Encode(), "notices", "No notices found. Andon sends notices to the contacts in your plan: andon plan contacts list", []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
-				func(n *api.Notice) []string {
-					return []string{n.ID, describeNoticeState(n), term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), words.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
-				})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.listNotices(cmd, about, waiting) },
 	}
 	cmd.Flags().StringVar(&about, "incident", "", "show only notices about the incident or correction with this ID")
 	cmd.Flags().BoolVar(&waiting, "waiting", false, "show only drafts that need approval")
 	return cmd
 }
 
+func (c *command) listNotices(cmd *cobra.Command, about string, waiting bool) error {
+	request := ops.Call(ops.ListNotices).With("incident", about).With("waiting", strconv.FormatBool(waiting))
+	return term.List(c.Command, cmd, request, term.Listing[api.NoticeList, api.Notice]{
+		Items:  func(list *api.NoticeList) *[]api.Notice { return &list.Notices },
+		Empty:  term.Textf("No notices found. Andon sends notices to the contacts in your plan: %s", listContacts.With()),
+		Head:   []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
+		Row:    c.formatNoticeRow,
+		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},
+	})
+}
+
+func (c *command) formatNoticeRow(n *api.Notice) []string {
+	return []string{
+		n.ID, describeNoticeState(n), term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience,
+		term.Dash(totals(n)), words.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50),
+	}
+}
+
 func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a notice's text and delivery status", Args: term.Exactly(1), Example: "  andon notices show n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, path(args[0], ""), func(n *api.Notice) error {
-				err := c.printWithText(n)
-				if n.Personal != "" {
-					c.Printf("To erase the notice's text: %s\n", term.QuoteAll([]string{"ledger", "erase", n.Personal}))
-				}
-				return err
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetNotice, args[0]), c.printInFull)
 		},
 	}
 }
 
+func (c *command) printInFull(n *api.Notice) error {
+	err := c.printWithText(n)
+	if n.Personal != "" {
+		c.Printf("To erase the notice's text: %s\n", term.ErasePersonalData.On(n.Personal))
+	}
+	return err
+}
+
+// sendOptions are the flags of andon notices send.
+type sendOptions struct {
+	notice     api.NewNotice
+	nextUpdate string
+	preview    bool
+	yes        bool
+}
+
 func (c *command) sendCmd() *cobra.Command {
-	var b api.NewNotice
-	var next string
-	var preview, yes bool
+	var o sendOptions
 	cmd := &cobra.Command{
 		Use: "send", Short: "Send a notice with your own text or from a template", Args: cobra.NoArgs,
 		Long: `Send a notice to contacts, dependent systems or partners in your plan, or to a whole audience:
@@ -100,47 +119,54 @@ The subject can have up to 200 bytes and the text up to 16 KiB. Andon replaces {
 each recipient's name and a link to the details. Temporary failures are retried for three days.`,
 		Example: `  andon notices send --to customers --incident i-7 --preview
   andon notices send --to globex-desk --incident i-7 --text "We have found the cause." --next-update 1h`,
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if next != "" {
-				if b.NextUpdateIn, err = term.Lasting("--next-update", next); err != nil {
-					return err
-				}
-			}
-			if b.Text == "-" {
-				text, err := bounded.ReadAll("standard input", c.Stdin, notice.MaxText)
-				if err != nil {
-					return fmt.Errorf("cannot read the text of the notice: %w", err)
-				}
-				b.Text = strings.ToValidUTF8(string(text), "\uFFFD")
-				yes = true // there is no input left to answer with
-			}
-			if preview {
-				return term.Send(c.Command, cmd, http.MethodPost, "/notices/preview", b, func(p *api.NoticePreview) error {
-					c.Printf("%s%s\n", term.Lines(previewText(p)), term.Lines(strings.Join(append(p.Questions, "This is a preview. Nothing was sent."), "\n")))
-					return nil
-				})
-			}
-			shown := c.asks(yes) && !b.Hold
-			if shown {
-				if b.Digest, err = c.confirmNew(cmd, &b); err != nil {
-					return err
-				}
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/notices", b, c.printSent(shown))
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.sendNotice(cmd, o) },
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&b.To, "to", nil, "`names` of contacts, dependent systems, partners or audiences")
-	f.StringVar(&b.Incident, "incident", "", "ID of the incident or correction that the notice is about")
-	f.StringVar(&b.Text, "text", "", "text of the notice, or - for standard input")
-	f.StringVar(&b.Subject, "subject", "", "subject line (default: the template's subject, or the first line of --text)")
-	f.StringVar(&b.Kind, "kind", "", "kind of notice: first, update or last (default: based on earlier notices)")
-	f.StringVar(&next, "next-update", "", "promise an update within this `time`, 1m to 30d; Andon reminds you when it is due")
-	f.StringSliceVar(&b.Redact, "redact", nil, "template `fields` to omit, such as Reason")
-	f.BoolVar(&b.Hold, "hold", false, "save the notice as a draft to approve later")
-	f.BoolVar(&preview, "preview", false, "show the text and recipients without sending the notice")
-	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	f.StringSliceVar(&o.notice.To, "to", nil, "`names` of contacts, dependent systems, partners or audiences")
+	f.StringVar(&o.notice.Incident, "incident", "", "ID of the incident or correction that the notice is about")
+	f.StringVar(&o.notice.Text, "text", "", "text of the notice, or - for standard input")
+	f.StringVar(&o.notice.Subject, "subject", "", "subject line (default: the template's subject, or the first line of --text)")
+	f.StringVar(&o.notice.Kind, "kind", "", "kind of notice: first, update or last (default: based on earlier notices)")
+	f.StringVar(&o.nextUpdate, "next-update", "", "promise an update within this `time`, 1m to 30d; Andon reminds you when it is due")
+	f.StringSliceVar(&o.notice.Redact, "redact", nil, "template `fields` to omit, such as Reason")
+	f.BoolVar(&o.notice.Hold, "hold", false, "save the notice as a draft to approve later")
+	f.BoolVar(&o.preview, "preview", false, "show the text and recipients without sending the notice")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	return cmd
+}
+
+func (c *command) sendNotice(cmd *cobra.Command, o sendOptions) (err error) {
+	if o.nextUpdate != "" {
+		o.notice.NextUpdateIn, err = term.Lasting("--next-update", o.nextUpdate)
+		if err != nil {
+			return err
+		}
+	}
+	if o.notice.Text == "-" {
+		text, err := bounded.ReadAll("standard input", c.Stdin, notice.MaxText)
+		if err != nil {
+			return fmt.Errorf("cannot read the text of the notice: %w", err)
+		}
+		o.notice.Text = strings.ToValidUTF8(string(text), "\uFFFD")
+		o.yes = true // there is no input left to answer with
+	}
+	if o.preview {
+		return term.Run(c.Command, cmd, ops.Send(ops.PreviewNotice, o.notice), c.printPreview)
+	}
+	shown := c.asks(o.yes) && !o.notice.Hold
+	if shown {
+		o.notice.Digest, err = c.confirmNew(cmd.Context(), o.notice)
+		if err != nil {
+			return err
+		}
+	}
+	return term.Run(c.Command, cmd, ops.Send(ops.SendNotice, o.notice), c.printSent(shown))
+}
+
+func (c *command) printPreview(p *api.NoticePreview) error {
+	remarks := append(p.Questions, "This is a preview. Nothing was sent.")
+	c.Printf("%s%s\n", previewText(p), term.ProseLines(strings.Join(remarks, "\n")))
+	return nil
 }
 
 func (c *command) asks(yes bool) bool { return c.Interactive && !yes && c.Output != "json" }
@@ -154,12 +180,13 @@ func (c *command) readBounce() (string, error) {
 var errNotSent = errors.New("the notice was not sent because you did not confirm")
 
 // confirmNew shows the preview, and returns its digest if the operator agrees.
-func (c *command) confirmNew(cmd *cobra.Command, b *api.NewNotice) (string, error) {
-	var p api.NoticePreview
-	if err := c.Call(cmd.Context(), http.MethodPost, "/notices/preview", b, &p); err != nil {
+func (c *command) confirmNew(ctx context.Context, b api.NewNotice) (string, error) {
+	p, err := term.Fetch(ctx, c.Command, ops.Send(ops.PreviewNotice, b))
+	if err != nil {
 		return "", err
 	}
-	if !c.Confirm(previewText(&p) + question(p.Questions)) {
+	c.Eprintf("%s", previewText(&p))
+	if !c.Confirm(question(p.Questions)) {
 		return "", errNotSent
 	}
 	return p.Digest, nil
@@ -167,26 +194,36 @@ func (c *command) confirmNew(cmd *cobra.Command, b *api.NewNotice) (string, erro
 
 func question(before []string) string { return strings.Join(append(before, "Send this notice?"), " ") }
 
-func (c *command) releaseCmd() *cobra.Command {
+func (c *command) approveCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "approve ID", Short: "Approve a draft notice for sending", Args: term.Exactly(1), Example: "  andon notices approve n-3",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			shown := false
-			if c.asks(yes) {
-				var n api.Notice
-				if err := c.FetchPath(cmd, path(args[0], ""), &n); err != nil {
-					return err
-				}
-				if shown = n.Needs > 0; shown && !c.Confirm(quoted(n.Subject, n.Text)+"\n"+audience(n.Recipients, n.Audience, n.Public)+"\n"+untold(n.Untold)+troubles(n.Deliveries)+question(n.Questions)) {
-					return errNotSent
-				}
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/release"), nil, c.printSent(shown))
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.approveNotice(cmd, args[0], yes) },
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
+}
+
+func (c *command) approveNotice(cmd *cobra.Command, id string, yes bool) error {
+	shown := false
+	if c.asks(yes) {
+		n, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetNotice, id))
+		if err != nil {
+			return err
+		}
+		shown = n.Needs > 0
+		if shown && !c.confirmDraft(&n) {
+			return errNotSent
+		}
+	}
+	return term.Run(c.Command, cmd, ops.Call(ops.ReleaseNotice, id), c.printSent(shown))
+}
+
+// confirmDraft shows a draft with its recipients, and reports whether the operator wants to send it.
+func (c *command) confirmDraft(n *api.Notice) bool {
+	c.Eprintf("%s\n%s\n", term.Lines(quoted(n.Subject, n.Text)), audience(n.Recipients, n.Audience, n.Public))
+	c.Eprintf("%s%s", untold(n.Untold), troubles(n.Deliveries))
+	return c.Confirm(question(n.Questions))
 }
 
 func (c *command) withdrawCmd() *cobra.Command {
@@ -197,7 +234,7 @@ func (c *command) withdrawCmd() *cobra.Command {
 			if err := c.Need(&b.Reason, "--reason", "why the notice should not be sent"); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/withdraw"), b, c.printNotice)
+			return term.Run(c.Command, cmd, ops.Send(ops.WithdrawNotice, b, args[0]), c.printNotice)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &b.Reason, "reason for the change, for the audit log")
@@ -209,7 +246,7 @@ func (c *command) unansweredCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "unanswered", Short: "List contacts who have not acknowledged their latest notice", Args: cobra.NoArgs, Example: "  andon notices unanswered --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/notices/unanswered?incident="+url.QueryEscape(about), c.printUnanswered)
+			return term.Run(c.Command, cmd, ops.Call(ops.ListUnanswered).With("incident", about), c.printUnanswered)
 		},
 	}
 	cmd.Flags().StringVar(&about, "incident", "", "show only notices about the incident or correction with this ID")
@@ -223,7 +260,7 @@ func (c *command) ackCmd() *cobra.Command {
 		Example: `  andon notices ack n-3 globex-desk --note "told by phone"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.Contact = args[1]
-			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/answers"), b, c.printNotice)
+			return term.Run(c.Command, cmd, ops.Send(ops.AnswerNotice, b, args[0]), c.printNotice)
 		},
 	}
 	cmd.Flags().StringVar(&b.Note, "note", "", "how the contact acknowledged the notice, or who you spoke with")
@@ -239,7 +276,8 @@ func (c *command) bounceCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.DonePath(cmd, http.MethodPost, "/notices/bounces", api.Bounce{Mail: mail}, map[string]bool{"read": true}, "Processed the delivery status notification.")
+			request := ops.Send(ops.ReportBounce, api.Bounce{Mail: mail})
+			return term.Done(c.Command, cmd, request, map[string]bool{"read": true}, term.Textf("Processed the delivery status notification."))
 		},
 	}
 }
@@ -253,7 +291,8 @@ func (c *command) resumeCmd() *cobra.Command {
 			if err := c.Need(&b.Reason, "--reason", "why this installation should send notices"); err != nil {
 				return err
 			}
-			return c.DonePath(cmd, http.MethodPost, "/notices/resume", b, map[string]bool{"paused": false}, "Resumed sending notices.")
+			request := ops.Send(ops.ResumeNotices, b)
+			return term.Done(c.Command, cmd, request, map[string]bool{"paused": false}, term.Textf("Resumed sending notices."))
 		},
 	}
 	term.RequireReason(cmd.Flags(), &b.Reason, "reason for the change, for the audit log")

@@ -10,6 +10,8 @@ import (
 	"andon/internal/lib/words"
 )
 
+var sendNotice = words.NewVerb("notice.send", "notices", "send")
+
 // maxRows is how many deliveries a notice shows as text.
 const maxRows = 50
 
@@ -43,28 +45,32 @@ func totals(n *api.Notice) string {
 	return strings.Join(parts, ", ")
 }
 
-func untold(u *api.UntoldOrgs) string {
+// untold returns a warning about the affected organizations that have no contact.
+func untold(u *api.UntoldOrgs) term.Text {
 	if u == nil {
-		return ""
+		return term.Text{}
 	}
-	return fmt.Sprintf("warning: Andon cannot notify %s (%s of traffic), because the plan has no contact for: %s.\n", words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
+	return term.Textf("%s Andon cannot notify %s (%s of traffic), because the plan has no contact for: %s.\n", term.Warning,
+		words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
 }
 
 // troubles returns a warning for each delivery with a cause.
-func troubles(all []api.NoticeDelivery) (text string) {
+func troubles(all []api.NoticeDelivery) term.Text {
+	var lines []term.Text
 	for _, d := range all {
-		if d.Cause != "" && strings.Count(text, "\n") < maxRows {
-			text += fmt.Sprintf("warning: The notice may not reach %s by %s: %s", d.Contact, d.Channel, term.Tidy(d.Cause))
-			if d.Phone != "" {
-				text += ". Call " + d.Phone
-			}
-			text += "\n"
+		if d.Cause == "" || len(lines) == maxRows {
+			continue
 		}
+		cause := term.Tidy(d.Cause)
+		if d.Phone != "" {
+			cause += ". Call " + d.Phone
+		}
+		lines = append(lines, term.Textf("%s The notice may not reach %s by %s: %s\n", term.Warning, d.Contact, d.Channel, cause))
 	}
-	return text
+	return term.JoinTexts("", lines...)
 }
 
-func previewText(p *api.NoticePreview) string {
+func previewText(p *api.NoticePreview) term.Text {
 	head := quoted(p.Subject, p.Text) + "\n" + words.Capital(p.Kind) + " notice "
 	text := head + audience(p.Recipients, p.Audience, p.Public)
 	if len(p.ByAudience) > 1 || p.Public && p.Recipients > 0 {
@@ -82,10 +88,11 @@ func previewText(p *api.NoticePreview) string {
 	if more := p.Recipients - len(p.Contacts); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	if text += "\n" + untold(p.Untold) + troubles(p.Trouble); p.Needs > 1 {
-		text += "A second operator must approve this notice before it is sent.\n"
+	approval := term.Text{}
+	if p.Needs > 1 {
+		approval = term.Textf("A second operator must approve this notice before it is sent.\n")
 	}
-	return text
+	return term.Textf("%s\n%s%s%s", term.Lines(text), untold(p.Untold), troubles(p.Trouble), approval)
 }
 
 // printSent returns what prints a notice after it was written or released: with its text, unless a question has shown that.
@@ -102,14 +109,14 @@ func (c *command) printWithText(n *api.Notice) error {
 }
 
 func (c *command) printNotice(n *api.Notice) error {
-	c.Printf("%s  %s  %s notice %s", n.ID, strings.ToUpper(describeNoticeState(n)), n.Kind, audience(n.Recipients, n.Audience, n.Public))
+	c.Printf("%s  %s  %s notice %s", n.ID, term.Status(strings.ToUpper(describeNoticeState(n))), n.Kind, audience(n.Recipients, n.Audience, n.Public))
 	if n.Incident != "" {
 		c.Printf(" about %s", n.Incident)
 	}
 	if len(n.ReleasedBy) > 0 {
 		c.Printf(", approved by %s", strings.Join(n.ReleasedBy, " and "))
 	}
-	c.Printf("\n%s", term.Lines(untold(n.Untold)))
+	c.Printf("\n%s", untold(n.Untold))
 	if len(n.Deliveries) > 0 {
 		rows := [][]string{{"CONTACT", "CHANNEL", "STATE", "SINCE", "PHONE", "NOTE"}}
 		for _, d := range n.Deliveries[:min(len(n.Deliveries), maxRows)] {
@@ -118,10 +125,10 @@ func (c *command) printNotice(n *api.Notice) error {
 			}
 			rows = append(rows, []string{d.Contact, d.Channel, describeState(d.State), words.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
 		}
-		term.Table(c.Stdout, rows)
+		term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 	}
 	if len(n.Deliveries) > maxRows {
-		c.Printf("Total: %s. To list every delivery: andon notices show %s -o json\n", totals(n), n.ID)
+		c.Printf("Total: %s. To list every delivery: %s\n", totals(n), words.ShowNotice.On(n.ID, "-o", "json"))
 	}
 	if n.Exercise {
 		c.Printf("This notice is part of an exercise. It goes only to channels with exercise: true, and never to the status page.\n")
@@ -130,16 +137,19 @@ func (c *command) printNotice(n *api.Notice) error {
 	case n.Withdrawn != "":
 		c.Printf("This notice was withdrawn: %s\n", n.Withdrawn)
 	case n.Needs > 0 && len(n.ReleasedBy) > 0:
-		c.Printf("A second operator must approve this notice before it is sent.\nnext: andon notices approve %s\n", n.ID)
+		c.Printf("A second operator must approve this notice before it is sent.\n")
+		c.PrintNext(words.ApproveNotice.On(n.ID))
 	case n.Needs > 0 && !n.ReleaseAt.IsZero():
-		c.Printf("This notice will be sent automatically %s. Approve it to send it now.\nnext: andon notices approve %s\n", words.Until(n.ReleaseAt, c.Now()), n.ID)
+		c.Printf("This notice will be sent automatically %s. Approve it to send it now.\n", words.Until(n.ReleaseAt, c.Now()))
+		c.PrintNext(words.ApproveNotice.On(n.ID))
 	case n.Needs > 0:
-		c.Printf("This notice will not be sent until you approve it.\nnext: andon notices approve %s\n", n.ID)
+		c.Printf("This notice will not be sent until you approve it.\n")
+		c.PrintNext(words.ApproveNotice.On(n.ID))
 	case n.State == notice.Queued:
-		c.Printf("next: andon notices show %s\n", n.ID)
+		c.PrintNext(words.ShowNotice.On(n.ID))
 	}
 	if !n.NextUpdate.IsZero() {
-		c.Printf("This notice promises an update by %s. To send the update: andon notices send --help\n", c.Clock(n.NextUpdate))
+		c.Printf("This notice promises an update by %s. To send the update: %s\n", c.Clock(n.NextUpdate), sendNotice.With("--help"))
 	}
 	return nil
 }
@@ -153,10 +163,10 @@ func (c *command) note(d *api.NoticeDelivery) string {
 
 func (c *command) printUnanswered(l *api.UnansweredList) error {
 	if l.Paused != "" {
-		c.Printf("warning: Notices are paused because %s.\n", l.Paused)
+		c.PrintWarning("Notices are paused because %s.", term.Prose(l.Paused))
 	}
 	if len(l.Contacts) == 0 {
-		c.Printf("No current notice is waiting for acknowledgment. To check older and closing notices: andon notices list\n")
+		c.Printf("No current notice is waiting for acknowledgment. To check older and closing notices: %s\n", term.ListNotices.With())
 		return nil
 	}
 	rows := [][]string{{"CONTACT", "PHONE", "NOTICE", "APPROVED", "STATE", "NOTE"}}
@@ -167,10 +177,12 @@ func (c *command) printUnanswered(l *api.UnansweredList) error {
 		}
 		rows = append(rows, []string{x.Contact, term.Dash(x.Phone), x.Notice, words.Until(x.Since, c.Now()), state, c.note(&x.NoticeDelivery)})
 	}
-	if term.Table(c.Stdout, rows); l.More > 0 {
+	term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
+	if l.More > 0 {
 		c.Printf("%d more contacts are not shown.\n", l.More)
 	}
-	c.Printf("After you reach a contact by phone, record the acknowledgment.\nnext: andon notices ack %s %s\n", l.Contacts[0].Notice, l.Contacts[0].Contact)
+	c.Printf("After you reach a contact by phone, record the acknowledgment.\n")
+	c.PrintNext(words.AcknowledgeNotice.On(l.Contacts[0].Notice, l.Contacts[0].Contact))
 	return nil
 }
 

@@ -3,8 +3,6 @@ package prepare
 import (
 	"cmp"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -13,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 func (c *command) alertsCmd() *cobra.Command {
@@ -69,57 +68,65 @@ func (c *command) alertsListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List alert endpoints and their delivery status", Args: cobra.NoArgs,
 		Example: "  andon config alerts list",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.ListPath(c.Command, cmd, "/alerts", "alerts", "Andon is not sending alerts, because the control.alerts setting has no endpoints.", []string{"NAME", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
-				last, waiting, events := "-", fmt.Sprint(e.Waiting), strings.Join(e.Events, " ")
-				if e.Last != nil {
-					last = fmt.Sprintf("entry %d, %s", e.Last.Entry, words.Until(e.Last.At, c.Now()))
-				}
-				if e.More {
-					waiting += "+"
-				}
-				if len(e.Events) >= 9 {
-					events = "all"
-				}
-				note := e.Error
-				if e.State == "failing" && !e.Failing.IsZero() {
-					note = fmt.Sprintf("first failed %s, next retry %s: %s", words.Until(e.Failing, c.Now()), words.Until(e.Next, c.Now()), e.Error)
-				}
-				return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 400)}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listAlertEndpoints(cmd) },
 	}
+}
+
+func (c *command) listAlertEndpoints(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, ops.Call(ops.ListAlerts), term.Listing[api.AlertList, api.AlertEndpoint]{
+		Items:  func(list *api.AlertList) *[]api.AlertEndpoint { return &list.Alerts },
+		Empty:  term.Textf("Andon is not sending alerts, because the control.alerts setting has no endpoints."),
+		Head:   []string{"NAME", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"},
+		Row:    c.formatAlertEndpointRow,
+		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},
+	})
+}
+
+func (c *command) formatAlertEndpointRow(e *api.AlertEndpoint) []string {
+	last, waiting, events := "-", fmt.Sprint(e.Waiting), strings.Join(e.Events, " ")
+	if e.Last != nil {
+		last = fmt.Sprintf("entry %d, %s", e.Last.Entry, words.Until(e.Last.At, c.Now()))
+	}
+	if e.More {
+		waiting += "+"
+	}
+	if len(e.Events) >= 9 {
+		events = "all"
+	}
+	note := e.Error
+	if e.State == "failing" && !e.Failing.IsZero() {
+		note = fmt.Sprintf("first failed %s, next retry %s: %s", words.Until(e.Failing, c.Now()), words.Until(e.Next, c.Now()), e.Error)
+	}
+	return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 400)}
 }
 
 func (c *command) alertsTestCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "test NAME", Short: "Send a test alert to an endpoint and show the result", Args: term.Exactly(1),
 		Example: "  andon config alerts test pager",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var got api.AlertTest
-			if err := cl.Do(cmd.Context(), http.MethodPost, "/alerts/"+url.PathEscape(args[0])+"/test", nil, nil, &got); err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				err = c.JSON(got)
-			} else if got.Delivered {
-				c.Printf("Endpoint %s accepted the test alert (HTTP %d) in %s. Check that the people on call received it.\n", got.Name, got.Status, words.Span(time.Duration(got.TookMS*float64(time.Millisecond))))
-				if got.Enabled {
-					c.Printf("The endpoint was disabled, and is now enabled again.\n")
-				}
-			} else {
-				c.Printf("Endpoint %s did not accept the test alert: %s\n", got.Name, got.Error)
-			}
-			if err == nil && !got.Delivered {
-				return term.Exits(term.ExitFailed, got.Error)
-			}
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.testAlertEndpoint(cmd, args[0]) },
 	}
+}
+
+func (c *command) testAlertEndpoint(cmd *cobra.Command, name string) error {
+	got, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.TestAlert, name))
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		err = c.JSON(got)
+	} else if got.Delivered {
+		c.Printf("Endpoint %s accepted the test alert (HTTP %d) in %s. Check that the people on call received it.\n", got.Name, got.Status, words.Span(time.Duration(got.TookMS*float64(time.Millisecond))))
+		if got.Enabled {
+			c.Printf("The endpoint was disabled, and is now enabled again.\n")
+		}
+	} else {
+		c.Printf("Endpoint %s did not accept the test alert: %s\n", got.Name, got.Error)
+	}
+	if err == nil && !got.Delivered {
+		return term.Exits(term.ExitFailed, got.Error)
+	}
+	return err
 }
 
 func (c *command) onCallCmd() *cobra.Command {
@@ -127,10 +134,7 @@ func (c *command) onCallCmd() *cobra.Command {
 		Use: "on-call", Short: "Show who is on call now and next, and any gaps in coverage", Args: term.NoneBelow,
 		Example: "  andon operators on-call",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/on-call", func(o *api.OnCall) error {
-				c.printOnCall(o)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Call(ops.GetOnCall), c.printOnCall)
 		},
 	}
 	cmd.AddCommand(c.onCallTakeCmd())
@@ -148,15 +152,13 @@ func (c *command) onCallTakeCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.From = args[0]
 			if lasts != "" {
-				var err error
-				if b.For, err = term.Lasting("--for", lasts); err != nil {
+				duration, err := term.Lasting("--for", lasts)
+				if err != nil {
 					return err
 				}
+				b.For = duration
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/on-call/take", &b, func(o *api.OnCall) error {
-				c.printOnCall(o)
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Send(ops.TakeShift, b), c.printOnCall)
 		},
 	}
 	cmd.Flags().StringVar(&b.Roster, "roster", "", "name of the on-call roster to change (default: all rosters)")
@@ -182,14 +184,15 @@ func channels(all []api.Channel) string {
 	return text
 }
 
-func (c *command) printOnCall(o *api.OnCall) {
+func (c *command) printOnCall(o *api.OnCall) error {
 	switch {
 	case o.Plan == 0:
-		c.Printf("There are no on-call rosters, because no plan is active.\nnext: andon plan init plan\n")
-		return
+		c.Printf("There are no on-call rosters, because no plan is active.\n")
+		c.PrintNext(term.InitPlan.With("plan"))
+		return nil
 	case len(o.Rosters) == 0:
 		c.Printf("The active plan has no on-call rosters. Add them to its rosters section.\n")
-		return
+		return nil
 	}
 	now := c.Now()
 	rows := [][]string{{"ROSTER", "ROLE", "ON CALL", "UNTIL", "NEXT"}}
@@ -224,16 +227,17 @@ func (c *command) printOnCall(o *api.OnCall) {
 		}
 	}
 	for _, g := range o.Gaps {
-		c.Printf("warning: %s.\n", words.Capital(strings.TrimSuffix(words.Gap(g.Whom, g.From, g.To, g.Now, now), ".")))
+		c.PrintWarning("%s.", words.Capital(strings.TrimSuffix(words.Gap(g.Whom, g.From, g.To, g.Now, now), ".")))
 	}
 	for _, p := range o.People {
 		where := "on roster " + p.Roster
 		if p.Now {
 			where = "on call now for roster " + p.Roster
 		}
-		c.Printf("%s (%s) %s\n", p.Name, where, p.Trouble)
+		c.Printf("%s (%s) %s\n", p.Name, where, term.Prose(p.Trouble))
 	}
 	if len(o.Gaps) > 0 {
 		c.Printf("hint: To close a gap in on-call coverage, add a shift to the plan's rosters and apply the plan.\n")
 	}
+	return nil
 }

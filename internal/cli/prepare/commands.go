@@ -27,8 +27,8 @@ func New(t *term.Command) Commands {
 	return Commands{
 		Plan:       c.planCmd(),
 		Triggers:   c.triggersCmd(),
-		Dependents: c.dependantsCmd(),
-		Terms:      c.policyCmd(),
+		Dependents: c.dependentsCmd(),
+		Terms:      c.termsCmd(),
 		OnCall:     c.onCallCmd(),
 		Alerts:     c.alertsCmd(),
 	}

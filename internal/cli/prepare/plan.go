@@ -1,12 +1,11 @@
 package prepare
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +19,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -44,40 +44,42 @@ func (c *command) planInitCmd() *cobra.Command {
 "company" is for a small company that buys access to models, and "frontier" is for a developer of
 frontier models. Existing files are never overwritten.`,
 		Example: "  andon plan init plan\n  andon plan init --example frontier plan",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if !slices.Contains(plan.Examples, example) {
-				return term.Usagef("Use --example company or --example frontier.", "There is no example plan named %q.", example)
-			}
-			files, err := plan.Example(example, c.Now())
-			if err != nil {
-				return err
-			}
-			dir := args[0]
-			names := slices.Sorted(maps.Keys(files))
-			if err := vacant(dir); err != nil {
-				return err
-			}
-			if err := os.MkdirAll(dir, 0o755); err != nil {
-				return fmt.Errorf("cannot create the folder %s: %w", dir, err)
-			}
-			for _, name := range names {
-				if err := term.WriteNew(filepath.Join(dir, name), files[name]); err != nil {
-					return fmt.Errorf("cannot write the example plan: %w", err)
-				}
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]any{"dir": dir, "example": example, "files": names})
-			}
-			c.Printf("Created an example plan in %s.\n", dir)
-			for _, name := range names {
-				c.Printf("  %s\n", filepath.Join(dir, name))
-			}
-			c.Printf("The plan is not ready until you adapt it and test its contacts and fallbacks.\nnext: andon plan diff %s\n", words.Quote(dir))
-			return nil
-		},
+		RunE:    func(_ *cobra.Command, args []string) error { return c.initPlan(args[0], example) },
 	}
 	cmd.Flags().StringVar(&example, "example", "company", "example plan to write: company or frontier")
 	return cmd
+}
+
+func (c *command) initPlan(dir, example string) error {
+	if !slices.Contains(plan.Examples, example) {
+		return term.Usagef("Use --example company or --example frontier.", "There is no example plan named %q.", example)
+	}
+	files, err := plan.Example(example, c.Now())
+	if err != nil {
+		return err
+	}
+	names := slices.Sorted(maps.Keys(files))
+	if err := vacant(dir); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return fmt.Errorf("cannot create the folder %s: %w", dir, err)
+	}
+	for _, name := range names {
+		if err := term.WriteNew(filepath.Join(dir, name), files[name]); err != nil {
+			return fmt.Errorf("cannot write the example plan: %w", err)
+		}
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]any{"dir": dir, "example": example, "files": names})
+	}
+	c.Printf("Created an example plan in %s.\n", dir)
+	for _, name := range names {
+		c.Printf("  %s\n", filepath.Join(dir, name))
+	}
+	c.Printf("The plan is not ready until you adapt it and test its contacts and fallbacks.\n")
+	c.PrintNext(term.DiffPlan.With(dir))
+	return nil
 }
 
 // vacant returns an error if a folder already has a plan: two plans in one folder would be
@@ -101,9 +103,10 @@ func vacant(dir string) error {
 // loadPlan reads the plan in a folder. It prints the faults of the plan with their positions;
 // the error then only sets the exit code.
 func (c *command) loadPlan(dir string) (*plan.Plan, error) {
+	createHint := term.Textf("To create an example plan, run: %s", term.InitPlan.With(dir))
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return nil, term.Usagef("To create an example plan, run: andon plan init "+words.Quote(dir), "Cannot open the plan's folder: %v.", err)
+		return nil, term.Usagef(createHint, "Cannot open the plan's folder: %v.", err)
 	}
 	defer root.Close()
 	p, err := plan.Load(root.FS())
@@ -112,15 +115,15 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	}
 	// With JSON output, standard error has only the error object.
 	if unread := plan.UnreadFiles(root.FS()); len(unread) > 0 && (err == nil || c.Output != "json") {
-		c.Warnf("warning: Only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s.\n",
-			dir, words.Few(unread, 10))
+		c.Eprintf("%s Only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s.\n",
+			term.Warning, dir, words.Few(unread, 10))
 	}
 	var faults plan.Faults
 	switch {
 	case err == nil:
 		return p, nil
 	case !errors.As(err, &faults):
-		return nil, term.Usagef("To create an example plan, run: andon plan init "+words.Quote(dir), "The folder %s has no usable plan: %v.", dir, err)
+		return nil, term.Usagef(createHint, "The folder %s has no usable plan: %v.", dir, err)
 	}
 	for i := range faults { // relative to the current folder, as editors expect
 		if faults[i].File != "" {
@@ -137,18 +140,16 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 		fmt.Fprintf(c.Stderr, "%s\n", b)
 		return nil, term.Exits(term.ExitUsage, n)
 	}
-	w := term.Clean(c.Stderr)
 	for i := range faults {
-		fmt.Fprintf(w, "%s\n", faults[i].Error())
+		c.Eprintf("%s\n", term.Lines(faults[i].Error()))
 	}
-	fmt.Fprintf(w, "error: %s\n", summary)
+	c.Eprintf("%s %s\n", term.Error, summary)
 	return nil, term.Exits(term.ExitUsage, n)
 }
 
 // planInForce returns the plan version in force; nil if there is none.
 func (c *command) planInForce(cmd *cobra.Command, cl *term.Client) (*api.PlanVersion, error) {
-	var v api.PlanVersion
-	err := cl.Do(cmd.Context(), http.MethodGet, "/plan", nil, nil, &v)
+	v, err := term.Do(cmd.Context(), cl, ops.Call(ops.GetPlan))
 	if p, ok := errors.AsType[*term.Problem](err); ok && p.Code == "no_plan" {
 		return nil, nil
 	}
@@ -179,38 +180,41 @@ formatting and which file an entry is in. Each line starts with + (added), - (re
 Changes that weaken a safeguard, such as requiring fewer approvals, are marked LOOSENS. Lines that
 start with "acts" show the combined effect of all approval rules.`,
 		Example: "  andon plan diff plan",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			dir := "plan"
-			if len(args) == 1 {
-				dir = args[0]
-			}
-			p, err := c.loadPlan(dir)
-			if err != nil {
-				return err
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			old, err := c.planInForce(cmd, cl)
-			if err != nil {
-				return err
-			}
-			changes, replaces := compared(old, p)
-			proposesOnly := old != nil && old.ProposesOnly
-			if c.Output == "json" {
-				if changes == nil {
-					changes = []plan.Change{}
-				}
-				return c.JSON(map[string]any{"replaces": replaces, "changes": changes, "automatic": p.Automatic(), "proposes_only": proposesOnly})
-			}
-			c.printChanges(changes, replaces, proposesOnly)
-			if c.printAutomatic(old, p) || len(changes) > 0 {
-				c.Printf("\nnext: andon plan apply %s --replaces %d --reason TEXT\n", words.Quote(dir), replaces)
-			}
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.diffPlan(cmd, args) },
 	}
+}
+
+func (c *command) diffPlan(cmd *cobra.Command, args []string) error {
+	dir := "plan"
+	if len(args) == 1 {
+		dir = args[0]
+	}
+	p, err := c.loadPlan(dir)
+	if err != nil {
+		return err
+	}
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	old, err := c.planInForce(cmd, cl)
+	if err != nil {
+		return err
+	}
+	changes, replaces := compared(old, p)
+	proposesOnly := old != nil && old.ProposesOnly
+	if c.Output == "json" {
+		if changes == nil {
+			changes = []plan.Change{}
+		}
+		return c.JSON(map[string]any{"replaces": replaces, "changes": changes, "automatic": p.Automatic(), "proposes_only": proposesOnly})
+	}
+	c.printChanges(changes, replaces, proposesOnly)
+	if c.printAutomatic(old, p) || len(changes) > 0 {
+		c.Printf("\n")
+		c.PrintNext(term.ApplyPlan.With(dir, "--replaces", strconv.Itoa(replaces), "--reason", "TEXT"))
+	}
+	return nil
 }
 
 // printChanges prints the changes to the version in force; see api.PlanVersion for proposesOnly.
@@ -261,10 +265,17 @@ func (c *command) printChange(ch *plan.Change) {
 	}
 }
 
+// applyOptions are the flags of andon plan apply.
+type applyOptions struct {
+	reason     string
+	replaces   int
+	version    int
+	yes        bool
+	breakGlass bool
+}
+
 func (c *command) planApplyCmd() *cobra.Command {
-	var reason string
-	var replaces, version int
-	var yes, glass bool
+	var o applyOptions
 	cmd := &cobra.Command{
 		Use: "apply DIR --reason TEXT", Short: "Make a plan the active plan",
 		Long: `Activate the plan in a folder. Andon stores it in the audit log as a new signed version, with your
@@ -278,94 +289,92 @@ Use --replaces to apply the plan only if the version that you compared it with i
 --version to return to an earlier version.`,
 		Example: "  andon plan apply plan --reason \"quarterly review\"\n  andon plan apply --version 3 --reason \"version 4 left out the night roster\"",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			again := cmd.Flags().Changed("version")
-			if again == (len(args) == 1) {
-				return term.Misusef(cmd, "Specify either a plan folder or an earlier version, such as --version 3.")
-			}
-			if err := c.Need(&reason, "--reason", "quarterly review"); err != nil {
-				return err
-			}
-			var p *plan.Plan
-			var err error
-			if !again {
-				if p, err = c.loadPlan(args[0]); err != nil {
-					return err
-				}
-			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			if again {
-				var v api.PlanVersion
-				if err := cl.Do(cmd.Context(), http.MethodGet, "/plan/versions/"+strconv.Itoa(version), nil, nil, &v); err != nil {
-					return err
-				}
-				if p = v.Plan; v.Addresses != "shown" && v.Addresses != "none" {
-					return fmt.Errorf("cannot reapply version %d of the plan, because its contact addresses are %s; apply it from its files instead", version, v.Addresses)
-				}
-			}
-			old, err := c.planInForce(cmd, cl)
-			if err != nil {
-				return err
-			}
-			changes, seen := compared(old, p)
-			if !cmd.Flags().Changed("replaces") {
-				replaces = seen
-			}
-			if c.Output != "json" {
-				c.printChanges(changes, seen, old != nil && old.ProposesOnly)
-				differs := c.printAutomatic(old, p) || len(changes) > 0
-				if old != nil && len(old.ReviewDue) > 0 {
-					c.Printf("Applying the plan completes the review that is due because %s.\n", old.ReviewDue[0].Text)
-					differs = true
-				}
-				c.warnIfNotReady(cmd.Context(), cl, p, args)
-				if c.Interactive && !yes && differs && !c.Confirm("Apply this plan?") {
-					c.Printf("Canceled. The plan was not applied.\n")
-					return term.Exits(term.ExitFailed, "not confirmed")
-				}
-			}
-			return c.sendPlan(cmd, cl, p, replaces, reason, glass)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.applyPlan(cmd, args, o) },
 	}
 	f := cmd.Flags()
-	term.RequireReason(f, &reason, "reason for applying the plan, recorded in the audit log")
-	f.IntVar(&replaces, "replaces", 0, "apply the plan only if this version is still active (default: the active version)")
-	f.IntVar(&version, "version", 0, "number of an earlier plan version to apply again")
-	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	term.AddBreakGlass(cmd, &glass)
+	term.RequireReason(f, &o.reason, "reason for applying the plan, recorded in the audit log")
+	f.IntVar(&o.replaces, "replaces", 0, "apply the plan only if this version is still active (default: the active version)")
+	f.IntVar(&o.version, "version", 0, "number of an earlier plan version to apply again")
+	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	term.AddBreakGlass(cmd, &o.breakGlass)
 	return cmd
 }
 
-func (c *command) sendPlan(cmd *cobra.Command, cl *term.Client, p *plan.Plan, replaces int, reason string, glass bool) error {
+func (c *command) applyPlan(cmd *cobra.Command, args []string, o applyOptions) error {
+	again := cmd.Flags().Changed("version")
+	if again == (len(args) == 1) {
+		return term.Misusef(cmd, "Specify either a plan folder or an earlier version, such as --version 3.")
+	}
+	if err := c.Need(&o.reason, "--reason", "quarterly review"); err != nil {
+		return err
+	}
+	p, err := c.loadPlanToApply(cmd.Context(), args, o.version)
+	if err != nil {
+		return err
+	}
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	old, err := c.planInForce(cmd, cl)
+	if err != nil {
+		return err
+	}
+	changes, seen := compared(old, p)
+	if !cmd.Flags().Changed("replaces") {
+		o.replaces = seen
+	}
+	if c.Output != "json" {
+		c.printChanges(changes, seen, old != nil && old.ProposesOnly)
+		differs := c.printAutomatic(old, p) || len(changes) > 0
+		if old != nil && len(old.ReviewDue) > 0 {
+			c.Printf("Applying the plan completes the review that is due because %s.\n", old.ReviewDue[0].Text)
+			differs = true
+		}
+		c.warnIfNotReady(cmd.Context(), cl, p, args)
+		if c.Interactive && !o.yes && differs && !c.Confirm("Apply this plan?") {
+			c.Printf("Canceled. The plan was not applied.\n")
+			return term.Exits(term.ExitFailed, "not confirmed")
+		}
+	}
+	return c.sendPlan(cmd, p, o.replaces, o.reason, o.breakGlass)
+}
+
+// loadPlanToApply returns the plan in the folder that args names, or else an earlier version.
+func (c *command) loadPlanToApply(ctx context.Context, args []string, version int) (*plan.Plan, error) {
+	if len(args) == 1 {
+		return c.loadPlan(args[0])
+	}
+	v, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetPlanVersion, strconv.Itoa(version)))
+	if err != nil {
+		return nil, err
+	}
+	if v.Addresses != "shown" && v.Addresses != "none" {
+		return nil, fmt.Errorf("cannot reapply version %d of the plan, because its contact addresses are %s; apply it from its files instead", version, v.Addresses)
+	}
+	return v.Plan, nil
+}
+
+func (c *command) sendPlan(cmd *cobra.Command, p *plan.Plan, replaces int, reason string, glass bool) error {
 	canonical, err := p.Canonical()
 	if err != nil {
 		return err
 	}
-	body := map[string]any{"plan": jsontext.Value(canonical), "replaces": replaces, "reason": reason, "files": p.FilesDigest()}
-	var raw jsontext.Value
-	if err := cl.Do(cmd.Context(), http.MethodPost, "/plan"+term.BreakGlassQuery(glass), nil, body, &raw); err != nil {
-		return err
-	}
-	if c.Output == "json" {
-		return c.JSON(raw)
-	}
-	var v api.PlanVersion
-	if err := json.Unmarshal(raw, &v); err != nil {
-		return fmt.Errorf("cannot read the plan version in the control plane's response: %w", err)
-	}
+	body := api.NewPlan{Plan: canonical, Files: p.FilesDigest(), Replaces: &replaces, Reason: reason}
+	return term.Run(c.Command, cmd, ops.Send(ops.ApplyPlan, body).WithFlag("break_glass", glass), c.printAppliedPlan)
+}
+
+func (c *command) printAppliedPlan(v *api.PlanVersion) error {
 	if v.Unchanged {
 		c.Printf("Nothing changed, because this plan is already active as version %d.\n", v.Version)
 	} else {
 		c.Printf("\nVersion %d of the plan is now active (digest %s).\n", v.Version, v.Digest)
 	}
 	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w.Detail)
+		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
 	if v.Version > 1 && !v.Unchanged {
-		c.Printf("undo: andon plan apply --version %d\n", v.Version-1)
+		c.PrintUndo(term.ApplyPlan.With("--version", strconv.Itoa(v.Version-1)))
 	}
 	return nil
 }
@@ -374,41 +383,52 @@ func (c *command) planVersionsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "versions", Aliases: []string{"list"}, Short: "List the versions of the plan, newest first", Args: cobra.NoArgs,
 		Example: "  andon plan versions",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			all := []jsontext.Value{}
-			query := url.Values{"limit": {"200"}}
-			for {
-				var page struct {
-					Versions []jsontext.Value `json:"versions"`
-					Next     int              `json:"next"`
-				}
-				if err := cl.Do(cmd.Context(), http.MethodGet, "/plan/versions?"+query.Encode(), nil, nil, &page); err != nil {
-					return err
-				}
-				all = append(all, page.Versions...)
-				if page.Next == 0 {
-					break
-				}
-				query.Set("before", strconv.Itoa(page.Next))
-			}
-			if c.Output == "json" {
-				return c.JSON(all)
-			}
-			rows := [][]string{{"VERSION", "APPLIED", "BY", "DIGEST", "REASON"}}
-			for _, raw := range all {
-				var v api.PlanVersion
-				if err := json.Unmarshal(raw, &v); err != nil {
-					return fmt.Errorf("cannot read a plan version in the control plane's response: %w", err)
-				}
-				rows = append(rows, []string{strconv.Itoa(v.Version), words.Until(v.AppliedAt, c.Now()), c.Person(v.AppliedBy), c.Cut(v.Digest, 13), c.Cut(v.Reason, 60)})
-			}
-			term.Table(c.Stdout, rows)
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listPlanVersions(cmd) },
+	}
+}
+
+func (c *command) listPlanVersions(cmd *cobra.Command) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	all, err := fetchPlanVersions(cmd.Context(), cl)
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(all)
+	}
+	rows := [][]string{{"VERSION", "APPLIED", "BY", "DIGEST", "REASON"}}
+	for _, raw := range all {
+		var v api.PlanVersionRef
+		if err := json.Unmarshal(raw, &v); err != nil {
+			return fmt.Errorf("cannot read a plan version in the control plane's response: %w", err)
+		}
+		rows = append(rows, []string{strconv.Itoa(v.Version), words.Until(v.AppliedAt, c.Now()), c.Person(v.AppliedBy), c.Cut(v.Digest, 13), c.Cut(v.Reason, 60)})
+	}
+	term.Table(c.Stdout, rows)
+	return nil
+}
+
+// fetchPlanVersions returns all versions as the control plane has sent them, for -o json.
+func fetchPlanVersions(ctx context.Context, cl *term.Client) ([]jsontext.Value, error) {
+	all := []jsontext.Value{}
+	before := ""
+	for {
+		var page struct {
+			Versions []jsontext.Value `json:"versions"`
+			Next     int              `json:"next"`
+		}
+		request := ops.Call(ops.ListPlanVersions).With("limit", "200").With("before", before)
+		if err := request.Message.Do(ctx, &cl.Client, &page); err != nil {
+			return nil, err
+		}
+		all = append(all, page.Versions...)
+		if page.Next == 0 {
+			return all, nil
+		}
+		before = strconv.Itoa(page.Next)
 	}
 }
 

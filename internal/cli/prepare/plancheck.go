@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,12 +14,19 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
+// checkOptions are the flags of andon plan check.
+type checkOptions struct {
+	offline bool
+	matrix  bool
+	sarif   string
+}
+
 func (c *command) planCheckCmd() *cobra.Command {
-	var offline, matrix bool
-	var sarif string
+	var o checkOptions
 	cmd := &cobra.Command{
 		Use: "check [DIR]", Short: "Check whether the plan is ready for an incident",
 		Long: `Find gaps in a plan, for example before you deploy a model. Without a folder, this checks the active
@@ -34,39 +40,41 @@ Each finding is blocking, a warning or a note. The exit code is 1 if a finding i
 plan or the command is invalid, and 0 otherwise. To accept a blocking finding for a limited time, use
 "andon plan waive".`,
 		Example: "  andon plan check plan\n  andon plan check plan --offline --sarif plan.sarif\n  andon plan check --matrix\n  andon plan check -o json",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			switch {
-			case len(args) > 1:
-				return term.Misusef(cmd, "This command checks one plan folder at a time, but you specified %d.", len(args))
-			case offline && len(args) == 0:
-				return term.Usagef("Add the folder that contains your plan's YAML files.", "The --offline flag needs a plan folder, because it cannot fetch the active plan from the control plane.")
-			case sarif == "-" && c.Output == "json":
-				return term.Usagef("Write the SARIF report to a file with --sarif FILE.", "SARIF and JSON cannot both go to standard output.")
-			}
-			r, err := c.checked(cmd.Context(), args, offline)
-			if err != nil {
-				return err
-			}
-			if err := c.writeSARIF(r, args, sarif); err != nil {
-				return err
-			}
-			switch {
-			case c.Output == "json":
-				err = c.JSON(r)
-			case sarif != "-":
-				c.printReadiness(r, matrix, sarif)
-			}
-			if err == nil && r.Blocking > 0 {
-				err = term.Exits(term.ExitFailed, "not ready")
-			}
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.checkPlan(cmd, args, o) },
 	}
 	f := cmd.Flags()
-	f.BoolVar(&offline, "offline", false, "check only the plan's files, without contacting the control plane")
-	f.BoolVar(&matrix, "matrix", false, "also show which corrections mitigate each threat, narrowest first")
-	f.StringVar(&sarif, "sarif", "", "write the findings as SARIF 2.1.0 to this `file` (- for standard output)")
+	f.BoolVar(&o.offline, "offline", false, "check only the plan's files, without contacting the control plane")
+	f.BoolVar(&o.matrix, "matrix", false, "also show which corrections mitigate each threat, narrowest first")
+	f.StringVar(&o.sarif, "sarif", "", "write the findings as SARIF 2.1.0 to this `file` (- for standard output)")
 	return cmd
+}
+
+func (c *command) checkPlan(cmd *cobra.Command, args []string, o checkOptions) error {
+	switch {
+	case len(args) > 1:
+		return term.Misusef(cmd, "This command checks one plan folder at a time, but you specified %d.", len(args))
+	case o.offline && len(args) == 0:
+		return term.Usagef("Add the folder that contains your plan's YAML files.", "The --offline flag needs a plan folder, because it cannot fetch the active plan from the control plane.")
+	case o.sarif == "-" && c.Output == "json":
+		return term.Usagef("Write the SARIF report to a file with --sarif FILE.", "SARIF and JSON cannot both go to standard output.")
+	}
+	r, err := c.checked(cmd.Context(), args, o.offline)
+	if err != nil {
+		return err
+	}
+	if err := c.writeSARIF(r, args, o.sarif); err != nil {
+		return err
+	}
+	switch {
+	case c.Output == "json":
+		err = c.JSON(r)
+	case o.sarif != "-":
+		c.printReadiness(r, o.matrix, o.sarif)
+	}
+	if err == nil && r.Blocking > 0 {
+		err = term.Exits(term.ExitFailed, "not ready")
+	}
+	return err
 }
 
 // checked returns the readiness report on the plan in a folder, or on the plan in force.
@@ -92,11 +100,12 @@ func (c *command) checked(ctx context.Context, args []string, offline bool) (*pl
 	}
 	if cl.Late != nil {
 		cl.Late = func(<-chan struct{}) {
-			fmt.Fprintf(term.Clean(c.Stderr), "Waiting for %s to collect traffic records from its gateways…\n", cl.Base)
+			c.Eprintf("%s for %s to collect traffic records from its gateways…\n", term.Caution("Waiting"), cl.Base)
 		}
 	}
 	if p == nil {
-		if err := cl.Do(ctx, http.MethodGet, "/readiness", nil, nil, &r); err != nil {
+		r, err = term.Do(ctx, cl, ops.Call(ops.GetReadiness))
+		if err != nil {
 			return nil, err
 		}
 		return &r, nil
@@ -111,7 +120,7 @@ func (c *command) checked(ctx context.Context, args []string, offline bool) (*pl
 
 // fetchObserved returns what the control plane sees, and the time at which to check a plan against it.
 func (c *command) fetchObserved(ctx context.Context, cl *term.Client) (seen plan.Observed, now time.Time, err error) {
-	err = cl.Do(ctx, http.MethodGet, "/readiness/observed", nil, nil, &seen)
+	seen, err = term.Do(ctx, cl, ops.Call(ops.GetObserved))
 	return seen, timex.Later(c.Now(), seen.At), err // waivers end by the control plane's clock
 }
 
@@ -120,13 +129,13 @@ func (c *command) fetchObserved(ctx context.Context, cl *term.Client) (seen plan
 func (c *command) warnIfNotReady(ctx context.Context, cl *term.Client, p *plan.Plan, args []string) {
 	seen, now, err := c.fetchObserved(ctx, cl)
 	if err != nil {
-		c.Printf("\nwarning: The readiness of this plan could not be checked: %v\n", err)
+		c.Printf("\n%s The readiness of this plan could not be checked: %v\n", term.Warning, err)
 		return
 	}
 	seen.ReviewDue = nil // applying the plan completes the review
 	if r := plan.Check(p, seen, now); r.Blocking > 0 {
-		c.Printf("\nwarning: This plan is not ready, because it has %s. To list them, run: %s\n",
-			words.Plural(int64(r.Blocking), "blocking finding"), words.Command(append([]string{"plan", "check"}, args...)...))
+		c.Printf("\n%s This plan is not ready, because it has %s. To list them, run: %s\n",
+			term.Warning, words.Plural(int64(r.Blocking), "blocking finding"), words.CheckPlan.With(args...))
 	}
 }
 
@@ -194,7 +203,7 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	term.Row(c.Command, "Findings", fmt.Sprintf("%d blocking, %s, %s, %d waived", r.Blocking, words.Plural(int64(r.Warnings), "warning"), words.Plural(int64(r.Notes), "note"), r.Waived))
 	term.Row(c.Command, "Score", fmt.Sprintf("%d of 100", r.Score.Value))
 	for _, d := range r.Drills {
-		term.Row(c.Command, words.Capital(d.What)+" drill", d.Text())
+		term.Row(c.Command, words.Capital(d.What)+" drill", term.Prose(d.Text()))
 	}
 	c.Wrapped("", "", r.Score.How)
 	for i := range r.Findings {
@@ -217,7 +226,7 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	}
 	for _, f := range r.Findings {
 		if f.Blocks() {
-			c.Printf("\nhint: To accept a blocking finding for a limited time, run: %s\n", term.QuoteAll([]string{"plan", "waive", f.Rule, f.Subject, "--until", "30d"}))
+			c.Printf("\nhint: To accept a blocking finding for a limited time, run: %s\n", waiveFinding.With(f.Rule, f.Subject, "--until", "30d"))
 			break
 		}
 	}
@@ -226,13 +235,25 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 // printFinding prints a finding, its fix or waiver, and the rule and subject that identify it.
 func (c *command) printFinding(f *plan.Finding) {
 	if w := f.Waiver; w != nil {
-		c.Printf("\nWaived: %s\n", f.Message)
+		c.Printf("\nWaived: %s\n", term.Prose(f.Message))
 		c.Printf("  Waiver  %s, by %s until %s: %s\n", w.ID, w.By, w.Until.UTC().Format("2006-01-02 15:04 UTC"), w.Reason)
 	} else {
-		c.Printf("\n%s: %s\n", words.Capital(string(f.Level)), f.Message)
-		c.Printf("  Fix     %s\n", f.Do)
+		c.Printf("\n%s %s\n", labelFinding(f), term.Prose(f.Message))
+		c.Printf("  Fix     %s\n", term.Prose(f.Do))
 	}
 	c.Printf("  Rule    %s\n", words.Join("  ", f.Rule, f.Subject, f.At.String()))
+}
+
+// labelFinding returns the level of a finding as a label with its color.
+func labelFinding(f *plan.Finding) term.Text {
+	label := words.Capital(string(f.Level)) + ":"
+	switch f.Level {
+	case plan.Blocking:
+		return term.Textf("%s", term.Alarm(label))
+	case plan.Warning:
+		return term.Textf("%s", term.Caution(label))
+	}
+	return term.TextOf(label)
 }
 
 // printUnused lists what a plan gives and Andon does not carry out yet.
@@ -266,7 +287,7 @@ func (c *command) printNotMade(r *plan.Report) {
 				rules = append(rules, strings.TrimPrefix(m.Rule, "ANDON-PLAN-"))
 			}
 		}
-		c.Printf("  Skipped %s, because %s (ANDON-PLAN-%s).\n", words.Plural(int64(len(rules)), "check"), n.Why, strings.Join(rules, ", "))
+		c.Printf("  Skipped %s, because %s (ANDON-PLAN-%s).\n", words.Plural(int64(len(rules)), "check"), term.Prose(n.Why), strings.Join(rules, ", "))
 	}
 }
 

@@ -3,8 +3,6 @@ package prepare
 import (
 	"context"
 	"errors"
-	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
@@ -13,8 +11,14 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 	"andon/plan"
+)
+
+var (
+	waiveFinding   = words.NewVerb("waiver.create", "plan", "waive")
+	withdrawWaiver = words.NewVerb("waiver.withdraw", "plan", "unwaive")
 )
 
 func (c *command) planWaiveCmd() *cobra.Command {
@@ -32,32 +36,38 @@ finding, Andon asks for confirmation in a terminal, and prints a warning otherwi
 		Example: `  andon plan waive ANDON-PLAN-801 contact/desk --until 2027-01-31 --reason "new address next week"`,
 		Args:    term.Exactly(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "new address next week"); err != nil {
-				return err
-			}
-			end, err := endOf(until, c.Now())
-			if err != nil {
-				return err
-			}
-			if c.Interactive && c.Output != "json" && c.lacksFinding(cmd.Context(), args[0], args[1]) &&
-				!c.Confirm("The active plan has no finding "+args[0]+" for "+args[1]+". Waive it anyway, for a plan that you will apply later?") {
-				c.Printf("Canceled. The finding was not waived.\n")
-				return term.Exits(term.ExitFailed, "not confirmed")
-			}
-			body := map[string]any{"rule": args[0], "subject": args[1], "reason": reason, "until": end.Format(time.RFC3339)}
-			return term.Send(c.Command, cmd, http.MethodPost, "/readiness/waivers", body, func(w *api.Waiver) error {
-				c.Printf("Created waiver %s. Finding %s for %s does not block the plan check until %s.\n", w.ID, w.Rule, w.Subject, w.Until.UTC().Format("2006-01-02 15:04 UTC"))
-				for _, x := range w.Warnings {
-					c.Printf("warning: %s\n", x.Detail)
-				}
-				c.Printf("undo: andon plan unwaive %s\n", w.ID)
-				return nil
-			})
+			return c.waiveFinding(cmd, args[0], args[1], until, reason)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason why the finding is acceptable for now")
 	cmd.Flags().StringVar(&until, "until", "", "when the waiver ends, as a last day in UTC (2027-01-31), a time (2027-01-31T12:00:00Z) or a duration (30d) (required)")
 	return cmd
+}
+
+func (c *command) waiveFinding(cmd *cobra.Command, rule, subject, until, reason string) error {
+	if err := c.Need(&reason, "--reason", "new address next week"); err != nil {
+		return err
+	}
+	end, err := endOf(until, c.Now())
+	if err != nil {
+		return err
+	}
+	if c.Interactive && c.Output != "json" && c.lacksFinding(cmd.Context(), rule, subject) &&
+		!c.Confirm("The active plan has no finding "+rule+" for "+subject+". Waive it anyway, for a plan that you will apply later?") {
+		c.Printf("Canceled. The finding was not waived.\n")
+		return term.Exits(term.ExitFailed, "not confirmed")
+	}
+	waiver := api.NewWaiver{Rule: rule, Subject: subject, Reason: reason, Until: end.Truncate(time.Second)}
+	return term.Run(c.Command, cmd, ops.Send(ops.WaiveFinding, waiver), c.printNewWaiver)
+}
+
+func (c *command) printNewWaiver(w *api.Waiver) error {
+	c.Printf("Created waiver %s. Finding %s for %s does not block the plan check until %s.\n", w.ID, w.Rule, w.Subject, w.Until.UTC().Format("2006-01-02 15:04 UTC"))
+	for _, x := range w.Warnings {
+		c.PrintWarning("%s", term.Prose(x.Detail))
+	}
+	c.PrintUndo(withdrawWaiver.On(w.ID))
+	return nil
 }
 
 // lacksFinding reports whether no plan is in force, or a rule was checked and found nothing about a
@@ -88,7 +98,8 @@ func (c *command) planUnwaiveCmd() *cobra.Command {
 		Use: "unwaive ID", Short: "Withdraw a waiver, so that its finding counts again", Args: term.Exactly(1),
 		Example: `  andon plan unwaive w-1 --reason "the address works again"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Send(c.Command, cmd, http.MethodPost, "/readiness/waivers/"+url.PathEscape(args[0])+"/withdraw", map[string]string{"reason": reason}, func(w *api.Waiver) error {
+			request := ops.Send(ops.WithdrawWaiver, api.Lift{Reason: reason}, args[0])
+			return term.Run(c.Command, cmd, request, func(w *api.Waiver) error {
 				c.Printf("Withdrew waiver %s. Finding %s for %s counts in the plan check again.\n", w.ID, w.Rule, w.Subject)
 				return nil
 			})
@@ -104,16 +115,25 @@ func (c *command) planWaiversCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "waivers", Short: "List the waived findings of the plan check", Args: cobra.NoArgs,
 		Example: "  andon plan waivers\n  andon plan waivers --all",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := "/readiness/waivers?limit=500"
-			if !all {
-				path += "&state=active"
-			}
-			return term.ListPath(c.Command, cmd, path, "waivers", "No findings of the plan check are waived.", []string{"ID", "STATE", "RULE", "SUBJECT", "BY", "UNTIL", "REASON"}, func(w *api.Waiver) []string {
-				return []string{w.ID, w.State, w.Rule, c.Cut(w.Subject, 28), c.Cut(w.ByName, 12), words.Until(w.Until, c.Now()), c.Cut(w.Reason, 26)}
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listWaivers(cmd, all) },
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "include expired and withdrawn waivers")
 	return cmd
+}
+
+func (c *command) listWaivers(cmd *cobra.Command, all bool) error {
+	request := ops.Call(ops.ListWaivers).With("limit", "500")
+	if !all {
+		request = request.With("state", "active")
+	}
+	return term.List(c.Command, cmd, request, term.Listing[api.WaiverList, api.Waiver]{
+		Items: func(list *api.WaiverList) *[]api.Waiver { return &list.Waivers },
+		Empty: term.Textf("No findings of the plan check are waived."),
+		Head:  []string{"ID", "STATE", "RULE", "SUBJECT", "BY", "UNTIL", "REASON"},
+		Row:   c.formatWaiverRow,
+	})
+}
+
+func (c *command) formatWaiverRow(w *api.Waiver) []string {
+	return []string{w.ID, w.State, w.Rule, c.Cut(w.Subject, 28), c.Cut(w.ByName, 12), words.Until(w.Until, c.Now()), c.Cut(w.Reason, 26)}
 }

@@ -2,42 +2,48 @@ package prepare
 
 import (
 	"io"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 )
 
+// reportOptions are the flags of andon plan report.
+type reportOptions struct {
+	since  string
+	format string
+	file   string
+	public bool
+}
+
 func (c *command) planReportCmd() *cobra.Command {
-	var since, format, file string
-	var public bool
+	var o reportOptions
 	cmd := &cobra.Command{
 		Use: "report", Short: "Write the readiness report for an auditor", Args: cobra.NoArgs,
 		Long: `Write a report on how you would contain a model, with the measured results of drills, probes,
 actuators and real incidents. Each figure cites its entries in the audit log. The report describes
 evidence, and makes no claim of legal compliance.`,
 		Example: "  andon plan report -f readiness.html\n  andon plan report --public --since 365d",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			from, err := term.Past("--since", since, c.Now())
-			if err != nil {
-				return err
-			}
-			format, err := c.ChooseFormat(format, file, "markdown", "html", "json")
-			if err != nil {
-				return err
-			}
-			query := url.Values{"since": {from.Format(time.RFC3339)}, "format": {format}}
-			if public {
-				query.Set("public", "true")
-			}
-			return c.Save(file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), "/plan/report?"+query.Encode(), w) })
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.writeReport(cmd, o) },
 	}
-	cmd.Flags().BoolVar(&public, "public", false, "write a summary without names, contacts, thresholds or patterns")
-	cmd.Flags().StringVar(&since, "since", "90d", "start of the measured period, as a duration or a `time`")
-	cmd.Flags().StringVar(&format, "format", "", "markdown, html or json (default: from the file extension, or markdown)")
-	cmd.Flags().StringVarP(&file, "file", "f", "", "new `file` to write (default: stdout)")
+	cmd.Flags().BoolVar(&o.public, "public", false, "write a summary without names, contacts, thresholds or patterns")
+	cmd.Flags().StringVar(&o.since, "since", "90d", "start of the measured period, as a duration or a `time`")
+	cmd.Flags().StringVar(&o.format, "format", "", "markdown, html or json (default: from the file extension, or markdown)")
+	cmd.Flags().StringVarP(&o.file, "file", "f", "", "new `file` to write (default: stdout)")
 	return cmd
+}
+
+func (c *command) writeReport(cmd *cobra.Command, o reportOptions) error {
+	from, err := term.Past("--since", o.since, c.Now())
+	if err != nil {
+		return err
+	}
+	chosen, err := c.ChooseFormat(o.format, o.file, "markdown", "html", "json")
+	if err != nil {
+		return err
+	}
+	request := ops.Call(ops.GetReadinessReport).With("since", from.Format(time.RFC3339)).With("format", chosen).WithFlag("public", o.public)
+	return c.Save(o.file, func(w io.Writer) error { return c.Copy(cmd.Context(), request.Message, w) })
 }

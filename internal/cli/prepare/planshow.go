@@ -2,7 +2,6 @@ package prepare
 
 import (
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 
@@ -13,8 +12,11 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
+
+var declineApproval = words.NewVerb("approval.decline", "approvals", "decline")
 
 func (c *command) planShowCmd() *cobra.Command {
 	var version int
@@ -23,39 +25,39 @@ func (c *command) planShowCmd() *cobra.Command {
 		Use: "show", Short: "Show a summary of the active plan", Args: cobra.NoArgs,
 		Long:    "Summarize the active plan, an earlier version, or a plan that is waiting for approval. To get the\nwhole plan, add -o json.",
 		Example: "  andon plan show\n  andon plan show --version 2 -o json\n  andon plan show --proposed a-3",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := "/plan"
-			switch {
-			case cmd.Flags().Changed("version") && proposed != "":
-				return term.Usagef("Remove one of the two flags.", "You cannot use --version and --proposed together.")
-			case cmd.Flags().Changed("version"):
-				path = "/plan/versions/" + strconv.Itoa(version)
-			case proposed != "":
-				path = "/plan/proposals/" + url.PathEscape(proposed)
-			}
-			if proposed != "" {
-				return term.Show(c.Command, cmd, path, c.printProposal)
-			}
-			return term.Show(c.Command, cmd, path, func(v *api.PlanVersion) error {
-				state := "active"
-				if !v.InForce {
-					state = "replaced"
-				}
-				c.Printf("Version %d of the plan for %s (%s)\n", v.Version, v.Org, state)
-				term.Row(c.Command, "Applied", v.AppliedAt.UTC().Format("2006-01-02 15:04 UTC")+" by "+c.Person(v.AppliedBy))
-				term.Row(c.Command, "Reason", v.Reason)
-				term.Row(c.Command, "Digest", v.Digest)
-				if v.Addresses == "hidden" || v.Addresses == "erased" {
-					term.Row(c.Command, "Contacts", "Addresses are "+v.Addresses)
-				}
-				c.printPlan(v.Plan)
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.showPlan(cmd, version, proposed) },
 	}
 	cmd.Flags().IntVar(&version, "version", 0, "number of the plan version to show (default: the active version)")
 	cmd.Flags().StringVar(&proposed, "proposed", "", "`ID` of an approval request whose proposed plan you want to see")
 	return cmd
+}
+
+func (c *command) showPlan(cmd *cobra.Command, version int, proposed string) error {
+	switch {
+	case cmd.Flags().Changed("version") && proposed != "":
+		return term.Usagef("Remove one of the two flags.", "You cannot use --version and --proposed together.")
+	case cmd.Flags().Changed("version"):
+		return term.Run(c.Command, cmd, ops.Call(ops.GetPlanVersion, strconv.Itoa(version)), c.printPlanVersion)
+	case proposed != "":
+		return term.Run(c.Command, cmd, ops.Call(ops.GetPlanProposal, proposed), c.printProposal)
+	}
+	return term.Run(c.Command, cmd, ops.Call(ops.GetPlan), c.printPlanVersion)
+}
+
+func (c *command) printPlanVersion(v *api.PlanVersion) error {
+	state := "active"
+	if !v.InForce {
+		state = "replaced"
+	}
+	c.Printf("Version %d of the plan for %s (%s)\n", v.Version, v.Org, state)
+	term.Row(c.Command, "Applied", v.AppliedAt.UTC().Format("2006-01-02 15:04 UTC")+" by "+c.Person(v.AppliedBy))
+	term.Row(c.Command, "Reason", v.Reason)
+	term.Row(c.Command, "Digest", v.Digest)
+	if v.Addresses == "hidden" || v.Addresses == "erased" {
+		term.Row(c.Command, "Contacts", "Addresses are "+v.Addresses)
+	}
+	c.printPlan(v.Plan)
+	return nil
 }
 
 func (c *command) printProposal(v *api.PlanProposal) error {
@@ -63,11 +65,12 @@ func (c *command) printProposal(v *api.PlanProposal) error {
 	term.Row(c.Command, "Reason", v.Reason)
 	term.Row(c.Command, "Digest", v.Digest)
 	if v.Outdated {
-		c.Printf("warning: This proposed plan can no longer be applied, because another version was applied after it was submitted.\n")
+		c.PrintWarning("This proposed plan can no longer be applied, because another version was applied after it was submitted.")
 	}
 	c.printChanges(v.Changes, v.Replaces, false)
 	if !v.Outdated {
-		c.Printf("hint: To reject this plan, run: andon approvals decline %s\nnext: andon approvals approve %s\n", v.Approval, v.Approval)
+		c.Printf("hint: To reject this plan, run: %s\n", declineApproval.On(v.Approval))
+		c.PrintNext(words.Approve.On(v.Approval))
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package prepare
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -25,7 +25,9 @@ func (c *command) triggersCmd() *cobra.Command {
 		Use: "show NAME", Short: "Show a trigger's state, counts and recent firings", Args: cobra.ExactArgs(1),
 		Example: "  andon plan triggers show provider-fails",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/triggers/"+url.PathEscape(args[0]), func(t *api.Trigger) error { return c.printTrigger(cmd.Context(), t) })
+			return term.Run(c.Command, cmd, ops.Call(ops.GetTrigger, args[0]), func(t *api.Trigger) error {
+				return c.printTrigger(cmd.Context(), t)
+			})
 		},
 	}
 	cmd := &cobra.Command{
@@ -63,24 +65,32 @@ false_positive or benign.`,
 }
 
 func (c *command) listTriggers(cmd *cobra.Command) error {
-	return term.ListPath(c.Command, cmd, "/triggers", "triggers", "No triggers are active. To start from an example plan, run: andon plan init plan", []string{"NAME", "STATE", "CONDITION", "FIRINGS", "LAST FIRING", "ACTION"}, func(t *api.Trigger) []string {
-		last := "-"
-		if len(t.Latest) > 0 {
-			f := &t.Latest[0]
-			last = words.Until(f.At, c.Now()) + ", " + f.Subject + ", " + f.Incident
-		}
-		var states []string
-		for _, s := range t.States {
-			if s.State != api.TriggerFilling || t.State != api.TriggerWaiting {
-				states = append(states, s.State)
-			}
-		}
-		return []string{t.Name, strings.Join(slices.Compact(states), ", "), c.Cut(t.Condition, 90), fmt.Sprint(t.Fired), c.Cut(last, 60), c.Cut(t.Does(), 160)}
+	return term.List(c.Command, cmd, ops.Call(ops.ListTriggers), term.Listing[api.TriggerList, api.Trigger]{
+		Items:  func(list *api.TriggerList) *[]api.Trigger { return &list.Triggers },
+		Empty:  term.Textf("No triggers are active. To start from an example plan, run: %s", term.InitPlan.With("plan")),
+		Head:   []string{"NAME", "STATE", "CONDITION", "FIRINGS", "LAST FIRING", "ACTION"},
+		Row:    c.formatTriggerRow,
+		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},
 	})
 }
 
+func (c *command) formatTriggerRow(t *api.Trigger) []string {
+	last := "-"
+	if len(t.Latest) > 0 {
+		f := &t.Latest[0]
+		last = words.Until(f.At, c.Now()) + ", " + f.Subject + ", " + f.Incident
+	}
+	var states []string
+	for _, s := range t.States {
+		if s.State != api.TriggerFilling || t.State != api.TriggerWaiting {
+			states = append(states, s.State)
+		}
+	}
+	return []string{t.Name, strings.Join(slices.Compact(states), ", "), c.Cut(t.Condition, 90), fmt.Sprint(t.Fired), c.Cut(last, 60), c.Cut(t.Does(), 160)}
+}
+
 func (c *command) printTrigger(ctx context.Context, t *api.Trigger) error {
-	c.Printf("%s  %s\n", t.Name, t.State)
+	c.Printf("%s  %s\n", t.Name, term.Status(t.State))
 	rows := [][]string{{"  Condition", t.Condition}, {"  Action", t.Does()}, {"  Owner", term.Dash(t.Owner)}}
 	for _, s := range t.States {
 		if s.Detail != "" {
@@ -96,7 +106,7 @@ func (c *command) printTrigger(ctx context.Context, t *api.Trigger) error {
 	if t.Skipped > 0 {
 		rows = append(rows, []string{"  Skipped", words.Plural(t.Skipped, "signal") + " lacked a value that the trigger needs for per, distinct, sum or when"})
 	}
-	term.Table(term.Clean(c.Stdout), append(rows, []string{"  Fired", words.Plural(int64(t.Fired), "time") + verdicts(t.Verdicts)}))
+	term.Table(c.Stdout, append(rows, []string{"  Fired", words.Plural(int64(t.Fired), "time") + verdicts(t.Verdicts)}))
 	proposals := 0
 	for i := range t.Latest {
 		f := &t.Latest[i]
@@ -104,18 +114,18 @@ func (c *command) printTrigger(ctx context.Context, t *api.Trigger) error {
 		c.Printf("  Observed at %s, %s\n", f.Times.Seen.In(c.Now().Location()).Format("15:04:05.00"), f.Times)
 		switch {
 		case f.Run != "":
-			c.Printf("  Applied temporary containment as run %s. For details, run: %s\n", f.Run, words.Command("playbooks", "runs", "show", f.Run))
+			c.Printf("  Applied temporary containment as run %s. For details, run: %s\n", f.Run, words.ShowRun.On(f.Run))
 		case f.Why != "":
-			c.Printf("  Temporary containment was not applied, because %s.\n", f.Why)
+			c.Printf("  Temporary containment was not applied, because %s.\n", term.Prose(f.Why))
 		}
 		if f.Command != "" {
-			c.Printf("  Suggested command: %s\n", f.Command)
+			c.Printf("  Suggested command: %s\n", term.Prose(f.Command))
 			if proposals++; proposals <= previewed {
 				c.printReach(ctx, f)
 			}
 		}
 		if f.List != "" {
-			c.Printf("  To list who set off the trigger, run: %s\n", f.List)
+			c.Printf("  To list who set off the trigger, run: %s\n", term.Prose(f.List))
 		}
 	}
 	return nil
@@ -162,23 +172,25 @@ func (c *command) triggerSubjectsCmd() *cobra.Command {
 		Use: "subjects NAME", Short: "List the callers or models that a trigger fired for", Args: cobra.ExactArgs(1),
 		Long:    "Print the users, API keys, organizations or models that a trigger fired for, one per line. You can\npass the output to \"andon callers lists load\" to restrict them together. Exercises and incidents\nthat were closed as false alarms are left out.",
 		Example: "  andon plan triggers subjects agent-runs-away --since 2h",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path := "/triggers/" + url.PathEscape(args[0]) + "/subjects?" + url.Values{"since": {since}, "limit": {"1000000"}}.Encode()
-			return term.Show(c.Command, cmd, path, func(v *api.TriggerSubjects) error {
-				for _, s := range v.Subjects {
-					c.Printf("%s\n", s.Name)
-				}
-				if v.Total == 0 {
-					fmt.Fprintf(c.Stderr, "Trigger %s has not fired for any user, API key, organization or model in the last %s.\n", args[0], since)
-				} else if v.Total > len(v.Subjects) {
-					return fmt.Errorf("the output has only the first %d of %d results; use --since to choose a shorter period", len(v.Subjects), v.Total)
-				}
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.listTriggerSubjects(cmd, args[0], since) },
 	}
 	cmd.Flags().StringVar(&since, "since", since, "how far to look back, such as 7d or 12h")
 	return cmd
+}
+
+func (c *command) listTriggerSubjects(cmd *cobra.Command, name, since string) error {
+	request := ops.Call(ops.ListTriggerSubjects, name).With("since", since).With("limit", "1000000")
+	return term.Run(c.Command, cmd, request, func(v *api.TriggerSubjects) error {
+		for _, s := range v.Subjects {
+			c.Printf("%s\n", s.Name)
+		}
+		if v.Total == 0 {
+			c.Eprintf("Trigger %s has not fired for any user, API key, organization or model in the last %s.\n", name, since)
+		} else if v.Total > len(v.Subjects) {
+			return fmt.Errorf("the output has only the first %d of %d results; use --since to choose a shorter period", len(v.Subjects), v.Total)
+		}
+		return nil
+	})
 }
 
 // printAutomatic prints what the triggers of a plan will apply without a person, and reports whether that differs from what they do
@@ -209,7 +221,7 @@ func (c *command) printAutomatic(old *api.PlanVersion, p *plan.Plan) (differs bo
 	}
 	for i := range p.Triggers {
 		for _, flaw := range p.TriggerFlaws(&p.Triggers[i]) {
-			c.Printf("warning: Trigger %s may not fire as intended: %s\n", p.Triggers[i].Name, flaw)
+			c.PrintWarning("Trigger %s may not fire as intended: %s", p.Triggers[i].Name, term.Prose(flaw))
 		}
 	}
 	return differs

@@ -3,12 +3,12 @@ package prepare
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"andon/api"
+	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // previewed is for how many proposals of a trigger the gateways are asked.
@@ -17,20 +17,19 @@ const previewed = 3
 // printReach prints whom the playbook that a firing proposes would affect: its temporary containment, or else the
 // corrections of its steps.
 func (c *command) printReach(ctx context.Context, f *api.TriggerFiring) {
-	var v api.Simulation
-	path := "/playbooks/" + url.PathEscape(f.Playbook) + "/simulate"
-	err := c.Call(ctx, http.MethodPost, path, api.NewSimulation{Vars: f.Vars, Incident: f.Incident}, &v)
+	request := ops.Send(ops.SimulatePlaybook, api.NewSimulation{Vars: f.Vars, Incident: f.Incident}, f.Playbook)
+	v, err := term.Fetch(ctx, c.Command, request)
 	switch {
 	case err != nil:
 		c.Printf("  Cannot estimate the impact of the suggested playbook: %v\n", err)
 	case v.StopGap != nil:
 		for i, what := range v.StopGap.What {
-			c.Printf("    %s: %s\n", what, reach(&v.StopGap.Corrections[i]))
+			c.Printf("    %s: %s\n", what, term.Prose(reach(&v.StopGap.Corrections[i])))
 		}
 	default:
 		for _, s := range v.Steps {
 			if s.Effect != nil {
-				c.Printf("    %s: %s\n", s.What, reach(s.Effect))
+				c.Printf("    %s: %s\n", s.What, term.Prose(reach(s.Effect)))
 			}
 		}
 	}

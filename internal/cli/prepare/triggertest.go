@@ -2,7 +2,6 @@ package prepare
 
 import (
 	"fmt"
-	"net/http"
 	"os"
 	"time"
 
@@ -14,10 +13,20 @@ import (
 	"andon/internal/domain/monitoring/usage"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
+var testTriggers = words.NewVerb("trigger.test", "plan", "triggers", "test")
+
+// triggerTestOptions are the flags of andon plan triggers test.
+type triggerTestOptions struct {
+	since string
+	dir   string
+	trace string
+}
+
 func (c *command) triggerTestCmd() *cobra.Command {
-	body, dir, trace := api.NewTriggerTest{Since: "30d"}, "", ""
+	var o triggerTestOptions
 	cmd := &cobra.Command{
 		Use: "test [NAME …]", Short: "Replay stored signals to see when triggers would have fired", Args: cobra.ArbitraryArgs,
 		Long: `Test triggers against past signals, without changing anything. The result shows when each trigger
@@ -31,42 +40,49 @@ With --trace, replay a usage file through the check for unusual usage instead, w
 file is CSV with the header ` + usage.Header + `, sorted by RFC 3339 time.
 Spend is in USD. An empty amount counts as zero, and a line can have up to 64 KiB.`,
 		Example: "  andon plan triggers test --since 7d\n  andon plan triggers test provider-fails\n  andon plan triggers test --plan plan\n  andon plan triggers test --trace usage.csv",
-		RunE: func(cmd *cobra.Command, names []string) error {
-			if cmd.Flags().Changed("trace") {
-				if trace == "" || len(names) > 0 || dir != "" || cmd.Flags().Changed("since") {
-					return term.Usagef("andon plan triggers test --trace usage.csv", "The flag --trace takes one file, and cannot be combined with trigger names, --plan or --since.")
-				}
-				return c.replayUsage(trace)
-			}
-			if body.Triggers = names; dir != "" {
-				p, err := c.loadPlan(dir)
-				if err != nil {
-					return err
-				}
-				if body.Plan, err = p.Canonical(); err != nil {
-					return err
-				}
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/triggers/test", body, func(v *api.TriggerTests) error {
-				if len(v.Tests) == 0 {
-					c.Printf("The plan has no triggers to test.\n")
-				}
-				shown := 10
-				if len(v.Tests) == 1 {
-					shown = len(v.Tests[0].Firings)
-				}
-				for i := range v.Tests {
-					c.printTriggerTest(&v.Tests[i], shown)
-				}
-				c.printNotCovered(v.Tests)
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, names []string) error { return c.testTriggers(cmd, names, o) },
 	}
-	cmd.Flags().StringVar(&body.Since, "since", body.Since, "how far to look back, such as 7d or 12h")
-	cmd.Flags().StringVar(&dir, "plan", "", "folder of the plan whose triggers you want to test (default: the active plan)")
-	cmd.Flags().StringVar(&trace, "trace", "", "CSV `FILE` to check for unusual usage (- for standard input)")
+	cmd.Flags().StringVar(&o.since, "since", "30d", "how far to look back, such as 7d or 12h")
+	cmd.Flags().StringVar(&o.dir, "plan", "", "folder of the plan whose triggers you want to test (default: the active plan)")
+	cmd.Flags().StringVar(&o.trace, "trace", "", "CSV `FILE` to check for unusual usage (- for standard input)")
 	return cmd
+}
+
+func (c *command) testTriggers(cmd *cobra.Command, names []string, o triggerTestOptions) error {
+	if cmd.Flags().Changed("trace") {
+		if o.trace == "" || len(names) > 0 || o.dir != "" || cmd.Flags().Changed("since") {
+			return term.Usagef(testTriggers.With("--trace", "usage.csv"),
+				"The flag --trace takes one file, and cannot be combined with trigger names, --plan or --since.")
+		}
+		return c.replayUsage(o.trace)
+	}
+	body := api.NewTriggerTest{Triggers: names, Since: o.since}
+	if o.dir != "" {
+		p, err := c.loadPlan(o.dir)
+		if err != nil {
+			return err
+		}
+		body.Plan, err = p.Canonical()
+		if err != nil {
+			return err
+		}
+	}
+	return term.Run(c.Command, cmd, ops.Send(ops.TestTriggers, body), c.printTriggerTests)
+}
+
+func (c *command) printTriggerTests(v *api.TriggerTests) error {
+	if len(v.Tests) == 0 {
+		c.Printf("The plan has no triggers to test.\n")
+	}
+	shown := 10
+	if len(v.Tests) == 1 {
+		shown = len(v.Tests[0].Firings)
+	}
+	for i := range v.Tests {
+		c.printTriggerTest(&v.Tests[i], shown)
+	}
+	c.printNotCovered(v.Tests)
+	return nil
 }
 
 // replayUsage prints the signals that the usage in a file would have caused.
@@ -89,7 +105,7 @@ func (c *command) replayUsage(name string) error {
 	}
 	c.Printf("Andon would have sent %s of unusual usage for %s.\n", words.Plural(int64(len(v.Signals)), "signal"), words.Plural(v.Rows, "row"))
 	if !v.Established {
-		c.Printf("warning: The file has too little history. Checks start the day after a caller has been active in 24 hours on at least 3 days.\n")
+		c.PrintWarning("The file has too little history. Checks start the day after a caller has been active in 24 hours on at least 3 days.")
 	}
 	rows := [][]string{{"TIME", "ORG", "KEY", "RULE", "USED IN 10 MIN", "BASELINE"}}
 	for _, f := range v.Signals {
@@ -109,10 +125,10 @@ func (c *command) printTriggerTest(t *api.TriggerTest, shown int) {
 		c.Printf("Trigger %s would have fired %s on %s%s.\n", t.Trigger, words.Plural(int64(t.Total), "time"), words.Plural(int64(t.Signals), "signal"), verdicts(t.Verdicts))
 	}
 	for _, flaw := range t.Flaws {
-		c.Printf("  warning: This trigger may not fire as intended: %s\n", flaw)
+		c.Printf("  %s This trigger may not fire as intended: %s\n", term.Warning, term.Prose(flaw))
 	}
 	if t.Noisy {
-		c.Printf("  warning: This trigger causes more than one false alarm per week. Raise its count, or narrow its where condition.\n")
+		c.Printf("  %s This trigger causes more than one false alarm per week. Raise its count, or narrow its where condition.\n", term.Warning)
 	}
 	shown = min(shown, len(t.Firings))
 	for i := range t.Firings[:shown] {
@@ -128,7 +144,7 @@ func (c *command) printTriggerTest(t *api.TriggerTest, shown int) {
 			c.Printf("    %s\n", scope)
 		}
 	case t.Total > 0 && t.Why != "":
-		c.Printf("  In this replay of past data, the trigger would not have restricted traffic automatically, because %s.\n", t.Why)
+		c.Printf("  In this replay of past data, the trigger would not have restricted traffic automatically, because %s.\n", term.Prose(t.Why))
 	}
 }
 
@@ -147,6 +163,6 @@ func (c *command) printNotCovered(tests []api.TriggerTest) {
 		if len(affected[line]) < len(tests) {
 			line += " (" + few(affected[line]) + ")"
 		}
-		c.Printf("warning: The test does not cover %s.\n", line)
+		c.PrintWarning("The test does not cover %s.", line)
 	}
 }

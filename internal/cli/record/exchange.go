@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 )
 
 func (c *command) openC2Cmd() *cobra.Command {
@@ -16,7 +17,8 @@ func (c *command) openC2Cmd() *cobra.Command {
 		Use: "openc2", Short: "Export the history of corrections as OpenC2 messages, one per line", Args: term.NoneBelow,
 		Example: "  andon ledger openc2 > history.ndjson",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			body, err := c.DownloadPath(cmd.Context(), "/openc2?from="+strconv.FormatUint(from, 10))
+			request := ops.Call(ops.ExportOpenC2).With("from", strconv.FormatUint(from, 10))
+			body, err := c.Download(cmd.Context(), request.Message)
 			if err != nil {
 				return err
 			}

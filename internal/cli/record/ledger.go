@@ -17,16 +17,29 @@ import (
 	"andon/internal/cli/backup"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
+)
+
+var (
+	proveEntry   = words.NewVerb("ledger.prove", "ledger", "prove")
+	exportLedger = words.NewVerb("ledger.export", "ledger", "export")
 )
 
 func (c *command) ledgerCmd() *cobra.Command {
 	return term.Group("ledger", "Read, verify and export the audit log", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerPublicKeyCmd(), c.ledgerEraseCmd(), backup.MigrateCommand(c.Command))
 }
 
+// verifyOptions are the flags of andon ledger verify.
+type verifyOptions struct {
+	data      string
+	file      string
+	key       string
+	assurance assurance
+}
+
 func (c *command) ledgerVerifyCmd() *cobra.Command {
-	var data, file, key string
-	var a assurance
+	var o verifyOptions
 	cmd := &cobra.Command{
 		Use: "verify [EXPORT]", Short: "Check that the audit log has not been altered", Args: cobra.MaximumNArgs(1),
 		Long: `Check that no entry of the audit log was changed or removed, and report the first bad entry.
@@ -45,49 +58,55 @@ with its signing key. To detect that, compare the log with something that you st
   andon ledger verify --witness gw-1.key --witness gw-2.key --quorum 2
   andon ledger verify --export record.jsonl --public-key ledger.pub
   andon ledger verify --server https://andon.example.com:7070 --public-key ledger.pub`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				if a.export != "" {
-					return term.Usagef("andon ledger verify record.jsonl --public-key ledger.pub", "You can verify only one export at a time. Pass the file as an argument or with --export, but not both.")
-				}
-				a.export = args[0]
-			}
-			if a.export != "" && (file != "" || data != "") {
-				return term.Usagef("andon ledger verify --export record.jsonl --public-key ledger.pub", "You cannot combine --export with --ledger or --data, because each of them selects the audit log to verify.")
-			}
-			if a.export == "" && file == "" && c.elsewhere(data) {
-				return c.verifyThere(cmd.Context(), key, &a)
-			}
-			if file == "" && a.export == "" || key == "" {
-				dir, err := c.DataDir(data)
-				if err != nil {
-					return err
-				}
-				l := config.LayoutOf(dir)
-				if _, err := os.Stat(term.FirstKey(l)); err != nil && a.export != "" {
-					return term.Usagef(words.Command("ledger", "verify", "--export", a.export, "--public-key", "ledger.pub"), "--public-key is required to verify an export. Use a copy of ledger.pub from the control plane's data folder.")
-				}
-				if key == "" {
-					key, a.extractKey = term.FirstKey(l), term.CurrentKey(l)
-				}
-				if file == "" && a.export == "" {
-					return c.useLedger(cmd.Context(), dir, func(file string) error { return c.ledgerVerify(cmd.Context(), file, key, &a) })
-				}
-			}
-			return c.ledgerVerify(cmd.Context(), file, key, &a)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return c.verifyLedger(cmd, args, o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&data, "data", "", term.DataHelp)
-	f.StringVar(&file, "ledger", "", "path of the audit log database, if it is not in the data folder")
-	f.StringVar(&key, "public-key", "", "`file` with the audit log's public key (default: the key in the data folder)")
-	a.addFlags(cmd)
-	f.StringVar(&a.checkpoint, "trusted", "", "alias of --checkpoint")
+	f.StringVar(&o.data, "data", "", term.DataHelp)
+	f.StringVar(&o.file, "ledger", "", "path of the audit log database, if it is not in the data folder")
+	f.StringVar(&o.key, "public-key", "", "`file` with the audit log's public key (default: the key in the data folder)")
+	o.assurance.addFlags(cmd)
+	f.StringVar(&o.assurance.checkpoint, "trusted", "", "alias of --checkpoint")
 	f.Lookup("trusted").Hidden = true
-	f.StringVar(&a.export, "export", "", "exported audit log `file` to verify instead of the database")
+	f.StringVar(&o.assurance.export, "export", "", "exported audit log `file` to verify instead of the database")
 	term.MustNotRepeat(cmd, "data", "ledger", "public-key", "trusted", "export")
 	term.MustNotBeEmpty(cmd, "public-key", "trusted", "export")
 	return cmd
+}
+
+func (c *command) verifyLedger(cmd *cobra.Command, args []string, o verifyOptions) error {
+	if len(args) > 0 {
+		if o.assurance.export != "" {
+			return term.Usagef(term.VerifyLedger.With("record.jsonl", "--public-key", "ledger.pub"),
+				"You can verify only one export at a time. Pass the file as an argument or with --export, but not both.")
+		}
+		o.assurance.export = args[0]
+	}
+	if o.assurance.export != "" && (o.file != "" || o.data != "") {
+		return term.Usagef(term.VerifyLedger.With("--export", "record.jsonl", "--public-key", "ledger.pub"),
+			"You cannot combine --export with --ledger or --data, because each of them selects the audit log to verify.")
+	}
+	if o.assurance.export == "" && o.file == "" && c.elsewhere(o.data) {
+		return c.verifyThere(cmd.Context(), o.key, &o.assurance)
+	}
+	if o.file == "" && o.assurance.export == "" || o.key == "" {
+		dir, err := c.DataDir(o.data)
+		if err != nil {
+			return err
+		}
+		l := config.LayoutOf(dir)
+		if _, err := os.Stat(term.FirstKey(l)); err != nil && o.assurance.export != "" {
+			return term.Usagef(term.VerifyLedger.With("--export", o.assurance.export, "--public-key", "ledger.pub"),
+				"--public-key is required to verify an export. Use a copy of ledger.pub from the control plane's data folder.")
+		}
+		if o.key == "" {
+			o.key = term.FirstKey(l)
+			o.assurance.extractKey = term.CurrentKey(l)
+		}
+		if o.file == "" && o.assurance.export == "" {
+			return c.useLedger(cmd.Context(), dir, func(path string) error { return c.ledgerVerify(cmd.Context(), path, o.key, &o.assurance) })
+		}
+	}
+	return c.ledgerVerify(cmd.Context(), o.file, o.key, &o.assurance)
 }
 
 func (c *command) ledgerVerify(ctx context.Context, file, key string, a *assurance) error {
@@ -103,7 +122,7 @@ func (c *command) ledgerVerify(ctx context.Context, file, key string, a *assuran
 		defer in.Close()
 		return c.verifyExport(ctx, in, v, a)
 	}
-	o, err := a.options()
+	o, err := c.readVerifyOptions(a)
 	if err != nil {
 		return err
 	}
@@ -167,7 +186,7 @@ func (c *command) verified(r *ledger.Report, bad *ledger.Fault) error {
 			c.Printf("These witness servers cosigned the first %s of the audit log: %s.\n", term.Entries(r.Cosigned), strings.Join(r.CosignedBy, ", "))
 		}
 		for _, n := range r.Notes {
-			c.Printf("note: %s.\n", words.Capital(n))
+			c.Printf("note: %s.\n", term.Prose(words.Capital(n)))
 		}
 	}
 	return nil
@@ -182,39 +201,42 @@ seeing the rest of the log. The proof has the C2SP tlog-proof format and comes f
 plane. If the control plane is not running, use --data to read its data folder instead.`,
 		Example: "  andon ledger prove 812 -f entry-812.proof",
 		Args:    term.Exactly(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			n, err := strconv.ParseUint(args[0], 10, 64)
-			if err != nil {
-				return term.Usagef("andon ledger prove 12 -f 12.tlog-proof", "%q is not an audit log entry number. Use a whole number, such as 12.", args[0])
-			}
-			proof, err := c.ledgerProof(cmd.Context(), n, data)
-			if err != nil {
-				return err
-			}
-			if file == "" || file == "-" {
-				_, err = c.Stdout.Write(proof)
-				return err
-			}
-			if err := os.WriteFile(file, proof, 0o644); err != nil {
-				return fmt.Errorf("cannot write the proof file: %w", err)
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]any{"entry": n, "file": file})
-			}
-			c.Printf("Wrote the proof for audit log entry %d to %s.\n", n, file)
-			return nil
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.proveEntry(cmd, args[0], data, file) },
 	}
 	cmd.Flags().StringVar(&data, "data", "", "data folder to read if the control plane is not running")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file to write the proof to, replacing any existing file (default: stdout)")
 	return cmd
 }
 
+func (c *command) proveEntry(cmd *cobra.Command, entry, data, file string) error {
+	n, err := strconv.ParseUint(entry, 10, 64)
+	if err != nil {
+		return term.Usagef(proveEntry.With("12", "-f", "12.tlog-proof"), "%q is not an audit log entry number. Use a whole number, such as 12.", entry)
+	}
+	proof, err := c.ledgerProof(cmd.Context(), n, data)
+	if err != nil {
+		return err
+	}
+	if file == "" || file == "-" {
+		_, err = c.Stdout.Write(proof)
+		return err
+	}
+	if err := os.WriteFile(file, proof, 0o644); err != nil {
+		return fmt.Errorf("cannot write the proof file: %w", err)
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]any{"entry": n, "file": file})
+	}
+	c.Printf("Wrote the proof for audit log entry %d to %s.\n", n, file)
+	return nil
+}
+
 func (c *command) ledgerProof(ctx context.Context, n uint64, data string) ([]byte, error) {
 	if data != "" {
 		return offlineProof(ctx, n, config.LayoutOf(data))
 	}
-	return c.FetchBytesPath(ctx, fmt.Sprintf("/ledger/entries/%d.tlog-proof", n), "proof", 1<<20)
+	request := ops.Call(ops.GetEntry, fmt.Sprintf("%d.tlog-proof", n))
+	return c.FetchBytes(ctx, request.Message, "proof", 1<<20)
 }
 
 // currentSigner opens the ledger's current key, if it is a file in the data folder.
@@ -256,10 +278,17 @@ func offlineProof(ctx context.Context, n uint64, l config.Layout) ([]byte, error
 	return log.Proof(ctx, n)
 }
 
+// exportOptions are the flags of andon ledger export.
+type exportOptions struct {
+	data     string
+	file     string
+	format   string
+	from     uint64
+	personal bool
+}
+
 func (c *command) ledgerExportCmd() *cobra.Command {
-	var data, file, format string
-	var from uint64
-	var personal bool
+	var o exportOptions
 	cmd := &cobra.Command{
 		Use: "export", Short: "Export the audit log as a verifiable JSON Lines file", Args: cobra.NoArgs,
 		Example: "  andon ledger export -f ledger.jsonl\n  andon ledger export --format ocsf --from 1200",
@@ -276,40 +305,41 @@ personal notes, text typed into notices, the text and contacts of appeals, repor
 wording of legal orders, and the plan's contact addresses. Andon cannot erase exported data.
 
 ` + term.ClearTextHelp,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			switch {
-			case format != "" && format != "ocsf":
-				return term.Usagef("andon ledger export --format ocsf", "%q is not a format of this export. Use ocsf, or omit --format for a verifiable export.", format)
-			case format == "" && cmd.Flags().Changed("from"):
-				return term.Misusef(cmd, "--from needs --format ocsf, because a verifiable export has all entries.")
-			case format != "" && (personal || data != ""):
-				return term.Misusef(cmd, "An OCSF export comes from the running control plane, not from a data folder. Remove --data and --with-personal.")
-			case format != "":
-				return c.Save(file, func(w io.Writer) error {
-					return c.CopyPath(cmd.Context(), fmt.Sprint("/ledger/export?format=ocsf&from=", from), w)
-				})
-			}
-			if c.elsewhere(data) {
-				if personal {
-					return term.Usagef("Run this command on the control plane's machine, with --data FOLDER.", "--with-personal needs access to the data folder, because the control plane does not export personal data over the network.")
-				}
-				return term.SaveEntries(c.Command, file, func(w io.Writer) error { return c.CopyPath(cmd.Context(), "/ledger/export", w) })
-			}
-			dir, err := c.DataDir(data)
-			if err != nil {
-				return err
-			}
-			return c.useLedger(cmd.Context(), dir, func(path string) error {
-				return term.SaveEntries(c.Command, file, func(w io.Writer) error {
-					return ledger.Export(cmd.Context(), path, w, ledger.ExportOptions{Personal: personal})
-				})
-			})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.exportLedger(cmd, o) },
 	}
-	cmd.Flags().StringVar(&data, "data", "", term.DataHelp)
-	cmd.Flags().StringVarP(&file, "file", "f", "", "file to create for the export (default: stdout)")
-	cmd.Flags().StringVar(&format, "format", "", "ocsf for OCSF 1.8.0 events (default: verifiable entries)")
-	cmd.Flags().Uint64Var(&from, "from", 0, "with --format ocsf, the `number` of the first entry to export")
-	cmd.Flags().BoolVar(&personal, "with-personal", false, "include personal data that has not been erased")
+	cmd.Flags().StringVar(&o.data, "data", "", term.DataHelp)
+	cmd.Flags().StringVarP(&o.file, "file", "f", "", "file to create for the export (default: stdout)")
+	cmd.Flags().StringVar(&o.format, "format", "", "ocsf for OCSF 1.8.0 events (default: verifiable entries)")
+	cmd.Flags().Uint64Var(&o.from, "from", 0, "with --format ocsf, the `number` of the first entry to export")
+	cmd.Flags().BoolVar(&o.personal, "with-personal", false, "include personal data that has not been erased")
 	return cmd
+}
+
+func (c *command) exportLedger(cmd *cobra.Command, o exportOptions) error {
+	switch {
+	case o.format != "" && o.format != "ocsf":
+		return term.Usagef(exportLedger.With("--format", "ocsf"), "%q is not a format of this export. Use ocsf, or omit --format for a verifiable export.", o.format)
+	case o.format == "" && cmd.Flags().Changed("from"):
+		return term.Misusef(cmd, "--from needs --format ocsf, because a verifiable export has all entries.")
+	case o.format != "" && (o.personal || o.data != ""):
+		return term.Misusef(cmd, "An OCSF export comes from the running control plane, not from a data folder. Remove --data and --with-personal.")
+	case o.format != "":
+		request := ops.Call(ops.ExportLedger).With("format", "ocsf").With("from", strconv.FormatUint(o.from, 10))
+		return c.Save(o.file, func(w io.Writer) error { return c.Copy(cmd.Context(), request.Message, w) })
+	}
+	if c.elsewhere(o.data) {
+		if o.personal {
+			return term.Usagef("Run this command on the control plane's machine, with --data FOLDER.", "--with-personal needs access to the data folder, because the control plane does not export personal data over the network.")
+		}
+		return term.SaveEntries(c.Command, o.file, func(w io.Writer) error { return c.Copy(cmd.Context(), ops.Call(ops.ExportLedger).Message, w) })
+	}
+	dir, err := c.DataDir(o.data)
+	if err != nil {
+		return err
+	}
+	return c.useLedger(cmd.Context(), dir, func(path string) error {
+		return term.SaveEntries(c.Command, o.file, func(w io.Writer) error {
+			return ledger.Export(cmd.Context(), path, w, ledger.ExportOptions{Personal: o.personal})
+		})
+	})
 }

@@ -16,17 +16,29 @@ import (
 	"andon/api"
 	"andon/internal/app/history"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/ledger"
+)
+
+var (
+	readLedger   = words.NewVerb("ledger.read", "ledger", "read")
+	exportToFile = exportLedger.With("-f", "ledger.jsonl")
 )
 
 const readExample = "andon ledger read ledger.jsonl --public-key ledger.pub"
 
 // whereExport says how to get an export, for term.IfMissing.
-const whereExport = "To export the audit log, run: andon ledger export -f ledger.jsonl"
+var whereExport = term.Textf("To export the audit log, run: %s", exportToFile)
+
+// readOptions are the flags of andon ledger read.
+type readOptions struct {
+	key       string
+	about     string
+	assurance assurance
+}
 
 func (c *command) ledgerReadCmd() *cobra.Command {
-	var key, about string
-	var a assurance
+	var o readOptions
 	cmd := &cobra.Command{
 		Use: "read FILE --public-key FILE", Short: "Verify an audit log export offline and print its entries", Args: term.Exactly(1),
 		Long: `Find out who did what, and why, from an export of the audit log. This command needs no control
@@ -40,40 +52,44 @@ decided and why, who approved, and what changed.
 The export of a single incident is printed as raw entries with operator IDs. It does not support
 --about, --checkpoint or --witness.`,
 		Example: "  " + readExample + "\n  " + readExample + " --about d-1\n  " + readExample + " --checkpoint checkpoint.txt",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if key == "" {
-				return term.Usagef(readExample, "--public-key is required to verify an export. Use a copy of ledger.pub from the control plane's data folder.")
-			}
-			a.export = args[0]
-			h, err := c.readExport(cmd.Context(), key, &a)
-			if err != nil {
-				return err
-			}
-			if about == "" {
-				return c.printHistory(h.All(), h, &a)
-			}
-			if h.Extract {
-				return term.Usagef("Omit --about, or export the whole audit log: andon ledger export -f ledger.jsonl", "--about needs an export of the whole audit log, but %s contains only one incident.", args[0])
-			}
-			entries := h.About(about)
-			if len(entries) == 0 {
-				entries = h.About(strings.ToLower(about))
-			}
-			if run, _, isStep := strings.Cut(strings.ToLower(about), "."); len(entries) == 0 && isStep && strings.HasPrefix(run, "r-") && len(h.About(run)) > 0 {
-				return fmt.Errorf("there is no entry about %q in %s, because playbook steps are recorded under their run; use --about %s instead", about, args[0], run)
-			}
-			if len(entries) == 0 {
-				return fmt.Errorf("there is no entry about %q in the export %s, which ends at %s; use the ID of a decision, correction, approval request, playbook run, incident, case, signal, review, appeal or API key",
-					about, args[0], h.Last.UTC().Format(time.RFC3339))
-			}
-			return c.printHistory(entries, h, &a)
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.readLedger(cmd, args[0], o) },
 	}
-	cmd.Flags().StringVar(&key, "public-key", "", "`file` with the audit log's public key (required)")
-	cmd.Flags().StringVar(&about, "about", "", "show only the entries that explain the record with this `ID`, such as d-1 or c-12")
-	a.addFlags(cmd)
+	cmd.Flags().StringVar(&o.key, "public-key", "", "`file` with the audit log's public key (required)")
+	cmd.Flags().StringVar(&o.about, "about", "", "show only the entries that explain the record with this `ID`, such as d-1 or c-12")
+	o.assurance.addFlags(cmd)
 	term.MustNotRepeat(cmd, "public-key", "about")
 	return cmd
+}
+
+func (c *command) readLedger(cmd *cobra.Command, file string, o readOptions) error {
+	if o.key == "" {
+		return term.Usagef(readLedger.With("ledger.jsonl", "--public-key", "ledger.pub"),
+			"--public-key is required to verify an export. Use a copy of ledger.pub from the control plane's data folder.")
+	}
+	o.assurance.export = file
+	h, err := c.readExport(cmd.Context(), o.key, &o.assurance)
+	if err != nil {
+		return err
+	}
+	if o.about == "" {
+		return c.printHistory(h.All(), h, &o.assurance)
+	}
+	if h.Extract {
+		return term.Usagef(term.Textf("Omit --about, or export the whole audit log: %s", exportToFile),
+			"--about needs an export of the whole audit log, but %s contains only one incident.", file)
+	}
+	entries := h.About(o.about)
+	if len(entries) == 0 {
+		entries = h.About(strings.ToLower(o.about))
+	}
+	if run, _, isStep := strings.Cut(strings.ToLower(o.about), "."); len(entries) == 0 && isStep && strings.HasPrefix(run, "r-") && len(h.About(run)) > 0 {
+		return fmt.Errorf("there is no entry about %q in %s, because playbook steps are recorded under their run; use --about %s instead", o.about, file, run)
+	}
+	if len(entries) == 0 {
+		return fmt.Errorf("there is no entry about %q in the export %s, which ends at %s; use the ID of a decision, correction, approval request, playbook run, incident, case, signal, review, appeal or API key",
+			o.about, file, h.Last.UTC().Format(time.RFC3339))
+	}
+	return c.printHistory(entries, h, &o.assurance)
 }
 
 // readExport reads an export. If it is not sound, it reports that as andon ledger verify does.
@@ -82,7 +98,7 @@ func (c *command) readExport(ctx context.Context, key string, a *assurance) (*hi
 	if err != nil {
 		return nil, term.IfMissing(err, term.WhereKey)
 	}
-	o, err := a.options()
+	o, err := c.readVerifyOptions(a)
 	if err != nil {
 		return nil, err
 	}

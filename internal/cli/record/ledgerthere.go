@@ -9,16 +9,15 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/http"
 	"os"
 	"time"
 
 	"golang.org/x/mod/sumdb/note"
 
-	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/app/transfer"
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -59,7 +58,7 @@ func (c *command) verifyThere(ctx context.Context, key string, a *assurance) err
 	if err != nil {
 		return term.IfMissing(err, term.WhereKey)
 	}
-	in, err := c.DownloadPath(ctx, "/ledger/export")
+	in, err := c.Download(ctx, ops.Call(ops.ExportLedger).Message)
 	if err != nil {
 		return err
 	}
@@ -72,8 +71,8 @@ func (c *command) verifyThere(ctx context.Context, key string, a *assurance) err
 }
 
 func (c *command) keyFromThere(ctx context.Context) (note.Verifier, error) {
-	var l api.Ledger
-	if err := c.Call(ctx, http.MethodGet, "/ledger", nil, &l); err != nil {
+	l, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetLedger))
+	if err != nil {
 		return nil, err
 	}
 	v, err := note.NewVerifier(l.Key)
@@ -88,7 +87,7 @@ const proofHead = "c2sp.org/tlog-proof@"
 
 // verifyExport verifies an export of the whole ledger, or of an incident.
 func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier, a *assurance) error {
-	o, err := a.options()
+	o, err := c.readVerifyOptions(a)
 	if err != nil {
 		return err
 	}
@@ -99,7 +98,7 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 		defer c.Printf("  %s has %s, so an editor, a shell or a file transfer changed it after the export. Verify an exact copy of the original file.\n", a.export, how)
 	}
 	if head, _ := in.Peek(len(proofHead)); string(head) == proofHead {
-		return term.Usagef("Check the proof with a C2SP tlog-proof verifier, or export the audit log: andon ledger export -f ledger.jsonl",
+		return term.Usagef(term.Textf("Check the proof with a C2SP tlog-proof verifier, or export the audit log: %s", exportToFile),
 			"%s was not verified, because it is a proof for a single entry and not an audit log export.", a.export)
 	}
 	if ledger.IsExtract(in) {
@@ -131,7 +130,7 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 	}
 	err = c.verified(&report, bad)
 	if bad != nil && bad.Kind == ledger.FaultTruncated && c.Output != "json" {
-		c.Printf("  %s is incomplete. Copy it again, or create a new export: andon ledger export -f NEW-FILE\n", cmp.Or(a.export, "The download"))
+		c.Printf("  %s is incomplete. Copy it again, or create a new export: %s\n", cmp.Or(a.export, "The download"), exportLedger.With("-f", "NEW-FILE"))
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 )
 
 func (c *command) ledgerPublicKeyCmd() *cobra.Command {
@@ -14,7 +15,7 @@ func (c *command) ledgerPublicKeyCmd() *cobra.Command {
 Give it to auditors separately from an export, because whoever can replace both can forge the log.`,
 		Example: "  andon ledger public-key > ledger.pub",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/ledger", func(l *api.Ledger) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.GetLedger), func(l *api.Ledger) error {
 				c.Printf("%s\n", l.Key)
 				return nil
 			})

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -16,6 +14,7 @@ import (
 	"andon/internal/cli/restrict"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // whatOf describes what was recovered, and when it begins or ends.
@@ -40,9 +39,16 @@ func (c *command) dropCmd() *cobra.Command {
 		`  andon backups drop c-7 --reason "was lifted after the backup"`)
 }
 
+// recoveredOptions are the flags of andon backups adopt and andon backups drop.
+type recoveredOptions struct {
+	drop       bool
+	reason     string
+	wait       string
+	breakGlass bool
+}
+
 func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
-	var reason, wait string
-	var glass bool
+	o := recoveredOptions{drop: verb == "drop"}
 	cmd := &cobra.Command{
 		Use: verb + " [ID…]", Short: short, Example: example,
 		Long: short + `.
@@ -57,50 +63,55 @@ lift. Dropping lifts a correction, makes a revoked API key work again, or return
 version in the backup. An application cannot be dropped.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return term.Show(c.Command, cmd, "/recovered", c.printRecovered)
+				return term.Run(c.Command, cmd, ops.Call(ops.ListRecovered), c.printRecovered)
 			}
-			cl, limit, err := c.Waiter(wait)
-			if err != nil {
-				return err
-			}
-			sent := time.Now()
-			var late error
-			done := []api.Recovered{}
-			for _, id := range args {
-				path := "/recovered/" + url.PathEscape(id) + "/" + verb
-				if verb == "drop" {
-					path += term.BreakGlassQuery(glass)
-				}
-				var r api.Recovered
-				if err := cl.Do(cmd.Context(), http.MethodPost, path, nil, map[string]any{"reason": reason}, &r); err != nil {
-					if w := (*apiclient.Waiting)(nil); errors.As(err, &w) { // the others may need no approval
-						late = c.Waited(w)
-						continue
-					}
-					return err
-				}
-				done = append(done, r)
-				if c.Output != "json" {
-					c.Printf("%s the recovered change %s (%s).\n", map[string]string{"adopt": "Kept", "drop": "Dropped"}[verb], r.ID, r.Says)
-					c.printBeside(&r)
-				}
-			}
-			if verb == "drop" && len(done) > 0 {
-				late = errors.Join(late, c.awaitDropped(cmd.Context(), cl, done, sent, limit))
-			}
-			if c.Output == "json" {
-				return errors.Join(c.JSON(done), late)
-			}
-			return late
+			return c.decideRecovered(cmd.Context(), args, o)
 		},
 	}
-	term.AddReason(cmd, &reason)
-	if verb == "drop" {
-		term.AddBreakGlass(cmd, &glass)
-		term.AddWait(cmd, &wait)
+	term.AddReason(cmd, &o.reason)
+	if o.drop {
+		term.AddBreakGlass(cmd, &o.breakGlass)
+		term.AddWait(cmd, &o.wait)
 	}
 	term.RequireFullIDs(cmd)
 	return cmd
+}
+
+// decideRecovered keeps or drops recovered changes.
+func (c *command) decideRecovered(ctx context.Context, ids []string, o recoveredOptions) error {
+	cl, limit, err := c.Waiter(o.wait)
+	if err != nil {
+		return err
+	}
+	op, outcome := ops.AdoptRecovered, "Kept"
+	if o.drop {
+		op, outcome = ops.DropRecovered, "Dropped"
+	}
+	sent := time.Now()
+	var late error
+	done := []api.Recovered{}
+	for _, id := range ids {
+		r, err := term.Do(ctx, cl, ops.Send(op, api.Lift{Reason: o.reason}, id).WithFlag("break_glass", o.breakGlass))
+		if waiting, ok := errors.AsType[*apiclient.Waiting](err); ok { // The others may need no approval.
+			late = c.Waited(waiting)
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		done = append(done, r)
+		if c.Output != "json" {
+			c.Printf("%s the recovered change %s (%s).\n", outcome, r.ID, r.Says)
+			c.printBeside(&r)
+		}
+	}
+	if o.drop && len(done) > 0 {
+		late = errors.Join(late, c.awaitDropped(ctx, cl, done, sent, limit))
+	}
+	if c.Output == "json" {
+		return errors.Join(c.JSON(done), late)
+	}
+	return late
 }
 
 // awaitDropped waits until the gateways have what was dropped, and the content of its lists.
@@ -124,14 +135,15 @@ func (c *command) awaitDropped(ctx context.Context, cl *term.Client, done []api.
 // nextSteps are the commands for several items at once. Each has the same effect on all of its
 // items; the first two lead back to the state before the restore.
 var nextSteps = []struct {
-	says, verb string
-	fits       func(*api.Recovered) bool
+	says string
+	verb words.Verb
+	fits func(*api.Recovered) bool
 }{
-	{"To keep the changes made after the backup", "adopt", func(r *api.Recovered) bool { return !r.Ended && r.StandIn == "" }},
-	{"To end the corrections that had already ended after the backup", "drop", func(r *api.Recovered) bool { return r.Ended }},
-	{"To undo the changes made after the backup instead", "drop", func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
-	{"To make the revoked API keys work again instead", "drop", func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
-	{"To keep the corrections that had ended active instead", "adopt", func(r *api.Recovered) bool { return r.Ended }},
+	{"To keep the changes made after the backup", words.Adopt, func(r *api.Recovered) bool { return !r.Ended && r.StandIn == "" }},
+	{"To end the corrections that had already ended after the backup", words.Drop, func(r *api.Recovered) bool { return r.Ended }},
+	{"To undo the changes made after the backup instead", words.Drop, func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
+	{"To make the revoked API keys work again instead", words.Drop, func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
+	{"To keep the corrections that had ended active instead", words.Adopt, func(r *api.Recovered) bool { return r.Ended }},
 }
 
 func (c *command) printRecovered(l *api.RecoveredList) error {
@@ -139,14 +151,14 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		if l.NothingNewer || l.Heard != "" && !l.Newer {
 			w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
 			says, _ := w.Says()
-			c.Printf("%s\n", says)
+			c.Printf("%s\n", term.Prose(says))
 		}
 		if len(l.Awaited) > 0 {
-			c.Printf("%s\n", words.Awaited(l.Awaited))
+			c.Printf("%s\n", term.Prose(words.Awaited(l.Awaited)))
 		}
 		for _, r := range l.RolesLost {
 			says, do := words.RolesLost(r.Name, r.Had, r.Has)
-			c.Printf("%s: %s\n", says, do.Command())
+			c.Printf("%s: %s\n", says, do)
 		}
 	}
 	if len(l.Recovered)+len(l.Kept)+len(l.Undone) == 0 {
@@ -162,37 +174,37 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		c.Printf("Each of these recovered changes is active now, unless it shows a start time.\n")
 	}
 	for _, next := range nextSteps {
-		args := []string{"backups", next.verb}
+		var ids []string
 		for _, r := range l.Recovered {
-			if next.fits(r) && (next.verb != "drop" || r.Approval == "") {
-				args = append(args, r.ID)
+			if next.fits(r) && (next.verb != words.Drop || r.Approval == "") {
+				ids = append(ids, r.ID)
 			}
 		}
-		if len(args) > 2 {
-			c.Printf("%s: %s\n", next.says, term.QuoteAll(args))
+		if len(ids) > 0 {
+			c.Printf("%s: %s\n", next.says, next.verb.With(ids...))
 		}
 	}
 	for _, r := range l.Recovered {
 		if r.Approval != "" {
-			c.Printf("A request to undo the recovered change %s is waiting for approval: andon approvals show %s\n", r.ID, r.Approval)
+			c.Printf("A request to undo the recovered change %s is waiting for approval: %s\n", r.ID, words.ShowApproval.On(r.Approval))
 		}
 		if r.StandIn != "" {
-			c.Printf("%s: %s\n", r.StandIn, term.QuoteAll([]string{"backups", "drop", r.ID}))
+			c.Printf("%s: %s\n", term.Prose(r.StandIn), words.Drop.On(r.ID))
 		}
 		c.printBeside(r)
 	}
 	for _, u := range l.Undone {
 		for _, link := range u.Links {
 			says, do := words.Unlinked(u.ID, link)
-			c.Printf("%s: %s\n", says, do.Command())
+			c.Printf("%s: %s\n", says, do)
 		}
 		if len(u.Users) > 0 {
 			says, do := words.TakenOut(u.ID, u.Users)
-			c.Printf("%s: %s\n", says, do.Command())
+			c.Printf("%s: %s\n", says, do)
 		}
 		for _, who := range u.Acknowledged {
 			says, do := words.Acknowledged(u.ID, who)
-			c.Printf("%s: %s\n", says, do.Command())
+			c.Printf("%s: %s\n", says, do)
 		}
 	}
 	for _, k := range l.Kept {
@@ -205,7 +217,7 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 func (c *command) printBeside(r *api.Recovered) {
 	if r.Beside != "" {
 		says, do := words.Beside(r.ID, r.Beside)
-		c.Printf("%s: %s\n", says, do.Command())
+		c.Printf("%s: %s\n", says, do)
 	}
 }
 

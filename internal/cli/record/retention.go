@@ -2,8 +2,6 @@ package record
 
 import (
 	"fmt"
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -13,7 +11,14 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/internal/ops/kinds"
+)
+
+var (
+	showRetention    = words.NewVerb("retention.show", "ledger", "retention")
+	releaseLegalHold = words.NewVerb("legal_hold.release", "ledger", "retention", "release")
+	confirmClock     = words.NewVerb("retention.confirm_clock", "ledger", "retention", "clock")
 )
 
 // shownErased is the maximum number of erasures in the text output.
@@ -37,11 +42,8 @@ erasures. Andon erases at most 100 records at a time, ten minutes apart. Records
   andon ledger retention release lh-1 --reason "settled"
   andon ledger retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := term.Query(map[string]string{"class": class, "state": state, "limit": strconv.Itoa(limit)})
-			return term.Show(c.Command, cmd, "/retention?"+q.Encode(), func(v *api.Retention) error {
-				c.printRetention(v)
-				return nil
-			})
+			request := ops.Call(ops.GetRetention).With("class", class).With("state", state).With("limit", strconv.Itoa(limit))
+			return term.Run(c.Command, cmd, request, c.printRetention)
 		},
 	}
 	f := cmd.Flags()
@@ -53,13 +55,13 @@ erasures. Andon erases at most 100 records at a time, ten minutes apart. Records
 	return cmd
 }
 
-func (c *command) printRetention(v *api.Retention) {
+func (c *command) printRetention(v *api.Retention) error {
 	now := v.Clock.Now
 	if v.PlanVersion == 0 {
 		c.Printf("No plan is active, so there are no retention rules to erase records automatically.\n")
 	}
 	if v.Clock.State != "sound" {
-		c.Printf("warning: %s\n", v.Clock.Why)
+		c.PrintWarning("%s", term.Prose(v.Clock.Why))
 	}
 	rows := [][]string{{"CLASS", "RETENTION", "DUE", "NOTICE", "HELD", "KEPT", "ERASED", "NEXT", "BASIS"}}
 	for _, k := range v.Classes {
@@ -99,6 +101,7 @@ func (c *command) printRetention(v *api.Retention) {
 		}
 		c.Printf("The retention rule for %s (keep for %s, plan version %d) erased these records at %s (audit log entry %d): %s\n", x.Class, x.Keep, x.Version, x.At.UTC().Format(time.RFC3339), x.Entry, c.Cut(strings.Join(x.Items, " "), 60))
 	}
+	return nil
 }
 
 // holdWords describes a legal hold in one line.
@@ -121,7 +124,7 @@ func (c *command) retentionHoldCmd() *cobra.Command {
 		Example: `  andon ledger retention hold i-7 --reason "claim of globex" --reference "A 12/26"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Of = args[0]
-			return c.actHold(cmd, "/retention/holds", body, "undo: andon ledger retention release %s\n")
+			return term.Run(c.Command, cmd, ops.Send(ops.PlaceLegalHold, body), c.printPlacedHold)
 		},
 	}
 	term.AddReason(cmd, &body.Reason)
@@ -129,12 +132,10 @@ func (c *command) retentionHoldCmd() *cobra.Command {
 	return cmd
 }
 
-// actHold sends a command about a legal hold and prints the hold.
-func (c *command) actHold(cmd *cobra.Command, path string, body any, next string) error {
-	return term.Send(c.Command, cmd, http.MethodPost, path, body, func(h *api.RecordHold) error {
-		c.Printf("%s\n"+next, c.holdWords(h), h.ID)
-		return nil
-	})
+func (c *command) printPlacedHold(h *api.RecordHold) error {
+	c.Printf("%s\n", c.holdWords(h))
+	c.PrintUndo(releaseLegalHold.On(h.ID))
+	return nil
 }
 
 func (c *command) retentionReleaseCmd() *cobra.Command {
@@ -147,11 +148,17 @@ func (c *command) retentionReleaseCmd() *cobra.Command {
 			if err := c.Need(&reason, "--reason", "the matter is closed"); err != nil {
 				return err
 			}
-			return c.actHold(cmd, "/retention/holds/"+url.PathEscape(args[0])+"/release", map[string]string{"reason": reason}, "To keep the records that %s protected, place a new legal hold within a day.\n")
+			return term.Run(c.Command, cmd, ops.Send(ops.ReleaseLegalHold, api.Lift{Reason: reason}, args[0]), c.printReleasedHold)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for releasing the legal hold")
 	return cmd
+}
+
+func (c *command) printReleasedHold(h *api.RecordHold) error {
+	c.Printf("%s\n", c.holdWords(h))
+	c.Printf("To keep the records that %s protected, place a new legal hold within a day.\n", h.ID)
+	return nil
 }
 
 func (c *command) retentionClockCmd() *cobra.Command {
@@ -163,20 +170,24 @@ log's time jumps by more than a day, because a wrong clock could make every reco
 Read TIME from a clock on another machine, and write it in RFC 3339 format. It must be within an
 hour of the control plane's clock.`,
 		Example: `  andon ledger retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			now, err := time.Parse(time.RFC3339, args[0])
-			if err != nil {
-				return term.Usagef("andon ledger retention clock 2026-11-26T09:30:00Z", "%q is not a valid time. Use RFC 3339 format, such as 2026-11-26T09:30:00Z.", args[0])
-			}
-			if err := c.Need(&reason, "--reason", "the control plane was off"); err != nil {
-				return err
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/retention/clock", map[string]any{"now": now, "reason": reason}, func(*struct{}) error {
-				c.Printf("Confirmed the time. Andon will resume erasing records whose retention period is over.\nnext: andon ledger retention --state due\n")
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.confirmClock(cmd, args[0], reason) },
 	}
 	term.RequireReason(cmd.Flags(), &reason, "explanation of why the clock jumped")
 	return cmd
+}
+
+func (c *command) confirmClock(cmd *cobra.Command, text, reason string) error {
+	now, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return term.Usagef(confirmClock.With("2026-11-26T09:30:00Z"), "%q is not a valid time. Use RFC 3339 format, such as 2026-11-26T09:30:00Z.", text)
+	}
+	if err := c.Need(&reason, "--reason", "the control plane was off"); err != nil {
+		return err
+	}
+	request := ops.Send(ops.ConfirmClock, api.NewClockConfirmation{Now: now, Reason: reason})
+	return term.Run(c.Command, cmd, request, func(*api.RetentionClock) error {
+		c.Printf("Confirmed the time. Andon will resume erasing records whose retention period is over.\n")
+		c.PrintNext(showRetention.With("--state", "due"))
+		return nil
+	})
 }

@@ -2,7 +2,6 @@ package record
 
 import (
 	"errors"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"andon/api/client"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 func (c *command) unmaskCmd() *cobra.Command {
@@ -24,29 +24,32 @@ The plan's approval rules for "unmask" decide who may do this. If you need appro
 command again within 24 hours of getting it. The audit log records the pseudonym and your reason,
 but not the name.`,
 		Example: `  andon callers unmask '~3f9a0c1d5e7b2468' --reason "to notify the customer" --incident i-7`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&x.Reason, "--reason", "to notify the customer"); err != nil {
-				return err
-			}
-			x.User = args[0]
-			err := term.Send(c.Command, cmd, http.MethodPost, "/users/unmask", x, func(v *api.Unmasking) error {
-				of := ""
-				if len(v.Orgs) > 0 {
-					of = " in organization " + strings.Join(v.Orgs, ", ")
-				}
-				c.Printf("The pseudonym %s belongs to user %q%s.\n", v.User, v.Name, of)
-				return nil
-			})
-			if waits := (*client.Waiting)(nil); errors.As(err, &waits) && c.Output != "json" {
-				err = c.Waited(waits)
-				c.Printf("After the request is approved, run this command to see the name: %s\n", term.QuoteAll(append([]string{"callers", "unmask"}, words.Operands([]string{x.User}, "--reason", x.Reason)...)))
-			}
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.unmaskUser(cmd, args[0], x) },
 	}
 	term.RequireReason(cmd.Flags(), &x.Reason, "reason why you need the user's name")
 	cmd.Flags().StringVar(&x.Incident, "incident", "", "ID of the open incident for which you need the name")
 	return cmd
+}
+
+func (c *command) unmaskUser(cmd *cobra.Command, user string, x api.NewUnmasking) error {
+	if err := c.Need(&x.Reason, "--reason", "to notify the customer"); err != nil {
+		return err
+	}
+	x.User = user
+	err := term.Run(c.Command, cmd, ops.Send(ops.UnmaskUser, x), func(v *api.Unmasking) error {
+		of := ""
+		if len(v.Orgs) > 0 {
+			of = " in organization " + strings.Join(v.Orgs, ", ")
+		}
+		c.Printf("The pseudonym %s belongs to user %q%s.\n", v.User, v.Name, of)
+		return nil
+	})
+	if waits, ok := errors.AsType[*client.Waiting](err); ok && c.Output != "json" {
+		err = c.Waited(waits)
+		again := words.Unmask.With(words.Operands([]string{x.User}, "--reason", x.Reason)...)
+		c.Printf("After the request is approved, run this command to see the name: %s\n", again)
+	}
+	return err
 }
 
 func (c *command) retentionEraseCmd() *cobra.Command {
@@ -65,7 +68,7 @@ requests until they expire. Corrections that affect the user stay active.`,
 				return err
 			}
 			x.User = args[0]
-			return term.Send(c.Command, cmd, http.MethodPost, "/users/erase", x, func(v *api.UserErasure) error {
+			return term.Run(c.Command, cmd, ops.Send(ops.EraseUser, x), func(v *api.UserErasure) error {
 				c.Printf("Permanently erased the name and prompt fingerprints of user %s. Gateways delete their copies within seconds, or when they reconnect.\n", v.User)
 				return nil
 			})

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -19,8 +17,11 @@ import (
 	"andon/internal/lib/keyfile"
 	"andon/internal/lib/witness"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 )
+
+var printCheckpoint = words.NewVerb("ledger.print_checkpoint", "ledger", "checkpoint")
 
 // maxCheckpointFile is the largest checkpoint file that is read, in bytes.
 const maxCheckpointFile = 1 << 20
@@ -60,15 +61,20 @@ func normalizeCheckpoint(data []byte) []byte {
 	return []byte(strings.TrimSpace(text) + "\n")
 }
 
-func (a *assurance) options() (o ledger.VerifyOptions, err error) {
+// readVerifyOptions reads the checkpoint and the keys that the flags name.
+func (c *command) readVerifyOptions(a *assurance) (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
-		if o.Trusted, err = bounded.ReadFile(a.checkpoint, maxCheckpointFile); err != nil {
-			return o, term.IfMissing(fmt.Errorf("cannot read the --checkpoint file: %w", err), "To get a checkpoint, save the output of: andon ledger checkpoint")
+		o.Trusted, err = bounded.ReadFile(a.checkpoint, maxCheckpointFile)
+		if err != nil {
+			hint := term.Textf("To get a checkpoint, save the output of: %s", printCheckpoint.With())
+			return o, term.IfMissing(fmt.Errorf("cannot read the --checkpoint file: %w", err), hint)
 		}
 		o.Trusted = normalizeCheckpoint(o.Trusted)
 		// Without keys, a well-formed note is only unverified. Its signatures are checked with the ledger.
 		if _, err := note.Open(o.Trusted, nil); !errors.As(err, new(*note.UnverifiedNoteError)) {
-			return o, fmt.Errorf("nothing was verified, because the --checkpoint file %s is empty or is not a signed audit log checkpoint; copy every line of the checkpoint in the readiness report, including the blank line, or use the unchanged output of: andon ledger checkpoint", a.checkpoint)
+			return o, fmt.Errorf("nothing was verified, because the --checkpoint file %s is empty or is not a signed audit log checkpoint; "+
+				"copy every line of the checkpoint in the readiness report, including the blank line, or use the unchanged output of: %s",
+				a.checkpoint, c.Render(term.TextOf(printCheckpoint.With())))
 		}
 	}
 	if a.quorum != 0 && len(a.witnesses) == 0 {
@@ -87,7 +93,8 @@ func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 			return o, fmt.Errorf("cannot read the --witness key file: %w", err)
 		}
 		if len(keys) == 0 {
-			return o, fmt.Errorf("the --witness file %s contains no keys; fill it with the output of: andon ledger witnesses --keys", text)
+			return o, fmt.Errorf("the --witness file %s contains no keys; fill it with the output of: %s",
+				text, c.Render(term.TextOf(words.ListWitnesses.With("--keys"))))
 		}
 		for _, k := range keys {
 			v, err := witness.NewVerifier(k)
@@ -142,21 +149,23 @@ you can add external C2SP tlog-witness servers in the setting control.witnesses.
 seen a conflicting version of the log, this command explains what to do.`,
 		Example: "  andon ledger witnesses --keys > witnesses.keys",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.Show(c.Command, cmd, "/ledger/witnesses", func(l *api.Witnesses) error {
-				if keys {
-					for _, w := range l.Witnesses {
-						if w.Key != "" {
-							c.Printf("%s\n", w.Key)
-						}
-					}
-					return nil
-				}
-				return c.printWitnesses(l)
-			})
+			if keys {
+				return term.Run(c.Command, cmd, ops.Call(ops.ListWitnesses), c.printWitnessKeys)
+			}
+			return term.Run(c.Command, cmd, ops.Call(ops.ListWitnesses), c.printWitnesses)
 		},
 	}
 	cmd.Flags().BoolVar(&keys, "keys", false, "print only the public keys, for use with andon ledger verify --witness")
 	return cmd
+}
+
+func (c *command) printWitnessKeys(l *api.Witnesses) error {
+	for _, w := range l.Witnesses {
+		if w.Key != "" {
+			c.Printf("%s\n", w.Key)
+		}
+	}
+	return nil
 }
 
 func (c *command) printWitnesses(l *api.Witnesses) error {
@@ -185,11 +194,12 @@ func (c *command) printWitnesses(l *api.Witnesses) error {
 	for _, w := range l.Witnesses {
 		if w.Alarm != "" {
 			alarms++
-			c.Printf("ALARM %s: %s\n", w.Name, w.Alarm)
+			c.Printf("ALARM %s: %s\n", w.Name, term.Prose(w.Alarm))
 		}
 	}
 	if alarms > 0 {
-		c.Printf("Gateways keep enforcing corrections. To check the audit log for tampering, compare it with a --checkpoint file saved on another machine: andon ledger verify --help\n")
+		c.Printf("Gateways keep enforcing corrections. To check the audit log for tampering, compare it with a --checkpoint file saved on another machine: %s\n",
+			term.VerifyLedger.With("--help"))
 		c.Printf("These alerts are expected if you restored a backup. To clear them, stop each listed gateway, delete checkpoint, ledger.pub, alarm.json and forks.json from gateway/NAME/witness in its data folder, and start it. Then run this command again.\n")
 		return term.Exits(term.ExitFailed, "a server that cosigns the audit log has seen a conflicting version of the log")
 	}
@@ -206,7 +216,7 @@ func (c *command) printForks(forks []api.LedgerFork) (err error) {
 		} else {
 			err = term.Exits(term.ExitFailed, "gateways have seen two conflicting versions of the audit log")
 		}
-		c.Printf("%s\n  %s\n", head, f.Detail)
+		c.Printf("%s\n  %s\n", head, term.Prose(f.Detail))
 		if f.Proven {
 			c.Printf("  The conflict is proven, because the audit log's key signed both versions.\n")
 		} else {
@@ -248,24 +258,26 @@ func (c *command) ledgerCheckpointCmd() *cobra.Command {
 Store it on another machine. Later, "andon ledger verify --checkpoint FILE" can use it to detect
 that the log was rewritten or replaced with an older copy.`,
 		Example: "  andon ledger checkpoint --cosigned 2 > checkpoint.txt",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := "/ledger/checkpoint"
-			if least != 0 {
-				path += "?cosigned=" + strconv.Itoa(least)
-			}
-			note, err := c.FetchBytesPath(cmd.Context(), path, "checkpoint", witness.MaxNote)
-			if err != nil {
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]string{"checkpoint": string(note)})
-			}
-			_, err = term.Clean(c.Stdout).Write(note)
-			return err
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.printCheckpoint(cmd, least) },
 	}
 	cmd.Flags().IntVar(&least, "cosigned", 0, "print the newest checkpoint that at least this many gateways or external servers cosigned")
 	return cmd
+}
+
+func (c *command) printCheckpoint(cmd *cobra.Command, least int) error {
+	request := ops.Call(ops.GetCheckpoint)
+	if least != 0 {
+		request = request.With("cosigned", strconv.Itoa(least))
+	}
+	note, err := c.FetchBytes(cmd.Context(), request.Message, "checkpoint", witness.MaxNote)
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]string{"checkpoint": string(note)})
+	}
+	_, err = term.Clean(c.Stdout).Write(note)
+	return err
 }
 
 func (c *command) ledgerEraseCmd() *cobra.Command {
@@ -283,15 +295,17 @@ A new entry records who erased the data and why. Existing backups, and exports t
 			if err := c.Need(&reason, "--reason", "the person requested erasure"); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/personal/"+url.PathEscape(args[0])+"/erase", map[string]string{"reason": reason}, func(v *api.Erasure) error {
-				c.Printf("Permanently erased the personal data. Audit log entry %d records the erasure.\n", v.Entry)
-				if !v.Gone {
-					c.Printf("warning: The erased data stays on disk until another process finishes reading the audit log database.\n")
-				}
-				return nil
-			})
+			return term.Run(c.Command, cmd, ops.Send(ops.ErasePersonal, api.Lift{Reason: reason}, args[0]), c.printErasure)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "reason for erasing the data")
 	return cmd
+}
+
+func (c *command) printErasure(v *api.Erasure) error {
+	c.Printf("Permanently erased the personal data. Audit log entry %d records the erasure.\n", v.Entry)
+	if !v.Gone {
+		c.PrintWarning("The erased data stays on disk until another process finishes reading the audit log database.")
+	}
+	return nil
 }

@@ -75,7 +75,7 @@ func TestCheckpointFile_SavedInAnEditor(t *testing.T) {
 		if err := os.WriteFile(a.checkpoint, []byte(c.saved), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		o, err := a.options()
+		o, err := (&command{&term.Command{}}).readVerifyOptions(&a)
 		if (err != nil) != (c.want == "") || err == nil && string(o.Trusted) != c.want {
 			t.Errorf("%s: got %q and the error %v, want %q", name, o.Trusted, err, c.want)
 		}

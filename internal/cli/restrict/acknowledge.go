@@ -134,7 +134,7 @@ func (c *command) printUseCases(args []string) error {
 		return len(args) == 0 || n.ID == args[0] || strings.HasPrefix(n.ID, args[0]+"/")
 	})
 	if len(nodes) == 0 {
-		return term.Usagef(listUseCases.With(), "There is no use case named %q.", args[0])
+		return term.Usagef(term.ListUseCases.With(), "There is no use case named %q.", args[0])
 	}
 	if c.Output == "json" {
 		return c.JSON(nodes)

@@ -18,7 +18,6 @@ var (
 	createCustody      = words.NewVerb("custody.create", "corrections", "custody", "create")
 	abortRestoration   = words.NewVerb("restoration.abort", "restorations", "abort")
 	tightenRestoration = words.NewVerb("restoration.tighten", "restorations", "tighten")
-	listUseCases       = words.NewVerb("use_case.list", "callers", "use-cases")
 	listJobs           = words.NewVerb("job.list", "callers", "jobs")
 	loadList           = words.NewVerb("list.load", "callers", "lists", "load")
 	showPlaybook       = words.NewVerb("playbook.show", "playbooks", "show")

@@ -153,7 +153,7 @@ after the deadline, and only if they have not acknowledged the restriction.`,
 				}
 			}
 			if len(names) != 1 {
-				hint := term.Textf("To list the use cases, run: %s", listUseCases.With())
+				hint := term.Textf("To list the use cases, run: %s", term.ListUseCases.With())
 				return nil, term.Usagef(hint, "Specify exactly one use case to prohibit.")
 			}
 			p := term.Params{"use_case": names[0]}

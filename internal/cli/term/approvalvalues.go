@@ -86,7 +86,12 @@ func (c *Command) printEvalValues(ctx context.Context, id string) error {
 		return err
 	}
 	c.Printf("  Eval %s tests %s (%s):\n", eval.Name, eval.Model, cmp.Or(eval.FixVersion, "the version that is served"))
-	rows, err := values.ReadEval(ctx, cl.Send, &eval.EvaluationCase)
+	file, err := ops.Call(ops.GetAttachment, eval.Incident, eval.Attachment).Message.Open(ctx, &cl.Client)
+	if err != nil {
+		return err
+	}
+	defer file.Body.Close()
+	rows, err := values.ReadEval(file.Body)
 	c.printValues(rows, TextOf(FetchAttachment.On(eval.Incident, eval.Attachment)))
 	return err
 }

@@ -25,8 +25,10 @@ var (
 
 // The verbs that the hints of several packages use.
 var (
+	ApplyPlan         = words.NewVerb("plan.apply", "plan", "apply")
 	CheckGateway      = words.NewVerb("gateway.check", "gateways", "check")
 	CreateJoinToken   = words.NewVerb("join_token.create", "gateways", "join-tokens", "create")
+	DiffPlan          = words.NewVerb("plan.diff", "plan", "diff")
 	ErasePersonalData = words.NewVerb("ledger.erase", "ledger", "erase")
 	FilterContent     = words.NewVerb("correction.filter", "filter")
 	InitPlan          = words.NewVerb("plan.init", "plan", "init")
@@ -45,5 +47,6 @@ var (
 	ListPostmortems   = words.NewVerb("postmortem.list", "postmortems", "list")
 	ListRestorations  = words.NewVerb("restoration.list", "restorations", "list")
 	ListSignals       = words.NewVerb("signal.list", "signals", "list")
+	ListUseCases      = words.NewVerb("use_case.list", "callers", "use-cases")
 	ShowPlan          = words.NewVerb("plan.show", "plan", "show")
 )

@@ -2,16 +2,13 @@ package values
 
 import (
 	"cmp"
-	"context"
 	"io"
 	"net/http"
-	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"andon/api"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/slicesx"
 )
@@ -28,20 +25,12 @@ func SelectCorrectionIDs(subjects []string) (ids []string) {
 	return ids
 }
 
-// Sender sends a request to the API, as the Send method of its client does.
-type Sender func(ctx context.Context, method, path string, header http.Header, body any) (*http.Response, error)
-
 // maxEvalBytes is about how much of an eval's requests is listed.
 const maxEvalBytes = 4 * maxRowBytes
 
-// ReadEval downloads the file of an eval, and lists what makes a response fail and which requests are sent.
-func ReadEval(ctx context.Context, send Sender, eval *api.EvaluationCase) (Rows, error) {
-	resp, err := send(ctx, http.MethodGet, "/incidents/"+url.PathEscape(eval.Incident)+"/attachments/"+url.PathEscape(eval.Attachment), nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	data, err := io.ReadAll(io.LimitReader(resp.Body, casefile.MaxSize+1))
+// ReadEval reads the file of an eval, and lists what makes a response fail and which requests are sent.
+func ReadEval(file io.Reader) (Rows, error) {
+	data, err := io.ReadAll(io.LimitReader(file, casefile.MaxSize+1))
 	if err != nil {
 		return nil, err
 	}
