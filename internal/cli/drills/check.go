@@ -154,9 +154,9 @@ func fetchUninterrupted[Out any](ctx context.Context, c *command, request ops.Re
 // abortCheck ends a check that has failed with cause, and tells the operator what became of its stop.
 func (c *command) abortCheck(ctx context.Context, id string, cause error) error {
 	if _, err := fetchUninterrupted(ctx, c, ops.Call(ops.EndDrill, id)); err != nil {
-		c.Eprintf("Check %s could not be ended. Its stop of %s expires within 60 seconds.", id, conformance.Model)
+		c.Eprintf("Check %s could not be ended. Its stop of %s expires within 60 seconds.\n", id, conformance.Model)
 	} else {
-		c.Eprintf("Check %s has ended early, and its stop of %s is lifted.", id, conformance.Model)
+		c.Eprintf("Check %s has ended early, and its stop of %s is lifted.\n", id, conformance.Model)
 	}
 	return cause
 }
