@@ -7,6 +7,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/lib/netproxy"
+	"andon/internal/ops"
 )
 
 // When a step-up is needed, in addition to irreversible actions.
@@ -20,7 +21,7 @@ type OIDC struct {
 	Issuer       string // its URL, exactly as in its tokens
 	ClientID     string
 	ClientSecret string              // "": a public client
-	RedirectURL  string              // of GET /api/v1/oidc/callback, as browsers reach it and as registered with the issuer
+	RedirectURL  string              // of ops.EndLogIn, as browsers reach it and as registered with the issuer
 	RoleClaim    string              // the claim with the user's roles, in the ID token or else from UserInfo; dots reach into objects: realm_access.roles
 	Roles        map[string][]string // value of the claim → roles in Andon
 	Scopes       []string            // requested in addition to openid
@@ -40,8 +41,10 @@ func CheckOIDC(o *OIDC) map[string]error {
 			out[field] = errors.New("must use https://, because http:// is allowed only on a loopback address")
 		}
 	}
-	if u, err := url.Parse(o.RedirectURL); out["redirect_url"] == nil && err == nil && u.Path != "/api/v1/oidc/callback" {
-		out["redirect_url"] = errors.New("must end in /api/v1/oidc/callback")
+	callback := ops.EndLogIn.Spec.URL()
+	redirect, err := url.Parse(o.RedirectURL)
+	if out["redirect_url"] == nil && err == nil && redirect.Path != callback {
+		out["redirect_url"] = errors.New("must end in " + callback)
 	}
 	if o.ClientID == "" {
 		out["client_id"] = errors.New("is required; set it to the client ID that your identity provider assigned to Andon")
