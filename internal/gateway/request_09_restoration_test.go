@@ -271,3 +271,23 @@ func TestAGatewayWithoutItsControlPlaneClosesTheStage(t *testing.T) {
 	r.await("an open stage", func() bool { return !r.stages["1"].Closed })
 	r.chat(200, "hello")
 }
+
+func TestUnproven_ListsOnlyRulesThatWouldRefuse(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		given        correction.Correction
+		proven, want bool
+	}{
+		"a stop":                {given: correction.Correction{Kind: correction.Stop}, want: true},
+		"a proven stage":        {given: correction.Correction{Kind: correction.Stop}, proven: true},
+		"a stop in shadow mode": {given: correction.Correction{Kind: correction.Stop, Mode: correction.Shadow}},
+		"a rate limit":          {given: correction.Correction{Kind: correction.Rate}},
+		"a pin":                 {given: correction.Correction{Kind: correction.Capability, Params: correction.Params{Pin: "v1"}}},
+		"an instruction":        {given: correction.Correction{Kind: correction.Capability, Params: correction.Params{Instruct: &correction.Instruction{}}}},
+	} {
+		returned := correction.Return{Rule: &correction.Rule{Correction: &tc.given}, Clause: &correction.Clause{Proven: tc.proven}}
+		if got := len(unproven(&correction.Verdict{Returned: []correction.Return{returned}})) > 0; got != tc.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

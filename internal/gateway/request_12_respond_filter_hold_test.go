@@ -182,3 +182,36 @@ func TestHeldToolCall_DisabledToolIsRefusedWithoutADecision(t *testing.T) {
 		}
 	}
 }
+
+func TestHeldToolCall_IgnoresTheDecisionForAnotherGateway(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	next := watchHolds(t, p)
+	p.apply(1, holdDrops)
+	done := sendLater(t, g, chatPath, said(spoken[0].stream, dropUsers))
+	h := next()
+	for _, release := range []order.Release{{Gateway: "elsewhere", Let: true}, {Gateway: h.Gateway}} {
+		release.Hold = h.ID
+		release.By = "op-1"
+		release.At = time.Now()
+		p.bus.Publish(order.SubjectRelease, must(order.Sign(release, p.signer)))
+	}
+	if got := <-done; strings.Contains(got, "run_sql") {
+		t.Error(got)
+	}
+}
+
+func TestHeldToolCall_IsRefusedIfTooManyWait(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	p.apply(1, holdDrops)
+	for call := g.holds.Enter("other", 0); call != nil; call = g.holds.Enter("other", 0) {
+		defer g.holds.Leave(call, nil)
+	}
+	got := send(t, g, chatPath, said(spoken[0].plain, dropUsers)).body
+	if strings.Contains(got, "run_sql") || !strings.Contains(got, "content filter") {
+		t.Error(got)
+	}
+}

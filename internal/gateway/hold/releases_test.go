@@ -21,3 +21,12 @@ func TestReleasesAreBounded(t *testing.T) {
 		t.Errorf("%d texts", n)
 	}
 }
+
+func TestReleasesOfASessionAddUp(t *testing.T) {
+	var r Releases
+	r.Add([]uint64{1}, []uint64{10})
+	r.Add([]uint64{1}, []uint64{20})
+	if got := r.Texts([]uint64{1, 2}); len(got) != 1 || len(got[0]) != 2 {
+		t.Errorf("got %v, want both texts under the first key", got)
+	}
+}
