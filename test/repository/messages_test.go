@@ -72,9 +72,7 @@ var allowedSearches = map[string][]string{
 	"it hides a secret, whatever words surround it": {
 		"internal/domain/preparation/drill/conformance/outside/request.go describeResponse",
 	},
-	"it decides only the color or the label of a line, and never what the line says": {
-		"internal/cli/term/unconverted.go highlights",
-	},
+	"it decides only the color or the label of a line, and never what the line says": {},
 	"it decides only whether an error names its field before the detail, or on a line of its own": {
 		"internal/cli/term/report.go describeProblem",
 	},

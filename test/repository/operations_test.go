@@ -133,6 +133,9 @@ func (r requestReader) findPathValues(call *ast.CallExpr) (*ops.Spec, []ast.Expr
 	if findName(r.info, function, "internal/control/core") == "SetLocation" {
 		return r.findSpec(call.Args[0]), call.Args[1:]
 	}
+	if findName(r.info, function, "internal/cli/term") == "SendSparse" {
+		return r.findSpec(call.Args[0]), call.Args[2:]
+	}
 	switch findName(r.info, function, opsFolder) {
 	case "Call":
 		return r.findSpec(call.Args[0]), call.Args[1:]

@@ -115,7 +115,7 @@ func (c *command) changeRun(cmd *cobra.Command, v *runVerb, args []string, o run
 	}
 	newRequest := func(acceptsSubstitute bool) ops.Request[api.Run] {
 		step.AcceptOlder = acceptsSubstitute
-		return sendWithoutZeros(v.op, step, id)
+		return term.SendSparse(v.op, step, id)
 	}
 	switch {
 	case v.name == "confirm":

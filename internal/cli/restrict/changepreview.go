@@ -79,7 +79,7 @@ func (c *command) previewChange(cmd *cobra.Command, ids []string, ask api.Change
 		if ask.Do == "lift" {
 			ask.Also = slices.Concat(ids[:i], ids[i+1:])
 		}
-		request := sendSparse(ops.PreviewChange, ask, id).WithFlag("break_glass", glass)
+		request := term.SendSparse(ops.PreviewChange, ask, id).WithFlag("break_glass", glass)
 		if c.Output == "json" {
 			if err := c.printSortedJSON(ctx, cl, request.Message); err != nil {
 				return err

@@ -58,7 +58,7 @@ func (c *command) extend(cmd *cobra.Command, args []string, o *extendOptions) er
 		}
 	}
 	if !o.preview {
-		return c.changeOne(cmd.Context(), words.Extend, args[0], sendSparse(ops.ExtendCorrection, body, args[0]), &o.changeOptions)
+		return c.changeOne(cmd.Context(), words.Extend, args[0], term.SendSparse(ops.ExtendCorrection, body, args[0]), &o.changeOptions)
 	}
 	ask := api.ChangeAsk{Do: "extend", For: body.For}
 	if body.ReviewIn > 0 { // A preview changes nothing, so this machine's clock will do.

@@ -101,7 +101,7 @@ func addAnnouncementFlags(cmd *cobra.Command, a *api.Announcement) {
 // liftAll lifts corrections. Several are one command, so that what needs approval is one request.
 func (c *command) liftAll(ctx context.Context, ids []string, body api.LiftCorrections, o *changeOptions) error {
 	liftEach := func() error {
-		return c.changeEach(ctx, words.Lift, ids, o, func(id string) changeRequest { return sendSparse(ops.LiftCorrection, body, id) })
+		return c.changeEach(ctx, words.Lift, ids, o, func(id string) changeRequest { return term.SendSparse(ops.LiftCorrection, body, id) })
 	}
 	if len(ids) == 1 {
 		return liftEach()
@@ -122,7 +122,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, body api.LiftCorrec
 	together := body
 	together.Also = active[1:]
 	sent := time.Now()
-	answer, err := term.Do(ctx, cl, o.addQuery(sendSparse(ops.LiftCorrection, together, active[0])))
+	answer, err := term.Do(ctx, cl, o.addQuery(term.SendSparse(ops.LiftCorrection, together, active[0])))
 	if problem, ok := errors.AsType[*term.Problem](err); ok && problem.Code == "unknown_field" {
 		return liftEach() // A control plane of an earlier release lifts one at a time.
 	}

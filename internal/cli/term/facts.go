@@ -2,6 +2,7 @@ package term
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -21,6 +22,7 @@ const (
 	generatedFact   = "andon.generated"
 	idPrefixFact    = "andon.id_prefix"
 	nameListFact    = "andon.name_list"
+	nameQueryFact   = "andon.name_query"
 	nameFieldsFact  = "andon.name_fields"
 	offlineFact     = "andon.offline"
 	dataFolderFact  = "andon.data_folder"
@@ -29,7 +31,7 @@ const (
 )
 
 // inheritedFacts also hold for the verbs directly below a command, but not for a noun or a group below it.
-var inheritedFacts = []string{idPrefixFact, nameListFact, nameFieldsFact, offlineFact, dataFolderFact}
+var inheritedFacts = []string{idPrefixFact, nameListFact, nameQueryFact, nameFieldsFact, offlineFact, dataFolderFact}
 
 // Noun returns a command whose subcommands manage one kind of record. See MarkNoun.
 func Noun(kind *kinds.Kind, use, short string, subs ...*cobra.Command) *cobra.Command {
@@ -73,8 +75,17 @@ func IDPrefix(cmd *cobra.Command) (prefix string, known bool) { return findFact(
 // AcceptNames lets users name a record of a noun by one of its JSON fields instead of its ID. list is the request
 // that returns the records.
 func AcceptNames[Page any](noun *cobra.Command, list ops.Request[Page], fields ...string) {
-	setFact(noun, nameListFact, list.Message.Target())
+	setFact(noun, nameListFact, list.Message.Spec.ID)
+	setFact(noun, nameQueryFact, list.Message.Query.Encode())
 	setFact(noun, nameFieldsFact, strings.Join(fields, " "))
+}
+
+// findNameList returns the request of AcceptNames.
+func findNameList(cmd *cobra.Command) ops.Message {
+	operation, _ := findFact(cmd, nameListFact)
+	encoded, _ := findFact(cmd, nameQueryFact)
+	query, _ := url.ParseQuery(encoded) // AcceptNames has encoded it.
+	return ops.Message{Spec: ops.Find(operation), Query: query}
 }
 
 // nameFields returns the fields of AcceptNames.

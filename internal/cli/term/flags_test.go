@@ -1,17 +1,21 @@
 package term
 
-import "testing"
+import (
+	"testing"
+
+	"andon/api"
+	"andon/internal/ops"
+)
 
 func TestEvidenceFlags(t *testing.T) {
-	for _, tc := range []struct {
-		e          EvidenceFlags
-		rest, want string
-	}{
-		{EvidenceFlags{}, "", ""}, {EvidenceFlags{}, "?a=b", "?a=b"}, {EvidenceFlags{take: "take"}, "", "?evidence=take"},
-		{EvidenceFlags{"skip", "lives at stake"}, "?break_glass=true", "?break_glass=true&evidence=skip&evidence_reason=lives+at+stake"},
+	lift := ops.Send(ops.LiftCorrection, api.LiftCorrections{}, "c-1")
+	for want, flags := range map[string]EvidenceFlags{
+		"":              {},
+		"evidence=take": {take: "take"},
+		"evidence=skip&evidence_reason=lives+at+stake": {"skip", "lives at stake"},
 	} {
-		if got := tc.e.Query(tc.rest); got != tc.want {
-			t.Errorf("%+v: %q", tc.e, got)
+		if got := lift.WithQuery(flags.Values()).Message.Query.Encode(); got != want {
+			t.Errorf("%+v: got %q, want %q", flags, got, want)
 		}
 	}
 }

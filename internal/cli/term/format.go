@@ -100,7 +100,7 @@ func (c *Command) print(w io.Writer, who Runner, text Text) {
 	r := c.newRenderer(who)
 	r.escapes = true
 	r.colors = hasColor(w)
-	_, _ = io.WriteString(w, highlightUnconverted(w, patchUnconverted(r, r.render(text))))
+	_, _ = io.WriteString(w, r.render(text))
 }
 
 // renderer turns a Text into a string. The zero value adds nothing.

@@ -26,7 +26,7 @@ type Listing[Page, Item any] struct {
 func List[Page, Item any](c *Command, cmd *cobra.Command, r ops.Request[Page], l Listing[Page, Item]) error {
 	page := new(Page)
 	layout := listLayout{member: findJSONName(page, l.Items(page)), empty: l.Empty, head: l.Head, colors: l.Colors}
-	return c.printList(cmd.Context(), r.Message.Target(), layout, decodeRow(l.Row))
+	return c.printList(cmd.Context(), r.Message, layout, decodeRow(l.Row))
 }
 
 // listLayout is a Listing without its types.
@@ -66,8 +66,8 @@ type listEnd struct {
 	AtLeast bool   `json:"at_least"`
 }
 
-func (c *Command) printList(ctx context.Context, target string, layout listLayout, row func(jsontext.Value) ([]string, error)) error {
-	items, end, err := c.fetchItems(ctx, target, layout.member)
+func (c *Command) printList(ctx context.Context, request ops.Message, layout listLayout, row func(jsontext.Value) ([]string, error)) error {
+	items, end, err := c.fetchItems(ctx, request, layout.member)
 	if err != nil {
 		return err
 	}
@@ -96,14 +96,14 @@ func (c *Command) printList(ctx context.Context, target string, layout listLayou
 }
 
 // fetchItems returns the items in one member of all pages.
-func (c *Command) fetchItems(ctx context.Context, target, member string) ([]jsontext.Value, listEnd, error) {
+func (c *Command) fetchItems(ctx context.Context, request ops.Message, member string) ([]jsontext.Value, listEnd, error) {
 	var end listEnd
 	cl, err := c.Client()
 	if err != nil {
 		return nil, end, err
 	}
 	items := []jsontext.Value{}
-	err = cl.Pages(ctx, target, func(page jsontext.Value) error {
+	err = cl.Pages(ctx, request.Target(), func(page jsontext.Value) error {
 		var members map[string]jsontext.Value
 		if err := Unmarshal(page, &members); err != nil {
 			return err

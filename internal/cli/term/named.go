@@ -75,8 +75,7 @@ func (c *Command) listNamedRecords(cmd *cobra.Command) (all []namedRecord, err e
 	if err != nil {
 		return nil, err
 	}
-	target, _ := findFact(cmd, nameListFact)
-	err = cl.Pages(cmd.Context(), target, func(page jsontext.Value) error {
+	err = cl.Pages(cmd.Context(), findNameList(cmd).Target(), func(page jsontext.Value) error {
 		for _, raw := range records(page) {
 			var fields map[string]any
 			if err := Unmarshal(raw, &fields); err != nil {

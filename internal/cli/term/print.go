@@ -25,7 +25,7 @@ type cleaner struct{ w io.Writer }
 
 // Write replaces control characters. Since fmt passes whole texts, a character is never split between two calls.
 func (c cleaner) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(c.w, highlightUnconverted(c.w, replaceControls(string(p)))); err != nil {
+	if _, err := io.WriteString(c.w, replaceControls(string(p))); err != nil {
 		return 0, err
 	}
 	return len(p), nil
@@ -106,7 +106,7 @@ func Table(w io.Writer, rows [][]string, colored ...ColoredColumn) {
 			lines[i] = paintRow(lines[i], rows[0], rows[i], colored)
 		}
 	}
-	_, _ = io.WriteString(w, highlightUnconverted(w, strings.Join(lines, "")))
+	_, _ = io.WriteString(w, strings.Join(lines, ""))
 }
 
 // paintRow adds color to the cells in a line of a table. Color must come after the alignment, which would count its
