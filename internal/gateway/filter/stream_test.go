@@ -121,12 +121,12 @@ func TestStream_LimitsWhatItHolds(t *testing.T) {
 
 func TestStream_KeepsLittleOfALongAnswer(t *testing.T) {
 	t.Parallel()
-	// Each event settles the one before it and is held itself.
-	s, events := startScript(guard(t, Rule{Set: literals(t, "forbidden")}), say(1, 1, "some text and forb"))
-	for range 1000 {
-		s.Write([]byte(events[0]))
+	// Two texts take turns, so that some event is always held.
+	s, events := startScript(guard(t, Rule{Set: literals(t, "forbidden")}), say(1, 1, "some text and forb"), say(2, 1, "more forb"))
+	for i := range 1000 {
+		s.Write([]byte(events[i%2]))
 	}
-	if tail := len(s.channels[0].tail); len(s.held) > 2048 || len(s.events) > 64 || len(s.recs) > 64 || tail > 1024 {
+	if tail := len(s.channels[0].tail); len(s.held) > 4096 || len(s.events) > 64 || len(s.recs) > 64 || tail > 1024 {
 		t.Errorf("it keeps %d bytes, %d events, %d pieces and %d bytes of text", len(s.held), len(s.events), len(s.recs), tail)
 	}
 	for size, kept := range map[int]bool{roomy: true, roomy + 1: false} {
@@ -318,5 +318,36 @@ func TestTrial_EndsAtItsFirstResult(t *testing.T) {
 				t.Errorf("%s: found %t, read %t", body, found, read)
 			}
 		}
+	}
+}
+
+func TestStream_DoesNotRedactAfterTokensThatRevealTheText(t *testing.T) {
+	t.Parallel()
+	tokens := wire.Piece{Kind: wire.PieceText, Spelled: true, Text: []byte("forbid")}
+	text := wire.Piece{Kind: wire.PieceText, At: wire.Region{End: 1}, Text: []byte("forbidden")}
+	s, events := startScript(guard(t, Rule{Set: literals(t, "forbidden"), Action: Redact}), []wire.Piece{tokens, text})
+	if out, hit := s.Write([]byte(events[0])); len(out) > 0 || findCause(hit) != Pattern {
+		t.Errorf("got %q and %+v", out, hit)
+	}
+}
+
+func TestUpdate_ReturnsAMatchInAHeldEvent(t *testing.T) {
+	t.Parallel()
+	s, events := startScript(guard(t, Rule{Set: literals(t, "forbidden")}), say(1, 1, "other forb"), say(1, 1, "id"))
+	for _, event := range events {
+		s.Write([]byte(event))
+	}
+	if out, hit := s.Update(guard(t, Rule{Set: literals(t, "other")})); len(out) > 0 || findCause(hit) != Pattern {
+		t.Errorf("got %q and %+v", out, hit)
+	}
+}
+
+func TestPlain_AsksOnceAboutAForbiddenAnswer(t *testing.T) {
+	t.Parallel()
+	w, rt := target(t, "/v1/chat/completions")
+	classifier := new(asked)
+	_, hit, _ := guard(t, Rule{Classifier: classifier}).Plain(t.Context(), w, rt, []byte(`{"a":"forbidden"}`))
+	if findCause(hit) != Score || len(classifier.texts) != 1 {
+		t.Errorf("got %+v after asking about %q", hit, classifier.texts)
 	}
 }
