@@ -104,3 +104,13 @@ func TestConsent_WordsNameTheMissingRole(t *testing.T) {
 		}
 	}
 }
+
+func TestAsk_RuleAboutTermsAppliesOnlyIfTheyForbidTheAction(t *testing.T) {
+	t.Parallel()
+	rules := []Rule{{Name: "terms", Acts: []Act{Tighten}, TermsForbid: true}}
+	for forbidden, want := range map[bool]string{true: "terms", false: BuiltIn} {
+		if got := Ask(rules, true, Question{Act: Tighten, TermsForbid: forbidden}).Rules; !slices.Equal(got, []string{want}) {
+			t.Errorf("forbidden %t: got the rules %q", forbidden, got)
+		}
+	}
+}

@@ -310,3 +310,30 @@ func TestNothingLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestBreakGlass_ReplacesAMissingRoleAndIgnoresHardStops(t *testing.T) {
+	t.Parallel()
+	s := newStateWithRules(newLoosenRule("any", 0, authority.Administrator))
+	for i := range MaxGlass {
+		stop := correction.Correction{ID: "c-" + strconv.Itoa(i+1), Kind: correction.Stop, Params: correction.Params{Level: "L3"}}
+		applyDraft(t, s, "ann", actTime, Draft{entry.TypeCreated, entry.CreatedBody{Correction: stop}})
+	}
+	if got, err := draftLift(s, "ann", useBreakGlass); got != liftKind+" "+entry.TypeGlass {
+		t.Errorf("got %q (%v)", got, err)
+	}
+}
+
+func TestStillDoes_EndsWithTheRequester(t *testing.T) {
+	t.Parallel()
+	s := newStateWithRules()
+	s.Operators["bea"].Removed = actTime
+	c := &Core{Current: map[string]Current{
+		"lift": func(*state.State, *state.PendingAct, time.Time) (jsontext.Value, string) { return nil, "it was lifted" },
+	}}
+	for requester, want := range map[string]string{"ann": "it was lifted", "bea": "the requester is no longer an operator"} {
+		request := &state.PendingAct{AskedBody: entry.AskedBody{Do: "lift"}, By: requester}
+		if _, got := c.StillDoes(s, request, actTime); got != want {
+			t.Errorf("%s: got %q, want %q", requester, got, want)
+		}
+	}
+}

@@ -175,3 +175,14 @@ func TestAuthorities_WithFollowsBothPools(t *testing.T) {
 	more = x509.NewCertPool()
 	expectTrusted("without the company's authority", a.Current(), a.Next())
 }
+
+func TestAuthorities_ListenerGetsACertificateOfTheNewAuthority(t *testing.T) {
+	t.Parallel()
+	a, _ := openFaultyAuthorities(t)
+	listener, err := a.Issued(Identity{Role: RoleControl}, nil)
+	mustSucceed(t, err)
+	mustSucceed(t, a.Trust(announceNext(t, a), ""))
+	certificate, err := listener.Certificate()
+	mustSucceed(t, err)
+	mustSucceed(t, certificate.Leaf.CheckSignatureFrom(a.Certificate()))
+}

@@ -237,3 +237,12 @@ func TestRecoveryThroughTheDataFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestEnroll_WorksOnce(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	initial := f.addOperator("bea", "approver").Token
+	own := decode[api.NamedOperator](f.send(initial, "POST /enrol", nil)).Token
+	f.send(initial, "POST /enrol", nil).expect("initial token", "unauthenticated")
+	f.send(own, "POST /enrol", nil).expect("new token", "enrolled")
+}

@@ -29,6 +29,7 @@ func TestIDToken_Claims(t *testing.T) {
 		{"two audiences, issued for Andon", object{"aud": []string{"andon", "wiki"}, "azp": "andon"}, ""},
 		{"two audiences", object{"aud": []string{"andon", "wiki"}}, "another client"},
 		{"issued for another client", object{"azp": "wiki"}, "another client"},
+		{"issued in the future", object{"iat": time.Now().Add(time.Hour).Unix()}, "issued in the future"},
 		{"claim of the wrong type", object{"auth_time": "noon"}, "auth_time"},
 		{"one group as a text", object{"groups": "on-call"}, ""},
 		{"most groups", object{"groups": slices.Repeat([]string{"on-call"}, maxClaimRoles)}, ""},
@@ -111,6 +112,17 @@ func TestUserInfo_FailureIsNotTakenForMissingRoles(t *testing.T) {
 	p.claims.merge(object{"groups": nil})
 	p.answers[discoveryPath].merge(object{"userinfo_endpoint": nil})
 	p.completeLogin("").expect("no endpoint", "login_failed").saying("none of your groups")
+}
+
+func TestRoleClaim_MayHaveDotsInItsName(t *testing.T) {
+	t.Parallel()
+	i := &issuer{}
+	i.RoleClaim = "acme.roles"
+	for _, claims := range []string{`{"acme.roles":"audit"}`, `{"acme":{"roles":"audit"}}`} {
+		if got := i.claimed(parseClaims(t, claims)); got != "audit" {
+			t.Errorf("%s: got %v", claims, got)
+		}
+	}
 }
 
 func TestOverage_OfANestedClaim(t *testing.T) {

@@ -33,6 +33,7 @@ func TestBeginLogIn_ChecksItsParameters(t *testing.T) {
 		{"state too long", "state=" + strings.Repeat("s", 129), "invalid_query state"},
 		{"short challenge", "port=1024&challenge=short", "invalid_query challenge"},
 		{"program with a next page", programQuery("1024") + "&next=/", "invalid_query"},
+		{"port without a challenge", "port=1024", "invalid_query"},
 		{"fresh twice", "fresh=true&fresh=true", "invalid_query fresh"},
 		{"next twice", "next=/&next=/", "invalid_query next"},
 		{"state twice", "state=s&state=s", "invalid_query state"},
