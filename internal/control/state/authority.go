@@ -51,7 +51,7 @@ var authorityEvents = []declared{
 	}),
 	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass,
 		Mentions: func(b entry.BreakGlassBody) mention.Refs {
-			return mention.Refs{Subjects: []string{b.Subject}, Command: true}
+			return mention.Refs{Subjects: append([]string{b.Subject}, b.Subjects...), Command: true}
 		},
 		Text: entry.BreakGlassBody.Text,
 		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
