@@ -89,8 +89,10 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 	}
 }
 
-// mentioned adds an entry to the timeline of the incident of a correction or decision.
+// mentioned adds an entry to the timeline of an incident that it mentions, or of the incident of a correction or
+// decision that it mentions.
 func (s *State) mentioned(id string, seq uint64) {
+	s.Book().Happened(id, []uint64{seq}) // This ignores the IDs of other records.
 	for _, in := range s.TimelinesOf(id) {
 		s.Book().Happened(in, []uint64{seq})
 	}
