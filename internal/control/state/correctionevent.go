@@ -129,7 +129,8 @@ var keyEvents = []declared{
 		return incident.Told{Text: "API key " + b.Key.ID + " was created for " + b.Key.Org, Refs: []string{b.Key.ID}}
 	}},
 	Event[entry.RevokedBody]{Type: entry.TypeRevoked, Fold: foldRevoked,
-		Text: func(b entry.RevokedBody) string { return "API key " + b.ID + " was revoked" + because(b.Reason) },
+		About: func(b entry.RevokedBody) Subject { return Subject{RevokedKey: b.ID} },
+		Text:  func(b entry.RevokedBody) string { return "API key " + b.ID + " was revoked" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.RevokedBody) []Alert {
 			return s.revoked(e, "API key "+b.ID)
 		}},

@@ -17,6 +17,8 @@ type KeyRecord struct {
 	CreatedBy string
 	RevokedAt time.Time
 	Revision  uint64 // of the order with its last change
+
+	RevokedIn uint64 // the ledger entry that revoked it
 }
 
 func foldKey(s *State, e ledger.Entry, b entry.KeyBody, o *order.Order) (func(), error) {
@@ -41,7 +43,9 @@ func foldRevoked(s *State, e ledger.Entry, b entry.RevokedBody, o *order.Order) 
 	}
 	o.DropKeys = []string{b.ID}
 	return func() {
-		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
+		k.RevokedAt = e.At.UTC()
+		k.RevokedIn = e.Seq
+		k.Revision = s.Revision
 		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
 	}, nil
 }

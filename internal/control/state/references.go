@@ -23,6 +23,7 @@ type Subject struct {
 	Creates []string // corrections that the entry creates; they can be added to an incident later
 
 	Credential string // a login session or an API token; their ids look like those of signals and cases
+	RevokedKey string // an API key that the entry revokes; the revocation can be added to incidents later
 
 	mentions *mention.Refs // set while the entry is folded, if its type declares any
 }

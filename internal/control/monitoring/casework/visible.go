@@ -56,6 +56,9 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 		return false, false
 	}
 	records := slices.Concat(about.Corrections, about.Creates, s.Mentions.Of(e.Seq))
+	if about.RevokedKey != "" {
+		records = append(records, s.FindIncidentsOfRevocation(about.RevokedKey)...)
+	}
 	return true, !slices.ContainsFunc(about.Inside, hidden) && !s.HiddenFrom(op, records...)
 }
 
