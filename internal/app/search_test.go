@@ -22,8 +22,8 @@ type searchResult struct {
 	at   string // where the result leads; "" if it shows a command instead
 }
 
-// createOneOfEachKind creates a record of every kind.
-func (in *installation) createOneOfEachKind() map[*kinds.Kind]searchResult {
+// createOneOfEachKind creates a record of every kind. It also returns the tokens of the team, by name.
+func (in *installation) createOneOfEachKind() (map[*kinds.Kind]searchResult, map[string]string) {
 	in.t.Helper()
 	tokens := in.team(listInitechAsPeer, map[string]string{"responder-1": "responder"})
 	post := func(path, body string) {
@@ -105,7 +105,7 @@ func (in *installation) createOneOfEachKind() map[*kinds.Kind]searchResult {
 		kinds.LoginSession:        {"s-1", "s-1: lead-1", ""},
 		kinds.JoinToken:           {"jt-1", "jt-1: remote", ""},
 		kinds.Request:             {request, request, "/requests/" + request},
-	}
+	}, tokens
 }
 
 // awaitSignalFromGateway makes a filter match, and returns the ID of the gateway's signal about that.
@@ -191,7 +191,7 @@ func (v *visitor) reaches(address string) error {
 func TestSearch_FindsEveryKindOfRecord(t *testing.T) {
 	t.Parallel()
 	in := install(t)
-	records := in.createOneOfEachKind()
+	records, _ := in.createOneOfEachKind()
 	administrator := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	for _, kind := range kinds.All {
 		want, ok := records[kind]
