@@ -49,6 +49,13 @@ type premise struct {
 	ids      []string
 	certain  bool // Whether they apply to every caller of the population.
 	replaces string
+
+	// pinned has the callers of a pin that only possibly applies. It is nil for other corrections.
+	pinned *Population
+
+	// variesByVersion is set if such a pin can apply to a caller at one version and not at another, although its
+	// rule matches both.
+	variesByVersion bool
 }
 
 // Forecast prepares a forecast for a population's requests.
@@ -157,10 +164,16 @@ func (b *forecastBuilder) addActive(a Active) {
 		return
 	}
 	if extent == All && !split.neverCertain {
-		b.add(modelRule(a.Correction, split.models, split.anyModelExcept), &premise{[]string{a.ID}, true, a.Replaces})
+		p := &premise{ids: []string{a.ID}, certain: true, replaces: a.Replaces}
+		b.add(modelRule(a.Correction, split.models, split.anyModelExcept), p)
 	}
 	if extent == Some || split.mixed {
-		b.add(modelRule(a.Correction, split.models, split.modelExcept), &premise{[]string{a.ID}, false, a.Replaces})
+		p := &premise{ids: []string{a.ID}, replaces: a.Replaces}
+		if a.Params.Pin != "" {
+			p.pinned = b.callers.models.AffectedBy(new(c))
+			p.variesByVersion = split.mixed || len(c.Returned) > 0
+		}
+		b.add(modelRule(a.Correction, split.models, split.modelExcept), p)
 	}
 }
 
@@ -172,10 +185,10 @@ func (b *forecastBuilder) addRefusing(refusing *correction.Correction, replaces 
 	}
 	split, ids := splitByModel(&c), []string{c.ID}
 	if !split.neverCertain {
-		b.addAlone(modelRule(&c, split.models, split.anyModelExcept), &premise{ids, true, replaces})
+		b.addAlone(modelRule(&c, split.models, split.anyModelExcept), &premise{ids: ids, certain: true, replaces: replaces})
 	}
 	if split.mixed {
-		b.addAlone(modelRule(&c, split.models, split.modelExcept), &premise{ids, false, replaces})
+		b.addAlone(modelRule(&c, split.models, split.modelExcept), &premise{ids: ids, replaces: replaces})
 	}
 	return c.ID
 }

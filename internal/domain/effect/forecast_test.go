@@ -196,3 +196,25 @@ func TestKept_ListCounted(t *testing.T) {
 		checkEqual(t, body, strings.Join(got, " "), want)
 	}
 }
+
+func TestForecast_PinsOfDifferentCallers(t *testing.T) {
+	t.Parallel()
+	on := func(conditions string) string { return `{"models":["big"],` + conditions + `}` }
+	for _, tc := range []struct {
+		name         string
+		old, current string // The conditions of the pins to these two versions.
+		want         Extent
+	}{
+		{"two orgs", `"orgs":["acme"]`, `"orgs":["globex"]`, None},
+		{"callers with both pins get the later one", `"orgs":["acme"]`, `"orgs":["acme","globex"]`, None},
+		{"a claim in another org", `"orgs":["acme"]`, `"orgs":["globex"],"users":["u-1"]`, None},
+		{"a claim in the same org", `"orgs":["acme"]`, `"orgs":["acme"],"users":["u-1"]`, Some},
+		{"a circle across two orgs", `"orgs":["acme"],"versions":["big-2"]`, `"orgs":["globex"],"versions":["big-1"]`, None},
+		{"a circle within one org", `"orgs":["acme"],"versions":["big-2"]`, `"orgs":["acme"],"versions":["big-1"]`, Some},
+		{"a circle in expressions", `"when":"version == 'big-2' && org == 'acme'"`, `"when":"version == 'big-1' && org == 'acme'"`, Some},
+	} {
+		s := newSnapshot(t, testModels, pinOldOn+on(tc.old), pinCurrentOn+on(tc.current))
+		got := s.Forecast(testModels.Requests(correction.Scope{All: true}), nil).Impact(testModels.Model("big"))
+		checkEqual(t, tc.name, got.Refused, tc.want)
+	}
+}

@@ -45,7 +45,7 @@ func (f *Forecast) Impact(models ...Model) Impact {
 		for _, channel := range m.ListChannels() {
 			s.steps = 0
 			s.channel = channel.Name
-			s.follow(NewRoute(m, channel.Constraints()), true, assumed{})
+			s.follow(NewRoute(m, channel.Constraints()), true, assumed{}, nil)
 		}
 	}
 	return s.impact()
@@ -102,8 +102,9 @@ type routeSearch struct {
 	incomplete bool
 }
 
-// follow continues a route once for each way in which the corrections on its model can apply.
-func (s *routeSearch) follow(from Route, isFirst bool, before assumed) {
+// follow continues a route once for each way in which the corrections on its model can apply. A request keeps
+// its caller when it changes its version, so pins has the possible pins that the route has assumed on this model.
+func (s *routeSearch) follow(from Route, isFirst bool, before assumed, pins []*correction.Rule) {
 	if s.steps++; s.steps > maxForecastSteps {
 		s.incomplete = true
 		return
@@ -116,8 +117,14 @@ func (s *routeSearch) follow(from Route, isFirst bool, before assumed) {
 		fallback, version string
 	}
 	var usual *turn
+	lasting := slices.DeleteFunc(slices.Clone(pins), s.variesByVersion)
 	for _, possible := range s.assumptions(&t.Verdict) {
-		route, v := from, s.verdictWith(&t.Verdict, possible)
+		callerPins, ok := s.addPins(pins, possible)
+		if !ok {
+			continue
+		}
+		route := from
+		v := s.verdictWith(&t.Verdict, slices.Concat(lasting, possible))
 		step := s.world.Next(&route, &v)
 		if isFirst && s.refuser != "" && !slices.ContainsFunc(step.Refused, s.isRefuser) {
 			continue
@@ -133,12 +140,37 @@ func (s *routeSearch) follow(from Route, isFirst bool, before assumed) {
 			isPin := r.Correction.Params.Pin != ""
 			now.pin, now.refusal = now.pin || isPin, now.refusal || !isPin && !s.isRefuser(r)
 		}
+		if step.Kind != ChangeVersion {
+			callerPins = nil
+		}
 		if s.world.advance(&route, step) {
-			s.follow(route, false, now)
+			s.follow(route, false, now, callerPins)
 		} else {
 			s.endings = append(s.endings, ending{s.channel, route, step.Kind == Serve, s.causes(&route, step), now})
 		}
 	}
+}
+
+// addPins adds the pins among some possible rules to those of a caller. It returns false if no caller can have all
+// of them, for example because they name different organizations.
+func (f *Forecast) addPins(pins, possible []*correction.Rule) ([]*correction.Rule, bool) {
+	for _, rule := range possible {
+		callers := f.byRule[rule.Correction.ID].pinned
+		if callers == nil {
+			continue
+		}
+		for _, other := range pins {
+			if !callers.Overlaps(f.byRule[other.Correction.ID].pinned.of) {
+				return nil, false
+			}
+		}
+		pins = append(slices.Clip(pins), rule)
+	}
+	return pins, true
+}
+
+func (f *Forecast) variesByVersion(r *correction.Rule) bool {
+	return f.byRule[r.Correction.ID].variesByVersion
 }
 
 func (f *Forecast) isRefuser(r *correction.Rule) bool {
