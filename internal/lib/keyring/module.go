@@ -76,8 +76,11 @@ func openModule(path string) (*module, error) {
 		return nil, fmt.Errorf("%w: %s is not a PKCS#11 module: %w", ErrSource, path, err)
 	}
 	var list unsafe.Pointer
-	if r := call(get, uintptr(unsafe.Pointer(&list))); r != 0 || list == nil {
+	if r := call(get, uintptr(unsafe.Pointer(&list))); r != 0 {
 		return nil, r.in("C_GetFunctionList")
+	}
+	if list == nil {
+		return nil, fmt.Errorf("%w: the PKCS#11 module %s has returned no list of functions", ErrSource, path)
 	}
 	// The list begins with a version of two bytes; the pointers after it are aligned to 8
 	// bytes.
