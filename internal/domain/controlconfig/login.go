@@ -56,8 +56,10 @@ func CheckOIDC(o *OIDC) map[string]error {
 		out["roles"] = errors.New("is required; map each value of the role claim to Andon roles")
 	}
 	for value, roles := range o.Roles {
-		if _, err := authority.ParseRoles(roles...); err != nil || value == "" {
-			out["roles"] = fmt.Errorf("%q: %w", value, errors.Join(err))
+		if value == "" {
+			out["roles"] = errors.New("has an empty value; use the values of the role claim as keys")
+		} else if _, err := authority.ParseRoles(roles...); err != nil {
+			out["roles"] = fmt.Errorf("%q: %w", value, err)
 		}
 	}
 	return out
