@@ -208,7 +208,7 @@ func (in *installation) fillIncident(made map[*kinds.Kind]searchResult, colleagu
 		{kind: kinds.Eval, id: "ev-1", secret: "moon", list: ops.ListEvaluations.Spec.URL(), trace: `ev-1 \(moon\) was created|evaluation\.added`},
 		{
 			kind: kinds.Restoration, id: "rs-1", secret: "answers are short again", list: ops.ListRestorations.Spec.URL(),
-			trace: `restoration rs-1|restoration\.agreed`, public: explainsRefusals,
+			trace: `restoration rs-1|restoration\.requested`, public: explainsRefusals,
 		},
 		{
 			name: "the revocation of an API key", kind: kinds.APIKey, id: key, secret: "stolen from a clinic",

@@ -3,6 +3,7 @@ package state
 import (
 	"reflect"
 
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
@@ -13,7 +14,8 @@ import (
 var restorationEvents = func() (out []declared) {
 	for _, t := range recovery.Types {
 		out = append(out, Event[*recovery.Event]{Type: t, Read: recovery.Read, Fold: foldRestoration, Text: (*recovery.Event).Says,
-			About: func(b *recovery.Event) Subject { return Subject{Corrections: b.Corrections, Inside: b.Incidents()} },
+			About:    func(b *recovery.Event) Subject { return Subject{Corrections: b.Corrections, Inside: b.Incidents()} },
+			Mentions: func(b *recovery.Event) mention.Refs { return mentionCorrections(b.Corrections...) },
 			Alert: func(_ *State, _ ledger.Entry, b *recovery.Event) []Alert {
 				if !b.Alarms() && !b.Settles {
 					return nil
