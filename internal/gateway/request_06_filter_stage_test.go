@@ -209,8 +209,10 @@ func TestRuleset_CompilesEachFilterOnce(t *testing.T) {
 	r.check("filters that do not work", len(x.under.ListFilterErrors()), 1)
 	r.check("a correction without a filter is found", x.under.FindFiltering(rate) != nil, false)
 	r.check("a copy of one with a filter is found", x.under.FindFiltering(new(*patterns)) == patterns, true)
-	r.check("a guard is reused", x.under.GuardOf(patterns) == x.under.GuardOf(patterns), true)
-	r.check("the fingerprint is kept", x.g.compiler.Blocked.Get(strings.Repeat("a", 64)) == x.g.compiler.Blocked.Get(strings.Repeat("a", 64)), true)
+	guard := x.under.GuardOf(patterns)
+	r.check("a guard is reused", guard == x.under.GuardOf(patterns), true)
+	fingerprint := x.g.compiler.Blocked.Get(strings.Repeat("a", 64))
+	r.check("the fingerprint is kept", fingerprint == x.g.compiler.Blocked.Get(strings.Repeat("a", 64)), true)
 	r.check("responses may be redacted", x.g.compiler.MayHaveRedacted(), false)
 
 	compile(patterns)
