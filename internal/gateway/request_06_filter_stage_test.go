@@ -211,8 +211,8 @@ func TestRuleset_CompilesEachFilterOnce(t *testing.T) {
 	r.check("a copy of one with a filter is found", x.under.FindFiltering(new(*patterns)) == patterns, true)
 	guard := x.under.GuardOf(patterns)
 	r.check("a guard is reused", guard == x.under.GuardOf(patterns), true)
-	fingerprint := x.g.compiler.Blocked.Get(strings.Repeat("a", 64))
-	r.check("the fingerprint is kept", fingerprint == x.g.compiler.Blocked.Get(strings.Repeat("a", 64)), true)
+	kept := x.g.compiler.Blocked.Get(strings.Repeat("a", 64))
+	r.check("the fingerprint is kept", kept == x.g.compiler.Blocked.Get(strings.Repeat("a", 64)), true)
 	r.check("responses may be redacted", x.g.compiler.MayHaveRedacted(), false)
 
 	compile(patterns)
