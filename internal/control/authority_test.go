@@ -180,7 +180,7 @@ func TestAnApprovalThatComesLate(t *testing.T) {
 	if st, p, _ := w.by(tok["ap1"], "POST", "/approvals/a-2/decline", `{"reason":"not fixed"}`); st != 200 {
 		t.Fatal(p)
 	}
-	if v := w.act("a-2"); v.State != "declined" || v.Why != "not fixed" {
+	if v := w.act("a-2"); v.State != "declined" || v.Why != "not fixed" || v.Counted != 0 {
 		t.Errorf("%s", jsonText(v))
 	}
 	w.asked(tok["com"], "/corrections/c-1/lift", `{"reason":"r"}`)

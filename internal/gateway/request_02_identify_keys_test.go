@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"net/http"
@@ -8,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/coder/websocket"
 
@@ -224,5 +227,21 @@ func TestAnAccountIsOneUserInAllItsSessions(t *testing.T) {
 			t.Errorf("block of %s: %d %s", who, a.status, a.body)
 		}
 		p.lift(1, id)
+	}
+}
+
+func TestAnExpiredKeyIsRefusedAsExpired(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	hash := sha256.Sum256([]byte("ak_expired"))
+	expired := order.Key{ID: "k-2", Hash: hex.EncodeToString(hash[:]), Org: "globex", ExpiresAt: time.Now().Add(-time.Hour)}
+	p.issue(order.Order{PutKeys: []order.Key{expired}})
+	p.enforced(1)
+
+	const body = `{"model":"sim-large","messages":[{"role":"user","content":"x"}]}`
+	got := send(t, g, "/v1/chat/completions", body, "Authorization", "Bearer ak_expired")
+	if got.status != http.StatusUnauthorized || !strings.Contains(got.body, "has expired") {
+		t.Errorf("got %d %s", got.status, got.body)
 	}
 }
