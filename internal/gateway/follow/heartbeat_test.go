@@ -2,6 +2,7 @@ package follow
 
 import (
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -167,15 +168,15 @@ func TestHeartbeat_RequestsTheStateUntilItHasArrived(t *testing.T) {
 func TestHeartbeat_SeeksAnotherLeaderAfterALease(t *testing.T) {
 	t.Parallel()
 	withSyncedRig(t, "without an answer", func(t *testing.T, r *rig) {
-		left := 0
-		r.a.cfg.Cluster.LeaveServer = func() { left++ }
+		var left atomic.Int64
+		r.a.cfg.Cluster.LeaveServer = func() { left.Add(1) }
 		r.a.cfg.Cluster.Seed([]order.Node{{Bus: "nats://a"}})
 		r.bus.broken[order.SubjectBeat] = true
 		go r.a.renew(t.Context(), r.bus)
 		r.sleep(ringLease)
-		expectEqual(t, "within the lease", left, 0)
+		expectEqual(t, "within the lease", left.Load(), 0)
 		r.sleep(time.Second)
-		expectEqual(t, "after the lease", left, 1)
+		expectEqual(t, "after the lease", left.Load(), 1)
 	})
 }
 

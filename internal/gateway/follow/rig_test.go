@@ -318,7 +318,8 @@ type scriptedGateway struct {
 	change    time.Time
 
 	enforced []*Ordered
-	rechecks int
+	last     atomic.Pointer[Ordered] // for a test that reads while the agent runs
+	rechecks atomic.Int64
 }
 
 func (g *scriptedGateway) Enforce(o *Ordered) (int, error) {
@@ -326,12 +327,13 @@ func (g *scriptedGateway) Enforce(o *Ordered) (int, error) {
 		return 0, *err
 	}
 	g.enforced = append(g.enforced, o)
+	g.last.Store(o)
 	return g.fake.Enforce(o)
 }
 
 func (g *scriptedGateway) setError(err error) { g.err.Store(&err) }
 
-func (g *scriptedGateway) Recheck()                              { g.rechecks++ }
+func (g *scriptedGateway) Recheck()                              { g.rechecks.Add(1) }
 func (g *scriptedGateway) NextChange(time.Time) time.Time        { return g.change }
 func (g *scriptedGateway) Endpoints() (string, []order.Endpoint) { return g.mode, g.endpoints }
 func (g *scriptedGateway) Describe(b *order.Beat)                { b.Failovers = g.failovers }

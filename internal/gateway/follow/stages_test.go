@@ -19,7 +19,7 @@ func putStage() order.Order {
 }
 
 func (r *rig) isStageOpen() bool {
-	last := r.gateway.enforced[len(r.gateway.enforced)-1]
+	last := r.gateway.last.Load()
 	return len(last.State.Corrections[0].Returned) > 0
 }
 

@@ -41,6 +41,13 @@ func (p *plane) away(away bool) {
 	p.fault = func(int) (bool, bool) { return away, false }
 }
 
+// readProgress returns how long ago the gateway's signals were complete, and whether it has sent its last batch.
+func (p *plane) readProgress() (lag time.Duration, final bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return time.Since(p.complete), p.final
+}
+
 func (p *plane) ask(_ context.Context, data []byte) ([]byte, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -157,12 +164,14 @@ func TestASignalLeavesAtOnceAndSilenceIsReported(t *testing.T) {
 		c, stop := p.start(t.TempDir(), "a", nil)
 		time.Sleep(time.Minute + 300*time.Millisecond)
 		c.Add(order.GatewaySignal{Type: signaltype.FilterMatched, Org: strings.Repeat("\xff\x01", 1<<20)})
-		if got := p.of(signaltype.FilterMatched); len(got) != 1 || time.Since(p.complete) > 2*maxQueueDelay {
-			t.Errorf("%d signals, complete %s ago", len(got), time.Since(p.complete))
+		lag, _ := p.readProgress()
+		if got := p.of(signaltype.FilterMatched); len(got) != 1 || lag > 2*maxQueueDelay {
+			t.Errorf("%d signals, complete %s ago", len(got), lag)
 		}
 		time.Sleep(time.Minute)
-		if synctest.Wait(); time.Since(p.complete) > batchInterval+2*maxQueueDelay || p.final {
-			t.Errorf("complete %s ago", time.Since(p.complete))
+		synctest.Wait()
+		if lag, final := p.readProgress(); lag > batchInterval+2*maxQueueDelay || final {
+			t.Errorf("complete %s ago", lag)
 		}
 		if stop(); !p.final {
 			t.Error("it did not say that it has stopped")
