@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"golang.org/x/mod/sumdb/note"
@@ -21,12 +22,11 @@ var errInjected = errors.New("the store has failed")
 // flakyStore fails one call of another store.
 type flakyStore struct {
 	ledger.Store
-	countdown int // The call that brings it to 0 fails.
+	countdown atomic.Int64 // The call that brings it to 0 fails.
 }
 
 func (s *flakyStore) fail() error {
-	s.countdown--
-	if s.countdown == 0 {
+	if s.countdown.Add(-1) == 0 {
 		return errInjected
 	}
 	return nil
@@ -97,11 +97,11 @@ func (s *flakyStore) Close() error { return s.fail() }
 // The operation must report each failure, and succeed in the end.
 func (s *flakyStore) failEachCall(t *testing.T, operation func() error) {
 	t.Helper()
-	defer func() { s.countdown = 0 }()
+	defer func() { s.countdown.Store(0) }()
 	for call := 1; ; call++ {
-		s.countdown = call
+		s.countdown.Store(int64(call))
 		err := operation()
-		if s.countdown > 0 {
+		if s.countdown.Load() > 0 {
 			ok(t, err)
 			return
 		}
@@ -194,7 +194,7 @@ func TestLog_ReportsEveryFailureOfItsStore(t *testing.T) {
 	for name, operation := range l.listOperations(t.Context()) {
 		t.Run(name, func(t *testing.T) { l.store.failEachCall(t, operation) })
 	}
-	l.store.countdown = 1
+	l.store.countdown.Store(1)
 	expectErrorIs(t, l.log.Close(), errInjected)
 }
 
@@ -344,8 +344,8 @@ func TestAppend_IsUnsureIfTheStoreCannotTellWhatItHas(t *testing.T) {
 	inner := newFlakyStore(t)
 	outer := &flakyStore{Store: inner}
 	l := must(ledger.OpenStore(outer, signer))(t)
-	outer.countdown = 1 // The write fails,
-	inner.countdown = 1 // and so does the next read.
+	outer.countdown.Store(1) // The write fails,
+	inner.countdown.Store(1) // and so does the next read.
 	expectErrorIs(t, errorOf(l.Append(t.Context(), 0, entry(0))), ledger.ErrUnsure)
 
 	name, _ := ledger.Commit(nil)

@@ -30,7 +30,7 @@ func TestVerifyStore_Intact(t *testing.T) {
 		t.Error("the copy has other content than the store")
 	}
 
-	l.store.countdown = 1
+	l.store.countdown.Store(1)
 	expectErrorIs(t, errorOf(ledger.VerifyStore(t.Context(), l.store, l.v, ledger.VerifyOptions{})), errInjected)
 }
 
@@ -99,10 +99,10 @@ func TestImport_CompletesAnInterruptedImport(t *testing.T) {
 	want := exportLog(t, l.log)
 	for call, interrupted := 1, true; interrupted; call++ {
 		store := newFlakyStore(t)
-		store.countdown = call
+		store.countdown.Store(int64(call))
 		err := ledger.Import(t.Context(), path, store)
-		interrupted = store.countdown <= 0
-		store.countdown = 0
+		interrupted = store.countdown.Load() <= 0
+		store.countdown.Store(0)
 		if interrupted {
 			expectErrorIs(t, err, errInjected)
 			err = ledger.Import(t.Context(), path, store)
