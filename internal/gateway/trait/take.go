@@ -208,7 +208,11 @@ func (s *Store) fingerprintBody(p *Prompt) {
 	r := &s.scratch
 	r.conversation.Read(*p.body)
 	p.key = ""
-	p.called = append(p.called[:0], r.conversation.Called[max(len(r.conversation.Called)-maxCalledTools, 0):]...)
+	p.called = p.called[:0]
+	for _, name := range r.conversation.Called[max(len(r.conversation.Called)-maxCalledTools, 0):] {
+		// The name points into the body, whose buffer another request will soon reuse.
+		p.called = append(p.called, strings.Clone(name[:min(len(name), maxNameBytes)]))
+	}
 	if key := s.terms.Load().currentKey(); key != nil { // There is no key until the gateway has reached the control plane.
 		r.texts = mark.AppendEnds(r.texts[:0], r.conversation.Texts)
 		p.key = key.ID()
