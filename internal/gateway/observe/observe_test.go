@@ -164,8 +164,9 @@ func TestASignalLeavesAtOnceAndSilenceIsReported(t *testing.T) {
 		c, stop := p.start(t.TempDir(), "a", nil)
 		time.Sleep(time.Minute + 300*time.Millisecond)
 		c.Add(order.GatewaySignal{Type: signaltype.FilterMatched, Org: strings.Repeat("\xff\x01", 1<<20)})
+		got := p.of(signaltype.FilterMatched) // This waits until the signal was sent.
 		lag, _ := p.readProgress()
-		if got := p.of(signaltype.FilterMatched); len(got) != 1 || lag > 2*maxQueueDelay {
+		if len(got) != 1 || lag > 2*maxQueueDelay {
 			t.Errorf("%d signals, complete %s ago", len(got), lag)
 		}
 		time.Sleep(time.Minute)
