@@ -112,7 +112,9 @@ func TestManySubjectsFireAsDefined(t *testing.T) {
 			}
 			s := crowd(rnd, now, 3000)
 			s.At = now.Add(-time.Duration(rnd.IntN(4)*rnd.IntN(8)) * tick)
-			if batch, want = append(batch, &s), append(want, o.countSignal(&s)...); rnd.IntN(20) == 0 {
+			batch = append(batch, &s)
+			want = append(want, o.countSignal(&s)...)
+			if rnd.IntN(20) == 0 {
 				c.same(seed, rules, e.TakeAll(batch), want)
 				batch, want = nil, nil
 			}

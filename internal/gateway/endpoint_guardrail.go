@@ -198,7 +198,8 @@ func (s *guardrailStage) findModels(c *call) *wire.Problem {
 	case len(deployed) > 0:
 		c.asked = deployed[0]
 	case s.check.IsResponse() || name == "":
-		if c.asked = k.NewUnconfigured("", nil); !x.g.cfg.Guardrail.Precheck && named == nil {
+		c.asked = k.NewUnconfigured("", nil)
+		if !x.g.cfg.Guardrail.Precheck && named == nil {
 			c.others = slices.Clip(k.Models) // Any of them may have answered.
 		}
 	case x.g.cfg.Observes():

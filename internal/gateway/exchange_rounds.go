@@ -62,7 +62,7 @@ func (r *rounds) next() bool {
 	why, fallback := x.decide(c, rl, &r.route)
 	if x.pinned != nil {
 		g.live.remove(c)
-		x.place.take(r.model)
+		x.place.passOver(r.model)
 		r.model, x.pinned = x.pinned, nil // That version has its own decision.
 		return true
 	}
@@ -258,14 +258,15 @@ func (r *rounds) fallBack(name string, why *reason) bool {
 		return false
 	}
 	r.slot.Free()
-	if r.slot = nil; !next.Slots.Take() {
+	r.slot = nil
+	if !next.Slots.Take() {
 		x.g.metrics.full.Inc() // the refusal is the same as without a fallback
 		return false
 	}
 	if isFailover && x.place.failed == nil {
 		x.place.failed = r.model
 	}
-	x.place.take(r.model)
+	x.place.passOver(r.model)
 	x.place.refused = x.place.refused.and(why)
 	r.model, r.from, r.slot = next, r.asked.Name, next.Slots
 	return true
@@ -303,8 +304,8 @@ type place struct {
 	failed   *catalog.Model           // the first of them that a failover has left; nil: there was none
 }
 
-// take adds a model that is passed over.
-func (p *place) take(m *catalog.Model) { p.of = append(p.of, m) }
+// passOver adds a model that does not serve the request.
+func (p *place) passOver(m *catalog.Model) { p.of = append(p.of, m) }
 
 // leave resets the place for a call that is decided from the start. What a person has released
 // stays.

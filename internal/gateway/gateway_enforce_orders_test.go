@@ -350,7 +350,8 @@ func TestDroppedEmergencyStaysUntilItIsKept(t *testing.T) {
 	p.await("the dropped order", func() bool { return g.current.Load().Emergencies == 1 })
 	g.Stop(t.Context())
 	os.RemoveAll(full)
-	if g = must(New(cfg)); g.current.Load().Emergencies != 0 {
+	g = must(New(cfg))
+	if g.current.Load().Emergencies != 0 {
 		t.Fatal("the disk took it after all")
 	}
 	if err := g.Start(t.Context()); err != nil {

@@ -31,7 +31,8 @@ func (x *exchange) asked(c *call) (*catalog.Model, *wire.Problem) {
 			return nil, p
 		}
 	} else if x.env.Model != "" {
-		if m = x.findModel(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
+		m = x.findModel(x.env.Model)
+		if x.probe != nil && x.probe.Evaluation != nil {
 			m = x.evaluatedModel()
 		}
 		if m == nil || !x.reaches(m) {

@@ -117,7 +117,7 @@ func (j *jobStage) unknown(c *call, m *catalog.Model) *wire.Problem {
 	}
 	for _, o := range of {
 		f := fact{Fact: job.Fact{Features: unseen, Generates: true, N: 1, Unknown: true}, model: o}
-		f.of(o)
+		f.setModel(o)
 		j.facts = append(j.facts, f)
 	}
 	return nil
@@ -136,8 +136,8 @@ func (j *jobStage) take(c *call, facts []job.Fact) {
 	}
 }
 
-// of sets the model of a fact.
-func (f *fact) of(m *catalog.Model) {
+// setModel sets the model of a fact.
+func (f *fact) setModel(m *catalog.Model) {
 	var q correction.Request
 	m.Describe(&q)
 	f.Model, f.Version, f.Derivative, f.MadeOf = q.Model, q.Version, q.Derivative, q.BaseVersion
@@ -230,12 +230,12 @@ func (j *jobStage) gather(c *call, q *correction.Request, m *catalog.Model) {
 		if i = slices.IndexFunc(j.facts, func(f fact) bool { return f.model == m && f.Unknown }); i < 0 {
 			j.facts = append(j.facts, fact{Fact: job.Fact{Features: unseen, Generates: true, Unknown: true, Temperature: -1}, model: m})
 			i = len(j.facts) - 1
-			j.facts[i].of(m)
+			j.facts[i].setModel(m)
 		}
 	}
 	if i < 0 {
 		f := fact{Fact: job.Fact{Features: q.Features, Generates: q.Generates, Bound: q.OutputTokens, Temperature: q.Temperature}, model: m}
-		f.of(m)
+		f.setModel(m)
 		for _, t := range q.Tools {
 			f.Tools = append(f.Tools, strings.Clone(t))
 		}

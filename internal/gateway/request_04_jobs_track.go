@@ -54,7 +54,7 @@ func (j *jobStage) begun(c *call, data []byte) {
 			f := fact{Fact: job.Fact{Features: sent.Features, Tools: cloneAll(sent.Tools), Generates: c.req.Generates, N: 1, Temperature: c.req.Temperature,
 				Context: c.req.InputTokens, Bound: c.req.OutputTokens, Choices: c.req.Choices, Messages: c.req.Messages, Reasoning: c.req.Reasoning, Effort: c.req.Effort}}
 			f.Features &^= correction.FineTuneServe
-			f.of(o)
+			f.setModel(o)
 			w.Facts = append(w.Facts, f.Fact)
 		}
 		w.AnyModel = len(w.Facts) > 0 && c.model.IsAccount && len(x.env.Others) == 0

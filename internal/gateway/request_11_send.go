@@ -148,7 +148,8 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 		return x.realtime(c, rl)
 	}
 	body, err := x.rewrite.outgoing(c)
-	if x.tally.unused = err != nil; err != nil {
+	x.tally.unused = err != nil
+	if err != nil {
 		return x.deny(c, x.rewrite.unfit(rl, err), "")
 	}
 	body = x.repairBody(c, x.removeProviderChoice(c, body))

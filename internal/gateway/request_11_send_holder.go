@@ -195,7 +195,7 @@ func (r *rounds) moveToHolder(holder *catalog.Model) bool {
 	if r.route.KeepUpstream || len(r.x.verdict.Pins) > 0 {
 		return false
 	}
-	r.x.place.take(r.model)
+	r.x.place.passOver(r.model)
 	r.x.place.failed = r.model
 	r.route.Kept = append(slices.Clip(r.route.Kept), r.route.Model)
 	r.route.Model = holder.Facts()

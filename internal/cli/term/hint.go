@@ -129,7 +129,7 @@ func listPlaceholders(cmd *cobra.Command, args []string) (placeholders []string)
 	return placeholders
 }
 
-// connectionFlags returns the flags without which a printed command would reach another control plane than this one.
+// connectionFlags returns the flags without which a printed command would go to a different control plane.
 func (c *Command) connectionFlags(who Runner) []string {
 	if c.server == "" && c.dev == "" && c.ca == "" {
 		return nil

@@ -107,7 +107,8 @@ func commandEnd(text string) (end, flagsEnd int) {
 			flagsEnd = min(flagsEnd, end)
 		}
 		plain := strings.TrimRight(word, ",;:.)")
-		if end = at[0] + len(plain); plain != word {
+		end = at[0] + len(plain)
+		if plain != word {
 			break
 		}
 	}

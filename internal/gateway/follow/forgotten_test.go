@@ -17,7 +17,7 @@ import (
 // takeHandedIn describes what the agent has sent to a restored control plane since the last call.
 func (r *rig) takeHandedIn() string {
 	var parts []string
-	for _, data := range r.bus.take(order.SubjectForgotten) {
+	for _, data := range r.bus.takeMessages(order.SubjectForgotten) {
 		switch q := decode[order.ForgottenRequest](data); {
 		case q.Held != nil:
 			parts = append(parts, fmt.Sprint("revision ", must(q.Held.Open(r.a.Trust().Control)).Revision))
@@ -53,7 +53,7 @@ func TestHandIn(t *testing.T) {
 		withSyncedRig(t, name, func(t *testing.T, r *rig) {
 			r.restore(2)
 			r.sync()
-			r.log.take()
+			r.log.takeLines()
 			r.writeFile("lists/"+order.Hash{stored}.String(), []byte("content"))
 			r.writeFile("lists/"+order.Hash{empty}.String(), nil)
 			r.blockFile("lists/" + order.Hash{unreadable}.String())
@@ -88,7 +88,7 @@ func TestHandIn_SendsOnlyWhatWasLostAndCanBeProved(t *testing.T) {
 				r.restore(c.restored)
 			}
 			r.fetch()
-			r.log.take()
+			r.log.takeLines()
 			r.a.handIn(t.Context(), r.bus, true) // An earlier refusal is not logged again.
 			expectEqual(t, "sent", r.takeHandedIn(), c.sent)
 			r.expectWarnings(c.warning)
@@ -163,7 +163,7 @@ func TestCompareErasures_WithADamagedFile(t *testing.T) {
 
 func TestHandOver_Schedule(t *testing.T) {
 	t.Parallel()
-	count := func(r *rig) int { return len(r.bus.take(order.SubjectForgotten)) }
+	count := func(r *rig) int { return len(r.bus.takeMessages(order.SubjectForgotten)) }
 	withSyncedRig(t, "a failure is repeated, and logged once", func(t *testing.T, r *rig) {
 		go r.a.handOver(t.Context(), r.bus)
 		r.sleep(3 * erasuresEvery)
@@ -179,7 +179,7 @@ func TestHandOver_Schedule(t *testing.T) {
 	withSyncedRig(t, "only a request ends a rest, and erasures go first", func(t *testing.T, r *rig) {
 		r.restore(2)
 		r.sync()
-		r.log.take()
+		r.log.takeLines()
 		r.bus.answerInTurn(order.SubjectForgotten, `{"taken":true,"erased":{}}`)
 		go r.a.handOver(t.Context(), r.bus)
 		r.sleep(3 * erasuresEvery)

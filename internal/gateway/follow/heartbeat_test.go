@@ -143,10 +143,10 @@ func TestHeartbeat_Intervals(t *testing.T) {
 			c.prepare(r)
 			go r.a.renew(t.Context(), r.bus)
 			r.sleep(4050 * time.Millisecond)
-			r.bus.take(order.SubjectBeat)
+			r.bus.takeMessages(order.SubjectBeat)
 			r.sleep(2 * time.Second)
-			expectEqual(t, "heartbeats", len(r.bus.take(order.SubjectBeat)), c.beats)
-			expectEqual(t, "requests for the state", len(r.bus.take(order.SubjectSync)), 1)
+			expectEqual(t, "heartbeats", len(r.bus.takeMessages(order.SubjectBeat)), c.beats)
+			expectEqual(t, "requests for the state", len(r.bus.takeMessages(order.SubjectSync)), 1)
 			r.expectWarnings(c.warning)
 		})
 	}
@@ -158,10 +158,10 @@ func TestHeartbeat_RequestsTheStateUntilItHasArrived(t *testing.T) {
 		r.bus.broken[order.SubjectSync] = true
 		go r.a.renew(t.Context(), r.bus)
 		r.sleep(retrySoon / 2)
-		r.bus.take(order.SubjectSync)
+		r.bus.takeMessages(order.SubjectSync)
 		r.bus.repair(order.SubjectSync)
 		r.sleep(ringLease / 2)
-		expectEqual(t, "requests for the state", len(r.bus.take(order.SubjectSync)), 1)
+		expectEqual(t, "requests for the state", len(r.bus.takeMessages(order.SubjectSync)), 1)
 	})
 }
 

@@ -112,9 +112,9 @@ func TestLists_ThatCannotBeFetched(t *testing.T) {
 			r.deliverList(ref)
 			go r.a.fetchLists(t.Context(), r.bus)
 			r.sleep(listPause / 2)
-			r.bus.take(order.SubjectList)
+			r.bus.takeMessages(order.SubjectList)
 			r.sleep(listPause)
-			expectEqual(t, "it is requested again", len(r.bus.take(order.SubjectList)) > 0, true)
+			expectEqual(t, "it is requested again", len(r.bus.takeMessages(order.SubjectList)) > 0, true)
 
 			held := r.reportList()
 			r.expectError(errors.New(held.Error), c.want)

@@ -164,8 +164,8 @@ func (r *rig) sync() {
 		r.t.Fatal("the agent did not take the state")
 	}
 	r.takeRequests()
-	r.bus.take(order.SubjectAck)
-	r.bus.take(order.SubjectSync)
+	r.bus.takeMessages(order.SubjectAck)
+	r.bus.takeMessages(order.SubjectSync)
 }
 
 func (r *rig) sendHeartbeat() error {
@@ -218,7 +218,7 @@ func (r *rig) takeRequests() string {
 // takeAcks returns the phases that the agent has acknowledged since the last call.
 func (r *rig) takeAcks() string {
 	var phases []string
-	for _, data := range r.bus.take(order.SubjectAck) {
+	for _, data := range r.bus.takeMessages(order.SubjectAck) {
 		phases = append(phases, decode[order.Ack](data).Phase)
 	}
 	return strings.Join(phases, " ")
@@ -295,7 +295,7 @@ func (b *logBuffer) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func (b *logBuffer) take() []string {
+func (b *logBuffer) takeLines() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	lines := b.lines
@@ -304,7 +304,7 @@ func (b *logBuffer) take() []string {
 }
 
 func (b *logBuffer) takeWarnings() []string {
-	return slices.DeleteFunc(b.take(), func(line string) bool {
+	return slices.DeleteFunc(b.takeLines(), func(line string) bool {
 		return !strings.Contains(line, "level=WARN") && !strings.Contains(line, "level=ERROR")
 	})
 }
@@ -383,8 +383,8 @@ func (b *scriptedBus) repair(subject string) {
 	delete(b.broken, subject)
 }
 
-// take returns the messages on a subject since the last call.
-func (b *scriptedBus) take(subject string) [][]byte {
+// takeMessages returns the messages on a subject since the last call.
+func (b *scriptedBus) takeMessages(subject string) [][]byte {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	messages := b.sent[subject]

@@ -77,10 +77,10 @@ func TestFinish_ReportsFinalCounts(t *testing.T) {
 			c.prepare(r)
 			r.stop()
 			synctest.Wait()
-			r.log.take()
+			r.log.takeLines()
 			r.a.Finish()
-			expectEqual(t, "heartbeats", len(r.bus.take(order.SubjectBeat)), c.beats)
-			expectEqual(t, "a failure is logged", len(r.log.take()) > 0, c.failed)
+			expectEqual(t, "heartbeats", len(r.bus.takeMessages(order.SubjectBeat)), c.beats)
+			expectEqual(t, "a failure is logged", len(r.log.takeLines()) > 0, c.failed)
 		})
 	}
 }

@@ -154,7 +154,7 @@ func TestPeers_AreToldAgainAfterAFailure(t *testing.T) {
 	withRig(t, func(t *testing.T, r *rig) {
 		tell := func() int {
 			r.a.tellPeers(r.bus, time.Now())
-			return len(r.bus.take(order.SubjectVouched))
+			return len(r.bus.takeMessages(order.SubjectVouched))
 		}
 		expectEqual(t, "before the first checkpoint", tell(), 0)
 		sign, key := newCheckpoints(t)

@@ -80,7 +80,7 @@ func (p *plane) ask(_ context.Context, data []byte) ([]byte, error) {
 	return json.Marshal(order.SignalsStored{Boot: b.Boot, Number: b.Number})
 }
 
-func (p *plane) of(kind string) []observation {
+func (p *plane) listSignals(kind string) []observation {
 	synctest.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,7 +89,7 @@ func (p *plane) of(kind string) []observation {
 
 // totals returns how many observations of a type were counted, how many of these without names, and how many were lost.
 func (p *plane) totals(kind string) (counted, unnamed, lost int64) {
-	for _, s := range p.of(kind) {
+	for _, s := range p.listSignals(kind) {
 		counted += s.Count
 	}
 	p.mu.Lock()
@@ -144,10 +144,10 @@ func TestEachObservationArrivesOnce(t *testing.T) {
 			time.Sleep(30 * time.Millisecond)
 		}
 		time.Sleep(time.Minute)
-		if counted, _, lost := p.totals(signaltype.FilterMatched); counted != 1500 || lost != 0 || len(p.of(signaltype.FilterMatched)) > 450 {
-			t.Errorf("%d counted in %d signals, %d lost", counted, len(p.of(signaltype.FilterMatched)), lost)
+		if counted, _, lost := p.totals(signaltype.FilterMatched); counted != 1500 || lost != 0 || len(p.listSignals(signaltype.FilterMatched)) > 450 {
+			t.Errorf("%d counted in %d signals, %d lost", counted, len(p.listSignals(signaltype.FilterMatched)), lost)
 		}
-		calls := p.of(signaltype.TrafficCalls)
+		calls := p.listSignals(signaltype.TrafficCalls)
 		if len(calls) != 2 {
 			t.Fatalf("%+v", calls)
 		}
@@ -164,7 +164,7 @@ func TestASignalLeavesAtOnceAndSilenceIsReported(t *testing.T) {
 		c, stop := p.start(t.TempDir(), "a", nil)
 		time.Sleep(time.Minute + 300*time.Millisecond)
 		c.Add(order.GatewaySignal{Type: signaltype.FilterMatched, Org: strings.Repeat("\xff\x01", 1<<20)})
-		got := p.of(signaltype.FilterMatched) // This waits until the signal was sent.
+		got := p.listSignals(signaltype.FilterMatched) // This waits until the signal was sent.
 		lag, _ := p.readProgress()
 		if len(got) != 1 || lag > 2*maxQueueDelay {
 			t.Errorf("%d signals, complete %s ago", len(got), lag)
@@ -200,7 +200,7 @@ func TestAnOutageMovesNoSignal(t *testing.T) {
 		}
 		p.away(false)
 		time.Sleep(maxBackoff + batchInterval)
-		got := p.of(signaltype.FilterMatched)
+		got := p.listSignals(signaltype.FilterMatched)
 		if len(got) != 60*len(want) || len(p.gaps) > 0 {
 			t.Fatalf("%d signals, gaps %+v", len(got), p.gaps)
 		}
@@ -274,7 +274,7 @@ func TestCountedAndLostMakeWhatWasSent(t *testing.T) {
 				matches(c, 1)
 				time.Sleep(2 * batchInterval)
 				counted, unnamed, lost := p.totals(signaltype.FilterMatched)
-				nameless, got := int64(0), p.of(signaltype.FilterMatched)
+				nameless, got := int64(0), p.listSignals(signaltype.FilterMatched)
 				for _, s := range got {
 					if s.User == "" {
 						nameless += s.Count

@@ -265,7 +265,8 @@ func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *name
 			if _, err = c.changeList(cl, name, next, has, first); err != nil {
 				return b, "", err
 			}
-			if done = words.Plural(first.Changed, "entry") + map[bool]string{true: " was ", false: " were "}[first.Changed == 1] + first.Action; grows {
+			done = words.Plural(first.Changed, "entry") + map[bool]string{true: " was ", false: " were "}[first.Changed == 1] + first.Action
+			if grows {
 				b.Removed = 0
 			} else {
 				b.Added = 0
