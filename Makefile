@@ -12,10 +12,13 @@ export CGO_ENABLED ?= 0
 
 # Without optimization, these packages compile in half the time. No test counts their allocations.
 # The targets that use this list therefore share only the other packages with make build.
-UNOPTIMIZED_FOLDERS := api authority cmd packaging plan playbook recovery signaltype test trigger \
-	$(addprefix internal/,app cli console control ops domain/people domain/preparation domain/monitoring domain/execution domain/recovery)
-UNOPTIMIZED_MODULES := cel.dev go.yaml.in google.golang.org $(addprefix go.opentelemetry.io/otel/,exporters sdk) \
-	$(addprefix github.com/,antlr4-go aws !azure golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri)
+UNOPTIMIZED_FOLDERS := api authority cmd ledger order packaging plan playbook recovery signaltype test trigger \
+	$(addprefix internal/,app cli console control ops sim) \
+	$(addprefix internal/domain/,counts execution monitoring people preparation recovery) \
+	$(addprefix internal/gateway/,cloudauth counters emergency explain follow jobwatch preview probing questions settings snapshot) \
+	$(addprefix internal/lib/,blob bus credential keyring paged postgres schema stix store textfile witness yamlfile)
+UNOPTIMIZED_MODULES := cel.dev go.yaml.in google.golang.org $(addprefix go.opentelemetry.io/otel/,exporters sdk semconv) \
+	$(addprefix github.com/,antlr4-go aws !azure golang-jwt go-jose goccy google/go-cmp jackc nats-io oschwald prometheus santhosh-tekuri spf13)
 # Packages are selected by folder. go test compiles a pattern of import paths again for each dependency of each test
 # program, which adds a quarter of a second for each. Go accepts only relative folders, and TO_ROOT leads to / from
 # anywhere, so tests that run go in their own folder get the same flags.
