@@ -295,7 +295,11 @@ func TestTornLog(t *testing.T) {
 		t.Fatal("the log did not grow: nothing is being tested")
 	}
 	r := rand.New(rand.NewPCG(1, 2))
-	for cut := synced[0]; cut <= len(wal); cut += 1 + r.IntN(1500) {
+	maxStep := 1500
+	if testing.Short() {
+		maxStep = 8000 // On average, this is one cut in each page of the log.
+	}
+	for cut := synced[0]; cut <= len(wal); cut += 1 + r.IntN(maxStep) {
 		want := uint64(0)
 		for n, size := range synced {
 			if size <= cut {

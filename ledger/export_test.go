@@ -43,7 +43,7 @@ func TestExport(t *testing.T) {
 	if err != nil || r.Size != sampleSize || r.Origin != "example.com/sample" || r.Fault != nil {
 		t.Errorf("%+v, %v", r, err)
 	}
-	for size, cp := range s.earlier {
+	for size, cp := range s.chooseCheckpoints() {
 		if _, err := ledger.VerifyExport(t.Context(), bytes.NewReader(dump), s.v, ledger.VerifyOptions{Trusted: cp}); err != nil {
 			t.Errorf("checkpoint of size %d: %v", size, err)
 		}

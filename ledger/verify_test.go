@@ -6,8 +6,10 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -55,6 +57,18 @@ func makeSample(t testing.TB) sample {
 		t.Fatal(err)
 	}
 	return sm
+}
+
+// chooseCheckpoints returns the sample's earlier checkpoints by size. With -short, it returns the first four,
+// every eighth and the last.
+func (s sample) chooseCheckpoints() map[uint64][]byte {
+	chosen := map[uint64][]byte{}
+	for i, size := range slices.Sorted(maps.Keys(s.earlier)) {
+		if !testing.Short() || i < 4 || i%8 == 0 || size == sampleSize {
+			chosen[size] = s.earlier[size]
+		}
+	}
+	return chosen
 }
 
 // copied copies the sample into a new folder, so that a test can tamper with it.
@@ -142,7 +156,7 @@ func TestVerifyIntact(t *testing.T) {
 	if calls == 0 || last != sampleSize {
 		t.Errorf("progress ended at %d after %d calls", last, calls)
 	}
-	for size, cp := range s.earlier {
+	for size, cp := range s.chooseCheckpoints() {
 		if _, err := ledger.Verify(t.Context(), s.db(), s.v, ledger.VerifyOptions{Trusted: cp}); err != nil {
 			t.Errorf("checkpoint of size %d: %v", size, err)
 		}

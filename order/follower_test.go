@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -201,14 +202,27 @@ func TestTornTail(t *testing.T) {
 			t.Fatal("damaged still:", f.Damage())
 		}
 	}
-	for n := 0; n <= len(tail); n++ {
+	for _, n := range chooseOffsets(ends) {
 		check(t, tail[:n], whole(n), n != ends[whole(n)])
+		if n < len(tail) {
+			bad := bytes.Clone(tail)
+			bad[n] ^= 0x40
+			check(t, bad, whole(n), true)
+		}
 	}
-	for n := range tail {
-		bad := bytes.Clone(tail)
-		bad[n] ^= 0x40
-		check(t, bad, whole(n), true)
+}
+
+// chooseOffsets returns every offset up to the last end of a record. With -short, it returns those within
+// 16 bytes of an end, where the records' framing is, and every 13th of the others.
+func chooseOffsets(ends []int) []int {
+	var offsets []int
+	for n := range slices.Max(ends) + 1 {
+		isNearEnd := slices.ContainsFunc(ends, func(end int) bool { return end-16 <= n && n <= end+16 })
+		if !testing.Short() || isNearEnd || n%13 == 0 {
+			offsets = append(offsets, n)
+		}
 	}
+	return offsets
 }
 
 // TestValidRecordsThatDoNotFollow tests errors that a CRC does not detect.

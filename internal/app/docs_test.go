@@ -148,9 +148,11 @@ func TestReadmeAndDocsCommandsExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	makeCommand := regexp.MustCompile("(?m)(?:^|`|^ +)make ([a-z]+)\\b")
+	helps := map[string]string{} // by command that was understood; the manual repeats many commands
 	count := 0
 	for page, text := range manual(t) {
-		for _, m := range regexp.MustCompile("(?m)(?:^|`|^ +)make ([a-z]+)\\b").FindAllStringSubmatch(text, -1) {
+		for _, m := range makeCommand.FindAllStringSubmatch(text, -1) {
 			if !strings.Contains(string(makefile), "\n"+m[1]+":") {
 				t.Errorf("%s: make %s is no target", page, m[1])
 			}
@@ -158,11 +160,16 @@ func TestReadmeAndDocsCommandsExist(t *testing.T) {
 		for _, c := range commands(text) {
 			count++
 			line := "andon " + strings.Join(c.args, " ")
-			help, ok := understood(t, c.args)
+			key := strings.Join(c.args, "\x00")
+			help, ok := helps[key]
+			if !ok {
+				help, ok = understood(t, c.args)
+			}
 			if !ok {
 				t.Errorf("%s: %s: %s", page, line, help)
 				continue
 			}
+			helps[key] = help
 			if m := usageOfGroup.FindStringSubmatch(help); m != nil && takesOnlyCommands(help) {
 				if depth := len(strings.Fields(m[1])); len(c.args) > depth && !strings.HasPrefix(c.args[depth], "-") {
 					t.Errorf("%s: %s: andon%s has no command %s", page, line, m[1], c.args[depth])

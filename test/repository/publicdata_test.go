@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"path"
@@ -11,6 +12,16 @@ import (
 
 // sharedFolder matches a path into the folder beside the repository, whole or as arguments of filepath.Join.
 var sharedFolder = regexp.MustCompile(`\.\./shared\b|\bshared/data\b|"\.\.", "shared"|"shared", "data"`)
+
+// spellsSharedFolder tries sharedFolder only on the lines with the word "shared", because the expression is slow.
+func spellsSharedFolder(text []byte) bool {
+	for line := range bytes.Lines(text) {
+		if bytes.Contains(line, []byte("shared")) && sharedFolder.Match(line) {
+			return true
+		}
+	}
+	return false
+}
 
 func TestPublicData_IsFoundInOnePlace(t *testing.T) {
 	t.Parallel()
@@ -29,7 +40,7 @@ func TestPublicData_IsFoundInOnePlace(t *testing.T) {
 			return nil
 		}
 		text, err := fs.ReadFile(source, name)
-		if sharedFolder.Match(text) {
+		if spellsSharedFolder(text) {
 			t.Errorf("%s spells the path of the public data. Use publicdata.Path, so that the folder can be anywhere.", name)
 		}
 		searched++

@@ -3,6 +3,7 @@
 package repository
 
 import (
+	"fmt"
 	"go/ast"
 	"go/importer"
 	"go/parser"
@@ -13,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -110,6 +112,10 @@ var checkTypes = sync.OnceValues(func() (map[string]typedPackage, error) {
 	if err != nil {
 		return nil, err
 	}
+	parsed, err := parseRepository()
+	if err != nil {
+		return nil, err
+	}
 	exports := map[string]string{}
 	conf := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) {
 		return os.Open(exports[path])
@@ -128,12 +134,14 @@ var checkTypes = sync.OnceValues(func() (map[string]typedPackage, error) {
 			Uses:       map[*ast.Ident]types.Object{},
 			Defs:       map[*ast.Ident]types.Object{},
 		}}
-		for _, name := range words[2:] {
-			f, err := parser.ParseFile(fset, filepath.Join(root, dir, name), nil, parser.SkipObjectResolution)
-			if err != nil {
-				return nil, err
+		compiled := words[2:]
+		for _, f := range parsed[dir] {
+			if slices.Contains(compiled, filepath.Base(fset.File(f.Pos()).Name())) {
+				p.files = append(p.files, f)
 			}
-			p.files = append(p.files, f)
+		}
+		if len(p.files) != len(compiled) {
+			return nil, fmt.Errorf("only %d of the %d files of %s were parsed", len(p.files), len(compiled), dir)
 		}
 		if _, err := conf.Check(words[0], fset, p.files, p.info); err != nil {
 			return nil, err
