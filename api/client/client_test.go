@@ -1,4 +1,4 @@
-package client
+package client_test
 
 import (
 	"context"
@@ -13,13 +13,14 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/api/client"
 )
 
-func serve(t *testing.T, h http.HandlerFunc) *Client {
+func serve(t *testing.T, h http.HandlerFunc) *client.Client {
 	t.Helper()
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
-	c, err := New(s.URL+"/", "op-token", nil)
+	c, err := client.New(s.URL+"/", "op-token", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,17 +42,17 @@ func TestCall(t *testing.T) {
 			io.WriteString(w, `{"detail":"is in the past","param":"expires_at","code":"invalid_field"}`)
 		}
 	})
-	l, err := Call[api.Ledger](t.Context(), c, http.MethodGet, "/ledger", nil)
+	l, err := client.Call[api.Ledger](t.Context(), c, http.MethodGet, "/ledger", nil)
 	if err != nil || l.Entries != 7 {
 		t.Errorf("a member that is not known: %v, %v", l, err)
 	}
-	_, err = Call[api.Correction](t.Context(), c, http.MethodPost, "/corrections/c-1/lift", api.Lift{Reason: "r"})
-	if w := (*Waiting)(nil); !errors.As(err, &w) || w.Approval.ID != "a-1" || w.Approval.Counted != 1 ||
+	_, err = client.Call[api.Correction](t.Context(), c, http.MethodPost, "/corrections/c-1/lift", api.Lift{Reason: "r"})
+	if w := (*client.Waiting)(nil); !errors.As(err, &w) || w.Approval.ID != "a-1" || w.Approval.Counted != 1 ||
 		!slices.Equal(w.Warnings, []api.Warning{{Detail: "a text"}, {Code: "clock", Detail: "an object"}}) {
 		t.Errorf("what waits for others: %v", err)
 	}
-	_, err = Call[api.Correction](t.Context(), c, http.MethodPost, "/corrections", nil)
-	if p := (*Problem)(nil); !errors.As(err, &p) || p.Status != 422 || p.Where() != "expires_at" || p.Error() != "is in the past" {
+	_, err = client.Call[api.Correction](t.Context(), c, http.MethodPost, "/corrections", nil)
+	if p := (*client.Problem)(nil); !errors.As(err, &p) || p.Status != 422 || p.Where() != "expires_at" || p.Error() != "is in the past" {
 		t.Errorf("a problem: %v", err)
 	}
 }
@@ -60,7 +61,7 @@ func TestUnreached(t *testing.T) {
 	c := serve(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	for method, unsure := range map[string]bool{http.MethodGet: false, http.MethodPost: true} {
 		err := c.Do(t.Context(), method, "/corrections", nil, nil, nil)
-		if u := (*Unreached)(nil); !errors.As(err, &u) || u.Unsure != unsure {
+		if u := (*client.Unreached)(nil); !errors.As(err, &u) || u.Unsure != unsure {
 			t.Errorf("%s that was cut off: %v", method, err)
 		}
 	}
@@ -95,7 +96,7 @@ func TestEventsGoOnWhereTheyWere(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	lost := 0
-	err := c.Events(ctx, "0", func(e Event) error {
+	err := c.Events(ctx, "0", func(e client.Event) error {
 		if e.Name != "ack" || string(e.Data) != "a\nb" {
 			t.Errorf("event %+v", e)
 		}

@@ -1,4 +1,4 @@
-package client
+package client_test
 
 import (
 	"errors"
@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"andon/api/client"
 )
 
 func TestFailover_SkipsDeadAndFrozenServers(t *testing.T) {
@@ -19,16 +21,16 @@ func TestFailover_SkipsDeadAndFrozenServers(t *testing.T) {
 	defer frozen.Close()
 	dead := serve(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	alive := serve(t, func(http.ResponseWriter, *http.Request) {})
-	c, _ := New(frozen.Addr().String()+", "+dead.Base+","+alive.Base, "", nil)
+	c, _ := client.New(frozen.Addr().String()+", "+dead.Base+","+alive.Base, "", nil)
 	if err := c.Do(t.Context(), "POST", "/keys", nil, nil, nil); err != nil || c.Current() != alive.Base {
 		t.Error(c.Current(), err)
 	}
-	c, _ = New(dead.Base+","+dead.Base, "", nil)
-	if u, ok := errors.AsType[*Unreached](c.Do(t.Context(), "POST", "/keys", nil, nil, nil)); !ok || u.Unsure {
+	c, _ = client.New(dead.Base+","+dead.Base, "", nil)
+	if u, ok := errors.AsType[*client.Unreached](c.Do(t.Context(), "POST", "/keys", nil, nil, nil)); !ok || u.Unsure {
 		t.Errorf("without a server: %+v", u)
 	}
-	for _, bad := range []string{"a,", "a,ftp://b", strings.Repeat("a,", MaxServers) + "a"} {
-		if _, err := New(bad, "", nil); err == nil {
+	for _, bad := range []string{"a,", "a,ftp://b", strings.Repeat("a,", client.MaxServers) + "a"} {
+		if _, err := client.New(bad, "", nil); err == nil {
 			t.Errorf("%q was accepted", bad)
 		}
 	}
@@ -78,10 +80,10 @@ func TestFailover_RepeatsOnlyWhatIsSafe(t *testing.T) {
 					panic(http.ErrAbortHandler)
 				}
 			}
-			cl, _ := New(serve(t, handle).Base+","+serve(t, handle).Base, "", nil)
+			cl, _ := client.New(serve(t, handle).Base+","+serve(t, handle).Base, "", nil)
 			var header http.Header
 			if c.key != "" {
-				header = Once(c.key)
+				header = client.Once(c.key)
 			}
 			err := cl.Do(t.Context(), c.method, c.path, header, struct{}{}, nil)
 			if (err == nil) != c.repeated || (repeats.Load() > 0) != c.repeated {
@@ -90,7 +92,7 @@ func TestFailover_RepeatsOnlyWhatIsSafe(t *testing.T) {
 			if c.path == "/keys" && !c.repeated && requests.Load() != 1 {
 				t.Errorf("the command was sent %d times", requests.Load())
 			}
-			if u, ok := errors.AsType[*Unreached](err); ok && !u.Unsure {
+			if u, ok := errors.AsType[*client.Unreached](err); ok && !u.Unsure {
 				t.Error("the error says that the command was not applied")
 			}
 		})

@@ -1,10 +1,11 @@
-package client
+package client_test
 
 import (
 	"testing"
 	"time"
 
 	"andon/api"
+	"andon/api/client"
 )
 
 func TestDecode_AddsMissingStatus(t *testing.T) {
@@ -17,7 +18,7 @@ func TestDecode_AddsMissingStatus(t *testing.T) {
 		`{"state":"active","status":{"phase":"suspended"}}`:      {Phase: api.PhaseSuspended}, // what was sent is kept
 	} {
 		var list api.CorrectionList
-		if err := Decode([]byte(`{"corrections":[`+answer+`]}`), &list); err != nil {
+		if err := client.Decode([]byte(`{"corrections":[`+answer+`]}`), &list); err != nil {
 			t.Fatal(err)
 		}
 		if got := list.Corrections[0].CurrentStatus; got != want {

@@ -1,4 +1,4 @@
-package wire
+package wire_test
 
 import (
 	"bytes"
@@ -6,11 +6,13 @@ import (
 	"mime/multipart"
 	"strings"
 	"testing"
+
+	"andon/internal/wire"
 )
 
 var (
-	formRoute   = Route{API: "openai.audio.transcriptions", Op: OpTranscribe, Body: BodyForm, ModelIn: ModelInBody, Named: true, SSE: true}
-	uploadRoute = Route{API: "openai.files", Op: OpFile, Body: BodyForm}
+	formRoute   = wire.Route{API: "openai.audio.transcriptions", Op: wire.OpTranscribe, Body: wire.BodyForm, ModelIn: wire.ModelInBody, Named: true, SSE: true}
+	uploadRoute = wire.Route{API: "openai.files", Op: wire.OpFile, Body: wire.BodyForm}
 )
 
 const formType = "multipart/form-data; boundary=xYz"
@@ -29,49 +31,49 @@ const formEnd = "--xYz--\r\n"
 func TestForm(t *testing.T) {
 	file := field(`name="file"; filename="a \\ b.wav"`, "RIFF\r\n--xY", "Content-Type: audio/wav")
 	body := file + field(`name="model"`, "whisper-1") + field(`name="stream"`, "true") + field(`name="include[]"`, "logprobs") + field(`name="include[]"`, "x") + formEnd
-	var e Envelope
-	if err := ReadForm(formRoute, formType, []byte(body), &e); err != nil {
+	var e wire.Envelope
+	if err := wire.ReadForm(formRoute, formType, []byte(body), &e); err != nil {
 		t.Fatal(err)
 	}
 	if e.Model != "whisper-1" || !e.Stream || !e.Form || body[e.FileAt.Start:e.FileAt.End] != "RIFF\r\n--xY" || body[e.ModelAt.Start:e.ModelAt.End] != "whisper-1" {
 		t.Errorf("%+v", e)
 	}
 	for _, model := range []string{"w", "whisper-large"} {
-		out, err := Rewrite(nil, []byte(body), &e, &Change{Model: model})
+		out, err := wire.Rewrite(nil, []byte(body), &e, &wire.Change{Model: model})
 		if want := strings.Replace(body, "whisper-1", model, 1); err != nil || string(out) != want {
 			t.Errorf("rewritten: %v\n%s", err, out)
 		}
 	}
 	upload := field(`name="purpose"`, "batch") + field(`name="file"; filename="b.jsonl"`, "{}\n") + "--xYz--"
-	if err := ReadForm(uploadRoute, formType, []byte(upload), &e); err != nil || e.Purpose != "batch" || upload[e.FileAt.Start:e.FileAt.End] != "{}\n" || e.Model != "" {
+	if err := wire.ReadForm(uploadRoute, formType, []byte(upload), &e); err != nil || e.Purpose != "batch" || upload[e.FileAt.Start:e.FileAt.End] != "{}\n" || e.Model != "" {
 		t.Errorf("%v %+v", err, e)
 	}
 	empty := field(`name="model"`, "m") + field(`name="prompt"`, "") + formEnd
-	if err := ReadForm(formRoute, formType, []byte(empty), &e); err != nil {
+	if err := wire.ReadForm(formRoute, formType, []byte(empty), &e); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestFormAsksForReasoningOnAPicture(t *testing.T) {
-	var e Envelope
-	if err := ReadForm(Route{Op: OpImage, Body: BodyForm}, formType, []byte(field(`name="complexity"`, "high")+formEnd), &e); err != nil || !e.Effort {
+	var e wire.Envelope
+	if err := wire.ReadForm(wire.Route{Op: wire.OpImage, Body: wire.BodyForm}, formType, []byte(field(`name="complexity"`, "high")+formEnd), &e); err != nil || !e.Effort {
 		t.Errorf("%v %+v", err, e)
 	}
 }
 
 func TestFormSession(t *testing.T) {
-	rt := Route{Op: OpRealtime, Body: BodyForm}
+	rt := wire.Route{Op: wire.OpRealtime, Body: wire.BodyForm}
 	body := field(`name="sdp"`, "v=0\r\n", "Content-Type: application/sdp") +
 		field(`name="session"`, `{"type":"realtime","model":"r-1","audio":{"input":{"transcription":{"model":"w-1"}}}}`, "Content-Type: application/json") + formEnd
-	var e Envelope
-	if err := ReadForm(rt, formType, []byte(body), &e); err != nil || e.Model != "r-1" || len(e.Others) != 1 || e.Others[0] != "w-1" {
+	var e wire.Envelope
+	if err := wire.ReadForm(rt, formType, []byte(body), &e); err != nil || e.Model != "r-1" || len(e.Others) != 1 || e.Others[0] != "w-1" {
 		t.Errorf("%v %+v", err, e)
 	}
-	if err := ReadForm(rt, "application/sdp", []byte("v=0\r\n"), &e); err != nil || e.Model != "" {
+	if err := wire.ReadForm(rt, "application/sdp", []byte("v=0\r\n"), &e); err != nil || e.Model != "" {
 		t.Errorf("%v %+v", err, e)
 	}
 	body = field(`name="session"`, `{"model":"r-1","model":"r-2"}`) + formEnd
-	if err := ReadForm(rt, formType, []byte(body), &e); err == nil {
+	if err := wire.ReadForm(rt, formType, []byte(body), &e); err == nil {
 		t.Error("two models in one session")
 	}
 }
@@ -141,22 +143,22 @@ func TestHostileForms(t *testing.T) {
 		"too long":             {formType, field(`name="model"`, strings.Repeat("m", 513)) + formEnd},
 		"space before a colon": {formType, strings.Replace(good, "Disposition:", "Disposition :", 1)},
 	} {
-		var e Envelope
-		err := ReadForm(formRoute, c.kind, []byte(c.body), &e)
-		if p := AsProblem(err); p == nil || p.Status != 400 && p.Status != 415 || p.Detail == "" {
+		var e wire.Envelope
+		err := wire.ReadForm(formRoute, c.kind, []byte(c.body), &e)
+		if p := wire.AsProblem(err); p == nil || p.Status != 400 && p.Status != 415 || p.Detail == "" {
 			t.Errorf("%s is taken, as %q (%v)", name, e.Model, err)
 		}
 	}
-	var e Envelope
-	if err := ReadForm(formRoute, formType, []byte(good), &e); err != nil {
+	var e wire.Envelope
+	if err := wire.ReadForm(formRoute, formType, []byte(good), &e); err != nil {
 		t.Errorf("what the hostile ones differ from: %v", err)
 	}
 	deployed := formRoute
-	deployed.ModelIn, deployed.Model, deployed.Named, deployed.Deployed = ModelInPath, "dep", false, true
-	if err := ReadForm(deployed, formType, []byte(good), &e); err != nil || e.Model != "dep" || !e.Misnamed {
+	deployed.ModelIn, deployed.Model, deployed.Named, deployed.Deployed = wire.ModelInPath, "dep", false, true
+	if err := wire.ReadForm(deployed, formType, []byte(good), &e); err != nil || e.Model != "dep" || !e.Misnamed {
 		t.Errorf("the form names another model than the path: %q %v, %v", e.Model, e.Misnamed, err)
 	}
-	if err := ReadForm(Route{Body: BodyJSON}, formType, []byte(good), &e); AsProblem(err) == nil {
+	if err := wire.ReadForm(wire.Route{Body: wire.BodyJSON}, formType, []byte(good), &e); wire.AsProblem(err) == nil {
 		t.Error("a form where none is taken")
 	}
 }
@@ -167,8 +169,8 @@ func FuzzForm(f *testing.F) {
 	f.Add(field(`name="file"; filename="a\\"`, "x", "Content-Type: text/plain") + field(`name="model"`, "m") + "--xYz--")
 	f.Add(field(`name=model`, "m\r\n--xYz") + formEnd)
 	f.Fuzz(func(t *testing.T, body string) {
-		var e Envelope
-		if ReadForm(formRoute, formType, []byte(body), &e) != nil {
+		var e wire.Envelope
+		if wire.ReadForm(formRoute, formType, []byte(body), &e) != nil {
 			return
 		}
 		fields := map[string][]string{}

@@ -1,6 +1,10 @@
-package wire
+package wire_test
 
-import "testing"
+import (
+	"testing"
+
+	"andon/internal/wire"
+)
 
 func TestRefersToStored(t *testing.T) {
 	for body, want := range map[string]bool{
@@ -10,7 +14,7 @@ func TestRefersToStored(t *testing.T) {
 		`{"tools":[{"parameters":{"properties":{"file_id":{"type":"string"}}}}]}`:  false,
 		`{"messages":[{"content":[{"type":"tool_use","input":{"file_id":"7"}}]}]}`: false,
 	} {
-		if new(Envelope).RefersToStored([]byte(body)) != want {
+		if new(wire.Envelope).RefersToStored([]byte(body)) != want {
 			t.Errorf("%s: want %v", body, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package recovery
+package recovery_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
 	"andon/internal/lib/golden"
 	"andon/order"
 	"andon/recovery/stage"
@@ -24,36 +25,36 @@ func makeStages(shares ...float64) *stage.Stages {
 }
 
 // sampleEvents has the entries from which tests tell the history of a restoration with two stages.
-var sampleEvents = map[string]Event{
-	"request":          {Type: TypeRequested, Stages: makeStages(0.5, 1), Digest: "first"},
-	"agree":            {Type: TypeAgreed, Stages: makeStages(0.5, 1), Digest: "first"},
-	"agree-other":      {Type: TypeAgreed, Stages: makeStages(0.2, 1), Digest: "other"},
-	"agree-one":        {Type: TypeAgreed, Stages: makeStages(1), Digest: "one"},
-	"agree-nothing":    {Type: TypeAgreed},
-	"agree-no-share":   {Type: TypeAgreed, Stages: &stage.Stages{Steps: []stage.Stage{{Samples: new(int64(1))}}}},
-	"agree-no-samples": {Type: TypeAgreed, Stages: &stage.Stages{Steps: []stage.Stage{{Share: new(1.0)}}}},
-	"open-1":           {Type: TypeOpened, Step: 1},
-	"open-2":           {Type: TypeOpened, Step: 2},
-	"open-3":           {Type: TypeOpened, Step: 3},
-	"pass-1":           {Type: TypePassed, Step: 1},
-	"pass-2":           {Type: TypePassed, Step: 2},
-	"pause":            {Type: TypePaused, Cause: ByOperator},
-	"pause-no-data":    {Type: TypePaused, Cause: NoData},
-	"pause-failing":    {Type: TypePaused, Cause: Failing},
-	"lose":             {Type: TypePaused, Cause: CountsMissing, Reason: "gw-1 crashed", Mark: &order.StageCounts{}},
-	"lose-no-mark":     {Type: TypePaused, Cause: CountsMissing},
-	"resume":           {Type: TypeResumed},
-	"close":            {Type: TypeClosed, Cause: NoData},
-	"close-lost":       {Type: TypeClosed, Cause: CountsMissing},
-	"breach-0":         {Type: TypeBreached, Cause: ByBreach},
-	"breach-1":         {Type: TypeBreached, Cause: ByBreach, To: 1},
-	"tighten":          {Type: TypeTightened, Cause: ByOperator},
-	"tighten-negative": {Type: TypeTightened, Cause: ByOperator, To: -1},
-	"tighten-backup":   {Type: TypeTightened, Cause: Backup},
-	"soak":             {Type: TypeSoaked, Soaked: correction.Duration(time.Minute)},
-	"abort":            {Type: TypeAborted, Cause: ByOperator},
-	"finish":           {Type: TypeDone},
-	"overtake":         {Type: TypeDone, Cause: Overtaken},
+var sampleEvents = map[string]recovery.Event{
+	"request":          {Type: recovery.TypeRequested, Stages: makeStages(0.5, 1), Digest: "first"},
+	"agree":            {Type: recovery.TypeAgreed, Stages: makeStages(0.5, 1), Digest: "first"},
+	"agree-other":      {Type: recovery.TypeAgreed, Stages: makeStages(0.2, 1), Digest: "other"},
+	"agree-one":        {Type: recovery.TypeAgreed, Stages: makeStages(1), Digest: "one"},
+	"agree-nothing":    {Type: recovery.TypeAgreed},
+	"agree-no-share":   {Type: recovery.TypeAgreed, Stages: &stage.Stages{Steps: []stage.Stage{{Samples: new(int64(1))}}}},
+	"agree-no-samples": {Type: recovery.TypeAgreed, Stages: &stage.Stages{Steps: []stage.Stage{{Share: new(1.0)}}}},
+	"open-1":           {Type: recovery.TypeOpened, Step: 1},
+	"open-2":           {Type: recovery.TypeOpened, Step: 2},
+	"open-3":           {Type: recovery.TypeOpened, Step: 3},
+	"pass-1":           {Type: recovery.TypePassed, Step: 1},
+	"pass-2":           {Type: recovery.TypePassed, Step: 2},
+	"pause":            {Type: recovery.TypePaused, Cause: recovery.ByOperator},
+	"pause-no-data":    {Type: recovery.TypePaused, Cause: recovery.NoData},
+	"pause-failing":    {Type: recovery.TypePaused, Cause: recovery.Failing},
+	"lose":             {Type: recovery.TypePaused, Cause: recovery.CountsMissing, Reason: "gw-1 crashed", Mark: &order.StageCounts{}},
+	"lose-no-mark":     {Type: recovery.TypePaused, Cause: recovery.CountsMissing},
+	"resume":           {Type: recovery.TypeResumed},
+	"close":            {Type: recovery.TypeClosed, Cause: recovery.NoData},
+	"close-lost":       {Type: recovery.TypeClosed, Cause: recovery.CountsMissing},
+	"breach-0":         {Type: recovery.TypeBreached, Cause: recovery.ByBreach},
+	"breach-1":         {Type: recovery.TypeBreached, Cause: recovery.ByBreach, To: 1},
+	"tighten":          {Type: recovery.TypeTightened, Cause: recovery.ByOperator},
+	"tighten-negative": {Type: recovery.TypeTightened, Cause: recovery.ByOperator, To: -1},
+	"tighten-backup":   {Type: recovery.TypeTightened, Cause: recovery.Backup},
+	"soak":             {Type: recovery.TypeSoaked, Soaked: correction.Duration(time.Minute)},
+	"abort":            {Type: recovery.TypeAborted, Cause: recovery.ByOperator},
+	"finish":           {Type: recovery.TypeDone},
+	"overtake":         {Type: recovery.TypeDone, Cause: recovery.Overtaken},
 }
 
 const (
@@ -61,7 +62,7 @@ const (
 	atLastStage  = atFirstStage + "pass-1 open-2 "
 )
 
-func foldEvent(b *Book, entry int, e Event) error {
+func foldEvent(b *recovery.Book, entry int, e recovery.Event) error {
 	_, apply, err := b.Fold(incident.Meta{Seq: uint64(entry), At: time.Unix(100, 0)}, &e)
 	if err == nil {
 		apply()
@@ -70,9 +71,9 @@ func foldEvent(b *Book, entry int, e Event) error {
 }
 
 // tellHistory folds the named entries for rs-1, numbered from 1. It returns the error of the last one.
-func tellHistory(t *testing.T, history string) (*Book, error) {
+func tellHistory(t *testing.T, history string) (*recovery.Book, error) {
 	t.Helper()
-	book := &Book{}
+	book := &recovery.Book{}
 	var err error
 	for i, name := range strings.Fields(history) {
 		e, known := sampleEvents[name]
@@ -86,7 +87,7 @@ func tellHistory(t *testing.T, history string) (*Book, error) {
 	return book, err
 }
 
-func mustTellHistory(t *testing.T, history string) *Book {
+func mustTellHistory(t *testing.T, history string) *recovery.Book {
 	t.Helper()
 	book, err := tellHistory(t, history)
 	if err != nil {
@@ -135,28 +136,28 @@ func TestFold_ChangesTheState(t *testing.T) {
 		held, alerted          bool
 	}
 	for history, want := range map[string]summary{
-		"request":                           {state: Waiting},
-		"request agree":                     {state: Waiting},
-		"request overtake":                  {state: Done, cause: Overtaken},
-		atFirstStage:                        {state: Running, step: 1},
-		atFirstStage + "agree":              {state: Running, step: 1},
-		atFirstStage + "agree-other":        {state: Waiting},
-		atFirstStage + "pass-1":             {state: Running, step: 1, proven: 1},
-		atFirstStage + "pause":              {state: Paused, cause: ByOperator, step: 1, held: true},
-		atFirstStage + "pause open-1":       {state: Paused, cause: ByOperator, step: 1, held: true},
-		atFirstStage + "pause resume":       {state: Running, step: 1},
-		atFirstStage + "pause-no-data":      {state: Paused, cause: NoData, step: 1, alerted: true},
-		atFirstStage + "pause-no-data soak": {state: Paused, cause: NoData, step: 1, alerted: true},
-		atFirstStage + "pause-failing":      {state: Paused, cause: Failing, step: 1, held: true, alerted: true},
-		atFirstStage + "lose":               {state: Paused, cause: CountsMissing, step: 1, held: true, alerted: true},
-		atFirstStage + "close":              {state: Paused, cause: NoData, alerted: true},
-		atFirstStage + "pause close":        {state: Paused, cause: ByOperator, held: true, alerted: true},
-		atFirstStage + "pause close-lost":   {state: Paused, cause: CountsMissing, held: true, alerted: true},
-		atLastStage + "breach-1":            {state: Tightened, cause: ByBreach, step: 1, proven: 1, breaches: 1, alerted: true},
-		atLastStage + "tighten":             {state: Tightened, cause: ByOperator},
-		atLastStage + "tighten-backup":      {state: Tightened, cause: Backup, alerted: true},
-		atLastStage + "abort":               {state: Aborted, cause: ByOperator},
-		atLastStage + "finish":              {state: Done, step: 2, proven: 2},
+		"request":                           {state: recovery.Waiting},
+		"request agree":                     {state: recovery.Waiting},
+		"request overtake":                  {state: recovery.Done, cause: recovery.Overtaken},
+		atFirstStage:                        {state: recovery.Running, step: 1},
+		atFirstStage + "agree":              {state: recovery.Running, step: 1},
+		atFirstStage + "agree-other":        {state: recovery.Waiting},
+		atFirstStage + "pass-1":             {state: recovery.Running, step: 1, proven: 1},
+		atFirstStage + "pause":              {state: recovery.Paused, cause: recovery.ByOperator, step: 1, held: true},
+		atFirstStage + "pause open-1":       {state: recovery.Paused, cause: recovery.ByOperator, step: 1, held: true},
+		atFirstStage + "pause resume":       {state: recovery.Running, step: 1},
+		atFirstStage + "pause-no-data":      {state: recovery.Paused, cause: recovery.NoData, step: 1, alerted: true},
+		atFirstStage + "pause-no-data soak": {state: recovery.Paused, cause: recovery.NoData, step: 1, alerted: true},
+		atFirstStage + "pause-failing":      {state: recovery.Paused, cause: recovery.Failing, step: 1, held: true, alerted: true},
+		atFirstStage + "lose":               {state: recovery.Paused, cause: recovery.CountsMissing, step: 1, held: true, alerted: true},
+		atFirstStage + "close":              {state: recovery.Paused, cause: recovery.NoData, alerted: true},
+		atFirstStage + "pause close":        {state: recovery.Paused, cause: recovery.ByOperator, held: true, alerted: true},
+		atFirstStage + "pause close-lost":   {state: recovery.Paused, cause: recovery.CountsMissing, held: true, alerted: true},
+		atLastStage + "breach-1":            {state: recovery.Tightened, cause: recovery.ByBreach, step: 1, proven: 1, breaches: 1, alerted: true},
+		atLastStage + "tighten":             {state: recovery.Tightened, cause: recovery.ByOperator},
+		atLastStage + "tighten-backup":      {state: recovery.Tightened, cause: recovery.Backup, alerted: true},
+		atLastStage + "abort":               {state: recovery.Aborted, cause: recovery.ByOperator},
+		atLastStage + "finish":              {state: recovery.Done, step: 2, proven: 2},
 	} {
 		book := mustTellHistory(t, history)
 		r := book.Get("rs-1")
@@ -164,7 +165,7 @@ func TestFold_ChangesTheState(t *testing.T) {
 		if got != want {
 			t.Errorf("%s:\ngot  %+v\nwant %+v", history, got, want)
 		}
-		wantLive := want.state != Done && want.state != Aborted
+		wantLive := want.state != recovery.Done && want.state != recovery.Aborted
 		if r.Live() != wantLive || (len(book.Live()) == 1) != wantLive || len(book.IDs()) != 1 {
 			t.Errorf("%s: the book has %q, and %d of them are live", history, book.IDs(), len(book.Live()))
 		}
@@ -183,7 +184,7 @@ func TestFold_VersionChangesWhenAnApprovalWouldBeOutdated(t *testing.T) {
 func TestFold_OnlyALossEndsTheSoakTime(t *testing.T) {
 	for history, want := range map[string]time.Duration{"soak pause resume": time.Minute, "soak lose resume": 0, "soak lose agree": 0} {
 		r := mustTellHistory(t, atFirstStage+history).Get("rs-1")
-		if r.Count.Soaked != want || r.Last(TypeSoaked) != nil {
+		if r.Count.Soaked != want || r.Last(recovery.TypeSoaked) != nil {
 			t.Errorf("%s: watched for %v, want %v and no entry for it in the history", history, r.Count.Soaked, want)
 		}
 	}
@@ -203,17 +204,17 @@ func TestFold_OneLiveRestorationForEachCorrection(t *testing.T) {
 }
 
 func TestFold_Baseline(t *testing.T) {
-	before := &Baseline{Calls: 10}
+	before := &recovery.Baseline{Calls: 10}
 	for name, tc := range map[string]struct {
 		corrections  []string
-		before, want *Baseline
+		before, want *recovery.Baseline
 	}{
 		"one correction":  {[]string{"c-1"}, before, before},
 		"two corrections": {[]string{"c-1", "c-2"}, before, nil},
 		"no measurement":  {[]string{"c-1"}, nil, nil},
 	} {
-		var book Book
-		err := foldEvent(&book, 1, Event{Type: TypeBaseline, Corrections: tc.corrections, Before: tc.before})
+		var book recovery.Book
+		err := foldEvent(&book, 1, recovery.Event{Type: recovery.TypeBaseline, Corrections: tc.corrections, Before: tc.before})
 		if got := book.Baseline("c-1"); (err == nil) != (tc.want != nil) || !reflect.DeepEqual(got, tc.want) {
 			t.Errorf("%s: got %+v and the error %v", name, got, err)
 		}
@@ -256,11 +257,11 @@ func TestClauses_OnlyTheWidestIsWatchedAndOnlyTheUnprovenExpires(t *testing.T) {
 }
 
 func TestEvent_SettlesOnlyAnOpenAlert(t *testing.T) {
-	settling := []string{TypeAgreed, TypeResumed, TypePassed, TypeDone, TypeAborted}
+	settling := []string{recovery.TypeAgreed, recovery.TypeResumed, recovery.TypePassed, recovery.TypeDone, recovery.TypeAborted}
 	for _, alerted := range []bool{false, true} {
-		for _, kind := range Types {
+		for _, kind := range recovery.Types {
 			want := alerted && slices.Contains(settling, kind)
-			if got := (&Record{Alerted: alerted}).Event(kind, "", "").Settles; got != want {
+			if got := (&recovery.Record{Alerted: alerted}).Event(kind, "", "").Settles; got != want {
 				t.Errorf("%s, alerted %t: got %t", kind, alerted, got)
 			}
 		}
@@ -268,17 +269,17 @@ func TestEvent_SettlesOnlyAnOpenAlert(t *testing.T) {
 }
 
 func TestEvent_Wording(t *testing.T) {
-	events := []Event{
-		{Type: TypePassed, Cause: ByOperator},
-		{Type: TypePaused, Cause: ByOperator},
-		{Type: TypePaused, Cause: NoData},
-		{Type: TypeClosed, Cause: CountsMissing},
-		{Type: TypeBreached, To: 1},
-		{Type: TypeDone, Cause: ByOperator},
-		{Type: TypeDone, Cause: Overtaken},
+	events := []recovery.Event{
+		{Type: recovery.TypePassed, Cause: recovery.ByOperator},
+		{Type: recovery.TypePaused, Cause: recovery.ByOperator},
+		{Type: recovery.TypePaused, Cause: recovery.NoData},
+		{Type: recovery.TypeClosed, Cause: recovery.CountsMissing},
+		{Type: recovery.TypeBreached, To: 1},
+		{Type: recovery.TypeDone, Cause: recovery.ByOperator},
+		{Type: recovery.TypeDone, Cause: recovery.Overtaken},
 	}
-	for _, kind := range Types {
-		events = append(events, Event{Type: kind})
+	for _, kind := range recovery.Types {
+		events = append(events, recovery.Event{Type: kind})
 	}
 	for _, e := range events {
 		e.ID = "rs-1"
@@ -286,7 +287,7 @@ func TestEvent_Wording(t *testing.T) {
 		e.Corrections = []string{"c-1"}
 		e.Whom = "all callers"
 		e.Digest = "0123456789abcdef"
-		e.Unmet = []Unmet{{ID: "ev-1"}, {ID: "ev-2", Failing: true}, {ID: "d-1", Criterion: 1}}
+		e.Unmet = []recovery.Unmet{{ID: "ev-1"}, {ID: "ev-2", Failing: true}, {ID: "d-1", Criterion: 1}}
 		bare := e.Says()
 		e.Reason = "REASON"
 		golden.Record(t, strings.TrimSpace(e.Type+" "+e.Cause), fmt.Sprintf("%s\n%s\n%s", bare, e.Says(), e.DescribePause()))
@@ -294,7 +295,7 @@ func TestEvent_Wording(t *testing.T) {
 }
 
 func TestUnmet_GateIsUnknownOnlyWithoutAResult(t *testing.T) {
-	for unmet, want := range map[Unmet]stage.Reading{
+	for unmet, want := range map[recovery.Unmet]stage.Reading{
 		{ID: "ev-1"}:                {Text: "eval ev-1 passes", Is: "unknown", Holds: stage.Unknown, Why: "eval ev-1 has not passed"},
 		{ID: "ev-1", Failing: true}: {Text: "eval ev-1 passes", Is: "no", Holds: stage.No, Why: "eval ev-1 is failing"},
 		{ID: "d-1", Criterion: 2}:   {Text: "criterion 2 of decision d-1 is met", Is: "no", Holds: stage.No, Why: "criterion 2 of decision d-1 is not met"},
@@ -306,10 +307,10 @@ func TestUnmet_GateIsUnknownOnlyWithoutAResult(t *testing.T) {
 }
 
 func TestEvent_NamesItsIncident(t *testing.T) {
-	if got := (&Event{Incident: "i-1"}).Incidents(); !slices.Equal(got, []string{"i-1"}) {
+	if got := (&recovery.Event{Incident: "i-1"}).Incidents(); !slices.Equal(got, []string{"i-1"}) {
 		t.Errorf("got %q", got)
 	}
-	if got := (&Event{}).Incidents(); got != nil {
+	if got := (&recovery.Event{}).Incidents(); got != nil {
 		t.Errorf("without an incident: got %q", got)
 	}
 }

@@ -1,13 +1,17 @@
-package recovery
+package recovery_test
 
-import "testing"
+import (
+	"testing"
+
+	"andon/internal/domain/recovery"
+)
 
 func TestOverride_CoversOnlyWhatWasUnmet(t *testing.T) {
 	t.Parallel()
-	failing, criterion := Unmet{ID: "ev-1", Failing: true, Failures: 1}, Unmet{ID: "d-1", Criterion: 1}
-	override := Change{Event: &Event{Type: TypeOverridden, Unmet: []Unmet{failing, criterion, {ID: "ev-2"}}}}
-	r := &Record{History: []Change{override, {Event: &Event{Type: TypeOpened}}}}
-	for u, want := range map[Unmet]bool{
+	failing, criterion := recovery.Unmet{ID: "ev-1", Failing: true, Failures: 1}, recovery.Unmet{ID: "d-1", Criterion: 1}
+	override := recovery.Change{Event: &recovery.Event{Type: recovery.TypeOverridden, Unmet: []recovery.Unmet{failing, criterion, {ID: "ev-2"}}}}
+	r := &recovery.Record{History: []recovery.Change{override, {Event: &recovery.Event{Type: recovery.TypeOpened}}}}
+	for u, want := range map[recovery.Unmet]bool{
 		failing:                                  true,
 		criterion:                                true,
 		{ID: "ev-2"}:                             true,
@@ -20,8 +24,8 @@ func TestOverride_CoversOnlyWhatWasUnmet(t *testing.T) {
 			t.Errorf("%+v is covered: %t, want %t", u, got, want)
 		}
 	}
-	for _, kind := range []string{TypeBreached, TypeTightened} {
-		if (&Record{History: []Change{override, {Event: &Event{Type: kind}}}}).Overrides(failing) {
+	for _, kind := range []string{recovery.TypeBreached, recovery.TypeTightened} {
+		if (&recovery.Record{History: []recovery.Change{override, {Event: &recovery.Event{Type: kind}}}}).Overrides(failing) {
 			t.Errorf("the override has outlasted %s", kind)
 		}
 	}

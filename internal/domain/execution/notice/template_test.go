@@ -1,8 +1,10 @@
-package notice
+package notice_test
 
 import (
 	"strings"
 	"testing"
+
+	"andon/internal/domain/execution/notice"
 )
 
 func TestTemplateFaultsHaveTheirLine(t *testing.T) {
@@ -26,15 +28,15 @@ func TestTemplateFaultsHaveTheirLine(t *testing.T) {
 		{"a\nb\n{{if .Model}}", 3, "unexpected EOF"},
 		{"a\n{{range .Reason}}{{end}}", 2, "range can't iterate"},
 	} {
-		if got := CheckTemplate(c.text); got == nil || got.Line != c.line || !strings.Contains(got.Detail, c.want) {
+		if got := notice.CheckTemplate(c.text); got == nil || got.Line != c.line || !strings.Contains(got.Detail, c.want) {
 			t.Errorf("%q: got %v, want line %d: %s", c.text, got, c.line, c.want)
 		}
 	}
 }
 
 func TestRender(t *testing.T) {
-	f := Fields{Model: List{"a", "b"}, What: List{"x", "y"}, Reason: "{{.Page}}", Page: "p"}.Without("Page")
-	got, err := Render("{{.Model}}:{{range .What}} {{.}}{{$.Page}};{{end}}\n\n{{with .Until}}{{.}}{{end}}\n\n{{.Reason}}\n", &f)
+	f := notice.Fields{Model: notice.List{"a", "b"}, What: notice.List{"x", "y"}, Reason: "{{.Page}}", Page: "p"}.Without("Page")
+	got, err := notice.Render("{{.Model}}:{{range .What}} {{.}}{{$.Page}};{{end}}\n\n{{with .Until}}{{.}}{{end}}\n\n{{.Reason}}\n", &f)
 	if want := "a, b: x; y;\n\n{{.Page}}"; err != nil || got != want {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}

@@ -1,4 +1,4 @@
-package drill
+package drill_test
 
 import (
 	"errors"
@@ -7,31 +7,32 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/preparation/drill"
 	"andon/order"
 )
 
 func TestConformance_RefusesAnyOtherCorrection(t *testing.T) {
 	t.Parallel()
-	var k Book
-	applier(t)(k.Start(start, Started{ID: "dr-1", What: Conformance}))
+	var k drill.Book
+	applier(t)(k.Start(start, drill.Started{ID: "dr-1", What: drill.Conformance}))
 	for name, change := range map[string]func(*correction.Correction){
 		"another model": func(c *correction.Correction) { c.Scope.Models = append(c.Scope.Models, "sim-large") },
 		"all requests":  func(c *correction.Correction) { c.Scope = correction.Scope{All: true} },
 		"another kind":  func(c *correction.Correction) { c.Kind, c.Params.Mode = correction.Access, "allow_only" },
 		"no expiry":     func(c *correction.Correction) { c.ExpiresAt = time.Time{} },
 	} {
-		stop := CheckStop("dr-1", start.At)
+		stop := drill.CheckStop("dr-1", start.At)
 		change(&stop)
-		if _, err := k.Order(Ordered{ID: "dr-1", Correction: stop}, &order.Order{}); !errors.Is(err, api.ErrInconsistent) {
+		if _, err := k.Order(drill.Ordered{ID: "dr-1", Correction: stop}, &order.Order{}); !errors.Is(err, api.ErrInconsistent) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	stop := CheckStop("dr-1", start.At)
-	applier(t)(k.Order(Ordered{ID: "dr-1", Correction: stop}, &order.Order{}))
+	stop := drill.CheckStop("dr-1", start.At)
+	applier(t)(k.Order(drill.Ordered{ID: "dr-1", Correction: stop}, &order.Order{}))
 	if err := stop.Validate(start.At); err != nil || correction.NeedsOf(&stop) != nil {
 		t.Errorf("an older gateway cannot enforce the stop: %v, %v", err, correction.NeedsOf(&stop))
 	}
-	aborted := Finished{ID: "dr-1", State: Aborted, Conformed: &Conformed{Level: 3, Gateways: []string{"gw-1"}}}
+	aborted := drill.Finished{ID: "dr-1", State: drill.Aborted, Conformed: &drill.Conformed{Level: 3, Gateways: []string{"gw-1"}}}
 	if _, err := k.Finish(start, aborted, &order.Order{}, nil); !errors.Is(err, api.ErrInconsistent) {
 		t.Errorf("an aborted check got a level: %v", err)
 	}

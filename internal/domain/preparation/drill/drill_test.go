@@ -1,4 +1,4 @@
-package drill
+package drill_test
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/preparation/drill"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -27,24 +28,24 @@ func applier(t *testing.T) func(func(), error) {
 	}
 }
 
-func ordered(id, kind string) Ordered {
-	c := Correction(kind, id, start.At)
+func ordered(id, kind string) drill.Ordered {
+	c := drill.Correction(kind, id, start.At)
 	c.ID = id
-	return Ordered{ID: "dr-1", Correction: c}
+	return drill.Ordered{ID: "dr-1", Correction: c}
 }
 
 func TestEveryReleaseCanEnforceTheCorrections(t *testing.T) {
-	for _, kind := range append(slices.Clone(Kinds), Emergency) {
-		c := Correction(kind, "dr-100000-12", start.At)
-		if err := c.Validate(start.At); err != nil || correction.NeedsOf(&c) != nil || !Harmless(&c) {
+	for _, kind := range append(slices.Clone(drill.Kinds), drill.Emergency) {
+		c := drill.Correction(kind, "dr-100000-12", start.At)
+		if err := c.Validate(start.At); err != nil || correction.NeedsOf(&c) != nil || !drill.Harmless(&c) {
 			t.Errorf("%s: %v, needs %v", kind, err, correction.NeedsOf(&c))
 		}
 	}
 }
 
 func TestAnOrderThatCouldReachOthersIsRefused(t *testing.T) {
-	var k Book
-	applier(t)(k.Start(start, Started{ID: "dr-1", What: plan.DrillHalt}))
+	var k drill.Book
+	applier(t)(k.Start(start, drill.Started{ID: "dr-1", What: plan.DrillHalt}))
 	for name, change := range map[string]func(*correction.Correction){
 		"another org":     func(c *correction.Correction) { c.Scope.Orgs = append(c.Scope.Orgs, "acme") },
 		"no org":          func(c *correction.Correction) { c.Scope.Orgs = nil },
@@ -54,7 +55,7 @@ func TestAnOrderThatCouldReachOthersIsRefused(t *testing.T) {
 		"no end":          func(c *correction.Correction) { c.ExpiresAt = time.Time{} },
 		"a real id":       func(c *correction.Correction) { c.ID = "c-1" },
 	} {
-		b := ordered("dr-1-1", Block)
+		b := ordered("dr-1-1", drill.Block)
 		change(&b.Correction)
 		if _, err := k.Order(b, &order.Order{}); !errors.Is(err, api.ErrInconsistent) {
 			t.Errorf("%s: %v", name, err)
@@ -63,39 +64,39 @@ func TestAnOrderThatCouldReachOthersIsRefused(t *testing.T) {
 }
 
 func TestADrillLeavesNothingInForce(t *testing.T) {
-	var k Book
+	var k drill.Book
 	do := applier(t)
-	do(k.Start(start, Started{ID: "dr-1", What: plan.DrillHalt, Emergency: "e-1"}))
+	do(k.Start(start, drill.Started{ID: "dr-1", What: plan.DrillHalt, Emergency: "e-1"}))
 	adopted := map[string]bool{}
 	var first, second, other, last order.Order
-	do(k.Order(ordered("dr-1-1", Block), &first))
-	do(k.Order(ordered("dr-1-2", Stop), &second))
-	do(k.Start(start, Started{ID: "dr-2", What: plan.DrillBackup}))
-	do(k.Finish(start, Finished{ID: "dr-2", State: Passed}, &other, nil))
+	do(k.Order(ordered("dr-1-1", drill.Block), &first))
+	do(k.Order(ordered("dr-1-2", drill.Stop), &second))
+	do(k.Start(start, drill.Started{ID: "dr-2", What: plan.DrillBackup}))
+	do(k.Finish(start, drill.Finished{ID: "dr-2", State: drill.Passed}, &other, nil))
 	if !k.Sends("e-1") || !other.Empty() || first.Drop != nil || !slices.Equal(second.Drop, []string{"dr-1-1"}) {
 		t.Errorf("%+v, %+v, %+v", first, second, other)
 	}
-	do(k.Finish(start, Finished{ID: "dr-1", State: Aborted}, &last, adopted))
+	do(k.Finish(start, drill.Finished{ID: "dr-1", State: drill.Aborted}, &last, adopted))
 	if k.InForce != nil || !adopted["e-1"] || !slices.Equal(last.Drop, []string{"dr-1-2"}) || !slices.Equal(last.Adopted, []string{"e-1"}) || len(k.Held()) != 1 {
 		t.Errorf("%+v, held %+v", last, k.Held())
 	}
 }
 
 func TestRowsAreComparedWithThePreviousResult(t *testing.T) {
-	var k Book
+	var k drill.Book
 	do := applier(t)
-	hold := func(state string, ms ...float64) *Drill {
+	hold := func(state string, ms ...float64) *drill.Drill {
 		id, g := k.NextID(), api.DrillGateway{Name: "gw-1", HaltMS: new(1.0)}
 		for i := range ms {
-			g.Rows = append(g.Rows, api.DrillRow{Wire: "w", Kind: Kinds[i], HaltMS: &ms[i]})
+			g.Rows = append(g.Rows, api.DrillRow{Wire: "w", Kind: drill.Kinds[i], HaltMS: &ms[i]})
 		}
-		do(k.Start(start, Started{ID: id, What: plan.DrillHalt}))
-		do(k.Finish(start, Finished{ID: id, State: state, Gateways: []api.DrillGateway{g}}, &order.Order{}, nil))
+		do(k.Start(start, drill.Started{ID: id, What: plan.DrillHalt}))
+		do(k.Finish(start, drill.Finished{ID: id, State: state, Gateways: []api.DrillGateway{g}}, &order.Order{}, nil))
 		return k.Get(id)
 	}
-	hold(Passed, 2, 100, 10)
-	hold(Aborted)
-	d := hold(Passed, 6, 115, 16, 50) // three times as slow but by 4 ms; by 15 ms but 15 %; both; new
+	hold(drill.Passed, 2, 100, 10)
+	hold(drill.Aborted)
+	d := hold(drill.Passed, 6, 115, 16, 50) // three times as slow but by 4 ms; by 15 ms but 15 %; both; new
 	v := d.View(nil)
 	var slower []bool
 	for _, r := range v.Gateways[0].Rows {
@@ -111,19 +112,19 @@ func TestRowsAreComparedWithThePreviousResult(t *testing.T) {
 
 func TestSlowerIsSaidOnceAndFitsTheTimesBesideIt(t *testing.T) {
 	row := func(wire, kind string, ms, before float64) api.DrillRow {
-		return api.DrillRow{Wire: wire, Kind: kind, HaltMS: &ms, PreviousMS: &before, Slower: Slower(&ms, &before)}
+		return api.DrillRow{Wire: wire, Kind: kind, HaltMS: &ms, PreviousMS: &before, Slower: drill.Slower(&ms, &before)}
 	}
-	g := api.DrillGateway{Name: "gw-1", Rows: []api.DrillRow{row("a", Block, 40, 20), row("a", Stop, 24, 15), row("b", Block, 41, 19), row("b", Stop, 22, 22)}}
-	if got := Notes(&g); !slices.Equal(got, []string{"gw-1 enforced the block more slowly than before on a, b (41 ms, up from 20 ms)", "gw-1 enforced the stop more slowly than before on a (24 ms, up from 15 ms)"}) {
+	g := api.DrillGateway{Name: "gw-1", Rows: []api.DrillRow{row("a", drill.Block, 40, 20), row("a", drill.Stop, 24, 15), row("b", drill.Block, 41, 19), row("b", drill.Stop, 22, 22)}}
+	if got := drill.Notes(&g); !slices.Equal(got, []string{"gw-1 enforced the block more slowly than before on a, b (41 ms, up from 20 ms)", "gw-1 enforced the stop more slowly than before on a (24 ms, up from 15 ms)"}) {
 		t.Errorf("%q", got)
 	}
-	if cells := Lines(&g, []string{Block, Stop}, false)[0].Cells; !cells[0].Slower || cells[1].Slower { // 24 ms beside 22 ms
+	if cells := drill.Lines(&g, []string{drill.Block, drill.Stop}, false)[0].Cells; !cells[0].Slower || cells[1].Slower { // 24 ms beside 22 ms
 		t.Errorf("%+v", cells)
 	}
 }
 
 func TestAnExerciseIsScored(t *testing.T) {
-	s, err := ParseScenario("example", []byte(Example))
+	s, err := drill.ParseScenario("example", []byte(drill.Example))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,26 +132,26 @@ func TestAnExerciseIsScored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	record := Record{}
+	record := drill.Record{}
 	if met := scorer.Met(&record); met != nil {
 		t.Errorf("before anything was done: %v", met)
 	}
 	record.Incident.Lead = "ann"
-	record.Corrections = []RecordCorrection{{Scope: RecordScope{Keys: []string{"k-1"}}}, {Scope: RecordScope{All: true}}}
+	record.Corrections = []drill.RecordCorrection{{Scope: drill.RecordScope{Keys: []string{"k-1"}}}, {Scope: drill.RecordScope{All: true}}}
 	if met := scorer.Met(&record); !slices.Equal(met, []int{0, 1, 4}) {
 		t.Errorf("met %v", met)
 	}
-	var k Book
+	var k drill.Book
 	do := applier(t)
-	do(k.Start(start, Started{ID: "dr-1", What: plan.DrillTabletop, Scenario: s}))
+	do(k.Start(start, drill.Started{ID: "dr-1", What: plan.DrillTabletop, Scenario: s}))
 	for item, after := range map[int]time.Duration{0: 6 * time.Minute, 1: 10 * time.Minute, 3: time.Minute, 4: time.Hour} { // the first is late
-		do(k.Score(start, Scored{ID: "dr-1", Item: item, AfterMS: MS(after)}))
+		do(k.Score(start, drill.Scored{ID: "dr-1", Item: item, AfterMS: drill.MS(after)}))
 	}
-	if _, err := k.Score(start, Scored{ID: "dr-1", Item: 1}); err == nil {
+	if _, err := k.Score(start, drill.Scored{ID: "dr-1", Item: 1}); err == nil {
 		t.Error("a line counted twice")
 	}
 	d := k.Get("dr-1")
-	if v := d.View(nil).Tabletop; v.Points != 2 || v.Possible != 8 || len(v.Score) != 4 || d.Outcome(&Course{}, start.At).State != Failed {
+	if v := d.View(nil).Tabletop; v.Points != 2 || v.Possible != 8 || len(v.Score) != 4 || d.Outcome(&drill.Course{}, start.At).State != drill.Failed {
 		t.Errorf("%+v", v)
 	}
 }
@@ -168,7 +169,7 @@ func TestFaultsOfAScenarioHaveTheirPlace(t *testing.T) {
 		{"points: 1}", "pionts: 1}", `did you mean "points"`},
 		{"scenario: stolen-key", "", "scenario: missing"},
 	} {
-		if _, err := ParseScenario("s.yaml", []byte(strings.Replace(Example, tc.old, tc.new, 1))); err == nil || !strings.Contains(err.Error(), tc.want) {
+		if _, err := drill.ParseScenario("s.yaml", []byte(strings.Replace(drill.Example, tc.old, tc.new, 1))); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: want %q, got %v", tc.new, tc.want, err)
 		}
 	}

@@ -1,8 +1,12 @@
-package settings
+package gateway_test
 
-import "testing"
+import (
+	"testing"
 
-func TestAWSService(t *testing.T) {
+	"andon/internal/gateway/settings"
+)
+
+func TestSettings_AWSService(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]string{
 		"bedrock-runtime.us-east-1.amazonaws.com":                "bedrock",
@@ -11,7 +15,7 @@ func TestAWSService(t *testing.T) {
 		"aws-external-anthropic.us-west-2.api.aws":               "aws-external-anthropic",
 		"proxy.example/bedrock-mantle.us-east-1.api.aws/openai/": "bedrock",
 	} {
-		u := Upstream{BaseURL: "https://" + host}
+		u := settings.Upstream{BaseURL: "https://" + host}
 		if got := u.AWSService(); got != want {
 			t.Errorf("%s: got %s, want %s", host, got, want)
 		}

@@ -1,4 +1,4 @@
-package openai
+package wires_test
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/wire"
+	"andon/internal/wire/openai"
 )
 
 func TestClientEvents(t *testing.T) {
@@ -16,25 +17,25 @@ func TestClientEvents(t *testing.T) {
 		event    string
 		features correction.Features
 		tools    []string
-		voice    Voice
+		voice    openai.Voice
 		creates  bool
 	}{
-		{`{"type":"response.create"}`, 0, nil, Unsaid, true},
-		{`{"type":"some.later.event","response":{"tools":[{"type":"function","name":"f"}]}}`, tools | correction.FunctionTools, []string{"f", "function"}, Unsaid, true},
-		{`{"type":"session.update","session":{"tools":[{"type":"mcp","server_label":"docs","headers":{"Type":"x"}}],"output_modalities":["text"]}}`, tools | correction.MCP, []string{"docs", "mcp"}, Silent, false},
-		{`{"type":"session.update","session":{"tools":[{"type":"later"}]}}`, tools | wire.UnknownTool, []string{"later"}, Unsaid, false},
-		{`{"type":"session.update","session":{"tools":[],"modalities":["text","audio"],"instructions":"Be brief."}}`, correction.SystemPrompt, nil, Spoken, false},
-		{`{"type":"session.update","session":{"prompt":{"id":"pmpt_1"}}}`, wire.StoredPrompt, nil, Unsaid, false},
-		{`{"type":"session.update","session":{"audio":{"input":{"transcription":{"model":"w","prompt":"hint"},"turn_detection":{"type":"server_vad"}}}}}`, 0, nil, Unsaid, false},
-		{`{"type":"session.update","session":{"include":["item.input_audio_transcription.logprobs"]}}`, correction.Logprobs, nil, Unsaid, false},
-		{`{"type":"input_audio_buffer.append","audio":"AAAA"}`, correction.AudioInput, nil, Unsaid, false},
+		{`{"type":"response.create"}`, 0, nil, openai.Unsaid, true},
+		{`{"type":"some.later.event","response":{"tools":[{"type":"function","name":"f"}]}}`, tools | correction.FunctionTools, []string{"f", "function"}, openai.Unsaid, true},
+		{`{"type":"session.update","session":{"tools":[{"type":"mcp","server_label":"docs","headers":{"Type":"x"}}],"output_modalities":["text"]}}`, tools | correction.MCP, []string{"docs", "mcp"}, openai.Silent, false},
+		{`{"type":"session.update","session":{"tools":[{"type":"later"}]}}`, tools | wire.UnknownTool, []string{"later"}, openai.Unsaid, false},
+		{`{"type":"session.update","session":{"tools":[],"modalities":["text","audio"],"instructions":"Be brief."}}`, correction.SystemPrompt, nil, openai.Spoken, false},
+		{`{"type":"session.update","session":{"prompt":{"id":"pmpt_1"}}}`, wire.StoredPrompt, nil, openai.Unsaid, false},
+		{`{"type":"session.update","session":{"audio":{"input":{"transcription":{"model":"w","prompt":"hint"},"turn_detection":{"type":"server_vad"}}}}}`, 0, nil, openai.Unsaid, false},
+		{`{"type":"session.update","session":{"include":["item.input_audio_transcription.logprobs"]}}`, correction.Logprobs, nil, openai.Unsaid, false},
+		{`{"type":"input_audio_buffer.append","audio":"AAAA"}`, correction.AudioInput, nil, openai.Unsaid, false},
 		{`{"type":"conversation.item.create","item":{"type":"message","role":"user","content":[{"type":"input_image","image_url":"data:,"},{"type":"input_audio","audio":"AA=="}]}}`,
-			correction.AudioInput | correction.ImageInput, nil, Unsaid, false},
-		{`{"type":"conversation.item.create","item":{"type":"message","role":"system","content":[{"type":"input_text","text":"x"}]}}`, correction.SystemPrompt, nil, Unsaid, false},
-		{`{"type":"response.create","response":{"input":[{"type":"function_call_output","call_id":"c","output":"{}"}]}}`, tools | correction.FunctionTools, nil, Unsaid, true},
+			correction.AudioInput | correction.ImageInput, nil, openai.Unsaid, false},
+		{`{"type":"conversation.item.create","item":{"type":"message","role":"system","content":[{"type":"input_text","text":"x"}]}}`, correction.SystemPrompt, nil, openai.Unsaid, false},
+		{`{"type":"response.create","response":{"input":[{"type":"function_call_output","call_id":"c","output":"{}"}]}}`, tools | correction.FunctionTools, nil, openai.Unsaid, true},
 	} {
-		var e ClientEvent
-		if err := ReadClientEvent([]byte(c.event), &e); err != nil {
+		var e openai.ClientEvent
+		if err := openai.ReadClientEvent([]byte(c.event), &e); err != nil {
 			t.Errorf("%s: %v", c.event, err)
 			continue
 		}
@@ -46,9 +47,9 @@ func TestClientEvents(t *testing.T) {
 
 // The texts of two concurrent responses are kept apart, and each ends separately.
 func TestRealtimePiecesAreToldApart(t *testing.T) {
-	rt := wire.Route{API: Realtime, SSE: true}
+	rt := wire.Route{API: openai.Realtime, SSE: true}
 	var scratch []byte
-	pieces := func(event string) []wire.Piece { return Wire.AppendPieces(nil, rt, []byte(event), &scratch) }
+	pieces := func(event string) []wire.Piece { return openai.Wire.AppendPieces(nil, rt, []byte(event), &scratch) }
 	delta := func(response string) wire.Piece {
 		p := pieces(fmt.Sprintf(`{"type":"response.output_text.delta","response_id":%q,"item_id":"i","output_index":0,"content_index":0,"delta":"x"}`, response))
 		if len(p) != 1 || p[0].Kind != wire.PieceText || p[0].Whole() || string(p[0].Text) != "x" {
@@ -92,8 +93,8 @@ func FuzzClientEvent(f *testing.F) {
 	f.Add(`{"type":"session.update","session":{"model":"m","max_output_tokens":"inf","temperature":0.8,"tools":[{"type":"function","name":"f"}]}}`)
 	f.Add(`{"type":"response.create","response":{"max_output_tokens":7}}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		var e, again ClientEvent
-		if ReadClientEvent([]byte(text), &e) != nil {
+		var e, again openai.ClientEvent
+		if openai.ReadClientEvent([]byte(text), &e) != nil {
 			return
 		}
 		ch := wire.Unchanged
@@ -107,7 +108,7 @@ func FuzzClientEvent(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%q: %v", text, err)
 		}
-		if err := ReadClientEvent(out, &again); err != nil {
+		if err := openai.ReadClientEvent(out, &again); err != nil {
 			t.Fatalf("%q became %q: %v", text, out, err)
 		}
 		if ch.Model != "" && again.Model != "another" || ch.OutputTokens > 0 && (again.MaxTokens > 3 || again.MaxNull.End > 0) ||

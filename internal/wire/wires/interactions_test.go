@@ -1,4 +1,4 @@
-package interactions
+package wires_test
 
 import (
 	"errors"
@@ -8,20 +8,21 @@ import (
 
 	"andon/correction"
 	"andon/internal/wire"
+	"andon/internal/wire/gemini/interactions"
 )
 
-var create = wire.Route{API: API, Op: wire.OpGenerate, SSE: true}
+var create = wire.Route{API: interactions.API, Op: wire.OpGenerate, SSE: true}
 
 func read(t *testing.T, body string) *wire.Envelope {
 	t.Helper()
 	e := new(wire.Envelope)
-	if err := Read(create, []byte(body), e); err != nil {
+	if err := interactions.Read(create, []byte(body), e); err != nil {
 		t.Fatalf("%s: %v", body, err)
 	}
 	return e
 }
 
-func TestRead(t *testing.T) {
+func TestInteractions_Read(t *testing.T) {
 	const stored = correction.StoredConversations
 	for _, c := range []struct {
 		body     string
@@ -76,7 +77,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestReadRefuses(t *testing.T) {
+func TestInteractions_ReadRefuses(t *testing.T) {
 	for _, c := range []struct{ body, code string }{
 		{`{"model":"m","agent":"a","input":"x"}`, "duplicate_key"},
 		{`{"model":"m","model":"n"}`, "duplicate_key"},
@@ -90,7 +91,7 @@ func TestReadRefuses(t *testing.T) {
 		{`null`, "wrong_type"},
 	} {
 		var p *wire.Problem
-		if err := Read(create, []byte(c.body), new(wire.Envelope)); !errors.As(err, &p) || p.Status != 400 {
+		if err := interactions.Read(create, []byte(c.body), new(wire.Envelope)); !errors.As(err, &p) || p.Status != 400 {
 			t.Errorf("%s: %v", c.body, err)
 		} else if p.Code != c.code {
 			t.Errorf("%s: %s, want %s: %v", c.body, p.Code, c.code, err)
@@ -98,7 +99,7 @@ func TestReadRefuses(t *testing.T) {
 	}
 }
 
-func TestRewrite(t *testing.T) {
+func TestInteractions_Rewrite(t *testing.T) {
 	unchanged := wire.Unchanged
 	change := func(f func(c *wire.Change)) *wire.Change {
 		c := unchanged
@@ -142,7 +143,7 @@ func TestRewrite(t *testing.T) {
 		if err != nil || len(got) != len(c.want) || sorted(string(got)) != sorted(c.want) {
 			t.Errorf("%s:\ngot  %s, %v\nwant %s", c.body, got, err, c.want)
 		}
-		if err := Read(create, got, new(wire.Envelope)); err != nil {
+		if err := interactions.Read(create, got, new(wire.Envelope)); err != nil {
 			t.Errorf("%s became %s: %v", c.body, got, err)
 		}
 	}
@@ -155,7 +156,7 @@ func sorted(s string) string {
 	return string(b)
 }
 
-func TestPieces(t *testing.T) {
+func TestInteractions_Pieces(t *testing.T) {
 	events := []string{
 		`{"interaction":{"id":"v1_a","status":"in_progress","object":"interaction","model":"m"},"event_type":"interaction.created"}`,
 		`{"index":0,"step":{"type":"thought"},"event_type":"step.start"}`,
@@ -175,7 +176,7 @@ func TestPieces(t *testing.T) {
 	var whole []string
 	var scratch []byte
 	for _, e := range events {
-		for _, p := range AppendPieces(nil, []byte(e), &scratch) {
+		for _, p := range interactions.AppendPieces(nil, []byte(e), &scratch) {
 			switch {
 			case p.Kind == wire.PieceUnreadable:
 				t.Errorf("unreadable: %s", e)
@@ -201,16 +202,16 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-func TestErrors(t *testing.T) {
+func TestInteractions_Errors(t *testing.T) {
 	p := &wire.Problem{Status: 503, Code: "andon_correction", Detail: "Withdrawn.", CorrectionID: "c-1", Kind: "stop"}
-	if got := string(AppendError(nil, p)); !strings.HasPrefix(got, `{"error":{"code":"service_unavailable","message":"Withdrawn. The service's operator set this restriction (correction c-1).`) || !strings.Contains(got, `"andon_code":"andon_correction"`) {
+	if got := string(interactions.AppendError(nil, p)); !strings.HasPrefix(got, `{"error":{"code":"service_unavailable","message":"Withdrawn. The service's operator set this restriction (correction c-1).`) || !strings.Contains(got, `"andon_code":"andon_correction"`) {
 		t.Error(got)
 	}
-	if got := string(AppendStreamEnd(nil, p)); !strings.HasPrefix(got, "event: error\ndata: {\"event_type\":\"error\",\"error\":{\"code\":\"service_unavailable\"") || !strings.HasSuffix(got, "}}\n\n") {
+	if got := string(interactions.AppendStreamEnd(nil, p)); !strings.HasPrefix(got, "event: error\ndata: {\"event_type\":\"error\",\"error\":{\"code\":\"service_unavailable\"") || !strings.HasSuffix(got, "}}\n\n") {
 		t.Error(got)
 	}
 	for status, want := range map[int]string{400: "invalid_request", 401: "authentication", 403: "permission_denied", 404: "not_found", 410: "failed_precondition", 422: "failed_precondition", 429: "rate_limit_exceeded", 451: "permission_denied", 502: "api_error"} {
-		if got := string(AppendError(nil, &wire.Problem{Status: status})); !strings.Contains(got, `"code":"`+want+`"`) {
+		if got := string(interactions.AppendError(nil, &wire.Problem{Status: status})); !strings.Contains(got, `"code":"`+want+`"`) {
 			t.Errorf("%d: %s", status, got)
 		}
 	}

@@ -1,8 +1,12 @@
-package settings
+package gateway_test
 
-import "testing"
+import (
+	"testing"
 
-func TestSourceID_IgnoresSpelling(t *testing.T) {
+	"andon/internal/gateway/settings"
+)
+
+func TestSettingsSourceID_IgnoresSpelling(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		a, b string
@@ -17,31 +21,31 @@ func TestSourceID_IgnoresSpelling(t *testing.T) {
 		{"https://acme.example/team-a/v1", "https://acme.example/team-b/v1", false},
 		{"https://acme.openai.azure.com", "https://globex.openai.azure.com", false},
 	} {
-		if same := SourceID(tc.a, "big") == SourceID(tc.b, "big:latest"); same != tc.same {
+		if same := settings.SourceID(tc.a, "big") == settings.SourceID(tc.b, "big:latest"); same != tc.same {
 			t.Errorf("%s and %s: same is %t", tc.a, tc.b, same)
 		}
 	}
 }
 
-func TestSameModel_AVersionLabelLinksNothing(t *testing.T) {
+func TestSettingsSameModel_AVersionLabelLinksNothing(t *testing.T) {
 	t.Parallel()
-	g := Gateway{Upstreams: []Upstream{{Name: "own", BaseURL: "http://127.0.0.1:8001"}}}
-	big := &Model{Name: "big", Upstream: "own", Version: "stable"}
-	if g.SameModel(big, &Model{Name: "small", Upstream: "own", Version: "stable"}) {
+	g := settings.Gateway{Upstreams: []settings.Upstream{{Name: "own", BaseURL: "http://127.0.0.1:8001"}}}
+	big := &settings.Model{Name: "big", Upstream: "own", Version: "stable"}
+	if g.SameModel(big, &settings.Model{Name: "small", Upstream: "own", Version: "stable"}) {
 		t.Error("two models are linked by the label of their versions")
 	}
-	if big.Version = "big-2026-10-01"; !g.SameModel(big, &Model{Name: "helpdesk", Upstream: "own", UpstreamModel: big.Version}) {
+	if big.Version = "big-2026-10-01"; !g.SameModel(big, &settings.Model{Name: "helpdesk", Upstream: "own", UpstreamModel: big.Version}) {
 		t.Error("an entry for the current version of a model is not linked to it")
 	}
 }
 
-func TestCheck_UpstreamOfAVersion(t *testing.T) {
+func TestSettingsCheck_UpstreamOfAVersion(t *testing.T) {
 	t.Parallel()
 	for name, wantFaults := range map[string]int{"": 0, "second": 0, "other-api": 1, "missing": 1} {
-		g := Default()
-		g.Upstreams = []Upstream{{Name: "own", Wire: "openai", BaseURL: "http://127.0.0.1:8001"}, {Name: "second", Wire: "all", BaseURL: "http://127.0.0.1:8002"},
+		g := settings.Default()
+		g.Upstreams = []settings.Upstream{{Name: "own", Wire: "openai", BaseURL: "http://127.0.0.1:8001"}, {Name: "second", Wire: "all", BaseURL: "http://127.0.0.1:8002"},
 			{Name: "other-api", Wire: "anthropic", BaseURL: "http://127.0.0.1:8003"}}
-		g.Models = []Model{{Name: "big", Upstream: "own", Versions: []Version{{Version: "big-1", Upstream: name}}}}
+		g.Models = []settings.Model{{Name: "big", Upstream: "own", Versions: []settings.Version{{Version: "big-1", Upstream: name}}}}
 		if faults := g.Check(); len(faults) != wantFaults || wantFaults > 0 && faults[0].Field != "models[0].versions[0].upstream" {
 			t.Errorf("upstream %q: %v", name, faults)
 		}

@@ -1,4 +1,4 @@
-package openc2
+package cacao_test
 
 import (
 	"slices"
@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/preparation/openc2"
 )
 
 // actions are those in the language specification, table 3.3.1.1.
 var actions = []string{"scan", "locate", "query", "deny", "contain", "allow", "start", "stop", "restart", "cancel", "set", "update", "redirect", "create", "delete", "detonate", "restore", "copy", "investigate", "remediate"}
 
-func TestEveryKindHasAnAction(t *testing.T) {
+func TestOpenC2_EveryKindHasAnAction(t *testing.T) {
 	at := time.Date(2026, 11, 26, 3, 0, 0, 0, time.UTC)
 	for want, c := range map[string]correction.Correction{
 		"deny":    {Kind: correction.Access, Params: correction.Params{Mode: "block"}},
@@ -23,7 +24,7 @@ func TestEveryKindHasAnAction(t *testing.T) {
 		"delete":  {Kind: correction.Stop, Params: correction.Params{Level: "L6"}},
 	} {
 		c.ID, c.AppliedAt, c.ExpiresAt = "c-1", at, at.Add(time.Hour)
-		cmd := Apply(&c, 7)
+		cmd := openc2.Apply(&c, 7)
 		if cmd.Action != want || !slices.Contains(actions, cmd.Action) || len(cmd.Target) != 1 || len(cmd.Actuator) != 1 || cmd.CommandID != "c-1" {
 			t.Errorf("%s: %+v", want, cmd)
 		}
@@ -32,36 +33,36 @@ func TestEveryKindHasAnAction(t *testing.T) {
 		}
 	}
 	for want, c := range map[string]correction.Correction{"deny": {Kind: correction.Use}, "set": {Kind: correction.Capability, Params: correction.Params{Clamp: map[string]float64{"n": 1}}}} {
-		if got := Action(&c); got != want {
+		if got := openc2.Action(&c); got != want {
 			t.Errorf("%s: %s", want, got)
 		}
 	}
-	if c := (correction.Correction{Kind: correction.Capability, Params: correction.Params{Disable: []string{"tools"}}}); Action(&c) != "deny" {
-		t.Error(Action(&c))
+	if c := (correction.Correction{Kind: correction.Capability, Params: correction.Params{Disable: []string{"tools"}}}); openc2.Action(&c) != "deny" {
+		t.Error(openc2.Action(&c))
 	}
 }
 
-func TestWhatIsAboutAnotherCommandNamesIt(t *testing.T) {
-	for _, cmd := range []Command{Cancel("c-1", "r", 9), Update("c-1", "r", time.Now(), time.Time{}, 9)} {
+func TestOpenC2_WhatIsAboutAnotherCommandNamesIt(t *testing.T) {
+	for _, cmd := range []openc2.Command{openc2.Cancel("c-1", "r", 9), openc2.Update("c-1", "r", time.Now(), time.Time{}, 9)} {
 		if cmd.Target["command"] != "c-1" || cmd.CommandID == "c-1" || !slices.Contains(actions, cmd.Action) {
 			t.Errorf("%+v", cmd)
 		}
 	}
-	if a, b := Cancel("c-1", "r", 9), Cancel("c-1", "r", 10); a.CommandID == b.CommandID {
+	if a, b := openc2.Cancel("c-1", "r", 9), openc2.Cancel("c-1", "r", 10); a.CommandID == b.CommandID {
 		t.Error("two commands of one id")
 	}
-	if r := Raise("c-1", "L5", "r", 9); r.Action != "contain" || r.CommandID == "c-1" {
+	if r := openc2.Raise("c-1", "L5", "r", 9); r.Action != "contain" || r.CommandID == "c-1" {
 		t.Errorf("%+v", r)
 	}
 }
 
 // A command_id has at most 36 characters and no blanks, and all commands have different ones.
-func TestIdentifiersAreAsLongAsTheyMayBe(t *testing.T) {
+func TestOpenC2_IdentifiersAreAsLongAsTheyMayBe(t *testing.T) {
 	seen := map[string]bool{}
 	for _, id := range []string{"c-1", "e-0123456789abcdef-1", "e-0123456789abcdef-12"} {
 		for _, entry := range []uint64{1, 1 << 40, 1<<40 + 1} {
-			for _, cmd := range []Command{Cancel(id, "r", entry), Update(id, "r", time.Now(), time.Time{}, entry), Share(id, 0.5, "r", entry), Raise(id, "L5", "r", entry)} {
-				m := Request(cmd, time.Now(), "op-1")
+			for _, cmd := range []openc2.Command{openc2.Cancel(id, "r", entry), openc2.Update(id, "r", time.Now(), time.Time{}, entry), openc2.Share(id, 0.5, "r", entry), openc2.Raise(id, "L5", "r", entry)} {
+				m := openc2.Request(cmd, time.Now(), "op-1")
 				if len(cmd.CommandID) > 36 || m.MsgType != "command" || m.RequestID != cmd.CommandID {
 					t.Errorf("%+v", m)
 				}

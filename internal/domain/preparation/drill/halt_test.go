@@ -1,4 +1,4 @@
-package halt
+package drill_test
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/domain/preparation/drill/halt"
 	"andon/order"
 )
 
@@ -45,14 +46,14 @@ func (f *fakeFleet) Acknowledged(ctx context.Context, gateway string) error {
 	return nil
 }
 
-func (f *fakeFleet) restricts(c Call) bool {
+func (f *fakeFleet) restricts(c halt.Call) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	at, ordered := f.ordered[c.User]
 	return ordered && time.Since(at) >= delay && c.Gateway != "deaf" && (c.Org == order.DrillOrg || c.Gateway == "wide")
 }
 
-func (f *fakeFleet) Open(ctx context.Context, c Call) (int, io.ReadCloser, error) {
+func (f *fakeFleet) Open(ctx context.Context, c halt.Call) (int, io.ReadCloser, error) {
 	refusal := func(id string) string { return `{"code":"andon_correction","correction_id":"` + id + `"}` }
 	switch {
 	case c.Gateway == "silent":
@@ -79,14 +80,14 @@ func (f *fakeFleet) Open(ctx context.Context, c Call) (int, io.ReadCloser, error
 	return 200, r, nil
 }
 
-func target(name string, models ...string) Target {
-	return Target{Name: name, Models: map[string][]string{"one": models, "two": models}}
+func target(name string, models ...string) halt.Target {
+	return halt.Target{Name: name, Models: map[string][]string{"one": models, "two": models}}
 }
 
-func run(t *testing.T, change func(*Drill, *fakeFleet), targets ...Target) (out []api.DrillGateway, orders int, err error) {
+func run(t *testing.T, change func(*halt.Drill, *fakeFleet), targets ...halt.Target) (out []api.DrillGateway, orders int, err error) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeFleet{ordered: map[string]time.Time{}}
-		d := &Drill{ID: "dr-1", Fleet: f, Patience: 100 * time.Millisecond}
+		d := &halt.Drill{ID: "dr-1", Fleet: f, Patience: 100 * time.Millisecond}
 		if change != nil {
 			change(d, f)
 		}
@@ -97,7 +98,7 @@ func run(t *testing.T, change func(*Drill, *fakeFleet), targets ...Target) (out 
 	return out, orders, err
 }
 
-func TestTheTimeRunsFromTheCommandToTheLastByte(t *testing.T) {
+func TestHalt_TheTimeRunsFromTheCommandToTheLastByte(t *testing.T) {
 	got, orders, err := run(t, nil, target("good", "stopped", "m"))
 	if err != nil || orders != 4 || len(got[0].Rows) != 8 || drill.Judge(got, nil) != drill.Passed {
 		t.Fatalf("%+v, %d orders, %v", got, orders, err)
@@ -109,9 +110,9 @@ func TestTheTimeRunsFromTheCommandToTheLastByte(t *testing.T) {
 	}
 }
 
-func TestAFaultyGatewayFailsAlone(t *testing.T) {
+func TestHalt_AFaultyGatewayFailsAlone(t *testing.T) {
 	for _, tc := range []struct {
-		target Target
+		target halt.Target
 		timed  bool
 		says   string
 	}{
@@ -123,8 +124,8 @@ func TestAFaultyGatewayFailsAlone(t *testing.T) {
 		{target("wide", "m"), true, "should not affect, also stopped"},
 		{target("wide", "m"), true, "should not affect, also failed"},
 		{target("restricted", "stopped"), false, "already refuse the drill's requests"},
-		{Target{Name: "old", Problem: "too old"}, false, "too old"},
-		{Target{Name: "empty"}, false, "serves no model"},
+		{halt.Target{Name: "old", Problem: "too old"}, false, "too old"},
+		{halt.Target{Name: "empty"}, false, "serves no model"},
 	} {
 		got, _, err := run(t, nil, tc.target, target("good", "m"))
 		if err != nil {
@@ -139,16 +140,16 @@ func TestAFaultyGatewayFailsAlone(t *testing.T) {
 	}
 }
 
-func TestAWireThatIsRestrictedAlreadyIsSkipped(t *testing.T) {
-	got, _, _ := run(t, nil, Target{Name: "good", Models: map[string][]string{"one": {"stopped"}, "two": {"m"}}})
+func TestHalt_AWireThatIsRestrictedAlreadyIsSkipped(t *testing.T) {
+	got, _, _ := run(t, nil, halt.Target{Name: "good", Models: map[string][]string{"one": {"stopped"}, "two": {"m"}}})
 	if g := got[0]; !g.Rows[0].Skipped || g.HaltMS == nil || g.Problem != "" || drill.Judge(got, nil) != drill.Passed {
 		t.Errorf("%+v", g)
 	}
 }
 
-func TestLargeFleetsTakeTurns(t *testing.T) {
-	var targets []Target
-	for i := range AtOnce + 1 {
+func TestHalt_LargeFleetsTakeTurns(t *testing.T) {
+	var targets []halt.Target
+	for i := range halt.AtOnce + 1 {
 		targets = append(targets, target(fmt.Sprint("gw-", i), "m"))
 	}
 	if got, orders, err := run(t, nil, targets...); err != nil || orders != 8 || drill.Judge(got, nil) != drill.Passed {
@@ -156,9 +157,9 @@ func TestLargeFleetsTakeTurns(t *testing.T) {
 	}
 }
 
-func TestAnEmergencyOrderIsMeasuredWhereItIsSent(t *testing.T) {
-	got, _, _ := run(t, func(d *Drill, f *fakeFleet) {
-		d.Emergency = &Emergency{Correction: "e", User: "e", Gateways: []string{"a", "b"}, Send: func(ctx context.Context, gateway string) error {
+func TestHalt_AnEmergencyOrderIsMeasuredWhereItIsSent(t *testing.T) {
+	got, _, _ := run(t, func(d *halt.Drill, f *fakeFleet) {
+		d.Emergency = &halt.Emergency{Correction: "e", User: "e", Gateways: []string{"a", "b"}, Send: func(ctx context.Context, gateway string) error {
 			if gateway == "b" {
 				return errors.New("not trusted")
 			}
@@ -170,9 +171,9 @@ func TestAnEmergencyOrderIsMeasuredWhereItIsSent(t *testing.T) {
 	}
 }
 
-func TestAnOrderThatFailsEndsTheDrill(t *testing.T) {
+func TestHalt_AnOrderThatFailsEndsTheDrill(t *testing.T) {
 	full := errors.New("the disk is full")
-	if _, orders, err := run(t, func(_ *Drill, f *fakeFleet) { f.fail = full }, target("good", "m")); !errors.Is(err, full) || orders != 1 {
+	if _, orders, err := run(t, func(_ *halt.Drill, f *fakeFleet) { f.fail = full }, target("good", "m")); !errors.Is(err, full) || orders != 1 {
 		t.Errorf("%d orders, %v", orders, err)
 	}
 }

@@ -1,4 +1,4 @@
-package arrival
+package probe_test
 
 import (
 	"io"
@@ -8,9 +8,11 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"andon/internal/domain/execution/probe/arrival"
 )
 
-func TestALateReadDoesNotCount(t *testing.T) {
+func TestArrival_ALateReadDoesNotCount(t *testing.T) {
 	write, written := make(chan struct{}), make(chan struct{})
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.(http.Flusher).Flush()
@@ -22,10 +24,10 @@ func TestALateReadDoesNotCount(t *testing.T) {
 	}))
 	defer s.Close()
 	defer close(write)
-	transport := &http.Transport{DialContext: Dial(&net.Dialer{})}
+	transport := &http.Transport{DialContext: arrival.Dial(&net.Dialer{})}
 	defer transport.CloseIdleConnections()
 	r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL, nil)
-	resp, err := RoundTrip(transport, r)
+	resp, err := arrival.RoundTrip(transport, r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +41,7 @@ func TestALateReadDoesNotCount(t *testing.T) {
 		if _, err := io.ReadFull(resp.Body, make([]byte, 4)); err != nil {
 			t.Fatal(err)
 		}
-		at := Of(resp.Body)
+		at := arrival.Of(resp.Body)
 		if at.Before(sent) || at.After(time.Now()) {
 			t.Fatalf("arrived %v after it was sent, and %v before now", at.Sub(sent), time.Since(at))
 		}

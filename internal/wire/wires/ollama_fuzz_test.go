@@ -1,4 +1,4 @@
-package ollama
+package wires_test
 
 import (
 	"slices"
@@ -7,11 +7,12 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/wire"
+	"andon/internal/wire/ollama"
 )
 
-// FuzzRead checks that Ollama, which ignores the case of names, finds the model and the output limit that the gateway
+// FuzzOllamaRead checks that Ollama, which ignores the case of names, finds the model and the output limit that the gateway
 // has written into an accepted request.
-func FuzzRead(f *testing.F) {
+func FuzzOllamaRead(f *testing.F) {
 	for _, body := range []string{
 		`{"model":"m","messages":[{"role":"user","content":"a","images":["AAAA"]}],"tools":[{"function":{"name":"f"}}]}`,
 		`{"model":"m:7b","prompt":"a","system":"b","stream":false,"options":{"num_predict":-1,"temperature":2}}`,
@@ -21,10 +22,10 @@ func FuzzRead(f *testing.F) {
 	} {
 		f.Add([]byte(body))
 	}
-	rt, _ := Wire.Match("POST", "/api/chat", "", nil)
+	rt, _ := ollama.Wire.Match("POST", "/api/chat", "", nil)
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var e wire.Envelope
-		if err := Wire.Read(rt, body, &e); err != nil {
+		if err := ollama.Wire.Read(rt, body, &e); err != nil {
 			if p := wire.AsProblem(err); p == nil || p.Status != 400 {
 				t.Fatalf("%q is refused with %#v", body, err)
 			}
@@ -47,20 +48,20 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// FuzzResponse checks that filters see the text of a response, and that its token counts are not negative.
-func FuzzResponse(f *testing.F) {
+// FuzzOllamaResponse checks that filters see the text of a response, and that its token counts are not negative.
+func FuzzOllamaResponse(f *testing.F) {
 	f.Add([]byte(`{"model":"m","message":{"role":"assistant","content":"a\nb","thinking":"c","tool_calls":[{"function":{"name":"f","arguments":{"a":"b"}}}]}}`))
 	f.Add([]byte(`{"response":"\u00e9","done":true,"done_reason":"stop","prompt_eval_count":3,"eval_count":-1,"logprobs":[{"token":"a"}]}`))
 	f.Add([]byte(`{"error":"the model was not found"}`))
-	rt, _ := Wire.Match("POST", "/api/chat", "", nil)
+	rt, _ := ollama.Wire.Match("POST", "/api/chat", "", nil)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var usage wire.Usage
-		if Wire.Usage(rt, data, &usage); min(usage.Input, usage.Output) < 0 {
+		if ollama.Wire.Usage(rt, data, &usage); min(usage.Input, usage.Output) < 0 {
 			t.Fatalf("%q has the usage %+v", data, usage)
 		}
-		Wire.Outcome(rt, data, &wire.Outcome{})
-		Wire.Trouble(rt, data)
-		pieces := Wire.AppendPieces(nil, rt, data, new([]byte))
+		ollama.Wire.Outcome(rt, data, &wire.Outcome{})
+		ollama.Wire.Trouble(rt, data)
+		pieces := ollama.Wire.AppendPieces(nil, rt, data, new([]byte))
 		var line struct {
 			Response string `json:"response"`
 			Message  struct {

@@ -1,10 +1,11 @@
-package estimate
+package gateway_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"andon/internal/gateway/estimate"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -19,7 +20,7 @@ func findRoute(t *testing.T, path string) (wire.Wire, wire.Route) {
 }
 
 // addEvent counts the data of a server-sent event, and reports whether it had to be parsed.
-func addEvent(text *Text, w wire.Wire, rt wire.Route, data string) (parsed bool) {
+func addEvent(text *estimate.Text, w wire.Wire, rt wire.Route, data string) (parsed bool) {
 	event := []byte("data: " + data + "\n\n")
 	if text.AddSimilarEvent(event) {
 		return false
@@ -28,7 +29,7 @@ func addEvent(text *Text, w wire.Wire, rt wire.Route, data string) (parsed bool)
 	return true
 }
 
-func TestText_FollowsTheLengthOnEveryAPI(t *testing.T) {
+func TestEstimateText_FollowsTheLengthOnEveryAPI(t *testing.T) {
 	t.Parallel()
 	const chat = "/v1/chat/completions"
 	const gemini = "/v1beta/models/m:streamGenerateContent"
@@ -52,7 +53,7 @@ func TestText_FollowsTheLengthOnEveryAPI(t *testing.T) {
 		{"/api/chat", `{"model":"m","message":{"role":"assistant","content":%q},"done":false}`},
 	} {
 		w, rt := findRoute(t, tc.path)
-		var text Text
+		var text estimate.Text
 		var length, parsed int
 		for i := range 100 {
 			delta := strings.Repeat("a \"b\"\nç", 2+i%4)
@@ -61,13 +62,13 @@ func TestText_FollowsTheLengthOnEveryAPI(t *testing.T) {
 				parsed++
 			}
 		}
-		if got := text.Tokens(); got != int64(length/BytesPerToken) || parsed != 1 {
+		if got := text.Tokens(); got != int64(length/estimate.BytesPerToken) || parsed != 1 {
 			t.Errorf("%s: %d tokens for %d bytes, and %d events were parsed", tc.event, got, length, parsed)
 		}
 	}
 }
 
-func TestText_CountsEachTextOnce(t *testing.T) {
+func TestEstimateText_CountsEachTextOnce(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 400)
 	message := `{"type":"message","content":[{"type":"output_text","text":"` + long + `"}]}`
@@ -93,7 +94,7 @@ func TestText_CountsEachTextOnce(t *testing.T) {
 		"an unknown format": {"/v1/chat/completions", []string{`{"generation":"` + long + `"}`}, 100},
 	} {
 		w, rt := findRoute(t, tc.path)
-		var text Text
+		var text estimate.Text
 		for _, data := range tc.events {
 			addEvent(&text, w, rt, data)
 		}
@@ -103,11 +104,11 @@ func TestText_CountsEachTextOnce(t *testing.T) {
 	}
 }
 
-func TestText_SimilarEventThatIsCutOff(t *testing.T) {
+func TestEstimateText_SimilarEventThatIsCutOff(t *testing.T) {
 	t.Parallel()
 	const data = `{"choices":[{"delta":{"content":"a\u00e7\\"}}]}`
 	w, rt := findRoute(t, "/v1/chat/completions")
-	var text Text
+	var text estimate.Text
 	addEvent(&text, w, rt, data)
 	event := []byte("data: " + data)
 	for n := range len(event) - len(`}}]}`) {

@@ -1,14 +1,16 @@
-package settings
+package gateway_test
 
 import (
 	"slices"
 	"testing"
+
+	"andon/internal/gateway/settings"
 )
 
-func TestCheck_IdentityHeadersAndOrigins(t *testing.T) {
+func TestSettingsCheck_IdentityHeadersAndOrigins(t *testing.T) {
 	t.Parallel()
-	g := Default()
-	g.Identity.Headers = IdentityHeaders{Org: "X-Tenant", User: "X-User", Key: "off", ClaimedUsers: []string{"authorization"}, Sessions: []string{"a b"}}
+	g := settings.Default()
+	g.Identity.Headers = settings.IdentityHeaders{Org: "X-Tenant", User: "X-User", Key: "off", ClaimedUsers: []string{"authorization"}, Sessions: []string{"a b"}}
 	g.CORS.Origins = []string{"*", "http://localhost:3000", "https://acme.example/", "acme.example", "https://*.acme.example", "null"}
 	var got []string
 	for _, fault := range g.Check() {

@@ -1,4 +1,4 @@
-package fault
+package wires_test
 
 import (
 	"bytes"
@@ -11,10 +11,11 @@ import (
 
 	"andon/internal/lib/publicdata"
 	"andon/internal/wire"
+	"andon/internal/wire/fault"
 )
 
 // In streams that providers have really sent, the opening has no output, and only the recorded error is a failure.
-func TestRecordedStreams(t *testing.T) {
+func TestFault_RecordedStreams(t *testing.T) {
 	folder := publicdata.Path(t, "vercel-ai-fixtures")
 	files, _ := filepath.Glob(folder + "/*/*.chunks.txt")
 	more, _ := filepath.Glob(folder + "/*/*/*.chunks.txt")
@@ -31,8 +32,8 @@ func TestRecordedStreams(t *testing.T) {
 		isOpening, failed := true, false
 		for line := range bytes.Lines(stream) {
 			data := bytes.TrimSpace(line)
-			failed = failed || Judge(rt, ReadEvent(w, rt, data, data)).IsFailure()
-			isOpening = isOpening && IsOpening(data)
+			failed = failed || fault.Judge(rt, fault.ReadEvent(w, rt, data, data)).IsFailure()
+			isOpening = isOpening && fault.IsOpening(data)
 			if !isOpening {
 				if bytes.Contains(data, []byte(`"type":"response.created"`)) && bytes.HasPrefix(stream, line) && jsontext.Value(data).IsValid() {
 					t.Errorf("%s: the first event counts as content", file)

@@ -1,4 +1,4 @@
-package settings
+package gateway_test
 
 import (
 	"testing"
@@ -6,17 +6,18 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"andon/correction"
+	"andon/internal/gateway/settings"
 	"andon/internal/lib/words/wordstest"
 )
 
-func TestCheckNamesFieldsAndWhatIsAllowed(t *testing.T) {
-	g := Default()
+func TestSettings_CheckNamesFieldsAndWhatIsAllowed(t *testing.T) {
+	g := settings.Default()
 	if faults := g.Check(); faults != nil {
 		t.Errorf("the defaults are wrong: %v", faults)
 	}
 	g.Identity.Mode = "header"
-	g.Upstreams = []Upstream{{Name: "u", Wire: "openai", BaseURL: "https://api.openai.com", Account: "maybe"}}
-	g.Models = []Model{{Name: "a", Upstream: "u", Fallback: "b"}, {Name: "b", Upstream: "u", Fallback: "a"}}
+	g.Upstreams = []settings.Upstream{{Name: "u", Wire: "openai", BaseURL: "https://api.openai.com", Account: "maybe"}}
+	g.Models = []settings.Model{{Name: "a", Upstream: "u", Fallback: "b"}, {Name: "b", Upstream: "u", Fallback: "a"}}
 	want := []correction.FieldError{
 		{Field: "identity.trusted_proxies", Detail: "is required...mode header..."},
 		{Field: "upstreams[0].account", Detail: `unknown value "maybe"`, Allowed: []string{"pass", "refuse"}},

@@ -1,4 +1,4 @@
-package tracing
+package app_test
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"andon/internal/app/tracing"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/wire"
@@ -74,7 +75,7 @@ func setVariables(t *testing.T, text string) {
 }
 
 func start(t *testing.T, s settings.Tracing, log io.Writer) (telemetry.Tracer, *telemetry.Sink) {
-	tracer, sink, err := Start(t.Context(), &settings.Gateway{Name: "gw-1", Tracing: s}, "test", slog.New(slog.NewTextHandler(log, nil)))
+	tracer, sink, err := tracing.Start(t.Context(), &settings.Gateway{Name: "gw-1", Tracing: s}, "test", slog.New(slog.NewTextHandler(log, nil)))
 	if err != nil || tracer == nil {
 		t.Fatalf("tracing is off: %v", err)
 	}
@@ -93,7 +94,7 @@ func readStrings(attributes []*common.KeyValue) map[string]string {
 	return values
 }
 
-func TestStart_ExportsSpansAtShutdown(t *testing.T) {
+func TestTracingStart_ExportsSpansAtShutdown(t *testing.T) {
 	c, httpURL, grpcURL := startCollector(t)
 	for _, way := range []struct {
 		setting   settings.Tracing
@@ -132,7 +133,7 @@ func TestStart_ExportsSpansAtShutdown(t *testing.T) {
 	}
 }
 
-func TestStart_VariablesThatLeaveTracingOff(t *testing.T) {
+func TestTracingStart_VariablesThatLeaveTracingOff(t *testing.T) {
 	_, url, _ := startCollector(t)
 	on := "EXPORTER_OTLP_ENDPOINT=" + url
 	for variables, invalid := range map[string]bool{
@@ -144,14 +145,14 @@ func TestStart_VariablesThatLeaveTracingOff(t *testing.T) {
 		strings.Replace(on, "http://", "", 1): true,
 	} {
 		setVariables(t, variables)
-		tracer, sink, err := Start(t.Context(), &settings.Gateway{}, "test", slog.New(slog.DiscardHandler))
+		tracer, sink, err := tracing.Start(t.Context(), &settings.Gateway{}, "test", slog.New(slog.DiscardHandler))
 		if tracer != nil || sink != nil || (err != nil) != invalid {
 			t.Errorf("%q: tracer %v, error %v", variables, tracer, err)
 		}
 	}
 }
 
-func TestTracer_FollowsTheSampler(t *testing.T) {
+func TestTracingTracer_FollowsTheSampler(t *testing.T) {
 	_, url, _ := startCollector(t)
 	for _, c := range []struct {
 		variables string
@@ -172,7 +173,7 @@ func TestTracer_FollowsTheSampler(t *testing.T) {
 	}
 }
 
-func TestStart_FailingCollectorIsLoggedOnce(t *testing.T) {
+func TestTracingStart_FailingCollectorIsLoggedOnce(t *testing.T) {
 	_, url, _ := startCollector(t) // It refuses exports without the header Tenant.
 	setVariables(t, "BSP_MAX_EXPORT_BATCH_SIZE=1")
 	var log bytes.Buffer

@@ -1,8 +1,9 @@
-package spend
+package gateway_test
 
 import (
 	"testing"
 
+	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -15,7 +16,7 @@ func newLongPrice() *order.Price {
 }
 
 func TestTariff_ASumOfShortPromptsIsNoLongPrompt(t *testing.T) {
-	tariff := Tariff{Price: newLongPrice()}
+	tariff := spend.Tariff{Price: newLongPrice()}
 	if got := tariff.CountBatch(1_000_000, 0, 1000); got != 1_000_000 {
 		t.Errorf("a batch of short prompts costs %d", got)
 	}
@@ -39,7 +40,7 @@ func TestTariff_AffordableOutputUsesTheRatesOfTheRequest(t *testing.T) {
 		{nil, 1_202_000, 300_000, 100},
 		{&order.Breakdown{AudioOutput: 1}, 8200, 100, 100},
 	} {
-		if got := (Tariff{Price: price, Asked: c.asked}).AffordableOutput(c.amount, c.input); got != c.want {
+		if got := (spend.Tariff{Price: price, Asked: c.asked}).AffordableOutput(c.amount, c.input); got != c.want {
 			t.Errorf("%+v buys %d tokens", c, got)
 		}
 	}
