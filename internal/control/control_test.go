@@ -138,7 +138,18 @@ func (l *lockedBuffer) String() string {
 
 func newWorld(t testing.TB, config func(*core.Config)) *world {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), logs: &lockedBuffer{}, config: config, cached: *cacheEverywhere}
+	return newWorldWithClock(t, nil, config)
+}
+
+// newWorldAt returns a world whose clock stands at now until the test advances it.
+func newWorldAt(t testing.TB, now time.Time, config func(*core.Config)) *world {
+	t.Helper()
+	return newWorldWithClock(t, &clock{now: now}, config)
+}
+
+func newWorldWithClock(t testing.TB, clock *clock, config func(*core.Config)) *world {
+	t.Helper()
+	w := &world{t: t, dir: t.TempDir(), clock: clock, logs: &lockedBuffer{}, config: config, cached: *cacheEverywhere}
 	skey, vkey, err := ledger.NewSigner("example.com/andon")
 	must(t, err)
 	w.vkey = vkey
@@ -480,4 +491,22 @@ func jsonText(v any) string {
 		return fmt.Sprint(err)
 	}
 	return string(b)
+}
+
+// writeEntry adds an entry to the ledger without the checks of a command.
+func (w *world) writeEntry(kind string, body any) {
+	w.t.Helper()
+	_, err := w.c.Execute(w.t.Context(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: kind, Body: body}}, nil
+	})
+	must(w.t, err)
+}
+
+// changeState changes the state without an entry, while no command runs.
+func (w *world) changeState(change func(*state.State)) {
+	w.c.Command.Lock()
+	defer w.c.Command.Unlock()
+	w.c.Lock()
+	defer w.c.Unlock()
+	change(w.c.State)
 }

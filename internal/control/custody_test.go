@@ -79,11 +79,7 @@ func (w *world) asIs(token, method, path, body string) (*api.Problem, custody.Ca
 
 // clocked returns a world whose clock the test sets.
 func clocked(t *testing.T) *world {
-	w := newWorld(t, nil)
-	w.stop()
-	w.clock = &clock{now: time.Now()}
-	w.start()
-	return w
+	return newWorldAt(t, time.Now(), nil)
 }
 
 func TestCustodyFromStopToCertificate(t *testing.T) {

@@ -1,10 +1,12 @@
 package control
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"andon/api"
+	"andon/order"
 )
 
 // TestADecisionSaysWhatNarrowsACorrection checks the lines on what is in force, which include
@@ -69,5 +71,20 @@ func TestWhatWaitsDoesNotCallADependantExcepted(t *testing.T) {
 	w.ok(200, "GET", "/overview", "", &v)
 	if text := jsonText(v.Waiting); len(stop.Held) == 0 || !strings.Contains(text, "ratification") || strings.Contains(text, "except org") {
 		t.Error(stop.Held, text)
+	}
+}
+
+func TestAnOrgIsNamedOnceAmongTheDependants(t *testing.T) {
+	t.Parallel()
+	w := clocked(t)
+	w.gate("gw-1", true).records(order.Preview{Recorded: 6, Requests: 6, Refused: 6, Reached: 6, ByKey: []order.Reach{
+		{Name: "k-1", Org: "globex", Criticality: "low", Requests: 3, Of: 3},
+		{Name: "k-2", Org: "globex", Criticality: "high", Requests: 2, Of: 2},
+		{Name: "k-3", Org: "acme", Requests: 1, Of: 1},
+	}})
+	w.open(`{"title":"t"}`)
+	v := w.decision("POST", "/decisions", asking(`,"incident":"i-1"`, stopIt))
+	if got := v.Options[1].Seen.Each[0].Reach.Dependants; !slices.Equal(got, []string{"globex (high)", "acme (unknown)"}) {
+		t.Error(got)
 	}
 }

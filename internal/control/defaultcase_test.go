@@ -104,3 +104,24 @@ func TestDefaultCases_UsageSurvivesRestarts(t *testing.T) {
 		t.Errorf("signals %v, want one for each key", ids)
 	}
 }
+
+func TestDefaultCaseStartsFromItsRequest(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	g := w.gate("gw-1", true)
+	asks := make(chan order.TraitsAsk, 16)
+	hear(g, order.SubjectTraits, func(q *order.TraitsAsk) *order.Traits {
+		asks <- *q
+		return &order.Traits{Gateway: g.name}
+	})
+	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{Requests: true, Related: true}})
+	w.receiveSignals(1, order.GatewaySignal{Type: "traffic.campaign", Source: "traffic", Key: "k-1", Request: "r-1", Data: map[string]string{"callers": "10"}})
+	w.awaitDefaultCase("t-1", "10 callers", "andon requests --like r-1")
+	w.do("POST", apiRoot+"/requests/like", `{"like":"t-1"}`, nil)
+	if len(asks) != 1 {
+		t.Fatalf("the gateway was asked %d times, want once", len(asks))
+	}
+	if q := <-asks; len(q.Requests) != 1 || len(q.Callers) != 0 {
+		t.Errorf("the search starts from %+v", q)
+	}
+}

@@ -28,10 +28,7 @@ const keeping = `{"name":"keeping","steps":[
 // playbooks.
 func takingWorld(t *testing.T, books ...string) *world {
 	t.Helper()
-	w := newWorld(t, func(c *core.Config) { c.Evidence = true })
-	w.stop()
-	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
-	w.start()
+	w := newWorldAt(t, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), func(c *core.Config) { c.Evidence = true })
 	if len(books) > 0 {
 		w.applyPlan(w.plan(books...), 0)
 	}

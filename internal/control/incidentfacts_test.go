@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -92,5 +93,25 @@ func TestAnIncidentFollowsItsCorrections(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestANextStepDoesNotRepeatALongTitle(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	tokens := w.rules(house, nil)
+	w.open(`{"title":"t"}`)
+	w.ok(201, "POST", "/corrections?evidence=skip&evidence_reason=r", stopInIncident, nil)
+	id := w.asked(tokens["com"], "/corrections/c-1/lift", `{"reason":"r"}`).ID
+	for title, want := range map[string]string{
+		"lift c-1":                     "approval request " + id + " is pending (lift c-1)",
+		strings.Repeat("restore ", 40): "approval request " + id + " is pending",
+	} {
+		w.changeState(func(s *state.State) { s.Authority.Acts[id].Says = title })
+		var v api.Incident
+		w.ok(200, "GET", "/incidents/i-1", "", &v)
+		if v.Step.Says != want {
+			t.Errorf("got %q, want %q", v.Step.Says, want)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/order"
 	"andon/plan"
 )
 
@@ -68,5 +69,28 @@ func TestPartsOfManyCorrections(t *testing.T) {
 	w.ok(200, "GET", fmt.Sprintf("/corrections?changed_after=%d", last.Revision-1), "", &newer)
 	if got := ids(newer.Corrections); got != "c-5 c-6" {
 		t.Errorf("after revision %d: %s", last.Revision-1, got)
+	}
+}
+
+func TestAShortOverviewNamesEachModelOnce(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	served := []string{"sim-large", "sim-small"}
+	for i, models := range [][]string{served[:1], served, served} {
+		w.c.fleet.Heartbeat(order.Beat{Gateway: fmt.Sprint("gw-", i+1), Models: models})
+	}
+	for _, step := range []struct{ query, want string }{
+		{"?brief=true&limit=5", "[[sim-large] [sim-small] []]"},
+		{"", "[[sim-large] [sim-large sim-small] [sim-large sim-small]]"}, // The short one has not changed the state.
+	} {
+		var o api.Overview
+		w.ok(200, "GET", "/overview"+step.query, "", &o)
+		var models [][]string
+		for _, p := range o.Points {
+			models = append(models, p.Models)
+		}
+		if got := fmt.Sprint(models); got != step.want {
+			t.Errorf("%q: got %s, want %s", step.query, got, step.want)
+		}
 	}
 }

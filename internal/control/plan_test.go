@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -20,17 +21,30 @@ import (
 	"andon/plan"
 )
 
-// examplePlan returns the example of a small company, after change.
-func examplePlan(t testing.TB, change func(*plan.Plan)) *plan.Plan {
-	t.Helper()
+// encodeExamplePlan returns the example of a small company as JSON, which is much faster to read than its files.
+var encodeExamplePlan = sync.OnceValues(func() ([]byte, error) {
 	files, err := plan.Example("company", time.Date(2026, 11, 26, 0, 0, 0, 0, time.UTC))
-	must(t, err)
+	if err != nil {
+		return nil, err
+	}
 	fsys := fstest.MapFS{}
 	for name, data := range files {
 		fsys[name] = &fstest.MapFile{Data: data}
 	}
 	p, err := plan.Load(fsys)
+	if err != nil {
+		return nil, err
+	}
+	return p.Canonical()
+})
+
+// examplePlan returns the example of a small company, after change.
+func examplePlan(t testing.TB, change func(*plan.Plan)) *plan.Plan {
+	t.Helper()
+	data, err := encodeExamplePlan()
 	must(t, err)
+	p := new(plan.Plan)
+	must(t, json.Unmarshal(data, p))
 	for i := range p.Authority { // tests begin with one operator, who could not create others under these rules
 		p.Authority[i].Acts = slices.DeleteFunc(p.Authority[i].Acts, func(a authority.Act) bool { return a == authority.Staff })
 	}

@@ -36,10 +36,7 @@ const book = `{"name":"leak","description":"Answers leak","vars":[{"name":"org"}
 // playWorld returns a world with a clock and a plan with these playbooks.
 func playWorld(t *testing.T, books ...string) *world {
 	t.Helper()
-	w := newWorld(t, nil)
-	w.stop()
-	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
-	w.start()
+	w := newWorldAt(t, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), nil)
 	w.applyPlan(w.plan(books...), 0)
 	return w
 }

@@ -29,11 +29,7 @@ func backdate(t time.Time, d time.Duration) time.Time {
 }
 
 func frozen(t *testing.T) *world {
-	w := newWorld(t, nil)
-	w.stop()
-	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
-	w.start()
-	return w
+	return newWorldAt(t, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), nil)
 }
 
 func (w *world) points() map[string]api.Point {

@@ -219,3 +219,29 @@ func TestACorrectionShowsItsHits(t *testing.T) {
 		t.Errorf("%s", jsonText(v))
 	}
 }
+
+// A gateway does not answer a question with a member that it does not know.
+func TestGatewaysAreAskedWithoutWhatOrdersLeaveOut(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	g := w.gate("gw-1", true)
+	questions := make(chan string, 2)
+	_, err := g.bus.Subscribe(order.SubjectLive, func(m bus.Msg) {
+		questions <- string(m.Data)
+		m.Respond(encoded(order.Preview{Gateway: g.name}))
+	})
+	must(t, err)
+	must(t, g.bus.Flush(t.Context()))
+	ask := func(cor correction.Correction) string {
+		_, err := w.c.preview.Preview(t.Context(), &cor)
+		must(t, err)
+		soon(t, "the gateway is asked", func() bool { return len(questions) > 0 })
+		return <-questions
+	}
+	plain := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "r"}
+	full := plain
+	full.Ticket, full.PseudonymKey, full.Needs = "https://tickets.example/7", "k-1", correction.KnownNeeds()
+	if got, want := ask(full), ask(plain); got != want {
+		t.Errorf("gateways are asked %s, want %s", got, want)
+	}
+}

@@ -17,11 +17,7 @@ import (
 // logWorld has a signal log on disk, and a clock that the test moves.
 func logWorld(t *testing.T) *world {
 	t.Helper()
-	w := newWorld(t, nil)
-	w.stop()
-	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
-	w.start()
-	return w
+	return newWorldAt(t, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), nil)
 }
 
 func (w *world) signalIDs(query string) (ids []string, after string) {

@@ -19,14 +19,11 @@ import (
 // limits the key for two hours then.
 func triggerWorld(t *testing.T, change func(*plan.Trigger), configure ...func(*core.Config)) *world {
 	t.Helper()
-	w := newWorld(t, func(c *core.Config) {
+	w := newWorldAt(t, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), func(c *core.Config) {
 		for _, f := range configure {
 			f(c)
 		}
 	})
-	w.stop()
-	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
-	w.start()
 	w.applyPlan(w.triggerPlan(change), 0)
 	return w
 }

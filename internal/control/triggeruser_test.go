@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/controlconfig"
 	"andon/plan"
 )
@@ -105,5 +107,24 @@ func TestTheWrongIDGetsAHint(t *testing.T) {
 	w.ok(201, "POST", "/corrections", block+`"scope":{"orgs":["acme"],"keys":["k-1"]}}`, &made)
 	if text := jsonText(made); !strings.Contains(text, "k-1 belongs to org") {
 		t.Errorf("a key of another org: %s", text)
+	}
+}
+
+func TestAPageDoesNotCallASuspendedContainmentInForce(t *testing.T) {
+	t.Parallel()
+	for want, restored := range map[string]correction.Scope{
+		"c-1 is suspended for some callers": {Orgs: []string{"acme"}},
+		"c-1 is suspended by":               {All: true},
+	} {
+		pager := newReceived(t, "pager", "page")
+		w := triggerWorld(t, nil, func(c *core.Config) { c.Alerts = []controlconfig.AlertEndpoint{pager.AlertEndpoint} })
+		pager.clock.Store(w.clock)
+		w.hits(w.key(`{"org":"acme"}`), 5)
+		soon(t, "the trigger has applied its containment", func() bool { return w.do("GET", apiRoot+"/corrections/c-1", "", nil).StatusCode == 200 })
+		w.changeState(func(s *state.State) {
+			s.Correction("c-1").Returned = []correction.Clause{{Stage: "s1", Scope: restored}}
+		})
+		w.clock.advance(time.Hour) // nobody has looked
+		soon(t, "a page says that "+want, func() bool { return strings.Contains(fmt.Sprint(pager.told(t)), want) })
 	}
 }

@@ -130,3 +130,16 @@ func TestAReviewThatNobodyCanDoSendsNoAlert(t *testing.T) {
 		})
 	}))
 }
+
+func TestWitnessAlarm_NotRepeatedAfterUpgrade(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	w.writeEntry(entry.TypeWitnessAlarmed, entry.AlarmedBody{Gateway: "gw-1", Detail: "it has seen another history of 7 entries"})
+	for i, text := range []string{"the gateway has seen another history of 7 entries", "the gateway has seen another history of 8 entries"} {
+		w.c.audit.NoteWitness("gw-1", order.Witness{Alarm: text})
+		w.c.audit.KeepSeen(t.Context())
+		if got := w.entriesOf(entry.TypeWitnessAlarmed); len(got) != i+1 {
+			t.Errorf("after %q: got %q, want %d entries", text, got, i+1)
+		}
+	}
+}

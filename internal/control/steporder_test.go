@@ -1,4 +1,4 @@
-package runs
+package control
 
 import (
 	"strings"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/execution/runs"
 	"andon/playbook"
 )
 
@@ -14,7 +15,7 @@ func TestAStepThatIsTakenTooEarlyNamesTheStepsBeforeIt(t *testing.T) {
 		Playbook: &playbook.Playbook{Steps: []playbook.Step{{Name: "tell-legal"}, {Name: "stop"}}},
 		Steps:    []playbook.StepState{{Name: "tell-legal", State: playbook.Ready}, {Name: "stop", State: playbook.Waiting}}}
 	for _, kind := range []string{playbook.StepHeld, playbook.StepDone} {
-		_, err := Happens(r, kind, playbook.Event{Run: r.ID, Step: "stop"}, time.Now(), "op-1")
+		_, err := runs.Happens(r, kind, playbook.Event{Run: r.ID, Step: "stop"}, time.Now(), "op-1")
 		if err == nil {
 			t.Fatalf("%s is accepted", kind)
 		}

@@ -1,4 +1,4 @@
-package export
+package control
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 	"andon/internal/lib/publicdata"
 )
 
-type document = map[string]any
+type jsonObject = map[string]any
 
 func readPublicData[T any](t *testing.T, name string) (v T) {
 	data, err := os.ReadFile(publicdata.Path(t, name))
@@ -39,12 +39,12 @@ func compileSchemas(t *testing.T) map[string]*jsonschema.Schema {
 		"task": "common/core", "event": "common/core", "impact": "common/core"} {
 		out[kind] = c.MustCompile("https://stix.example/schemas/" + name + ".json")
 	}
-	o := ocsfSchema{t, readPublicData[ocsfDefinition](t, "ocsf-1.8.0/dictionary.json").Attributes, document{}}
+	o := ocsfSchema{t, readPublicData[ocsfDefinition](t, "ocsf-1.8.0/dictionary.json").Attributes, jsonObject{}}
 	categories := readPublicData[ocsfDefinition](t, "ocsf-1.8.0/categories.json").Attributes
 	for _, name := range []string{"events/findings/incident_finding", "events/remediation/remediation_activity"} {
 		class, schema := readPublicData[ocsfDefinition](t, "ocsf-1.8.0/"+name+".json"), o.convert(name)
-		category, properties := categories[class.Category].UID, schema["properties"].(document)
-		properties["category_uid"], properties["class_uid"] = document{"const": category}, document{"const": category*1000 + class.UID}
+		category, properties := categories[class.Category].UID, schema["properties"].(jsonObject)
+		properties["category_uid"], properties["class_uid"] = jsonObject{"const": category}, jsonObject{"const": category*1000 + class.UID}
 		schema["$defs"] = o.objects
 		must(t, c.AddResource(name, schema))
 		out[class.Caption] = c.MustCompile(name)
@@ -63,7 +63,7 @@ type ocsfDefinition struct {
 	Type        string              `json:"type"`
 	IsArray     bool                `json:"is_array"`
 	Requirement string              `json:"requirement"`
-	Enum        document            `json:"enum"`
+	Enum        jsonObject          `json:"enum"`
 }
 
 type ocsfAttributes map[string]ocsfDefinition
@@ -83,13 +83,13 @@ func (a *ocsfAttributes) UnmarshalJSON(data []byte) error {
 type ocsfSchema struct {
 	t          *testing.T
 	dictionary ocsfAttributes
-	objects    document
+	objects    jsonObject
 }
 
-func (o ocsfSchema) convert(file string) document {
+func (o ocsfSchema) convert(file string) jsonObject {
 	folder, _, _ := strings.Cut(file, "/")
-	properties, required, layers := document{}, []any{}, map[string][]ocsfDefinition{}
-	schema := document{"type": "object", "properties": properties, "additionalProperties": file == "objects/object"}
+	properties, required, layers := jsonObject{}, []any{}, map[string][]ocsfDefinition{}
+	schema := jsonObject{"type": "object", "properties": properties, "additionalProperties": file == "objects/object"}
 	for file != folder+"/" {
 		d := readPublicData[ocsfDefinition](o.t, "ocsf-1.8.0/"+file+".json")
 		for name, attribute := range d.Attributes {
@@ -97,7 +97,7 @@ func (o ocsfSchema) convert(file string) document {
 		}
 		var options []any
 		for _, name := range d.Constraints["at_least_one"] {
-			options = append(options, document{"required": []any{name}})
+			options = append(options, jsonObject{"required": []any{name}})
 		}
 		if options != nil && schema["anyOf"] == nil {
 			schema["anyOf"] = options
@@ -111,7 +111,7 @@ func (o ocsfSchema) convert(file string) document {
 			a.Requirement, values = cmp.Or(layer.Requirement, a.Requirement), slices.AppendSeq(values, maps.Keys(layer.Enum))
 		}
 		if properties[name] = o.convertType(a.Type, values); a.IsArray {
-			properties[name] = document{"type": "array", "items": properties[name]}
+			properties[name] = jsonObject{"type": "array", "items": properties[name]}
 		}
 		if a.Requirement == "required" {
 			required = append(required, name)
@@ -121,7 +121,7 @@ func (o ocsfSchema) convert(file string) document {
 	return schema
 }
 
-func (o ocsfSchema) convertType(name string, values []string) document {
+func (o ocsfSchema) convertType(name string, values []string) jsonObject {
 	switch {
 	case name == "integer_t" && len(values) > 0:
 		var numbers []any
@@ -129,12 +129,12 @@ func (o ocsfSchema) convertType(name string, values []string) document {
 			n, _ := strconv.Atoi(value)
 			numbers = append(numbers, n)
 		}
-		return document{"enum": numbers}
+		return jsonObject{"enum": numbers}
 	case strings.HasSuffix(name, "_t"):
-		return document{"type": cmp.Or(map[string]string{"integer_t": "integer", "long_t": "integer", "timestamp_t": "integer", "boolean_t": "boolean"}[name], "string")}
+		return jsonObject{"type": cmp.Or(map[string]string{"integer_t": "integer", "long_t": "integer", "timestamp_t": "integer", "boolean_t": "boolean"}[name], "string")}
 	case o.objects[name] == nil:
 		o.objects[name] = true // Objects can contain themselves.
 		o.objects[name] = o.convert("objects/" + name)
 	}
-	return document{"$ref": "#/$defs/" + name}
+	return jsonObject{"$ref": "#/$defs/" + name}
 }

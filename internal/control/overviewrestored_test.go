@@ -1,4 +1,4 @@
-package overview
+package control
 
 import (
 	"net/http"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/overview"
 )
 
 // TestTheNextStepsAfterARestore checks the commands that are offered with and without a restore.
@@ -20,7 +21,7 @@ func TestTheNextStepsAfterARestore(t *testing.T) {
 		{}:  {"andon backups restore --help", "andon ledger witnesses"},
 		now: {"", "andon operators", "andon gateways", "andon ledger witnesses"},
 	} {
-		o, err := Make(fakeSource(func(_ string, into any) error {
+		o, err := overview.Make(fakeOverviewSource(func(_ string, into any) error {
 			switch v := into.(type) {
 			case *api.PointList:
 				v.Points = points

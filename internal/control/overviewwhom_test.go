@@ -1,7 +1,6 @@
-package overview
+package control
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -10,14 +9,14 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/internal/ops"
+	"andon/internal/control/overview"
 )
 
 // waitingOf returns what waits, given the answers of routes by their address or their path.
 func waitingOf(t *testing.T, answers map[string]string) []api.WaitingItem {
 	t.Helper()
 	answers["/points"], answers["/corrections"] = `{}`, `{}`
-	o, err := Make(fakeSource(func(address string, into any) error {
+	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")
 		for _, key := range []string{address, path} {
 			if answers[key] != "" {
@@ -81,15 +80,5 @@ func TestADeclinedRequestIsLeftOutOnceTheSameWasCarriedOut(t *testing.T) {
 	}
 	if !slices.Equal(got, []string{"a-5", "a-1"}) {
 		t.Error(got)
-	}
-}
-
-// fakeSource returns a source whose responses are filled in by read, which gets the path below /api/v1 and the query.
-func fakeSource(read func(address string, into any) error) Source {
-	return func(request ops.Message) (any, error) {
-		answers := request.Spec.Describe().Answers
-		into := reflect.New(reflect.TypeOf(answers[len(answers)-1].Body))
-		err := read(request.Target(), into.Interface())
-		return into.Elem().Interface(), err
 	}
 }

@@ -1,4 +1,4 @@
-package export
+package control
 
 import (
 	"fmt"
@@ -13,6 +13,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/entry"
+	"andon/internal/control/records/export"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/redact"
@@ -21,31 +22,25 @@ import (
 	"andon/ledger/ledgertest"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// history is a ledger with its state. Its reader is a responder.
-type history struct {
-	Source
+// exportHistory is a ledger with its state. Its reader is a responder.
+type exportHistory struct {
+	export.Source
 	t   *testing.T
 	now time.Time
 }
 
-func newHistory(t *testing.T) *history {
+func newExportHistory(t *testing.T) *exportHistory {
 	t.Parallel()
 	signer, _ := ledgertest.Keys(t, "example.com/andon")
 	reader := &state.Operator{}
 	reader.ID, reader.Roles = "op-2", authority.SetOf(authority.Responder)
 	s := state.New()
 	view := func(read func(*state.State)) { read(s) }
-	return &history{Source{s, view, ledgertest.Open(t, signer), reader}, t, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}
+	source := export.Source{State: s, View: view, Log: ledgertest.Open(t, signer), Reader: reader}
+	return &exportHistory{source, t, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}
 }
 
-func (h *history) write(kind string, body any) {
+func (h *exportHistory) write(kind string, body any) {
 	h.t.Helper()
 	data, err := json.Marshal(body)
 	must(h.t, err)
@@ -57,40 +52,40 @@ func (h *history) write(kind string, body any) {
 	must(h.t, err)
 }
 
-func (h *history) record(e incident.Event) { h.t.Helper(); h.write(e.Type(), e) }
+func (h *exportHistory) record(e incident.Event) { h.t.Helper(); h.write(e.Type(), e) }
 
-func on[S incident.Step](id string, step S) incident.Event {
+func onIncident[S incident.Step](id string, step S) incident.Event {
 	return &incident.On[S]{Incident: id, Step: step}
 }
 
-func (h *history) open(spec incident.OpenSpec) string {
+func (h *exportHistory) open(spec incident.OpenSpec) string {
 	id := h.State.Book().NextIncident()
 	h.record(&incident.Opened{Incident: id, OpenSpec: spec})
 	return id
 }
 
-func (h *history) stop(in, model, reason string) string {
+func (h *exportHistory) stop(in, model, reason string) string {
 	id := fmt.Sprint("c-", h.State.CountCorrections()+1)
 	h.write(entry.TypeCreated, entry.CreatedBody{Correction: correction.Correction{ID: id, Kind: correction.Stop, Params: correction.Params{Level: "L2"},
 		Scope: correction.Scope{Models: []string{model}}, Incident: in, Reason: reason}})
 	return id
 }
 
-func (h *history) redact(id string, rule redact.Rule) {
+func (h *exportHistory) redact(id string, rule redact.Rule) {
 	rule.Category = "security"
-	h.record(on(id, incident.Redacted{Rule: rule, Reason: "not fixed"}))
+	h.record(onIncident(id, incident.Redacted{Rule: rule, Reason: "not fixed"}))
 }
 
-func (h *history) exportSTIX(id string) (objects []document) {
+func (h *exportHistory) exportSTIX(id string) (objects []jsonObject) {
 	var out strings.Builder
 	must(h.t, h.WriteSTIX(h.t.Context(), &out, id, h.now))
 	must(h.t, json.Unmarshal([]byte(out.String()), &struct {
-		Objects *[]document `json:"objects"`
+		Objects *[]jsonObject `json:"objects"`
 	}{&objects}))
 	return objects
 }
 
-func (h *history) exportOCSF(from uint64) (events []document) {
+func (h *exportHistory) exportOCSF(from uint64) (events []jsonObject) {
 	var out strings.Builder
 	must(h.t, h.WriteOCSF(h.t.Context(), &out, from))
 	for line := range strings.Lines(out.String()) {
@@ -103,7 +98,7 @@ func (h *history) exportOCSF(from uint64) (events []document) {
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
 // addRandomIncident adds an incident with a redacted secret in every text. Each secret contains "zq".
-func (h *history) addRandomIncident(r *rand.Rand) string {
+func (h *exportHistory) addRandomIncident(r *rand.Rand) string {
 	book, secret := h.State.Book(), pick(r, "zq-7", `Zq "x" <&> y`, "Ölzq straße", `zq\n|%s`, "秘密zq")
 	text := func() string {
 		return pick(r, "", "see ", "«", "😀") + pick(r, secret, strings.ToUpper(secret)) + pick(r, "", "!", " and "+secret)
@@ -126,17 +121,17 @@ func (h *history) addRandomIncident(r *rand.Rand) string {
 		case 1:
 			h.write(pick(r, entry.TypeLifted, entry.TypeExpired), entry.ChangedBody{ID: h.stop(id, "large", text()), Reason: text()})
 		case 2:
-			h.record(on(id, incident.Described{Title: text()}))
+			h.record(onIncident(id, incident.Described{Title: text()}))
 		case 3:
-			h.record(on(id, incident.TimeChange{Name: pick(r, "started_at", "ended_at"), Value: pick(r, "2026", "2026-11-26", "2026-11-26T14:05Z"), Reason: text()}))
+			h.record(onIncident(id, incident.TimeChange{Name: pick(r, "started_at", "ended_at"), Value: pick(r, "2026", "2026-11-26", "2026-11-26T14:05Z"), Reason: text()}))
 		}
 	}
 	if r.IntN(4) == 0 {
 		h.record(&incident.Merged{Incident: h.open(incident.OpenSpec{Title: text()}), Into: id, Reason: text()})
 	}
 	if r.IntN(2) == 0 {
-		h.record(on(id, incident.StatusChange{To: incident.StatusResolved}))
-		h.record(on(id, incident.Closed{Reason: incident.CloseResolved, Text: text()}))
+		h.record(onIncident(id, incident.StatusChange{To: incident.StatusResolved}))
+		h.record(onIncident(id, incident.Closed{Reason: incident.CloseResolved, Text: text()}))
 	}
 	h.redact(id, pick(r, redact.Rule{Text: secret}, redact.Rule{Digest: redact.NewDigest(secret, id)}))
 	if r.IntN(3) == 0 {
@@ -146,8 +141,8 @@ func (h *history) addRandomIncident(r *rand.Rand) string {
 }
 
 func TestExports_OfRandomIncidents(t *testing.T) {
-	h, r := newHistory(t), rand.New(rand.NewPCG(1, 2))
-	var all []document
+	h, r := newExportHistory(t), rand.New(rand.NewPCG(1, 2))
+	var all []jsonObject
 	for range 200 {
 		id := h.addRandomIncident(r)
 		objects, ids := h.exportSTIX(id), map[any]bool{nil: true}
@@ -168,7 +163,7 @@ func TestExports_OfRandomIncidents(t *testing.T) {
 	}
 	t.Run("official schemas", func(t *testing.T) {
 		for kind, schema := range compileSchemas(t) {
-			own := slices.DeleteFunc(slices.Clone(all), func(o document) bool { return o["type"] != kind && o["class_name"] != kind })
+			own := slices.DeleteFunc(slices.Clone(all), func(o jsonObject) bool { return o["type"] != kind && o["class_name"] != kind })
 			if len(own) < 100 {
 				t.Fatalf("only %d of kind %s", len(own), kind)
 			}
@@ -183,14 +178,14 @@ func TestExports_OfRandomIncidents(t *testing.T) {
 }
 
 func TestOCSF_ShowsEachEntryAsItWas(t *testing.T) {
-	h := newHistory(t)
+	h := newExportHistory(t)
 	id := h.open(incident.OpenSpec{Title: "first", Severity: incident.Sev3})
-	h.record(on(id, incident.Described{Title: "second"}))
-	h.record(on(id, incident.SeverityChange{Severity: incident.Sev2}))
+	h.record(onIncident(id, incident.Described{Title: "second"}))
+	h.record(onIncident(id, incident.SeverityChange{Severity: incident.Sev2}))
 	h.write(entry.TypeLifted, entry.ChangedBody{ID: h.stop(id, "large", "r")})
 	h.record(&incident.Merged{Incident: h.open(incident.OpenSpec{Title: "other", Severity: incident.Sev1}), Into: id, Reason: "r"})
-	h.record(on(id, incident.StatusChange{To: incident.StatusResolved}))
-	h.record(on(id, incident.Closed{Reason: incident.CloseResolved}))
+	h.record(onIncident(id, incident.StatusChange{To: incident.StatusResolved}))
+	h.record(onIncident(id, incident.Closed{Reason: incident.CloseResolved}))
 	h.stop(h.open(incident.OpenSpec{Title: "practice", Kind: incident.Exercise}), "large", "r")
 	h.stop(h.open(incident.OpenSpec{Title: "hidden", Marking: &incident.Marking{Need: &incident.Need{Operators: []string{"op-1"}}}}), "large", "r")
 
@@ -201,7 +196,7 @@ func TestOCSF_ShowsEachEntryAsItWas(t *testing.T) {
 		if name == nil {
 			name = e["message"]
 		}
-		got = append(got, fmt.Sprintf("%v %v %v %v", e["metadata"].(document)["sequence"], e["type_uid"], name, e["severity_id"]))
+		got = append(got, fmt.Sprintf("%v %v %v %v", e["metadata"].(jsonObject)["sequence"], e["type_uid"], name, e["severity_id"]))
 	}
 	want := []string{"0 200501 first 3", "1 200502 second 3", "2 200502 second 4", "3 700101 c-1 1", "4 700103 c-1 1",
 		"5 200501 other 5", "6 200503 other 5", "6 200502 second 5", "7 200502 second 5", "8 200503 second 5"}
@@ -214,11 +209,11 @@ func TestOCSF_ShowsEachEntryAsItWas(t *testing.T) {
 }
 
 func TestSTIX_RedactionsFollowMergesAndSplits(t *testing.T) {
-	h := newHistory(t)
+	h := newExportHistory(t)
 	spec := incident.OpenSpec{Title: "alpha beta gamma"}
 	a, b := h.open(spec), h.open(spec)
 	before := h.exportSTIX(b)[1]
-	expect := func(id string) document {
+	expect := func(id string) jsonObject {
 		t.Helper()
 		o := h.exportSTIX(id)[1]
 		if o["name"] != "[redacted: security] [redacted: security] gamma" {
@@ -234,14 +229,14 @@ func TestSTIX_RedactionsFollowMergesAndSplits(t *testing.T) {
 		t.Errorf("%v is not a new version of %v", after, before)
 	}
 	h.record(&incident.Split{Incident: "i-3", From: b, SplitSpec: incident.SplitSpec{OpenSpec: spec, Reason: "r"}})
-	h.record(on(a, incident.Reopened{Reason: "r"})) // Undoing the merge loosens nothing.
+	h.record(onIncident(a, incident.Reopened{Reason: "r"})) // Undoing the merge loosens nothing.
 	for _, id := range []string{a, b, "i-3"} {
 		expect(id)
 	}
 }
 
 func TestSTIX_OmitsSignalsWithAStricterLabel(t *testing.T) {
-	h := newHistory(t)
+	h := newExportHistory(t)
 	h.record(&incident.SignalReceived{Signal: "s-1", Case: "t-1",
 		SignalSpec: incident.SignalSpec{Type: "safety.alert", Source: "x", Title: "strict", ObservedAt: h.now, Marking: &incident.Marking{TLP: "AMBER+STRICT"}}})
 	if objects := h.exportSTIX(h.open(incident.OpenSpec{Title: "open", Cases: []string{"t-1"}, Marking: &incident.Marking{TLP: "GREEN"}})); len(objects) != 2 {
