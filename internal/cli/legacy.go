@@ -196,12 +196,14 @@ func addOldSpellings(andon *cobra.Command, replaced ...*cobra.Command) {
 		cmd.Aliases = append(cmd.Aliases, aliases...)
 	}
 	moved := map[*cobra.Command]bool{}
-	for _, old := range oldCommands {
-		moved[commandAt(andon, old.current)] = true
+	originals := make([]*cobra.Command, len(oldCommands))
+	for i, old := range oldCommands {
+		originals[i] = commandAt(andon, old.current)
+		moved[originals[i]] = true
 	}
 	hidden := replaced
-	for _, old := range oldCommands {
-		current := commandAt(andon, old.current)
+	for i, old := range oldCommands {
+		current := originals[i]
 		current.SuggestFor = append(current.SuggestFor, old.released)
 		cmd := copyAsReleased(current, old.released, moved)
 		cmd.Aliases = slices.Clone(old.aliases)
@@ -242,6 +244,9 @@ func joinHaltDrill(andon *cobra.Command) {
 	drill.Long = run.Long
 	drill.Example = run.Example
 	drill.RunE = run.RunE
+	shared := drill.Flags()
+	drill.ResetFlags() // andon plan drills must not get the flags of run.
+	drill.Flags().AddFlagSet(shared)
 	drill.Flags().AddFlagSet(run.Flags())
 	term.KeepAction(drill)
 }

@@ -64,10 +64,11 @@ func TestSuggestedCommand_MeansExactlyItsValue(t *testing.T) {
 			t.Parallel()
 			f := newFake(t)
 			var lines []string
+			showCase := newCaseViewer(t, f)
 			for i, value := range values {
 				id := "t-" + strconv.Itoa(i+1)
 				f.on("GET /cases/"+id, 200, toJSON(t, api.TriageCase{ID: id, Status: "promoted", Step: &api.Step{Action: s.action(value)}}))
-				lines = append(lines, printedAfter(t, f, "next: ", "cases", "show", id))
+				lines = append(lines, showCase(id).lineAfter(t, "next: "))
 			}
 			for i, args := range readByShell(t, lines) {
 				want := any(values[i])
@@ -79,6 +80,20 @@ func TestSuggestedCommand_MeansExactlyItsValue(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// newCaseViewer returns a function that runs andon cases show. All its runs share one command tree, which takes
+// longer to build than the command takes to run.
+func newCaseViewer(t *testing.T, f *fake) func(id string) result {
+	c := &term.Command{Env: term.Env{Now: noonNow, Lookup: lookUpToken}}
+	andon := root(c)
+	return func(id string) result {
+		var out, errs strings.Builder
+		c.Stdout, c.Stderr = &out, &errs
+		c.Args = []string{"--server", f.URL, "cases", "show", id}
+		code := c.Run(t.Context(), andon)
+		return result{code, out.String(), errs.String(), c.Args}
 	}
 }
 
@@ -149,22 +164,29 @@ func toJSON[T any](t *testing.T, v T) string {
 // runWithToken runs a command that has to name the control plane itself, so that printed commands repeat --server.
 func runWithToken(t *testing.T, args ...string) result {
 	t.Helper()
-	return runWith(t, term.Env{Args: args, Lookup: func(name string) (string, bool) {
-		value, ok := map[string]string{"ANDON_TOKEN": token}[name]
-		return value, ok
-	}})
+	return runWith(t, term.Env{Args: args, Lookup: lookUpToken})
+}
+
+func lookUpToken(name string) (string, bool) {
+	value, ok := map[string]string{"ANDON_TOKEN": token}[name]
+	return value, ok
 }
 
 // printedAfter runs a command, and returns the rest of the line that begins with a label.
 func printedAfter(t *testing.T, f *fake, label string, args ...string) string {
 	t.Helper()
-	r := runWithToken(t, append([]string{"--server", f.URL}, args...)...)
+	return runWithToken(t, append([]string{"--server", f.URL}, args...)...).lineAfter(t, label)
+}
+
+// lineAfter returns the rest of the line of output that begins with a label.
+func (r result) lineAfter(t *testing.T, label string) string {
+	t.Helper()
 	for line := range strings.Lines(r.out) {
 		if rest, ok := strings.CutPrefix(line, label); ok {
 			return strings.TrimSuffix(rest, "\n")
 		}
 	}
-	t.Fatalf("%q prints no line with %q:\n%s%s", args, label, r.out, r.err)
+	t.Fatalf("%q prints no line with %q:\n%s%s", r.args, label, r.out, r.err)
 	return ""
 }
 

@@ -98,6 +98,7 @@ func TestTree_IsSmallAndRegular(t *testing.T) {
 func TestTree_OldSpellingsDoTheSame(t *testing.T) {
 	t.Chdir(t.TempDir())
 	andon, reachedServer := root(&term.Command{}), 0
+	f := newFake(t)
 	for old, path := range newSpellings() {
 		oldCmd, newCmd := commandAt(andon, old), commandAt(andon, path)
 		if was, is := oldCmd.LocalFlags().FlagUsages(), newCmd.LocalFlags().FlagUsages(); was != is {
@@ -110,10 +111,9 @@ func TestTree_OldSpellingsDoTheSame(t *testing.T) {
 			continue
 		}
 		run := func(spelling string) (outcome []string) {
-			f := newFake(t)
-			defer f.Close()
+			before := len(f.seen)
 			r := f.run(t, slices.Concat(strings.Fields(spelling), shellWords(arguments), []string{"-o", "json"})...)
-			for _, request := range f.seen {
+			for _, request := range f.seen[before:] {
 				outcome = append(outcome, fmt.Sprint(request.line, request.query, request.body))
 			}
 			return append(outcome, fmt.Sprint(r.code, r.out))

@@ -66,6 +66,13 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 	run("verify", "--data", dir, "--witness", keys[1], "-o", "json").want(t, 0, `"cosigned_entries":3`)
 	run("verify", "--data", dir, "--checkpoint", checkpoint).want(t, 0, "sound: 4 entries")
 	run("verify", "--data", dir, "--trusted", checkpoint).want(t, 0, "sound: 4 entries")
+	for _, edited := range []string{strings.TrimSpace(both), "\n" + both + "\n", "\ufeff" + strings.ReplaceAll(both, "\n", "\r\n")} {
+		run("verify", "--data", dir, "--checkpoint", keep("edited", edited)).want(t, 0, "sound: 4 entries")
+	}
+	unsigned, _, _ := strings.Cut(both, "\n\n")
+	for _, incomplete := range []string{"", unsigned + "\n"} {
+		run("verify", "--data", dir, "--checkpoint", keep("edited", incomplete)).want(t, 1, "is empty or is not a signed audit log checkpoint")
+	}
 	stranger, err := witness.NewCosigner("x")
 	if err != nil {
 		t.Fatal(err)
@@ -112,6 +119,17 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 	pub := keep("ledger.pub", vkey)
 	run("verify", "--data", dir, "--public-key", pub).want(t, 0, "sound: 1 entry")
 	run("verify", "--data", dir, "--public-key", pub, "--checkpoint", checkpoint).want(t, 1, "rolled back: the checkpoint...covers 3 entries")
+}
+
+// After a restore, a witness can have cosigned more entries than the audit log has.
+func TestLedgerWitnesses_WitnessIsAhead(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("GET /ledger/witnesses", 200, `{"size":10,"witnesses":[{"name":"gw-1","size":14},{"name":"gw-2","size":10}]}`)
+	r := f.run(t, "ledger", "witnesses")
+	r.want(t, 0, "4 ahead")
+	if strings.Count(r.out, "ahead") != 1 {
+		t.Errorf("only gw-1 is ahead:\n%s", r.out)
+	}
 }
 
 func TestLedgerWitnesses(t *testing.T) {

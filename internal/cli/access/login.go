@@ -350,7 +350,7 @@ func (c *command) stepUp(cmd *cobra.Command, browser, device bool) error {
 // stepUpAtIssuer logs in again at the identity provider. Unless a flag has chosen the flow, it prefers this machine's
 // browser, because some providers ignore the request for a new authentication in the device flow.
 func (c *command) stepUpAtIssuer(ctx context.Context, cl *term.Client, browser, chosen bool) (api.Session, error) {
-	remote, display := desktopOf(c.Getenv, runtime.GOOS)
+	remote, display := term.DetectDesktop(c.Getenv, runtime.GOOS)
 	if !chosen {
 		browser = c.Interactive && display && !remote
 	}
@@ -362,10 +362,4 @@ func (c *command) stepUpAtIssuer(ctx context.Context, cl *term.Client, browser, 
 		return c.logIn(ctx, cl, "", true, true)
 	}
 	return s, err
-}
-
-// desktopOf reports whether the user is logged in over SSH, and whether this machine can show a browser.
-func desktopOf(getenv func(string) string, system string) (remote, display bool) {
-	return cmp.Or(getenv("SSH_CONNECTION"), getenv("SSH_CLIENT"), getenv("SSH_TTY")) != "",
-		system == "darwin" || system == "windows" || cmp.Or(getenv("DISPLAY"), getenv("WAYLAND_DISPLAY")) != ""
 }

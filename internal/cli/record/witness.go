@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/mod/sumdb/note"
@@ -105,38 +104,6 @@ func (c *command) readVerifyOptions(a *assurance) (o ledger.VerifyOptions, err e
 		}
 	}
 	return o, nil
-}
-
-// progress prints the progress of a long check to stderr, starting after two seconds: on a terminal
-// it updates one line, else it prints a line every few seconds.
-func (c *command) progress() (step func(done, total uint64), end func()) {
-	begun, last, wrote := time.Now(), time.Time{}, false
-	every := 3 * time.Second
-	if c.Interactive {
-		every = 200 * time.Millisecond
-	}
-	step = func(done, total uint64) {
-		now := time.Now()
-		if c.Output == "json" || now.Sub(begun) < 2*time.Second || now.Sub(last) < every {
-			return
-		}
-		last = now
-		text := fmt.Sprintf("Checked %d audit log entries", done)
-		if total > 0 {
-			text = fmt.Sprintf("Checked %d of %d audit log entries (%d%%)", done, total, done*100/total)
-		}
-		if !c.Interactive {
-			fmt.Fprintln(c.Stderr, text)
-			return
-		}
-		wrote = true
-		fmt.Fprintf(c.Stderr, "\r%-60s", text)
-	}
-	return step, func() {
-		if wrote {
-			fmt.Fprintf(c.Stderr, "\r%-60s\r", "")
-		}
-	}
 }
 
 func (c *command) ledgerWitnessesCmd() *cobra.Command {

@@ -28,11 +28,11 @@ func (f *ScopeFlags) Add(cmd *cobra.Command, keyFlag string) {
 		if name == "key" {
 			name = keyFlag
 		}
-		fs.StringSliceVar(f.reach.Values(d), name, nil, "match these "+d.Description())
-		fs.StringSliceVar(f.spare.Values(d), "except-"+name, nil, "")
+		term.AddListFlag(fs, f.reach.Values(d), name, "match these "+d.Description())
+		term.AddListFlag(fs, f.spare.Values(d), "except-"+name, "")
 		_ = fs.MarkHidden("except-" + name)
 	}
-	fs.StringSliceVar(&f.apps, term.App, nil, "match these applications (short for --attribute app=NAME)")
+	term.AddListFlag(fs, &f.apps, term.App, "match these applications (short for --attribute app=NAME)")
 	fs.StringVar(&f.reach.When, "when", "", "match requests for which this CEL expression is true, such as 'messages > 50'")
 	fs.StringVar(&f.spare.When, "except-when", "", "")
 	_ = fs.MarkHidden("except-when")

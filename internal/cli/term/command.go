@@ -103,13 +103,15 @@ func (c *Command) SetUpRoot(root *cobra.Command) {
 	f.StringVarP(&c.Output, "output", "o", "text", "output format: text or json")
 	_ = f.SetAnnotation("dev", restricting, []string{"true"}) // it would be another installation
 	root.SetFlagErrorFunc(c.wrongFlag)
-	nameEmpty(root)
+	nameEmpty(root, f)
+	for _, cmd := range Descendants(root) {
+		nameEmpty(cmd, cmd.Flags())
+	}
 	explainArguments(root)
 	c.readIDs(root)
 	c.addNouns(root)
 	c.addFirstPage(root)
 	c.addShow(root)
-	spellFlags(root, nil)
 	c.root = root
 }
 
@@ -118,6 +120,7 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 	if c.verb() == "" && slices.ContainsFunc(c.Args, func(a string) bool { return a == "--config" || strings.HasPrefix(a, "--config=") }) {
 		c.Args = append([]string{"serve"}, c.Args...) // as other gateways are started
 	}
+	spellFlags(root, c.Args, nil)
 	root.SetArgs(append([]string{}, c.Args...)) // not nil, for which cobra reads os.Args
 	c.enableColor()
 	root.SetIn(c.Stdin)

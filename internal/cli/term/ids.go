@@ -27,8 +27,11 @@ const noID = "-"
 func (c *Command) readIDs(root *cobra.Command) {
 	for _, cmd := range Descendants(root) {
 		own, known := IDPrefix(cmd)
+		if !known {
+			continue
+		}
 		prefixes, several := idArguments(cmd, own)
-		if !known || !slices.ContainsFunc(prefixes, func(prefix string) bool { return prefix != noID }) {
+		if !slices.ContainsFunc(prefixes, func(prefix string) bool { return prefix != noID }) {
 			continue
 		}
 		run := cmd.RunE

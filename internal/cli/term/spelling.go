@@ -1,6 +1,7 @@
 package term
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,10 +24,10 @@ func otherNumber(name string) string {
 // sameFlags maps flags to those that mean the same in other commands.
 var sameFlags = map[string][]string{"reason": {"note", "text"}, "note": {"reason"}, "for": {"expires"}, "expires": {"for"}}
 
-// spellFlags makes a command, and those below it, accept each flag in singular and plural, with
-// underscores, and by the name that it has in other commands: --roles for --role, --public_reason for
+// spellFlags makes a command, and those below it that args name, accept each flag in singular and plural,
+// with underscores, and by the name that it has in other commands: --roles for --role, --public_reason for
 // --public-reason, --reason for --note. above are the flags that it inherits.
-func spellFlags(cmd *cobra.Command, above map[string]bool) {
+func spellFlags(cmd *cobra.Command, args []string, above map[string]bool) {
 	inherited := map[string]bool{}
 	for name := range above {
 		inherited[name] = true
@@ -46,8 +47,10 @@ func spellFlags(cmd *cobra.Command, above map[string]bool) {
 		}
 		return pflag.NormalizedName(name)
 	})
-	for _, below := range cmd.Commands() {
-		spellFlags(below, inherited)
+	for _, sub := range cmd.Commands() {
+		if slices.ContainsFunc(args, func(arg string) bool { return hasName(sub, arg) }) {
+			spellFlags(sub, args, inherited)
+		}
 	}
 }
 

@@ -5,16 +5,16 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"andon/internal/lib/slicesx"
 )
 
 // Descendants returns all commands below cmd, each before its subcommands.
-func Descendants(cmd *cobra.Command) (all []*cobra.Command) {
+func Descendants(cmd *cobra.Command) []*cobra.Command { return appendDescendants(nil, cmd) }
+
+func appendDescendants(all []*cobra.Command, cmd *cobra.Command) []*cobra.Command {
 	for _, sub := range cmd.Commands() {
-		all = append(all, sub)
-		all = append(all, Descendants(sub)...)
+		all = appendDescendants(append(all, sub), sub)
 	}
 	return all
 }
@@ -43,30 +43,30 @@ func descendWords(cmd *cobra.Command, args []string) (found *cobra.Command, rest
 
 // below returns the subcommand with a name or alias.
 func below(cmd *cobra.Command, name string) *cobra.Command {
-	return slicesx.Find(cmd.Commands(), func(sub *cobra.Command) bool {
-		return sub.Name() == name || sub.HasAlias(name)
-	})
+	return slicesx.Find(cmd.Commands(), func(sub *cobra.Command) bool { return hasName(sub, name) })
+}
+
+// hasName reports whether a command has a name or alias.
+func hasName(cmd *cobra.Command, name string) bool {
+	return strings.HasPrefix(cmd.Use, name) && cmd.Name() == name || cmd.HasAlias(name) // The prefix is quicker to check.
 }
 
 // CopyCommand returns a command with another name that does the same as the original, and has the same help and
-// facts. Both share their flags. The copy has no aliases and no subcommands.
+// facts. Both share one set of flags. The copy is visible, and has no parent, aliases or subcommands.
 func CopyCommand(original *cobra.Command, name string) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:         name + strings.TrimPrefix(original.Use, original.Name()),
-		Short:       original.Short,
-		Long:        original.Long,
-		Example:     original.Example,
-		Args:        original.Args,
-		ValidArgs:   original.ValidArgs,
-		RunE:        original.RunE,
-		Annotations: maps.Clone(original.Annotations),
-	}
+	original.Flags() // Cobra creates the set on first use.
+	cmd := *original
+	cmd.ResetCommands()
+	cmd.Use = name + strings.TrimPrefix(original.Use, original.Name())
+	cmd.Aliases = nil
+	cmd.SuggestFor = nil
+	cmd.GroupID = ""
+	cmd.Hidden = false
+	cmd.Annotations = maps.Clone(original.Annotations)
 	for _, key := range inheritedFacts {
 		if value, ok := findFact(original, key); ok {
-			setFact(cmd, key, value)
+			setFact(&cmd, key, value)
 		}
 	}
-	cmd.Flags().SortFlags = original.Flags().SortFlags
-	visitUnsorted(original.Flags(), func(f *pflag.Flag) { cmd.Flags().AddFlag(f) })
-	return cmd
+	return &cmd
 }

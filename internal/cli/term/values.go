@@ -43,30 +43,26 @@ func MustNotRepeat(cmd *cobra.Command, names ...string) {
 	}
 }
 
-// nameEmpty makes the text flags of a command, and of its subcommands, report an empty value, which
+// nameEmpty makes the text flags in a set of a command report an empty value, which
 // usually comes from an unset shell variable. For flags with several values and those of
 // MustNotBeEmpty it is an error, since the command would do something else than the user
 // meant. Other empty flags are ignored with a warning: a stop must not fail for a missing incident.
-func nameEmpty(cmd *cobra.Command) {
-	for _, flags := range []*pflag.FlagSet{cmd.Flags(), cmd.PersistentFlags()} {
-		visitUnsorted(flags, func(f *pflag.Flag) {
-			switch f.Value.Type() {
-			case "string":
-			case "stringSlice", "stringArray":
-				if f.DefValue == "[]" && f.Annotations[MayBeEmpty] == nil {
-					f.DefValue = "" // so that help does not show it
-				}
-			default:
-				return
+func nameEmpty(cmd *cobra.Command, flags *pflag.FlagSet) {
+	visitUnsorted(flags, func(f *pflag.Flag) {
+		if _, isWrapped := f.Value.(*textValue); isWrapped || f.Annotations[MayBeEmpty] != nil {
+			return
+		}
+		switch f.Value.Type() {
+		case "string":
+		case "stringSlice", "stringArray":
+			if f.DefValue == "[]" {
+				f.DefValue = "" // so that help does not show it
 			}
-			if _, wrapped := f.Value.(*textValue); !wrapped && f.Annotations[MayBeEmpty] == nil {
-				f.Value = &textValue{f.Value, f, cmd}
-			}
-		})
-	}
-	for _, below := range cmd.Commands() {
-		nameEmpty(below)
-	}
+		default:
+			return
+		}
+		f.Value = &textValue{f.Value, f, cmd}
+	})
 }
 
 // textValue is the value of a text flag, and reports an empty text, and one that replaces another.
