@@ -371,9 +371,7 @@ func TestThePortIsOpenedLater(t *testing.T) {
 	}
 	t.Cleanup(inside.Close)
 	heard := make(chan string, 1)
-	if _, err := inside.Subscribe("news", func(m bus.Msg) { heard <- string(m.Data) }); err != nil {
-		t.Fatal(err)
-	}
+	subscribe(t, inside, "news", func(m bus.Msg) { heard <- string(m.Data) })
 	if err := s.Listen(); err == nil || s.Addr() != "" || s.URL() != "" {
 		t.Fatalf("listens at %q, error %v", s.Addr(), err)
 	}
