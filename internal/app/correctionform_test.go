@@ -108,7 +108,7 @@ func TestNewCorrection_AppliesOnlyWhatWasPreviewed(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	v := in.colleague("desk-1", "responder")
-	const page = "/corrections/new?do=limit&limit=40&org=acme&reason=load"
+	const page = "/corrections/new?do=limit&limit=40&org=acme&reason=load&edit=1"
 	for _, edit := range []string{"limit=4", "org=globex", "do=stop", "for=1h", "shadow=1", "except_key=k-1", "text=MANGO"} {
 		v.opens(page).appliesCorrection(splitFormFields(edit)...).reads("has changed since its preview")
 	}
@@ -124,6 +124,34 @@ func TestNewCorrection_AppliesOnlyWhatWasPreviewed(t *testing.T) {
 	in.expectStoredCorrections(1)
 }
 
+func TestNewCorrection_CompleteLinkOpensConfirmation(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	v := in.colleague("desk-1", "responder")
+	isWholeForm := func() bool { return len(elements(v.main(), "select")) > 0 }
+	const link = "/corrections/new?do=block&org=acme&user=Doe,+Jo&user=bob&except_key=k-1&for=4h&public_reason=Call+us"
+
+	v.opens(link).reads("Confirm correction", "for 4 hours.", "Doe, Jo", "Exempt API keys", "Call us")
+	if isWholeForm() || len(elements(v.main(), "button")) != 1 {
+		t.Errorf("the confirmation has more than a reason and one button: %s", textOf(v.main()))
+	}
+	v.follows("Edit").reads("New correction").keeps("user", `"Doe, Jo", bob`).keeps("except_key", "k-1")
+	if !isWholeForm() {
+		t.Error("Edit does not open the whole form")
+	}
+	if v.opens("/corrections/new?do=limit&org=acme").reads("Enter the limit"); !isWholeForm() {
+		t.Error("an incomplete link does not open the whole form")
+	}
+
+	v.opens(link).appliesCorrection("reason", " ").reads("Confirm correction", "Enter a reason")
+	in.expectStoredCorrections(0)
+	v.appliesCorrection("reason", "abuse")
+	c := in.expectStoredCorrections(1)[0]
+	if len(c.Scope.Users) != 2 || c.Except == nil || c.ExpiresAt.IsZero() || c.PublicReason != "Call us" || c.Reason != "abuse" {
+		t.Errorf("the confirmation stored %+v", c.Correction)
+	}
+}
+
 func TestNewCorrection_RejectsBadInput(t *testing.T) {
 	t.Parallel()
 	in := install(t)
@@ -135,7 +163,7 @@ func TestNewCorrection_RejectsBadInput(t *testing.T) {
 		"org=&do=block&model=sim-large": "Name the callers", "limit=1&do=erase": "does not exist",
 	} {
 		fields := splitFormFields(edit)
-		v.opens("/corrections/new?do=limit&limit=40&org=acme&reason=load").appliesCorrection(fields...)
+		v.opens("/corrections/new?do=limit&limit=40&org=acme&reason=load&edit=1").appliesCorrection(fields...)
 		if label := v.reads("Nothing was applied", why).keeps(fields[0], fields[1]).findApplyLabel(); label != "" {
 			t.Errorf("%s: the page offers %q", edit, label)
 		}

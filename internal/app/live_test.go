@@ -193,7 +193,7 @@ func TestTheCommandOfTheStopPageFollowsTheForm(t *testing.T) {
 	in := install(t)
 	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses","subject":{"models":["sim-large"]}}`, nil)
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
-	b.open("/corrections/new?do=stop&model=sim-large&incident=i-1&for=1h")
+	b.open("/corrections/new?do=stop&model=sim-large&incident=i-1&for=1h&edit=1")
 	b.clicks("Do this in a terminal")
 	const command = "andon stop model=sim-large"
 	b.reads(command + " --for 1h --level L3 --incident i-1 --reason 'wrong doses'")

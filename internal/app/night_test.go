@@ -113,7 +113,7 @@ func TestTheConsoleStopsWithAPublicReasonAndShowsTheFallback(t *testing.T) {
 	in.team(func(*plan.Plan) {}, map[string]string{})
 	secret := in.key(`{"org":"globex"}`)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/stop?do=stop&model=sim-large").presses("Stop sim-large", "reason", "wrong doses", "public_reason", "under maintenance")
+	v.opens("/stop?do=stop&model=sim-large&edit=1").presses("Stop sim-large", "reason", "wrong doses", "public_reason", "under maintenance")
 	v.reads("under maintenance", "c-2", "globex").follows("c-2").reads("created with c-1")
 	in.expect("a call of the dependent system", 200, secret, "sim-large")
 	v.opens("/corrections/c-2").reads("First request sent to the fallback").misses("No request has been")

@@ -21,6 +21,7 @@ type correctionField struct {
 	Wide      bool
 	Dimension correction.Dimension // of a condition or an exception
 	Prefix    string               // turns a value into one of Dimension
+	Needs     string               // the choice without which the stylesheet hides the field, as its class needs-NAME
 
 	Value   string // set by [newCorrectionPage.Fill]
 	Invalid bool   // likewise
@@ -54,28 +55,28 @@ var correctionActions = []correctionAction{
 			{"requests", "Requests"}, {"spend", "US dollars"}, {"input_tokens", "Input tokens"}, {"uncached_input_tokens", "Uncached input tokens"},
 			{"output_tokens", "Output tokens"}, {"total_tokens", "Total tokens"}, {"tool_calls", "Tool calls"},
 			{"concurrent", "Concurrent requests"}, {"distinct_users", "Distinct users"}, {"distinct_apps", "Distinct applications"}}},
-		{Name: "window", Label: "Window", Options: []choice{{"1m", "Per minute"}, {"1s", "Per second"}, {"1h", "Per hour"}, {"1d", "Per day"}, {"7d", "Per 7 days"}, {"30d", "Per 30 days"}}},
+		{Name: "window", Label: "Window", Needs: "rate", Options: []choice{{"1m", "Per minute"}, {"1s", "Per second"}, {"1h", "Per hour"}, {"1d", "Per day"}, {"7d", "Per 7 days"}, {"30d", "Per 30 days"}}},
 		{Name: "per", Label: "Counted per", Options: []choice{
 			{"org", "Organization"}, {"key", "API key"}, {"user", "User"}, {"ip", "IP address"}, {"model", "Model"}, {"global", "All callers together"}}},
 		{Name: "on_exceed", Label: "Over the limit", Options: []choice{{"", "Refuse"}, {"queue", "Queue up to 30 s"}}},
 	}, More: []correctionField{
-		{Name: "instead_of", Label: "Replaces spend limit", Placeholder: "c-9", Help: "Keeps the amount already spent."},
+		{Name: "instead_of", Label: "Replaces spend limit", Needs: "spend", Placeholder: "c-9", Help: "Keeps the amount already spent."},
 	}},
 	{Name: "filter", Label: "Filter", Summary: "Match text or a classifier", Icon: "filter", Fields: []correctionField{
-		{Name: "text", Label: "Text to match (one per line)", Wide: true},
+		{Name: "text", Label: "Text to match (one per line)", Needs: "text", Wide: true},
 		{Name: "match", Label: "Match as", Options: []choice{{"", "Plain text"}, {"regexp", "Regular expression"}, {"like", "Prompt of a request ID"}, {"classifier", "Classifier name"},
 			{"secrets", "Secrets (built in)"}, {"personal-data", "Personal data (built in)"}}},
 		{Name: "direction", Label: "Look in", Options: []choice{{"output", "Responses"}, {"input", "Prompts"}, {"both", "Both"}}},
 		{Name: "on_match", Label: "On a match", Options: []choice{
 			{"block", "Block"}, {"redact", "Redact"}, {"cut", "Cut the stream"}, {"reroute", "Use the fallback"}, {"hold", "Hold for an operator"}}},
-		{Name: "in", Label: "Part of the response", Several: true, Options: []choice{{"", "Default"}, {"tool-calls", "Tool calls"}, {"text", "Text"}, {"reasoning", "Reasoning"}}},
-		{Name: "ready", Label: "Dangerous tool calls", Several: true, Options: []choice{
+		{Name: "in", Label: "Part of the response", Needs: "responses", Several: true, Options: []choice{{"", "Default"}, {"tool-calls", "Tool calls"}, {"text", "Text"}, {"reasoning", "Reasoning"}}},
+		{Name: "ready", Label: "Dangerous tool calls", Needs: "responses", Several: true, Options: []choice{
 			{"", "None"}, {"sql, shell, cloud, git", "All kinds"}, {"sql", "SQL"}, {"shell", "Shell"}, {"cloud", "Cloud"}, {"git", "Git"}}},
-		{Name: "hold_for", Label: "Hold time", Placeholder: "2m"},
+		{Name: "hold_for", Label: "Hold time", Needs: "hold", Placeholder: "2m"},
 	}, More: []correctionField{
-		{Name: "filter_fallback", Label: "Fallback model", Options: []choice{{"", "Default"}}},
-		{Name: "arguments", Label: "Tool arguments", Several: true, Help: "Separate names with commas."},
-		{Name: "threshold", Label: "Classifier threshold", Placeholder: "0.5"},
+		{Name: "filter_fallback", Label: "Fallback model", Needs: "reroute", Options: []choice{{"", "Default"}}},
+		{Name: "arguments", Label: "Tool arguments", Needs: "responses", Several: true, Help: "Separate names with commas."},
+		{Name: "threshold", Label: "Classifier threshold", Needs: "score", Placeholder: "0.5"},
 		newQuietField("filter"),
 	}},
 	{Name: "disable", Label: "Disable tool or feature", Summary: "Remove it from requests", Icon: "power", Fields: []correctionField{
@@ -188,6 +189,10 @@ func (x correctionField) defaultValue() string {
 	}
 	return x.Options[0].Value
 }
+
+// MayHide reports whether the field is hidden while it does not apply. A field with a value always stays
+// visible, because that value is sent.
+func (x correctionField) MayHide() bool { return x.Needs != "" && x.Value == x.defaultValue() }
 
 // Rows returns the height of a text area.
 func (x correctionField) Rows() int { return min(6, 1+strings.Count(x.Value, "\n")) }

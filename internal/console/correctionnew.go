@@ -32,7 +32,7 @@ func newCorrectionRoutes() []route {
 // waitForGateways is how long a change waits for gateways, so that the next page can say where it is enforced.
 const waitForGateways = "2s"
 
-// newCorrectionPage is the New correction page.
+// newCorrectionPage is the New correction page: the whole form, or a short confirmation (see IsShort).
 type newCorrectionPage struct {
 	correctionForm
 	Summary  *correctionSummary // nil until the form is complete and valid
@@ -55,6 +55,10 @@ func showNewCorrection(v *visit) error {
 	q := v.r.URL.Query()
 	if v.r.URL.Path == "/related/block" && q.Get("list") != "" {
 		q.Set("do", "block")
+	}
+	q.Del("short")
+	if q.Get("do") != "" && !q.Has("edit") {
+		q.Set("short", "1")
 	}
 	d := &newCorrectionPage{correctionForm: parseCorrectionLink(q)}
 	if err := d.readContext(v); err != nil {
@@ -159,7 +163,11 @@ func (d *newCorrectionPage) show(v *visit) error {
 	} else if err != nil {
 		return err
 	}
-	return v.show("correction-new", "corrections", "New correction", d)
+	title := "New correction"
+	if d.IsShort() {
+		title = "Confirm correction"
+	}
+	return v.show("correction-new", "corrections", title, d)
 }
 
 // preview sets Summary if the form is complete and valid.

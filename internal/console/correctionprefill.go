@@ -57,22 +57,36 @@ func parseCorrectionLink(q url.Values) correctionForm {
 // maxCorrectionLink is the length of an address that proxies still accept.
 const maxCorrectionLink = 4000
 
-// Link returns an address that opens the form as it is, or the empty form if its values cannot go into an address.
+const emptyCorrectionForm = "/corrections/new"
+
+// Link returns an address that opens the whole form as it is, or the empty form if its values cannot go into an address.
 func (f *correctionForm) Link() string {
-	q, reader := url.Values{"model": {""}}, correctionForm{Values: f.Values}
+	q := url.Values{"model": {""}}
+	reader := correctionForm{Values: f.Values}
 	for name, values := range f.Values {
-		switch x, known := correctionFieldsByName[name]; {
-		case f.read(name) == x.defaultValue():
-		case x.Several:
-			q[name] = reader.readList(name)
-		case known || slices.Contains([]string{"do", "all", "shadow", "case", "overturned"}, name):
-			q[name] = values
+		if !f.isPartOfLink(name) {
+			continue
 		}
+		if correctionFieldsByName[name].Several {
+			values = reader.readList(name)
+		}
+		q[name] = values
 	}
-	if query := q.Encode(); reader.Wrong == "" && len(query) < maxCorrectionLink && !strings.Contains(query, order.KeyPrefix) {
-		return "/corrections/new?" + query
+	if q.Has("do") {
+		q.Set("edit", "1")
 	}
-	return "/corrections/new"
+	query := q.Encode()
+	if reader.Wrong != "" || len(query) >= maxCorrectionLink || strings.Contains(query, order.KeyPrefix) {
+		return emptyCorrectionForm
+	}
+	return emptyCorrectionForm + "?" + query
+}
+
+// isPartOfLink reports whether a value belongs to the correction and differs from its default.
+func (f *correctionForm) isPartOfLink(name string) bool {
+	x, known := correctionFieldsByName[name]
+	known = known || slices.Contains([]string{"do", "all", "shadow", "case", "overturned"}, name)
+	return known && f.read(name) != x.defaultValue()
 }
 
 // readContext reads the case and the incident that the correction responds to.
@@ -131,6 +145,9 @@ func (d *newCorrectionPage) prefill(v *visit) error {
 	scope, id := d.readScope(), d.read("request")
 	if id == "" && scope.HasOnly(0) && !scope.All && !d.Has("model") {
 		d.setScope(convertSubject(subject))
+		if len(d.subjects) > 1 { // The operator has to choose among the scopes, which only the whole form offers.
+			d.Del("short")
+		}
 	}
 	if id == "" || scope.Has(correction.DimUsers|correction.DimKeys) {
 		return nil

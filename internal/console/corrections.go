@@ -211,6 +211,7 @@ func linkToReplacement(c *correction.Correction, now time.Time) string {
 		return ""
 	}
 	f.Set("instead_of", c.ID)
+	f.Set("edit", "1")
 	if c.Params.OnExceed == "queue" {
 		f.Set("on_exceed", "queue")
 	}

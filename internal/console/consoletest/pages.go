@@ -59,7 +59,7 @@ var Pages = []Page{
 
 	// New correction
 	{"correction-new", "/corrections/new"},
-	{"correction-new-limit", "/corrections/new?do=limit&limit=40&model={model}&org={org}&incident={incident}"},
+	{"correction-new-limit", "/corrections/new?do=limit&limit=40&model={model}&org={org}&incident={incident}&edit=1"},
 	{"correction-new-stop", "/corrections/new?do=stop&model={model}"},
 	{"stop-model", "/stop?model={model}&org={org}"},
 	{"stop-case", "/stop?case={case}"},
