@@ -58,6 +58,9 @@ func TestCommandsOfPagesRun(t *testing.T) {
 		Sink:    func(context.Context, string, string, io.Writer) error { return nil }}
 	pages := manual(t)
 	delete(pages, tutorialPage) // TestTutorial_WorksAsWritten runs it in a shell
+	for _, guide := range []string{"survive-a-provider-outage", "stop-a-runaway-agent", "investigate-abuse", "go-to-production"} {
+		delete(pages, "docs/guides/"+guide+".md") // followGuide runs these in a shell
+	}
 	done, all := 0, 0
 	for _, page := range slices.Sorted(maps.Keys(pages)) {
 		t.Run(page, func(t *testing.T) { // so that each installation stops before the next starts

@@ -15,6 +15,9 @@ import (
 // stopBrowser stops Chromium, if a test of make test-slow has started it.
 var stopBrowser = func() {}
 
+// removeProgram deletes the program, if a test of make test-slow has built it.
+var removeProgram = func() {}
+
 func TestMain(m *testing.M) {
 	// Tests share the default transport, and httptest.Server.Close would close its connections under other
 	// tests. The wrapper hides CloseIdleConnections.
@@ -23,6 +26,7 @@ func TestMain(m *testing.M) {
 	people.Standard = people.Params{Memory: 64, Passes: 1, Lanes: 1}
 	m.Run()
 	stopBrowser()
+	removeProgram()
 }
 
 // free returns an unused address below the ports that the system gives to connections and to port 0,

@@ -48,10 +48,8 @@ var (
 // TestTutorial_WorksAsWritten follows the tutorial with the real program. An sh block must succeed, and each command
 // of a console block must print what the page shows. With -update (make screenshots), it retakes the pictures.
 func TestTutorial_WorksAsWritten(t *testing.T) {
-	bin, dir := t.TempDir(), t.TempDir()
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, "andon/cmd/andon").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	bin := findProgram(t)
+	dir := t.TempDir()
 	shell := openShell(t, bin, dir)
 	var console *browser
 	pictures := 0
