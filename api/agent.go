@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"andon/correction"
 	"andon/order"
 )
 
@@ -18,7 +19,40 @@ type Agent struct {
 	Depth       int       `json:"depth"`                 // in a tree: 0 at the top
 	Started     int       `json:"started"`               // number of sessions below it
 	Responses   int       `json:"responses"`             // number of stored responses of these sessions, from which calls can continue
-	Corrections []string  `json:"corrections,omitempty"` // in a tree: those in force that name it or an ancestor
+	Corrections []string  `json:"corrections,omitempty"` // those in force that name it or an ancestor
+
+	App     string `json:"app,omitempty"` // the application that its API key belongs to
+	Stopped bool   `json:"stopped"`       // an active stop or block names the session, an ancestor or its API key
+
+	Steps      int64             `json:"steps"`               // recorded requests that a model worked on, including those of the sessions below it
+	Spend      float64           `json:"spend"`               // what these steps cost, in US dollars at the current prices
+	Unpriced   int64             `json:"unpriced,omitzero"`   // steps whose cost is unknown
+	Tools      []order.ToolTotal `json:"tools"`               // the tools that these steps called, those with matches first
+	Incomplete int64             `json:"incomplete,omitzero"` // steps with tool calls that tools lacks
+
+	LastMatch time.Time `json:"last_match,omitzero"` // when its client last received a call that matched built-in patterns and that no operator had allowed, to the minute
+	Patterns  []string  `json:"patterns,omitempty"`  // the sets of patterns that such calls matched
+}
+
+// CountCalls returns how many tool calls the session has made, and how many of them matched built-in patterns.
+func (a *Agent) CountCalls() (calls, matched int64) {
+	for _, tool := range a.Tools {
+		calls += tool.Calls
+		matched += tool.Matched
+	}
+	return calls, matched
+}
+
+// StopScope returns the scope of a stop of the session. A derived ID belongs to one API key, and naming that key
+// keeps the substitute for older gateways narrow.
+func (a *Agent) StopScope() correction.Scope {
+	scope := correction.Scope{Sessions: []string{a.ID}}
+	if a.Key != "" && correction.IsDerivedSession(a.ID) {
+		scope.Keys = []string{a.Key}
+	} else if a.Org != "" {
+		scope.Orgs = []string{a.Org}
+	}
+	return scope
 }
 
 // AgentList holds sessions that no other session has started.
@@ -27,6 +61,8 @@ type AgentList struct {
 	Total   int      `json:"total"`
 	Lost    int64    `json:"lost"`              // reports for which gateways had no room
 	Unknown []string `json:"unknown,omitempty"` // what is missing
+
+	Missing []MissingRecord `json:"missing,omitempty"` // gateways whose requests the steps, spend and tools lack
 }
 
 // AgentTree is a session with all that it started. If several orgs use its id, it has a tree for each.
@@ -34,6 +70,10 @@ type AgentTree struct {
 	Sessions []Agent  `json:"sessions"`          // each follows its parent
 	More     int      `json:"more,omitzero"`     // number of sessions that are not listed
 	Unknown  []string `json:"unknown,omitempty"` // what is missing
+
+	Timeline      []order.RecordedRequest `json:"timeline"`          // the latest requests of these sessions that called tools, newest first
+	TimelineTotal int64                   `json:"timeline_total"`    // number of such requests, including those that are not listed
+	Missing       []MissingRecord         `json:"missing,omitempty"` // gateways whose requests the timeline, steps, spend and tools lack
 }
 
 // Monitor is a detector that scores a share of the calls in the background. Its counts are those of

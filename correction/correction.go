@@ -247,6 +247,7 @@ type Filter struct {
 
 	In        []string `json:"in,omitempty"`        // the parts of a response to check: text | reasoning | tool-calls; default: all
 	Arguments []string `json:"arguments,omitempty"` // the names of the tool arguments to check, at any depth; default: all
+	ByName    bool     `json:"by_name,omitzero"`    // hold: the patterns are names of tools, and every call to one of them matches
 	HoldFor   Duration `json:"hold_for,omitzero"`   // hold: how long a request waits for a decision; default 2m, at most 1h
 
 	Like        string `json:"like,omitempty"`        // ID of a request: match prompts that are similar to its prompt, or with exact only identical ones

@@ -42,6 +42,9 @@ func TestNeedsOf(t *testing.T) {
 		withFilter(`"detector":"secrets","action":"redact"`): NeedsBuiltin,
 		withFilter(`"detector":"secrets","in":["text"]`):     "filter.builtin filter.parts",
 		withFilter(`"detector":"secrets","arguments":["a"]`): "filter.builtin filter.parts",
+		withFilter(`"by_name":true`):                         NeedsByName,
+		stopOn + `{"sessions":["auto-0123456789ab"]}`:        NeedsSessions + " " + NeedsDerivedSessions,
+		stopOn + `{"sessions":["auto-deploy"]}`:              NeedsSessions,
 		withFilter(`"hold_for":"5m"`):                        "filter.parts",
 		withFilter(`"patterns":["a b"]`):                     "filter.white_space",
 		withFilter(`"patterns":["a b"],"exact":true`):        "",
@@ -126,6 +129,10 @@ func TestStandIn_ForEachFeature(t *testing.T) {
 			stopOn + session + `,"orgs":["globex"]` + inAcme,
 			stopOn + session + `,"tiers":["free"],"unknown":"include"` + inAcme,
 			stopOn + session + `},"reached_sessions":[{"id":"s-1"}]`,
+		}},
+		{NeedsByName, []string{withFilter(patterns + `"exact":true,"in":["tool-calls"],"by_name":true`)}},
+		{NeedsDerivedSessions, []string{
+			stopOn + `{"sessions":["auto-0123456789ab"],"keys":["k-2"]},"reached_sessions":[{"org":"acme","id":"auto-0123456789ab"}]`,
 		}},
 		{NeedsOwnNames, []string{
 			pinOn + onBig,

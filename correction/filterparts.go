@@ -79,7 +79,7 @@ func (f *Filter) checkParts() *FieldError {
 			return err
 		}
 	}
-	return nil
+	return f.checkByName()
 }
 
 func refuseHoldTime(d Duration) *FieldError {

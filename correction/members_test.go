@@ -24,7 +24,8 @@ var laterMembers = map[string]func(*Correction){
 	"returned": func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
 	"amount":   withSpend, "counter": withSpend, "substitute_tokens": withSpend, "substitute_stops": withSpend,
 	"in": withParts, "arguments": withParts, "hold_for": withParts,
-	"like": withLike, "fingerprint": withLike,
+	"by_name": func(c *Correction) { c.Kind, c.Params = Capability, Params{Filter: NewToolHold([]string{"bash"})} },
+	"like":    withLike, "fingerprint": withLike,
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},

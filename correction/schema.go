@@ -141,6 +141,7 @@ func filterSchema() object {
 			"arguments":   listSchema(textSchema(MaxValueBytes), maxArguments),
 			"like":        textSchema(MaxValueBytes),
 			"fingerprint": object{"type": "string", "pattern": "^[0-9a-f]{64}$", "readOnly": true},
+			"by_name":     object{"type": "boolean", "default": false},
 			"hold_for":    object{"type": "string", "pattern": DurationPattern, "minLength": 2},
 		},
 		"if":   object{"properties": object{"detector": object{"const": DetectorPatterns}}},

@@ -3,6 +3,7 @@ package correction
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // The sessions of a scope reach the calls of these sessions, and of all that they started. A call
@@ -13,6 +14,31 @@ import (
 
 // NeedsSessions is the feature that a gateway needs for sessions in a scope.
 const NeedsSessions = "scope.sessions"
+
+// NeedsDerivedSessions is the feature that a gateway derives a session's ID from its first message.
+const NeedsDerivedSessions = "scope.derived_sessions"
+
+// The ID of a session whose client sends none is derivedPrefix and derivedDigits hexadecimal digits.
+const (
+	derivedPrefix = "auto-"
+	derivedDigits = 12
+)
+
+// DeriveSessionID returns the ID of a session whose client sends none, for a hash of its caller and its first message.
+func DeriveSessionID(hash uint64) string {
+	id := [len(derivedPrefix) + derivedDigits]byte{}
+	copy(id[:], derivedPrefix)
+	for i := range derivedDigits {
+		id[len(derivedPrefix)+i] = "0123456789abcdef"[hash>>(4*i)&15]
+	}
+	return string(id[:])
+}
+
+// IsDerivedSession reports whether an ID has the form that DeriveSessionID returns.
+func IsDerivedSession(id string) bool {
+	digits, ok := strings.CutPrefix(id, derivedPrefix)
+	return ok && len(digits) == derivedDigits && strings.Trim(digits, "0123456789abcdef") == ""
+}
 
 // MaxReached is the largest number of sessions in Correction.Reached.
 const MaxReached = 4096
@@ -111,4 +137,17 @@ func withoutSessions(c *Correction) string {
 	}
 	s.repair()
 	return "cannot tell agent sessions apart, so it restricts " + s.String()
+}
+
+func namesDerivedSession(c *Correction) bool {
+	return slices.ContainsFunc(c.Scope.Sessions, IsDerivedSession)
+}
+
+// withoutDerivedSessions is withoutSessions for a gateway that knows only the session IDs that clients send.
+func withoutDerivedSessions(c *Correction) string {
+	if !namesDerivedSession(c) { // The gateway knows no sessions at all, so they are replaced already.
+		return ""
+	}
+	withoutSessions(c)
+	return "cannot recognize an agent session by its first message, so it restricts " + c.Scope.String()
 }

@@ -35,6 +35,8 @@ var meanings = append(fieldMeanings(), []meaning{
 	{"except.tools", sparesTools, withoutTools},
 	{"rate.uncached", countsUncached, withCached},
 	{NeedsBuiltin, requiresBuiltin, withoutBuiltin},
+	{NeedsByName, holdsByName, withoutByName},
+	{NeedsDerivedSessions, namesDerivedSession, withoutDerivedSessions},
 	{"filter.parts", usesFilterParts, withoutFilterParts},
 	{"filter.white_space", looksThroughBlanks, withoutBlanks},
 	{"use_case.any_case", writesUses, withoutUses},

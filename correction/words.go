@@ -168,6 +168,9 @@ func (f *Filter) words() string {
 			what += "s"
 		}
 	}
+	if f.ByName {
+		what = "every call to " + nameValues("tool", f.Patterns)
+	}
 	if f.Threshold > 0 {
 		what += fmt.Sprintf(" with threshold %v", f.Threshold)
 	}

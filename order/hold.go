@@ -52,6 +52,7 @@ type Hold struct {
 	MatchFrom  int       `json:"match_from,omitzero"` // where the first match begins in the excerpt, in bytes
 	MatchTo    int       `json:"match_to,omitzero"`   // where it ends; missing: not known, as for a classifier
 
+	Session    string `json:"session,omitempty"`    // the agent session that the request belongs to
 	Tool       string `json:"tool,omitempty"`       // the name of the tool, if a tool call is held
 	Arguments  string `json:"arguments,omitempty"`  // the complete arguments of that call, at most 1 MiB
 	ClientGone bool   `json:"client_gone,omitzero"` // the request has ended; if the call is allowed, the same API key can repeat it once within 15 minutes

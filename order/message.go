@@ -193,6 +193,11 @@ type Decision struct {
 	Corrections []string  `json:"corrections"`
 	ServedBy    string    `json:"served_by,omitempty"`
 	Detail      string    `json:"detail,omitempty"` // the cause, as the caller was told; older gateways do not send it
+
+	// As in RecordedRequest, once the request has ended.
+	Session         string       `json:"session,omitempty"`
+	Tools           []CalledTool `json:"tools,omitempty"`
+	ToolsIncomplete bool         `json:"tools_incomplete,omitzero"`
 }
 
 // Pseudonym returns the user of a Decision or a recorded request as scopes and signals write it,

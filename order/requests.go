@@ -52,6 +52,10 @@ type RecordedRequest struct {
 	ProviderID string `json:"provider_id,omitempty"` // the provider's ID of the response
 
 	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
+
+	Session         string       `json:"session,omitempty"`         // the agent session that it belongs to
+	Tools           []CalledTool `json:"tools,omitempty"`           // the tool calls in the provider's response, also if they did not reach the caller
+	ToolsIncomplete bool         `json:"tools_incomplete,omitzero"` // the response had tool calls that Tools lacks
 }
 
 // RequestCaller is who made some of the requests that were asked for.
@@ -62,6 +66,9 @@ type RequestCaller struct {
 	Requests  int64     `json:"requests"`
 	NotServed int64     `json:"not_served"` // refused, cut or failed
 	Last      time.Time `json:"last"`
+
+	App   string  `json:"app,omitempty"`  // the application that the API key belongs to
+	Spend float64 `json:"spend,omitzero"` // US dollars at the current prices; older gateways do not send it
 }
 
 // Bounds of a gateway's answer.
@@ -87,6 +94,8 @@ type RequestsAsk struct {
 
 	Usage *UsageAsk `json:"usage,omitempty"` // older gateways ignore it
 	Until time.Time `json:"until,omitzero"`  // requests that ended before then; older gateways ignore it
+
+	Sessions *SessionsAsk `json:"sessions,omitempty"` // older gateways ignore it
 
 	Report *ReportAsk `json:"report,omitempty"` // replaces the rest of the question; older gateways ignore it
 
@@ -136,6 +145,8 @@ type Requests struct {
 	Next  *ExportPlace `json:"next,omitzero"`  // of an export; nil after its last page
 
 	Usage *RecordedUsage `json:"usage,omitempty"` // if it was asked for; then there are no Requests, and Callers only with Who
+
+	Sessions *SessionTotals `json:"sessions,omitempty"` // if they were asked for; then there are no Callers
 
 	Report *Report `json:"report,omitempty"` // from the gateway that RequestsAsk.Report names
 }

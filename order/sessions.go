@@ -26,6 +26,9 @@ type SessionLink struct {
 	Response bool   `json:"response,omitzero"` // ID is that of a stored response, which later calls can continue
 	Key      string `json:"key,omitempty"`
 	Model    string `json:"model,omitempty"`
+
+	App     string `json:"app,omitempty"`     // the application of Key; only with Matched
+	Matched string `json:"matched,omitempty"` // a set of built-in patterns that matched a tool call which the client has just received
 }
 
 // Monitor is a detector that scores a share of a gateway's calls in the background, with what it

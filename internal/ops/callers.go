@@ -28,6 +28,8 @@ var ListAgentSessions = declare[None, api.AgentList](Spec{
 		callerOrgFilter,
 		query("key", "Return only sessions of the API key with this ID"),
 		number("limit", "The maximum number of sessions to return (default 50)", 1, 500),
+		flag("dangerous", "Return only sessions, also subsessions, that are not stopped and whose client received a tool call that matched built-in patterns in the last hour"),
+		flag("brief", "Leave out the steps, spend and tools, so that no gateway is asked"),
 	},
 })
 
@@ -36,7 +38,12 @@ var GetAgentSession = declare[None, api.AgentTree](Spec{
 	ID:         "getAgentSession",
 	Summary:    "Get an agent session and all sessions that it started",
 	Permission: mayExplainRequests,
-	Params:     []Param{inPath("id", "The ID of the agent session"), callerOrgFilter},
+	Params: []Param{
+		inPath("id", "The ID of the agent session"),
+		callerOrgFilter,
+		flag("matched", "List only the requests with a tool call that matched built-in patterns in the timeline"),
+		number("limit", "The maximum number of requests in the timeline (default 100)", 1, 500),
+	},
 })
 
 var ExplainCaller = declare[None, api.Explanation](Spec{

@@ -32,6 +32,8 @@ func (e *Envelope) ReadTurns(s *scan.Scanner, names *scan.Names, model string, m
 		}
 		if system {
 			e.Instructed(Region{Start: from, End: s.Offset()})
+		} else if e.Opening == nil && s.Err() == nil {
+			e.Opening = s.Bytes(scan.Span{Start: from, End: s.Offset()})
 		}
 		if n == 0 && s.Err() == nil {
 			e.First = s.Bytes(scan.Span{Start: from, End: s.Offset()})

@@ -187,6 +187,7 @@ type Envelope struct {
 	Stored    bool     // uses objects stored at the provider (a prompt, cached content), which may include tools
 	Prior     bool     // has earlier turns of a model (an assistant or model message)
 	First     []byte   // raw bytes of the first message, content or input item, to recognise a session
+	Opening   []byte   // raw bytes of the first message that is no system message; nil if the API has none of those
 	System    []Region // positions of the first MaxSystem system texts: whole messages with role system or developer, or the value of the system member
 
 	OwnTemplate bool // the body replaces or skips the chat template, so the server may ignore a system prompt
@@ -235,6 +236,7 @@ func (e *Envelope) Reset() {
 	e.MaxTokens, e.Messages, e.Reasoning, e.Prompts = 0, 0, 0, 0
 	e.Choices, e.Temperature = 1, -1
 	e.First = nil
+	e.Opening = nil
 	e.ModelAt, e.MaxNull, e.FileAt = Region{}, Region{}, Region{}
 	e.Tools, e.Users, e.Others, e.System = e.Tools[:0], e.Users[:0], e.Others[:0], e.System[:0]
 	e.OptionalTools, e.Session, e.Claimed = e.OptionalTools[:0], e.Session[:0], e.Claimed[:0]

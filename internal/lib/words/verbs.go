@@ -134,3 +134,9 @@ var (
 	ShowJoinToken    = NewVerb("join_token.show", "gateways", "join-tokens", "show")
 	ExplainRequest   = NewVerb("request.explain", "explain")
 )
+
+// Agent sessions.
+var (
+	ListAgents = NewVerb("agent.list", "callers", "sessions", "list")
+	ShowAgent  = NewVerb("agent.show", "callers", "sessions", "show")
+)

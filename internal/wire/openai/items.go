@@ -123,6 +123,8 @@ func (r *reader) items() {
 		from := s.Offset()
 		if s.Object() && r.item() {
 			e.Instructed(scan.Span{Start: from, End: s.Offset()})
+		} else if e.Opening == nil {
+			e.Opening = r.raw(scan.Span{Start: from, End: s.Offset()})
 		}
 		if n == 0 {
 			e.First = r.raw(scan.Span{Start: from, End: s.Offset()})

@@ -1,5 +1,5 @@
 // Package toolcall assembles the tool calls that a client would run, from the responses and stream
-// events of all provider APIs. It leaves out the tools that a provider runs itself.
+// events of all provider APIs. Unless asked for them, it leaves out the tools that a provider runs itself.
 package toolcall
 
 import (
@@ -23,7 +23,8 @@ var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.Allo
 
 // Reader assembles the calls of one response. The zero value is ready.
 type Reader struct {
-	TooLarge bool // a call exceeds MaxBytes, or too many are incomplete
+	WithHosted bool // also return the calls of tools that the provider runs
+	TooLarge   bool // a call exceeds MaxBytes, or too many are incomplete
 
 	open []*partial
 	done []Call
@@ -119,7 +120,7 @@ func (r *Reader) walk(v jsontext.Value, group string, depth int) {
 				r.readFunction(call, group)
 			}
 		case "toolUse":
-			if call, remote := readToolUse(o.child(name)); !remote {
+			if call, remote := readToolUse(o.child(name)); !remote || r.WithHosted {
 				r.complete(call)
 			}
 		default:
@@ -137,7 +138,7 @@ func (r *Reader) readTyped(o object, group string) bool {
 	switch o.text("type", "event_type") {
 	case "response.output_item.added", "content_block_start", "step.start":
 		item := o.child("item", "content_block", "step")
-		if call, ok := readItem(item); ok {
+		if call, ok := r.readItem(item); ok {
 			if call.Arguments.Kind() == '{' && call.Arguments.IsValid() { // a placeholder, or the whole arguments
 				r.complete(call)
 				call.Arguments = nil
@@ -157,7 +158,7 @@ func (r *Reader) readTyped(o object, group string) bool {
 	case "response.output_item.done", "content_block_stop", "step.stop":
 		r.closeGroup(group)
 	}
-	call, ok := readItem(o)
+	call, ok := r.readItem(o)
 	if ok {
 		r.complete(call)
 	}
@@ -185,7 +186,7 @@ func readToolUse(o object) (call Call, remote bool) {
 }
 
 // readItem reads an item, a block or a step. An unknown type of call counts as the client's.
-func readItem(o object) (call Call, ok bool) {
+func (r *Reader) readItem(o object) (call Call, ok bool) {
 	typ := o.text("type")
 	tool, ok := strings.CutSuffix(typ, "_call")
 	switch tool {
@@ -193,7 +194,9 @@ func readItem(o object) (call Call, ok bool) {
 		ok = true
 	case "web_search", "file_search", "code_interpreter", "image_generation", "mcp",
 		"code_execution", "google_search", "google_maps", "url_context", "mcp_server_tool":
-		ok = false
+		ok = ok && r.WithHosted
+	case "server_tool_use", "mcp_tool_use":
+		ok = r.WithHosted
 	}
 	if !ok {
 		return call, false
@@ -242,7 +245,7 @@ func (r *Reader) extend(group, index, arguments string) *partial {
 
 func (r *Reader) closeGroup(group string) {
 	r.open = slices.DeleteFunc(r.open, func(p *partial) bool {
-		if p.group == group && !p.remote {
+		if p.group == group && (!p.remote || r.WithHosted) {
 			if p.paths != nil {
 				p.Arguments, _ = json.Marshal(p.paths, lenient, json.Deterministic(true)) // Strings always encode.
 			}

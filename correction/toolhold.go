@@ -1,0 +1,55 @@
+package correction
+
+import "slices"
+
+// NeedsByName is the feature that a gateway can hold tool calls by the name of their tool.
+const NeedsByName = "filter.by_name"
+
+// NewToolHold returns a filter that holds every call to these tools for an operator.
+func NewToolHold(tools []string) *Filter {
+	return &Filter{
+		Direction: "output",
+		Detector:  DetectorPatterns,
+		Patterns:  tools,
+		Exact:     true,
+		ByName:    true,
+		In:        []string{InToolCalls},
+		Action:    "hold",
+	}
+}
+
+// HeldTools returns the tools whose calls the filter holds whatever their arguments are. f may be nil.
+func (f *Filter) HeldTools() []string {
+	if f == nil || !f.ByName {
+		return nil
+	}
+	return f.Patterns
+}
+
+func (f *Filter) checkByName() *FieldError {
+	const field = "params.filter.by_name"
+	switch {
+	case !f.ByName:
+		return nil
+	case f.Action != "hold":
+		return wrong(field, "A filter can only hold tool calls by their name. Use the action hold, or disable the tool instead.")
+	case f.Detector != DetectorPatterns, f.Regexps != nil, f.Arguments != nil, !f.Exact:
+		return wrong(field, "A filter that holds tools by name takes the exact names as its patterns. Set exact, and remove other detectors, expressions and arguments.")
+	case f.Direction != "output", !slices.Equal(f.In, []string{InToolCalls}):
+		return wrong(field, "A filter that holds tools by name checks only tool calls. Use the direction output, and check only tool-calls.")
+	}
+	return nil
+}
+
+func holdsByName(c *Correction) bool { return c.Params.Filter != nil && c.Params.Filter.ByName }
+
+// withoutByName leaves the names as plain patterns, which every release also finds in the name of a called tool.
+func withoutByName(c *Correction) string {
+	if !holdsByName(c) {
+		return ""
+	}
+	f := *c.Params.Filter
+	f.ByName = false
+	c.Params.Filter = &f
+	return "also holds other calls that contain the name of the tool"
+}

@@ -1,0 +1,132 @@
+package order
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Limits of what is recorded about tools.
+const (
+	MaxCalledTools   = 32  // calls in the record of one request
+	MaxToolNameBytes = 128 // longer names are truncated
+	MaxSessionTools  = 64  // different tools in the totals of one session
+	MaxAskedSessions = 4096
+)
+
+// CalledTool is one tool call in a response, without its arguments.
+type CalledTool struct {
+	Name      string   `json:"name"`
+	Matched   []string `json:"matched"`            // the sets of built-in patterns that its arguments matched
+	Unchecked bool     `json:"unchecked,omitzero"` // the gateway was too busy to check the arguments, or they were too large
+}
+
+// Describe returns the name with the result of the check, such as "bash (matched cloud)".
+func (t CalledTool) Describe() string {
+	switch {
+	case len(t.Matched) > 0:
+		return t.Name + " (matched " + strings.Join(t.Matched, ", ") + ")"
+	case t.Unchecked:
+		return t.Name + " (not checked)"
+	}
+	return t.Name
+}
+
+// ToolTotal counts the calls to one tool in an agent session.
+type ToolTotal struct {
+	Name      string   `json:"name"`
+	Calls     int64    `json:"calls"`
+	Matched   int64    `json:"matched"`            // calls whose arguments matched built-in patterns
+	Patterns  []string `json:"patterns,omitempty"` // the sets that they matched
+	Unchecked int64    `json:"unchecked,omitzero"` // calls whose arguments were not checked
+}
+
+// SessionsAsk limits a RequestsAsk to agent sessions, and asks for their totals. The answer then lists only
+// requests whose responses called tools.
+type SessionsAsk struct {
+	IDs         []string `json:"ids"`                   // at most MaxAskedSessions
+	OnlyMatched bool     `json:"only_matched,omitzero"` // list only the requests with a call that matched built-in patterns
+}
+
+// SessionTotals is a gateway's answer to SessionsAsk.
+type SessionTotals struct {
+	Sessions []SessionTotal `json:"sessions"`
+}
+
+// SessionTotal adds up the recorded requests of one agent session.
+type SessionTotal struct {
+	Org   string    `json:"org,omitempty"`
+	ID    string    `json:"id"`
+	Key   string    `json:"key,omitempty"`   // of its last request
+	App   string    `json:"app,omitempty"`   // of its last request
+	Model string    `json:"model,omitempty"` // of its last request
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+
+	Steps      int64       `json:"steps"`               // requests that a model worked on
+	Spend      float64     `json:"spend"`               // US dollars
+	Unpriced   int64       `json:"unpriced,omitzero"`   // steps whose cost is unknown
+	Incomplete int64       `json:"incomplete,omitzero"` // steps with tool calls that Tools lacks
+	Tools      []ToolTotal `json:"tools,omitempty"`
+}
+
+// AddCall counts one tool call. It reports false if the session has too many different tools for it.
+func (s *SessionTotal) AddCall(call CalledTool) bool {
+	one := ToolTotal{Name: call.Name, Calls: 1, Patterns: call.Matched}
+	if len(call.Matched) > 0 {
+		one.Matched = 1
+	}
+	if call.Unchecked {
+		one.Unchecked = 1
+	}
+	return s.addTool(one)
+}
+
+// addTool keeps a quarter of the places for tools with matches, so that harmless tools cannot hide them.
+func (s *SessionTotal) addTool(more ToolTotal) bool {
+	at := slices.IndexFunc(s.Tools, func(t ToolTotal) bool { return t.Name == more.Name })
+	if at < 0 {
+		at = len(s.Tools)
+		if at >= MaxSessionTools || at >= MaxSessionTools*3/4 && more.Matched == 0 {
+			return false
+		}
+		s.Tools = append(s.Tools, ToolTotal{Name: more.Name})
+	}
+	total := &s.Tools[at]
+	total.Calls += more.Calls
+	total.Matched += more.Matched
+	total.Unchecked += more.Unchecked
+	for _, name := range more.Patterns {
+		if !slices.Contains(total.Patterns, name) {
+			total.Patterns = append(total.Patterns, name)
+			slices.Sort(total.Patterns)
+		}
+	}
+	return true
+}
+
+// Merge adds the totals of another gateway, or of a session that this one has started.
+func (s *SessionTotal) Merge(other *SessionTotal) {
+	if other.Last.After(s.Last) {
+		s.Key = other.Key
+		s.App = other.App
+		s.Model = other.Model
+		s.Last = other.Last
+	}
+	if s.First.IsZero() || !other.First.IsZero() && other.First.Before(s.First) {
+		s.First = other.First
+	}
+	s.Steps += other.Steps
+	s.Spend += other.Spend
+	s.Unpriced += other.Unpriced
+	s.Incomplete += other.Incomplete
+	for _, tool := range other.Tools {
+		if !s.addTool(tool) {
+			s.Incomplete++
+		}
+	}
+	slices.SortFunc(s.Tools, func(a, b ToolTotal) int {
+		return cmp.Or(cmp.Compare(b.Matched, a.Matched), cmp.Compare(b.Calls, a.Calls), strings.Compare(a.Name, b.Name))
+	})
+}
