@@ -148,7 +148,7 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 		cc.Local = a.cfg.Gateway.Name
 	}
 	cc.Pages = func(api http.Handler) (http.Handler, error) {
-		return console.New(console.Config{API: api, Now: time.Now, Log: a.log, Gateway: a.GatewayURL})
+		return console.New(console.Config{API: api, Now: time.Now, Log: a.log, Gateway: a.GatewayURL, ReportForm: a.reportFormURL})
 	}
 	return cc, nil
 }

@@ -10,6 +10,9 @@ import (
 	"andon/internal/gateway/settings"
 )
 
+// reportFormURL returns the address at which operators can open the public report form; "" if there is none.
+func (a *App) reportFormURL() string { return cmp.Or(a.cfg.Control.Reports.URL, a.reports) }
+
 // appealURL returns the public address of the form for appeals; "" if it is not known. Only `make
 // run` takes the listener's address for it: elsewhere, callers may reach the form by another.
 func (a *App) appealURL() string {

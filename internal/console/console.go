@@ -57,7 +57,8 @@ type Config struct {
 	Now func() time.Time
 	Log *slog.Logger
 
-	Gateway func() string // address for callers of the gateway in this process, or ""; nil: there is none
+	Gateway    func() string // address for callers of the gateway in this process, or ""; nil: there is none
+	ReportForm func() string // address of the public report form, or ""; nil: there is none
 }
 
 // site serves the pages.

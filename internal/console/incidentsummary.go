@@ -91,6 +91,7 @@ func (d *incidentData) readImpact(v *visit) {
 	modified := incidentFigure{Label: "Requests modified", Note: "No traffic data"}
 	if t := d.readTraffic(v); t != nil {
 		d.Chart = newTrafficChart(t, d.loaded)
+		d.Chart.linkToRequests(url.Values{"model": {only(d.Subject.Models)}})
 		d.Chart.Height = 152
 		d.Chart.Title += " on " + cmp.Or(listNames(d.Subject.Models), "all models")
 		since := timex.Later(d.beganAt(), t.Since)

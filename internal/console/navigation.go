@@ -88,8 +88,48 @@ var tabsByEntry = map[string][]tab{
 	},
 }
 
-// Navigation returns the entries of the navigation.
-func (*page) Navigation() []entry { return navigation }
+// navLink is an entry as one page shows it.
+type navLink struct {
+	entry
+	Current bool
+	Count   navCount
+}
+
+// Navigation returns the entries that are always visible.
+func (p *page) Navigation() []navLink { return p.listNavLinks(false) }
+
+// FoldedNavigation returns the entries below "More".
+func (p *page) FoldedNavigation() []navLink { return p.listNavLinks(true) }
+
+// IsInFold reports whether the page belongs to a folded entry.
+func (p *page) IsInFold() bool { return slices.Contains(p.unused, p.Nav) }
+
+func (p *page) listNavLinks(folded bool) (links []navLink) {
+	for _, e := range navigation {
+		if slices.Contains(p.unused, e.Name) == folded {
+			links = append(links, navLink{e, e.Name == p.Nav, p.CountFor(e.Name)})
+		}
+	}
+	return links
+}
+
+// findUnusedEntries returns the names of the entries that have nothing to show until a plan exists.
+func (v *visit) findUnusedEntries() []string {
+	plans, err := fetch(v, ops.Call(ops.ListPlanVersions).With("limit", "1"))
+	if err != nil || len(plans.Versions) > 0 {
+		return nil
+	}
+	unused := []string{"triggers", "oversight"}
+	drills, _ := fetch(v, ops.Call(ops.ListDrills).With("limit", "1")) // A list that cannot be read has nothing to show either.
+	if len(drills.Drills) == 0 {
+		unused = append(unused, "drills")
+	}
+	bundles, _ := fetch(v, ops.Call(ops.ListPeerBundles).With("limit", "1"))
+	if len(bundles.Bundles) == 0 {
+		unused = append(unused, "peers")
+	}
+	return unused
+}
 
 // Tabs returns the tabs of the page's entry, with the one that has the given label marked as current.
 func (p *page) Tabs(current string) []tab {

@@ -37,24 +37,6 @@ func TestLineChart_LeavesGaps(t *testing.T) {
 	}
 }
 
-func TestChart_MarkersDoNotOverlap(t *testing.T) {
-	for _, after := range []time.Duration{0, 30 * time.Minute, time.Hour} {
-		corrections := make([]api.Correction, 30)
-		for i := range corrections {
-			corrections[i].AppliedAt = night.Add(after)
-		}
-		markers := newTrafficChart(&api.Traffic{Since: night, Until: night.Add(time.Hour), Slot: 60}, corrections).Markers
-		if len(markers) != maxMarkers {
-			t.Fatalf("%d markers", len(markers))
-		}
-		for i, m := range markers {
-			if m.LabelX < 0 || m.LabelX > 100 || i > 0 && m.LabelX-markers[i-1].LabelX < markerSpacing-.01 {
-				t.Errorf("after %s: %+v", after, m)
-			}
-		}
-	}
-}
-
 func TestOverview_DoesNotWaitForSilentGateways(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := answers{"/overview": silentFleet(), "/whoami": api.Operator{Name: "ann"}}

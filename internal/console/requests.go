@@ -42,8 +42,8 @@ func periodOf(text string, now time.Time) (value string, since time.Time) {
 
 // requestFilter is what the page's address asks for.
 type requestFilter struct {
-	Model, Org, Who, Outcome, Correction, Trace, Since, After string
-	Chart                                                     string // the selected summary figure
+	Model, Org, Who, Outcome, Correction, Trace, Since, Until, After string
+	Chart                                                            string // the selected summary figure
 }
 
 // link returns the page's address with some of its parameters changed: pairs of name and value.
@@ -69,7 +69,7 @@ func (f requestFilter) link(changes ...string) string {
 // Given returns the parameters that are set, by name.
 func (f requestFilter) Given() map[string]string {
 	given := map[string]string{}
-	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction, "trace_id": f.Trace, "since": f.Since} {
+	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction, "trace_id": f.Trace, "since": f.Since, "until": f.Until} {
 		if value != "" {
 			given[name] = value
 		}
@@ -94,6 +94,7 @@ func (f requestFilter) ask(since time.Time) url.Values {
 
 type requestsData struct {
 	requestFilter
+	Period      string // in words, if the filter has an end
 	Wrong       string // why the filter was rejected
 	Models      []string
 	Corrections []api.Correction // the newest ones, and those that the list names
@@ -129,7 +130,8 @@ func (v *visit) requests() error {
 	q := v.r.URL.Query()
 	value := func(name string) string { return strings.TrimSpace(q.Get(name)) }
 	d := &requestsData{requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
-		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), After: value("after"), Chart: value("chart")}}
+		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), Until: value("until"),
+		After: value("after"), Chart: value("chart")}}
 	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
 		return v.goTo(d.link("who", plain))
 	}
@@ -171,7 +173,18 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	}
 	d.Card.filters, d.Card.NameMarkers = d.Given(), true
 	since := d.Card.start
-	slot := min(roundUpInterval(v.Now().Sub(since)/(maxBars-1)), 24*time.Hour)
+	until := v.Now()
+	if d.Until != "" {
+		end, err := time.Parse(time.RFC3339, d.Until)
+		if err != nil {
+			return problem("invalid_query", "The end of the period must be a time such as 2027-01-31T12:00:00Z.")
+		}
+		d.Period = describePeriod(since, end, v.Now())
+		if end.Before(until) {
+			until = end
+		}
+	}
+	slot := chooseRequestSlot(until.Sub(since))
 	if d.Offered() { // The list then covers the same time as the chart.
 		since = since.Truncate(slot)
 	}
@@ -196,6 +209,7 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	if err := d.readTotals(v, query); err != nil {
 		return err
 	}
+	d.finishChart(v, query, until)
 	if id == "" && len(d.List.Requests) == 1 && d.List.Requests[0].ID == d.Who {
 		id = d.Who
 	}
@@ -236,8 +250,31 @@ func (d *requestsData) readTotals(v *visit, query url.Values) error {
 	d.RecordedSince = usage.Since
 	d.Card.addTraffic(convertUsageToTraffic(&usage))
 	d.Card.addUsage(&usage)
-	d.Card.Chart.Height = 124
 	return nil
+}
+
+func chooseRequestSlot(period time.Duration) time.Duration {
+	return min(roundUpInterval(period/(maxBars-1)), 24*time.Hour)
+}
+
+// finishChart links the chart, after redrawing it with shorter slots if its data begins late.
+func (d *requestsData) finishChart(v *visit, query url.Values, until time.Time) {
+	start, ok := d.Card.Chart.findZoomStart()
+	if ok && d.Who == "" { // The audit log would record a second lookup of a name.
+		slot := chooseRequestSlot(until.Sub(start))
+		query.Set("since", start.UTC().Format(time.RFC3339))
+		query.Set("slot", strconv.Itoa(int(slot.Seconds())))
+		if usage, err := v.readUsage(query); err == nil {
+			d.Card.drawTraffic(convertUsageToTraffic(&usage))
+			d.Card.drawUsage(&usage)
+		}
+	}
+	filter := url.Values{}
+	for name, value := range d.Given() {
+		filter.Set(name, value)
+	}
+	d.Card.linkChart(filter)
+	d.Card.Chart.Height = 124
 }
 
 // requestLink returns the address of a request, with the parameters of the list's address.
@@ -275,7 +312,7 @@ func (d *requestsData) Command() string {
 	if d.Who != "" {
 		args = append(args, words.Bare("user", d.Who))
 	}
-	for _, f := range [][2]string{{"--model", d.Model}, {"--org", d.Org}, {"--outcome", d.Outcome}, {"--correction", d.Correction}, {"--trace", d.Trace}, {"--since", d.Since}} {
+	for _, f := range [][2]string{{"--model", d.Model}, {"--org", d.Org}, {"--outcome", d.Outcome}, {"--correction", d.Correction}, {"--trace", d.Trace}, {"--since", d.Since}, {"--until", d.Until}} {
 		if f[1] != "" {
 			args = append(args, f[0], f[1])
 		}

@@ -195,6 +195,7 @@ func (v *visit) chartRestoration(r *api.Restoration) *timeChart {
 	chart := newTrafficChart(traffic, nil)
 	chart.Title += " on " + subject
 	chart.setMarkers(markers)
+	chart.linkToRequests(url.Values{"model": query["model"]})
 	return chart
 }
 

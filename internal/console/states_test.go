@@ -45,8 +45,8 @@ func (a answers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 var tags = regexp.MustCompile(`<[^>]*>`)
 
-// markup returns the main part of a page.
-func (a answers) markup(t *testing.T, path string) string {
+// wholePage returns a page with its frame.
+func (a answers) wholePage(t *testing.T, path string) string {
 	t.Helper()
 	if a["/whoami"] == nil {
 		a["/whoami"] = api.Operator{ID: "op-1", Name: "ann", Role: "commander", Roles: []string{"commander"}}
@@ -57,7 +57,13 @@ func (a answers) markup(t *testing.T, path string) string {
 	}
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
-	_, main, _ := strings.Cut(w.Body.String(), "<main")
+	return w.Body.String()
+}
+
+// markup returns the main part of a page.
+func (a answers) markup(t *testing.T, path string) string {
+	t.Helper()
+	_, main, _ := strings.Cut(a.wholePage(t, path), "<main")
 	main, _, _ = strings.Cut(main, "</main>")
 	return "<main" + main
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"math"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,13 +15,11 @@ import (
 )
 
 const (
-	maxBars       = 100
-	slotWidth     = 10  // in the units of a path; a bar leaves a gap of 2
-	plotUnits     = 200 // height of the plot in the units of a path, which keeps all coordinates whole
-	plotTop       = 28  // pixels above the plot, for markers
-	axisHeight    = 20  // pixels below the plot, for times
-	maxMarkers    = 9
-	markerSpacing = 6.2 // percent of the width that a marker takes on a phone
+	maxBars    = 100
+	slotWidth  = 10  // in the units of a path; a bar leaves a gap of 2
+	plotUnits  = 200 // height of the plot in the units of a path, which keeps all coordinates whole
+	plotTop    = 28  // pixels above the plot, for markers
+	axisHeight = 20  // pixels below the plot, for times
 )
 
 // timeChart is a chart over time, which the part "chart" draws as SVG.
@@ -29,6 +28,7 @@ type timeChart struct {
 	Height  int // in pixels
 	Paths   []chartPath
 	Markers []chartMarker
+	Groups  []markerGroup
 	Missing []api.MissingRecord // the time that they cover is shaded
 
 	since   time.Time
@@ -37,6 +37,12 @@ type timeChart struct {
 	top     float64              // value of the highest grid line
 	format  func(float64) string // writes a value
 	summary []string             // the values in words
+
+	series        []chartSeries
+	formatExact   func(float64) string // writes a value for a tooltip
+	skipped       int                  // slots before the time axis starts
+	firstRequest  int                  // the first slot with a request, even one that the chart does not draw
+	requestFilter url.Values           // see linkToRequests
 }
 
 // chartSeries has one value for each time slot. In a line, NaN leaves a gap.
@@ -47,15 +53,6 @@ type chartSeries struct {
 
 // chartPath is a drawn series. Without a label it is not in the legend.
 type chartPath struct{ Label, Swatch, Class, D string }
-
-// chartMarker is a numbered moment. X and LabelX are percentages of the width, and differ where
-// numbers would overlap.
-type chartMarker struct {
-	Number    int
-	ID, Title string
-	At        time.Time
-	X, LabelX float64
-}
 
 // chartTick is a label on an axis.
 type chartTick struct {
@@ -73,6 +70,8 @@ func newOutcomeChart(subject string, t *api.Traffic, groups []outcomeGroup, corr
 	merged := slotsPerBar(t)
 	c := &timeChart{Height: 180, Missing: t.Missing, since: t.Since, slot: time.Duration(merged*t.Slot) * time.Second, slots: (t.Slots() + merged - 1) / merged, format: abbreviateCount}
 	c.Title = subject + " per " + nameSlot(c.slot)
+	c.formatExact = func(n float64) string { return words.Number(int64(n)) }
+	c.firstRequest = max(0, slices.IndexFunc(everyOutcome.countBySlot(t), func(n float64) bool { return n > 0 })) / merged
 	counts, totals := make([][]float64, len(groups)), make([]float64, c.slots)
 	for g, group := range groups {
 		counts[g] = make([]float64, c.slots)
@@ -80,6 +79,7 @@ func newOutcomeChart(subject string, t *api.Traffic, groups []outcomeGroup, corr
 			counts[g][i/merged] += n
 			totals[i/merged] += n
 		}
+		c.series = append(c.series, chartSeries{group.label, counts[g]})
 		c.summary = append(c.summary, words.Number(group.count(t))+" "+strings.ToLower(group.label))
 	}
 	c.top = roundUpAxis(max(2, highestValue(totals)))
@@ -103,7 +103,7 @@ func newOutcomeChart(subject string, t *api.Traffic, groups []outcomeGroup, corr
 // newLineChart draws a solid line, and any further series as dashed lines. The first values are for
 // the slot that begins at since. format writes a value in a few characters, as abbreviateCount does.
 func newLineChart(title string, since time.Time, slot time.Duration, format func(float64) string, corrections []api.Correction, lines ...chartSeries) *timeChart {
-	c := &timeChart{Title: title, Height: 180, since: since, slot: slot, format: format}
+	c := &timeChart{Title: title, Height: 180, since: since, slot: slot, format: format, formatExact: format, series: lines}
 	for _, line := range lines {
 		highest := highestValue(line.Values)
 		c.slots, c.top = max(c.slots, len(line.Values)), max(c.top, highest)
@@ -143,48 +143,25 @@ func (c *timeChart) traceLine(values []float64) (stroke, area string) {
 
 func (c *timeChart) scale(value float64) int { return int(math.Round(value / c.top * plotUnits)) }
 
-func (c *timeChart) length() time.Duration { return max(time.Second, time.Duration(c.slots)*c.slot) }
+// start returns where the time axis begins.
+func (c *timeChart) start() time.Time { return c.startOf(c.skipped) }
+
+func (c *timeChart) end() time.Time { return c.startOf(c.slots) }
+
+func (c *timeChart) length() time.Duration { return max(time.Second, c.end().Sub(c.start())) }
 
 // position returns where a moment is, in percent of the width.
 func (c *timeChart) position(at time.Time) float64 {
-	return 100 * float64(at.Sub(c.since)) / float64(c.length())
+	return 100 * float64(at.Sub(c.start())) / float64(c.length())
 }
 
-func (c *timeChart) markCorrections(corrections []api.Correction) {
-	markers := make([]chartMarker, len(corrections))
-	for i := range corrections {
-		markers[i] = chartMarker{ID: corrections[i].ID, Title: corrections[i].Title(), At: corrections[i].AppliedAt}
-	}
-	c.setMarkers(markers)
-}
-
-// setMarkers numbers the newest markers that lie within the chart, and moves their numbers apart.
-func (c *timeChart) setMarkers(markers []chartMarker) {
-	markers = slices.DeleteFunc(markers, func(m chartMarker) bool { return m.At.Before(c.since) || c.position(m.At) > 100 })
-	slices.SortStableFunc(markers, func(a, b chartMarker) int { return a.At.Compare(b.At) })
-	c.Markers = markers[max(0, len(markers)-maxMarkers):]
-	leftmost := 0.0
-	for i := range c.Markers {
-		m := &c.Markers[i]
-		rightmost := 100 - markerSpacing*float64(len(c.Markers)-1-i)
-		m.Number, m.X = i+1, c.position(m.At)
-		m.LabelX = min(max(m.X, leftmost), rightmost)
-		leftmost = m.LabelX + markerSpacing
-	}
-}
-
-// MarkerNumber returns the number of a correction's marker, or "" if it has none or c is nil.
-func (c *timeChart) MarkerNumber(id string) string {
-	if c != nil {
-		if i := slices.IndexFunc(c.Markers, func(m chartMarker) bool { return m.ID == id }); i >= 0 {
-			return strconv.Itoa(i + 1)
-		}
-	}
-	return ""
-}
-
-// ViewBox returns the coordinate system of the paths.
+// ViewBox returns the part of the paths' coordinate system that the time axis covers.
 func (c *timeChart) ViewBox() string {
+	return fmt.Sprintf("%d 0 %d %d", c.skipped*slotWidth, max(1, c.slots-c.skipped)*slotWidth, plotUnits)
+}
+
+// WholeViewBox includes the empty start, so that the sparklines of a table can be compared.
+func (c *timeChart) WholeViewBox() string {
 	return fmt.Sprintf("0 0 %d %d", max(1, c.slots)*slotWidth, plotUnits)
 }
 
@@ -201,12 +178,16 @@ func (c *timeChart) Grid() (lines []chartTick) {
 
 // Times returns at most seven round times, with their positions in percent.
 func (c *timeChart) Times() (ticks []chartTick) {
-	interval, layout := roundUpInterval(max(time.Minute, c.length()*2/13)), "15:04"
+	interval := roundUpInterval(max(time.Minute, c.length()*2/13))
+	layout := "15:04"
 	if interval >= 24*time.Hour {
 		layout = "2 Jan"
+	} else if c.length() <= 2*time.Minute {
+		interval = roundUpInterval(c.length() / 4)
+		layout = "15:04:05"
 	}
-	for at := c.since.Truncate(interval); c.position(at) < 99; at = at.Add(interval) {
-		if !at.Before(c.since) {
+	for at := c.start().Truncate(interval); c.position(at) < 99; at = at.Add(interval) {
+		if !at.Before(c.start()) {
 			ticks = append(ticks, chartTick{c.position(at), at.UTC().Format(layout)})
 		}
 	}
@@ -215,7 +196,7 @@ func (c *timeChart) Times() (ticks []chartTick) {
 
 // Incomplete returns the percentage of the width, from the left, for which requests are missing.
 func (c *timeChart) Incomplete() float64 {
-	until := c.since
+	until := c.start()
 	for _, m := range c.Missing {
 		if m.Until.IsZero() {
 			return 100
@@ -227,16 +208,21 @@ func (c *timeChart) Incomplete() float64 {
 
 // Description returns the chart in words, for screen readers.
 func (c *timeChart) Description() string {
-	end, values := c.since.Add(c.length()), "no data"
+	end := c.end()
+	values := "no data"
 	if len(c.summary) > 0 {
 		values = strings.Join(c.summary, ", ")
 	}
-	text := fmt.Sprintf("%s, %s to %s UTC: %s.", c.Title, clock(c.since, end), clock(end, end), values)
+	text := fmt.Sprintf("%s, %s to %s UTC: %s.", c.Title, clock(c.start(), end), clock(end, end), values)
 	if c.Incomplete() > 0 {
 		text += " The data is incomplete."
 	}
-	for _, m := range c.Markers {
-		text += fmt.Sprintf(" Marker %d at %s: %s.", m.Number, clock(m.At, end), words.Shorten(m.Title, 60))
+	for _, g := range c.Groups {
+		title := words.Shorten(g.Title, 60)
+		if g.Count > 1 {
+			title += fmt.Sprintf(", and %d more", g.Count-1)
+		}
+		text += fmt.Sprintf(" Marker %d at %s: %s.", g.Number, clock(g.At, end), title)
 	}
 	return text
 }

@@ -16,6 +16,7 @@ import (
 	"andon/api/client"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/order"
 )
 
 // gatewayPatience is how long a page waits for figures that come from the gateways. The API gives
@@ -80,7 +81,10 @@ type trafficCard struct {
 }
 
 // trafficFigure is a summary figure. Its Value is empty if it is unknown.
-type trafficFigure struct{ Name, Label, Value, Note string }
+type trafficFigure struct {
+	Name, Label, Value, Note string
+	Rating                   figureRating
+}
 
 // Ranges returns the values of since that the page offers.
 func (*trafficCard) Ranges() []string { return []string{"15m", "1h", "6h", "24h", "7d"} }
@@ -90,6 +94,9 @@ func (card *trafficCard) Link(since, chart string) string {
 	query := url.Values{}
 	for name, value := range card.filters {
 		query.Set(name, value)
+	}
+	if since != card.Since {
+		query.Del("until")
 	}
 	query.Set("since", since)
 	query.Set("chart", chart)
@@ -120,14 +127,7 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 	if err != nil {
 		return nil, err
 	}
-	slot := min(time.Hour, roundUpInterval(v.Now().Sub(card.start)/(maxBars-1)))
-	if slot > 10*time.Second { // the only slot below a minute that the API has
-		slot = max(slot, time.Minute)
-	}
-	query := url.Values{"since": {card.start.Truncate(slot).Format(time.RFC3339)}, "slot": {strconv.Itoa(int(slot.Seconds()))}, "max_age": {"4"}}
-	if model != "" {
-		query.Set("model", model)
-	}
+	query := v.newTrafficQuery(model, card.start)
 	awaitTraffic := startReading(v, ops.Call(ops.GetTraffic).WithQuery(query))
 	awaitUsage := startReading(v, ops.Call(ops.GetUsage).WithQuery(query))
 	if traffic, err := awaitTraffic(); err != nil {
@@ -140,7 +140,65 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 	} else {
 		card.addUsage(usage)
 	}
+	if card.Chart != nil {
+		card.zoomToData(v, model)
+		card.linkChart(url.Values{"model": {model}})
+	}
 	return card, nil
+}
+
+// chooseTrafficSlot returns the length of the slots for a chart of the time since start.
+func (v *visit) chooseTrafficSlot(start time.Time) time.Duration {
+	slot := min(time.Hour, roundUpInterval(v.Now().Sub(start)/(maxBars-1)))
+	if slot > 10*time.Second { // the only slot below a minute that the API has
+		return max(slot, time.Minute)
+	}
+	return slot
+}
+
+func (v *visit) newTrafficQuery(model string, start time.Time) url.Values {
+	slot := v.chooseTrafficSlot(start)
+	query := url.Values{"since": {start.Truncate(slot).Format(time.RFC3339)}, "slot": {strconv.Itoa(int(slot.Seconds()))}, "max_age": {"4"}}
+	if model != "" {
+		query.Set("model", model)
+	}
+	return query
+}
+
+// findZoomStart returns an earliest time for a finer chart, if the data is in the last quarter of this one. It reports
+// false while a gateway is silent, because another query would wait for it again.
+func (c *timeChart) findZoomStart() (time.Time, bool) {
+	first := c.findFirstData()
+	isGatewaySilent := slices.ContainsFunc(c.Missing, func(m api.MissingRecord) bool { return m.Until.IsZero() })
+	if isGatewaySilent || 4*first < 3*c.slots || c.slot <= 10*time.Second {
+		return time.Time{}, false
+	}
+	return c.startOf(first).Add(-max(c.slot, minShownSlots*10*time.Second)), true
+}
+
+// zoomToData redraws the chart with shorter slots if the data begins late, as in a new installation. If that fails,
+// the first chart stays.
+func (card *trafficCard) zoomToData(v *visit, model string) {
+	start, ok := card.Chart.findZoomStart()
+	if !ok || v.chooseTrafficSlot(start) >= card.Chart.slot {
+		return
+	}
+	query := v.newTrafficQuery(model, start)
+	if card.Selected == "requests" || card.Selected == "errors" {
+		if traffic, err := startReading(v, ops.Call(ops.GetTraffic).WithQuery(query))(); err == nil {
+			card.drawTraffic(traffic)
+		}
+	} else if usage, err := startReading(v, ops.Call(ops.GetUsage).WithQuery(query))(); err == nil {
+		card.drawUsage(usage)
+	}
+}
+
+// linkChart links the chart's slots to the requests that they count.
+func (card *trafficCard) linkChart(filter url.Values) {
+	if card.Selected == "errors" {
+		filter.Set("outcome", order.OutcomeFailed)
+	}
+	card.Chart.linkToRequests(filter)
 }
 
 // markEnded adds markers for corrections that have ended, which explain earlier refusals.
@@ -156,12 +214,15 @@ func (card *trafficCard) markEnded(ended []api.Correction) {
 	}
 }
 
+// findFigure returns the figure with a name, which must exist.
+func (card *trafficCard) findFigure(name string) *trafficFigure {
+	return &card.Figures[slices.IndexFunc(card.Figures, func(f trafficFigure) bool { return f.Name == name })]
+}
+
 func (card *trafficCard) setFigure(name, value, note string) {
-	for i := range card.Figures {
-		if f := &card.Figures[i]; f.Name == name {
-			f.Value, f.Note = value, note
-		}
-	}
+	figure := card.findFigure(name)
+	figure.Value = value
+	figure.Note = note
 }
 
 func (card *trafficCard) addTraffic(t *api.Traffic) {
@@ -173,12 +234,18 @@ func (card *trafficCard) addTraffic(t *api.Traffic) {
 		}
 		card.setFigure("requests", value, capital(percent(float64(refusedGroup.count(t))/float64(total)))+" refused")
 		card.setFigure("errors", percent(float64(failed)/float64(total)), words.Plural(failed, "provider error"))
+		card.findFigure("errors").Rating = rateErrors(failed, total)
 	} else if len(t.Missing) == 0 {
 		card.setFigure("requests", "0", "No traffic")
 	}
 	if t.Lost > 0 {
 		card.Warnings = append(card.Warnings, "Gateways could not count "+words.Plural(t.Lost, "request")+" since they started.")
 	}
+	card.drawTraffic(t)
+}
+
+// drawTraffic sets the chart if that of requests or errors is selected.
+func (card *trafficCard) drawTraffic(t *api.Traffic) {
 	switch card.Selected {
 	case "requests":
 		card.Chart = newTrafficChart(t, card.Corrections)
@@ -206,8 +273,14 @@ func (card *trafficCard) addUsage(u *api.Usage) {
 	for _, gap := range lacks(subtractMissing(u.Missing, card.Missing)) {
 		card.Warnings = append(card.Warnings, "Latency, tokens and spend are missing "+gap.Gateways+": "+sentence(gap.Why))
 	}
-	if chart := drawUsage(card.Selected, u, card.Corrections); chart != nil {
-		card.Chart, chart.Missing = chart, u.Missing
+	card.drawUsage(u)
+}
+
+// drawUsage sets the chart if that of latency, tokens or spend is selected.
+func (card *trafficCard) drawUsage(u *api.Usage) {
+	if chart := newUsageChart(card.Selected, u, card.Corrections); chart != nil {
+		chart.Missing = u.Missing
+		card.Chart = chart
 	}
 }
 
@@ -220,8 +293,8 @@ func subtractMissing(records, known []api.MissingRecord) []api.MissingRecord {
 	})
 }
 
-// drawUsage returns the chart of latency, tokens or spend, and nil for any other name.
-func drawUsage(name string, u *api.Usage, corrections []api.Correction) *timeChart {
+// newUsageChart returns the chart of latency, tokens or spend, and nil for any other name.
+func newUsageChart(name string, u *api.Usage, corrections []api.Correction) *timeChart {
 	slot := time.Duration(max(1, u.Slot)) * time.Second
 	// idle is the value of a slot without requests.
 	series := func(label string, idle float64, value func(*api.UsageRow) float64) chartSeries {
@@ -247,8 +320,10 @@ func drawUsage(name string, u *api.Usage, corrections []api.Correction) *timeCha
 			series("Output", idle, func(r *api.UsageRow) float64 { return float64(r.OutputTokens) }),
 			series("Input", idle, func(r *api.UsageRow) float64 { return float64(r.InputTokens) }))
 	case "spend":
-		return newLineChart("Spend per "+nameSlot(slot), u.From, slot, func(n float64) string { return "$" + abbreviateCount(n) }, corrections,
+		chart := newLineChart("Spend per "+nameSlot(slot), u.From, slot, func(n float64) string { return "$" + abbreviateCount(n) }, corrections,
 			series("", idle, func(r *api.UsageRow) float64 { return *cmp.Or(r.Cost, &unknown) }))
+		chart.formatExact = func(n float64) string { return dollars(&n) }
+		return chart
 	}
 	return nil
 }

@@ -14,12 +14,13 @@ import (
 // trafficFunctions are what the pages about traffic format values with, in addition to functions.
 func (s *site) trafficFunctions() template.FuncMap {
 	return template.FuncMap{
-		"segment": url.PathEscape, // of an address
-		"price":   pricetext.Describe,
-		"lacks":   lacks,
-		"took":    func(ms int64) string { return words.Span(time.Duration(ms) * time.Millisecond) },
-		"second":  func(t time.Time) string { return second(t, s.Now()) },
-		"cut":     func(n int, text string) string { return words.Shorten(text, n) },
+		"segment":    url.PathEscape, // of an address
+		"price":      pricetext.Describe,
+		"lacks":      lacks,
+		"rateErrors": rateErrors,
+		"took":       func(ms int64) string { return words.Span(time.Duration(ms) * time.Millisecond) },
+		"second":     func(t time.Time) string { return second(t, s.Now()) },
+		"cut":        func(n int, text string) string { return words.Shorten(text, n) },
 	}
 }
 
@@ -30,6 +31,22 @@ func second(t, now time.Time) string {
 		return t.Format("15:04:05")
 	}
 	return t.Format("2 Jan 15:04:05")
+}
+
+// figureRating marks a bad figure with a color and a word. The zero value marks nothing.
+type figureRating struct{ Tone, Word string }
+
+// rateErrors calls an error rate high from 5%, and elevated from 1%.
+func rateErrors(failed, requests int64) figureRating {
+	switch {
+	case failed == 0:
+		return figureRating{}
+	case 20*failed >= requests:
+		return figureRating{"bad", "High"}
+	case 100*failed >= requests:
+		return figureRating{"warn", "Elevated"}
+	}
+	return figureRating{}
 }
 
 // lack is what an answer lacks for one reason.

@@ -62,6 +62,7 @@ type page struct {
 
 	visit                      *visit
 	newCases, pendingApprovals int
+	unused                     []string                 // see findUnusedEntries
 	names                      func() map[string]string // of operators, by id
 }
 
@@ -71,6 +72,14 @@ func (p *page) Who(id string) string {
 		return cmp.Or(p.names()[id], id)
 	}
 	return id
+}
+
+// ReportFormURL returns the address of the public report form, or "".
+func (p *page) ReportFormURL() string {
+	if p.visit.ReportForm == nil {
+		return ""
+	}
+	return p.visit.ReportForm()
 }
 
 // client returns a client that sends requests to the API in this process, with what the
@@ -175,6 +184,7 @@ func (v *visit) around(status int, name, nav, title string, o *api.Overview, dat
 		p.DraftNotices = v.countDraftNotices(in.ID)
 	}
 	v.countQueues(p)
+	p.unused = v.findUnusedEntries()
 	return v.write(status, name, p)
 }
 

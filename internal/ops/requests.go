@@ -67,6 +67,8 @@ var GetPointReport = declare[None, api.GatewayReport](Spec{
 	},
 })
 
+var requestUntil = query("until", "only requests that ended before this time")
+
 var ListRequests = declare[None, api.RequestList](Spec{
 	Route:   "GET /requests",
 	ID:      "listRequests",
@@ -85,7 +87,7 @@ var ListRequests = declare[None, api.RequestList](Spec{
 		requestSince,
 		flag("brief", "if true, omits the summary of callers unless who is set"),
 		requestMaxAge,
-		query("until", "only requests that ended before this time"),
+		requestUntil,
 		query("order", "sort order; default: newest first", "newest", "oldest"),
 		query("after", "page cursor, from the next field of the previous page"),
 		pageSize50,
@@ -112,6 +114,7 @@ var GetUsage = declare[None, api.Usage](Spec{
 		requestCorrectionFilter,
 		requestTraceIDFilter,
 		requestSince,
+		requestUntil,
 		query("by", "return separate rows for each organization, API key or requested model", "org", "key", "model"),
 		number("slot", "return separate rows for time slots of this many seconds; since is then rounded down to a slot, and defaults to one hour ago", 10, 86400),
 		requestMaxAge,

@@ -6,6 +6,9 @@
   const main = at("#main"), live = at("#live");
   document.documentElement.classList.add("scripted");
 
+  // On a phone, the current tab can be beyond the edge of its row.
+  for (const tab of all(".tabs [aria-current]")) tab.parentElement.scrollLeft = tab.offsetLeft - (innerWidth - tab.offsetWidth) / 2;
+
   // Text is set as text: nothing from outside is markup.
   const add = (to, tag, text = "", cls = "") => {
     const e = document.createElement(tag);
@@ -260,6 +263,7 @@
       hear();
       const current = at(".sidebar nav [aria-current]")?.dataset.key;
       at(`.sidebar nav [data-key="${current}"]`, page)?.setAttribute("aria-current", "page");
+      at("#more-pages", page)?.toggleAttribute("open", Boolean(at("#more-pages[open]")));
       await swap(at(".sidebar nav"), at(".sidebar nav", page));
       if (!fixed) {
         next = page;

@@ -33,7 +33,12 @@ func (c *Service) Usage(cl *core.Call) (*Usage, error) {
 	ask.Usage = &order.UsageAsk{By: q.Get("by"), Slot: q.Number("slot", 0), Slots: 1}
 	if width := time.Duration(ask.Usage.Slot) * time.Second; width > 0 {
 		ask.Since = cmp.Or(ask.Since, now.Add(-time.Hour)).UTC().Truncate(width)
-		if ask.Usage.Slots, err = countSlots(ask.Since, now, width); err != nil {
+		last := now
+		if !ask.Until.IsZero() && !ask.Until.After(now) {
+			last = timex.Later(ask.Since, ask.Until.Add(-time.Nanosecond))
+		}
+		ask.Usage.Slots, err = countSlots(ask.Since, last, width)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -69,6 +74,9 @@ func (c *Service) sumUsage(ctx context.Context, ask *order.RequestsAsk, now time
 		if a.Usage == nil {
 			return answer{gateway: a.Gateway, why: cmp.Or(a.Why, "the gateway runs an older version of Andon that does not report usage")}
 		}
+		if !ask.Until.IsZero() && a.Until.IsZero() {
+			return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that cannot end a period in the past"}
+		}
 		total.Merge(&a.Usage.Total)
 		sums.add(a.Usage.Rows, ask.Usage.Slots)
 		v.Truncated = v.Truncated || a.Usage.Truncated
@@ -77,6 +85,9 @@ func (c *Service) sumUsage(ctx context.Context, ask *order.RequestsAsk, now time
 	})
 	if err != nil {
 		return nil, err
+	}
+	if !ask.Until.IsZero() && ask.Until.Before(now) {
+		v.Until = ask.Until
 	}
 	if v.Slot > 0 {
 		v.From, v.Until = ask.Since, ask.Since.Add(time.Duration(ask.Usage.Slots*v.Slot)*time.Second)

@@ -1,0 +1,81 @@
+package console
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+)
+
+const (
+	maxNamedMarkers = 9   // that a footer lists
+	markerWidth     = 6.2 // percent of the width that a marker takes on a phone
+	mergedWidth     = 12  // the same for a marker with a count
+)
+
+// chartMarker is a moment in a chart. Markers that would overlap share a Number.
+type chartMarker struct {
+	Number    int
+	ID, Title string
+	At        time.Time
+}
+
+// markerGroup is one drawn marker, which stands for Count moments. It is where the first of them is.
+type markerGroup struct {
+	chartMarker
+	X     float64 // in percent of the width
+	Count int
+}
+
+func (g markerGroup) overlaps(x float64) bool {
+	if g.Count > 1 {
+		return x < g.X+mergedWidth
+	}
+	return x < g.X+markerWidth
+}
+
+func (c *timeChart) markCorrections(corrections []api.Correction) {
+	markers := make([]chartMarker, len(corrections))
+	for i := range corrections {
+		markers[i] = chartMarker{ID: corrections[i].ID, Title: corrections[i].Title(), At: corrections[i].AppliedAt}
+	}
+	c.setMarkers(markers)
+}
+
+// setMarkers numbers the markers that lie within the chart, and merges those that would overlap.
+func (c *timeChart) setMarkers(markers []chartMarker) {
+	c.Markers = slices.DeleteFunc(markers, func(m chartMarker) bool { return m.At.Before(c.since) || m.At.After(c.end()) })
+	slices.SortStableFunc(c.Markers, func(a, b chartMarker) int { return a.At.Compare(b.At) })
+	c.skipEmptyStart()
+	c.Groups = nil
+	for i := range c.Markers {
+		marker := &c.Markers[i]
+		x := c.position(marker.At)
+		last := len(c.Groups) - 1
+		if last >= 0 && c.Groups[last].overlaps(x) {
+			marker.Number = c.Groups[last].Number
+			c.Groups[last].Count++
+			continue
+		}
+		marker.Number = len(c.Groups) + 1
+		c.Groups = append(c.Groups, markerGroup{chartMarker: *marker, X: x, Count: 1})
+	}
+}
+
+// NewestMarkers returns the markers that a footer names.
+func (c *timeChart) NewestMarkers() []chartMarker {
+	return c.Markers[max(0, len(c.Markers)-maxNamedMarkers):]
+}
+
+// MarkerNumber returns the number of a correction's marker, or "" if it has none or c is nil.
+func (c *timeChart) MarkerNumber(id string) string {
+	if c == nil {
+		return ""
+	}
+	i := slices.IndexFunc(c.Markers, func(m chartMarker) bool { return m.ID == id })
+	if i < 0 {
+		return ""
+	}
+	return strconv.Itoa(c.Markers[i].Number)
+}
