@@ -137,6 +137,7 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 			Route:  ops.AssessCase.Spec.RequestLine(k.ID),
 		}
 		t.Title = "New case: " + strconv.Quote(k.Title)
+		t.Summary = k.Title
 		t.Severity = string(k.Severity)
 		t.Since = k.OpenedAt
 		if reports.IsFormTitle(k.Title) { // no outsider has worded it, so it needs no quotes
