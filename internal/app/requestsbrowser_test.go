@@ -31,7 +31,7 @@ func TestRequestsInTheBrowser(t *testing.T) {
 	b := openBrowser(t, in.a.ControlURL(), 1440)
 	b.open(in.a.control.LocalLink(firstOperator, false))
 	b.reads("Overview")
-	b.do(chromedp.WaitVisible(chromedp.CSS("#traffic .chart > svg")))
+	b.do(chromedp.WaitVisible(chromedp.CSS("#traffic .chart-plot > svg")))
 	b.open("/requests?outcome=not_served")
 	b.reads("Showing 1 of 1")
 	b.do(chromedp.Click(chromedp.CSS("#rows a"), chromedp.NodeVisible))

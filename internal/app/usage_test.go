@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -52,6 +53,10 @@ func TestUsage_AddsUpRealRequests(t *testing.T) {
 		if got := in.readUsage(query).Total.Requests; got != want {
 			t.Errorf("%s: %d requests, want %d", query, got, want)
 		}
+	}
+	period := "slot=10&until=" + requests[2].At.UTC().Format(time.RFC3339Nano)
+	if u := in.readUsage(period); u.Total.Requests != 2 || u.Until.Sub(requests[2].At) > 10*time.Second {
+		t.Errorf("%s: %+v", period, u)
 	}
 	in.says(in.fetch("/models"), "input_per_m")
 }
