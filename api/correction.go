@@ -50,10 +50,14 @@ type Correction struct {
 	StatusVaries bool `json:"status_varies,omitzero"` // only of a single one: some refused callers get another HTTP status than usual, because of their API or a LiteLLM guardrail
 
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds, or held when the correction ended; missing unless the scope has exactly one list
+	Context  correction.Context  `json:"context,omitzero"`   // what its title says beyond its own fields
 }
 
 // Title states the effect of the correction: "3 users of initech blocked".
-func (c Correction) Title() string { return c.DescribeEffect(c.ListSize).Title }
+func (c Correction) Title() string { return c.Wording().Title }
+
+// Wording states the effect of the correction as a title, a command and a result.
+func (c Correction) Wording() correction.Wording { return c.DescribeInContext(c.ListSize, c.Context) }
 
 // Revised reports whether Effect and TimeToEffect are about a later change than the one that applied the correction.
 func (c *Correction) Revised() bool {

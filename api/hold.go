@@ -32,7 +32,7 @@ func (h HoldStatus) IsConfirmed() bool { return h.Decision != "" && h.Outcome ==
 
 // Describe returns the status in complete sentences.
 func (h HoldStatus) Describe() string {
-	decided := h.DecidedBy + " " + h.Decision + " the request"
+	decided := LabelInSentences(h.DecidedBy) + " " + h.Decision + " the request"
 	switch {
 	case h.IsWaiting():
 		return "The request is waiting for an operator's decision."

@@ -2,6 +2,7 @@ package api
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -28,6 +29,38 @@ func OperatorLabel(id, name string, shared bool) string {
 		return name + " (" + id + ")"
 	}
 	return name
+}
+
+// The account that a new installation gets, and what sentences call it. "first applied c-1" would be hard to read.
+const (
+	firstOperatorID    = "op-1"
+	firstOperatorName  = "first"
+	firstOperatorTitle = "Administrator"
+)
+
+// NameInSentences returns what sentences call an operator. That is the account's name, except for the account "first".
+func NameInSentences(id, name string) string {
+	if id == firstOperatorID && name == firstOperatorName {
+		return firstOperatorTitle
+	}
+	return name
+}
+
+// LabelInSentences is NameInSentences for a field that has only the OperatorLabel.
+func LabelInSentences(label string) string { return NameInSentences(firstOperatorID, label) }
+
+// DisplayNames is Labels for sentences. Because some responses have an account's label instead of its id, the map has
+// both as keys.
+func (l *OperatorList) DisplayNames() map[string]string {
+	renamed := OperatorList{Operators: slices.Clone(l.Operators)}
+	for i, op := range l.Operators {
+		renamed.Operators[i].Name = NameInSentences(op.ID, op.Name)
+	}
+	names := renamed.Labels()
+	for id, label := range l.Labels() {
+		names[label] = names[id]
+	}
+	return names
 }
 
 // Labels returns the OperatorLabel of each operator, by id.

@@ -1,10 +1,12 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"andon/correction"
 	"andon/internal/domain/execution/propose"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -43,6 +45,7 @@ type Preview struct {
 	Monitor      *order.Monitor       `json:"monitor,omitempty"`      // what the filter's detector has found as a monitor
 
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds; missing unless the scope has exactly one list
+	Context  correction.Context  `json:"context,omitzero"`   // what the correction's title says beyond its own fields
 
 	Unseen *int64 `json:"unseen,omitempty"` // of an instruction: recorded requests in its scope that cannot carry it
 
@@ -65,9 +68,21 @@ func (p *Preview) Partial() bool {
 // LeftOut says why calls in the scope of a limit are not among those that it reaches; "" if none was left out.
 func (p *Preview) LeftOut() string {
 	if p.RefusedFirst || p.saysRefusedFirst() {
-		return order.NoteRefusedFirst
+		return refusedDoNotCount
 	}
 	return ""
+}
+
+const refusedDoNotCount = "requests that were already refused do not count"
+
+// DescribeNotes returns the notes for people. One of them keeps its first wording in the API, because older clients
+// look for it.
+func (c *Coverage) DescribeNotes() []string {
+	notes := slices.Clone(c.Notes)
+	if i := slices.Index(notes, order.NoteRefusedFirst); i >= 0 {
+		notes[i] = words.Capital(refusedDoNotCount)
+	}
+	return notes
 }
 
 // Known reports whether n, a count of recorded requests or their callers, may be shown. A lower bound

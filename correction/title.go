@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/internal/lib/words"
 )
@@ -15,6 +14,14 @@ import (
 type ListSize struct {
 	Dimension string `json:"dimension"`
 	Entries   int64  `json:"entries"`
+}
+
+// Context holds what a description can say about a correction only with the control plane's help. The zero value
+// means that nothing is known.
+type Context struct {
+	App       string `json:"app,omitempty"`       // the application that all API keys in the scope belong to
+	WholeApp  bool   `json:"whole_app,omitzero"`  // the application has no other API key
+	ReadyMade bool   `json:"ready_made,omitzero"` // the filter has only built-in patterns for dangerous tool calls
 }
 
 // Wording states the effect of a correction in three grammatical forms. Each form has every condition of the scope,
@@ -35,12 +42,18 @@ func (c *Correction) AnonymousTitle() string {
 
 // DescribeEffect states the effect of the correction. If the size of its list is known, the entries are counted.
 func (c *Correction) DescribeEffect(list ListSize) Wording {
-	return describer{Correction: c, list: list}.buildWording()
+	return c.DescribeInContext(list, Context{})
+}
+
+// DescribeInContext is DescribeEffect, but names API keys by their application and built-in patterns by their purpose.
+func (c *Correction) DescribeInContext(list ListSize, context Context) Wording {
+	return describer{Correction: c, list: list, context: context}.buildWording()
 }
 
 type describer struct {
 	*Correction
 	list      ListSize
+	context   Context
 	anonymous bool
 }
 
@@ -74,6 +87,9 @@ func (d describer) describeAction() Wording {
 		return d.describeStop(on, whom)
 	case ActionBlock:
 		linked := addPrefix(", along with callers that have the same ", words.Either(p.Linked))
+		if d.startsWithApp() { // A title must not capitalize the name.
+			callers = "application " + callers
+		}
 		return conjugateVerb("block", "blocked", cmp.Or(callers, "all callers"), on+linked)
 	case ActionAllowOnly:
 		return conjugateVerb("block", "blocked", "all callers"+addPrefix(" other than ", callers), on)
@@ -100,9 +116,7 @@ func (d describer) describeAction() Wording {
 		}
 		return conjugateVerb("cap", "capped", first, words.And(caps)+on+whom)
 	case ActionFilter:
-		responses := p.Filter.describeParts() + "responses"
-		texts := cmp.Or(map[string]string{"input": "prompts", "output": responses}[p.Filter.Direction], "prompts and "+responses)
-		return conjugateVerb("filter", "filtered", texts, on+whom+" ("+p.Filter.words()+" on a match)")
+		return d.describeFilter(on + whom)
 	case ActionPin:
 		return d.conjugateForModels("pin", "pinned", " to version "+p.Pin+whom)
 	case ActionInstruct: // Titles go into alerts, so they leave out the text.
@@ -111,8 +125,7 @@ func (d describer) describeAction() Wording {
 		}
 		return conjugateVerb("add", "added", "text", " to the system prompt"+on+whom)
 	case ActionLimit:
-		rate := d.describeRate() + on + whom
-		return Wording{"Rate limit: " + rate, "set a rate limit of " + rate, "Set a rate limit of " + rate}
+		return d.describeLimit(on, callers)
 	}
 	return conjugateVerb("apply", "applied", "correction of kind "+string(d.Kind), on+whom)
 }
@@ -147,31 +160,6 @@ func describeDisabled(names []string) string {
 	return cmp.Or(words.And(parts), "nothing")
 }
 
-var (
-	windowNames = map[time.Duration]string{time.Second: "second", time.Minute: "minute", time.Hour: "hour", day: "day"}
-	callerNouns = map[string]string{"user": "user", "org": "organization", "key": "API key", "ip": "IP address"}
-)
-
-func (d describer) describeRate() string {
-	p, s := &d.Params, &d.Scope
-	text := words.Metric(0, p.Metric)
-	if p.Amount != "" {
-		text = words.Dollars(p.Amount)
-	} else if p.Limit != nil {
-		text = words.Number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
-	}
-	if p.Window > 0 {
-		text += " per " + cmp.Or(windowNames[time.Duration(p.Window)], p.Window.String())
-	}
-	if p.Per == "" || p.Per == "global" {
-		return text + " in total"
-	}
-	if p.Per == "key" && len(s.Keys) == 1 || p.Per == "org" && len(s.Orgs) == 1 || p.Per == "user" && len(s.Users) == 1 && len(s.Orgs) == 1 {
-		return text // The scope names the only caller that is counted.
-	}
-	return text + " per " + cmp.Or(callerNouns[p.Per], p.Per)
-}
-
 func (d describer) describeModels() string {
 	return words.Join(" of ", nameValues("version", d.Scope.Versions), joinFew(d.Scope.Models))
 }
@@ -190,7 +178,17 @@ func (d describer) describeCallers() string {
 	if len(s.Users) > 1 && !slices.ContainsFunc(s.Users, func(user string) bool { return !IsPseudonym(user) }) {
 		users = countValues("user", s.Users) // A row of pseudonyms tells a reader nothing.
 	}
-	who := words.Join(" of ", name("agent session", s.Sessions), words.Join(" with ", users, name("API key", s.Keys)))
+	keys := name("API key", s.Keys)
+	if d.namesApp() {
+		keys = d.context.App
+	} else if keys != "" && d.context.App != "" {
+		keys += " (" + d.context.App + ")"
+	}
+	who := words.Join(" of ", name("agent session", s.Sessions), words.Join(" with ", users, keys))
+	if apps := listApps(rest.Attributes); len(apps) == 1 && !d.anonymous {
+		who = words.Join(" of ", who, "application "+apps[0])
+		rest.Attributes = nil
+	}
 	lists := addPrefix(" on list ", words.Either(s.Lists))
 	if counted := d.countListed(); counted != "" {
 		who, lists = counted, ""
@@ -214,6 +212,26 @@ func (d describer) describeCallers() string {
 		return who + " with " + rest.join(" and ", writeSpared)
 	}
 	return who + " with " + rest.join(" and ", writeDimension)
+}
+
+// namesApp reports whether the application's name can stand for the API keys in the scope.
+func (d describer) namesApp() bool { return d.context.WholeApp && len(d.Scope.Keys) > 0 }
+
+// startsWithApp reports whether describeCallers begins with the bare name of an application.
+func (d describer) startsWithApp() bool {
+	return d.namesApp() && !d.Scope.Has(DimSessions|DimUsers)
+}
+
+// listApps returns the applications that attributes name, or nil if any attribute is about something else.
+func listApps(attributes []string) (apps []string) {
+	for _, attribute := range attributes {
+		app, isApp := strings.CutPrefix(attribute, "app=")
+		if !isApp {
+			return nil
+		}
+		apps = append(apps, app)
+	}
+	return apps
 }
 
 // countListed returns "3 users" for a list of that size, or "" if another condition may leave some entries out.

@@ -40,7 +40,8 @@ type Containment struct {
 	Correction string `json:"correction,omitempty"` // Correction is the run's first correction.
 }
 
-// Whom names the subject of a firing in a sentence.
+// Whom identifies the subject of a firing. It is part of the stored deduplication key of the firing's signal, so its
+// text must not change. Sentences use DescribeSubject.
 func (b Fired) Whom() string {
 	if b.Group || b.Shared {
 		return "many subjects"
@@ -48,9 +49,22 @@ func (b Fired) Whom() string {
 	return b.Subject.String()
 }
 
+// DescribeSubject names the subject of a firing in a sentence.
+func (b Fired) DescribeSubject() string {
+	switch s := b.Subject; {
+	case b.Group || b.Shared:
+		return "many callers or models"
+	case s.User == "" && s.Key != "":
+		return "API key " + s.Key
+	case s.User == "" && s.Org != "":
+		return "organization " + s.Org
+	}
+	return b.Subject.String()
+}
+
 // Text describes the entry.
 func (b Fired) Text() string {
-	t := fmt.Sprintf("trigger %s fired for %s at a count of %d", b.Trigger, b.Whom(), b.Count)
+	t := fmt.Sprintf("trigger %s fired for %s at a count of %d", b.Trigger, b.DescribeSubject(), b.Count)
 	if b.Whole > 0 {
 		t += fmt.Sprintf(" of %d", b.Whole)
 	}
@@ -61,7 +75,7 @@ func (b Fired) Text() string {
 	case b.Run != "":
 		t += " and applied the temporary containment of playbook " + b.Playbook + " as run " + b.Run
 	case b.Playbook != "":
-		t += " and suggests playbook " + b.Playbook
+		t += " and suggested playbook " + b.Playbook
 	}
 	if b.Why != "" {
 		t += ", which was not applied automatically because " + b.Why
@@ -88,15 +102,15 @@ func (b Updated) Resumed() bool { return b.Total > 0 && !b.Tenfold }
 func (b Updated) Text() string {
 	switch {
 	case b.Run != "":
-		return "trigger " + b.Trigger + " is still at its threshold and applied its temporary containment as run " + b.Run
+		return "trigger " + b.Trigger + " was still at its threshold and applied its temporary containment as run " + b.Run
 	case b.Resumed():
 		return "trigger " + b.Trigger +
 			" reached its threshold again after a correction ended or was suspended, and applied no containment"
 	case b.Subjects > 0:
-		return fmt.Sprintf("trigger %s has fired for %d callers or models, which are grouped in this incident",
+		return fmt.Sprintf("trigger %s fired for %d callers or models, which were grouped in this incident",
 			b.Trigger, b.Subjects)
 	}
-	return fmt.Sprintf("trigger %s is still firing, and its count has grown to %d", b.Trigger, b.Total)
+	return fmt.Sprintf("trigger %s kept firing, and its count grew to %d", b.Trigger, b.Total)
 }
 
 // Record is a firing together with its later updates. Its Containment is the most recent one.

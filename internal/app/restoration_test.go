@@ -133,7 +133,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(first, key) })
 	served("zebra") // the filter only counts for the callers of the second stage
 	v = in.restorationWhen("rs-1", inState("tightened", 1))
-	if still := served("hello"); len(still) > 0 || v.Cause != "breach" || !strings.HasPrefix(v.Why, "finds >= 1 (finds = ") {
+	if still := served("hello"); len(still) > 0 || v.Cause != "breach" || !strings.HasPrefix(v.Why, "filter matches reach 1 (measured: ") {
 		t.Errorf("%d callers of the second stage are served: %+v", len(still), v)
 	}
 	in.says(in.printed("show", "c-1"), "stage opened")
@@ -142,7 +142,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	}
 	in.expect("a caller of the proven stage", 200, first[0], "sim-large")
 	alerts.gets(in, "2 of restoration rs-1 breached its limits, so access went back to stage 1")
-	in.says(in.printed("status"), "! ...rs-1...crossed a safety limit...finds >= 1")
+	in.says(in.printed("status"), "! ...rs-1...crossed a safety limit...filter matches reach 1")
 	in.refuses("POST", "/restorations/rs-1/advance", because, "restoration_state")
 
 	in.says(in.printed("restorations", "resume", "rs-1", "--soak", "1s"), "rs-1 is running", "stage 2 of 3")
@@ -185,7 +185,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	in.restorationWhen("rs-1", inState("aborted", 0))
 
 	v = in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed"}`)
-	if a := v.Approval; v.State != "waiting" || !strings.Contains(a.Says, v.Digest[:12]) || !strings.Contains(fmt.Sprint(a.Changes), "stage 2 org acme all callers; passes after 1h") {
+	if a := v.Approval; v.State != "waiting" || !strings.Contains(a.Says, " as "+v.ID) || !strings.Contains(fmt.Sprint(a.Changes), "stage 2 org acme all callers; passes after 1h") {
 		t.Fatalf("%+v\n%+v", v, a)
 	}
 	in.says(fmt.Sprint(v.Approval.Changes), "stage 1 of rs-2 restores access")

@@ -68,7 +68,7 @@ func (*approvalData) BreachConditions(s api.RestorationStage) []string {
 	return labelGateConditions(s.Breach, stages.Breach, nil)
 }
 
-// labelGateConditions names the conditions of a gate as the requester's form did. Other conditions stay expressions.
+// labelGateConditions names the conditions of a gate as the requester's form did. Other conditions get words of their own.
 func labelGateConditions(gate string, role stages.Role, evals []string) []string {
 	return slicesx.Map(splitGate(gate, role), func(condition string) string {
 		for _, option := range listGateOptions(evals) {
@@ -76,7 +76,7 @@ func labelGateConditions(gate string, role stages.Role, evals []string) []string
 				return strings.TrimSpace(option.Label + " " + value + option.Unit)
 			}
 		}
-		return condition
+		return capital(stages.DescribeGate(condition))
 	})
 }
 

@@ -37,7 +37,7 @@ func (s *correctionSummary) Shadow() bool { return s.Mode == correction.Shadow }
 
 // Label names the action and its values.
 func (s *correctionSummary) Label() string {
-	return words.Capital(s.asCorrection().DescribeEffect(s.Preview.ListSize).Imperative)
+	return words.Capital(s.asCorrection().DescribeInContext(s.Preview.ListSize, s.Preview.Context).Imperative)
 }
 
 // Duration returns "for 4 hours" or "until lifted".
@@ -115,7 +115,6 @@ func (s *correctionSummary) Consequences() (all []string) {
 	add((c.Action().Refuses() || p.Maximum() > 0) && !s.Preview.StatusVaries, "Refused requests get status "+strconv.Itoa(c.Status())+".")
 	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(len(p.Disable)+len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
-	add(c.Action() == correction.ActionStop, "Nobody is blamed for a stop made in good faith.")
 	return all
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -79,7 +80,7 @@ func (e *timelineEvent) ByOperator() bool { return e.Actor != "" && e.Actor != "
 
 // ActorFirst reports whether the text continues the operator's name. Other texts are sentences of their own.
 func (e *timelineEvent) ActorFirst() bool {
-	return e.ByOperator() && (e.Path != "" || e.Type == "decision.opened" || strings.HasPrefix(e.Type, "incident."))
+	return e.ByOperator() && incident.StartsWithVerb(e.Type)
 }
 
 // incidentTimeline is a page of an incident's timeline.
@@ -157,12 +158,6 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 	}
 	if family == "probe" && slices.ContainsFunc(d.Corrections, failing) {
 		e.eventStyle = eventStyle{Icon: "target"}
-	}
-	switch entry.Type { // these texts do not begin with a verb
-	case "incident.task", "incident.hypothesis", "incident.severity", "incident.time":
-		e.Text = "recorded " + e.Text
-	case "incident.role":
-		e.Text = "recorded that " + e.Text
 	}
 	for _, file := range d.Attachments {
 		if file.Entry == entry.Seq && !d.Timeline.Full {

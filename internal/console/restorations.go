@@ -80,12 +80,17 @@ func (d *restorationData) GateLabel(condition string) string {
 	return ""
 }
 
+// GateText names a condition as the form does, or else in words of its own.
+func (d *restorationData) GateText(condition string) string {
+	return cmp.Or(d.GateLabel(condition), capital(stages.DescribeGate(condition)))
+}
+
 // GateValue returns what a gate measures now, in words if the form has words for the gate.
 func (d *restorationData) GateValue(g stages.Reading) string {
 	reads := (&stages.Stage{Pass: g.Text}).Reads()
 	switch {
 	case g.Why != "" || g.Holds == stages.Unknown || d.Counts == nil || d.GateLabel(g.Text) == "":
-		return cmp.Or(g.Why, g.Is)
+		return cmp.Or(g.Why, g.DescribeValues())
 	case slices.Contains(reads, stages.Finds):
 		return words.Number(d.Counts.Finds)
 	case slices.Contains(reads, stages.ErrorRate):

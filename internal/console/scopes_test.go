@@ -78,5 +78,5 @@ func TestAProvisionalRatificationAndCallsLeftOutAreSaid(t *testing.T) {
 	p.Now.Reach = &api.Preview{Requests: new(int64(0)), Coverage: api.Coverage{Notes: []string{order.NoteRefusedFirst}}}
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/corrections/c-38/preview": p}
 	says(t, a.page(t, "/corrections/c-38/ratify"), "Provisional")
-	says(t, a.page(t, "/corrections/c-38/lift"), "refused already")
+	says(t, a.page(t, "/corrections/c-38/lift"), "already refused")
 }

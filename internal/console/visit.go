@@ -251,7 +251,7 @@ func (v *visit) operators() map[string]string {
 	if err != nil {
 		return map[string]string{}
 	}
-	return list.Labels()
+	return list.DisplayNames()
 }
 
 // currentOperators returns the sorted names of the operators who were not removed; none if the reader may not see them.

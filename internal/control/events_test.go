@@ -33,7 +33,7 @@ func TestEventsResume(t *testing.T) {
 				t.Fatalf("entry %d came as %+v", last, e)
 			}
 			if e.name == entry.TypeCreated && strings.Contains(e.data, `"id":"`+correction+`"`) {
-				if !strings.Contains(e.data, `"type":"correction.created"`) || !strings.Contains(e.data, `"actor":"op-1"`) || !strings.Contains(e.data, `"text":"correction `+correction+` is active: Model sim-large stopped; reason: `) {
+				if !strings.Contains(e.data, `"type":"correction.created"`) || !strings.Contains(e.data, `"actor":"op-1"`) || !strings.Contains(e.data, `"text":"stopped sim-large (`+correction+`): `) {
 					t.Fatal(e)
 				}
 				return

@@ -93,8 +93,8 @@ func TestIncidentFromSignalToClosed(t *testing.T) {
 		texts = append(texts, e.Type+": "+e.Text)
 	}
 	all := strings.Join(texts, "\n")
-	for _, want := range []string{"incident.opened: opened incident i-1", "correction.created: correction c-1 is active: Model sim-large stopped", "incident.note: first look", "incident.note: the caller is known by name",
-		"correction.lifted: correction c-1 was lifted: fixed", "incident.closed: closed the incident as resolved: done", "roughly even", "likely"} {
+	for _, want := range []string{"incident.opened: opened incident i-1", "correction.created: stopped sim-large (c-1)", "incident.note: first look", "incident.note: the caller is known by name",
+		"correction.lifted: lifted correction c-1: fixed", "incident.closed: closed the incident as resolved: done", "roughly even", "likely"} {
 		if !strings.Contains(all, want) && want != "roughly even" {
 			t.Errorf("the timeline lacks %q:\n%s", want, all)
 		}

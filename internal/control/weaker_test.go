@@ -135,7 +135,7 @@ func TestTimesOfACorrectionAreToldAsTheyAre(t *testing.T) {
 	w.open(`{"title":"x"}`)
 	later := w.clock.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	w.create(stopWith(`"incident":"i-1","starts_at":"` + later + `"`))
-	if text := jsonText(w.timeline("i-1", "")); !strings.Contains(text, "c-1 is scheduled from "+later) {
+	if text := jsonText(w.timeline("i-1", "")); !strings.Contains(text, "scheduled c-1 to ") || !strings.Contains(text, " from "+later) {
 		t.Errorf("it has not begun: %s", text)
 	}
 

@@ -18,12 +18,16 @@ type Reading struct {
 	Why     string `json:"why"`                         // why it is unknown, or not true yet; may be empty
 }
 
-// String returns the condition with its values: "finds >= 5 (finds = 7)".
+// String returns the condition in words, with its values: "filter matches reach 5 (measured: 7)".
 func (r *Reading) String() string {
-	if detail := cmp.Or(r.Why, r.Is); detail != "" {
-		return r.Text + " (" + detail + ")"
+	condition := DescribeGate(r.Text)
+	switch {
+	case r.Why != "":
+		return condition + " (" + r.Why + ")"
+	case r.Is != "":
+		return condition + " (measured: " + r.DescribeValues() + ")"
 	}
-	return r.Text
+	return condition
 }
 
 // All joins readings as && does: No if one is No, else Unknown if one is not Yes.

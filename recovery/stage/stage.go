@@ -177,7 +177,8 @@ func OpenFor(open []Stage) string {
 
 // Terms says when a filled stage passes and when it is breached.
 func (x *Stage) Terms() string {
-	return fmt.Sprintf("passes after %s and %s if %s; closes if %s", x.Soak, words.Plural(*x.Samples, "request"), x.Pass, x.Breach)
+	return fmt.Sprintf("passes after %s and %s if %s; closes if %s",
+		x.Soak, words.Plural(*x.Samples, "request"), DescribeGate(x.Pass), DescribeGate(x.Breach))
 }
 
 // Scope returns who and surfaces as one scope.

@@ -96,7 +96,7 @@ func (p *player) playFailedStage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.printItem("A stage passes if: %s", first.Steps[0].Pass)
+	p.printItem("A stage passes if %s", stage.DescribeGate(first.Steps[0].Pass))
 	if err := p.awaitStagePassed(ctx, 1); err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.Ver
 func (h *History) addReferences() {
 	s, names := h.state, map[string]string{}
 	for id := range s.Operators { // a later account may have the same name
-		names[id] = s.NameOf(id)
+		names[id] = s.LabelOf(id)
 	}
 	for i := range h.lines {
 		l := &h.lines[i]

@@ -194,7 +194,7 @@ func (c *command) printTriage(v *api.TriageCase) {
 	}
 	for _, e := range v.Entries {
 		if all && e.Actor != "anonymous" && !isDefaultCase(v) || !strings.HasPrefix(e.Type, "signal.") { // the text of public reports and default cases is printed separately
-			c.Printf("%s  %-10s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 10), c.Named(e.Text))
+			c.Printf("%s  %-13s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 13), c.Named(e.Text))
 		}
 	}
 }

@@ -81,10 +81,10 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 	slices.SortStableFunc(entries, func(a, b api.TimelineEntry) int { return a.When().Compare(b.When()) })
 	findEraser := sync.OnceValue(func() string { return c.By(ctx, authority.Unmask) })
 	for _, e := range entries {
-		c.Printf("%s  %6d  %-10s %s\n", c.Clock(e.When()), e.Seq, c.Cut(c.Person(e.Actor), 10), c.Named(c.describeTimelineEntry(&e)))
+		c.Printf("%s  %6d  %-13s %s\n", c.Clock(e.When()), e.Seq, c.Cut(c.Person(e.Actor), 13), c.Named(c.describeTimelineEntry(&e)))
 		if e.Commitment != "" && !e.Erased {
 			role := findEraser()
-			c.PrintfFor(term.Runner(role != ""), "%35sTo erase this personal data%s: %s\n", "", role, term.ErasePersonalData.On(e.Commitment))
+			c.PrintfFor(term.Runner(role != ""), "%38sTo erase this personal data%s: %s\n", "", role, term.ErasePersonalData.On(e.Commitment))
 		}
 	}
 }

@@ -28,7 +28,7 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 	if err != nil {
 		return err
 	}
-	c.Printf("Preview: %s. Nothing has changed.\n", term.Tidy(d.DescribeEffect(p.ListSize).Imperative))
+	c.Printf("Preview: %s. Nothing has changed.\n", term.Tidy(d.DescribeEffect(&p).Imperative))
 	c.printImpact(&p, d.Scope.Has(correction.DimUsers|correction.DimKeys|correction.DimLists), c.Now())
 	refused := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
 	proceeds := !refused && c.printTrial(p.Command)
@@ -161,7 +161,7 @@ func (c *command) printCoverage(v *api.Coverage) {
 	if v.Lost > 0 {
 		c.Printf("%s\n", term.Caution("The figures leave out "+words.Plural(v.Lost, "request")+" that the gateways had no space to record."))
 	}
-	for _, n := range v.Notes {
+	for _, n := range v.DescribeNotes() {
 		c.Printf("%s\n", term.Faint(term.Tidy(words.Sentence(n))))
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"andon/api"
 	apiclient "andon/api/client"
-	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
@@ -216,7 +215,7 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	for _, fallback := range c.Fallbacks(ctx, cl, d, p.Instead) {
 		streams += ". Callers of " + fallback
 	}
-	c.Eprintf("You are about to %s.\n", term.Tidy(d.DescribeEffect(p.ListSize).Imperative))
+	c.Eprintf("You are about to %s.\n", term.Tidy(d.DescribeEffect(&p).Imperative))
 	for _, meant := range term.Meant(p.Named) {
 		c.Eprintf("%s\n", meant)
 	}
@@ -228,9 +227,6 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	}
 	for _, w := range p.Warnings {
 		c.Eprintf("%s %s\n", term.Warning, term.Prose(term.Tidy(w.Detail)))
-	}
-	if d.Kind == correction.Stop {
-		c.Eprintf("%s\n", authority.GoodFaith)
 	}
 	return c.Confirm(streams + ". Continue?")
 }
@@ -295,7 +291,7 @@ func (c *command) settleApplied(ctx context.Context, cl *term.Client, v *api.Cor
 // describeApplied returns the result line of a new correction. It names the status of refusals only if no fallback
 // model serves the requests, every gateway can refuse them, and all callers get the same status.
 func describeApplied(v *api.Correction, hasFallback bool) string {
-	wording := v.DescribeEffect(v.ListSize)
+	wording := v.Wording()
 	if v.CurrentStatus.Scheduled() {
 		return fmt.Sprintf("Scheduled a correction to %s (%s).", wording.Imperative, v.ID)
 	}

@@ -263,7 +263,7 @@ func (c *command) printReadings(title string, all []stage.Reading) {
 	c.Printf("%s\n", title)
 	var rows [][]string
 	for _, g := range all {
-		knows := cmp.Or(g.Why, g.Is)
+		knows := cmp.Or(g.Why, g.DescribeValues())
 		holds := string(g.Holds)
 		switch g.Holds {
 		case stage.Yes:
@@ -271,7 +271,7 @@ func (c *command) printReadings(title string, all []stage.Reading) {
 		case stage.No:
 			holds = "not met"
 		}
-		rows = append(rows, []string{"  " + holds, c.Cut(g.Text, 80), c.Cut(knows, 200)})
+		rows = append(rows, []string{"  " + holds, c.Cut(stage.DescribeGate(g.Text), 80), c.Cut(knows, 200)})
 	}
 	term.Table(c.Stdout, rows)
 }
@@ -322,9 +322,9 @@ func (c *command) printGatesAndHistory(v *api.Restoration) {
 	if v.Live() && v.Step > 1 {
 		c.Printf("These figures cover only the callers who got access back in stage %d.\n", v.Step)
 	}
-	c.Printf("The stages come from %s (digest %.12s).\nHistory\n", v.Source, v.Digest)
+	c.Printf("The stages come from %s.\nHistory\n", v.Source)
 	for _, h := range v.History {
-		c.Printf("  %s  %s  %s\n", c.Clock(h.At), h.By, term.Prose(c.Cut(h.Says, 200)))
+		c.Printf("  %s  %s  %s\n", c.Clock(h.At), api.LabelInSentences(h.By), term.Prose(c.Cut(h.Says, 200)))
 	}
 }
 

@@ -63,7 +63,7 @@ func isPlainShare(x *api.RestorationStage) bool {
 	return !x.Concealed() && x.Scope().All && x.Cap == nil
 }
 
-// printGates prints the default gates in words, and other gates as their expressions.
+// printGates prints the gates in words.
 func (c *command) printGates(v *api.Restoration) {
 	if v.Steps[0].Concealed() {
 		c.Printf("The gates are hidden, because the incident is need-to-know.\n")
@@ -84,12 +84,12 @@ func (c *command) printGates(v *api.Restoration) {
 		if x.Pass == stage.DefaultPass {
 			c.Printf("%s passes if probes succeed, errors stay below 5%% and no %s matches.\n", subject, matches)
 		} else {
-			c.Printf("%s passes if this is true: %s\n", subject, x.Pass)
+			c.Printf("%s passes if %s.\n", subject, stage.DescribeGate(x.Pass))
 		}
 		if x.Breach == stage.DefaultBreach {
 			c.Printf("%s restricts access again after 5 %s matches, or after 5 errors with an error rate above 20%%.\n", subject, matches)
 		} else {
-			c.Printf("%s restricts access again as soon as this is true: %s\n", subject, x.Breach)
+			c.Printf("%s restricts access again as soon as %s.\n", subject, stage.DescribeGate(x.Breach))
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (c *Command) Person(id string) string {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
 		if list, err := Do(ctx, c.asked, ops.Call(ops.ListOperators)); err == nil {
-			c.names = list.Labels()
+			c.names = list.DisplayNames()
 		}
 	}
 	if name := c.names[id]; name != "" {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/authority"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -130,9 +129,6 @@ func (c *Command) settled(v *api.Correction, pending []string, wait time.Duratio
 	}
 	if left := ToRatify(v.Ratification, v.ID, c.Now()); !left.IsEmpty() && v.Ratification.Approvals > 0 && v.LiftedAt.IsZero() {
 		c.Printf("%s\n", left)
-	}
-	if v.Level() >= 3 && v.CurrentStatus.Active() && !o.Undo.IsEmpty() {
-		c.Printf("%s\n", authority.GoodFaith)
 	}
 	c.PrintUnconfirmed(&v.Effect, wait)
 	for _, w := range v.Warnings {

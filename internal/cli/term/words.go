@@ -22,7 +22,7 @@ import (
 func Words(v *correction.Correction) string { return v.Title() }
 
 // DescribeEffect states the effect of a draft, without any secret that was given as the ID of an API key.
-func (d *Draft) DescribeEffect(list correction.ListSize) correction.Wording {
+func (d *Draft) DescribeEffect(preview *api.Preview) correction.Wording {
 	var v correction.Correction
 	data, err := json.Marshal(d)
 	if err == nil {
@@ -31,7 +31,7 @@ func (d *Draft) DescribeEffect(list correction.ListSize) correction.Wording {
 	if err != nil {
 		v = correction.Correction{Kind: d.Kind + " (invalid parameters)", Scope: d.Scope}
 	}
-	w := v.DescribeEffect(list)
+	w := v.DescribeInContext(preview.ListSize, preview.Context)
 	return correction.Wording{Title: order.HideSecrets(w.Title), Imperative: order.HideSecrets(w.Imperative), Result: order.HideSecrets(w.Result)}
 }
 

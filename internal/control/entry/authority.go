@@ -33,9 +33,9 @@ type RuledBody struct {
 func (b RuledBody) Text() string {
 	r := &b.Ratification
 	if r.Approvals == 0 {
-		return "confirmation of correction " + b.ID + " is " + words.NoRatification(r.Share, r.Rules)
+		return "confirmation of correction " + b.ID + " was " + words.NoRatification(r.Share, r.Rules)
 	}
-	return "correction " + b.ID + " needs confirmation from " + words.Plural(int64(r.Approvals), "other operator") + " (approval rule: " + strings.Join(r.Rules, ", ") + ")"
+	return "correction " + b.ID + " needed confirmation from " + words.Plural(int64(r.Approvals), "other operator") + " (approval rule: " + strings.Join(r.Rules, ", ") + ")"
 }
 
 type OverdueBody struct {

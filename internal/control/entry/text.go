@@ -51,7 +51,7 @@ func (b ChangedBody) Excepted() string {
 			only = " (only if an API key or a trusted proxy verifies the user)"
 		}
 	}
-	return "correction " + b.ID + " now exempts " + b.Spares.Spared() + only + because(b.Reason)
+	return "correction " + b.ID + " was changed to exempt " + b.Spares.Spared() + only + because(b.Reason)
 }
 
 // TakenOut says which users have left the scope, and why.
@@ -118,7 +118,7 @@ func (b AlarmedBody) Text() string {
 
 // Text describes the missed ratification.
 func (b OverdueBody) Text() string {
-	return "correction " + b.ID + " was not confirmed by another operator in time, but stays active"
+	return "correction " + b.ID + " was not confirmed by another operator in time, but stayed active"
 }
 
 // Text describes the sessions that were added.
@@ -126,29 +126,35 @@ func (b ReachedBody) Text() string {
 	return words.Plural(int64(len(b.Sessions)), "more agent session") + map[bool]string{true: " (further sessions exceed the tracking limit)"}[b.More]
 }
 
-// Text describes the new correction.
-func (b CreatedBody) Text() string {
+// Describe says what the entry's author did: "blocked 5 users of acme (c-1): REASON". word states the effect of a
+// correction.
+func (b CreatedBody) Describe(word func(*correction.Correction) correction.Wording) string {
 	c := b.Correction
-	how, later := " is active", c.StartsAt.After(c.AppliedAt)
-	if c.Mode == correction.Shadow {
-		how, c.Mode = " is in shadow mode (not enforced)", "" // mentioned only once
-	} else if later {
-		how = " is scheduled"
+	isShadow := c.Mode == correction.Shadow
+	c.Mode = "" // The sentence names the mode itself.
+	wording := word(&c)
+	isLater := c.StartsAt.After(c.AppliedAt)
+	text := strings.ToLower(wording.Result[:1]) + wording.Result[1:] + " (" + c.ID + ")"
+	if isShadow {
+		text = "applied " + c.ID + " in shadow mode (not enforced) to " + wording.Imperative
+	} else if isLater {
+		text = "scheduled " + c.ID + " to " + wording.Imperative
 	}
-	if later {
-		how += " from " + c.StartsAt.UTC().Format(time.RFC3339)
-	}
-	what := c.Title()
-	if c.Fallback != "" {
-		what += ", fallback " + c.Fallback
+	if isLater {
+		text += " from " + c.StartsAt.UTC().Format(time.RFC3339)
 	}
 	if !c.ExpiresAt.IsZero() {
-		how += " until " + c.ExpiresAt.UTC().Format(time.RFC3339)
+		text += " until " + c.ExpiresAt.UTC().Format(time.RFC3339)
+	}
+	if c.Fallback == correction.NoFallback {
+		text += ", with no fallback"
+	} else if c.Fallback != "" {
+		text += ", with the fallback " + c.Fallback
 	}
 	if len(b.Replaces) > 0 {
-		what += ", replacing " + strings.Join(b.Replaces, ", ")
+		text += ", replacing " + strings.Join(b.Replaces, ", ")
 	}
-	text := "correction " + c.ID + how + ": " + what + "; reason: " + c.Reason
+	text += because(c.Reason)
 	if c.Ticket != "" {
 		text += " (" + c.Ticket + ")"
 	}
@@ -171,14 +177,15 @@ func OthersOf(n int, roles []authority.Role) string {
 
 // Text describes the request, and how many approvals it needs.
 func (b AskedBody) Text() string {
-	return "approval request " + b.ID + " asks " + OthersOf(b.Takes.Approvals, b.Takes.Approvers) + " to approve “" + b.Says + "”" + because(b.Reason)
+	return "asked " + OthersOf(b.Takes.Approvals, b.Takes.Approvers) + " to approve request " + b.ID + " to " + b.Says +
+		because(b.Reason)
 }
 
 // Text describes the act, and the approvals and rules that it skipped.
 func (b BreakGlassBody) Text() string {
-	text := "break-glass was used for “" + b.Says + "”"
+	text := "used break-glass to " + b.Says
 	if b.Takes.Approvals > 0 {
-		text += ", skipping the approval of " + OthersOf(b.Takes.Approvals, b.Takes.Approvers)
+		text += ", without the approval of " + OthersOf(b.Takes.Approvals, b.Takes.Approvers)
 	}
 	if len(b.Takes.Rules) > 0 {
 		text += ", overriding the rule " + strings.Join(b.Takes.Rules, ", ")

@@ -83,7 +83,7 @@ func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 			Late:   true,
 			Action: words.ShowCorrection.On(v.ID),
 			Route:  ops.GetCorrection.Spec.RequestLine(v.ID),
-			Says:   "Correction " + v.ID + " by " + m.nameOf(v.CreatedBy) + " ended " + words.Until(v.LiftedAt, m.now) + ", because nobody confirmed it in time: " + v.Title(),
+			Says:   "Correction " + v.ID + " by " + api.NameInSentences(v.CreatedBy, m.nameOf(v.CreatedBy)) + " ended " + words.Until(v.LiftedAt, m.now) + ", because nobody confirmed it in time: " + v.Title(),
 		}
 		t.Yours = m.me.ID != "" && v.CreatedBy == m.me.ID
 		if v.Ratification != nil {

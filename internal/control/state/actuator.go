@@ -22,17 +22,19 @@ var actuatorEvents = []declared{
 			for _, m := range b.Unstopped {
 				without += ", without a stop of " + m.Model
 			}
-			return fmt.Sprintf("actuator %s is to be %s%s%s", b.Name, b.Desired, without, because(b.Reason))
+			return fmt.Sprintf("actuator %s was ordered to be %s%s%s", b.Name, b.Desired, without, because(b.Reason))
 		}},
 	Event[actuator.Interruption]{Type: actuator.TypeInterrupted, Fold: foldActuatorInterruption, Text: actuator.Interruption.Explain,
 		Alert: func(_ *State, _ ledger.Entry, b actuator.Interruption) []Alert {
 			return []Alert{{Event: alertevent.Actuator, Key: b.Name, Alarm: true, Text: makeSentence(b.Explain()) + " " + b.Advise()}}
 		}},
 	Event[actuator.Interruption]{Type: actuator.TypeResumed, Fold: foldActuatorInterruption,
-		Text: func(b actuator.Interruption) string { return "actuator " + b.Name + " is in control.actuators again" }},
+		Text: func(b actuator.Interruption) string {
+			return "actuator " + b.Name + " was found in the configuration again"
+		}},
 	declareActuatorProgress(actuator.TypeSaved, "the prior state of actuator %s (%s) was saved"),
-	declareActuatorProgress(actuator.TypeConfirmed, "a check confirmed that actuator %s is %s"),
-	declareActuatorProgress(actuator.TypeDrifted, "actuator %s was disabled, but its state is now %s"),
+	declareActuatorProgress(actuator.TypeConfirmed, "a check confirmed that actuator %s was %s"),
+	declareActuatorProgress(actuator.TypeDrifted, "actuator %s was disabled, but its state changed to %s"),
 	declareActuatorProgress(actuator.TypeOverdue, "actuator %s was not confirmed as %s within its timeout"),
 }
 

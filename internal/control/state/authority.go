@@ -65,7 +65,7 @@ var authorityEvents = []declared{
 	Event[entry.ReviewDueBody]{Type: entry.TypeReviewDue, Fold: foldReviewDue,
 		Mentions: func(b entry.ReviewDueBody) mention.Refs { return mention.Refs{Review: b.ID} },
 		Text: func(b entry.ReviewDueBody) string {
-			return "review " + b.ID + " of a hard stop or a use of break-glass is overdue"
+			return "review " + b.ID + " of a hard stop or a use of break-glass became overdue"
 		},
 		Alert: func(s *State, _ ledger.Entry, b entry.ReviewDueBody) []Alert {
 			v := s.Authority.Reviews[b.ID]

@@ -21,8 +21,8 @@ import (
 // correctionEvents are about corrections, and about commands that create or change several.
 var correctionEvents = []declared{
 	Event[entry.CreatedBody]{Type: entry.TypeCreated, Fold: foldCreated,
-		Tell: func(_ *State, b entry.CreatedBody) incident.Told {
-			return incident.Told{Text: b.Text(), Refs: []string{b.Correction.ID}}
+		Tell: func(s *State, b entry.CreatedBody) incident.Told {
+			return incident.Told{Text: b.Describe(s.Word), Refs: []string{b.Correction.ID}}
 		},
 		About: func(b entry.CreatedBody) Subject {
 			return Subject{Inside: incidentsOf(b.Correction), Corrections: b.Replaces, Creates: []string{b.Correction.ID}}
@@ -38,7 +38,7 @@ var correctionEvents = []declared{
 			return out
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeLifted, Fold: foldChanged, About: aboutChanged,
-		Text: func(b entry.ChangedBody) string { return "correction " + b.ID + " was lifted" + because(b.Reason) },
+		Text: func(b entry.ChangedBody) string { return "lifted correction " + b.ID + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
 			if b.With == "" && e.Actor == System && b.IsUnratified() { // by the control plane itself, which loosens
 				out = append(out, Alert{Event: alertevent.Overdue, Text: "Correction " + b.ID + " was lifted automatically, because it was " + b.Reason + ".", Correction: b.ID, Key: b.ID + " lapsed"})
@@ -57,7 +57,7 @@ var correctionEvents = []declared{
 			return nil
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeRatified, Fold: foldChanged, About: aboutChanged,
-		Text:  func(b entry.ChangedBody) string { return "correction " + b.ID + " was confirmed" + because(b.Reason) },
+		Text:  func(b entry.ChangedBody) string { return "confirmed correction " + b.ID + because(b.Reason) },
 		Alert: alertRatified},
 	Event[entry.ChangedBody]{Type: entry.TypeExpired, Fold: foldChanged, About: aboutChanged,
 		Text:  func(b entry.ChangedBody) string { return "correction " + b.ID + " expired" },
@@ -71,7 +71,7 @@ var correctionEvents = []declared{
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeShared, Fold: foldChanged, About: aboutChanged,
 		Text: func(b entry.ChangedBody) string {
-			return fmt.Sprintf("correction %s now applies to %g%% of callers", b.ID, b.Share*100) + because(b.Reason)
+			return fmt.Sprintf("correction %s was changed to apply to %.6g%% of callers", b.ID, b.Share*100) + because(b.Reason)
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeExcepted, Fold: foldExcepted, About: aboutChanged, Text: entry.ChangedBody.Excepted},
 	Event[entry.LinkedBody]{Type: entry.TypeLinked, Fold: foldLinked,
@@ -84,7 +84,7 @@ var correctionEvents = []declared{
 	Event[entry.UnlinkedBody]{Type: entry.TypeUnlinked, Fold: foldUnlinked,
 		About: func(b entry.UnlinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
 		Text: func(b entry.UnlinkedBody) string {
-			return "correction " + b.ID + " no longer applies to callers linked by " + b.Link + because(b.Reason)
+			return "correction " + b.ID + " stopped applying to callers linked by " + b.Link + because(b.Reason)
 		}},
 	Event[entry.AcknowledgedBody]{Type: entry.TypeAcknowledged, Fold: foldAcknowledged,
 		Mentions: func(b entry.AcknowledgedBody) mention.Refs { return mentionCorrections(b.Correction) },
@@ -137,7 +137,7 @@ var keyEvents = []declared{
 	keyLinkEvent,
 	Event[entry.ReinstatedBody]{Type: entry.TypeReinstated, Fold: foldReinstated,
 		Text: func(b entry.ReinstatedBody) string {
-			return "the revoked API key " + b.ID + " is valid again" + because(b.Reason)
+			return "the revoked API key " + b.ID + " was made valid again" + because(b.Reason)
 		}},
 	Event[entry.AppBody]{Type: entry.TypeApp,
 		Fold: func(s *State, e ledger.Entry, b entry.AppBody, o *order.Order) (func(), error) {

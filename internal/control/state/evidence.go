@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 	"andon/playbook"
@@ -61,12 +62,12 @@ var evidenceEvents = []declared{
 	Event[entry.EvidenceSealedBody]{Type: entry.TypeEvidenceSealed, Fold: foldEvidenceSealed,
 		About: func(b entry.EvidenceSealedBody) Subject { return aboutEvidence(b.EvidenceBody) },
 		Tell: func(_ *State, b entry.EvidenceSealedBody) incident.Told {
-			text := fmt.Sprintf("evidence snapshot %s was saved (%d bytes, SHA-256 %s) with data from %d of %d gateways", b.ID, b.Size, b.SHA256, b.Answered, b.Asked)
+			text := fmt.Sprintf("evidence snapshot %s was saved with data from %d of %d gateways", b.ID, b.Answered, b.Asked)
 			if b.Filing != "" {
-				text = fmt.Sprintf("evidence %s was saved (%d bytes, SHA-256 %s)", b.ID, b.Size, b.SHA256)
+				text = "evidence " + b.ID + " was saved"
 			}
 			if n := len(b.Missing); n > 0 {
-				text += fmt.Sprintf("; missing items: %d", n)
+				text += ", and without " + words.Plural(int64(n), "item") + " that could not be collected"
 			}
 			return tellEvidence(b.EvidenceBody, text+": "+b.Reason)
 		}},

@@ -95,7 +95,7 @@ var listEvents = []declared{
 			if b.Action != "loaded" {
 				did = " had " + words.Plural(b.Changed, "entry") + " " + b.Action
 			}
-			return incident.Told{Text: fmt.Sprintf("list %s%s and now has %s (%s)", b.List.Name, did, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
+			return incident.Told{Text: fmt.Sprintf("list %s%s and then had %s (%s)", b.List.Name, did, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
 		}},
 	Event[entry.ListRemovedBody]{Type: entry.TypeListRemoved, Fold: foldListRemoved,
 		Mentions: func(b entry.ListRemovedBody) mention.Refs { return mention.Refs{Lists: []string{b.Name}} },

@@ -95,7 +95,7 @@ var runEvents = func() []declared {
 }()
 
 func tellRun(kind string, b playbook.Event) incident.Told {
-	t := incident.Told{Text: b.Run + ": " + b.Told(kind), Refs: []string{b.Run}}
+	t := incident.Told{Text: "playbook run " + b.Run + ": " + b.Told(kind), Refs: []string{b.Run}}
 	for _, more := range []string{b.Correction, b.Evidence, b.Note} {
 		t.Text += because(more)
 	}

@@ -60,7 +60,7 @@ var retentionEvents = []declared{
 			return t
 		}},
 	Event[entry.RedactedBody]{Type: entry.TypeEvidenceRedacted, Fold: foldRedacted, About: func(b entry.RedactedBody) Subject { return Subject{Incidents: []string{b.Incident}} },
-		Text: func(b entry.RedactedBody) string { return b.ID + ": " + b.Reason }},
+		Text: func(b entry.RedactedBody) string { return "evidence " + b.ID + " was redacted" + because(b.Reason) }},
 	Event[entry.BareBody]{Type: entry.TypeRetentionBare, Fold: foldBare, Text: func(b entry.BareBody) string {
 		return "there were no prompt texts to erase in evidence " + strings.Join(b.Evidence, ", ")
 	}},

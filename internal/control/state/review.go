@@ -86,17 +86,30 @@ func foldReviewDue(s *State, e ledger.Entry, b entry.ReviewDueBody, _ *order.Ord
 // Active reports whether an operator exists and was not removed.
 func (s *State) Active(id string) bool { return s.Operators[id].Active() }
 
-// NameOf returns an operator's name for display (see api.OperatorLabel), or the actor itself if there is no such operator.
+// NameOf returns what sentences call an operator (see api.NameInSentences), or the actor itself if there is no such
+// operator.
 func (s *State) NameOf(actor string) string {
+	return s.labelOperator(actor, api.NameInSentences)
+}
+
+// LabelOf is NameOf for a field of a response, where every account keeps its own name.
+func (s *State) LabelOf(actor string) string {
+	return s.labelOperator(actor, func(_, name string) string { return name })
+}
+
+func (s *State) labelOperator(actor string, rename func(id, name string) string) string {
 	op := s.Operators[actor]
 	if op == nil {
 		return actor
 	}
-	shared := slices.ContainsFunc(s.OperatorList, func(id string) bool { return id != actor && strings.EqualFold(s.Operators[id].Name, op.Name) })
-	return api.OperatorLabel(actor, op.Name, shared)
+	name := rename(actor, op.Name)
+	shared := slices.ContainsFunc(s.OperatorList, func(id string) bool {
+		return id != actor && strings.EqualFold(rename(id, s.Operators[id].Name), name)
+	})
+	return api.OperatorLabel(actor, name, shared)
 }
 
-// AccountName is like NameOf, but never adds the id: plans, contacts and filters have this name.
+// AccountName is like LabelOf, but never adds the id: plans, contacts and filters have this name.
 func AccountName(s *State, actor string) string {
 	if op := s.Operators[actor]; op != nil {
 		return op.Name

@@ -13,7 +13,7 @@ import (
 
 var reachedEvent = Event[entry.ReachedBody]{Type: entry.TypeReached, Fold: foldReached,
 	About: func(b entry.ReachedBody) Subject { return Subject{Corrections: []string{b.ID}} },
-	Text:  func(b entry.ReachedBody) string { return "correction " + b.ID + " now applies to " + b.Text() }}
+	Text:  func(b entry.ReachedBody) string { return "correction " + b.ID + " was applied to " + b.Text() }}
 
 func foldReached(s *State, e ledger.Entry, b entry.ReachedBody, o *order.Order) (func(), error) {
 	r := s.Correction(b.ID)

@@ -121,7 +121,7 @@ func (e *Event) Says() string {
 	case TypeRequested:
 		text = "restoration " + e.ID + " of " + all + " was requested"
 	case TypeAgreed:
-		text = fmt.Sprintf("the stages of restoration %s were approved (digest %.12s)", e.ID, e.Digest)
+		text = "the stages of restoration " + e.ID + " were approved"
 	case TypeOpened:
 		text = step + " opened for " + e.Whom
 	case TypePassed:
@@ -147,7 +147,7 @@ func (e *Event) Says() string {
 	case TypeSoaked:
 		text = step + " has been watched for " + e.Soaked.String()
 	case TypeOverridden:
-		text = "an override lets restoration " + e.ID + " continue although " + ListUnmet(e.Unmet)
+		text = "an override let restoration " + e.ID + " continue although " + ListUnmet(e.Unmet)
 	case TypeBaseline:
 		text = "the error rate and latency from before correction " + all + " were recorded as a baseline"
 	}

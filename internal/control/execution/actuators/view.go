@@ -60,7 +60,7 @@ func (c *Service) listActuators(cl *core.Call) (api.ActuatorList, error) {
 // viewRecord returns what an operator may know about the last command.
 func viewRecord(s *state.State, name string, op *state.Operator) api.Actuator {
 	r := s.Actuators.Records[name]
-	v := api.Actuator{Name: name, Desired: r.Desired, State: api.ActuatorUnknown, By: s.NameOf(r.By), Since: r.At, Reason: r.Reason, Incident: r.Incident, Comebacks: r.Comebacks}
+	v := api.Actuator{Name: name, Desired: r.Desired, State: api.ActuatorUnknown, By: s.LabelOf(r.By), Since: r.At, Reason: r.Reason, Incident: r.Incident, Comebacks: r.Comebacks}
 	if s.HiddenFrom(op, r.Incident) {
 		v.Reason, v.Incident = state.HiddenText, ""
 	}

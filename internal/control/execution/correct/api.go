@@ -243,7 +243,8 @@ func (c *Service) mentions(v *api.Correction, words []string) bool {
 	if len(words) == 0 {
 		return true
 	}
-	text := strings.ToLower(strings.Join([]string{v.ID, v.Title(), v.Does(), v.Reaches(), v.Reason, v.Incident, c.State.NameOf(v.CreatedBy)}, "\n"))
+	text := strings.ToLower(strings.Join([]string{v.ID, v.Title(), v.Does(), v.Reaches(), v.Reason, v.Incident, c.State.NameOf(v.CreatedBy),
+		c.State.LabelOf(v.CreatedBy)}, "\n"))
 	return !slices.ContainsFunc(words, func(w string) bool {
 		f := correction.FoldUser(w)
 		return !strings.Contains(text, w) && (f == "" || !slices.ContainsFunc(v.Scope.Users, func(u string) bool { return strings.Contains(correction.FoldUser(u), f) }))

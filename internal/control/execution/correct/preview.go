@@ -42,6 +42,7 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 	v := *prepared.Impact
 	c.View(func(s *state.State) {
 		v.ListSize = s.MeasureList(&prepared.Correction)
+		v.Context = s.FindContext(&prepared.Correction)
 	})
 	v.Named, err = c.fleet.NameModels(&asked)
 	if err != nil {

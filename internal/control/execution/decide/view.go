@@ -172,11 +172,7 @@ func (c *Service) openChoices(op *state.Operator, in string) []api.DecisionInRun
 
 // says describes a correction in one line, with all that makes it narrower than its scope.
 func says(c *correction.Correction, at time.Time) string {
-	what := c.Act()
-	if c.Params.Maximum() > 0 || len(c.Params.Clamp) > 0 {
-		what = c.Does()
-	}
-	full := what + ": " + c.Reaches()
+	full := c.Title()
 	text := words.Clip(full, cellBytes)
 	if text != full && (c.Except != nil || c.Share > 0 && c.Share < 1) {
 		text += " (some of these requests are exempt)"

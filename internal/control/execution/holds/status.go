@@ -57,7 +57,7 @@ func (c *Service) findStatus(s *state.State, id string) *api.HoldStatus {
 	v := &api.HoldStatus{ID: id, Gateway: record.Gateway, RequestID: record.RequestID, Correction: record.Correction, Since: record.Since,
 		Decision: record.Decision, DecidedAt: record.DecidedAt, Outcome: record.Outcome}
 	if record.Decision != "" {
-		v.DecidedBy = s.NameOf(cmp.Or(s.FindRequester(record.DecisionEntry), record.DecidedBy))
+		v.DecidedBy = s.LabelOf(cmp.Or(s.FindRequester(record.DecisionEntry), record.DecidedBy))
 	}
 	if h != nil && h.Gateway == record.Gateway && (v.Outcome == "" || v.Outcome == order.HoldUnknown) {
 		v.Outcome = h.Outcome

@@ -102,7 +102,7 @@ func (c *Service) listLists(cl *core.Call) (api.ListList, error) {
 }
 
 // OperatorName returns an operator's name, or the id if there is no such operator.
-func OperatorName(s *state.State, id string) string { return s.NameOf(id) }
+func OperatorName(s *state.State, id string) string { return s.LabelOf(id) }
 
 // formerLists returns versions from a restored backup that an operator can still go back
 // to, and that must be kept.

@@ -145,8 +145,8 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 				recorded[a.Contact] = strings.TrimSuffix("recorded by "+s.NameOf(a.By)+": "+a.Note, ": ")
 			}
 		}
-		for v.WrittenBy = s.NameOf(n.WrittenBy); len(v.ReleasedBy) < len(n.ReleasedBy); {
-			v.ReleasedBy = append(v.ReleasedBy, s.NameOf(n.ReleasedBy[len(v.ReleasedBy)]))
+		for v.WrittenBy = s.LabelOf(n.WrittenBy); len(v.ReleasedBy) < len(n.ReleasedBy); {
+			v.ReleasedBy = append(v.ReleasedBy, s.LabelOf(n.ReleasedBy[len(v.ReleasedBy)]))
 		}
 		if n.Waits() {
 			act := state.ReleaseOf(n)

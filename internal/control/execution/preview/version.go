@@ -36,7 +36,7 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 			if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
 				continue
 			}
-			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request (available: %s).", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
+			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request. %s", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.DescribeVersions(live, m)))
 			p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
 			return p
 		}

@@ -283,7 +283,7 @@ func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.War
 	}
 	for _, m := range cor.Scope.Models {
 		if !fleet.Serves(live, m, pin) {
-			out = append(out, warn("unknown_version", "params.pin", "No gateway can serve version %q of %s, so every request in scope will be refused (available: %s).", api.Short(pin), m, fleet.Versions(live, m)))
+			out = append(out, warn("unknown_version", "params.pin", "No gateway can serve version %q of %s, so every request in scope will be refused. %s", api.Short(pin), m, fleet.DescribeVersions(live, m)))
 		}
 	}
 	return out

@@ -119,7 +119,7 @@ func viewLogEntry(s *state.State, op *state.Operator, e ledger.Entry) (v api.Log
 	}
 	v = api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor}
 	if actor := s.Operators[e.Actor]; actor != nil {
-		v.Name = s.NameOf(actor.ID)
+		v.Name = s.LabelOf(actor.ID)
 	}
 	if seesBody {
 		v.Text = core.EntryLine(s, e)

@@ -3,8 +3,6 @@ package casework
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -67,8 +65,8 @@ func (c *Service) viewLogged(op *state.Operator, r *signallog.Record, whole bool
 		v.Need = r.Marking.Need
 	}
 	if r.IsBuiltIn() {
-		v.Title = cmp.Or(r.Title, titleOf(r))
 		c.View(func(s *state.State) {
+			v.Title = cmp.Or(r.Title, titleOf(s, r))
 			if x := s.Book().Keyed(state.System, r.Source, r.ID()); s.Book().SeesSignal(s.ReaderOf(op), x) {
 				v.Case = x.Case // of its copy in a default case
 			}
@@ -83,15 +81,13 @@ func (c *Service) viewLogged(op *state.Operator, r *signallog.Record, whole bool
 	return v
 }
 
-// titleOf returns the data of a gateway's signal as its title: "cause=503".
-func titleOf(r *signallog.Record) string {
-	var data map[string]string
-	if json.Unmarshal(r.Data, &data) != nil || len(data) == 0 {
-		return r.Type
+// titleOf says what a signal from a gateway or a built-in check stands for.
+func titleOf(s *state.State, r *signallog.Record) string {
+	data := map[string]string{}
+	_ = json.Unmarshal(r.Data, &data) // Without its data, the title only says less.
+	id, isFilter := strings.CutPrefix(r.Source, "filter:")
+	if filter := s.Correction(id); isFilter && filter != nil && filter.Params.Filter.ChecksOnlyToolCalls() {
+		return signaltype.TitleOfToolCall(data)
 	}
-	var pairs []string
-	for _, name := range slices.Sorted(maps.Keys(data)) {
-		pairs = append(pairs, name+"="+data[name])
-	}
-	return strings.Join(pairs, " ")
+	return signaltype.Title(r.Type, data)
 }

@@ -72,7 +72,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 		v.Need = in.Marking.Need
 	}
 	if done := s.AfterActions.Get(in.ID).Completion; done != nil && done.Waive == "" {
-		v.ReviewCompletedBy = s.NameOf(done.By)
+		v.ReviewCompletedBy = s.LabelOf(done.By)
 	}
 	if !sees(in.MergedInto) {
 		v.MergedInto = ""

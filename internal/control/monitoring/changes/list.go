@@ -107,7 +107,7 @@ func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []
 	}
 	v = api.RecentChange{At: e.At.UTC(), Kind: kindsByType[e.Type]}
 	if s.Operators[e.Actor] != nil {
-		v.By = s.NameOf(e.Actor)
+		v.By = s.LabelOf(e.Actor)
 	}
 	var models []string
 	if e.Type == change.TypeRecorded || v.Kind == api.ChangeFailover {

@@ -38,7 +38,7 @@ func (c *Service) openIncident(
 	signal := incident.SignalSpec{
 		Type:       trigger.SignalFired,
 		Source:     "trigger:" + t.Name,
-		Title:      truncateText(formatTitle(t, fired), incident.MaxTitle),
+		Title:      truncateText(c.formatTitle(t, fired), incident.MaxTitle),
 		Severity:   chooseSeverity(p, t),
 		Subject:    buildSubject(p, t, fired, last),
 		ObservedAt: fired.At,
@@ -155,27 +155,6 @@ func findCase(s *state.State, signal *trigger.Signal) *incident.Case {
 		return nil
 	}
 	return s.Book().Case(s.Book().Signal(signal.ID).Case)
-}
-
-func formatTitle(t *plan.Trigger, fired *trigger.Fired) string {
-	counted := *t // The title shows the trigger's condition with the count that was reached.
-	counted.Per = ""
-	counted.Where = nil
-	counted.When = ""
-	if !t.Absent {
-		counted.Count = fired.Count
-	}
-	if fired.Whole > 0 {
-		counted.Share = float64(fired.Count) / float64(fired.Whole)
-	}
-	text := t.Name + ": " + counted.Condition()
-	if fired.Late {
-		text = t.Name + " (late): " + counted.Condition()
-	}
-	if t.Per != "" {
-		text += ", for " + fired.Whom()
-	}
-	return text
 }
 
 func truncateText(s string, limit int) string {

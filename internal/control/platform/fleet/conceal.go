@@ -10,6 +10,7 @@ import (
 // concealView removes from the view of a correction what belongs to its incident.
 func concealView(v *api.Correction) {
 	v.Correction, v.Linked, v.Warnings = state.Conceal(v.Correction), nil, HiddenWarnings(v.Warnings)
+	v.Context.ReadyMade = false
 	v.History = state.ConcealHistory(v.History)
 	v.Assessment = concealAssessment(v.Assessment)
 	ConcealVerdict(v.ID, v.Verified)

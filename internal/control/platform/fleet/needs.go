@@ -105,15 +105,20 @@ func Serves(points []*Point, model, version string) bool {
 	return slices.ContainsFunc(points, func(pt *Point) bool { return slices.Contains(pt.VersionsOf(model), version) })
 }
 
-// Versions lists the versions of a model that gateways report, for a message.
-func Versions(live []*Point, model string) string {
-	var all []string
+// listVersions returns the versions of a model that gateways report.
+func listVersions(live []*Point, model string) (all []string) {
 	for _, pt := range live {
 		all = append(all, pt.VersionsOf(model)...)
 	}
 	slices.Sort(all)
-	if all = slices.Compact(all); len(all) == 0 {
-		return "no other"
+	return slices.Compact(all)
+}
+
+// DescribeVersions returns sentences that say to which versions a model can be pinned.
+func DescribeVersions(live []*Point, model string) string {
+	all := listVersions(live, model)
+	if len(all) == 0 {
+		return model + ` has only one version. Add an earlier one under "versions" in the gateway's configuration.`
 	}
-	return strings.Join(all, ", ")
+	return "The available versions are: " + strings.Join(all, ", ") + "."
 }

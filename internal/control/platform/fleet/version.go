@@ -60,8 +60,11 @@ func namePreviousVersion(live []*Point, cor *correction.Correction) (took api.Na
 		}
 		version = v
 	}
+	if version == "" && len(listVersions(live, m)) == 0 {
+		return took, api.BadField("params.pin", DescribeVersions(live, m))
+	}
 	if version == "" {
-		return took, api.BadField("params.pin", fmt.Sprintf("Andon cannot tell which version of %s is the previous one. Name the version to use (available: %s).", m, Versions(live, m)))
+		return took, api.BadField("params.pin", fmt.Sprintf("Andon cannot tell which version of %s is the previous one. Name the version to use. %s", m, DescribeVersions(live, m)))
 	}
 	cor.Params.Pin = version
 	return api.NamedModel{Name: previousVersion, Model: m, Version: version}, nil

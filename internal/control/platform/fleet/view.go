@@ -22,6 +22,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	now := c.EarliestNow()
 	v := api.Correction{Correction: r.Correction, State: r.StateAt(now), CurrentStatus: r.Status(now),
 		Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r), ListSize: c.State.MeasureList(&r.Correction)}
+	v.Context = c.State.FindContext(&r.Correction)
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
 	if v.CurrentStatus.Ended() {                                     // its stages have ended with it
 		v.Returned = nil

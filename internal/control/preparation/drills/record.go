@@ -62,7 +62,7 @@ func recordOf(s *state.State, d *drill.Drill, course *drill.Course) drill.Record
 func recordIncident(s *state.State, in *incident.Incident) drill.RecordIncident {
 	v := drill.RecordIncident{ID: in.ID, Severity: slices.Index(incident.Severities, in.Severity) + 1, Status: string(in.Status), Tasks: len(in.Tasks), Decisions: in.Decisions}
 	if lead := in.Lead(); lead != core.System {
-		v.Lead = s.NameOf(lead)
+		v.Lead = s.LabelOf(lead)
 	}
 	for _, role := range incident.Roles {
 		if holder(in, role) != "" {

@@ -138,7 +138,7 @@ func (t *translator) newFinding(e ledger.Entry, activity enum, in *incident.Inci
 	event.Status, event.StatusDetail, event.Verdict = cmp.Or(statusIDs[f.status], inProgress), string(f.status), verdictIDs[f.closing]
 	for i, held := range in.Roles { // The first role is that of the first lead.
 		if i == 0 || held.Role == incident.Commander && !held.From.After(e.At) {
-			event.Assignee = entity{UID: rules.Apply(held.Operator), Name: rules.Apply(t.State.NameOf(held.Operator))}
+			event.Assignee = entity{UID: rules.Apply(held.Operator), Name: rules.Apply(t.State.LabelOf(held.Operator))}
 		}
 	}
 	return event

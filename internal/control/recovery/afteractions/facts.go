@@ -179,7 +179,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		}
 		if g.Review.Actions = actions(s, x.id, now); g.Review.Disclosure != nil {
 			d := *g.Review.Disclosure
-			d.By, g.Review.Disclosure = s.NameOf(d.By), &d
+			d.By, g.Review.Disclosure = s.LabelOf(d.By), &d
 		}
 		if x.incident != nil {
 			g.addIncident()
@@ -307,6 +307,7 @@ func (g *gatherer) addCorrections() {
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
 		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
 		c.ListSize = g.s.MeasureList(&r.Correction)
+		c.Context = g.s.FindContext(&c.Correction)
 		c.Doubts = g.assess(r).Summarize()
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "Trigger " + name

@@ -154,23 +154,23 @@ const maxReasons = 20
 
 func (x subject) row(s *state.State, now time.Time) api.AfterActionRow {
 	r, reasons := s.AfterActions.Get(x.id), x.reasons(s)
-	v := api.AfterActionRow{ID: x.id, Owner: s.NameOf(x.owner(s)), Reasons: slices.Clone(reasons[:min(len(reasons), maxReasons)])}
+	v := api.AfterActionRow{ID: x.id, Owner: s.LabelOf(x.owner(s)), Reasons: slices.Clone(reasons[:min(len(reasons), maxReasons)])}
 	switch {
 	case x.incident != nil:
 		v.Title, v.Exercise = x.incident.Title, x.incident.Kind == incident.Exercise
 	case x.correction != nil:
 		applied := preview.WithDependants(s, x.correction, now)
 		applied.Returned, applied.Scope = nil, s.AppliedTo(x.correction)
-		v.Title = applied.Title()
+		v.Title = s.Title(&applied)
 	default:
-		v.Title = "break-glass: " + x.glass.Says
+		v.Title = "Break-glass to " + x.glass.Says
 	}
 	if v.State, v.Due = s.AfterActions.Standing(x.id, reasons, x.contained(), now); v.State == afteraction.Draft && v.Due.IsZero() {
 		v.Reasons = nil // it is no longer required
 	}
 	v.Late = late(v.Due, now)
 	if done := r.Completion; done != nil && (v.State == afteraction.Complete || v.State == afteraction.Waived) {
-		v.CompletedAt, v.CompletedBy, v.Waived = done.At, s.NameOf(done.By), done.Waive
+		v.CompletedAt, v.CompletedBy, v.Waived = done.At, s.LabelOf(done.By), done.Waive
 	}
 	if r.Disclosure != nil {
 		v.DisclosureDue = r.Disclosure.Until
@@ -194,7 +194,7 @@ func late(due, now time.Time) bool { return !due.IsZero() && !now.Before(due) }
 func actions(s *state.State, id string, now time.Time) []api.CorrectiveAction {
 	all := slices.Clone(s.AfterActions.Get(id).Actions)
 	for i := range all {
-		all[i].Owner, all[i].Late = s.NameOf(all[i].Owner), afteraction.IsOpen(&all[i]) && late(all[i].Due, now)
+		all[i].Owner, all[i].Late = s.LabelOf(all[i].Owner), afteraction.IsOpen(&all[i]) && late(all[i].Due, now)
 	}
 	return all
 }

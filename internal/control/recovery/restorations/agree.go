@@ -1,7 +1,6 @@
 package restorations
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -43,7 +42,7 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 	case a.Override != nil:
 		w.Says = fmt.Sprintf("let restoration %s lift %s although %s", r.ID, words.Few(r.Corrections, shownNames), recovery.ListUnmet(a.Override))
 	case a.Stages != nil:
-		w.Says = fmt.Sprintf("%s %s in %s from %s (%s, digest %.12s)", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), cmp.Or(a.Source, r.Source), r.ID, a.Stages.Digest(r.Corrections))
+		w.Says = fmt.Sprintf("%s %s in %s as %s", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), r.ID)
 	case next > len(r.Stages.Steps):
 		w.Says = fmt.Sprintf("skip the checks of the last stage of restoration %s, and lift %s", r.ID, what)
 	default:

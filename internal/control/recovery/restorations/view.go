@@ -90,7 +90,7 @@ func (c *Service) detailed(op *state.Operator, id string) (*api.Restoration, err
 	}
 	v := c.view(s, op, r)
 	for _, h := range r.History[max(0, len(r.History)-shownChanges):] {
-		v.History = append(v.History, api.RestorationChange{At: h.At, By: s.NameOf(h.By), Type: h.Type, Step: h.Step, Says: h.Says(), Entry: h.Entry})
+		v.History = append(v.History, api.RestorationChange{At: h.At, By: s.LabelOf(h.By), Type: h.Type, Step: h.Step, Says: h.Says(), Entry: h.Entry})
 	}
 	latest := slices.MaxFunc(r.Corrections, func(a, b string) int { return cmp.Compare(s.Correction(a).Revision, s.Correction(b).Revision) })
 	effect, _ := c.fleet.Effect(s.Correction(latest), c.Cfg.Now())
@@ -135,7 +135,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) (a
 func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.Time) *api.Restoration {
 	v := &api.Restoration{ID: r.ID, State: r.State, Cause: r.Cause, Step: r.Step(), Proven: r.Proven, Needs: []string{}, Gates: []stage.Reading{}, Breach: []stage.Reading{},
 		Corrections: r.Corrections, Models: modelsOf(s, r.Corrections), Watch: r.Stages.Watch, Every: r.Stages.Every, Unwatched: r.Stages.Unwatched.String(), Source: r.Source, Digest: r.Digest,
-		Breaches: r.Breaches, RequestedBy: s.NameOf(r.History[0].By), RequestedAt: r.History[0].At}
+		Breaches: r.Breaches, RequestedBy: s.LabelOf(r.History[0].By), RequestedAt: r.History[0].At}
 	v.Announce = r.Announcements()
 	if r.Cause != "" {
 		v.Why = r.Why

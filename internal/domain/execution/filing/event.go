@@ -127,7 +127,9 @@ type Written struct {
 
 func (Written) Type() string { return TypeWritten }
 
-func (x Written) Text() string { return "the field " + x.Field + " of filing " + x.ID + " was edited" }
+func (x Written) Text() string {
+	return "the field “" + words.Spaced(x.Field) + "” of filing " + x.ID + " was edited"
+}
 
 func (x Written) Fold(b *Book, _ *incident.Book, _ incident.Meta) (func(), error) {
 	return b.prepareChange(x.ID, func(f *Filing) {

@@ -26,7 +26,7 @@ func (e *DecisionCompared) Tell(*Decision) Told {
 
 func (e *DecisionMadeBody) Tell(d *Decision) Told {
 	t := Told{Refs: append(append([]string{e.ID}, e.Applied...), e.Lifted...)}
-	t.Text = "decision " + e.ID + " made by " + e.By + " (" + option(d, e.Option) + "): " + e.Rationale
+	t.Text = "decision " + e.ID + " was made by " + e.By + " (" + option(d, e.Option) + "): " + e.Rationale
 	if e.Auto {
 		t.Text = "decision " + e.ID + " was settled automatically (" + option(d, e.Option) + "): " + e.Rationale
 	}
@@ -34,7 +34,7 @@ func (e *DecisionMadeBody) Tell(d *Decision) Told {
 }
 
 func (e *DecisionOverdue) Tell(*Decision) Told {
-	return Told{Refs: []string{e.ID}, Text: "decision " + e.ID + " is overdue, and its default option was not applied: " + e.Why}
+	return Told{Refs: []string{e.ID}, Text: "decision " + e.ID + " became overdue, and its default option was not applied: " + e.Why}
 }
 
 func (e *Dissented) Tell(d *Decision) Told {
@@ -54,5 +54,5 @@ func (e *CriterionTicked) Tell(d *Decision) Told {
 	if d != nil && e.Criterion <= len(d.Criteria) {
 		text = words.QuoteInput(d.Criteria[e.Criterion-1].Text)
 	}
-	return Told{Refs: []string{e.ID}, Text: "criterion " + text + " of decision " + e.ID + " is " + what + ": " + e.Evidence}
+	return Told{Refs: []string{e.ID}, Text: "criterion " + text + " of decision " + e.ID + " was marked as " + what + ": " + e.Evidence}
 }

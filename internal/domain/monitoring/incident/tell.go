@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	"andon/internal/lib/paged"
+	"andon/internal/lib/words"
+	"andon/signaltype"
 )
 
 // Told is the text of a ledger entry for a timeline.
@@ -32,6 +35,23 @@ func (t Told) Line() string {
 	return "note about " + t.HappenedAt.Format(time.RFC3339) + ": " + t.Text
 }
 
+// verbFirst lists the types of entries, apart from those of incidents and cases, whose text starts with a verb.
+var verbFirst = []string{
+	"correction.created", "correction.lifted", "correction.ratified", "approval.asked", "authority.glass_broken",
+	"decision.opened", "decision.compared", "decision.dissent", "mute.created", "detector.reviewed",
+}
+
+// StartsWithVerb reports whether the text of an entry continues the name of its author, as in "ann opened incident
+// i-1". Any other text is a sentence of its own.
+func StartsWithVerb(entryType string) bool {
+	family, _, _ := strings.Cut(entryType, ".")
+	return family == "incident" || slices.Contains(caseActs, entryType) || slices.Contains(verbFirst, entryType)
+}
+
+var caseActs = []string{
+	"triage.opened", "triage.grouped", "triage.assessed", "triage.closed", "triage.reopened", "triage.joined",
+}
+
 func told(text, more string) Told {
 	if more != "" {
 		text += ": " + more
@@ -47,16 +67,17 @@ func cite(text string) string {
 	return strconv.Quote(text)
 }
 
-// citeName is cite for a name, which needs no quotation marks if it is one word.
-func citeName(name string) string {
-	if strings.ContainsAny(name, ` "`) {
-		return cite(name)
+// CiteSource names the source of a signal in a sentence. It needs no quotation marks if it is one word.
+func CiteSource(source string) string {
+	if strings.ContainsAny(source, ` "`) {
+		return cite(source)
 	}
-	return name
+	return signaltype.DescribeSource(source)
 }
 
 func (e *SignalReceived) Tell() Told {
-	return told("signal "+e.Signal+" from "+citeName(e.Source)+" ("+citeName(e.SignalSpec.Type)+"): "+cite(e.Title), cite(e.Text))
+	text := "signal " + e.Signal + " arrived from " + CiteSource(e.Source)
+	return told(text+": "+cmp.Or(cite(e.Title), signaltype.One(e.SignalSpec.Type)), cite(e.Text))
 }
 
 func (e *SignalRepeated) Tell() Told {
@@ -66,7 +87,7 @@ func (e *SignalRepeated) Tell() Told {
 	return told("signal "+e.Signal+" was received again: "+cite(e.Title), cite(e.Text))
 }
 
-func (e *SignalEnded) Tell() Told { return told("signal "+e.Signal+" has ended", "") }
+func (e *SignalEnded) Tell() Told { return told("signal "+e.Signal+" ended", "") }
 
 func (e *CaseOpened) Tell() Told {
 	return told("opened case "+e.Case+": "+cite(e.Title), cite(e.Text))
@@ -84,7 +105,9 @@ func (e *CaseAssessed) Tell() Told {
 	return told(s, e.Text)
 }
 
-func (e *CaseClosed) Tell() Told { return told("closed case "+e.Case+" as "+e.Reason+of(e.Of), e.Text) }
+func (e *CaseClosed) Tell() Told {
+	return told("closed case "+e.Case+" as "+words.Spaced(e.Reason)+of(e.Of), e.Text)
+}
 
 func (e *CaseReopened) Tell() Told { return told("reopened case "+e.Case, e.Reason) }
 
@@ -125,18 +148,18 @@ func (x StatusChange) describeForTimeline() Told {
 }
 
 func (x SeverityChange) describeForTimeline() Told {
-	s := "severity"
+	s := "assessed the harm"
 	if x.Severity != "" {
-		s += " " + string(x.Severity)
+		s = "set the severity to " + string(x.Severity)
 	}
 	return told(s+factsTold(x.Harm), x.Reason)
 }
 
 func (x RoleChange) describeForTimeline() Told {
 	if x.End {
-		return told(x.Operator+" is no longer the incident's "+x.Role.describe(), x.Text)
+		return told("removed "+x.Operator+" as the incident's "+x.Role.describe(), x.Text)
 	}
-	return told(x.Operator+" is now the incident's "+x.Role.describe(), x.Text)
+	return told("made "+x.Operator+" the incident's "+x.Role.describe(), x.Text)
 }
 
 func (x TimeChange) describeForTimeline() Told {
@@ -146,17 +169,11 @@ func (x TimeChange) describeForTimeline() Told {
 	} else if x.Status == "estimated" {
 		v += ", estimated"
 	}
-	return told(x.Name+" "+v, x.Reason)
+	return told("recorded "+words.IncidentTime(x.Name)+" as "+v, x.Reason)
 }
 
 func (x TaskChange) describeForTimeline() Told {
-	s := "task"
-	if x.ID != "" {
-		s += " " + x.ID
-	}
-	if x.Status != "" {
-		s += " " + x.Status
-	}
+	s := describeRecording("task", x.ID, x.Status)
 	if x.Owner != "" {
 		s += ", assigned to " + x.Owner
 	}
@@ -164,7 +181,7 @@ func (x TaskChange) describeForTimeline() Told {
 }
 
 func (x Attached) describeForTimeline() Told {
-	return told(fmt.Sprintf("attached %s (%s, %d bytes, sha256 %s)", x.Name, x.Media, x.Size, x.SHA256), x.Text)
+	return told("attached "+x.Name+" ("+words.Plural(x.Size, "byte")+")", x.Text)
 }
 
 func (x Detached) describeForTimeline() Told {
@@ -174,7 +191,7 @@ func (x Detached) describeForTimeline() Told {
 func (x Marked) describeForTimeline() Told {
 	s := "set the visibility to TLP:" + string(x.Marking.Label())
 	if x.Entry != nil {
-		s = fmt.Sprintf("entry %d: %s", *x.Entry, s)
+		s = fmt.Sprintf("set the visibility of entry %d to TLP:%s", *x.Entry, x.Marking.Label())
 	}
 	if x.Marking != nil && x.Marking.Need != nil {
 		s += ", need to know"
@@ -195,19 +212,13 @@ func (x NearMiss) describeForTimeline() Told {
 }
 
 func (x Closed) describeForTimeline() Told {
-	return told("closed the incident as "+x.Reason+of(x.Of), x.Text)
+	return told("closed the incident as "+words.Spaced(x.Reason)+of(x.Of), x.Text)
 }
 
-func (x Reopened) describeForTimeline() Told { return told("reopened", x.Reason) }
+func (x Reopened) describeForTimeline() Told { return told("reopened the incident", x.Reason) }
 
 func (x HypothesisChange) describeForTimeline() Told {
-	s := "hypothesis"
-	if x.ID != "" {
-		s += " " + x.ID
-	}
-	if x.Status != "" {
-		s += " " + x.Status
-	}
+	s := describeRecording("hypothesis", x.ID, x.Status)
 	if x.Confidence != nil {
 		s += fmt.Sprintf(" (%.2f, %s)", *x.Confidence, Words(*x.Confidence))
 	}
@@ -224,6 +235,15 @@ func (x HypothesisChange) describeForTimeline() Told {
 		}
 	}
 	return out
+}
+
+// describeRecording begins the text about a task or a hypothesis. The ID and the status may be empty.
+func describeRecording(noun, id, status string) string {
+	text := "recorded a " + noun
+	if id != "" {
+		text = "recorded " + noun + " " + id
+	}
+	return words.Join(" as ", text, words.Spaced(status))
 }
 
 func of(id string) string {

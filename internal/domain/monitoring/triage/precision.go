@@ -239,7 +239,7 @@ func (e *Reviewed) prepareChange(s *State, _ *incident.Book, _ incident.Meta) (f
 
 // Text describes what happened.
 func (e *Reviewed) Text() string {
-	return "reviewed the false alarms of type " + e.Of.Type + " from " + e.Of.Source + ": " + e.Reason
+	return "reviewed the false alarms among " + signaltype.Many(e.Of.Type) + " from " + signaltype.DescribeSource(e.Of.Source) + ": " + e.Reason
 }
 
 // Messages returns the message that ends the task's alert.

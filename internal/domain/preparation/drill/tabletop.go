@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/plan"
 )
@@ -166,5 +167,6 @@ func (b Scored) Text() string {
 
 // Text describes the entry.
 func (b Detour) Text() string {
-	return fmt.Sprintf("during exercise %s, the command %s by %s was refused (%s)", b.ID, b.Command, b.By, b.Code)
+	return fmt.Sprintf("during exercise %s, the command “%s” by %s was refused (%s)",
+		b.ID, words.Spaced(b.Command), b.By, words.Spaced(b.Code))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/words"
 )
 
 // Thresholds are the values that samples should not exceed.
@@ -108,11 +109,11 @@ func (s *set) addIncident(in *Incident) {
 func (in *Incident) doubts(name string, from time.Time) string {
 	var notes []string
 	if from.After(in.Detected) {
-		notes = append(notes, name+" is later than the time when the incident was detected")
+		notes = append(notes, words.IncidentTime(name)+" is later than the time of detection")
 	}
 	for _, name := range []string{name, "detected_at"} {
 		if in.Estimated[name] {
-			notes = append(notes, name+" is an estimate")
+			notes = append(notes, words.IncidentTime(name)+" is an estimate")
 		}
 	}
 	return strings.Join(notes, "; ")

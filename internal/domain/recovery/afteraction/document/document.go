@@ -67,9 +67,9 @@ func Seconds(s float64) string { return afteraction.Span(time.Duration(s * float
 func Standing(v *api.AfterActionRow) string {
 	switch day := v.Due.UTC().Format("Mon 2006-01-02"); {
 	case v.State == afteraction.Waived:
-		return "waived by " + v.CompletedBy + ": " + Plain(v.Waived)
+		return "waived by " + api.LabelInSentences(v.CompletedBy) + ": " + Plain(v.Waived)
 	case v.State == afteraction.Complete:
-		return "completed by " + v.CompletedBy + " on " + v.CompletedAt.UTC().Format(time.DateOnly)
+		return "completed by " + api.LabelInSentences(v.CompletedBy) + " on " + v.CompletedAt.UTC().Format(time.DateOnly)
 	case v.State == afteraction.Pending && len(v.Reasons) > 0:
 		return "draft, due five business days after the incident is contained"
 	case v.Late:
@@ -134,8 +134,8 @@ func Sections(v *api.AfterAction) (out []Section) {
 	}
 	const missing = "Not filled in yet."
 	if len(v.Changed) > 0 {
-		add("changed", "Changes since completion", "", append(texts("These audit log entries were added after "+v.CompletedBy+
-			" completed the postmortem. The text and figures below include them, so they may differ from what "+v.CompletedBy+" saw. The answers, causes and plan changes have not changed."), v.Changed...))
+		add("changed", "Changes since completion", "", append(texts("These audit log entries were added after "+api.LabelInSentences(v.CompletedBy)+
+			" completed the postmortem. The text and figures below include them, so they may differ from what "+api.LabelInSentences(v.CompletedBy)+" saw. The answers, causes and plan changes have not changed."), v.Changed...))
 	}
 	add("overview", "Summary", "", summarize(v))
 	add("summary", "Key events", "", v.Summary)
@@ -339,7 +339,7 @@ func disclosure(v *api.AfterAction) []api.Sentence {
 	if d == nil {
 		return nil
 	}
-	lines := []api.Sentence{{At: d.At, Text: d.By + " decided: " + afteraction.Disclosures.Says(d.Decision) + ". Reason: " + d.Reason}}
+	lines := []api.Sentence{{At: d.At, Text: api.LabelInSentences(d.By) + " decided: " + afteraction.Disclosures.Says(d.Decision) + ". Reason: " + d.Reason}}
 	if !d.Until.IsZero() {
 		lines = append(lines, texts("The disclosure decision must be revisited by "+d.Until.UTC().Format(time.DateOnly)+".")...)
 	}

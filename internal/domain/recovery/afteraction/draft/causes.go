@@ -27,7 +27,7 @@ func (f *Facts) draftCauses() (out []api.DraftedCause) {
 		add(afteraction.Unread, "the incident was detected "+afteraction.Span(unread)+" after the first signal")
 	}
 	if len(f.Signals) > 0 && len(f.Triggers) == 0 {
-		add(afteraction.NoTrigger, "an operator had to respond manually to a signal of type "+f.Signals[0].Type)
+		add(afteraction.NoTrigger, "an operator had to respond manually to "+signaltype.One(f.Signals[0].Type))
 	}
 	if len(f.Playbooks) == 0 {
 		add(afteraction.NoPlaybook, "the audit log shows no playbook run for this incident")

@@ -92,6 +92,7 @@ type Correction struct {
 	Doubts   []string // Doubts lists the kinds of doubt in its last assessment.
 
 	ListSize correction.ListSize // ListSize is the size of the list in its scope.
+	Context  correction.Context  // Context is what its title says beyond its own fields.
 
 	Unratified int // Unratified counts the confirmations that it still needed when it ended.
 

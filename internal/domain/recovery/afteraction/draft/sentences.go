@@ -16,17 +16,12 @@ import (
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/signaltype"
 	"andon/trigger"
 )
 
-// startWithVerb lists the types of entries whose text continues the name of their author, as in "Andon opened i-1".
-// The text of any other entry follows the name after a colon.
-var startWithVerb = []string{
-	"incident.opened", "incident.merged", "incident.split", "incident.attached", "incident.detached",
-	"incident.closed", "incident.reopened",
-	"triage.opened", "triage.grouped", "triage.assessed", "triage.closed", "triage.reopened", "triage.joined",
-	"mute.created", "detector.reviewed", "prompts.searched", "requests.exported",
-}
+// startWithName lists the types of entries whose text starts with a name, which must keep its case.
+var startWithName = []string{"use.acknowledged", "notice.acknowledged"}
 
 // formatSentence returns an entry as a sentence that names its operator.
 func (e *Entry) formatSentence() string {
@@ -36,12 +31,10 @@ func (e *Entry) formatSentence() string {
 		text = cmp.Or(e.By, "An operator") + " wrote a note that was erased"
 	case e.Type == "incident.note":
 		text = cmp.Or(e.By, "Andon") + " noted: " + text
-	case e.Type == "incident.severity":
-		text = cmp.Or(e.By, "Andon") + " recorded the " + text
-	case e.StartsWithVerb || slices.Contains(startWithVerb, e.Type):
+	case e.StartsWithVerb || incident.StartsWithVerb(e.Type):
 		text = cmp.Or(e.By, "Andon") + " " + text
-	case e.By != "":
-		text = e.By + ": " + text
+	default:
+		text = e.formatPassive(text)
 	}
 	if !strings.ContainsAny(text[max(0, len(text)-1):], ".?!") {
 		text += "."
@@ -59,6 +52,19 @@ func (e *Entry) formatSentence() string {
 		text += " The severity changed from " + string(g.From) + " to " + string(g.To) + "."
 	}
 	return text
+}
+
+// formatPassive returns a text that does not say who acted as a sentence, with the operator at its end.
+func (e *Entry) formatPassive(text string) string {
+	firstWord, _, _ := strings.Cut(text, " ")
+	isID := strings.ContainsAny(firstWord, "-0123456789")
+	if !isID && !slices.Contains(startWithName, e.Type) {
+		text = words.Capital(text)
+	}
+	if e.By == "" {
+		return text
+	}
+	return strings.TrimSuffix(text, ".") + " (by " + e.By + ")"
 }
 
 // describeEntries returns a sentence for each entry that keep selects. Consecutive signals share one sentence, and so
@@ -148,10 +154,10 @@ func (f *Facts) findFirstEntry(kind string) *Entry {
 func (f *Facts) writeSummary() (out []api.Sentence) {
 	if len(f.Signals) > 0 && f.Signals[0].Type != trigger.SignalFired {
 		s := f.Signals[0]
-		text := "The first signal, of type " + s.Type + ", came from " + s.Source + "."
+		text := "The first signal was " + signaltype.One(s.Type) + ", and came from " + incident.CiteSource(s.Source) + "."
 		if at := f.Measured.FirstSignal; !at.IsZero() && !at.Equal(s.At) {
-			text += " Response times and exposure are measured from the incident's first_signal_at, which is " +
-				at.UTC().Format(time.DateTime) + "."
+			text += " Response times and exposure are measured from " + at.UTC().Format(time.DateTime) +
+				", which was recorded as the time of the first signal."
 		}
 		out = append(out, api.Sentence{At: s.At, Text: text, Entries: []uint64{s.Entry}})
 	}
@@ -217,7 +223,7 @@ func (f *Facts) describeCorrections() (out []api.Sentence) {
 	for i := range f.Corrections {
 		c := &f.Corrections[i]
 		r := f.Measured.Restrictions[i]
-		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.describeCorrection(&c.Correction, c.ListSize, c.Instead))
+		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.describeCorrection(&c.Correction, c.word, c.Instead))
 		if c.Verdict != "" && c.Verdict != verdict.Unknown {
 			text += " Probes found the correction " + verdict.Words(c.Verdict) + "."
 		}
@@ -226,7 +232,7 @@ func (f *Facts) describeCorrections() (out []api.Sentence) {
 		for j := range c.Dependants {
 			d := &c.Dependants[j]
 			text += fmt.Sprintf(" Correction %s was applied at the same time for a dependent system: %s %s",
-				d.ID, f.describeCorrection(&d.Correction, c.ListSize, nil), f.describeDuration(d.Times))
+				d.ID, f.describeCorrection(&d.Correction, c.wordDependant, nil), f.describeDuration(d.Times))
 			entries = append(entries, d.Entry)
 		}
 		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
@@ -234,16 +240,26 @@ func (f *Facts) describeCorrections() (out []api.Sentence) {
 	return out
 }
 
+// word returns the title of a version of the correction.
+func (c *Correction) word(version *correction.Correction) string {
+	return version.DescribeInContext(c.ListSize, c.Context).Title
+}
+
+// wordDependant returns the title of a stop that was applied with the correction.
+func (c *Correction) wordDependant(stop *correction.Correction) string {
+	return stop.DescribeEffect(c.ListSize).Title
+}
+
 // describeCorrection describes a correction as it was applied, its impact on callers, and how it was later changed.
 // planned lists the plan's fallbacks for its models.
-func (f *Facts) describeCorrection(last *correction.Correction, list correction.ListSize, planned []string) string {
+func (f *Facts) describeCorrection(last *correction.Correction, title func(*correction.Correction) string, planned []string) string {
 	c := last
 	if i := slices.IndexFunc(f.Timeline, func(e Entry) bool {
 		return e.Applied != nil && e.Applied.ID == last.ID
 	}); i >= 0 {
 		c = f.Timeline[i].Applied
 	}
-	describe := func(c *correction.Correction) string { return c.DescribeEffect(list).Title + "." }
+	describe := func(c *correction.Correction) string { return title(c) + "." }
 	text := describe(c) + describeCallerImpact(c, planned) + f.describeGaps(c.ID) + f.describeDoubts(c.ID)
 	if cut := f.countEndedRequests(c.ID); cut > 0 {
 		text += " The correction ended " + words.Plural(int64(cut), "running request") + "."
@@ -329,7 +345,7 @@ func (f *Facts) describeRefusals() (out []api.Sentence) {
 			} else if r.Code == "out_of_order" {
 				why = "it came too early or too late"
 			}
-			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " from " + r.By + " was refused: " + why + "."}
+			s := api.Sentence{At: r.At, Text: "The command “" + words.Spaced(r.Command) + "” from " + r.By + " was refused: " + why + "."}
 			if len(r.Others) > 0 {
 				s.Text += " It may have been meant for another incident that was open then: " + words.Either(r.Others) + "."
 			}

@@ -14,6 +14,7 @@ import (
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/trigger"
 )
 
@@ -60,7 +61,7 @@ func (f *Facts) makeMilestone(name string, at time.Time, missing string) milesto
 	case at.IsZero():
 		return milestone{note: missing}
 	case f.Measured.Estimated[name]:
-		return milestone{at, name + " is an estimate"}
+		return milestone{at, words.IncidentTime(name) + " is an estimate"}
 	}
 	return milestone{at: at}
 }
@@ -151,7 +152,7 @@ func (f *Facts) measureDurations() (out []api.Lasted) {
 			started, signal))
 		detect = measureBetween("detect", "time to detect, from the start of the incident to detection", started, detected)
 		if in.Started.After(in.Detected) {
-			detect = addNotes(detect, "started_at is later than the time when the incident was detected")
+			detect = addNotes(detect, "the start of the incident is later than the time of detection")
 		}
 	}
 	verify := measureBetween("verify", "time to verify, from the first correction "+how, applied, verified)

@@ -1,0 +1,106 @@
+package correction
+
+import (
+	"fmt"
+	"strings"
+
+	"andon/internal/lib/words"
+)
+
+// filterVerbs has the verb and the past participle for each action of a filter.
+var filterVerbs = map[string][2]string{
+	"block":   {"block", "blocked"},
+	"redact":  {"redact", "redacted"},
+	"cut":     {"cut off", "cut off"},
+	"reroute": {"reroute", "rerouted"},
+	"hold":    {"hold", "held"},
+}
+
+// describeFilter says what a filter does to which texts. rest names the models and the callers. It leaves out the
+// patterns, because they are what must not be shown.
+func (d describer) describeFilter(rest string) Wording {
+	f := d.Params.Filter
+	verbs, isKnown := filterVerbs[f.Action]
+	if !isKnown {
+		verbs = [2]string{"filter", "filtered"}
+	}
+	verb, past := verbs[0], verbs[1]
+	switch {
+	case f.UsesFingerprint():
+		w := conjugateVerb(verb, past, describeCopies(f, "a prompt"), rest)
+		w.Imperative = verb + " " + describeCopies(f, "this prompt") + rest
+		return w
+	case f.Action == redact:
+		return conjugateVerb(verb, past, d.describeMatches(), " in "+f.describeTexts()+rest)
+	}
+	return conjugateVerb(verb, past, d.describeMatchingTexts(), rest)
+}
+
+func describeCopies(f *Filter, prompt string) string {
+	if f.Exact {
+		return "exact copies of " + prompt
+	}
+	return prompt + " and its variants"
+}
+
+// describeMatches names what a filter finds inside a text, such as "secrets".
+func (d describer) describeMatches() string {
+	f := d.Params.Filter
+	switch {
+	case d.context.ReadyMade:
+		return "dangerous commands"
+	case f.countPatterns() > 0:
+		return "matches of " + describePatterns(f.countPatterns())
+	case f.NamesBuiltin():
+		return strings.ReplaceAll(f.Detector, "-", " ")
+	}
+	return "matches of detector " + f.Detector
+}
+
+// describeMatchingTexts names the texts that a filter acts on, such as "prompts that match a pattern".
+func (d describer) describeMatchingTexts() string {
+	f := d.Params.Filter
+	texts := f.describeTexts()
+	switch {
+	case d.context.ReadyMade && f.ChecksOnlyToolCalls():
+		return "dangerous tool calls"
+	case d.context.ReadyMade:
+		return texts + " with dangerous commands"
+	case f.countPatterns() > 0:
+		return texts + " that match " + describePatterns(f.countPatterns())
+	case f.NamesBuiltin():
+		return texts + " with " + d.describeMatches()
+	case f.Threshold > 0:
+		return fmt.Sprintf("%s that %s scores at %v or more", texts, f.Detector, f.Threshold)
+	}
+	return texts + " that " + f.Detector + " flags"
+}
+
+// describeTexts names the texts that a filter checks.
+func (f *Filter) describeTexts() string {
+	responses := f.describeParts() + "responses"
+	if len(f.In) == 1 && f.In[0] == InToolCalls {
+		responses = "tool calls"
+	}
+	switch f.Direction {
+	case "input":
+		return "prompts"
+	case "output":
+		return responses
+	}
+	return "prompts and " + responses
+}
+
+// ChecksOnlyToolCalls reports whether every match of the filter is in a tool call. f may be nil.
+func (f *Filter) ChecksOnlyToolCalls() bool {
+	return f != nil && f.Direction == "output" && len(f.In) == 1 && f.In[0] == InToolCalls
+}
+
+func (f *Filter) countPatterns() int { return len(f.Patterns) + len(f.Regexps) }
+
+func describePatterns(count int) string {
+	if count == 1 {
+		return "a pattern"
+	}
+	return "any of " + words.Number(int64(count)) + " patterns"
+}
