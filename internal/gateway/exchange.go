@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
 	"andon/internal/gateway/ruleset"
@@ -90,6 +91,8 @@ type exchange struct {
 
 	providerID []byte // of the response; empty until it is known
 
+	tools *calledtools.Capture // the response from its first tool call on; nil: it has none
+
 	// Memory for the response.
 	buf       []byte      // what was read from the provider
 	head      []byte      // what the gateway writes itself, such as an error
@@ -128,6 +131,7 @@ func (x *exchange) free() {
 		x.env = wire.Envelope{} // its strings refer to the body
 	}
 	x.env.Reset()
+	x.dropTools()
 	*x = exchange{
 		env: x.env, verdict: x.verdict, sieve: x.sieve, body: keep(x.body), buf: keep(x.buf), head: keep(x.head), lastEvent: x.lastEvent[:0],
 		sessions: x.sessions.emptied(), limits: x.limits.emptied(), rewrite: x.rewrite.emptied(),

@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/counters"
 	"andon/internal/gateway/explain"
@@ -111,7 +112,8 @@ type Gateway struct {
 	// What operators learn about requests.
 	decisions         *explain.Log
 	hits              hits.Counts
-	recorder          *record.Recorder   // nil: nothing is recorded
+	recorder          *record.Recorder // nil: nothing is recorded
+	toolBudget        calledtools.Budget
 	traits            *trait.Store       // nil if recorder is
 	observed          *observe.Collector // nil: there is no control plane
 	monitors          *monitor.Pool

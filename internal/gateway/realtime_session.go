@@ -149,6 +149,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	known := kind == websocket.MessageText && openai.ReadServerEvent(data, &e)
 	if known {
 		x.signals.observeAnswer(http.StatusOK, data)
+		s.captureToolItem(e.Type, data)
 	}
 	x.restoration.serverEvent(&e, known, data)
 	s.mu.Lock()

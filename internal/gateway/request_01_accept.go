@@ -161,6 +161,9 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	}
 	m, p := x.receive(c, unserved)
 	g.describe(&c.req, x, c.caller)
+	if p == nil {
+		x.sessions.identifySession(c)
+	}
 	x.sessions.noteSessions(c, m)
 	x.sayUnknownUses()
 	if p == nil {

@@ -50,6 +50,7 @@ type sessionStage struct {
 
 	claims        []string       // session IDs that the caller sent, at most mostSessions
 	own           string         // the ID of the call's own session; "" if it has none, or only names what it continues
+	recorded      string         // the session under which the call is recorded; see identifySession
 	links         []wires.Link   // between its sessions, until they are noted
 	awaitsID      bool           // the ID of its response has yet to be linked to its session
 	fingerprint   uint64         // of the conversation; 0: not computed yet

@@ -27,6 +27,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	x := se.x
 	se.leave(false) // ends an earlier attempt of this call
 	x.tally.reset()
+	x.dropTools()
 	c.usageWait.Store(0)
 	se.tied = [3]string{}
 	x.providerID = x.providerID[:0]

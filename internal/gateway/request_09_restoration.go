@@ -41,7 +41,7 @@ func (rs *restorationStage) each(c *call, all []correction.Return, f func(*stage
 		if rs.staged.Load() == nil {
 			q := &c.req // its texts may be part of the body, which is reused
 			about := order.GatewaySignal{Model: strings.Clone(q.Model), Org: q.Org, Key: q.Key, User: x.g.pseudo.Of(correction.FoldUser(first(q.Users))),
-				Session: strings.Clone(first(q.Sessions)), Request: x.id}
+				Session: strings.Clone(findSentSession(q)), Request: x.id}
 			rs.staged.CompareAndSwap(nil, stage.NewCall(x.wr, x.rt, about, x.g.observed.Add))
 		}
 		f(rs.staged.Load(), counter, r)

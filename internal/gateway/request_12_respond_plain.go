@@ -55,6 +55,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	if answered(resp) {
 		x.noteProviderID(a.body)
 	}
+	a.captureTools()
 	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
 	if why, again := a.check(); again {
 		conn.Close()
@@ -106,6 +107,8 @@ func (a *plainAnswer) enough() int {
 		return maxEvent // it is withheld if it has too many tokens
 	case x.g.observed != nil && x.rt.Op == wire.OpGenerate, x.usesFailover(a.c) && (x.generates() || !answered(a.resp)):
 		return maxObserved // so may the provider's refusal or error
+	case x.recordsTools() && a.c.offersTools():
+		return maxObserved // and its tool calls
 	}
 	return len(x.buf)
 }

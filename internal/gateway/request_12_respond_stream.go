@@ -211,7 +211,9 @@ func (r *relay) observe(event, text []byte) bool {
 	if notable {
 		x.job.chargeEvent(&r.framer, event)
 	}
-	return !(r.tallied && r.meter(event, text, notable) && x.rewrite.change.Tally)
+	hasOnlyUsage := r.tallied && r.meter(event, text, notable)
+	r.captureToolEvent(event, text)
+	return !(hasOnlyUsage && x.rewrite.change.Tally)
 }
 
 // check notes the tool calls and jobs that an event begins. It returns why the caller must not get

@@ -46,7 +46,10 @@ type Table struct {
 	lost     atomic.Int64
 }
 
-type link struct{ org, id, parent string }
+type link struct {
+	org, id, parent string
+	root            string // of a stored response: the session in which its chain began
+}
 
 // New returns an empty table.
 func New() *Table {
@@ -72,10 +75,19 @@ func (t *Table) Ancestors(org string, ids []string) []string {
 	return ids
 }
 
+// FindRoot returns the session in which the chain of a stored response began, or else id itself.
+func (t *Table) FindRoot(org, id string) string {
+	l := t.slot(org, id).Load()
+	if l != nil && l.id == id && l.org == org && l.root != "" {
+		return l.root
+	}
+	return id
+}
+
 // Note remembers a link that a call has shown at this time, and queues it for the control plane. It
 // copies the strings that it keeps, and ignores a link with an id that is not valid.
 func (t *Table) Note(l order.SessionLink, now time.Time) {
-	h := maphash.Comparable(t.seed, link{l.Org, l.ID, l.Parent})
+	h := maphash.Comparable(t.seed, [...]string{l.Org, l.ID, l.Parent, l.Matched})
 	reported, mark := &t.reported[h%slots], h+uint64(now.Unix()/60)
 	if reported.Load() == mark || !Valid(l.ID) || l.Parent != "" && !Valid(l.Parent) || l.Org != "" && !Valid(l.Org) {
 		return
@@ -83,15 +95,22 @@ func (t *Table) Note(l order.SessionLink, now time.Time) {
 	if !Valid(l.Key) {
 		l.Key = ""
 	}
+	if !Valid(l.App) {
+		l.App = ""
+	}
 	own := &order.SessionLink{Org: strings.Clone(l.Org), ID: strings.Clone(l.ID), Parent: strings.Clone(l.Parent), Response: l.Response,
-		Key: strings.Clone(l.Key), Model: l.Model}
+		Key: strings.Clone(l.Key), Model: l.Model, App: l.App, Matched: l.Matched}
 	if l.Parent != "" {
 		if slices.Contains(t.Ancestors(l.Org, []string{l.Parent}), l.ID) {
 			return // the session continues one of its own responses
 		}
 		slot := t.slot(l.Org, l.ID)
 		if old := slot.Load(); old == nil || old.id != l.ID || old.org != l.Org { // the first parent stays
-			slot.Store(&link{own.Org, own.ID, own.Parent})
+			known := &link{org: own.Org, id: own.ID, parent: own.Parent}
+			if l.Response {
+				known.root = t.FindRoot(own.Org, own.Parent)
+			}
+			slot.Store(known)
 		}
 	}
 	select {
@@ -114,7 +133,7 @@ func (t *Table) Run(ctx context.Context, gateway string, ask func(ctx context.Co
 		}
 		for size := 0; len(t.queue) > 0 && len(m.Links) < order.MaxSessionLinks && size < maxBytes; {
 			l := <-t.queue
-			m.Links, size = append(m.Links, *l), size+len(l.Org)+len(l.ID)+len(l.Parent)+len(l.Key)+len(l.Model)
+			m.Links, size = append(m.Links, *l), size+len(l.Org)+len(l.ID)+len(l.Parent)+len(l.Key)+len(l.Model)+len(l.App)
 		}
 		m.Lost = t.lost.Swap(0)
 		data, err := json.Marshal(m)

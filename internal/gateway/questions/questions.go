@@ -80,9 +80,16 @@ func send(m bus.Msg, answer any) {
 
 // explainRequest stays silent about an unknown request, unless the control plane wants to hear from all gateways.
 func (r *Responder) explainRequest(q *order.ExplainRequest) *order.Decision {
+	recorded := r.Recorder.Request(q.RequestID)
 	d := r.Decisions.Find(q.RequestID)
 	if d == nil {
-		d = explain.FromRecord(r.Name, q.RequestID, r.Recorder.Request(q.RequestID))
+		d = explain.FromRecord(r.Name, q.RequestID, recorded)
+	}
+	if recorded != nil {
+		d = new(*d) // The log shares its decisions.
+		d.Session = recorded.Session
+		d.Tools = recorded.Tools
+		d.ToolsIncomplete = recorded.ToolsIncomplete
 	}
 	if d == nil && q.All {
 		d = &order.Decision{Gateway: r.Name}

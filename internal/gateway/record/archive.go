@@ -88,7 +88,7 @@ func (r *Recorder) readArchived(a archived) (s *segment, whole bool) {
 }
 
 // Erase removes everything that leads to these users from their calls, in memory and on disk:
-// pseudonyms, trace IDs and response IDs. The calls still count.
+// pseudonyms, and the IDs of traces, responses and sessions. The calls still count.
 func (r *Recorder) Erase(users map[uint64]bool) {
 	if r == nil {
 		return
@@ -130,11 +130,19 @@ func (s *segment) erase(users map[uint64]bool) bool {
 	old := *s
 	s.rows, s.ids = make([]row, 0, cap(old.rows)), nil
 	for _, x := range old.rows {
+		id := old.providerID(&x)
+		activity := old.activity(&x)
+		billing := old.billing(&x)
 		if theirs(x) {
-			x.users, x.names, x.ip, x.trace, x.idLen = [4]uint64{}, 0, [16]byte{}, [16]byte{}, 0
+			id = nil
+			activity = appendActivity(nil, "", old.readTools(&x))
+			x.users = [4]uint64{}
+			x.names = 0
+			x.ip = [16]byte{}
+			x.trace = [16]byte{}
 			x.flags &= flagContinues | flagUnused
 		}
-		s.setTexts(&x, old.providerID(&x), old.billing(&x))
+		s.setTexts(&x, id, activity, billing)
 		s.rows = append(s.rows, x)
 	}
 	return true

@@ -22,7 +22,7 @@ func TestBilling_SurvivesTheFileFormat(t *testing.T) {
 	for i := range rows {
 		rows[i].added = 9
 		billing := NewBilling(&usages[i], options[i])
-		written.setTexts(&rows[i], []byte("resp_1"), billing.bytes())
+		written.setTexts(&rows[i], []byte("resp_1"), nil, billing.bytes())
 	}
 	back := make([]row, len(rows))
 	if !read.readDetails(back, written.appendDetails(nil, rows)) {
@@ -41,7 +41,7 @@ func TestBilling_DamagedDataIsHarmless(t *testing.T) {
 	for size := range billing.bytes() {
 		var s segment
 		var x row
-		s.setTexts(&x, nil, billing.bytes()[:size])
+		s.setTexts(&x, nil, nil, billing.bytes()[:size])
 		if usage, _ := s.readUsage(&x); usage.Breakdown != (order.Breakdown{}) {
 			t.Errorf("%d bytes were read as %+v", size, usage)
 		}

@@ -32,33 +32,47 @@ func (p *ProviderID) bytes() []byte {
 
 func (s *segment) providerID(x *row) []byte { return s.ids[x.idAt:][:x.idLen] }
 
-func (s *segment) billing(x *row) []byte { return s.ids[x.idAt+uint32(x.idLen):][:x.billingLen] }
+func (s *segment) billing(x *row) []byte {
+	return s.ids[x.idAt+uint32(x.idLen)+uint32(x.activityLen):][:x.billingLen]
+}
 
-// setTexts stores the provider's ID and the packed Billing of a row, one after the other.
-func (s *segment) setTexts(x *row, id, billing []byte) {
-	if len(id)+len(billing) > math.MaxUint16 {
+// setTexts stores the provider's ID, the activity and the packed Billing of a row, one after the other.
+func (s *segment) setTexts(x *row, id, activity, billing []byte) {
+	if len(id)+len(activity) > math.MaxUint16 {
+		activity = nil
+	}
+	if len(id)+len(activity)+len(billing) > math.MaxUint16 {
 		billing = nil
 	}
 	x.idAt = uint32(len(s.ids))
 	x.idLen = uint16(len(id))
+	x.activityLen = uint16(len(activity))
 	x.billingLen = uint16(len(billing))
-	s.ids = append(append(s.ids, id...), billing...)
+	s.ids = append(s.ids, id...)
+	s.ids = append(s.ids, activity...)
+	s.ids = append(s.ids, billing...)
 }
 
-// appendDetails writes the parts of rows that vary in length: four varints, the provider's ID and the billing.
-// The last varint is the length of both, and the billing's own length is in the high half of the third. Earlier
-// releases can therefore still read the file, although they take the billing for a part of the ID.
+func (x *row) hasDetails() bool {
+	return x.cached|x.cacheWrite != 0 || x.added|x.idLen|x.activityLen|x.billingLen != 0
+}
+
+// appendDetails writes the parts of rows that vary in length: four varints, the provider's ID, the activity and the
+// billing. The last varint is the length of all three. The third has the latency, the billing's length and the
+// activity's length in 16 bits each. Earlier releases can therefore still read the file, although they take what they
+// do not know for a part of the ID.
 func (s *segment) appendDetails(b []byte, rows []row) []byte {
-	if !slices.ContainsFunc(rows, func(x row) bool { return x.cached|x.cacheWrite != 0 || x.added|x.idLen|x.billingLen != 0 }) {
+	if !slices.ContainsFunc(rows, func(x row) bool { return x.hasDetails() }) {
 		return b
 	}
 	for i := range rows {
 		x := &rows[i]
-		for _, n := range [...]uint32{x.cached, x.cacheWrite, uint32(x.added) | uint32(x.billingLen)<<16, uint32(x.idLen) + uint32(x.billingLen)} {
-			b = binary.AppendUvarint(b, uint64(n))
-		}
-		b = append(b, s.providerID(x)...)
-		b = append(b, s.billing(x)...)
+		length := uint64(x.idLen) + uint64(x.activityLen) + uint64(x.billingLen)
+		b = binary.AppendUvarint(b, uint64(x.cached))
+		b = binary.AppendUvarint(b, uint64(x.cacheWrite))
+		b = binary.AppendUvarint(b, uint64(x.added)|uint64(x.billingLen)<<16|uint64(x.activityLen)<<32)
+		b = binary.AppendUvarint(b, length)
+		b = append(b, s.ids[x.idAt:][:length]...)
 	}
 	return b
 }
@@ -66,21 +80,27 @@ func (s *segment) appendDetails(b []byte, rows []row) []byte {
 // readDetails is the inverse of appendDetails. It reports whether b is valid.
 func (s *segment) readDetails(rows []row, b []byte) bool {
 	for i := 0; i < len(rows) && len(b) > 0; i++ {
-		x := &rows[i]
-		var added, length uint32
-		for _, to := range [...]*uint32{&x.cached, &x.cacheWrite, &added, &length} {
+		var cached, cacheWrite, packed, length uint64
+		for _, to := range [...]*uint64{&cached, &cacheWrite, &packed, &length} {
 			n, size := binary.Uvarint(b)
 			if size <= 0 {
 				return false
 			}
-			*to, b = uint32(n), b[size:]
+			*to = n
+			b = b[size:]
 		}
-		billingLen := added >> 16
-		if uint64(length) > uint64(min(len(b), math.MaxUint16)) || billingLen > length {
+		billingLen := packed >> 16 & math.MaxUint16
+		activityLen := packed >> 32
+		if length > uint64(min(len(b), math.MaxUint16)) || billingLen+activityLen > length {
 			return false
 		}
-		s.setTexts(x, b[:length-billingLen], b[length-billingLen:length])
-		x.added = uint16(added)
+		billingAt := length - billingLen
+		activityAt := billingAt - activityLen
+		x := &rows[i]
+		s.setTexts(x, b[:activityAt], b[activityAt:billingAt], b[billingAt:length])
+		x.cached = uint32(cached)
+		x.cacheWrite = uint32(cacheWrite)
+		x.added = uint16(packed)
 		b = b[length:]
 	}
 	return len(b) == 0

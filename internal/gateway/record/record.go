@@ -3,12 +3,12 @@
 // calls ended over time.
 //
 // Guarantees:
-//   - Storage is bounded: at most Config.Requests records of 136 bytes and a response ID, none older than
-//     Config.Keep, 32 MiB for what records have in common, and 9 MiB for counts over time. The
+//   - Storage is bounded: at most Config.Requests records of 144 bytes, a response ID and on average 384 bytes for
+//     the session and tools, none older than Config.Keep, 32 MiB for what records have in common, and 9 MiB for counts over time. The
 //     oldest records and counts are deleted first. Calls that could not be recorded are counted as lost.
 //   - Records that leave memory stay in files for exports, within Config.Disk and Config.Keep.
 //   - Records are pseudonymous: end users and addresses are stored only as pseudonyms (see
-//     [Pseudonyms]), and no prompts, answers or secrets at all. Orgs, key ids, tiers and verified
+//     [Pseudonyms]), and no prompts, answers, tool arguments or secrets at all. Orgs, key ids, tiers and verified
 //     attributes are stored as they are, since corrections and dependent systems refer to them.
 //   - Requests do not wait: recording costs them one copy into a lock-free queue. A separate
 //     goroutine does the slow work (pseudonyms, interning, writing to disk).
@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/queue"
 	"andon/internal/gateway/spend"
 	"andon/internal/lib/timex"
@@ -106,6 +107,10 @@ type Call struct {
 	Code        string   // of the error that the gateway answered; "" if a correction caused it
 	Corrections []string // that refused, ended or changed it
 	Shadows     []string // corrections in shadow mode that would have affected it
+
+	Session  string           // its agent session; "": none
+	Tools    calledtools.List // that its response called; AddWithTools sets them
+	Reviewed bool             // an operator has allowed a tool call of its response
 }
 
 // Recorder holds the recorded calls of one gateway. It is safe for concurrent use.
@@ -117,12 +122,16 @@ type Recorder struct {
 	wake  chan struct{}
 	lost  atomic.Int64 // number of calls that could not be recorded
 
+	unchecked chan *uncheckedCall
+	checking  sync.Mutex // held while a call is taken from unchecked and recorded; no request takes it
+
 	mu       sync.Mutex // held by the worker for each batch, and to create a view
 	segments []*segment // oldest first; the last one is being filled
 	archive  []archived // oldest first
 	numbered uint64     // the highest number of a segment so far
 	total    int
 	table    table
+	activity []byte           // memory for packing the activity of a call
 	users    map[string]alias // recently used pseudonyms; never written to disk
 	before   map[string]alias // the previous users, when that was full
 	addrs    [256]addrAlias   // the same for addresses, by their last byte
@@ -156,6 +165,7 @@ func New(cfg Config, names *Pseudonyms) *Recorder {
 	}
 	r := &Recorder{cfg: cfg, names: names, queue: queue.New[Call](queued), wake: make(chan struct{}, 1),
 		table: newTable(), users: map[string]alias{}, from: cfg.Now(), traffic: newEnded(cfg.Now(), cfg.Keep)}
+	r.unchecked = make(chan *uncheckedCall, maxUnchecked)
 	if cfg.Dir != "" {
 		r.open()
 	}
@@ -188,6 +198,7 @@ func (r *Recorder) Run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
+			r.addUnchecked()
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.drainLocked()
@@ -246,7 +257,8 @@ func (r *Recorder) takeLocked(c *Call) {
 		return
 	}
 	x := r.rowLocked(c, at)
-	s.setTexts(&x, c.ProviderID.bytes(), c.Billing.bytes())
+	r.activity = s.packActivity(r.activity, c)
+	s.setTexts(&x, c.ProviderID.bytes(), r.activity, c.Billing.bytes())
 	s.rows = append(s.rows, x)
 	r.total++
 	if len(s.rows) == cap(s.rows) {

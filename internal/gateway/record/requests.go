@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/spend"
 	"andon/order"
 )
 
@@ -67,6 +68,8 @@ type search struct {
 	total int64
 
 	replaced replacedCalls
+	recorder *Recorder
+	tariffs  map[*profile]*spend.Tariff
 }
 
 // Requests returns recorded calls that have ended, and who made them.
@@ -82,9 +85,12 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	r.mu.Unlock()
 	out.Unlisted = out.Deleted && len(segments) > 0 && len(segments[0].rows) > 0 && segments[0].rows[0].call == 0
 	w := r.newSearch(q)
-	if q.Usage != nil {
+	switch {
+	case q.Usage != nil:
 		out.Usage = r.sumUsage(w, segments)
-	} else {
+	case q.Sessions != nil:
+		out.Sessions = w.sumSessions(segments)
+	default:
 		w.scan(segments, w.keep)
 	}
 	w.sort()
@@ -102,6 +108,8 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 
 func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 	w := &search{q: q, limit: min(max(q.Limit, 1), order.MaxRecordedRequests), by: map[caller]*order.RequestCaller{}}
+	w.recorder = r
+	w.tariffs = map[*profile]*spend.Tariff{}
 	if !q.Since.IsZero() {
 		w.since = int64(q.Since.Sub(time.Unix(0, 0)))
 	}
@@ -199,7 +207,12 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 // keep counts a call, and remembers it if it may be on the page.
 func (w *search) keep(p *profile, f found) {
 	w.total++
-	w.count(p, f.x, f.end)
+	w.count(p, f)
+	w.remember(f)
+}
+
+// remember keeps a call if it may be on the page.
+func (w *search) remember(f found) {
 	if w.after != 0 && w.order(f.end, w.after, func() int { return strings.Compare(f.s.id(f.x), w.q.After.ID) }) <= 0 || w.last != nil && w.compare(&f, w.last) >= 0 {
 		return
 	}
@@ -240,25 +253,29 @@ func (w *search) made(p *profile, x *row) bool {
 	return p.req.Key == w.q.Who || w.user != 0 && slices.Contains(x.users[:], w.user)
 }
 
-func (w *search) count(p *profile, x *row, end int64) {
+// count adds a call to its caller's totals.
+func (w *search) count(p *profile, f found) {
+	x := f.x
 	k := caller{valid(p.req.Org), p.req.Key, x.first()}
 	c := w.by[k]
 	if c == nil {
 		if len(w.by) >= mostCallers {
 			return
 		}
-		c = &order.RequestCaller{Org: k.org, Key: k.key}
+		c = &order.RequestCaller{Org: k.org, Key: k.key, App: FindApplication(p.req.Attributes)}
 		if k.user != 0 {
 			c.User = text(k.user)
 		}
 		w.by[k] = c
 	}
 	c.Requests++
+	cost, _ := w.costOf(p, f)
+	c.Spend += cost
 	switch x.outcome {
 	case Refused, Limited, Cut, Failed:
 		c.NotServed++
 	}
-	if at := time.Unix(0, end).UTC(); at.After(c.Last) {
+	if at := time.Unix(0, f.end).UTC(); at.After(c.Last) {
 		c.Last = at
 	}
 }
@@ -286,10 +303,14 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	if u := x.first(); u != 0 {
 		d.User = text(u)
 	}
+	tools := s.readTools(x)
+	d.Session = valid(string(s.sessionID(x)))
+	d.Tools = tools.Calls
+	d.ToolsIncomplete = tools.Incomplete
 	return d
 }
 
-// Describe returns the call as Requests will list it, except for the gateway's name and the user.
+// Describe returns the call as Requests will list it, except for the gateway's name, the user, the session and the tools.
 func (c *Call) Describe() order.RecordedRequest {
 	q := &c.Request
 	d := order.RecordedRequest{ID: c.ID, TraceID: formatTraceID(c.TraceID), At: c.At.Add(c.Took).UTC(), TookMS: c.Took.Milliseconds(),

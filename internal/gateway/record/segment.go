@@ -47,7 +47,8 @@ type row struct {
 	cached, cacheWrite uint32 // the exact parts of usedIn
 	idAt               uint32 // of the provider's ID in its segment's ids
 	idLen              uint16
-	billingLen         uint16 // of its packed Billing, which follows that ID
+	activityLen        uint16 // of its session and tools, which follow that ID
+	billingLen         uint16 // of its packed Billing, which follows those
 	added              uint16 // latency in addedTick; 0: it was not sent
 }
 
@@ -80,12 +81,14 @@ type segment struct {
 	rows     []row
 	profiles []*profile
 	places   map[*profile]uint32 // nil when the segment is full
-	ids      []byte              // the providers' response IDs, each with the row's Billing
+	ids      []byte              // the providers' response IDs, each with the row's activity and Billing
 	sealed   bool
 	boot     string // beginning of the calls' ids
 	file     uint64 // number of the segment and of its file
 	written  int    // number of rows on disk
 	known    int    // number of profiles on disk
+
+	largeActivity int // bytes of the activities that exceed usualActivity
 }
 
 func newSegment(rows int) *segment {

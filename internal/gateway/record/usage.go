@@ -35,7 +35,24 @@ func (r *Recorder) costOf(p *profile, f found) (cost float64, known bool) {
 	if !f.x.billable(p) {
 		return 0, false
 	}
-	tariff := r.tariffOf(p)
+	return f.price(p, r.tariffOf(p))
+}
+
+// costOf is Recorder.costOf for a search, which looks up the prices of each profile once.
+func (w *search) costOf(p *profile, f found) (cost float64, known bool) {
+	if !f.x.billable(p) {
+		return 0, false
+	}
+	tariff := w.tariffs[p]
+	if tariff == nil {
+		tariff = new(w.recorder.tariffOf(p))
+		w.tariffs[p] = tariff
+	}
+	return f.price(p, *tariff)
+}
+
+// price returns the cost of a billable call.
+func (f found) price(p *profile, tariff spend.Tariff) (cost float64, known bool) {
 	used := f.s.applyOptions(&tariff, f.x)
 	if f.x.usedIn > 0 || p.basis == spend.Requests && tariff.IsKnown() {
 		return tariff.Cost(used, 0)
@@ -83,7 +100,7 @@ func (r *Recorder) sumUsage(w *search, segments []segment) *order.RecordedUsage 
 	}
 	w.scan(segments, func(p *profile, f found) {
 		if w.total++; w.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
-			w.count(p, f.x, f.end)
+			w.count(p, f)
 		}
 		switch bySlot := sums[p.usageName(ask.By)]; {
 		case bySlot == nil:

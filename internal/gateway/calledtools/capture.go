@@ -1,0 +1,106 @@
+// Package calledtools finds out which tools a response has called, and which built-in patterns their arguments match.
+//
+// A request only copies the parts of its response that have tool calls into a Capture. Reading and matching them is
+// left to a worker.
+//
+// Guarantees:
+//   - Arguments stay in memory, and only until the capture is released. No result contains or points into them.
+//   - Memory is bounded for each response and for all of them together. A call whose arguments did not fit is
+//     marked as unchecked, and a list that lacks a call is marked as incomplete.
+package calledtools
+
+import (
+	"bytes"
+	"sync/atomic"
+)
+
+// Sizes in bytes.
+const (
+	maxTotal    = 64 << 20 // of all captures
+	maxResponse = 8 << 20  // of one capture
+	reserveStep = 4 << 10  // how much of the budget is taken at a time
+	maxOverflow = 16 << 10 // that a capture may take beyond its budget, for events with the names of tools
+)
+
+// Budget counts the memory of a gateway's captures. The zero value is ready, and safe for concurrent use.
+type Budget struct{ used atomic.Int64 }
+
+func (b *Budget) take(size int) bool {
+	if b.used.Add(int64(size)) > maxTotal {
+		b.used.Add(-int64(size))
+		return false
+	}
+	return true
+}
+
+// Capture is a copy of a response from its first tool call on. It is not safe for concurrent use.
+type Capture struct {
+	budget   *Budget
+	reserved int
+
+	data []byte
+	ends []int // where each event ends in data
+
+	lacksArguments bool
+	lacksCalls     bool
+}
+
+// NewCapture returns an empty capture, which has to be released.
+func NewCapture(budget *Budget) *Capture { return &Capture{budget: budget} }
+
+// MayBeginCall reports whether a response or an event may name a tool that it calls. Some built-in tools have only a type.
+func MayBeginCall(data []byte) bool {
+	return bytes.Contains(data, []byte(`"name"`)) || bytes.Contains(data, []byte(`_call"`))
+}
+
+// Add copies a whole response, or the data of one event.
+func (c *Capture) Add(data []byte) {
+	size := len(c.data) + len(data)
+	if c.lacksArguments || !c.reserve(size) {
+		c.lacksArguments = true
+		if !MayBeginCall(data) {
+			return
+		}
+		if size > c.reserved+maxOverflow {
+			c.lacksCalls = true
+			return
+		}
+	}
+	c.data = append(c.data, data...)
+	c.ends = append(c.ends, len(c.data))
+}
+
+// MarkUnread notes that the response may have tool calls that were not added.
+func (c *Capture) MarkUnread() { c.lacksCalls = true }
+
+// reserve reports whether the capture may grow to a size.
+func (c *Capture) reserve(size int) bool {
+	if size <= c.reserved {
+		return true
+	}
+	more := max(size-c.reserved, reserveStep)
+	if size > maxResponse || !c.budget.take(more) {
+		return false
+	}
+	c.reserved += more
+	return true
+}
+
+// Release drops the copy and returns its memory to the budget. c may be nil.
+func (c *Capture) Release() {
+	if c != nil {
+		c.budget.used.Add(-int64(c.reserved))
+		*c = Capture{budget: c.budget}
+	}
+}
+
+// events yields what was added.
+func (c *Capture) events(yield func([]byte) bool) {
+	start := 0
+	for _, end := range c.ends {
+		if !yield(c.data[start:end:end]) {
+			return
+		}
+		start = end
+	}
+}

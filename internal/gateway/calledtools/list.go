@@ -1,0 +1,125 @@
+package calledtools
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"andon/internal/domain/execution/ready"
+	"andon/internal/wire/toolcall"
+	"andon/order"
+)
+
+const (
+	maxRead      = 1024      // calls of one response that are looked at
+	maxNameBytes = 256 << 10 // that ListNames reads
+)
+
+// List has the tool calls of one response, in their order.
+type List struct {
+	Calls      []order.CalledTool // at most order.MaxCalledTools; those with matches are kept first
+	Incomplete bool               // the response had more
+}
+
+// Check lists the calls, and matches their arguments against the built-in patterns. It is slow.
+func (c *Capture) Check() List {
+	l := lister{checksArguments: true, hasAllArguments: !c.lacksArguments}
+	for event := range c.events {
+		l.readEvent(event)
+	}
+	return l.finish(c.lacksCalls)
+}
+
+// ListNames lists the calls as unchecked. It reads only the few events that name a tool.
+func (c *Capture) ListNames() List {
+	var l lister
+	lacksCalls := c.lacksCalls
+	room := maxNameBytes
+	for event := range c.events {
+		switch {
+		case !MayBeginCall(event):
+		case len(event) > room:
+			lacksCalls = true
+		default:
+			room -= len(event)
+			l.readEvent(event)
+		}
+	}
+	return l.finish(lacksCalls)
+}
+
+type lister struct {
+	checksArguments bool
+	hasAllArguments bool
+
+	reader toolcall.Reader
+	calls  []toolcall.Call
+	listed []order.CalledTool // one for each of calls
+}
+
+func (l *lister) readEvent(data []byte) {
+	if len(l.calls) >= maxRead {
+		return
+	}
+	l.reader.WithHosted = true
+	l.reader.Read(data)
+	if !l.reader.Open() {
+		l.takeCalls()
+	}
+}
+
+// takeCalls lists the calls that the reader has assembled. A call that the provider repeats is listed once.
+func (l *lister) takeCalls() {
+	for _, call := range l.reader.Take() {
+		at := slices.IndexFunc(l.calls, func(c toolcall.Call) bool { return c.ID != "" && c.ID == call.ID && c.Name == call.Name })
+		switch {
+		case at >= 0 && bytes.Equal(l.calls[at].Arguments, call.Arguments):
+		case at >= 0:
+			l.calls[at] = call
+			l.matchArguments(&l.listed[at], &call)
+		case len(l.calls) < maxRead:
+			tool := order.CalledTool{Name: shortenName(call.Name)}
+			l.matchArguments(&tool, &call)
+			l.calls = append(l.calls, call)
+			l.listed = append(l.listed, tool)
+		}
+	}
+}
+
+func (l *lister) matchArguments(tool *order.CalledTool, call *toolcall.Call) {
+	if !l.checksArguments || len(call.Arguments) > toolcall.MaxBytes {
+		tool.Unchecked = true
+		return
+	}
+	tool.Unchecked = tool.Unchecked || !l.hasAllArguments
+	for _, name := range ready.Match(call) {
+		if !slices.Contains(tool.Matched, name) {
+			tool.Matched = append(tool.Matched, name)
+		}
+	}
+}
+
+// finish drops the last calls without a match until the list fits into a record.
+func (l *lister) finish(lacksCalls bool) List {
+	l.takeCalls()
+	calls := l.listed
+	for i := len(calls) - 1; i >= 0 && len(calls) > order.MaxCalledTools; i-- {
+		if calls[i].Matched == nil {
+			calls = slices.Delete(calls, i, i+1)
+		}
+	}
+	return List{
+		Calls:      slices.Clone(calls[:min(len(calls), order.MaxCalledTools)]),
+		Incomplete: lacksCalls || len(l.calls) > order.MaxCalledTools,
+	}
+}
+
+// shortenName returns a copy of a tool's name that is valid UTF-8 and fits into a record.
+func shortenName(name string) string {
+	if name == "" {
+		return "(unnamed)"
+	}
+	name = strings.ToValidUTF8(name, "\ufffd")
+	name = name[:min(len(name), order.MaxToolNameBytes)]
+	return strings.Clone(strings.ToValidUTF8(name, "")) // The cut may have split a character.
+}

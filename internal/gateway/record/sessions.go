@@ -1,0 +1,116 @@
+package record
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"andon/internal/gateway/calledtools"
+	"andon/order"
+)
+
+// maxSessionTools limits the tools of all sessions in one answer, so that it fits into a message.
+const maxSessionTools = 2500
+
+// FindApplication returns the application that a caller's attributes name, or "".
+func FindApplication(attributes []string) string {
+	for _, attribute := range attributes {
+		if name, ok := strings.CutPrefix(attribute, "app="); ok {
+			return valid(name)
+		}
+	}
+	return ""
+}
+
+// sessionSums adds up the calls of the agent sessions that a search asks for.
+type sessionSums struct {
+	w     *search
+	byID  map[string][]*order.SessionTotal // one for each organization that uses the ID; nil: none so far
+	tools int
+}
+
+// sumSessions returns the totals of sessions, and keeps their calls with tools for the answer's list.
+func (w *search) sumSessions(segments []segment) *order.SessionTotals {
+	ids := w.q.Sessions.IDs
+	ids = ids[:min(len(ids), order.MaxAskedSessions)]
+	sums := sessionSums{w: w, byID: make(map[string][]*order.SessionTotal, len(ids))}
+	for _, id := range ids {
+		sums.byID[id] = nil
+	}
+	w.scan(segments, sums.addCall)
+	totals := &order.SessionTotals{}
+	for _, ofID := range sums.byID {
+		for _, total := range ofID {
+			totals.Sessions = append(totals.Sessions, *total)
+		}
+	}
+	return totals
+}
+
+func (s *sessionSums) addCall(p *profile, f found) {
+	if f.x.activityLen == 0 {
+		return
+	}
+	total := s.findTotal(f.s.sessionID(f.x), p.req.Org)
+	if total == nil {
+		return
+	}
+	at := time.Unix(0, f.end).UTC()
+	if at.After(total.Last) {
+		total.Last = at
+		total.Key = valid(p.req.Key)
+		total.App = FindApplication(p.req.Attributes)
+		total.Model = valid(p.name)
+	}
+	if total.First.IsZero() || at.Before(total.First) {
+		total.First = at
+	}
+	tools := f.s.readTools(f.x)
+	if !f.x.billable(p) && len(tools.Calls) == 0 {
+		return
+	}
+	total.Steps++
+	cost, known := s.w.costOf(p, f)
+	total.Spend += cost
+	if !known {
+		total.Unpriced++
+	}
+	s.addTools(total, tools)
+	isMatch := func(t order.CalledTool) bool { return len(t.Matched) > 0 }
+	if len(tools.Calls) > 0 && (!s.w.q.Sessions.OnlyMatched || slices.ContainsFunc(tools.Calls, isMatch)) {
+		s.w.total++
+		s.w.remember(f)
+	}
+}
+
+// findTotal returns the total of a session, or nil if it was not asked for.
+func (s *sessionSums) findTotal(id []byte, org string) *order.SessionTotal {
+	totals, isAsked := s.byID[string(id)]
+	if !isAsked {
+		return nil
+	}
+	org = valid(org)
+	for _, total := range totals {
+		if total.Org == org {
+			return total
+		}
+	}
+	total := &order.SessionTotal{Org: org, ID: string(id)}
+	s.byID[total.ID] = append(totals, total)
+	return total
+}
+
+func (s *sessionSums) addTools(total *order.SessionTotal, tools calledtools.List) {
+	isComplete := !tools.Incomplete
+	for _, call := range tools.Calls {
+		before := len(total.Tools)
+		isNew := !slices.ContainsFunc(total.Tools, func(t order.ToolTotal) bool { return t.Name == call.Name })
+		if isNew && s.tools >= maxSessionTools || !total.AddCall(call) {
+			isComplete = false
+		}
+		s.tools += len(total.Tools) - before
+	}
+	if !isComplete {
+		total.Incomplete++
+	}
+}

@@ -1,0 +1,68 @@
+package record
+
+import (
+	"context"
+
+	"andon/internal/gateway/calledtools"
+)
+
+// maxUnchecked is how many calls can wait for their tool calls to be checked.
+const maxUnchecked = 1024
+
+// uncheckedCall is a call with the copy of its tool calls.
+type uncheckedCall struct {
+	call    Call
+	capture *calledtools.Capture
+}
+
+// AddWithTools records a call once a worker has checked its tool calls, and releases the capture. It never waits for
+// that worker: if too many calls do, it records the tools as unchecked.
+func (r *Recorder) AddWithTools(c *Call, capture *calledtools.Capture) {
+	waiting := &uncheckedCall{call: *c, capture: capture}
+	select {
+	case r.unchecked <- waiting:
+	default:
+		r.addListed(waiting, capture.ListNames())
+	}
+}
+
+func (r *Recorder) addListed(u *uncheckedCall, tools calledtools.List) {
+	u.capture.Release()
+	u.call.Tools = tools
+	r.Add(&u.call)
+}
+
+// CheckTools checks the tool calls of recorded calls until ctx ends. onChecked gets each call with its result.
+func (r *Recorder) CheckTools(ctx context.Context, onChecked func(*Call)) {
+	if r == nil {
+		return
+	}
+	for ctx.Err() == nil {
+		r.checkNext(ctx, onChecked)
+	}
+}
+
+func (r *Recorder) checkNext(ctx context.Context, onChecked func(*Call)) {
+	r.checking.Lock()
+	defer r.checking.Unlock()
+	select {
+	case <-ctx.Done():
+	case u := <-r.unchecked:
+		tools := calledtools.List{Incomplete: true}
+		defer func() { // Even after a panic, the call is recorded.
+			r.addListed(u, tools)
+			onChecked(&u.call)
+		}()
+		tools = u.capture.Check()
+	}
+}
+
+// addUnchecked records the calls that still wait when the gateway stops.
+func (r *Recorder) addUnchecked() {
+	r.checking.Lock()
+	defer r.checking.Unlock()
+	for len(r.unchecked) > 0 {
+		u := <-r.unchecked
+		r.addListed(u, u.capture.ListNames())
+	}
+}

@@ -1,0 +1,102 @@
+package gateway
+
+import (
+	"bytes"
+	"strings"
+
+	"andon/internal/gateway/calledtools"
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/record"
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// A request's record lists the tools that its response called. The response is copied from its first tool call on,
+// before any filter can withhold it, and the recorder reads that copy after the request has ended.
+
+// recordsTools reports whether the response's tool calls go into the record.
+func (x *exchange) recordsTools() bool { return x.g.recorder != nil && x.generates() }
+
+// captureTools returns the copy of the response's tool calls, which it creates on first use.
+func (x *exchange) captureTools() *calledtools.Capture {
+	if x.tools == nil {
+		x.tools = calledtools.NewCapture(&x.g.toolBudget)
+	}
+	return x.tools
+}
+
+// dropTools forgets the tool calls of a response that is not recorded.
+func (x *exchange) dropTools() {
+	x.tools.Release()
+	x.tools = nil
+}
+
+// captureToolEvent copies an event of a stream if a tool call has begun. meter has looked for one, unless the request
+// offers no tools. Such a stream is searched only while filters read it anyway.
+func (r *relay) captureToolEvent(event, text []byte) {
+	x := r.x
+	hasBegun := x.tools != nil || x.tally.parsed.ToolCalls > 0 || r.filtered && !r.calls && filter.MayCall(text)
+	if !hasBegun || !x.recordsTools() {
+		return
+	}
+	if data, ok := r.framer.Data(event, nil); ok {
+		x.captureTools().Add(data)
+	}
+}
+
+// captureTools copies a response that is not a stream, if it calls a tool.
+func (a *plainAnswer) captureTools() {
+	x := a.x
+	if !x.recordsTools() || !answered(a.resp) {
+		return
+	}
+	if !a.whole {
+		if a.c.offersTools() {
+			x.captureTools().MarkUnread()
+		}
+		return
+	}
+	if !calledtools.MayBeginCall(a.body) {
+		return
+	}
+	var outcome wire.Outcome
+	x.wr.Outcome(x.rt, a.body, &outcome)
+	if outcome.ToolCalls > 0 {
+		x.captureTools().Add(a.body)
+	}
+}
+
+// captureToolItem copies an event of a realtime session that completes a tool call.
+func (s *socket) captureToolItem(eventType string, data []byte) {
+	if eventType == "response.output_item.done" && s.x.g.recorder != nil && bytes.Contains(data, []byte(`_call"`)) {
+		s.x.captureTools().Add(data)
+	}
+}
+
+// addToRecord hands a request that has ended to the recorder, together with its tool calls.
+func (x *exchange) addToRecord(r *record.Call) {
+	if x.tools == nil {
+		x.g.recorder.Add(r)
+		return
+	}
+	r.Reviewed = len(x.answer.allowed.Calls) > 0
+	x.g.recorder.AddWithTools(r, x.tools)
+	x.tools = nil
+}
+
+// reportMatchedTools tells the control plane that a session's client has received a dangerous tool call, which no
+// operator had allowed.
+func (g *Gateway) reportMatchedTools(c *record.Call) {
+	wasDelivered := c.Outcome == record.Served || c.Outcome == record.Fallback || c.Outcome == record.Broken
+	if c.Session == "" || c.Reviewed || !wasDelivered {
+		return
+	}
+	q := &c.Request
+	link := order.SessionLink{Org: q.Org, ID: c.Session, Key: q.Key, Model: c.Name, App: strings.Clone(record.FindApplication(q.Attributes))}
+	for _, tool := range c.Tools.Calls {
+		for _, name := range tool.Matched {
+			link.Matched = name
+			g.lineage.Note(link, c.At)
+		}
+	}
+}
