@@ -62,6 +62,8 @@ func (d describer) describeMatchingTexts() string {
 	f := d.Params.Filter
 	texts := f.describeTexts()
 	switch {
+	case f.HeldTools() != nil:
+		return "calls to " + nameValues("tool", f.HeldTools())
 	case d.context.ReadyMade && f.ChecksOnlyToolCalls():
 		return "dangerous tool calls"
 	case d.context.ReadyMade:

@@ -22,6 +22,9 @@ const (
 // printHelp prints the help of a command, followed by the global flags.
 func printHelp(cmd *cobra.Command, _ []string) {
 	text := helpText(cmd) + flagSection("Global flags:", visibleFlags(cmd.Root().PersistentFlags()))
+	if cmd.Flags().Changed("help") && len(term.CommonFlags(cmd)) > 0 && strings.Count(text, "\n") > maxHelpLines {
+		text = briefHelpText(cmd)
+	}
 	if cmd.HasAvailableSubCommands() {
 		text += fmt.Sprintf("\nFor the examples and flags of a command, run: %s COMMAND --help\n", cmd.CommandPath())
 	}
@@ -31,6 +34,36 @@ func printHelp(cmd *cobra.Command, _ []string) {
 // helpText returns the summary, usage, examples, subcommands, flags and details of a command, in this order. The
 // summary is the first paragraph of the long description, unless that is long or introduces a list.
 func helpText(cmd *cobra.Command) string {
+	introduction, details := splitHelp(cmd)
+	return introduction + flagSections(cmd) + section("Details:", details)
+}
+
+// maxHelpLines is the longest help that --help prints in full. "andon help COMMAND" always prints everything.
+const maxHelpLines = 115
+
+// briefHelpText explains only the common flags of a command, and names the others.
+func briefHelpText(cmd *cobra.Command) string {
+	introduction, _ := splitHelp(cmd)
+	common, scope, advanced := groupFlags(cmd)
+	path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
+	return introduction + flagSection("Flags:", common) +
+		section("Scope flags:", listFlagNames(scope)) + section("Advanced flags:", listFlagNames(advanced)) +
+		fmt.Sprintf("\nTo see what every flag does, and more details, run: %s help %s\n", cmd.Root().Name(), path)
+}
+
+func listFlagNames(flags []*pflag.Flag) string {
+	var lines strings.Builder
+	for row := range slices.Chunk(flags, 7) {
+		for _, f := range row {
+			lines.WriteString("  --" + f.Name)
+		}
+		lines.WriteString("\n")
+	}
+	return lines.String()
+}
+
+// splitHelp returns the parts of a command's help before and after its flags.
+func splitHelp(cmd *cobra.Command) (introduction, details string) {
 	summary, details, _ := strings.Cut(strings.TrimSpace(cmd.Long), "\n\n")
 	if summary == "" || strings.HasSuffix(summary, ":") || strings.Count(summary, "\n") >= maxSummaryLines {
 		summary, details = cmd.Short+".", strings.TrimSpace(cmd.Long)
@@ -42,8 +75,7 @@ func helpText(cmd *cobra.Command) string {
 	if details != "" {
 		details = strings.ReplaceAll("  "+strings.ReplaceAll(details, "\n", "\n  "), "\n  \n", "\n\n")
 	}
-	return summary + "\n" + section("Usage:", usage) + section("Examples:", examplesOf(cmd)) +
-		commandSections(cmd) + flagSections(cmd) + section("Details:", details)
+	return summary + "\n" + section("Usage:", usage) + section("Examples:", examplesOf(cmd)) + commandSections(cmd), details
 }
 
 // section returns a titled part of a help text, or nothing if the body is empty.
@@ -99,12 +131,17 @@ func flagSections(cmd *cobra.Command) string {
 	if !cmd.HasParent() {
 		flags = visibleFlags(cmd.LocalNonPersistentFlags())
 	}
-	names := term.CommonFlags(cmd)
-	if len(names) == 0 {
+	if len(term.CommonFlags(cmd)) == 0 {
 		return flagSection("Flags:", flags)
 	}
-	var common, scope, advanced []*pflag.Flag
-	for _, f := range flags {
+	common, scope, advanced := groupFlags(cmd)
+	return flagSection("Flags:", common) + flagSection("Scope flags:", scope) + flagSection("Advanced flags:", advanced)
+}
+
+// groupFlags sorts the flags of a command that names its common ones.
+func groupFlags(cmd *cobra.Command) (common, scope, advanced []*pflag.Flag) {
+	names := term.CommonFlags(cmd)
+	for _, f := range visibleFlags(cmd.LocalFlags()) {
 		switch {
 		case slices.Contains(names, f.Name):
 			common = append(common, f)
@@ -115,7 +152,7 @@ func flagSections(cmd *cobra.Command) string {
 		}
 	}
 	slices.SortFunc(common, func(a, b *pflag.Flag) int { return slices.Index(names, a.Name) - slices.Index(names, b.Name) })
-	return flagSection("Flags:", common) + flagSection("Scope flags:", scope) + flagSection("Advanced flags:", advanced)
+	return common, scope, advanced
 }
 
 // isScopeFlag reports whether a flag selects the requests that a command applies to.

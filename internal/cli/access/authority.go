@@ -366,11 +366,26 @@ type askOptions struct {
 	severity int
 }
 
+const askRulesHelp = `Check who can perform an action and which approvals it needs, without performing it.
+
+ACT is one of:
+
+  tighten       Apply a correction, make it stricter or extend it.
+  loosen        Lift or relax a correction, or revert to an earlier state.
+  irreversible  Seal or destroy a model's weights.
+  plan          Apply a version of the plan, or waive one of its findings.
+  decide        Make a decision in an incident.
+  unmask        Reveal a user's name, or erase personal data.
+  staff         Give an operator a role that can act or decide.
+  rekey         Replace a signing key.
+  disclose      Finalize a filing, rule out a reporting regime, or warn a peer.
+  instruct      Change the system prompt.`
+
 func (c *command) askRulesCmd() *cobra.Command {
 	var o askOptions
 	cmd := &cobra.Command{
 		Use: "ask ACT", Short: "Check who can perform an action and which approvals it needs", Args: term.Exactly(1),
-		Long:    "Check the approval rules for an action without performing it. ACT is one of:\n\n  " + strings.Join(authority.ActNames(), ", "),
+		Long:    askRulesHelp,
 		Example: "  andon approvals rules ask loosen --kind stop --level L3",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.askRules(cmd, args[0], o) },
 	}

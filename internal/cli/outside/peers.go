@@ -50,7 +50,7 @@ func (c *command) sendBundleCmd() *cobra.Command {
 	var lifetime string
 	cmd := &cobra.Command{
 		Use: "send PEER --incident ID --title TEXT --text TEXT", Short: "Send a warning to a peer", Args: term.Exactly(1),
-		Long:    "The peer gets only what you pass here, after the incident's redactions. By default, a second\noperator must approve the bundle.",
+		Long:    "Warn another organization about an attack, with a signed bundle. The peer gets only what you pass\nhere, after the incident's redactions. By default, a second operator must approve the bundle.",
 		Example: `  andon peers send globex --incident i-1 --title "Prompt leak" --text "Seen since Monday." --advise c-1`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			in.To = args[0]
@@ -157,7 +157,7 @@ func (c *command) revokeBundleCmd() *cobra.Command {
 	var in api.PeerRevocation
 	cmd := &cobra.Command{
 		Use: "revoke ID --reason TEXT", Short: "Tell a peer that a bundle no longer holds", Args: term.Exactly(1),
-		Long:    "Revoking needs no approval and cannot be undone. The peer's corrections stay active.",
+		Long:    "Tell a peer that a warning no longer holds. This needs no approval and cannot be undone.\nThe peer's corrections stay active.",
 		Example: `  andon peers revoke x-1 --reason "the indicator also matches harmless prompts"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&in.Reason, "--reason", "why you are revoking the bundle"); err != nil {

@@ -30,12 +30,12 @@ func whatOf(r *api.Recovered, now time.Time) string {
 }
 
 func (c *command) adoptCmd() *cobra.Command {
-	return c.recoveredCmd("adopt", "Keep changes recovered from gateways after restoring a backup",
+	return c.recoveredCmd("adopt", "Keep a change that was made after the backup that you restored",
 		`  andon backups adopt c-7 --reason "still needed"`)
 }
 
 func (c *command) dropCmd() *cobra.Command {
-	return c.recoveredCmd("drop", "Undo changes recovered from gateways after restoring a backup",
+	return c.recoveredCmd("drop", "Undo a change that was made after the backup that you restored",
 		`  andon backups drop c-7 --reason "was lifted after the backup"`)
 }
 
@@ -51,7 +51,7 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 	o := recoveredOptions{drop: verb == "drop"}
 	cmd := &cobra.Command{
 		Use: verb + " [ID…]", Short: short, Example: example,
-		Long: short + `.
+		Long: short + `. No backup file is changed or deleted.
 
 After you restore a backup, gateways send the control plane the changes that the backup lacks. These
 changes stay active, and you decide whether to keep (adopt) or undo (drop) each one. Without an ID,

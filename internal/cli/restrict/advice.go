@@ -30,7 +30,7 @@ func ApplyAdviceCmd(t *term.Command) *cobra.Command {
 	var o adviceOptions
 	cmd := &cobra.Command{
 		Use: "apply ID [SCOPE…] --reason TEXT", Short: "Apply the correction that a peer advises", Args: cobra.MinimumNArgs(1),
-		Long:    "The scope is your own: name models, or conditions such as org=acme. The result is an ordinary\ncorrection under your approval rules. To decline the advice, close the bundle's case.",
+		Long:    "Apply the correction that a peer's warning advises, to the models or callers that you name, such as\norg=acme. The result is an ordinary correction under your approval rules. To decline the advice,\nclose the bundle's case.",
 		Example: `  andon peers apply x-1 sim-large --shadow --reason "trying the advice of acme"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.applyAdvice(cmd.Context(), args[0], args[1:], &o)
