@@ -9,6 +9,7 @@ const (
 	ChangeVersion       = "version"
 	ChangeConfiguration = "configuration"
 	ChangeFailover      = "failover"
+	ChangeOutage        = "outage"
 	ChangeCorrection    = "correction"
 	ChangePlan          = "plan"
 	ChangeList          = "list"
@@ -24,7 +25,7 @@ type RecentChanges struct {
 // RecentChange is one change that may explain why traffic or responses are different.
 type RecentChange struct {
 	At         time.Time `json:"at"`
-	Kind       string    `json:"kind"`                 // deployment, prompt (also for tool definitions), version, configuration, failover, correction, plan, list or key
+	Kind       string    `json:"kind"`                 // deployment, prompt (also for tool definitions), version, configuration, failover, outage, correction, plan, list or key
 	Says       string    `json:"says"`                 // the description
 	Model      string    `json:"model,omitempty"`      // missing: the change is not limited to one model
 	Correction string    `json:"correction,omitempty"` // ID of the correction that changed

@@ -36,6 +36,7 @@ type Model struct {
 	Price *order.Price `json:"price,omitempty"` // US dollars per million tokens; missing: it has none, or gateways report different prices
 
 	Failover *Failover `json:"failover,omitempty"` // missing: no gateway is in a failover of this model
+	Outage   *Outage   `json:"outage,omitempty"`   // missing: no outage has begun, or it has ended
 }
 
 // Point is a gateway with its current state.

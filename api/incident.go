@@ -302,6 +302,7 @@ type TriageCase struct {
 	Mute          string           `json:"mute,omitempty"`           // id of the mute that hides its messages
 	Bundle        string           `json:"bundle,omitempty"`         // ID of the peer's bundle that opened it
 	BundleRevoked bool             `json:"bundle_revoked,omitzero"`  // the peer has revoked that bundle
+	Outage        *Outage          `json:"outage,omitempty"`         // the outage that opened it, unless the model has had a later one
 }
 
 // Signal is a received signal.

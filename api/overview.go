@@ -27,6 +27,8 @@ type Overview struct {
 
 	Actuators []Actuator `json:"actuators,omitempty"` // those that are not known to be enabled and at rest
 
+	Outages []Outage `json:"outages,omitempty"` // models that are failing at their provider, and are not stopped
+
 	Failovers []Failover `json:"failovers,omitempty"` // models whose requests go to their fallback because of the provider's errors
 
 	Drills []plan.DrillDue `json:"drills,omitempty"` // the last and the next drill of each kind
@@ -41,7 +43,7 @@ type Overview struct {
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,failover,cluster"`
+	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,outage,failover,cluster"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences
@@ -61,7 +63,7 @@ type WaitingItem struct {
 
 	Action   *Action `json:"action,omitempty"`    // do as data
 	OrAction *Action `json:"or_action,omitempty"` // or as data
-	Step     *Step   `json:"step,omitempty"`      // the next step of an incident
+	Step     *Step   `json:"step,omitempty"`      // the next step of an incident or an outage
 	Summary  string  `json:"summary,omitempty"`   // a short form of says, to show beside the kind; missing: the same as says
 	Details  string  `json:"details,omitempty"`   // the part of effect that does not repeat says
 	SaysWho  bool    `json:"says_who,omitzero"`   // says already names those in for

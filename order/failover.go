@@ -1,6 +1,11 @@
 package order
 
-import "time"
+import (
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
 
 // The causes of a failover.
 const (
@@ -24,6 +29,11 @@ type Failover struct {
 	Since     time.Time `json:"since"`
 	NextTrial time.Time `json:"next_trial"`     // the first request after this time goes to the model again
 	Retry     uint64    `json:"retry,omitzero"` // the last value of Lease.Retries that the gateway has seen for the model
+}
+
+// DescribeProviderStatus returns the cause of a request that has failed with the provider's own error, without a period.
+func DescribeProviderStatus(status int) string {
+	return "The provider returned status " + strings.TrimSpace(strconv.Itoa(status)+" "+http.StatusText(status))
 }
 
 // DescribeCause returns the cause of a failover as a clause that can follow "because".

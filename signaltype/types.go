@@ -65,6 +65,13 @@ const (
 	Spend     = "spend" // USD, at the prices in the configuration
 )
 
+// The values of the field "fault" of UpstreamFailing, which other failures of the provider lack. This signal and
+// TrafficCalls have the field "entry" if the configured model has a base, which is then the signal's model.
+const (
+	FaultWithdrawn = "withdrawn" // the provider says that it does not have the configured model
+	FaultRequest   = "request"   // the caller's choice of a path, a version or a provider key can explain the error
+)
+
 // MonitorSource, followed by the name of a detector, is the source of its MonitorFlagged signals.
 const MonitorSource = "monitor:"
 
@@ -76,11 +83,12 @@ var known = []Type{
 	{Name: FilterMatched, From: Gateway, Sender: gateways, Says: "a filter matched a prompt or a response", Fields: []string{"mode", "direction", "action"},
 		Values: map[string][]string{"mode": {"enforce", "shadow"}, "direction": directions, "action": {"block", "redact", "cut", "reroute", "hold"}}},
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a request or ended its response for safety reasons", Fields: []string{"category"}},
-	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause"}},
+	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause", "fault", "entry"},
+		Values: map[string][]string{"fault": {FaultWithdrawn, FaultRequest}}},
 	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "the provider responded with a model other than the pinned version", Fields: []string{"pinned", "answered"}},
 	{Name: TrafficUnusual, From: Gateway, Sender: "the control plane, gateways", Says: "an API key, organization or user is far above its usual usage", Fields: []string{"by", "metric", "used", "usual", "rule"},
 		Values: map[string][]string{"by": {"key", "user", "org"}, "metric": {Requests, Tokens, Spend}, "rule": {"sustained", "burst"}}},
-	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "completed requests, counted by model, API key, user and outcome", Fields: []string{"outcome"},
+	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "completed requests, counted by model, API key, user and outcome", Fields: []string{"outcome", "entry"},
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend},
 		Values:  map[string][]string{"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"}}},
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with a blocked caller, and may be evading the block", Fields: []string{"correction", "shares"}},

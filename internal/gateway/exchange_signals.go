@@ -161,7 +161,7 @@ func (ss *signalStage) observeEnd(c *call) {
 		return
 	}
 	if cause := x.outcome.failure; cause != "" && c.model != nil {
-		ss.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": cause}})
+		ss.reportFailure(c, cause)
 	}
 	x.restoration.end(c)
 	output := x.tally.outputTokens()
@@ -169,6 +169,8 @@ func (ss *signalStage) observeEnd(c *call) {
 		ToolCalls: x.tally.toolCalls(), Session: ss.session}
 	if x.outcome.isRefusal() {
 		ended.Model = c.asked.CountsAs // not the last fallback that was tried
+	} else {
+		ended.Entry = c.findEntry()
 	}
 	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
 		prompt := x.estimateInput(c)

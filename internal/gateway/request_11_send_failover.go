@@ -14,7 +14,6 @@ import (
 	"andon/internal/wire"
 	"andon/internal/wire/scan"
 	"andon/order"
-	"andon/signaltype"
 )
 
 // failoverAttempt is the state of a request that a failover affects.
@@ -116,7 +115,7 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 		}
 	}
 	if x.g.observed != nil {
-		x.signals.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": how}})
+		x.signals.reportFailure(c, how)
 	}
 	if !f.moved {
 		m := c.model

@@ -99,8 +99,8 @@ type Control struct {
 	OIDC OIDC `yaml:"oidc"`
 	// The timeouts of operators' login sessions.
 	Sessions Sessions `yaml:"sessions"`
-	// Whether unusual usage, campaigns, new model versions and secrets in prompts open a SEV-4 case when no trigger
-	// counts them. Their signals are recorded either way.
+	// Whether unusual usage, campaigns, new model versions and secrets in prompts open a SEV-4 case, and a
+	// failing or withdrawn model a SEV-3 case, when no trigger counts them. Their signals are recorded either way.
 	DefaultCases bool `yaml:"default_cases"`
 	// Resource limits for triggers, the rules in your plan that open incidents automatically.
 	Triggers Triggers `yaml:"triggers"`

@@ -118,6 +118,13 @@ func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
 	if !isDefaultCase(k) {
 		return
 	}
+	if k.Outage != nil {
+		c.Printf("%s.\n", k.Outage.Says)
+		if k.Status == incident.CaseNew {
+			c.Printf("hint: To notify customers or write a postmortem, open an incident: %s\n", words.OpenIncident.With("--case", k.ID))
+		}
+		return
+	}
 	newest, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetSignal, k.Signals[0].ID))
 	if err != nil {
 		c.PrintWarning("Cannot read signal %s: %v", k.Signals[0].ID, err)
@@ -200,8 +207,12 @@ func (c *command) printTriage(v *api.TriageCase) {
 }
 
 func (c *command) caseNext(v *api.TriageCase) {
-	if v.Status == "new" || v.Status == "triaged" {
-		c.Printf("hint: If this is a false alarm, close the case: %s\n", closeCase.On(v.ID, "false_positive"))
+	isOpen := v.Status == incident.CaseNew || v.Status == incident.CaseTriaged
+	switch {
+	case isOpen && v.Outage != nil:
+		c.PrintHints(v.Outage.Hints)
+	case isOpen:
+		c.Printf("hint: If this is a false alarm, close the case: %s\n", words.CloseCase.On(v.ID, "false_positive"))
 	}
 	c.PrintStep(v.Step, v.NextStep)
 }
@@ -252,7 +263,7 @@ func (c *command) createCase(cmd *cobra.Command, title string, o caseOptions) (e
 		return err
 	}
 	return term.Run(c.Command, cmd, ops.Send(ops.OpenCase, spec), func(v *api.TriageCase) error {
-		c.printCaseChange(v, closeCase.On(v.ID, "no_action"))
+		c.printCaseChange(v, words.CloseCase.On(v.ID, "no_action"))
 		return nil
 	})
 }

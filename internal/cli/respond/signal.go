@@ -92,7 +92,7 @@ func (c *command) printSentSignal(v *api.SignalTaken) error {
 		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
 	if v.Case != "" {
-		c.PrintUndo(closeCase.On(v.Case, "false_positive"))
+		c.PrintUndo(words.CloseCase.On(v.Case, "false_positive"))
 	}
 	c.PrintStep(v.Step, v.NextStep)
 	return nil

@@ -9,7 +9,6 @@ var (
 	moveConcern       = words.NewVerb("concern.move", "signals", "concerns", "move")
 	listReports       = words.NewVerb("report.list", "signals", "reports", "list")
 	reviewSource      = words.NewVerb("signal.review_source", "signals", "reviewed")
-	closeCase         = words.NewVerb("case.close", "cases", "close")
 	reopenCase        = words.NewVerb("case.reopen", "cases", "reopen")
 	showTimeline      = words.NewVerb("incident.show_timeline", "incidents", "timeline")
 	setIncidentTime   = words.NewVerb("incident.set_time", "incidents", "time")

@@ -273,6 +273,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
 	c.offerIncident(ctx, cl, &v)
+	c.SuggestRestoration(ctx, cl, &v)
 	c.Next(ctx, v.Incident)
 	return err
 }

@@ -17,8 +17,8 @@ func (c *command) changesCmd() *cobra.Command {
 	since, model := "24h", ""
 	cmd := &cobra.Command{
 		Use: "changes", Short: "List recent deployments and other changes beside the traffic", Args: term.NoneBelow,
-		Long: `Find out what changed before a problem began. The list has deployments, failovers, and changes to
-system prompts, tools, model versions, gateway settings, corrections, plans, lists and API keys.`,
+		Long: `Find out what changed before a problem began. The list has deployments, outages, failovers, and
+changes to system prompts, tools, model versions, gateway settings, corrections, plans, lists and API keys.`,
 		Example: `  andon changes --since 6h --model sim-large`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listChanges(cmd, since, model) },
 	}

@@ -53,6 +53,9 @@ func (c *command) printModels(l *api.ModelList) error {
 	}
 	term.Table(c.Stdout, rows)
 	for _, m := range l.Models {
+		if m.Outage != nil {
+			c.Printf("%s.\n", m.Outage.Says)
+		}
 		if f := m.Failover; f != nil {
 			c.Printf("Affected requests for model %s try the fallback %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
 			c.Printf("To see whether they are served, run: %s\n", words.ListRequests.With("--model", m.Name))

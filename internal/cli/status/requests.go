@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -206,9 +207,19 @@ func (c *command) printRequests(l *api.RequestList) {
 	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
 	c.printMissing(l.Missing, l.Lost)
 	example := l.Requests[max(affected, 0)].ID
-	c.Printf("hint: To find related callers: %s\n", words.FindRelated.With("--like", example))
+	if haveMostlyFailed(l.Requests) {
+		c.Printf("hint: To see whether the provider has an outage, and how to fail over: %s\n", term.ShowStatus.With())
+	} else {
+		c.Printf("hint: To find related callers: %s\n", words.FindRelated.With("--like", example))
+	}
 	c.blockBusiest(l)
 	c.PrintNext(words.ExplainRequest.On(example))
+}
+
+// haveMostlyFailed reports whether at least half of the requests have failed. Their callers are then victims.
+func haveMostlyFailed(requests []order.RecordedRequest) bool {
+	failed := slicesx.Count(requests, func(r order.RecordedRequest) bool { return r.Outcome == order.OutcomeFailed })
+	return failed > 0 && 2*failed >= len(requests)
 }
 
 // ended says how a request ended, with its HTTP status.
@@ -226,6 +237,9 @@ func ended(r *order.RecordedRequest) string {
 // why names what caused the outcome of a request.
 func why(r *order.RecordedRequest) string {
 	text := strings.TrimSpace(r.Code + " " + strings.Join(r.Corrections, " "))
+	if r.Outcome == order.OutcomeFailed && r.Code == "" && r.Status != 0 {
+		text = words.Join(", with ", order.DescribeProviderStatus(r.Status), text)
+	}
 	if len(r.Shadows) > 0 {
 		text = strings.TrimSpace(text + " (shadow: " + strings.Join(r.Shadows, " ") + ")")
 	}
@@ -251,7 +265,7 @@ func (c *command) printCallers(l *api.RequestList) {
 // blockBusiest prints the command that shows what it would mean to block the caller with the most
 // requests: its user if it has one, since many users can share a key.
 func (c *command) blockBusiest(l *api.RequestList) {
-	if len(l.Callers) == 0 || l.Callers[0].Key+l.Callers[0].User == "" {
+	if len(l.Callers) == 0 || l.Callers[0].Key+l.Callers[0].User == "" || haveMostlyFailed(l.Requests) {
 		return
 	}
 	who := &l.Callers[0]

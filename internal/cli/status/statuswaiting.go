@@ -32,6 +32,7 @@ type outlook struct {
 	Hidden  []string          `json:"hidden,omitempty"` // what the role may not read
 	Drills  []plan.DrillDue   `json:"drills,omitempty"`
 
+	Outages      []api.Outage      `json:"outages,omitempty"`
 	Failovers    []api.Failover    `json:"failovers,omitempty"`
 	Actuators    []api.Actuator    `json:"actuators,omitempty"`
 	Restorations []api.Restoration `json:"restorations,omitempty"`
@@ -250,6 +251,7 @@ var allOf = map[string]*words.Action{
 	"mute":         term.ListMutes.With(),
 	"notice":       term.ListNotices.With(),
 	"on-call":      words.ShowOnCall.With(),
+	"outage":       words.ListModels.With(),
 	"plan":         term.ShowPlan.With(),
 	"probe":        term.ListCorrections.With(),
 	"ratification": term.ListCorrections.With(),

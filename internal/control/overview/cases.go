@@ -128,6 +128,9 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 		}
 	}
 	for _, k := range got.Cases {
+		if m.isListedAsOutage(&k) {
+			continue
+		}
 		t := api.WaitingItem{
 			Kind:   "triage",
 			ID:     k.ID,
@@ -143,6 +146,7 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 		if reports.IsFormTitle(k.Title) { // no outsider has worded it, so it needs no quotes
 			t.Title = "New " + strings.ToLower(k.Title)
 		}
+		describeOutageCase(&t, k.Outage)
 		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
 			t.Due, t.Late = d.Due, d.Breached
 			setEffect(&t, t.Says, ". ", "The plan requires you to assess threat "+d.Threat+" within "+d.Within.String()+" of its first signal")

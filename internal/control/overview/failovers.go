@@ -10,9 +10,8 @@ import (
 )
 
 // failovers notes the models that have failed over, and returns an item for each.
-func (m *maker) failovers() (out []api.WaitingItem, err error) {
-	got, err := read(m, ops.Call(ops.ListModels))
-	for _, model := range got.Models {
+func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
+	for _, model := range models {
 		f := model.Failover
 		if f == nil {
 			continue
@@ -35,5 +34,5 @@ func (m *maker) failovers() (out []api.WaitingItem, err error) {
 			Route:   ops.RetryModel.Spec.RequestLine(f.Model),
 		})
 	}
-	return out, err
+	return out
 }

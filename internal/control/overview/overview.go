@@ -101,9 +101,9 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		read func() ([]api.WaitingItem, error)
 	}{
 		{"witnesses", m.forks},
+		{"models", m.models},
 		{"probes", m.probes},
 		{"actuators", m.actuators},
-		{"models", m.failovers},
 		{"restorations", m.restorations},
 		{"held calls", m.holds},
 		{"what was recovered", m.recovered},
@@ -193,7 +193,7 @@ func (m *maker) order() {
 	// Problems that keep commands from running come first. Gateways in trouble come after
 	// everything else that cannot wait.
 	at := slices.IndexFunc(out.Waiting, func(t api.WaitingItem) bool {
-		return !slices.Contains([]string{"ledger", "probe", "actuator", "failover", "restoration", "hold", "backup", "restored"}, t.Kind)
+		return !slices.Contains([]string{"ledger", "outage", "probe", "actuator", "failover", "restoration", "hold", "backup", "restored"}, t.Kind)
 	})
 	if at < 0 {
 		at = len(out.Waiting)

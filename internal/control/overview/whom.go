@@ -21,6 +21,7 @@ const mostNamed = 3
 // takers are the operations by which items of a kind are done, if the item itself does not say whom it
 // waits for. Other kinds are for administrators.
 var takers = map[string]*ops.Spec{
+	"outage":      ops.CreateCorrection.Spec,
 	"probe":       ops.CreateCorrection.Spec,
 	"restoration": ops.ResumeRestoration.Spec,
 	"hold":        ops.ReleaseHold.Spec,

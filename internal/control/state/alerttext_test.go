@@ -50,6 +50,8 @@ func laterEntries() []string {
 	out := []string{
 		`failover.began {"model":"a","fallback":"b","cause":"failing"}`,
 		`failover.ended {"model":"a","fallback":"b","cause":"failing"}`,
+		`outage.began {"model":"a","provider":"b","case":"t-1","resumes":true}`,
+		`outage.ended {"model":"a","provider":"b","case":"t-1","recovered":true}`,
 		`point.mode_changed {"name":"gw-1","mode":"observe"}`,
 		`alarm.raised {"text":"a fault","detail":"d"}`,
 		`probe.verdict {"correction":"c-1","state":"ineffective","why":"w"}`,

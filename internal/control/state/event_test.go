@@ -73,7 +73,7 @@ key.created key.reinstated app.registered app.removed point.joined point.describ
 operator.created operator.token_replaced operator.removed operator.roles_changed operator.password_set operator.password_removed
 operator.proved operator.enrolled operator.readmitted operator.renamed
 change.recorded actuator.interrupted actuator.resumed
-failover.began failover.ended failover.retried
+failover.began failover.ended failover.retried outage.began outage.ended
 plan.applied plan.addresses plan.waived plan.waiver_withdrawn
 join_token.created join_token.revoked credential.issued credential.renewed credential.revoked
 ca.announced ca.withdrawn ca.gateway_moved ca.withdrawal_overdue ca.certificate_ending signer.chosen signer.rotated signer.revoked ledger.rekeyed

@@ -36,6 +36,7 @@ import (
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/report"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/domain/recovery"
@@ -244,6 +245,7 @@ type parts struct {
 
 	Fleet             fleetHistory
 	Failovers         failoverState
+	Outages           map[string]outage.Record // the latest one of each model; replaced, never changed
 	CorrectionChanges correctionChanges
 
 	Disclosures  disclosure.Log

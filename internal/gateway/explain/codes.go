@@ -83,6 +83,8 @@ func FromRecord(gateway, requestID string, r *order.RecordedRequest) *order.Deci
 		d.Corrections = r.Shadows
 	case r.Code != "":
 		d.Detail = DescribeCode(r.Code)
+	case r.Outcome == order.OutcomeFailed && r.Status != 0:
+		d.Detail = order.DescribeProviderStatus(r.Status) + "."
 	}
 	return d
 }

@@ -44,6 +44,7 @@ type Config struct {
 type Call struct {
 	Model, Org, Key string
 	User            string // User is the name, not the pseudonym.
+	Entry           string // Entry is the configured model, if Model is its base.
 	Outcome         string
 	Request         string // Request is the request's ID.
 	Tokens          int64

@@ -22,7 +22,7 @@ type trafficTotals struct {
 	rows  map[trafficKey]*trafficRow
 }
 
-type trafficKey struct{ model, org, key, user, outcome string }
+type trafficKey struct{ model, entry, org, key, user, outcome string }
 
 type trafficRow struct {
 	first                       time.Time
@@ -36,7 +36,7 @@ func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 		t.since = now
 		t.rows = map[trafficKey]*trafficRow{}
 	}
-	fullKey := trafficKey{call.Model, call.Org, call.Key, call.User, call.Outcome}
+	fullKey := trafficKey{call.Model, call.Entry, call.Org, call.Key, call.User, call.Outcome}
 	key := fullKey
 	row := t.rows[fullKey]
 	if row == nil {
@@ -78,6 +78,10 @@ func (t *trafficTotals) takeSignals() (out []observation) {
 				amounts[name] = signaltype.Millionths(x)
 			}
 		}
+		data := map[string]string{"outcome": key.outcome}
+		if key.entry != "" {
+			data["entry"] = key.entry
+		}
 		out = append(out, observation{
 			at: row.first,
 			GatewaySignal: order.GatewaySignal{
@@ -89,7 +93,7 @@ func (t *trafficTotals) takeSignals() (out []observation) {
 				Key:     key.key,
 				User:    key.user,
 				Amounts: amounts,
-				Data:    map[string]string{"outcome": key.outcome},
+				Data:    data,
 			},
 		})
 	}

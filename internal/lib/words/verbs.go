@@ -61,6 +61,7 @@ var (
 	CloseIncident  = NewVerb("incident.close", "incidents", "close")
 	ShowDecision   = NewVerb("decision.show", "incidents", "decisions", "show")
 	ShowCase       = NewVerb("case.show", "cases", "show")
+	CloseCase      = NewVerb("case.close", "cases", "close")
 	ShowMute       = NewVerb("mute.show", "cases", "mutes", "show")
 	ShowConcern    = NewVerb("concern.show", "signals", "concerns", "show")
 	ListOutcomes   = NewVerb("signal.list_outcomes", "signals", "outcomes")

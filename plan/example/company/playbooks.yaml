@@ -133,10 +133,11 @@ playbooks:
     containment:
       for: 1h
       corrections:
-        - kind: rate
-          params: {metric: requests, limit: 60, window: 1m, per: org}
+        - kind: stop
+          params: {level: L2, drain: 2m}
           scope: {models: [sim-large]}
-          reason: "Temporary containment: the provider cannot keep up with demand."
+          fallback: sim-small
+          reason: "Temporary containment: the fallback serves requests while the provider fails."
     steps:
       - name: keep what is there
         evidence: {models: [sim-large], what: [orders, refusals]}

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -40,6 +41,10 @@ func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
 		}
 		v = c.queueFor(cl.Op).view(k, true)
 		v.Step = nextOf(s, cl.Op, k, c.EarliestNow())
+		v.Outage = c.fleet.ViewOutageOfCase(cl.Op, k.ID)
+		if o := v.Outage; o != nil && o.Step != nil && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
+			v.Step = suggestForOutage(s, cl.Op, o)
+		}
 		v.Threat = threatOf(s, k)
 		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
 			latest = append(latest, seek{seq: seq})
@@ -59,6 +64,14 @@ func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
 	v.NextStep = v.Step.Line()
 	v.Entries, err = c.readTimeline(cl.R.Context(), latest, "")
 	return v, err
+}
+
+// suggestForOutage returns the next step of an outage, with who can take it if the operator cannot.
+func suggestForOutage(s *state.State, op *state.Operator, o *api.Outage) *api.Step {
+	if !o.Step.Action.Is(words.CloseCase) { // The other steps change nothing.
+		return o.Step
+	}
+	return stepFor(s, op, incident.NextStep{Step: *o.Step, Permission: ops.CloseCase.Spec.Permission.Name})
 }
 
 func (c *Service) getTriageCase(cl *core.Call) (api.TriageCase, error) {

@@ -74,7 +74,9 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 			list.After = found[p.Limit-1].ID
 		}
 		for _, k := range found[:min(len(found), p.Limit)] {
-			list.Cases = append(list.Cases, q.view(k, false))
+			v := q.view(k, false)
+			v.Outage = c.fleet.ViewOutageOfCase(cl.Op, k.ID)
+			list.Cases = append(list.Cases, v)
 		}
 		return nil
 	})

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -38,6 +39,7 @@ var kindsByType = map[string]string{
 	entry.TypePlan: api.ChangePlan, entry.TypeListPut: api.ChangeList, entry.TypeListRemoved: api.ChangeList,
 	entry.TypeKey: api.ChangeKey, entry.TypeRevoked: api.ChangeKey, entry.TypeReinstated: api.ChangeKey,
 	entry.TypeFailoverBegan: api.ChangeFailover, entry.TypeFailoverEnded: api.ChangeFailover,
+	outage.TypeBegan: api.ChangeOutage, outage.TypeEnded: api.ChangeOutage,
 }
 
 func (c *Service) listRoutes() []core.Route {
@@ -110,11 +112,16 @@ func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []
 		v.By = s.LabelOf(e.Actor)
 	}
 	var models []string
-	if e.Type == change.TypeRecorded || v.Kind == api.ChangeFailover {
+	if e.Type == change.TypeRecorded || v.Kind == api.ChangeFailover || v.Kind == api.ChangeOutage {
 		_ = json.Unmarshal(e.Body, &v) // These bodies have fields of a change, and the fold has checked them.
 		if v.Model != "" {
 			models = []string{v.Model}
 		}
+	}
+	if e.Type == outage.TypeBegan { // The failures began before Andon could be sure of them.
+		var began outage.Began
+		_ = json.Unmarshal(e.Body, &began)
+		v.At = began.Figures.From
 	}
 	about, _ := state.About(e)
 	ids := slices.Concat(about.Creates, about.Corrections)

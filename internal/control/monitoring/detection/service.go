@@ -1,7 +1,7 @@
-// Package detection reports unusual usage, and opens the default cases for the signals of Andon's built-in checks.
+// Package detection reports unusual usage and outages, and opens the default cases for the signals of Andon's built-in checks.
 //
-// Both jobs follow the signal log and store their position in it, so they continue after a restart or a failover
-// without reporting anything twice. Neither opens an incident or restricts a request.
+// Its jobs follow the signal log, and continue after a restart or a failover without reporting anything twice. None
+// opens an incident or restricts a request.
 package detection
 
 import (
@@ -12,12 +12,14 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/lib/store"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	fleet    *fleet.Service
 	signals  *signallog.Service
 	triggers *triggers.Service
 	inbox    *casework.Inbox
@@ -26,8 +28,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
-	s := &Service{Core: c, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
+func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
+	s := &Service{Core: c, fleet: fleet, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
 	if c.Cfg.Store != nil {
 		s.files = store.Sub(c.Cfg.Store, signallog.Folder)
 	}
@@ -39,6 +41,7 @@ func (c *Service) Module() core.Module {
 	return core.Module{Jobs: []core.Job{
 		c.newJob("unusual usage", "usage cannot be checked or its baselines cannot be stored; retrying", (&usageJob{Service: c}).checkUsage),
 		c.newJob("default cases", "cases cannot be opened for the built-in checks; retrying", (&caseJob{Service: c}).openCases),
+		c.newJob("outages", "outages of models cannot be checked or recorded; retrying", (&outageJob{Service: c}).checkOutages),
 	}}
 }
 

@@ -85,6 +85,9 @@ func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 		for _, name := range slices.Sorted(maps.Keys(models)) {
 			m := models[name]
 			m.Failover = failovers[name]
+			if record := c.State.Outages[name]; record.IsOpen() {
+				m.Outage = c.viewOutage(cl.Op, record)
+			}
 			for _, p := range live {
 				if v := p.Versions[name]; m.Version == "" && len(v) > 0 {
 					m.Version = v[0]

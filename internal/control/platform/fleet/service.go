@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/audit"
 	"andon/internal/domain/counts"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -37,6 +38,9 @@ type Service struct {
 	firstKey   string                                  // the first pseudonym key that a gateway has reported
 	mixedKeys  bool                                    // another one was reported, too
 	syncs      stateCache
+
+	// OutageFigures has the recent failures of the models with an open outage. Package detection sets it.
+	OutageFigures atomic.Pointer[map[string]outage.Figures]
 
 	announcements announcements
 }

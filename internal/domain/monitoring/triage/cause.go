@@ -1,10 +1,14 @@
 package triage
 
-import "andon/internal/domain/monitoring/incident"
+import (
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
+	"andon/signaltype"
+)
 
 // Cause says which trigger opened the first of the cases and for what kind of caller, such as "trigger
-// key-hits-filters fired for an API key". The text is safe to send outside the company. It is "" if no trigger opened
-// the case, or if the case or its incident has a marking.
+// key-hits-filters fired for an API key". The text is safe to send outside the company. For an outage, it is the
+// headline. It is "" for any other case, or if the case or its incident has a marking.
 func Cause(b *incident.Book, cases ...string) string {
 	if len(cases) == 0 {
 		return ""
@@ -15,8 +19,14 @@ func Cause(b *incident.Book, cases ...string) string {
 		return ""
 	}
 	signal := b.Signal(k.Signals[0])
+	if in := b.Root(k.Incident); in != nil && in.Marking != nil {
+		return ""
+	}
+	if signal.Type == signaltype.UpstreamFailing && defaultcase.IsCopy(signal.By, signal.Dedup) {
+		return signal.Title
+	}
 	name := Kind{Source: signal.Source}.Trigger()
-	if in := b.Root(k.Incident); name == "" || in != nil && in.Marking != nil {
+	if name == "" {
 		return ""
 	}
 	text := "trigger " + name + " fired"

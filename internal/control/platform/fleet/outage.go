@@ -1,0 +1,183 @@
+package fleet
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// maxFallbacks is how many other models an outage offers.
+const maxFallbacks = 3
+
+// FindStop returns an enforced stop of a model for all its callers, or nil. A restoration may already let some of them
+// through. It skips stops that op may not see, unless op is nil. The caller holds mu.
+func (c *Service) FindStop(op *state.Operator, model string) *state.Record {
+	m := c.ModelNamesLocked().Models[model]
+	isModel := func(name string) bool { return name == model || name == m.Base || name == m.SameAs }
+	now := c.EarliestNow()
+	for _, r := range c.Unended() {
+		if r.Kind != correction.Stop || r.Level() < 2 || !r.Status(now).Enforced() {
+			continue
+		}
+		whole := r.Correction
+		whole.Returned = nil
+		if whole.CoversWholeModels() && (r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)) && !c.State.HiddenFrom(op, r.ID) {
+			return r
+		}
+	}
+	return nil
+}
+
+// ViewOutageOfCase returns the outage for which a case was opened, or nil. The caller holds mu.
+func (c *Service) ViewOutageOfCase(op *state.Operator, caseID string) *api.Outage {
+	for _, record := range c.State.Outages {
+		if record.Case == caseID {
+			return c.viewOutage(op, record)
+		}
+	}
+	return nil
+}
+
+// viewOutage says what has become of an outage, and what to do next. The caller holds mu.
+func (c *Service) viewOutage(op *state.Operator, record outage.Record) *api.Outage {
+	figures := record.Figures
+	if all := c.OutageFigures.Load(); all != nil && record.IsOpen() {
+		figures = cmp.Or((*all)[record.Model], figures)
+	}
+	v := &api.Outage{
+		Model:    record.Model,
+		Provider: record.Provider,
+		Cause:    figures.Cause,
+		Since:    record.Figures.From,
+		EndedAt:  record.EndedAt,
+	}
+	book, reader := c.State.Book(), c.State.ReaderOf(op)
+	k := book.Case(record.Case)
+	if k != nil && book.SeesCase(reader, k) {
+		v.Case = k.ID
+		if in := book.Root(k.Incident); in != nil && book.Active(k) && book.Sees(reader, in) {
+			v.Incident = in.ID
+		}
+	}
+	stop := c.FindStop(op, record.Model)
+	switch {
+	case !record.IsOpen():
+		describeEnd(v, record)
+	case stop == nil:
+		c.describeFailure(op, v, figures)
+	}
+	if stop != nil {
+		c.describeStop(v, stop)
+	} else if !record.IsOpen() && v.Case != "" && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
+		v.Step = &api.Step{Says: "close the case if nothing is left to do", Action: words.CloseCase.On(v.Case, "true_positive")}
+	}
+	return v
+}
+
+func describeEnd(v *api.Outage, record outage.Record) {
+	v.State = api.OutageIdle
+	v.Says = v.Model + " has had no requests for an hour, so it is unknown whether provider " + v.Provider + " has recovered"
+	if record.Recovered {
+		v.State = api.OutageRecovered
+		v.Says = v.Model + " has recovered: provider " + v.Provider + " was serving it again at " + outage.FormatTime(record.EndedAt)
+	}
+}
+
+func (c *Service) describeFailure(op *state.Operator, v *api.Outage, figures outage.Figures) {
+	v.State = api.OutageFailing
+	v.Says = outage.Headline(v.Model, v.Cause) + ": " + figures.Describe(v.Provider)
+	model := c.ModelNamesLocked().Models[v.Model]
+	v.Fallbacks = c.listFallbacks(op, model)
+	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
+	failsOver := figures.Retried || c.Failovers()[v.Model] != nil
+	switch {
+	case fallbackWorks && failsOver:
+		v.State = api.OutageFailedOver
+		v.Step = &api.Step{
+			Says:   "gateways send the failed requests to " + model.Fallback + " automatically, so check that they are served",
+			Action: words.ListRequests.With("--model", v.Model),
+		}
+		return
+	case len(v.Fallbacks) == 0:
+		v.Step = &api.Step{
+			Says:   "no other working model has the same API, so there is nothing to fail over to",
+			Action: words.ListRequests.With("--model", v.Model, "--outcome", order.OutcomeFailed),
+		}
+	case fallbackWorks:
+		v.Fallbacks = v.Fallbacks[:1]
+		v.Step = &api.Step{Says: "fail over to " + model.Fallback, Action: suggestFailover(v, model.Fallback)}
+	default:
+		v.Step = &api.Step{
+			Says:   "the model has no working fallback, but you can fail over to " + words.Either(v.Fallbacks),
+			Action: suggestFailover(v, v.Fallbacks[0]),
+		}
+		for _, other := range v.Fallbacks[1:] {
+			v.Hints = append(v.Hints, api.Step{Says: "to use " + other + " instead", Action: suggestFailover(v, other)})
+		}
+	}
+	if !failsOver {
+		v.Hints = append(v.Hints, api.Step{Says: outage.AutomaticFailover})
+	}
+}
+
+func suggestFailover(v *api.Outage, fallback string) *words.Action {
+	args := []string{words.Bare("model", v.Model), "--fallback", fallback}
+	if v.Incident != "" {
+		args = append(args, "--incident", v.Incident)
+	}
+	return words.Stop.With(append(args, "--reason", v.SuggestReason(), "--preview")...)
+}
+
+// listFallbacks returns working models that can serve the callers of a model: its own fallback first, and then those of
+// other providers.
+func (c *Service) listFallbacks(op *state.Operator, failing api.Model) []string {
+	models := c.ModelNamesLocked().Models
+	rank := func(name string) int {
+		switch {
+		case name == failing.Fallback:
+			return 0
+		case models[name].Upstream != failing.Upstream:
+			return 1
+		}
+		return 2
+	}
+	names := slices.Sorted(maps.Keys(models))
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+	var working []string
+	for _, name := range names {
+		m := models[name]
+		hasSameAPI := name == failing.Fallback || m.Wire == failing.Wire || m.Wire == "all"
+		isStoppedToo := name == failing.Name || m.Base == failing.Name || m.SameAs == failing.Name || slices.Contains(failing.StoppedWith, name)
+		if len(working) < maxFallbacks && hasSameAPI && !isStoppedToo && !c.State.Outages[name].IsOpen() && c.FindStop(op, name) == nil {
+			working = append(working, name)
+		}
+	}
+	return working
+}
+
+// describeStop makes restoring the model the next step. An outage that has ended keeps its state.
+func (c *Service) describeStop(v *api.Outage, stop *state.Record) {
+	v.Stop = stop.ID
+	restoration := c.State.Restorations.Of(stop.ID)
+	if restoration != nil && slices.Contains(c.State.Restorations.Live(), restoration) {
+		v.State = cmp.Or(v.State, api.OutageRestoring)
+		v.Says = cmp.Or(v.Says, "restoration "+restoration.ID+" is testing whether "+v.Model+" works again")
+		v.Step = &api.Step{Action: words.ShowRestoration.On(restoration.ID)}
+		return
+	}
+	v.State = cmp.Or(v.State, api.OutageStopped)
+	v.Says = cmp.Or(v.Says, v.Model+" is stopped by "+stop.ID+", so Andon cannot see whether provider "+v.Provider+" has recovered")
+	v.Step = &api.Step{
+		Says:   "when the provider is back, restore the model in stages. The first stage tests it",
+		Action: words.Restore.On(stop.ID, "--preview"),
+	}
+	v.Hints = []api.Step{{Says: outage.AutomaticFailover}}
+}

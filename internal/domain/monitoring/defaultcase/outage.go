@@ -1,0 +1,31 @@
+package defaultcase
+
+import (
+	"time"
+
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/lib/words"
+	"andon/signaltype"
+)
+
+// NameOutageGroup returns the group of an outage's signal. Each outage has its own, because a signal that joined an
+// old case would alert nobody.
+func NameOutageGroup(model string, start time.Time) string {
+	return cleanLine("outage at " + start.UTC().Format(time.RFC3339) + " of model " + model)
+}
+
+// ExplainOutage returns the signal that opens the case of an outage. It names no callers, because they are its victims.
+func ExplainOutage(b outage.Began) incident.SignalSpec {
+	return incident.SignalSpec{
+		Type:       signaltype.UpstreamFailing,
+		Source:     cleanLine("provider:" + b.Provider),
+		Title:      cleanLine(outage.Headline(b.Model, b.Figures.Cause)),
+		Text:       words.Capital(b.Figures.Describe(cleanLine(b.Provider))) + ".",
+		Severity:   incident.Sev3,
+		Subject:    incident.Subject{Models: cleanNames([]string{b.Model})},
+		ObservedAt: b.Figures.From,
+		Dedup:      b.Signal,
+		Group:      b.Group,
+	}
+}

@@ -1,0 +1,239 @@
+// Package outage decides from the signals of all gateways whether a model is failing, was withdrawn, or has recovered.
+//
+// Failures arrive at once, but a gateway reports its successes up to ten seconds later, dated by the first of them.
+// The rules therefore count successes from ten seconds earlier than failures, so that they never overstate the share
+// of failures.
+package outage
+
+import (
+	"slices"
+	"time"
+
+	"andon/internal/lib/timex"
+	"andon/order"
+)
+
+// Window is how long a History remembers requests.
+const Window = 10 * time.Minute
+
+const (
+	reportPeriod = 11 * time.Second // the period of traffic.calls, and one slot
+
+	minRequests    = 20 // at least half of which must fail
+	minWithdrawals = 3  // in a row
+
+	minSuccesses   = 10              // in a row, for a recovery
+	quietRecovery  = 5 * time.Minute // without failures, after which one success is enough
+	recoveryWindow = time.Minute     // in which a busy model may still fail one request in ten
+)
+
+// distinct tells no value, one value and several values apart.
+type distinct struct {
+	first   string
+	isSet   bool
+	several bool
+}
+
+func (d *distinct) add(value string) { d.merge(distinct{first: value, isSet: true}) }
+
+func (d *distinct) merge(other distinct) {
+	switch {
+	case !d.isSet:
+		*d = other
+	case other.isSet:
+		d.several = d.several || other.several || other.first != d.first
+	}
+}
+
+// tally adds up the requests of a slot, or of several.
+type tally struct {
+	served    int64
+	failed    int64 // attempts, including those that a fallback repeated
+	withdrawn int64 // the part of failed
+	passedOn  int64 // requests that failed for their callers too
+
+	errors        distinct
+	servedCallers distinct
+	failedCallers distinct
+}
+
+func (t *tally) merge(other *tally) {
+	t.served += other.served
+	t.failed += other.failed
+	t.withdrawn += other.withdrawn
+	t.passedOn += other.passedOn
+	t.errors.merge(other.errors)
+	t.servedCallers.merge(other.servedCallers)
+	t.failedCallers.merge(other.failedCallers)
+}
+
+// slot has the requests of one second.
+type slot struct {
+	start time.Time
+	tally
+}
+
+// History has the recent requests of one model. The zero value is empty.
+type History struct {
+	slots       []slot // oldest first
+	lastFailure time.Time
+	servedSince int64 // successes after lastFailure
+	lastRequest time.Time
+}
+
+// Failure is a number of requests that failed in the same way.
+type Failure struct {
+	At        time.Time
+	Count     int64
+	Caller    string
+	Error     string // the cause in the signal, such as "503" or "unreachable"
+	Withdrawn bool
+}
+
+func (h *History) findSlot(at time.Time) *slot {
+	h.lastRequest = timex.Later(h.lastRequest, at)
+	start := at.Truncate(time.Second)
+	i, found := slices.BinarySearchFunc(h.slots, start, func(s slot, start time.Time) int { return s.start.Compare(start) })
+	if !found {
+		h.slots = slices.Insert(h.slots, i, slot{start: start})
+	}
+	return &h.slots[i]
+}
+
+// AddFailure counts attempts that the provider failed.
+func (h *History) AddFailure(f Failure) {
+	s := h.findSlot(f.At)
+	s.failed += f.Count
+	if f.Withdrawn {
+		s.withdrawn += f.Count
+	}
+	s.errors.add(f.Error)
+	s.failedCallers.add(f.Caller)
+	if !f.At.Before(h.lastFailure) {
+		h.lastFailure = f.At
+		h.servedSince = 0
+	}
+}
+
+// AddServed counts requests that the model served.
+func (h *History) AddServed(at time.Time, caller string, count int64) {
+	s := h.findSlot(at)
+	s.served += count
+	s.servedCallers.add(caller)
+	if at.After(h.lastFailure) {
+		h.servedSince += count
+	}
+}
+
+// AddPassedOn counts requests whose callers got the provider's failure.
+func (h *History) AddPassedOn(at time.Time, count int64) { h.findSlot(at).passedOn += count }
+
+// Forget drops what is older than Window, and what lies in the future because the clock was set back.
+func (h *History) Forget(now time.Time) {
+	h.slots = slices.DeleteFunc(h.slots, func(s slot) bool { return now.Sub(s.start) > Window || s.start.After(now) })
+	h.lastFailure = timex.Earlier(h.lastFailure, now)
+	h.lastRequest = timex.Earlier(h.lastRequest, now)
+}
+
+// LastRequest returns when the model last served or failed a request. It is zero if that is unknown.
+func (h *History) LastRequest() time.Time { return h.lastRequest }
+
+// between returns the slots that overlap a period.
+func (h *History) between(from, until time.Time) []slot {
+	from = from.Truncate(time.Second)
+	compare := func(s slot, at time.Time) int { return s.start.Compare(at) }
+	first, _ := slices.BinarySearchFunc(h.slots, from, compare)
+	end, _ := slices.BinarySearchFunc(h.slots, until.Add(time.Nanosecond), compare)
+	return h.slots[first:max(first, end)]
+}
+
+func sum(slots []slot) (total tally) {
+	for i := range slots {
+		total.merge(&slots[i].tally)
+	}
+	return total
+}
+
+// Figures say how a model has failed in a period.
+type Figures struct {
+	From     time.Time `json:"from"`
+	Cause    string    `json:"cause"`           // order.CauseFailing or order.CauseWithdrawn
+	Error    string    `json:"error,omitempty"` // as in Failure; empty if the errors differ
+	Failed   int64     `json:"failed"`
+	Requests int64     `json:"requests"`
+	Retried  bool      `json:"retried,omitzero"` // the fallback took most of the failed requests
+}
+
+// Measure returns the figures from the first failure in a period. Failed is 0 if there was none.
+func (h *History) Measure(from, until time.Time) Figures {
+	slots := h.between(from, until)
+	first := slices.IndexFunc(slots, func(s slot) bool { return s.failed > 0 })
+	if first < 0 {
+		return Figures{}
+	}
+	total := sum(slots[first:])
+	f := Figures{
+		From:     slots[first].start.UTC(),
+		Cause:    order.CauseFailing,
+		Failed:   total.failed,
+		Requests: total.failed + total.served,
+		Retried:  2*sum(h.between(slots[first].start.Add(-reportPeriod), until)).passedOn < total.failed,
+	}
+	if 2*total.withdrawn > total.failed {
+		f.Cause = order.CauseWithdrawn
+	}
+	if !total.errors.several {
+		f.Error = total.errors.first
+	}
+	return f
+}
+
+// FindStart returns when a model began to fail, judged by its requests in a period. All gateways must have reported
+// everything up to until. hasFailedOver says that a gateway already skips the model, so that few failures will follow.
+func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start time.Time, isFailing bool) {
+	if h.lastFailure.Before(from) || h.HasRecovered(until) {
+		return time.Time{}, false
+	}
+	var total tally
+	var lateWithdrawals int64 // after the last success, and so long ago that a later success would be known
+	for _, s := range slices.Backward(h.between(from, until)) {
+		if total.served == 0 && until.Sub(s.start) > reportPeriod {
+			lateWithdrawals += s.withdrawn
+		}
+		isAfterLastSuccess := total.served == 0
+		total.merge(&s.tally)
+		if s.failed == 0 || total.mayBeOneCallersFault(until.Sub(s.start)) {
+			continue
+		}
+		served := total.served + sum(h.between(s.start.Add(-reportPeriod), s.start.Add(-time.Second))).served
+		failsHalf := total.failed >= served && total.failed+served >= minRequests
+		isWithdrawn := isAfterLastSuccess && lateWithdrawals >= minWithdrawals
+		if failsHalf || isWithdrawn || hasFailedOver && isAfterLastSuccess {
+			start = s.start
+			isFailing = true
+		}
+	}
+	return start, isFailing
+}
+
+// mayBeOneCallersFault reports whether only one caller's requests have failed, while the model has served another
+// caller or may still turn out to have done so.
+func (t *tally) mayBeOneCallersFault(period time.Duration) bool {
+	if t.failedCallers.several {
+		return false
+	}
+	everyone := t.failedCallers
+	everyone.merge(t.servedCallers)
+	return everyone.several || period <= reportPeriod
+}
+
+// HasRecovered reports whether the model serves requests again.
+func (h *History) HasRecovered(now time.Time) bool {
+	if h.servedSince >= minSuccesses || h.servedSince > 0 && now.Sub(h.lastFailure) >= quietRecovery {
+		return true
+	}
+	// The shorter period keeps the successes before a new outage from counting as its end.
+	recent := sum(h.between(now.Add(-recoveryWindow), now))
+	latest := sum(h.between(now.Add(-2*reportPeriod), now))
+	return recent.served >= minRequests && 10*recent.failed <= recent.served && 10*latest.failed <= latest.served
+}

@@ -1,0 +1,95 @@
+package outage
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// The ledger entries of outages. A model has one outage at a time for all gateways together.
+const (
+	TypeBegan = "outage.began"
+	TypeEnded = "outage.ended"
+)
+
+// Began is the body of TypeBegan.
+type Began struct {
+	Model    string  `json:"model"`
+	Provider string  `json:"provider"`
+	Figures  Figures `json:"figures"`
+	Case     string  `json:"case,omitempty"`   // empty if default cases are off, or a trigger counts the failures
+	Signal   string  `json:"signal,omitempty"` // the deduplication key of the case's signal
+	Group    string  `json:"group,omitempty"`  // the group of that signal
+	Resumes  bool    `json:"resumes,omitzero"` // the model's previous outage had the same case
+}
+
+// Ended is the body of TypeEnded.
+type Ended struct {
+	Model     string `json:"model"`
+	Provider  string `json:"provider"`
+	Case      string `json:"case,omitempty"`
+	Recovered bool   `json:"recovered"` // otherwise, the model has had no requests for an hour
+}
+
+// Record is a model's latest outage.
+type Record struct {
+	Began
+	EndedAt   time.Time // zero while it lasts
+	Recovered bool
+}
+
+// IsOpen reports whether there is an outage that has not ended. The zero Record is none.
+func (r Record) IsOpen() bool { return r.Model != "" && r.EndedAt.IsZero() }
+
+// Describe returns the text of the entry.
+func (b Began) Describe() string {
+	if b.Figures.Cause == order.CauseWithdrawn {
+		return "provider " + b.Provider + " withdrew model " + b.Model
+	}
+	return "provider " + b.Provider + " began failing for model " + b.Model
+}
+
+// Describe returns the text of the entry.
+func (b Ended) Describe() string {
+	if b.Recovered {
+		return "provider " + b.Provider + " serves model " + b.Model + " again"
+	}
+	return "the outage of model " + b.Model + " is no longer tracked, because it has had no requests for an hour"
+}
+
+// Headline names the problem of a model, such as "chat-large is failing".
+func Headline(model, cause string) string {
+	if cause == order.CauseWithdrawn {
+		return model + " was withdrawn by its provider"
+	}
+	return model + " is failing"
+}
+
+// errorPhrases has what a provider did to some requests, for the errors that are not a status.
+var errorPhrases = map[string]string{
+	"unreachable": "was unreachable for",
+	"timeout":     "timed out on",
+	"key_refused": "refused the gateway's credentials for",
+	"broke_off":   "closed the connection on",
+}
+
+// Describe returns the figures as a clause, such as "provider primary returned status 503 to 24 of 25 requests since
+// 12:11:05 UTC".
+func (f Figures) Describe(provider string) string {
+	did := "failed"
+	if _, err := strconv.Atoi(f.Error); err == nil {
+		did = "returned status " + f.Error + " to"
+	} else if phrase := errorPhrases[f.Error]; phrase != "" {
+		did = phrase
+	}
+	return fmt.Sprintf("provider %s %s %s of %s since %s", provider, did, words.Number(f.Failed), words.Plural(f.Requests, "request"), FormatTime(f.From))
+}
+
+// FormatTime returns the time of day for a sentence.
+func FormatTime(at time.Time) string { return at.UTC().Format("15:04:05 UTC") }
+
+// AutomaticFailover tells an operator how to avoid the next manual failover.
+const AutomaticFailover = "to fail over automatically, set fallback, on_failing and on_withdrawn on the model"

@@ -1,0 +1,47 @@
+package gateway
+
+import (
+	"andon/internal/wire/fault"
+	"andon/order"
+	"andon/signaltype"
+)
+
+// reportFailure sends the signal upstream.failing for the current attempt. how is its cause, such as "503".
+func (ss *signalStage) reportFailure(c *call, how string) {
+	data := map[string]string{"cause": how}
+	if kind := ss.x.classifyFailure(c); kind != "" {
+		data["fault"] = kind
+	}
+	if entry := c.findEntry(); entry != "" {
+		data["entry"] = entry
+	}
+	ss.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: data})
+}
+
+// classifyFailure says whether a failure means that the model is gone, or may be due to what the caller chose. It
+// returns "" for any other failure of the provider.
+func (x *exchange) classifyFailure(c *call) string {
+	kind := x.outcome.fault
+	isMissing := kind == fault.NotFound || kind == fault.Withdrawn
+	switch {
+	case x.unknown != nil, !x.runsModel(), !x.showsHealth():
+		return signaltype.FaultRequest
+	case !isMissing && kind != fault.Limited:
+		return ""
+	case !x.ownKey(c), isMissing && !c.model.IsConfiguredID(c.model.UpstreamModel):
+		return signaltype.FaultRequest
+	case x.findCause(c) == order.CauseWithdrawn:
+		return signaltype.FaultWithdrawn
+	case isMissing:
+		return signaltype.FaultRequest
+	}
+	return ""
+}
+
+// findEntry returns the configured model that has the call, if signals name its base instead.
+func (c *call) findEntry() string {
+	if m := c.model; m != nil && m.Root != nil && m.Root.Name != c.req.Model {
+		return m.Root.Name
+	}
+	return ""
+}
