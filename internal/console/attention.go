@@ -24,6 +24,7 @@ type attentionKind struct {
 // attentionKinds has the order of the rows. The first entry takes all kinds without an entry.
 var attentionKinds = []attentionKind{
 	{"", "System", "alert", "system warning", "", nil},
+	{"outage", "System", "alert", "provider outage", "/models", linkToModel},
 	{"gateway", "System", "server", "gateway problem", "/gateways", linkToGateway},
 	{"ledger", "System", "file", "audit log problem", "/ledger", nil},
 	{"probe", "System", "shield", "failed probe", "/plan", nil},

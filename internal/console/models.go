@@ -40,7 +40,7 @@ func (r modelRow) IfDisconnected() string {
 }
 
 // describeStop returns "Stopped" if a listed correction stops all new requests to the model, and
-// "Stop active" if one stops some of them. The label also says if gateways cannot enforce the stop.
+// "Stop active" if one stops a part of them. A stop of certain callers gets no label, unless gateways cannot enforce it.
 func describeStop(m api.RestrictedModel) (label string) {
 	for i := range m.Corrections {
 		switch c := &m.Corrections[i]; {
@@ -51,7 +51,7 @@ func describeStop(m api.RestrictedModel) (label string) {
 			label = cmp.Or(label, "Stop not enforced")
 		case c.Effect.Limited > 0, c.Assessment.HasFailed():
 			label = "Stop partly enforced"
-		default:
+		case c.Scope.HasOnly(correction.DimModels):
 			label = "Stop active"
 		}
 	}
@@ -250,6 +250,14 @@ func (v *visit) model() error {
 		}
 	}
 	return v.show("model", "models", name, d)
+}
+
+// NameOutage returns the badge of a model that has an outage.
+func (r modelRow) NameOutage() string {
+	if r.Outage.Cause == order.CauseWithdrawn {
+		return "Withdrawn"
+	}
+	return "Failing"
 }
 
 // FailoverCause says why the model has failed over.

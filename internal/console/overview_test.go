@@ -111,7 +111,7 @@ func TestModels_MarkStops(t *testing.T) {
 		want  string
 	}{
 		{"L3", nil, "sim-large Stopped 1 correction"},
-		{"L3", []string{"acme"}, "sim-large Stop active 1 correction"},
+		{"L3", []string{"acme"}, "sim-large 1 correction"},
 		{"L1", nil, "sim-large Stop active 1 correction"},
 		{"L0", nil, "sim-large 1 correction"},
 	} {

@@ -203,7 +203,7 @@ func why(r *order.RecordedRequest, known []api.Correction) string {
 	case r.Code != "":
 		return strings.ReplaceAll(r.Code, "_", " ")
 	case r.Outcome == order.OutcomeFailed && r.Status != 0:
-		return "The provider returned status " + strings.TrimSpace(strconv.Itoa(r.Status)+" "+http.StatusText(r.Status))
+		return order.DescribeProviderStatus(r.Status)
 	case r.Outcome == order.OutcomeFailed:
 		return causes["upstream_broke_off"]
 	}

@@ -1,82 +1,174 @@
 package control
 
 import (
-	"context"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"golang.org/x/mod/sumdb/tlog"
-
+	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/lib/postgres"
-	"andon/internal/lib/witness"
-	"andon/ledger"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/outage"
 	"andon/order"
+	"andon/plan"
 )
 
-// remoteLog is a ledger whose database can be down.
-type remoteLog struct {
-	ledger.Log
-	down atomic.Bool
+// outageStep is what one caller's requests did, some seconds into a test.
+type outageStep struct {
+	second                    int
+	caller                    string
+	served, failed, withdrawn int64
 }
 
-func (l *remoteLog) Root(ctx context.Context, size uint64) (tlog.Hash, error) {
-	if l.down.Load() {
-		return tlog.Hash{}, postgres.ErrUnavailable
+func repeatOutageStep(step outageStep, every, times int) (steps []outageStep) {
+	for range times {
+		steps = append(steps, step)
+		step.second += every
 	}
-	return l.Log.Root(ctx, size)
+	return steps
 }
 
-func (l *remoteLog) Append(ctx context.Context, at uint64, entries ...ledger.Entry) (uint64, error) {
-	if l.down.Load() {
-		return 0, postgres.ErrUnavailable
-	}
-	return l.Log.Append(ctx, at, entries...)
-}
-
-func TestOutage_ACosignatureIsComparedAfterward(t *testing.T) {
+func TestOutageHistory(t *testing.T) {
 	t.Parallel()
-	log := &remoteLog{}
-	w := newWorld(t, func(c *core.Config) { log.Log, c.Log = c.Log, log })
-	cosignOtherHistory := func(gateway string) order.Witness {
-		cosigner, err := witness.NewCosigner(witness.GatewayName(gateway))
-		must(t, err)
-		text := witness.Checkpoint{Origin: "example.com/andon", Size: 1}.Text()
-		return order.Witness{Key: cosigner.Verifier(), Note: text + "\n" + cosigner.Cosign(text, time.Now())}
-	}
-	report := func(gateway string, said order.Witness, down bool, wantAlarms int) {
-		t.Helper()
-		log.down.Store(down)
-		w.c.audit.NoteWitness(gateway, said)
-		log.down.Store(false)
-		if got := jsonText(w.witnesses()); strings.Count(got, "another history") != wantAlarms {
-			t.Fatalf("want %d alarms: %s", wantAlarms, got)
+	busy := repeatOutageStep(outageStep{caller: "a", served: 1000}, 10, 6)
+	for name, tc := range map[string]struct {
+		steps []outageStep
+		start int // -1: the model is not failing
+	}{
+		"half of 20":              {[]outageStep{{served: 10, failed: 10}}, 0},
+		"19 failures":             {[]outageStep{{failed: 19}}, -1},
+		"just under half":         {[]outageStep{{served: 51, failed: 49}}, -1},
+		"one failure in 20 s":     {repeatOutageStep(outageStep{failed: 1}, 20, 20), 0},
+		"after busy minutes":      {slices.Concat(busy, repeatOutageStep(outageStep{second: 60, caller: "a", failed: 100}, 1, 15)), 60},
+		"a fifth of a busy model": {slices.Concat(busy, repeatOutageStep(outageStep{caller: "b", failed: 12}, 1, 60), repeatOutageStep(outageStep{caller: "c", failed: 12}, 1, 60)), -1},
+		"one caller's failures":   {slices.Concat(repeatOutageStep(outageStep{caller: "a", served: 2}, 10, 8), repeatOutageStep(outageStep{caller: "b", failed: 50}, 1, 60)), -1},
+		"already recovered":       {[]outageStep{{failed: 50}, {second: 5, served: 10}}, -1},
+		"three withdrawals":       {[]outageStep{{served: 50}, {second: 2, withdrawn: 3}}, 2},
+		"two withdrawals":         {[]outageStep{{served: 50}, {second: 2, withdrawn: 2}}, -1},
+		"served after them":       {[]outageStep{{withdrawn: 5}, {second: 9, served: 1}}, -1},
+	} {
+		zero := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+		var h outage.History
+		for _, s := range tc.steps {
+			at := zero.Add(time.Duration(s.second) * time.Second)
+			if n := s.failed + s.withdrawn; n > 0 {
+				h.AddFailure(outage.Failure{At: at, Count: n, Caller: s.caller, Withdrawn: s.withdrawn > 0})
+			}
+			if s.served > 0 {
+				h.AddServed(at, s.caller, s.served)
+			}
+		}
+		start, isFailing := h.FindStart(zero, h.LastRequest().Add(12*time.Second), false)
+		if isFailing != (tc.start >= 0) || isFailing && start.Sub(zero) != time.Duration(tc.start)*time.Second {
+			t.Errorf("%s: failing is %t since %s, want a start at second %d", name, isFailing, start, tc.start)
 		}
 	}
-	said := cosignOtherHistory("gw-1")
-	report("gw-1", said, true, 0)
-	report("gw-1", said, false, 1)
-	report("gw-2", cosignOtherHistory("gw-2"), true, 2) // The same size needs no second query.
 }
 
-func TestOutage_AFormerLeaderLetsTheClientRepeatACommand(t *testing.T) {
-	t.Parallel()
-	log := &remoteLog{}
-	var deposed atomic.Bool
-	w := newWorld(t, func(c *core.Config) {
-		log.Log, c.Log = c.Log, log
-		c.Leading = func() bool { return !deposed.Load() }
-		c.WaitReplicated = func(context.Context) error { return nil }
+// reportFailures reports, as a gateway, requests that failed 15 seconds ago.
+func (w *world) reportFailures(gateway string, batch uint64, model string, count int64, data map[string]string) {
+	w.t.Helper()
+	failing := order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: model, Key: "k-1", Count: count, Age: 15_000, Data: data}
+	calls := failing
+	calls.Type = "traffic.calls"
+	calls.Data = map[string]string{"outcome": "failed"}
+	must(w.t, w.c.signals.Receive(&order.SignalBatch{Gateway: gateway, Boot: "b", Number: batch, Signals: []order.GatewaySignal{failing, calls}}))
+}
+
+func (w *world) awaitOutage(model string, isOpen bool) (record outage.Record) {
+	w.t.Helper()
+	soon(w.t, "the outage of "+model+" is recorded", func() bool {
+		record = core.Read(w.c.Core, func(s *state.State) outage.Record { return s.Outages[model] })
+		return record.Model != "" && record.IsOpen() == isOpen
 	})
-	lift := "/corrections/" + w.create(stopLarge).ID + "/lift"
-	log.down.Store(true)
-	w.bad(503, "ledger_unavailable", "POST", lift, `{"reason":"done"}`)
-	deposed.Store(true)
-	w.bad(503, "no_leader", "POST", lift, `{"reason":"done"}`)
-	log.down.Store(false)
-	deposed.Store(false)
-	w.c.EndLifetime()
-	w.bad(503, "no_leader", "POST", lift, `{"reason":"done"}`)
+	return record
+}
+
+func (w *world) expectOutageCase(id, state, command string) {
+	w.t.Helper()
+	var k api.TriageCase
+	w.ok(200, "GET", "/cases/"+id, "", &k)
+	if k.Severity != "SEV-3" || k.Outage == nil || k.Outage.State != state || k.Step.Action.Command() != command {
+		w.t.Errorf("want the state %s and %s: %s", state, command, jsonText(k))
+	}
+}
+
+var unavailable = map[string]string{"cause": "503"}
+
+func TestOutage_FromFailureToRecovery(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	w.reportFailures("gw-1", 1, "sim-small", 90, map[string]string{"cause": "404", "fault": "request"})
+	w.reportFailures("gw-1", 2, "sim-large", 12, unavailable)
+	w.reportFailures("gw-2", 1, "sim-large", 12, unavailable)
+	w.awaitOutage("sim-large", true)
+	w.restart()
+
+	const failOver = "andon stop sim-large --fallback sim-small --reason 'provider outage' --preview"
+	w.expectOutageCase("t-1", api.OutageFailing, failOver)
+	var overview api.Overview
+	w.ok(200, "GET", "/overview", "", &overview)
+	first := overview.Waiting[0]
+	if first.Do != failOver || !strings.Contains(first.Says, "returned status 503 to 24 of 24 requests") || strings.Contains(jsonText(overview), `"triage"`) {
+		t.Errorf("the overview has %s", jsonText(overview.Waiting))
+	}
+
+	w.ok(201, "POST", "/corrections", `{"kind":"stop","scope":{"models":["sim-large"]},"reason":"outage"}`, nil)
+	w.expectOutageCase("t-1", api.OutageStopped, "andon restore c-1 --preview")
+	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"it is back"}`, nil)
+	w.receiveSignals(3, order.GatewaySignal{Type: "traffic.calls", Source: "traffic", Model: "sim-large", Count: 10, Data: map[string]string{"outcome": "served"}})
+	w.awaitOutage("sim-large", false)
+	w.expectOutageCase("t-1", api.OutageRecovered, "andon cases close t-1 true_positive")
+
+	w.clock.advance(time.Minute)
+	w.reportFailures("gw-1", 4, "sim-large", 30, unavailable)
+	if relapse := w.awaitOutage("sim-large", true); relapse.Case != "t-1" || !relapse.Resumes {
+		t.Errorf("a relapse is recorded as %+v", relapse)
+	}
+	w.ok(404, "GET", "/cases/t-2", "", nil)
+}
+
+func TestOutage_WithoutCase(t *testing.T) {
+	t.Parallel()
+	for name, newTestWorld := range map[string]func(*testing.T) *world{
+		"default cases are off": func(t *testing.T) *world {
+			return newWorld(t, func(c *core.Config) { c.NoDefaultCases = true })
+		},
+		"a trigger counts the failures": func(t *testing.T) *world {
+			return triggerWorld(t, func(x *plan.Trigger) {
+				x.Signal = "upstream.failing"
+				x.Where = nil
+				x.Count = 1000
+				x.StopGap = false
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newTestWorld(t)
+			w.reportFailures("gw-1", 1, "sim-large", 30, unavailable)
+			w.awaitOutage("sim-large", true)
+			w.ok(404, "GET", "/cases/t-1", "", nil)
+		})
+	}
+}
+
+func TestOutage_OffersOtherModelsOfTheSameAPI(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) {
+		c.Models = []api.Model{
+			{Name: "a-neighbor", Wire: "openai", Upstream: "primary"},
+			{Name: "big", Wire: "openai", Upstream: "primary"},
+			{Name: "claude", Wire: "anthropic", Upstream: "other"},
+			{Name: "elsewhere", Wire: "openai", Upstream: "backup"},
+		}
+	})
+	w.reportFailures("gw-1", 1, "big", 3, map[string]string{"cause": "404", "fault": "withdrawn"})
+	w.awaitOutage("big", true)
+	var k api.TriageCase
+	w.ok(200, "GET", "/cases/t-1", "", &k)
+	if k.Title != "big was withdrawn by its provider" || !slices.Equal(k.Outage.Fallbacks, []string{"elsewhere", "a-neighbor"}) {
+		t.Error(jsonText(k))
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/ops"
 )
 
@@ -17,14 +18,15 @@ func (m *maker) models() (out []api.WaitingItem, err error) {
 		}
 		m.out.Outages = append(m.out.Outages, *o)
 		item := api.WaitingItem{
-			Kind:   "outage",
-			ID:     o.Model,
-			Late:   true,
-			Yours:  m.acts(),
-			Says:   o.Says,
-			Step:   o.Step,
-			Action: o.Step.Action,
-			Route:  ops.ListModels.Spec.RequestLine(),
+			Kind:    "outage",
+			ID:      o.Model,
+			Late:    true,
+			Yours:   m.acts(),
+			Says:    o.Says,
+			Summary: outage.Headline(o.Model, o.Cause),
+			Step:    o.Step,
+			Action:  o.Step.Action,
+			Route:   ops.ListModels.Spec.RequestLine(),
 		}
 		if o.Case != "" {
 			item.Says += " (case " + o.Case + ")"

@@ -1,0 +1,96 @@
+//go:build slow
+
+package app
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// beginOutage starts an installation whose callers use chat-large until its provider fails.
+func beginOutage(t *testing.T) (*guideSite, guideRequest) {
+	g := serveForGuide(t, guideConfig)
+	request := guideRequest{key: g.createKey("--org acme --app shop"), model: "chat-large"}
+	g.expectStatus(http.StatusOK, request)
+	g.provider.setReply("chat-large", mockReply{failure: mockOutage})
+	streamed := request
+	streamed.stream = true
+	g.keepSending(request, streamed)
+	return g, request
+}
+
+func (g *guideSite) expectServedBy(model string, r guideRequest) {
+	g.t.Helper()
+	var response guideResponse
+	isServed := retryUntil(g.t, func() bool {
+		response = g.send(r)
+		return response.status == http.StatusOK && strings.Contains(response.body, "This is "+model)
+	})
+	if !isServed {
+		g.t.Fatalf("%s does not serve the request: %d %s", model, response.status, response.body)
+	}
+}
+
+func TestGuide_SurviveAProviderOutage(t *testing.T) {
+	t.Parallel()
+	g, request := beginOutage(t)
+	g.followGuide(guideWalk{
+		page:        "docs/guides/survive-a-provider-outage.md",
+		maxCommands: 5,
+		ownFlags:    []string{"--stages", "--soak"},
+		varying:     regexp.MustCompile(`[\d,]+ of [\d,]+ requests`),
+		before: map[string]func(){"andon restore": func() {
+			g.expectServedBy("chat-small", request)
+			g.awaitOutput("andon cases show t-1", "next: andon restore c-1 --preview")
+			g.provider.setReply("chat-large", mockReply{})
+		}},
+	})
+	g.expectServedBy("chat-large", request)
+	g.awaitOutput("andon status", "next: andon cases close t-1 true_positive")
+	g.awaitOutput("andon changes", "Provider primary began failing for model chat-large")
+}
+
+func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
+	t.Parallel()
+	g, request := beginOutage(t)
+	w := g.openConsole()
+	w.reads("chat-large is failing: provider primary returned status 503")
+	w.click("Fail over to chat-small", "chat-small")
+	w.click("Stop chat-large", "Restore in stages")
+	g.expectServedBy("chat-small", request)
+
+	g.provider.setReply("chat-large", mockReply{})
+	w.click("Restore in stages", "Corrections to lift")
+	w.click("Use a single stage", "in 1 stage")
+	w.fill("#soak-1", "2s")
+	w.reads("over at least 2s")
+	w.click("Start restoration", "Restoration")
+	g.expectServedBy("chat-large", request)
+	g.awaitOutput("andon status", "next: andon cases close t-1 true_positive")
+	w.finish(8)
+}
+
+// The provider's real errors must lead to a case only for the model that is gone.
+func TestGuide_WithdrawnModelAndCallersMistakes(t *testing.T) {
+	t.Parallel()
+	g := serveForGuide(t, guideConfig)
+	key := g.createKey("--org acme")
+	g.provider.setReply("chat-small", mockReply{failure: mockPromptTooLong})
+	g.provider.setReply("coder", mockReply{failure: mockWithdrawn})
+	for range 30 {
+		g.expectStatus(http.StatusBadRequest, guideRequest{key: key, model: "chat-small"})
+	}
+	g.keepSending(guideRequest{key: key, model: "coder", anthropic: true})
+	g.awaitOutput("andon status", "coder was withdrawn by its provider")
+	if cases := g.mustRun("andon cases list"); strings.Contains(cases, "chat-small") {
+		t.Errorf("the callers' mistakes have opened a case:\n%s", cases)
+	}
+	failed := g.mustRun("andon requests --outcome failed --limit 3")
+	if !strings.Contains(failed, "The provider returned status 404") || strings.Contains(failed, "andon block") {
+		t.Errorf("the failed requests are listed as:\n%s", failed)
+	}
+	id := g.send(guideRequest{key: key, model: "coder", anthropic: true}).requestID
+	g.awaitOutput("andon explain "+id, "The provider returned status 404")
+}
