@@ -6,6 +6,7 @@
 //  3. Only a lift, an expiry or a restoration stage lets through what was refused before. A stage passes only if
 //     the clients' real errors meet its gate, and a held tool call needs an operator's decision.
 //  4. The fallback serves a request whose provider fails before any content, and one caller's failures move no other.
+//     A model gets at most one outage case, and none unless its provider has failed.
 //  5. No correction or failover breaks a conversation with signed reasoning, when it begins or when it ends. A repair
 //     keeps every turn's text, and properties 1 to 4 hold for each of its attempts.
 //

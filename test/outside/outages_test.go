@@ -161,8 +161,40 @@ func (p *player) restoreDuringHiddenOutage(c *correction, requests []request) (b
 const (
 	failoverChecks    = "property 4/failures that the fallback had to serve"
 	oneCallerChecks   = "property 4/requests after another organization's failures"
+	outageCaseChecks  = "property 4/outage cases"
 	passedErrorChecks = "property 4/errors that had to reach the client at the "
 )
+
+// countOutageCases returns the number of cases about an outage, by model.
+func (in *installation) countOutageCases() (map[string]int, error) {
+	var list struct {
+		Cases []struct {
+			Title string `json:"title"`
+		} `json:"cases"`
+	}
+	err := in.operator.call(http.MethodGet, "/cases?limit=500", nil, &list)
+	counts := map[string]int{}
+	for _, k := range list.Cases {
+		model, problem, _ := strings.Cut(k.Title, " ")
+		if problem == "is failing" || problem == "was withdrawn by its provider" {
+			counts[model]++
+		}
+	}
+	return counts, err
+}
+
+// checkOutageCases checks that refusals, restarts and failovers open no outage cases of their own. A history is too
+// short to demand a case, which may take a minute.
+func checkOutageCases(p *player, cases map[string]int) []violation {
+	k := &checker{player: p}
+	for _, model := range []string{p.large, p.small} {
+		k.counts.add(outageCaseChecks, cases[model])
+		if cases[model] > 1 || cases[model] > 0 && !p.troubled {
+			k.report("4: a model has too many outage cases", "%s has %d, and its provider has failed: %t.", model, cases[model], p.troubled)
+		}
+	}
+	return k.violations
+}
 
 // checkDrill checks property 4, unless a correction could explain a refusal.
 func (k *checker) checkDrill(d *drill) {

@@ -99,13 +99,17 @@ func playRound(t *testing.T, s setup, histories []history, counts *counter) ([]r
 	if err != nil {
 		return nil, err
 	}
+	cases, err := in.countOutageCases()
+	if err != nil {
+		return nil, err
+	}
 	var results []result
 	for _, p := range players {
 		var r result
 		if p.err != nil {
 			r.violations = []violation{{"a command failed: " + describeFailure(p.err), p.err.Error()}}
 		} else {
-			r.violations = checkHistory(p)
+			r.violations = append(checkHistory(p), checkOutageCases(p, cases)...)
 		}
 		if r.violations != nil {
 			r.transcript = p.formatTranscript()
