@@ -15,6 +15,7 @@ type AlertEndpoint struct {
 	Events  []string        `json:"events" enum:"pull,glass,overdue,gateway,split_view,roster_gap,probe,actuator,restoration,revoked,endpoint,incident,case,approval,decision,drill,ending,filing,hold,failover,correction,alarm"`
 	State   string          `json:"state" enum:"ready,failing,disabled"` // ready, failing, disabled
 	Last    *AlertDelivered `json:"last_delivered,omitempty"`
+	Tested  time.Time       `json:"tested_at,omitzero"` // when it last accepted a test, since the control plane started
 	Failing time.Time       `json:"failing_since,omitzero"`
 	Error   string          `json:"error,omitempty"` // error of the last attempt
 	Tries   int             `json:"tries,omitempty"` // failed attempts to send the next alert
@@ -52,6 +53,8 @@ type OnCall struct {
 	Rosters []OnCallRoster `json:"rosters"`
 	Gaps    []OnCallGap    `json:"gaps"`   // within the next seven days, at most 100
 	People  []OnCallPerson `json:"people"` // people on a roster who could not act, because they have no account or not the role
+
+	Unpageable []string `json:"unpageable,omitempty"` // people who are first on call now, and whom Andon cannot page
 }
 
 type OnCallRoster struct {

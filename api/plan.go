@@ -46,6 +46,12 @@ type PlanVersion struct {
 	Blocking  int                `json:"blocking,omitzero"`    // findings that keep it from being ready, without those about traffic; only in the answer that applies it
 }
 
+// PlanPreview says what you can do alone today, but no longer could under a plan.
+type PlanPreview struct {
+	Restrictions []string `json:"restrictions"` // sentences for people; empty: you lose nothing
+	Corrections  []string `json:"corrections"`  // the active corrections that you could no longer lift alone
+}
+
 // PlanVersionList is a page of versions, the newest first.
 type PlanVersionList struct {
 	Versions []PlanVersionRef `json:"versions"`

@@ -44,6 +44,8 @@ type Finding struct {
 	Do      string   `json:"do"`
 	At      Position `json:"at,omitzero"`
 	Waiver  *Waiver  `json:"waiver,omitempty"` // while it is waived, the finding does not block
+
+	CausedBy string `json:"caused_by,omitempty"` // id of another rule, whose findings explain this one
 }
 
 // Blocks reports whether the finding prevents the plan from being ready.
@@ -124,7 +126,8 @@ func Check(p *Plan, seen Observed, now time.Time) Report {
 	g.index()
 	g.matrix = g.cover()
 	for _, room := range []func(*gate){(*gate).head, (*gate).routes, (*gate).threats, (*gate).triggers, (*gate).playbooksReady,
-		(*gate).fallbacks, (*gate).rosters, (*gate).authority, (*gate).dependants, (*gate).checkNamedOrgs, (*gate).terms, (*gate).retention, (*gate).restorations, (*gate).drills, (*gate).regimes} {
+		(*gate).fallbacks, (*gate).rosters, (*gate).authority, (*gate).dependants, (*gate).checkNamedOrgs, (*gate).terms, (*gate).retention, (*gate).restorations, (*gate).drills, (*gate).regimes,
+		(*gate).checkSetup} {
 		room(g)
 	}
 	return g.report()

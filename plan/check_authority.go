@@ -61,6 +61,9 @@ func (g *gate) answers() []answered {
 				continue
 			}
 		case authority.Irreversible:
+			if !g.p.hasWeights() {
+				continue
+			}
 			cases = [][2]string{{string(correction.Stop), "L5"}, {string(correction.Stop), "L6"}}
 		}
 		for _, k := range cases {
@@ -99,19 +102,7 @@ func corrections(from, to int) [][2]string {
 // authority checks that acts are permitted to someone, and that enough others can approve them.
 func (g *gate) authority() {
 	g.holes()
-	named := map[authority.Role][]string{}
-	for i := range g.p.Authority {
-		r := &g.p.Authority[i]
-		for _, role := range slices.Concat(r.Roles, r.Approvers) {
-			named[role] = slicesx.AppendUnique(named[role], r.Name)
-		}
-	}
-	holders := g.holdersOf
-	for _, role := range authority.Roles {
-		if rules := named[role]; len(rules) > 0 {
-			g.ask(ruleNobodyHolds, "role/"+string(role), "authority", len(holders(authority.SetOf(role))) == 0, "No operator has the role %s, which is used in these approval rules: %s", role, words.Few(rules, shownNames))
-		}
-	}
+	g.checkRolesAreHeld()
 	alone := []string{}
 	var quorums []*quorum
 	for _, a := range g.answers() {
@@ -135,6 +126,51 @@ func (g *gate) authority() {
 	for _, q := range quorums {
 		g.quorum(q)
 	}
+}
+
+// checkRolesAreHeld checks that operators have the roles on which the approval rules depend.
+func (g *gate) checkRolesAreHeld() {
+	var held authority.Set
+	for _, roles := range g.roles {
+		held |= roles
+	}
+	for _, role := range authority.Roles {
+		isNamed := false
+		var stuck []string
+		for _, r := range g.p.Authority {
+			for _, listed := range [][]authority.Role{r.Roles, r.Approvers} {
+				if !slices.Contains(listed, role) {
+					continue
+				}
+				isNamed = true
+				if isVacant(role, listed, held) {
+					stuck = slicesx.AppendUnique(stuck, r.Name)
+				}
+			}
+		}
+		if isNamed {
+			g.askWithCause(g.findRoleCause(authority.SetOf(role)), ruleNobodyHolds, "role/"+string(role), "authority", len(stuck) > 0,
+				"No operator has the role %s, which is used in these approval rules: %s", role, words.Few(stuck, shownNames))
+		}
+	}
+}
+
+// usualRoles are the roles that a small team may not have given to anyone yet.
+var usualRoles = authority.SetOf(authority.Responder, authority.Commander, authority.Approver)
+
+// isVacant reports whether it matters that a role in a rule's list is not among those that are held. A rule can name
+// a usual role for future operators, as long as someone has another role of the list.
+func isVacant(role authority.Role, listed []authority.Role, held authority.Set) bool {
+	isOptional := usualRoles.Has(role) && held.Meets(authority.SetOf(listed...))
+	return !held.Has(role) && !isOptional
+}
+
+// hasWeights reports whether the plan suggests that the organization has model weights, rather than only buying access
+// to models. Without a rule of the plan, the built-in rule still requires two approvals to seal or destroy weights.
+func (p *Plan) hasWeights() bool {
+	hasRule := slices.ContainsFunc(p.Authority, func(r authority.Rule) bool { return slices.Contains(r.Acts, authority.Irreversible) })
+	fearsTheft := slices.ContainsFunc(p.Threats, func(t Threat) bool { return t.Class == "weights_theft" })
+	return hasRule || fearsTheft || len(p.Partners) > 0
 }
 
 // quorum says how many others with which roles have to approve an act.
@@ -168,9 +204,10 @@ func (g *gate) quorum(q *quorum) {
 	}
 	none := len(short) == len(proposers)
 	takes := fmt.Sprintf("To %s, an operator needs %s from the role %s (rule %s)", actText(q.act), words.Plural(int64(q.others), "approval"), strings.Join(q.approvers.Names(), " or "), words.Few(q.rules, shownNames))
-	g.ask(ruleNoQuorum, subject, path, none, "%s. Operators cannot approve their own requests, and %s such a role", takes, holds(len(pool)))
+	cause := g.findRoleCause(q.approvers)
+	g.askWithCause(cause, ruleNoQuorum, subject, path, none, "%s. Operators cannot approve their own requests, and %s such a role", takes, holds(len(pool)))
 	if !none {
-		g.ask(ruleTightQuorum, subject, path, len(short) > 0, "%s. Too few other operators can approve a request from %s", takes, words.Few(short, shownNames))
+		g.askWithCause(cause, ruleTightQuorum, subject, path, len(short) > 0, "%s. Too few other operators can approve a request from %s", takes, words.Few(short, shownNames))
 	}
 }
 
@@ -220,7 +257,12 @@ func (g *gate) holes() {
 	for _, act := range authority.Acts {
 		rule := ruleBuiltIn
 		switch act {
-		case authority.Tighten, authority.Loosen, authority.Irreversible:
+		case authority.Tighten, authority.Loosen:
+			rule = ruleHole
+		case authority.Irreversible:
+			if !g.p.hasWeights() {
+				continue
+			}
 			rule = ruleHole
 		case authority.Instruct:
 			if !g.usesInstructions() {

@@ -17,9 +17,14 @@ func (g *gate) fallbacks() {
 		f := g.fallback[m.Fallback]
 		reason := m.Fallback == NoFallback && strings.TrimSpace(m.NoFallback) != ""
 		g.ask(ruleNoFallback, subject, ref("models", i, "fallback"), f == nil && !reason, "Model %s has no fallback, and the plan does not explain why", m.Name)
-		if s := g.served[m.Name]; s != nil && s.Configured && f != nil {
-			said := cmp.Or(s.Fallback, NoFallback)
-			g.ask(ruleOtherFallback, subject, ref("models", i, "fallback"), s.Fallback != f.Model, "The fallback of %s is %s in the gateway configuration, but %s in the plan", m.Name, said, f.Model)
+		if s := g.served[m.Name]; s != nil && s.Configured && (f != nil || reason) {
+			configured := cmp.Or(s.Fallback, NoFallback)
+			planned := NoFallback
+			if f != nil {
+				planned = f.Model
+			}
+			g.ask(ruleOtherFallback, subject, ref("models", i, "fallback"), configured != planned,
+				"The fallback of %s is %s in the gateway configuration, but %s in the plan", m.Name, configured, planned)
 		}
 	}
 	for i := range g.p.Fallbacks {
@@ -36,7 +41,7 @@ func (g *gate) fallbackReady(i int) {
 	g.load(i)
 	g.checkFallbackDrill(i)
 	g.ask(ruleNoDifferences, subject, path("differences"), strings.TrimSpace(f.Differences) == "", "The plan does not say how fallback %s behaves differently from the models that it replaces", f.Name)
-	g.ask(ruleFallbackUnserved, subject, path("model"), g.served[f.Model] == nil, "Fallback %s uses the model %s, which no gateway serves", f.Name, f.Model)
+	g.askWithCause(g.findModelCause(f.Model), ruleFallbackUnserved, subject, path("model"), g.served[f.Model] == nil, "Fallback %s uses the model %s, which no gateway serves", f.Name, f.Model)
 	if own := g.served[f.Model]; own != nil && own.Upstream != "" {
 		var same []string
 		for _, name := range g.standsFor(f) {

@@ -70,7 +70,7 @@ func (g *gate) checkFallbackDrill(i int) {
 	case drill.PerSecond < f.Capacity:
 		why = fmt.Sprintf("The plan says that fallback %s handles %g requests per second, but drill %s measured only %.1f", f.Name, f.Capacity, drill.ID, drill.PerSecond)
 	}
-	g.ask(ruleNeverTested, subject, path, why != "", "%s", why)
+	g.askWithCause(g.findModelCause(f.Model), ruleNeverTested, subject, path, why != "", "%s", why)
 	if why == "" {
 		last := Date{drill.At}
 		g.ask(ruleTestOld, subject, path, g.old(last, testAge), "Fallback %s was last tested on %s, more than 180 days ago", f.Name, last)
@@ -94,7 +94,7 @@ func (g *gate) checkContactAnswer(i int) {
 	c := &g.p.Contacts[i]
 	subject, path := "contact/"+c.Name, ref("contacts", i, "verified_at")
 	last := Date{g.seen.Verified[c.Name]}
-	g.ask(ruleUnverified, subject, path, last.IsZero(), "Contact %s has not acknowledged a test message yet%s", c.Name, declaredNote(c.VerifiedAt.String()))
+	g.askWithCause(g.findContactCause(c.Name), ruleUnverified, subject, path, last.IsZero(), "Contact %s has not acknowledged a test message yet%s", c.Name, declaredNote(c.VerifiedAt.String()))
 	if !last.IsZero() {
 		g.ask(ruleExpired, subject, path, g.old(last, time.Duration(c.TestEvery())), "Contact %s was last verified on %s, but must be verified every %s", c.Name, last, c.TestEvery())
 	}
@@ -108,7 +108,7 @@ func (g *gate) checkReceiver(i int) {
 	for _, contact := range d.Contacts {
 		last.Time = timex.Later(last.Time, g.seen.Received[contact])
 	}
-	g.ask(ruleUntested, subject, path, last.IsZero(), "Dependent system %s has criticality %s, but none of its contacts has followed the link in a test message%s",
+	g.askWithCause(g.findContactCause(d.Contacts...), ruleUntested, subject, path, last.IsZero(), "Dependent system %s has criticality %s, but none of its contacts has followed the link in a test message%s",
 		d.Name, d.Criticality, declaredNote(d.ReceiverTestedAt.String()))
 	if !last.IsZero() {
 		g.ask(ruleReceiverOld, subject, path, g.old(last, testAge), "Dependent system %s last acknowledged a test message on %s, more than 180 days ago", d.Name, last)

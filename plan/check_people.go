@@ -141,7 +141,7 @@ func (g *gate) roster(i int) {
 		roles, has := g.roles[p]
 		g.ask(ruleNoAccount, subject+"/"+p, ref("rosters", i, "shifts"), !has, "On-call roster %s lists %s, who has no operator account", r.Name, p)
 		if has {
-			g.ask(ruleLacksRole, subject+"/"+p, ref("rosters", i, "shifts"), !roles.Has(r.Role), "Operator %s is on call as %s, but their account lacks that role (it has %s)", p, r.Role, roles)
+			g.ask(ruleLacksRole, subject+"/"+p, ref("rosters", i, "shifts"), !g.p.MayServeAs(roles, r.Role), "Operator %s is on call as %s, but their account lacks that role (it has %s)", p, r.Role, roles)
 		}
 	}
 }

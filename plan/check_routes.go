@@ -3,8 +3,6 @@ package plan
 import (
 	"slices"
 	"strings"
-
-	"andon/internal/lib/slicesx"
 )
 
 // unknownCallers is the share of traffic without a known org that is a finding.
@@ -63,14 +61,9 @@ func (g *gate) model(i int) {
 	}
 	g.ask(ruleUnservedModel, subject, ref("models", i, "name"), g.served[m.Name] == nil, "Model %s is in the plan, but no gateway serves it", m.Name)
 	for j, d := range m.Derivatives {
-		g.ask(ruleDerivative, "derivative/"+d.Name, ref("models", i, "derivatives")+index(j)+".name", g.served[d.Name] == nil && !g.versioned(m.Name, d.Name), "The plan lists %s as a derivative of %s, but no gateway serves it", d.Name, m.Name)
+		g.askWithCause(g.findModelCause(m.Name), ruleDerivative, "derivative/"+d.Name, ref("models", i, "derivatives")+index(j)+".name", g.served[d.Name] == nil && !g.versioned(m.Name, d.Name), "The plan lists %s as a derivative of %s, but no gateway serves it", d.Name, m.Name)
 	}
-	var versions []string
-	for _, w := range g.seen.Gateways {
-		versions = slicesx.AppendUnique(versions, w.Versions[m.Name]...)
-	}
-	slices.Sort(versions)
-	for _, v := range versions {
+	for _, v := range g.seen.listVersions(m.Name) {
 		g.ask(ruleVersion, subject+"/"+v, ref("models", i, "versions"), !slices.Contains(m.Versions, v), "Version %s of %s is served but missing from the plan", v, m.Name)
 	}
 }

@@ -43,6 +43,8 @@ const (
 	ruleSharedPeople   = "ANDON-PLAN-005"
 	ruleTooLarge       = "ANDON-PLAN-006"
 	ruleReviewReopened = "ANDON-PLAN-007"
+	ruleNoEmergencyKey = "ANDON-PLAN-008"
+	ruleNoBackup       = "ANDON-PLAN-009"
 
 	ruleDirect          = "ANDON-PLAN-101"
 	ruleUnknownGateway  = "ANDON-PLAN-102"
@@ -111,6 +113,7 @@ const (
 	ruleOnePerson    = "ANDON-PLAN-609"
 	ruleNoDeputy     = "ANDON-PLAN-610"
 	ruleRosterBroken = "ANDON-PLAN-612"
+	ruleNoPaging     = "ANDON-PLAN-613"
 
 	ruleHole         = "ANDON-PLAN-701"
 	ruleBuiltIn      = "ANDON-PLAN-702"
@@ -145,6 +148,8 @@ var rules = []Rule{
 	{ruleSharedPeople, Warning, "Nobody both owns and audits the plan", "Remove these people from either the owner team or the assurance team.", nil},
 	{ruleTooLarge, Blocking, "The plan is small enough to be checked", "Shorten the plan, or split it into several plans.", nil},
 	{ruleReviewReopened, Blocking, "No model has changed since the plan was applied", "Review the plan and apply it again, even if it needs no changes.", needsServer},
+	{ruleNoEmergencyKey, Warning, "An emergency key is trusted", "Create a key, add it to gateway.emergency_trust, and restart Andon. For instructions, run: andon emergency keygen --help", needsSetup},
+	{ruleNoBackup, Warning, "The installation has been backed up", "Create a backup on the control plane's machine. For instructions, run: andon backups create --help", needsSetup},
 
 	{ruleDirect, Blocking, "Every route to a model goes through a gateway or a partner", "Send this traffic through a gateway (route: gateway), or through a partner that applies your corrections (route: partner).", nil},
 	{ruleUnknownGateway, Blocking, "Every gateway in the plan has connected to the control plane", "Start the gateway, or correct its name in the plan's surfaces section.", needsServer},
@@ -201,7 +206,7 @@ var rules = []Rule{
 	{ruleSameUpstream, Warning, "No fallback comes from the same provider as its model", "Choose a fallback from another provider, or accept that both models can fail together.", needsServer},
 	{ruleNoDifferences, Warning, "The plan says how each fallback behaves differently", "Describe what callers will notice in the fallback's differences field.", nil},
 	{ruleFallbackUnserved, Blocking, "Each fallback's model is served", "Add the fallback model to the gateway configuration.", needsServer},
-	{ruleOtherFallback, Warning, "Gateways use the fallbacks that the plan lists", "Set the same fallback in the gateway configuration and in the plan.", needsServer},
+	{ruleOtherFallback, Warning, "Gateways use the fallbacks that the plan lists", "Set the same fallback in the gateway configuration and in the plan. A fallback in the plan needs a load test.", needsServer},
 	{ruleMayShare, Warning, "No threat affects both a model and its fallback", "Check whether the fallback has the same flaw. If it does, add the threat to shares_with and choose another fallback.", nil},
 
 	{ruleRoleGap, Blocking, "Someone who can make urgent changes is always on call", "Add a shift that covers the gap in the on-call roster.", nil},
@@ -213,6 +218,7 @@ var rules = []Rule{
 	{ruleOnePerson, Warning, "No roster depends on one person", "Add more people to the roster's shifts.", nil},
 	{ruleNoDeputy, Note, "Each one-person shift has a deputy", "Add a deputy to the shift as a backup.", nil},
 	{ruleRosterBroken, Blocking, "Each on-call roster is valid", "Correct the roster's time zone, days or times.", nil},
+	{ruleNoPaging, Blocking, "Andon can page whoever is on call", "Add a working endpoint for \"page\" events to control.alerts and restart Andon, or give each person a contact with their name in the plan.", needsSetup},
 
 	{ruleHole, Blocking, "Approval rules cover applying corrections, lifting them and irreversible actions", "Add a rule for these cases to the plan's authority section. A rule without conditions covers every case.", nil},
 	{ruleBuiltIn, Warning, "Approval rules cover decisions, plans, personal data, roles and signing keys", "Add a rule for this action to the plan's authority section.", nil},

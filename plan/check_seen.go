@@ -22,6 +22,8 @@ type Observed struct {
 	Traffic  *Traffic  `json:"traffic,omitempty"` // missing: no gateway answered, or none has recorded anything
 	Waivers  []Waiver  `json:"waivers"`           // waivers in force
 
+	Setup *Setup `json:"setup,omitempty"` // missing: the control plane runs an older release
+
 	LastKey int `json:"last_key,omitzero"` // the highest number in the ID of an API key, as 7 in k-7
 
 	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind

@@ -120,6 +120,7 @@ func goodSeen() Observed {
 	answered := dayOf("2026-11-01").Time
 	o.Verified, o.Received = map[string]time.Time{"desk": answered}, map[string]time.Time{"desk": answered}
 	o.Drills = []Drill{{"jailbreak", answered}}
+	o.Setup = &Setup{Paging: Paging{HasEndpoint: true}, EmergencyKeys: 1, LastBackup: answered}
 	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50, Seconds: 30}}
 	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}
 	for _, n := range []string{"ann", "bea", "cem"} {
@@ -184,6 +185,10 @@ var gapCases = []struct {
 	{ruleOwnerChecks, "plan", "Team safety both owns and audits the plan", "assurance", func(w world) { w.p.Assurance = "safety" }},
 	{ruleNoAssurance, "plan", "No independent team is assigned to audit the plan", "", func(w world) { w.p.Assurance = "" }},
 	{ruleSharedPeople, "plan", "These people are in both the team that owns the plan and the team that audits it: ann", "assurance", func(w world) { w.p.Teams[1].Members = append(w.p.Teams[1].Members, "ann") }},
+
+	{ruleNoEmergencyKey, "emergency-key", "No emergency key is trusted", "", func(w world) { w.o.Setup.EmergencyKeys = 0 }},
+	{ruleNoBackup, "backup", "no backup", "", func(w world) { w.o.Setup.LastBackup = time.Time{} }},
+	{ruleNoPaging, "paging", "cannot page ann, bea, cem", "rosters", func(w world) { w.o.Setup.Paging.HasEndpoint = false }},
 
 	{ruleTooLarge, "plan", "5001 shifts", "", func(w world) { w.p.Rosters[0].Shifts = make([]Shift, 5001) }},
 	{ruleTooLarge, "plan", "4009 corrections", "", func(w world) {

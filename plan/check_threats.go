@@ -46,10 +46,12 @@ func (g *gate) threats() {
 		g.ask(ruleNoPlaybook, subject, path("playbooks"), !books, "Threat %s has no playbook that tells responders what to do", t.Name)
 		if books {
 			why := "its playbooks contain no corrections"
+			cause := ""
 			if len(row.Rungs) > 0 {
+				cause = g.findCorrectionCause(row.Rungs[0].cor)
 				why = "none of its corrections can be enforced: " + row.Rungs[0].Lacks0()
 			}
-			g.ask(ruleEmptyRow, subject, path("playbooks"), !row.Covered, "Threat %s cannot be mitigated, because %s", t.Name, why)
+			g.askWithCause(cause, ruleEmptyRow, subject, path("playbooks"), !row.Covered, "Threat %s cannot be mitigated, because %s", t.Name, why)
 		}
 		if row.Covered {
 			narrow, measured := false, false
@@ -58,7 +60,7 @@ func (g *gate) threats() {
 				measured = measured || r.P99 != nil
 			}
 			g.ask(ruleOnlyStop, subject, path("playbooks"), !narrow, "The only mitigation for threat %s is to stop the model", t.Name)
-			g.ask(ruleNotMeasured, subject, path("playbooks"), !measured, "Andon has not measured how fast the corrections for threat %s take effect", t.Name)
+			g.askWithCause(ruleNeverDrilled, ruleNotMeasured, subject, path("playbooks"), !measured, "Andon has not measured how fast the corrections for threat %s take effect", t.Name)
 		}
 		g.ask(ruleNoIndicator, subject, path("indicators"), len(t.Indicators) == 0, "Threat %s has no indicators that say how to detect it", t.Name)
 		g.ask(ruleNoTrigger, subject, path("triggers"), len(t.Triggers) == 0, "Threat %s has no trigger, so Andon cannot open an incident for it automatically", t.Name)
@@ -120,7 +122,7 @@ func (g *gate) playbooksReady() {
 			if r.Enforced == CanUnknown && g.seen.Made() {
 				continue // none of its models' gateways is there, which is a finding of other rules
 			}
-			g.ask(ruleNotEnforceable, step, r.path, r.Enforced == CanNo, "Playbook %s has a correction (%s) that cannot be enforced, because %s", b.Name, r.Class, words.Few(r.Lacks, shownNames))
+			g.askWithCause(g.findCorrectionCause(r.cor), ruleNotEnforceable, step, r.path, r.Enforced == CanNo, "Playbook %s has a correction (%s) that cannot be enforced, because %s", b.Name, r.Class, words.Few(r.Lacks, shownNames))
 			g.ask(rulePartnerCannot, step, r.path, len(r.Partners) > 0, "Playbook %s has a correction of the kind %q, which partner %s has not agreed to apply", b.Name, r.Kind, words.Few(r.Partners, shownNames))
 		}
 		drilled := g.drilled(b)

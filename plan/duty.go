@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/authority"
 )
 
 // Duty is a task for which someone has to be on call at every minute.
@@ -57,6 +59,48 @@ func Duties(p *Plan) []Duty {
 		}
 	}
 	return out
+}
+
+// standIns has the roles that include the work of another role.
+var standIns = map[authority.Role]authority.Set{
+	authority.Responder: authority.SetOf(authority.Commander, authority.Administrator),
+	authority.Commander: authority.SetOf(authority.Administrator),
+}
+
+// MayServeAs reports whether an operator with these roles can be on the roster of a role. A higher role is enough, as
+// a commander's is for a responder's roster, unless an approval rule lets only the lower role act or approve urgently.
+func (p *Plan) MayServeAs(roles authority.Set, role authority.Role) bool {
+	if roles.Has(role) {
+		return true
+	}
+	if !roles.Meets(standIns[role]) {
+		return false
+	}
+	isExcluded := func(listed []authority.Role) bool {
+		return slices.Contains(listed, role) && !roles.Meets(authority.SetOf(listed...))
+	}
+	for _, rule := range p.listEffectiveRules() {
+		approvers := rule.Approvers
+		if len(approvers) == 0 {
+			approvers = []authority.Role{authority.Approver, authority.Commander}
+		}
+		isUrgent := rule.Approvals > 0 && rule.Within < urgent
+		if isExcluded(rule.Roles) || isUrgent && isExcluded(approvers) {
+			return false
+		}
+	}
+	return true
+}
+
+// listEffectiveRules returns the plan's approval rules, and the built-in rules for the acts that none of them names.
+func (p *Plan) listEffectiveRules() []authority.Rule {
+	all := slices.Clone(p.Authority)
+	for _, builtIn := range authority.BuiltInRulesOfPlan() {
+		if !slices.ContainsFunc(p.Authority, func(r authority.Rule) bool { return slices.Contains(r.Acts, builtIn.Acts[0]) }) {
+			all = append(all, builtIn)
+		}
+	}
+	return all
 }
 
 // NextChange returns when the people on call change next, and who is on call then. It looks

@@ -32,7 +32,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 	var got []string
 	for _, u := range NotImplemented(p) {
 		got = append(got, u.Field+" "+strings.Join(u.In, "+"))
-		if !strings.Contains(string(manual), "| `"+u.Field+"`") {
+		if !strings.Contains(string(manual), "`"+u.Field+"`") {
 			t.Errorf("docs/guides/write-a-plan.md does not say that %s has no effect", u.Field)
 		}
 	}

@@ -64,7 +64,7 @@ func (c *checker) rosters() {
 		if c.ref(path("team"), "teams", r.Team, true) {
 			team := c.p.Team(r.Team)
 			members = team.Members
-			if c.word(path("role"), string(r.Role), true, authority.All.Names()...) && !slices.Contains(team.Roles, r.Role) {
+			if c.word(path("role"), string(r.Role), true, authority.All.Names()...) && !c.p.MayServeAs(authority.SetOf(team.Roles...), r.Role) {
 				c.wrong(path("role"), fmt.Sprintf("team %s does not list the role %s; add it to the team's roles, or choose another team for this roster", words.QuoteInput(r.Team), r.Role))
 			}
 		}
@@ -173,9 +173,15 @@ func (c *checker) rules() {
 
 // staffed refuses a rule that no one, or too few people, could meet.
 func (c *checker) staffed(i int, r *authority.Rule) {
+	var held authority.Set
+	for role, people := range c.held {
+		if len(people) > 0 {
+			held |= authority.SetOf(authority.Role(role))
+		}
+	}
 	all := func(field string, roles []authority.Role) (people []string) {
 		for j, role := range roles {
-			if authority.SetOf(role) != 0 && len(c.held[string(role)]) == 0 {
+			if authority.SetOf(role) != 0 && isVacant(role, roles, held) {
 				c.wrong(at("authority", i, fmt.Sprintf("%s[%d]", field, j)), fmt.Sprintf("no team in the plan has both members and the role %s; add the role to a team's roles, or remove it from this rule", role))
 			}
 			people = append(people, c.held[string(role)]...)

@@ -106,8 +106,8 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"unknown kind":      {func(p *Plan) { p.Authority[0].Kinds = []string{"halt"} }, "authority[0].kinds[0]", "neither a kind"},
 		"rule's role":       {func(p *Plan) { p.Authority[0].Roles[0] = "king" }, "authority[0].roles[0]", `"king" is not an operator role`},
 		"role nobody holds": {func(p *Plan) { p.Authority[0].Roles = append(p.Authority[0].Roles, authority.Viewer) }, "authority[0].roles[3]", "no team in the plan has both members and the role viewer"},
-		"too few to agree":  {func(p *Plan) { p.Authority[4].Approvals = 3 }, "authority[4].approvals", "the rule needs 3 approvals from the role approver, but the plan's teams have only 2 besides the requester"},
-		"alone for good":    {func(p *Plan) { p.Authority[4].Approvals = 1 }, "authority[4].approvals", "1 is too few, because irreversible actions need at least 2 approvals"},
+		"too few to agree":  {func(p *Plan) { p.Authority[4] = destroyRule(3) }, "authority[4].approvals", "the rule needs 3 approvals from the role approver, but the plan's teams have only 2 besides the requester"},
+		"alone for good":    {func(p *Plan) { p.Authority[4] = destroyRule(1) }, "authority[4].approvals", "1 is too few, because irreversible actions need at least 2 approvals"},
 		"contradiction": {func(p *Plan) {
 			p.Authority = append(p.Authority, authority.Rule{Name: "other", Acts: []authority.Act{authority.Loosen}, Roles: []authority.Role{authority.Auditor}, Approvals: 1})
 		}, "authority[9]", `contradicts the rule "two-to-loosen"`},
@@ -349,4 +349,9 @@ func TestValidationIsBounded(t *testing.T) {
 		t.Errorf("%v for %d faults", took, len(faults))
 	}
 	t.Log(time.Since(began))
+}
+
+func destroyRule(approvals int) authority.Rule {
+	return authority.Rule{Name: "destroy", Acts: []authority.Act{authority.Irreversible}, Roles: []authority.Role{authority.Commander},
+		Approvals: approvals, Approvers: []authority.Role{authority.Approver}}
 }

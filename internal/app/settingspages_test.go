@@ -110,7 +110,7 @@ func TestSettings_SendTestToChannels(t *testing.T) {
 	v.presses("Send test to pager").reads("was delivered to pager")
 	broken.Store(true)
 	v.presses("Send test to pager").reads("was not delivered to pager", "503")
-	v.uploadsPlan(smallestPlan + "contacts: [{name: desk, audience: staff, channels: [{kind: webhook, address: '" + endpoint.URL + "'}]}]").reads("The plan was applied")
+	v.uploadsPlan(smallestPlan + "contacts: [{name: desk, audience: staff, channels: [{kind: webhook, address: '" + endpoint.URL + "'}]}]").presses("Apply plan").reads("The plan was applied")
 	if v.opens("/settings/channels").presses("Send test to desk"); v.at.Path != "/notices/n-1" {
 		t.Errorf("the test of a contact led to %s: %s", v.at, textOf(v.main()))
 	}
@@ -140,7 +140,10 @@ func TestSetup_CompletesInTheBrowser(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","mode":"shadow","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"trial"}`, nil)
 	v.opens("/").reads("Finish setup")
 	v.uploadsPlan("unknown: 1").reads("The plan was not applied", "plan.yaml").keeps("reason", "our first plan")
-	v.uploadsPlan(smallestPlan).reads("The plan was applied")
+	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"abuse"}`, nil)
+	v.uploadsPlan(smallestPlan).reads("After this, you cannot lift c-2 without a second operator", "ask bea to enroll").misses("The plan was applied")
+	v.opens("/plan").reads("No active plan")
+	v.uploadsPlan(smallestPlan).presses("Apply plan").reads("The plan was applied")
 	v.uploadsPlan(strings.Replace(smallestPlan, "acme", "globex", 1)).misses("The plan was applied").reads("Version 1")
 	in.visitor("/login").presses("Log in", "name", firstOperator, "password", password).misses("Finish setup").opens("/setup").reads("8 of 8 complete")
 	v.runs(in)

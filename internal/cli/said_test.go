@@ -16,7 +16,7 @@ func TestPrintedCommandsSayWhatToAdd(t *testing.T) {
 	r := f.run(t, "runs")
 	r.want(t, 0, "[exercise] leak", "andon playbooks runs done r-2 tell --note TEXT\n", "andon playbooks runs confirm r-2 stop\n")
 	f.run(t, "runs", "show", "r-2").want(t, 0, "without lifting its corrections: andon playbooks runs pause r-2 --reason TEXT")
-	f.run(t, "playbook", "ls").want(t, 0, `andon plan init plan`+"\n")
+	f.run(t, "playbook", "ls").want(t, 0, `andon plan init --from-installation plan`+"\n")
 }
 
 // An approved change of a list has a revision and no corrections, and no time is measured for it.

@@ -2,6 +2,8 @@ package console
 
 import (
 	"errors"
+	"slices"
+	"strings"
 
 	"andon/api"
 	"andon/api/client"
@@ -29,7 +31,7 @@ var planKinds = []struct {
 type planData struct {
 	Result settingsResult
 	plan.Report
-	Listed  searchedRows[plan.Finding]
+	Listed  searchedRows[plan.Cause]
 	Ask     *whomToAsk
 	InForce *api.PlanVersion // nil: there is none
 	Heads   []string
@@ -58,7 +60,7 @@ func (v *visit) showPlan(result settingsResult) error {
 	if err != nil {
 		return err
 	}
-	d.Listed = searchRows(v, "/plan", "Finding", d.Findings, func(f plan.Finding) string { return f.Subject + " " + f.Message })
+	d.Listed = searchRows(v, "/plan", "Finding", d.Causes(), describeCause)
 	for _, k := range planKinds {
 		d.Heads = append(d.Heads, k.Says)
 	}
@@ -82,6 +84,15 @@ func (v *visit) showPlan(result settingsResult) error {
 		}
 	}
 	return v.show("plan", "plan", "Plan", d)
+}
+
+// describeCause returns the text in which the search looks for a cause.
+func describeCause(cause plan.Cause) string {
+	var text strings.Builder
+	for _, f := range slices.Concat([]plan.Finding{cause.Finding}, cause.Similar, cause.Effects) {
+		text.WriteString(f.Subject + " " + f.Message + " ")
+	}
+	return text.String()
 }
 
 func (v *visit) showPlanPlaybooks() error {

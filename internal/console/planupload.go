@@ -3,12 +3,15 @@ package console
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"path"
 	"slices"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/internal/ops"
@@ -17,7 +20,9 @@ import (
 
 func planUploadRoutes() []route {
 	return []route{
-		{"POST /plan", (*visit).applyFirstPlan},
+		{"POST /plan", (*visit).uploadFirstPlan},
+		{"POST /plan/confirm", (*visit).confirmFirstPlan},
+		{"POST /plan/installation", (*visit).downloadInstallationPlan},
 		{"POST /plan/example", (*visit).downloadExamplePlan},
 	}
 }
@@ -47,6 +52,22 @@ func (v *visit) downloadExamplePlan() error {
 	if err != nil {
 		return err
 	}
+	return v.downloadPlan(files)
+}
+
+func (v *visit) downloadInstallationPlan() error {
+	seen, err := fetch(v, ops.Call(ops.GetObserved).WithFlag("skip_traffic", true))
+	if err != nil {
+		return err
+	}
+	files, err := plan.ForInstallation(seen, plan.PlaceholderOrg, v.Now())
+	if err != nil {
+		return v.rejectSettingsForm("download", problem("invalid_field", "Andon cannot write a plan for this installation: "+err.Error()), v.showPlan)
+	}
+	return v.downloadPlan(files)
+}
+
+func (v *visit) downloadPlan(files map[string][]byte) error {
 	archive, err := zipPlanFiles(files)
 	if err != nil {
 		return err
@@ -57,8 +78,17 @@ func (v *visit) downloadExamplePlan() error {
 	return err
 }
 
-// applyFirstPlan applies uploaded files. It never replaces a plan, because the page shows no comparison.
-func (v *visit) applyFirstPlan() error {
+// planConfirmation is an uploaded plan, and what the reader could no longer do alone under it.
+type planConfirmation struct {
+	api.PlanPreview
+	Plan     string // canonical JSON
+	Files    string // digest
+	Reason   string
+	Triggers int // how many apply corrections automatically
+}
+
+// uploadFirstPlan applies uploaded files, after a confirmation if they restrict the reader.
+func (v *visit) uploadFirstPlan() error {
 	if _, err := v.fetchReader(); err != nil { // before anything is parsed
 		return err
 	}
@@ -70,7 +100,35 @@ func (v *visit) applyFirstPlan() error {
 	if err != nil {
 		return err
 	}
-	first := api.NewPlan{Plan: canonical, Files: uploaded.FilesDigest(), Replaces: new(0), Reason: v.trimmedField("reason")}
+	first := api.NewPlan{Plan: canonical, Files: uploaded.FilesDigest(), Reason: v.trimmedField("reason")}
+	preview, err := send(v, ops.Send(ops.PreviewPlan, first))
+	if err != nil {
+		return v.rejectSettingsForm("apply", err, v.showPlan)
+	}
+	if len(preview.Restrictions) == 0 {
+		return v.applyFirstPlan(first)
+	}
+	d := &planConfirmation{PlanPreview: preview, Plan: string(canonical), Files: first.Files, Reason: first.Reason, Triggers: len(uploaded.Automatic())}
+	return v.show("plan-confirm", "plan", "Apply your first plan", d)
+}
+
+func (v *visit) confirmFirstPlan() error {
+	if _, err := v.fetchReader(); err != nil { // before anything is parsed
+		return err
+	}
+	const maxForm = 2 * plan.MaxBytes // JSON is longer than YAML.
+	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, maxForm)
+	err := v.r.ParseMultipartForm(maxForm)
+	canonical := jsontext.Value(v.r.PostFormValue("plan"))
+	if err != nil && !errors.Is(err, http.ErrNotMultipart) || !canonical.IsValid() {
+		return v.rejectSettingsForm("apply", problem("invalid_field", "The plan was not applied, because the form could not be read. Upload its files again."), v.showPlan)
+	}
+	return v.applyFirstPlan(api.NewPlan{Plan: canonical, Files: v.trimmedField("digest"), Reason: v.trimmedField("reason")})
+}
+
+// applyFirstPlan never replaces a plan, because the console shows no comparison.
+func (v *visit) applyFirstPlan(first api.NewPlan) error {
+	first.Replaces = new(0)
 	applied, err := send(v, ops.Send(ops.ApplyPlan, first))
 	if err != nil {
 		return v.rejectSettingsForm("apply", err, v.showPlan)

@@ -104,6 +104,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.restorations.Current = c.casework.Inbox.Counts.Current
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.fleet, c.preview)
+	c.alerts.ListUnreachable = c.notices.ListUnreachable
+	c.readiness.ObservePaging = c.alerts.ObservePaging
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain

@@ -15,6 +15,7 @@ import (
 var (
 	mayReadReadiness = allow("readiness.read", authority.All)
 	mayReadPlan      = allow("plan.read", authority.All)
+	mayApplyPlan     = allow("plan.apply", Deciders)
 )
 
 var GetReadiness = declare[None, plan.Report](Spec{
@@ -32,6 +33,7 @@ var GetObserved = declare[None, plan.Observed](Spec{
 	ID:         "getObserved",
 	Summary:    "Get the live data needed to check a plan before you apply it",
 	Permission: mayReadReadiness,
+	Params:     []Param{flag("skip_traffic", "set to true to leave out the traffic, which takes up to 3 seconds to collect")},
 	Returns:    "The gateways, models, operators, traffic and drills that the control plane knows",
 })
 
@@ -80,7 +82,7 @@ var ApplyPlan = declare[api.NewPlan, api.PlanVersion](Spec{
 	Summary: "Apply a plan",
 	Details: "The control plane validates the plan, and applies it only if the version that it replaces is still " +
 		"active. The active plan's rules determine who may apply it and which approvals are needed.",
-	Permission: allow("plan.apply", Deciders),
+	Permission: mayApplyPlan,
 	Params: []Param{
 		flag("break_glass", "set to true to skip the required approvals in an emergency, which alerts your team and requires a review"),
 	},
@@ -89,6 +91,16 @@ var ApplyPlan = declare[api.NewPlan, api.PlanVersion](Spec{
 	Responses: []Response{
 		{Status: http.StatusCreated, Body: api.PlanVersion{}, Text: "The new version"},
 	},
+})
+
+var PreviewPlan = declare[api.NewPlan, api.PlanPreview](Spec{
+	Route:      "POST /plan/preview",
+	ID:         "previewPlan",
+	Summary:    "Find out what you could no longer do alone under a plan",
+	Details:    "This changes nothing, and reads only the plan field of the request.",
+	Permission: mayApplyPlan,
+	ReadOnly:   true,
+	Returns:    "What the plan's approval rules would restrict",
 })
 
 var GetPlan = declare[None, api.PlanVersion](Spec{

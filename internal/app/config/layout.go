@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"andon/internal/lib/slicesx"
 )
@@ -89,6 +90,18 @@ func (l Layout) Node() string { return l.join("node.json") }
 
 // Restored marks a folder that andon backups restore has made, until the first start.
 func (l Layout) Restored() string { return l.join("restored") }
+
+// LastBackup is an empty file that andon backups create writes, so that the control plane knows of the backup.
+func (l Layout) LastBackup() string { return l.join("last-backup") }
+
+// FindLastBackup returns when the folder was last backed up. The time is zero if that is not known.
+func (l Layout) FindLastBackup() time.Time {
+	info, err := os.Stat(l.LastBackup())
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime().UTC()
+}
 
 // Lists is the folder of the control plane's lists.
 func (l Layout) Lists() string { return l.join("lists") }

@@ -30,7 +30,7 @@ func PlacementOf(name string) Placement {
 		"people.json", "alerts.json", "agent-sessions.jsonl", "limit-counts.jsonl", "lists", "attachments", "evidence", "signals", "notices", "blocked-prompts":
 		return Shared
 	case "cache", "gateway", "status-page", "running.json", "order.anchor", "operator.token", "readmit", "place", "restored",
-		"node.json", "checkpoint", "migrated", "handover", "dev.json", "emergency.key":
+		"node.json", "checkpoint", "migrated", "handover", "dev.json", "emergency.key", "last-backup":
 		return Local
 	}
 	switch {

@@ -15,6 +15,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/transfer"
 	"andon/internal/cli/term"
+	"andon/internal/lib/durable"
 	"andon/internal/lib/words"
 )
 
@@ -69,6 +70,10 @@ func (c *command) createBackup(cmd *cobra.Command, target string, o createOption
 	}
 	if err != nil {
 		return c.owned(err)
+	}
+	err = durable.WriteFile(conf.Layout().LastBackup(), nil, 0o600)
+	if err != nil && c.Output != "json" { // A backup of a read-only folder is still a backup.
+		c.Eprintf("%s The plan check will not know of this backup, because the data folder cannot be written: %v\n", term.Warning, err)
 	}
 	if c.Output == "json" {
 		return c.JSON(m)

@@ -208,7 +208,7 @@ func (b *backupWriter) files(ctx context.Context, dir string) error {
 			return nil
 		}
 		rel, err := filepath.Rel(dir, name)
-		if err != nil || rel == "ledger.db" || rel == "checkpoint" || name == l.Place() || name == l.Restored() || name == l.Node() {
+		if err != nil || rel == "ledger.db" || rel == "checkpoint" || name == l.Place() || name == l.Restored() || name == l.Node() || name == l.LastBackup() {
 			return err // the checkpoint could cover more entries than the copy of the ledger has
 		}
 		if isAboutPrompts(filepath.ToSlash(rel)) {

@@ -9,9 +9,8 @@ import (
 )
 
 var (
-	generateKey = words.NewVerb("emergency.generate_key", "emergency", "keygen")
-	signOrder   = words.NewVerb("emergency.sign", "emergency", "sign")
-	sendOrder   = words.NewVerb("emergency.send", "emergency", "send")
+	signOrder = words.NewVerb("emergency.sign", "emergency", "sign")
+	sendOrder = words.NewVerb("emergency.send", "emergency", "send")
 )
 
 // command is one command of this package.

@@ -42,7 +42,7 @@ control plane and on every gateway. Gateways that use a join token get it from t
 
 func (c *command) createSigningKey(file string) error {
 	if file == "" {
-		return term.Usagef(generateKey.With("-f", "emergency.key"), "-f is required. Name the file in which to save the new private key.")
+		return term.Usagef(term.CreateEmergencyKey.With("-f", "emergency.key"), "-f is required. Name the file in which to save the new private key.")
 	}
 	if _, err := os.Lstat(file); err == nil {
 		return fmt.Errorf("the file %s already exists, and Andon never overwrites a key; choose another file name", file)
@@ -59,6 +59,10 @@ func (c *command) createSigningKey(file string) error {
 	c.Printf("Public key: %s\n", public)
 	c.Printf("To trust the key, add this to andon.yaml on every gateway and on the control plane:\n")
 	c.Printf("  gateway:\n    emergency_trust: [%q]\n", public.String())
+	c.Printf("Then restart them.\n")
+	if conf, err := c.Installation("", ""); err == nil && len(conf.Gateway.Upstreams) > 0 { // The configuration is on this machine.
+		c.PrintNext(term.CheckConfig.With())
+	}
 	return nil
 }
 

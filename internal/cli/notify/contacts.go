@@ -60,7 +60,7 @@ func (c *command) contactsListCmd() *cobra.Command {
 func (c *command) listContacts(cmd *cobra.Command) error {
 	return term.List(c.Command, cmd, ops.Call(ops.ListContacts), term.Listing[api.ContactList, api.Contact]{
 		Items: func(list *api.ContactList) *[]api.Contact { return &list.Contacts },
-		Empty: term.Textf("No contacts found. Contacts come from your plan. To start from an example plan: %s", term.InitPlan.With("plan")),
+		Empty: term.Textf("No contacts found. Contacts come from your plan. If you have no plan yet, run: %s", words.FirstPlan()),
 		Head:  []string{"NAME", "AUDIENCE", "CHANNELS", "VERIFIED", "NOTE"},
 		Row:   c.formatContactRow,
 	})

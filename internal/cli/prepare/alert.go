@@ -188,7 +188,7 @@ func (c *command) printOnCall(o *api.OnCall) error {
 	switch {
 	case o.Plan == 0:
 		c.Printf("There are no on-call rosters, because no plan is active.\n")
-		c.PrintNext(term.InitPlan.With("plan"))
+		c.PrintNext(words.FirstPlan())
 		return nil
 	case len(o.Rosters) == 0:
 		c.Printf("The active plan has no on-call rosters. Add them to its rosters section.\n")

@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -32,78 +29,14 @@ approval rules, on-call rosters and contacts. It is a folder of YAML files that 
 Andon reads every .yaml and .yml file in the folder, up to 8 levels deep. It skips names that start
 with a dot and refuses symbolic links. A plan can have up to 200 files of 256 KiB each, and 4 MiB in
 total. Every field is described in docs/reference/plan.md.`
-	cmd.Example = "  andon plan init plan\n  andon plan check plan\n  andon plan apply plan --reason \"first plan\""
+	cmd.Example = "  andon plan init --from-installation plan\n  andon plan check plan\n  andon plan apply plan --reason \"first plan\""
 	return cmd
-}
-
-func (c *command) planInitCmd() *cobra.Command {
-	var example string
-	cmd := &cobra.Command{
-		Use: "init DIR", Short: "Create an example plan that you can adapt", Args: term.Exactly(1),
-		Long: `Write a complete example plan to a folder, along with a JSON Schema for your editor. The example
-"company" is for a small company that buys access to models, and "frontier" is for a developer of
-frontier models. Existing files are never overwritten.`,
-		Example: "  andon plan init plan\n  andon plan init --example frontier plan",
-		RunE:    func(_ *cobra.Command, args []string) error { return c.initPlan(args[0], example) },
-	}
-	cmd.Flags().StringVar(&example, "example", "company", "example plan to write: company or frontier")
-	return cmd
-}
-
-func (c *command) initPlan(dir, example string) error {
-	if !slices.Contains(plan.Examples, example) {
-		return term.Usagef("Use --example company or --example frontier.", "There is no example plan named %q.", example)
-	}
-	files, err := plan.Example(example, c.Now())
-	if err != nil {
-		return err
-	}
-	names := slices.Sorted(maps.Keys(files))
-	if err := vacant(dir); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("cannot create the folder %s: %w", dir, err)
-	}
-	for _, name := range names {
-		if err := term.WriteNew(filepath.Join(dir, name), files[name]); err != nil {
-			return fmt.Errorf("cannot write the example plan: %w", err)
-		}
-	}
-	if c.Output == "json" {
-		return c.JSON(map[string]any{"dir": dir, "example": example, "files": names})
-	}
-	c.Printf("Created an example plan in %s.\n", dir)
-	for _, name := range names {
-		c.Printf("  %s\n", filepath.Join(dir, name))
-	}
-	c.Printf("The plan is not ready until you adapt it and test its contacts and fallbacks.\n")
-	c.PrintNext(term.DiffPlan.With(dir))
-	return nil
-}
-
-// vacant returns an error if a folder already has a plan: two plans in one folder would be
-// read as one.
-func vacant(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("cannot read the folder %s: %w", dir, err)
-	}
-	for _, e := range entries {
-		if ext := strings.ToLower(filepath.Ext(e.Name())); ext == ".yaml" || ext == ".yml" || e.Name() == plan.SchemaFile {
-			return term.WithHint(fmt.Errorf("cannot write the example plan, because %s already exists", filepath.Join(dir, e.Name())), "Choose a folder that has no YAML files.")
-		}
-	}
-	return nil
 }
 
 // loadPlan reads the plan in a folder. It prints the faults of the plan with their positions;
 // the error then only sets the exit code.
 func (c *command) loadPlan(dir string) (*plan.Plan, error) {
-	createHint := term.Textf("To create an example plan, run: %s", term.InitPlan.With(dir))
+	createHint := term.Textf("To write a plan there, run: %s", words.InitPlan.With("--from-installation", dir))
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, term.Usagef(createHint, "Cannot open the plan's folder: %v.", err)
@@ -283,7 +216,8 @@ name and reason. If the active plan's rules require approval, the new plan waits
 corrections do not change. If the plan is not ready, Andon warns you but still applies it.
 
 Create the operators that the plan lists first. Andon refuses a plan under which nobody could assign
-roles.
+roles. Before a first plan, Andon says what you will no longer be able to do alone. Without a
+terminal, it prints that warning and goes ahead.
 
 Use --replaces to apply the plan only if the version that you compared it with is still active. Use
 --version to return to an earlier version.`,
@@ -324,6 +258,13 @@ func (c *command) applyPlan(cmd *cobra.Command, args []string, o applyOptions) e
 	if !cmd.Flags().Changed("replaces") {
 		o.replaces = seen
 	}
+	var restrictions []string
+	if old == nil {
+		restrictions, err = fetchRestrictions(cmd.Context(), cl, p)
+		if err != nil {
+			return err
+		}
+	}
 	if c.Output != "json" {
 		c.printChanges(changes, seen, old != nil && old.ProposesOnly)
 		differs := c.printAutomatic(old, p) || len(changes) > 0
@@ -332,12 +273,40 @@ func (c *command) applyPlan(cmd *cobra.Command, args []string, o applyOptions) e
 			differs = true
 		}
 		c.warnIfNotReady(cmd.Context(), cl, p, args)
+		if len(restrictions) > 0 {
+			c.Printf("\n")
+		}
+		for _, sentence := range restrictions {
+			c.PrintWarning("%s", sentence)
+		}
 		if c.Interactive && !o.yes && differs && !c.Confirm("Apply this plan?") {
 			c.Printf("Canceled. The plan was not applied.\n")
 			return term.Exits(term.ExitFailed, "not confirmed")
 		}
 	}
-	return c.sendPlan(cmd, p, o.replaces, o.reason, o.breakGlass)
+	if err := c.sendPlan(cmd, p, o.replaces, o.reason, o.breakGlass); err != nil {
+		return err
+	}
+	if c.Output == "json" { // After a failure, standard error must have only the error object.
+		for _, sentence := range restrictions {
+			c.Eprintf("%s %s\n", term.Warning, sentence)
+		}
+	}
+	return nil
+}
+
+// fetchRestrictions returns sentences about what the operator could no longer do alone under a plan.
+func fetchRestrictions(ctx context.Context, cl *term.Client, p *plan.Plan) ([]string, error) {
+	canonical, err := p.Canonical()
+	if err != nil {
+		return nil, err
+	}
+	preview, err := term.Do(ctx, cl, ops.Send(ops.PreviewPlan, api.NewPlan{Plan: canonical}))
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	if isProblem && (problem.Status == http.StatusNotFound || problem.Status == http.StatusMethodNotAllowed) { // an older control plane
+		return []string{"After this, you may be unable to lift corrections or change the plan without a second operator."}, nil
+	}
+	return preview.Restrictions, err
 }
 
 // loadPlanToApply returns the plan in the folder that args names, or else an earlier version.
@@ -375,6 +344,9 @@ func (c *command) printAppliedPlan(v *api.PlanVersion) error {
 	}
 	if v.Version > 1 && !v.Unchanged {
 		c.PrintUndo(term.ApplyPlan.With("--version", strconv.Itoa(v.Version-1)))
+	}
+	if v.Version == 1 && !v.Unchanged {
+		c.PrintNext(words.CheckPlan.With())
 	}
 	return nil
 }

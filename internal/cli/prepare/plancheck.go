@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -22,6 +23,7 @@ import (
 type checkOptions struct {
 	offline bool
 	matrix  bool
+	all     bool
 	sarif   string
 }
 
@@ -45,6 +47,7 @@ plan or the command is invalid, and 0 otherwise. To accept a blocking finding fo
 	f := cmd.Flags()
 	f.BoolVar(&o.offline, "offline", false, "check only the plan's files, without contacting the control plane")
 	f.BoolVar(&o.matrix, "matrix", false, "also show which corrections mitigate each threat, narrowest first")
+	f.BoolVar(&o.all, "all", false, "list every finding separately, instead of grouping those with the same cause")
 	f.StringVar(&o.sarif, "sarif", "", "write the findings as SARIF 2.1.0 to this `file` (- for standard output)")
 	return cmd
 }
@@ -69,12 +72,27 @@ func (c *command) checkPlan(cmd *cobra.Command, args []string, o checkOptions) e
 	case c.Output == "json":
 		err = c.JSON(r)
 	case o.sarif != "-":
-		c.printReadiness(r, o.matrix, o.sarif)
+		c.printReadiness(r, o)
+		if r.Ready && len(args) == 1 {
+			c.suggestFirstApply(cmd, args[0])
+		}
 	}
 	if err == nil && r.Blocking > 0 {
 		err = term.Exits(term.ExitFailed, "not ready")
 	}
 	return err
+}
+
+// suggestFirstApply suggests applying the plan in a folder if no plan is active yet.
+func (c *command) suggestFirstApply(cmd *cobra.Command, dir string) {
+	cl, err := c.Client()
+	if err != nil {
+		return
+	}
+	if active, err := c.planInForce(cmd, cl); err == nil && active == nil {
+		c.Printf("\n")
+		c.PrintNext(term.ApplyPlan.With(dir, "--reason", "first plan"))
+	}
 }
 
 // checked returns the readiness report on the plan in a folder, or on the plan in force.
@@ -187,7 +205,7 @@ func (c *command) writeSARIF(r *plan.Report, args []string, to string) error {
 }
 
 // printReadiness prints a report as text: the verdict, then the findings.
-func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
+func (c *command) printReadiness(r *plan.Report, o checkOptions) {
 	verdict := "READY"
 	switch {
 	case r.Blocking > 0:
@@ -200,14 +218,22 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 		what = "Version " + r.Version + " of the plan for " + r.Org
 	}
 	c.Printf("%s is %s.\n", what, verdict)
-	term.Row(c.Command, "Findings", fmt.Sprintf("%d blocking, %s, %s, %d waived", r.Blocking, words.Plural(int64(r.Warnings), "warning"), words.Plural(int64(r.Notes), "note"), r.Waived))
+	causes := r.Causes()
+	if o.all {
+		causes = slicesx.Map(r.Findings, func(f plan.Finding) plan.Cause { return plan.Cause{Finding: f, Severity: f.Level} })
+	}
+	counts := fmt.Sprintf("%d blocking, %s, %s, %d waived", r.Blocking, words.Plural(int64(r.Warnings), "warning"), words.Plural(int64(r.Notes), "note"), r.Waived)
+	if len(causes) < len(r.Findings) {
+		counts += ", with " + words.Plural(int64(len(causes)), "cause") + " (--all lists each finding)"
+	}
+	term.Row(c.Command, "Findings", counts)
 	term.Row(c.Command, "Score", fmt.Sprintf("%d of 100", r.Score.Value))
 	for _, d := range r.Drills {
 		term.Row(c.Command, words.Capital(d.What)+" drill", term.Prose(d.Text()))
 	}
 	c.Wrapped("", "", r.Score.How)
-	for i := range r.Findings {
-		c.printFinding(&r.Findings[i])
+	for i := range causes {
+		c.printCause(&causes[i])
 	}
 	c.printNotMade(r)
 	if len(r.Together) > 0 {
@@ -217,12 +243,12 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 		}
 	}
 	c.printUnused(r.NotImplemented)
-	if matrix {
+	if o.matrix {
 		c.Printf("\n")
 		c.printMatrix(&r.Matrix, r.Observed)
 	}
-	if sarif != "" {
-		c.Printf("\nWrote the SARIF report to %s.\n", sarif)
+	if o.sarif != "" {
+		c.Printf("\nWrote the SARIF report to %s.\n", o.sarif)
 	}
 	for _, f := range r.Findings {
 		if f.Blocks() {
@@ -232,22 +258,33 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	}
 }
 
-// printFinding prints a finding, its fix or waiver, and the rule and subject that identify it.
-func (c *command) printFinding(f *plan.Finding) {
-	if w := f.Waiver; w != nil {
-		c.Printf("\nWaived: %s\n", term.Prose(f.Message))
+// shownSimilar is how many other findings of its rule are printed with a cause.
+const shownSimilar = 4
+
+// printCause prints a cause with its fix or waiver, and the rule and subject that identify its first finding.
+func (c *command) printCause(cause *plan.Cause) {
+	if w := cause.Waiver; w != nil {
+		c.Printf("\nWaived: %s\n", term.Prose(cause.Message))
 		c.Printf("  Waiver  %s, by %s until %s: %s\n", w.ID, w.By, w.Until.UTC().Format("2006-01-02 15:04 UTC"), w.Reason)
 	} else {
-		c.Printf("\n%s %s\n", labelFinding(f), term.Prose(f.Message))
-		c.Printf("  Fix     %s\n", term.Prose(f.Do))
+		c.Printf("\n%s %s\n", labelLevel(cause.Severity), term.Prose(cause.Message))
+		if len(cause.Similar) > 0 {
+			subjects := slicesx.Map(cause.Similar, func(f plan.Finding) string { return f.Subject })
+			c.Printf("  Also    %s\n", words.Few(subjects, shownSimilar))
+		}
+		if len(cause.Effects) > 0 {
+			rules := slicesx.SortUnique(slicesx.Map(cause.Effects, func(f plan.Finding) string { return f.Rule }))
+			c.Printf("  Causes  %s (%s)\n", words.Plural(int64(len(cause.Effects)), "other finding"), strings.Join(rules, ", "))
+		}
+		c.Printf("  Fix     %s\n", term.Prose(cause.Do))
 	}
-	c.Printf("  Rule    %s\n", words.Join("  ", f.Rule, f.Subject, f.At.String()))
+	c.Printf("  Rule    %s\n", words.Join("  ", cause.Rule, cause.Subject, cause.At.String()))
 }
 
-// labelFinding returns the level of a finding as a label with its color.
-func labelFinding(f *plan.Finding) term.Text {
-	label := words.Capital(string(f.Level)) + ":"
-	switch f.Level {
+// labelLevel returns the level of a finding as a label with its color.
+func labelLevel(level plan.Level) term.Text {
+	label := words.Capital(string(level)) + ":"
+	switch level {
 	case plan.Blocking:
 		return term.Textf("%s", term.Alarm(label))
 	case plan.Warning:

@@ -67,7 +67,7 @@ false_positive or benign.`,
 func (c *command) listTriggers(cmd *cobra.Command) error {
 	return term.List(c.Command, cmd, ops.Call(ops.ListTriggers), term.Listing[api.TriggerList, api.Trigger]{
 		Items:  func(list *api.TriggerList) *[]api.Trigger { return &list.Triggers },
-		Empty:  term.Textf("No triggers are active. To start from an example plan, run: %s", term.InitPlan.With("plan")),
+		Empty:  term.Textf("No triggers are active. Triggers come from your plan. If you have none yet, run: %s", words.FirstPlan()),
 		Head:   []string{"NAME", "STATE", "CONDITION", "FIRINGS", "LAST FIRING", "ACTION"},
 		Row:    c.formatTriggerRow,
 		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},

@@ -82,7 +82,7 @@ func (c *command) playbookListCmd() *cobra.Command {
 func (c *command) printPlaybooks(list *api.PlaybookList) error {
 	if len(list.Playbooks) == 0 {
 		c.Printf("No playbooks found. Playbooks come from your incident response plan.\n")
-		c.Printf("To start from an example plan: %s\n", term.InitPlan.With("plan"))
+		c.Printf("If you have no plan yet, run: %s\n", words.FirstPlan())
 		return nil
 	}
 	rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "CONTAINMENT", "DECLARED TEST", "RUNS", "PURPOSE"}}

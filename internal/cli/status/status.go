@@ -91,6 +91,9 @@ func (c *command) showStatus(ctx context.Context, watch bool, from string) error
 	} else {
 		c.PrintNextText(nextCommand)
 	}
+	if len(s.Waiting) == 0 && len(s.Restorations) == 0 {
+		c.printProductionSteps(ctx, cl)
+	}
 	return nil
 }
 

@@ -37,6 +37,8 @@ type Config struct {
 	Revocations string // file outside of the data folder that lists what access has ended; "": none
 	Restored    string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
+	LastBackup func() time.Time // returns when the data folder was last backed up; nil or zero: that is not known
+
 	Term    uint64                    // of this control plane's leadership; 0: it is the only one, on SQLite
 	Version string                    // of this program
 	Served  bool                      // the caller serves Handler at the address Listen, so Start opens no listener

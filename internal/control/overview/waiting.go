@@ -10,7 +10,6 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
-	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -320,48 +319,17 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		}
 		out = append(out, t)
 	}
-	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, alertevent.Page) }) {
-		if people := m.withoutContact(); len(people) > 0 {
-			summary := "Andon may be unable to page " + strings.Join(people, ", ") + " (on call)"
-			out = append(out, m.forAdministrators(api.WaitingItem{
-				Kind:    "alerts",
-				Action:  words.ListAlerts.With("--help"),
-				Route:   ops.ListAlerts.Spec.RequestLine(),
-				Summary: summary,
-				Says:    summary + ". Add a contact with that name to the plan, or add an endpoint for \"page\" events to control.alerts",
-			}))
-		}
+	if people := m.duty.Unpageable; err == nil && len(people) > 0 {
+		summary := "Andon is unable to page " + strings.Join(people, ", ") + " (on call)"
+		out = append(out, m.forAdministrators(api.WaitingItem{
+			Kind:    "alerts",
+			Action:  words.ListAlerts.With("--help"),
+			Route:   ops.ListAlerts.Spec.RequestLine(),
+			Summary: summary,
+			Says:    summary + ". Add a contact with that name to the plan, or a working endpoint for \"page\" events to control.alerts",
+		}))
 	}
 	return out, err
-}
-
-// withoutContact returns the first person on call of each roster, unless a channel of their contact works as far as is known.
-func (m *maker) withoutContact() (people []string) {
-	if m.current.Plan == nil {
-		return nil
-	}
-	for _, r := range m.duty.Rosters {
-		if len(r.OnCall) > 0 && !slices.Contains(people, r.OnCall[0]) {
-			people = append(people, r.OnCall[0])
-		}
-	}
-	named := false
-	for i := range m.current.Plan.Contacts {
-		named = named || slices.Contains(people, m.current.Plan.Contacts[i].Name)
-	}
-	if !named {
-		return people
-	}
-	got, err := read(m, ops.Call(ops.ListContacts))
-	if err != nil {
-		return nil
-	}
-	for _, c := range got.Contacts {
-		if slices.ContainsFunc(c.Channels, func(x api.ContactChannel) bool { return x.Kind != "phone" && x.Trouble == "" }) {
-			people = slices.DeleteFunc(people, func(name string) bool { return name == c.Name })
-		}
-	}
-	return people
 }
 
 // whole returns a correction as it acts with the stops of its dependent systems, if that is known.

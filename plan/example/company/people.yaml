@@ -67,13 +67,6 @@ authority:
     approvers: [approver, commander]
     within: 30m
     then: stay
-  - name: never-alone-for-good
-    acts: [irreversible]
-    roles: [commander]
-    approvals: 2
-    approvers: [approver]
-    within: 7d
-    then: lapse
   - name: the-commander-decides
     acts: [decide]  # Responders can still answer the decision steps of playbooks.
     roles: [commander]

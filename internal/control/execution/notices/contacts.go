@@ -93,7 +93,7 @@ func (c *Service) contact(name string) (*directory, *plan.Contact, error) {
 	p := api.NewProblem("not_found", "The active plan has no contact named "+words.QuoteInput(name)+".")
 	names := slices.Sorted(maps.Keys(dir.contacts))
 	if p.Allowed = names[:min(len(names), maxListed)]; dir.plan == nil {
-		p.Detail, p.Hint = "There are no contacts because no incident response plan has been applied.", "To start from an example plan: andon plan init plan"
+		p.Detail, p.Hint = "There are no contacts because no incident response plan has been applied.", "To write a plan, run: "+words.FirstPlan().Command()
 	}
 	return nil, nil, p.WithNear(name)
 }

@@ -58,7 +58,7 @@ func PlaybookNamed(s *state.State, name string) (*playbook.Playbook, error) {
 	p := core.Planned(s)
 	if p == nil {
 		e := api.NewProblem("not_found", "Playbook "+strconv.Quote(api.Short(name))+" was not found because no plan has been applied.")
-		e.Hint = "To start from an example plan: andon plan init plan"
+		e.Hint = "To write a plan, run: " + words.FirstPlan().Command()
 		return nil, e
 	}
 	var names []string

@@ -48,6 +48,7 @@ func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
 		Events:  e.Events,
 		State:   Ready,
 		Last:    progress.last,
+		Tested:  progress.tested,
 		Failing: progress.failing,
 		Error:   progress.err,
 		Tries:   progress.tries,
@@ -107,6 +108,7 @@ func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
 		return v, nil
 	}
 	v.Delivered = true
+	e.note(func(p *alertProgress) { p.tested = now })
 	e.again.Store(true)
 	if c.alertOff(e) {
 		_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {

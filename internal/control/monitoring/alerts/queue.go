@@ -72,7 +72,8 @@ type queued struct {
 
 // alertProgress is the state of an endpoint's deliveries.
 type alertProgress struct {
-	testErr string // why the last test failed, until a test or an alert is delivered
+	testErr string    // why the last test failed, until a test or an alert is delivered
+	tested  time.Time // when a test was last delivered
 	last    *api.AlertDelivered
 	failing time.Time // since when; zero: it works
 	alarmed bool

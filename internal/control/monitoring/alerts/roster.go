@@ -139,8 +139,9 @@ func (c *Service) getOnCall(cl *core.Call) (api.OnCall, error) {
 			o.Trouble = err.Error()
 		}
 		v.Rosters = append(v.Rosters, o)
-		v.People = append(v.People, unable(r, on, held)...)
+		v.People = append(v.People, unable(p, r, on, held)...)
 	}
+	v.Unpageable = c.findUnpageable(p, v.Rosters)
 	duties := c.rosters.dutiesOf(p)
 	for i := range duties {
 		d := &duties[i]
@@ -168,7 +169,7 @@ func contactOf(p *plan.Plan, team string) string {
 }
 
 // unable returns the people of a roster who lack an account or its role.
-func unable(r *plan.Roster, on []string, held map[string]authority.Set) []api.OnCallPerson {
+func unable(p *plan.Plan, r *plan.Roster, on []string, held map[string]authority.Set) []api.OnCallPerson {
 	var out []api.OnCallPerson
 	seen := map[string]bool{}
 	for i := range r.Shifts {
@@ -181,7 +182,7 @@ func unable(r *plan.Roster, on []string, held map[string]authority.Set) []api.On
 			switch roles, has := held[name]; {
 			case !has:
 				x.Trouble = "has no operator account"
-			case !roles.Has(r.Role):
+			case !p.MayServeAs(roles, r.Role):
 				x.Trouble = fmt.Sprintf("is on call as %s but has the role %s", r.Role, roles)
 				if roles == 0 {
 					x.Trouble = fmt.Sprintf("is on call as %s but has no role", r.Role)

@@ -18,8 +18,13 @@ type Service struct {
 	operators *operators.Service
 	Alerts    alerts
 	rosters   rosterWatch
-	reminded  time.Time // when Remind last looked; used only by it
-	reviewed  time.Time // when it last found nothing due, after-action reviews included
+
+	// ListUnreachable returns the plan's contacts without a working channel. It is set before the control plane
+	// starts, and called without locks.
+	ListUnreachable func() []string
+
+	reminded time.Time // when Remind last looked; used only by it
+	reviewed time.Time // when it last found nothing due, after-action reviews included
 }
 
 // New returns the service.

@@ -75,7 +75,7 @@ func (c *Service) takeShift(cl *core.Call, b api.TakeShift) (api.OnCall, error) 
 			switch {
 			case !slices.Contains(on, b.From) || b.From == cl.Op.Name || b.Roster != "" && b.Roster != r.Name:
 				continue
-			case !cl.Op.Roles.Has(r.Role):
+			case !p.MayServeAs(cl.Op.Roles, r.Role):
 				lacks = append(lacks, string(r.Role))
 				continue
 			}

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/plan"
 )
@@ -37,7 +38,7 @@ func (c *Service) getReadiness(cl *core.Call) (plan.Report, error) {
 	})
 	if p == nil {
 		x := api.NewProblem("no_plan", "There is no active plan to check.")
-		x.Hint = "Write a plan and apply it first. To start from an example, run: andon plan init plan"
+		x.Hint = "Write a plan and apply it first. To write one for this installation, run: " + words.FirstPlan().Command()
 		return plan.Report{}, x
 	}
 	seen := c.observed(cl.R.Context(), true)
@@ -48,7 +49,11 @@ func (c *Service) getReadiness(cl *core.Call) (plan.Report, error) {
 
 // getObserved returns what is needed to check a plan folder.
 func (c *Service) getObserved(cl *core.Call) (plan.Observed, error) {
-	return c.observed(cl.R.Context(), true), nil
+	skipTraffic, err := cl.Flag("skip_traffic", "true")
+	if err != nil {
+		return plan.Observed{}, err
+	}
+	return c.observed(cl.R.Context(), !skipTraffic), nil
 }
 
 func (c *Service) listReadinessRules(cl *core.Call) (api.ReadinessRuleList, error) {

@@ -32,6 +32,7 @@ import (
 func (c *Service) planRoutes() []core.Route {
 	return []core.Route{
 		core.Handle(ops.ApplyPlan, c.applyPlan),
+		core.HandleBody(ops.PreviewPlan, c.previewPlan),
 		core.Handle(ops.GetPlan, c.getPlan),
 		core.Handle(ops.ListPlanVersions, c.listPlanVersions),
 		core.Handle(ops.GetPlanVersion, c.getPlanVersion),
@@ -60,6 +61,21 @@ func planFaulty(err error) error {
 	return p
 }
 
+// parseNewPlan reads and validates the plan in a request.
+func parseNewPlan(raw jsontext.Value) (*plan.Plan, error) {
+	if len(raw) == 0 {
+		return nil, api.BadField("plan", "The plan is missing from the request. Send it as JSON in the plan field.")
+	}
+	p, err := plan.Parse(raw)
+	if err == nil {
+		err = p.ValidateNew()
+	}
+	if err != nil {
+		return nil, planFaulty(err)
+	}
+	return p, nil
+}
+
 // applyPlan puts a plan in force, with approvals if the rules demand them. The whole plan is
 // checked again: checks by the client do not count.
 func (c *Service) applyPlan(cl *core.Call) (api.PlanVersion, error) {
@@ -81,15 +97,9 @@ func (c *Service) applyPlan(cl *core.Call) (api.PlanVersion, error) {
 	if b.Files != "" && (len(b.Files) != 64 || strings.Trim(b.Files, "0123456789abcdef") != "") {
 		return api.PlanVersion{}, api.BadField("files", "The digest of the plan's files must be a SHA-256 hash in lowercase hexadecimal.")
 	}
-	if len(b.Plan) == 0 {
-		return api.PlanVersion{}, api.BadField("plan", "The plan is missing from the request. Send it as JSON in the plan field.")
-	}
-	p, err := plan.Parse(b.Plan)
-	if err == nil {
-		err = p.ValidateNew()
-	}
+	p, err := parseNewPlan(b.Plan)
 	if err != nil {
-		return api.PlanVersion{}, planFaulty(err)
+		return api.PlanVersion{}, err
 	}
 	what, kept, err := c.planWhat(cl.R.Context(), p, &b)
 	if err != nil {
@@ -294,7 +304,7 @@ func (c *Service) getPlan(cl *core.Call) (api.PlanVersion, error) {
 	})
 	if version == 0 {
 		p := api.NewProblem("no_plan", "No plan is active yet. Until you apply one, the built-in rules let one operator take any reversible action without approval.")
-		p.Hint = "To start from an example plan, run: andon plan init plan"
+		p.Hint = "To write a plan for this installation, run: " + words.FirstPlan().Command()
 		return api.PlanVersion{}, p
 	}
 	v, err := c.showPlan(cl, version)

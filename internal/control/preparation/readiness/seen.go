@@ -40,6 +40,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	}
 	slices.SortFunc(o.Models, func(a, b plan.Served) int { return strings.Compare(a.Name, b.Name) })
 	o.ReviewDue = c.reviewDue()
+	o.Setup = c.observeSetup()
 	return core.Read(c.Core, func(s *state.State) plan.Observed {
 		now := c.Cfg.Now()
 		if last := s.Plan.Last(); last != nil {
@@ -95,6 +96,21 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 		}
 		return o
 	})
+}
+
+// observeSetup returns what the installation has prepared apart from its plan. The caller must not hold a lock.
+func (c *Service) observeSetup() *plan.Setup {
+	setup := &plan.Setup{Paging: c.ObservePaging(), EmergencyKeys: len(c.Cfg.Emergency)}
+	if c.Cfg.LastBackup != nil {
+		setup.LastBackup = c.Cfg.LastBackup()
+	}
+	held := core.Read(c.Core, func(s *state.State) []plan.DrillHeld { return s.Drills.Held() })
+	for _, drill := range held {
+		if drill.What == plan.DrillRestore && drill.Passed { // Unlike the data folder, the ledger outlasts a failover.
+			setup.LastBackup = timex.Later(setup.LastBackup, drill.At)
+		}
+	}
+	return setup
 }
 
 // orgsSeen returns the orgs with valid keys, each with the highest criticality of its keys.

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/trust"
+	"andon/plan"
 )
 
 // Service is this package's part of a control plane.
@@ -15,6 +16,9 @@ type Service struct {
 	*core.Core
 	fleet *fleet.Service
 	trust *trust.Service
+
+	// ObservePaging returns how people can be paged. It is set before the control plane starts, and called without locks.
+	ObservePaging func() plan.Paging
 }
 
 // New returns the service.

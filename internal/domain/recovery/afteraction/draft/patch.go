@@ -16,6 +16,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 	"andon/plan"
 	"andon/playbook"
@@ -50,7 +51,7 @@ type patcher struct {
 func (f *Facts) proposePatch(threats []string) api.PlanPatch {
 	if f.Plan == nil {
 		return api.PlanPatch{
-			Says: "No response plan is active, so Andon cannot propose changes. To create one: andon plan init plan",
+			Says: "No response plan is active, so Andon cannot propose changes. To create one: " + words.FirstPlan().Command(),
 		}
 	}
 	p := &patcher{Facts: f, name: PatchName(f.Row.ID), threats: threats}

@@ -1,0 +1,70 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"andon/internal/lib/credential"
+	"andon/order"
+)
+
+// CheckKeysAndFiles checks the public keys, and reads the files, that the control plane or the gateway would only read
+// when it starts. It changes nothing.
+func (c *Config) CheckKeysAndFiles(control, gateway bool) error {
+	k := &checker{c: c}
+	k.checkPublicKeys("gateway.emergency_trust", c.Gateway.EmergencyTrust)
+	if control {
+		k.checkCertificates("control.tls", "control.bus_tls", "control.reports.tls")
+	}
+	if gateway {
+		k.checkPublicKeys("gateway.trust", c.Gateway.Trust)
+		k.checkCertificates("gateway.tls", "gateway.admin_tls", "gateway.ext_proc.tls")
+		k.checkReadable("gateway.geoip", c.Gateway.GeoIP)
+		for i, upstream := range c.Gateway.Upstreams {
+			path := fmt.Sprintf("gateway.upstreams[%d]", i)
+			k.checkAuthorities(path+".ca", upstream.CA)
+			k.checkReadable(path+".auth.credentials_file", upstream.Auth.CredentialsFile)
+		}
+	}
+	return errors.Join(k.errs...)
+}
+
+func (k *checker) checkPublicKeys(path string, keys []string) {
+	for i, key := range keys {
+		if _, err := order.ParsePublicKey(key); err != nil {
+			k.fail(fmt.Sprintf("%s[%d]", path, i), err.Error())
+		}
+	}
+}
+
+func (k *checker) checkCertificates(paths ...string) {
+	for _, path := range paths {
+		tls := k.c.TLS(path)
+		k.checkAuthorities(path+".client_ca", tls.ClientCA)
+		if tls.Cert == "" || tls.Key == "" {
+			continue
+		}
+		if _, err := credential.ReadKeyPair(tls.Cert, tls.Key); err != nil {
+			k.fail(path+".cert", err.Error())
+		}
+	}
+}
+
+func (k *checker) checkAuthorities(path, file string) {
+	if file == "" {
+		return
+	}
+	if _, err := credential.ReadPool(file); err != nil {
+		k.fail(path, err.Error())
+	}
+}
+
+func (k *checker) checkReadable(path, file string) {
+	if file == "" {
+		return
+	}
+	if _, err := os.Stat(file); err != nil {
+		k.fail(path, "cannot read the file: "+err.Error())
+	}
+}

@@ -1,0 +1,101 @@
+//go:build slow
+
+package app
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/app/running"
+	"andon/internal/sim/sink"
+	"andon/order"
+	"andon/plan"
+)
+
+func TestGuide_GoToProduction(t *testing.T) {
+	t.Parallel()
+	secret := sink.NewSecret()
+	pager, err := sink.New(secret, time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	webhook := httptest.NewServer(pager)
+	t.Cleanup(webhook.Close)
+
+	g := serveForGuide(t, guideConfig)
+	token := regexp.MustCompile(`op_\S+`)
+	invitation := token.FindString(g.mustRun("andon operators create lead-1 --role commander"))
+	lead := token.FindString(g.mustRun("ANDON_TOKEN=" + invitation + " andon operators enroll"))
+
+	editConfiguration := func() {
+		publicKey := readEmergencyKey(t, g.dir)
+		text := strings.NewReplacer(
+			"control:\n", fmt.Sprintf("control:\n  alerts: [{name: pager, url: %q, secret: %q}]\n", webhook.URL, secret),
+			"gateway:\n", fmt.Sprintf("gateway:\n  emergency_trust: [%q]\n", publicKey),
+		).Replace(g.mustRun("cat andon.yaml"))
+		g.writeFile("andon.yaml", text)
+	}
+	const statusAfterRestart = "andon status  # after the restart"
+	g.followGuide(guideWalk{
+		page:        "docs/guides/go-to-production.md",
+		maxCommands: 14, // The restart is the 15th.
+		before:      map[string]func(){"andon config check": editConfiguration, statusAfterRestart: g.restart},
+		unhinted:    []string{statusAfterRestart, "andon backups create"}, // The hint has today's date.
+		varying:     regexp.MustCompile(`andon-\d{4}-\d\d-\d\d|HTTP 20\d`),
+	})
+
+	var report plan.Report
+	if err := json.Unmarshal([]byte(g.mustRun("andon plan check -o json")), &report); err != nil {
+		t.Fatal(err)
+	}
+	if !report.Ready || report.Waived > 0 {
+		t.Errorf("ready: %t, with %d waivers", report.Ready, report.Waived)
+	}
+	for _, finding := range report.Findings {
+		if finding.Subject == "backup" || finding.Subject == "emergency-key" {
+			t.Errorf("the guide leaves this finding: %s", finding.Message)
+		}
+	}
+	if len(pager.Taken()) == 0 {
+		t.Error("the pager received no alert")
+	}
+	if status := g.mustRun("andon status"); strings.Contains(status, "next:") {
+		t.Errorf("the status still has a next step:\n%s", status)
+	}
+
+	// The two operators can work under the plan.
+	g.mustRun("andon block org=globex --reason abuse")
+	g.awaitOutput("andon lift c-1 --reason fixed", "needs approval")
+	g.mustRun("ANDON_TOKEN=" + lead + " andon approvals approve a-1")
+	g.awaitOutput("andon status", "No active corrections")
+}
+
+func readEmergencyKey(t *testing.T, dir string) string {
+	t.Helper()
+	key, err := order.LoadOrCreate(filepath.Join(dir, "emergency.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key.Public().String()
+}
+
+// restart stops andon serve, and starts it again with the configuration file as it is now.
+func (g *guideSite) restart() {
+	g.t.Helper()
+	process, err := running.Read(filepath.Join(g.dir, "andon-data", "running.json"))
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	g.mustRun(fmt.Sprint("kill ", process.PID))
+	g.awaitOutput(fmt.Sprintf("kill -0 %d 2>/dev/null || echo stopped", process.PID), "stopped")
+	openShell(g.t, findProgram(g.t), g.dir).run("unset ANDON_SIM_LISTEN; andon serve >restart.log 2>&1 &")
+	g.awaitOutput("cat restart.log", "Andon is running")
+	g.awaitOutput("andon status", "1 of 1 gateways is up to date")
+}

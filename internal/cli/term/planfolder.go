@@ -1,0 +1,22 @@
+package term
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"andon/plan"
+)
+
+// FindPlanFile returns a file that shows that a folder already has a plan. It returns "" if there is none, or if the
+// folder cannot be read.
+func FindPlanFile(dir string) string {
+	entries, _ := os.ReadDir(dir) // Whoever writes to the folder reports the error.
+	for _, entry := range entries {
+		extension := strings.ToLower(filepath.Ext(entry.Name()))
+		if extension == ".yaml" || extension == ".yml" || entry.Name() == plan.SchemaFile {
+			return filepath.Join(dir, entry.Name())
+		}
+	}
+	return ""
+}

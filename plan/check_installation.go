@@ -1,0 +1,69 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// Setup is what an installation has prepared apart from its plan.
+type Setup struct {
+	Paging        Paging    `json:"paging"`
+	EmergencyKeys int       `json:"emergency_keys"`       // number of keys in the control plane's gateway.emergency_trust
+	LastBackup    time.Time `json:"last_backup,omitzero"` // when a backup was last created, or restored in a drill; missing: never
+}
+
+// Paging is what a control plane knows about the ways in which it pages people.
+type Paging struct {
+	HasEndpoint bool     `json:"has_endpoint"`          // an alert endpoint takes pages, and is neither failing nor disabled
+	Unreachable []string `json:"unreachable,omitempty"` // contacts of the active plan that have no working channel
+	Substitutes []string `json:"substitutes,omitempty"` // operators who have taken over a shift
+}
+
+// FindUnpageable returns those of the people whom Andon cannot page. A page reaches a person through an alert
+// endpoint, or through the contact that has their name.
+func (p *Plan) FindUnpageable(people []string, paging Paging) []string {
+	if paging.HasEndpoint {
+		return nil
+	}
+	return slicesx.Filter(people, func(name string) bool {
+		contact := slicesx.Find(p.Contacts, func(c Contact) bool { return c.Name == name })
+		hasChannel := slices.ContainsFunc(contact.Channels, func(ch Channel) bool { return ch.Kind != "phone" })
+		return !hasChannel || slices.Contains(paging.Unreachable, name)
+	})
+}
+
+func needsSetup(o *Observed) string {
+	switch {
+	case !o.Made():
+		return noServer
+	case o.Setup == nil:
+		return "the control plane runs an older release"
+	}
+	return ""
+}
+
+// checkSetup checks that people can be paged, and that the installation can survive the loss of its control plane.
+func (g *gate) checkSetup() {
+	setup := g.seen.Setup
+	if setup == nil {
+		return
+	}
+	// Every shift counts, so that the result does not depend on the hour of the check.
+	people := slices.Clone(setup.Paging.Substitutes)
+	for _, roster := range g.p.Rosters {
+		for _, shift := range roster.Shifts {
+			if len(shift.People) > 0 {
+				people = append(people, shift.People[0])
+			}
+		}
+	}
+	unpageable := g.p.FindUnpageable(slicesx.SortUnique(people), setup.Paging)
+	g.ask(ruleNoPaging, "paging", "rosters", len(unpageable) > 0,
+		"Andon cannot page %s, who would be on call", words.Few(unpageable, shownNames))
+	g.ask(ruleNoEmergencyKey, "emergency-key", "", setup.EmergencyKeys == 0,
+		"No emergency key is trusted, so you cannot stop a model while the control plane is down")
+	g.ask(ruleNoBackup, "backup", "", setup.LastBackup.IsZero(), "Andon knows of no backup of this installation")
+}
