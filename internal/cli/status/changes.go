@@ -54,7 +54,7 @@ func (c *command) createChangeCmd() *cobra.Command {
 	var b api.NewChange
 	cmd := &cobra.Command{
 		Use: "create TEXT", Short: "Record a deployment or another change outside Andon", Args: cobra.ExactArgs(1),
-		Long:    "Run this from your deployment pipeline, with an API token that has the scope change.send.\nThe text stays in the audit log permanently, so leave out secrets and personal data.",
+		Long:    "Record a deployment or another change outside Andon, so that \"andon changes\" lists it.\n\nRun this from your deployment pipeline, with an API token that has the scope change.send.\nThe text stays in the audit log permanently, so leave out secrets and personal data.",
 		Example: `  andon changes create "Deployed chat 4.2" --url https://ci.example.com/runs/812`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.Says = args[0]
