@@ -47,6 +47,8 @@ type Preview struct {
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds; missing unless the scope has exactly one list
 	Context  correction.Context  `json:"context,omitzero"`   // what the correction's title says beyond its own fields
 
+	Prompt *PromptPreview `json:"prompt,omitempty"` // of a filter for similar prompts
+
 	Unseen *int64 `json:"unseen,omitempty"` // of an instruction: recorded requests in its scope that cannot carry it
 
 	Incomplete   bool `json:"incomplete,omitzero"`    // the records cannot show all requests that it matches; unknown says why

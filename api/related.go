@@ -14,9 +14,11 @@ type Like struct {
 	By       []string `json:"by,omitempty"`       // kinds of traits to compare: filter, prompt, tools, network, account, use; default: all
 	Since    string   `json:"since,omitempty"`    // a time such as 2026-11-20T12:00:00Z, or a duration such as 24h; default 7d
 	Org      string   `json:"org,omitempty"`      // only list callers of this organisation
-	Common   bool     `json:"common,omitzero"`    // also list callers who share only what many have
+	Common   bool     `json:"common,omitzero"`    // also list callers who share only what many have. Without by, it is the same as common_text if the prompt has such text
 	Incident string   `json:"incident,omitempty"` // the open incident for which prompts are searched; required with text
 	Limit    int      `json:"limit,omitzero"`     // callers to show, 1 to 500; default 100
+
+	CommonText bool `json:"common_text,omitzero"` // also list callers whose prompts share only text that is common for the API key, and widen nothing else
 }
 
 // RelatedCaller is one org, key and end user that a search has found. Its numbers count all calls
@@ -56,6 +58,9 @@ type Likeness struct {
 	Step     *Step           `json:"step,omitempty"` // what to do next, after a search from a case or an incident
 
 	CommonOnly int64 `json:"common_only"` // callers left out because their prompts share only common text, such as a template
+
+	CommonText *CommonText `json:"common_text,omitempty"` // text of the prompt about which the operator can decide
+	Widened    bool        `json:"widened,omitzero"`      // widespread traits link callers too, so the result may have unrelated customers
 }
 
 // GatewaySpan says since when a gateway knows its callers.
@@ -83,6 +88,9 @@ type LikeLists struct {
 	Notes      []string        `json:"notes"`
 	Missing    []MissingRecord `json:"missing"`            // gateways whose callers are missing
 	Incident   string          `json:"incident,omitempty"` // the open incident that a block of these lists belongs to
+
+	Users      []string    `json:"users,omitempty"`       // the pseudonyms, if the callers are a few users of one organization
+	CommonText *CommonText `json:"common_text,omitempty"` // as in a search
 }
 
 // LikeList is one of LikeLists.

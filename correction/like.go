@@ -11,6 +11,8 @@ const (
 	DetectorFingerprint = "fingerprint"
 	// NeedsLike is the feature that a gateway can filter prompts by their fingerprints.
 	NeedsLike = "filter.like"
+	// LikeText is the Filter.Like of a filter whose prompt an operator gave as text.
+	LikeText = "text"
 )
 
 // The default and the maximum duration of a filter that sets Filter.Like.

@@ -65,6 +65,8 @@ type KnownCaller struct {
 	Places  int      `json:"places,omitzero"`    // in Likeness: in how many of 32 places a prompt agrees; 0: none is alike
 
 	CommonOnly bool `json:"common_only,omitzero"` // in Likeness: a prompt is alike only with the template
+
+	Similar int64 `json:"similar,omitzero"` // in Likeness: the prompts that reach LikeAsk.CountFrom
 }
 
 // Marks are fingerprints of prompts under one key.
@@ -131,6 +133,9 @@ type LikeAsk struct {
 	After   uint64    `json:"after,string"`     // only list callers with a greater id
 
 	Whole []Marks `json:"whole,omitempty"` // each prompt behind Prompts, with its template
+
+	// CountFrom asks to count each caller's prompts that agree in this many places. Older gateways ignore it.
+	CountFrom int `json:"count_from,omitzero"`
 }
 
 // Likeness answers a LikeAsk.

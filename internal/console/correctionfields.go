@@ -76,6 +76,7 @@ var correctionActions = []correctionAction{
 	}, More: []correctionField{
 		{Name: "filter_fallback", Label: "Fallback model", Needs: "reroute", Options: []choice{{"", "Default"}}},
 		{Name: "arguments", Label: "Tool arguments", Needs: "responses", Several: true, Help: "Separate names with commas."},
+		{Name: "common", Label: "Text common for the API key", Needs: "like", Options: []choice{{"", "Leave out"}, {"1", "Match its variants"}}},
 		{Name: "threshold", Label: "Classifier threshold", Needs: "score", Placeholder: "0.5"},
 		newQuietField("filter"),
 	}},

@@ -75,6 +75,10 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 		n.InsteadOf = f.read("instead_of")
 	case "filter":
 		n.Kind, p.Filter = correction.Capability, f.readFilter()
+		n.Prompt.Common = f.read("common") != ""
+		if n.Prompt.Common && !p.Filter.UsesFingerprint() {
+			f.reject("common", "This applies only to the prompt of a request. Select “Leave out”.")
+		}
 	case "disable":
 		n.Kind, p.Disable = correction.Capability, f.readList("feature")
 		for _, name := range f.readList("tools") {
@@ -152,7 +156,7 @@ func (f *correctionForm) readFilter() *correction.Filter {
 		}
 	case "like":
 		if filter.Detector, filter.Like = correction.DetectorFingerprint, f.read("text"); len(lines) > 1 {
-			f.reject("text", "Enter the ID of one request.")
+			f.reject("text", "Enter the ID of one request, case or incident.")
 		}
 		f.require(f.read("for")+f.read("duration") != "", "Choose a duration of at most 30 days")
 	case "classifier":

@@ -86,6 +86,9 @@ func postNewCorrection(v *visit) error {
 		return err
 	}
 	d.hideSecrets(v)
+	if d.Get("preview") == "common" { // the button "Block variants anyway"
+		d.Set("common", "1")
+	}
 	if !d.Has("apply") || d.Has("preview") {
 		return d.show(v)
 	}

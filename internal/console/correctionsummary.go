@@ -29,7 +29,21 @@ type correctionSummary struct {
 }
 
 func (s *correctionSummary) asCorrection() *correction.Correction {
-	return &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share, Quiet: s.Quiet}
+	c := &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share, Quiet: s.Quiet}
+	if s.Preview != nil && s.Preview.Prompt != nil && c.Params.Filter != nil {
+		c.Params.Filter = new(*c.Params.Filter)
+		c.Params.Filter.Exact = s.Preview.Prompt.Exact
+	}
+	return c
+}
+
+// Button returns the label of the final button. If a filter blocks a prompt with common text, it names the decision.
+func (s *correctionSummary) Button() string {
+	p := s.Preview.Prompt
+	if p.OffersCommon() && p.Exact && s.Params.Filter.Action == "block" && !s.Shadow() {
+		return "Block identical prompts only"
+	}
+	return s.Label()
 }
 
 // Shadow reports whether the correction only counts requests.
@@ -73,7 +87,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 	}
 	if f := p.Filter; f != nil {
 		sets, regexps := ready.Label(f)
-		add(f.UsesFingerprint(), "Matches the prompt of request "+words.Shorten(f.Like, maxRowText)+".")
+		add(f.UsesFingerprint(), "Matches the prompt of "+words.Shorten(f.Like, maxRowText)+".")
 		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
 		for _, name := range sets {
 			if set := ready.Find(name); set != nil {
@@ -161,6 +175,9 @@ func (s *correctionSummary) Command() string {
 		flag("action", f.Action)
 		if f.UsesFingerprint() {
 			flag("like", f.Like)
+			if s.Prompt.Common {
+				args = append(args, "--common")
+			}
 		} else if f.Detector != correction.DetectorPatterns {
 			flag("detector", f.Detector)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -14,6 +15,9 @@ import (
 
 // maxStepsOfKind limits the approval requests, the drafts and the tasks among an incident's next steps.
 const maxStepsOfKind = 5
+
+// stepFilter is the title of the step that filters the reported prompt.
+const stepFilter = "Block the reported prompt"
 
 // incidentSteps is the checklist of an incident.
 type incidentSteps []nextStep
@@ -38,6 +42,7 @@ func (d *incidentData) readSteps(v *visit) error {
 	if err != nil {
 		return err
 	}
+	pending = append(d.readPromptStep(v), pending...)
 	current := d.describeCurrentStep()
 	var open incidentSteps
 	if current.Title != "" {
@@ -82,6 +87,29 @@ func (d *incidentData) describeCurrentStep() nextStep {
 	}
 	n.Current = true
 	return n
+}
+
+// readPromptStep returns the step that blocks the reported prompt, while users are blocked and no filter matches it.
+// The page also works without it, so errors only leave it out.
+func (d *incidentData) readPromptStep(v *visit) incidentSteps {
+	blocksUsers := func(c api.Correction) bool {
+		return c.Action() == correction.ActionBlock && c.Scope.Has(correction.DimUsers|correction.DimLists)
+	}
+	filtersPrompt := func(c api.Correction) bool { return c.Params.Filter.UsesFingerprint() }
+	if slices.ContainsFunc(d.loaded, filtersPrompt) {
+		return incidentSteps{{Title: stepFilter, Done: true}}
+	}
+	if d.firstCase == nil || d.Kind != incident.Real || !slices.ContainsFunc(d.CorrectionRows(), blocksUsers) {
+		return nil
+	}
+	var found findings
+	found.Related = new(relatedData)
+	if found.addCase(v, d.firstCase) != nil || !api.IsRequestID(found.RequestID) {
+		return nil
+	}
+	s := newLinkStep(stepFilter, "Block this prompt", linkPromptFilter(found.RequestID, d.ID))
+	s.Advice = "Other users can still send the reported prompt."
+	return incidentSteps{s.requiring(ops.CreateCorrection.Spec)}
 }
 
 // hasLifted reports whether a correction of the incident was lifted.

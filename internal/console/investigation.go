@@ -46,8 +46,20 @@ func (d *findings) OnlyModelChanges() bool {
 		!slices.ContainsFunc(d.Signals, func(s api.Signal) bool { return s.Type != signaltype.ModelChanged })
 }
 
+// FilterLink returns the confirmation that blocks the prompt of the reported request.
+func (d *findings) FilterLink() string { return linkPromptFilter(d.RequestID, d.Related.Incident) }
+
+func linkPromptFilter(request, incidentID string) string {
+	q := url.Values{"do": {"filter"}, "match": {"like"}, "text": {request}, "direction": {"input"}, "all": {"1"}, "for": {"7d"}}
+	if incidentID != "" {
+		q.Set("incident", incidentID)
+	}
+	return emptyCorrectionForm + "?" + q.Encode()
+}
+
 // investigate reads the findings about some cases, newest first, and runs the search for related callers.
 func (v *visit) investigate(cases []api.TriageCase, search *relatedData) (*findings, error) {
+	search.Like.CommonText = v.r.URL.Query().Get("common_text") == "true"
 	d := &findings{Related: search}
 	for i := range cases {
 		if err := d.addCase(v, &cases[i]); err != nil {
@@ -141,6 +153,7 @@ func (v *visit) showInvestigation(form incidentForm) error {
 		d.Cases = append(d.Cases, k)
 	}
 	search := newRelatedSearch(url.Values{"like": {in.ID}})
+	search.page = kinds.Incident.Link(in.ID) + "/investigation"
 	search.named = slices.Clone(in.Subject.Users)
 	if d.Findings, err = v.investigate(d.Cases, search); err != nil {
 		return err

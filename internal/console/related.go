@@ -36,6 +36,7 @@ type relatedData struct {
 	Reported string // the Value of the row that made the reported request
 
 	named []string // the single users and requests that the search starts from
+	page  string   // the path of the case or the investigation that shows the search; "" if it has its own page
 }
 
 // relatedShown is how many callers the page lists.
@@ -45,6 +46,7 @@ const relatedShown = 50
 func newRelatedSearch(q url.Values) *relatedData {
 	d := &relatedData{Incident: q.Get("incident")}
 	d.Like = api.Like{Like: strings.TrimSpace(q.Get("like")), Since: cmp.Or(q.Get("since"), "7d"), Common: q.Get("common") == "true", Limit: relatedShown}
+	d.Like.CommonText = q.Get("common_text") == "true"
 	if by := q.Get("by"); by != "" {
 		d.Like.By = strings.Split(by, ",")
 	}
@@ -75,10 +77,34 @@ func (d *relatedData) Address() string {
 	if d.Like.Common {
 		q.Set("common", "true")
 	}
+	if d.Like.CommonText {
+		q.Set("common_text", "true")
+	}
 	if d.Incident != "" {
 		q.Set("incident", d.Incident)
 	}
 	return "/related?" + q.Encode()
+}
+
+// SwitchCommonText returns the address of this page with the other choice about common text.
+func (d *relatedData) SwitchCommonText() string {
+	other := *d
+	other.Like.Common = false
+	other.Like.CommonText = !d.List.Like.CommonText.Included
+	switch {
+	case d.page == "":
+		return other.Address()
+	case other.Like.CommonText:
+		return d.page + "?common_text=true#related"
+	}
+	return d.page + "#related"
+}
+
+// MayHaveCustomers reports whether the result is so wide that it probably includes ordinary customers.
+func (d *relatedData) MayHaveCustomers() bool {
+	like := d.List.Like
+	text := like.CommonText
+	return like.Widened || text != nil && text.Included && !text.Suggested && like.Others > 0
 }
 
 // Command returns the command that shows the same in a terminal.
@@ -89,6 +115,9 @@ func (d *relatedData) Command() string {
 	}
 	if d.Like.Common {
 		args = append(args, "--common")
+	}
+	if d.Like.CommonText {
+		args = append(args, "--common-text")
 	}
 	return words.Command(args...)
 }

@@ -17,6 +17,8 @@ import (
 type relatedRow struct {
 	api.RelatedCaller
 	Selected bool
+
+	isReported bool
 }
 
 // Name returns the caller's pseudonym, or its API key if it names no user.
@@ -40,6 +42,7 @@ func (d *relatedData) listRows() (rows []*relatedRow) {
 			continue
 		}
 		r.Selected = d.selects(r)
+		r.isReported = r.Value() == d.Reported
 		byValue[r.Value()], rows = r, append(rows, r)
 	}
 	// The API orders equal callers by their last request, which would move rows while the reader selects them.
@@ -51,7 +54,7 @@ func (d *relatedData) listRows() (rows []*relatedRow) {
 
 // rank orders rows by the strength of their evidence.
 func (r *relatedRow) rank() int {
-	return slices.Index([]bool{r.Subject, r.Displaced, r.shares(order.TraitPrompt), r.shares(order.TraitFilter), true}, true)
+	return slices.Index([]bool{r.isReported, r.Subject, r.Displaced, r.shares(order.TraitPrompt), r.shares(order.TraitFilter), true}, true)
 }
 
 // selects reports whether a row is selected. Until the reader chooses, these are the users with the same prompt or
@@ -65,7 +68,8 @@ func (d *relatedData) selects(r *relatedRow) bool {
 		return c.Correction.Action() == correction.ActionBlock && slices.Contains(r.InForce, c.ID)
 	})
 	narrow := d.List.Like.Subjects <= int64(max(1, len(d.named)))
-	return r.User != "" && !blocked && (r.shares(order.TraitFilter) || narrow && (r.Subject || r.shares(order.TraitPrompt)))
+	hasPrompt := r.shares(order.TraitPrompt) && !d.MayHaveCustomers()
+	return r.User != "" && !blocked && (r.shares(order.TraitFilter) || narrow && (r.Subject || hasPrompt))
 }
 
 // callerGroup is the selected callers that one block can name exactly: users, or API keys, of one organization.

@@ -215,6 +215,7 @@ func showCase(v *visit, form incidentForm) error {
 		d.Do = v.r.URL.Query().Get("do")
 	}
 	search := newRelatedSearch(url.Values{"like": {k.ID}})
+	search.page = kinds.TriageCase.Link(k.ID)
 	if k.Incident != "" { // the reader may not be allowed to see it
 		in, err := fetch(v, ops.Call(ops.GetIncident, k.Incident))
 		if err != nil && unanswerable(err) == nil {

@@ -72,7 +72,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.fleet.FindHolds = c.holds.ListOfRequest
 	c.correct = correct.New(k, c.callers, c.fleet, c.holds, c.namedlist, c.preview)
 	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
-	c.correct.FindFingerprint = c.related.FindFingerprint
+	c.correct.FindPrompt = c.related.FindPrompt
 	c.actuators = actuators.New(k, c.correct, c.fleet)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)

@@ -28,6 +28,10 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 	if err != nil {
 		return err
 	}
+	if filter, ok := d.Params["filter"].(correction.Filter); ok && p.Prompt != nil {
+		filter.Exact = p.Prompt.Exact
+		d.Params["filter"] = filter
+	}
 	c.Printf("Preview: %s. Nothing has changed.\n", term.Tidy(d.DescribeEffect(&p).Imperative))
 	c.printImpact(&p, d.Scope.Has(correction.DimUsers|correction.DimKeys|correction.DimLists), c.Now())
 	refused := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
@@ -35,7 +39,10 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 	for _, w := range p.Warnings {
 		c.PrintWarning("%s", term.Prose(term.Tidy(w.Detail)))
 	}
-	if proceeds {
+	switch {
+	case proceeds && p.Prompt.OffersCommon():
+		c.offerCommonText(cmd, p.Prompt)
+	case proceeds:
 		c.suggestApplying(cmd)
 	}
 	return nil
@@ -44,6 +51,11 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 // printImpact prints a preview: the impact first, then who is affected, and what is unknown. If the scope names
 // single callers and only one API key is affected, the callers are not listed again.
 func (c *command) printImpact(p *api.Preview, namesCallers bool, now time.Time) {
+	if matches := p.Prompt.CountedMatches(); matches != nil { // The other figures cannot show what a filter matches.
+		c.Printf("%s\n", matches.Describe())
+		c.printCoverage(&p.Coverage)
+		return
+	}
 	column := c.printImpactSummary(p)
 	c.printShares("ORG", column, p.ByOrg)
 	if len(p.ByModel) > 1 || !namesCallers {

@@ -94,6 +94,10 @@ func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string
 	if err != nil {
 		return err
 	}
+	d.Prompt, err = c.readPromptOptions(v.prompt)
+	if err != nil {
+		return err
+	}
 	cl, wait, err := c.Waiter(o.wait)
 	if err != nil {
 		return err
@@ -101,6 +105,7 @@ func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string
 	if o.preview {
 		return term.NotYet(c.preview(cmd, cl, d, o.glass), cmd.Name(), d.Params)
 	}
+	c.askAboutCommonText(ctx, cl, d, o.yes)
 	needsConsent := c.asks(d, o.yes) || c.stricter(ctx, cl, d, o.yes)
 	if needsConsent && !c.agreed(ctx, cl, d) {
 		return c.reportCanceled()
@@ -273,6 +278,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
 	c.offerIncident(ctx, cl, &v)
+	c.suggestPromptFilter(ctx, cl, &v)
 	c.SuggestRestoration(ctx, cl, &v)
 	c.Next(ctx, v.Incident)
 	return err

@@ -20,6 +20,7 @@ type verb struct {
 	flags                     func(*cobra.Command)
 	params                    func(args *[]string, now time.Time) (term.Params, error) // may take arguments away
 	warnings                  []string                                                 // what params has found doubtful
+	prompt                    promptFlags                                              // only andon filter sets them
 }
 
 // allVerbs returns the ways to apply a correction, in the order of the help.

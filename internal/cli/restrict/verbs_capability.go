@@ -229,9 +229,9 @@ Unless you set --arguments, --ready checks only free-form input and these argume
 
 ` + ready.FormatArguments() + `
 
---like matches the prompt of a recorded request and its close variants, without storing the text.
-It can block, hold or reroute. --for then defaults to 7d and is at most 30d, and --exact leaves out
-the variants.
+--like and --text-file match a prompt and its close variants, without storing the text. They take
+the same values as in "andon requests", and can block, hold or reroute for 7d (at most 30d). Text
+that is common for the API key may be its application's template, so its variants need --common.
 
 A pattern file is a JSON array of strings, or has one pattern per line and no comments or bullets.
 To use such a line as a pattern, put it in quotation marks.`,
@@ -247,8 +247,9 @@ To use such a line as a pattern, put it in quotation marks.`,
 			fs.StringArrayVar(&f.Patterns, "pattern", nil, "literal text to match (repeatable)")
 			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` with one literal pattern per line or a JSON array, up to %d; surrounding spaces are ignored", correction.MaxPatterns))
 			fs.StringArrayVar(&f.Regexps, "regexp", nil, "RE2 regular expression with a bounded match length (repeatable)")
-			fs.StringVar(&f.Like, "like", "", "ID of a `request`: match its prompt and close variants")
-			fs.BoolVar(&f.Exact, "exact", false, "match patterns exactly as written, including case and spacing")
+			fs.StringVar(&f.Like, "like", "", "match the prompt of the request, case, incident or caller with this `ID`, and close variants")
+			v.prompt.add(cmd)
+			fs.BoolVar(&f.Exact, "exact", false, "match patterns exactly as written, or with --like only identical prompts")
 			fs.StringVar(&f.Detector, "detector", "", "secrets, personal-data, or a classifier from gateway.detectors")
 			fs.Float64Var(&f.Threshold, "threshold", 0, "lowest --detector score that counts as a match, up to 1 (default 0.5)")
 			fs.StringVar(&f.OnError, "on-error", "", "what to do with requests if --detector fails: block (default) or pass")
@@ -258,7 +259,7 @@ To use such a line as a pattern, put it in quotation marks.`,
 			fs.StringSliceVar(&sets, "ready", nil, "`sets` of built-in patterns for tool calls: sql, shell, cloud or git")
 			fs.StringVar(&holdFor, "hold-for", "", "how long a held request waits for an operator, up to 1h (default 2m)")
 			term.MustNotBeEmpty(cmd, "on-error", "hold-for", "like")
-			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready", "like")
+			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready", "like", "text-file")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			own := f
@@ -279,10 +280,13 @@ To use such a line as a pattern, put it in quotation marks.`,
 				v.warnings = patternWarnings(file, lines)
 				own.Patterns = slices.Concat(own.Patterns, lines)
 			}
+			if err := v.prompt.applyTo(&own); err != nil {
+				return nil, err
+			}
 			patterns := len(own.Patterns)+len(own.Regexps) > 0
 			switch {
 			case own.Like != "" && (patterns || own.Detector != ""):
-				return nil, term.Usagef("Create a separate filter with --like.", "A filter cannot combine --like with patterns or a detector.")
+				return nil, term.Usagef("Create a separate filter for the prompt.", "A filter cannot combine --like or --text-file with patterns or a detector.")
 			case own.Like != "":
 				if own.Detector = correction.DetectorFingerprint; !command.Flags().Changed("direction") {
 					own.Direction = "input"

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,7 +13,6 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
-	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -32,7 +29,8 @@ func (l *likeFlags) add(cmd *cobra.Command) {
 	f.StringVar(&l.Like.Like, "like", "", "find callers related to this request, signal, case, incident, correction, API key or pseudonym")
 	f.StringVar(&l.textFile, "text-file", "", "find callers who sent a prompt similar to this file (- for standard input); needs --incident")
 	f.StringSliceVar(&l.By, "by", nil, "with --like: traits to compare, from "+strings.Join(order.TraitKinds, ", ")+" (default: all)")
-	f.BoolVar(&l.Common, "common", false, "with --like: include callers who share only widespread traits")
+	f.BoolVar(&l.Common, "common", false, "with --like: like --common-text if the prompt has such text; otherwise, or with --by, include all widespread traits")
+	f.BoolVar(&l.CommonText, "common-text", false, "with --like: include callers who sent text that is common for the API key, and nobody else")
 	f.StringVar(&l.Incident, "incident", "", "ID of the open incident that the search belongs to")
 	f.StringVar(&l.list, "make-list", "", "save the callers found as a list with this `name`; the list alone restricts nobody")
 	f.StringVar(&l.reason, "reason", "", "reason for creating the list, for the audit log")
@@ -42,7 +40,7 @@ func (l *likeFlags) add(cmd *cobra.Command) {
 // fit.
 func (l *likeFlags) asked(cmd *cobra.Command, args []string) (bool, error) {
 	like := l.Like.Like != "" || l.textFile != ""
-	wrong, why := []string{"by", "common", "incident", "make-list", "reason"}, "applies only to a search for related callers. Add --like or --text-file."
+	wrong, why := []string{"by", "common", "common-text", "incident", "make-list", "reason"}, "applies only to a search for related callers. Add --like or --text-file."
 	if like {
 		wrong, why = []string{"model", "answered", "outcome", "correction", "trace", "oldest"}, "filters requests, so you cannot use it in a search for related callers (--like or --text-file)."
 	}
@@ -68,6 +66,9 @@ func (l *likeFlags) command(since string, more ...string) *words.Action {
 	if l.Common {
 		args = append(args, "--common")
 	}
+	if l.CommonText {
+		args = append(args, "--common-text")
+	}
 	return words.FindRelated.With(append(args, more...)...)
 }
 
@@ -79,7 +80,7 @@ var unfitForName = regexp.MustCompile(`[^A-Za-z0-9.-]`)
 // searchLike lists related callers, or makes a list of them. since is the flag as it was written.
 func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (err error) {
 	if l.textFile != "" {
-		if l.Text, err = c.readText(l.textFile); err != nil {
+		if l.Text, err = c.ReadPromptFile(l.textFile); err != nil {
 			return err
 		}
 	}
@@ -95,7 +96,7 @@ func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (er
 	}
 	request := ops.Send(ops.ListRelatedCallers, api.NewLikeList{Like: l.Like, Name: l.list, Reason: l.reason})
 	return term.Run(c.Command, cmd, request, func(v *api.LikeLists) error {
-		return c.printLists(cmd.Context(), v, l)
+		return c.printLists(cmd.Context(), v, l, since)
 	})
 }
 
@@ -127,28 +128,6 @@ func (c *command) awaitLists(ctx context.Context, lists []api.LikeList) error {
 		}
 	}
 	return nil
-}
-
-func (c *command) readText(name string) (string, error) {
-	var from io.Reader = c.Stdin
-	if name != "-" {
-		f, err := os.Open(name)
-		if err != nil {
-			return "", fmt.Errorf("cannot open the file given with --text-file: %w", err)
-		}
-		defer f.Close()
-		from = f
-	}
-	data, err := io.ReadAll(io.LimitReader(textfile.NewReader(from), order.MaxLikeText+1))
-	switch {
-	case err != nil:
-		return "", fmt.Errorf("cannot read the prompt file %s: %w", name, err)
-	case len(data) == 0:
-		return "", term.Usagef("", "The file %s is empty. Put the prompt to search for in it.", name)
-	case len(data) > order.MaxLikeText:
-		return "", term.Usagef("", "The file %s exceeds the limit of %d bytes. Keep only the relevant part of the prompt.", name, order.MaxLikeText)
-	}
-	return string(data), nil
 }
 
 // shownTraits limits the traits that are printed.
@@ -184,7 +163,7 @@ func (c *command) printRelated(v *api.RequestList) {
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)
 	if more := v.CallerCount - int64(len(v.Callers)); more > 0 {
-		c.Printf("The table omits %s. Use --limit to show up to 500, or --make-list to save them all.\n", words.Plural(more, "other caller"))
+		c.Printf("The table omits %s. Use --limit to show up to 500.\n", words.Plural(more, "other caller"))
 	}
 }
 
@@ -227,21 +206,48 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 		c.Printf("Gateway %s has records of callers since %s%s.\n", g.Gateway, c.Clock(g.Since), prompts)
 	}
 	c.printNotes(v.Like.Notes, v.Missing, v.Lost)
-	if slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return !t.Links && t.Callers > v.Like.Subjects }) {
+	c.suggestAfterRelated(v, l, since)
+}
+
+// suggestAfterRelated suggests a wider search, a filter, or a way to block the callers that were found.
+func (c *command) suggestAfterRelated(v *api.RequestList, l *likeFlags, since string) {
+	text := v.Like.CommonText
+	isWidespread := func(t api.Shared) bool { return !t.Links && t.Callers > v.Like.Subjects }
+	if text != nil {
+		c.Printf("%s\n", term.Tidy(text.DescribeSearch()))
+	} else if slices.ContainsFunc(v.Like.Traits, isWidespread) {
 		c.Printf("hint: To include callers who share only widespread traits: %s\n", l.command(since, "--common"))
 	}
 	if strings.HasPrefix(l.Like.Like, "r-") && slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return t.Kind == order.TraitPrompt }) {
 		c.Printf("hint: To preview blocking this prompt: %s\n", term.FilterContent.With("--like", l.Like.Like, "--all", "--preview"))
 	}
+	if text != nil && text.Included { // A later search must include the text even if it adds no caller now.
+		l.Common = false
+		l.CommonText = true
+	}
 	step := v.Like.Step
 	if step != nil && step.Action.Is(words.FindRelated) && (len(l.By) > 0 || l.Common || since+l.Org+l.Incident != "") {
 		step = nil // the list has to come from the same search, with its flags
 	}
-	if step != nil {
+	if text != nil && !text.Included {
+		wider := l.command(since, "--common-text")
+		if text.Suggested {
+			if step != nil && step.Who == "" {
+				c.Printf("hint: To continue without them: %s\n", step.Action)
+			}
+			c.PrintNext(wider)
+			return
+		}
+		c.Printf("hint: To show them, although they are most of the application's callers: %s\n", wider)
+	}
+	switch {
+	case v.Like.Widened && len(l.By) == 0, text != nil && text.Included && !text.Suggested && v.Like.Others > 0:
+		c.PrintWarning("This result probably includes ordinary customers. Narrow the search before you block anyone.")
+	case step != nil:
 		c.PrintStep(step, "")
-	} else if v.Like.Others > 0 && l.textFile != "-" {
+	case v.Like.Others > 0 && l.textFile != "-":
 		c.PrintNext(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
-	} else if v.Like.Others > 0 {
+	case v.Like.Others > 0:
 		c.Printf("hint: To save these callers as a list, add --make-list and --reason.\n")
 	}
 }
@@ -253,20 +259,35 @@ func (c *command) printNotes(notes []string, missing []api.MissingRecord, lost i
 	c.printMissing(missing, lost)
 }
 
-func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags) error {
-	var block []string
+func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags, since string) error {
+	var lists, rest []string
 	for _, list := range v.Lists {
 		c.Printf("Created list %s with %s. Nobody is restricted yet.\n", list.Name, words.Plural(list.Entries, map[string]string{"users": "user", "keys": "API key"}[list.Dimension]))
-		block = append(block, "--list", list.Name)
+		lists = append(lists, "--list", list.Name)
 	}
 	for _, org := range v.Orgs {
-		block = append(block, words.Condition("org", org))
+		rest = append(rest, words.Condition("org", org))
 	}
-	c.printNotes(v.Notes, v.Missing, 0)
 	if id := cmp.Or(v.Incident, l.Incident); id != "" {
-		block = append(block, "--incident", id)
+		rest = append(rest, "--incident", id)
 	}
+	rest = append(rest, "--reason", l.reason, "--preview")
+	c.printNotes(v.Notes, v.Missing, 0)
 	err := c.awaitLists(ctx, v.Lists)
-	c.PrintNext(words.Block.With(append(block, "--reason", l.reason, "--preview")...))
+	block := words.Block.With(slices.Concat(lists, rest)...)
+	text := v.CommonText
+	if text != nil {
+		c.Printf("%s\n", term.Tidy(text.DescribeSearch()))
+	}
+	if text != nil && !text.Included && text.Suggested {
+		c.Printf("hint: To continue without them: %s\n", block)
+		c.PrintNext(l.command(since, "--common-text"))
+		return err
+	}
+	if len(v.Users) > 1 {
+		byName := words.Block.With(slices.Concat([]string{words.Condition("user", v.Users...)}, rest)...)
+		c.Printf("hint: To block them by name, so that they can return a few at a time: %s\n", byName)
+	}
+	c.PrintNext(block)
 	return err
 }

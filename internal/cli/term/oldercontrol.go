@@ -33,6 +33,9 @@ func findUnsupported(problem *Problem, verb string, p Params) string {
 		if _, sent := p[field]; sent && len(p) == 1 {
 			return "the " + verb + " command"
 		}
+		if field == "prompt" {
+			return "--common and --text-file"
+		}
 		name := field[strings.LastIndexByte(field, '.')+1:]
 		if name == "amount" {
 			name = correction.MetricSpend

@@ -28,7 +28,7 @@ func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 	if s.skippedAt.Load() >= since {
 		out.Unmarked = s.skipped.Load()
 	}
-	places := s.findSimilarPrompts(q, since, began, out)
+	places, similar := s.findSimilarPrompts(q, since, began, out)
 
 	asked := map[order.Trait]int{}
 	for i, t := range traits {
@@ -76,6 +76,7 @@ func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 				k := c.toKnownCaller()
 				k.Shares = slices.Clone(shares)
 				k.Places = places[id]
+				k.Similar = similar[id]
 				if k.Places == commonOnly {
 					k.Places = 0
 					k.CommonOnly = true
@@ -96,15 +97,15 @@ const commonOnly = 1
 const searchTimeout = time.Second
 
 // findSimilarPrompts returns the score of each caller's most similar prompt, which is the number of places in which
-// its fingerprint agrees with the query. It leaves out callers whose prompts are not similar enough.
-func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Time, out *order.Likeness) map[uint64]int {
+// its fingerprint agrees with the query. It leaves out callers whose prompts are not similar enough. It also
+// returns how many prompts of each caller reach the query's CountFrom.
+func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Time, out *order.Likeness) (places map[uint64]int, similar map[uint64]int64) {
 	if q.Text == "" && len(q.Prompts) == 0 || s.cfg.KeepPrompts == 0 {
-		return nil
+		return nil, nil
 	}
 	t := s.terms.Load()
 	query := groupByKey(q.Prompts)
 	whole := groupByKey(q.Whole)
-	identical := indexWhole(q.Whole)
 	for _, k := range t.keys {
 		if q.Text != "" {
 			query[k.ID()] = k.Append(nil, takeFirst([]byte(q.Text), order.MaxLikeText))
@@ -114,23 +115,28 @@ func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Tim
 	_, oldest := s.computeCutoffs()
 	segments, from := s.prompts.snapshotSegments()
 	from = max(from, oldest, t.Began.UnixMilli())
-	since = max(since, oldest)
-	places := map[uint64]int{}
+	c := comparison{
+		since:     max(since, oldest),
+		identical: indexWhole(q.Whole),
+		countFrom: q.CountFrom,
+		places:    map[uint64]int{},
+		similar:   map[uint64]int64{},
+	}
 	for _, seg := range segments {
 		marks := query[seg.key]
 		switch {
-		case seg.last < since:
+		case seg.last < c.since:
 		case len(marks) == 0:
 			out.OtherKeys = out.OtherKeys || q.Text == ""
 		case s.cfg.Now().Sub(began) > searchTimeout:
 			from = max(from, seg.last)
 		default:
-			comparePrompts(seg.data, marks, whole[seg.key], identical, since, places)
+			c.comparePrompts(seg.data, marks, whole[seg.key])
 			runtime.Gosched() // This lets requests run.
 		}
 	}
 	out.PromptsSince = time.UnixMilli(from).UTC()
-	return places
+	return c.places, c.similar
 }
 
 func groupByKey(all []order.Marks) map[string][]mark.Mark {
@@ -141,23 +147,36 @@ func groupByKey(all []order.Marks) map[string][]mark.Mark {
 	return byKey
 }
 
-// comparePrompts updates places with the scores of the prompts in data that are similar to the query. whole is the
-// query including its template.
-func comparePrompts(data []byte, query, whole []mark.Mark, identical map[string]bool, since int64, places map[uint64]int) {
+// comparison scores the stored prompts for one query.
+type comparison struct {
+	since     int64
+	identical map[string]bool // identical holds the query's whole fingerprints.
+	countFrom int
+
+	places  map[uint64]int   // places holds the best score of each caller.
+	similar map[uint64]int64 // similar counts each caller's prompts whose score reaches countFrom, unless that is 0.
+}
+
+// comparePrompts scores the prompts in data that are similar to the query. whole is the query including its template.
+func (c *comparison) comparePrompts(data []byte, query, whole []mark.Mark) {
 	enough := mark.Enough(len(query))
 	hasTemplate := !slices.Equal(query, whole)
 	for p := range decodePrompts(data) {
-		if p.at < since {
+		if p.at < c.since {
 			continue
 		}
-		best := p.scoreSimilarity(query)
+		score := mark.Places
+		if !c.identical[string(p.marks)] {
+			score = p.scoreSimilarity(query)
+		}
 		switch {
-		case identical[string(p.marks)]:
-			places[p.caller] = mark.Places
-		case best >= enough:
-			places[p.caller] = max(places[p.caller], best)
-		case hasTemplate && places[p.caller] == 0 && p.scoreSimilarity(whole) >= mark.Enough(len(whole)):
-			places[p.caller] = commonOnly
+		case score >= enough:
+			c.places[p.caller] = max(c.places[p.caller], score)
+		case hasTemplate && c.places[p.caller] == 0 && p.scoreSimilarity(whole) >= mark.Enough(len(whole)):
+			c.places[p.caller] = commonOnly
+		}
+		if c.countFrom > 0 && score >= c.countFrom {
+			c.similar[p.caller]++
 		}
 	}
 }

@@ -58,7 +58,7 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 	if err != nil {
 		return api.Correction{}, err
 	}
-	likeWarnings, err := c.completeLike(cl, &cor, false)
+	_, likeWarnings, err := c.completeLike(cl, PromptQuery{PromptOptions: request.prompt, Correction: &cor})
 	if err != nil {
 		return api.Correction{}, err
 	}

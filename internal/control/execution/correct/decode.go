@@ -21,6 +21,7 @@ type correctionRequest struct {
 	hash        string // of the canonical JSON that was sent, to recognize a retry
 	acceptOlder bool
 	insteadOf   string // the ID of the spend limit that the correction replaces
+	prompt      api.PromptOptions
 }
 
 // decodeCorrection reads the body of a request. Durations in it count from now.
@@ -43,6 +44,10 @@ func decodeCorrection(cl *core.Call, now time.Time) (correctionRequest, error) {
 	if err != nil {
 		return request, err
 	}
+	resolved, err = takeOption(resolved, "prompt", &request.prompt, "an object with the fields text and common")
+	if err != nil {
+		return request, err
+	}
 	request.correction, err = correction.Parse(resolved)
 	if err != nil {
 		return request, err
@@ -62,7 +67,7 @@ func takeOption(data []byte, name string, to any, expected string) ([]byte, erro
 	if json.Unmarshal(data, &body) != nil || body[name] == nil {
 		return data, nil // correction.Parse reports what is wrong.
 	}
-	if json.Unmarshal(body[name], to) != nil {
+	if json.Unmarshal(body[name], to, json.RejectUnknownMembers(true)) != nil {
 		return nil, api.BadField(name, "The value must be "+expected+".")
 	}
 	delete(body, name)

@@ -11,39 +11,77 @@ import (
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
+	"andon/order"
 )
 
+// PromptQuery asks for the fingerprint of a filter of similar prompts.
+type PromptQuery struct {
+	api.PromptOptions
+	Correction *correction.Correction
+	IsPreview  bool // also count the recent requests that match
+}
+
+// FoundPrompt answers a PromptQuery.
+type FoundPrompt struct {
+	Fingerprint likeness.Fingerprint
+	Like        string // for Filter.Like: the request, if the record that the operator gave leads to only one
+	Preview     api.PromptPreview
+	Warnings    []api.Warning
+}
+
 // completeLike gives a filter for similar prompts its defaults and the hash of its fingerprint. Unless this is a
-// preview, it stores the fingerprint, so that gateways can fetch it before they enforce the filter.
-func (c *Service) completeLike(cl *core.Call, cor *correction.Correction, isPreview bool) (warnings []api.Warning, err error) {
+// preview, it stores the fingerprint, so that gateways can fetch it before they enforce the filter. It returns no
+// preview and no warnings for any other correction.
+func (c *Service) completeLike(cl *core.Call, q PromptQuery) (*api.PromptPreview, []api.Warning, error) {
+	if err := checkPromptQuery(q); err != nil {
+		return nil, nil, err
+	}
+	cor := q.Correction
 	f := cor.Params.Filter
+	if q.Text != "" {
+		f.Like = correction.LikeText
+	}
 	if !f.UsesFingerprint() {
-		return nil, nil
+		return nil, nil, nil
 	}
-	if err := api.CheckLine("params.filter.like", f.Like, correction.MaxValueBytes); err != nil {
-		return nil, err
-	}
-	found, warning, err := c.FindFingerprint(cl.R.Context(), f.Like)
+	found, err := c.FindPrompt(cl, q)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if f.Exact {
-		found.Distinct = nil
-	} else if warning != "" {
-		warnings = []api.Warning{{Code: "fingerprint", Field: "params.filter.like", Detail: warning}}
-	}
-	data, digest := found.Encode()
-	f.Fingerprint, f.Exact = digest, found.Distinct == nil
-	f.Detector, f.Direction = cmp.Or(f.Detector, correction.DetectorFingerprint), cmp.Or(f.Direction, "input")
+	data, digest := found.Fingerprint.Encode()
+	f.Like = found.Like
+	f.Fingerprint = digest
+	f.Exact = found.Fingerprint.Distinct == nil
+	f.Detector = cmp.Or(f.Detector, correction.DetectorFingerprint)
+	f.Direction = cmp.Or(f.Direction, "input")
+	found.Preview.Exact = f.Exact
 	if cor.ExpiresAt.IsZero() {
 		cor.ExpiresAt = timex.Later(cor.StartsAt, c.preview.SpanStart()).Add(correction.DefaultLikeFor)
 	}
-	if !isPreview {
+	if !q.IsPreview {
 		if err := store.Sub(c.Cfg.Store, likeness.Folder).Write(digest, data); err != nil {
-			return nil, fmt.Errorf("cannot store the fingerprint of the prompt: %w", err)
+			return nil, nil, fmt.Errorf("cannot store the fingerprint of the prompt: %w", err)
 		}
 	}
-	return warnings, nil
+	return &found.Preview, found.Warnings, nil
+}
+
+// checkPromptQuery refuses options that contradict each other or the correction.
+func checkPromptQuery(q PromptQuery) error {
+	f := q.Correction.Params.Filter
+	switch {
+	case !f.UsesFingerprint() && q.PromptOptions == api.PromptOptions{}:
+		return nil
+	case f == nil, f.Like == "" && q.Text == "":
+		return api.BadField("prompt", "These options apply only to a filter for similar prompts. Name a request in params.filter.like, or give the prompt in prompt.text.")
+	case q.Text != "" && f.Like != "" && f.Like != correction.LikeText:
+		return api.BadField("prompt.text", "A filter can start from a record or from a text, but not from both. Remove one of them.")
+	case len(q.Text) > order.MaxLikeText:
+		return api.BadField("prompt.text", fmt.Sprintf("The text has %d bytes, but the limit is %d. Send only the relevant part of the prompt.", len(q.Text), order.MaxLikeText))
+	case q.Common && f.Exact:
+		return api.BadField("prompt.common", "A filter cannot match variants of common text and also only identical prompts. Choose one of the two.")
+	}
+	return api.CheckLine("params.filter.like", f.Like, correction.MaxValueBytes)
 }
 
 // checkFingerprint refuses a filter whose fingerprint is not stored, because it would block its whole scope.

@@ -29,7 +29,7 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 	if err != nil {
 		return api.Preview{}, err
 	}
-	likeWarnings, err := c.completeLike(cl, &cor, true)
+	prompt, likeWarnings, err := c.completeLike(cl, PromptQuery{PromptOptions: request.prompt, Correction: &cor, IsPreview: true})
 	if err != nil {
 		return api.Preview{}, err
 	}
@@ -40,6 +40,7 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 		return api.Preview{}, err
 	}
 	v := *prepared.Impact
+	v.Prompt = prompt
 	c.View(func(s *state.State) {
 		v.ListSize = s.MeasureList(&prepared.Correction)
 		v.Context = s.FindContext(&prepared.Correction)

@@ -15,7 +15,6 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -36,8 +35,8 @@ type Service struct {
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate
 
-	// FindFingerprint asks the gateways for the fingerprint of a request's prompt. It is called without locks.
-	FindFingerprint func(ctx context.Context, request string) (f likeness.Fingerprint, warning string, err error)
+	// FindPrompt finds the fingerprint for a filter of similar prompts. It is called without locks.
+	FindPrompt func(cl *core.Call, q PromptQuery) (FoundPrompt, error)
 }
 
 // New returns the service.

@@ -102,14 +102,14 @@ func (c *Service) skipEmptySearch(cl *core.Call, id string, step *api.Step) *api
 }
 
 // ChooseStepAfterSearch returns the next step after a search for the related callers of a case or an incident, or nil
-// for any other ID. If none are related, the step carries the callers that the search started from. The caller must
-// not hold the lock.
+// for any other ID. The step names the given callers, and saves the related ones as a list if none are given. The caller
+// must not hold the lock.
 func ChooseStepAfterSearch(c *core.Core, op *state.Operator, id string, related bool, callers incident.Subject) *api.Step {
 	return core.Read(c, func(s *state.State) *api.Step {
 		if k := s.Book().Case(id); k != nil && s.Book().SeesCase(s.ReaderOf(op), k) {
 			if id = k.Incident; id == "" {
 				step := nextOf(s, op, k, c.EarliestNow())
-				if step != nil && !related {
+				if step != nil {
 					step.Action.Args = append(step.Action.Args, formatCallerFlags(callers)...)
 				}
 				return step
@@ -118,6 +118,9 @@ func ChooseStepAfterSearch(c *core.Core, op *state.Operator, id string, related 
 		in := s.Book().Root(id)
 		if in == nil || !s.Book().Sees(s.ReaderOf(op), in) || in.Status == incident.StatusClosed {
 			return nil
+		}
+		if related && len(callers.Users) > 0 {
+			return stepFor(s, op, incident.BlockUsers(in, callers))
 		}
 		if related {
 			return stepFor(s, op, incident.ListRelated(in, chooseListName(s)))

@@ -5,12 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/blob"
-	"andon/internal/lib/mark"
 	"andon/internal/lib/store"
 	"andon/order"
 )
@@ -35,61 +33,26 @@ func (w *search) addPrompts(a *order.Traits) {
 
 // removeTemplates sets the marks to compare, learning the templates from the traffic of all gateways.
 func (w *search) removeTemplates() (err error) {
-	marks, _ := likeness.RemoveTemplates(w.whole, func(q *order.SampleAsk) []order.Prompt {
-		pool := likeness.Pool{Since: w.since.UnixMilli()}
+	w.distinct, w.hasCommonValues = likeness.RemoveTemplates(w.whole, func(q *order.SampleAsk) (sample []order.Prompt) {
 		if err == nil && !w.common {
-			err = ask(w, order.SubjectTraits, &order.TraitsAsk{Since: w.since, Sample: q}, func(a *order.Traits) (string, string) {
-				pool.Add(a.Sample...)
-				return a.Gateway, ""
-			})
+			sample, err = w.samplePrompts(q, w.since)
 		}
-		sample := pool.Sample()
 		w.sampled += len(sample)
 		return sample
 	})
-	w.prompts = likeness.Merge(marks)
+	w.prompts = likeness.Merge(w.distinct)
 	return err
 }
 
-// FindFingerprint returns the fingerprint of a request's prompt for a filter, and a warning or "".
-func (c *Service) FindFingerprint(ctx context.Context, request string) (f likeness.Fingerprint, warning string, err error) {
-	w, gateway := &search{Service: c, ctx: ctx, question: question{within: answerTime}}, ""
-	err = ask(w, order.SubjectTraits, &order.TraitsAsk{Requests: []string{request}, Prompts: true, Whole: true, Secrets: true}, func(a *order.Traits) (string, string) {
-		if w.addPrompts(a); len(a.Callers) > 0 {
-			gateway = a.Gateway
-		}
-		return a.Gateway, ""
-	})
-	switch {
-	case err != nil:
-		return f, "", err
-	case gateway == "":
-		return f, "", api.NewProblem("not_found", "No gateway that responded has a record of request "+api.Short(request)+". Gateways keep only recent requests that have ended. To list them: andon requests")
-	case len(w.whole) != 1:
-		return f, "", refuseRequest(request, "it has no stored fingerprint. The prompt had fewer than 20 letters, was skipped under load or is too old, or fingerprints are turned off")
+// makeFingerprint returns the fingerprint of one of the subjects' prompts without its secret and without common text.
+// Call removeTemplates first.
+func (w *search) makeFingerprint(prompt order.Prompt) likeness.Fingerprint {
+	at := slices.IndexFunc(w.whole, func(p order.Prompt) bool { return slices.Equal(p.Marks.Marks, prompt.Marks.Marks) })
+	f := likeness.Fingerprint{Whole: prompt.Marks.Marks, Distinct: w.distinct[at].Marks}
+	if !f.CanMatchVariants() {
+		f.Distinct = nil
 	}
-	p := w.whole[0]
-	if f.Secret, f.Whole = p.Secret, p.Marks.Marks; p.Secret == nil {
-		if f.Secret, _ = c.key.current(c.Cfg.Store, c.Cfg.Now()); mark.NewKey(f.Secret).ID() != p.Key {
-			return f, "", refuseRequest(request, "the key of its fingerprint has been replaced")
-		}
-		return f, "The filter matches only identical prompts, because gateway " + gateway + " is too old to tell the prompt from its application's template.", nil
-	}
-	if err := w.removeTemplates(); err != nil {
-		return f, "", err
-	} else if slices.Contains(w.silent, gateway) {
-		return f, "", refuseRequest(request, "gateway "+gateway+" has stopped responding")
-	}
-	if f.Distinct = w.prompts[0].Marks; !f.CanMatchVariants() {
-		f.Distinct, warning = nil, "The filter matches only identical prompts, because this prompt is short, or most of its text is common in requests with its API key."
-	} else if w.sampled < likeness.MinSamples {
-		warning = "This request's API key has sent too few other prompts for Andon to recognize a template. If its application uses one, the filter matches all its users."
-	}
-	return f, warning, nil
-}
-
-func refuseRequest(id, why string) error {
-	return api.BadField("params.filter.like", "Cannot filter prompts like request "+id+", because "+why+". Use another request, or filter by a pattern.")
+	return f
 }
 
 // readFingerprint returns a stored fingerprint, or nil. If the store lacks it, as after restoring an older

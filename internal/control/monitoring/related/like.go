@@ -2,6 +2,7 @@ package related
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,7 +39,7 @@ func (c *Service) searchRoutes() []core.Route {
 
 // check turns a search as it was sent into a question.
 func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error) {
-	q = question{like: x.Like, text: x.Text, org: x.Org, incident: x.Incident, by: x.By, named: len(x.By) > 0, common: x.Common, within: answerTime}
+	q = question{like: x.Like, text: x.Text, org: x.Org, incident: x.Incident, by: x.By, named: len(x.By) > 0, common: x.Common, commonText: x.CommonText, within: answerTime}
 	switch {
 	case (x.Like == "") == (x.Text == ""):
 		return q, api.BadField("like", `A search for related callers needs either "like" or "text", but not both. Set "like" to `+likeWhat+".")
@@ -122,7 +123,7 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 			return nil, nil, err
 		}
 	}
-	w, found, err := c.find(cl.R.Context(), q, about)
+	w, found, err := c.findNarrowest(cl.R.Context(), q, about)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -146,9 +147,30 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 		w.note("Prompts were not compared, because your roles do not have the %s permission.", ops.MaySearchPrompts.Name)
 	}
 	if w.comparesPrompts() {
-		err = c.recordSearch(cl, disclosure.Searched{Like: q.like, Incident: q.incident, Found: w.prompt.Callers})
+		err = c.recordSearch(cl, disclosure.Searched{Like: q.like, Incident: q.incident, Found: w.prompt.Callers, CommonText: w.commonText})
 	}
 	return w, found, err
+}
+
+// findNarrowest is find for an operator's question. Widespread traits include the organization and the model, which
+// nearly all callers share. So a question for common traits that names none gets only the senders of the prompt's
+// common text, if it has any.
+func (c *Service) findNarrowest(ctx context.Context, q question, about subject) (*search, []*match, error) {
+	if !q.common || q.named {
+		return c.find(ctx, q, about)
+	}
+	narrow := q
+	narrow.common = false
+	narrow.commonText = true
+	w, found, err := c.find(ctx, narrow, about)
+	if err != nil {
+		return nil, nil, err
+	}
+	if w.widespread == nil || !w.widespread.Suggested {
+		return c.find(ctx, q, about)
+	}
+	w.note("Only the prompt match was widened. To include other widespread traits, choose which ones to compare.")
+	return w, found, nil
 }
 
 // searches remembers which searches of prompts are in the ledger, so that a page that is loaded
@@ -158,12 +180,15 @@ type searches struct {
 	at map[searchKey]time.Time
 }
 
-type searchKey struct{ operator, like, incident string }
+type searchKey struct {
+	operator, like, incident string
+	commonText               bool
+}
 
 func (c *Service) recordSearch(cl *core.Call, b disclosure.Searched) error {
 	c.searches.mu.Lock()
 	defer c.searches.mu.Unlock()
-	key, now := searchKey{cl.Op.ID, b.Like, b.Incident}, c.Cfg.Now()
+	key, now := searchKey{cl.Op.ID, b.Like, b.Incident, b.CommonText}, c.Cfg.Now()
 	maps.DeleteFunc(c.searches.at, func(_ searchKey, at time.Time) bool { return now.Sub(at).Abs() >= time.Hour })
 	if _, done := c.searches.at[key]; done {
 		return nil
@@ -216,7 +241,7 @@ func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList
 		v.Total += m.Requests
 	}
 	v.Corrections = c.fleet.ViewIDs(cl.Op, ids)
-	v.Like.Step = c.chooseStep(cl.Op, q.like, found)
+	v.Like.Step = c.chooseStep(cl.Op, q.like, found, v.Like.CommonText != nil && v.Like.CommonText.Included)
 	return v, nil
 }
 
@@ -227,6 +252,8 @@ func (w *search) missingByName() []api.MissingRecord {
 func (w *search) likeness(found []*match) *api.Likeness {
 	v := &api.Likeness{Like: w.like, By: w.by, Since: w.since, Subjects: int64(w.about.found), Known: w.known, CommonOnly: w.commonOnly, Notes: w.notes, Traits: slices.Clone(w.traits),
 		Gateways: slices.SortedFunc(slices.Values(w.gateways), func(a, b api.GatewaySpan) int { return strings.Compare(a.Gateway, b.Gateway) })}
+	v.CommonText = w.widespread
+	v.Widened = w.common
 	if w.comparesPrompts() {
 		v.Traits = append(v.Traits, w.prompt)
 	}

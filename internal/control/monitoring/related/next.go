@@ -8,28 +8,59 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
+// maxNamedUsers is the most users that a suggested command names. More of them go on a list.
+const maxNamedUsers = 20
+
 // chooseStep returns the next step after a search from a case or an incident, or nil after any other search.
-func (c *Service) chooseStep(op *state.Operator, id string, found []*match) *api.Step {
+//
+// A later search would leave out the senders of common text again. If the result includes them, the step therefore
+// names the users, and there is none if that is not possible.
+func (c *Service) chooseStep(op *state.Operator, id string, found []*match, hasCommonText bool) *api.Step {
 	related := len(found) > 1 || slices.ContainsFunc(found, func(m *match) bool { return !m.subject })
-	var caller incident.Subject
-	if len(found) == 1 {
-		if m := found[0]; m.User != "" {
-			if caller.Users = []string{order.Pseudonym(m.User)}; m.Org != "" {
-				caller.Orgs = []string{m.Org}
-			}
-		} else if m.Key != "" {
-			caller.Keys = []string{m.Key}
+	var callers incident.Subject
+	switch {
+	case related && hasCommonText:
+		callers = nameUsers(found)
+		if len(callers.Users) == 0 {
+			return nil
+		}
+		if !slices.ContainsFunc(found, func(m *match) bool { return len(m.InForce) == 0 }) { // All are restricted already.
+			return casework.ChooseStepAfterSearch(c.Core, op, id, false, incident.Subject{})
+		}
+	case related:
+	case len(found) == 1 && found[0].User == "" && found[0].Key != "":
+		callers.Keys = []string{found[0].Key}
+	default:
+		callers = nameUsers(found)
+	}
+	return casework.ChooseStepAfterSearch(c.Core, op, id, related, callers)
+}
+
+// nameUsers returns the subject that names exactly these callers. It is empty unless they are a few users of one
+// organization.
+func nameUsers(callers []*match) (s incident.Subject) {
+	for _, m := range callers {
+		if m.User == "" || m.Org != callers[0].Org {
+			return incident.Subject{}
+		}
+		s.Users = slicesx.AppendUnique(s.Users, order.Pseudonym(m.User))
+		if len(s.Users) > maxNamedUsers {
+			return incident.Subject{}
 		}
 	}
-	return casework.ChooseStepAfterSearch(c.Core, op, id, related, caller)
+	if len(callers) > 0 && callers[0].Org != "" {
+		s.Orgs = []string{callers[0].Org}
+	}
+	return s
 }
 
 // addNextStep adds a hint to the problem of a search that found nobody.
 func (c *Service) addNextStep(p *api.Problem, op *state.Operator, id string) error {
-	if step := c.chooseStep(op, id, nil); step != nil {
+	if step := c.chooseStep(op, id, nil, false); step != nil {
 		p.Hint, p.Action = step.Action.Command(), step.Action
 	}
 	return p

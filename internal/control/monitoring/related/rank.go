@@ -99,32 +99,69 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
+// isLinked reports whether a caller is a subject, or shares a trait that links it to them.
+func (w *search) isLinked(m *match) bool {
+	return m.subject || slices.ContainsFunc(w.shares(m), func(t api.Shared) bool { return t.Links })
+}
+
+// isInOrg reports whether a caller belongs to the organization that the question is limited to, if there is one.
+func (w *search) isInOrg(m *match) bool { return w.org == "" || m.Org == w.org }
+
 // rank returns the subjects and the callers that a trait links to them. What is rare weighs more.
 func (w *search) rank() (out []*match) {
 	for _, m := range w.callers {
-		linked := m.subject
 		for _, t := range w.shares(m) {
 			if t.Links {
-				linked = true
 				m.weight += math.Log2(1+float64(w.known)/float64(max(t.Callers, 1))) + float64(t.Places)/32
 			}
 		}
 		switch {
-		case w.org != "" && m.Org != w.org:
-		case linked:
+		case !w.isInOrg(m):
+		case w.isLinked(m):
 			out = append(out, m)
 		case m.CommonOnly:
 			w.commonOnly++
 		}
 	}
-	if w.commonOnly > 0 {
-		w.note("The search left out %s whose prompts share only text that is common for the API key, such as a template or a large campaign. To list them, include common traits (--common).", words.Plural(w.commonOnly, "caller"))
-	}
+	w.noteCommonOnly()
 	w.markDisplaced(out)
 	slices.SortFunc(out, func(a, b *match) int {
-		return cmp.Or(falseFirst(a.subject, b.subject), falseFirst(b.displaced, a.displaced), cmp.Compare(b.weight, a.weight), b.Last.Compare(a.Last), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(
+			cmp.Compare(w.chooseGroup(a), w.chooseGroup(b)),
+			falseFirst(b.displaced, a.displaced),
+			cmp.Compare(b.weight, a.weight),
+			b.Last.Compare(a.Last),
+			cmp.Compare(a.ID, b.ID),
+		)
 	})
 	return out
+}
+
+// chooseGroup returns the position of a caller's group in the result. Subjects come first, so that no page omits them,
+// unless they are so many that they would push out the callers that the search has found.
+func (w *search) chooseGroup(m *match) int {
+	switch {
+	case m.reported:
+		return 0
+	case !m.subject:
+		return 2
+	case w.about.found <= order.RareTrait:
+		return 1
+	}
+	return 3
+}
+
+// noteCommonOnly says how many callers were left out for sharing only text that the operator is not asked about.
+func (w *search) noteCommonOnly() {
+	if w.commonOnly == 0 || w.widespread != nil {
+		return
+	}
+	callers := words.Plural(w.commonOnly, "caller")
+	if w.template == nil {
+		w.note("The search left out %s whose prompts share only wording that is common for the API key.", callers)
+		return
+	}
+	w.note("The search left out %s whose prompts share only text that is %s. That is probably the application's own template.", callers, w.template.DescribeShare())
 }
 
 // markDisplaced marks the callers that are new since a block and share a rare trait with the

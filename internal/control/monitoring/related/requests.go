@@ -29,7 +29,7 @@ func (c *Service) listRequests(cl *core.Call) (api.RequestList, error) {
 		return c.listCallersLike(cl)
 	}
 	const why = "This parameter applies only to a search for related callers. Add the like parameter, or remove this one."
-	if err := refuseParameters(q, why, "by", "common", "incident"); err != nil {
+	if err := refuseParameters(q, why, "by", "common", "common_text", "incident"); err != nil {
 		return api.RequestList{}, err
 	}
 	list, err := c.traffic.Requests(cl)
@@ -50,13 +50,14 @@ func (c *Service) listCallersLike(cl *core.Call) (api.RequestList, error) {
 		return api.RequestList{}, err
 	}
 	return c.findRelatedCallers(cl, api.Like{
-		Like:     q.Get("like"),
-		By:       strings.FieldsFunc(q.Get("by"), func(r rune) bool { return r == ',' || r == ' ' }),
-		Since:    q.Get("since"),
-		Org:      q.Get("org"),
-		Common:   q.Get("common") == "true",
-		Incident: q.Get("incident"),
-		Limit:    q.Number("limit", 0),
+		Like:       q.Get("like"),
+		By:         strings.FieldsFunc(q.Get("by"), func(r rune) bool { return r == ',' || r == ' ' }),
+		Since:      q.Get("since"),
+		Org:        q.Get("org"),
+		Common:     q.Get("common") == "true",
+		CommonText: q.Get("common_text") == "true",
+		Incident:   q.Get("incident"),
+		Limit:      q.Number("limit", 0),
 	})
 }
 
@@ -64,7 +65,7 @@ func (c *Service) listCallersLike(cl *core.Call) (api.RequestList, error) {
 func (c *Service) exportRequests(cl *core.Call) error {
 	q := cl.Query()
 	const why = "An export has every matching request, so it does not take this parameter. Remove it."
-	if err := refuseParameters(q, why, "like", "by", "common", "incident", "order", "after", "limit"); err != nil {
+	if err := refuseParameters(q, why, "like", "by", "common", "common_text", "incident", "order", "after", "limit"); err != nil {
 		return err
 	}
 	several := &api.RequestList{Total: 2} // The export may match several requests.

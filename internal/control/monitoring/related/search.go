@@ -21,7 +21,8 @@ type question struct {
 	like, text, org, incident string
 	by                        []string
 	named                     bool // the operator chose the kinds in by
-	common                    bool
+	common                    bool // widespread traits link callers too
+	commonText                bool // prompts that share only common text link callers too
 	onlyTelling               bool // leave out the traits that never suggest that two callers are the same
 	since                     time.Time
 	within                    time.Duration // how long gateways may take for each round
@@ -30,7 +31,8 @@ type question struct {
 func (q *question) compares(kind string) bool { return slices.Contains(q.by, kind) }
 
 // search is one question on its way through the gateways. It takes these rounds: the traits of the
-// subjects, the templates of their applications, the related callers, and the facts about those who are shown.
+// subjects, the templates of their applications, the related callers, the senders of common text, and the facts
+// about those who are shown.
 type search struct {
 	*Service
 	question
@@ -39,7 +41,8 @@ type search struct {
 
 	traits   []api.Shared   // positions as in the question to the gateways
 	whole    []order.Prompt // of the subjects
-	prompts  []order.Marks  // the same without templates
+	distinct []order.Marks  // each of them without templates
+	prompts  []order.Marks  // what is compared
 	sampled  int            // prompts from which the templates were learned
 	prompt   api.Shared
 	callers  map[uint64]*match
@@ -50,15 +53,34 @@ type search struct {
 	silent   []string // those of missing that have not answered at all
 	notes    []string
 
-	commonOnly int64 // callers left out because they share only a template
+	countFrom int // as in order.LikeAsk
+
+	hasCommonValues bool            // distinct differs from whole
+	commonOnly      int64           // callers left out because they share only common text
+	widespread      *api.CommonText // common text about which the operator can decide
+	template        *api.CommonText // text that nearly all prompts of the application have
+}
+
+func (c *Service) newSearch(ctx context.Context, q question, about subject) *search {
+	return &search{
+		Service:  c,
+		question: q,
+		ctx:      ctx,
+		about:    about,
+		callers:  map[uint64]*match{},
+		prompt:   api.Shared{Trait: order.Trait{Kind: order.TraitPrompt}, Links: true},
+	}
 }
 
 // match is a caller as all gateways know it.
 type match struct {
 	order.KnownCaller
 	subject   bool
+	reported  bool // it sent the request that a report names
 	displaced bool
 	weight    float64
+
+	isUncounted bool // an older gateway knows a similar prompt, but has not counted them
 }
 
 // add merges what one more gateway knows.
@@ -69,6 +91,8 @@ func (m *match) add(k *order.KnownCaller) {
 	m.Last = timex.Later(m.Last, k.Last)
 	m.CallerRef, m.ID, m.Places = k.CallerRef, k.ID, max(m.Places, k.Places)
 	m.CommonOnly = m.CommonOnly || k.CommonOnly
+	m.Similar += k.Similar
+	m.isUncounted = m.isUncounted || k.Places >= likeness.MinAgreeing && k.Similar == 0
 	m.Requests, m.NotServed = m.Requests+k.Requests, m.NotServed+k.NotServed
 	m.Shares, m.InForce = slicesx.Union(m.Shares, k.Shares), slicesx.Union(m.InForce, k.InForce)
 }
@@ -113,11 +137,14 @@ func ask[T any](w *search, subject string, question any, add func(*T) (gateway, 
 	return err
 }
 
-// find returns the callers that are related to a subject, the closest first and the subjects last.
+// find returns the subjects and the callers that are related to them, in the order of rank.
 func (c *Service) find(ctx context.Context, q question, about subject) (*search, []*match, error) {
-	w := &search{Service: c, question: q, ctx: ctx, about: about, callers: map[uint64]*match{}, prompt: api.Shared{Trait: order.Trait{Kind: order.TraitPrompt}, Links: true}}
+	w := c.newSearch(ctx, q, about)
 	subjects, err := w.describe()
 	if err != nil {
+		return nil, nil, err
+	}
+	if err := w.markReported(subjects); err != nil {
 		return nil, nil, err
 	}
 	if err := w.compare(); err != nil {
@@ -129,10 +156,33 @@ func (c *Service) find(ctx context.Context, q question, about subject) (*search,
 				w.callers[id] = m
 			}
 			w.callers[id].subject = true
+			w.callers[id].reported = m.reported
 		}
 	}
 	w.about.found = len(subjects)
+	if !q.onlyTelling {
+		if err := w.compareCommonText(); err != nil {
+			return nil, nil, err
+		}
+	}
 	return w, w.rank(), nil
+}
+
+// markReported marks the callers of the reported requests, and adds those who are not among the subjects.
+func (w *search) markReported(subjects map[uint64]*match) error {
+	if len(w.about.reported) == 0 {
+		return nil
+	}
+	return ask(w, order.SubjectTraits, &order.TraitsAsk{Requests: w.about.reported}, func(a *order.Traits) (string, string) {
+		for i := range a.Callers {
+			m := subjects[a.Callers[i].ID]
+			if m == nil {
+				m = merge(subjects, &a.Callers[i])
+			}
+			m.reported = true
+		}
+		return a.Gateway, ""
+	})
 }
 
 // describe finds the subjects and their traits.
@@ -187,7 +237,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 
 // compare finds the callers that have one of the traits, page by page.
 func (w *search) compare() error {
-	q := order.LikeAsk{Prompts: w.prompts, Whole: likeness.MarksOf(w.whole), Text: w.text, Since: w.since, Common: w.common, Except: w.about.block}
+	q := order.LikeAsk{Prompts: w.prompts, Whole: likeness.MarksOf(w.whole), Text: w.text, Since: w.since, Common: w.common, Except: w.about.block, CountFrom: w.countFrom}
 	q.Traits = slicesx.Map(w.traits, func(t api.Shared) order.Trait { return t.Trait })
 	holders := make([]int, len(w.traits)) // gateways at which callers have the trait
 	for {

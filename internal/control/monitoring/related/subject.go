@@ -23,6 +23,8 @@ import (
 type subject struct {
 	asks      []order.TraitsAsk // the first that finds a caller counts
 	traits    []order.Trait     // known without them
+	requests  []string          // that it names, even if the search starts from its callers
+	reported  []string          // those of them that public reports name
 	block     string            // the correction, if it blocks callers: these are left out of the answer
 	blockedAt time.Time
 	ended     bool // it is a correction that is not in force
@@ -96,6 +98,7 @@ func (c *Service) addRecord(ctx context.Context, op *state.Operator, id string, 
 	for _, request := range requests {
 		put(&n.requests, request)
 	}
+	n.reported = requests
 	for _, f := range more {
 		if len(requests) > 0 && f.Case == "" { // a reported request is a better lead than all filter matches on its model
 			continue
@@ -151,6 +154,7 @@ func (c *Service) addAffected(ctx context.Context, q *question, about *subject) 
 // named collects whom signals and incidents name.
 type named struct {
 	requests []string
+	reported []string // the requests of public reports
 	callers  []order.CallerRef
 	orgs     []order.CallerRef
 	filters  []order.Trait
@@ -196,7 +200,7 @@ func (n *named) addObservation(kind string, s *incident.Subject, source, request
 // subject returns the narrowest of what was named, and the wider in case gateways no longer know
 // it. A case or an incident is about callers rather than about single requests.
 func (n *named) subject(several bool) subject {
-	about := subject{traits: n.filters}
+	about := subject{traits: n.filters, requests: n.requests, reported: n.reported}
 	if len(n.requests) > 0 && !(several && len(n.callers) > 0) {
 		about.asks = append(about.asks, order.TraitsAsk{Requests: n.requests})
 	}

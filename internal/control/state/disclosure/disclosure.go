@@ -66,6 +66,8 @@ type Searched struct {
 	Like     string `json:"like,omitempty"` // whose prompts were looked for; "": a text
 	Incident string `json:"incident,omitempty"`
 	Found    int64  `json:"found"` // callers
+
+	CommonText bool `json:"common_text,omitzero"` // the search included text that is common for the API key
 }
 
 // Text describes the entry.
@@ -73,6 +75,9 @@ func (b Searched) Text() string {
 	like := "a sample text"
 	if b.Like != "" {
 		like = "those of " + b.Like
+	}
+	if b.CommonText {
+		like += ", including common text,"
 	}
 	return "a search for prompts similar to " + like + " found " + words.Plural(b.Found, "caller")
 }

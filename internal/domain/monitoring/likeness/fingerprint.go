@@ -10,10 +10,11 @@ import (
 	"andon/internal/wire/turns"
 )
 
-const (
-	minAgreeing = 10 // values of one passage, for a filter to match
-	minDistinct = 16 // values that one passage must keep without the template, for a filter to match variants
-)
+// MinAgreeing is how many values of one passage a prompt must share for a filter to match.
+const MinAgreeing = 10
+
+// minDistinct is how many values one passage must keep without the template, for a filter to match variants.
+const minDistinct = 16
 
 // Folder holds the fingerprints of filters by their hash, on the control plane and on gateways.
 const Folder = "blocked-prompts"
@@ -23,12 +24,16 @@ const Folder = "blocked-prompts"
 type Fingerprint struct {
 	Secret   []byte `json:"secret"`
 	Whole    []byte `json:"whole"`
-	Distinct []byte `json:"distinct"` // Whole without the template; empty if only identical prompts match
+	Distinct []byte `json:"distinct"` // the passages whose variants match; empty if only identical prompts match
 }
 
 // CanMatchVariants reports whether the prompt has enough text of its own to tell its variants from other prompts.
 func (f *Fingerprint) CanMatchVariants() bool {
-	return !mark.IsShort(Split(f.Whole)) && slices.ContainsFunc(Split(f.Distinct), func(m mark.Mark) bool { return m.Filled() >= minDistinct })
+	return !mark.IsShort(Split(f.Whole)) && hasDistinctPassage(Split(f.Distinct))
+}
+
+func hasDistinctPassage(marks []mark.Mark) bool {
+	return slices.ContainsFunc(marks, func(m mark.Mark) bool { return m.Filled() >= minDistinct })
 }
 
 // Encode returns the bytes to store and their hash.
@@ -61,7 +66,7 @@ func (m *Matcher) Matches(r *Request) bool {
 		}
 		for i := range marks {
 			for j := range m.distinct {
-				if mark.Agree(&marks[i], &m.distinct[j]) >= minAgreeing {
+				if mark.Agree(&marks[i], &m.distinct[j]) >= MinAgreeing {
 					return true
 				}
 			}

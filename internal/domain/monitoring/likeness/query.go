@@ -23,6 +23,14 @@ func Split(data []byte) (marks []mark.Mark) {
 	return marks
 }
 
+// Join is the inverse of Split.
+func Join(marks []mark.Mark) (data []byte) {
+	for i := range marks {
+		data = append(data, marks[i][:]...)
+	}
+	return data
+}
+
 func compareNewestFirst(a, b order.Prompt) int {
 	return cmp.Or(cmp.Compare(b.At, a.At), bytes.Compare(a.Marks.Marks, b.Marks.Marks))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/internal/lib/mark"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -76,49 +77,89 @@ func (p *Pool) Sample() []order.Prompt {
 	return out
 }
 
-// RemoveTemplates returns the marks of each prompt without the values that are common in its application:
-// those in at least 5% of the sampled prompts, and in at least five. It calls sample once for each
-// application and key.
+// RemoveTemplates returns the marks of each prompt without the values that are common in its application. If several
+// applications have sent the same prompt, it loses the common values of each. RemoveTemplates calls sample once for
+// each application and key.
 func RemoveTemplates(prompts []order.Prompt, sample func(*order.SampleAsk) []order.Prompt) (out []order.Marks, removed bool) {
 	type source struct {
 		app order.CallerRef
 		key string
 	}
-	templates, whole := map[source]*valueSet{}, MarksOf(prompts)
+	counts := map[source]*valueCounts{}
+	whole := MarksOf(prompts)
+	own := map[string][]byte{} // by the whole marks
+	for _, m := range whole {
+		own[string(m.Marks)] = m.Marks
+	}
 	for _, p := range prompts {
 		from := source{p.App, p.Key}
-		if templates[from] == nil {
-			templates[from] = findCommon(sample(&order.SampleAsk{App: p.App, Key: p.Key, Except: whole}))
+		if counts[from] == nil {
+			counts[from] = countValues(splitPrompts(sample(&order.SampleAsk{App: p.App, Key: p.Key, Except: whole})))
 		}
-		common, own := templates[from], slices.Clone(p.Marks.Marks)
-		for i, v := range own {
-			if v != 0 && common[i%mark.Places][v] {
-				own[i], removed = 0, true
-			}
-		}
-		out = append(out, order.Marks{Key: p.Key, Marks: own})
+		isRare := func(place int, v byte) bool { return !counts[from].isCommon(place, v) }
+		id := string(p.Marks.Marks)
+		own[id] = Join(keepValues(Split(own[id]), isRare))
+	}
+	for _, m := range whole {
+		left := own[string(m.Marks)]
+		removed = removed || !slices.Equal(left, m.Marks)
+		out = append(out, order.Marks{Key: m.Key, Marks: left})
 	}
 	return out, removed
 }
 
-// valueSet holds values of marks, by place.
-type valueSet [mark.Places][256]bool
+// minCommonCount is the fewest prompts in which something can be common.
+const minCommonCount = 5
 
-func findCommon(sample []order.Prompt) *valueSet {
-	common := new(valueSet)
-	if len(sample) < MinSamples {
-		return common
-	}
-	var counts [mark.Places][256]int
-	for _, p := range sample {
-		var seen valueSet
-		for i, v := range p.Marks.Marks {
-			if at := i % mark.Places; !seen[at][v] {
-				seen[at][v] = true
-				counts[at][v]++
-				common[at][v] = counts[at][v] >= 5 && 20*counts[at][v] >= len(sample)
+// isCommonCount reports whether n prompts of a sample make something common: at least 5% of them, and at least five.
+func isCommonCount(n, sampled int) bool {
+	return sampled >= MinSamples && n >= minCommonCount && 20*n >= sampled
+}
+
+// valueCounts says how many of some prompts have each value of a mark.
+type valueCounts struct {
+	prompts [mark.Places][256]int32
+	total   int
+}
+
+func countValues(prompts []passages) *valueCounts {
+	counts := &valueCounts{total: len(prompts)}
+	for _, p := range prompts {
+		var seen [mark.Places][256]bool
+		for i := range p {
+			for place, v := range p[i] {
+				if !seen[place][v] {
+					seen[place][v] = true
+					counts.prompts[place][v]++
+				}
 			}
 		}
 	}
-	return common
+	return counts
+}
+
+func (c *valueCounts) isCommon(place int, v byte) bool {
+	return isCommonCount(int(c.prompts[place][v]), c.total)
+}
+
+// share returns the part of the prompts that have a value, or 0 if there are no prompts.
+func (c *valueCounts) share(place int, v byte) float64 {
+	return float64(c.prompts[place][v]) / float64(max(c.total, 1))
+}
+
+// keepValues returns a copy of marks in which the places are empty whose values are not kept.
+func keepValues(marks []mark.Mark, keep func(place int, v byte) bool) []mark.Mark {
+	kept := slices.Clone(marks)
+	for i := range kept {
+		for place, v := range kept[i] {
+			if !keep(place, v) {
+				kept[i][place] = 0
+			}
+		}
+	}
+	return kept
+}
+
+func splitPrompts(prompts []order.Prompt) []passages {
+	return slicesx.Map(prompts, func(p order.Prompt) passages { return Split(p.Marks.Marks) })
 }

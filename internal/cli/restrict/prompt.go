@@ -1,0 +1,144 @@
+package restrict
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+// promptPreviewTime bounds a preview that the operator has not asked for. It takes several rounds with the gateways.
+const promptPreviewTime = 10 * time.Second
+
+// promptFlags are the flags of a filter for similar prompts that are not part of the stored filter.
+type promptFlags struct {
+	textFile string
+	common   bool
+}
+
+func (p *promptFlags) add(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&p.textFile, "text-file", "", "match the prompt in this `file` (- for standard input) and close variants")
+	cmd.Flags().BoolVar(&p.common, "common", false, "with --like or --text-file: also match variants of text that is common for the API key")
+	term.MustNotBeEmpty(cmd, "text-file")
+}
+
+// applyTo checks the flags against a filter, and marks a filter that starts from a text.
+func (p *promptFlags) applyTo(f *correction.Filter) error {
+	switch {
+	case p.textFile != "" && f.Like != "":
+		return term.Usagef("", "A filter can start from only one thing. Pass either --like or --text-file.")
+	case p.common && p.textFile == "" && f.Like == "":
+		return term.Usagef("Add --like ID or --text-file FILE.", "--common applies only to a filter for similar prompts.")
+	case p.common && f.Exact:
+		return term.Usagef("", "--common matches variants, and --exact matches only identical prompts. Use only one of them.")
+	case p.textFile != "":
+		f.Like = correction.LikeText
+	}
+	return nil
+}
+
+// readPromptOptions returns what the flags add to a request.
+func (c *command) readPromptOptions(p promptFlags) (options api.PromptOptions, err error) {
+	options.Common = p.common
+	if p.textFile != "" {
+		options.Text, err = c.ReadPromptFile(p.textFile)
+	}
+	return options, err
+}
+
+// askAboutCommonText lets the operator at a terminal decide whether a filter matches variants of common text.
+func (c *command) askAboutCommonText(ctx context.Context, cl *term.Client, d *term.Draft, yes bool) {
+	f, _ := d.Params["filter"].(correction.Filter)
+	if yes || !c.Interactive || c.Output == "json" || !f.UsesFingerprint() || f.Exact || d.Prompt.Common {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, promptPreviewTime)
+	defer cancel()
+	p, err := fetchPreview(ctx, cl, d)
+	if err != nil || !p.Prompt.OffersCommon() {
+		return // The command itself reports the error, or warns.
+	}
+	c.Eprintf("This prompt has text that is %s, so it may be the application's own template.\n", term.Tidy(p.Prompt.Common.DescribeShare()))
+	if m := p.Prompt.CommonMatches; m != nil {
+		c.Eprintf("With variants of that text: %s\n", m.Describe())
+	}
+	otherwise := "If not, the filter ignores that text."
+	if p.Prompt.Exact {
+		otherwise = "If not, Andon blocks identical prompts only."
+	}
+	d.Prompt.Common = c.Confirm("Block variants anyway? " + otherwise)
+}
+
+// addCommonFlag returns the typed command with --common, and without --preview.
+func (c *command) addCommonFlag(cmd *cobra.Command) *words.Action {
+	at := slices.Index(c.Args, "--")
+	if at < 0 {
+		at = len(c.Args)
+	}
+	return repeatCommand(cmd, slices.Concat(c.Args[:at], []string{"--common"}, c.Args[at:]), nil, "preview")
+}
+
+// offerCommonText ends the preview of a filter that leaves out common text, with a command for each choice.
+func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
+	if p.CommonMatches != nil {
+		c.Printf("With variants of that text: %s\n", p.CommonMatches.Describe())
+	}
+	if !p.Common.Suggested {
+		c.Printf("hint: To block variants anyway: %s\n", c.addCommonFlag(cmd))
+		c.suggestApplying(cmd)
+		return
+	}
+	narrow := "To ignore that text"
+	if p.Exact {
+		narrow = "To block identical prompts only"
+	}
+	c.Printf("hint: %s: %s\n", narrow, repeatCommand(cmd, c.Args, nil, "preview"))
+	c.Printf("Block variants anyway, if these requests are abusive.\n")
+	c.PrintNext(c.addCommonFlag(cmd))
+}
+
+// suggestPromptFilter follows a new correction with the filter that would complete it, if there is one.
+func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *api.Correction) {
+	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == api.WarningCommonText }) {
+		c.Printf("hint: To block variants anyway, repeat this command with --common.\n")
+	}
+	blocksUsers := v.Action() == correction.ActionBlock && v.Scope.Has(correction.DimUsers|correction.DimLists)
+	if !blocksUsers || v.Mode == correction.Shadow || v.Incident == "" || !canFilterPrompt(ctx, cl, v.Incident) {
+		return
+	}
+	filter := term.FilterContent.With("--like", v.Incident, "--all", "--incident", v.Incident, "--reason", v.Reason, "--preview")
+	if len(v.Scope.Users) < 2 {
+		c.Printf("hint: To block the prompt for other users too: %s\n", filter)
+		return
+	}
+	c.Printf("Block the prompt too, so that other users cannot send it.\n")
+	c.PrintNext(filter)
+}
+
+// canFilterPrompt reports whether an incident has no filter yet, and names a request whose prompt this operator can filter.
+func canFilterPrompt(ctx context.Context, cl *term.Client, id string) bool {
+	ctx, cancel := context.WithTimeout(ctx, promptPreviewTime)
+	defer cancel()
+	in, err := term.Do(ctx, cl, ops.Call(ops.GetIncident, id))
+	mayBeFilter := func(c api.IncidentCorrection) bool {
+		return c.Kind == string(correction.Capability) && !c.Status.Ended()
+	}
+	if err != nil || len(in.Cases) == 0 || slices.ContainsFunc(in.Corrections, mayBeFilter) {
+		return false
+	}
+	filter := correction.Filter{Like: id, Detector: correction.DetectorFingerprint, Direction: "input", Action: "block"}
+	d := &term.Draft{Params: term.Params{"filter": filter}}
+	d.Kind = correction.Capability
+	d.Scope.All = true
+	d.Incident = id
+	d.Reason = "preview"
+	p, err := fetchPreview(ctx, cl, d)
+	return err == nil && p.Prompt != nil && p.Prompt.FromRequest && (p.Command == nil || p.Command.Problem == nil)
+}

@@ -1,0 +1,172 @@
+package likeness
+
+import (
+	"slices"
+
+	"andon/internal/lib/mark"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+const (
+	minResembling = 6  // values that a prompt shares with a passage, to count as having its text
+	minExclusive  = 10 // values of one passage that only some prompts have, to set these prompts apart
+	minKept       = 12 // values that a passage must keep to be worth comparing
+	nearlySame    = 22 // values that two passages share if one of them adds little
+	maxCommon     = 48 // marks of a CommonText
+
+	templateShare = 0.9 // text in this share of an application's prompts is taken for its own
+)
+
+// CommonText is the part of a prompt that many prompts of its application share.
+type CommonText struct {
+	Marks []byte  // passages of the text as different prompts divide it, without the values of any other text
+	Share float64 // of the sampled prompts that have the text
+
+	prompts []passages // the sampled prompts that have the text
+}
+
+// IsTemplate reports whether nearly all prompts of the application have the text.
+func (t *CommonText) IsTemplate() bool { return t.Share >= templateShare }
+
+// IsCoveredBy reports whether a filter with a fingerprint already matches nine in ten prompts that have the text.
+func (t *CommonText) IsCoveredBy(f *Fingerprint) bool {
+	whole := Split(f.Whole)
+	distinct := Split(f.Distinct)
+	matched := slicesx.Count(t.prompts, func(p passages) bool {
+		return slices.Equal(p, whole) || p.measureAgreement(distinct) >= MinAgreeing
+	})
+	return 10*matched >= 9*len(t.prompts)
+}
+
+// passages are the marks of one prompt.
+type passages []mark.Mark
+
+// measureAgreement returns the most values that one of the passages shares with one of the marks.
+func (p passages) measureAgreement(marks []mark.Mark) (best int) {
+	for i := range p {
+		for j := range marks {
+			best = max(best, mark.Agree(&p[i], &marks[j]))
+		}
+	}
+	return best
+}
+
+// FindCommonText returns the common text of a prompt, given a sample of its application's prompts. It returns nil if
+// there is none, or if it is too short to tell its variants from other prompts.
+//
+// A prompt can have layers of common text, such as a wrapper that the application puts around every prompt, and inside
+// it a template that some users pass around. The result is the layer that the fewest prompts share, so prompts with
+// only the wrapper do not match it.
+func FindCommonText(marks []byte, sample []order.Prompt) *CommonText {
+	prompt := passages(Split(marks))
+	if len(sample) < MinSamples || mark.IsShort(prompt) {
+		return nil
+	}
+	all := splitPrompts(sample)
+	text := keepValues(prompt, countValues(all).isCommon)
+	holders, others := partition(all, text, minResembling)
+	if !isCommonCount(len(holders), len(all)) {
+		return nil
+	}
+	for {
+		inner := findInnerLayer(text, holders)
+		innerHolders, rest := partition(holders, inner, minResembling)
+		if !isCommonCount(len(innerHolders), len(all)) || len(rest) == 0 {
+			break
+		}
+		text = inner
+		holders = innerHolders
+		others = append(others, rest...)
+	}
+	// The first marks find the variants that differ too much from this prompt. Otherwise these would count as other text.
+	holders, others = partition(all, chooseMarks(prompt, holders, others), MinAgreeing)
+	chosen := chooseMarks(prompt, holders, others)
+	holders, _ = partition(all, chosen, MinAgreeing)
+	if !isCommonCount(len(holders), len(all)) || !hasDistinctPassage(chosen) {
+		return nil
+	}
+	return &CommonText{Marks: Join(chosen), Share: float64(len(holders)) / float64(len(all)), prompts: holders}
+}
+
+// partition separates the prompts that share enough values with one of the marks from the others.
+func partition(prompts []passages, marks []mark.Mark, enough int) (with, without []passages) {
+	for _, p := range prompts {
+		if p.measureAgreement(marks) >= enough {
+			with = append(with, p)
+		} else {
+			without = append(without, p)
+		}
+	}
+	return with, without
+}
+
+// findInnerLayer returns the part of a text that only some of its holders have, or nil.
+//
+// Prompts of different lengths divide the same text into different passages, which changes up to half of a passage's
+// values. A layer therefore needs a passage of which clearly more than half is missing from the other prompts.
+func findInnerLayer(text []mark.Mark, holders []passages) (layer []mark.Mark) {
+	best := minExclusive - 1
+	for i := range text {
+		if text[i].Filled() <= best {
+			continue
+		}
+		near, far := partition(holders, text[i:i+1], findGap(holders, text[i:i+1]))
+		if len(near) < minCommonCount || len(far) < minCommonCount {
+			continue
+		}
+		inNear := countValues(near)
+		inFar := countValues(far)
+		exclusive := keepValues(text, func(place int, v byte) bool { return 4*inFar.share(place, v) < inNear.share(place, v) })
+		if n := exclusive[i].Filled(); n > best && 3*n >= 2*text[i].Filled() {
+			best = n
+			layer = exclusive
+		}
+	}
+	return layer
+}
+
+// findGap returns the agreement with some marks that best divides prompts into two groups, by Otsu's method.
+func findGap(prompts []passages, marks []mark.Mark) (gap int) {
+	var counts [mark.Places + 1]float64
+	var sum float64
+	for _, p := range prompts {
+		n := p.measureAgreement(marks)
+		counts[n]++
+		sum += float64(n)
+	}
+	var below, sumBelow, best float64
+	for n, count := range counts {
+		above := float64(len(prompts)) - below
+		if below > 0 && above > 0 {
+			distance := (sum-sumBelow)/above - sumBelow/below
+			if spread := below * above * distance * distance; spread > best {
+				best = spread
+				gap = n
+			}
+		}
+		below += count
+		sumBelow += count * float64(n)
+	}
+	return gap
+}
+
+// chooseMarks returns different passages of a prompt and of the holders of its common text. They keep only the values
+// that many holders have and the other prompts lack, so they hold nothing that a single user has written.
+func chooseMarks(prompt passages, holders, others []passages) (chosen passages) {
+	inHolders := countValues(holders)
+	inOthers := countValues(others)
+	isOfText := func(place int, v byte) bool {
+		share := inHolders.share(place, v)
+		return inHolders.prompts[place][v] >= 3 && share >= 0.1 && 8*inOthers.share(place, v) < share
+	}
+	for _, p := range slices.Concat([]passages{prompt}, holders) {
+		for _, m := range keepValues(p, isOfText) {
+			isNew := chosen.measureAgreement([]mark.Mark{m}) < min(m.Filled(), nearlySame)
+			if isNew && m.Filled() >= minKept && len(chosen) < maxCommon {
+				chosen = append(chosen, m)
+			}
+		}
+	}
+	return chosen
+}
