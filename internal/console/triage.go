@@ -180,7 +180,7 @@ func (*caseData) Harms() (all []choice) {
 
 // Suggestion returns the first step in triaging a default case, or nil for any other case.
 func (d *caseData) Suggestion() *nextStep {
-	if d.Status != incident.CaseNew || d.Step == nil || !d.Step.Action.Is(words.ListRequests, words.ListChanges, words.FindRelated) {
+	if d.Status != incident.CaseNew || d.Step == nil || d.Outage != nil || !d.Step.Action.Is(words.ListRequests, words.ListChanges, words.FindRelated) {
 		return nil
 	}
 	a, query := d.Step.Action, url.Values{"who": {d.Step.Action.ID}}

@@ -86,7 +86,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.evaluations = evaluations.New(k, c.fleet, c.probes, c.casework)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
-	c.detection = detection.New(k, c.signals, c.triggers, c.casework.Inbox)
+	c.detection = detection.New(k, c.fleet, c.signals, c.triggers, c.casework.Inbox)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
 	c.evidence = evidence.New(k, c.fleet, c.trust)

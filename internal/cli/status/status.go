@@ -86,6 +86,11 @@ func (c *command) showStatus(ctx context.Context, watch bool, from string) error
 	nextCommand := term.ActionOr(next.Action, next.Do)
 	c.printLook(&s.outlook, nextCommand)
 	c.printOverview(c.Stdout, &s.overview)
+	for _, o := range s.Outages {
+		if next.Kind == "outage" && next.ID == o.Model {
+			c.PrintHints(o.Hints)
+		}
+	}
 	if next.Step != nil && next.Step.Action.Command() != "" {
 		c.PrintStep(next.Step, "")
 	} else {

@@ -28,8 +28,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
-	s := &Service{Core: c, fleet: inbox.Fleet(), signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
+func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
+	s := &Service{Core: c, fleet: fleet, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
 	if c.Cfg.Store != nil {
 		s.files = store.Sub(c.Cfg.Store, signallog.Folder)
 	}
