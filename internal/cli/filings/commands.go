@@ -83,7 +83,9 @@ func (c *command) decideCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "decide INCIDENT REGIME yes|no", Short: "Record whether a regime applies to an incident", Args: term.Exactly(3),
-		Long: `The answer yes creates the regime's filings, even if it is not in your plan. The answer no stops
+		Long: `Record whether an incident must be reported under a regime, such as the GDPR.
+
+The answer yes creates the regime's filings, even if it is not in your plan. The answer no stops
 their deadlines once it is approved, until the incident gets another of the regime's harms.
 For periodic summaries, give none as the incident.`,
 		Example: `  andon filings decide i-1 eu-gdpr yes --reason "Names of customers were exposed"`,
@@ -103,7 +105,7 @@ For periodic summaries, give none as the incident.`,
 func (c *command) writeCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "write ID FIELD TEXT", Short: "Write one field of a filing", Args: term.Exactly(3),
-		Long:    "Your text replaces what Andon filled in, and an empty text restores it. An approved filing becomes\na draft again. A text can have up to 200,000 bytes.",
+		Long:    "Write one field of a filing, such as its description or contact.\n\nYour text replaces what Andon filled in, and an empty text restores it. An approved filing becomes\na draft again. A text can have up to 200,000 bytes.",
 		Example: `  andon filings write f-1 contact "privacy@acme.example"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			field := api.FilingText{Name: args[1], Text: args[2]}
@@ -115,7 +117,7 @@ func (c *command) writeCmd() *cobra.Command {
 func (c *command) finalizeCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "finalize ID", Short: "Request approval of a filing, which freezes its document", Args: term.Exactly(1),
-		Long:    "Once approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.",
+		Long:    "Finish a filing, so that you can submit it.\n\nOnce approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.",
 		Example: "  andon filings finalize f-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Run(c.Command, cmd, ops.Call(ops.FinalizeFiling, args[0]), c.printState)
@@ -138,7 +140,7 @@ func (c *command) sentCmd() *cobra.Command {
 	var receipt api.FilingReceipt
 	cmd := &cobra.Command{
 		Use: "sent ID", Short: "Record that you have submitted an approved filing", Args: term.Exactly(1),
-		Long:    "This command stops the deadline. Check --at, because the time cannot be changed afterwards.\nTo add the reference or the receipt later, repeat it without --at.",
+		Long:    "Record that you submitted a filing to the authority. Andon submits nothing itself.\n\nThis command stops the deadline. Check --at, because the time cannot be changed afterwards.\nTo add the reference or the receipt later, repeat it without --at.",
 		Example: "  andon filings sent f-1 --reference DPA-2291",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if at != "" {

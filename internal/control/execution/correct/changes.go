@@ -51,7 +51,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 				ends(b.ID)
 				continue
 			}
-			v := changed(s.Correction(b.ID), &b)
+			v := changed(s, s.Correction(b.ID), &b)
 			if b.Spares != nil || len(b.UsersOut) > 0 {
 				then := ""
 				then, v.Still = backFor(lists, s.Correction(b.ID), &b, after)
@@ -175,10 +175,10 @@ func titled(s *state.State, cor *correction.Correction) string {
 }
 
 // changed describes a change of a correction that stays in force.
-func changed(r *state.Record, b *entry.ChangedBody) api.ActChange {
+func changed(s *state.State, r *state.Record, b *entry.ChangedBody) api.ActChange {
 	next := changedTo(r, b)
-	return api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: r.Correction.Title() + untilWords(&r.Correction),
-		Then: next.Title() + untilWords(next)}
+	return api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: s.Title(&r.Correction) + untilWords(&r.Correction),
+		Then: s.Title(next) + untilWords(next)}
 }
 
 // backFor is back for the callers whom a change spares, or takes out of the scope.

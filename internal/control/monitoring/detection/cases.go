@@ -53,6 +53,14 @@ func (j *caseJob) openCases(ctx context.Context) error {
 	return err
 }
 
+// findApp returns the application of the API key that a signal is about, or "" if there is none.
+func (j *caseJob) findApp(r *signallog.Record) string {
+	if len(r.Subject.Keys) == 0 {
+		return ""
+	}
+	return core.Read(j.Core, func(s *state.State) string { return s.FindApp(r.Subject.Keys[0]) })
+}
+
 func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) error {
 	var copies []casework.Incoming
 	isCounted := j.triggers.NewMatcher()
@@ -66,7 +74,7 @@ func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) e
 			return s.Book().Keyed(core.System, r.Source, r.ID()) != nil
 		})
 		if !j.Cfg.NoDefaultCases && !copied && !isCounted(r) {
-			copies = append(copies, casework.Incoming{SignalSpec: defaultcase.Explain(r.ID(), incident.SignalSpec{
+			copies = append(copies, casework.Incoming{SignalSpec: defaultcase.Explain(r.ID(), j.findApp(r), incident.SignalSpec{
 				Type: r.Type, Source: r.Source, Subject: r.Subject, ObservedAt: r.ObservedAt, Count: r.Count, Score: r.Score, Request: r.Request, Data: r.Data})})
 		}
 	}

@@ -27,11 +27,15 @@ func Covers(kind, source string) bool {
 // IsCopy reports whether a signal with this sender and deduplication key is the copy for a default case.
 func IsCopy(sender, dedup string) bool { return sender == "control" && strings.HasPrefix(dedup, "g-") }
 
-// Explain returns the copy of the signal x, whose ID is id.
-func Explain(id string, x incident.SignalSpec) incident.SignalSpec {
+// Explain returns the copy of the signal x, whose ID is id. app is the application of its API key, if it has one.
+func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
 	// Users stay in the signal log, from which they can be erased.
 	x.Subject = incident.Subject{Keys: cleanNames(x.Subject.Keys), Orgs: cleanNames(x.Subject.Orgs), Models: cleanNames(x.Subject.Models)}
 	who := nameSubject(&x.Subject)
+	x.Group = cleanLine(words.Join(" of ", x.Type, who)) // Stored cases have this text, so it must not change.
+	if app != "" {
+		who = "application " + cleanLine(app) + " (" + who + ")"
+	}
 	var data map[string]string
 	_ = json.Unmarshal(x.Data, &data) // a missing value only leaves a gap in the text
 	for name, value := range data {
@@ -62,7 +66,7 @@ func Explain(id string, x incident.SignalSpec) incident.SignalSpec {
 		x.Text = "A " + where + " contained what looks like a credential (" + cmp.Or(data["category"], "unknown type") + "). The monitor does not block requests, and Andon did not store the value.\n" +
 			"Ask its owner to rotate the credential. A filter with the detector \"secrets\" can redact or block future ones."
 	}
-	x.Title, x.Group = cleanLine(x.Title), cleanLine(words.Join(" of ", x.Type, who))
+	x.Title = cleanLine(x.Title)
 	x.Dedup, x.Severity, x.Count = id, incident.Sev4, min(x.Count, incident.MaxCount)
 	return x
 }
