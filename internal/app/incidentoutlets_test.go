@@ -224,7 +224,7 @@ func (in *installation) fillIncident(made map[*kinds.Kind]searchResult, colleagu
 		{name: "a legal hold", secret: "a claim for damages", route: ops.GetRetention.Spec.URL()},
 		{
 			name: "an actuator's command", secret: "the lab has direct access", route: ops.ListActuators.Spec.URL(),
-			trace: `actuator lab is to be disabled|actuator\.commanded`,
+			trace: `actuator lab was ordered to be disabled|actuator\.commanded`,
 		},
 		{name: "the review of an actuator's command", kind: kinds.Review, id: ofActuator, secret: "the lab served patients", public: checksAuthority},
 		{name: "break-glass on an actuator", kind: kinds.Review, id: ofBreakGlass, secret: "a surgery needs the lab", public: checksAuthority},

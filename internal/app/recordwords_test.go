@@ -58,7 +58,7 @@ func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
 	whole := in.fetch("/ledger/export")
 	_, read := in.readExport(t, whole)
 	for _, text := range []string{read, in.printed("log")} {
-		in.says(text, "a-1 asks 1 other operator", "a-1 was approved (1 of 1)", "skipping the approval of 1 other")
+		in.says(text, "asked 1 other operator...to approve request a-1", "a-1 was approved (1 of 1)", "without the approval of 1 other")
 	}
 	in.says(read, "why not narrower: many keys", "why not broader: one org", "not chosen: option 1, ", "lift when: a quiet day")
 

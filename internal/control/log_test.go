@@ -23,7 +23,7 @@ func TestLog(t *testing.T) {
 		return out, l.Next
 	}
 	all, next := texts("?type=correction")
-	if len(all) != 3 || !strings.HasPrefix(all[0], "correction c-2 is active") || !strings.HasPrefix(all[1], "correction c-1 was lifted") || next != "" {
+	if len(all) != 3 || !strings.Contains(all[0], " (c-2): ") || !strings.HasPrefix(all[1], "lifted correction c-1") || next != "" {
 		t.Errorf("%q, next %q", all, next)
 	}
 	one, next := texts("?type=correction&limit=1")
