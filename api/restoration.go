@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"andon/correction"
@@ -47,6 +48,10 @@ type Restoration struct {
 	Gates  []stage.Reading `json:"gates"`  // all must hold for the open stage to pass. While none is open: as they were last recorded
 	Breach []stage.Reading `json:"breach"` // if one holds, access is restricted again. After a breach, while no stage is open: those that held
 	Next   RestorationNext `json:"next"`
+
+	// AwaitsTraffic says from whom the open stage needs requests. It is set while the stage has none, and when it has
+	// too few after its soak time.
+	AwaitsTraffic string `json:"awaits_traffic,omitempty"`
 
 	Unmet    []Unmet           `json:"unmet,omitempty"`    // evals and criteria that hold it, or are overridden; only until it has ended
 	Traffic  []AffectedTraffic `json:"traffic,omitempty"`  // only in a preview: what each of its corrections applies to
@@ -146,3 +151,20 @@ type RestorationList struct {
 
 // Live reports whether the restoration has not ended.
 func (r *Restoration) Live() bool { return r.State != "done" && r.State != "aborted" }
+
+// DefaultRestored returns the corrections that a restoration of the incident lifts if the operator chooses none: the
+// active ones, apart from those that one of the live restorations is already lifting.
+func (in *Incident) DefaultRestored(live []Restoration) (ids []string) {
+	for _, c := range in.Corrections {
+		isTaken := slices.ContainsFunc(live, func(r Restoration) bool { return slices.Contains(r.Corrections, c.ID) })
+		if c.Status.EnforcedOrSuspended() && !isTaken {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids
+}
+
+// LacksApprovers reports whether the command would wait for more approvals than operators can give.
+func (t *Trial) LacksApprovers() bool {
+	return t != nil && t.Outcome == "waits" && len(t.CanAnswer)+len(t.ToEnrol) < t.Approvals
+}

@@ -17,16 +17,17 @@ type Return struct {
 type clause struct {
 	*Clause
 	who      *spared
-	share    uint64 // see shareLimit
-	seed     uint64 // hash of the seed
-	repeated bool   // a later clause reaches exactly the same requests
-	cap      *Rule  // nil: none
+	names    *returnedNames // nil: any user
+	share    uint64         // see shareLimit
+	seed     uint64         // hash of the seed
+	repeated bool           // a later clause reaches exactly the same requests
+	cap      *Rule          // nil: none
 }
 
 // clauses are those of one rule, oldest first.
 type clauses []clause
 
-func newClauses(c *Correction) (*clauses, error) {
+func newClauses(c *Correction, lists Lists) (*clauses, error) {
 	if len(c.Returned) == 0 {
 		return nil, nil
 	}
@@ -44,7 +45,12 @@ func newClauses(c *Correction) (*clauses, error) {
 			who.models = new(textCond(dimModel, c.Scope.Models))
 		}
 		all[i] = *drawOf(cl)
-		all[i].who, all[i].repeated = who, slices.ContainsFunc(c.Returned[i+1:], cl.sameCallers)
+		all[i].who = who
+		all[i].repeated = slices.ContainsFunc(c.Returned[i+1:], cl.sameCallers)
+		all[i].names, err = newReturnedNames(c, cl, lists)
+		if err != nil {
+			return nil, err
+		}
 		if cl.Cap != nil && c.Mode != Shadow {
 			all[i].cap = newCap(c, cl)
 		}
@@ -59,7 +65,7 @@ func drawOf(cl *Clause) *clause {
 
 func (cl *Clause) sameCallers(o Clause) bool {
 	share := shareLimit(cl.Share)
-	return share == shareLimit(o.Share) && reflect.DeepEqual(cl.Scope, o.Scope) &&
+	return share == shareLimit(o.Share) && reflect.DeepEqual(cl.Scope, o.Scope) && slices.Equal(cl.Names, o.Names) &&
 		(share == math.MaxUint64 || cl.Seed == o.Seed && cmp.Or(cl.By, ByUser) == cmp.Or(o.By, ByUser))
 }
 
@@ -93,7 +99,7 @@ func (r *Rule) Counter() string {
 func (all clauses) giveBack(r *Rule, q *query, v *Verdict) bool {
 	var oldest, newest *clause
 	for i := range all {
-		if cl := &all[i]; !cl.repeated && cl.inside(q.r) && cl.who.holds(q) {
+		if cl := &all[i]; !cl.repeated && cl.inside(q.r) && cl.who.holds(q) && cl.names.holds(q) {
 			oldest, newest = cmp.Or(oldest, cl), cl
 		}
 	}

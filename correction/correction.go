@@ -293,6 +293,9 @@ type Scope struct {
 // "key" and "org": of key, org and user). Callers without any are only inside a share of 1. With
 // the same seed and By, a larger share contains every smaller one.
 //
+// A clause with Names reaches only those users. It matches them as the correction's scope does, so
+// also by a claimed name or a pseudonym, unless the request has another user that is still restricted.
+//
 // Of the clauses that reach a call, the newest sets the cap, and the call counts for the oldest:
 // the stage that gave it back. A clause that a later one repeats, with another cap for example,
 // leaves its callers to that one.
@@ -306,6 +309,8 @@ type Clause struct {
 	Seed  string  `json:"seed,omitempty"` // required for a share below 1
 	By    string  `json:"by,omitempty"`   // user (default) | key | org
 	Cap   *Cap    `json:"cap,omitzero"`   // a rate limit on the callers that it reaches
+
+	Names []string `json:"names,omitempty"` // only these users of the correction's scope or lists, including those of earlier stages
 
 	Watch []string `json:"watch,omitempty"` // detectors that score every call which counts for the stage
 

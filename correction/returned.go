@@ -96,7 +96,7 @@ func (c *Correction) backTo(org string) (b Back) {
 			rest.Orgs = nil
 		}
 		drawn := org != "" && cl.By == ByOrg // the share has all of the org, or none of it
-		whole := (drawn || shareLimit(cl.Share) == math.MaxUint64) && reflect.DeepEqual(rest, Scope{})
+		whole := (drawn || shareLimit(cl.Share) == math.MaxUint64) && reflect.DeepEqual(rest, Scope{}) && len(cl.Names) == 0
 		switch {
 		case org != "" && len(rest.Orgs) > 0, drawn && !drawOf(cl).inside(&Request{Org: org}): // for other orgs
 		case whole && cl.Cap == nil:
@@ -110,18 +110,24 @@ func (c *Correction) backTo(org string) (b Back) {
 	return b
 }
 
-// needs returns Needs, with NeedsReturned exactly if there are clauses.
+// needs returns Needs, with NeedsReturned exactly if there are clauses, and NeedsReturnedNames exactly if one has names.
 func (c *Correction) needs() []string {
-	switch at := slices.Index(c.Needs, NeedsReturned); {
-	case at < 0 && len(c.Returned) > 0:
-		return append(slices.Clip(c.Needs), NeedsReturned)
-	case at < 0 || len(c.Returned) > 0:
-		return c.Needs
-	case len(c.Needs) == 1:
+	needs := setFeature(c.Needs, NeedsReturned, len(c.Returned) > 0)
+	return setFeature(needs, NeedsReturnedNames, c.returnsByName())
+}
+
+// setFeature returns needs with or without a feature. It does not write to needs.
+func setFeature(needs []string, feature string, isNeeded bool) []string {
+	at := slices.Index(needs, feature)
+	switch {
+	case at < 0 && isNeeded:
+		return append(slices.Clip(needs), feature)
+	case at < 0 || isNeeded:
+		return needs
+	case len(needs) == 1:
 		return nil
-	default:
-		return slices.Concat(c.Needs[:at], c.Needs[at+1:])
 	}
+	return slices.Concat(needs[:at], needs[at+1:])
 }
 
 func withoutReturned(c *Correction) string {
@@ -176,6 +182,9 @@ func (cl *Clause) check() *FieldError {
 		return err
 	}
 	if err := cl.checkScope(); err != nil {
+		return err
+	}
+	if err := cl.checkNames(); err != nil {
 		return err
 	}
 	if !(cl.Share >= 0 && cl.Share <= 1) {

@@ -106,7 +106,7 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 		}
 		next.or, d.except = d.except, next
 	}
-	if d.returned, err = newClauses(c); err != nil {
+	if d.returned, err = newClauses(c, lists); err != nil {
 		return err
 	}
 	if len(reach) > 0 || d.needed(r.act) {

@@ -31,6 +31,7 @@ type meaning struct {
 
 // meanings lists the features in the order in which stand-ins are made.
 var meanings = append(fieldMeanings(), []meaning{
+	{NeedsReturnedNames, func(*Correction) bool { return false }, withoutReturnedNames}, // see Correction.needs
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},
 	{"rate.uncached", countsUncached, withCached},

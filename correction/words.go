@@ -119,12 +119,15 @@ func (c *Correction) givenBack() string {
 			continue
 		}
 		if slices.ContainsFunc(c.Returned[i+1:], func(o Clause) bool {
-			return shareLimit(o.Share) >= share && (o.Scope.All || reflect.DeepEqual(o.Scope, cl.Scope))
+			hasItsUsers := len(o.Names) == 0 || len(cl.Names) > 0 // A clause has the names of the earlier ones.
+			return hasItsUsers && shareLimit(o.Share) >= share && (o.Scope.All || reflect.DeepEqual(o.Scope, cl.Scope))
 		}) {
 			continue
 		}
 		who := "all callers"
-		if !cl.Scope.All {
+		if len(cl.Names) > 0 {
+			who = "some of its users by name"
+		} else if !cl.Scope.All {
 			who = callers.Spared()
 		} else if !c.Scope.All || c.Except != nil {
 			who += " in scope"

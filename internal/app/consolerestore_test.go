@@ -35,7 +35,8 @@ func TestRestoreForm_StartsOnlyWhatWasPreviewed(t *testing.T) {
 	v.presses("Save and request run", "prompt", "Say \"hi\": #1 \\ 😀\r\nsim: only=sim-large-0 text=SECRET")
 	in.evaluated("leak", 1, evaluation.Passed, "20 of 20")
 
-	v.opens("/incidents/i-1/restoration").reads("Lift 1 correction", "No traffic expected").misses("does not lift c-2")
+	v.opens("/incidents/i-1/restoration").reads("Lift 2 corrections", "User u-1, and 10%")
+	v.opens("/restorations/new?incident=i-1&correction=c-1").reads("Lift 1 correction", "No traffic expected").misses("does not lift c-2")
 	v.presses("Add stage").keeps("share-3", "75").presses("Remove stage 3").keeps("share-3", "100")
 	v.presses("Use one organization per stage").keeps("orgs-1", "globex").reads("from 1 API key").misses("No traffic expected")
 	v.presses("Start restoration", "soak-1", "soon").reads("Stage 1 is invalid").keeps("soak-1", "soon").presses("Preview", "soak-1", "1h")
@@ -59,7 +60,7 @@ func TestRestoreForm_KeepsWhatItCannotExpress(t *testing.T) {
 	}}
 	in.team(func(p *plan.Plan) { p.Restoration = &planned }, map[string]string{})
 	in.filterAndBlockForIncident()
-	v.opens("/restorations/new?incident=i-1").presses("Preview", "samples-1", "9", "samples-2", "9").presses("Request approval")
+	v.opens("/restorations/new?incident=i-1&correction=c-1").presses("Preview", "samples-1", "9", "samples-2", "9").presses("Request approval")
 	if v.at.Path != "/incidents/i-1" {
 		t.Errorf("the request led to %s", v.at)
 	}

@@ -17,7 +17,7 @@ func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
 		words.Stop.With("sim-large", "--incident", "i-7"):    `incident=i-7&amp;model=sim-large&amp;reason=Wrong&#43;doses">Choose a correction`,
 		words.Approve.On("a-3"):                              `href="/approvals/a-3"`,
 		words.Lift.On("c-1", "c-2", "--reason", "resolved"):  `href="/corrections/c-1/lift"`,
-		words.Restore.On("c-1", "--reason", "resolved"):      `href="/restorations/new?incident=i-7"`,
+		words.Restore.On("c-1", "--reason", "resolved"):      `href="/restorations/new?incident=i-7&amp;correction=c-1"`,
 		words.ShowRestoration.On("rs-2"):                     `href="/restorations/rs-2"`,
 		words.ListModels.With():                              `primary" href="/corrections/new?incident=i-7`,
 		words.ShowDecision.On("d-1"):                         `href="/decisions/d-1"`,

@@ -116,6 +116,8 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	switch a.Verb {
 	case words.FindRelated:
 		return newLinkStep(stepInvestigate, "Find related callers", base+"/investigation")
+	case words.ListRequests:
+		return newLinkStep(stepInvestigate, "Find the callers", "/requests")
 	case words.Stop, words.Block:
 		return newLinkStep(stepCorrect, "Choose a correction", stopFor(*i))
 	case words.ListModels, words.Suggest:
@@ -130,7 +132,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newViewStep("Continue", "playbook run "+a.ID, kinds.Run.Link(a.ID))
 	case words.ShowDecision:
 		return newDecisionStep(a.ID)
-	case words.Approve:
+	case words.Approve, words.ShowApproval:
 		return newApprovalStep(a.ID)
 	case words.CreateEval, words.RunEval:
 		return newLinkStep(stepTest, stepTest, base+"/evals")
@@ -140,7 +142,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		if a.Verb == words.Lift && i.Status != incident.StatusRecovering { // during recovery, stages come first
 			return newLinkStep(stepRestore, "Lift "+a.ID, kinds.Correction.Link(a.ID)+"/lift")
 		}
-		return newLinkStep(stepRestore, stepRestore, "/restorations/new?"+forIncident)
+		return newLinkStep(stepRestore, stepRestore, "/restorations/new?"+forIncident+selectCorrections(a))
 	case words.ShowRestoration:
 		return newProgressStep(a.ID)
 	case words.SetStatus:
@@ -164,6 +166,19 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newViewStep("Continue in", "incident "+a.ID, kinds.Incident.Link(a.ID))
 	}
 	return nextStep{Title: "Continue in a terminal"}
+}
+
+// selectCorrections returns the rest of a query that selects the corrections which an action names. It is empty if the
+// action names their incident.
+func selectCorrections(a *api.Action) (query string) {
+	for _, id := range append([]string{a.ID}, a.Args...) {
+		found := kinds.Find(id)
+		if found == nil || found[0] == kinds.Incident {
+			break
+		}
+		query += "&correction=" + url.QueryEscape(id)
+	}
+	return query
 }
 
 // Line returns the step for a list.

@@ -80,7 +80,7 @@ func (v *visit) serveRestorationForm(incidentID string, ids []string) (err error
 	}
 	d.Origin = form.Get("origin")
 	if !posted && in != nil && len(ids) == 0 {
-		if err := d.preselect(v); err != nil {
+		if err := d.preselect(v, in); err != nil {
 			return err
 		}
 	}
@@ -147,17 +147,17 @@ func (d *restorationForm) loadChoices(v *visit, in *api.Incident) error {
 	return nil
 }
 
-// preselect selects every choice, except blocks of users and corrections that are already being restored.
-func (d *restorationForm) preselect(v *visit) error {
+// preselect selects the corrections that a restoration of the incident lifts by default.
+func (d *restorationForm) preselect(v *visit, in *api.Incident) error {
 	open, err := fetch(v, ops.Call(ops.ListRestorations).With("open", "true"))
-	for i := range d.Choices {
-		c := &d.Choices[i]
-		blocksUsers := c.Kind == correction.Access && c.Params.Mode == "block" && len(c.Scope.Users)+len(c.Scope.Lists) > 0
-		if !blocksUsers && !slices.ContainsFunc(open.Restorations, func(r api.Restoration) bool { return r.ID == c.Restoration }) {
-			d.Request.Corrections = append(d.Request.Corrections, c.ID)
-		}
+	if err != nil {
+		return err
 	}
-	return err
+	isChoice := func(id string) bool {
+		return slices.ContainsFunc(d.Choices, func(c api.Correction) bool { return c.ID == id })
+	}
+	d.Request.Corrections = slicesx.Filter(in.DefaultRestored(open.Restorations), isChoice)
+	return nil
 }
 
 // loadPreview previews the planned stages, and then the reader's stages if they differ.
@@ -194,7 +194,10 @@ func (d *restorationForm) loadPreview(v *visit, form url.Values) error {
 
 // applyEdits adds the editor's stages to the request, unless they are the planned ones.
 func (d *restorationForm) applyEdits(planned *api.Restoration, form url.Values) error {
-	plan := stages.Stages{Steps: slicesx.Map(planned.Steps, func(x api.RestorationStage) stages.Stage { return x.Stage })}
+	plan := stages.Stages{Steps: slicesx.Map(planned.Steps, func(x api.RestorationStage) stages.Stage {
+		x.Named = nil // The control plane chooses the users again.
+		return x.Stage
+	})}
 	if origin := plan.Digest(nil); origin != d.Origin || len(d.Editor.Rows) == 0 {
 		if d.Origin != "" {
 			d.Notice = "The stages and gates were reset, because the selected corrections now take theirs from " + planned.Source + "."
@@ -268,6 +271,26 @@ func (d *restorationForm) Duration() (sum time.Duration) {
 		sum += time.Duration(d.Preview.Steps[i].Soak)
 	}
 	return sum
+}
+
+// NamedCallers describes the callers of the stage with an index, or returns "" unless it returns users by name.
+func (d *restorationForm) NamedCallers(index int) string {
+	if d.Preview == nil || d.Preview.Steps[index].Named == nil {
+		return ""
+	}
+	return d.Preview.Steps[index].Whom
+}
+
+// ReturnsByName reports whether the first stage that lacks traffic returns only users by name. Fewer stages would then
+// let them all in at once.
+func (d *restorationForm) ReturnsByName() bool {
+	named := d.Preview.Steps[max(0, d.StarvedStage()-1)].Named
+	return named != nil && named.Only
+}
+
+// BreakGlassCommand returns the command that starts the restoration without approval.
+func (d *restorationForm) BreakGlassCommand() string {
+	return words.Restore.With(slices.Concat(d.Request.Corrections, []string{"--break-glass"})...).Command()
 }
 
 // stageTraffic is the traffic that a stage expects.

@@ -50,6 +50,15 @@ type Stage struct {
 	Samples  *int64              `json:"samples,omitzero" yaml:"samples,omitempty"`    // calls that it needs before it can pass; default: 1 if pass reads calls, else 0
 	Pass     string              `json:"pass,omitempty" yaml:"pass,omitempty"`         // CEL: it passes only if this is true
 	Breach   string              `json:"breach,omitempty" yaml:"breach,omitempty"`     // CEL: access is restricted again as soon as this is true
+
+	Named *NamedUsers `json:"named,omitzero" yaml:"named,omitempty"` // the users that it returns by name; only Andon sets it
+}
+
+// NamedUsers are the users that a stage returns by name, instead of drawing its share of verified identities.
+type NamedUsers struct {
+	Corrections []string `json:"corrections" yaml:"corrections"`      // those that name their users
+	Users       []string `json:"users" yaml:"users"`                  // as these corrections name them, including the users of earlier stages
+	Only        bool     `json:"only,omitzero" yaml:"only,omitempty"` // the restoration lifts no other correction
 }
 
 // Defaults.
@@ -131,10 +140,15 @@ func Percent(share float64) string { return strconv.FormatFloat(100*share, 'g', 
 
 // Whom says whom a filled stage serves: "10 % of org acme on help-desk, at most 600 requests in 1m".
 func (x *Stage) Whom() string {
-	if *x.Share < 1 {
-		return Percent(*x.Share) + " of " + x.Callers()
+	switch {
+	case x.Named != nil && x.Named.Only:
+		return describeUsers(x.Named.Users) + x.describeCap()
+	case *x.Share == 1:
+		return x.Callers()
+	case x.Named != nil:
+		return describeUsers(x.Named.Users) + ", and " + Percent(*x.Share) + " of the other restricted callers" + x.describeCap()
 	}
-	return x.Callers()
+	return Percent(*x.Share) + " of " + x.Callers()
 }
 
 // Callers is Whom without the share.
@@ -148,14 +162,20 @@ func (x *Stage) Callers() string {
 	if len(x.Surfaces) > 0 {
 		text += " on " + strings.Join(x.Surfaces, ", ")
 	}
-	if x.Cap != nil {
-		text += fmt.Sprintf(", at most %d %s", x.Cap.Limit, words.Metric(x.Cap.Limit, x.Cap.Metric))
-		if x.Cap.Window > 0 {
-			text += " in " + x.Cap.Window.String()
-		}
-		if x.Cap.Per != "" && x.Cap.Per != "global" {
-			text += " per " + x.Cap.Per
-		}
+	return text + x.describeCap()
+}
+
+// describeCap returns the stage's rate limit as the end of a description, or "" if it has none.
+func (x *Stage) describeCap() string {
+	if x.Cap == nil {
+		return ""
+	}
+	text := fmt.Sprintf(", at most %d %s", x.Cap.Limit, words.Metric(x.Cap.Limit, x.Cap.Metric))
+	if x.Cap.Window > 0 {
+		text += " in " + x.Cap.Window.String()
+	}
+	if x.Cap.Per != "" && x.Cap.Per != "global" {
+		text += " per " + x.Cap.Per
 	}
 	return text
 }

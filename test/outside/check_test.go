@@ -45,6 +45,9 @@ func (k *checker) report(kind, format string, values ...any) {
 }
 
 func checkHistory(p *player) []violation {
+	if p.sharedKey != nil {
+		return p.sharedKey.violations
+	}
 	k := &checker{player: p}
 	for _, c := range p.corrections {
 		k.checkPromise(c)

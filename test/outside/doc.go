@@ -4,7 +4,8 @@
 //  1. While a correction is shown as verified, nothing that it forbids reaches the provider or the client.
 //  2. A request has the outcome that the preview and andon explain predicted.
 //  3. Only a lift, an expiry or a restoration stage lets through what was refused before. A stage passes only if
-//     the clients' real errors meet its gate, and a held tool call needs an operator's decision.
+//     the clients' real errors meet its gate, and a held tool call needs an operator's decision. Users who share
+//     an API key return only as many at a time as their stage allows.
 //  4. The fallback serves a request whose provider fails before any content, and one caller's failures move no other.
 //     A model gets at most one outage case, and none unless its provider has failed.
 //  5. No correction or failover breaks a conversation with signed reasoning, when it begins or when it ends. A repair

@@ -41,7 +41,10 @@ type request struct {
 	option       *billedOption // nil for most requests
 }
 
-type caller struct{ org, user, keyID, secret string }
+type caller struct {
+	org, user, keyID, secret string
+	claimsUser               bool // Only the body names the user, because others have the same API key.
+}
 
 // An exchange is one request, with everything that was observed about it.
 type exchange struct {
@@ -102,6 +105,9 @@ func (x *exchange) describeQuestion() question {
 // ask returns the request in the format of its API.
 func (x *exchange) ask() (path string, body object) {
 	path, body = x.api.ask(x.describeQuestion())
+	if x.caller.claimsUser {
+		body["user"] = x.caller.user
+	}
 	if x.isTurn {
 		x.addEarlierTurns(body)
 	}

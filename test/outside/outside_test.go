@@ -26,7 +26,7 @@ var (
 	seedFlag     = flag.Uint64("seed", 0, "the seed of the histories (default: 1 with -short, otherwise random)")
 	onlyRound    = flag.Int("round", 0, "play only this round, as a failure suggests")
 	roundsAtOnce = flag.Int("installations", 5, "the number of rounds that run at the same time")
-	plainPrices  = flag.Bool("plain-prices", false, "use no prices file and no billed options, which older programs lack")
+	plainPrices  = flag.Bool("plain-prices", false, "use no prices file, billed options or restorations by name, which older programs lack")
 	shortenCount = flag.Int("shorten", 3, "the number of kinds of failures whose histories are shortened")
 )
 
@@ -128,6 +128,9 @@ func describeFailure(err error) string {
 func checkCoverage(t *testing.T) {
 	wanted := []string{midwayChecks, claimChecks, previewChecks, refusedChecks, heldChecks, allowedCalls, stageChecks, closedStages}
 	wanted = append(wanted, failoverChecks, oneCallerChecks)
+	if !*plainPrices {
+		wanted = append(wanted, namedReturnChecks, namedRefusalChecks)
+	}
 	wanted = append(wanted, listConversationCoverage()...)
 	for _, outcome := range []string{"served", "restricted", "fallback", "refused"} {
 		wanted = append(wanted, explainChecks+outcome)

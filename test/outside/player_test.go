@@ -34,6 +34,7 @@ type player struct {
 	warmedUp    []request
 	warmedUpOn  []*gateway
 	previewed   *previewTrial
+	sharedKey   *sharedKeyStory // nil in random histories
 
 	transcript []any // texts and exchanges
 	err        error

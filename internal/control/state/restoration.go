@@ -40,13 +40,20 @@ func foldRestoration(s *State, e ledger.Entry, b *recovery.Event, o *order.Order
 	if err != nil || was == nil || next.State == recovery.Done {
 		return apply, err
 	}
-	clauses, changes := next.Clauses(), []func(){apply}
+	changes := []func(){apply}
 	for _, id := range next.Corrections {
-		if r := s.Correction(id); r != nil && !r.EndRecorded() && !reflect.DeepEqual(r.Returned, clauses) && (clauses == nil || was.Holds(&r.Correction)) {
-			changed := r.Correction
-			changed.Returned = clauses
-			o.Put, changes = append(o.Put, changed.Ordered()), append(changes, func() { s.replace(r, changed, e, "staged", b.Says()) })
+		r := s.Correction(id)
+		clauses := next.Clauses(id)
+		if r == nil || r.EndRecorded() || reflect.DeepEqual(r.Returned, clauses) {
+			continue
 		}
+		if clauses != nil && !was.Holds(&r.Correction) {
+			continue
+		}
+		changed := r.Correction
+		changed.Returned = clauses
+		o.Put = append(o.Put, changed.Ordered())
+		changes = append(changes, func() { s.replace(r, changed, e, "staged", b.Says()) })
 	}
 	return func() {
 		for _, change := range changes {

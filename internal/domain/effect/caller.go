@@ -95,6 +95,9 @@ func (w *Caller) unknownInStage(cl *correction.Clause) []string {
 		}
 	}
 	unknown := w.unknownIn(&cl.Scope)
+	if len(cl.Names) > 0 && !w.Known["users"] {
+		unknown = append(unknown, "users")
+	}
 	switch {
 	case cl.Share == 0 || cl.Share == 1:
 	case cl.By == correction.ByOrg:

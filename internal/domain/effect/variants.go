@@ -82,6 +82,7 @@ func (m *userMasker) maskClauses(all []correction.Clause) (kept []correction.Cla
 			continue
 		}
 		clause.Scope.Users = m.addPseudonyms(clause.Scope.Users)
+		clause.Names = m.addPseudonyms(clause.Names)
 		kept = append(kept, clause)
 	}
 	return kept

@@ -248,7 +248,7 @@ func TestClauses_OnlyTheWidestIsWatchedAndOnlyTheUnprovenExpires(t *testing.T) {
 		{Stage: "rs-1.2.5.100", Scope: everybody, Share: 1, Watch: []string{"harm"}, Unwatched: correction.Duration(time.Minute)},
 	}
 	r := mustTellHistory(t, atLastStage).Get("rs-1")
-	if got := r.Clauses(); !reflect.DeepEqual(got, want) {
+	if got := r.Clauses("c-1"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	if !r.Holds(&correction.Correction{Returned: want}) || r.Holds(&correction.Correction{Returned: []correction.Clause{want[0], {Stage: "other"}}}) {

@@ -131,11 +131,12 @@ func (r *Record) Stage() *stage.Stage {
 	return &r.Stages.Steps[r.Step()-1]
 }
 
-// Clauses returns what each of its corrections gives back.
-func (r *Record) Clauses() (out []correction.Clause) {
+// Clauses returns what one of its corrections gives back.
+func (r *Record) Clauses(correctionID string) (out []correction.Clause) {
 	for i, name := range r.names {
-		x := &r.Stages.Steps[i]
-		c := correction.Clause{Stage: name, Scope: x.Scope(), Share: *x.Share, Seed: r.Seed, By: x.By, Cap: x.Cap, Proven: i < r.Proven}
+		c := r.Stages.Steps[i].Clause(correctionID, r.Seed)
+		c.Stage = name
+		c.Proven = i < r.Proven
 		if i == len(r.names)-1 {
 			c.Watch = r.Stages.Watch
 		}

@@ -16,6 +16,8 @@ func (r *Recorder) maskClauses(c *correction.Correction, p *plan) []correction.C
 	for i := range all {
 		all[i].Scope, _ = r.mask(&all[i].Scope, nil, p, false)
 		all[i].Cap = nil
+		masked, _ := r.maskUsers(all[i].Names, true)
+		all[i].Names = slices.Concat(masked, all[i].Names) // A list matches the unmasked form of a pseudonym.
 	}
 	return all
 }

@@ -358,7 +358,7 @@ func (s *simulation) sendHeartbeat(g *simGateway) {
 	r, now := s.record(), s.timeAt(g)
 	g.leased = s.now
 	if revision := uint64(r.Version); revision > g.order.Revision {
-		g.order = &order.State{Revision: revision, IssuedAt: s.now, Corrections: []*correction.Correction{{ID: "c-1", Returned: r.Clauses()}}}
+		g.order = &order.State{Revision: revision, IssuedAt: s.now, Corrections: []*correction.Correction{{ID: "c-1", Returned: r.Clauses("c-1")}}}
 		s.must(g.set.Enforce(g.order, now, true, g.put))
 		return
 	}

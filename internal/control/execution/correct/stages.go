@@ -1,6 +1,7 @@
 package correct
 
 import (
+	"context"
 	"fmt"
 	"reflect"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
@@ -90,4 +92,10 @@ func withoutOldStages(old *correction.Correction, r *state.Record, stands bool) 
 	if !stands || !reflect.DeepEqual(old.Returned, r.Returned) {
 		old.Returned = nil
 	}
+}
+
+// FindKnownUsers returns the users on a list that a restoration of a correction can return by name. The caller holds
+// no lock.
+func (c *Service) FindKnownUsers(ctx context.Context, list, correctionID string) namedlist.KnownUsers {
+	return c.lists.FindKnownUsers(ctx, list, correctionID)
 }

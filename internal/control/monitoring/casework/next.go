@@ -25,6 +25,9 @@ func stepFor(s *state.State, op *state.Operator, n incident.NextStep) *api.Step 
 	switch {
 	case n.Action == nil:
 		return nil
+	case n.Action.Is(words.Approve) && whoAnswers(s, op, s.Authority.Acts[n.Action.ID]) == words.NoApprover:
+		n.Says += ", but no operator can approve it"
+		n.Action = words.ShowApproval.On(n.Action.ID)
 	case n.Action.Is(words.Approve) && op.May(n.Permission) == nil:
 		n.Who = whoAnswers(s, op, s.Authority.Acts[n.Action.ID])
 	default:

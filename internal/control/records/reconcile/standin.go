@@ -79,7 +79,7 @@ func otherForm(s *state.State, i *api.Recovered) (backups, standIn string) {
 		return backups, ""
 	}
 	c := &s.Correction(i.ID).Correction
-	ignored := []string{correction.NeedsSharedDraw, correction.NeedsReturned} // a recovery adds the one and removes the other
+	ignored := []string{correction.NeedsSharedDraw, correction.NeedsReturned, correction.NeedsReturnedNames} // a recovery adds the first and removes the others
 	if c.Lacks(ignored) != nil {
 		return backups, ""
 	}

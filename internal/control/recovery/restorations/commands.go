@@ -152,6 +152,10 @@ func (c *Service) resumeRestoration(cl *core.Call, x api.ResumeRestoration) (api
 			return c.unpause(s, cl.Op, r, x.Reason)
 		})
 	}
+	var listed listedUsers
+	if r != nil && x.Steps != nil {
+		listed = c.findListedUsers(cl.R.Context(), r.Corrections)
+	}
 	return c.agree(cl, x.Reason, "resume restoring", func(s *state.State, r *recovery.Record) (*agreement, error) {
 		if !others {
 			return &agreement{Stages: &r.Stages}, nil
@@ -160,7 +164,11 @@ func (c *Service) resumeRestoration(cl *core.Call, x api.ResumeRestoration) (api
 		if err := validate(stages, misspelt(s)); err != nil {
 			return nil, err
 		}
-		return &agreement{Stages: new(stages.Filled()), Source: "the operator's request"}, nil
+		filled := stages.Filled()
+		if x.Steps != nil {
+			c.View(func(*state.State) { c.nameUsers(inForce(s, r, c.EarliestNow()), listed, &filled, r.Proven) })
+		}
+		return &agreement{Stages: &filled, Source: "the operator's request"}, nil
 	})
 }
 

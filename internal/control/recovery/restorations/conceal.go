@@ -34,6 +34,9 @@ func shownTo(s *state.State, op *state.Operator, r *recovery.Record, v *api.Rest
 	if out.Next.Says = state.HiddenText; len(v.Needs) > 0 {
 		out.Needs = []string{state.HiddenText}
 	}
+	if v.AwaitsTraffic != "" {
+		out.AwaitsTraffic = fmt.Sprintf("stage %d is waiting for requests from its callers", v.Step)
+	}
 	for _, step := range v.Steps {
 		step.Stage, step.Whom = stage.Stage{Share: step.Share, Soak: step.Soak, Samples: step.Samples}, state.HiddenText
 		out.Steps = append(out.Steps, step)

@@ -58,11 +58,6 @@ type stageSample struct {
 // against each correction, first with no stage open and then with one more at a time. It returns nil if their
 // records are incomplete. orgs are the affected organizations, the least active first. The caller holds no lock.
 func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps []stage.Stage) (all []forecast, orgs []string) {
-	var clauses []correction.Clause
-	for i, x := range steps {
-		clauses = append(clauses, correction.Clause{Stage: fmt.Sprint("stage-", i+1), Scope: x.Scope(), Share: *x.Share,
-			Seed: r.Seed, By: x.By, Proven: true})
-	}
 	var variants []correction.Correction
 	for _, cor := range c.correct.WithoutStages(r.Corrections) {
 		if cor.Kind == correction.Capability || cor.Kind == correction.Rate {
@@ -71,7 +66,11 @@ func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps 
 		}
 		variants = append(variants, cor)
 		for i := range steps {
-			cor.Returned = clauses[:i+1]
+			clause := steps[i].Clause(cor.ID, r.Seed)
+			clause.Stage = fmt.Sprint("stage-", i+1)
+			clause.Cap = nil
+			clause.Proven = true
+			cor.Returned = append(slices.Clip(cor.Returned), clause)
 			variants = append(variants, cor)
 		}
 	}
@@ -100,9 +99,17 @@ func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps 
 		}
 	}
 	for i := range steps {
+		if i > 0 && repeatsUsers(&steps[i], &steps[i-1]) { // It adds nobody, and gets the requests of the stage before.
+			samples[i] = samples[i-1]
+		}
 		all = append(all, forecastStage(steps, i, samples[i]))
 	}
 	return all, slices.SortedFunc(maps.Keys(byOrg), func(a, b string) int { return cmp.Or(cmp.Compare(byOrg[a], byOrg[b]), cmp.Compare(a, b)) })
+}
+
+// repeatsUsers reports whether two stages return the same users by name, and nobody else.
+func repeatsUsers(x, before *stage.Stage) bool {
+	return x.Named != nil && x.Named.Only && before.Named != nil && slices.Equal(x.Named.Users, before.Named.Users)
 }
 
 // forecastStage scales a sample to the soak time of steps[i].
@@ -124,7 +131,12 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 	}
 	drawsUsers := x.By == correction.ByUser && s.users > 0 && added < 1
 	mayDrawNobody := drawsUsers && math.Pow(1-added, float64(max(s.users, s.keys, s.orgs))) >= 0.1
+	if x.Named != nil && s.requests > 0 {
+		mayDrawNobody = false
+	}
 	switch {
+	case s.requests == 0 && x.Named != nil && x.Named.Only:
+		f.idle = "may have to wait, because " + (&stage.Stages{Steps: steps}).DescribeAdded(i) + " sent no recent requests."
 	case s.requests == 0 && !drawsUsers && s.keys > 0 && s.keys <= fewKeys && x.Scope().All:
 		f.idle = "would get no traffic, because the corrections affect only " + words.Plural(s.keys, "API key") + "."
 	case s.requests == 0 && !drawsUsers:

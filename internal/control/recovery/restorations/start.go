@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/recovery/stage"
 	"andon/signaltype"
@@ -29,21 +31,29 @@ func (c *Service) startRoutes() []core.Route {
 	}
 }
 
+// startOptions is what a new restoration depends on besides its request and the state.
+type startOptions struct {
+	breaksGlass bool // It then replaces restorations of its corrections that still wait for their first approval.
+	listed      listedUsers
+}
+
 func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Restoration, error) {
 	cl.Preview = x.Preview
 	if err := api.ReasonGiven(x.Reason); err != nil && !x.Preview {
 		return api.Restoration{}, err
 	}
-	glass, err := cl.BreakGlass()
+	glass, err := readBreakGlass(cl)
 	if err != nil {
 		return api.Restoration{}, err
 	}
 	if err := c.checkStages(&x.Stages); err != nil {
 		return api.Restoration{}, err
 	}
+	ctx := cl.R.Context()
+	options := startOptions{breaksGlass: glass, listed: c.findListedUsers(ctx, x.Corrections)}
 	var first *recovery.Event
 	c.View(func(s *state.State) {
-		first, err = c.request(s, cl.Op, &x)
+		first, err = c.request(s, cl.Op, &x, options)
 	})
 	if err != nil {
 		return api.Restoration{}, err
@@ -52,12 +62,13 @@ func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Res
 	if err != nil {
 		return api.Restoration{}, err
 	}
-	ctx := cl.R.Context()
 	e := first
 	before := c.baselineFor(ctx, first)
 	start := func(ctx context.Context) error {
 		return c.Act(ctx, cl.Op, func(s *state.State) (core.Wanted, error) {
-			next, err := c.request(s, cl.Op, &x)
+			next, err := core.ReadPair(c.Core, func(*state.State) (*recovery.Event, error) {
+				return c.request(s, cl.Op, &x, options)
+			})
 			if err != nil {
 				return core.Wanted{}, err
 			}
@@ -69,7 +80,7 @@ func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Res
 				return core.Wanted{}, err
 			}
 			w := c.wanted(s, r, &agreement{New: e, Stages: e.Stages, Reason: x.Reason}, "restore", glass)
-			w.Before = []core.Draft{{Kind: e.Type, Body: e}}
+			w.Before = append(draftReplaced(s, e), core.Draft{Kind: e.Type, Body: e})
 			return w, nil
 		})
 	}
@@ -85,6 +96,43 @@ func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Res
 		cl.SetLocation(ops.GetRestoration.Spec, e.ID)
 	}
 	return c.showAfter(cl, e.ID, err)
+}
+
+// readBreakGlass reads the flag. A preview changes nothing, so it needs no step-up.
+func readBreakGlass(cl *core.Call) (bool, error) {
+	if cl.Preview {
+		return cl.Flag("break_glass", "true")
+	}
+	return cl.BreakGlass()
+}
+
+// isUnapproved reports whether a restoration that has not ended still waits for its first approval.
+func isUnapproved(r *recovery.Record) bool { return r.Last(recovery.TypeAgreed) == nil }
+
+// draftReplaced returns the entries that abort the restorations which a new one replaces.
+func draftReplaced(s *state.State, first *recovery.Event) (drafts []core.Draft) {
+	for _, other := range s.Restorations.Live() {
+		if slices.ContainsFunc(other.Corrections, func(id string) bool { return slices.Contains(first.Corrections, id) }) {
+			e := other.Event(recovery.TypeAborted, recovery.Overtaken, "restoration "+first.ID+" replaced it with break-glass")
+			drafts = append(drafts, core.Draft{Kind: e.Type, Body: e})
+		}
+	}
+	return drafts
+}
+
+// checkNotRestored returns an error if another restoration has a correction, and a new one cannot replace it.
+func checkNotRestored(s *state.State, id string, breaksGlass bool) error {
+	other := s.Restorations.Of(id)
+	switch {
+	case other == nil || !other.Live():
+		return nil
+	case !isUnapproved(other):
+		return refused("Restoration "+other.ID+" is already lifting correction "+id+".", words.ShowRestoration.On(other.ID, "--follow").Command())
+	case breaksGlass:
+		return nil
+	}
+	return refused("Restoration "+other.ID+" of correction "+id+" is waiting for approval. If this cannot wait, add --break-glass to replace it.",
+		words.ShowRestoration.On(other.ID).Command())
 }
 
 // requested returns a restoration as it is after its first entry.
@@ -133,9 +181,9 @@ func misspelt(s *state.State) func(string) string {
 	}
 }
 
-// request returns the first entry of a restoration.
-func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestoration) (*recovery.Event, error) {
-	records, err := c.restorable(s, x.Corrections)
+// request returns the first entry of a restoration. The caller holds the core's lock.
+func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestoration, options startOptions) (*recovery.Event, error) {
+	records, err := c.restorable(s, x.Corrections, options.breaksGlass)
 	if err != nil {
 		return nil, err
 	}
@@ -167,6 +215,7 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 		return nil, err
 	}
 	e.Stages = new(stages.Filled())
+	c.nameUsers(records, options.listed, e.Stages, 0)
 	e.Digest = e.Stages.Digest(e.Corrections)
 	if x.PreviewDigest != "" && x.PreviewDigest != e.Digest {
 		return nil, api.NewProblem("changed_since", "The corrections or stages have changed since the preview. Preview the restoration again.")
@@ -187,7 +236,7 @@ func overlaid(s stage.Stages, given *stage.Stages) *stage.Stages {
 
 // restorable returns the corrections with these ids and those that were applied with them, or why they cannot
 // be restored in stages.
-func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record, err error) {
+func (c *Service) restorable(s *state.State, ids []string, breaksGlass bool) (out []*state.Record, err error) {
 	if len(ids) == 0 || len(ids) > recovery.MaxCorrections {
 		return nil, api.BadField("corrections", fmt.Sprintf("A restoration needs the IDs of 1 to %d active corrections.", recovery.MaxCorrections))
 	}
@@ -198,8 +247,8 @@ func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record,
 			return nil, err
 		}
 		for _, r := range append([]*state.Record{named}, correct.MadeWith(s, named, now)...) {
-			if other := s.Restorations.Of(r.ID); other != nil && other.Live() {
-				return nil, refused("Restoration "+other.ID+" is already lifting correction "+r.ID+".", "andon restorations show "+other.ID+" --follow")
+			if err := checkNotRestored(s, r.ID, breaksGlass); err != nil {
+				return nil, err
 			}
 			if r.Mode == correction.Shadow || r.Status(now).Scheduled() {
 				return nil, refused("Correction "+r.ID+" is in shadow mode or has not started, so it restricts nobody and needs no stages.", "andon lift "+r.ID)

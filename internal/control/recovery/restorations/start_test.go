@@ -154,7 +154,7 @@ func TestRequest_BelongsToTheIncidentOfItsCorrections(t *testing.T) {
 	own := f.openIncident(incident.OpenSpec{Corrections: []string{"c-1"}})
 	other := f.openIncident(incident.OpenSpec{})
 	for named, want := range map[string]string{"": own, other: other} {
-		e, err := f.request(f.State, f.admin, &api.NewRestoration{Corrections: []string{"c-1"}, Incident: named})
+		e, err := f.request(f.State, f.admin, &api.NewRestoration{Corrections: []string{"c-1"}, Incident: named}, startOptions{})
 		if err != nil || e.Incident != want {
 			t.Errorf("with the incident %q: got %+v and %v", named, e, err)
 		}
@@ -174,7 +174,7 @@ func TestRequest_OverlaysThePlansSettings(t *testing.T) {
 	} {
 		x := parseMembers[api.NewRestoration](f, members)
 		x.Corrections = []string{"c-1"}
-		e, err := f.request(f.State, f.admin, &x)
+		e, err := f.request(f.State, f.admin, &x, startOptions{})
 		f.must(err)
 		got := settings{e.Source, strings.Join(e.Stages.Watch, " "), e.Stages.Unwatched.String(), e.Stages.Every["a.b"].String()}
 		if got != want {

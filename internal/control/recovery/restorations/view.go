@@ -240,6 +240,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		v.Gates = found.Gates
 	}
 	v.Unmet = c.viewUnmet(s, op, r)
+	v.AwaitsTraffic = describeMissingTraffic(r, found)
 	if v.Next = next(s, r, found, in); v.Next.Command != "" {
 		v.Needs = append(v.Needs, v.Next.Says)
 	}
@@ -253,6 +254,20 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		}
 	}
 	return v
+}
+
+// describeMissingTraffic says from whom the open stage needs requests. It returns "" if the stage has enough, or has
+// some and is still within its soak time.
+func describeMissingTraffic(r *recovery.Record, found *watch.Finding) string {
+	if !r.Open {
+		return ""
+	}
+	x := r.Stage()
+	requests := found.Counts.Served + found.Counts.Errors
+	if requests >= x.Needs() || requests > 0 && found.Soaked < time.Duration(x.Soak) {
+		return ""
+	}
+	return fmt.Sprintf("stage %d is waiting for requests from %s", r.Step(), r.Stages.DescribeAdded(r.Proven))
 }
 
 // next says what comes next in a restoration that has not ended.
@@ -351,6 +366,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		out = append(out, "No stage covers all callers. When the last stage passes, the remaining callers get access all at once, with no further checks.")
 	}
 	out = append(out, c.expiryWarnings(s, r)...)
+	out = append(out, c.warnOfGatewaysWithoutNames(r)...)
 	var old []string
 	lacking := map[string][]string{} // gateways, by detector
 	for _, p := range c.fleet.Ordered() {

@@ -92,7 +92,8 @@ func (p *planner) sortRestrictedFirst() *correction.Scope {
 	for d := range ordered.Each() {
 		returned := map[string]bool{}
 		for _, clause := range p.correction.Returned {
-			for _, v := range *clause.Scope.Values(d) {
+			callers := p.findStageCallers(&clause)
+			for _, v := range *callers.Values(d) {
 				returned[v] = true
 			}
 		}
@@ -106,6 +107,17 @@ func (p *planner) sortRestrictedFirst() *correction.Scope {
 	return &s
 }
 
+// findStageCallers returns the scope of a stage, with the users of the correction that it returns by name.
+func (p *planner) findStageCallers(clause *correction.Clause) *correction.Scope {
+	callers := clause.Scope
+	if len(clause.Names) == 0 {
+		return &callers
+	}
+	own := p.correction.Scope.Users
+	callers.Users = slices.DeleteFunc(slices.Clone(clause.Names), func(user string) bool { return len(own) > 0 && !slices.Contains(own, user) })
+	return &callers
+}
+
 // buildRestoredChecks returns the checks for a caller whose access the newest stage has restored. The restricted
 // request must be served, but refused beyond the stage's rate limit. It returns nil if it finds no such caller.
 func (p *planner) buildRestoredChecks(wire string, t *trial) []Check {
@@ -115,10 +127,11 @@ func (p *planner) buildRestoredChecks(wire string, t *trial) []Check {
 	}
 	clause := &p.correction.Returned[i]
 	inside := func(q *correction.Request) bool { return p.isInStageShare(i, q) }
+	callers := p.findStageCallers(clause)
 	subjects := func(yield func(subject) bool) {
 		for s := range p.listCandidates(wire) {
 			for n := range maxValues {
-				for s := range generateVariants(clause.Scope.When, s.enterScope(&clause.Scope, n, true)) {
+				for s := range generateVariants(clause.Scope.When, s.enterScope(callers, n, true)) {
 					if !yield(p.chooseCallerForStage(s, i, inside)) {
 						return
 					}

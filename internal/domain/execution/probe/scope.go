@@ -37,6 +37,7 @@ func newMatchers(c *correction.Correction, lists correction.Lists) (m matchers, 
 	for _, stage := range c.Returned {
 		m.stages = append(m.stages, compile(correction.Correction{Returned: []correction.Clause{stage}}))
 		stage.Scope = correction.Scope{All: true}
+		stage.Names = nil
 		m.stageShares = append(m.stageShares, compile(correction.Correction{Returned: []correction.Clause{stage}}))
 	}
 	return m, err

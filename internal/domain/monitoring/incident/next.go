@@ -79,6 +79,10 @@ type Held struct {
 	Misses string    // why it may match no caller; "": it can match one
 	Owner  string    // who answers for it after the incident is closed
 
+	BlocksUsers bool // it blocks named users, or the callers on a list
+	Filters     bool // it is a filter, which may be meant to stay after the incident
+	OnPrompts   bool // that filter checks prompts
+
 	Staged      bool   // the plan lets it end only in stages
 	Restoration string // the restoration that is giving access back; "": none
 	Running     bool   // that restoration goes on by itself
@@ -312,6 +316,8 @@ func (f *Facts) contain(in *Incident) NextStep {
 	switch {
 	case !mayStop && !hasCallers && f.RelatedList != "":
 		return ListRelated(in, f.RelatedList)
+	case !mayStop && !f.Reported && f.Threat == "" && len(about.Conditions()) == 0:
+		return f.findCallers(in)
 	case !mayStop && (f.Reported || !hasCallers && (len(about.Models) > 0 || len(about.Orgs) == 0)):
 		n = f.SuggestCorrections(in, about)
 		n.Says += others
@@ -366,7 +372,7 @@ func with(args []string, name string, values []string) []string {
 func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 	staged := false
 	for i, c := range f.Corrections {
-		if !c.Stands || c.Kept || f.stands(c.With) || c.Owner != "" {
+		if !c.Stands || c.Kept || f.stands(c.With) || c.Owner != "" || f.keepsFilter(in, c) {
 			continue
 		}
 		if c.Restoration != "" {
@@ -404,10 +410,20 @@ func (f *Facts) close(in *Incident) NextStep {
 		reason = CloseExercise
 	}
 	args := []string{reason}
+	var filters []string
 	for _, c := range f.Corrections {
-		if c.Stands && c.Kept && in.Kind == Real {
+		keepsFilter := f.keepsFilter(in, c)
+		if keepsFilter {
+			filters = append(filters, c.ID)
+		}
+		if c.Stands && c.Kept && in.Kind == Real || keepsFilter {
 			args = append(args, "--owner", c.ID+"="+in.Lead())
 		}
 	}
-	return newStep("incident.close", "", words.CloseIncident.On(in.ID, args...))
+	n := newStep("incident.close", "", words.CloseIncident.On(in.ID, args...))
+	if len(filters) > 0 {
+		n.Says = "close the incident and keep filtering with " + words.And(filters) + ", unless that is no longer needed"
+		n.TerminalSays = n.Says + " (" + words.Restore.With(append(filters, "--preview")...).Command() + ")"
+	}
+	return n
 }

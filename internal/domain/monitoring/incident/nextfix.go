@@ -31,6 +31,27 @@ func (f *Facts) SuggestCorrections(in *Incident, about Subject) NextStep {
 	return newStep("correction.preview", "choose the narrowest correction that contains the incident", words.Suggest.With(args...))
 }
 
+// findCallers returns the step for an incident of which neither the callers, nor the model, nor the threat are known.
+func (f *Facts) findCallers(in *Incident) NextStep {
+	n := newStep("request.explain", "find the callers who cause the problem, so that you can restrict only them", words.ListRequests.With("--callers"))
+	n.TerminalSays = n.Says + " with --incident " + in.ID
+	return n
+}
+
+// keepsFilter reports whether the next steps leave a correction active, because lifting it would remove a protection.
+// That is any filter of a resolved incident, and before that a filter on prompts that stands in for a fix of the model
+// while blocked users return.
+func (f *Facts) keepsFilter(in *Incident, c Held) bool {
+	if in.Kind != Real || !c.Stands || !c.Filters || c.Since.IsZero() || c.Owner != "" || c.Restoration != "" {
+		return false
+	}
+	if in.Status == StatusResolved {
+		return true
+	}
+	hasBlock := slices.ContainsFunc(f.Corrections, func(other Held) bool { return other.BlocksUsers })
+	return in.Status == StatusContained && c.OnPrompts && hasBlock && !f.HasEval
+}
+
 // verifyAndRestore returns the step for a contained incident: to test the fix, and then to restore access. lift is
 // the step that ends its corrections.
 func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
@@ -53,6 +74,9 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 	switch eval, restored := f.PendingEval, f.restored(in); {
 	case restored != "":
 		n.Says, n.Lifts = restored, active
+	case slices.ContainsFunc(f.Corrections, func(c Held) bool { return f.keepsFilter(in, c) }):
+		n.Says += ", while the filter stays active"
+		n.Lifts = active
 	case !f.HasEval:
 		n = newStep("evaluation.add", "when you have a fix, test it with an eval: a file of prompts that showed the problem", words.CreateEval.On(in.ID, "FILE"))
 	case eval == nil:

@@ -167,7 +167,7 @@ func (w *world) seconds(n int) {
 
 func (w *world) is(state string, step int, cause ...string) {
 	w.Helper()
-	if r := w.record(); r.State != state || r.Step() != step || r.Cause != strings.Join(cause, "") || r.State != recovery.Done && len(r.Clauses()) != step {
+	if r := w.record(); r.State != state || r.Step() != step || r.Cause != strings.Join(cause, "") || r.State != recovery.Done && len(r.Clauses("c-1")) != step {
 		w.Fatalf("%s at stage %d (%s: %s), want %s at stage %d %v; gates: %+v", r.State, r.Step(), r.Cause, r.Why, state, step, cause, w.found)
 	}
 }
@@ -184,7 +184,7 @@ func TestStagesOpenByThemselves(t *testing.T) {
 		for step := 1; step <= 3; step++ {
 			w.seconds(10)
 			w.is(recovery.Running, step)
-			clauses := w.record().Clauses()
+			clauses := w.record().Clauses("c-1")
 			if last := clauses[step-1]; last.Proven || last.Seed != clauses[0].Seed || step > 1 && !clauses[step-2].Proven || (&correction.Correction{Returned: clauses}).CheckReturned() != nil {
 				t.Errorf("stage %d: %+v", step, clauses)
 			}
@@ -461,15 +461,15 @@ func TestRandomStories(t *testing.T) {
 			if r.Step() > was.Step() && !operator && (!was.Agreed || was.Held()) {
 				t.Fatalf("seed %d: stage %d has opened from %s (%s)", seed, r.Step(), was.State, was.Cause)
 			}
-			for i, old := range was.Clauses()[:min(was.Step(), r.Step())] { // the same callers
-				if now := r.Clauses()[i]; now.Seed != old.Seed || now.Share != old.Share || now.By != old.By {
+			for i, old := range was.Clauses("c-1")[:min(was.Step(), r.Step())] { // the same callers
+				if now := r.Clauses("c-1")[i]; now.Seed != old.Seed || now.Share != old.Share || now.By != old.By {
 					t.Fatalf("seed %d: clause %+v has become %+v", seed, old, now)
 				}
 			}
 		}
 		if r := w.record(); r.Live() { // from every state, one entry closes all
 			for _, e := range []*recovery.Event{r.Tightening(0, recovery.ByOperator, ""), r.Event(recovery.TypeAborted, recovery.ByOperator, "")} {
-				if next, err := r.After(incident.Meta{}, e); err != nil || next.Clauses() != nil {
+				if next, err := r.After(incident.Meta{}, e); err != nil || next.Clauses("c-1") != nil {
 					t.Fatalf("seed %d: %s in %s: %v", seed, e.Type, r.State, err)
 				}
 			}

@@ -172,6 +172,8 @@ func returning(r *Restriction) string {
 	n := r.widestStage()
 	last, whom := &r.Returned[n-1], "all callers"
 	switch part := last.Share > 0 && last.Share < 1; {
+	case len(last.Names) > 0:
+		whom = "some of these users"
 	case !last.Scope.All, part && len(r.orgs) > 0 && last.By == correction.ByOrg:
 		whom = "selected callers"
 	case part && len(r.orgs) > 0:
