@@ -35,11 +35,13 @@ type real struct {
 	c      *control.Control
 	tokens map[string]string
 	ahead  atomic.Int64 // of the real time, what the control plane's clock is
+
+	triedHints map[string]bool // the printed commands that were run, without their numbers
 }
 
 func newReal(t *testing.T) *real {
 	t.Helper()
-	r := &real{t: t, dir: t.TempDir(), tokens: map[string]string{}}
+	r := &real{t: t, dir: t.TempDir(), tokens: map[string]string{}, triedHints: map[string]bool{}}
 	skey, vkey, err := ledger.NewSigner("example.com/andon")
 	if r.vkey = vkey; err == nil {
 		r.key, err = note.NewSigner(skey)
@@ -96,10 +98,12 @@ func (r *real) stop() {
 
 func (r *real) now() time.Time { return time.Now().Add(time.Duration(r.ahead.Load())) }
 
-// as runs a command as the operator who.
+// as runs a command as an operator, and then the commands that it prints.
 func (r *real) as(who string, args ...string) result {
 	r.t.Helper()
-	return runWith(r.t, term.Env{Args: args, Lookup: at("http://"+r.c.Addr(), r.tokens[who])})
+	got := runWith(r.t, term.Env{Args: args, Lookup: at("http://"+r.c.Addr(), r.tokens[who])})
+	r.checkHints(who, got)
+	return got
 }
 
 // prove sets a password for an operator and steps up the session.

@@ -2,32 +2,23 @@ package cli
 
 import (
 	"bytes"
-	"context"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-
-	"andon/internal/cli/term"
 )
 
 // TestPrintedCommandsRun plays incidents by several people. Whatever command is printed to one of
 // them has to run as it was printed.
 func TestPrintedCommandsRun(t *testing.T) {
 	t.Chdir(t.TempDir())
-	p := &printedRuns{real: newReal(t), ran: map[string]bool{}}
+	p := newReal(t)
 	p.stop()
 	p.full = true
 	p.start()
 	for _, op := range [][2]string{{"bea", "responder"}, {"cem", "commander"}, {"dan", "approver"}, {"eva", "auditor"}, {"finn", "administrator"}, {"gil", "commander"}} {
-		out := p.as("ann", "operators", "add", op[0], "--role", op[1])
-		p.tokens[op[0]] = tokenIn(out.out)
-		out = p.as(op[0], "operators", "enrol")
-		p.tokens[op[0]] = tokenIn(out.out)
-		p.as(op[0], "operators", "passwd")
+		p.enroll(op[0], op[1])
 	}
 	// Andon cannot know the name of an eval file, so its hint says FILE.
 	if err := os.WriteFile("FILE", []byte(p.person("ann", nil, "evals", "example").out), 0o600); err != nil {
@@ -37,15 +28,9 @@ func TestPrintedCommandsRun(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "users.txt"), []byte("eve\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for step := range strings.Lines(strings.ReplaceAll(strings.TrimSpace(nights), "FOLDER", dir)) {
-		who, line, _ := strings.Cut(step, ": ")
-		who, fails := strings.CutSuffix(who, "!")
-		if got := p.as(who, shellWords(line)...); (got.code != 0 && got.code != 4) != fails {
-			t.Errorf("%s: exit code %d\n%s%s", step, got.code, got.out, got.err)
-		}
-	}
-	if t.Logf("%d printed commands were run", len(p.ran)); len(p.ran) < 50 {
-		t.Error("too few: the test does not find the commands in the output")
+	p.play(strings.ReplaceAll(nights, "FOLDER", dir))
+	if len(p.triedHints) < 50 {
+		t.Errorf("only %d printed commands were run, so the test does not find them in the output", len(p.triedHints))
 	}
 }
 
@@ -147,76 +132,6 @@ var tokenLine = regexp.MustCompile(`(?m)^op_\S+$`)
 
 func tokenIn(out string) string { return tokenLine.FindString(out) }
 
-// printedRuns runs each command that another one printed, as the person who saw it, on a copy of
-// the control plane.
-type printedRuns struct {
-	*real
-	ran map[string]bool // without numbers
-}
-
-var digits = regexp.MustCompile(`[0-9]+`)
-
-func (p *printedRuns) as(who string, args ...string) result {
-	p.t.Helper()
-	out := p.real.person(who, nil, args...)
-	still := ""
-	for _, chain := range commandsIn(out.out + out.err) {
-		shape := ""
-		for _, one := range chain {
-			shape += digits.ReplaceAllString(strings.Join(one.words, " "), "N") + "; "
-		}
-		if p.ran[shape] {
-			continue
-		}
-		p.ran[shape] = true
-		if still == "" { // nothing may write while the files are copied
-			still = p.t.TempDir()
-			p.stop()
-			copyFolder(p.t, p.dir, still)
-			p.start()
-		}
-		copied := p.from(still)
-		for _, one := range chain {
-			by := []string{who}
-			if one.others {
-				by = slices.Collect(maps.Keys(p.tokens))
-			}
-			var got result
-			if !slices.ContainsFunc(by, func(who string) bool {
-				got = copied.person(who, one.env, one.words...)
-				if got.code == 3 && strings.HasSuffix(got.err, "andon auth step-up\n") { // Follow the hint, as a person would.
-					copied.person(who, nil, "auth", "step-up")
-					got = copied.person(who, one.env, one.words...)
-				}
-				if got.code == 1 && strings.Contains(got.out, " is NOT READY.\n") { // plan check has run, and 1 is its verdict
-					return true
-				}
-				if got.code == 2 && strings.Contains(got.err, "model: no connected gateway serves") { // FILE was read, but this test has no gateways.
-					return slices.Contains(one.words, "FILE")
-				}
-				return got.code == 0 || got.code == 4 || strings.Contains(got.out, "This change needs approval")
-			}) {
-				p.t.Errorf("andon %s printed this to %s: andon %s\n  exit code %d: %s%s", strings.Join(args, " "), who, strings.Join(one.words, " "), got.code, got.out, got.err)
-			}
-		}
-		copied.stop()
-	}
-	return out
-}
-
-// person runs a command as somebody at a terminal.
-func (r *real) person(who string, env map[string]string, args ...string) result {
-	r.t.Helper()
-	all := map[string]string{"ANDON_SERVER": "http://" + r.c.Addr(), "ANDON_TOKEN": r.tokens[who], "HOME": filepath.Join(r.dir, who)}
-	maps.Copy(all, env)
-	if cmd, _, err := root(&term.Command{}).Find(args); err == nil && cmd.Flags().Lookup("wait") != nil && !slices.Contains(args, "--help") {
-		args = append(slices.Clone(args), "--wait", "0") // there are no gateways
-	}
-	var out, errs bytes.Buffer
-	code := Main(context.Background(), term.Env{Args: args, Stdin: &typist{seen: &errs}, Stdout: &out, Stderr: &errs, Interactive: true, Now: r.now, Lookup: func(name string) (string, bool) { v, ok := all[name]; return v, ok }})
-	return result{code, out.String(), errs.String(), args}
-}
-
 // typist answers the questions of a command.
 type typist struct {
 	seen   *bytes.Buffer
@@ -250,14 +165,16 @@ type call struct {
 }
 
 var (
-	assigned  = regexp.MustCompile(`(ANDON_[A-Z]+)=(\S+) $`)
-	forOthers = regexp.MustCompile(`needs the role|Operators other than|[Aa]nother operator|Ask an eligible approver`)
+	illustration = regexp.MustCompile(`^\s*(usage: |example: |\| )`) // It does not describe this installation, or is quoted.
+	assigned     = regexp.MustCompile(`(ANDON_[A-Z]+)=(\S+) $`)
+	forOthers    = regexp.MustCompile(`needs the role|Operators other than|[Aa]nother operator|Ask an eligible approver`)
 )
 
 // commandsIn returns the commands in an output. Those with "then" in between belong together.
 func commandsIn(out string) (all [][]call) {
+	isForOthers := false // The line before has named who must take the next step.
 	for line := range strings.Lines(out) {
-		if strings.HasPrefix(strings.TrimSpace(line), "usage: ") {
+		if illustration.MatchString(line) {
 			continue
 		}
 		last := 0
@@ -266,7 +183,7 @@ func commandsIn(out string) (all [][]call) {
 			if set := assigned.FindStringSubmatch(before); set != nil {
 				one.env[set[1]] = set[2]
 			}
-			one.others = forOthers.MatchString(before)
+			one.others = isForOthers || forOthers.MatchString(before)
 			if last > 0 && strings.HasSuffix(strings.TrimSpace(before), ", then") {
 				all[len(all)-1] = append(all[len(all)-1], one)
 			} else {
@@ -274,6 +191,7 @@ func commandsIn(out string) (all [][]call) {
 			}
 			last = at[4]
 		}
+		isForOthers = strings.HasPrefix(line, "The next step must be taken by")
 	}
 	return all
 }
@@ -309,21 +227,4 @@ func shellWords(line string) (words []string) {
 		}
 	}
 	return words
-}
-
-// from starts a control plane with a copy of the files in dir. The caller stops it.
-func (r *real) from(dir string) *real {
-	r.t.Helper()
-	c := &real{t: r.t, dir: r.t.TempDir(), tokens: r.tokens, signer: r.signer, key: r.key, vkey: r.vkey, full: true}
-	c.ahead.Store(r.ahead.Load())
-	copyFolder(r.t, dir, c.dir)
-	c.start()
-	return c
-}
-
-func copyFolder(t *testing.T, from, to string) {
-	t.Helper()
-	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
-		t.Fatal(err)
-	}
 }

@@ -80,27 +80,27 @@ func AwaitList(ctx context.Context, t *term.Command, cl *term.Client, name strin
 func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, wait time.Duration) error {
 	deadline := time.Now().Add(wait)
 	digest, changed, load, warnings := v.Digest, v.Changed, v.Load, v.Warnings
-	ticker := &ticker{c: c, began: time.Now(), what: v.Name}
+	ticker := c.NewTicker(v.Name)
 	pause := 5 * time.Millisecond
 	for len(pendingPoints(v)) > 0 && time.Now().Before(deadline) {
-		ticker.tick(strings.Join(pendingPoints(v), ", "))
+		ticker.Tick(strings.Join(pendingPoints(v), ", "))
 		if err := timex.Sleep(ctx, min(pause, time.Until(deadline))); err != nil {
-			ticker.end()
+			ticker.End()
 			return fmt.Errorf("the list was saved, but waiting for the gateways to load it was interrupted: %w", err)
 		}
 		pause = min(2*pause, 200*time.Millisecond)
 		now, err := fetchList(ctx, cl, v.Name)
 		if err != nil {
-			ticker.end()
+			ticker.End()
 			return fmt.Errorf("the list was saved, but Andon cannot check which gateways have it: %w", err)
 		}
 		if now.Digest != digest {
-			ticker.end()
+			ticker.End()
 			return fmt.Errorf("another operator changed list %s while the gateways were loading your version: entries %s by %s (%s)", v.Name, now.Action, c.Person(now.By), now.Reason)
 		}
 		*v = now
 	}
-	ticker.end()
+	ticker.End()
 	v.Changed, v.Load, v.Warnings = changed, load, warnings
 	pending := pendingPoints(v)
 	var result error

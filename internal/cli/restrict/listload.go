@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -109,9 +108,9 @@ func (c *command) sendList(cmd *cobra.Command, cl *term.Client, name, file strin
 		}
 		in, size = f, info.Size()
 	}
-	ticker := &ticker{c: c, began: time.Now(), what: "loading " + name}
-	defer ticker.end()
-	sent := &counting{r: in, size: size, tick: ticker.tick}
+	ticker := c.NewTicker("loading " + name)
+	defer ticker.End()
+	sent := &counting{r: in, size: size, tick: ticker.Tick}
 	v, err := term.Do(cmd.Context(), cl, t.makeRequest(name, apiclient.Upload{Body: sent, Size: size}))
 	if p, ok := err.(*term.Problem); ok && p.Field == "body" && c.Output != "json" { // people sent a file
 		at := *p

@@ -82,7 +82,7 @@ func (c *command) addCommonFlag(cmd *cobra.Command) *words.Action {
 	if at < 0 {
 		at = len(c.Args)
 	}
-	return repeatCommand(cmd, slices.Concat(c.Args[:at], []string{"--common"}, c.Args[at:]), nil, "preview")
+	return term.RepeatCommand(cmd, slices.Concat(c.Args[:at], []string{"--common"}, c.Args[at:]), nil, "preview")
 }
 
 // offerCommonText ends the preview of a filter that leaves out common text, with a command for each choice.
@@ -99,7 +99,7 @@ func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
 	if p.Exact {
 		narrow = "To block identical prompts only"
 	}
-	c.Printf("hint: %s: %s\n", narrow, repeatCommand(cmd, c.Args, nil, "preview"))
+	c.Printf("hint: %s: %s\n", narrow, term.RepeatCommand(cmd, c.Args, nil, "preview"))
 	c.Printf("Block variants anyway, if these requests are abusive.\n")
 	c.PrintNext(c.addCommonFlag(cmd))
 }

@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/execution/propose"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/plan"
 )
 
@@ -98,6 +99,9 @@ func (c *command) suggest(cmd *cobra.Command, args []string, o *suggestOptions) 
 	s.Threat = threatName(args[0])
 	if err := s.scope(&o.scope, args[1:]); err != nil {
 		return cmp.Or(unknownThreat(ctx, cl, s.Threat), err)
+	}
+	if err := c.CheckExists(ctx, kinds.Incident, s.Incident); err != nil {
+		return err
 	}
 	if cmd.Flags().Changed("apply") {
 		return c.applyProposal(ctx, cl, s, o.apply, &o.correction)
@@ -222,11 +226,31 @@ func (c *command) listProposals(ctx context.Context, cl *term.Client, s *situati
 	}
 	c.Printf("Nothing has changed.\n")
 	c.Printf("hint: For more targeted suggestions, name the callers, or add --pattern (a filter), --tool or --good-version (a rollback).\n")
-	if len(l.Proposals) > 0 && l.Proposals[0].Correction.Kind != correction.Stop && !l.Proposals[0].Wider {
-		c.Printf("The first suggestion is the least disruptive. After you apply it, check that the problem has stopped.\n")
-		c.PrintNext(l.Proposals[0].action)
-	}
+	c.recommendProposal(l.Proposals)
 	return nil
+}
+
+// recommendProposal suggests the first proposal that would have changed a recorded request, unless it is drastic.
+func (c *command) recommendProposal(all []proposal) {
+	index := slices.IndexFunc(all, func(p proposal) bool { return !changesNothing(p.Preview) })
+	if index < 0 || all[index].Correction.Kind == correction.Stop || all[index].Wider {
+		return
+	}
+	if index == 0 {
+		c.Printf("The first suggestion is the least disruptive.")
+	} else {
+		c.Printf("Suggestion %d is the least disruptive one that affects recent requests.", all[index].Rank)
+	}
+	c.Printf(" After you apply it, check that the problem has stopped.\n")
+	c.PrintNext(all[index].action)
+}
+
+// changesNothing reports whether there are recorded requests, and a correction is known to affect none of them.
+func changesNothing(v *api.Preview) bool {
+	if v == nil || v.Coverage.Recorded == 0 || !v.Known(v.Requests) {
+		return false
+	}
+	return *v.Requests == 0 && (v.Undecided == nil || *v.Undecided == 0)
 }
 
 func (c *command) printProposal(p *proposal) {

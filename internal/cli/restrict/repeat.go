@@ -9,40 +9,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
-	"andon/internal/lib/slicesx"
-	"andon/internal/lib/words"
-	"andon/order"
 )
-
-// repeatCommand returns the typed command for a hint, with edit applied to each operand. It leaves out secrets, the
-// flags in drop, and the connection flags, which are added again when the hint is printed.
-func repeatCommand(cmd *cobra.Command, typed []string, edit func(string) string, drop ...string) *words.Action {
-	drop = append(drop, "server", "dev", "ca", "token")
-	var args []string
-	for i, flags := 0, true; i < len(typed); i++ {
-		arg, first := typed[i], i
-		name, _, hasValue := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
-		flag := cmd.Flags().Lookup(name)
-		if flags = flags && arg != "--"; !flags || flag == nil || !strings.HasPrefix(arg, "--") {
-			if edit != nil {
-				arg = edit(arg)
-			}
-			args = append(args, arg)
-			continue
-		}
-		if !hasValue && flag.NoOptDefVal == "" && i+1 < len(typed) {
-			i++
-		}
-		if !slices.Contains(drop, name) {
-			args = append(args, typed[first:i+1]...)
-		}
-	}
-	return term.CommandLine(slicesx.Map(args, order.HideSecrets)...)
-}
 
 // suggestApplying ends a preview with the same command without --preview.
 func (c *command) suggestApplying(cmd *cobra.Command) {
-	c.PrintNext(repeatCommand(cmd, c.Args, nil, "preview"))
+	c.PrintNext(term.RepeatCommand(cmd, c.Args, nil, "preview"))
 }
 
 // suggestTool rewords the error of a disable that names no feature, because the user probably meant a tool.
@@ -66,7 +37,7 @@ func (c *command) suggestTool(cmd *cobra.Command, args []string, err error) erro
 			}
 			return arg
 		}
-		hint = term.TextOf(repeatCommand(cmd, c.Args, addPrefix))
+		hint = term.TextOf(term.RepeatCommand(cmd, c.Args, addPrefix))
 	}
 	detail := fmt.Sprintf(`%q is not a built-in feature. For a tool, add "tool:".`, name)
 	if !rejected {

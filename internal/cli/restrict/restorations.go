@@ -287,6 +287,7 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 		c.printGatesAndHistory(v)
 	}
 	if v.Live() {
+		c.printAwaitedTraffic(v)
 		c.Printf("%s.\n", term.Prose(words.Capital(v.Next.Says)))
 		for _, need := range v.Needs {
 			if v.Step == v.Proven && need != v.Next.Says { // the gates say the rest

@@ -91,8 +91,9 @@ error_rate, p95_ms, before.error_rate, before.p95_ms, probes, signals['TYPE'] an
 under(finds, served, 0.001) tests a rate with 95% confidence. Missing data never passes a gate.
 
 --stages gives every stage the soak time, request count and gates of the first stage, and drops any
-who, surfaces and cap. Percentages apply to verified identities, so users who are named only in a
-request's "user" field get access back together with their API key.
+who, surfaces and cap. If a correction names its users, each stage returns its percentage of them by
+name. Otherwise percentages apply to verified identities, so users who are named only in a request's
+"user" field get access back together with their API key.
 
 With --follow, the command exits with 1 if the restoration is aborted or stops for an operator.`
 

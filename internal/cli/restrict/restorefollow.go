@@ -21,7 +21,8 @@ const (
 // followRestoration prints the progress of a restoration until it ends or needs an operator. It returns an error
 // unless the restoration is done.
 func (c *command) followRestoration(ctx context.Context, v *api.Restoration) error {
-	id, printed := v.ID, ""
+	id := v.ID
+	var printed, awaited string
 	if c.Output != "json" && continuesAlone(v) {
 		c.Printf("Restoration %s is lifting %s in %s. It continues if you press Ctrl-C.\n", id, words.And(v.Corrections), words.Plural(int64(len(v.Steps)), "stage"))
 		for _, w := range v.Warnings {
@@ -33,6 +34,10 @@ func (c *command) followRestoration(ctx context.Context, v *api.Restoration) err
 		if now := describeProgress(v); now != printed && now != "" && c.Output != "json" {
 			printed = now
 			c.Printf("%s\n", term.Prose(now))
+		}
+		if isStarved(v) && v.AwaitsTraffic != awaited && c.Output != "json" {
+			awaited = v.AwaitsTraffic
+			c.printAwaitedTraffic(v)
 		}
 		latest, err := c.refetchRestoration(ctx, id)
 		if err != nil {
@@ -51,6 +56,31 @@ func (c *command) followRestoration(ctx context.Context, v *api.Restoration) err
 	}
 	return nil
 }
+
+// trafficPatience is how long --follow watches a stage before it says that requests are missing.
+const trafficPatience = 10 * time.Second
+
+// isStarved reports whether the open stage has been waiting for requests for a while.
+func isStarved(v *api.Restoration) bool {
+	if v.AwaitsTraffic == "" || v.Counts == nil {
+		return false
+	}
+	watched := time.Duration(v.Counts.WatchedMS) * time.Millisecond
+	return watched >= min(trafficPatience, 2*time.Duration(v.Steps[v.Step-1].Soak))
+}
+
+// printAwaitedTraffic says from whom the open stage needs requests, if it lacks some.
+func (c *command) printAwaitedTraffic(v *api.Restoration) {
+	if v.AwaitsTraffic == "" {
+		return
+	}
+	c.Printf("%s.\n", words.Capital(v.AwaitsTraffic))
+	if isStarved(v) && v.Next.Command == "" {
+		c.Printf("hint: To continue without these requests: %s\n", advanceRestoration.On(v.ID))
+	}
+}
+
+var advanceRestoration = words.NewVerb("restoration.advance", "restorations", "advance")
 
 // refetchRestoration returns a restoration after a pause.
 func (c *command) refetchRestoration(ctx context.Context, id string) (api.Restoration, error) {

@@ -60,7 +60,7 @@ func (c *command) describeCallers(x *api.RestorationStage) string {
 
 // isPlainShare reports whether a percentage says everything about whom a stage serves.
 func isPlainShare(x *api.RestorationStage) bool {
-	return !x.Concealed() && x.Scope().All && x.Cap == nil
+	return !x.Concealed() && x.Scope().All && x.Cap == nil && x.Named == nil
 }
 
 // printGates prints the gates in words.
@@ -127,6 +127,10 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 	} else if slices.ContainsFunc(v.Steps, func(x api.RestorationStage) bool { return x.NoTraffic }) {
 		c.Printf("A stage stays open until it gets the requests that it needs. To use other stages, add --stages or --file.\n")
 	}
+	if v.Command.LacksApprovers() {
+		c.Printf("%s %s\n", tooFewApprovers, term.BreakGlassEffect)
+		args = append(args, "--break-glass")
+	}
 	args = append(args, repeatFlags(flags, omit)...)
 	if !flags.Changed("reason") {
 		args = append(args, "--reason", "TEXT")
@@ -157,14 +161,8 @@ func mergeIdleStages(steps []api.RestorationStage) (shares []string, soak correc
 // repeatFlags returns the flags that were given as arguments for another command line, except those in omit.
 func repeatFlags(flags *pflag.FlagSet, omit []string) (args []string) {
 	flags.VisitAll(func(f *pflag.Flag) {
-		switch list, isList := f.Value.(pflag.SliceValue); {
-		case !f.Changed || slices.Contains(omit, f.Name):
-		case isList:
-			args = append(args, "--"+f.Name, strings.Join(list.GetSlice(), ","))
-		case f.Value.Type() != "bool":
-			args = append(args, "--"+f.Name, f.Value.String())
-		case f.Value.String() == "true":
-			args = append(args, "--"+f.Name)
+		if f.Changed && !slices.Contains(omit, f.Name) {
+			args = append(args, term.FormatFlag(f)...)
 		}
 	})
 	return args

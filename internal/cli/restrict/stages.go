@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/recovery"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/ops"
 	"andon/plan"
@@ -154,6 +155,7 @@ func stepsOf(v *api.Restoration, without int) (s stage.Stages, err error) {
 			"You cannot change single values of these stages, because the incident is need-to-know and their conditions are hidden from you.")
 	}
 	for _, x := range v.Steps[min(without, len(v.Steps)-1):] {
+		x.Named = nil // The control plane chooses the users again.
 		s.Steps = append(s.Steps, x.Stage)
 	}
 	s.Watch, s.Every = v.Watch, v.Every
@@ -191,37 +193,52 @@ func (c *command) startRestoration(cmd *cobra.Command, ids []string, o *staged) 
 	if err != nil {
 		return err
 	}
-	asks := c.Interactive && !o.yes && c.Output != "json"
-	if o.preview || asks {
-		preview, err := previewRestoration(ctx, cl, body)
-		if err != nil {
-			return err
-		}
-		if c.Output == "json" {
-			return c.JSON(&preview)
-		}
-		c.printRestorePreview(&preview)
-		if o.preview {
-			c.printRestoreHints(&preview, ids, cmd.LocalFlags())
-			return nil
-		}
-		if !c.Confirm("Start this restoration?") {
-			return c.reportCanceled()
-		}
+	start := ops.Send(ops.StartRestoration, body).WithFlag("break_glass", o.glass)
+	if c.Output == "json" && !o.preview {
+		return c.sendRestoration(ctx, start, o.wait, o.follow)
 	}
-	return c.sendRestoration(ctx, ops.Send(ops.StartRestoration, body).WithFlag("break_glass", o.glass), o.wait, o.follow)
+	preview, err := previewRestoration(ctx, cl, body, o.glass)
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(&preview)
+	}
+	asks := c.Interactive && !o.yes
+	if o.preview || asks {
+		c.printRestorePreview(&preview)
+	}
+	switch {
+	case o.preview:
+		c.printRestoreHints(&preview, ids, cmd.LocalFlags())
+		return nil
+	case preview.Command.LacksApprovers():
+		return c.refuseWithoutApprovers()
+	case asks && !c.Confirm("Start this restoration?"):
+		return c.reportCanceled()
+	}
+	return c.sendRestoration(ctx, start, o.wait, o.follow)
+}
+
+const tooFewApprovers = "This restoration needs approval, but too few other operators can give it."
+
+// refuseWithoutApprovers ends a restoration before it makes an approval request that could only expire.
+func (c *command) refuseWithoutApprovers() error {
+	c.Printf("%s Nothing has changed.\n%s\n", tooFewApprovers, term.BreakGlassEffect)
+	c.PrintNext(c.RepeatWithBreakGlass())
+	return term.Exits(term.ExitRefused, "too few operators can approve the restoration")
 }
 
 // draftRestoration turns the arguments and flags into a request. If the flags change single values of the stages, a
 // preview supplies the rest.
 func (c *command) draftRestoration(ctx context.Context, cl *term.Client, ids []string, o *staged) (api.NewRestoration, error) {
-	corrections, err := c.correctionsOf(ctx, cl, ids)
+	corrections, err := c.correctionsOf(ctx, cl, ids, o.glass)
 	if err != nil {
 		return api.NewRestoration{}, err
 	}
 	body := api.NewRestoration{Corrections: corrections, Incident: o.incident, Reason: o.reason, Announcement: o.announcement}
 	body.Stages, err = o.stages(func() (stage.Stages, error) {
-		preview, err := previewRestoration(ctx, cl, body)
+		preview, err := previewRestoration(ctx, cl, body, o.glass)
 		if err != nil {
 			return stage.Stages{}, err
 		}
@@ -230,33 +247,51 @@ func (c *command) draftRestoration(ctx context.Context, cl *term.Client, ids []s
 	return body, err
 }
 
-func previewRestoration(ctx context.Context, cl *term.Client, body api.NewRestoration) (api.Restoration, error) {
+func previewRestoration(ctx context.Context, cl *term.Client, body api.NewRestoration, breaksGlass bool) (api.Restoration, error) {
 	body.Preview = true
-	return term.Do(ctx, cl, ops.Send(ops.StartRestoration, body))
+	return term.Do(ctx, cl, ops.Send(ops.StartRestoration, body).WithFlag("break_glass", breaksGlass))
 }
 
-// correctionsOf replaces the ids of incidents by those of their corrections in force.
-func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []string) (ids []string, err error) {
+// correctionsOf replaces the IDs of incidents by the corrections that their restoration lifts by default.
+func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []string, breaksGlass bool) (ids []string, err error) {
 	for _, arg := range args {
 		for id := range strings.SplitSeq(strings.ToLower(arg), ",") {
 			if !strings.HasPrefix(id, "i-") {
 				ids = append(ids, id)
 				continue
 			}
-			all, err := cl.Corrections(ctx, false, "")
+			own, err := c.listRestorable(ctx, cl, id, breaksGlass)
 			if err != nil {
 				return nil, err
 			}
-			own := slices.DeleteFunc(all.Corrections, func(v api.Correction) bool { return v.Incident != id || !v.CurrentStatus.EnforcedOrSuspended() })
-			if len(own) == 0 {
-				return nil, c.explainNothingToRestore(ctx, id)
-			}
-			for _, v := range own {
-				ids = append(ids, v.ID)
-			}
+			ids = append(ids, own...)
 		}
 	}
 	return ids, nil
+}
+
+// listRestorable returns the corrections that a restoration of an incident lifts by default.
+func (c *command) listRestorable(ctx context.Context, cl *term.Client, id string, breaksGlass bool) ([]string, error) {
+	in, err := term.Do(ctx, cl, ops.Call(ops.GetIncident, id))
+	if err != nil {
+		return nil, err
+	}
+	open, err := term.Do(ctx, cl, ops.Call(ops.ListRestorations).WithFlag("open", true))
+	if err != nil {
+		return nil, err
+	}
+	live := open.Restorations
+	if breaksGlass { // It replaces those that wait for approval.
+		live = slices.DeleteFunc(live, func(r api.Restoration) bool { return r.State == recovery.Waiting })
+	}
+	own := in.DefaultRestored(live)
+	if len(own) == 0 { // The control plane then names the restoration that has them.
+		own = in.DefaultRestored(nil)
+	}
+	if len(own) == 0 {
+		return nil, c.explainNothingToRestore(ctx, id)
+	}
+	return own, nil
 }
 
 func (c *command) explainNothingToRestore(ctx context.Context, incident string) error {

@@ -13,6 +13,7 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
 
@@ -86,6 +87,9 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 	if err != nil {
 		return err
 	}
+	if err := c.CheckExists(cmd.Context(), kinds.Correction, o.correction); err != nil {
+		return err
+	}
 	if o.export != "" {
 		return c.exportRequests(cmd.Context(), request, o.export)
 	}
@@ -98,6 +102,11 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 		return c.searchLike(cmd, &o.like, o.since)
 	}
 	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
+		if len(l.Requests) == 0 && slices.Contains(kinds.Find(who), kinds.APIKey) { // A proxy may send keys that Andon has not issued.
+			if err := c.CheckExists(cmd.Context(), kinds.APIKey, who); err != nil {
+				return err
+			}
+		}
 		c.printRequestList(l, who, o)
 		return nil
 	})

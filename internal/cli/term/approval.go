@@ -196,9 +196,20 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 		}
 		c.PrintAct(&a)
 		c.PrintUndo(WithdrawApproval.On(a.ID))
-		c.Next(context.Background(), a.Incidents...)
+		c.printNextWhileWaiting(&a)
 	}
 	return Exits(ExitRefused, w.Error())
+}
+
+// printNextWhileWaiting prints the next step after a command has made an approval request.
+func (c *Command) printNextWhileWaiting(a *Act) {
+	again := c.RepeatWithBreakGlass()
+	if again == nil || !a.LacksApprovers() || !api.TakesBreakGlass(a.Act, a.Do) {
+		c.Next(context.Background(), a.Incidents...)
+		return
+	}
+	c.Printf("%s\n", BreakGlassEffect)
+	c.PrintNext(again)
 }
 
 // printExecuted prints where an approved and executed command is enforced, and how long that took.

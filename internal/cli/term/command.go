@@ -76,6 +76,7 @@ type Command struct {
 	asked                      *Client           // the last client that was created
 	names                      map[string]string // of operators, by id; nil until they are loaded
 	root                       *cobra.Command
+	running                    *cobra.Command      // nil until the arguments are known to be valid
 	repeatedFlags              map[Runner][]string // the result of findConnectionFlags
 }
 
@@ -93,6 +94,7 @@ func (c *Command) SetUpRoot(root *cobra.Command) {
 			return Misusef(cmd, "One of the arguments is empty. Check for a shell variable that is not set.")
 		}
 		c.started = true
+		c.running = cmd
 		return nil
 	}
 	f := root.PersistentFlags()

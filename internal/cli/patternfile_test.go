@@ -1,16 +1,33 @@
-package restrict
+package cli
 
 import (
-	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
-
-	"andon/internal/cli/term"
 )
+
+// filterFromFile creates a filter from a file with this content, and returns the patterns that were sent.
+func filterFromFile(t *testing.T, content string) (patterns []string, got result) {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "words.txt")
+	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f := newFake(t).on("POST /corrections", 201, effectOf("synced", "2026-11-20T12:00:00Z")).
+		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00Z"))
+	got = f.run(t, "filter", "--pattern-file", name, "--all", "--reason", "r")
+	for _, sent := range f.sent("POST /corrections") {
+		filter := sent.body["params"].(map[string]any)["filter"].(map[string]any)
+		for _, pattern := range filter["patterns"].([]any) {
+			patterns = append(patterns, fmt.Sprint(pattern))
+		}
+	}
+	return patterns, got
+}
 
 func utf16File(text string, bigEndian bool) string {
 	var b []byte
@@ -26,14 +43,8 @@ func utf16File(text string, bigEndian bool) string {
 
 // A pattern file has the same meaning in every encoding, or is refused.
 func TestPatternFilesAsPeopleSaveThem(t *testing.T) {
+	t.Parallel()
 	want := []string{"internal only", "café"}
-	name := filepath.Join(t.TempDir(), "words.txt")
-	write := func(data string) {
-		t.Helper()
-		if err := os.WriteFile(name, []byte(data), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
 	for what, data := range map[string]string{
 		"plain":                   "internal only\ncafé\n",
 		"JSON":                    `["internal only", "caf\u00e9"]`,
@@ -50,9 +61,8 @@ func TestPatternFilesAsPeopleSaveThem(t *testing.T) {
 		"UTF-16, big-endian":      utf16File("internal only\r\ncafé", true),
 		"quoted by a spreadsheet": "\"internal only\"\r\n\"café\"\r\n",
 	} {
-		write(data)
-		if got, err := readPatterns(name); err != nil || !slices.Equal(got, want) {
-			t.Errorf("%s: %q, %v", what, got, err)
+		if patterns, got := filterFromFile(t, data); got.code != 0 || !slices.Equal(patterns, want) {
+			t.Errorf("%s: %q, %s", what, patterns, got.err)
 		}
 	}
 	for what, c := range map[string]struct{ data, detail, hint string }{
@@ -74,24 +84,51 @@ func TestPatternFilesAsPeopleSaveThem(t *testing.T) {
 		"too many items":          {"[" + strings.Repeat(`"a",`, 10_000) + `"a"]`, "more than 10000 patterns", "several filters"},
 		"nothing":                 {" \n\ufeff\n", "contains no patterns", "one pattern"},
 	} {
-		write(c.data)
-		_, err := readPatterns(name)
-		e, ok := errors.AsType[*term.UsageError](err)
-		if !ok || !strings.Contains(e.Error(), c.detail) || !strings.Contains(e.Error(), name) || !strings.Contains(e.Hint.Plain(), c.hint) {
-			t.Errorf("%s: %v", what, err)
+		_, got := filterFromFile(t, c.data)
+		detail, hint, _ := strings.Cut(got.err, "\n")
+		if got.code != 2 || !strings.Contains(detail, c.detail) || !strings.Contains(detail, "words.txt") || !strings.Contains(hint, c.hint) {
+			t.Errorf("%s: exit code %d: %s", what, got.code, got.err)
 		}
 	}
 }
 
 // Texts that contain separators but are not table rows are used unchanged.
 func TestPatternsMayHoldSeparators(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "words.txt")
+	t.Parallel()
 	text := "[INST] now\nyes, and no\nrm -rf /; ls\n\"so-called\" experts\n\"a;b\"\n\"say \"\"no\"\"\"\nplain\nx=1;y=2\n"
-	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	want := []string{"[INST] now", "yes, and no", "rm -rf /; ls", `"so-called" experts`, "a;b", `say "no"`, "plain", "x=1;y=2"}
-	if got, err := readPatterns(name); err != nil || !slices.Equal(got, want) {
-		t.Errorf("%q, %v", got, err)
+	if patterns, got := filterFromFile(t, text); got.code != 0 || !slices.Equal(patterns, want) {
+		t.Errorf("%q, %s", patterns, got.err)
+	}
+}
+
+func TestPatternFiles_LinesThatAreNotPatterns(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]struct{ refused, warned string }{
+		"a b, c d, e f\n":             {refused: `line 1 ("a b, c d, e f")`},
+		"Leaks\n- a b\n- c d\n":       {refused: `line 2 ("- a b")`},
+		"1. a b\n2. c d\n":            {refused: `line 1 ("1. a b")`},
+		"a b\n\n#\nc d\n":             {refused: `line 3 ("#")`},
+		"[\na b\nc d\n]\n":            {refused: `line 1 ("[")`},
+		"a b, c d\n":                  {warned: `"a b, c d"`},
+		"x y\na b, c d, e f\n":        {warned: `"a b, c d, e f"`},
+		"# phrases\na b\n":            {warned: `"# phrases"`},
+		"a b\nc d\n- e f\n":           {warned: `"- e f"`},
+		"\"- a b\"\n\"#\"\n":          {warned: `"- a b"`},
+		"yes, and no\n-rf\nC# code\n": {},
+	} {
+		_, got := filterFromFile(t, text)
+		if (got.code != 0) != (want.refused != "") || !strings.Contains(got.err, want.refused) {
+			t.Errorf("%q: %s, want %s", text, got.err, want.refused)
+		}
+		var warned string
+		for line := range strings.Lines(got.out + got.err) {
+			if strings.HasPrefix(line, "warning:") && strings.Contains(line, "words.txt") {
+				warned += line
+			}
+		}
+		if (warned != "") != (want.warned != "") || !strings.Contains(warned, want.warned) {
+			t.Errorf("%q: the warnings are %q, want %s", text, warned, want.warned)
+		}
 	}
 }

@@ -1,11 +1,9 @@
-package restrict
+package term
 
 import (
 	"bytes"
 	"testing"
 	"time"
-
-	"andon/internal/cli/term"
 )
 
 func TestProgressIsShownOnlyWhereItTakesLong(t *testing.T) {
@@ -20,11 +18,11 @@ func TestProgressIsShownOnlyWhereItTakesLong(t *testing.T) {
 		{true, 3 * time.Second, "\r\x1b[Kloading x: 40 %\r\x1b[K"},
 	} {
 		var errs bytes.Buffer
-		tick := &ticker{c: &command{&term.Command{Env: term.Env{Stderr: &errs, Terminal: tc.terminal}}}, began: time.Now().Add(-tc.began), what: "loading x"}
-		tick.tick("40 %")
-		tick.tick("41 %")
-		tick.end()
-		tick.tick("42 %")
+		tick := &Ticker{command: &Command{Env: Env{Stderr: &errs, Terminal: tc.terminal}}, began: time.Now().Add(-tc.began), what: "loading x"}
+		tick.Tick("40 %")
+		tick.Tick("41 %")
+		tick.End()
+		tick.Tick("42 %")
 		if errs.String() != tc.want {
 			t.Errorf("%+v: %q", tc, errs.String())
 		}

@@ -1,0 +1,173 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/pflag"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/domain/recovery"
+	"andon/plan"
+	"andon/recovery/stage"
+)
+
+// makeRestoration returns a restoration with the default stages, of which those numbered in idle get no traffic.
+func makeRestoration(idle ...int) *api.Restoration {
+	v := &api.Restoration{ID: "rs-1", Corrections: []string{"c-1"}}
+	for i, x := range stage.Default().Filled().Steps {
+		v.Steps = append(v.Steps, api.RestorationStage{Stage: x, NoTraffic: slices.Contains(idle, i+1)})
+	}
+	return v
+}
+
+func encodeRestoration(t *testing.T, v *api.Restoration) string {
+	t.Helper()
+	data, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+// findNextAfterPreview returns the next command that a preview prints.
+func findNextAfterPreview(t *testing.T, v *api.Restoration, flags ...string) string {
+	t.Helper()
+	f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, v))
+	got := f.run(t, append([]string{"restore", "c-1", "--preview"}, flags...)...)
+	got.want(t, 0)
+	_, next, _ := strings.Cut(got.out, "next: andon restore c-1 ")
+	return strings.TrimSuffix(next, "--reason TEXT --follow\n")
+}
+
+func TestRestorePreview_MergesIdleStages(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		idle []int
+		want string
+	}{{nil, ""}, {[]int{1}, "50%,100%"}, {[]int{2}, "10%,100%"}, {[]int{3}, "10%,100%"}, {[]int{2, 3}, "100%"}, {[]int{1, 2, 3}, "100%"}} {
+		want := ""
+		if tc.want != "" {
+			want = "--stages " + tc.want + " --soak 15m "
+		}
+		if got := findNextAfterPreview(t, makeRestoration(tc.idle...)); got != want {
+			t.Errorf("idle stages %v: got %q, want %q", tc.idle, got, want)
+		}
+	}
+}
+
+func TestRestorePreview_KeepsCustomStages(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*stage.Stage){
+		"pass":    func(x *stage.Stage) { x.Pass = "errors == 0" },
+		"breach":  func(x *stage.Stage) { x.Breach = "errors > 0" },
+		"samples": func(x *stage.Stage) { x.Samples = new(int64(500)) },
+		"cap":     func(x *stage.Stage) { x.Cap = &correction.Cap{Limit: 5} },
+		"who":     func(x *stage.Stage) { x.Who = &correction.Scope{Orgs: []string{"acme"}} },
+		"names":   func(x *stage.Stage) { x.Named = &stage.NamedUsers{Users: []string{"u-1"}, Only: true} },
+	} {
+		v := makeRestoration(1)
+		change(&v.Steps[1].Stage)
+		if got := findNextAfterPreview(t, v); got != "" {
+			t.Errorf("%s would drop the %s of stage 2", got, name)
+		}
+	}
+}
+
+func TestRestorePreview_KeepsConcealedStages(t *testing.T) {
+	t.Parallel()
+	v := makeRestoration(1)
+	for i, x := range v.Steps {
+		v.Steps[i].Stage = stage.Stage{Share: x.Share, Soak: x.Soak, Samples: x.Samples}
+	}
+	if got := findNextAfterPreview(t, v); got != "" {
+		t.Errorf("%s would replace gates that the reader cannot see", got)
+	}
+}
+
+func TestRestorePreview_RepeatsFlagsButNoToken(t *testing.T) {
+	t.Parallel()
+	const want = "--samples 3 --watch a,b,c --yes "
+	flags := strings.Fields("--token " + token + " --samples 3 --watch a,b --watch c --yes")
+	if got := findNextAfterPreview(t, makeRestoration(), flags...); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestFormatFlag_RepeatsEveryListOfValues(t *testing.T) {
+	t.Parallel()
+	fresh := term.Descendants(root(&term.Command{}))
+	seen := map[*pflag.Flag]bool{}
+	for i, cmd := range term.Descendants(root(&term.Command{})) {
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			isList := f.Value.Type() == "stringSlice" || f.Value.Type() == "stringArray"
+			if !isList || seen[f] || f.Value.String() != "[]" { // Flags can share their value.
+				return
+			}
+			seen[f] = true
+			for _, value := range []string{"a,b", `"c,d"`} {
+				if err := f.Value.Set(value); err != nil {
+					t.Fatalf("%s --%s: %v", cmd.CommandPath(), f.Name, err)
+				}
+			}
+			again := fresh[i].Flags().Lookup(f.Name)
+			for pair := range slices.Chunk(term.FormatFlag(f), 2) {
+				_ = again.Value.Set(pair[1]) // The comparison shows a failure.
+			}
+			if again.Value.String() != f.Value.String() {
+				t.Errorf("%s: %q gives %s, want %s", cmd.CommandPath(), term.FormatFlag(f), again.Value, f.Value)
+			}
+		})
+	}
+}
+
+func TestRestorationFollow_EndsWhenAnOperatorIsNeeded(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		state, cause, command string
+		continues             bool
+	}{
+		{recovery.Running, "", "", true},
+		{recovery.Paused, recovery.NoData, "", true},
+		{recovery.Paused, recovery.Inconclusive, "advance", true},
+		{recovery.Paused, recovery.ByOperator, "", false},
+		{recovery.Paused, recovery.Failing, "resume", false},
+		{recovery.Tightened, recovery.ByBreach, "", false},
+		{recovery.Waiting, "", "approve", false},
+		{recovery.Done, "", "", false},
+	} {
+		t.Run(tc.state+" "+tc.cause, func(t *testing.T) {
+			t.Parallel()
+			v := makeRestoration()
+			v.State, v.Cause, v.Next.Command = tc.state, tc.cause, tc.command
+			f := newFake(t).on("GET /restorations/rs-1", 200, encodeRestoration(t, v))
+			v.State = recovery.Done
+			f.on("GET /restorations/rs-1", 200, encodeRestoration(t, v))
+			f.run(t, "restorations", "show", "rs-1", "--follow")
+			if got := len(f.sent("GET /restorations/rs-1")) > 1; got != tc.continues {
+				t.Errorf("it continues: %t", got)
+			}
+		})
+	}
+}
+
+func TestRestore_LimitsTheSizeOfAFile(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	file := filepath.Join(t.TempDir(), "stages.yaml")
+	for size, tooLarge := range map[int]bool{plan.MaxFileBytes: false, plan.MaxFileBytes + 1: true} {
+		if err := os.WriteFile(file, []byte(strings.Repeat("#", size)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got := f.run(t, "restore", "c-1", "--file", file, "--preview")
+		if got.code == 0 || len(f.seen) > 0 || strings.Contains(got.err, "256 KiB") != tooLarge {
+			t.Errorf("%d bytes without stages: %+v", size, got)
+		}
+	}
+}
