@@ -14,18 +14,27 @@ const shownUsers = 3
 // NameUsers turns the share of each filled stage from an index on into that part of some users. Each user has all its
 // spellings, which return together. Stages that select callers in another way get no names.
 //
-// named says for which corrections the names apply. If the users are not complete, a stage for all callers stays one.
+// named says for which corrections the names apply, and areComplete whether these restrict no other users.
 func (s *Stages) NameUsers(from int, named NamedUsers, users [][]string, areComplete bool) {
 	users = sortReturnedFirst(users, s.Steps[:from])
 	for i := from; i < len(s.Steps); i++ {
 		x := &s.Steps[i]
 		x.Named = nil
-		isPlainShare := x.Scope().All && x.By == correction.ByUser
-		if len(users) == 0 || !isPlainShare || *x.Share == 1 && !areComplete {
+		if len(users) == 0 || !x.Scope().All || x.By != correction.ByUser {
+			continue
+		}
+		isForAll := *x.Share == 1
+		followsNames := slices.ContainsFunc(s.Steps[:i], func(earlier Stage) bool { return earlier.Named != nil })
+		if isForAll && (!areComplete || !followsNames) {
 			continue
 		}
 		own := named
 		own.Users = slices.Concat(users[:countReturned(*x.Share, len(users))]...)
+		// A stage for all callers needs the names only to say whom it adds. But if there is just one user, it has to repeat
+		// the clause of the earlier stage to get that user's requests.
+		if isForAll && len(users) > 1 {
+			own.Corrections = nil
+		}
 		x.Named = &own
 	}
 }

@@ -56,9 +56,9 @@ type Stage struct {
 
 // NamedUsers are the users that a stage returns by name, instead of drawing its share of verified identities.
 type NamedUsers struct {
-	Corrections []string `json:"corrections" yaml:"corrections"`      // those that name their users
-	Users       []string `json:"users" yaml:"users"`                  // as these corrections name them, including the users of earlier stages
-	Only        bool     `json:"only,omitzero" yaml:"only,omitempty"` // the restoration lifts no other correction
+	Corrections []string `json:"corrections,omitempty" yaml:"corrections,omitempty"` // those that the stage lifts only for these users
+	Users       []string `json:"users" yaml:"users"`                                 // as these corrections name them, including the users of earlier stages
+	Only        bool     `json:"only,omitzero" yaml:"only,omitempty"`                // the restoration lifts no other correction
 }
 
 // Defaults.

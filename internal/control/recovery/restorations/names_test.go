@@ -27,7 +27,7 @@ func (f *fixture) describeReturned(id string) string {
 
 func TestNames_ReturnAFewAtATime(t *testing.T) {
 	for story, want := range map[string]string{
-		"": "a A", "pass": "a A b c", "pass pass": "a A b c d e", "pass breached": "a A", "closed:no_data": "nobody", "pass aborted": "nobody",
+		"": "a A", "pass": "a A b c", "pass pass": "1", "pass breached": "a A", "closed:no_data": "nobody", "pass aborted": "nobody",
 	} {
 		f := newFixture(t)
 		block := f.apply(blockOfFive)
