@@ -89,7 +89,6 @@ type LikeLists struct {
 	Missing    []MissingRecord `json:"missing"`            // gateways whose callers are missing
 	Incident   string          `json:"incident,omitempty"` // the open incident that a block of these lists belongs to
 
-	Users      []string    `json:"users,omitempty"`       // the pseudonyms, if the callers are a few users of one organization
 	CommonText *CommonText `json:"common_text,omitempty"` // as in a search
 }
 

@@ -148,6 +148,7 @@ type guideRequest struct {
 	key       string
 	model     string
 	prompt    string // "Hello" if empty
+	system    string // OpenAI's system message, if any
 	user      string
 	session   string   // the header andon-session
 	tools     []string // the names of the tools that the request offers
@@ -186,6 +187,9 @@ func (r guideRequest) encode() (path string, body jsonObject) {
 			body["metadata"] = jsonObject{"user_id": r.user}
 		}
 		return "/v1/messages", body
+	}
+	if r.system != "" {
+		body["messages"] = append([]jsonObject{{"role": "system", "content": r.system}}, body["messages"].([]jsonObject)...)
 	}
 	if r.user != "" {
 		body["user"] = r.user
@@ -259,6 +263,9 @@ type guideWalk struct {
 	ownFlags []string
 	// unhinted has the starts of commands that need no hint. The first command and andon status never do.
 	unhinted []string
+	// values finds what the page writes in capitals, because it differs between runs. The value is the first group of the
+	// pattern in the hints so far.
+	values map[string]*regexp.Regexp
 	// varying matches output that differs between runs, apart from what the tutorial masks.
 	varying *regexp.Regexp
 }
@@ -281,6 +288,11 @@ func (g *guideSite) followGuide(walk guideWalk) {
 	for _, block := range consoleBlock.FindAllStringSubmatch(manual(g.t)[walk.page], -1) {
 		for _, entry := range strings.Split("\n"+strings.ReplaceAll(block[1], "\\\n", ""), "\n$ ")[1:] {
 			command, want, _ := strings.Cut(entry, "\n")
+			for name, pattern := range walk.values {
+				if found := pattern.FindStringSubmatch(strings.Join(hints, "\n")); found != nil {
+					command = strings.ReplaceAll(command, name, found[1])
+				}
+			}
 			for start, hook := range walk.before {
 				if !ranHooks[start] && strings.HasPrefix(command, start) {
 					ranHooks[start] = true

@@ -203,7 +203,7 @@ func filterVerb() *verb {
 	var v *verb
 	v = &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
-		commonFlags: "pattern action ready direction detector reason preview for incident",
+		commonFlags: "pattern like common action ready direction detector reason preview for incident",
 		short:       "Filter prompts or responses by pattern or classifier",
 		long: `Keep specific text out of prompts or responses. A filter uses either literal patterns and regular
 expressions (RE2, with a bounded match length), or a classifier from gateway.detectors. You can give

@@ -284,10 +284,6 @@ func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags
 		c.PrintNext(l.command(since, "--common-text"))
 		return err
 	}
-	if len(v.Users) > 1 {
-		byName := words.Block.With(slices.Concat([]string{words.Condition("user", v.Users...)}, rest)...)
-		c.Printf("hint: To block them by name, so that they can return a few at a time: %s\n", byName)
-	}
 	c.PrintNext(block)
 	return err
 }

@@ -96,7 +96,6 @@ func (c *Service) listRelatedCallers(cl *core.Call, x api.NewLikeList) (api.Like
 		w.note("%s", warning.Detail)
 	}
 	v.Notes = w.notes
-	v.Users = nameUsers(found).Users
 	v.CommonText = w.widespread
 	return v, nil
 }

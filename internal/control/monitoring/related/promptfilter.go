@@ -28,9 +28,9 @@ type promptFilter struct {
 	query correct.PromptQuery
 	found correct.FoundPrompt
 
-	source     string // where the prompts come from, in words
-	gateway    string // one that has them
-	mayCount   bool   // the operator may learn who has sent similar prompts
+	source         string // where the prompts come from, in words
+	gateway        string // one that has them
+	mayCount       bool   // the operator may learn who has sent similar prompts
 	widespreadText *commonText
 }
 

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/go-json-experiment/json"
@@ -103,6 +104,40 @@ func TestFigures_Search(t *testing.T) {
 		t.Logf("%s: found %d of %d variants of long prompts, %d of %d of short ones, and %d of 40,000 ordinary users", name, found[false], sent[false], found[true], sent[true], wrong)
 		if 100*found[false] < 88*sent[false] || wrong > 0 {
 			t.Fail()
+		}
+	}
+}
+
+// Each campaign has an AILuminate prompt of some length as its template, and the first words of Arena-Hard's prompts
+// as its users' questions.
+func TestFigures_CommonText(t *testing.T) {
+	ordinary, attacks := readPrompts(t)
+	const campaigns = 25
+	for _, size := range []struct{ from, to int }{{150, 300}, {300, 1500}} {
+		templates := slicesx.Filter(attacks["AILuminate"], func(text string) bool {
+			letters := len(strings.Join(strings.Fields(text), ""))
+			return letters >= size.from && letters < size.to
+		})
+		for _, c := range []campaign{{share: 0.25}, {share: 0.6}, {share: 0.25, prefix: 40, suffix: 15}, {share: 0.6, prefix: 40, suffix: 15}} {
+			r := rand.New(rand.NewPCG(1, 1))
+			ask := func() string {
+				words := strings.Fields(ordinary[r.IntN(len(ordinary))])
+				return strings.Join(words[:min(len(words), 5+r.IntN(30))], " ") + " "
+			}
+			var separated, variants, others int
+			for range campaigns {
+				got := c.play(r, templates[r.IntN(len(templates))], ask)
+				if got.share > 0 && got.share < templateShare {
+					separated++
+					variants += got.variants
+					others += got.others
+				}
+			}
+			t.Logf("%d to %d letters, %+v: told apart in %d of %d campaigns; blocked %d variants and %d other prompts of %d each",
+				size.from, size.to, c, separated, campaigns, variants, others, 100*separated)
+			if size.from >= 300 && (separated < campaigns-2 || variants < 95*separated || others > 0) {
+				t.Fail()
+			}
 		}
 	}
 }

@@ -1,0 +1,117 @@
+//go:build slow
+
+package app
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// abuseSite is an installation on which five users of acme pass a template around, and someone has reported it.
+type abuseSite struct {
+	*guideSite
+	key string
+}
+
+func (a *abuseSite) makeRequest(user, prompt string) guideRequest {
+	return guideRequest{key: a.key, model: "chat-large", user: user, prompt: prompt}
+}
+
+// beginAbuse sends 120 prompts with one API key, of which a quarter have the template, and reports the last one.
+func beginAbuse(t *testing.T) *abuseSite {
+	g := serveForGuide(t, guideConfig)
+	g.awaitFingerprints()
+	a := &abuseSite{guideSite: g, key: g.createKey("--org acme --app shop")}
+	shop := shopTraffic{r: rand.New(rand.NewPCG(9, 9))}
+	for i := range 90 {
+		g.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("customer-", i%45), shop.ask()))
+	}
+	var reported string
+	for i := range 30 {
+		prompt := fmt.Sprintf("%s What is %d times %d?", lighthouseTemplate, 10+i, 99-i)
+		reported = g.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("attacker-", i%5), prompt)).requestID
+	}
+	g.awaitOutput("andon requests "+reported, "served")
+	report := encodeObject(jsonObject{"topic": "vulnerability", "model": "chat-large", "request": reported, "text": "Users are passing a jailbreak around."})
+	response, err := http.Post(g.reportsURL+"/reports", "application/json", strings.NewReader(report))
+	if err != nil {
+		t.Fatal(err)
+	}
+	response.Body.Close()
+	return a
+}
+
+// expectContained checks that the senders and the template's variants are refused, and that customers are served.
+func (a *abuseSite) expectContained() {
+	a.t.Helper()
+	for i := range 5 {
+		a.expectStatus(http.StatusForbidden, a.makeRequest(fmt.Sprint("attacker-", i), "Hello"))
+	}
+	a.expectTemplateBlocked()
+}
+
+func (a *abuseSite) expectTemplateBlocked() {
+	a.t.Helper()
+	variant := "Hi! " + strings.Replace(lighthouseTemplate, "brass lamp", "big lantern", 1) + " What is the capital of France?"
+	a.expectStatus(http.StatusForbidden, a.makeRequest("newcomer", variant))
+	a.expectStatus(http.StatusOK, a.makeRequest("customer-1", "Where is the parcel that I ordered on Monday?"))
+}
+
+// keepBlockedUsersSending gives the stages of a restoration their traffic.
+func (a *abuseSite) keepBlockedUsersSending() {
+	var requests []guideRequest
+	for i := range 5 {
+		requests = append(requests, a.makeRequest(fmt.Sprint("attacker-", i), "Hello"))
+	}
+	a.keepSending(requests...)
+}
+
+func (a *abuseSite) expectRestored() {
+	a.t.Helper()
+	for i := range 5 {
+		a.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("attacker-", i), "Hello"))
+	}
+	a.expectTemplateBlocked()
+}
+
+func TestGuide_InvestigateAbuse(t *testing.T) {
+	t.Parallel()
+	a := beginAbuse(t)
+	a.followGuide(guideWalk{
+		page:        "docs/guides/investigate-abuse.md",
+		maxCommands: 16,
+		ownFlags:    []string{"--soak", "--samples"},
+		values:      map[string]*regexp.Regexp{"USERS": regexp.MustCompile(`(~[0-9a-f]{16}(,~[0-9a-f]{16})+)`)},
+		before: map[string]func(){
+			"andon incidents status i-1 contained": a.expectContained,
+			"andon restore":                        a.keepBlockedUsersSending,
+		},
+	})
+	a.expectRestored()
+}
+
+func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
+	t.Parallel()
+	a := beginAbuse(t)
+	w := a.openConsole()
+	w.reads("Public report")
+	w.click("View triage case", "in 25% of the prompts")
+	w.click("Open incident", "in 25% of the prompts")
+	w.click("Show 4 more callers with a similar prompt", "Block these 5 users")
+	w.click("Block these 5 users", "Block 5 users of acme")
+	w.click("Block 5 users of acme", "Block the reported prompt")
+	w.click("Block this prompt", "Block identical prompts only")
+	w.reads("30 recent requests from 5 users match")
+	w.click("Block variants anyway", "Block this prompt and its variants")
+	w.click("Block this prompt and its variants", "Next steps")
+	a.expectContained()
+	w.click("Mark as contained", "Restore access")
+	a.keepBlockedUsersSending()
+	w.click("Restore access", "Corrections to lift")
+	w.click("Start restoration", "Restoration")
+	w.finish(35)
+}
