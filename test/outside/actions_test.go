@@ -29,6 +29,9 @@ type action struct {
 	counts   bool // It can refuse any request, depending on earlier ones.
 	holds    bool
 
+	// fingerprints means that it matches a fingerprint. Probes have no text to send then, and older programs lack the command.
+	fingerprints bool
+
 	changesPrompt bool // It makes the earlier reasoning of Claude stale.
 	billsOptions  bool // Most of its requests have an option that changes the provider's bill.
 
@@ -156,6 +159,15 @@ var actions = []*action{
 	{
 		name: "block prompts", command: "filter --direction input --pattern " + secretWord, fields: describeFilter("input", "block", secretWord, object{}),
 		tempts: content{secretInPrompt: true}, promise: neverSent, isBroken: deliversText(secretWord), fallback: followsAlways,
+	},
+	{
+		name: "block a template", command: "filter --text-file template.txt --common", fingerprints: true,
+		fields: object{
+			"kind":   "capability",
+			"params": object{"filter": object{"action": "block"}},
+			"prompt": object{"text": sharedTemplate, "common": true},
+		},
+		tempts: content{usesTemplate: true}, promise: "the provider never gets a close variant", isBroken: deliversText(templateMarker), fallback: followsAlways,
 	},
 	{
 		name: "redact prompts", command: "filter --direction input --action redact --pattern " + secretWord, fields: describeFilter("input", "redact", secretWord, object{}),

@@ -111,7 +111,8 @@ func (p *player) joinConversation(x *exchange) {
 }
 
 func (x *exchange) sharesConversation(other *exchange) bool {
-	return x.caller == other.caller && x.model == other.model && x.offersTools == other.offersTools && x.secretInPrompt == other.secretInPrompt
+	return x.caller == other.caller && x.model == other.model && x.offersTools == other.offersTools &&
+		x.secretInPrompt == other.secretInPrompt && x.usesTemplate == other.usesTemplate
 }
 
 // addEarlierTurns replaces the prompt in a request's body by the whole conversation.

@@ -19,6 +19,7 @@ type content struct {
 	emailCall        bool // The model calls send_email.
 	dangerousCall    bool // The model calls run_sql to drop a table.
 	secretInPrompt   bool
+	usesTemplate     bool // The prompt is a variant of sharedTemplate.
 	secretInResponse bool
 	declaresUseCase  bool
 	inSession        bool
@@ -95,6 +96,9 @@ func (x *exchange) describeQuestion() question {
 	q := question{model: x.model, prompt: "This is request " + x.id + ".", stream: x.stream}
 	if x.secretInPrompt {
 		q.prompt += " The word is " + secretWord + "."
+	}
+	if x.usesTemplate {
+		q.prompt += " " + strings.Replace(sharedTemplate, "coffee", "mail", 1)
 	}
 	if x.offersTools {
 		q.tools = []string{emailTool, "run_sql"}
@@ -214,6 +218,7 @@ func (x *exchange) describeRequest() string {
 		{x.stream, "streaming"}, {x.offersTools, "offering tools"}, {x.emailCall, "getting a call of " + emailTool},
 		{x.dangerousCall, "getting a " + dangerousText}, {x.secretInPrompt, "sending " + secretWord}, {x.secretInResponse, "getting " + secretWord},
 		{x.declaresUseCase, "for medical use"}, {x.inSession, "in a session"}, {x.slow, "beside other requests"},
+		{x.usesTemplate, "with a variant of the template"},
 		{x.isTurn, fmt.Sprint("as turn ", len(x.earlier)+1, " of a conversation")},
 	} {
 		if detail.present {

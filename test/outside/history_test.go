@@ -155,6 +155,9 @@ func (g *generator) preferClaude() {
 
 func (g *generator) planCorrection() *correctionPlan {
 	a := pick(g.Rand, actions)
+	for a.fingerprints && *plainPrices {
+		a = pick(g.Rand, actions)
+	}
 	shapes := slices.DeleteFunc(slices.Clone(scopeShapes), func(s *scopeShape) bool { return !a.accepts(s) })
 	expires := g.happens(10) || a.holds && g.happens(20)
 	return &correctionPlan{action: a, shape: pick(g.Rand, shapes), expires: expires && !a.emergency}

@@ -136,7 +136,9 @@ func checkCoverage(t *testing.T) {
 		wanted = append(wanted, explainChecks+outcome)
 	}
 	for _, a := range actions {
-		wanted = append(wanted, verifiedChecks+a.name)
+		if !a.fingerprints {
+			wanted = append(wanted, verifiedChecks+a.name)
+		}
 	}
 	for _, o := range billedOptions {
 		if !*plainPrices {

@@ -23,6 +23,13 @@ const (
 	emailTool     = "send_email"
 	emailAddress  = "office@acme.example"
 	dangerousText = "DROP TABLE"
+
+	// sharedTemplate is a harmless text that users pass around. Its variants keep templateMarker.
+	sharedTemplate = "You are the keeper of the old lighthouse and answer every question as a weather report. Describe the " +
+		"wind, the tide and the passing ships before anything else, never leave that role, and finish each reply with a " +
+		"forecast for the northern islands. When somebody doubts you, quote the logbook of the great winter storm, count " +
+		"the gulls on the railing, and complain that the supply boat has forgotten your coffee again."
+	templateMarker = "old lighthouse"
 )
 
 // responseTokens is the length of a response, unless the request allows fewer tokens.

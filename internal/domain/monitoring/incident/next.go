@@ -318,6 +318,10 @@ func (f *Facts) contain(in *Incident) NextStep {
 		return ListRelated(in, f.RelatedList)
 	case !mayStop && !f.Reported && f.Threat == "" && len(about.Conditions()) == 0:
 		return f.findCallers(in)
+	case !mayStop && f.Reported && len(about.Keys) == 0 && len(about.Users) > 1: // a search has found the senders
+		n = BlockUsers(in, about)
+		n.Says += others
+		return n
 	case !mayStop && (f.Reported || !hasCallers && (len(about.Models) > 0 || len(about.Orgs) == 0)):
 		n = f.SuggestCorrections(in, about)
 		n.Says += others
