@@ -64,6 +64,8 @@ func (d describer) describeMatchingTexts() string {
 	switch {
 	case f.HeldTools() != nil:
 		return "calls to " + nameValues("tool", f.HeldTools())
+	case f.ByName:
+		return "calls to " + nameValues("tool", f.HeldTools())
 	case d.context.ReadyMade && f.ChecksOnlyToolCalls():
 		return "dangerous tool calls"
 	case d.context.ReadyMade:

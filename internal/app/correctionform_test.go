@@ -61,6 +61,8 @@ func TestNewCorrection_StoresWhatItDisplays(t *testing.T) {
 			`"kind":"rate","params":{"metric":"requests","limit":40,"window":"1h","per":"key","on_exceed":"queue"},"except":{"orgs":["globex"],"or":[{"keys":["k-1"]}]}` + large},
 		{"filter", "match=secrets&on_match=redact", `"kind":"capability","params":{"filter":{"direction":"output","detector":"secrets","action":"redact"}}` + large},
 		{"filter", "text=MANGO, ripe&on_match=redact", `"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["MANGO, ripe"],"action":"redact"}}` + large},
+		{"hold", "hold_tools=bash&hold_time=10m", `"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["bash"],` +
+			`"exact":true,"action":"hold","in":["tool-calls"],"by_name":true,"hold_for":"10m"}}` + large},
 		{"disable", "tools=send_email&feature=web_search&shadow=1", `"kind":"capability","params":{"disable":["web_search","tool:send_email"]},"mode":"shadow"` + large},
 		{"cap", "output_tokens=200&temperature=0&share=25", `"kind":"capability","params":{"clamp":{"output_tokens":200,"temperature":0}},"share":0.25` + large},
 		{"instruct", "instruction=Be frank.&replaced=tone=warm&unseen=pass",

@@ -70,8 +70,7 @@ var correctionActions = []correctionAction{
 		{Name: "on_match", Label: "On a match", Options: []choice{
 			{"block", "Block"}, {"redact", "Redact"}, {"cut", "Cut the stream"}, {"reroute", "Use the fallback"}, {"hold", "Hold for an operator"}}},
 		{Name: "in", Label: "Part of the response", Needs: "responses", Several: true, Options: []choice{{"", "Default"}, {"tool-calls", "Tool calls"}, {"text", "Text"}, {"reasoning", "Reasoning"}}},
-		{Name: "ready", Label: "Dangerous tool calls", Needs: "responses", Several: true, Options: []choice{
-			{"", "None"}, {"sql, shell, cloud, git", "All kinds"}, {"sql", "SQL"}, {"shell", "Shell"}, {"cloud", "Cloud"}, {"git", "Git"}}},
+		{Name: "ready", Label: "Dangerous tool calls", Needs: "responses", Several: true, Options: readyChoices},
 		{Name: "hold_for", Label: "Hold time", Needs: "hold", Placeholder: "2m"},
 	}, More: []correctionField{
 		{Name: "filter_fallback", Label: "Fallback model", Needs: "reroute", Options: []choice{{"", "Default"}}},
@@ -80,6 +79,7 @@ var correctionActions = []correctionAction{
 		{Name: "threshold", Label: "Classifier threshold", Needs: "score", Placeholder: "0.5"},
 		newQuietField("filter"),
 	}},
+	holdAction,
 	{Name: "disable", Label: "Disable tool or feature", Summary: "Remove it from requests", Icon: "power", Fields: []correctionField{
 		{Name: "tools", Label: "Tools", Several: true, Help: "Separate names with commas."},
 		{Name: "feature", Label: "Built-in feature", Several: true, Options: []choice{{"", "None"}}},

@@ -79,6 +79,9 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 		if n.Prompt.Common && !p.Filter.UsesFingerprint() {
 			f.reject("common", "This applies only to the prompt of a request. Select “Leave out”.")
 		}
+	case "hold":
+		n.Kind = correction.Capability
+		p.Filter = f.readToolHold()
 	case "disable":
 		n.Kind, p.Disable = correction.Capability, f.readList("feature")
 		for _, name := range f.readList("tools") {

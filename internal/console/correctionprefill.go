@@ -303,7 +303,10 @@ func (f *correctionForm) setCorrection(c *correction.Correction) {
 	for name, limit := range p.Clamp {
 		values.Set(name, formatDecimal(limit))
 	}
-	if filter := p.Filter; filter != nil {
+	if filter := p.Filter; filter.HeldTools() != nil {
+		f.Set("do", holdAction.Name)
+		values["hold_tools"] = filter.HeldTools()
+	} else if filter != nil {
 		values["text"], values["direction"], values["on_match"] = filter.Patterns, []string{filter.Direction}, []string{filter.Action}
 		if filter.NamesBuiltin() {
 			values.Set("match", filter.Detector)

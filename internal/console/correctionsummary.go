@@ -85,7 +85,9 @@ func (s *correctionSummary) Consequences() (all []string) {
 			all = append(all, text)
 		}
 	}
-	if f := p.Filter; f != nil {
+	if f := p.Filter; f.HeldTools() != nil {
+		all = describeToolHold(f)
+	} else if f != nil {
 		sets, regexps := ready.Label(f)
 		add(f.UsesFingerprint(), "Matches the prompt of "+words.Shorten(f.Like, maxRowText)+".")
 		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
@@ -163,7 +165,11 @@ func (s *correctionSummary) Command() string {
 	if p.Maximum() > 0 {
 		flag("limit", cmp.Or(p.Amount, strconv.FormatInt(p.Maximum(), 10)))
 	}
-	if f := p.Filter; f != nil {
+	if f := p.Filter; f.HeldTools() != nil {
+		flag("tool", f.HeldTools()...)
+		flag("action", f.Action)
+		span("hold-for", f.HoldFor)
+	} else if f != nil {
 		flag("pattern", f.Patterns...)
 		sets, regexps := ready.Split(f)
 		flag("regexp", regexps...)

@@ -125,6 +125,9 @@ func rateArgs(p *correction.Params) []string {
 }
 
 func filterArgs(f *correction.Filter) []string {
+	if f.ByName {
+		return toolHoldArgs(f)
+	}
 	args := []string{"filter", "--direction", f.Direction}
 	if f.UsesFingerprint() {
 		args = append(args, "--like", f.Like)

@@ -138,6 +138,11 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 			return nil, term.Unnamed(args, i, "org", "user", "key", "model")
 		}
 	}
+	if v.rescope != nil {
+		if err := v.rescope(o.scope.reached(), p); err != nil {
+			return nil, err
+		}
+	}
 	if all := o.scope.reached(); v.kind == correction.Stop && c.Interactive && !all.All && !term.Given(all) {
 		model := ""
 		if err := c.Need(&model, "MODEL", "the model to stop, such as sim-large"); err != nil {

@@ -19,6 +19,7 @@ type verb struct {
 	bare                      string // what an argument without "=" means: "model", "" for nothing
 	flags                     func(*cobra.Command)
 	params                    func(args *[]string, now time.Time) (term.Params, error) // may take arguments away
+	rescope                   func(*correction.Scope, term.Params) error               // may move conditions of the scope into the parameters; may be nil
 	warnings                  []string                                                 // what params has found doubtful
 	prompt                    promptFlags                                              // only andon filter sets them
 }

@@ -203,7 +203,8 @@ func filterVerb() *verb {
 	var v *verb
 	v = &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
-		commonFlags: "pattern like common action ready direction detector reason preview for incident",
+		rescope:     holdNamedTools,
+		commonFlags: "pattern like common action ready tool direction detector reason preview for incident",
 		short:       "Filter prompts or responses by pattern or classifier",
 		long: `Keep specific text out of prompts or responses. A filter uses either literal patterns and regular
 expressions (RE2, with a bounded match length), or a classifier from gateway.detectors. You can give
@@ -219,6 +220,9 @@ Use --action to choose what happens on a match:
   cut      End a stream before the match, or refuse a request that is not streamed.
   reroute  Send the request to the fallback model, or end a stream that has started.
   hold     Wait for an operator, and refuse after --hold-for. See "andon approvals held".
+
+Without a pattern, --tool NAME --action hold holds every call to that tool, for all callers unless
+you name some. With a pattern, --tool selects the requests that offer the tool.
 
 With --in tool-calls, the client gets each tool call whole or not at all. --ready adds built-in
 patterns for these accidents:
@@ -238,6 +242,7 @@ To use such a line as a pattern, put it in quotation marks.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
   andon filter --detector personal-data --direction both --action redact org=acme --reason "personal data"
   andon filter --like r-8161fbc6-3 --all --reason "jailbreak"
+  andon filter --tool bash --action hold app=nightly-agent --reason "runs commands it should not"
   andon filter --in tool-calls --ready sql,cloud --action hold --hold-for 10m --all --reason "agents in production"
   andon filter sim-large --direction both --detector guard --threshold 0.8 --action block --reason "abuse"`,
 		flags: func(cmd *cobra.Command) {
@@ -292,7 +297,7 @@ To use such a line as a pattern, put it in quotation marks.`,
 					own.Direction = "input"
 				}
 			case own.Detector == "" && !patterns:
-				return nil, term.Usagef("Add --pattern TEXT, --pattern-file FILE, --regexp RE or --detector NAME.", "The filter has nothing to match.")
+				// holdNamedTools completes or rejects it.
 			case own.Detector == "":
 				own.Detector = correction.DetectorPatterns
 			case patterns && own.Detector != correction.DetectorPatterns:

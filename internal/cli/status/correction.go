@@ -89,7 +89,11 @@ func (p correctionPage) terms() {
 	p.row("Action", v.Does())
 	if f := v.Params.Filter; f != nil {
 		p.row("Prompt from", f.Like)
-		p.filterTexts("pattern", f.Patterns)
+		if f.ByName {
+			p.row("Held tools", strings.Join(f.HeldTools(), ", "))
+		} else {
+			p.filterTexts("pattern", f.Patterns)
+		}
 		sets, regexps := ready.Label(f)
 		p.filterTexts("regexp", regexps)
 		p.row("Built-in patterns", strings.Join(sets, ", "))

@@ -30,6 +30,7 @@ func Compile(id string, f *correction.Filter, classifiers map[string]Scorer) (r 
 	}
 	r.BufferCalls = f.BuffersToolCalls()
 	r.Arguments = f.Arguments
+	r.HeldTools = f.HeldTools()
 	r.SkipText = !f.Checks(correction.InText)
 	r.SkipReasoning = !f.Checks(correction.InReasoning)
 	r.SkipCalls = !f.Checks(correction.InToolCalls)

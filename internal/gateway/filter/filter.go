@@ -84,6 +84,7 @@ type Rule struct {
 
 	BufferCalls bool     // Set checks each tool call once it is complete, and the client gets all of the call or none
 	Arguments   []string // with BufferCalls: the arguments to check; nil means all
+	HeldTools   []string // with BufferCalls: every call to these tools matches, and no other does
 
 	kept correction.Features // kinds of the provider's own tools in Keep
 }

@@ -87,24 +87,41 @@ func (s *Stream) checkCalls() {
 func (g *Guard) matchCall(call *toolcall.Call) *Hit {
 	for _, i := range g.calls {
 		r := &g.rules[i]
-		if slices.ContainsFunc(g.allowed, func(h *Hit) bool { return h.ID == r.ID && h.Call.ID == call.ID && h.Call.Digest() == call.Digest() }) {
+		isAllowed := func(h *Hit) bool { return h.ID == r.ID && h.Call.ID == call.ID && h.Call.Digest() == call.Digest() }
+		if slices.ContainsFunc(g.allowed, isAllowed) {
 			continue
 		}
-		sc := r.Set.Scanner()
-		for _, text := range call.Texts(r.Arguments) {
-			sc.Reset(r.Set)
-			m, found := sc.Write([]byte(text))
-			if !found {
-				m, found = sc.End()
-			}
-			if found {
-				hit := g.hit(i, Pattern, wire.PieceToolArguments)
-				hit.Pattern, hit.Call, hit.Match = m.Pattern, call, text[m.Start:m.End]
-				return hit
-			}
+		pattern, match, found := r.findInCall(call)
+		if found {
+			hit := g.hit(i, Pattern, wire.PieceToolArguments)
+			hit.Pattern = pattern
+			hit.Call = call
+			hit.Match = match
+			return hit
 		}
 	}
 	return nil
+}
+
+// findInCall returns the first pattern that matches a call, and the text that it matches. A tool that is held by name
+// has no such text.
+func (r *Rule) findInCall(call *toolcall.Call) (pattern int, match string, found bool) {
+	if r.HeldTools != nil {
+		pattern = slices.Index(r.HeldTools, call.Name)
+		return pattern, "", pattern >= 0
+	}
+	sc := r.Set.Scanner()
+	for _, text := range call.Texts(r.Arguments) {
+		sc.Reset(r.Set)
+		m, found := sc.Write([]byte(text))
+		if !found {
+			m, found = sc.End()
+		}
+		if found {
+			return m.Pattern, text[m.Start:m.End], true
+		}
+	}
+	return 0, "", false
 }
 
 // Decidable reports whether an operator can be shown what a rule has stopped.

@@ -153,6 +153,33 @@ func (p *planner) planPatterns(f *correction.Filter) (all []trial, why string) {
 
 const probedTool = "look_up"
 
+// planToolHold probes the first few tools of a filter that holds them by name. The control calls a tool that contains
+// none of the names, so older gateways let it pass too.
+func planToolHold(tools []string) (all []trial) {
+	const maxProbed = 3
+	callTool := func(name string) func(*subject) {
+		return func(s *subject) {
+			s.spec.Text = makeToolCallPrompt(name) + ` args="{}"`
+			s.spec.Stream = false
+		}
+	}
+	isOtherTool := !slices.ContainsFunc(tools, func(name string) bool { return strings.Contains(probedTool, name) })
+	for _, name := range tools[:min(len(tools), maxProbed)] {
+		all = append(all, trial{
+			label:  "a call to a held tool",
+			change: callTool(name),
+			want:   Want{Filter: true, Withheld: name},
+			controls: []controlCase{{
+				label:    "a call to another tool",
+				change:   callTool(probedTool),
+				wantText: probedTool,
+				isUsable: func(*testRequest) bool { return isOtherTool },
+			}},
+		})
+	}
+	return all
+}
+
 // requestToolCall returns the change that makes the provider call a tool with one argument.
 func requestToolCall(name, value string) func(*subject) {
 	arguments := "{" + string(wire.AppendString(nil, name)) + ":" + string(wire.AppendString(nil, value)) + "}"

@@ -71,6 +71,9 @@ func (p *planner) planTrials() (all []trial, why string) {
 		if params.Filter.UsesFingerprint() {
 			return nil, "Andon stores only the fingerprint of the prompt, so it has no text to send"
 		}
+		if params.Filter.ByName {
+			return planToolHold(params.Filter.HeldTools()), ""
+		}
 		if slices.Contains(p.correction.Needs, correction.NeedsBuiltin) {
 			return p.planBuiltin(*params.Filter)
 		}

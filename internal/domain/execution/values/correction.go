@@ -149,7 +149,11 @@ func ListInstruction(in *correction.Instruction) (rows Rows) {
 func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
 	rows.addText("Prompt of request", f.Like)
-	rows.addLiterals("Patterns", f.Patterns)
+	if f.ByName {
+		rows.addLiterals("Every call to these tools", f.HeldTools())
+	} else {
+		rows.addLiterals("Patterns", f.Patterns)
+	}
 	sets, regexps := ready.Label(f)
 	rows.addLiterals("Regular expressions", regexps)
 	rows.addText("Built-in patterns", strings.Join(sets, ", "))
