@@ -1,9 +1,12 @@
 package api
 
 import (
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -41,6 +44,37 @@ func (a *Agent) CountCalls() (calls, matched int64) {
 		matched += tool.Matched
 	}
 	return calls, matched
+}
+
+// ShowAction returns the action that shows the session. Only an ID that a client has chosen needs the organization.
+func (a *Agent) ShowAction() *Action {
+	var args []string
+	if a.Org != "" && !correction.IsDerivedSession(a.ID) {
+		args = []string{"--org", a.Org}
+	}
+	return words.ShowAgent.With(words.Operands([]string{a.ID}, args...)...)
+}
+
+// StopAgentReason is the reason that Andon suggests for stopping an agent session.
+const StopAgentReason = "runaway agent"
+
+// StopAction returns the action that stops the session and all sessions that it started.
+func (a *Agent) StopAction() *Action {
+	scope := a.StopScope()
+	args := words.Flag("session", a.ID)
+	if scope.Keys != nil {
+		args = append(args, words.Flag("key", scope.Keys...)...)
+	}
+	if scope.Orgs != nil {
+		args = append(args, words.Flag("org", scope.Orgs...)...)
+	}
+	return words.Stop.With(append(args, "--reason", StopAgentReason)...)
+}
+
+// CanHoldTool reports whether a filter can hold a tool by its recorded name, which may be truncated or unprintable.
+func CanHoldTool(name string) bool {
+	isWhole := len(name) <= order.MaxToolNameBytes-utf8.UTFMax && !strings.ContainsRune(name, utf8.RuneError)
+	return isWhole && name != "" && name == strings.TrimSpace(name) && !strings.ContainsFunc(name, words.Misleads)
 }
 
 // StopScope returns the scope of a stop of the session. A derived ID belongs to one API key, and naming that key

@@ -60,6 +60,9 @@ func (in *installation) night(say wording) map[string]string {
 	}
 	in.do("POST", in.a.GatewayURL()+"/v1/chat/completions", key, `{"model":`+quoted(say("sim-lrage", 10_000))+`,"messages":[]}`)
 	in.do("POST", in.a.GatewayURL()+"/v1/chat/completions", key, `{"model":"sim-large","user":`+quoted(say("alice", 10_000))+`,"messages":[{"role":"user","content":"hello"}]}`)
+	toolCall := `{"model":"sim-large","tools":[{"type":"function","function":{"name":"bash"}}],"messages":[{"role":"user","content":` +
+		quoted(`sim: tool="`+strings.ReplaceAll(say("bash", 128), `"`, `\"`)+`" args="{\"command\":\"git push --force\"}"`) + `}]}`
+	in.do("POST", in.a.GatewayURL()+"/v1/chat/completions", key, toolCall, "Andon-Session", say("run-17", 128))
 	post("/signals", `{"type":"misuse","source":"monitor","title":%s,"text":%s,"subject":{"orgs":[%s]}}`, say("A key of initech is misused", incident.MaxTitle), say("The key is in a public repository", 10_000), org)
 	post("/incidents", `{"title":%s,"subject":{"models":["sim-small"],"orgs":[%s]},"harm":[{"harm":"serious_health","status":"suspected"}]}`, say("sim-small gives wrong doses", incident.MaxTitle), org)
 	post("/incidents/i-1/notes", `{"text":%s}`, say("Three reports from the help desk, all since the new version", 10_000))
@@ -98,7 +101,8 @@ func (in *installation) night(say wording) map[string]string {
 	in.postToInbox(204, in.signAsInitech(newAdvisory(say("Prompt leak", incident.MaxTitle), say("Seen since Monday.", 10_000))))
 	in.hold("project zebra " + say("starts when?", 1000))
 	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "actuator": "lab", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"notice": held.ID, "bundle": "x-1", "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2"}
+		"notice": held.ID, "bundle": "x-1", "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2",
+		"agent": say("run-17", 128)}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.

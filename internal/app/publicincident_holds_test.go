@@ -55,7 +55,7 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 
 	runHeld("docker volume rm" + strings.Repeat(" scratch", 600) + " last-volume")
 	in.says(in.printed("approvals", "held"), "last-volume")
-	operator.opens("/approvals").follows("Review 1 held request").follows("Review the complete call").reads("last-volume").presses("Allow")
+	operator.opens("/approvals").reads("1 held request").follows("Review the complete call").reads("last-volume").presses("Allow")
 	expect(200)
 
 	request := strings.TrimPrefix(id[:strings.LastIndex(id, "-")], "h-")

@@ -24,6 +24,7 @@ func approvalRoutes() []route {
 
 const (
 	approvalsPerPage = 40
+	heldOnApprovals  = 5
 	affectedShown    = 6 // corrections whose values one page shows
 )
 
@@ -56,7 +57,9 @@ type approvalsData struct {
 
 	Unconfirmed []api.Correction
 	MoreDue     bool // there may be further unconfirmed corrections
-	Held        int  // requests that a filter holds
+
+	Held      []heldRow // the requests that a filter has held longest
+	HeldTotal int
 }
 
 func (v *visit) listApprovals() error {
@@ -94,7 +97,8 @@ func (v *visit) listApprovals() error {
 		return c.Ratification == nil || c.Ratification.State == "ratified" || c.With != ""
 	})
 	if held, err := fetch(v, ops.Call(ops.ListHolds)); err == nil { // Approving must work without this list.
-		d.Held = len(held.Holds)
+		d.HeldTotal = len(held.Holds)
+		d.Held = v.newHeldRows(held.Holds[:min(d.HeldTotal, heldOnApprovals)], incidentForm{})
 	}
 	return v.show("approvals", "approvals", "Approvals", d)
 }

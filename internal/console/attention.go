@@ -37,6 +37,7 @@ var attentionKinds = []attentionKind{
 	{"notice", "Approvals", "mail", "notice", "/notices", nil},
 	{"review", "Approvals", "approve", "pending review", "/reviews", nil},
 	{"answer", "Approvals", "info", "approval result", "", kinds.Approval.Link},
+	{"agent", "Agents", "agent", "agent session", "/agents", func(id string) string { return linkToAgent(id, "") }},
 	{"decision", "Incidents", "clock", "open decision", "", kinds.Decision.Link},
 	{"incident", "Incidents", "alert", "open incident", "/incidents", kinds.Incident.Link},
 	{"filing", "Incidents", "bank", "filing", "/filings", kinds.Filing.Link},

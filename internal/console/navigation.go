@@ -26,6 +26,7 @@ var navigation = []entry{
 	{"", "corrections", "Corrections", "shield", "/corrections", "c"},
 	{"", "approvals", "Approvals", "approve", "/approvals", "a"},
 	{"Monitor", "requests", "Requests", "list", "/requests", "r"},
+	{"", "agents", "Agents", "agent", "/agents", "s"},
 	{"", "changes", "Changes", "change", "/changes", "h"},
 	{"", "models", "Models", "box", "/models", "m"},
 	{"", "gateways", "Gateways", "server", "/gateways", "g"},
@@ -171,6 +172,9 @@ func (v *visit) countQueues(p *page) {
 	}
 	if list, err := fetch(v, ops.Call(ops.ListApprovals).With("state", "open")); err == nil {
 		p.pendingApprovals = len(list.Approvals)
+	}
+	if list, err := fetch(v, ops.Call(ops.ListHolds)); err == nil {
+		p.pendingApprovals += len(list.Holds)
 	}
 }
 

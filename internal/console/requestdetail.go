@@ -143,6 +143,9 @@ type callerRow struct {
 	Link string
 }
 
+// Cost returns the caller's spend, or a dash if none is known.
+func (c callerRow) Cost() string { return formatSpend(c.Spend) }
+
 func (d *requestsData) setCallers(title string, list *api.RequestList) {
 	named := list.Callers[:min(len(list.Callers), maxRequestCallers)]
 	d.Callers = requestCallers{Title: title, Others: list.CallerCount - int64(len(named))}

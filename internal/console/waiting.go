@@ -8,7 +8,10 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/order"
 )
 
@@ -40,15 +43,38 @@ type holdsData struct {
 	Form  incidentForm // Act is the ID of the held request
 	Ask   *whomToAsk
 
-	Single  bool   // the page shows only the request that its address names
-	Ended   bool   // that request is no longer held
+	Rows    []heldRow
+	StopID  string // the correction with which the reader has just stopped the request's agent
+	Ended   bool   // the request that the address names is no longer held
 	Decided string // "allowed" or "rejected", after the reader's decision
 
 	Status *api.HoldStatus // of the request that the address names, if it needs no decision any more
 }
 
+// heldRow is a held request with what the reader can do about it.
+type heldRow struct {
+	order.Hold
+	Reason    string // as it was typed into a form that was rejected
+	IsAlone   bool   // the page shows only this request
+	MayDecide bool
+	MayStop   bool
+}
+
 // IsClipped reports whether a tool call's excerpt lacks a part of its arguments.
-func (*holdsData) IsClipped(h order.Hold) bool { return !strings.HasSuffix(h.Excerpt, h.Arguments) }
+func (h heldRow) IsClipped() bool { return !strings.HasSuffix(h.Excerpt, h.Arguments) }
+
+// SessionLink returns the address of the request's agent session.
+func (h heldRow) SessionLink() string { return linkToAgent(h.Session, h.Org) }
+
+func (v *visit) newHeldRows(holds []order.Hold, form incidentForm) (rows []heldRow) {
+	reader, err := v.fetchReader() // The page's frame reports an error.
+	mayDecide := err == nil && mayUse(reader, ops.RejectHold.Spec)
+	mayStop := mayDecide && mayUse(reader, ops.CreateCorrection.Spec)
+	for _, h := range holds {
+		rows = append(rows, heldRow{Hold: h, Reason: form.Kept(h.ID, "reason"), MayDecide: mayDecide, MayStop: mayStop})
+	}
+	return rows
+}
 
 func (v *visit) holds() error { return showHolds(v, incidentForm{}) }
 
@@ -60,15 +86,22 @@ func showHolds(v *visit, form incidentForm) error {
 	d := &holdsData{HoldList: list, Total: len(list.Holds), Form: form}
 	id := v.r.URL.Query().Get("hold")
 	d.Decided = holdDecisions[v.r.URL.Query().Get("decided")].result
-	switch i := slices.IndexFunc(d.Holds, func(h order.Hold) bool { return h.ID == id }); {
+	if stop := v.r.URL.Query().Get("stop"); isID(kinds.Correction, stop) {
+		d.StopID = stop
+	}
+	i := slices.IndexFunc(d.Holds, func(h order.Hold) bool { return h.ID == id })
+	switch {
 	case d.Decided != "" || id != "" && i < 0: // A second tap must not hit the buttons of another request.
 		d.Holds, d.Ended = nil, d.Decided == ""
 		d.Unconfirmed = slices.DeleteFunc(d.Unconfirmed, func(s api.HoldStatus) bool { return s.ID == id })
 		d.Status = findHoldStatus(v, id)
 	case i >= 0:
-		d.Holds, d.Single = d.Holds[i:i+1], true
+		d.Holds = d.Holds[i : i+1]
+		d.Rows = v.newHeldRows(d.Holds, form)
+		d.Rows[0].IsAlone = true
 	default:
 		d.Holds = d.Holds[:min(d.Total, holdsShown)]
+		d.Rows = v.newHeldRows(d.Holds, form)
 	}
 	if d.Total > 0 {
 		d.Ask = v.askUnlessAllowed(ops.RejectHold.Spec)
@@ -80,6 +113,9 @@ func showHolds(v *visit, form incidentForm) error {
 func postHold(v *visit) error {
 	id := v.r.PathValue("id")
 	do := v.r.PostFormValue("do")
+	if do == "stop" {
+		return rejectAndStop(v, id)
+	}
 	decision, ok := holdDecisions[do]
 	if !ok {
 		return showHolds(v, incidentForm{id, v.r.PostForm, "Choose whether to allow or reject the request."})
@@ -92,6 +128,35 @@ func postHold(v *visit) error {
 		return err
 	}
 	return v.goTo("/holds?decided=" + do + "&hold=" + url.QueryEscape(id))
+}
+
+// rejectAndStop rejects a held request, and stops its agent session. If the stop needs more than a reason, it
+// continues with the form for a new correction.
+func rejectAndStop(v *visit, id string) error {
+	list, err := fetch(v, ops.Call(ops.ListHolds))
+	if err != nil {
+		return err
+	}
+	h := slicesx.FindPointer(list.Holds, func(h *order.Hold) bool { return h.ID == id })
+	if h == nil || h.Session == "" {
+		const why = "The agent was not stopped, because the request is no longer held. You can stop it on the Agents page."
+		return showHolds(v, incidentForm{id, v.r.PostForm, why})
+	}
+	reason := cmp.Or(v.trimmedField("reason"), api.StopAgentReason)
+	_, err = send(v, ops.Send(ops.RejectHold, api.Lift{Reason: reason}, id))
+	if p := correctable(err); p != nil {
+		return showHolds(v, incidentForm{id, v.r.PostForm, "The agent was not stopped. " + explained(p)})
+	} else if err != nil {
+		return err
+	}
+	agent := newAgentRow(api.Agent{ID: h.Session, Org: h.Org, Key: h.Key})
+	stop := api.NewCorrection{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: agent.StopScope(), Reason: reason}
+	made, err := send(v, ops.Send(ops.CreateCorrection, stop).With("wait", waitForGateways))
+	if err != nil {
+		v.Log.Info("could not stop the agent session of a rejected request", "hold", id, "error", err)
+		return v.goTo(agent.StopLink())
+	}
+	return v.goTo("/holds?" + url.Values{"decided": {"reject"}, "hold": {id}, "stop": {made.ID}}.Encode())
 }
 
 // findHoldStatus returns the status of a hold, or nil if it is not known.

@@ -43,7 +43,7 @@ type shadowFilter struct {
 }
 
 // sessionID returns the id of the call's session, or of what it continues; "" if the caller has sent none.
-func (ss *signalStage) sessionID() string { return first(ss.x.call.req.Sessions) }
+func (ss *signalStage) sessionID() string { return findSentSession(&ss.x.call.req) }
 
 // signal reports an observation about the call.
 func (ss *signalStage) signal(s order.GatewaySignal) {
@@ -202,7 +202,7 @@ func (ss *signalStage) tapPrompt(c *call) {
 	}
 	ss.drawn = true
 	q := &c.req
-	r := monitor.Request{ID: x.id, Model: q.Model, Org: q.Org, Key: q.Key, User: first(q.Users), Session: first(q.Sessions), Wire: x.wr, Route: x.rt}
+	r := monitor.Request{ID: x.id, Model: q.Model, Org: q.Org, Key: q.Key, User: first(q.Users), Session: findSentSession(q), Wire: x.wr, Route: x.rt}
 	for _, m := range x.catalog.Monitors {
 		m.OfferPrompt(&r, x.body)
 	}
@@ -210,7 +210,7 @@ func (ss *signalStage) tapPrompt(c *call) {
 	if drawn == nil {
 		return
 	}
-	about := order.GatewaySignal{Model: q.Model, Org: q.Org, Key: q.Key, User: x.g.pseudonymize(r.User), Session: first(q.Sessions), Request: x.id}
+	about := order.GatewaySignal{Model: q.Model, Org: q.Org, Key: q.Key, User: x.g.pseudonymize(r.User), Session: findSentSession(q), Request: x.id}
 	s := monitor.NewSample(drawn, about, x.wr, x.rt)
 	s.Prompt(x.body)
 	if q.Generates && s.Answers() {

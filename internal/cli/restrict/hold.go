@@ -46,6 +46,10 @@ func (c *command) listHolds(ctx context.Context) error {
 			c.Printf("  To allow the request: %s\n", words.AllowHeld.On(h.ID))
 		}
 		c.Printf("  To reject the request: %s\n", words.RejectHeld.On(h.ID))
+		if h.Session != "" {
+			agent := api.Agent{ID: h.Session, Org: h.Org, Key: h.Key}
+			c.Printf("  To stop its agent, which also ends the request: %s\n", agent.StopAction())
+		}
 	}
 	for _, status := range list.Unconfirmed {
 		c.Printf("%s  %s\n", status.ID, status.Describe())

@@ -1,6 +1,8 @@
 package status
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -8,12 +10,14 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/order"
 )
 
 func (c *command) sessionsCmd() *cobra.Command {
-	return term.Noun(nil, "sessions", "Inspect agent sessions and the sessions that they started", c.listSessionsCmd(), c.showSessionCmd())
+	return term.Noun(nil, "sessions", "Inspect agent sessions, their spend and their tool calls", c.listSessionsCmd(), c.showSessionCmd())
 }
 
 func (c *command) listSessionsCmd() *cobra.Command {
@@ -22,8 +26,11 @@ func (c *command) listSessionsCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List top-level agent sessions, most recently active first", Args: cobra.NoArgs,
 		Long: `List the agent sessions that no other session started, so that you can find an agent to stop.
-Callers name their session in the andon-session header. Sessions are kept for 7 days, and activity
-times can be up to a minute behind.`,
+MATCHED counts the tool calls whose arguments matched Andon's patterns for dangerous commands.
+
+If a client sends no session ID, a gateway recognizes the session by its first message, and its ID
+starts with auto-. Sessions are kept for 7 days. Their figures include their subsessions, and cover
+the requests that gateways still have on record.`,
 		Example: "  andon callers sessions list --org acme",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listSessions(cmd, org, key, limit) },
 	}
@@ -40,72 +47,221 @@ func (c *command) listSessions(cmd *cobra.Command, org, key string, limit int) e
 
 func (c *command) printSessionList(l *api.AgentList) error {
 	if len(l.Agents) == 0 {
-		c.Printf("No agent sessions found. Callers identify a session by sending the andon-session header.\n")
-	} else {
-		c.printAgents(l.Agents)
+		c.Printf("No agent sessions found. A session appears when a client sends a session ID, or continues a conversation that offers tools.\n")
+		c.printUnknown(l.Unknown)
+		return nil
 	}
+	c.printAgents(l.Agents)
 	if l.Total > len(l.Agents) {
 		c.Printf("Showing %d of %s sessions. Use --limit to show up to 500.\n", len(l.Agents), words.Number(int64(l.Total)))
 	}
 	c.printUnknown(l.Unknown)
+	c.printMissing(l.Missing, 0)
+	worst := slices.MaxFunc(l.Agents, compareDanger)
+	c.PrintNext(worst.ShowAction())
 	return nil
 }
 
-func (c *command) showSessionCmd() *cobra.Command {
-	var org string
-	cmd := &cobra.Command{
-		Use: "show NAME", Short: "Show an agent session and all sessions that it started", Args: cobra.ExactArgs(1),
-		Example: "  andon callers sessions show run-17",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Run(c.Command, cmd, ops.Call(ops.GetAgentSession, args[0]).With("org", org), c.printSessionTree)
-		},
-	}
-	cmd.Flags().StringVar(&org, "org", "", "look for the session only in this organization")
-	return cmd
-}
-
-func (c *command) printSessionTree(t *api.AgentTree) error {
-	c.printAgents(t.Sessions)
-	if t.More > 0 {
-		c.Printf("The list omits %s.\n", words.Plural(int64(t.More), "more session"))
-	}
-	c.printUnknown(t.Unknown)
-	for _, s := range t.Sessions {
-		if s.Depth == 0 {
-			c.printTop(&s)
+// compareDanger ranks sessions that are not stopped above the others, and then by their matches and their spend.
+func compareDanger(a, b api.Agent) int {
+	if a.Stopped != b.Stopped {
+		if a.Stopped {
+			return -1
 		}
+		return 1
 	}
-	return nil
+	_, aMatched := a.CountCalls()
+	_, bMatched := b.CountCalls()
+	return cmp.Or(cmp.Compare(aMatched, bMatched), cmp.Compare(a.Spend, b.Spend))
 }
 
 func (c *command) printAgents(all []api.Agent) {
 	const deepest = 20
-	rows := [][]string{{"SESSION", "ORG", "KEY", "MODEL", "LAST ACTIVE", "SUBSESSIONS", "RESPONSES", "CORRECTIONS"}}
+	rows := [][]string{{"SESSION", "ORG", "KEY", "APP", "MODEL", "STEPS", "SPEND", "TOOL CALLS", "MATCHED", "SUBSESSIONS", "LAST ACTIVE", "STATUS"}}
 	for _, s := range all {
 		name := term.Tidy(s.ID)
 		if s.Depth > 0 {
 			name = strings.Repeat("| ", min(s.Depth, deepest)-1) + "+ " + name
 		}
-		rows = append(rows, []string{name, c.Cut(term.Dash(s.Org), 40), c.Cut(term.Dash(s.Key), 40), c.Cut(term.Dash(s.Model), 40), words.Until(s.Last, c.Now()),
-			strconv.Itoa(s.Started), strconv.Itoa(s.Responses), strings.Join(s.Corrections, " ")})
+		calls, matched := s.CountCalls()
+		rows = append(rows, []string{
+			name, c.Cut(term.Dash(s.Org), 40), c.Cut(term.Dash(s.Key), 40), c.Cut(term.Dash(s.App), 40), c.Cut(term.Dash(s.Model), 40),
+			words.Number(s.Steps), formatSpend(s.Spend), words.Number(calls), words.Number(matched),
+			strconv.Itoa(s.Started), words.Until(s.Last, c.Now()), term.Dash(describeRestriction(&s)),
+		})
 	}
-	term.Table(c.Stdout, rows)
-	c.Printf("Activity times and the sort order can be up to a minute behind.\n")
+	if !slices.ContainsFunc(all, func(s api.Agent) bool { return s.Started > 0 }) {
+		rows = dropColumn(rows, "SUBSESSIONS")
+	}
+	term.Table(c.Stdout, rows, term.StatusColumn("STATUS"))
 }
 
-// printTop says who started the session at the top of a tree, and how to stop it.
-func (c *command) printTop(s *api.Agent) {
-	if len(s.Parents) > 0 {
-		c.Printf("This session was started by %s.\n", term.Tidy(strings.Join(s.Parents, ", ")))
+func dropColumn(rows [][]string, heading string) [][]string {
+	at := slices.Index(rows[0], heading)
+	return slicesx.Map(rows, func(row []string) []string { return slices.Delete(row, at, at+1) })
+}
+
+// formatSpend returns a dash for no spend, because that usually means that the model has no price.
+func formatSpend(dollars float64) string {
+	if dollars == 0 {
+		return "-"
 	}
-	if len(s.Corrections) > 0 {
+	return words.Cost(dollars)
+}
+
+// describeRestriction says whether a session is stopped, or which corrections name it.
+func describeRestriction(s *api.Agent) string {
+	state := ""
+	if s.Stopped {
+		state = "stopped"
+	}
+	return words.Join(" ", state, strings.Join(s.Corrections, " "))
+}
+
+// shownSteps is how many requests of a timeline are printed without --limit.
+const shownSteps = 10
+
+func (c *command) showSessionCmd() *cobra.Command {
+	var org string
+	var onlyMatched bool
+	limit := shownSteps
+	cmd := &cobra.Command{
+		Use: "show NAME", Short: "Show what an agent session did and spent, and how to stop it", Args: cobra.ExactArgs(1),
+		Long: `Show the steps, the spend and the tool calls of an agent session, and all sessions that it started.
+Andon records the names of tools and the built-in patterns that matched, but never the arguments.`,
+		Example: `  andon callers sessions show run-17
+  andon callers sessions show run-17 --matched --limit 100`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			request := ops.Call(ops.GetAgentSession, args[0]).With("org", org).WithFlag("matched", onlyMatched)
+			if cmd.Flags().Changed("limit") { // An older control plane rejects it.
+				request = request.With("limit", strconv.Itoa(limit))
+			}
+			return term.Run(c.Command, cmd, request, func(t *api.AgentTree) error {
+				c.printSessionTree(t, limit)
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&org, "org", "", "look for the session only in this organization")
+	cmd.Flags().BoolVar(&onlyMatched, "matched", false, "list only the requests with a tool call that matched built-in patterns")
+	cmd.Flags().IntVar(&limit, "limit", limit, "maximum number of requests to list, up to 500")
+	return cmd
+}
+
+func (c *command) printSessionTree(t *api.AgentTree, limit int) {
+	tops := slicesx.Filter(t.Sessions, func(s api.Agent) bool { return s.Depth == 0 })
+	if len(tops) != 1 {
+		c.printAgents(t.Sessions)
+		c.Printf("Several organizations use this session ID.\n")
+		for _, s := range tops {
+			c.Printf("hint: To see the session of %s: %s\n", term.Dash(s.Org), s.ShowAction())
+		}
 		return
 	}
-	stop := words.Flag("session", s.ID)
-	if s.Org != "" {
-		stop = append(stop, words.Flag("org", s.Org)...)
+	top := &tops[0]
+	c.printSessionFacts(top)
+	c.printToolTotals(top)
+	c.printTimeline(t, limit)
+	if len(t.Sessions) > 1 {
+		c.Printf("\n")
+		c.printAgents(t.Sessions)
 	}
-	c.Printf("To stop this session and all sessions that it started, run: %s\n", words.Stop.With(append(stop, "--reason", "stop the agent")...))
+	if t.More > 0 {
+		c.Printf("The list omits %s.\n", words.Plural(int64(t.More), "more session"))
+	}
+	c.printUnknown(t.Unknown)
+	c.printMissing(t.Missing, 0)
+	c.Printf("\n")
+	c.suggestRestrictions(top)
+}
+
+func (c *command) printSessionFacts(s *api.Agent) {
+	c.Printf("%s  Agent session\n", term.Tidy(s.ID))
+	term.Row(c.Command, "Status", term.Status(words.Capital(describeRestriction(s))))
+	term.Row(c.Command, "Application", s.App)
+	term.Row(c.Command, "Organization", s.Org)
+	term.Row(c.Command, "API key", s.Key)
+	term.Row(c.Command, "Model", s.Model)
+	term.Row(c.Command, "Started by", term.Tidy(strings.Join(s.Parents, ", ")))
+	term.Row(c.Command, "Last active", words.Until(s.Last, c.Now()))
+	term.Row(c.Command, "Steps", words.Number(s.Steps))
+	spend := formatSpend(s.Spend)
+	if s.Unpriced > 0 {
+		spend += " (without " + words.Plural(s.Unpriced, "step") + " whose cost is unknown)"
+	}
+	term.Row(c.Command, "Spend", spend)
+}
+
+func (c *command) printToolTotals(s *api.Agent) {
+	if len(s.Tools) == 0 {
+		return
+	}
+	rows := [][]string{{"TOOL", "CALLS", "MATCHED", "PATTERNS"}}
+	var unchecked int64
+	for _, tool := range s.Tools {
+		rows = append(rows, []string{term.Tidy(tool.Name), words.Number(tool.Calls), words.Number(tool.Matched), term.Dash(strings.Join(tool.Patterns, ", "))})
+		unchecked += tool.Unchecked
+	}
+	c.Printf("\n")
+	term.Table(c.Stdout, rows)
+	if unchecked > 0 {
+		c.PrintWarning("The arguments of %s were not checked, because they were too large or a gateway was too busy.", words.Plural(unchecked, "call"))
+	}
+	if s.Incomplete > 0 {
+		c.PrintWarning("The table lacks some tool calls of %s, because there were too many to record.", words.Plural(s.Incomplete, "step"))
+	}
+}
+
+func (c *command) printTimeline(t *api.AgentTree, limit int) {
+	shown := t.Timeline[:min(len(t.Timeline), max(limit, 0))]
+	if len(shown) == 0 {
+		return
+	}
+	rows := [][]string{{"TIME", "OUTCOME", "REQUEST", "TOOL CALLS"}}
+	for i := range shown {
+		r := &shown[i]
+		rows = append(rows, []string{r.At.Local().Format("2006-01-02 15:04:05"), ended(r), r.ID, c.Cut(describeTools(r.Tools, r.ToolsIncomplete), 100)})
+	}
+	c.Printf("\n")
+	term.Table(c.Stdout, rows, term.StatusColumn("OUTCOME"))
+	if t.TimelineTotal > int64(len(shown)) {
+		c.Printf("Showing the latest %d of %s requests with tool calls. Use --limit or --matched to see others.\n", len(shown), words.Number(t.TimelineTotal))
+	}
+}
+
+// describeTools lists the tool calls of one response on one line.
+func describeTools(tools []order.CalledTool, isIncomplete bool) string {
+	parts := slicesx.Map(tools, order.CalledTool.Describe)
+	if isIncomplete {
+		parts = append(parts, "(some calls were not recorded)")
+	}
+	return term.Tidy(strings.Join(parts, ", "))
+}
+
+// suggestRestrictions says how to stop a session, and how to keep the other sessions of its API key from doing the same.
+func (c *command) suggestRestrictions(s *api.Agent) {
+	if s.Key != "" {
+		key := words.Condition("key", s.Key)
+		if len(s.Tools) > 0 && s.Tools[0].Matched > 0 {
+			c.suggestHolds(&s.Tools[0], key)
+		}
+		if s.Spend > 0 {
+			c.Printf("hint: To see what all sessions of this API key have spent: %s\n", words.ListAgents.With("--key", s.Key))
+		}
+	}
+	if !s.Stopped {
+		c.PrintNext(s.StopAction())
+	}
+}
+
+func (c *command) suggestHolds(tool *order.ToolTotal, key string) {
+	const reason = "an agent ran dangerous commands"
+	dangerous := term.FilterContent.With(key, "--ready", strings.Join(tool.Patterns, ","), "--action", "hold", "--reason", reason)
+	c.Printf("hint: To hold such calls of this API key for your decision: %s\n", dangerous)
+	if api.CanHoldTool(tool.Name) {
+		args := slices.Concat([]string{key}, words.Flag("tool", tool.Name), []string{"--action", "hold", "--reason", reason})
+		c.Printf("hint: To hold every call to the tool: %s\n", term.FilterContent.With(args...))
+	}
 }
 
 func (c *command) printUnknown(what []string) {

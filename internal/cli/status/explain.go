@@ -61,6 +61,10 @@ func (c *command) printExplainedRequest(e *api.Request) error {
 		c.Printf("\n")
 		c.printCorrections(c.Stdout, e.Corrections)
 	}
+	if len(e.Decisions) > 0 && e.Decisions[0].Session != "" {
+		session := api.Agent{ID: e.Decisions[0].Session, Org: e.Decisions[0].Org}
+		c.Printf("hint: To see what its agent session has done: %s\n", session.ShowAction())
+	}
 	return nil
 }
 
@@ -92,6 +96,8 @@ func (c *command) printDecision(d *order.Decision) {
 	term.Row(c.Command, "Organization", d.Org)
 	term.Row(c.Command, "API key", d.Key)
 	term.Row(c.Command, "User", order.Pseudonym(d.User))
+	term.Row(c.Command, "Session", term.Tidy(d.Session))
+	term.Row(c.Command, "Tool calls", describeTools(d.Tools, d.ToolsIncomplete))
 	term.Row(c.Command, "Corrections", strings.Join(d.Corrections, ", "))
 	term.Row(c.Command, "Details", c.Cut(d.Detail, 600))
 }

@@ -260,13 +260,19 @@ func (c *command) printCallers(l *api.RequestList) {
 		c.printNone("No recorded requests match.", l.Missing)
 		return
 	}
-	rows := [][]string{{"REQUESTS", "NOT SERVED", "LAST SEEN", "ORG", "KEY", "USER"}}
+	rows := [][]string{{"REQUESTS", "NOT SERVED", "SPEND", "LAST SEEN", "ORG", "KEY", "APP", "USER"}}
 	for _, r := range l.Callers {
-		rows = append(rows, []string{words.Number(r.Requests), words.Number(r.NotServed), words.Until(r.Last, c.Now()), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User)})
+		rows = append(rows, []string{
+			words.Number(r.Requests), words.Number(r.NotServed), formatSpend(r.Spend), words.Until(r.Last, c.Now()),
+			c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), c.Cut(term.Dash(r.App), 40), term.Dash(r.User),
+		})
 	}
 	term.Table(c.Stdout, rows)
 	if more := l.CallerCount - int64(len(l.Callers)); more > 0 {
 		c.Printf("The table omits %s.\n", words.Plural(more, "other caller"))
+	}
+	if slices.ContainsFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Tools) > 0 }) {
+		c.Printf("hint: To see what their agents have done: %s\n", words.ListAgents.With())
 	}
 	c.blockBusiest(l)
 }

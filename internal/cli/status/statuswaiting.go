@@ -229,6 +229,7 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 var allOf = map[string]*words.Action{
 	"actuator":     words.ListActuators.With(),
 	"after-action": term.ListPostmortems.With(),
+	"agent":        words.ListAgents.With(),
 	"alerts":       words.ListAlerts.With("list"),
 	"answer":       term.ListApprovals.With("--all"),
 	"appeal":       words.ListAppeals.With(),

@@ -93,6 +93,8 @@ var Pages = []Page{
 	{"requests", "/requests"},
 	{"request", "/requests/{request}"},
 	{"changes", "/changes"},
+	{"agents", "/agents"},
+	{"agent", "/agents/{agent}"},
 
 	// Actuators
 	{"actuators", "/actuators"},

@@ -86,6 +86,14 @@ func (g *graph) lines() (all []line) {
 		if len(n.parents) == 0 || n.first.Before(n.last) {
 			all = append(all, line{l, n.last})
 		}
+		if m := n.match; m != nil {
+			matched := l
+			matched.App = m.app
+			for _, name := range m.patterns {
+				matched.Matched = name
+				all = append(all, line{matched, m.last})
+			}
+		}
 		for _, p := range n.parents {
 			l.Parent = p.ID
 			all = append(all, line{l, n.first})

@@ -16,6 +16,7 @@ const (
 	KeptFor = 7 * 24 * time.Hour // after a session's last call
 
 	maxParents   = 8
+	maxPatterns  = 16   // sets of built-in patterns that one session has matched
 	maxResponses = 1024 // in one correction, so that they leave room for sessions
 	maxClimb     = 512  // ancestors that are searched for a cycle
 )
@@ -29,17 +30,49 @@ type node struct {
 	gone              bool
 	first, last       time.Time
 	parents, children []*node
+	match             *match // nil: its client has received no dangerous tool call
+}
+
+// match sums up the tool calls of a session that matched built-in patterns and reached its client.
+type match struct {
+	last     time.Time
+	patterns []string
+	app      string
+}
+
+// noteMatch adds a link that reports such a call. That of a stored response belongs to the session of its chain.
+func (g *graph) noteMatch(n *node, l *order.SessionLink, at time.Time) {
+	if n.response {
+		above := ancestors(n)
+		if i := slices.IndexFunc(above, func(a *node) bool { return !a.response }); i >= 0 {
+			n = above[i]
+			n.called = true
+			n.key = cmp.Or(n.key, l.Key)
+		}
+	}
+	if n.match == nil {
+		n.match = &match{}
+		g.matched[n.Session] = n
+	}
+	m := n.match
+	m.last = timex.Later(m.last, at)
+	m.app = l.App
+	if !slices.Contains(m.patterns, l.Matched) && len(m.patterns) < maxPatterns {
+		m.patterns = append(m.patterns, l.Matched)
+		slices.Sort(m.patterns)
+	}
 }
 
 // graph holds which session started which. It is not safe for concurrent use.
 type graph struct {
-	nodes map[correction.Session]*node
-	byID  map[string][]*node
-	most  int
+	nodes   map[correction.Session]*node
+	matched map[correction.Session]*node // those that have a match
+	byID    map[string][]*node
+	most    int
 }
 
 func newGraph(most int) *graph {
-	return &graph{nodes: map[correction.Session]*node{}, byID: map[string][]*node{}, most: most}
+	return &graph{nodes: map[correction.Session]*node{}, matched: map[correction.Session]*node{}, byID: map[string][]*node{}, most: most}
 }
 
 func (g *graph) touch(org, id string, at time.Time) *node {
@@ -61,7 +94,13 @@ func (g *graph) add(l *order.SessionLink, at time.Time) (linked bool) {
 		g.evict()
 	}
 	n := g.touch(l.Org, l.ID, at)
-	n.key, n.model, n.called, n.response = l.Key, l.Model, true, n.response || l.Response
+	n.key = l.Key
+	n.model = l.Model
+	n.called = true
+	n.response = n.response || l.Response
+	if l.Matched != "" {
+		g.noteMatch(n, l, at)
+	}
 	if l.Parent == "" || l.Parent == l.ID {
 		return false
 	}
@@ -86,18 +125,21 @@ func ancestors(n *node) []*node {
 	return all[1:]
 }
 
-// evict deletes an eighth of the nodes: the oldest of the orgs that have most. Responses count
-// apart from sessions. So a caller who invents sessions displaces only those of its own org.
+// evict deletes an eighth of the nodes: the oldest of the orgs that have most. Responses and derived sessions
+// count apart from other sessions. So a caller who invents sessions displaces only those of its own org.
 func (g *graph) evict() {
 	type group struct {
 		org      string
 		response bool
+		derived  bool
 	}
-	all, count := g.newestFirst(), map[group]int{}
+	all := g.newestFirst()
+	count := map[group]int{}
 	rank := make(map[*node]int, len(all))
 	for _, n := range all {
-		count[group{n.Org, n.response}]++
-		rank[n] = count[group{n.Org, n.response}]
+		own := group{n.Org, n.response, correction.IsDerivedSession(n.ID)}
+		count[own]++
+		rank[n] = count[own]
 	}
 	slices.SortStableFunc(all, func(a, b *node) int { return rank[a] - rank[b] })
 	g.remove(all[g.most-g.most/8:])
@@ -121,6 +163,7 @@ func (g *graph) remove(nodes []*node) {
 	for _, n := range nodes {
 		n.gone = true
 		delete(g.nodes, n.Session)
+		delete(g.matched, n.Session)
 	}
 	gone := func(n *node) bool { return n.gone }
 	clear(g.byID)

@@ -23,6 +23,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -41,6 +42,10 @@ const (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+
+	// Traffic adds up what sessions have done. It has to be set before the routes are served.
+	Traffic *traffic.Service
+
 	wake    chan struct{}
 	unsaved chan report
 
@@ -90,7 +95,7 @@ func (c *Service) Reach(cor *correction.Correction) {
 }
 
 func valid(l *order.SessionLink) bool {
-	return l.ID != "" && max(len(l.ID), len(l.Parent), len(l.Org), len(l.Key), len(l.Model)) <= order.MaxSessionID
+	return l.ID != "" && max(len(l.ID), len(l.Parent), len(l.Org), len(l.Key), len(l.Model), len(l.App), len(l.Matched)) <= order.MaxSessionID
 }
 
 // onLinks takes a gateway's report.

@@ -52,7 +52,8 @@ func TestDescendantsStayWithinAnOrgAndNeverLeadUp(t *testing.T) {
 		}
 	}
 	var shown []string
-	for _, s := range tree(g.named(&correction.Scope{Sessions: []string{"a"}, Orgs: []string{"acme"}})).Sessions {
+	v, _ := tree(g.named(&correction.Scope{Sessions: []string{"a"}, Orgs: []string{"acme"}}))
+	for _, s := range v.Sessions {
 		shown = append(shown, fmt.Sprintf("%d %s %d %d", s.Depth, s.ID, s.Started, s.Responses))
 	}
 	if want := []string{"0 a 3 1", "1 b 2 1", "2 c 1 1", "3 fork 0 0"}; !slices.Equal(shown, want) {

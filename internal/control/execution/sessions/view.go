@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -27,8 +28,16 @@ func (c *Service) viewRoutes() []core.Route {
 // maxShown is the largest number of sessions in a tree.
 const maxShown = 1000
 
+// dangerFor is how long a session needs attention after its client has received a dangerous tool call.
+const dangerFor = time.Hour
+
 func (n *node) view() api.Agent {
 	v := api.Agent{ID: n.ID, Org: n.Org, Key: n.key, Model: n.model, First: n.first, Last: n.last}
+	if m := n.match; m != nil {
+		v.App = m.app
+		v.LastMatch = m.last
+		v.Patterns = slices.Clone(m.patterns)
+	}
 	for _, p := range n.parents {
 		if !n.knownAs(p) {
 			v.Parents = append(v.Parents, p.ID)
@@ -40,70 +49,142 @@ func (n *node) view() api.Agent {
 // knownAs reports whether a parent is only the id of a subagent without that of its session.
 func (n *node) knownAs(p *node) bool { return !p.called && strings.HasSuffix(n.ID, "/"+p.ID) }
 
-// isRoot reports whether a node stands at the top of a tree.
+// isRoot reports whether a node stands at the top of a tree. A derived session that never continued is no agent.
 func (n *node) isRoot() bool {
-	return len(n.parents) == 0 && (n.called || slices.ContainsFunc(n.children, func(child *node) bool { return !child.knownAs(n) }))
-}
-
-// count adds what is below a node to its view.
-func (n *node) count(v *api.Agent) {
-	for _, d := range descendants([]*node{n}) {
-		if d.response {
-			v.Responses++
-		} else {
-			v.Started++
-		}
+	switch {
+	case len(n.parents) > 0:
+		return false
+	case n.called || correction.IsDerivedSession(n.ID):
+		return n.called
 	}
+	return slices.ContainsFunc(n.children, func(child *node) bool { return !child.knownAs(n) })
 }
 
 func (c *Service) listAgentSessions(cl *core.Call) (api.AgentList, error) {
 	q := cl.Query()
-	org := q.Get("org")
-	key := q.Get("key")
-	v := api.AgentList{Agents: []api.Agent{}}
+	limit := q.Number("limit", 50)
+	nodes := c.selectNodes(q.Get("org"), q.Get("key"), q.Get("dangerous") == "true")
+	v := api.AgentList{Total: len(nodes)}
 	c.mu.Lock()
-	var roots []*node
-	for _, n := range c.graph.nodes {
-		if (org == "" || n.Org == org) && (key == "" || n.key == key) && n.isRoot() {
-			roots = append(roots, n)
-		}
-	}
-	slices.SortFunc(roots, newer)
-	for _, n := range roots[:min(len(roots), q.Number("limit", 50))] {
-		one := n.view()
-		n.count(&one)
-		v.Agents = append(v.Agents, one)
-	}
-	v.Total = len(roots)
+	agents, counted := summarize(nodes[:min(len(nodes), limit)])
 	v.Lost = c.lost
 	c.mu.Unlock()
+	v.Agents = agents
 	v.Unknown = c.unknown(v.Lost)
+	if q.Get("brief") != "true" {
+		records, err := c.addActivity(cl.R.Context(), v.Agents, counted, timelineQuery{org: q.Get("org"), limit: 1})
+		if err != nil {
+			return api.AgentList{}, err
+		}
+		v.Missing = records.Missing
+		v.Unknown = append(v.Unknown, counted.listGaps()...)
+		slices.SortStableFunc(v.Agents, func(a, b api.Agent) int { return b.Last.Compare(a.Last) })
+	}
+	c.addState(v.Agents)
 	return v, nil
 }
 
+// selectNodes returns the top-level sessions, or else the dangerous ones, newest first. org and key may be empty.
+func (c *Service) selectNodes(org, key string, onlyDangerous bool) (nodes []*node) {
+	since := c.Cfg.Now().Add(-dangerFor)
+	c.mu.Lock()
+	candidates := c.graph.nodes
+	isWanted := (*node).isRoot
+	if onlyDangerous {
+		candidates = c.graph.matched
+		isWanted = func(n *node) bool { return n.match.last.After(since) }
+	}
+	for _, n := range candidates {
+		if (org == "" || n.Org == org) && (key == "" || n.key == key) && isWanted(n) {
+			nodes = append(nodes, n)
+		}
+	}
+	slices.SortFunc(nodes, newer)
+	c.mu.Unlock()
+	if onlyDangerous {
+		return c.dropStopped(nodes[:min(len(nodes), maxShown)])
+	}
+	return nodes
+}
+
+// dropStopped removes the sessions that are stopped.
+func (c *Service) dropStopped(nodes []*node) (running []*node) {
+	c.mu.Lock()
+	views := slicesx.Map(nodes, (*node).view)
+	c.mu.Unlock()
+	c.addState(views)
+	for i, n := range nodes {
+		if !views[i].Stopped {
+			running = append(running, n)
+		}
+	}
+	return running
+}
+
+// summarize returns a row for each node, which counts all that is below it.
+func summarize(nodes []*node) (agents []api.Agent, counted *rows) {
+	agents = []api.Agent{}
+	counted = &rows{}
+	for row, n := range nodes { // first, so that one large tree cannot displace the other rows
+		counted.add(n, row, n)
+	}
+	for row, n := range nodes {
+		v := n.view()
+		for _, d := range descendants([]*node{n}) {
+			counted.add(d, row, n)
+			if d.response {
+				v.Responses++
+			} else {
+				v.Started++
+			}
+		}
+		agents = append(agents, v)
+	}
+	return agents, counted
+}
+
 func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
-	scope := correction.Scope{Sessions: []string{cl.R.PathValue("id")}}
-	if org := cl.Query().Get("org"); org != "" {
+	ctx := cl.R.Context()
+	q := cl.Query()
+	id := cl.R.PathValue("id")
+	org := q.Get("org")
+	v, counted := c.findTree(id, org)
+	if len(v.Sessions) == 0 && correction.IsDerivedSession(id) {
+		if err := c.findRecorded(ctx, id, org); err != nil {
+			return api.AgentTree{}, err
+		}
+		v, counted = c.findTree(id, org)
+	}
+	if len(v.Sessions) == 0 {
+		p := api.NewProblem("not_found", "No gateway has reported the agent session "+strconv.Quote(api.Short(id))+" in the last 7 days.")
+		p.Hint = words.ListAgents.With().Command()
+		return api.AgentTree{}, p
+	}
+	timeline := timelineQuery{org: org, limit: q.Number("limit", 100), onlyMatched: q.Get("matched") == "true"}
+	records, err := c.addActivity(ctx, v.Sessions, counted, timeline)
+	if err != nil {
+		return api.AgentTree{}, err
+	}
+	v.Timeline = records.Requests
+	v.TimelineTotal = records.Count
+	v.Missing = records.Missing
+	v.Unknown = append(v.Unknown, counted.listGaps()...)
+	c.addState(v.Sessions)
+	return v, nil
+}
+
+// findTree returns the sessions with an ID, and all that they started. org may be empty.
+func (c *Service) findTree(id, org string) (api.AgentTree, *rows) {
+	scope := correction.Scope{Sessions: []string{id}}
+	if org != "" {
 		scope.Orgs = []string{org}
 	}
 	c.mu.Lock()
-	v := tree(c.graph.named(&scope))
+	v, counted := tree(c.graph.named(&scope))
 	lost := c.lost
 	c.mu.Unlock()
-	if len(v.Sessions) == 0 {
-		p := api.NewProblem("not_found", "No gateway has reported the agent session "+strconv.Quote(api.Short(scope.Sessions[0]))+" in the last 7 days.")
-		p.Hint = "andon callers sessions list"
-		return api.AgentTree{}, p
-	}
-	by := core.Read(c.Core, func(s *state.State) map[correction.Session][]string {
-		return reaching(s, v.Sessions, c.EarliestNow())
-	})
-	for i := range v.Sessions {
-		s := &v.Sessions[i]
-		s.Corrections = by[correction.Session{Org: s.Org, ID: s.ID}]
-	}
 	v.Unknown = c.unknown(lost)
-	return v, nil
+	return v, counted
 }
 
 // reaching returns the ids of the corrections in force that reach sessions by their ids.
@@ -131,47 +212,54 @@ func reaching(s *state.State, shown []api.Agent, now time.Time) map[correction.S
 }
 
 // tree lists sessions with their descendants, each below its parent. Responses are only counted.
-func tree(roots []*node) (v api.AgentTree) {
+func tree(roots []*node) (v api.AgentTree, counted *rows) {
 	type place struct {
 		*node
-		depth, above int // above: index of the session that it is shown below; -1: none
+		depth int
+		row   int   // of the nearest listed session, which is the node itself once it is listed; -1: none
+		top   *node // that session
 	}
+	counted = &rows{}
 	var stack []place
 	seen := map[*node]bool{}
 	for _, n := range roots {
-		stack, seen[n] = append(stack, place{n, 0, -1}), true
+		stack = append(stack, place{node: n, row: -1})
+		seen[n] = true
 	}
 	for len(stack) > 0 {
 		p := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
 		switch {
-		case p.response && p.above >= 0:
-			v.Sessions[p.above].Responses++
+		case p.response && p.row >= 0:
+			v.Sessions[p.row].Responses++
 		case len(v.Sessions) >= maxShown:
 			v.More++
 		default:
 			one := p.view()
-			if one.Depth = p.depth; p.above >= 0 {
-				v.Sessions[p.above].Started++
+			one.Depth = p.depth
+			if p.row >= 0 {
+				v.Sessions[p.row].Started++
 			}
-			v.Sessions, p.above, p.depth = append(v.Sessions, one), len(v.Sessions), p.depth+1
+			p = place{node: p.node, depth: p.depth + 1, row: len(v.Sessions), top: p.node}
+			v.Sessions = append(v.Sessions, one)
+		}
+		if p.row >= 0 {
+			counted.add(p.node, p.row, p.top)
 		}
 		for _, child := range slices.Backward(p.children) {
 			if !seen[child] {
-				stack, seen[child] = append(stack, place{child, p.depth, p.above}), true
+				stack = append(stack, place{child, p.depth, p.row, p.top})
+				seen[child] = true
 			}
 		}
 	}
-	for i, s := range slices.Backward(v.Sessions) { // those further down count, too
-		for above := i - 1; above >= 0 && s.Depth > 0; above-- {
-			if v.Sessions[above].Depth < s.Depth {
-				v.Sessions[above].Started += s.Started
-				v.Sessions[above].Responses += s.Responses
-				break
-			}
+	for row, s := range slices.Backward(v.Sessions) { // those further down count, too
+		if above := findRowAbove(v.Sessions, row); above >= 0 {
+			v.Sessions[above].Started += s.Started
+			v.Sessions[above].Responses += s.Responses
 		}
 	}
-	return v
+	return v, counted
 }
 
 // unknown says what the graph lacks. The caller must not hold the lock of Core.

@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -275,6 +276,8 @@ func (m *merged) add(a *order.Requests) answer {
 		}
 		have.Requests += r.Requests
 		have.NotServed += r.NotServed
+		have.Spend += r.Spend
+		have.App = cmp.Or(have.App, r.App)
 		have.Last = timex.Later(have.Last, r.Last)
 	}
 	m.unnamed += max(0, a.Distinct-int64(len(a.Callers)))

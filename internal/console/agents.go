@@ -1,0 +1,182 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/domain/execution/ready"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/order"
+)
+
+func agentRoutes() []route {
+	return []route{
+		{"GET /agents", (*visit).listAgents},
+		{"GET /agents/{id}", (*visit).showAgent},
+	}
+}
+
+// linkToAgent returns the address of an agent session. org may be empty.
+func linkToAgent(id, org string) string {
+	path := "/agents/" + url.PathEscape(id)
+	if org == "" {
+		return path
+	}
+	return path + "?org=" + url.QueryEscape(org)
+}
+
+// agentRow is an agent session as pages show it.
+type agentRow struct {
+	api.Agent
+	Calls   int64
+	Matched int64
+}
+
+func newAgentRow(a api.Agent) agentRow {
+	row := agentRow{Agent: a}
+	row.Calls, row.Matched = a.CountCalls()
+	return row
+}
+
+// Link returns the address of the session's page.
+func (a agentRow) Link() string { return linkToAgent(a.ID, a.Org) }
+
+// Owner names the caller of the session.
+func (a agentRow) Owner() string { return cmp.Or(a.App, a.Key, a.Org, "Unknown caller") }
+
+// Cost returns the session's spend, or a dash if none is known.
+func (a agentRow) Cost() string { return formatSpend(a.Spend) }
+
+func formatSpend(amount float64) string {
+	if amount == 0 {
+		return dollars(nil)
+	}
+	return dollars(&amount)
+}
+
+// StopLink returns the address that confirms a stop of the session.
+func (a agentRow) StopLink() string {
+	scope := a.StopScope()
+	q := url.Values{"do": {"stop"}, "session": scope.Sessions, "key": scope.Keys, "org": scope.Orgs, "reason": {api.StopAgentReason}}
+	return emptyCorrectionForm + "?" + q.Encode()
+}
+
+// HoldLink returns the address that confirms holding every call to a tool, or "" if that is not possible.
+func (a agentRow) HoldLink(tool string) string {
+	if !api.CanHoldTool(tool) {
+		return ""
+	}
+	return a.linkToHold("hold_tools", []string{tool})
+}
+
+// HoldDangerousLink returns the address that confirms holding the calls that match any built-in pattern.
+func (a agentRow) HoldDangerousLink() string { return a.linkToHold("hold_ready", ready.Names) }
+
+// linkToHold applies a hold to all sessions of the session's API key, or else of its organization.
+func (a agentRow) linkToHold(field string, values []string) string {
+	q := url.Values{"do": {holdAction.Name}, field: values, "reason": {"review the tool calls of agents"}}
+	switch {
+	case a.Key != "":
+		q.Set("key", a.Key)
+	case a.Org != "":
+		q.Set("org", a.Org)
+	default:
+		q.Set("all", "1")
+	}
+	return emptyCorrectionForm + "?" + q.Encode()
+}
+
+// Unchecked returns how many calls have arguments that were not checked.
+func (a agentRow) Unchecked() (calls int64) {
+	for _, tool := range a.Tools {
+		calls += tool.Unchecked
+	}
+	return calls
+}
+
+// agentsData is the list of agent sessions.
+type agentsData struct {
+	api.AgentList
+	Rows     []agentRow
+	Org, Key string // the filter
+}
+
+func (v *visit) listAgents() error {
+	q := v.r.URL.Query()
+	d := &agentsData{Org: strings.TrimSpace(q.Get("org")), Key: strings.TrimSpace(q.Get("key"))}
+	if plain := v.replaceSecrets(d.Key); plain != d.Key { // Otherwise the page would repeat the secret.
+		return v.goTo("/agents?" + url.Values{"org": {d.Org}, "key": {plain}}.Encode())
+	}
+	list, err := fetch(v, ops.Call(ops.ListAgentSessions).With("org", d.Org).With("key", d.Key))
+	if err != nil {
+		return err
+	}
+	d.AgentList = list
+	d.Rows = slicesx.Map(list.Agents, newAgentRow)
+	return v.show("agents", "agents", "Agent sessions", d)
+}
+
+// Command returns the command that shows the same in a terminal.
+func (d *agentsData) Command() string {
+	var args []string
+	if d.Org != "" {
+		args = append(args, "--org", d.Org)
+	}
+	if d.Key != "" {
+		args = append(args, "--key", d.Key)
+	}
+	return words.ListAgents.With(args...).Command()
+}
+
+// agentData is the page of one agent session.
+type agentData struct {
+	api.AgentTree
+	Top         agentRow
+	Below       []agentRow
+	Steps       []requestRow
+	OnlyMatched bool
+}
+
+func (v *visit) showAgent() error {
+	q := v.r.URL.Query()
+	d := &agentData{OnlyMatched: q.Get("matched") == "true"}
+	request := ops.Call(ops.GetAgentSession, v.r.PathValue("id")).With("org", q.Get("org")).WithFlag("matched", d.OnlyMatched).With("limit", "50")
+	tree, err := fetch(v, request)
+	if err != nil {
+		return err
+	}
+	rows := slicesx.Map(tree.Sessions, newAgentRow)
+	tops := slicesx.Filter(rows, func(a agentRow) bool { return a.Depth == 0 })
+	if len(tops) != 1 { // Several organizations use the ID.
+		return v.show("agents", "agents", "Agent sessions", &agentsData{Rows: tops})
+	}
+	d.AgentTree = tree
+	d.Top = rows[0]
+	d.Below = rows[1:]
+	d.Steps = slicesx.Map(tree.Timeline, func(r order.RecordedRequest) requestRow { return requestRow{RecordedRequest: r} })
+	return v.show("agent", "agents", "Agent session", d)
+}
+
+// MatchedLink returns the address of the page with only the calls that matched in its timeline.
+func (d *agentData) MatchedLink() string {
+	if d.Top.Org == "" {
+		return d.Top.Link() + "?matched=true"
+	}
+	return d.Top.Link() + "&matched=true"
+}
+
+// Command returns the command that shows the same in a terminal.
+func (d *agentData) Command() string { return d.Top.ShowAction().Command() }
+
+// HasMatch reports whether a tool call of the request matched built-in patterns.
+func (r requestRow) HasMatch() bool {
+	return slices.ContainsFunc(r.Tools, func(t order.CalledTool) bool { return len(t.Matched) > 0 })
+}
+
+// SessionLink returns the address of the request's agent session.
+func (r requestRow) SessionLink() string { return linkToAgent(r.Session, r.Org) }
