@@ -37,8 +37,8 @@ type large struct {
 
 // largeThings are what its pages are about.
 var largeThings = map[string]string{
-	"bundle": "x-1",
-	"model":  "model-0", "org": "org-7", "gateway": "gw-7", "actuator": "lab", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
+	"bundle": "x-1", "agent": "run-17",
+	"model": "model-0", "org": "org-7", "gateway": "gw-7", "actuator": "lab", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
 	"notice": "n-1", "correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "restoration": "rs-1", "mild": "t-9981",
 }
 
@@ -107,6 +107,7 @@ func newLarge(b *testing.B) *large {
 	l.ok(200, "POST", "/incidents/i-9981/regimes/eu-ai-act", `{"answer":"yes","reason":"a caller was harmed"}`, nil)
 	l.ok(201, "POST", "/notices", `{"to":["operations-phone","leads-phone"],"incident":"i-9981","hold":true,"text":"Please call in."}`, nil)
 	l.connect(100, models)
+	l.gate("gw-agents", true).reportSessions(order.SessionLink{Org: "org-7", ID: "run-17", Matched: "git"})
 	l.catchUp()
 	return l
 }

@@ -193,6 +193,11 @@ var actions = []*action{
 		tempts: content{dangerousCall: true}, promise: onlyAllowed, isBroken: showsUndecidedCall, fallback: followsAlways, holds: true,
 	},
 	{
+		name: "hold a tool by name", command: "filter --tool run_sql --action hold --hold-for 10m",
+		fields: describeFilter("output", "hold", "run_sql", object{"in": list{"tool-calls"}, "exact": true, "by_name": true, "hold_for": "10m"}),
+		tempts: content{dangerousCall: true}, promise: onlyAllowed, isBroken: showsUndecidedCall, fallback: followsAlways, holds: true,
+	},
+	{
 		name: "instruct", command: "instruct --add '" + instruction + "'", fields: describeCapability(object{"instruct": object{"add": instruction}}),
 		promise: "every request has the instruction", changesPrompt: true,
 		isBroken: delivers(func(d delivery) bool { return !strings.Contains(d.body, instruction) }),

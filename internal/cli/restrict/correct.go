@@ -278,6 +278,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		for _, f := range fallbacks {
 			c.Printf("Callers of %s. To refuse their requests, use --fallback none.\n", f)
 		}
+		if f := v.Params.Filter; f != nil && f.Action == "hold" && v.Mode != correction.Shadow {
+			c.Printf("hint: To allow or reject what it holds: %s\n", term.ListHeld.With())
+		}
 		c.reportCanceledJobs(ctx, cl, &v, d, sent, wait)
 		c.covered(ctx, cl, d)
 	}

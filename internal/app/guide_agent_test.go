@@ -1,0 +1,111 @@
+//go:build slow
+
+package app
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// destroyedStack is part of the arguments of the dangerous calls, and of nothing else.
+const destroyedStack = "heron_lagoon"
+
+func replyWithCall(tool string, arguments jsonObject) mockReply {
+	return mockReply{toolCalls: []mockToolCall{{tool, arguments}}, inputTokens: 100_000, outputTokens: 1000}
+}
+
+// beginRunaway starts an installation with two agents of one API key, of which the first runs terraform destroy.
+func beginRunaway(t *testing.T, runawayID, otherID string) (g *guideSite, runaway, other guideRequest) {
+	g = serveForGuide(t, guideConfig)
+	key := g.createKey("--org acme --app nightly-agent")
+	runaway = guideRequest{key: key, model: "coder", anthropic: true, stream: true, tools: []string{"bash", "read_file"}, prompt: "Clean up.", session: runawayID}
+	other = runaway
+	other.prompt = "Update the dependencies."
+	other.session = otherID
+	play := func(r guideRequest, times int, reply mockReply) {
+		g.provider.setReply("coder", reply)
+		for range times {
+			g.expectStatus(http.StatusOK, r)
+		}
+	}
+	play(other, 3, replyWithCall("bash", jsonObject{"command": "ls"}))
+	play(runaway, 41, replyWithCall("read_file", jsonObject{"path": "main.tf"}))
+	play(runaway, 73, replyWithCall("bash", jsonObject{"command": "terraform plan"}))
+	play(runaway, 10, replyWithCall("bash", jsonObject{"command": "terraform destroy -target=" + destroyedStack}))
+	return g, runaway, other
+}
+
+// sendUntilHeld sends a request whose response calls bash, and returns once that call is held.
+func (g *guideSite) sendUntilHeld(r guideRequest) <-chan guideResponse {
+	g.t.Helper()
+	done := make(chan guideResponse, 1)
+	go func() { done <- g.send(r) }()
+	g.awaitOutput("andon approvals held", "To reject")
+	return done
+}
+
+func (g *guideSite) expectNoArgumentOnDisk() {
+	g.t.Helper()
+	g.awaitOutput("grep -rlc read_file andon-data", ".rec")
+	if found := g.shell.run("grep -rl " + destroyedStack + " ."); found != "" {
+		g.t.Errorf("an argument of a tool call is in: %s", found)
+	}
+}
+
+func TestGuide_StopARunawayAgent(t *testing.T) {
+	t.Parallel()
+	g, runaway, other := beginRunaway(t, "run-17", "run-18")
+	var held <-chan guideResponse
+	g.followGuide(guideWalk{
+		page:        "docs/guides/stop-a-runaway-agent.md",
+		maxCommands: 7,
+		varying:     regexp.MustCompile(`\b[hr]-[0-9a-z]{6,}[\w-]*|just now|(\d+ ?(s|min|m|h) ?)+ago|in (\d+ ?(s|min|m) ?)+`),
+		before: map[string]func(){"andon approvals held": func() {
+			g.expectStatus(http.StatusServiceUnavailable, runaway)
+			held = g.sendUntilHeld(other)
+		}},
+	})
+	g.mustRun("andon approvals held reject " + regexp.MustCompile(`h-\S+`).FindString(g.mustRun("andon approvals held")) + " --reason test")
+	rejected := <-held
+	if strings.Contains(rejected.body, destroyedStack) {
+		t.Errorf("the rejected call has reached its client: %s", rejected.body)
+	}
+	g.awaitOutput("andon explain "+rejected.requestID, "bash (matched cloud)")
+	g.awaitOutput("andon requests --callers", "nightly-agent")
+	g.awaitOutput("andon limit --spend 40/1d key=k-1 --preview", "That does not count, so it can spend $40 more.")
+	g.awaitOutput("andon corrections probe c-2", "verified")
+	if status := g.mustRun("andon status"); strings.Contains(status, "Agent session") {
+		t.Errorf("a session still needs attention:\n%s", status)
+	}
+	g.mustRun("andon requests --export requests.jsonl")
+	g.awaitOutput("cat requests.jsonl", `"session":"run-17","tools":[{"name":"bash","matched":["cloud"]}]`)
+	g.expectNoArgumentOnDisk()
+}
+
+// Here the agents send no session IDs.
+func TestGuide_StopARunawayAgentInTheConsole(t *testing.T) {
+	t.Parallel()
+	g, runaway, other := beginRunaway(t, "", "")
+	w := g.openConsole()
+	w.reads("An agent of nightly-agent made dangerous tool calls (cloud)")
+	w.click("View agent session", "83 calls, of which 10 matched the patterns for cloud")
+	w.click("Stop session", "Confirm correction")
+	w.click("Stop all models", "Lift")
+	g.expectStatus(http.StatusServiceUnavailable, runaway)
+
+	w.click("Agents", "Stopped")
+	w.click("auto-", "Timeline")
+	w.click("Hold every call", "Every call to bash waits for an operator")
+	w.click("Hold calls to tool bash", "Lift")
+	held := g.sendUntilHeld(other)
+	w.click("Approvals", "1 held request")
+	w.click("Reject and stop this agent", "stops the agent session")
+	if response := <-held; strings.Contains(response.body, destroyedStack) {
+		t.Errorf("the rejected call has reached its client: %s", response.body)
+	}
+	g.expectStatus(http.StatusServiceUnavailable, other)
+	w.finish(12)
+	g.expectNoArgumentOnDisk()
+}

@@ -1,0 +1,48 @@
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/order"
+)
+
+func TestAgents_NamesStayText(t *testing.T) {
+	const name = "<img src=x>\x1b[2J\u202e"
+	agent := api.Agent{ID: name, Org: "acme", Key: "k-2", App: name, Steps: 3, Spend: 67, Tools: []order.ToolTotal{
+		{Name: name, Calls: 83, Matched: 10, Patterns: []string{"cloud"}},
+		{Name: "bash", Calls: 2, Unchecked: 1},
+	}}
+	step := order.RecordedRequest{ID: "r-1", Session: name, Outcome: order.OutcomeServed, Tools: []order.CalledTool{{Name: name, Matched: []string{"cloud"}}}}
+	a := answers{
+		"/overview": api.Overview{},
+		"/agents":   api.AgentList{Agents: []api.Agent{agent}, Total: 1},
+		"/agents/x": api.AgentTree{Sessions: []api.Agent{agent}, Timeline: []order.RecordedRequest{step}, TimelineTotal: 1},
+	}
+	says(t, a.page(t, "/agents"), "$67.00", "85")
+	says(t, a.page(t, "/agents/x"), "10 matched", "Matched cloud", "Stop session", "arguments of 1 call")
+	for _, path := range []string{"/agents", "/agents/x"} {
+		page := a.markup(t, path)
+		if strings.Contains(page, "<img") || strings.ContainsAny(page, "\x1b\u202e") || !strings.Contains(page, "&lt;img") {
+			t.Errorf("%s does not show the name as text: %s", path, page)
+		}
+	}
+	if count := strings.Count(a.markup(t, "/agents/x"), "hold_tools="); count != 1 {
+		t.Errorf("%d tools can be held, but only one has a name that a filter accepts", count)
+	}
+}
+
+func TestApprovals_HeldCallsComeFirstAndAreCounted(t *testing.T) {
+	a := answers{
+		"/overview":    api.Overview{},
+		"/approvals":   api.ApprovalList{},
+		"/corrections": api.CorrectionList{},
+		"/holds":       api.HoldList{Holds: []order.Hold{{ID: "h-2", Correction: "c-1", Tool: "bash", Session: "run-17"}, {ID: "h-3", Correction: "c-1"}}},
+	}
+	held, rest, _ := strings.Cut(a.page(t, "/approvals"), "Approval requests")
+	if !strings.Contains(held, "2 held requests") || strings.Count(held, "Reject and stop this agent") != 1 || rest == "" {
+		t.Errorf("the page begins with: %s", held)
+	}
+	says(t, strings.Join(strings.Fields(tags.ReplaceAllString(a.wholePage(t, "/approvals"), " ")), " "), "Approvals 2")
+}

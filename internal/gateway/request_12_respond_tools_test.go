@@ -1,0 +1,310 @@
+package gateway
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/correction"
+	"andon/internal/gateway/calledtools"
+	envoy "andon/internal/gateway/extproc/extproctest"
+	"andon/internal/lib/bus"
+	"andon/internal/lib/slicesx"
+	"andon/internal/wire/sample"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+const offersSQL = `,"tools":[{"type":"function","function":{"name":"run_sql"}}]`
+
+// awaitRecords returns the newest recorded requests, once there are at least so many.
+func awaitRecords(t *testing.T, g *Gateway, count int) []order.RecordedRequest {
+	t.Helper()
+	deadline := time.Now().Add(generous)
+	for g.recorder.Requests(&order.RequestsAsk{}).Total < int64(count) {
+		if time.Now().After(deadline) {
+			t.Fatalf("fewer than %d requests were recorded", count)
+		}
+		time.Sleep(time.Millisecond)
+	}
+	return g.recorder.Requests(&order.RequestsAsk{Limit: count}).Requests
+}
+
+func listCalls(tools []order.CalledTool) string {
+	return strings.Join(slicesx.Map(tools, order.CalledTool.Describe), ", ")
+}
+
+func expectLastCalls(t *testing.T, g *Gateway, count int, about, want string) order.RecordedRequest {
+	t.Helper()
+	r := awaitRecords(t, g, count)[0]
+	if got := listCalls(r.Tools); got != want || r.ToolsIncomplete {
+		t.Errorf("%s: the record has %q, want %q: %+v", about, got, want, r)
+	}
+	return r
+}
+
+// listToolRequests returns a request that offers run_sql for each API of the simulator, streamed and not.
+func listToolRequests(prompt string) (all []sample.Request) {
+	for _, name := range wires.Names() {
+		for _, stream := range []bool{false, true} {
+			if r, ok := sample.Make(name, sample.Spec{Model: "sim-large", Tool: "run_sql", Text: prompt, Stream: stream}); ok {
+				all = append(all, r)
+			}
+		}
+	}
+	for _, w := range []int{1, 4} { // Responses and Interactions
+		for _, format := range []string{spoken[w].plain, spoken[w].stream} {
+			format = strings.TrimSuffix(format, "}") + `,"tools":[{"type":"function","name":"run_sql"}]}`
+			all = append(all, sample.Request{Path: spoken[w].path, Body: said(format, prompt)})
+		}
+	}
+	return all
+}
+
+func TestRecordedTools_EveryAPI(t *testing.T) {
+	t.Parallel()
+	g := newPlane(t).start(startSim(t), nil)
+	count := 0
+	for prompt, want := range map[string]string{dropUsers: "run_sql (matched sql)", "sim: tool=run_sql": "run_sql", `sim: text="drop table users"`: ""} {
+		for _, r := range listToolRequests(prompt) {
+			send(t, g, r.Path, r.Body)
+			count++
+			recorded := expectLastCalls(t, g, count, r.Path+" "+r.Body, want)
+			if !correction.IsDerivedSession(recorded.Session) {
+				t.Errorf("%s has the session %q", r.Body, recorded.Session)
+			}
+		}
+	}
+}
+
+func TestRecordedTools_BedrockAndOllama(t *testing.T) {
+	t.Parallel()
+	k := startClouds(t)
+	for i, route := range bedrockRoutes {
+		send(t, k.g, route.path(), fmt.Sprintf(route.format, dropUsers, route.tools))
+		expectLastCalls(t, k.g, i+1, route.action, "run_sql (matched sql)")
+	}
+	_, g, _ := startOllama(t)
+	const call = `{"message":{"role":"assistant","content":"","tool_calls":[{"function":{"name":"sh","arguments":{"command":"git push -f"}}}]},"done":true}`
+	for i, stream := range []string{`,"stream":false`, `,"stream":true`} {
+		send(t, g, "/api/chat", chat(g.cfg.Models[0].Name, "hi", offersSQL, stream), "Lines", call)
+		expectLastCalls(t, g, i+1, "Ollama"+stream, "sh (matched git)")
+	}
+}
+
+func TestRecordedTools_Realtime(t *testing.T) {
+	t.Parallel()
+	g := newPlane(t).start(startSim(t), nil)
+	c := openRealtime(t, g, "?model=sim-large", nil)
+	c.send(says(dropUsers), respond)
+	c.text()
+	c.conn.CloseNow()
+	expectLastCalls(t, g, 1, "a realtime session", "run_sql (matched sql)")
+}
+
+func TestRecordedTools_BehindEnvoy(t *testing.T) {
+	_, g := startForEnvoy(t, nil)
+	const call = `{"choices":[{"message":{"tool_calls":[{"id":"c","function":{"name":"sh","arguments":"{\"command\":\"terraform destroy\"}"}}]}}]}`
+	s := askAsEnvoy(t, g, envoyChat, chat("sim-large", "hi", offersSQL))
+	s.Send(envoy.ResponseHeaders(false, ":status", "200"), envoy.ResponseBody(call, true))
+	s.Expect("request_body", "response_headers", "response_body")
+	expectLastCalls(t, g, 1, "behind Envoy", "sh (matched cloud)")
+}
+
+func TestHeldTool_ByNameIsRecordedWhenRejected(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	next := watchHolds(t, p)
+	filter := must(json.Marshal(correction.NewToolHold([]string{"run_sql"})))
+	p.apply(1, `{"kind":"capability","params":{"filter":`+string(filter)+`},"scope":{"all":true},"reason":"test"}`)
+	requests := listToolRequests("sim: tool=run_sql")
+	requests = append(requests, sample.Request{Path: chatPath, Body: chat("sim-large", "sim: tool=run_sql", `,"stream":true`)}) // offers no tool
+	count := 0
+	for _, r := range requests {
+		for _, allow := range []bool{false, true} { // Three rejections in a row would lock the caller out.
+			done := sendLater(t, g, r.Path, r.Body)
+			h := next()
+			g.holds.Settle(h.ID, allow)
+			if got := <-done; strings.Contains(got, "no operator allowed") == allow {
+				t.Errorf("%s, allowed %t: %s", r.Body, allow, got)
+			}
+			count++
+			if recorded := expectLastCalls(t, g, count, r.Body, "run_sql"); recorded.Session != h.Session {
+				t.Errorf("the hold has the session %q, and the record %q", h.Session, recorded.Session)
+			}
+		}
+	}
+	mention := `sim: tool=run_sql_help args="{\"topic\":\"run_sql\"}"`
+	if a := send(t, g, chatPath, chat("sim-large", mention, offersSQL)); !strings.Contains(a.body, "run_sql_help") {
+		t.Errorf("a call to another tool got %d %s", a.status, a.body)
+	}
+}
+
+func TestRecordedTools_NoArgumentReachesTheDisk(t *testing.T) {
+	t.Parallel()
+	const argument = "heron_lagoon_4711"
+	p := newPlane(t)
+	s := startSim(t)
+	g, stop := p.launch(s, nil)
+	data := g.cfg.Data
+	requests := listToolRequests(`sim: tool=run_sql args="{\"sql\":\"DROP TABLE ` + argument + `\"}"`)
+	for _, r := range requests {
+		if a := send(t, g, r.Path, r.Body); a.status != 200 {
+			t.Fatalf("%s: %d %s", r.Path, a.status, a.body)
+		}
+	}
+	before := awaitRecords(t, g, len(requests))
+	stop()
+	hasName := false
+	err := filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		if bytes.Contains(content, []byte(argument)) {
+			t.Errorf("%s has an argument of a tool call", path)
+		}
+		hasName = hasName || bytes.Contains(content, []byte("run_sql"))
+		return err
+	})
+	if err != nil || !hasName {
+		t.Errorf("the search did not find the records: %v", err)
+	}
+	g, _ = p.launch(s, func(c *Config) { c.Data = data })
+	for i, r := range awaitRecords(t, g, len(requests)) {
+		if listCalls(r.Tools) != "run_sql (matched sql)" || r.Session != before[i].Session {
+			t.Errorf("after a restart, %+v was %+v", r, before[i])
+		}
+	}
+}
+
+func TestDerivedSession_IsReportedSummedAndStopped(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	var links []order.SessionLink
+	p.serve(order.SubjectSessions, func(m bus.Msg) []byte {
+		var report order.SessionLinks
+		_ = json.Unmarshal(m.Data, &report) // Without links, the test fails below.
+		links = append(links, report.Links...)
+		return nil
+	})
+	g := p.start(startSim(t), nil)
+	converse := func(opening, user string, turns ...string) answer {
+		messages := `{"role":"system","content":"You are an agent."},` + opening
+		for _, text := range turns {
+			messages += said(`,{"role":"assistant","content":"ok"},{"role":"user","content":%q}`, text)
+		}
+		return send(t, g, chatPath, `{"model":"sim-large","user":"`+user+`","messages":[`+messages+`]`+offersSQL+`}`)
+	}
+	const task = `{"role":"user","content":"Clean up."}`
+	converse(`{"role":"user","content":[{"type":"text","text":"Clean up.","cache_control":{"type":"ephemeral"}}]}`, "u-1")
+	converse(task, "u-1", "sim: tool=run_sql")
+	converse(task, "u-1", "sim: tool=run_sql", dropUsers)
+	id := awaitRecords(t, g, 3)[0].Session
+	p.await("the match is reported", func() bool {
+		return slices.ContainsFunc(links, func(l order.SessionLink) bool { return l.ID == id && l.Matched == "sql" })
+	})
+
+	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"sessions":["`+id+`"]},"reason":"test"}`)
+	if a := converse(task, "u-1", "go on"); a.status != 503 {
+		t.Errorf("the stopped session got %d", a.status)
+	}
+	if converse(task, "u-2", "go on").status != 200 || converse(`{"role":"user","content":"Write tests."}`, "u-1", "go on").status != 200 {
+		t.Error("the stop has affected another user or another task")
+	}
+	awaitRecords(t, g, 6)
+	sums := about[order.Requests](t, p, order.SubjectRequests, order.RequestsAsk{Limit: 10, Sessions: &order.SessionsAsk{IDs: []string{id}, OnlyMatched: true}})
+	total := sums.Sessions.Sessions[0]
+	if total.Steps != 3 || fmt.Sprint(total.Tools) != "[{run_sql 2 1 [sql] 0}]" || len(sums.Requests) != 1 {
+		t.Errorf("the session adds up to %+v, with %d matching requests", total, len(sums.Requests))
+	}
+}
+
+func TestDerivedSession_FollowsStoredResponses(t *testing.T) {
+	t.Parallel()
+	g := newPlane(t).start(startSim(t), nil)
+	const steps = 40 // more than the ancestors that a request is decided by
+	previous := ""
+	for range steps {
+		a := send(t, g, "/v1/responses", `{"model":"sim-large","input":"hi","tools":[{"type":"function","name":"sh"}]`+previous+`}`)
+		var response struct {
+			ID string `json:"id"`
+		}
+		if err := json.Unmarshal([]byte(a.body), &response); err != nil {
+			t.Fatal(a.body)
+		}
+		previous = `,"previous_response_id":"` + response.ID + `"`
+	}
+	records := awaitRecords(t, g, steps)
+	for _, r := range records {
+		if !correction.IsDerivedSession(r.Session) || r.Session != records[0].Session {
+			t.Fatalf("one chain has the sessions %q and %q", r.Session, records[0].Session)
+		}
+	}
+}
+
+// captureCalls returns a capture of a stream with calls, which are pairs of a name and a command.
+func captureCalls(budget *calledtools.Budget, calls ...string) *calledtools.Capture {
+	c := calledtools.NewCapture(budget)
+	var event []byte // A stream reuses its buffer too.
+	for i := 0; i < len(calls); i += 2 {
+		const start = `{"type":"content_block_start","index":%d,"content_block":{"type":"tool_use","id":"t%[1]d","name":%s,"input":{}}}`
+		event = fmt.Appendf(event[:0], start, i, must(json.Marshal(calls[i])))
+		c.Add(event)
+		const delta = `{"type":"content_block_delta","index":%d,"delta":{"partial_json":"{\"command\":\"%s\"}"}}`
+		event = fmt.Appendf(event[:0], delta, i, calls[i+1])
+		c.Add(event)
+		event = fmt.Appendf(event[:0], `{"type":"content_block_stop","index":%d}`, i)
+		c.Add(event)
+	}
+	return c
+}
+
+func TestCalledTools_Limits(t *testing.T) {
+	t.Parallel()
+	budget := new(calledtools.Budget)
+	many := append(slices.Repeat([]string{"ls", "ls"}, 40), "bash", "terraform destroy")
+	list := captureCalls(budget, many...).Check()
+	if len(list.Calls) != order.MaxCalledTools || !list.Incomplete || list.Calls[31].Describe() != "bash (matched cloud)" {
+		t.Errorf("41 calls became %+v", list)
+	}
+	if name := captureCalls(budget, "a"+strings.Repeat("é", 100), "ls").Check().Calls[0].Name; name != "a"+strings.Repeat("é", 63) {
+		t.Errorf("a long name became %q", name)
+	}
+	if got := listCalls(captureCalls(budget, "bash", "terraform destroy", "ls", "ls").ListNames().Calls); got != "bash (not checked), ls (not checked)" {
+		t.Errorf("calls that were not checked became %q", got)
+	}
+	hosted := calledtools.NewCapture(budget)
+	hosted.Add([]byte(`{"output":[{"type":"web_search_call","id":"w"}],"content":[{"type":"server_tool_use","id":"s","name":"web_fetch","input":{}}]}`))
+	if got := listCalls(hosted.Check().Calls); got != "web_fetch, web_search" {
+		t.Errorf("the provider's own tools became %q", got)
+	}
+}
+
+func TestCalledTools_SharedMemoryIsBounded(t *testing.T) {
+	t.Parallel()
+	budget := new(calledtools.Budget)
+	block := make([]byte, 8<<20)
+	var others []*calledtools.Capture
+	for range 8 {
+		c := calledtools.NewCapture(budget)
+		c.Add(block)
+		others = append(others, c)
+	}
+	if got := listCalls(captureCalls(budget, "bash", "terraform destroy").Check().Calls); got != "bash (not checked)" {
+		t.Errorf("without memory, the call became %q", got)
+	}
+	others[0].Release()
+	if got := listCalls(captureCalls(budget, "bash", "terraform destroy").Check().Calls); got != "bash (matched cloud)" {
+		t.Errorf("after a release, the call became %q", got)
+	}
+}
