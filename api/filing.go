@@ -19,9 +19,10 @@ type Filing struct {
 	ID            string `json:"id"`                 // such as f-1
 	Incident      string `json:"incident,omitempty"` // missing for a periodic summary
 	Regime        string `json:"regime"`
-	Title         string `json:"title"`   // of the regime
-	Source        string `json:"source"`  // the law or contract, and what is uncertain about it
-	Checked       string `json:"checked"` // the day on which this version of the regime was checked against its source
+	Law           string `json:"law,omitempty"` // the regime's name in a sentence, such as "the GDPR"
+	Title         string `json:"title"`         // of the regime
+	Source        string `json:"source"`        // the law or contract, and what is uncertain about it
+	Checked       string `json:"checked"`       // the day on which this version of the regime was checked against its source
 	Report        string `json:"report"`
 	To            string `json:"to"`              // the recipient
 	Owner         string `json:"owner,omitempty"` // the responsible team
@@ -72,6 +73,20 @@ type FilingField struct {
 // FilingList lists filings, earliest deadline first.
 type FilingList struct {
 	Filings []Filing `json:"filings"`
+
+	Possible []PossibleFiling `json:"possible,omitempty"` // unless only waiting filings are listed
+	Harms    []string         `json:"harms,omitempty"`    // the known and suspected harms, if one incident's filings are listed
+}
+
+// PossibleFiling is a report that an open incident's harm may require, and that nobody has drafted or ruled out.
+type PossibleFiling struct {
+	Incident  string    `json:"incident"`
+	Regime    string    `json:"regime"`
+	Law       string    `json:"law"`                  // the regime's name in a sentence, such as "the GDPR"
+	AppliesTo string    `json:"applies_to,omitempty"` // who has to report under that law
+	To        string    `json:"to"`                   // the recipient
+	DueAt     time.Time `json:"due_at,omitzero"`      // of the first report
+	Deadline  string    `json:"deadline,omitempty"`   // the rule behind due_at, such as "72 hours after you became aware of the incident"
 }
 
 // FilingDocument is a filing as its recipient reads it.
@@ -104,7 +119,7 @@ type FilingReceipt struct {
 
 // RegimeAnswer says whether a regime applies to an incident.
 type RegimeAnswer struct {
-	Answer string `json:"answer" enum:"yes,no"`
+	Answer string `json:"answer" enum:"yes,no,undecided"` // undecided only drafts the regime's filings, and needs no reason
 	Reason string `json:"reason"`
 }
 

@@ -239,6 +239,10 @@ type Incident struct {
 
 	NextFiling *Filing `json:"next_filing,omitempty"` // the unsent filing with the earliest deadline, without its fields
 
+	PossibleFilings []PossibleFiling `json:"possible_filings,omitempty"` // reports that its harms may require, if the plan lists no regimes
+	Untold          []UntoldCustomer `json:"untold,omitempty"`           // the first 3 customers that its corrections name, and that have had no notice
+	OtherSteps      []Step           `json:"other_steps,omitempty"`      // what you can do besides the next step: tell a customer, or report to an authority
+
 	ReviewCompletedBy string `json:"review_completed_by,omitempty"` // the operator who last completed its after-action review
 }
 

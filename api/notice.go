@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"time"
 
 	"andon/correction"
@@ -9,7 +10,8 @@ import (
 
 // NewNotice is a message that an operator sends.
 type NewNotice struct {
-	To           []string            `json:"to,omitempty"`                            // contacts, dependants or partners of the plan, or the audiences staff, dependants, customers, partners, peers, public, authorities; default: all who were told of the incident
+	To           []string            `json:"to,omitempty"`                            // contacts, email addresses (at most 20), dependants or partners of the plan, or the audiences staff, dependants, customers, partners, peers, public, authorities; default: all who were told of the incident
+	Org          string              `json:"org,omitempty"`                           // the customer whose email addresses are in to; default: an affected organization whose name is the address's domain
 	Text         string              `json:"text,omitempty"`                          // {you} and {page} are replaced for each recipient; default: the template of the audience
 	Subject      string              `json:"subject,omitempty"`                       // default: that of the template, or the beginning of the text
 	Incident     string              `json:"incident,omitempty"`                      // id of an incident, or of a correction
@@ -37,9 +39,14 @@ type NoticePreview struct {
 	Needs      int              `json:"needs"`               // operators who have to agree, including you
 	Questions  []string         `json:"questions,omitempty"` // to answer before you release it
 	Digest     string           `json:"digest"`
+
+	Addresses       map[string]string `json:"addresses,omitempty"` // by contact: the email addresses of those outside the plan
+	Warnings        []string          `json:"warnings,omitempty"`
+	NeedsMailServer bool              `json:"needs_mail_server,omitzero"` // an email would wait, because no mail server is configured
+	Others          []NoticePreview   `json:"others,omitempty"`           // further notices, for recipients whom other restrictions affect
 }
 
-// UntoldOrgs are orgs that a correction affects and for which the plan has no contact.
+// UntoldOrgs are orgs that a correction affects and that have no contact.
 type UntoldOrgs struct {
 	Count int      `json:"count"`
 	Names []string `json:"names"` // the 20 most affected
@@ -84,6 +91,11 @@ type Notice struct {
 	Totals     notice.Totals    `json:"totals"`
 	Untold     *UntoldOrgs      `json:"untold,omitempty"` // unless it was withdrawn: affected orgs that have no contact
 	Deliveries []NoticeDelivery `json:"deliveries"`       // in a list of notices, the first 20
+
+	NeedsMailServer bool `json:"needs_mail_server,omitzero"` // an email waits, because no mail server is configured
+
+	Warnings []string `json:"warnings,omitempty"` // only in the response that creates the notice
+	Others   []string `json:"others,omitempty"`   // only in that response: the IDs of further notices, for recipients whom other restrictions affect
 }
 
 // NoticeDelivery is the state of a notice on one channel of a contact.
@@ -97,6 +109,20 @@ type NoticeDelivery struct {
 	Tries    int       `json:"tries,omitzero"`  // failed attempts
 	Next     time.Time `json:"next,omitzero"`   // the next attempt
 	Phone    string    `json:"phone,omitempty"` // of the contact, unless it has answered
+
+	Address  string `json:"address,omitempty"`  // the email address of a recipient outside the plan, unless it was erased
+	Personal string `json:"personal,omitempty"` // the commitment to that address, for POST /personal/{commitment}/erase
+}
+
+// Recipient returns the name by which an operator knows the recipient.
+func (d NoticeDelivery) Recipient() string { return cmp.Or(d.Address, d.Contact) }
+
+// ListRecipients returns the names by which an operator knows the first 50 recipients.
+func (p NoticePreview) ListRecipients() (names []string) {
+	for _, contact := range p.Contacts {
+		names = append(names, cmp.Or(p.Addresses[contact], contact))
+	}
+	return names
 }
 
 // NoticeList holds notices, the newest first.
@@ -180,4 +206,35 @@ type ContactTest struct {
 type ContactSecret struct {
 	Contact string `json:"contact"`
 	Secret  string `json:"secret"`
+}
+
+// NewCustomerContact is an email address at which a customer gets notices. It needs no plan.
+type NewCustomerContact struct {
+	Org   string `json:"org"`   // at most 256 bytes; an organization can have 20 contacts
+	Email string `json:"email"` // one address without a name; at most 254 bytes
+}
+
+// CustomerContact is a customer's contact outside the plan.
+type CustomerContact struct {
+	ID        string    `json:"id"`   // such as cc-1
+	Name      string    `json:"name"` // among the recipients of a notice
+	Org       string    `json:"org"`
+	Email     string    `json:"email,omitempty"`    // missing if it was erased
+	Personal  string    `json:"personal,omitempty"` // the commitment to the address, for POST /personal/{commitment}/erase
+	CreatedAt time.Time `json:"created_at"`
+	CreatedBy string    `json:"created_by"`
+	DeletedAt time.Time `json:"deleted_at,omitzero"`
+
+	NeedsMailServer bool `json:"needs_mail_server,omitzero"` // emails would wait, because no mail server is configured
+}
+
+// CustomerContactList holds the customers' contacts outside the plan, oldest first.
+type CustomerContactList struct {
+	Contacts []CustomerContact `json:"contacts"`
+}
+
+// UntoldCustomer is a customer whom an incident's corrections restrict, and who has had no notice.
+type UntoldCustomer struct {
+	Org string   `json:"org"`
+	To  []string `json:"to,omitempty"` // its contacts, or else the address in a public report that came from its domain
 }

@@ -38,17 +38,18 @@ const (
 
 // outsideIncidents says why a kind of record cannot belong to an incident.
 var outsideIncidents = map[*kinds.Kind]string{
-	kinds.GatewaySignal: "It stays in the signal log. A case can only get a copy, which is an ordinary signal.",
-	kinds.Mute:          "It matches signals by their type and source, whichever case they end up in.",
-	kinds.LegalOrder:    "It comes from outside. Only the corrections that comply with it can be added to an incident.",
-	kinds.Custody:       "It is about a model's weights. Only its stop can be added to an incident.",
-	kinds.Drill:         "It tests the response itself. A tabletop drill lists the exercises that its players open.",
-	kinds.Concern:       "Only the handlers of concerns may read it, and it may be about an incident's team.",
-	kinds.Operator:      "An operator can only hold a role in an incident.",
-	kinds.APIToken:      "It is an operator's credential.",
-	kinds.LoginSession:  "It is an operator's credential.",
-	kinds.JoinToken:     "It is a gateway's credential.",
-	kinds.Request:       "It stays on the gateway. An incident can only keep a copy in its evidence.",
+	kinds.GatewaySignal:   "It stays in the signal log. A case can only get a copy, which is an ordinary signal.",
+	kinds.Mute:            "It matches signals by their type and source, whichever case they end up in.",
+	kinds.CustomerContact: "It belongs to an organization. Only the notices that it gets belong to an incident.",
+	kinds.LegalOrder:      "It comes from outside. Only the corrections that comply with it can be added to an incident.",
+	kinds.Custody:         "It is about a model's weights. Only its stop can be added to an incident.",
+	kinds.Drill:           "It tests the response itself. A tabletop drill lists the exercises that its players open.",
+	kinds.Concern:         "Only the handlers of concerns may read it, and it may be about an incident's team.",
+	kinds.Operator:        "An operator can only hold a role in an incident.",
+	kinds.APIToken:        "It is an operator's credential.",
+	kinds.LoginSession:    "It is an operator's credential.",
+	kinds.JoinToken:       "It is a gateway's credential.",
+	kinds.Request:         "It stays on the gateway. An incident can only keep a copy in its evidence.",
 }
 
 // incidentRecord is something that belongs to the incident i-1.

@@ -2,6 +2,7 @@ package app
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"andon/api"
@@ -37,4 +38,20 @@ func TestAReleasedNoticeNamesAnOrgWithoutAContact(t *testing.T) {
 	for _, verb := range []string{"show", "release", "show"} {
 		in.says(in.printed("notices", verb, id), "cannot notify 1 affected organization...no contact", "initech")
 	}
+}
+
+func TestConsole_TellsACustomerWithoutAPlan(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	v := in.colleague("lead-3", "commander")
+	in.post("/incidents", `{"title":"A campaign","severity":"SEV-3"}`)
+	in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"users":["u-1","u-2"]},"reason":"abuse","incident":"i-1"}`)
+	in.eventually("the incident suggests telling acme", func() bool {
+		return strings.Contains(in.printed("incidents", "show", "i-1"), "next: andon notices send --to ADDRESS --org acme --incident i-1")
+	})
+	v.opens("/incidents/i-1/notices").follows("Add a contact").presses("Add contact", "org", "globex", "email", "not an address").reads("not a valid email address")
+	v.presses("Add contact", "email", "desk@globex.example").reads("Notices for globex now go to desk@globex.example.")
+	v.opens("/incidents/i-1").reads("Tell acme").follows("Write notice").reads("desk@globex.example")
+	v.presses("Preview", "address", "security@example.com").reads("Hello acme,", "We have blocked 2 of your users.").presses("Send to 1 contact")
+	in.says(in.printed("notices", "show", "n-1"), "security@example.com", "We have blocked 2 of your users.")
 }

@@ -51,6 +51,7 @@ func (in *installation) createOneOfEachKind() (map[*kinds.Kind]searchResult, map
 	post("/restorations", `{"corrections":["c-2"],"reason":"answers are short again","steps":[{"share":1,"soak":"1h"}]}`)
 	post("/legal-orders", `{"issuer":"Example Authority","basis":"Act","deadline":"2020-01-15T12:00:00Z","scope":{"orgs":["initech"]},"text":"Block them."}`)
 	post("/custody", `{"level":"L5","models":["sim-small"],"reason":"an exercise in sealing","legal_basis":"Act","exercise":true}`)
+	post("/customer-contacts", `{"org":"example-shop","email":"desk@shop.example"}`)
 	post("/concerns", `{"topic":"process","text":"Nobody reviews the stops."}`)
 	in.writes(core.Draft{Kind: entry.TypeJoinToken, Body: entry.JoinBody{ // The API issues join tokens only over TLS.
 		ID:        "jt-1",
@@ -89,6 +90,7 @@ func (in *installation) createOneOfEachKind() (map[*kinds.Kind]searchResult, map
 		kinds.Report:              {report, report + ": harmful-output", "/reports?report=" + report},
 		kinds.Appeal:              {appeal.ID, appeal.ID + ": a mistake", "/appeals#" + appeal.ID},
 		kinds.Notice:              {"n-1", "n-1: ", "/notices/n-1"},
+		kinds.CustomerContact:     {"cc-1", "cc-1: example-shop", "/settings/contacts#cc-1"},
 		kinds.Filing:              {"f-1", "f-1: ", "/filings/f-1"},
 		kinds.Bundle:              {"x-1", "x-1: Prompt leak", "/peers/bundles/x-1"},
 		kinds.LegalOrder:          {"lo-1", "lo-1: Example Authority", ""},

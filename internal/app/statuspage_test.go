@@ -78,7 +78,7 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 	in.printed("stop", "sim-large", "--incident", "i-1", "--reason", "internal reason") // with the model's own fallback
 	send(`{"to":["acme-apps"],"incident":"i-1","text":"about the stop"}`)
 	in.command(token, http.MethodGet, "/status-pages/i-1?org=acme", "", &pages)
-	lacks(shows(pages.Links[0].URL, "The model is stopped"), "Fallback model") // acme is blocked
+	lacks(shows(pages.Links[0].URL, "We have stopped"), "Fallback model") // acme is blocked
 
 	var asked struct {
 		Approval struct {

@@ -72,8 +72,8 @@ func (c *command) buildTree() *cobra.Command {
 		nest(prepare.Plan, prepare.Triggers, notify.Contacts, prepare.Dependents, drills.Drills),
 		access.Keys,
 		status.Models,
-		term.Group("callers", "Manage callers' applications, lists, appeals and sessions",
-			access.Apps, restrict.UseCases, outside.Appeals, record.Unmask, restrict.Lists, status.Sessions, restrict.Jobs, prepare.Terms),
+		term.Group("callers", "Manage callers' applications, contacts, lists, appeals and sessions",
+			access.Apps, notify.CustomerContacts, restrict.UseCases, outside.Appeals, record.Unmask, restrict.Lists, status.Sessions, restrict.Jobs, prepare.Terms),
 		nest(access.Operators, prepare.OnCall),
 		restrict.Actuators,
 	)

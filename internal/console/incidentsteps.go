@@ -7,6 +7,8 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/filing"
+	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -202,6 +204,10 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 		s.Says = "A draft is ready for " + words.Plural(int64(n.Recipients), "contact") + " (" + audience + ")"
 		steps = append(steps, s)
 	}
+	if !slices.ContainsFunc(drafts, func(n api.Notice) bool { return n.Audience == notice.Customers }) {
+		steps = append(steps, d.listTellingSteps()...)
+	}
+	steps = append(steps, d.listFilingSteps()...)
 	limit := len(steps) + maxStepsOfKind
 	for _, t := range d.Tasks {
 		if t.Status == incident.TaskOpen && t.Filing == "" && len(steps) < limit {
@@ -212,4 +218,32 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 		}
 	}
 	return steps, nil
+}
+
+// listTellingSteps returns a step for each restricted customer that has had no notice.
+func (d *incidentData) listTellingSteps() (steps incidentSteps) {
+	for _, customer := range d.Untold {
+		org := words.Shorten(customer.Org, maxRowText)
+		s := newLinkStep("Tell "+org, "Write notice", linkToTell(d.ID, customer.Org))
+		s.Object = "to " + org
+		s.Advice = "This customer has not been told about its restrictions."
+		steps = append(steps, s.requiring(ops.SendNotice.Spec))
+	}
+	return steps
+}
+
+// listFilingSteps returns the step for the report to an authority that is due first, or that may be required.
+func (d *incidentData) listFilingSteps() incidentSteps {
+	if f := d.NextFiling; f != nil {
+		s := newViewStep("Submit", "filing "+f.ID, kinds.Filing.Link(f.ID))
+		s.Says = "the " + f.Report + " report under " + f.Law
+		s.Due = f.DueAt
+		return incidentSteps{s}
+	}
+	if len(d.PossibleFilings) == 0 {
+		return nil
+	}
+	s := newViewStep("Check", "the reporting duties", kinds.Incident.Link(d.ID)+"/filings")
+	s.Says = filing.DescribePossible(d.PossibleFilings)
+	return incidentSteps{s}
 }

@@ -82,6 +82,7 @@ var tabsByEntry = map[string][]tab{
 	"settings": {
 		{Label: "API keys", Path: "/settings/keys"},
 		{Label: "Organizations", Path: "/settings/organizations"},
+		{Label: "Contacts", Path: "/settings/contacts"},
 		{Label: "Operators", Path: "/settings/operators"},
 		{Label: "Lists", Path: "/settings/lists"},
 		{Label: "Providers and models", Path: "/settings/models"},

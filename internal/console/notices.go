@@ -30,9 +30,6 @@ const contactsShown = 50
 // noticeChoices provides the labels and options that the pages about notices share.
 type noticeChoices struct{}
 
-// Audiences returns the audiences that a notice can address.
-func (noticeChoices) Audiences() []string { return notice.Addressable }
-
 // Promises returns the times within which a notice can promise an update.
 func (noticeChoices) Promises() []choice {
 	return []choice{{"", "None"}, {"30m", "In 30 minutes"}, {"1h", "In 1 hour"}, {"4h", "In 4 hours"}, {"24h", "In 24 hours"}}
@@ -102,18 +99,6 @@ func (v *visit) incidentNotices() error {
 	return v.showIncidentTab("incident-notices", "notices", &in, d)
 }
 
-// newNoticeData is the form for a new notice.
-type newNoticeData struct {
-	noticeChoices
-	Form    url.Values
-	Preview *api.NoticePreview
-	Wrong   string
-}
-
-func (v *visit) newNotice() error {
-	return v.show("notice-new", "incidents", "New notice", &newNoticeData{Form: url.Values{"about": {v.r.URL.Query().Get("incident")}}})
-}
-
 // normalizeTextArea undoes what a browser does to the line breaks of a text area.
 func normalizeTextArea(text string) string {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
@@ -130,36 +115,9 @@ func parseNotice(value func(string) string) (b api.NewNotice, err error) {
 	return b, nil
 }
 
-// postNotice shows the preview of the form. It sends only what a preview has shown.
-func postNotice(v *visit) error {
-	value := v.r.PostFormValue
-	b, err := parseNotice(value)
-	b.To, b.Incident, b.Kind, b.Digest = separated(value("to")), strings.TrimSpace(value("about")), value("kind"), value("digest")
-	d := &newNoticeData{Form: v.r.PostForm}
-	if err == nil && value("do") == "send" && b.Digest != "" {
-		n, err := send(v, ops.Send(ops.SendNotice, b))
-		if err == nil {
-			return v.goTo(pageAfterSending(&n))
-		}
-		if unanswerable(err) == nil {
-			return err
-		}
-		d.Wrong = explained(unanswerable(err))
-	}
-	if err == nil {
-		d.Preview, err = fetchPointer(v, ops.Send(ops.PreviewNotice, b))
-	}
-	if p := unanswerable(err); p != nil {
-		d.Preview, d.Wrong = nil, explained(p)
-	} else if err != nil {
-		return err
-	}
-	return v.show("notice-new", "incidents", "New notice", d)
-}
-
-// pageAfterSending returns the incident's summary, unless the notice still needs an approval.
+// pageAfterSending returns the incident's summary, unless the notice still needs an approval or a mail server.
 func pageAfterSending(n *api.Notice) string {
-	if n.Incident != "" && n.Needs == 0 {
+	if n.Incident != "" && n.Needs == 0 && !n.NeedsMailServer {
 		return kinds.Incident.Link(n.Incident)
 	}
 	return kinds.Notice.Link(n.ID)

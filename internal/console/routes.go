@@ -22,6 +22,7 @@ func routes() []route {
 		correctionChangeRoutes(),
 		correctionEditRoutes(),
 		correctionListRoutes(),
+		customerContactRoutes(),
 		decisionRoutes(),
 		drillRoutes(),
 		evalRoutes(),

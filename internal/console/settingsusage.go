@@ -106,6 +106,7 @@ type organizationsData struct {
 	Keys        map[string]int // number of valid API keys, for every organization
 	Usage       settingsUsage
 	Corrections callerCorrections
+	Contacts    map[string][]string // by organization; nil if the reader may not see them
 	hourly      api.Usage
 }
 
@@ -131,6 +132,7 @@ func (v *visit) showOrganizations() error {
 	if d.Corrections, err = v.readCallerCorrections(); err != nil {
 		return err
 	}
+	d.Contacts = v.readContactsByOrg()
 	query := v.settingsUsageQuery("org", 24*time.Hour)
 	query.Set("slot", "3600")
 	d.hourly, _ = v.readUsage(query) // without it, the page has no sparklines

@@ -24,7 +24,7 @@ var DecideRegime = declare[api.RegimeAnswer, api.FilingList](Spec{
 	Route:      "POST /incidents/{id}/regimes/{name}",
 	ID:         "decideRegime",
 	Summary:    "Record whether a regime applies to an incident",
-	Details:    "The answer no stops the regime's deadlines, so it follows the approval rules for disclose.",
+	Details:    "The answer undecided only drafts the filings. The answer no stops the regime's deadlines, so it follows the approval rules for disclose.",
 	Permission: allow("filing.decide", Deciders|reporters),
 	Params: []Param{
 		inPath("id", "ID of the incident, or none for periodic reports"),

@@ -47,7 +47,7 @@ var rows = []struct{ text, actions string }{
 	{"Apply corrections, edit lists, decide held requests, disable actuators, and revoke API keys and gateways",
 		"correction.create correction.* list.* hold.decide actuator.* key.revoke credential.revoke join_token.revoke state.restore recovered.* restoration.* model.retry legal_order.comply"},
 	{"Work on cases, incidents and custody records, run playbooks, evals and drills, and send notices",
-		"incident.open incident.* triage.* mute.* detector.review decision.open custody.* run.* evaluation.* drill.start evidence.take notice.* alert.test contact.test peer.import"},
+		"incident.open incident.* triage.* mute.* detector.review decision.open custody.* run.* evaluation.* drill.start evidence.take notice.* alert.test contact.* peer.import"},
 	{"Send signals and changes, record an incident's times and files, and revoke peer warnings", "signal.send change.send incident.time incident.attach peer.revoke"},
 	{"Write notes, redactions and filings, confirm that a regime applies, and record a filing as sent", "filing.write filing.decide filing.sent filing.amend incident.note incident.redact"},
 	{"Finalize filings and send peer warnings*", "filing.finalize peer.send"},

@@ -24,10 +24,11 @@ var (
 var SendNotice = declare[api.NewNotice, api.Notice](Spec{
 	Route:   "POST /notices",
 	ID:      "sendNotice",
-	Summary: "Send a notice to contacts in the plan",
+	Summary: "Send a notice to contacts or email addresses",
 	Details: "Notices are delivered at least once, and in order within an incident. A contact that gets a notice about " +
 		"an incident also gets a last notice when the restrictions end. A notice to authorities remains a draft " +
-		"until a second operator approves it. In an exercise, only channels with exercise: true get the notice.",
+		"until a second operator approves it. In an exercise, only channels with exercise: true get the notice. " +
+		"Without a text, customers whom different restrictions affect get separate notices.",
 	Permission: allow("notice.send", Actors),
 	Status:     http.StatusCreated,
 })
@@ -141,6 +142,40 @@ var TestContacts = declare[api.ContactTest, api.Notice](Spec{
 	Summary:    "Send a test notice that contacts acknowledge to verify their addresses",
 	Permission: allow("contact.test", Actors),
 	Status:     http.StatusCreated,
+})
+
+var customerContactID = inPath("id", "The contact's ID, such as cc-1")
+
+var CreateCustomerContact = declare[api.NewCustomerContact, api.CustomerContact](Spec{
+	Route:      "POST /customer-contacts",
+	ID:         "createCustomerContact",
+	Summary:    "Add an email address at which a customer gets notices, without a plan",
+	Permission: allow("contact.create", Actors),
+	Status:     http.StatusCreated,
+})
+
+var ListCustomerContacts = declare[None, api.CustomerContactList](Spec{
+	Route:      "GET /customer-contacts",
+	ID:         "listCustomerContacts",
+	Summary:    "List the customers' contacts outside the plan",
+	Permission: mayReadContacts,
+	Params:     []Param{query("org", "Only the contacts of this organization")},
+})
+
+var GetCustomerContact = declare[None, api.CustomerContact](Spec{
+	Route:      "GET /customer-contacts/{id}",
+	ID:         "getCustomerContact",
+	Summary:    "Get a customer's contact, even if it was deleted",
+	Permission: mayReadContacts,
+	Params:     []Param{customerContactID},
+})
+
+var DeleteCustomerContact = declare[None, api.CustomerContact](Spec{
+	Route:      "DELETE /customer-contacts/{id}",
+	ID:         "deleteCustomerContact",
+	Summary:    "Delete a customer's contact, so that it gets no more notices",
+	Permission: allow("contact.delete", Actors),
+	Params:     []Param{customerContactID},
 })
 
 var ShowNoticeToRecipient = declare[None, Raw](Spec{

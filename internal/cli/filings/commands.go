@@ -8,13 +8,13 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/filing"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
 var (
-	listRegimes    = words.NewVerb("regime.list", "filings", "regimes")
 	writeField     = words.NewVerb("filing.write_field", "filings", "write")
 	finalizeFiling = words.NewVerb("filing.finalize", "filings", "finalize")
 	exportFiling   = words.NewVerb("filing.export", "filings", "export")
@@ -28,9 +28,10 @@ func New(t *term.Command) *cobra.Command {
 	c := &command{t}
 	list := c.listCmd()
 	cmd := term.Noun(kinds.Filing, "filings", "Draft reports to authorities and track their deadlines",
-		list, c.showCmd(), c.regimesCmd(), c.decideCmd(), c.writeCmd(), c.finalizeCmd(), c.exportCmd(), c.sentCmd(), c.amendCmd())
-	cmd.Long = `When an incident has a harm that one of your plan's regimes names, Andon drafts the required reports
-and counts their deadlines. You complete a draft, have it approved, submit it, and record that you did.
+		list, c.showCmd(), c.createCmd(), c.regimesCmd(), c.decideCmd(), c.writeCmd(), c.finalizeCmd(), c.exportCmd(), c.sentCmd(), c.amendCmd())
+	cmd.Long = `Find out whether an incident must be reported to an authority. From the incident's harm, Andon names
+the laws that could apply and their deadlines, and drafts the reports. If your plan lists a law, it does
+so automatically. You complete a draft, have it approved, submit it, and record that you did.
 Andon never sends a filing, and gives no legal advice.`
 	cmd.Example = "  andon filings --incident i-1\n  andon filings show f-1\n  andon filings finalize f-1"
 	cmd.Flags().AddFlagSet(list.Flags())
@@ -44,19 +45,34 @@ func (c *command) listCmd() *cobra.Command {
 		Example: "  andon filings list --incident i-1",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			request := ops.Call(ops.ListFilings).With("incident", incident).WithFlag("brief", c.Output != "json")
-			return term.Run(c.Command, cmd, request, c.printList)
+			return term.Run(c.Command, cmd, request, func(list *api.FilingList) error {
+				c.printList(list, incident)
+				return nil
+			})
 		},
 	}
 	cmd.Flags().StringVar(&incident, "incident", "", "list only the filings of the incident with this `ID`")
 	return cmd
 }
 
-func (c *command) printList(list *api.FilingList) error {
-	c.printTable(list)
-	if len(list.Filings) == 0 {
-		c.Printf("There are no filings. To see which harms start one: %s\n", listRegimes.With())
+func (c *command) createCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "create INCIDENT REGIME", Short: "Draft an incident's reports under a law, before you know whether it applies", Args: term.Exactly(2),
+		Long: `Draft the reports that a regime requires for an incident, and start tracking their deadlines. You need
+no plan. If the law turns out not to apply, record that with "andon filings decide".`,
+		Example: "  andon filings create i-1 eu-gdpr",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			request := ops.Send(ops.DecideRegime, api.RegimeAnswer{Answer: filing.Undecided}, args[0], args[1])
+			return term.Run(c.Command, cmd, request, func(list *api.FilingList) error {
+				if len(list.Filings) == 0 {
+					c.Printf("No report under %s is due yet. Andon drafts one when its deadline starts.\n", filing.NameLaw(args[1]))
+				}
+				c.printTable(list)
+				c.printFirstDeadline(list)
+				return nil
+			})
+		},
 	}
-	return nil
 }
 
 func (c *command) showCmd() *cobra.Command {
@@ -92,8 +108,9 @@ For periodic summaries, give none as the incident.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request := ops.Send(ops.DecideRegime, api.RegimeAnswer{Answer: args[2], Reason: reason}, args[0], args[1])
 			return term.Run(c.Command, cmd, request, func(list *api.FilingList) error {
-				c.Printf("Recorded the answer %s for %s.\n", args[2], args[1])
+				c.Printf("Recorded the answer %s for %s.\n", args[2], filing.NameLaw(args[1]))
 				c.printTable(list)
+				c.printFirstDeadline(list)
 				return nil
 			})
 		},
@@ -149,7 +166,11 @@ func (c *command) sentCmd() *cobra.Command {
 					return err
 				}
 			}
-			return term.Run(c.Command, cmd, ops.Send(ops.RecordFilingSent, receipt, args[0]), c.printState)
+			return term.Run(c.Command, cmd, ops.Send(ops.RecordFilingSent, receipt, args[0]), func(v *api.Filing) error {
+				err := c.printState(v)
+				c.printFollowUp(cmd.Context(), v)
+				return err
+			})
 		},
 	}
 	cmd.Flags().StringVar(&at, "at", "", "the `time` at which you submitted the filing (default: now)")

@@ -36,7 +36,7 @@ func describeState(v *api.Filing) string {
 func (c *command) printFiling(v *api.Filing) error {
 	c.Printf("%s: %s\n", v.ID, v.Title)
 	for _, row := range [][2]string{{"Incident", v.Incident}, {"Report", v.Regime + " " + v.Report}, {"To", v.To}, {"Owner", v.Owner}, {"Applies", v.Applicability},
-		{"State", describeState(v)}, {"Due", filing.DescribeDeadline(*v, c.Now())}, {"Counts from", v.DueFrom}, {"Replaced by", v.ReplacedBy}, {"Evidence", v.Evidence},
+		{"State", describeState(v)}, {"Due", filing.DescribeDeadline(*v, c.Now())}, {"Counts from", describeStart(v)}, {"Replaced by", v.ReplacedBy}, {"Evidence", v.Evidence},
 		{"Reference", v.Reference}, {"Receipt", v.DescribeReceipt()}, {"Source", v.Source}, {"Checked", v.Checked}, {"Warning", c.Render(term.TextOf(term.Prose(v.Trouble)))}} {
 		if row[1] != "" {
 			c.Wrapped(row[0]+strings.Repeat(" ", 13-len(row[0])), strings.Repeat(" ", 13), row[1])
@@ -87,7 +87,7 @@ func (c *command) printRegimes(list *api.RegimeList) error {
 	for _, r := range list.Regimes {
 		c.Printf("%s: %s\n  Owner: %s\n", r.Name, r.Title, cmp.Or(r.Owner, "none, because the regime is not in your plan"))
 		if len(r.Harms) > 0 {
-			c.Wrapped("  Harms: ", "    ", strings.Join(r.Harms, ", "))
+			c.Wrapped("  Harms: ", "    ", describeHarms(r.Harms))
 		}
 		if !r.InForce.IsZero() {
 			c.Printf("  For incidents since: %s\n", r.InForce.String())
@@ -95,7 +95,7 @@ func (c *command) printRegimes(list *api.RegimeList) error {
 		for _, report := range r.Reports {
 			rules := slicesx.Map(report.Due, describeRule)
 			if report.Every != "" {
-				rules = append(rules, words.Join(" until ", "every "+string(report.Every), report.Until))
+				rules = append(rules, describeRepetition(report))
 			}
 			c.Wrapped("  Report "+report.Name+": ", "    ", cmp.Or(strings.Join(rules, "; "), "no deadline"))
 		}
@@ -106,10 +106,29 @@ func (c *command) printRegimes(list *api.RegimeList) error {
 	return nil
 }
 
-func describeRule(d plan.RegimeDeadline) string {
-	text := words.Join(" if ", string(d.Within)+" from "+d.From, d.If)
-	if d.UnlessLater != "" {
-		text += " unless " + d.UnlessLater + " is later"
+// describeStart says from when a filing's deadline counts; "" if that is no time of the incident.
+func describeStart(v *api.Filing) string {
+	if v.DueFrom == "" {
+		return ""
+	}
+	return "when " + filing.DescribeStart(v.DueFrom) + " (" + v.DueFrom + ")"
+}
+
+func describeRule(rule plan.RegimeDeadline) string {
+	text := filing.DescribeRule(rule)
+	if rule.If != "" {
+		text += ", if the harm includes " + words.Spaced(rule.If)
+	}
+	if rule.UnlessLater != "" {
+		text += ", unless " + filing.DescribeStart(rule.UnlessLater) + " later"
+	}
+	return text
+}
+
+func describeRepetition(report plan.RegimeReport) string {
+	text := "every " + filing.DescribePeriod(report.Every)
+	if report.Until != "" {
+		text += " until " + filing.DescribeStart(report.Until)
 	}
 	return text
 }

@@ -12,10 +12,7 @@ import (
 	"andon/internal/ops"
 )
 
-var (
-	listContacts = words.NewVerb("contact.list", "plan", "contacts", "list")
-	testContacts = words.NewVerb("contact.test", "plan", "contacts", "test")
-)
+var testContacts = words.NewVerb("contact.test", "plan", "contacts", "test")
 
 func (c *command) contactsCmd() *cobra.Command {
 	return term.Noun(nil, "contacts", "List your plan's contacts and test that notices reach them", c.contactsListCmd(), &cobra.Command{

@@ -27,6 +27,8 @@ type command struct{ *term.Command }
 type Commands struct {
 	Notices  *cobra.Command // andon notices
 	Contacts *cobra.Command // andon plan contacts
+
+	CustomerContacts *cobra.Command // andon callers contacts
 }
 
 // New constructs the commands.
@@ -35,6 +37,8 @@ func New(t *term.Command) Commands {
 	return Commands{
 		Notices:  c.noticesCmd(),
 		Contacts: c.contactsCmd(),
+
+		CustomerContacts: c.customerContactsCmd(),
 	}
 }
 
@@ -44,7 +48,8 @@ func (c *command) noticesCmd() *cobra.Command {
 	cmd.Long = `A notice is a message about an incident. When you stop a model or restrict it during an incident,
 Andon immediately notifies staff and the owners of dependent systems. It also drafts a notice to
 affected customers for you to approve. Everyone who was notified gets a last notice when the
-restrictions end. Contacts and templates come from your plan.`
+restrictions end. You can write to any email address, to your customers' contacts, and to the
+contacts in your plan.`
 	return cmd
 }
 
@@ -64,7 +69,7 @@ func (c *command) listNotices(cmd *cobra.Command, about string, waiting bool) er
 	request := ops.Call(ops.ListNotices).With("incident", about).With("waiting", strconv.FormatBool(waiting))
 	return term.List(c.Command, cmd, request, term.Listing[api.NoticeList, api.Notice]{
 		Items:  func(list *api.NoticeList) *[]api.Notice { return &list.Notices },
-		Empty:  term.Textf("No notices found. Andon sends notices to the contacts in your plan: %s", listContacts.With()),
+		Empty:  term.Textf("No notices found. Andon drafts one when a correction affects a customer that has a contact: %s", suggestContact("NAME")),
 		Head:   []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
 		Row:    c.formatNoticeRow,
 		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},
@@ -92,6 +97,11 @@ func (c *command) printInFull(n *api.Notice) error {
 	if n.Personal != "" {
 		c.Printf("To erase the notice's text: %s\n", term.ErasePersonalData.On(n.Personal))
 	}
+	for _, d := range n.Deliveries[:min(len(n.Deliveries), maxRows)] {
+		if d.Personal != "" {
+			c.Printf("To erase the address %s: %s\n", d.Address, term.ErasePersonalData.On(d.Personal))
+		}
+	}
 	return err
 }
 
@@ -107,8 +117,11 @@ func (c *command) sendCmd() *cobra.Command {
 	var o sendOptions
 	cmd := &cobra.Command{
 		Use: "send", Short: "Send a notice with your own text or from a template", Args: cobra.NoArgs,
-		Long: `Send a notice to contacts, dependent systems or partners in your plan, or to a whole audience:
+		Long: `Send a notice to email addresses, contacts, dependent systems or partners, or to a whole audience:
 ` + strings.Join(notice.Addressable, ", ") + `.
+
+An email address reads only about restrictions on all callers and on its own organization. Name that
+with --org, unless the address is a contact's or its domain is the name of a restricted organization.
 
 Without --to, the notice goes to the staff, dependent systems, customers and named contacts that were
 already notified of the incident. Without --text, Andon fills in the audience's template. In a
@@ -117,12 +130,14 @@ second operator's approval.
 
 The subject can have up to 200 bytes and the text up to 16 KiB. Andon replaces {you} and {page} with
 each recipient's name and a link to the details. Temporary failures are retried for three days.`,
-		Example: `  andon notices send --to customers --incident i-7 --preview
+		Example: `  andon notices send --to desk@acme.example --org acme --incident i-7
+  andon notices send --to customers --incident i-7 --preview
   andon notices send --to globex-desk --incident i-7 --text "We have found the cause." --next-update 1h`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return c.sendNotice(cmd, o) },
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&o.notice.To, "to", nil, "`names` of contacts, dependent systems, partners or audiences")
+	f.StringSliceVar(&o.notice.To, "to", nil, "email addresses, or `names` of contacts, dependent systems, partners or audiences")
+	f.StringVar(&o.notice.Org, "org", "", "the `organization` that the email addresses belong to")
 	f.StringVar(&o.notice.Incident, "incident", "", "ID of the incident or correction that the notice is about")
 	f.StringVar(&o.notice.Text, "text", "", "text of the notice, or - for standard input")
 	f.StringVar(&o.notice.Subject, "subject", "", "subject line (default: the template's subject, or the first line of --text)")
@@ -160,11 +175,35 @@ func (c *command) sendNotice(cmd *cobra.Command, o sendOptions) (err error) {
 			return err
 		}
 	}
-	return term.Run(c.Command, cmd, ops.Send(ops.SendNotice, o.notice), c.printSent(shown))
+	return term.Run(c.Command, cmd, ops.Send(ops.SendNotice, o.notice), func(n *api.Notice) error {
+		return c.printAllSent(cmd.Context(), n, shown)
+	})
+}
+
+// printAllSent prints a new notice, and those that were written with it for other customers.
+func (c *command) printAllSent(ctx context.Context, first *api.Notice, shown bool) error {
+	if !shown {
+		c.Printf("%s", describeWarnings(first.Warnings))
+	}
+	printOne := c.printSent(shown)
+	if err := printOne(first); err != nil {
+		return err
+	}
+	for _, id := range first.Others {
+		n, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetNotice, id))
+		if err != nil {
+			return err
+		}
+		c.Printf("\n")
+		if err := printOne(&n); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *command) printPreview(p *api.NoticePreview) error {
-	remarks := append(p.Questions, "This is a preview. Nothing was sent.")
+	remarks := append(listQuestions(p), "This is a preview. Nothing was sent.")
 	c.Printf("%s%s\n", previewText(p), term.ProseLines(strings.Join(remarks, "\n")))
 	return nil
 }
@@ -186,7 +225,7 @@ func (c *command) confirmNew(ctx context.Context, b api.NewNotice) (string, erro
 		return "", err
 	}
 	c.Eprintf("%s", previewText(&p))
-	if !c.Confirm(question(p.Questions)) {
+	if !c.Confirm(question(listQuestions(&p))) {
 		return "", errNotSent
 	}
 	return p.Digest, nil

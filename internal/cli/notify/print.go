@@ -2,15 +2,15 @@ package notify
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
-
-var sendNotice = words.NewVerb("notice.send", "notices", "send")
 
 // maxRows is how many deliveries a notice shows as text.
 const maxRows = 50
@@ -50,8 +50,8 @@ func untold(u *api.UntoldOrgs) term.Text {
 	if u == nil {
 		return term.Text{}
 	}
-	return term.Textf("%s Andon cannot notify %s (%s of traffic), because the plan has no contact for: %s.\n", term.Warning,
-		words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
+	return term.Textf("%s Andon cannot notify %s (%s of traffic), because it has no contact for: %s.\nTo add one: %s\n", term.Warning,
+		words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")), suggestContact(u.Names[0]))
 }
 
 // troubles returns a warning for each delivery with a cause.
@@ -65,12 +65,44 @@ func troubles(all []api.NoticeDelivery) term.Text {
 		if d.Phone != "" {
 			cause += ". Call " + d.Phone
 		}
-		lines = append(lines, term.Textf("%s The notice may not reach %s by %s: %s\n", term.Warning, d.Contact, d.Channel, cause))
+		lines = append(lines, term.Textf("%s The notice may not reach %s by %s: %s\n", term.Warning, d.Recipient(), d.Channel, cause))
 	}
 	return term.JoinTexts("", lines...)
 }
 
+// describeWarnings returns the warnings about addresses whose organization is unknown.
+func describeWarnings(warnings []string) term.Text {
+	if len(warnings) == 0 {
+		return term.Text{}
+	}
+	lines := slicesx.Map(warnings, func(w string) term.Text { return term.Textf("%s %s\n", term.Warning, w) })
+	return term.Textf("%shint: To name the organization, add --org.\n", term.JoinTexts("", lines...))
+}
+
+// listQuestions returns what an operator has to consider before any notice of a preview is sent.
+func listQuestions(p *api.NoticePreview) []string {
+	questions := slices.Clone(p.Questions)
+	for _, other := range p.Others {
+		questions = slicesx.AppendUnique(questions, other.Questions...)
+	}
+	return questions
+}
+
+// previewText returns all notices of a preview.
 func previewText(p *api.NoticePreview) term.Text {
+	parts := []term.Text{describePreview(p)}
+	needsMailServer := p.NeedsMailServer
+	for _, other := range p.Others {
+		parts = append(parts, describePreview(&other))
+		needsMailServer = needsMailServer || other.NeedsMailServer
+	}
+	if needsMailServer {
+		parts = append(parts, describeMailSetup("The email will wait"))
+	}
+	return term.JoinTexts("\n", parts...)
+}
+
+func describePreview(p *api.NoticePreview) term.Text {
 	head := quoted(p.Subject, p.Text) + "\n" + words.Capital(p.Kind) + " notice "
 	text := head + audience(p.Recipients, p.Audience, p.Public)
 	if len(p.ByAudience) > 1 || p.Public && p.Recipients > 0 {
@@ -83,7 +115,7 @@ func previewText(p *api.NoticePreview) term.Text {
 		text = head + audience(p.Recipients, notice.Named, p.Public) + " (" + strings.Join(counts, ", ") + ")"
 	}
 	if len(p.Contacts) > 0 {
-		text += ": " + strings.Join(p.Contacts, ", ")
+		text += ": " + strings.Join(p.ListRecipients(), ", ")
 	}
 	if more := p.Recipients - len(p.Contacts); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
@@ -92,7 +124,7 @@ func previewText(p *api.NoticePreview) term.Text {
 	if p.Needs > 1 {
 		approval = term.Textf("A second operator must approve this notice before it is sent.\n")
 	}
-	return term.Textf("%s\n%s%s%s", term.Lines(text), untold(p.Untold), troubles(p.Trouble), approval)
+	return term.Textf("%s\n%s%s%s%s", term.Lines(text), describeWarnings(p.Warnings), untold(p.Untold), troubles(p.Trouble), approval)
 }
 
 // printSent returns what prints a notice after it was written or released: with its text, unless a question has shown that.
@@ -123,12 +155,15 @@ func (c *command) printNotice(n *api.Notice) error {
 			if d.State == notice.Answered && d.Cause != "" { // an operator recorded it; the channel is not known
 				d.Channel = "-"
 			}
-			rows = append(rows, []string{d.Contact, d.Channel, describeState(d.State), words.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
+			rows = append(rows, []string{d.Recipient(), d.Channel, describeState(d.State), words.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
 		}
 		term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 	}
 	if len(n.Deliveries) > maxRows {
 		c.Printf("Total: %s. To list every delivery: %s\n", totals(n), words.ShowNotice.On(n.ID, "-o", "json"))
+	}
+	if n.NeedsMailServer {
+		c.Printf("%s", describeMailSetup("Andon cannot send this notice yet"))
 	}
 	if n.Exercise {
 		c.Printf("This notice is part of an exercise. It goes only to channels with exercise: true, and never to the status page.\n")
@@ -149,7 +184,7 @@ func (c *command) printNotice(n *api.Notice) error {
 		c.PrintNext(words.ShowNotice.On(n.ID))
 	}
 	if !n.NextUpdate.IsZero() {
-		c.Printf("This notice promises an update by %s. To send the update: %s\n", c.Clock(n.NextUpdate), sendNotice.With("--help"))
+		c.Printf("This notice promises an update by %s. To send the update: %s\n", c.Clock(n.NextUpdate), words.SendNotice.With("--help"))
 	}
 	return nil
 }
@@ -175,7 +210,7 @@ func (c *command) printUnanswered(l *api.UnansweredList) error {
 		if x.Call {
 			state += ", PLEASE CALL"
 		}
-		rows = append(rows, []string{x.Contact, term.Dash(x.Phone), x.Notice, words.Until(x.Since, c.Now()), state, c.note(&x.NoticeDelivery)})
+		rows = append(rows, []string{x.Recipient(), term.Dash(x.Phone), x.Notice, words.Until(x.Since, c.Now()), state, c.note(&x.NoticeDelivery)})
 	}
 	term.Table(c.Stdout, rows, term.StatusColumn("STATE"))
 	if l.More > 0 {

@@ -42,12 +42,11 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
 	for _, r := range *p.rows {
 		c.Printf("%-*s  %s\n", width, r.name, r.value)
 	}
-	c.printNextDeadline(v)
 	for _, w := range v.Warnings {
 		c.PrintWarning("%s", term.Prose(w))
 	}
 	c.printBlockHints(v)
-	c.PrintStep(v.Step, v.NextStep)
+	c.printSteps(v)
 }
 
 // incidentPage collects the rows of an incident's summary.

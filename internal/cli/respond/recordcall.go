@@ -137,8 +137,6 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 	case ops.AddRedaction.Spec:
 		r.c.Printf("Added the redaction to %s. Recipients see [redacted: %s] instead. Anything already sent is unchanged.\n", v.ID, body["category"])
 		return
-	case ops.SetTime.Spec: // Deadlines count from an incident's times.
-		r.c.printNextDeadline(v)
 	case ops.SetStatus.Spec:
 		if body["to"] != string(v.Status) { // The incident had already passed this status.
 			undo = nil
@@ -327,5 +325,5 @@ func (c *command) printIncidentChange(v *api.Incident, undo term.Text) {
 	if !undo.IsEmpty() {
 		c.Printf("undo: %s\n", term.Emphasize(undo))
 	}
-	c.PrintStep(v.Step, v.NextStep)
+	c.printSteps(v)
 }

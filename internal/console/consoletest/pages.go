@@ -116,6 +116,7 @@ var Pages = []Page{
 	{"settings-keys", "/settings/keys"},
 	{"settings-key-revoke", "/settings/keys/k-1/revoke"},
 	{"settings-organizations", "/settings/organizations"},
+	{"settings-contacts", "/settings/contacts?org=acme"},
 	{"settings-operators", "/settings/operators?edit=op-1"},
 	{"settings-password", "/settings/password"},
 	{"settings-lists", "/settings/lists?name=campaign"},

@@ -19,7 +19,7 @@ func (m *maker) filings() (out []api.WaitingItem, err error) {
 			ID:      f.ID,
 			Action:  words.ShowFiling.On(f.ID),
 			Route:   ops.GetFiling.Spec.RequestLine(f.ID),
-			Says:    "Filing " + f.ID + " (" + words.Join(", ", f.Regime+" "+f.Report, f.Incident) + ")",
+			Says:    "Filing " + f.ID + " (" + words.Join(", ", f.Report+" report under "+f.Law, f.Incident) + ")",
 			Details: "Recipient: " + f.To + ".",
 		}
 		switch {

@@ -15,7 +15,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 	held, heldErr := read(m, ops.Call(ops.ListNotices).WithFlag("waiting", true))
 	open, openErr := read(m, ops.Call(ops.ListUnanswered).WithFlag("call", true))
 	err = cmp.Or(heldErr, openErr)
-	if held.Paused != "" && m.current.Plan != nil && len(m.current.Plan.Contacts) > 0 {
+	if held.Paused != "" && m.hasContacts() {
 		out = append(out, api.WaitingItem{
 			Kind:   "notice",
 			Late:   true,
@@ -48,7 +48,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 			ID:     x.Notice,
 			Late:   true,
 			Yours:  m.acts(),
-			Says:   "Notice " + x.Notice + " has not reached " + x.Contact + ", and the plan has no phone number for them",
+			Says:   "Notice " + x.Notice + " has not reached " + x.Recipient() + ", and Andon has no phone number for them",
 			Action: words.AcknowledgeNotice.On(x.Notice, x.Contact),
 			Route:  ops.AnswerNotice.Spec.RequestLine(x.Notice),
 		}
@@ -81,4 +81,13 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 		})
 	}
 	return out, err
+}
+
+// hasContacts reports whether Andon has anyone to send notices to.
+func (m *maker) hasContacts() bool {
+	if m.current.Plan != nil && len(m.current.Plan.Contacts) > 0 {
+		return true
+	}
+	customers, _ := read(m, ops.Call(ops.ListCustomerContacts)) // A reader who may not list them cannot resume notices either.
+	return len(customers.Contacts) > 0
 }

@@ -8,7 +8,7 @@ import (
 // All has every kind. Kinds that share a prefix are shown in this order.
 var All = []*Kind{
 	Correction, EmergencyCorrection, Approval, Review, Incident, Decision, Evidence, Signal,
-	GatewaySignal, TriageCase, Mute, Report, Appeal, Notice, Filing, Bundle,
+	GatewaySignal, TriageCase, Mute, Report, Appeal, Notice, CustomerContact, Filing, Bundle,
 	LegalOrder, Custody, Run, Drill, Eval, Restoration, APIKey, Concern,
 	Task, Operator, APIToken, LoginSession, JoinToken, Request,
 }
@@ -122,6 +122,14 @@ var Notice = &Kind{
 	Get:     ops.GetNotice.Spec,
 	Command: words.ShowNotice,
 	Page:    "/notices/{id}",
+}
+
+var CustomerContact = &Kind{
+	Prefix:  "cc-",
+	Name:    "customer contact",
+	Get:     ops.GetCustomerContact.Spec,
+	Command: words.ShowCustomerContact,
+	Page:    "/settings/contacts#{id}",
 }
 
 var Filing = &Kind{

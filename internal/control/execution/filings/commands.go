@@ -41,21 +41,27 @@ const (
 )
 
 func (c *Service) decideRegime(cl *core.Call, in api.RegimeAnswer) (api.FilingList, error) {
-	if in.Answer != filing.Yes && in.Answer != filing.No {
+	if in.Answer != filing.Yes && in.Answer != filing.No && in.Answer != filing.Undecided {
 		return api.FilingList{}, api.BadField("answer",
 			strconv.Quote(api.Short(in.Answer))+" does not say whether the regime applies.", filing.Yes, filing.No)
 	}
-	if err := api.ReasonGiven(in.Reason); err != nil {
+	if err := api.ReasonGiven(in.Reason); err != nil && (in.Answer != filing.Undecided || in.Reason != "") {
 		return api.FilingList{}, err
 	}
 	c.catchUp()
 	id := cl.R.PathValue("id")
 	name := cl.R.PathValue("name")
 	var err error
-	if in.Answer == filing.Yes {
+	if in.Answer != filing.No {
 		_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 			x, err := draftDecision(s, cl.Op, id, name, in)
-			return makeDrafts(x), err
+			if err != nil {
+				return nil, err
+			}
+			if earlier := s.FilingsOf(id).FindDecision(name).Answer; in.Answer == filing.Undecided && earlier != "" {
+				return nil, checkNotRuledOut(x, earlier)
+			}
+			return makeDrafts(x), nil
 		})
 	} else {
 		err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
@@ -66,7 +72,7 @@ func (c *Service) decideRegime(cl *core.Call, in api.RegimeAnswer) (api.FilingLi
 				Subject:  x.Incident + " " + name,
 				What:     x,
 				Reason:   in.Reason,
-				Says:     "decide that " + name + " requires no report (incident: " + x.Incident + ")",
+				Says:     "decide that " + filing.NameLaw(name) + " requires no report (incident: " + x.Incident + ")",
 			}, err
 		})
 	}
@@ -97,6 +103,16 @@ func draftDecision(s *state.State, op *state.Operator, incidentID, name string, 
 		return x, api.BadField("name", "The reports of "+name+" are periodic and belong to no incident. To start them, add the regime to your plan.")
 	}
 	return filing.Decided{Ref: filing.Ref{Incident: g.ID}, Regime: r, Answer: in.Answer, Reason: in.Reason, Harms: g.ListHarms()}, nil
+}
+
+// checkNotRuledOut refuses to draft filings under a regime that was ruled out.
+func checkNotRuledOut(x filing.Decided, answer string) error {
+	if answer != filing.No {
+		return nil
+	}
+	p := api.NewProblem("out_of_order", "Your team has decided that "+filing.NameLaw(x.Regime.Name)+" requires no report, so no filing was drafted.")
+	p.Hint = "To reverse that decision: " + words.Command("filings", "decide", x.Incident, x.Regime.Name, filing.Yes)
+	return p
 }
 
 func doRuleOut(s *state.State, _ *state.Operator, x filing.Decided, _ time.Time) ([]core.Draft, error) {

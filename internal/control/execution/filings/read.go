@@ -81,7 +81,11 @@ func (c *Service) listFilings(cl *core.Call) (api.FilingList, error) {
 	for i := range all {
 		all[i].Approval = approvals[all[i].ID]
 	}
-	return api.FilingList{Filings: all}, nil
+	list := api.FilingList{Filings: all}
+	if q.Get("waiting") != "true" {
+		c.addPossible(&list, cl.Op, q.Get("incident"))
+	}
+	return list, nil
 }
 
 // findFilings returns the filings of one incident, or of all, without their fields.

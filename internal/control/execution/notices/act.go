@@ -146,7 +146,7 @@ func (c *Service) answerNotice(cl *core.Call, b api.NoticeAnswer) (api.Notice, e
 	for i := range all {
 		s := &all[i]
 		names = append(names, s.Contact)
-		if s.Contact != b.Contact {
+		if s.Contact != b.Contact && !isAddressOf(s, b.Contact) {
 			continue
 		}
 		p := s.Best().Place
@@ -169,6 +169,11 @@ func (c *Service) answerNotice(cl *core.Call, b api.NoticeAnswer) (api.Notice, e
 			words.QuoteInput(b.Contact)+" is not a recipient of notice "+n.ID+".", names[:min(len(names), maxListed)]...).WithNear(b.Contact)
 	}
 	return c.showNotice(cl, n.ID)
+}
+
+// isAddressOf reports whether a text is the email address of a recipient outside the plan.
+func isAddressOf(s *delivery.Status, text string) bool {
+	return notice.IsAddressee(s.Contact) && text != "" && strings.EqualFold(s.Channels[0].Address, text)
 }
 
 // find returns the delivery that a token names; n is nil if there is none.

@@ -4,17 +4,20 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/plan"
 )
 
-// directory has the contacts of the plan in force, with their addresses. It never changes.
+// directory has the contacts of the plan in force and those of customers, with their addresses. It never changes.
 type directory struct {
 	plan      *plan.Plan // nil: none is in force
 	version   int
@@ -23,6 +26,10 @@ type directory struct {
 	addresses map[string][]string
 	audiences map[string]string
 	orgs      map[string][]string // by contact, including those of its dependants
+
+	changes   int                   // of the customers' contacts
+	customers []*addressee          // that get notices, oldest first
+	addressed map[string]*addressee // all contacts outside the plan, by name
 }
 
 // directories keeps the latest directory.
@@ -31,33 +38,102 @@ type directories struct {
 	latest *directory
 }
 
-// directory returns the contacts of the plan in force. The caller must not hold mu.
+// directory returns the current contacts. The caller must not hold mu.
 func (c *Service) directory() (*directory, error) {
 	c.plans.mu.Lock()
 	defer c.plans.mu.Unlock()
 	d := core.Read(c.Core, func(s *state.State) *directory {
-		return &directory{plan: core.Planned(s), version: s.Plan.Version(), erasures: len(s.Restored.Erased), contacts: map[string]*plan.Contact{}, orgs: map[string][]string{}}
+		return &directory{
+			plan:     core.Planned(s),
+			version:  s.Plan.Version(),
+			erasures: len(s.Restored.Erased) + len(s.Witness.Erased),
+			changes:  s.Notices.Customers.Changes,
+		}
 	})
-	if was := c.plans.latest; was != nil && was.version == d.version && was.erasures == d.erasures {
+	was := c.plans.latest
+	if was != nil && was.version == d.version && was.erasures == d.erasures && was.changes == d.changes {
 		return was, nil
 	}
-	if d.plan != nil {
-		var err error
-		if d.addresses, err = c.readAddresses(d.version); err != nil {
-			return nil, err
-		}
-		d.plan, d.audiences = d.plan.WithAddresses(d.addresses), d.plan.Audiences()
-		for i, k := range d.plan.Contacts {
-			d.contacts[k.Name], d.orgs[k.Name] = &d.plan.Contacts[i], slices.Clip(k.Orgs)
-		}
-		for _, x := range d.plan.Dependants {
-			for _, name := range x.Contacts {
-				d.orgs[name] = append(d.orgs[name], x.Orgs...)
-			}
-		}
+	d.contacts = map[string]*plan.Contact{}
+	d.audiences = map[string]string{}
+	d.orgs = map[string][]string{}
+	if err := c.addPlannedContacts(d); err != nil {
+		return nil, err
+	}
+	if err := c.addCustomerContacts(d, was); err != nil {
+		return nil, err
 	}
 	c.plans.latest = d
 	return d, nil
+}
+
+func (c *Service) addPlannedContacts(d *directory) (err error) {
+	if d.plan == nil {
+		return nil
+	}
+	d.addresses, err = c.readAddresses(d.version)
+	if err != nil {
+		return err
+	}
+	d.audiences = d.plan.Audiences()
+	d.plan = d.plan.WithAddresses(d.addresses)
+	for i, k := range d.plan.Contacts {
+		d.contacts[k.Name] = &d.plan.Contacts[i]
+		d.orgs[k.Name] = slices.Clip(k.Orgs)
+	}
+	for _, x := range d.plan.Dependants {
+		for _, name := range x.Contacts {
+			d.orgs[name] = append(d.orgs[name], x.Orgs...)
+		}
+	}
+	return nil
+}
+
+// addCustomerContacts adds the contacts outside the plan. earlier is the previous directory, or nil.
+func (c *Service) addCustomerContacts(d, earlier *directory) error {
+	var all []*addressee
+	c.View(func(s *state.State) {
+		for _, k := range s.Notices.Customers.All() {
+			all = append(all, &addressee{Addressee: k.Addressee, removed: isRemoved(s, k.Commitment)})
+		}
+	})
+	d.addressed = map[string]*addressee{}
+	for _, a := range all {
+		name := a.Name()
+		d.addressed[name] = a
+		if a.removed {
+			continue
+		}
+		if earlier != nil && earlier.addressed[name] != nil {
+			a.email = earlier.addressed[name].email
+		} else if err := c.readEmail(a); err != nil {
+			return err
+		}
+		a.removed = d.findPlanned(a.email, a.Org) != "" // The plan's contact takes its place.
+		if !a.removed {
+			d.customers = append(d.customers, a)
+			d.audiences[name] = notice.Customers
+			d.orgs[name] = []string{a.Org}
+		}
+	}
+	return nil
+}
+
+// findPlanned returns the plan's contact that an email address stands for, or "". A contact outside the company and
+// its customers always counts, so that its notices need the same approvals under either name. org may be "".
+func (d *directory) findPlanned(email, org string) (name string) {
+	if d.plan == nil {
+		return ""
+	}
+	hasEmail := func(ch plan.Channel) bool { return ch.Kind == channel.Email && strings.EqualFold(ch.Address, email) }
+	for _, k := range d.plan.Contacts {
+		audience := d.audiences[k.Name]
+		fits := org == "" || notice.Outside(audience) || slices.Contains(d.orgs[k.Name], org)
+		if fits && slices.ContainsFunc(k.Channels, hasEmail) && notice.Stricter(d.audiences[name], audience) != d.audiences[name] {
+			name = k.Name
+		}
+	}
+	return name
 }
 
 // addresses returns the addresses in a version of the plan; nil if they were erased.
@@ -91,6 +167,9 @@ func (c *Service) readAddresses(version int) (map[string][]string, error) {
 }
 
 func (d *directory) channels(contact string) []thread.Channel {
+	if a := d.addressed[contact]; a != nil {
+		return a.listChannels()
+	}
 	return thread.ChannelsOf(d.contacts[contact], d.version)
 }
 

@@ -46,6 +46,7 @@ type sign struct {
 	closed                                     bool
 	applied                                    int // corrections that a gateway applies
 	timeline                                   int
+	contacts                                   int // changes of the customers' contacts, and erasures
 }
 
 // run writes what is due until the control plane stops.
@@ -128,7 +129,7 @@ func (c *Service) roots(s *state.State) map[string]bool {
 			roots[rootOf(s, n.Thread)] = true
 		}
 	}
-	if p := core.Planned(s); p == nil || len(p.Contacts) == 0 {
+	if p := core.Planned(s); (p == nil || len(p.Contacts) == 0) && s.Notices.Customers.Changes == 0 {
 		return roots
 	}
 	w := &c.watch
@@ -149,6 +150,7 @@ func (c *Service) roots(s *state.State) map[string]bool {
 func (c *Service) signOf(s *state.State, root string, records int) sign {
 	corrections, threads := members(s, root)
 	x := sign{corrections: len(corrections), records: records, plans: s.Plan.Version()}
+	x.contacts = s.Notices.Customers.Changes + len(s.Witness.Erased)
 	for _, name := range threads {
 		for _, n := range s.Notices.Of(name) {
 			if x.notices++; n.Waits() {
@@ -249,8 +251,8 @@ func (c *Service) draftDue(t *topic, m *thread.Message, releaseAt time.Time) (*d
 
 // same reports whether a held notice is this draft, even if an earlier release worded it differently.
 func (d *draft) same(n *notice.Notice, about ...[]*thread.Restriction) bool {
-	return n.Situation == d.Situation && n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero() &&
-		thread.MatchesStored(n.Text, d.Text, slices.Concat(about...))
+	return n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero() &&
+		thread.SaysTheSame(&n.Written, &d.Written, slices.Concat(about...))
 }
 
 // whyOutdated returns why a held notice is no longer due.

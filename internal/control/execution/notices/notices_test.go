@@ -310,7 +310,7 @@ func TestAReviewNamesAnOrgWithoutAContact(t *testing.T) {
 	w := newWorld(t)
 	w.do(201, "POST /corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["large"],"orgs":["acme","initech"]},"reason":"r"}`, nil)
 	w.lift("c-1")
-	w.says("/after-actions/c-1", "without a contact in the plan: acme.")
+	w.says("/after-actions/c-1", "without a contact: acme.")
 }
 
 func TestWhoGotOnlyAnOwnTextGetsNoListOfRestrictions(t *testing.T) {
@@ -323,7 +323,7 @@ func TestWhoGotOnlyAnOwnTextGetsNoListOfRestrictions(t *testing.T) {
 	if m := w.hears("press", "first", "last"); strings.Contains(m.Subject+m.Text, "large") || strings.Contains(m.Text, "maintenance") || !strings.Contains(m.Text, "no longer apply") {
 		t.Error(m.Subject, m.Text)
 	}
-	if m := w.hears("globex-desk", "first", "last"); !strings.Contains(m.Text, "- large") {
+	if m := w.hears("globex-desk", "first", "last"); !strings.Contains(m.Text, "We had stopped large.") {
 		t.Error(m.Text)
 	}
 }
@@ -333,11 +333,11 @@ func TestTheStatusPageGetsAnUpdateWhileAnotherCorrectionStands(t *testing.T) {
 	w.do(201, "POST /incidents", `{"title":"doses","severity":"SEV-3"}`, nil)
 	w.pull(`,"incident":"i-1"`)
 	w.do(201, "POST /corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"internal","incident":"i-1"}`, nil)
-	const toPublic, over = `{"to":["public"],"incident":"i-1"}`, "No longer applies: large: the model is stopped"
+	const toPublic, over = `{"to":["public"],"incident":"i-1"}`, "We had stopped large."
 	w.send(toPublic)
 	w.lift("c-1")
 	held := w.held("public")
-	if held.Kind != "update" || !strings.Contains(held.Text, over) || !strings.Contains(held.Text, "access is blocked") {
+	if held.Kind != "update" || !strings.Contains(held.Text, over) || !strings.Contains(held.Text, "We have blocked certain customers.") {
 		t.Errorf("%+v", held)
 	}
 	w.says("/overview", held.ID+" to the status page needs approval")

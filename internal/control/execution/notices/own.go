@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,8 +16,10 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/plan"
 )
 
@@ -40,131 +41,36 @@ const (
 	nextMark = "{next update}"
 )
 
-// addressees are the recipients of a notice.
-type addressees struct {
-	parties []thread.Party
-	public  bool
-}
-
-// resolve returns whom names mean. Without names these are all who were told, except outside audiences.
-func (t *topic) resolve(names []string) (to addressees, err error) {
-	open := map[string][]*thread.Heard{}
-	for _, h := range t.told.Open() {
-		open[h.Contact] = append(open[h.Contact], h)
+// draftEach returns the notices for some recipients. A template gives one for each group that other restrictions
+// affect, so that no customer reads about another.
+func (c *Service) draftEach(t *topic, b *api.NewNotice, to addressees) (drafts []*draft, err error) {
+	groups := []addressees{to}
+	if b.Text == "" {
+		groups = t.splitByRestrictions(to)
 	}
-	seen := map[string]bool{"": true}
-	add := func(p thread.Party) {
-		if seen[p.Contact] {
-			return
+	for _, group := range groups {
+		d, err := c.draftOwn(t, b, group)
+		if err != nil {
+			return nil, err
 		}
-		seen[p.Contact], p.Thread = true, t.Thread
-		for _, h := range open[p.Contact] { // it stays in the threads that it has
-			p.Thread = h.Thread
-			to.parties = append(to.parties, p)
-		}
-		if len(open[p.Contact]) == 0 {
-			to.parties = append(to.parties, p)
-		}
+		drafts = append(drafts, d)
 	}
-	for _, name := range names {
-		contacts, known := t.contactsNamed(name)
-		if !known && !slices.Contains(notice.Addressable, name) {
-			return to, t.unknownName(name)
-		}
-		for _, contact := range contacts {
-			add(thread.Party{Contact: contact, Audience: t.dir.audiences[contact]})
-		}
-		if !known {
-			to.public = to.public || name == notice.Public
-			for _, p := range t.audience(name) {
-				add(p)
-			}
-		}
-	}
-	for _, h := range t.told.Open() {
-		if len(names) == 0 && !notice.Outside(h.Audience) {
-			add(h.Party)
-		}
-	}
-	if len(to.parties) == 0 && !to.public {
-		p := api.NewProblem("invalid_field", "The notice has no recipients. Name contacts from the plan, or an audience that has contacts.")
-		p.Field, p.Hint = "to", "The customers audience includes only contacts whose organization is affected. To see all contacts: andon plan contacts list"
-		if slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return r.Unapplied && !r.Ended }) {
-			p.Hint = "A correction affects nobody while no gateway applies it, as in observe mode. To see why none does: andon status"
-		}
-		return to, p
-	}
-	return to, nil
-}
-
-// contactsNamed returns the contacts that the name of a contact, a dependant or a partner means.
-func (t *topic) contactsNamed(name string) (contacts []string, known bool) {
-	if t.dir.contacts[name] != nil {
-		return []string{name}, true
-	}
-	if d := t.Plan.Dependant(name); d != nil {
-		return d.Contacts, true
-	}
-	if p := t.Plan.Partner(name); p != nil {
-		return p.Contacts, true
-	}
-	return nil, false
-}
-
-func (t *topic) unknownName(name string) error {
-	names := slices.Concat(slices.Sorted(maps.Keys(t.dir.contacts)), notice.Addressable)
-	p := api.NewProblem("invalid_field", words.QuoteInput(name)+" is not an audience, and the active plan has no contact, dependent system or partner with that name.")
-	if near := plan.Near(name, names); near != "" {
-		p.Detail += " Did you mean " + words.QuoteInput(near) + "?"
-	}
-	p.Field, p.Allowed, p.Hint = "to", names[max(0, len(names)-maxListed):], "andon plan contacts list"
-	return p
-}
-
-// audience returns the members of an audience: those who were told, and those whom the restrictions
-// affect. Without restrictions in force to choose by, and before any message, these are all of the plan.
-func (t *topic) audience(name string) (out []thread.Party) {
-	for _, h := range t.told.Open() {
-		if h.Audience == name {
-			out = append(out, h.Party)
-		}
-	}
-	if t.Thread != "" && !notice.Outside(name) && (len(t.Restrictions) > 0 || name == notice.Staff) {
-		if out = append(out, t.Affected(name)...); len(out) == 0 { // all is over: those who were told then
-			for _, key := range slices.SortedFunc(maps.Keys(t.told), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
-				if h := t.told[key]; h.Audience == name {
-					out = append(out, thread.Party{Contact: h.Contact, Audience: name})
-				}
-			}
-		}
-		return out
-	}
-	for _, contact := range slices.Sorted(maps.Keys(t.dir.contacts)) {
-		if t.dir.audiences[contact] == name {
-			out = append(out, thread.Party{Contact: contact, Audience: name, Orgs: t.dir.orgs[contact], Follows: name == notice.Customers})
-		}
-	}
-	return out
+	return drafts, nil
 }
 
 // draftOwn returns a notice that waits for the operators whom its audience needs.
 func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, error) {
 	audience, kind := "", notice.Update
-	all := slices.Clone(to.parties)
-	if to.public {
-		all = append(all, thread.Party{Audience: notice.Public, Thread: t.Thread})
-	}
+	all := t.listReaders(to)
 	for _, p := range all {
 		if h := t.told[[2]string{p.Contact, p.Thread}]; h == nil || h.Over() {
 			kind = notice.First
 		}
 		audience = notice.Stricter(audience, p.Audience)
 	}
-	about := t.Concerning(all)
+	about := t.listRestrictionsFor(all)
 	for i := range all {
-		if p := &all[i]; len(p.Orgs) == 0 && (p.Audience == notice.Customers || p.Audience == notice.Dependants) {
-			p.Orgs = t.dir.orgs[p.Contact]
-		}
+		all[i].Orgs = t.listOrgs(all[i])
 	}
 	about = t.Offered(about, all...)
 	if t.Thread != "" && t.Closed && !slices.ContainsFunc(about, func(r *thread.Restriction) bool { return !r.Ended }) {
@@ -174,7 +80,11 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 	if err != nil {
 		return nil, err
 	}
-	if d.To, d.Public, d.Needs = b.To[:min(len(b.To), maxNamed)], to.public, 1; audience == notice.Authorities {
+	t.attachAddresses(d)
+	d.To = hideEmails(b.To[:min(len(b.To), maxNamed)])
+	d.Public = to.public
+	d.Needs = 1
+	if audience == notice.Authorities {
 		d.Needs = 2
 	}
 	next := ""
@@ -210,8 +120,12 @@ func checkNew(b *api.NewNotice) error {
 	switch in := time.Duration(b.NextUpdateIn); {
 	case len(b.To) > 2*plan.MaxEntries:
 		return api.BadField("to", fmt.Sprintf("The notice names %d recipients, but the limit is %d. Use an audience such as customers instead.", len(b.To), 2*plan.MaxEntries))
+	case slicesx.Count(b.To, isEmail) > notice.MaxAddresses:
+		return api.BadField("to", fmt.Sprintf("A notice can name at most %d email addresses. Add contacts for your customers, and send it to the audience customers.", notice.MaxAddresses))
 	case len(b.To) == 0 && b.Incident == "" && b.Replaces == "":
-		return api.BadField("to", "The notice needs recipients. Name contacts from the plan, or an audience.", notice.Addressable...)
+		return api.BadField("to", "The notice needs recipients. Name an email address, a contact or an audience.", notice.Addressable...)
+	case b.Org != "" && !slices.ContainsFunc(b.To, isEmail):
+		return api.BadField("org", "An organization says whose email address the notice goes to, so name an address too.")
 	case strings.TrimSpace(b.Text) == "" && (b.Incident == "" || b.Text != ""):
 		return api.BadField("text", "The notice needs text. Write your own, or name an incident so that Andon can fill in a template.")
 	case b.Kind != "" && !slices.Contains(notice.Kinds, b.Kind):
@@ -227,6 +141,9 @@ func checkNew(b *api.NewNotice) error {
 		if !slices.Contains(notice.FieldNames, name) {
 			return api.BadField("redact", words.QuoteInput(name)+" is not a field of notice templates, so it cannot be redacted.", notice.FieldNames...).WithNear(name)
 		}
+	}
+	if b.Org != "" {
+		return checkOrg(b.Org)
 	}
 	return nil
 }
@@ -246,8 +163,13 @@ func (c *Service) threadFor(cl *core.Call, id string) (string, error) {
 	})
 }
 
-// compose calls use with the notice that a request describes, while no other notice can be written.
-func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use func(t *topic, d *draft, digest string) error) error {
+// namesCustomers reports whether a recipient's restrictions depend on what gateways have recorded.
+func namesCustomers(name string) bool {
+	return name == notice.Customers || isEmail(name) || notice.IsAddressee(name) || strings.HasPrefix(name, kinds.CustomerContact.Prefix)
+}
+
+// compose calls use with the notices that a request describes, while no other notice can be written.
+func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use func(t *topic, drafts []*draft, digest string) error) error {
 	if err := cmp.Or(c.configured(), checkNew(b)); err != nil {
 		return err
 	}
@@ -256,7 +178,7 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 	if b.Replaces != "" {
 		old, root, err = c.findReplaced(cl, b)
 	}
-	if err == nil && slices.Contains(b.To, notice.Customers) {
+	if err == nil && slices.ContainsFunc(b.To, namesCustomers) {
 		err = c.askNow(cl.R.Context(), root, b.Digest == "" || preview)
 	}
 	if err != nil {
@@ -274,38 +196,59 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 	if err != nil {
 		return err
 	}
-	d, err := c.draftRequested(t, b, old)
+	drafts, err := c.draftRequested(t, b, old)
 	if err != nil {
 		return err
 	}
 	c.Priority.Yield(cl.R.Context())
-	if err := c.checkTrue(t, b, d); err != nil {
-		return err
+	digest := digestDrafts(drafts)
+	for _, d := range drafts {
+		if err := c.checkTrue(t, b, d); err != nil {
+			return err
+		}
+		if b.NextUpdateIn > 0 {
+			d.promiseUpdate(c.Cfg.Now().Add(time.Duration(b.NextUpdateIn)))
+		}
 	}
-	h := sha256.New()
-	fmt.Fprintln(h, d.Subject, d.Text, d.Public, d.Kind)
-	for _, r := range d.to {
-		fmt.Fprintln(h, r.Contact)
-	}
-	if b.NextUpdateIn > 0 {
-		d.NextUpdate = c.Cfg.Now().UTC().Add(time.Duration(b.NextUpdateIn) + time.Minute - 1).Truncate(time.Minute)
-		fill := strings.NewReplacer(nextMark, thread.Clock(d.NextUpdate))
-		d.Subject, d.Text = fill.Replace(d.Subject), fill.Replace(d.Text)
-		d.Shown.Promise = thread.PromisePrefix + thread.Clock(d.NextUpdate)
-	}
-	return use(t, d, hex.EncodeToString(h.Sum(nil)[:16]))
+	return use(t, drafts, digest)
 }
 
-// draftRequested returns the notice that a request describes. old is the draft that it replaces, or nil.
-func (c *Service) draftRequested(t *topic, b *api.NewNotice, old *notice.Notice) (*draft, error) {
-	if old != nil {
-		return c.draftReplacement(t, *b, old)
+// digestDrafts identifies the texts and the recipients that a preview shows.
+func digestDrafts(drafts []*draft) string {
+	h := sha256.New()
+	for _, d := range drafts {
+		fmt.Fprintln(h, d.Subject, d.Text, d.Public, d.Kind)
+		for _, r := range d.to {
+			if notice.IsAddressee(r.Contact) { // A new address gets its name only when the notice is written.
+				fmt.Fprintln(h, r.Channels[0].Address, r.Orgs)
+			} else {
+				fmt.Fprintln(h, r.Contact)
+			}
+		}
 	}
-	to, err := t.resolve(b.To)
+	return hex.EncodeToString(h.Sum(nil)[:16])
+}
+
+// promiseUpdate fills in the time of the next update, rounded up to a minute.
+func (d *draft) promiseUpdate(by time.Time) {
+	d.NextUpdate = by.UTC().Add(time.Minute - 1).Truncate(time.Minute)
+	fill := strings.NewReplacer(nextMark, thread.Clock(d.NextUpdate))
+	d.Subject = fill.Replace(d.Subject)
+	d.Text = fill.Replace(d.Text)
+	d.Shown.Promise = thread.PromisePrefix + thread.Clock(d.NextUpdate)
+}
+
+// draftRequested returns the notices that a request describes. old is the draft that it replaces, or nil.
+func (c *Service) draftRequested(t *topic, b *api.NewNotice, old *notice.Notice) ([]*draft, error) {
+	if old != nil {
+		d, err := c.draftReplacement(t, *b, old)
+		return []*draft{d}, err
+	}
+	to, err := t.resolve(b.To, b.Org)
 	if err != nil {
 		return nil, err
 	}
-	return c.draftOwn(t, b, to)
+	return c.draftEach(t, b, to)
 }
 
 // stillInForce returns the corrections that have not ended, although the draft is the last message about them.
@@ -318,13 +261,16 @@ func (t *topic) stillInForce(d *draft) (ids []string) {
 	return ids
 }
 
-// checkTrue refuses an operator's notice that would announce an end that has not come, or link to a
-// page that does not exist.
+// checkTrue refuses an operator's notice that would announce an end that has not come, reveal a confidential
+// incident, or link to a page that does not exist.
 func (c *Service) checkTrue(t *topic, b *api.NewNotice, d *draft) error {
 	if ids := t.stillInForce(d); len(ids) > 0 && b.Text == "" {
 		p := api.NewProblem("invalid_field", "The notice would say that the restrictions have ended, but these corrections are still active: "+strings.Join(ids, ", ")+".")
 		p.Field, p.Hint = "kind", "Wait for Andon to write the last notice when the corrections end, or write your own text."
 		return p
+	}
+	if err := t.checkConfidential(d); err != nil && b.Text == "" {
+		return err
 	}
 	name := "text"
 	if strings.Contains(b.Subject, notice.PageMark) {
@@ -341,73 +287,105 @@ func (c *Service) checkTrue(t *topic, b *api.NewNotice, d *draft) error {
 }
 
 func (c *Service) sendNotice(cl *core.Call, b api.NewNotice) (api.Notice, error) {
-	id := ""
-	err := c.compose(cl, &b, false, func(_ *topic, d *draft, digest string) error {
+	var written []*draft
+	var warnings []string
+	err := c.compose(cl, &b, false, func(t *topic, drafts []*draft, digest string) error {
 		if b.Digest != "" && b.Digest != digest {
 			return api.NewProblem("changed_since", "The notice was not sent because its text or recipients changed after the preview. Preview the notice again.")
 		}
-		d.Agreed = !b.Hold
-		d.typed = b.Text != "" || b.Subject != ""
-		err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d})
-		id = d.ID
-		return err
+		for _, d := range drafts {
+			d.Agreed = !b.Hold
+			d.typed = b.Text != "" || b.Subject != ""
+			if b.Text == "" {
+				warnings = append(warnings, t.warnOfUnknownCustomers(d)...)
+			}
+		}
+		written = drafts
+		return c.publish(cl.R.Context(), cl.Op.ID, drafts)
 	})
 	if err != nil {
 		return api.Notice{}, err
 	}
-	return c.showNotice(cl, id)
+	v, err := c.showNotice(cl, written[0].ID)
+	v.Warnings = warnings
+	for _, d := range written[1:] {
+		v.Others = append(v.Others, d.ID)
+	}
+	return v, err
 }
 
 func (c *Service) previewNotice(cl *core.Call, b api.NewNotice) (api.NoticePreview, error) {
 	var v api.NoticePreview
-	err := c.compose(cl, &b, true, func(t *topic, d *draft, digest string) error {
-		v = api.NoticePreview{
-			Kind:       d.Kind,
-			Audience:   d.Audience,
-			Public:     d.Public,
-			Exercise:   d.Exercise,
-			Recipients: d.Count,
-			ByAudience: map[string]int{},
-			Needs:      d.Needs,
-			Questions:  questions(&d.Written),
-			Digest:     digest,
-		}
-		v.Subject, v.Text = c.shown(&d.Written, d.to)
-		if ids := t.stillInForce(d); len(ids) > 0 {
-			v.Questions = append(v.Questions, "These corrections are still active: "+strings.Join(ids, ", ")+". Are you sure that the recipients need no notice when they end?")
-		}
-		for _, r := range d.to {
-			v.ByAudience[r.Audience]++
-			if len(v.Contacts) < maxListed {
-				v.Contacts = append(v.Contacts, r.Contact)
+	err := c.compose(cl, &b, true, func(t *topic, drafts []*draft, digest string) error {
+		previews := slicesx.Map(drafts, func(d *draft) api.NoticePreview {
+			p := c.previewDraft(t, d)
+			p.Digest = digest
+			if b.Text == "" {
+				p.Warnings = t.warnOfUnknownCustomers(d)
 			}
-			for _, ch := range r.Channels {
-				x := api.NoticeDelivery{
-					Contact:  r.Contact,
-					Audience: r.Audience,
-					Channel:  ch.Kind,
-					State:    notice.Failed,
-					Cause:    c.trouble(r.Contact, &ch),
-				}
-				if d.Exercise && !ch.Exercise {
-					x.State = notice.Held
-					x.Cause = "the notice is part of an exercise, and this channel does not have exercise: true in the plan"
-				}
-				if x.Cause != "" && len(v.Trouble) < maxListed {
-					x.Phone = t.dir.phone(r.Contact)
-					v.Trouble = append(v.Trouble, x)
-				}
-			}
-		}
+			return p
+		})
+		v = previews[0]
+		v.Others = previews[1:]
 		if slices.Contains(b.To, notice.Customers) {
 			v.Untold = c.records.untold(t.dir, thread.IDs(t.Restrictions))
 		}
 		return nil
 	})
-	if err != nil {
-		return api.NoticePreview{}, err
+	return v, err
+}
+
+func (c *Service) previewDraft(t *topic, d *draft) api.NoticePreview {
+	v := api.NoticePreview{
+		Kind:       d.Kind,
+		Audience:   d.Audience,
+		Public:     d.Public,
+		Exercise:   d.Exercise,
+		Recipients: d.Count,
+		ByAudience: map[string]int{},
+		Addresses:  map[string]string{},
+		Needs:      d.Needs,
+		Questions:  questions(&d.Written),
 	}
-	return v, nil
+	v.Subject, v.Text = c.shown(&d.Written, d.to)
+	if ids := t.stillInForce(d); len(ids) > 0 {
+		v.Questions = append(v.Questions, "These corrections are still active: "+strings.Join(ids, ", ")+". Are you sure that the recipients need no notice when they end?")
+	}
+	for i, r := range d.to {
+		v.ByAudience[r.Audience]++
+		if i < maxListed {
+			v.Contacts = append(v.Contacts, r.Contact)
+		}
+		if i < maxListed && notice.IsAddressee(r.Contact) {
+			v.Addresses[r.Contact] = r.Channels[0].Address
+		}
+		if !d.Exercise && c.awaitsMailServer(d.Kind, &r) {
+			v.NeedsMailServer = true
+		} else {
+			v.Trouble = append(v.Trouble, c.listTroubles(t, d, &r)...)
+		}
+	}
+	v.Trouble = v.Trouble[:min(len(v.Trouble), maxListed)]
+	return v
+}
+
+// listTroubles returns the channels on which a draft would probably not reach a recipient.
+func (c *Service) listTroubles(t *topic, d *draft, r *thread.Recipient) (troubles []api.NoticeDelivery) {
+	for _, ch := range r.Channels {
+		x := api.NoticeDelivery{Contact: r.Contact, Audience: r.Audience, Channel: ch.Kind, State: notice.Failed, Cause: c.trouble(r.Contact, &ch)}
+		if d.Exercise && !ch.Exercise {
+			x.State = notice.Held
+			x.Cause = "the notice is part of an exercise, and this channel does not have exercise: true in the plan"
+		}
+		if ch.Personal != "" {
+			x.Address = ch.Address
+		}
+		if x.Cause != "" {
+			x.Phone = t.dir.phone(r.Contact)
+			troubles = append(troubles, x)
+		}
+	}
+	return troubles
 }
 
 // questions returns what an operator has to consider before a notice is released.

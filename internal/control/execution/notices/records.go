@@ -175,7 +175,7 @@ func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs
 	return v
 }
 
-// NoContact returns the orgs without a contact in the plan that corrections name, or whose calls
+// NoContact returns the orgs without a contact that corrections name, or whose calls
 // gateways have reported as affected since the control plane started. The caller holds no lock.
 func (c *Service) NoContact(corrections []*correction.Correction) []string {
 	if c.outbox == nil {

@@ -38,7 +38,7 @@ func selectRedactions(all redact.Set, to []thread.Recipient) (set redact.Set) {
 		switch {
 		case r.Audience == notice.Authorities || r.Audience == notice.Peers:
 			return all
-		case r.Audience == notice.Partners && set == nil:
+		case (r.Audience == notice.Partners || notice.IsAddressee(r.Contact) && len(r.Orgs) == 0) && set == nil:
 			set = all.For("")
 		}
 	}

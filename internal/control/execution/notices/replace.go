@@ -13,7 +13,7 @@ import (
 
 // findReplaced returns the draft that a new notice replaces, and the root of its thread.
 func (c *Service) findReplaced(cl *core.Call, b *api.NewNotice) (old *notice.Notice, root string, err error) {
-	if len(b.To) > 0 || b.Incident != "" || b.Kind != "" {
+	if len(b.To) > 0 || b.Org != "" || b.Incident != "" || b.Kind != "" {
 		return nil, "", api.BadField("replaces", "A notice that replaces a draft keeps the draft's recipients, incident and kind. Remove those fields.")
 	}
 	if old, err = c.seen(cl, b.Replaces); err != nil {
@@ -47,6 +47,11 @@ func (c *Service) draftReplacement(t *topic, b api.NewNotice, old *notice.Notice
 	recipients, err := c.outbox.Status(old)
 	if err != nil {
 		return nil, err
+	}
+	if old.Thread == "" { // The topic has only the addresses of a thread.
+		if err := c.readAddressees(t, old); err != nil {
+			return nil, err
+		}
 	}
 	to := addressees{public: old.Public}
 	for i := range recipients {

@@ -107,6 +107,8 @@ func (c *Service) settle(ctx context.Context) error {
 func (c *Service) target(contact string, ch *thread.Channel) (channel.Target, *channel.Failure) {
 	to := channel.Target{Kind: ch.Kind, Address: ch.Address, Secret: c.Cfg.Notices.Secrets[ch.Secret]}
 	switch {
+	case c.isRemovedChannel(ch):
+		return to, channel.Unusable("the contact was deleted, or its address was erased")
 	case ch.Secret != "" && to.Secret == "":
 		return to, channel.Unusable("control.notices.secrets has no secret named %s", ch.Secret)
 	case ch.Secret == "" && ch.Kind == channel.Webhook:
@@ -133,6 +135,7 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 		n := a.Notice
 		to, unusable := c.target(a.To.Contact, &a.To.Channels[a.Channel])
 		if unusable != nil {
+			unusable.Permanent = !c.awaitsMailServer(n.Kind, a.To)
 			err = unusable
 			return
 		}
@@ -152,6 +155,16 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 	return err
 }
 
+// awaitsMailServer reports whether a customer's notice stays queued until a mail server is configured. It fails at once
+// if the customer has another channel to try.
+func (c *Service) awaitsMailServer(kind string, to *thread.Recipient) bool {
+	if kind == notice.Test || to.Audience != notice.Customers || len(to.Channels) != 1 {
+		return false
+	}
+	ch := &to.Channels[0]
+	return ch.Kind == channel.Email && c.sender.Mail == nil && ch.Address != "" && !c.isRemovedChannel(ch)
+}
+
 // resolveTest resolves the alert that an answered test has opened. It tries once: an alert that stays
 // open does no harm.
 func (c *Service) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
@@ -166,7 +179,7 @@ func (c *Service) filled(n *notice.Written, to *thread.Party) (subject, text str
 	if strings.Contains(n.Subject+n.Text, notice.PageMark) {
 		page = c.page(n, to)
 	}
-	return notice.Fill(n.Subject, to.Contact, page), notice.Fill(n.Text, to.Contact, page)
+	return notice.Fill(n.Subject, to.Greeting(), page), notice.Fill(n.Text, to.Greeting(), page)
 }
 
 // page returns the address of the page with the details for a recipient; "" if there is none.

@@ -1,4 +1,4 @@
-// Package notices tells the contacts of the plan about incidents: it writes the messages that are
+// Package notices tells the contacts of the plan and of customers about incidents: it writes the messages that are
 // due, takes those of operators and playbooks, and hands what is released to the outbox. Package
 // notice/thread has the rules, and package delivery the guarantees of sending.
 //
@@ -71,7 +71,7 @@ func (c *Service) Open() (err error) {
 			return fmt.Errorf("control.notices.smtp.%w", err)
 		}
 	}
-	c.outbox, err = delivery.Open(delivery.Config{Files: store.Sub(c.Cfg.Store, folder), Now: c.Cfg.Now, Addresses: c.addresses, Send: c.send,
+	c.outbox, err = delivery.Open(delivery.Config{Files: store.Sub(c.Cfg.Store, folder), Now: c.Cfg.Now, Addresses: c.addresses, Personal: c.readAddress, Send: c.send,
 		Unsaved: func(err error) {
 			c.complain("cannot save delivery results, so some notices will be sent again after a restart", err)
 		}})
@@ -103,7 +103,7 @@ func (c *Service) configured() error {
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: slices.Concat(c.composeRoutes(), c.viewRoutes(), c.actionRoutes(), c.contactRoutes()),
+		Routes: slices.Concat(c.composeRoutes(), c.viewRoutes(), c.actionRoutes(), c.contactRoutes(), c.customerRoutes()),
 		Jobs:   []core.Job{{Name: "notices", Run: c.run}, {Name: "results of notices", Run: c.runResults}, {Name: "audiences of notices", Run: c.runRecords}},
 	}
 }

@@ -94,7 +94,7 @@ func (c *Service) writeStep(ctx context.Context, r *playbook.Run, step *playbook
 			return nil // the answer of the gateways causes another round
 		}
 	}
-	all, err := t.resolve(step.Notice.To)
+	all, err := t.resolve(step.Notice.To, "")
 	if err != nil {
 		return err
 	}
@@ -115,16 +115,19 @@ func (c *Service) writeStep(ctx context.Context, r *playbook.Run, step *playbook
 		if !ok {
 			continue
 		}
-		d, err := c.draftOwn(t, &api.NewNotice{To: step.Notice.To, Text: step.Notice.Text}, to)
+		own, err := c.draftEach(t, &api.NewNotice{To: step.Notice.To, Text: step.Notice.Text}, to)
 		if err != nil {
 			return err
 		}
-		if d.Run, d.Step = r.ID, step.Name; held == "" && !step.Confirm {
-			d.Needs = 0
-		} else if held == notice.Customers && r.Playbook.Release == playbook.ReleaseAuto && !step.Confirm && !t.Confidential {
-			d.ReleaseAt = c.Cfg.Now().UTC().Round(0).Add(thread.AutoReleaseAfter)
+		for _, d := range own {
+			d.Run, d.Step = r.ID, step.Name
+			if held == "" && !step.Confirm {
+				d.Needs = 0
+			} else if held == notice.Customers && r.Playbook.Release == playbook.ReleaseAuto && !step.Confirm && !t.Confidential {
+				d.ReleaseAt = c.Cfg.Now().UTC().Round(0).Add(thread.AutoReleaseAfter)
+			}
 		}
-		drafts = append(drafts, d)
+		drafts = append(drafts, own...)
 	}
 	return c.publish(ctx, core.System, drafts)
 }

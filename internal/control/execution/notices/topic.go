@@ -35,6 +35,12 @@ type topic struct {
 	threads []string         // its own name, and those that were merged into it
 	notices []*notice.Notice // in the order of writing
 	told    thread.Told
+
+	namedOrgs []string // the customers that its corrections name
+
+	addresses      []*addressee // that its notices have named directly, followed by those of the notice that is being written
+	knownAddresses int          // how many of them are in the ledger
+	lastAddress    int          // the highest number that any such address has
 }
 
 // rootOf returns the thread that an incident, a correction or a run belongs to now.
@@ -94,7 +100,11 @@ func (c *Service) topic(root string) (*topic, error) {
 	t := &topic{Situation: thread.Situation{Thread: root, Plan: dir.plan}, dir: dir}
 	c.View(func(s *state.State) {
 		c.readTopic(s, t)
+		t.lastAddress = s.Notices.Customers.Addresses
 	})
+	if err := c.readAddressees(t, t.notices...); err != nil {
+		return nil, err
+	}
 	for _, r := range t.Restrictions {
 		if plain := r.Correction; !r.Ended {
 			plain.Mode = ""
@@ -112,7 +122,11 @@ func (c *Service) topic(root string) (*topic, error) {
 		}
 		c.records.inform(r)
 	}
-	return t, c.hear(t)
+	if err := c.hear(t); err != nil {
+		return nil, err
+	}
+	t.setCustomers()
+	return t, nil
 }
 
 func (c *Service) readTopic(s *state.State, t *topic) {
@@ -139,6 +153,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 			x.Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
 			x.Unapplied = !t.Exercise && !c.fleet.IsApplied(r)
 			t.Restrictions = append(t.Restrictions, x)
+			t.namedOrgs = slicesx.AppendUnique(t.namedOrgs, listNamedOrgs(s, r, in)...)
 			fresh = fresh || !r.EndRecorded() && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
 		}
 	}
@@ -168,7 +183,8 @@ func appliedSince(r *state.Record, entry uint64) bool {
 }
 
 func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restriction {
-	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.EndRecorded(), With: r.With, Foreign: foreign}
+	x := core.NewRestriction(s, r)
+	x.Foreign = foreign
 	if slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "staged" }) {
 		back := s.Restorations.Of(r.ID)
 		x.Withdrawn = len(r.Returned) == 0 || back != nil && back.State == recovery.Tightened
@@ -182,12 +198,6 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 		x.ExpiresAt = time.Time{}
 		for i := len(r.History) - 1; i > 0 && r.History[i].Action == "extended"; i-- { // nothing that readers are told
 			x.Changed = r.History[i-1].At
-		}
-	}
-	x.TakenOut = len(s.AppliedTo(r).Users) - len(r.Scope.Users)
-	for _, name := range r.Scope.Lists {
-		if l := s.Lists[name]; l != nil {
-			x.Listed = append(x.Listed, l.Dimension)
 		}
 	}
 	keys := &state.State{Keys: map[string]*state.KeyRecord{}} // what Reaches reads, for use without mu

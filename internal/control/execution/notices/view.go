@@ -66,7 +66,7 @@ func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text
 	}
 	you := "all"
 	if len(to) > 0 {
-		you = to[0].Contact
+		you = to[0].Greeting()
 	}
 	const page = "(link to the recipient's page)"
 	return notice.Fill(n.Subject, you, page), notice.Fill(n.Text, you, page)
@@ -92,6 +92,13 @@ func (c *Service) trouble(contact string, ch *thread.Channel) string {
 	return ""
 }
 
+func (c *Service) isErased(commitment string) bool {
+	return core.Read(c.Core, func(s *state.State) bool {
+		_, erased := s.Witness.Erased[commitment]
+		return erased
+	})
+}
+
 // status returns the deliveries of a notice; none if its recipients are lost.
 func (c *Service) status(n *notice.Notice) ([]delivery.Status, error) {
 	all, err := c.outbox.Status(n)
@@ -115,10 +122,14 @@ func (c *Service) Silent(n *notice.Notice) (contacts []string) {
 	return contacts
 }
 
-func viewDelivery(s *delivery.Status, r delivery.Result, dir *directory) api.NoticeDelivery {
+func (c *Service) viewDelivery(s *delivery.Status, r delivery.Result, dir *directory) api.NoticeDelivery {
 	v := api.NoticeDelivery{Contact: s.Contact, Audience: s.Audience, Channel: s.Channels[r.Channel].Kind, State: r.State, Cause: r.Cause, At: r.At, Tries: r.Tries, Next: r.Next}
 	if s.Best().State != notice.Answered {
 		v.Phone = dir.phone(s.Contact)
+	}
+	if ch := &s.Channels[r.Channel]; ch.Personal != "" && !c.isErased(ch.Personal) {
+		v.Address = ch.Address
+		v.Personal = ch.Personal
 	}
 	return v
 }
@@ -186,13 +197,16 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 			if r.State == "" {
 				continue
 			}
-			x := viewDelivery(&all[i], r, dir)
+			x := c.viewDelivery(&all[i], r, dir)
 			if x.State == notice.Answered {
 				x.Cause = recorded[x.Contact]
 			} else if x.Cause == "" && n.Waits() {
 				x.Cause = c.trouble(x.Contact, &all[i].Channels[r.Channel])
 			} else if x.State == notice.Queued && paused != "" {
 				x.Cause = "notices are paused because " + paused
+			}
+			if (x.State == notice.Queued || n.Waits()) && c.awaitsMailServer(n.Kind, all[i].Recipient) {
+				v.NeedsMailServer = true
 			}
 			v.Deliveries = append(v.Deliveries, x)
 		}
@@ -328,7 +342,10 @@ func (c *Service) unanswered(newest []*notice.Notice, now time.Time, onlyCalls b
 			if latest[key] = true; superseded || best.State == notice.Answered || best.State == notice.Held || n.Kind == notice.Last && s.Reached() {
 				continue
 			}
-			x := api.Unanswered{NoticeDelivery: viewDelivery(s, best, dir), Notice: n.ID, Incident: n.Incident, Since: n.ReleasedAt}
+			if c.isRemovedChannel(&s.Channels[best.Channel]) {
+				continue
+			}
+			x := api.Unanswered{NoticeDelivery: c.viewDelivery(s, best, dir), Notice: n.ID, Incident: n.Incident, Since: n.ReleasedAt}
 			if best.State == notice.Queued && x.Cause == "" { // not tried yet, such as behind an earlier notice
 				x.Cause = strings.TrimSuffix("not delivered yet; "+c.trouble(s.Contact, &s.Channels[best.Channel]), "; ")
 			}

@@ -94,6 +94,12 @@ contacts:
 `
 
 func newWorld(t *testing.T) *world {
+	w := newWorldWithoutPlan(t)
+	w.apply()
+	return w
+}
+
+func newWorldWithoutPlan(t *testing.T) *world {
 	t.Parallel()
 	w := &world{T: t, dir: t.TempDir(), got: map[string][]channel.Message{}, status: map[string]int{}}
 	w.hooks = httptest.NewServer(http.HandlerFunc(w.receive))
@@ -113,7 +119,6 @@ func newWorld(t *testing.T) *world {
 	t.Cleanup(w.stop)
 	w.token, _, err = w.c.EnsureOperator("ann")
 	must(t, err)
-	w.apply()
 	return w
 }
 

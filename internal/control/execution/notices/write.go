@@ -51,6 +51,8 @@ type draft struct {
 	unlisted bool           // see thread.Message
 	typed    bool           // an operator wrote its subject or its text
 	replaces *notice.Notice // the earlier draft that is withdrawn when this one is written
+
+	personal map[string][]byte // sealed values by commitment
 }
 
 // publish stores the recipients of drafts, writes them after the other events, and queues what is
@@ -93,12 +95,8 @@ func (c *Service) newDraft(t *topic, audience, kind string, parties []thread.Par
 			}
 			before = &statuses[h.Notice.ID][h.Index]
 		}
-		d.to = append(d.to, thread.Recipient{Party: p, Channels: route(t.dir.channels(p.Contact), before, t.Exercise)})
-		if len(p.Orgs) > 0 {
-			d.Orgs = append(d.Orgs, p.Orgs...)
-		} else if p.Audience == notice.Customers || p.Audience == notice.Dependants {
-			d.Orgs = append(d.Orgs, t.dir.orgs[p.Contact]...)
-		}
+		d.to = append(d.to, thread.Recipient{Party: p, Channels: route(t.listChannels(p.Contact), before, t.Exercise)})
+		d.Orgs = append(d.Orgs, t.listOrgs(p)...)
 	}
 	d.Models, d.Orgs = slicesx.Union(d.Models), slicesx.Union(d.Orgs)
 	d.address()

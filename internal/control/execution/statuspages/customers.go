@@ -55,7 +55,7 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 					if x := &page.Restrictions[i]; x.State != "ended" && !x.Suspended {
 						x.Instead = strings.Join(slices.DeleteFunc(slices.Clone(instead[cor.ID]), func(model string) bool { return withholds(&cor, org, model) }), ", ")
 						if withholdsVersion(&cor, org) {
-							x.What = words.Capital(thread.WithheldPin(&cor))
+							x.What += " " + thread.VersionWithheld
 						}
 					}
 				}
@@ -104,6 +104,9 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 			if !reaches && !effect.CanFollowToOrg(&r.Correction, page.Org) { // the org was excepted
 				x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
 			}
+			told := core.NewRestriction(s, r)
+			told.Ended = x.State == "ended"
+			x.What = thread.Headline(told)
 			if x.State != "ended" && fleet.EndMoves(s, r) {
 				x.Until = time.Time{}
 			}
@@ -156,10 +159,10 @@ func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 	return ids
 }
 
-// restriction says no more about a correction than a refusal does.
+// restriction says no more about a correction than a refusal does. It leaves What to the caller.
 func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) statuspage.Restriction {
 	status := r.Status(now, org)
-	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.ScopeForOrg(), Reason: r.PublicReason,
+	x := statuspage.Restriction{ID: r.ID, Scope: r.ScopeForOrg(), Reason: r.PublicReason,
 		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: status.EndsAt, State: r.StateAt(now)}
 	x.From = timex.Later(x.From, r.StartsAt)
 	if r.Except != nil || r.Share > 0 && r.Share < 1 {

@@ -42,6 +42,9 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 		return api.Incident{}, err
 	}
 	setStep(&v.IncidentRow, c.skipEmptySearch(cl, id, v.Step))
+	for _, add := range c.AddSteps {
+		add(cl, &v)
+	}
 	v.Warnings = append(warnings, v.Warnings...)
 	return v, nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
@@ -25,6 +26,9 @@ type Service struct {
 	Inbox     *Inbox
 	Files     *blob.Store // attachments of incidents; nil: disabled
 	Filing    sync.Mutex  // held while an attachment is added or deleted; taken before Command
+
+	// AddSteps has the functions with which other services add their steps to an incident. They are called without locks.
+	AddSteps []func(*core.Call, *api.Incident)
 }
 
 // New returns the service.

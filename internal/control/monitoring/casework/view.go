@@ -64,9 +64,6 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	}
 	v := api.Incident{IncidentRow: rowOf(s, op, in, early), Harm: in.Harm, Roles: slices.Clone(in.Roles), Hypotheses: slices.Clone(in.Hypotheses),
 		Tasks: slices.Clone(in.Tasks), Decisions: in.Decisions, Merged: seen(in.Merged), Splits: seen(in.Splits), Next: incident.Next[in.Status]}
-	if in.MergedInto == "" {
-		v.NextFiling = s.FilingsOf(in.ID).FindNext(c.RecordTime(s))
-	}
 	v.Redactions = listRedactions(b, r, in)
 	if in.Marking != nil {
 		v.Need = in.Marking.Need

@@ -6,11 +6,16 @@ import (
 	"andon/internal/control/state"
 )
 
-// retainedNotices returns the texts that operators have typed into notices. Their retention period starts when
+// retainedNotices returns the texts and email addresses that operators have typed into notices. Their retention period starts when
 // the notice was released or its incident was closed, whichever is later.
 func retainedNotices(s *state.State, yield func(*Retained) bool) bool {
 	for _, n := range s.Notices.All() {
-		x := Retained{Class: "incidents", item: n.ID, what: "text of a notice", since: n.WrittenAt, values: Left(s, n.Commitment),
+		values, what := []string{n.Commitment}, "text of a notice"
+		for _, a := range n.Addressees {
+			values = append(values, a.Commitment)
+			what = "text and addresses of a notice"
+		}
+		x := Retained{Class: "incidents", item: n.ID, what: what, since: n.WrittenAt, values: Left(s, values...),
 			incident: cmp.Or(n.Incident, s.Book().IncidentOf(n.Thread))}
 		if len(x.values) == 0 {
 			continue
@@ -21,7 +26,25 @@ func retainedNotices(s *state.State, yield func(*Retained) bool) bool {
 		if ended(s, &x); n.Waits() || s.Notices.Unsettled[n.ID] != nil {
 			x.open, x.openIn = "notice "+n.ID+" has not been delivered yet", ""
 		}
+		if len(n.Addressees) > 0 && s.Notices.Open[n.Thread] && x.open == "" {
+			x.open = "the recipients of notice " + n.ID + " have not had their last notice yet"
+		}
 		if !yield(&x) {
+			return false
+		}
+	}
+	return retainedContacts(s, yield)
+}
+
+// retainedContacts returns the addresses of customers' contacts. Their retention period starts when the contact is deleted.
+func retainedContacts(s *state.State, yield func(*Retained) bool) bool {
+	for _, k := range s.Notices.Customers.All() {
+		x := Retained{Class: "accounts", item: k.ID, what: "address of a customer's contact", since: k.DeletedAt, values: Left(s, k.Commitment)}
+		if k.DeletedAt.IsZero() {
+			x.since = k.CreatedAt
+			x.open = "contact " + k.ID + " is in use"
+		}
+		if len(x.values) > 0 && !yield(&x) {
 			return false
 		}
 	}

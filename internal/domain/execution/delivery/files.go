@@ -85,6 +85,13 @@ func (o *Outbox) recipients(digest string) (all []thread.Recipient, err error) {
 	for i := range all {
 		for j := range all[i].Channels {
 			c := &all[i].Channels[j]
+			if c.Personal != "" {
+				c.Address, err = o.cfg.Personal(c.Personal)
+				if err != nil {
+					return nil, err
+				}
+				continue
+			}
 			if _, known := plans[c.Plan]; !known {
 				if plans[c.Plan], err = o.cfg.Addresses(c.Plan); err != nil {
 					return nil, err

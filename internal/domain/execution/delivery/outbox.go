@@ -34,6 +34,8 @@ type Config struct {
 
 	// Addresses returns the addresses in a version of the plan, by contact; nil if they were erased.
 	Addresses func(version int) (map[string][]string, error)
+	// Personal returns an address outside the plan by its commitment; "" if it was erased.
+	Personal func(commitment string) (string, error)
 	// Send makes one attempt, and returns when ctx ends. See channel.Failure for its errors.
 	Send func(ctx context.Context, a *Attempt) error
 	// Unsaved is told when a result cannot be written. It must not call the Outbox.

@@ -120,10 +120,9 @@ func (g *Group) FindMissing(listed []plan.Regime, listedAt time.Time, recentHarm
 		}
 	}
 	for _, r := range listed {
-		inForce := slices.ContainsFunc(g.Family, func(in *incident.Incident) bool { return !in.OpenedAt.Before(r.InForce.Time) })
 		if g.ID == NoIncident {
 			regimes = append(regimes, r)
-		} else if inForce && g.FindDecision(r.Name).Answer == "" && slicesx.Overlap(r.Harms, append(g.listSuggestingHarms(), recentHarms...)) {
+		} else if g.isInForce(&r) && g.FindDecision(r.Name).Answer == "" && slicesx.Overlap(r.Harms, append(g.listSuggestingHarms(), recentHarms...)) {
 			regimes, events = append(regimes, r), append(events, Decided{Ref: Ref{Incident: g.ID}, Regime: r, Answer: Undecided})
 		}
 	}

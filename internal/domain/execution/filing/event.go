@@ -60,7 +60,7 @@ func (Decided) Type() string { return "filing.decided" }
 
 func (x Decided) Text() string {
 	verb := map[string]string{Undecided: " may apply", Yes: " applies", No: " does not apply"}[x.Answer]
-	return words.Join(": ", "the reporting regime "+x.Regime.Name+verb, x.Reason)
+	return words.Join(": ", "the duty to report under "+NameLaw(x.Regime.Name)+verb, x.Reason)
 }
 
 func (x Decided) Fold(b *Book, incidents *incident.Book, _ incident.Meta) (func(), error) {
@@ -97,7 +97,9 @@ func (x Opened) Text() string {
 }
 
 // Describe names the report and its regime.
-func (x Opened) Describe() string { return "the " + x.Report + " report under " + x.Regime.Name }
+func (x Opened) Describe() string {
+	return "the " + x.Report + " report under " + NameLaw(x.Regime.Name)
+}
 
 func (x Opened) Fold(b *Book, incidents *incident.Book, m incident.Meta) (func(), error) {
 	if x.ID != b.NextID(0) {

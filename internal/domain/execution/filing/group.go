@@ -180,7 +180,7 @@ func (g *Group) FindReceipt(f *Filing) (found *incident.Attachment) {
 // View returns a filing without its fields.
 func (g *Group) View(f *Filing, now time.Time) api.Filing {
 	due := g.computeDeadline(f)
-	v := api.Filing{ID: f.ID, Regime: f.Regime.Name, Title: f.Regime.Title, Source: f.Regime.Source, Checked: f.Regime.Checked.String(),
+	v := api.Filing{ID: f.ID, Regime: f.Regime.Name, Law: NameLaw(f.Regime.Name), Title: f.Regime.Title, Source: f.Regime.Source, Checked: f.Regime.Checked.String(),
 		Report: f.Report, To: f.findReport().To, Owner: f.Regime.Owner, Applicability: cmp.Or(g.FindDecision(f.Regime.Name).Answer, Undecided),
 		State: api.FilingDraft, Exercise: g.isExercise(), DueAt: due.At, DueFrom: due.From, Provisional: due.Provisional,
 		SentAt: f.Receipt.At, Reference: f.Receipt.Reference, Attachment: f.Receipt.Attachment, Amends: f.Amends}

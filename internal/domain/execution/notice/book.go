@@ -26,6 +26,8 @@ type Book struct {
 	Promised  map[string]*Notice // with a NextUpdate that no later message has kept
 	Open      map[string]bool    // threads in which a contact may still lack the last message
 
+	Customers CustomerBook
+
 	Verified map[string][]Answer     // by contact: the last answer to a test for each address
 	Paged    map[string][]string     // by triage case: the contacts that got a page
 	Steps    map[[2]string][]*Notice // by run and step of a playbook
@@ -57,6 +59,7 @@ func (b *Book) NextID(ahead int) string {
 // Restored records that the ledger comes from a backup, as of an entry.
 func (b *Book) Restored(entry uint64) {
 	b.numbers.Reserve(len(b.list))
+	b.Customers.numbers.Reserve(len(b.Customers.list))
 	b.Paused, b.restored = true, entry
 }
 
@@ -129,6 +132,7 @@ func (e *Written) fold(b *Book, m incident.Meta) (func(), error) {
 		}
 		n := &Notice{Written: *e, WrittenAt: m.At, WrittenBy: m.Actor}
 		b.list, b.byID[n.ID], b.Waiting[n.ID] = append(b.list, n), n, n
+		b.Customers.Addresses += len(n.Addressees)
 		if n.Thread != "" {
 			b.byThread[n.Thread] = append(b.byThread[n.Thread], n)
 		}

@@ -29,6 +29,7 @@ var bodies = map[string]func() Event{
 	"notice.withdrawn": func() Event { return new(Withdrawal) }, "notice.answered": func() Event { return new(Acknowledged) },
 	"notice.bounced": func() Event { return new(Bounced) }, "notice.settled": func() Event { return new(Settled) },
 	"notice.resumed": func() Event { return new(Resumed) }, "notice.unverified": func() Event { return new(Unverified) },
+	"notice.contact_added": func() Event { return new(ContactAdded) }, "notice.contact_deleted": func() Event { return new(ContactDeleted) },
 }
 
 // Types returns the types of the entries that a Book folds.
@@ -80,6 +81,8 @@ type Written struct {
 	Orgs        []string `json:"orgs,omitempty"`        // of these contacts
 	Models      []string `json:"models,omitempty"`      // that it speaks of
 	Corrections []string `json:"corrections,omitempty"` // that it speaks of
+
+	Addressees []Addressee `json:"addressees,omitempty"` // the email addresses that this notice is the first of its thread to name
 
 	Needs     int       `json:"needs,omitzero"`      // operators who have to release it, 0 to 2
 	Agreed    bool      `json:"agreed,omitzero"`     // its author is the first of them

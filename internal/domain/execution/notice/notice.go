@@ -9,7 +9,7 @@
 //   - A notice of an exercise is never published.
 //   - A template reads the documented fields and can call nothing.
 //
-// The ledger holds no addresses. Package notice/thread says which messages are due, and package
+// Entries hold no addresses, only commitments to them. Package notice/thread says which messages are due, and package
 // delivery sends them.
 package notice
 

@@ -7,6 +7,9 @@ import "time"
 type Shown struct {
 	Lines []Line `json:"lines,omitempty"`
 
+	// Sentences means that the text has sentences in place of the lines, which then only identify what was said.
+	Sentences bool `json:"sentences,omitzero"`
+
 	HasEnd  bool      `json:"has_end,omitzero"`  // the text says until when the restrictions apply
 	Until   time.Time `json:"until,omitzero"`    // zero with HasEnd: until further notice
 	Instead List      `json:"instead,omitempty"` // the fallback models that the text names

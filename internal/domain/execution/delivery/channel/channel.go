@@ -108,7 +108,7 @@ func (s *Sender) Cannot(to Target) *Failure {
 	case to.Kind == Phone:
 		return Unusable("Andon cannot make phone calls, so call the contact yourself")
 	case to.Kind == Email && s.Mail == nil:
-		return Unusable("no mail server is configured in control.notices.smtp")
+		return Unusable("no mail server is configured; set server and from under control.notices.smtp in andon.yaml, and restart Andon")
 	case to.Kind == Email:
 		return nil
 	}

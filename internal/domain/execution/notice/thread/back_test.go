@@ -14,7 +14,7 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 	s := newStory(t)
 	r := s.stop("large", "globex")
 	r.Instead, r.Returned = []string{"small"}, []correction.Clause{{Scope: correction.Scope{Orgs: []string{"globex"}}}}
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) > 0 || !strings.Contains(f.What[0], "(previously: the model is stopped). The restriction is suspended") || strings.Contains(f.What[0], "access") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) > 0 || !strings.Contains(f.What[0], "We had stopped large for your organization. We are lifting this restriction in stages. It is suspended") || strings.Contains(f.What[0], "access") {
 		t.Errorf("%+v", f)
 	}
 	r.Returned[0].Scope.Orgs = []string{"acme"}
@@ -37,7 +37,7 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 		return s.texts()
 	}
 	all := open(correction.Scope{Orgs: []string{"acme"}})
-	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "suspended for your requests": 1, "selected": 0, "Fallback model": 0, `said: "large: the model is stopped"`: 1})
+	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "suspended for your requests": 1, "selected": 0, "Fallback model": 0})
 	if text := all["initech-desk"]; text != "" {
 		t.Error("the stage changes nothing for initech:", text)
 	}
@@ -46,7 +46,7 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 	if all = open(correction.Scope{Orgs: []string{"initech"}}); len(all) != 2 { // and ann; nothing changes for the others
 		t.Errorf("%q", all)
 	}
-	s.counts(all["initech-desk"], map[string]int{"is suspended": 1, markChanged: 1})
+	s.counts(all["initech-desk"], map[string]int{"is suspended": 1, "Changed:": 1})
 
 	r.Returned, r.Withdrawn, r.Changed = r.Returned[:1], true, s.now()
 	if all = s.texts(); all["acme-desk"] != "" {
@@ -72,7 +72,7 @@ func TestATightenedRestorationIsNotSaidToGoOn(t *testing.T) {
 }
 
 func TestTheEndOfRestrictionsDoesNotEndTheIncident(t *testing.T) {
-	for _, audience := range []string{notice.Staff, notice.Public, notice.Customers} {
+	for _, audience := range []string{notice.Staff, notice.Public} {
 		for since, want := range map[string]bool{"12:00": true, "": false} {
 			subject, _ := Write(nil, audience, notice.Last, &notice.Fields{Incident: "i-2", Since: since})
 			if strings.Contains(subject, "restrictions") != want || !strings.Contains(subject, "incident") {
@@ -126,8 +126,8 @@ func TestReadersWithDifferentTimesGetDifferentLastMessages(t *testing.T) {
 			"globex": {Periods: []effect.Period{{From: r.AppliedAt, Until: stage}, {From: again, Until: r.Changed}}}}[org]
 	}
 	all := s.texts()
-	s.counts(all["acme-desk"], map[string]int{"as of " + Clock(stage): 1, Clock(r.Changed): 0})
-	s.counts(all["initech-desk"], map[string]int{partOfTheTime: 1, "as of": 0})
+	s.counts(all["acme-desk"], map[string]int{"Until: " + Clock(stage): 1, Clock(r.Changed): 0})
+	s.counts(all["initech-desk"], map[string]int{partOfTheTime: 1, "Until:": 0})
 	s.counts(all["globex-desk"], map[string]int{Clock(stage): 1, Clock(again): 1, Clock(r.Changed): 1})
 	s.counts(all["ann"], map[string]int{"as of " + Clock(r.Changed): 1})
 }
@@ -160,6 +160,6 @@ func TestALiftedStopIsNotSaidToEndOneThatIsRestoredInStages(t *testing.T) {
 	s.lift(lifted)
 	stays.Returned, stays.Changed = []correction.Clause{{Scope: correction.Scope{Orgs: []string{"acme"}}}}, s.now()
 	all := s.texts()
-	s.counts(all["initech-desk"], map[string]int{"No longer applies": 1, "but another restriction": 1})
-	s.counts(all["acme-desk"], map[string]int{"No longer applies": 1, "but another restriction": 0})
+	s.counts(all["initech-desk"], map[string]int{"no longer applies": 1, "but another restriction": 1})
+	s.counts(all["acme-desk"], map[string]int{"You have access again.": 1, "but another restriction": 0})
 }

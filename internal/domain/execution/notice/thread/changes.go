@@ -6,7 +6,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
-	"andon/internal/lib/slicesx"
 )
 
 // Marks of the lines of an update.
@@ -54,7 +53,7 @@ func (x *item) was(earlier *notice.Shown) []string {
 // None of about has ended.
 func (s *Situation) differs(before *notice.Notice, audience string, about []*Restriction) bool {
 	earlier := shownBy(before, about)
-	return len(s.Fields(audience, notice.Update, about, before).Changes) > 0 ||
+	return len(s.listFields(audience, about, before).Changes) > 0 ||
 		slices.ContainsFunc(items(audience, about), func(x item) bool { return x.mark(before, earlier) != "" })
 }
 
@@ -86,26 +85,47 @@ func (s *Situation) omits(before *notice.Notice, about []*Restriction) bool {
 }
 
 // changes lists what has changed since an earlier message and has no line to mark: restrictions that no
-// longer apply, the end and the fallback. The last two are compared only if that message shows them.
-func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fields, before *notice.Notice) (out []string) {
+// longer apply, the end and the fallback.
+func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fields, before *notice.Notice, inSentences bool) (out []string) {
 	if before == nil {
 		return nil
 	}
-	for _, r := range s.Restrictions {
-		if !slices.Contains(before.Corrections, r.ID) || slices.ContainsFunc(about, func(x *Restriction) bool { return x.ID == r.ID || x.With == r.ID && !r.Ended }) {
-			continue
+	for _, x := range items(audience, s.listEndedSince(before, about)) {
+		switch {
+		case inSentences:
+			out = append(out, describeEndedItem(audience, x, about))
+		case slices.ContainsFunc(about, x.of[0].resembles):
+			out = append(out, "No longer applies: "+x.text+" (but another restriction of this kind does)")
+		default:
+			out = append(out, "No longer applies: "+x.text)
 		}
-		over := *r
-		over.Ended = true
-		text := "No longer applies: " + line(audience, &over)
-		if slices.ContainsFunc(about, r.resembles) {
-			text += " (but another restriction of this kind does)"
-		}
-		out = slicesx.AppendUnique(out, text)
 	}
-	earlier := shownBy(before, nil)
+	for _, text := range listChangedTerms(about, f, shownBy(before, nil)) {
+		if inSentences {
+			text += "."
+		}
+		out = append(out, text)
+	}
+	return out
+}
+
+// listEndedSince returns the restrictions of an earlier message that no longer apply to its readers.
+func (s *Situation) listEndedSince(before *notice.Notice, about []*Restriction) (ended []*Restriction) {
+	for _, r := range s.Restrictions {
+		continues := slices.ContainsFunc(about, func(x *Restriction) bool { return x.ID == r.ID || x.With == r.ID && !r.Ended })
+		if slices.Contains(before.Corrections, r.ID) && !continues {
+			over := *r
+			over.Ended = true
+			ended = append(ended, &over)
+		}
+	}
+	return ended
+}
+
+// listChangedTerms compares the end and the fallback with an earlier message, if that has shown them.
+func listChangedTerms(about []*Restriction, f *notice.Fields, earlier *notice.Shown) (out []string) {
 	if !earlier.HasEnd {
-		return out
+		return nil
 	}
 	if until := Clock(earlier.Until); until != f.Until {
 		out = append(out, "The end time has changed. We previously said: until "+cmp.Or(until, noEnd))
@@ -142,7 +162,7 @@ func (s *Situation) repeats(before *notice.Notice, audience string, about []*Res
 	if earlier.Facts != "" && earlier.Facts == digestFacts(about) { // only the wording of a new release differs
 		return true
 	}
-	f := s.Fields(audience, notice.Update, about, before)
+	f := s.listFields(audience, about, before)
 	sameLines := slices.EqualFunc(earlier.Lines, f.What, func(l notice.Line, text string) bool { return MatchesStored(l.Text, text, about) })
 	return earlier.HasEnd && sameLines && len(f.Changes) == 0 && MatchesStored(earlier.Reason, f.Reason, about)
 }

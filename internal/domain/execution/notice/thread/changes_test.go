@@ -37,21 +37,22 @@ func (s *story) counts(text string, want map[string]int) {
 func TestAnUpdateSaysWhatHasChanged(t *testing.T) {
 	s := newStory(t)
 	large := s.stop("large")
-	s.counts(s.texts()["acme-desk"], map[string]int{"(new": 0, "Changes": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"New:": 0, "update": 0})
 
 	small := s.stop("small", "acme")
 	large.Changed = s.now() // ratified
-	s.counts(s.texts()["acme-desk"], map[string]int{"small: the model is stopped (new)": 1, "large: the model is stopped\n": 1, "Changes": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"New: We have stopped small for your organization.": 1, "\nWe have stopped large.\n": 1, "Changed": 0})
 
 	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Kind: notice.Update}}, []Party{s.told[[2]string{"acme-desk", "i-1"}].Party}) // an operator's own words
 	s.lift(small)
 	large.Returned, large.Changed = []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.1}}, s.now()
 	all := s.texts()
-	s.counts(all["acme-desk"], map[string]int{"(stage 1) (changed)": 1, "No longer applies: small": 1, "(new": 0})
-	s.counts(all["initech-desk"], map[string]int{"(stage 1) (changed)": 1, "small": 0})
+	s.counts(all["acme-desk"], map[string]int{"Changed: We have stopped large.": 1, "10% of callers": 1, "We had stopped small": 1, "New:": 0})
+	s.counts(all["initech-desk"], map[string]int{"Changed: We have stopped large.": 1, "small": 0})
+	s.counts(all["ann"], map[string]int{"(stage 1) (c-1) (changed)": 1, "No longer applies: small": 1})
 
 	large.ExpiresAt, large.Instead, large.Changed = s.now(), []string{"small"}, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"(changed)": 0, "We previously said: until further notice": 1, "The fallback model is now small": 1, "No longer": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"Changed:": 0, "We previously said: until further notice.": 1, "The fallback model is now small": 1, "We had": 0})
 }
 
 func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
@@ -64,11 +65,13 @@ func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
 	first := block()
 	s.texts()
 	second := block()
-	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, markAnother: 1})
+	second.Scope.Users = []string{"mallory", "trent"}
+	s.counts(s.texts()["acme-desk"], map[string]int{"We have blocked": 1, "Changed: We have blocked 3 of your users from using large.": 1})
+	second.Scope.Users = []string{"mallory"}
 	second.TakenOut, second.Changed = 1, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, "now covers fewer": 1, markChanged: 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"Changed: We have blocked 2 of your users": 1, "now covers fewer": 1})
 	s.lift(first)
-	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies": 1, "but another restriction": 1, markChanged: 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"We had blocked one of your users": 1, "but another restriction": 1, "access again": 0, "Changed:": 0})
 }
 
 // says releases an operator's message about the restrictions in force: a text, or with "" the template.
@@ -112,7 +115,7 @@ func TestAnUpdateIsComparedWithAnOperatorsMessage(t *testing.T) {
 	small := s.stop("small")
 	s.says("", acme)
 	s.lift(small)
-	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies: small": 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"We had stopped small.": 1})
 }
 
 func TestNoUpdateRepeatsTheMessageBefore(t *testing.T) {
@@ -131,7 +134,7 @@ func TestEachOfSeveralReasonsNamesItsRestrictions(t *testing.T) {
 	s := newStory(t)
 	s.stop("large")
 	s.stop("small").PublicReason = "a fault"
-	s.counts(s.Fields(notice.Public, notice.First, s.Restrictions, nil).Reason, map[string]int{`a fault (for "small: `: 1, `maintenance (for "large: `: 1})
+	s.counts(s.Fields(notice.Public, notice.First, s.Restrictions, nil).Reason, map[string]int{`a fault (for "We have stopped small")`: 1, `maintenance (for "We have stopped large")`: 1})
 }
 
 func TestPeriodsThatTouchInPrintAreJoined(t *testing.T) {

@@ -154,6 +154,7 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		p, known = *planned, nil
 		p.Thread = h.Thread
 	}
+	p.Follows = p.Follows && !d.Removed[p.Contact]
 	hits := d.Offered(d.hits(&p, known), p)
 	switch {
 	case len(hits) == 0 && !d.Closed && d.awaitsGateway(&p, len(known) > 0):
@@ -161,9 +162,10 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
 		about := slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) })
 		reader := p
-		if len(p.Orgs) == 0 && planned != nil && (p.Audience == notice.Customers || p.Audience == notice.Dependants) { // an operator named it
+		if len(p.Orgs) == 0 && planned != nil && IsCaller(p.Audience) { // an operator named it
 			reader = *planned
 		}
+		about = slices.DeleteFunc(about, func(r *Restriction) bool { return r.isAboutOthers(reader) }) // an operator wrote to several orgs at once
 		d.add(notice.Last, p, AsApplied(about, reader), nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && h.listing(about) == nil)
 	case len(hits) > 0 && p.Audience == notice.Public:
 		hits = asAnnounced(hits, h)

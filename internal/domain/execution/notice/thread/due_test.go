@@ -201,10 +201,11 @@ func TestTextsAreInTheReadersWords(t *testing.T) {
 	subject, text := Write(s.Plan, notice.Customers, notice.First, &f)
 	const want = `Hello {you},
 
-These restrictions apply to your requests:
-- large: the model is stopped
-- large: image input is disabled
-- large: responses are filtered, so some are refused or changed
+We have stopped large.
+
+We have turned off image input on large for your organization.
+
+We have started filtering responses on large.
 
 From: 15 Jan 2027, 08:01 UTC (when the first restriction starts; the last starts at 15 Jan 2027, 08:03 UTC)
 Until: further notice

@@ -75,6 +75,22 @@ var legacyPhrases = []string{
 	" (when the first restriction starts; the last starts at ", " (the first of these restrictions; the last from ",
 }
 
+// SaysTheSame reports whether a stored draft says what a fresh one about the same situation says. A draft of a release
+// that wrote lists for every audience cannot be compared with sentences, so only its facts count.
+func SaysTheSame(stored, fresh *notice.Written, all []*Restriction) bool {
+	switch {
+	case stored.Situation != fresh.Situation:
+		return false
+	case fresh.Shown == nil || !fresh.Shown.Sentences:
+		return MatchesStored(stored.Text, fresh.Text, all)
+	case stored.Shown == nil:
+		return true
+	case !stored.Shown.Sentences:
+		return slices.EqualFunc(stored.Shown.Lines, fresh.Shown.Lines, func(a, b notice.Line) bool { return MatchesStored(a.Text, b.Text, all) })
+	}
+	return stored.Text == fresh.Text
+}
+
 // MatchesStored reports whether a fresh text about the restrictions says the same as a stored text, which may
 // be in the wording of an earlier release.
 func MatchesStored(stored, fresh string, all []*Restriction) bool {

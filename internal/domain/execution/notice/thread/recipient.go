@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/internal/domain/execution/notice"
 	"andon/plan"
 )
 
@@ -33,12 +34,29 @@ type Party struct {
 	Follows  bool     `json:"follows,omitzero"` // it gets updates without an operator naming it
 }
 
-// Channel is an address in a version of the plan. The address itself is personal data, so it is
-// stored only with the plan, where it can be erased.
+// Greeting returns the name by which a notice greets the party.
+func (p *Party) Greeting() string {
+	switch {
+	case !notice.IsAddressee(p.Contact):
+		return p.Contact
+	case len(p.Orgs) > 0:
+		return p.Orgs[0]
+	}
+	return "there"
+}
+
+// IsCaller reports whether an audience reads about its own requests.
+func IsCaller(audience string) bool {
+	return audience == notice.Customers || audience == notice.Dependants
+}
+
+// Channel is an address in a version of the plan, or that of a notice.Addressee. The address itself is
+// personal data, so it is stored only as a personal value, which can be erased.
 type Channel struct {
 	Kind     string `json:"kind"`
 	Plan     int    `json:"plan"`
-	Index    int    `json:"index,omitzero"` // among the contact's channels in that version
+	Index    int    `json:"index,omitzero"`     // among the contact's channels in that version
+	Personal string `json:"personal,omitempty"` // the commitment to an address outside the plan
 	Secret   string `json:"secret,omitempty"`
 	Exercise bool   `json:"exercise,omitzero"`
 	Standby  bool   `json:"standby,omitzero"` // it is used if those before it do not accept the message

@@ -18,13 +18,17 @@ import (
 // Show records which fields a new notice shows. A template of the plan can leave fields out, and an operator
 // can write any text, so a field counts as shown only if its value is in the text.
 func Show(audience string, about []*Restriction, f *notice.Fields, text string) *notice.Shown {
-	shown := &notice.Shown{Facts: digestFacts(about)}
+	shown := &notice.Shown{Facts: digestFacts(about), Sentences: readsSentences(audience)}
 	listed := slices.DeleteFunc(slices.Clone(about), func(r *Restriction) bool { return r.Ended })
 	all := items(audience, listed)
 	lines := slicesx.Map(all, func(x item) string { return x.text })
 	for i, line := range words.FewItems(lines, shownItems) {
+		written := line
+		if shown.Sentences && i < maxListed {
+			written = strings.TrimSuffix(describeActiveItem(audience, all[i], listed), ".")
+		}
 		switch {
-		case !strings.Contains(text, line):
+		case !strings.Contains(text, written):
 		case i == maxListed: // it only counts the others
 			shown.Lines = append(shown.Lines, notice.Line{Text: line})
 		default:
@@ -40,7 +44,7 @@ func Show(audience string, about []*Restriction, f *notice.Fields, text string) 
 		shown.Instead = f.Instead
 	}
 	if strings.Contains(text, f.Reason) {
-		shown.Reason = f.Reason
+		shown.Reason = reason(listed, what)
 	}
 	return shown
 }

@@ -14,7 +14,7 @@ func TestShow_OnlyWhatTheTextHas(t *testing.T) {
 	r := s.stop("large")
 	r.ExpiresAt, r.Instead = s.now().Add(time.Hour), []string{"small"}
 	f := s.Fields(notice.Public, notice.First, s.Restrictions, nil)
-	lines := []notice.Line{{Text: f.What[0], Corrections: []string{r.ID}}}
+	lines := []notice.Line{{Text: "large: the model is stopped", Corrections: []string{r.ID}}}
 	for template, want := range map[string]notice.Shown{
 		Builtin(notice.Public, notice.First).Text:  {Lines: lines, HasEnd: true, Until: r.ExpiresAt, Instead: r.Instead, Reason: r.PublicReason},
 		"Affected: {{.What}}. Back by {{.Until}}.": {Lines: lines, HasEnd: true, Until: r.ExpiresAt},
@@ -25,7 +25,9 @@ func TestShow_OnlyWhatTheTextHas(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := Show(notice.Public, s.Restrictions, &f, text)
-		if want.Facts = digestFacts(s.Restrictions); !reflect.DeepEqual(*got, want) {
+		want.Facts = digestFacts(s.Restrictions)
+		want.Sentences = true
+		if !reflect.DeepEqual(*got, want) {
 			t.Errorf("%q shows %+v, want %+v", text, *got, want)
 		}
 	}
@@ -49,7 +51,7 @@ func TestDue_AfterRewording(t *testing.T) {
 	}
 	for _, m := range due {
 		f := s.Fields(m.Audience, m.Kind, m.Restrictions, m.Before)
-		if got := s.changes(m.Audience, m.Restrictions, &f, m.Before); len(got) != 1 {
+		if got := s.changes(m.Audience, m.Restrictions, &f, m.Before, false); len(got) != 1 {
 			t.Errorf("changes for %s = %q, want only the new end", m.Audience, got)
 		}
 	}

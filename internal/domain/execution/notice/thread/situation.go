@@ -19,6 +19,10 @@ type Situation struct {
 	Plan         *plan.Plan // nil: none is in force
 	Staff        []string   // contacts of those who are on call, command or own a model
 
+	Customers []Party         // the contacts of customers outside the plan
+	Addressed bool            // an operator has sent a notice to an email address that is no contact
+	Removed   map[string]bool // contacts that were deleted or erased, and get no updates
+
 	// Withholds reports whether another correction keeps a fallback from an org, or with "" from all. It may be nil.
 	Withholds func(cor *correction.Correction, org, fallback string) bool
 
@@ -47,6 +51,7 @@ type Restriction struct {
 
 	TakenOut int      // how many values have left the users of its scope
 	Listed   []string // the dimensions of the lists in its scope, such as "users"
+	OneOrg   bool     // the API keys in its scope all belong to one org
 
 	Withdrawn bool     // a restoration has taken back access that it had given
 	Announce  []string // what its lift, or its restoration, says has changed
@@ -88,9 +93,15 @@ func (r *Restriction) names() bool {
 	return r.Action() != correction.ActionAllowOnly && len(r.Scope.Orgs)+len(r.Scope.Keys) > 0
 }
 
-// NeedsRecord reports whether only recorded calls can tell whom of the plan a restriction affects.
+// NeedsRecord reports whether only recorded calls can tell which contacts a restriction affects.
 func (s *Situation) NeedsRecord(r *Restriction) bool {
-	if r.Ended || r.Foreign || s.Plan == nil {
+	if r.Ended || r.Foreign {
+		return false
+	}
+	if (len(s.Customers) > 0 || s.Addressed) && (r.Links != nil || !r.names()) {
+		return true
+	}
+	if s.Plan == nil {
 		return false
 	}
 	if r.Links != nil || slices.ContainsFunc(s.Plan.Dependants, func(d plan.Dependant) bool {
@@ -151,9 +162,17 @@ func (s *Situation) ofOtherModels(r *Restriction, models []string) bool {
 	})
 }
 
-// parties returns the contacts of the plan that are told without an operator naming them, if a
-// restriction affects them.
-func (s *Situation) parties() (out []Party) {
+// parties returns the contacts that are told without an operator naming them, if a restriction affects them.
+func (s *Situation) parties() []Party {
+	out := s.listPlannedParties()
+	for _, p := range s.Customers {
+		p.Thread = s.Thread
+		out = append(out, p)
+	}
+	return out
+}
+
+func (s *Situation) listPlannedParties() (out []Party) {
 	if s.Plan == nil {
 		return nil
 	}
@@ -213,4 +232,57 @@ func (s *Situation) Concerning(parties []Party) (out []*Restriction) {
 	return slices.DeleteFunc(slices.Clone(s.Restrictions), func(r *Restriction) bool {
 		return !hit[r] && (len(hit) > 0 || !r.Ended || r.Foreign || r.Unapplied || r.With != "")
 	})
+}
+
+// About returns the restrictions that an operator's notice describes to one party: those in force, or else those
+// that have ended. orgs are the party's organizations. A customer reads nothing about other customers.
+func (s *Situation) About(p Party, orgs []string) []*Restriction {
+	if !IsCaller(p.Audience) {
+		return s.Concerning([]Party{p})
+	}
+	if len(p.Orgs) > 0 {
+		if hits := s.hits(&p, nil); len(hits) > 0 {
+			return hits
+		}
+	}
+	mayRead := func(r *Restriction) bool { return r.concerns(orgs) }
+	if active := slicesx.Filter(s.hits(&Party{}, nil), mayRead); len(active) > 0 {
+		return active
+	}
+	return slicesx.Filter(s.Restrictions, func(r *Restriction) bool {
+		return r.Ended && !r.Foreign && !r.Unapplied && r.With == "" && mayRead(r)
+	})
+}
+
+// selectsCallers reports whether a restriction is about certain callers, so that others must not hear of it.
+func (r *Restriction) selectsCallers() bool {
+	return r.Action() != correction.ActionAllowOnly && (r.Scope.NamesCallers() || len(r.Scope.Sessions) > 0)
+}
+
+// concerns reports whether a customer with these orgs may hear of a restriction. Without orgs, the customer is unknown.
+func (r *Restriction) concerns(orgs []string) bool {
+	if len(orgs) == 0 {
+		return !r.selectsCallers()
+	}
+	return slices.ContainsFunc(orgs, func(org string) bool {
+		switch {
+		case r.Hit != nil && r.Hit(org):
+			return true
+		case !r.Reaches(org):
+			return false
+		case r.names() || !r.selectsCallers() || r.SessionOrgs() != nil:
+			return true
+		case r.Seen == nil:
+			return !r.Ended
+		}
+		return r.Seen(org)
+	})
+}
+
+// isAboutOthers reports whether a restriction names callers, and has never applied to the reader's orgs.
+func (r *Restriction) isAboutOthers(reader Party) bool {
+	if len(reader.Orgs) == 0 || !r.names() || r.Links != nil {
+		return false
+	}
+	return !slices.ContainsFunc(reader.Orgs, func(org string) bool { return r.Reaches(org) || len(r.AppliedTo(org).Periods) > 0 })
 }

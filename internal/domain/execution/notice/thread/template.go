@@ -25,7 +25,8 @@ const (
 ` + whatChanged + `{{with .Changes}}Changes since our last message:{{range .}}
 - {{.}}{{end}}
 
-{{end}}{{with .Since}}From: {{.}}
+{{end}}` + terms
+	terms = `{{with .Since}}From: {{.}}
 {{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}` + noEnd + `{{end}}
 {{end}}{{with .Reason}}Reason: {{.}}
 {{end}}{{with .Instead}}Fallback model: {{.}}. {{$.Differences}}
@@ -43,39 +44,89 @@ Any other restrictions still apply.{{else}}The incident is over, and its restric
 {{end}}{{with .Page}}Details: {{.}}{{end}}`
 )
 
+// The parts of the templates for audiences that read sentences.
+const (
+	paragraphs       = "{{range .What}}{{.}}\n\n{{end}}"
+	endedInSentences = `{{if .What}}` + paragraphs + whatChanged + `{{with .Since}}From: {{.}}
+{{end}}{{with .Until}}Until: {{.}}
+{{end}}{{with .Reason}}Reason: {{.}}
+{{end}}Any other restrictions still apply.
+{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}} as of {{.}}{{end}}.
+Any other restrictions still apply.{{else}}%s{{end}}
+
+` + whatChanged + `{{end}}{{with .Page}}Details: {{.}}{{end}}`
+	greeting = "Hello {{.You}},\n\n"
+)
+
+var subjectPrefixes = map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Ended: "}
+
 // Builtin returns Andon's own template for an audience and a kind of message.
 func Builtin(audience, kind string) plan.Template {
-	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Ended: "}[kind]
-	part, publicPart := "", "" // restrictions can be over while their incident is open
-	if kind == notice.Last {
-		part, publicPart = "{{if .Since}}the restrictions of {{end}}", "{{if .Since}}the restrictions of the {{end}}"
-	}
-	t := plan.Template{Audience: audience, Kind: kind, Subject: prefix + fmt.Sprintf(topic, part)}
-	greeting, toCalls, onCalls, more := "Hello {{.You}},\n\n", "", "", next
-	switch audience {
-	case notice.Staff:
-		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
-	case notice.Public: // the first subject is the title of a page, and each is the title of an entry in the feed
-		greeting, t.Subject = "", prefix+"{{with .Model}}restricted access to {{.}}{{else}}"+publicPart+"service incident{{end}}"
-		if kind == notice.First {
-			t.Subject = "{{with .Model}}Restricted access to {{.}}{{else}}Service incident{{end}}"
-		}
-	case notice.Authorities, notice.Peers:
-		if kind != notice.Last {
-			greeting += "{{with .Title}}Incident: {{.}}\n{{end}}{{with .Severity}}Severity: {{.}}\n{{end}}{{with .Harms}}Harms: {{.}}\n{{end}}\n"
-		}
-	case notice.Customers, notice.Dependants:
-		toCalls, onCalls, more = " to your requests", " on your requests", next+appeal
-	}
-	switch kind {
-	case notice.First:
-		t.Text = greeting + "{{if .What}}These restrictions apply" + toCalls + ":{{else}}We are investigating an incident.{{end}}" + facts + more
-	case notice.Update:
-		t.Text = greeting + "{{if .What}}This is the current state of the restrictions" + onCalls + ":{{else}}We are still working on the incident.{{end}}" + facts + more
+	t := plan.Template{Audience: audience, Kind: kind, Subject: chooseSubject(audience, kind)}
+	switch {
+	case IsCaller(audience):
+		t.Text = greeting + chooseSentences(kind, next+appeal, "The matter that we wrote to you about no longer affects you.")
+	case audience == notice.Public:
+		t.Text = chooseSentences(kind, next, "The incident is over, and its restrictions have ended.")
+	case audience == notice.Staff:
+		t.Text = chooseList(kind)
+	case (audience == notice.Authorities || audience == notice.Peers) && kind != notice.Last:
+		const incident = "{{with .Title}}Incident: {{.}}\n{{end}}{{with .Severity}}Severity: {{.}}\n{{end}}{{with .Harms}}Harms: {{.}}\n{{end}}\n"
+		t.Text = greeting + incident + chooseList(kind)
 	default:
-		t.Text = greeting + ended
+		t.Text = greeting + chooseList(kind)
 	}
 	return t
+}
+
+func chooseSubject(audience, kind string) string {
+	prefix := subjectPrefixes[kind]
+	const ofModels = "{{with .Model}}restricted access to {{.}}{{else}}"
+	switch {
+	case IsCaller(audience) && kind == notice.Last:
+		return prefix + ofModels + "{{if .What}}restrictions on your account{{else}}the matter that we wrote to you about{{end}}{{end}}"
+	case IsCaller(audience):
+		return prefix + ofModels + "{{if .What}}restrictions on your account{{else}}service incident{{end}}{{end}}"
+	case audience == notice.Public && kind == notice.First: // the title of a page
+		return "{{with .Model}}Restricted access to {{.}}{{else}}Service incident{{end}}"
+	case audience == notice.Public && kind == notice.Last: // restrictions can be over while their incident is open
+		return prefix + ofModels + "{{if .Since}}the restrictions of the {{end}}service incident{{end}}"
+	case audience == notice.Public:
+		return prefix + ofModels + "service incident{{end}}"
+	}
+	part := ""
+	if kind == notice.Last {
+		part = "{{if .Since}}the restrictions of {{end}}"
+	}
+	subject := prefix + fmt.Sprintf(topic, part)
+	if audience == notice.Staff {
+		subject += " ({{.Incident}})"
+	}
+	return subject
+}
+
+// chooseList returns the text of a message that lists the restrictions.
+func chooseList(kind string) string {
+	switch kind {
+	case notice.First:
+		return "{{if .What}}These restrictions apply:{{else}}We are investigating an incident.{{end}}" + facts + next
+	case notice.Update:
+		return "{{if .What}}This is the current state of the restrictions:{{else}}We are still working on the incident.{{end}}" + facts + next
+	}
+	return ended
+}
+
+// chooseSentences returns the text of a message that has a paragraph for each restriction. over is the last message
+// of a thread without restrictions.
+func chooseSentences(kind, footer, over string) string {
+	switch kind {
+	case notice.First:
+		return "{{if .What}}" + paragraphs + "{{else}}We are investigating an incident.\n\n{{end}}" + whatChanged + terms + footer
+	case notice.Update:
+		const opening = "{{if .What}}This is an update to our earlier message.{{else}}We are still working on the incident.{{end}}\n\n"
+		return opening + "{{range .Changes}}{{.}}\n\n{{end}}" + paragraphs + whatChanged + terms + footer
+	}
+	return fmt.Sprintf(endedInSentences, over)
 }
 
 // Write returns the subject and the text of a message, by the plan's template or else Andon's own.

@@ -169,8 +169,12 @@ func returning(r *Restriction) string {
 	if r.back() == correction.BackToNone { // the open stages are for other orgs
 		return lifting + " still applies in full" + stage(r)
 	}
-	n := r.widestStage()
-	last, whom := &r.Returned[n-1], "all callers"
+	return fmt.Sprintf("%s no longer applies to %s (stage %d)", lifting, nameReturnedCallers(r), r.widestStage())
+}
+
+// nameReturnedCallers says to whom the widest open stage has given access back.
+func nameReturnedCallers(r *Restriction) string {
+	last, whom := &r.Returned[r.widestStage()-1], "all callers"
 	switch part := last.Share > 0 && last.Share < 1; {
 	case len(last.Names) > 0:
 		whom = "some of these users"
@@ -184,7 +188,7 @@ func returning(r *Restriction) string {
 	if last.Cap != nil {
 		whom += ", who are rate limited instead"
 	}
-	return fmt.Sprintf("%s no longer applies to %s (stage %d)", lifting, whom, n)
+	return whom
 }
 
 // Clock formats a time for a message; "" if it is zero.
@@ -215,7 +219,7 @@ func excepted(audience string, r *Restriction) string {
 	if r.Except == nil || r.Covered {
 		return ""
 	}
-	own := audience == notice.Customers || audience == notice.Dependants
+	own := IsCaller(audience)
 	for _, a := range r.Except.Alternatives() {
 		if !own || !a.HasOnly(correction.DimOrgs) {
 			return " (with exceptions)"
@@ -315,12 +319,12 @@ func (s *Situation) differences(f *notice.Fields) string {
 }
 
 // reason returns the public reasons of restrictions. If there are several, each names its restrictions.
-func reason(all []*Restriction) string {
+func reason(all []*Restriction, describe func(*Restriction) string) string {
 	of := map[string][]string{}
 	for _, r := range all {
 		bare := *r
 		bare.Ended = true // so that it is described without its stages
-		of[r.PublicReason] = append(of[r.PublicReason], what(&bare))
+		of[r.PublicReason] = append(of[r.PublicReason], describe(&bare))
 	}
 	_, some := of[""]
 	delete(of, "")
@@ -347,52 +351,103 @@ func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
 // Fields returns the fields of a template that describe restrictions of the situation. before is the
 // message that an update is compared with, or nil.
 func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
+	f := s.fillFields(audience, kind, about, before, readsSentences(audience))
+	if readsSentences(audience) && s.Plan.Template(audience, kind) != nil { // The plan's template has its own punctuation.
+		trimPeriod := func(text string) string { return strings.TrimSuffix(text, ".") }
+		f.What = slicesx.Map(f.What, trimPeriod)
+		f.Changes = slicesx.Map(f.Changes, trimPeriod)
+	}
+	return f
+}
+
+// listFields returns the fields of an update with lines in place of sentences, to compare it with an earlier message.
+func (s *Situation) listFields(audience string, about []*Restriction, before *notice.Notice) notice.Fields {
+	return s.fillFields(audience, notice.Update, about, before, false)
+}
+
+func (s *Situation) fillFields(audience, kind string, about []*Restriction, before *notice.Notice, inSentences bool) notice.Fields {
 	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
-	var since, latest time.Time
 	var listed []*Restriction
 	for _, r := range about {
-		if f.Model = slicesx.Union(f.Model, r.Scope.Models); r.Ended && kind != notice.Last {
-			continue
+		f.Model = slicesx.Union(f.Model, r.Scope.Models)
+		if kind == notice.Last || !r.Ended {
+			listed = append(listed, r)
 		}
-		listed = append(listed, r)
-		begins := cmp.Or(r.StartsAt, r.AppliedAt)
-		if kind != notice.Last && r.back() != correction.BackToAll {
+		if kind != notice.Last && !r.Ended && r.back() != correction.BackToAll {
 			f.Instead = slicesx.Union(f.Instead, r.Instead)
 		}
-		latest = timex.Later(latest, begins)
-		if since.IsZero() || begins.Before(since) {
-			since = begins
-		}
 	}
-	f.Since, f.Until = Clock(since), Clock(commonEnd(listed))
 	builtin := s.Plan.Template(audience, kind) == nil // a template of the plan may rely on plain times
 	if kind == notice.Last {
 		f.Since, f.Until = span(listed...)
-	} else if builtin && Clock(latest) != f.Since {
-		f.Since += " (when the first restriction starts; the last starts at " + Clock(latest) + ")"
+	} else {
+		f.Since = describeStart(listed, builtin)
+		f.Until = Clock(commonEnd(listed))
 	}
-	f.Reason, f.Differences = reason(listed), s.differences(&f)
-	apart := kind == notice.Last && (len(spans(listed)) > 1 || slices.ContainsFunc(listed, func(r *Restriction) bool {
-		return r.applied().AtMost || len(r.applied().Periods) != 1
-	}))
+	f.Reason = reason(listed, chooseDescription(audience, inSentences))
+	f.Differences = s.differences(&f)
+	apart := kind == notice.Last && needsOwnTimes(listed)
 	earlier := shownBy(before, listed)
 	for _, x := range items(audience, listed) {
 		mark := x.mark(before, earlier)
-		if mark == markChanged {
-			f.Changes = append(f.Changes, x.was(earlier)...)
-		}
 		text := x.text + mark
-		if apart {
+		switch {
+		case inSentences && apart:
+			text = describeEndedItem(audience, x, nil) + " " + describeTimes(x)
+		case inSentences && kind == notice.Last:
+			text = describeEndedItem(audience, x, nil)
+		case inSentences:
+			text = sentenceMarks[mark] + describeActiveItem(audience, x, listed)
+		case apart:
 			text += " (" + x.when() + ")"
+		}
+		if mark == markChanged && !inSentences {
+			f.Changes = append(f.Changes, x.was(earlier)...)
 		}
 		f.What = append(f.What, text)
 	}
 	if apart && builtin {
 		f.Since, f.Until = "", ""
 	}
-	f.What, f.Changes = words.FewItems(f.What, shownItems), words.FewItems(append(f.Changes, s.changes(audience, listed, &f, before)...), shownItems)
+	f.Changes = append(f.Changes, s.changes(audience, listed, &f, before, inSentences)...)
+	f.Changes = words.FewItems(f.Changes, shownItems)
+	f.What = words.FewItems(f.What, shownItems)
 	f.WhatChanged = s.announcements(kind, about, before)
 	return f
+}
+
+// chooseDescription returns the function that names a restriction beside its reason.
+func chooseDescription(audience string, inSentences bool) func(*Restriction) string {
+	if !inSentences {
+		return what
+	}
+	return func(r *Restriction) string {
+		t := telling{Restriction: r, own: IsCaller(audience), users: countUsers(false, r)}
+		return "We have " + t.describeDeed()
+	}
+}
+
+// describeStart says when the first restriction starts and, if inWords is set, when the last one does.
+func describeStart(all []*Restriction, inWords bool) string {
+	var first, last time.Time
+	for _, r := range all {
+		start := cmp.Or(r.StartsAt, r.AppliedAt)
+		last = timex.Later(last, start)
+		if first.IsZero() || start.Before(first) {
+			first = start
+		}
+	}
+	if inWords && Clock(last) != Clock(first) {
+		return Clock(first) + " (when the first restriction starts; the last starts at " + Clock(last) + ")"
+	}
+	return Clock(first)
+}
+
+// needsOwnTimes reports whether one period cannot describe when the restrictions applied.
+func needsOwnTimes(all []*Restriction) bool {
+	return len(spans(all)) > 1 || slices.ContainsFunc(all, func(r *Restriction) bool {
+		return r.applied().AtMost || len(r.applied().Periods) != 1
+	})
 }
 
 // announcements returns what operators have announced for the restrictions from which the readers get access back.

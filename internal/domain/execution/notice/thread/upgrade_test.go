@@ -61,7 +61,7 @@ func playUpgradeStory(t *testing.T, name string, send func(s *story, m *Message,
 }
 
 // The test data has the notices that release 5a451a37 wrote in these stories. If this test fails after you have
-// reworded a notice, an upgrade would replace pending drafts and discard their approvals. See MatchesStored.
+// reworded a notice, an upgrade would replace pending drafts and discard their approvals. See SaysTheSame.
 func TestUpgrade_KeepsDraftsAndResendsNothing(t *testing.T) {
 	t.Parallel()
 	data, err := os.ReadFile("testdata/5a451a37-notices.json")
@@ -78,14 +78,16 @@ func TestUpgrade_KeepsDraftsAndResendsNothing(t *testing.T) {
 			playUpgradeStory(t, name, func(s *story, m *Message, key string, fresh notice.Written) notice.Written {
 				old, about := stored[key], slices.Concat(m.Restrictions, s.Restrictions)
 				seen[key] = true
-				if old.Situation != fresh.Situation || !MatchesStored(old.Text, fresh.Text, about) {
-					t.Errorf("%s: draft %s would be replaced by %s:\n%s\n\n%s", key, old.Situation, fresh.Situation, old.Text, fresh.Text)
-				}
-				if MatchesStored(old.Text, strings.ReplaceAll(fresh.Text, "maintenance", "misuse"), about) {
-					t.Errorf("%s: the draft would be kept although its reason has changed", key)
-				}
 				if !withShown {
 					old.Shown = nil
+				}
+				if !SaysTheSame(&old, &fresh, about) {
+					t.Errorf("%s: draft %s would be replaced by %s:\n%s\n\n%s", key, old.Situation, fresh.Situation, old.Text, fresh.Text)
+				}
+				changed := fresh
+				changed.Text = strings.ReplaceAll(fresh.Text, "maintenance", "misuse")
+				if SaysTheSame(&fresh, &changed, about) {
+					t.Errorf("%s: a draft of this release would be kept although its text has changed", key)
 				}
 				return old
 			})

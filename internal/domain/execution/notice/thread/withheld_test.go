@@ -13,7 +13,7 @@ func TestAFallbackThatIsWithheldIsNotNamed(t *testing.T) {
 	s.counts(s.texts()["acme-desk"], map[string]int{"Fallback model: small": 1})
 	s.Withholds = func(_ *correction.Correction, org, _ string) bool { return org == "acme" }
 	got := s.texts()
-	if text := got["acme-desk"]; len(got) != 1 || strings.Contains(text, "Fallback model") || !strings.Contains(text, "fallback model is no longer available") || strings.Contains(text, "No longer applies") {
+	if text := got["acme-desk"]; len(got) != 1 || strings.Contains(text, "Fallback model") || !strings.Contains(text, "fallback model is no longer available") || strings.Contains(text, "We had") {
 		t.Errorf("%q", got)
 	}
 }
@@ -22,9 +22,9 @@ func TestNotice_APinWhoseVersionIsStoppedDoesNotPromiseIt(t *testing.T) {
 	s := newStory(t)
 	pin := s.stop("large")
 	pin.Kind, pin.Params = correction.Capability, correction.Params{Pin: "large-0"}
-	s.counts(s.texts()["acme-desk"], map[string]int{Does(&pin.Correction): 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"We have switched large to version large-0.": 1})
 	s.WithholdsVersion = func(_ *correction.Correction, org string) bool { return org == "acme" }
-	if got := s.texts(); len(got) != 1 || !strings.Contains(got["acme-desk"], WithheldPin(&pin.Correction)) {
+	if got := s.texts(); len(got) != 1 || !strings.Contains(got["acme-desk"], VersionWithheld) {
 		t.Errorf("%q", got)
 	}
 }

@@ -177,6 +177,6 @@ func (f *Facts) describeOrgsWithoutContact() []api.Sentence {
 	}
 	return []api.Sentence{{
 		Text: "No notice was addressed to " + words.Plural(int64(len(orgs)), "affected organization") +
-			" without a contact in the plan: " + words.Few(orgs, maxNamed) + ".",
+			" without a contact: " + words.Few(orgs, maxNamed) + ".",
 	}}
 }

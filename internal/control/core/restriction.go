@@ -1,0 +1,23 @@
+package core
+
+import (
+	"slices"
+
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/slicesx"
+)
+
+// NewRestriction returns a correction with what notices and customers' pages need to say whom it restricts.
+func NewRestriction(s *state.State, r *state.Record) *thread.Restriction {
+	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.EndRecorded(), With: r.With}
+	x.TakenOut = len(s.AppliedTo(r).Users) - len(r.Scope.Users)
+	for _, name := range r.Scope.Lists {
+		if l := s.Lists[name]; l != nil {
+			x.Listed = append(x.Listed, l.Dimension)
+		}
+	}
+	owners := slicesx.Union(slicesx.Map(r.Scope.Keys, s.OrgOfKey))
+	x.OneOrg = len(owners) == 1 && !slices.Contains(owners, "")
+	return x
+}

@@ -1,0 +1,130 @@
+package thread
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// describeStages returns sentences about a restoration; "" if there is none.
+func (t telling) describeStages() string {
+	if len(t.Returned) == 0 && t.Withdrawn {
+		return "We have stopped lifting this restriction in stages, and it applies in full."
+	}
+	if len(t.Returned) == 0 {
+		return ""
+	}
+	text := "We are lifting this restriction in stages."
+	if t.Withdrawn {
+		text = "We have paused lifting this restriction in stages."
+	}
+	switch back := t.back(); {
+	case back == correction.BackToAll && t.own:
+		return text + " It is suspended for your requests, but we may reapply it."
+	case back == correction.BackToAll:
+		return text + " It is suspended for all requests, but we may reapply it."
+	case back == correction.BackCapped:
+		return text + " It is suspended and replaced by a rate limit, but we may reapply it."
+	case back == correction.BackToNone:
+		text += " It still applies in full."
+	default:
+		text += " It no longer applies to " + t.nameReturned() + "."
+	}
+	if t.Withdrawn {
+		text += " We have reversed a later stage."
+	}
+	return text
+}
+
+// nameReturned says to whom the open stages have given access back.
+func (t telling) nameReturned() string {
+	stage := &t.Returned[t.widestStage()-1]
+	if len(stage.Names) == 0 {
+		return nameReturnedCallers(t.Restriction)
+	}
+	// A stage can also name the users of other corrections.
+	count := slicesx.Count(stage.Names, func(name string) bool { return slices.Contains(t.Scope.Users, name) })
+	if !t.own || !t.isOfOneOrg() || count == 0 {
+		return "some of those users"
+	}
+	return words.Number(int64(count)) + " of those users"
+}
+
+// describeActive returns the sentences about a restriction that has not ended.
+func (t telling) describeActive(audience string) string {
+	sentences := []string{"We have " + t.describeDeed() + ".", t.describeEffect()}
+	if t.back() >= correction.BackCapped {
+		sentences = []string{"We had " + t.describeDeed() + "."}
+	}
+	if excepted(audience, t.Restriction) != "" {
+		sentences = append(sentences, "There are some exceptions.")
+	}
+	if begins(t.Restriction) != "" {
+		sentences = append(sentences, "This restriction does not start before "+Clock(t.StartsAt)+".")
+	}
+	return words.Join(" ", append(sentences, t.describeStages())...)
+}
+
+// tell returns the restrictions of a line as an audience hears of them. Those that do the same to different users
+// become one. active has the restrictions in force that the message describes.
+func tell(audience string, of, active []*Restriction, ended bool) (out []telling) {
+	alone := !slices.ContainsFunc(active, func(r *Restriction) bool {
+		return r.withholdsAccess() && r.back() != correction.BackToAll && !slices.Contains(of, r)
+	})
+	groups := map[string][]*Restriction{}
+	var keys []string
+	for _, r := range of {
+		t := telling{Restriction: r, own: IsCaller(audience)}
+		key := t.describeActive(audience)
+		if len(r.Scope.Users) == 0 && r.selectsCallers() {
+			key += fmt.Sprint(r.Scope.Keys, r.Scope.Sessions) // Only users are added up.
+		}
+		keys = slicesx.AppendUnique(keys, key)
+		groups[key] = append(groups[key], r)
+	}
+	for _, key := range keys {
+		group := groups[key]
+		out = append(out, telling{Restriction: group[0], own: IsCaller(audience), users: countUsers(ended, group...), alone: alone})
+	}
+	return out
+}
+
+// describeActiveItem returns the sentences about a line's restrictions, which are in force.
+func describeActiveItem(audience string, x item, active []*Restriction) string {
+	var sentences []string
+	for _, t := range tell(audience, x.of, active, false) {
+		sentences = append(sentences, t.describeActive(audience))
+	}
+	if slices.ContainsFunc(x.of, func(r *Restriction) bool { return fewer(r) != "" }) {
+		sentences = append(sentences, "This restriction now covers fewer users, although another one may apply to those who were removed.")
+	}
+	return strings.Join(sentences, " ")
+}
+
+// describeEndedItem returns the sentences about a line's restrictions, which no longer apply to the readers.
+func describeEndedItem(audience string, x item, active []*Restriction) string {
+	var sentences []string
+	for _, t := range tell(audience, x.of, active, true) {
+		end := t.describeEnd()
+		if slices.ContainsFunc(active, t.resembles) {
+			end = "This restriction no longer applies, but another restriction of this kind does."
+		}
+		sentences = append(sentences, "We had "+t.describeDeed()+".", end)
+	}
+	return strings.Join(sentences, " ")
+}
+
+// describeTimes returns a sentence about when a line's restrictions applied.
+func describeTimes(x item) string {
+	if len(whole(x.of).Periods) == 0 {
+		return "The restriction did not apply to your requests."
+	}
+	return "The restriction applied " + x.when() + "."
+}
+
+// sentenceMarks has what stands before a paragraph, for each mark of a line.
+var sentenceMarks = map[string]string{markNew: "New: ", markAnother: "Changed: ", markChanged: "Changed: "}
