@@ -65,12 +65,14 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.trust = trust.New(k, c.fleet, c.operators)
 	c.fleet.OrderKey = c.trust.OrderKey
 	c.sessions = sessions.New(k)
+	c.sessions.Traffic = c.traffic
 	c.monitors = monitors.New(k, c.fleet)
 	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.holds = holds.New(k, c.fleet)
 	c.fleet.FindHolds = c.holds.ListOfRequest
 	c.correct = correct.New(k, c.callers, c.fleet, c.holds, c.namedlist, c.preview)
+	c.correct.WarnOfEarlierSpend = c.traffic.WarnOfEarlierSpend
 	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
 	c.correct.FindPrompt = c.related.FindPrompt
 	c.actuators = actuators.New(k, c.correct, c.fleet)

@@ -107,6 +107,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		{"restorations", m.restorations},
 		{"held calls", m.holds},
 		{"what was recovered", m.recovered},
+		{"agent sessions", m.agents},
 		{"approvals", m.approvals},
 		{"", m.answered},
 		{"", m.lapsed},

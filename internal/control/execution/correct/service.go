@@ -32,6 +32,9 @@ type Service struct {
 	// for a preview. It is called without locks.
 	RestrictedAgain func(ctx context.Context, op *state.Operator, cor *correction.Correction, id string) []api.Warning
 
+	// WarnOfEarlierSpend says what the callers of a spend limit have spent before it. It is called without locks.
+	WarnOfEarlierSpend func(ctx context.Context, cor *correction.Correction) []api.Warning
+
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate
 

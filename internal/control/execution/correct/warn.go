@@ -37,6 +37,9 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 	if op != nil && op.MayCall(ops.CreateCorrection.Spec) != nil { // Otherwise any reader could guess system prompts piece by piece.
 		out = without(out, "text_not_found")
 	}
+	if cor.IsSpendLimit() && (op == nil || op.MayCall(ops.GetUsage.Spec) == nil) {
+		out = append(out, c.WarnOfEarlierSpend(ctx, cor)...)
+	}
 	if op != nil {
 		out = append(out, c.RestrictedAgain(ctx, op, cor, as.id)...)
 	}
