@@ -147,16 +147,18 @@ func (c *Service) findRecorded(ctx context.Context, id, org string) error {
 	return nil
 }
 
-// addState fills in what the control plane knows about sessions: their applications and their corrections.
-func (c *Service) addState(shown []api.Agent) {
+// addState fills in what the control plane knows about sessions: their applications, and the corrections that
+// the operator may see.
+func (c *Service) addState(op *state.Operator, shown []api.Agent) {
 	c.View(func(s *state.State) {
 		now := c.EarliestNow()
 		corrections := reaching(s, shown, now)
-		refusing := listRefusing(s, now)
+		isHidden := func(id string) bool { return s.HiddenFrom(op, id) }
+		refusing := slices.DeleteFunc(listRefusing(s, now), func(r *state.Record) bool { return isHidden(r.ID) })
 		for i := range shown {
 			v := &shown[i]
 			v.App = cmp.Or(s.FindApp(v.Key), v.App)
-			v.Corrections = corrections[correction.Session{Org: v.Org, ID: v.ID}]
+			v.Corrections = slices.DeleteFunc(corrections[correction.Session{Org: v.Org, ID: v.ID}], isHidden)
 			v.Stopped = slices.ContainsFunc(refusing, func(r *state.Record) bool { return refusesSession(&r.Correction, v) })
 		}
 	})

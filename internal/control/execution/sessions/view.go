@@ -63,7 +63,7 @@ func (n *node) isRoot() bool {
 func (c *Service) listAgentSessions(cl *core.Call) (api.AgentList, error) {
 	q := cl.Query()
 	limit := q.Number("limit", 50)
-	nodes := c.selectNodes(q.Get("org"), q.Get("key"), q.Get("dangerous") == "true")
+	nodes := c.selectNodes(cl.Op, q.Get("org"), q.Get("key"), q.Get("dangerous") == "true")
 	v := api.AgentList{Total: len(nodes)}
 	c.mu.Lock()
 	agents, counted := summarize(nodes[:min(len(nodes), limit)])
@@ -80,12 +80,12 @@ func (c *Service) listAgentSessions(cl *core.Call) (api.AgentList, error) {
 		v.Unknown = append(v.Unknown, counted.listGaps()...)
 		slices.SortStableFunc(v.Agents, func(a, b api.Agent) int { return b.Last.Compare(a.Last) })
 	}
-	c.addState(v.Agents)
+	c.addState(cl.Op, v.Agents)
 	return v, nil
 }
 
 // selectNodes returns the top-level sessions, or else the dangerous ones, newest first. org and key may be empty.
-func (c *Service) selectNodes(org, key string, onlyDangerous bool) (nodes []*node) {
+func (c *Service) selectNodes(op *state.Operator, org, key string, onlyDangerous bool) (nodes []*node) {
 	since := c.Cfg.Now().Add(-dangerFor)
 	c.mu.Lock()
 	candidates := c.graph.nodes
@@ -102,17 +102,17 @@ func (c *Service) selectNodes(org, key string, onlyDangerous bool) (nodes []*nod
 	slices.SortFunc(nodes, newer)
 	c.mu.Unlock()
 	if onlyDangerous {
-		return c.dropStopped(nodes[:min(len(nodes), maxShown)])
+		return c.dropStopped(op, nodes[:min(len(nodes), maxShown)])
 	}
 	return nodes
 }
 
 // dropStopped removes the sessions that are stopped.
-func (c *Service) dropStopped(nodes []*node) (running []*node) {
+func (c *Service) dropStopped(op *state.Operator, nodes []*node) (running []*node) {
 	c.mu.Lock()
 	views := slicesx.Map(nodes, (*node).view)
 	c.mu.Unlock()
-	c.addState(views)
+	c.addState(op, views)
 	for i, n := range nodes {
 		if !views[i].Stopped {
 			running = append(running, n)
@@ -169,7 +169,7 @@ func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
 	v.TimelineTotal = records.Count
 	v.Missing = records.Missing
 	v.Unknown = append(v.Unknown, counted.listGaps()...)
-	c.addState(v.Sessions)
+	c.addState(cl.Op, v.Sessions)
 	return v, nil
 }
 
