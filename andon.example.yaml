@@ -1,6 +1,7 @@
 # Andon's configuration. Environment variables override this file (for example,
 # ANDON_GATEWAY_LISTEN sets gateway.listen), and flags override both.
 #
+#   andon config check     finds errors without starting anything
 #   andon config print     shows every setting and where its value came from
 #   andon config reload    applies changes to providers, models, detectors and certificates
 #
