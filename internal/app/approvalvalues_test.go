@@ -37,7 +37,7 @@ func TestApprovalPages_ResumeShowsRequestedStages(t *testing.T) {
 	id := in.post("/restorations/rs-1/resume", `{"reason":"again","steps":[{"share":0.5,"by":"org","soak":"2h","pass":"error_rate < 0.02"},{"share":1}]}`).Approval.ID
 	in.visitor(in.a.control.LocalLink("lead-1", false)).opens("/approvals/"+id).
 		reads("Soak time 2h", "Error rate is below 2%", "Selected by Organization").misses("error_rate")
-	in.says(in.printed("approvals", "show", id), "error_rate < 0.02", "Selected by: org", "Level: Hard stop (L3)")
+	in.says(in.printed("approvals", "show", id), "errors stay below 2%", "Selected by: org", "Level: Hard stop (L3)")
 }
 
 func TestCorrectionPage_NamesTheStopOfADependentSystem(t *testing.T) {

@@ -232,7 +232,7 @@ func TestAResumeAfterATighteningStillNamesTheBreach(t *testing.T) {
 	})
 	in.post("/restorations/rs-1/tighten", `{"step":0,"reason":"to be safe"}`)
 	v := in.post("/restorations/rs-1/resume", because)
-	in.says(v.Approval.Says, "breached its limits", "served >= 1", "to be safe")
+	in.says(v.Approval.Says, "breached its limits", "served requests reach 1", "to be safe")
 	approve(v)
 	in.post("/restorations/rs-1/tighten", because)
 	if says := in.post("/restorations/rs-1/resume", because).Approval.Says; strings.Contains(says, "breached its limits") {

@@ -69,7 +69,7 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	in.says(in.printed("incident", "close", "i-1", "resolved"), "The incident is closed, but eval ev-1 is failing")
 	var postmortem api.AfterAction
 	in.command(in.a.OperatorToken, "GET", "/after-actions/i-1", "", &postmortem)
-	in.says(fmt.Sprint(postmortem.Summary), "an override lets restoration rs-1 continue although eval ev-1 is failing",
+	in.says(fmt.Sprint(postmortem.Summary), "An override let restoration rs-1 continue although eval ev-1 is failing",
 		"c-1 was lifted despite this warning", "The incident has ended, but eval ev-1 is failing")
 }
 
@@ -150,7 +150,7 @@ func TestApprover_SeesHoldsTrafficAndAnnouncement(t *testing.T) {
 	in.command(lead, "POST", "/approvals/"+override.Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", inState("running", 1))
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
-	desk.gets(in, `What we changed:\n- The version of sim-large is now sim-large-1.\n- Doses are checked.\n\nStart of the restrictions`)
+	desk.gets(in, `What we changed:\n- The version of sim-large is now sim-large-1.\n- Doses are checked.\n\nFrom: `)
 }
 
 func TestRestorationPreview_ExpectedTraffic(t *testing.T) {

@@ -77,6 +77,9 @@ func needsUsersInput(one call) bool {
 // runHint runs a printed command. If that asks for a recent login, it follows those hints too, as a person would.
 func (r *real) runHint(who string, one call) result {
 	args := slices.DeleteFunc(slices.Clone(one.words), func(word string) bool { return word == "--follow" }) // It would wait for traffic.
+	if at := slices.Index(args, "--from-installation"); at >= 0 {                                            // It writes a folder.
+		args[at+1] = filepath.Join(r.t.TempDir(), "plan")
+	}
 	got := r.person(who, one.env, args...)
 	if got.code != term.ExitRefused || onlyReads(args) {
 		return got
@@ -101,7 +104,7 @@ func hasWorked(one call, got result) bool {
 	case term.ExitUsage: // FILE was read, but these tests have no gateways.
 		return slices.Contains(one.words, "FILE") && strings.Contains(got.err, "model: no connected gateway serves")
 	}
-	return strings.Contains(got.out, "needs approval") && !strings.Contains(got.out, "Nothing has changed.\n"+term.BreakGlassEffect)
+	return strings.Contains(got.out, "needs approval") && !strings.Contains(got.out, term.BreakGlassEffect)
 }
 
 // commandTree is only searched, under its lock, because building it for each printed command would be slow.

@@ -2,8 +2,10 @@ package cli
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // abuseIncident contains an incident with a block (c-1) and a filter (c-2).
@@ -44,18 +46,23 @@ func TestHints_WithoutAPlan(t *testing.T) {
 	}
 }
 
-// applyExamplePlan applies a plan under which a lift needs a second operator.
-func (r *real) applyExamplePlan() {
+// applySmallestPlan applies a plan whose built-in rules need a second operator for a lift.
+func (r *real) applySmallestPlan() {
 	r.t.Helper()
-	r.t.Chdir(r.t.TempDir())
-	r.person("ann", nil, "plan", "init", "plan").want(r.t, 0)
-	r.person("ann", nil, "plan", "apply", "plan", "--reason", "r").want(r.t, 0)
+	text := `{andon: 1, org: acme, owner: ops, review_by: ` + r.now().AddDate(0, 1, 0).Format(time.DateOnly) + `, teams: [{name: ops, members: [ann]}],
+surfaces: [{name: api, route: gateway, gateways: [gw-1], owner: ops}], models: [{name: sim-large, surfaces: [api], owner: ops}]}`
+	dir := r.t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "plan.yaml"), []byte(text), 0o600); err != nil {
+		r.t.Fatal(err)
+	}
+	r.person("ann", nil, "plan", "apply", dir, "--reason", "r").want(r.t, 0)
 }
 
 func TestHints_OneOperatorWithAPlan(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	r.play(abuseIncident)
-	r.applyExamplePlan()
+	r.applySmallestPlan()
 	r.prove("ann")
 	r.as("ann", "restore", "c-1", "--preview").want(t, 0, "next: andon restore c-1 --break-glass")
 	r.as("ann", "restore", "c-1", "--reason", "r").want(t, 3, "Nothing has changed", "next: andon restore c-1 --reason r --break-glass")
@@ -66,10 +73,11 @@ func TestHints_OneOperatorWithAPlan(t *testing.T) {
 }
 
 func TestHints_TwoOperatorsWithAPlan(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	r.enroll("bea", "commander")
 	r.play(abuseIncident)
-	r.applyExamplePlan()
+	r.applySmallestPlan()
 	r.prove("ann")
 	r.as("ann", "restore", "c-1", "--reason", "r").want(t, 3, "andon approvals approve a-1")
 	r.play("ann: status\nbea: status\nbea: incidents show i-1\nann: restorations show rs-1\nbea: restorations show rs-1")
@@ -86,7 +94,7 @@ func TestRestore_ReturnsAListOfPseudonymsByName(t *testing.T) {
 	t.Parallel()
 	r := newReal(t)
 	for name, entries := range map[string]string{"masked": "~000000000000000a\n~000000000000000b\n", "clear": "mallory\ntrudy\n"} {
-		file := r.dir + "/" + name + ".txt"
+		file := filepath.Join(r.dir, name+".txt")
 		if err := os.WriteFile(file, []byte(entries), 0o600); err != nil {
 			t.Fatal(err)
 		}

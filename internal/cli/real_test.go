@@ -225,7 +225,7 @@ func TestToolkitByCommands(t *testing.T) {
 	r.as("ann", "acknowledgements", "c-2").want(t, 0, "globex", "missing", "k-2")
 	r.as("ann", "acknowledge", "c-2", "--reason", "letter").want(t, 2, "Specify the customer who acknowledged")
 	r.as("ann", "acknowledge", "c-2", "--org", "globex").want(t, 2, "--reason")
-	r.as("ann", "acknowledge", "c-2", "--org", "globex", "--reason", "letter").want(t, 0, "a-1")
+	r.as("ann", "acknowledge", "c-2", "--org", "globex", "--reason", "letter", "--wait", "0").want(t, 0, "a-1")
 	r.as("ann", "acknowledgements", "c-2").want(t, 0, "acknowledged", "recorded by ann: letter")
 	r.as("ann", "acknowledgements", "c-1").want(t, 2, "does not require an acknowledgement")
 
@@ -233,7 +233,7 @@ func TestToolkitByCommands(t *testing.T) {
 	if err := os.WriteFile(words, []byte("forbidden phrase\r\n\nanother one\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run("filter", "--pattern-file", words, "--regexp", "[0-9]{3}-[0-9]{4}", "--action", "redact", "--all").want(t, 0, "3 patterns, redact")
+	run("filter", "--pattern-file", words, "--regexp", "[0-9]{3}-[0-9]{4}", "--action", "redact", "--all").want(t, 0, "Redacted...3 patterns")
 	run("filter", "--regexp", "a+b", "--all").want(t, 2, "params.filter.regexps[0]")
 	run("prohibit", "of/our/own", "--all").want(t, 0, `warning: "of/our/own" is not a standard use case`)
 	run("prohibit", "of/our/own", "--all", "-o", "json").want(t, 0, `"warnings":[{"code":"unknown_use_case"`)
@@ -241,7 +241,7 @@ func TestToolkitByCommands(t *testing.T) {
 	run("disable", "web_search", "tool:shell", "--all").want(t, 0, "Disabled feature web_search and tool shell")
 	run("clamp", "sim-large", "session_steps=5", "temperature=0.5").want(t, 0, "session steps at 5 and temperature at 0.5")
 	run("pin", "sim-large", "v1").want(t, 0, "Pinned sim-large to version v1")
-	run("limit", "--metric", "tool_calls", "--limit", "5", "--window", "1h", "--per", "user", "--all").want(t, 0, "5 tool calls per hour per user")
+	run("limit", "--metric", "tool_calls", "--limit", "5", "--window", "1h", "--per", "user", "--all").want(t, 0, "each user to 5 tool calls per hour")
 	r.as("ann", "kinds", "--measured").want(t, 0, "stop", "never", "P50 and P99 cover the last 100")
 	r.as("ann", "use-cases", "medical").want(t, 0, "medical/")
 	r.as("ann", "use-cases", "nothing").want(t, 2, "no use case named")

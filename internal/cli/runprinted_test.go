@@ -143,7 +143,7 @@ func (a *typist) Read(p []byte) (int, error) {
 		question := strings.TrimSuffix(a.seen.String(), "): ")
 		question = question[strings.LastIndexAny(question, "\n(")+1:]
 		a.answer = "correct horse battery staple\n"
-		for asked, answer := range map[string]string{"such as sim-large": "sim-large", "number": "1", "responder": "responder", "SHA-256": "sha256:" + strings.Repeat("ab", 32), "weights": "weights"} {
+		for asked, answer := range map[string]string{"such as sim-large": "sim-large", "number": "1", "responder": "responder", "SHA-256": "sha256:" + strings.Repeat("ab", 32), "weights": "weights", "operator who receives": "bea"} {
 			if strings.Contains(question, asked) {
 				a.answer = answer + "\n"
 			}
@@ -167,16 +167,18 @@ type call struct {
 var (
 	illustration = regexp.MustCompile(`^\s*(usage: |example: |\| )`) // It does not describe this installation, or is quoted.
 	assigned     = regexp.MustCompile(`(ANDON_[A-Z]+)=(\S+) $`)
-	forOthers    = regexp.MustCompile(`needs the role|Operators other than|[Aa]nother operator|Ask an eligible approver`)
+	forOthers    = regexp.MustCompile(`needs the role|Operators other than|[Aa]nother operator|A second operator|Ask an eligible approver`)
 )
 
-// commandsIn returns the commands in an output. Those with "then" in between belong together.
+// commandsIn returns the commands in an output. Those with "then" in between, or in one indented block, belong together.
 func commandsIn(out string) (all [][]call) {
+	isInBlock := false   // The line before is an indented command, which the next one continues.
 	isForOthers := false // The line before has named who must take the next step.
 	for line := range strings.Lines(out) {
 		if illustration.MatchString(line) {
 			continue
 		}
+		startsLine := strings.HasPrefix(line, "  andon ")
 		last := 0
 		for _, at := range called.FindAllStringSubmatchIndex(line, -1) {
 			one, before := call{env: map[string]string{}, words: shellWords(line[at[4]:])}, line[last:at[3]]
@@ -184,13 +186,14 @@ func commandsIn(out string) (all [][]call) {
 				one.env[set[1]] = set[2]
 			}
 			one.others = isForOthers || forOthers.MatchString(before)
-			if last > 0 && strings.HasSuffix(strings.TrimSpace(before), ", then") {
+			if last > 0 && strings.HasSuffix(strings.TrimSpace(before), ", then") || isInBlock && startsLine {
 				all[len(all)-1] = append(all[len(all)-1], one)
 			} else {
 				all = append(all, []call{one})
 			}
 			last = at[4]
 		}
+		isInBlock = startsLine
 		isForOthers = strings.HasPrefix(line, "The next step must be taken by")
 	}
 	return all

@@ -20,30 +20,39 @@ var numberedID = regexp.MustCompile(`^([a-z]+-)[0-9]+$`)
 
 // idFlags has the kind of ID that each flag takes, in the commands where its help says that it takes one.
 var idFlags = map[string]*kinds.Kind{
-	"incident": kinds.Incident, "of": kinds.Incident, "like": kinds.Incident, "after": kinds.Incident,
+	"incident": kinds.Incident, "of": kinds.Incident, "like": kinds.Incident,
 	"correction": kinds.Correction, "about": kinds.Correction, "advise": kinds.Correction, "instead-of": kinds.Correction, "before": kinds.Correction,
-	"case": kinds.TriageCase, "signal": kinds.Signal, "proposed": kinds.Approval, "key": kinds.APIKey,
+	"case": kinds.TriageCase, "signal": kinds.Signal, "proposed": kinds.Approval, "change": kinds.Task,
+	"ref": kinds.Signal, "for": kinds.Signal, "against": kinds.Signal,
 	"operator": kinds.Operator, "by": kinds.Operator, "need-operator": kinds.Operator, "remove": kinds.Operator,
+	"owner": kinds.Operator, "lead": kinds.Operator, "to": kinds.Operator,
 }
 
 // takesAnyValue lists the flags whose help mentions an ID that Andon cannot look up.
 var takesAnyValue = []string{
-	"trace", "request", "run", "from", "file", "done", "evidence", "attachment", // It is not the ID of a kind of record.
-	"key-id", "session", "user", "except", // A scope can name callers that a proxy identifies. The command warns instead.
+	"trace", "request", "run", "from", "file", "done", "evidence", "attachment", "seal", // It is not the ID of a kind of record.
+	"after",                                      // A cursor only needs to be in order, and its record may have expired.
+	"key", "key-id", "session", "user", "except", // A scope can name callers that a proxy identifies. The command warns instead.
 }
 
-// wantMissing checks that a command fails, and says which ID is wrong.
-func (r *real) wantMissing(args []string) {
+// wantMissing checks that a command fails. It reports whether the error is about the missing ID, and not about something
+// else in the example, such as a playbook that this installation lacks.
+func (r *real) wantMissing(args []string) bool {
 	r.t.Helper()
 	got := r.person("ann", nil, args...)
-	if got.code == term.ExitDone || got.code == term.ExitPending || !strings.Contains(got.err, missingNumber) {
+	if got.code == term.ExitDone || got.code == term.ExitPending {
 		r.t.Errorf("andon %s: exit code %d\n%s%s", strings.Join(args, " "), got.code, got.out, got.err)
 	}
+	if !strings.Contains(got.err, missingNumber) {
+		r.t.Logf("andon %s fails for another reason: %s", strings.Join(args, " "), got.err)
+		return false
+	}
+	return true
 }
 
 // listExamples returns the examples of a command that need neither a shell nor a file.
 func listExamples(cmd *cobra.Command) (all [][]string) {
-	usesFile := regexp.MustCompile(`[|<>$]|\w\.(json|yaml|txt|md|csv|jsonl|tar|key|pem|pdf|png|log|zip)|--follow|--watch| -f `)
+	usesFile := regexp.MustCompile(`[|<>$\\]|\w\.(bin|json|yaml|txt|md|csv|jsonl|tar|key|pem|pdf|png|log|zip)|--follow|--watch| -f `)
 	for line := range strings.Lines(cmd.Example) {
 		line = strings.TrimSpace(line)
 		if strings.HasPrefix(line, cmd.CommandPath()) && !usesFile.MatchString(line) {
@@ -64,8 +73,8 @@ func TestUnknownIDs_OfEveryKind(t *testing.T) {
 	t.Parallel()
 	r := newReal(t)
 	for _, kind := range kinds.All {
-		if !kind.FromGateway {
-			r.wantMissing([]string{kind.Prefix + missingNumber})
+		if !kind.FromGateway && !r.wantMissing([]string{kind.Prefix + missingNumber}) {
+			t.Errorf("the error for the kind %q does not name the ID", kind.Name)
 		}
 	}
 }
@@ -74,7 +83,7 @@ func TestUnknownIDs_AsArguments(t *testing.T) {
 	t.Parallel()
 	r := newReal(t)
 	r.prove("ann")
-	tried := 0
+	named := 0
 	for _, cmd := range listOnlineCommands() {
 		position := len(strings.Fields(cmd.CommandPath())) - 1
 		seen := map[string]bool{}
@@ -86,25 +95,31 @@ func TestUnknownIDs_AsArguments(t *testing.T) {
 			if match != nil && !seen[match[1]] {
 				seen[match[1]] = true
 				args[position] = match[1] + missingNumber
-				r.wantMissing(args)
-				tried++
+				if r.wantMissing(args) {
+					named++
+				}
 			}
 		}
 	}
-	if tried < 80 {
-		t.Errorf("only %d examples have an ID, so the test looks in the wrong place", tried)
+	if named < 80 {
+		t.Errorf("only %d errors name the missing ID", named)
 	}
 }
 
 func TestUnknownIDs_InFlags(t *testing.T) {
 	t.Parallel()
 	r := newReal(t)
+	r.stop()
+	r.full = true
+	r.start()
 	r.prove("ann")
+	r.person("ann", nil, "signals", "send", "odd answers", "--type", "drift", "--source", "monitor").want(t, 0)
 	r.person("ann", nil, "incidents", "create", "odd answers").want(t, 0)
 	r.person("ann", nil, "stop", "sim-small", "--incident", "i-1", "--reason", "r").want(t, 0)
+	named := 0
 	mentionsID := regexp.MustCompile(`\bIDs?\b|this (incident|correction)`)
 	for _, cmd := range listOnlineCommands() {
-		examples := listExamples(cmd)
+		examples := useFirstRecords(listExamples(cmd))
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			isText := strings.HasPrefix(f.Value.Type(), "string")
 			if f.Hidden || !isText || !mentionsID.MatchString(f.Usage) || slices.Contains(takesAnyValue, f.Name) {
@@ -115,11 +130,24 @@ func TestUnknownIDs_InFlags(t *testing.T) {
 				t.Errorf("%s --%s takes an ID: add it to idFlags", cmd.CommandPath(), f.Name)
 				return
 			}
-			if len(examples) > 0 && !cmd.HasAvailableSubCommands() {
-				r.wantMissing(setFlag(examples, "--"+f.Name, kind.Prefix+missingNumber))
+			if len(examples) > 0 && r.wantMissing(setFlag(examples, "--"+f.Name, kind.Prefix+missingNumber)) {
+				named++
 			}
 		})
 	}
+	if named < 45 {
+		t.Errorf("only %d errors name the missing ID", named)
+	}
+}
+
+// useFirstRecords replaces the IDs in examples by those of the first record of their kind.
+func useFirstRecords(examples [][]string) [][]string {
+	for _, args := range examples {
+		for i := range args {
+			args[i] = numberedID.ReplaceAllString(args[i], "${1}1")
+		}
+	}
+	return examples
 }
 
 // setFlag returns the example that has a flag, with another value. If there is none, it adds the flag to the first.

@@ -36,6 +36,7 @@ func (c *command) recordCmd(kind *kinds.Kind, v *recordVerb) *cobra.Command {
 			addCommanderAlias(cmd)
 		}
 	}
+	term.CheckIDsIn(cmd, "ref", "for", "against")
 	return cmd
 }
 

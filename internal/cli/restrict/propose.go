@@ -15,7 +15,6 @@ import (
 	"andon/internal/domain/execution/propose"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
-	"andon/internal/ops/kinds"
 	"andon/plan"
 )
 
@@ -78,6 +77,7 @@ suggestion is. Without THREAT, the command lists the built-in threats and those 
 	f.StringVar(&o.correction.texts.PublicReason, "public-reason", "", "with --apply: explanation that callers see")
 	f.BoolVar(&o.correction.yes, "yes", false, "with --apply: do not ask for confirmation")
 	term.MustNotBeEmpty(cmd, "fallback", "for")
+	term.CheckIDsIn(cmd, "incident")
 	term.AddWait(cmd, &o.correction.wait)
 	term.SetCommonFlags(cmd, "incident apply reason for pattern fallback good-version")
 	return cmd
@@ -99,9 +99,6 @@ func (c *command) suggest(cmd *cobra.Command, args []string, o *suggestOptions) 
 	s.Threat = threatName(args[0])
 	if err := s.scope(&o.scope, args[1:]); err != nil {
 		return cmp.Or(unknownThreat(ctx, cl, s.Threat), err)
-	}
-	if err := c.CheckExists(ctx, kinds.Incident, s.Incident); err != nil {
-		return err
 	}
 	if cmd.Flags().Changed("apply") {
 		return c.applyProposal(ctx, cl, s, o.apply, &o.correction)

@@ -117,8 +117,15 @@ func (c *command) recordCredentialCmd() *cobra.Command {
 	s := c.newStep("credential CASE NAME [--withdrawn --evidence TEXT]",
 		"Record a credential for the model, or that it was revoked",
 		`credential case-1 "upstream openai" --withdrawn --evidence "ticket 81"`)
-	s.addOptional(&body.Evidence, "evidence", "ticket or document that proves the revocation")
+	const evidenceHelp = "ticket or document that proves the revocation"
+	s.addOptional(&body.Evidence, "evidence", evidenceHelp)
 	s.cmd.Flags().BoolVar(&body.Withdrawn, "withdrawn", false, "record that the credential was revoked")
+	s.addCheck(func() error {
+		if !body.Withdrawn {
+			return nil
+		}
+		return c.Need(&body.Evidence, "--evidence", evidenceHelp)
+	})
 	return s.build(2, func(args []string) stepRequest {
 		body.Name = args[1]
 		return ops.Send(ops.WithdrawCredential, body, args[0])

@@ -87,9 +87,6 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 	if err != nil {
 		return err
 	}
-	if err := c.CheckExists(cmd.Context(), kinds.Correction, o.correction); err != nil {
-		return err
-	}
 	if o.export != "" {
 		return c.exportRequests(cmd.Context(), request, o.export)
 	}
@@ -103,7 +100,7 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 	}
 	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
 		if len(l.Requests) == 0 && slices.Contains(kinds.Find(who), kinds.APIKey) { // A proxy may send keys that Andon has not issued.
-			if err := c.CheckExists(cmd.Context(), kinds.APIKey, who); err != nil {
+			if err := c.CheckExists(cmd.Context(), who); err != nil {
 				return err
 			}
 		}

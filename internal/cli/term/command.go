@@ -95,7 +95,7 @@ func (c *Command) SetUpRoot(root *cobra.Command) {
 		}
 		c.started = true
 		c.running = cmd
-		return nil
+		return c.checkIDsInFlags(cmd)
 	}
 	f := root.PersistentFlags()
 	f.StringVar(&c.server, "server", "", "control plane addresses, comma-separated (ANDON_SERVER)")

@@ -15,19 +15,20 @@ import (
 // The constructor of a command states facts about it with the functions of this file. SetUpRoot then adds the
 // behavior that follows from them. The facts are stored in the command's annotations, under these keys.
 const (
-	nounFact        = "andon.noun"
-	keepsActionFact = "andon.keeps_action"
-	recordsFact     = "andon.records"
-	offersShowFact  = "andon.offers_show"
-	generatedFact   = "andon.generated"
-	idPrefixFact    = "andon.id_prefix"
-	nameListFact    = "andon.name_list"
-	nameQueryFact   = "andon.name_query"
-	nameFieldsFact  = "andon.name_fields"
-	offlineFact     = "andon.offline"
-	dataFolderFact  = "andon.data_folder"
-	commonFlagsFact = "andon.common_flags"
-	formerVerbFact  = "andon.former_verb"
+	nounFact         = "andon.noun"
+	keepsActionFact  = "andon.keeps_action"
+	recordsFact      = "andon.records"
+	offersShowFact   = "andon.offers_show"
+	generatedFact    = "andon.generated"
+	idPrefixFact     = "andon.id_prefix"
+	nameListFact     = "andon.name_list"
+	nameQueryFact    = "andon.name_query"
+	nameFieldsFact   = "andon.name_fields"
+	offlineFact      = "andon.offline"
+	dataFolderFact   = "andon.data_folder"
+	commonFlagsFact  = "andon.common_flags"
+	checkedFlagsFact = "andon.checked_flags"
+	formerVerbFact   = "andon.former_verb"
 )
 
 // inheritedFacts also hold for the verbs directly below a command, but not for a noun or a group below it.

@@ -76,13 +76,15 @@ func FormatFlag(f *pflag.Flag) (args []string) {
 	return []string{name, text}
 }
 
-// listValues returns the values of a flag that can be repeated.
+// listValues returns the values of a flag, which are several if it can be repeated.
 func listValues(value pflag.Value) []string {
 	switch v := value.(type) {
 	case *textValue:
 		return listValues(v.Value)
 	case pflag.SliceValue:
 		return v.GetSlice()
+	case *listValue:
+		return *v
 	}
-	return nil
+	return []string{value.String()}
 }

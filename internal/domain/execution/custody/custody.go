@@ -298,8 +298,12 @@ func (k *Case) lacksQuorum(s directory, action string) string {
 		if !k.Motion.Until.IsZero() {
 			deadline = " by " + k.Motion.Until.UTC().Format(time.RFC3339)
 		}
-		return fmt.Sprintf("The proposal to %s the model's weights has %d of %d approvals. Operators other than %s, who proposed it, must approve%s (andon corrections custody approve %s %[1]s).",
-			action, n, k.Motion.Quorum, s.NameOf(k.Motion.By), deadline, k.ID)
+		how := " (" + words.Command("corrections", "custody", "approve", k.ID, action) + ")"
+		if action == ActionDestroy && k.lacksHold() != "" {
+			how = ", after a check has found no legal hold"
+		}
+		return fmt.Sprintf("The proposal to %s the model's weights has %d of %d approvals. Operators other than %s, who proposed it, must approve%s%s.",
+			action, n, k.Motion.Quorum, s.NameOf(k.Motion.By), deadline, how)
 	}
 	return ""
 }
@@ -316,7 +320,7 @@ func (k *Case) LacksCopies() (out []string) {
 	case k.Inventory == nil && len(k.Copies) == 0:
 		out = append(out, "The inventory of model copies has not been declared complete.")
 	case k.Inventory == nil:
-		out = append(out, "The inventory of model copies has not been declared complete (andon corrections custody inventory "+k.ID+").")
+		out = append(out, "The inventory of model copies has not been declared complete. Do that if there are no other copies ("+k.suggestInventory()+").")
 	}
 	for _, c := range k.Copies {
 		if c.Status == copyListed {
@@ -324,6 +328,18 @@ func (k *Case) LacksCopies() (out []string) {
 		}
 	}
 	return out
+}
+
+// suggestInventory returns the command that declares the listed copies to be all.
+func (k *Case) suggestInventory() string {
+	args := []string{"corrections", "custody", "inventory", k.ID}
+	unlisted := slices.DeleteFunc(slices.Clone(CopyKinds), func(kind string) bool {
+		return slices.ContainsFunc(k.Copies, func(c Copy) bool { return c.Kind == kind })
+	})
+	if len(unlisted) > 0 {
+		args = append(args, "--none", strings.Join(unlisted, ","))
+	}
+	return words.Command(args...)
 }
 
 // lacksSeal says what is missing before the case can be sealed.
@@ -359,15 +375,20 @@ func (k *Case) LacksDestruction(s directory, now time.Time) []string {
 	return out
 }
 
-// undestroyed lists the copies whose destruction is missing or has no witness.
-func (k *Case) undestroyed() (out []string) {
+// undestroyed lists the copies whose destruction is missing or has no witness. mayDestroy says whether a copy can be
+// destroyed now.
+func (k *Case) undestroyed(mayDestroy bool) (out []string) {
 	for _, c := range k.Copies {
 		switch c.Status {
 		case copyDestroyed, copyOut:
 		case copyDestroying:
 			out = append(out, "A second operator must confirm that they saw model copy "+c.ID+" destroyed (andon corrections custody witness "+k.ID+" "+c.ID+").")
 		default:
-			out = append(out, "Model copy "+c.ID+" is not destroyed yet. Destroy it, and then record that (andon corrections custody destroy "+k.ID+" "+c.ID+").")
+			lacks := "Model copy " + c.ID + " is not destroyed yet."
+			if mayDestroy {
+				lacks += " Destroy it, and then record that (andon corrections custody destroy " + k.ID + " " + c.ID + ")."
+			}
+			out = append(out, lacks)
 		}
 	}
 	return out
@@ -396,9 +417,10 @@ func (k *Case) Missing(s directory, now time.Time) []string {
 	case k.State == CaseOpen:
 		out = append(out, k.lacksSeal(s)...)
 	case k.State == CaseSealed && k.Motion != nil && k.Motion.Action == ActionDestroy:
-		undone := k.undestroyed()
+		first := k.LacksDestruction(s, now)
+		undone := k.undestroyed(len(first) == 0)
 		if len(undone) > 0 {
-			out = append(out, k.LacksDestruction(s, now)...)
+			out = append(out, first...)
 		}
 		out = append(out, undone...)
 	case k.State == CaseSealed && k.Motion != nil:

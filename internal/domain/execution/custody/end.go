@@ -109,7 +109,7 @@ func (b *FinishStep) Apply(x *Step) error {
 	if err := x.during("The model cannot be marked as destroyed.", CaseSealed); err != nil {
 		return err
 	}
-	lacks := x.K.undestroyed()
+	lacks := x.K.undestroyed(len(x.K.LacksDestruction(x.S, x.At)) == 0)
 	if len(x.K.Copies) == 0 || !x.K.Begun() {
 		lacks = append(lacks, "No copy of the model has been destroyed.")
 	}
