@@ -78,10 +78,10 @@ func (in *installation) followHints(want ...string) (outputs []string) {
 		soaking.Wait()
 		in.t.Logf("$ %s\n%s", command, out)
 		outputs = append(outputs, out)
-		if next := nextLine.FindAllStringSubmatch(out, -1); len(next) == 1 {
-			command = next[0][1]
-		} else if len(next) > 1 || i < len(want)-1 {
-			in.t.Fatalf("%s printed %d next steps", command, len(next))
+		if next := nextLine.FindAllStringSubmatch(out, -1); len(next) > 0 {
+			command = next[len(next)-1][1] // Side steps, such as telling a customer, come first.
+		} else if i < len(want)-1 {
+			in.t.Fatalf("%s printed no next step", command)
 		}
 	}
 	return outputs

@@ -135,10 +135,10 @@ func (r *real) startCopy() *real {
 	r.t.Helper()
 	c := &real{t: r.t, dir: r.t.TempDir(), tokens: maps.Clone(r.tokens), signer: r.signer, key: r.key, vkey: r.vkey, full: r.full}
 	c.ahead.Store(r.ahead.Load())
+	copyOtherFiles(r.t, r.dir, c.dir) // The ledger comes last, because it must not be older than its checkpoint.
 	if err := ledger.Copy(r.t.Context(), filepath.Join(r.dir, "ledger.db"), filepath.Join(c.dir, "ledger.db")); err != nil {
 		r.t.Fatal(err)
 	}
-	copyOtherFiles(r.t, r.dir, c.dir)
 	c.start()
 	return c
 }

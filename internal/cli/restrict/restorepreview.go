@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,7 +13,9 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/recovery/stage"
 )
 
@@ -95,15 +98,8 @@ func (c *command) printGates(v *api.Restoration) {
 }
 
 // printRestoreHints ends a preview with the command that keeps the corrections, and the command that restores them.
-func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pflag.FlagSet) {
-	if v.Incident != "" {
-		closing := []string{"resolved"}
-		for _, id := range v.Corrections {
-			closing = append(closing, "--owner", id+"="+v.RequestedBy)
-		}
-		c.Printf("To keep %s active instead, close the incident without restoring:\n  %s\n  %s\n",
-			words.And(v.Corrections), words.SetStatus.On(v.Incident, "resolved"), words.CloseIncident.On(v.Incident, closing...))
-	}
+func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids []string, flags *pflag.FlagSet) {
+	c.suggestKeeping(ctx, v)
 	if next := suggestEvalCommand(v); next != nil {
 		c.PrintNext(next)
 		return
@@ -137,6 +133,29 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 	}
 	step.Action = words.Restore.With(append(args, "--follow")...)
 	c.PrintStep(&step, "")
+}
+
+// suggestKeeping prints the commands that close a restoration's incident instead, unless something else prevents that.
+func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
+	if v.Incident == "" {
+		return
+	}
+	in, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetIncident, v.Incident))
+	isOpen := func(task incident.Task) bool { return task.Status == incident.TaskOpen && task.Filing == "" }
+	if err != nil || !in.Status.Contained() || !in.ClosedAt.IsZero() || slices.ContainsFunc(in.Tasks, isOpen) {
+		return
+	}
+	closing := []string{"resolved"}
+	for _, one := range in.Corrections {
+		if !one.Status.Ended() && one.Owner == "" {
+			closing = append(closing, "--owner", one.ID+"="+v.RequestedBy)
+		}
+	}
+	c.Printf("To keep %s active instead, close the incident without restoring:\n", words.And(v.Corrections))
+	if in.Status != incident.StatusResolved {
+		c.Printf("  %s\n", words.SetStatus.On(in.ID, "resolved"))
+	}
+	c.Printf("  %s\n", words.CloseIncident.On(in.ID, closing...))
 }
 
 // mergeIdleStages returns the shares that remain if each stage without traffic is merged into a neighbor, and the

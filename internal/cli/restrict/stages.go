@@ -210,7 +210,7 @@ func (c *command) startRestoration(cmd *cobra.Command, ids []string, o *staged) 
 	}
 	switch {
 	case o.preview:
-		c.printRestoreHints(&preview, ids, cmd.LocalFlags())
+		c.printRestoreHints(ctx, &preview, ids, cmd.LocalFlags())
 		return nil
 	case preview.Command.LacksApprovers():
 		return c.refuseWithoutApprovers()
