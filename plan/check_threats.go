@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/signaltype"
 )
 
 const (
@@ -55,8 +56,10 @@ func (g *gate) threats() {
 		}
 		if row.Covered {
 			narrow, measured := false, false
+			isOutage := slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.Signal == signaltype.UpstreamFailing })
 			for _, r := range row.Rungs {
-				narrow = narrow || r.Enforced != CanNo && r.cor.Level() < 2 // running requests are not cut
+				failsOver := isOutage && r.Fallback != "" && r.Fallback != NoFallback // Nothing narrower helps if the provider fails.
+				narrow = narrow || r.Enforced != CanNo && (r.cor.Level() < 2 || failsOver) // running requests are not cut
 				measured = measured || r.P99 != nil
 			}
 			g.ask(ruleOnlyStop, subject, path("playbooks"), !narrow, "The only mitigation for threat %s is to stop the model", t.Name)

@@ -2,7 +2,6 @@ package plan
 
 import (
 	_ "embed"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -22,10 +21,14 @@ var installationSource string
 const PlaceholderOrg = "our-company"
 
 // ForInstallation returns the files of the smallest useful plan for the models, gateways and operators that a control
-// plane has observed, by name. The plan is valid. It requires approvals only if two operators can give them.
+// plane has observed, by name. The plan is valid. It requires approvals only if two operators can give them. If there
+// are no models or gateways yet, it has a placeholder for one.
 func ForInstallation(seen Observed, org string, today time.Time) (map[string][]byte, error) {
-	if len(seen.Gateways) == 0 || len(seen.Models) == 0 {
-		return nil, errors.New("no gateway has reported its models yet; start a gateway and try again")
+	if len(seen.Gateways) == 0 {
+		seen.Gateways = []Gateway{{Name: "REPLACE-WITH-YOUR-GATEWAY"}}
+	}
+	if len(seen.Models) == 0 {
+		seen.Models = []Served{{Name: "REPLACE-WITH-YOUR-MODEL"}}
 	}
 	functions := template.FuncMap{"quote": quoteYAML, "list": listYAML}
 	layout, err := template.New("plan").Funcs(functions).Parse(installationSource)

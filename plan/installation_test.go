@@ -79,10 +79,16 @@ func TestForInstallation_KeepsOddNames(t *testing.T) {
 }
 
 func TestForInstallation_RefusesWhatNoPlanCanHold(t *testing.T) {
-	for _, models := range [][]string{nil, {"two\nlines"}} {
-		if _, err := ForInstallation(observeSmallInstallation(models), "acme", today); err == nil {
-			t.Errorf("a plan was written for the models %q", models)
-		}
+	if _, err := ForInstallation(observeSmallInstallation([]string{"two\nlines"}), "acme", today); err == nil {
+		t.Error("a plan was written for a model whose name has two lines")
+	}
+}
+
+func TestForInstallation_IsNotReadyWithoutAGateway(t *testing.T) {
+	seen := observeSmallInstallation(nil)
+	seen.Gateways = nil
+	if r := Check(generatePlan(t, seen, "acme"), seen, today); r.Ready || len(found(&r, ruleUnknownGateway)) != 1 {
+		t.Errorf("%+v", r.Findings)
 	}
 }
 

@@ -110,7 +110,7 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"alone for good":    {func(p *Plan) { p.Authority[4] = destroyRule(1) }, "authority[4].approvals", "1 is too few, because irreversible actions need at least 2 approvals"},
 		"contradiction": {func(p *Plan) {
 			p.Authority = append(p.Authority, authority.Rule{Name: "other", Acts: []authority.Act{authority.Loosen}, Roles: []authority.Role{authority.Auditor}, Approvals: 1})
-		}, "authority[9]", `contradicts the rule "two-to-loosen"`},
+		}, "authority[8]", `contradicts the rule "two-to-loosen"`},
 		"limit":            {func(p *Plan) { p.Limits[0].Count = 0 }, "limits[0].count", "0 is out of range"},
 		"criticality":      {func(p *Plan) { p.Dependants[0].Criticality = "hihg" }, "dependants[0].criticality", `did you mean "high"?`},
 		"two called alike": {func(p *Plan) { p.Dependants[0].Name = "leads-phone" }, "dependants[0].name", "is also the name of a contact"},

@@ -19,9 +19,10 @@ import (
 var declaredVerbs = sync.OnceValue(func() map[string]words.Verb {
 	own, _ := filepath.Glob("*.go")
 	below, _ := filepath.Glob("*/*.go")
+	shared, _ := filepath.Glob("../lib/words/*.go")
 	declaration := regexp.MustCompile(`(\w+) += (?:words\.)?NewVerb\("([^"]+)"`)
 	verbs := map[string]words.Verb{}
-	for _, name := range slices.Concat(own, below, []string{"../lib/words/verbs.go"}) {
+	for _, name := range slices.Concat(own, below, shared) {
 		source, err := os.ReadFile(name)
 		if err != nil {
 			panic(err)

@@ -49,7 +49,7 @@ func TestItemsNameOnlyThoseWhoseRolesAllowThem(t *testing.T) {
 		all := waitingOf(t, map[string]string{
 			"/whoami": tc.me, "/operators": `{"operators":[` + res + `,` + com + `,` + aud + `]}`, "/plan": `{"plan":{}}`, "/alerts": `{}`,
 			"/on-call": `{"rosters":[{"name":"first","role":"responder","on_call":["res"]},{"name":"lead","role":"commander","on_call":["com","new"]}],
-				"people":[{"name":"new","roster":"lead","now":true,"trouble":"has no account"}]}`,
+				"unpageable":["res"],"people":[{"name":"new","roster":"lead","now":true,"trouble":"has no account"}]}`,
 			"/after-actions": `{"reviews":[{"id":"i-1","owner":"res","due":"2026-11-25T00:00:00Z"},{"id":"i-2","owner":"res","disclosure_due":"2026-11-01T00:00:00Z"},
 				{"id":"i-3","due":"2026-11-25T00:00:00Z"}]}`,
 			"/after-actions/actions": `{"actions":[{"id":"x-1","review":"i-4","owner":"res","due":"2026-11-01T00:00:00Z"}]}`,

@@ -274,7 +274,7 @@ func (c *command) printCause(cause *plan.Cause) {
 		}
 		if len(cause.Effects) > 0 {
 			rules := slicesx.SortUnique(slicesx.Map(cause.Effects, func(f plan.Finding) string { return f.Rule }))
-			c.Printf("  Causes  %s (%s)\n", words.Plural(int64(len(cause.Effects)), "other finding"), strings.Join(rules, ", "))
+			c.Printf("  Effect  %s (%s)\n", words.Plural(int64(len(cause.Effects)), "other finding"), strings.Join(rules, ", "))
 		}
 		c.Printf("  Fix     %s\n", term.Prose(cause.Do))
 	}

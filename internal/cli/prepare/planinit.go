@@ -83,6 +83,9 @@ func (c *command) writeInstallationPlan(ctx context.Context, dir, org string) er
 	models := words.Plural(int64(len(seen.Models)), "model")
 	gateways := words.Plural(int64(len(seen.Gateways)), "gateway")
 	c.Printf("Created %s for your %s and %s.\n", filepath.Join(dir, "plan.yaml"), models, gateways)
+	if len(seen.Models) == 0 || len(seen.Gateways) == 0 {
+		c.PrintWarning("No gateway has reported its models yet, so the plan has placeholders. Replace them, or start a gateway and write the plan again.")
+	}
 	if org == plan.PlaceholderOrg {
 		c.Printf("Set org to your organization's name, and review the on-call roster and the approval rules.\n")
 	} else {

@@ -96,7 +96,7 @@ func listConfigurationSteps(seen *plan.Observed, endpoints []api.AlertEndpoint, 
 	if here.hasConfiguration {
 		action = term.CheckConfig.With()
 	}
-	if len(endpoints) == 0 && seen.PlanDigest == "" { // A plan can page through its contacts, and its check says if it cannot.
+	if !slices.ContainsFunc(endpoints, takesPages) && seen.PlanDigest == "" { // A plan can page through its contacts, and its check says if it cannot.
 		steps = append(steps, productionStep{need: "alerts"})
 		advice = alertsAdvice
 	}
@@ -119,11 +119,13 @@ func listConfigurationSteps(seen *plan.Observed, endpoints []api.AlertEndpoint, 
 	return steps
 }
 
+func takesPages(e api.AlertEndpoint) bool { return slices.Contains(e.Events, alertevent.Page) }
+
 // listAlertTests returns the test of an endpoint that has not received anything. The control plane forgets tests when
 // it restarts, so an installation with a plan is not asked again.
 func listAlertTests(seen *plan.Observed, endpoints []api.AlertEndpoint) []productionStep {
 	untested := slicesx.Find(endpoints, func(e api.AlertEndpoint) bool {
-		return slices.Contains(e.Events, alertevent.Page) && e.Tested.IsZero() && e.Last == nil
+		return takesPages(e) && e.Tested.IsZero() && e.Last == nil
 	})
 	if untested.Name == "" || seen.PlanDigest != "" {
 		return nil

@@ -25,8 +25,10 @@ var previewedActs = []struct {
 	{authority.ApplyPlan, "change the plan"},
 	{authority.Staff, "assign roles"},
 	{authority.Decide, "make incident decisions"},
-	{authority.Disclose, "report to authorities or peers"},
-	{authority.Unmask, "reveal or erase personal data"},
+	{authority.Disclose, "finalize filings"},
+	{authority.Disclose, "warn peers"},
+	{authority.Unmask, "unmask users"},
+	{authority.Unmask, "erase personal data"},
 	{authority.Rekey, "replace signing keys"},
 }
 
