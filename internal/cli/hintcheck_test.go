@@ -80,6 +80,9 @@ func (r *real) runHint(who string, one call) result {
 	if at := slices.Index(args, "--from-installation"); at >= 0 {                                            // It writes a folder.
 		args[at+1] = filepath.Join(r.t.TempDir(), "plan")
 	}
+	if name, _ := describeCommand(args); (name == "init" || name == "keygen") && !slices.Contains(args, "--help") {
+		args[len(args)-1] = filepath.Join(r.t.TempDir(), "new") // These create a file in the working folder, which tests share.
+	}
 	got := r.person(who, one.env, args...)
 	if got.code != term.ExitRefused || onlyReads(args) {
 		return got
