@@ -80,7 +80,7 @@ func (r *incidentRecord) isIn(text string) bool {
 	if r.trace == "" {
 		return strings.Contains(text, r.secret)
 	}
-	return regexp.MustCompile(r.trace).MatchString(text)
+	return regexp.MustCompile("(?i)" + r.trace).MatchString(text) // A sentence may start with the trace.
 }
 
 // explainOmission returns why an outlet leaves the record out, or "" if the outlet must have it.

@@ -44,7 +44,7 @@ func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
 		t.Error(out)
 	}
 	in.printed("except", "c-1", "user=dave", "--reason", "r")
-	in.says(in.printed("log"), "exempts user dave (only if")
+	in.says(in.printed("log"), "to exempt user dave (only if")
 }
 
 func TestAPseudonymIsHintedAtInPlaceOfASimilarName(t *testing.T) {

@@ -29,7 +29,7 @@ func TestNobodyHasRatifiedWhatNeedsNoRatification(t *testing.T) {
 	})
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	v.opens("/corrections/c-1").reads("Confirmation Not required", "not known to refuse or change any recorded request").misses("Confirmed")
-	v.opens("/ledger").reads("Confirmation of correction c-1 is not required")
+	v.opens("/ledger").reads("Confirmation of correction c-1 was not required")
 	in.says(in.printed("corrections", "show", "c-1"), "not required", "not known to refuse or change any recorded request")
 }
 

@@ -41,7 +41,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	stale := *v
 	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/severity", `{"harm":[{"harm":"serious_health","status":"ruled_out"}],"severity":"SEV-2","reason":"a test account"}`, nil)
 	stale.presses("Save", "severity", "SEV-3", "reason", "my reason")
-	stale.reads("not saved, because first changed the incident's severity at", "after you loaded it. Your values are kept below").keeps("reason", "my reason")
+	stale.reads("not saved, because Administrator changed the incident's severity at", "after you loaded it. Your values are kept below").keeps("reason", "my reason")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","incident":"i-1","reason":"wrong doses"}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-1","within":"1h","options":[{"title":"lift it","lift":["c-1"]},{"title":"block initech, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"it asked for doses"}]}]}`, nil)
@@ -49,7 +49,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	v.opens("/").reads("Wrong <b>doses</b>", "Open decision", "Due in").follows("View triage case").reads("a key of initech is misused")
 	v.opens("/incidents/i-1").reads("Does the stop stay?").misses("Choose option").follows("View decision d-1").reads("Lift it", "Lifts c-1", "Do nothing", "Changes None")
 	v.follows("lift it").reads("Lifts c-1").follows("Compare options")
-	v.follows("block initech, too").reads("Active now c-1 stop L3", "Applies", "org initech").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Conditions for lifting")
+	v.follows("block initech, too").reads("Active now c-1 Model sim-large stopped", "Applies Organization initech blocked").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Conditions for lifting")
 	v.presses("Mark as met", "evidence", "the help desk").reads("met", "the help desk")
 	v.presses("Record dissent", "text", "too early").reads("too early")
 

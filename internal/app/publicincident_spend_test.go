@@ -39,7 +39,7 @@ func TestPublicIncident_StolenKey(t *testing.T) {
 		return in.printed(append([]string{"limit", "--spend", amount, "--per", "key", "--all", "--reason", "stolen key"}, more...)...)
 	}
 	in.says(limit("0.025/1d", "--preview"), "3 of 5")
-	in.says(limit("0.025/1d"), "$0.025 per day")
+	in.says(limit("0.025/1d"), "$0.025 a day")
 	spendCents(200, 200, 429)
 	in.expect("another key", 200, in.d.CallerKey, "sim-large")
 

@@ -227,7 +227,7 @@ func TestAnExportShowsAMergeAndWhatTheMergedIncidentDid(t *testing.T) {
 	in.printed("lift", "c-2", "--reason", "over for globex")
 	whole := in.fetch("/ledger/export")
 	_, out := in.readExport(t, whole, "--about", "i-1")
-	in.says(out, "c-2 is active", "over for globex")
+	in.says(out, "(c-2)", "over for globex")
 	_, out = in.readExport(t, whole, "--about", "c-1")
 	if in.says(out, "about globex", "opened incident i-2", "one campaign"); strings.Contains(out, "over for globex") {
 		t.Error(out)
@@ -277,7 +277,7 @@ func TestAnExportLeadsFromRunsAndRestorationsToTheirCorrections(t *testing.T) {
 	in.command(in.a.OperatorToken, http.MethodPost, "/restorations", `{"corrections":["c-1"],"reason":"cleared"}`, nil)
 	whole := in.fetch("/ledger/export")
 	for id, want := range map[string][]string{
-		"r-1": {"c-1 is active"}, "c-1": {"first report"}, "rs-1": {"c-1 is active", "cleared"}, "c-2": {"c-3 is active"}, "c-3": {"c-2 is active", "fallback none"},
+		"r-1": {"(c-1)"}, "c-1": {"first report"}, "rs-1": {"(c-1)", "cleared"}, "c-2": {"globex (c-3)"}, "c-3": {"(c-2), with no fallback"},
 	} {
 		_, out := in.readExport(t, whole, "--about", id)
 		in.says(out, want...)

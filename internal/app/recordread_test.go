@@ -27,7 +27,7 @@ func TestAnIncidentNamesTheSignalThatFiredItsTrigger(t *testing.T) {
 	}
 	for _, id := range []string{"i-2", "t-2"} {
 		_, out := in.readExport(t, in.fetch("/ledger/export"), "--about", id)
-		in.says(out, "signal s-2 from support", `"wrong doses"; case: t-1`)
+		in.says(out, "signal s-2 arrived from support", `"wrong doses"; case: t-1`)
 	}
 }
 

@@ -188,7 +188,7 @@ func TestRemindersGoToTheOwnerAndThenToACommander(t *testing.T) {
 	w.bad(422, "invalid_field", "POST", "/corrections/c-1/extend", `{"review_in":"30d"}`)
 	w.ok(200, "POST", "/corrections/c-1/extend", `{"review_in":"30d","reason":"the fix comes next month"}`, nil)
 	after(0, "Resolved: Correction c-1 was extended by res.")
-	if text := jsonText(w.afterAction("v-1").Timeline); !strings.Contains(text, "res: correction c-1 was extended, with the next reminder at 2099-12-27") {
+	if text := jsonText(w.afterAction("v-1").Timeline); !strings.Contains(text, "c-1 was extended, with the next reminder at 2099-12-27T13:01:00Z: the fix comes next month (by res)") {
 		t.Error(text)
 	}
 	w.good(ann, "POST", "/reviews/v-1", `{"finding":"justified"}`, nil)
@@ -254,7 +254,7 @@ func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
 	w.restart()
 	v = w.afterAction("i-1")
 	changed := jsonText(v.Changed)
-	if v.State != "complete" || in.ReviewCompletedBy != v.CompletedBy || !slices.Contains(v.ChangedBy, "res") || !strings.Contains(changed, "started_at") ||
+	if v.State != "complete" || in.ReviewCompletedBy != v.CompletedBy || !slices.Contains(v.ChangedBy, "res") || !strings.Contains(changed, "the start of the incident") ||
 		!strings.Contains(changed, "c-1 not justified") || !strings.Contains(changed, "ac-1") || !strings.Contains(jsonText(v.Decisions), "res found") {
 		t.Error(jsonText(v))
 	}
@@ -267,7 +267,7 @@ func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
 		t.Error("the list does not say that it has changed")
 	}
 	for _, format := range []string{"markdown", "html"} {
-		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); strings.Contains(head, "items from the audit log") || !strings.Contains(head, "changed since completion") || !strings.Contains(head, "started") {
+		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); strings.Contains(head, "items from the audit log") || !strings.Contains(head, "changed since completion") || !strings.Contains(head, "recorded the start of the incident") {
 			t.Error(head)
 		}
 	}

@@ -78,7 +78,7 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 		}
 	}
 	e := v.Options[2].Seen.Each[0]
-	if e.Class != "stop.L3" || e.Says != "stop L3: model sim-large" || e.Speed != nil || !strings.Contains(e.Reversible, "interrupted") || e.Fallback != "sim-large: sim-small" ||
+	if e.Class != "stop.L3" || e.Says != "Model sim-large stopped" || e.Speed != nil || !strings.Contains(e.Reversible, "interrupted") || e.Fallback != "sim-large: sim-small" ||
 		*e.Reach.Share != 0.4 || *e.Reach.Streams != 3 || *e.Reach.Users != 2 || *e.Reach.PerMinute != 4 || len(e.Reach.Dependants) != 1 || e.Reach.Dependants[0] != "acme (high)" {
 		t.Errorf("%s", jsonText(e))
 	}
@@ -99,7 +99,7 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 	before := w.revision()
 	v = w.decision("POST", "/decisions/d-1/decide", `{"option":2,"rationale":"it suffices","why_not_broader":"others need it","missing":"who began","criteria":["no leak for a day","fix is probed"],"review_by":"`+w.clock.Now().Add(3*time.Hour).UTC().Format(time.RFC3339)+`"}`)
 	m := v.Decided
-	if v.State != "decided" || m.Option != 2 || m.By != "op-1" || m.Auto || m.Known != "it leaks" || m.Missing != "who began" || len(m.Applied) != 1 || m.Applied[0] != (api.DecidedCorrection{ID: "c-2", Says: "limit requests <=10/1m: model sim-large", State: "active",
+	if v.State != "decided" || m.Option != 2 || m.By != "op-1" || m.Auto || m.Known != "it leaks" || m.Missing != "who began" || len(m.Applied) != 1 || m.Applied[0] != (api.DecidedCorrection{ID: "c-2", Says: "Rate limit: 10 requests per minute in total on sim-large", State: "active",
 		Status: api.CorrectionStatus{Phase: api.PhaseEnforced}}) || w.revision() != before+1 {
 		t.Fatalf("%s", jsonText(v))
 	}
@@ -175,7 +175,7 @@ func TestADecisionShowsWhatItChanges(t *testing.T) {
 	if len(v.Now) != 1 || v.Now[0].ID != "c-1" || len(v.Others) != 1 || v.Others[0].ID != "d-1" {
 		t.Errorf("%s %s", jsonText(v.Now), jsonText(v.Others))
 	}
-	limit := []string{"limit requests <=10/1m: model sim-large"}
+	limit := []string{"Rate limit: 10 requests per minute in total on sim-large"}
 	want := []api.DecisionOutcome{{N: 1}, {N: 2, Adds: limit, Under: []string{"c-1"}}, {N: 3, Already: []string{"c-1"}}, {N: 4, Adds: limit, Ends: []string{"c-1"}}}
 	if jsonText(v.Outcomes) != jsonText(want) {
 		t.Errorf("%s", jsonText(v.Outcomes))

@@ -33,7 +33,7 @@ func TestClosingAnIncidentEndsItsDecisions(t *testing.T) {
 		}
 		w.restart()
 	}
-	if text := jsonText(w.afterAction("i-1").Decisions); !strings.Contains(text, `"decision d-1 was settled automatically`) {
+	if text := jsonText(w.afterAction("i-1").Decisions); !strings.Contains(text, `"Decision d-1 was settled automatically (option 1, do nothing): i-1 was closed."`) {
 		t.Error("the review names the operator who closed the incident:", text)
 	}
 	w.clock.advance(time.Hour)

@@ -16,8 +16,8 @@ func TestADecisionSaysWhatNarrowsACorrection(t *testing.T) {
 	for _, c := range []struct{ correction, want string }{
 		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]}`, "except org acme"},
 		{`"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["sim-large"]},"share":0.01`, "1%"},
-		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]}`, "org acme"},
-		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow"`, "shadow"},
+		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]}`, "Organization acme"},
+		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow"`, "Shadow mode"},
 	} {
 		w := clocked(t)
 		w.create(`{` + c.correction + `,"reason":"x"}`)

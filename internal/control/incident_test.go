@@ -286,7 +286,7 @@ func TestNothingLeaks(t *testing.T) {
 		if strings.Contains(text, secretWord) != want || strings.Contains(text, `"i-2"`) != want {
 			t.Errorf("the stream tells %v, not %v", !want, want)
 		}
-		if strings.Contains(text, `"text":"correction c-1 is active`) != want {
+		if strings.Contains(text, `"text":"stopped sim-large (c-1)`) != want {
 			t.Errorf("the stream says in words what a correction of the incident does: %v, not %v", !want, want)
 		}
 		if !strings.Contains(text, "event: correction.created") || !strings.Contains(text, "everybody knows") {

@@ -110,9 +110,9 @@ func TestEvaluate_ReadsOneTerm(t *testing.T) {
 
 func TestReading_StringPrefersTheReason(t *testing.T) {
 	for want, reading := range map[string]Reading{
-		"true":                    {Text: "true"},
-		"probes (probes = false)": {Text: "probes", Is: "probes = false"},
-		"probes (a probe failed)": {Text: "probes", Is: "probes = false", Why: "a probe failed"},
+		"true":                            {Text: "true"},
+		"probes succeed (measured: no)":   {Text: "probes", Is: "probes = false"},
+		"probes succeed (a probe failed)": {Text: "probes", Is: "probes = false", Why: "a probe failed"},
 	} {
 		if got := reading.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
