@@ -110,7 +110,7 @@ func (in *installation) readIncidentTexts(id string) map[string][]string {
 		add("a title", s.Title)
 	}
 	var corrections api.CorrectionList
-	get("/corrections?state=all", &corrections)
+	get("/corrections", &corrections)
 	for _, c := range corrections.Corrections {
 		add("a title", c.Title())
 	}
