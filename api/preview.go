@@ -82,7 +82,7 @@ const refusedDoNotCount = "requests that were already refused do not count"
 func (c *Coverage) DescribeNotes() []string {
 	notes := slices.Clone(c.Notes)
 	if i := slices.Index(notes, order.NoteRefusedFirst); i >= 0 {
-		notes[i] = words.Capital(refusedDoNotCount)
+		notes[i] = words.Capital(refusedDoNotCount) + "."
 	}
 	return notes
 }

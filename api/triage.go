@@ -6,6 +6,8 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/signaltype"
 )
 
 // CaseKey is what the signals of a case have in common.
@@ -30,10 +32,9 @@ func (k *CaseKey) DescribeOrigin() string {
 		return "Andon's built-in checks"
 	case k.Group != "":
 		return ""
-	case len(k.Models) > 0:
-		return "The source " + k.Source + ", which reported " + k.Type + " about " + strings.Join(k.Models, ", ")
 	}
-	return "The source " + k.Source + ", which reported " + k.Type
+	text := "The source " + signaltype.DescribeSource(k.Source) + ", which sent " + signaltype.Many(k.Type)
+	return words.Join(" about ", text, strings.Join(k.Models, ", "))
 }
 
 // String describes the key: "drift from monitor about sim-large".

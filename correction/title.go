@@ -179,12 +179,14 @@ func (d describer) describeCallers() string {
 		users = countValues("user", s.Users) // A row of pseudonyms tells a reader nothing.
 	}
 	keys := name("API key", s.Keys)
+	between := " with "
 	if d.namesApp() {
 		keys = d.context.App
+		between = " of "
 	} else if keys != "" && d.context.App != "" {
 		keys += " (" + d.context.App + ")"
 	}
-	who := words.Join(" of ", name("agent session", s.Sessions), words.Join(" with ", users, keys))
+	who := words.Join(" of ", name("agent session", s.Sessions), words.Join(between, users, keys))
 	if apps := listApps(rest.Attributes); len(apps) == 1 && !d.anonymous {
 		who = words.Join(" of ", who, "application "+apps[0])
 		rest.Attributes = nil

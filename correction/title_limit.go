@@ -53,6 +53,8 @@ func (d describer) describeRate() string {
 func (d describer) describeCounted() string {
 	per, s := d.Params.Per, &d.Scope
 	switch {
+	case (per == "" || per == "global") && len(s.Keys) == 1:
+		return ""
 	case per == "" || per == "global":
 		return " in total"
 	case per == "key" && len(s.Keys) == 1,

@@ -55,3 +55,22 @@ func TestTitle_HasEveryCondition(t *testing.T) {
 		}
 	}
 }
+
+func TestTitle_NamesApplications(t *testing.T) {
+	t.Parallel()
+	whole, part := Context{App: "nightly-agent", WholeApp: true}, Context{App: "nightly-agent"}
+	block := Correction{Kind: Access, Params: Params{Mode: "block"}, Scope: Scope{Keys: []string{"k-2"}}}
+	limit := Correction{Kind: Rate, Params: Params{Metric: "spend", Amount: "40", Window: Duration(day)}, Scope: block.Scope}
+	hold := Correction{Kind: Capability, Params: Params{Filter: NewToolHold([]string{"bash"})}, Scope: block.Scope}
+	for want, got := range map[string]string{
+		"Application nightly-agent blocked":         block.DescribeInContext(ListSize{}, whole).Title,
+		"API key k-2 (nightly-agent) blocked":       block.DescribeInContext(ListSize{}, part).Title,
+		"limit nightly-agent to $40 a day":          limit.DescribeInContext(ListSize{}, whole).Imperative,
+		"Calls to tool bash held for nightly-agent": hold.DescribeInContext(ListSize{}, whole).Title,
+		"1 API key blocked":                         block.AnonymousTitle(),
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -9,7 +9,7 @@ func TestConsole_AReporterFilesAReport(t *testing.T) {
 	in.post("/incidents", `{"title":"Names leak","harm":[{"harm":"personal_data"}]}`)
 	in.post("/signals", `{"type":"abuse","source":"scanner","title":"Jailbreak"}`)
 	v.opens("/").reads("Names leak")
-	v.opens("/triage/t-1").reads("Signals from", "The source scanner, which reported abuse")
+	v.opens("/triage/t-1").reads("Signals from", "The source scanner, which sent signals of type", "abuse")
 	v.opens("/incidents/i-1/details").reads("Attach a file", "Set a time", "Redact a text or a field")
 	v.opens("/incidents/i-1/filings").presses("Confirm regime", "regime", "eu-gdpr", "reason", "Names were exposed").reads("Applies: yes")
 	v.opens("/filings/f-1").presses("Finalize filing").presses("Record as sent", "reference", "R-1").reads("R-1")

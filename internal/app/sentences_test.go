@@ -60,7 +60,7 @@ func TestIncident_ReadsAsSentences(t *testing.T) {
 	}
 	for _, command := range []string{
 		"incidents update i-1 --correction c-1",
-		"limit --spend 40/1d --per key key=k-2 --incident i-1 --reason costs",
+		"limit --spend 40/1d key=k-2 --incident i-1 --reason costs",
 		"filter --ready cloud --action hold key=k-2 --incident i-1 --reason accidents",
 		"incidents role i-1 deputy lead-1",
 		"incidents severity i-1 2 --reason worse",

@@ -12,6 +12,7 @@ import (
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
+	"andon/signaltype"
 )
 
 const (
@@ -35,7 +36,7 @@ func (d *incidentData) describeOrigin() string {
 	case "report.researcher":
 		return "a researcher's report"
 	default:
-		return "a signal from “" + words.Shorten(s.Source, maxRowText) + "”"
+		return "a signal from “" + words.Shorten(signaltype.DescribeSource(s.Source), maxRowText) + "”"
 	}
 }
 

@@ -118,7 +118,7 @@ func (b AlarmedBody) Text() string {
 
 // Text describes the missed ratification.
 func (b OverdueBody) Text() string {
-	return "correction " + b.ID + " was not confirmed by another operator in time, but stayed active"
+	return "correction " + b.ID + " was not confirmed by another operator in time, but stays active"
 }
 
 // Text describes the sessions that were added.

@@ -117,8 +117,12 @@ func listVersions(live []*Point, model string) (all []string) {
 // DescribeVersions returns sentences that say to which versions a model can be pinned.
 func DescribeVersions(live []*Point, model string) string {
 	all := listVersions(live, model)
-	if len(all) == 0 {
-		return model + ` has only one version. Add an earlier one under "versions" in the gateway's configuration.`
+	const advice = ` Add an earlier one under "versions" in the gateway's configuration.`
+	switch len(all) {
+	case 0:
+		return model + " has only one version." + advice
+	case 1:
+		return model + " has only one version, " + all[0] + "." + advice
 	}
 	return "The available versions are: " + strings.Join(all, ", ") + "."
 }

@@ -60,7 +60,7 @@ func namePreviousVersion(live []*Point, cor *correction.Correction) (took api.Na
 		}
 		version = v
 	}
-	if version == "" && len(listVersions(live, m)) == 0 {
+	if version == "" && len(listVersions(live, m)) <= 1 {
 		return took, api.BadField("params.pin", DescribeVersions(live, m))
 	}
 	if version == "" {

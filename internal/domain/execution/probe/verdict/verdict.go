@@ -68,15 +68,20 @@ func (c Change) Corrections() []string {
 	return []string{c.Correction}
 }
 
-// Text describes the change.
+// Text describes the change for a timeline.
 func (c Change) Text() string {
-	if c.State == Effective && c.isInShadow() {
-		return "test requests show that " + c.Subject() + " matches the requests in its scope " + c.Why
+	switch {
+	case c.State == Unknown:
+		return "Andon stopped testing " + c.Subject() + ": " + c.Why
+	case c.State == Effective && c.isInShadow():
+		return "test requests showed that " + c.Subject() + " matched the requests in its scope " + c.Why
+	case c.Surface != "" && c.State == Effective:
+		return c.Subject() + " stopped bypassing the gateways: " + c.Why
 	}
-	return c.Headline() + ": " + c.Why
+	return "test requests showed that " + c.Subject() + " was " + Words(c.State) + ": " + c.Why
 }
 
-// Headline describes the change without its reason.
+// Headline describes the change without its reason, for an alert.
 func (c Change) Headline() string {
 	switch {
 	case c.State == Unknown:
