@@ -31,6 +31,7 @@ func TestConsoleFilings_WithoutAPlan(t *testing.T) {
 	v.opens("/incidents/i-1/filings").presses("Draft report").reads("Filing f-1")
 	v.opens("/incidents/i-1").reads("Submit filing f-1")
 	in.says(in.printed("filings", "create", "i-1", "eu-gdpr"), "next: andon filings show f-1")
+	in.says(in.printed("incidents", "severity", "i-1", "--harm", "cyber_breach:suspected"), "NIS2", "next: andon filings list --incident i-1")
 }
 
 func TestSeverity_SaysWhichDeadlineItStarted(t *testing.T) {

@@ -68,9 +68,7 @@ func TestConsoleNotices_EditedNoticeReplacesDraft(t *testing.T) {
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/incidents/i-1/notices").reads("Notice to customers")
 	late := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/incidents/i-1/notices")
 	v.presses("Approve and send", "subject", "Outage", "text", " ").reads("needs text").keeps("subject", "Outage")
-	if v.presses("Approve and send", "text", "Hello {you}.", "next", "1h"); v.at.Path != "/incidents/i-1" {
-		t.Fatalf("sending leads to %s: %s", v.at, textOf(v.main()))
-	}
+	v.presses("Approve and send", "text", "Hello {you}.", "next", "1h").reads("Outage", "no mail server is configured")
 	late.presses("Approve and send", "text", "A second version").reads("can no longer be sent", "A second version")
 	all := toCustomers()
 	if len(all) != 2 {

@@ -67,7 +67,7 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 		lacks(shows(address, "Some calls fail"), append(secrets, "globex", "i-1")...)
 	}
 	page := shows(own, "for globex alone")
-	in.says(page, "Access is blocked", "unusual traffic", ">Active<", "globex-agreement", `href="https://report.example.com/appeal"`)
+	in.says(page, "We have blocked your organization.", "unusual traffic", ">Active<", "globex-agreement", `href="https://report.example.com/appeal"`)
 	lacks(page, secrets...)
 
 	send(`{"to":["public"],"incident":"i-1","kind":"last","text":"it is over"}`)

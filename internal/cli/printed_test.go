@@ -159,7 +159,7 @@ func printed(text string) (all [][]string) {
 }
 
 // unknowable are the placeholders that a hint may contain, because Andon cannot know their values.
-var unknowable = []string{"TEXT", "FILE"}
+var unknowable = []string{"TEXT", "FILE", "ADDRESS"}
 
 // openChoices are the only commands with another placeholder. Each leaves a choice that only the reader can make.
 var openChoices = []string{

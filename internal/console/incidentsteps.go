@@ -8,7 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/filing"
-	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -204,9 +204,7 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 		s.Says = "A draft is ready for " + words.Plural(int64(n.Recipients), "contact") + " (" + audience + ")"
 		steps = append(steps, s)
 	}
-	if !slices.ContainsFunc(drafts, func(n api.Notice) bool { return n.Audience == notice.Customers }) {
-		steps = append(steps, d.listTellingSteps()...)
-	}
+	steps = append(steps, d.listTellingSteps(drafts)...)
 	steps = append(steps, d.listFilingSteps()...)
 	limit := len(steps) + maxStepsOfKind
 	for _, t := range d.Tasks {
@@ -220,9 +218,14 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 	return steps, nil
 }
 
-// listTellingSteps returns a step for each restricted customer that has had no notice.
-func (d *incidentData) listTellingSteps() (steps incidentSteps) {
+// listTellingSteps returns a step for each restricted customer that has had no notice, and no draft.
+func (d *incidentData) listTellingSteps(drafts []api.Notice) (steps incidentSteps) {
+	hasDraft := slices.ContainsFunc(drafts, func(n api.Notice) bool { return thread.IsCaller(n.Audience) })
 	for _, customer := range d.Untold {
+		hasContact := len(customer.To) > 0 && !strings.Contains(customer.To[0], "@")
+		if hasDraft && hasContact {
+			continue
+		}
 		org := words.Shorten(customer.Org, maxRowText)
 		s := newLinkStep("Tell "+org, "Write notice", linkToTell(d.ID, customer.Org))
 		s.Object = "to " + org
@@ -232,18 +235,18 @@ func (d *incidentData) listTellingSteps() (steps incidentSteps) {
 	return steps
 }
 
-// listFilingSteps returns the step for the report to an authority that is due first, or that may be required.
-func (d *incidentData) listFilingSteps() incidentSteps {
+// listFilingSteps returns steps for the report to an authority that is due first, and for those that may be required.
+func (d *incidentData) listFilingSteps() (steps incidentSteps) {
 	if f := d.NextFiling; f != nil {
 		s := newViewStep("Submit", "filing "+f.ID, kinds.Filing.Link(f.ID))
 		s.Says = "the " + f.Report + " report under " + f.Law
 		s.Due = f.DueAt
-		return incidentSteps{s}
+		steps = append(steps, s)
 	}
-	if len(d.PossibleFilings) == 0 {
-		return nil
+	if len(d.PossibleFilings) > 0 {
+		s := newViewStep("Check", "the reporting duties", kinds.Incident.Link(d.ID)+"/filings")
+		s.Says = filing.DescribePossible(d.PossibleFilings)
+		steps = append(steps, s)
 	}
-	s := newViewStep("Check", "the reporting duties", kinds.Incident.Link(d.ID)+"/filings")
-	s.Says = filing.DescribePossible(d.PossibleFilings)
-	return incidentSteps{s}
+	return steps
 }

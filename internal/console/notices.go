@@ -133,6 +133,9 @@ type noticeData struct {
 
 func (d *noticeData) exercise() bool { return d.Exercise }
 
+// NameOperator returns an operator's name as a sentence has it.
+func (*noticeData) NameOperator(label string) string { return api.LabelInSentences(label) }
+
 // Shown returns the notice, so that its page can use the same parts as the Notices tab.
 func (d *noticeData) Shown() *noticeData { return d }
 

@@ -146,7 +146,7 @@ func (c *command) printNotice(n *api.Notice) error {
 		c.Printf(" about %s", n.Incident)
 	}
 	if len(n.ReleasedBy) > 0 {
-		c.Printf(", approved by %s", strings.Join(n.ReleasedBy, " and "))
+		c.Printf(", approved by %s", words.And(slicesx.Map(n.ReleasedBy, api.LabelInSentences)))
 	}
 	c.Printf("\n%s", untold(n.Untold))
 	if len(n.Deliveries) > 0 {
@@ -180,7 +180,7 @@ func (c *command) printNotice(n *api.Notice) error {
 	case n.Needs > 0:
 		c.Printf("This notice will not be sent until you approve it.\n")
 		c.PrintNext(words.ApproveNotice.On(n.ID))
-	case n.State == notice.Queued:
+	case n.State == notice.Queued && !n.NeedsMailServer:
 		c.PrintNext(words.ShowNotice.On(n.ID))
 	}
 	if !n.NextUpdate.IsZero() {

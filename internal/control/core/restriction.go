@@ -8,6 +8,9 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
+// maxCountedList is the longest list whose users a notice counts. A longer one probably has other customers' users too.
+const maxCountedList = 100
+
 // NewRestriction returns a correction with what notices and customers' pages need to say whom it restricts.
 func NewRestriction(s *state.State, r *state.Record) *thread.Restriction {
 	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.EndRecorded(), With: r.With}
@@ -16,6 +19,9 @@ func NewRestriction(s *state.State, r *state.Record) *thread.Restriction {
 		if l := s.Lists[name]; l != nil {
 			x.Listed = append(x.Listed, l.Dimension)
 		}
+	}
+	if size := s.MeasureList(&r.Correction); size.Dimension == "users" && size.Entries <= maxCountedList {
+		x.ListedUsers = int(size.Entries)
 	}
 	owners := slicesx.Union(slicesx.Map(r.Scope.Keys, s.OrgOfKey))
 	x.OneOrg = len(owners) == 1 && !slices.Contains(owners, "")

@@ -11,32 +11,33 @@ import (
 	"andon/plan"
 )
 
-// AddSteps adds the next filing, or the reports that may be required, to an incident that the caller may see. The
-// caller holds no lock.
+// AddSteps adds the deadlines of filings, and the reports that may be required, to an incident that the caller may
+// see. The caller holds no lock.
 func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 	if len(v.Harm) > 0 {
 		c.catchUp() // The command that recorded a harm reports the deadline that it started.
 	}
+	var next []api.Filing
 	c.readState(func(s *state.State) {
 		g := s.FilingsOf(v.ID)
 		if g.ID != v.ID { // It was merged into another incident.
 			return
 		}
 		v.NextFiling = g.FindNext(c.RecordTime(s))
+		next = g.ListNext(c.RecordTime(s))
 		if len(s.Plan.Current.ListRegimes()) == 0 && v.Kind != incident.Exercise {
 			v.PossibleFilings = g.ListUnconsidered(plan.BuiltInRegimes())
 		}
 	})
-	step := api.Step{Says: filing.DescribeDuty(v, c.Cfg.Now())}
-	switch {
-	case v.NextFiling != nil:
-		step.Action = words.ShowFiling.On(v.NextFiling.ID)
-	case len(v.PossibleFilings) == 1 && cl.Op.MayCall(ops.DecideRegime.Spec) == nil:
-		step.Action = words.CreateFiling.On(v.ID, v.PossibleFilings[0].Regime)
-	case len(v.PossibleFilings) > 0:
-		step.Action = words.ListIncidentFilings.With("--incident", v.ID)
-	default:
+	for _, f := range next {
+		v.OtherSteps = append(v.OtherSteps, api.Step{Says: filing.DescribeDuty(f, c.Cfg.Now()), Action: words.ShowFiling.On(f.ID)})
+	}
+	if len(v.PossibleFilings) == 0 {
 		return
+	}
+	step := api.Step{Says: filing.DescribePossible(v.PossibleFilings), Action: words.ListIncidentFilings.With("--incident", v.ID)}
+	if len(v.PossibleFilings) == 1 && cl.Op.MayCall(ops.DecideRegime.Spec) == nil {
+		step.Action = words.CreateFiling.On(v.ID, v.PossibleFilings[0].Regime)
 	}
 	v.OtherSteps = append(v.OtherSteps, step)
 }

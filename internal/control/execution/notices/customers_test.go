@@ -41,9 +41,10 @@ func TestAddress_ReadsOnlyAboutItsOwnOrganization(t *testing.T) {
 
 	w.says("/incidents/i-1", `"untold":[{"org":"acme"},{"org":"globex"}]`)
 	n := w.send(`{"to":["security@example.com"],"org":"acme","incident":"i-1"}`)
-	if !n.NeedsMailServer || n.Deliveries[0].Address != "security@example.com" {
+	if !n.NeedsMailServer || n.Deliveries[0].Address != "security@example.com" || n.Untold != nil {
 		t.Errorf("%+v", n)
 	}
+	w.says("/overview", "has not reached security@example.com")
 	w.says("/incidents/i-1", `"untold":[{"org":"globex"}]`)
 	w.says("/notices/"+n.ID, "control.notices.smtp")
 	w.says("/notices/"+n.ID, `"state":"queued","kind":"first"`)
@@ -61,6 +62,9 @@ func TestAddress_ReadsOnlyAboutItsOwnOrganization(t *testing.T) {
 		}
 	})
 
+	const password = `{"password":"amber kettle orbits seven meadows"}`
+	w.do(200, "PUT /password", password, nil)
+	w.do(200, "POST /step-up", password, nil)
 	w.do(200, "POST /personal/"+n.Deliveries[0].Personal+"/erase", `{"reason":"they asked for it"}`, nil)
 	if shown := w.do(200, "GET /notices", "", nil); strings.Contains(shown, "security@") {
 		t.Errorf("the erased address is shown: %s", shown)
@@ -89,7 +93,7 @@ func TestAddress_OfAnAuthorityNeedsTwoApprovals(t *testing.T) {
 
 func TestAddress_LearnsNothingOfAConfidentialIncident(t *testing.T) {
 	w := newWorldWithoutPlan(t)
-	w.do(201, "POST /incidents", `{"title":"stolen weights","severity":"SEV-3","marking":{"tlp":"RED"}}`, nil)
+	w.do(201, "POST /incidents", `{"title":"stolen weights","severity":"SEV-3","marking":{"tlp":"AMBER+STRICT"}}`, nil)
 	if got := w.do(422, "POST /notices", `{"to":["desk@acme.example"],"incident":"i-1"}`, nil); !strings.Contains(got, "confidential") {
 		t.Error(got)
 	}

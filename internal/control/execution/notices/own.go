@@ -328,7 +328,7 @@ func (c *Service) previewNotice(cl *core.Call, b api.NewNotice) (api.NoticePrevi
 		v = previews[0]
 		v.Others = previews[1:]
 		if slices.Contains(b.To, notice.Customers) {
-			v.Untold = c.records.untold(t.dir, thread.IDs(t.Restrictions))
+			v.Untold = c.records.untold(t.dir, thread.IDs(t.Restrictions), slicesx.Map(t.addresses, func(a *addressee) string { return a.Org }))
 		}
 		return nil
 	})

@@ -152,8 +152,9 @@ func (c *Service) askNow(ctx context.Context, root string, again bool) error {
 	return nil
 }
 
-// untold returns the orgs that corrections affect and that have no contact; nil if none is known.
-func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs {
+// untold returns the orgs that corrections affect and that have no contact; nil if none is known. told has the orgs
+// that get notices at an address that an operator has named.
+func (all *records) untold(dir *directory, corrections, told []string) *api.UntoldOrgs {
 	shares := map[string]float64{}
 	all.mu.Lock()
 	for _, id := range corrections {
@@ -164,7 +165,11 @@ func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs
 		}
 	}
 	all.mu.Unlock()
-	if dir.dropKnown(shares); len(shares) == 0 {
+	dir.dropKnown(shares)
+	for _, org := range told {
+		delete(shares, org)
+	}
+	if len(shares) == 0 {
 		return nil
 	}
 	names := slices.SortedFunc(maps.Keys(shares), func(a, b string) int { return cmp.Or(cmp.Compare(shares[b], shares[a]), cmp.Compare(a, b)) })

@@ -92,6 +92,19 @@ func (c *Service) trouble(contact string, ch *thread.Channel) string {
 	return ""
 }
 
+// listAddressedOrgs returns the orgs that a notice, or a released one in its thread, is addressed to.
+func (c *Service) listAddressedOrgs(n *notice.Notice) []string {
+	orgs := slices.Clone(n.Orgs)
+	c.View(func(s *state.State) {
+		for _, other := range s.Notices.Of(n.Thread) {
+			if other.Released() && len(other.Addressees) > 0 {
+				orgs = append(orgs, other.Orgs...)
+			}
+		}
+	})
+	return orgs
+}
+
 func (c *Service) isErased(commitment string) bool {
 	return core.Read(c.Core, func(s *state.State) bool {
 		_, erased := s.Witness.Erased[commitment]
@@ -180,7 +193,7 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	}
 	v.Subject, v.Text = c.shown(written, first)
 	if n.Audience == notice.Customers && (n.Waits() || n.Released()) {
-		v.Untold = c.records.untold(dir, n.Corrections)
+		v.Untold = c.records.untold(dir, n.Corrections, c.listAddressedOrgs(n))
 	}
 	switch v.State = v.Totals.State(); {
 	case n.Waits():
@@ -292,7 +305,8 @@ func (c *Service) listUnanswered(cl *core.Call) (api.UnansweredList, error) {
 			late = append(late, snapshot(n))
 		}
 		taken = have < maxLookedAt && n.Released() && (n.Totals == nil || now.Sub(n.ReleasedAt) < listedFor) && !(onlyCalls && n.Kind == notice.Test)
-		trouble = trouble || taken && (n.Totals == nil && now.Sub(n.ReleasedAt) >= callAfter || n.Totals != nil && n.Totals.Failed > 0)
+		mayBeStuck := n.Totals == nil && (now.Sub(n.ReleasedAt) >= callAfter || c.sender.Mail == nil && n.Audience == notice.Customers)
+		trouble = trouble || taken && (mayBeStuck || n.Totals != nil && n.Totals.Failed > 0)
 		return taken, now.Sub(n.WrittenAt) > 31*listedFor // no promise is older
 	})
 	if err != nil {
@@ -349,7 +363,8 @@ func (c *Service) unanswered(newest []*notice.Notice, now time.Time, onlyCalls b
 			if best.State == notice.Queued && x.Cause == "" { // not tried yet, such as behind an earlier notice
 				x.Cause = strings.TrimSuffix("not delivered yet; "+c.trouble(s.Contact, &s.Channels[best.Channel]), "; ")
 			}
-			missed := best.State == notice.Failed || !s.Reached() && now.Sub(n.ReleasedAt) >= callAfter
+			isStuck := now.Sub(n.ReleasedAt) >= callAfter || c.awaitsMailServer(n.Kind, s.Recipient)
+			missed := best.State == notice.Failed || !s.Reached() && isStuck
 			if x.Call = missed && n.Kind != notice.Test; x.Call {
 				calls = append(calls, x)
 			} else if !onlyCalls {

@@ -139,16 +139,23 @@ func (g *Group) previewFiling(r *plan.Regime) api.PossibleFiling {
 	return v
 }
 
-// DescribeDuty returns a clause that says which report an incident needs first, or "" if none is known.
-func DescribeDuty(in *api.Incident, now time.Time) string {
-	if f := in.NextFiling; f != nil {
-		law := cmp.Or(f.Law, f.Regime)
-		if f.Applicability == Yes {
-			return "the " + f.Report + " report under " + law + " is due by " + DescribeDeadline(*f, now)
-		}
-		return "this incident may have to be reported under " + law + " by " + DescribeDeadline(*f, now)
+// DescribeDuty returns a clause that says when an unsent filing is due.
+func DescribeDuty(f api.Filing, now time.Time) string {
+	if f.Applicability == Yes {
+		return "the " + f.Report + " report under " + f.Law + " is due by " + DescribeDeadline(f, now)
 	}
-	return DescribePossible(in.PossibleFilings)
+	return "this incident may have to be reported under " + f.Law + " by " + DescribeDeadline(f, now)
+}
+
+// ListNext returns the unsent filing with the earliest deadline under each regime, earliest first.
+func (g *Group) ListNext(now time.Time) (next []api.Filing) {
+	for _, f := range g.List(now) {
+		isFirst := !slices.ContainsFunc(next, func(earlier api.Filing) bool { return earlier.Regime == f.Regime })
+		if f.Open() && !f.DueAt.IsZero() && isFirst {
+			next = append(next, f)
+		}
+	}
+	return next
 }
 
 // DescribePossible returns a clause that names the laws and the first deadline of possible filings; "" if there are none.

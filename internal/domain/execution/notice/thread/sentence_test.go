@@ -87,6 +87,15 @@ func TestSentences_PromiseNoAccessThatAStopWithholds(t *testing.T) {
 	s.counts(s.texts()["acme-desk"], map[string]int{"We had blocked 3 of your users. This restriction no longer applies.": 1, "access again": 0})
 }
 
+func TestSentences_CountTheUsersOfAList(t *testing.T) {
+	t.Parallel()
+	s := newStory(t)
+	block := blockUsersOfAcme(s)
+	block.Scope.Users, block.Scope.Lists = nil, []string{"related"}
+	block.Listed, block.ListedUsers = []string{"users"}, 4
+	s.counts(s.texts()["acme-desk"], map[string]int{"We have blocked 4 of your users.": 1, "related": 0})
+}
+
 func TestSentences_CountTheUsersOfAStage(t *testing.T) {
 	t.Parallel()
 	s := newStory(t)

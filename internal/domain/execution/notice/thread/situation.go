@@ -53,6 +53,8 @@ type Restriction struct {
 	Listed   []string // the dimensions of the lists in its scope, such as "users"
 	OneOrg   bool     // the API keys in its scope all belong to one org
 
+	ListedUsers int // how many users its only list has; 0: that is not known
+
 	Withdrawn bool     // a restoration has taken back access that it had given
 	Announce  []string // what its lift, or its restoration, says has changed
 
