@@ -8,7 +8,8 @@ import (
 )
 
 func TestAFilterIsNotSaidToBlockEverything(t *testing.T) {
-	c := correction.Correction{Kind: correction.Capability, Scope: correction.Scope{All: true}, Params: correction.Params{Filter: &correction.Filter{}}}
+	filter := &correction.Filter{Patterns: []string{"zebra"}, Action: "block"}
+	c := correction.Correction{Kind: correction.Capability, Scope: correction.Scope{All: true}, Params: correction.Params{Filter: filter}}
 	if got := c.Title(); strings.Contains(got, "everything") || !strings.Contains(got, "that match") {
 		t.Error(got)
 	}

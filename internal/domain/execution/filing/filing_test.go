@@ -216,7 +216,7 @@ func TestFill_SaysWhatActuatorsAndOperatorsDid(t *testing.T) {
 	t.Parallel()
 	var facts draft.Facts
 	for i, e := range []api.TimelineEntry{
-		{Type: "incident.severity", Text: "severity (death suspected)"},
+		{Type: "incident.severity", Text: "assessed the harm (death suspected)"},
 		{Type: actuator.TypeCommanded, Text: "actuator lab is to be disabled"},
 		{Type: actuator.TypeConfirmed, Text: "a check confirmed that actuator lab is disabled"},
 		{Type: actuator.TypeDrifted, Text: "actuator lab was disabled, but its state is now enabled"},
@@ -226,7 +226,7 @@ func TestFill_SaysWhatActuatorsAndOperatorsDid(t *testing.T) {
 	}
 	got := FillFromPostmortem(&facts, nil)
 	for name, want := range (Fills{
-		"summary": "2026-12-01 00:00 UTC: lead-1 recorded the severity (death suspected).",
+		"summary": "2026-12-01 00:00 UTC: lead-1 assessed the harm (death suspected).",
 		"response": "2026-12-01 00:02 UTC: A check confirmed that actuator lab is disabled.\n" +
 			"2026-12-01 00:03 UTC: Actuator lab was disabled, but its state is now enabled.",
 	}) {

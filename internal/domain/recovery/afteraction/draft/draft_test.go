@@ -62,7 +62,7 @@ func late(t *testing.T, cor string) *Facts {
 	for i, e := range []struct {
 		at             int
 		kind, by, text string
-	}{{0, "signal.received", "", "signal s-1"}, {60, "signal.repeated", "", "again"}, {120, "incident.opened", "ann", "opened i-1"}, {134, "correction.created", "ann", "c-1 in force"},
+	}{{0, "signal.received", "", "signal s-1"}, {60, "signal.repeated", "", "again"}, {120, "incident.opened", "ann", "opened i-1"}, {134, "correction.created", "ann", "stopped sim-large (c-1)"},
 		{200, "approval.asked", "ann", "a-1 needs approval"}, {290, "approval.given", "bea", "a-1 approved"}, {590, "incident.note", "ann", "much later"}} {
 		f.Timeline = append(f.Timeline, Entry{TimelineEntry: api.TimelineEntry{Seq: uint64(i + 1), At: minute(e.at), Type: e.kind, Text: e.text}, By: e.by})
 	}
@@ -97,8 +97,8 @@ func TestTheDraftSaysWhatTheLedgerKnowsAndNoMore(t *testing.T) {
 	same(t, "exposure", *v.Exposure.Requests, "3108")
 	same(t, "delays", each(v.Delays, func(d api.Delay) string { return fmt.Sprint(d.Seconds/60, " ", d.WaitedFor, d.Entries) }),
 		"[120 the on-call[1 3] 90 bea[5 6] 66 the next step, which ann took; the audit log shows no cause[4 5]]")
-	same(t, "timeline", each(v.Timeline[:3], text), "[signal s-1. This was followed by 1 more entry about signals. ann opened i-1. ann: c-1 in force.]")
-	same(t, "refused", each(v.Refused, text), "[The command correction.create from ann was refused: unknown model.]")
+	same(t, "timeline", each(v.Timeline[:3], text), "[Signal s-1. This was followed by 1 more entry about signals. ann opened i-1. ann stopped sim-large (c-1).]")
+	same(t, "refused", each(v.Refused, text), "[The command “correction create” from ann was refused: unknown model.]")
 	if len(v.Unanswered) != 1 || !strings.Contains(v.Unanswered[0].Text, "2 of 3 contacts did not acknowledge") {
 		t.Error(v.Unanswered)
 	}

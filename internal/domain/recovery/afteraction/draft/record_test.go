@@ -92,7 +92,7 @@ func TestEachEventIsToldOnce(t *testing.T) {
 func TestAFirstSignalThatWasSetIsNamed(t *testing.T) {
 	f := late(t, stopLarge)
 	f.Measured.FirstSignal = minute(5)
-	has(t, Make(f).Summary[0].Text, "first_signal_at", "12:05:00")
+	has(t, Make(f).Summary[0].Text, "the time of the first signal", "12:05:00")
 }
 
 func TestAfterABreachAnOperatorIsAwaited(t *testing.T) {
@@ -105,7 +105,7 @@ func TestAfterABreachAnOperatorIsAwaited(t *testing.T) {
 		cause, _, _ := strings.Cut(v.Delays[i].WaitedFor, "(")
 		has(t, cause, want)
 	}
-	has(t, formatFlowYAML(v.Summary), "breach")
+	has(t, formatFlowYAML(v.Summary), "Breach")
 
 	f.Timeline = []Entry{f.Timeline[0], entryAt(200, "restoration.tightened", "ann", "")}
 	f.Waits, f.Refusals = nil, f.Refusals[:1]
@@ -235,7 +235,7 @@ func TestTheSummaryHasEachRestrictionAndTheReturnOfAccess(t *testing.T) {
 	second.ID = "c-2"
 	f.Corrections, f.Measured.Restrictions = append(f.Corrections, second), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
 	f.Timeline = []Entry{entryAt(140, recovery.TypeOpened, "", "stage 1 opened"), entryAt(145, recovery.TypeOpened, "", "stage 2 opened"), entryAt(150, recovery.TypeTightened, "", "rs-1 tightened"), entryAt(160, recovery.TypeOpened, "", "stage 1 opened again")}
-	has(t, formatFlowYAML(Make(f).Summary), "c-1", "c-2", "stage 1 opened.", "stage 2 opened", "tightened", "opened again")
+	has(t, formatFlowYAML(Make(f).Summary), "c-1", "c-2", "Stage 1 opened.", "Stage 2 opened", "tightened", "opened again")
 }
 
 func TestAnUnjustifiedStopIsNotProposed(t *testing.T) {
