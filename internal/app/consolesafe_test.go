@@ -62,7 +62,7 @@ var hidden = regexp.MustCompile(`<input type="hidden" name="([a-z0-9]+)" value="
 // form returns the fields of the stop page for a model, without a fallback.
 func (v *window) form(model string) neturl.Values {
 	v.in.t.Helper()
-	_, _, text := v.send("GET", "/stop?do=stop&stop_fallback=none&model="+model, nil)
+	_, _, text := v.send("GET", "/stop?edit=1&do=stop&stop_fallback=none&model="+model, nil)
 	f := neturl.Values{"reason": {"wrong doses"}, "do": {"stop"}, "model": {model}, "stop_fallback": {"none"}, "apply": {"1"}}
 	for _, m := range hidden.FindAllStringSubmatch(text, -1) {
 		f.Add(m[1], m[2])

@@ -189,7 +189,7 @@ func TestNewCorrection_FillsInTheContext(t *testing.T) {
 	in.recorded("who=k-2", 2)
 	var list api.RequestList
 	in.command(in.a.OperatorToken, "GET", "/requests?who=k-2", "", &list)
-	v.opens("/corrections/new?do=block&request="+list.Requests[0].ID).keeps("user", list.Requests[0].User).keeps("org", "initech").keeps("key", "")
+	v.opens("/corrections/new?edit=1&do=block&request="+list.Requests[0].ID).keeps("user", list.Requests[0].User).keeps("org", "initech").keeps("key", "")
 	v.opens("/corrections/new?do=block&request="+list.Requests[1].ID).reads("names no user").keeps("org", "").keeps("key", "")
 	v.opens("/corrections/new?do=block&org=initech").reads("more than half of all traffic")
 	v.opens("/corrections/new?do=block&user=Doe,+Jo").keeps("user", `"Doe, Jo"`).reads("No recent request")

@@ -109,7 +109,7 @@ func TestWhoMay(t *testing.T) {
 	responder.reads("Only a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
 
 	v.opens("/restore?before=c-1").reads("Needs 1 approval").presses("Request approval", "reason", "a load test").reads("Waiting for approval from lead-1", "Nothing changes until then", "a load test")
-	lead.opens("/").reads("Approval request Revert to revision").follows("View approval request").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")
+	lead.opens("/").reads("Revert to revision", "Approval request").follows("View approval request").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")
 	lead.presses("Decline", "reason", "it goes on").reads("Declined", "it goes on", "Nothing was changed")
 	v.opens("/").reads("was declined")
 	v.opens("/restore?before=c-1").presses("Request approval", "reason", "it is over now")
@@ -117,7 +117,7 @@ func TestWhoMay(t *testing.T) {
 	v.opens("/corrections").reads("No active corrections")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`, nil)
-	lead.opens("/").reads("Pending confirmation Model sim-large stopped").follows("View pending confirmation").reads("Model sim-large stopped", "wrong doses", "needs 1 more confirmation").presses("Confirm c-", "reason", "seen in the logs").reads("Confirmed by lead-1", "seen in the logs")
+	lead.opens("/").reads("Model sim-large stopped Pending confirmation").follows("View pending confirmation").reads("Model sim-large stopped", "wrong doses", "needs 1 more confirmation").presses("Confirm c-", "reason", "seen in the logs").reads("Confirmed by lead-1", "seen in the logs")
 	v.opens("/reviews").reads("Another operator reviews it")
 	lead.opens("/reviews").presses("Mark as justified", "statement", "in good faith").reads("Justified", "Reviewed by lead-1: in good faith")
 	v.runs(in)

@@ -24,7 +24,7 @@ func TestConsoleAndCommandLineWarnAlike(t *testing.T) {
 
 	var list api.ProposalList
 	in.command(in.a.OperatorToken, "POST", "/proposals", `{"threat":"unknown","scope":{"models":["sim-small"]}}`, &list)
-	v := in.colleague("desk-1", "commander").opens("/stop?model=sim-small&do=stop").reads(refused, "unless they fall back")
+	v := in.colleague("desk-1", "commander").opens("/stop?model=sim-small&do=stop&edit=1").reads(refused, "unless they fall back")
 	for _, p := range list.Proposals {
 		var alone api.Preview
 		in.command(in.a.OperatorToken, "POST", "/corrections/preview", string(core.Body(p.Correction)), &alone)

@@ -94,6 +94,14 @@ type item struct {
 // Line returns the item's first line, without what its title and its button already say.
 func (t item) Line() string { return cmp.Or(t.Summary, t.Says) }
 
+// Subject returns Line as the title of a row. Cases and outages can begin with a name, which keeps its spelling.
+func (t item) Subject() string {
+	if t.Kind == "triage" || t.Kind == "outage" {
+		return t.Line()
+	}
+	return capital(t.Line())
+}
+
 // Reach returns how to reach those whom the item waits for.
 func (t item) Reach() (out []string) {
 	for _, c := range t.Call {

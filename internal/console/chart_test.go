@@ -64,7 +64,7 @@ func TestChart_SlotsHaveValuesLinksAndOneTabStop(t *testing.T) {
 		}
 	}
 	last := slots[len(slots)-1]
-	if !last.IsTabStop || slots[0].ID != "" || last.Label != "04:13 to 04:14 UTC: Served 1,200, Modified 0, Refused 0, Failed 3" {
+	if !last.IsTabStop || slots[0].ID != "" || last.Label != "04:13:07 to 04:14:07 UTC: Served 1,200, Modified 0, Refused 0, Failed 3" {
 		t.Errorf("the first slot is %+v, and the last %+v", slots[0], last)
 	}
 	want := url.Values{"model": {"a&b"}, "since": {night.Add(59 * time.Minute).Format(time.RFC3339)}, "until": {night.Add(time.Hour).Format(time.RFC3339)}}

@@ -42,11 +42,8 @@ func (c *timeChart) hasData(slot int) bool {
 	return slices.ContainsFunc(c.series, func(s chartSeries) bool { return slot < len(s.Values) && s.Values[slot] > 0 })
 }
 
-// findFirstData returns the first slot with a value, or 0 if there is none.
-func (c *timeChart) findFirstData() int {
-	if c.firstRequest > 0 {
-		return c.firstRequest
-	}
+// findFirstValue returns the first slot with a value, or 0 if there is none.
+func (c *timeChart) findFirstValue() int {
 	for slot := range c.slots {
 		if c.hasData(slot) {
 			return slot
@@ -57,7 +54,7 @@ func (c *timeChart) findFirstData() int {
 
 // skipEmptyStart moves the start of the time axis to the first value or marker.
 func (c *timeChart) skipEmptyStart() {
-	first := c.findFirstData()
+	first := c.firstData
 	if len(c.Markers) > 0 {
 		first = min(first, c.findSlot(c.Markers[0].At))
 	}

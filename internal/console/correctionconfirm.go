@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"andon/correction"
 	"andon/internal/lib/words"
 )
 
@@ -11,6 +12,18 @@ import (
 // that names a complete correction, and an address for the Edit link that can hold all its values.
 func (d *newCorrectionPage) IsShort() bool {
 	return d.Has("short") && d.Summary != nil && d.Link() != emptyCorrectionForm
+}
+
+// ServedInstead returns the model that the callers of a stop get, if it is the same for all of them.
+func (s *correctionSummary) ServedInstead() string {
+	if s.Kind != correction.Stop || s.Shadow() || len(s.Preview.Instead) != 1 {
+		return ""
+	}
+	instead := s.Preview.Instead[0]
+	if instead.But != "" || len(instead.Versions)+len(instead.APIs) > 0 {
+		return ""
+	}
+	return instead.By
 }
 
 // hiddenInput is a value that a form sends without a visible field.

@@ -61,6 +61,8 @@ func (s *correctionSummary) Duration() string {
 		return "until lifted"
 	case d%time.Hour == 0 && d <= 48*time.Hour:
 		return "for " + words.Plural(int64(int(d/time.Hour)), "hour")
+	case d%(24*time.Hour) == 0:
+		return "for " + words.Plural(int64(d/(24*time.Hour)), "day")
 	}
 	return "for " + s.For.String()
 }

@@ -52,6 +52,7 @@ func (s *site) more() template.FuncMap {
 		"link":     linkToRecord,
 		"rolesFor": describeRequiredRoles,
 
+		"unknownReasons":       listUnknownReasons,
 		"limitsOf":             listLimits,
 		"nameEndpoint":         nameEndpoint,
 		"describeCapabilities": describeCapabilities,

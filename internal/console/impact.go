@@ -13,6 +13,13 @@ type impactView struct{ *api.Preview }
 
 func newImpactView(p *api.Preview) impactView { return impactView{p} }
 
+// listUnknownReasons leaves out the fields of the API that a preview names as unknown, because a page shows
+// each of those figures as "Unknown".
+func listUnknownReasons(unknown []string) []string {
+	fields := []string{"requests", "share_of_traffic", "dependants", "live_streams", "users", "orgs", "keys"}
+	return slices.DeleteFunc(slices.Clone(unknown), func(entry string) bool { return slices.Contains(fields, entry) })
+}
+
 // Outcome labels the requests that the correction would have affected.
 func (p impactView) Outcome() string {
 	if n := whole(p.Requests); n > 0 && n == p.countRefused() {

@@ -40,10 +40,12 @@ type findings struct {
 	Related     *relatedData
 }
 
-// OnlyModelChanges reports whether all findings are new model versions, which involve no callers.
-func (d *findings) OnlyModelChanges() bool {
-	return len(d.Reports) == 0 && len(d.Signals) > 0 &&
-		!slices.ContainsFunc(d.Signals, func(s api.Signal) bool { return s.Type != signaltype.ModelChanged })
+// OnlyAboutModels reports whether all findings are new model versions or outages, which involve no callers.
+func (d *findings) OnlyAboutModels() bool {
+	involvesCallers := func(s api.Signal) bool {
+		return s.Type != signaltype.ModelChanged && s.Type != signaltype.UpstreamFailing
+	}
+	return len(d.Reports) == 0 && len(d.Signals) > 0 && !slices.ContainsFunc(d.Signals, involvesCallers)
 }
 
 // FilterLink returns the confirmation that blocks the prompt of the reported request.

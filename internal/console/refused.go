@@ -36,6 +36,7 @@ func (v *visit) refused(p *client.Problem) error {
 		out.Me, err = v.fetchReader()
 		if err == nil {
 			out.Overview = o // without them the page has no navigation
+			out.unused = v.findUnusedEntries()
 		}
 	}
 	if p.Code == "step_up_needed" && out.Me != nil && len(out.Me.Factors) > 0 {

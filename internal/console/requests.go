@@ -257,18 +257,27 @@ func chooseRequestSlot(period time.Duration) time.Duration {
 	return min(roundUpInterval(period/(maxBars-1)), 24*time.Hour)
 }
 
-// finishChart links the chart, after redrawing it with shorter slots if its data begins late.
-func (d *requestsData) finishChart(v *visit, query url.Values, until time.Time) {
+// zoomToData redraws the chart with shorter slots if its data begins late.
+func (d *requestsData) zoomToData(v *visit, query url.Values, until time.Time) {
 	start, ok := d.Card.Chart.findZoomStart()
-	if ok && d.Who == "" { // The audit log would record a second lookup of a name.
-		slot := chooseRequestSlot(until.Sub(start))
-		query.Set("since", start.UTC().Format(time.RFC3339))
-		query.Set("slot", strconv.Itoa(int(slot.Seconds())))
-		if usage, err := v.readUsage(query); err == nil {
-			d.Card.drawTraffic(convertUsageToTraffic(&usage))
-			d.Card.drawUsage(&usage)
-		}
+	slot := chooseRequestSlot(until.Sub(start))
+	if !ok || slot >= d.Card.Chart.slot || d.Who != "" { // The audit log would record a second lookup of a name.
+		return
 	}
+	query.Set("since", start.UTC().Format(time.RFC3339))
+	query.Set("slot", strconv.Itoa(int(slot.Seconds())))
+	if usage, err := v.readUsage(query); err == nil {
+		d.Card.drawTraffic(convertUsageToTraffic(&usage))
+		d.Card.drawUsage(&usage)
+	}
+}
+
+// finishChart fits the chart to its data and links it to the page's filter.
+func (d *requestsData) finishChart(v *visit, query url.Values, until time.Time) {
+	for range maxZooms {
+		d.zoomToData(v, query, until)
+	}
+	d.Card.HideChart = d.Until != "" && d.Card.Chart.slots == 1
 	filter := url.Values{}
 	for name, value := range d.Given() {
 		filter.Set(name, value)

@@ -119,7 +119,7 @@ func TestOverviewNamesTheWorstFirst(t *testing.T) {
 	}
 	o.Incidents = []api.OpenIncident{row("i-9", "SEV-1", "The drill of December", incident.Exercise), row("i-8", "SEV-2", "Stolen keys", incident.Real), row("i-7", "SEV-1", "Wrong doses", incident.Real)}
 	o.Waiting = []api.WaitingItem{{Kind: "decision", ID: "d-1", Says: "d-1 needs a decision", Effect: "d-1 needs a decision", Due: night.Add(12 * time.Minute)}}
-	says(t, answers{"/overview": o}.page(t, "/"), "7d Wrong doses SEV-1 Contained Opened 43m ago. No lead is assigned.", "d-1 needs a decision Due in 12m")
+	says(t, answers{"/overview": o}.page(t, "/"), "7d Wrong doses SEV-1 Contained Opened 43m ago. No lead is assigned.", "d-1 needs a decision Open decision Due in 12m")
 }
 
 // TestARoleThatMayNotAct checks what a person reads whose role does not suffice: who can, and

@@ -41,7 +41,7 @@ type timeChart struct {
 	series        []chartSeries
 	formatExact   func(float64) string // writes a value for a tooltip
 	skipped       int                  // slots before the time axis starts
-	firstRequest  int                  // the first slot with a request, even one that the chart does not draw
+	firstData     int                  // the first slot with a value or, in a chart of errors, with any request
 	requestFilter url.Values           // see linkToRequests
 }
 
@@ -71,7 +71,7 @@ func newOutcomeChart(subject string, t *api.Traffic, groups []outcomeGroup, corr
 	c := &timeChart{Height: 180, Missing: t.Missing, since: t.Since, slot: time.Duration(merged*t.Slot) * time.Second, slots: (t.Slots() + merged - 1) / merged, format: abbreviateCount}
 	c.Title = subject + " per " + nameSlot(c.slot)
 	c.formatExact = func(n float64) string { return words.Number(int64(n)) }
-	c.firstRequest = max(0, slices.IndexFunc(everyOutcome.countBySlot(t), func(n float64) bool { return n > 0 })) / merged
+	c.firstData = max(0, slices.IndexFunc(everyOutcome.countBySlot(t), func(n float64) bool { return n > 0 })) / merged
 	counts, totals := make([][]float64, len(groups)), make([]float64, c.slots)
 	for g, group := range groups {
 		counts[g] = make([]float64, c.slots)
@@ -112,6 +112,7 @@ func newLineChart(title string, since time.Time, slot time.Duration, format func
 		}
 	}
 	c.top = roundUpAxis(c.top)
+	c.firstData = c.findFirstValue()
 	for i, line := range lines {
 		stroke, area := c.traceLine(line.Values)
 		if i == 0 {

@@ -14,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -72,6 +73,7 @@ type trafficCard struct {
 	Corrections     []api.Correction
 	Ended           []chartMarker // of corrections that are no longer active
 	NameMarkers     bool          // the page has no table of corrections that explains the markers
+	HideChart       bool          // the period is a single slot
 	Warnings        []string
 	Missing         []api.MissingRecord
 
@@ -141,7 +143,9 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 		card.addUsage(usage)
 	}
 	if card.Chart != nil {
-		card.zoomToData(v, model)
+		for range maxZooms {
+			card.zoomToData(v, model)
+		}
 		card.linkChart(url.Values{"model": {model}})
 	}
 	return card, nil
@@ -165,15 +169,18 @@ func (v *visit) newTrafficQuery(model string, start time.Time) url.Values {
 	return query
 }
 
-// findZoomStart returns an earliest time for a finer chart, if the data is in the last quarter of this one. It reports
+// maxZooms leads from slots of hours to those of minutes, and from there to seconds.
+const maxZooms = 2
+
+// findZoomStart returns an earliest time for a finer chart, if the data fills only the last few slots. It reports
 // false while a gateway is silent, because another query would wait for it again.
 func (c *timeChart) findZoomStart() (time.Time, bool) {
-	first := c.findFirstData()
+	first := c.firstData
 	isGatewaySilent := slices.ContainsFunc(c.Missing, func(m api.MissingRecord) bool { return m.Until.IsZero() })
-	if isGatewaySilent || 4*first < 3*c.slots || c.slot <= 10*time.Second {
+	if isGatewaySilent || first == 0 || c.slots-first >= minShownSlots || c.slot <= 10*time.Second {
 		return time.Time{}, false
 	}
-	return c.startOf(first).Add(-max(c.slot, minShownSlots*10*time.Second)), true
+	return timex.Later(c.since, c.startOf(first).Add(-minShownSlots*10*time.Second)), true
 }
 
 // zoomToData redraws the chart with shorter slots if the data begins late, as in a new installation. If that fails,
