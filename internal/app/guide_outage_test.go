@@ -57,6 +57,11 @@ func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 	g, request := beginOutage(t)
 	w := g.openConsole()
 	w.reads("chat-large is failing: provider primary returned status 503")
+	for _, page := range []string{"/models/chat-large", "/triage/t-1", "/"} { // Each of them offers the failover.
+		w.open(page)
+		w.reads("Fail over to chat-small")
+		w.look("outage" + strings.ReplaceAll(page, "/", "-"))
+	}
 	w.click("Fail over to chat-small", "chat-small")
 	w.click("Stop chat-large", "Restore in stages")
 	g.expectServedBy("chat-small", request)
@@ -65,10 +70,11 @@ func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 	w.click("Restore in stages", "Corrections to lift")
 	w.click("Use a single stage", "in 1 stage")
 	w.fill("#soak-1", "2s")
-	w.reads("over at least 2s")
+	w.reads("over at least 2.0 s")
 	w.click("Start restoration", "Restoration")
 	g.expectServedBy("chat-large", request)
-	g.awaitOutput("andon status", "next: andon cases close t-1 true_positive")
+	w.click("Overview", "chat-large has recovered")
+	w.click("chat-large has recovered", "Close the case if nothing is left to do")
 	w.finish(8)
 }
 

@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 	"andon/order"
@@ -198,33 +199,22 @@ func why(r *order.RecordedRequest, known []api.Correction) string {
 			return c.Title()
 		}
 	}
+	failure := outage.DescribeRequest(r)
 	switch {
 	case len(r.Corrections) > 0 && r.Code == "":
 		return r.Corrections[0]
+	case failure != "":
+		return failure
 	case causes[r.Code] != "":
 		return causes[r.Code]
-	case r.Code != "":
-		return strings.ReplaceAll(r.Code, "_", " ")
-	case r.Outcome == order.OutcomeFailed && r.Status != 0:
-		return order.DescribeProviderStatus(r.Status)
-	case r.Outcome == order.OutcomeFailed:
-		return causes["upstream_broke_off"]
 	}
-	return ""
+	return strings.ReplaceAll(r.Code, "_", " ")
 }
 
-// causes are the codes of recorded requests, in words.
+// causes are the other codes of recorded requests, in words.
 var causes = map[string]string{
-	"upstream_unreachable": "The provider was unreachable",
-	"upstream_broke_off":   "The provider closed the connection",
-	"upstream_timeout":     "The provider timed out",
-	"upstream_withdrawn":   "The provider has withdrawn the model",
-	"upstream_failing":     "The provider was failing",
-	"upstream_redirect":    "The provider returned a redirect",
-	"andon_stale":          "The gateway was disconnected from the control plane",
-	"invalid_api_key":      "The API key was revoked or had expired",
-	"internal_error":       "The gateway had an internal error",
-	"provider_refused":     "The provider refused the request for safety reasons",
-	"upstream_error_event": "The provider's response contained an error",
-	"upstream_incomplete":  "The provider's response was incomplete",
+	"andon_stale":      "The gateway was disconnected from the control plane",
+	"invalid_api_key":  "The API key was revoked or had expired",
+	"internal_error":   "The gateway had an internal error",
+	"provider_refused": "The provider refused the request for safety reasons",
 }

@@ -114,7 +114,7 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 		t.Errorf("the overview has %s", jsonText(overview.Waiting))
 	}
 
-	w.ok(201, "POST", "/corrections", `{"kind":"stop","scope":{"models":["sim-large"]},"reason":"outage"}`, nil)
+	w.ok(201, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"outage"}`, nil)
 	w.expectOutageCase("t-1", api.OutageStopped, "andon restore c-1 --preview")
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"it is back"}`, nil)
 	w.receiveSignals(3, order.GatewaySignal{Type: "traffic.calls", Source: "traffic", Model: "sim-large", Count: 10, Data: map[string]string{"outcome": "served"}})
@@ -127,6 +127,27 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 		t.Errorf("a relapse is recorded as %+v", relapse)
 	}
 	w.ok(404, "GET", "/cases/t-2", "", nil)
+}
+
+func TestOutage_AfterAutomaticFailover(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	// No request has failed for its caller, so there is no traffic.calls with that outcome.
+	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "sim-large", Count: 25, Age: 15_000, Data: unavailable})
+	w.awaitOutage("sim-large", true)
+	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests --model sim-large")
+}
+
+func TestOutage_IncidentSuggestsTheFailover(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	w.reportFailures("gw-1", 1, "sim-large", 30, unavailable)
+	w.awaitOutage("sim-large", true)
+	var in api.Incident
+	w.ok(201, "POST", "/incidents", `{"title":"outage","cases":["t-1"]}`, &in)
+	if got := in.Step.Action.Command(); got != "andon stop sim-large --fallback sim-small --incident i-1 --reason 'provider outage' --preview" {
+		t.Errorf("the next step is %s", got)
+	}
 }
 
 func TestOutage_WithoutCase(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -243,8 +244,8 @@ func ended(r *order.RecordedRequest) string {
 // why names what caused the outcome of a request.
 func why(r *order.RecordedRequest) string {
 	text := strings.TrimSpace(r.Code + " " + strings.Join(r.Corrections, " "))
-	if r.Outcome == order.OutcomeFailed && r.Code == "" && r.Status != 0 {
-		text = words.Join(", with ", order.DescribeProviderStatus(r.Status), text)
+	if failure := outage.DescribeRequest(r); failure != "" {
+		text = words.Join(", with ", failure, strings.Join(r.Corrections, " "))
 	}
 	if len(r.Shadows) > 0 {
 		text = strings.TrimSpace(text + " (shadow: " + strings.Join(r.Shadows, " ") + ")")

@@ -11,19 +11,21 @@ import (
 // models returns an item for each model that is failing, and then one for each that has failed over.
 func (m *maker) models() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListModels))
-	for _, model := range got.Models {
-		o := model.Outage
-		if !o.IsFailing() {
-			continue
+	for _, state := range []string{api.OutageFailing, api.OutageFailedOver} { // Callers of the first kind get errors.
+		for _, model := range got.Models {
+			if model.Outage != nil && model.Outage.State == state {
+				m.out.Outages = append(m.out.Outages, *model.Outage)
+			}
 		}
-		m.out.Outages = append(m.out.Outages, *o)
+	}
+	for _, o := range m.out.Outages {
 		item := api.WaitingItem{
 			Kind:    "outage",
 			ID:      o.Model,
 			Late:    true,
 			Yours:   m.acts(),
 			Says:    o.Says,
-			Summary: outage.Headline(o.Model, o.Cause),
+			Summary: "Model " + outage.Headline(o.Model, o.Cause),
 			Step:    o.Step,
 			Action:  o.Step.Action,
 			Route:   ops.ListModels.Spec.RequestLine(),
@@ -47,6 +49,7 @@ func describeOutageCase(item *api.WaitingItem, o *api.Outage) {
 		return
 	}
 	item.Says = "Case " + item.ID + ": " + o.Says
+	item.Summary = item.Says
 	item.Title = o.Says
 	item.Step = o.Step
 	item.Action = o.Step.Action

@@ -98,6 +98,7 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 func (c *Service) shownRow(op *state.Operator, in *incident.Incident) api.IncidentRow {
 	s := c.State
 	v := rowOf(s, op, in, c.EarliestNow())
+	setStep(&v, c.preferOutageStep(op, in.ID, v.Step))
 	if !s.Book().Sees(s.ReaderOf(op), s.Book().Incident(v.MergedInto)) {
 		v.MergedInto = ""
 	}

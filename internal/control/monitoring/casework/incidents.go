@@ -36,7 +36,9 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 		if err != nil {
 			return api.Incident{}, err
 		}
-		return c.viewIncident(cl.Op, in), nil
+		v := c.viewIncident(cl.Op, in)
+		v.Step = c.preferOutageStep(cl.Op, in.ID, v.Step)
+		return v, nil
 	})
 	if err != nil {
 		return api.Incident{}, err

@@ -174,7 +174,7 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 // endIfOver ends an outage if the model serves again or is no longer used. Neither shows while requests avoid it.
 func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now time.Time) error {
 	m := j.models[record.Model]
-	ended := outage.Ended{Model: record.Model, Provider: record.Provider, Case: record.Case, Recovered: m.HasRecovered(now)}
+	ended := outage.Ended{Model: record.Model, Provider: record.Provider, Case: record.Case, Recovered: m.HasRecovered(record.Figures.From, now)}
 	isIdle := now.Sub(timex.Later(m.LastRequest(), j.started)) >= idleAfter
 	if !ended.Recovered && !isIdle {
 		return nil

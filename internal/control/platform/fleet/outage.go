@@ -95,14 +95,15 @@ func (c *Service) describeFailure(op *state.Operator, v *api.Outage, figures out
 	v.State = api.OutageFailing
 	v.Says = outage.Headline(v.Model, v.Cause) + ": " + figures.Describe(v.Provider)
 	model := c.ModelNamesLocked().Models[v.Model]
-	v.Fallbacks = c.listFallbacks(op, model)
+	v.Fallbacks = c.listFallbacks(op, model, figures.AffectsWholeProvider())
 	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
 	failsOver := figures.Retried || c.Failovers()[v.Model] != nil
 	switch {
 	case fallbackWorks && failsOver:
 		v.State = api.OutageFailedOver
+		v.Says += ", so gateways fail over to " + model.Fallback
 		v.Step = &api.Step{
-			Says:   "gateways send the failed requests to " + model.Fallback + " automatically, so check that they are served",
+			Says:   "check that " + model.Fallback + " serves the requests. They return to " + v.Model + " once it works again",
 			Action: words.ListRequests.With("--model", v.Model),
 		}
 		return
@@ -137,8 +138,8 @@ func suggestFailover(v *api.Outage, fallback string) *words.Action {
 }
 
 // listFallbacks returns working models that can serve the callers of a model: its own fallback first, and then those of
-// other providers.
-func (c *Service) listFallbacks(op *state.Operator, failing api.Model) []string {
+// other providers. If the whole provider is down, it leaves out that provider's models.
+func (c *Service) listFallbacks(op *state.Operator, failing api.Model, isProviderDown bool) []string {
 	models := c.ModelNamesLocked().Models
 	rank := func(name string) int {
 		switch {
@@ -156,7 +157,8 @@ func (c *Service) listFallbacks(op *state.Operator, failing api.Model) []string 
 		m := models[name]
 		hasSameAPI := name == failing.Fallback || m.Wire == failing.Wire || m.Wire == "all"
 		isStoppedToo := name == failing.Name || m.Base == failing.Name || m.SameAs == failing.Name || slices.Contains(failing.StoppedWith, name)
-		if len(working) < maxFallbacks && hasSameAPI && !isStoppedToo && !c.State.Outages[name].IsOpen() && c.FindStop(op, name) == nil {
+		isFailingToo := c.State.Outages[name].IsOpen() || isProviderDown && m.Upstream == failing.Upstream
+		if len(working) < maxFallbacks && hasSameAPI && !isStoppedToo && !isFailingToo && c.FindStop(op, name) == nil {
 			working = append(working, name)
 		}
 	}

@@ -191,7 +191,7 @@ func (h *History) Measure(from, until time.Time) Figures {
 // FindStart returns when a model began to fail, judged by its requests in a period. All gateways must have reported
 // everything up to until. hasFailedOver says that a gateway already skips the model, so that few failures will follow.
 func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start time.Time, isFailing bool) {
-	if h.lastFailure.Before(from) || h.HasRecovered(until) {
+	if h.lastFailure.Before(from) || h.hasServedSinceLastFailure(until) {
 		return time.Time{}, false
 	}
 	var total tally
@@ -227,13 +227,13 @@ func (t *tally) mayBeOneCallersFault(period time.Duration) bool {
 	return everyone.several || period <= reportPeriod
 }
 
-// HasRecovered reports whether the model serves requests again.
-func (h *History) HasRecovered(now time.Time) bool {
-	if h.servedSince >= minSuccesses || h.servedSince > 0 && now.Sub(h.lastFailure) >= quietRecovery {
-		return true
-	}
-	// The shorter period keeps the successes before a new outage from counting as its end.
-	recent := sum(h.between(now.Add(-recoveryWindow), now))
-	latest := sum(h.between(now.Add(-2*reportPeriod), now))
-	return recent.served >= minRequests && 10*recent.failed <= recent.served && 10*latest.failed <= latest.served
+func (h *History) hasServedSinceLastFailure(now time.Time) bool {
+	return h.servedSince >= minSuccesses || h.servedSince > 0 && now.Sub(h.lastFailure) >= quietRecovery
+}
+
+// HasRecovered reports whether the model serves requests again, after an outage that began at start.
+func (h *History) HasRecovered(start, now time.Time) bool {
+	from := timex.Later(now.Add(-recoveryWindow), start.Add(time.Second))
+	recent := sum(h.between(from, now))
+	return h.hasServedSinceLastFailure(now) || recent.served >= minRequests && 10*recent.failed <= recent.served
 }

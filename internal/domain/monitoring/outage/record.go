@@ -88,8 +88,37 @@ func (f Figures) Describe(provider string) string {
 	return fmt.Sprintf("provider %s %s %s of %s since %s", provider, did, words.Number(f.Failed), words.Plural(f.Requests, "request"), FormatTime(f.From))
 }
 
+// AffectsWholeProvider reports whether the error does not depend on the model.
+func (f Figures) AffectsWholeProvider() bool {
+	return f.Error == "unreachable" || f.Error == "key_refused"
+}
+
 // FormatTime returns the time of day for a sentence.
 func FormatTime(at time.Time) string { return at.UTC().Format("15:04:05 UTC") }
 
 // AutomaticFailover tells an operator how to avoid the next manual failover.
 const AutomaticFailover = "to fail over automatically, set fallback, on_failing and on_withdrawn on the model"
+
+// requestFailures has the codes of recorded requests that failed at the provider, in words.
+var requestFailures = map[string]string{
+	"upstream_unreachable": "The provider was unreachable",
+	"upstream_broke_off":   "The provider closed the connection",
+	"upstream_timeout":     "The provider timed out",
+	"upstream_withdrawn":   "The provider has withdrawn the model",
+	"upstream_failing":     "The provider was failing",
+	"upstream_redirect":    "The provider returned a redirect",
+	"upstream_key_refused": "The provider refused the gateway's credentials",
+	"upstream_error_event": "The provider's response contained an error",
+	"upstream_incomplete":  "The provider's response was incomplete",
+}
+
+// DescribeRequest says how the provider failed a recorded request, without a period. It returns "" if it did not.
+func DescribeRequest(r *order.RecordedRequest) string {
+	switch {
+	case r.Code != "" || r.Outcome != order.OutcomeFailed:
+		return requestFailures[r.Code]
+	case r.Status == 0:
+		return requestFailures["upstream_broke_off"]
+	}
+	return order.DescribeProviderStatus(r.Status)
+}
