@@ -5,7 +5,6 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
@@ -41,9 +40,7 @@ func (c *Service) previewPlan(cl *core.Call, b api.NewPlan) (api.PlanPreview, er
 	return core.Read(c.Core, func(s *state.State) api.PlanPreview {
 		losses := lossFinder{state: s, operator: cl.Op, plan: p, preview: api.PlanPreview{Restrictions: []string{}, Corrections: []string{}}}
 		now := c.EarliestNow()
-		losses.addLifts(slicesx.Filter(c.Unended(), func(r *state.Record) bool {
-			return r.Mode != correction.Shadow && !r.Status(now).Ended()
-		}))
+		losses.addLifts(slicesx.Filter(c.Unended(), func(r *state.Record) bool { return !r.Status(now).Ended() }))
 		losses.addOtherActs()
 		losses.addMissingApprovers()
 		return losses.preview
@@ -80,6 +77,9 @@ type lossFinder struct {
 
 // find returns what the operator loses for one question. The zero value means nothing.
 func (f *lossFinder) find(q authority.Question) loss {
+	if q.Shadow { // No approval rule applies to a correction that only counts requests.
+		return loss{}
+	}
 	before := core.Ask(f.state, q)
 	after := authority.Ask(f.plan.Authority, true, q)
 	isConfirmedLater := q.Act == authority.Tighten
