@@ -129,3 +129,18 @@ func TestCustomers_IncludesBothKindsOfContacts(t *testing.T) {
 		t.Errorf("recipients = %s", got)
 	}
 }
+
+func TestIncident_SuggestsAnUpdateWhileAnotherRestrictionStays(t *testing.T) {
+	w := newCampaign(t)
+	w.do(201, "POST /corrections", `{"kind":"capability","params":{"disable":["image_input"]},"scope":{"orgs":["acme"]},"reason":"r","incident":"i-1"}`, nil)
+	w.send(`{"to":["desk@acme.example"],"incident":"i-1"}`)
+	w.lift("c-1")
+	const step = "since your last notice to acme"
+	w.says("/incidents/i-1", step)
+	if n := w.send(`{"to":["customers"],"incident":"i-1"}`); !strings.Contains(n.Text, "Those 2 users have access again.") {
+		t.Error(n.Text)
+	}
+	if got := w.do(200, "GET /incidents/i-1", "", nil); strings.Contains(got, step) {
+		t.Errorf("the step remains: %s", got)
+	}
+}

@@ -50,7 +50,7 @@ func (c *Service) listUntoldOrgs(s *state.State, in *incident.Incident) (orgs []
 	orgs = slicesx.Union(orgs)
 	for _, name := range threads {
 		for _, n := range s.Notices.Of(name) {
-			if n.Released() || n.WithdrawnBy != "" && n.WithdrawnBy != core.System {
+			if isDecided(n) {
 				orgs = slices.DeleteFunc(orgs, func(org string) bool { return slices.Contains(n.Orgs, org) })
 			}
 		}
@@ -60,9 +60,60 @@ func (c *Service) listUntoldOrgs(s *state.State, in *incident.Incident) (orgs []
 
 // AddSteps adds the customers who should be told to an incident that the caller may see. The caller holds no lock.
 func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
-	if c.outbox == nil || v.MergedInto != "" || v.Kind == incident.Exercise || !v.ClosedAt.IsZero() {
+	if c.outbox == nil || v.MergedInto != "" || v.Kind == incident.Exercise {
 		return
 	}
+	if v.ClosedAt.IsZero() {
+		c.addFirstNotices(cl, v)
+	}
+	waiting := core.Read(c.Core, func(s *state.State) []string { return listOrgsAwaitingUpdate(s, v.ID) })
+	if len(waiting) > 0 && cl.Op.MayCall(ops.SendNotice.Spec) == nil {
+		v.OtherSteps = append(v.OtherSteps, api.Step{
+			Says:   "a restriction has ended since your last notice to " + words.Few(waiting, maxUntold) + ", but another still applies, so Andon sends no final notice",
+			Action: words.SendNotice.With("--to", notice.Customers, "--incident", v.ID),
+		})
+	}
+}
+
+// listOrgsAwaitingUpdate returns the customers whose latest notice has a restriction that has ended since, while another
+// still affects them. An update to customers needs an operator, whereas the last notice is sent automatically.
+func listOrgsAwaitingUpdate(s *state.State, incidentID string) (orgs []string) {
+	_, threads := members(s, incidentID)
+	latest := map[string]*notice.Notice{}
+	var drafted []string // A restriction that began after the notice shows only in the draft of an update.
+	for _, name := range threads {
+		for _, n := range s.Notices.Of(name) {
+			if n.Waits() && n.Kind == notice.Update {
+				drafted = append(drafted, n.Orgs...)
+			}
+			if n.Audience != notice.Customers || !isDecided(n) {
+				continue
+			}
+			for _, org := range n.Orgs {
+				if latest[org] == nil || !n.WrittenAt.Before(latest[org].WrittenAt) {
+					latest[org] = n
+				}
+			}
+		}
+	}
+	for org, n := range latest {
+		ended := slicesx.Count(n.Corrections, func(id string) bool { return s.Correction(id).EndRecorded() })
+		continues := ended < len(n.Corrections) || slices.Contains(drafted, org)
+		if n.Released() && n.Kind != notice.Last && ended > 0 && continues {
+			orgs = append(orgs, org)
+		}
+	}
+	slices.Sort(orgs)
+	return orgs
+}
+
+// isDecided reports whether a notice was sent, or an operator has discarded it.
+func isDecided(n *notice.Notice) bool {
+	return n.Released() || n.WithdrawnBy != "" && n.WithdrawnBy != core.System
+}
+
+// addFirstNotices adds a step for each restricted customer that has had no notice.
+func (c *Service) addFirstNotices(cl *core.Call, v *api.Incident) {
 	orgs := core.Read(c.Core, func(s *state.State) []string { return c.listUntoldOrgs(s, s.Book().Incident(v.ID)) })
 	if len(orgs) == 0 {
 		return
