@@ -36,9 +36,10 @@ func TestFilter_ToolWithoutAPatternIsHeld(t *testing.T) {
 		"--tool bash key=k-2":        byName + " map[keys:[k-2]]",
 		"--tool bash --pattern drop": "map[filter:map[action:hold detector:patterns direction:output patterns:[drop]]] map[tools:[bash]]",
 	} {
-		args := strings.Fields("filter --action hold --reason test " + arguments)
-		params := sentBy(t, newFake(t), args, "POST /corrections", "params")
-		scope := sentBy(t, newFake(t), args, "POST /corrections", "scope")
+		f := newFake(t)
+		args := strings.Fields("filter --server " + f.URL + " --action hold --reason test " + arguments)
+		params := sentBy(t, f, args, "POST /corrections", "params")
+		scope := sentBy(t, f, args, "POST /corrections", "scope")
 		if got := fmt.Sprint(params, scope); got != want {
 			t.Errorf("%s sends %s, want %s", arguments, got, want)
 		}

@@ -110,9 +110,9 @@ func TestSpendLimit_SaysWhatDoesNotCount(t *testing.T) {
 	w := newWorld(t, nil)
 	agent := w.key(`{"org":"acme","attributes":["app=nightly-agent"]}`)
 	idle := w.key(`{"org":"acme"}`)
-	w.gate("gw-1", true).recorder(func(*order.RequestsAsk) *order.Requests {
+	w.gate("gw-1", true).recorder(func(ask *order.RequestsAsk) *order.Requests {
 		rows := []order.UsageSum{{Name: agent, Outcomes: []int64{9}, Cost: 48, Priced: 9}}
-		return &order.Requests{Gateway: "gw-1", Usage: &order.RecordedUsage{Rows: rows}}
+		return &order.Requests{Gateway: "gw-1", Until: ask.Until, Usage: &order.RecordedUsage{Rows: rows}}
 	}, noTraffic)
 	for key, want := range map[string]string{
 		agent: "(nightly-agent) has already spent $48.00 in the last 24 hours. That does not count, so it can spend $40 more. To stop it now, run: andon block key=" + agent,

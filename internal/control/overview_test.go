@@ -208,6 +208,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/after-actions":         `{"reviews":[{"id":"i-1","due":"2026-11-27T12:00:00Z","disclosure_due":"2026-11-19T12:00:00Z"}]}`,
 		"/after-actions/actions": `{"actions":[{"id":"ac-1","review":"i-1","text":"x","owner":"bea","due":"2026-11-19T12:00:00Z"}]}`,
 		"/concerns":              `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
+		"/agents":                `{"agents":[{"id":"run-17","org":"acme","patterns":["cloud"]}]}`,
 		"/restorations":          `{"restorations":[{"id":"rs-1","state":"tightened","cause":"breach","why":"finds >= 5"},{"id":"rs-2","state":"running"}]}`,
 		"/drills":                `{"schedule":[{"what":"halt","last":{"id":"dr-1","summary":"s"}},{"what":"backup","due":"2026-11-01T00:00:00Z","owner":"operations"}]}`,
 		"/on-call":               `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,

@@ -179,7 +179,7 @@ func TestRecordedTools_NoArgumentReachesTheDisk(t *testing.T) {
 	if err != nil || !hasName {
 		t.Errorf("the search did not find the records: %v", err)
 	}
-	g, _ = p.launch(s, func(c *Config) { c.Data = data })
+	g = p.start(s, func(c *Config) { c.Data = data })
 	for i, r := range awaitRecords(t, g, len(requests)) {
 		if listCalls(r.Tools) != "run_sql (matched sql)" || r.Session != before[i].Session {
 			t.Errorf("after a restart, %+v was %+v", r, before[i])

@@ -204,7 +204,7 @@ func filterVerb() *verb {
 	v = &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
 		rescope:     holdNamedTools,
-		commonFlags: "pattern like common action ready tool direction detector reason preview for incident",
+		commonFlags: "pattern like common action ready tool direction reason preview",
 		short:       "Filter prompts or responses by pattern or classifier",
 		long: `Keep specific text out of prompts or responses. A filter uses either literal patterns and regular
 expressions (RE2, with a bounded match length), or a classifier from gateway.detectors. You can give
@@ -264,7 +264,7 @@ To use such a line as a pattern, put it in quotation marks.`,
 			fs.StringSliceVar(&sets, "ready", nil, "`sets` of built-in patterns for tool calls: sql, shell, cloud or git")
 			fs.StringVar(&holdFor, "hold-for", "", "how long a held request waits for an operator, up to 1h (default 2m)")
 			term.MustNotBeEmpty(cmd, "on-error", "hold-for", "like")
-			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready", "like", "text-file")
+			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready", "like", "text-file", "tool")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			own := f

@@ -124,7 +124,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 		p.dims = add(p.dims, dim, "")
 	}
 	if c.Scope.Sessions != nil {
-		p.unknown = append(p.unknown, "past requests of these sessions, because the request history has no session IDs (only running requests are counted)")
+		p.unknown = append(p.unknown, "past requests of these sessions, because a preview counts only their running requests")
 		p.incomplete = true
 	}
 	if drawn {

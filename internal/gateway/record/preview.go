@@ -429,7 +429,7 @@ func (w *worker) report(out *order.Preview) {
 	}
 	out.Unknown, out.Notes, out.Incomplete = w.p.unknown, w.p.notes, w.p.incomplete
 	if n := out.Undecided; n > 0 && len(out.Unknown) == 0 {
-		out.Unknown = append(out.Unknown, fmt.Sprintf("%s (%d requests), because %s", whatFor(w.p), n, "the request history has no texts, tool calls or session IDs"))
+		out.Unknown = append(out.Unknown, fmt.Sprintf("%s (%d requests), because %s", whatFor(w.p), n, "a preview cannot see texts, tool calls or sessions"))
 	}
 }
 

@@ -101,7 +101,7 @@ func hasKeyOfCaller(s *state.State, scope *correction.Scope) bool {
 // findUnseenCallers looks for a request of the correction's callers to any model.
 func (c *Service) findUnseenCallers(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
 	const advice = " Check the names in its scope. This doubt ends when a request matches."
-	if len(cor.Scope.Sessions) > 0 { // Records have no sessions.
+	if len(cor.Scope.Sessions) > 0 { // Previews do not read the sessions of records.
 		return "No gateway has reported the agent session that this correction names." + advice, true
 	}
 	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: *listCallers(cor), Reason: cor.Reason}
