@@ -89,8 +89,9 @@ func TestGuide_StopARunawayAgentInTheConsole(t *testing.T) {
 	t.Parallel()
 	g, runaway, other := beginRunaway(t, "", "")
 	w := g.openConsole()
-	w.reads("An agent of nightly-agent made dangerous tool calls (cloud)")
-	w.click("View agent session", "83 calls, of which 10 matched the patterns for cloud")
+	const item = "An agent of nightly-agent made dangerous tool calls (cloud)"
+	w.reads(item)
+	w.click(item, "83 calls, of which 10 matched the patterns for cloud")
 	w.click("Stop session", "Confirm correction")
 	w.click("Stop all models", "Lift")
 	g.expectStatus(http.StatusServiceUnavailable, runaway)

@@ -99,6 +99,13 @@ func (a agentRow) Unchecked() (calls int64) {
 	return calls
 }
 
+// MatchedSets returns the sets of built-in patterns that the session's calls have matched.
+func (a agentRow) MatchedSets() []ready.Set {
+	return slicesx.Filter(ready.Sets, func(set ready.Set) bool {
+		return slices.ContainsFunc(a.Tools, func(t order.ToolTotal) bool { return slices.Contains(t.Patterns, set.Name) })
+	})
+}
+
 // agentsData is the list of agent sessions.
 type agentsData struct {
 	api.AgentList
@@ -145,7 +152,7 @@ type agentData struct {
 func (v *visit) showAgent() error {
 	q := v.r.URL.Query()
 	d := &agentData{OnlyMatched: q.Get("matched") == "true"}
-	request := ops.Call(ops.GetAgentSession, v.r.PathValue("id")).With("org", q.Get("org")).WithFlag("matched", d.OnlyMatched).With("limit", "50")
+	request := ops.Call(ops.GetAgentSession, v.r.PathValue("id")).With("org", q.Get("org")).WithFlag("matched", d.OnlyMatched).With("limit", "25")
 	tree, err := fetch(v, request)
 	if err != nil {
 		return err

@@ -21,7 +21,7 @@ func TestAgents_NamesStayText(t *testing.T) {
 		"/agents/x": api.AgentTree{Sessions: []api.Agent{agent}, Timeline: []order.RecordedRequest{step}, TimelineTotal: 1},
 	}
 	says(t, a.page(t, "/agents"), "$67.00", "85")
-	says(t, a.page(t, "/agents/x"), "10 matched", "Matched cloud", "Stop session", "arguments of 1 call")
+	says(t, a.page(t, "/agents/x"), "10 matched", "Matched cloud", "terraform destroy", "Stop session", "arguments of 1 call")
 	for _, path := range []string{"/agents", "/agents/x"} {
 		page := a.markup(t, path)
 		if strings.Contains(page, "<img") || strings.ContainsAny(page, "\x1b\u202e") || !strings.Contains(page, "&lt;img") {

@@ -3,11 +3,14 @@ package gateway
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"io/fs"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,6 +20,7 @@ import (
 	"andon/internal/gateway/calledtools"
 	envoy "andon/internal/gateway/extproc/extproctest"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/publicdata"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire/sample"
 	"andon/internal/wire/wires"
@@ -307,4 +311,60 @@ func TestCalledTools_SharedMemoryIsBounded(t *testing.T) {
 	if got := listCalls(captureCalls(budget, "bash", "terraform destroy").Check().Calls); got != "bash (matched cloud)" {
 		t.Errorf("after a release, the call became %q", got)
 	}
+}
+
+// A stream is copied only from the event in which its wire counts a call, so that count must not come late.
+func TestRecordedTools_StreamsOfRealProviders(t *testing.T) {
+	t.Parallel()
+	var stream atomic.Pointer[string]
+	provider := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		io.WriteString(w, *stream.Load())
+	})
+	g := newPlane(t).start(startSim(t), toProvider(provider, ""))
+	requests := slicesx.Filter(listToolRequests("hi"), func(r sample.Request) bool {
+		return strings.Contains(r.Body, `"stream":true`) || strings.Contains(r.Path, "stream")
+	})
+	files := must(filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*.chunks.txt")))
+	files = append(files, must(filepath.Glob(publicdata.Path(t, "vercel-ai-fixtures/*/*/*.chunks.txt")))...)
+	count := 0
+	for _, file := range files {
+		text := string(must(os.ReadFile(file)))
+		whole := calledtools.NewCapture(new(calledtools.Budget))
+		var events strings.Builder
+		for line := range strings.Lines(text) {
+			whole.Add([]byte(strings.TrimSpace(line)))
+			events.WriteString("data: " + strings.TrimSpace(line) + "\n\n")
+		}
+		want := listCalls(whole.Check().Calls)
+		if want == "" {
+			continue
+		}
+		stream.Store(new(events.String()))
+		r := requests[slices.IndexFunc(requests, func(r sample.Request) bool { return strings.Contains(r.Path, guessPath(text)) })]
+		send(t, g, r.Path, r.Body)
+		count++
+		if got := listCalls(awaitRecords(t, g, count)[0].Tools); got != want {
+			t.Errorf("%s: the record has %q, want %q", filepath.Base(file), got, want)
+		}
+	}
+	t.Logf("%d streams call tools", count)
+	if count < 50 {
+		t.Error("too few streams were checked")
+	}
+}
+
+// guessPath returns a part of the path of the API that has sent a stream.
+func guessPath(events string) string {
+	switch {
+	case strings.Contains(events, `"response.created"`):
+		return "/responses"
+	case strings.Contains(events, `"message_start"`):
+		return "/messages"
+	case strings.Contains(events, `"event_type"`):
+		return "/interactions"
+	case strings.Contains(events, `"candidates"`):
+		return "GenerateContent"
+	}
+	return "/chat/completions"
 }

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -204,6 +205,11 @@ func (c *command) printToolTotals(s *api.Agent) {
 	}
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)
+	for _, set := range ready.Sets {
+		if slices.ContainsFunc(s.Tools, func(t order.ToolTotal) bool { return slices.Contains(t.Patterns, set.Name) }) {
+			c.Printf("The patterns for %s match %s.\n", set.Name, set.Describe())
+		}
+	}
 	if unchecked > 0 {
 		c.PrintWarning("The arguments of %s were not checked, because they were too large or a gateway was too busy.", words.Plural(unchecked, "call"))
 	}
