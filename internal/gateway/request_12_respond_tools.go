@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"andon/correction"
 	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/record"
@@ -31,11 +32,17 @@ func (x *exchange) dropTools() {
 	x.tools = nil
 }
 
+// asksForApproval reports whether a response asks its client to approve a call to an MCP server, which limits do not
+// count as a tool call yet.
+func (c *call) asksForApproval(data []byte) bool {
+	return c.req.Features&correction.MCP != 0 && bytes.Contains(data, []byte(`"mcp_approval_request"`))
+}
+
 // captureToolEvent copies an event of a stream if a tool call has begun. meter has looked for one, unless the request
 // offers no tools. Such a stream is searched only while filters read it anyway.
 func (r *relay) captureToolEvent(event, text []byte) {
 	x := r.x
-	hasBegun := x.tools != nil || x.tally.parsed.ToolCalls > 0 || r.filtered && !r.calls && filter.MayCall(text)
+	hasBegun := x.tools != nil || x.tally.parsed.ToolCalls > 0 || r.c.asksForApproval(text) || r.filtered && !r.calls && filter.MayCall(text)
 	if !hasBegun || !x.recordsTools() {
 		return
 	}
@@ -61,7 +68,7 @@ func (a *plainAnswer) captureTools() {
 	}
 	var outcome wire.Outcome
 	x.wr.Outcome(x.rt, a.body, &outcome)
-	if outcome.ToolCalls > 0 {
+	if outcome.ToolCalls > 0 || a.c.asksForApproval(a.body) {
 		x.captureTools().Add(a.body)
 	}
 }

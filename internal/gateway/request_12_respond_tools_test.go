@@ -342,6 +342,9 @@ func TestRecordedTools_StreamsOfRealProviders(t *testing.T) {
 		}
 		stream.Store(new(events.String()))
 		r := requests[slices.IndexFunc(requests, func(r sample.Request) bool { return strings.Contains(r.Path, guessPath(text)) })]
+		if strings.Contains(text, "mcp_approval_request") {
+			r.Body = strings.Replace(r.Body, `"tools":[`, `"tools":[{"type":"mcp","server_label":"links"},`, 1)
+		}
 		send(t, g, r.Path, r.Body)
 		count++
 		if got := listCalls(awaitRecords(t, g, count)[0].Tools); got != want {
