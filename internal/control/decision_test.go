@@ -121,7 +121,7 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 	if want := "incident.opened decision.opened decision.compared decision.dissent correction.created decision.made"; !strings.HasPrefix(strings.Join(kinds, " "), want) {
 		t.Errorf("%v", kinds)
 	}
-	if all := strings.Join(texts, "\n"); !strings.Contains(all, "d-1 made by ann (option 2, limit): it suffices") || !strings.Contains(all, "disagreed with decision d-1 (preferring option 3, stop): too little") {
+	if all := strings.Join(texts, "\n"); !strings.Contains(all, "d-1 was made by ann (option 2, limit): it suffices") || !strings.Contains(all, "disagreed with decision d-1 (preferring option 3, stop): too little") {
 		t.Error(all)
 	}
 	w.ok(200, "POST", "/incidents/i-1/status", `{"to":"investigating"}`, nil)
