@@ -30,7 +30,7 @@ func TestOutcome_ReportsAgree(t *testing.T) {
 		during             func(p *plane, body io.Closer) // after the response has begun
 
 		metric, record, traffic string
-		failure                 string // the cause in upstream.failing
+		failure                 string // the cause in upstream.failing, and its fault if it has one
 		fallback                bool
 	}{
 		{name: "served", prompt: "hello", metric: "ok", record: order.OutcomeServed, traffic: "served"},
@@ -51,7 +51,7 @@ func TestOutcome_ReportsAgree(t *testing.T) {
 		{name: "error status", prompt: "sim: error=503",
 			metric: "failed", record: order.OutcomeFailed, traffic: "failed", failure: "503"},
 		{name: "model withdrawn", prompt: "sim: error=404",
-			metric: "failed", record: order.OutcomeFailed, traffic: "failed", failure: "404"},
+			metric: "failed", record: order.OutcomeFailed, traffic: "failed", failure: "404 withdrawn"},
 		{name: "invalid request", prompt: "sim: error=400", metric: "ok", record: order.OutcomeServed, traffic: "served"},
 		{name: "error event", prompt: "sim: error=500 after=2", more: withStream,
 			metric: "failed", record: order.OutcomeFailed, traffic: "failed", failure: "error_event"},
@@ -171,7 +171,7 @@ func TestOutcome_ErrorsOfCompatibleServers(t *testing.T) {
 		{name: "missing earlier response", path: "/v1/responses", more: `,"previous_response_id":"resp_1"`, status: 404,
 			body: `{"error":{"message":"Previous response not found."}}`},
 		{name: "missing model of a later turn", path: "/v1/responses", more: `,"previous_response_id":"resp_1"`, status: 404,
-			body: `{"error":{"code":"model_not_found"}}`, failure: "404"},
+			body: `{"error":{"code":"model_not_found"}}`, failure: "404 withdrawn"},
 		{name: "safety block", status: 403, body: `{"error":{"code":"misalignment_policy_violation"}}`, refusal: "misalignment_policy_violation"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
