@@ -62,7 +62,7 @@ var allowedSearches = map[string][]string{
 		"internal/app/history/about.go remedyOf",
 		"internal/cli/term/prose.go suggested",
 		"internal/control/execution/notices/own.go checkTrue",
-		"internal/control/execution/notices/own.go compose",
+		"internal/control/execution/notices/own.go promiseUpdate",
 		"internal/control/execution/notices/own.go draftOwn",
 		"internal/control/execution/notices/replace.go draftReplacement",
 		"internal/control/execution/notices/send.go filled",
