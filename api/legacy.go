@@ -3,6 +3,9 @@ package api
 import (
 	"slices"
 	"strings"
+
+	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // Gateways and control planes up to release f3384aa4 say some facts only in words. This file reads those words, so
@@ -19,6 +22,16 @@ func (p *Preview) saysRefusedFirst() bool {
 	return slices.ContainsFunc(p.Coverage.Notes, func(text string) bool {
 		return strings.HasPrefix(text, "calls that were refused already")
 	})
+}
+
+// DescribeNotes returns the notes for people. One of them keeps its first wording in the API, because older clients
+// look for it.
+func (c *Coverage) DescribeNotes() []string {
+	notes := slices.Clone(c.Notes)
+	if i := slices.Index(notes, order.NoteRefusedFirst); i >= 0 {
+		notes[i] = words.Capital(refusedDoNotCount) + "."
+	}
+	return notes
 }
 
 // saysIncomplete derives Preview.Incomplete for a control plane that does not send it.

@@ -1,12 +1,10 @@
 package api
 
 import (
-	"slices"
 	"time"
 
 	"andon/correction"
 	"andon/internal/domain/execution/propose"
-	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -76,16 +74,6 @@ func (p *Preview) LeftOut() string {
 }
 
 const refusedDoNotCount = "requests that were already refused do not count"
-
-// DescribeNotes returns the notes for people. One of them keeps its first wording in the API, because older clients
-// look for it.
-func (c *Coverage) DescribeNotes() []string {
-	notes := slices.Clone(c.Notes)
-	if i := slices.Index(notes, order.NoteRefusedFirst); i >= 0 {
-		notes[i] = words.Capital(refusedDoNotCount) + "."
-	}
-	return notes
-}
 
 // Known reports whether n, a count of recorded requests or their callers, may be shown. A lower bound
 // of 0 may not: it would be read as "nobody".
