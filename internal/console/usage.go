@@ -1,8 +1,6 @@
 package console
 
 import (
-	"fmt"
-	"math"
 	"net/url"
 
 	"andon/api"
@@ -30,14 +28,8 @@ func convertUsageToTraffic(u *api.Usage) *api.Traffic {
 
 // dollars formats a cost. An unknown cost is a dash, and a small one is never rounded to zero.
 func dollars(cost *float64) string {
-	switch {
-	case cost == nil:
+	if cost == nil {
 		return "–"
-	case *cost > 0 && *cost < 0.0001:
-		return "<$0.0001"
-	case *cost > 0 && *cost < 0.1:
-		return fmt.Sprintf("$%.4f", *cost)
 	}
-	cents := int64(math.Round(*cost * 100))
-	return fmt.Sprintf("$%s.%02d", words.Number(cents/100), cents%100)
+	return words.Cost(*cost)
 }
