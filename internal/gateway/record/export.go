@@ -19,6 +19,7 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 		out.Why = unrecorded
 		return out
 	}
+	r.awaitChecks()
 	r.mu.Lock()
 	segments := r.viewLocked()
 	archive := r.archive

@@ -125,6 +125,8 @@ type Recorder struct {
 	unchecked chan *uncheckedCall
 	checking  sync.Mutex // held while a call is taken from unchecked and recorded; no request takes it
 
+	checksBegun, checksEnded atomic.Int64
+
 	mu       sync.Mutex // held by the worker for each batch, and to create a view
 	segments []*segment // oldest first; the last one is being filled
 	archive  []archived // oldest first
@@ -315,6 +317,7 @@ func (r *Recorder) Len() int {
 
 // view returns the current segments. Their contents no longer change.
 func (r *Recorder) view() []segment {
+	r.awaitChecks()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.viewLocked()

@@ -2,6 +2,7 @@ package record
 
 import (
 	"context"
+	"time"
 
 	"andon/internal/gateway/calledtools"
 )
@@ -19,6 +20,7 @@ type uncheckedCall struct {
 // that worker: if too many calls do, it records the tools as unchecked.
 func (r *Recorder) AddWithTools(c *Call, capture *calledtools.Capture) {
 	waiting := &uncheckedCall{call: *c, capture: capture}
+	r.checksBegun.Add(1)
 	select {
 	case r.unchecked <- waiting:
 	default:
@@ -30,6 +32,21 @@ func (r *Recorder) addListed(u *uncheckedCall, tools calledtools.List) {
 	u.capture.Release()
 	u.call.Tools = tools
 	r.Add(&u.call)
+	r.checksEnded.Add(1)
+}
+
+// awaitChecks lets a question see the calls that have just ended, although their tool calls are checked first. It does
+// not wait for a worker that is far behind.
+func (r *Recorder) awaitChecks() {
+	const maxBehind = maxUnchecked / 8
+	begun := r.checksBegun.Load()
+	if begun-r.checksEnded.Load() > maxBehind {
+		return
+	}
+	deadline := time.Now().Add(time.Second)
+	for r.checksEnded.Load() < begun && time.Now().Before(deadline) {
+		time.Sleep(time.Millisecond)
+	}
 }
 
 // CheckTools checks the tool calls of recorded calls until ctx ends. onChecked gets each call with its result.

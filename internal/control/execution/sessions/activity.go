@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/timex"
 	"andon/order"
 )
@@ -169,8 +170,8 @@ func listRefusing(s *state.State, now time.Time) (refusing []*state.Record) {
 	const callers = correction.DimSessions | correction.DimKeys | correction.DimOrgs
 	for _, r := range s.Unended {
 		refuses := r.Action() == correction.ActionBlock || r.Level() >= 2
-		isWhole := r.Except == nil && r.Returned == nil && (r.Share == 0 || r.Share == 1) && r.Scope.HasOnly(callers)
-		if refuses && isWhole && r.Mode != correction.Shadow && r.Status(now).Enforced() {
+		isWhole := effect.AppliesToWholeScope(&r.Correction) && r.Scope.HasOnly(callers)
+		if refuses && isWhole && r.Status(now).Enforced() {
 			refusing = append(refusing, r)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -18,7 +19,8 @@ import (
 // WarnOfEarlierSpend says that a spend limit starts at zero, if the callers in its scope have spent something within
 // its window. It names the API key that has spent most. The caller must not hold the state's lock.
 func (c *Service) WarnOfEarlierSpend(ctx context.Context, cor *correction.Correction) []api.Warning {
-	if !cor.IsSpendLimit() || cor.Counter != "" || cor.Mode == correction.Shadow {
+	isEnforced := api.NewCorrectionStatus(cor, "active", time.Time{}).Enforced()
+	if !cor.IsSpendLimit() || cor.Counter != "" || !isEnforced {
 		return nil
 	}
 	now := c.Cfg.Now().UTC()
@@ -55,7 +57,7 @@ func describeEarlierSpend(s *state.State, cor *correction.Correction, byKey []ap
 	amount := words.Dollars(cor.Params.Amount)
 	top := slices.MaxFunc(spenders, func(a, b api.UsageRow) int { return cmp.Compare(*a.Cost, *b.Cost) })
 	const wholeKeys = correction.DimKeys | correction.DimOrgs | correction.DimAttributes | correction.DimModels
-	if top.Name == "" || cor.Except != nil || len(scope.Models) > 1 || !scope.HasOnly(wholeKeys) {
+	if top.Name == "" || !effect.AppliesToWholeScope(cor) || len(scope.Models) > 1 || !scope.HasOnly(wholeKeys) {
 		return "Earlier spending does not count toward the limit, so these callers can spend " + amount + " more. To stop them now, block them."
 	}
 	name := "API key " + top.Name
