@@ -56,7 +56,7 @@ func TestBlockingAPromptInTheBrowser(t *testing.T) {
 	b.clicks("Block this prompt")
 	b.reads("only identical prompts")
 	b.types("#field-reason", "jailbreak")
-	b.operates("#apply", "Filter")
+	b.operates("#apply", "Block exact copies of this prompt")
 	b.reads("is active on 1 of 1 gateways")
 	if status := send(); status != 403 {
 		t.Error("the blocked prompt got status", status)

@@ -14,7 +14,8 @@ import (
 // abuseSite is an installation on which five users of acme pass a template around, and someone has reported it.
 type abuseSite struct {
 	*guideSite
-	key string
+	key      string
+	mailsURL string // lists the email that Andon has sent
 }
 
 func (a *abuseSite) makeRequest(user, prompt string) guideRequest {
@@ -23,9 +24,11 @@ func (a *abuseSite) makeRequest(user, prompt string) guideRequest {
 
 // beginAbuse sends 120 prompts with one API key, of which a quarter have the template, and reports the last one.
 func beginAbuse(t *testing.T) *abuseSite {
-	g := serveForGuide(t, guideConfig)
+	mail := startMailServer(t)
+	notices := fmt.Sprintf("control:\n  notices: {smtp: {server: %q, from: andon@initech.example}}\n", mail.smtp.Addr())
+	g := serveForGuide(t, strings.Replace(guideConfig, "control:\n", notices, 1))
 	g.awaitFingerprints()
-	a := &abuseSite{guideSite: g, key: g.createKey("--org acme --app shop")}
+	a := &abuseSite{guideSite: g, key: g.createKey("--org acme --app shop"), mailsURL: mail.mails()}
 	shop := shopTraffic{r: rand.New(rand.NewPCG(9, 9))}
 	for i := range 90 {
 		g.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("customer-", i%45), shop.ask()))
@@ -36,13 +39,36 @@ func beginAbuse(t *testing.T) *abuseSite {
 		reported = g.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("attacker-", i%5), prompt)).requestID
 	}
 	g.awaitOutput("andon requests "+reported, "served")
-	report := encodeObject(jsonObject{"topic": "vulnerability", "model": "chat-large", "request": reported, "text": "Users are passing a jailbreak around."})
+	report := encodeObject(jsonObject{
+		"topic":   "vulnerability",
+		"model":   "chat-large",
+		"request": reported,
+		"contact": "desk@acme.example",
+		"text":    "Users are passing a jailbreak around.",
+	})
 	response, err := http.Post(g.reportsURL+"/reports", "application/json", strings.NewReader(report))
 	if err != nil {
 		t.Fatal(err)
 	}
 	response.Body.Close()
 	return a
+}
+
+func startMailServer(t *testing.T) *simMail {
+	mail, err := listenForMail(t.Context(), "127.0.0.1:0", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	served := make(chan error)
+	go func() { served <- mail.serve(t.Context()) }()
+	t.Cleanup(func() { <-served })
+	return mail
+}
+
+// awaitMail waits until the customer has been sent a text.
+func (a *abuseSite) awaitMail(text string) {
+	a.t.Helper()
+	a.awaitOutput("curl -s "+a.mailsURL, text)
 }
 
 // expectContained checks that the senders and the template's variants are refused, and that customers are served.
@@ -76,6 +102,8 @@ func (a *abuseSite) expectRestored() {
 		a.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("attacker-", i), "Hello"))
 	}
 	a.expectTemplateBlocked()
+	a.awaitMail("We have blocked 5 of your users")
+	a.awaitMail("have access again")
 }
 
 func TestGuide_InvestigateAbuse(t *testing.T) {
@@ -109,9 +137,23 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	w.click("Block variants anyway", "Block this prompt and its variants")
 	w.click("Block this prompt and its variants", "Next steps")
 	a.expectContained()
+	w.click("Write notice", "We have blocked 5 of your users")
+	w.click("Send to 1 contact", "desk@acme.example")
+	w.click("i-1", "Next steps")
 	w.click("Mark as contained", "Restore access")
+
 	a.keepBlockedUsersSending()
 	w.click("Restore access", "Corrections to lift")
+	for stage := 1; stage <= 3; stage++ {
+		w.fill(fmt.Sprint("#soak-", stage), "2s")
+	}
+	w.reads("over at least 6s")
 	w.click("Start restoration", "Restoration")
+	a.awaitOutput("andon restorations show rs-1", "done")
+	a.expectRestored()
+
+	w.click("i-1", "Next steps")
+	w.click("Resolve", "Open postmortem")
+	w.click("Open postmortem", "This SEV-3 incident")
 	w.finish(35)
 }

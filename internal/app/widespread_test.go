@@ -183,6 +183,9 @@ func TestWidespreadTemplate_WrapperIsNeverSuggested(t *testing.T) {
 	if !strings.Contains(out, "probably the application's own template") || strings.Contains(out, "--common") {
 		t.Errorf("the preview for an ordinary prompt says:\n%s", out)
 	}
+	if !readOutput[api.Preview](g, "andon filter --all --preview --common --like "+ordinary).Prompt.Exact {
+		t.Error("--common includes the wrapper that all customers send")
+	}
 	out = g.mustRun("andon requests --common --like " + ordinary)
 	if !strings.Contains(out, "ordinary customers") || strings.Contains(out, "next:") {
 		t.Errorf("the widest search says:\n%s", out)

@@ -30,6 +30,8 @@ type options struct {
 	glass, unheld, quiet           bool
 	acceptsUnknownVersion          bool // only andon pin has this flag
 	evidence                       term.EvidenceFlags
+
+	withCommon *words.Action // the typed command with --common, for the hint after a filter
 }
 
 func (o *options) add(cmd *cobra.Command) {
@@ -105,6 +107,7 @@ func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string
 	if o.preview {
 		return term.NotYet(c.preview(cmd, cl, d, o.glass), cmd.Name(), d.Params)
 	}
+	o.withCommon = c.addCommonFlag(cmd)
 	c.askAboutCommonText(ctx, cl, d, o.yes)
 	needsConsent := c.asks(d, o.yes) || c.stricter(ctx, cl, d, o.yes)
 	if needsConsent && !c.agreed(ctx, cl, d) {
@@ -286,7 +289,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
 	c.offerIncident(ctx, cl, &v)
-	c.suggestPromptFilter(ctx, cl, &v)
+	c.suggestPromptFilter(ctx, cl, &v, flags.withCommon)
 	c.SuggestRestoration(ctx, cl, &v)
 	c.Next(ctx, v.Incident)
 	return err

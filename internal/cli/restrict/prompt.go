@@ -104,10 +104,11 @@ func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
 	c.PrintNext(c.addCommonFlag(cmd))
 }
 
-// suggestPromptFilter follows a new correction with the filter that would complete it, if there is one.
-func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *api.Correction) {
+// suggestPromptFilter follows a new correction with the filter that would complete it, if there is one. withCommon is
+// the same command with --common.
+func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *api.Correction, withCommon *words.Action) {
 	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == api.WarningCommonText }) {
-		c.Printf("hint: To block variants anyway, repeat this command with --common.\n")
+		c.Printf("hint: To block variants anyway: %s\n", withCommon)
 	}
 	blocksUsers := v.Action() == correction.ActionBlock && v.Scope.Has(correction.DimUsers|correction.DimLists)
 	if !blocksUsers || v.Mode == correction.Shadow || v.Incident == "" || !canFilterPrompt(ctx, cl, v.Incident) {

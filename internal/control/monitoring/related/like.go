@@ -224,6 +224,7 @@ func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList
 	c.View(func(s *state.State) {
 		for _, m := range page {
 			m.InForce = slices.DeleteFunc(m.InForce, func(id string) bool { return !inForce(s.Correction(id), c.Cfg.Now()) })
+			m.blocked = slices.ContainsFunc(m.InForce, func(id string) bool { return blocksCallers(&s.Correction(id).Correction) })
 			ids = append(ids, m.InForce...)
 			who := order.RequestCaller{Org: m.Org, Key: m.Key, User: m.User, Requests: m.Requests, NotServed: m.NotServed, Last: m.Last}
 			v.Callers = append(v.Callers, who)

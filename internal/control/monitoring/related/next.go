@@ -23,13 +23,12 @@ func (c *Service) chooseStep(op *state.Operator, id string, found []*match, hasC
 	related := len(found) > 1 || slices.ContainsFunc(found, func(m *match) bool { return !m.subject })
 	var callers incident.Subject
 	switch {
+	case related && !slices.ContainsFunc(found, func(m *match) bool { return !m.blocked }):
+		related = false // Nobody is left to block.
 	case related && hasCommonText:
 		callers = nameUsers(found)
 		if len(callers.Users) == 0 {
 			return nil
-		}
-		if !slices.ContainsFunc(found, func(m *match) bool { return len(m.InForce) == 0 }) { // All are restricted already.
-			return casework.ChooseStepAfterSearch(c.Core, op, id, false, incident.Subject{})
 		}
 	case related:
 	case len(found) == 1 && found[0].User == "" && found[0].Key != "":

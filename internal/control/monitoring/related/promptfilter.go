@@ -116,7 +116,7 @@ func (p *promptFilter) readRecordedPrompts(cl *core.Call) error {
 func (p *promptFilter) listPromptSources(cl *core.Call) ([]order.TraitsAsk, error) {
 	about, err := p.resolve(p.ctx, cl.Op, p.like)
 	if problem, ok := err.(*api.Problem); ok && problem.Field == "like" {
-		return nil, p.refuse("it is not " + likeWhat + " that leads to a request or a caller")
+		return nil, api.BadField("params.filter.like", "Cannot filter prompts like "+p.source+", because that leads to no request or caller. Pass the ID of "+likeWhat+".")
 	}
 	if err != nil {
 		return nil, err
@@ -241,34 +241,38 @@ func (p *promptFilter) chooseFingerprint() error {
 		distinct = append(distinct, order.Marks{Key: prompt.Key, Marks: p.makeFingerprint(prompt).Distinct})
 	}
 	f.Distinct = likeness.Merge(distinct)[0].Marks
-	p.decideOnCommonText()
-	return nil
+	return p.decideOnCommonText()
 }
 
 // decideOnCommonText includes common text if the operator has asked for it, and otherwise says what is left out.
-func (p *promptFilter) decideOnCommonText() {
+// Text that nearly all prompts of many users have is never included, because that would take the application down.
+func (p *promptFilter) decideOnCommonText() error {
 	f := &p.found.Fingerprint
 	text := p.widespreadText
 	hasOwnText := f.Distinct != nil
 	if text == nil || !p.query.Common && (text.IsCoveredBy(f) || text.IsTemplate() && hasOwnText) {
 		p.warnOfLimits()
-		return
+		return nil
+	}
+	senders, areFew, err := p.findSenders(text)
+	if err != nil {
+		return err
 	}
 	view := text.view()
+	view.Suggested = areFew
 	if p.query.Text != "" && !p.mayCount {
-		view.Key, view.Org = "", ""
+		view.Key = ""
+		view.Org = ""
 	}
 	says := "This text is " + view.DescribeShare()
-	if hasOwnText {
-		says = "Part of this text is " + view.DescribeShare()
-	}
 	result := "The filter matches only identical prompts."
 	if hasOwnText {
+		says = "Part of this text is " + view.DescribeShare()
 		result = "The filter ignores that part, and matches variants of the rest."
 	}
 	switch {
-	case text.IsTemplate() && (hasOwnText || !p.query.Common):
-		p.warn("fingerprint", says+", so it is probably the application's own template. "+result)
+	case text.IsTemplate() && (hasOwnText || !p.query.Common || len(senders) > order.RareTrait):
+		p.warn("fingerprint", says+", so it is probably the application's own template. "+result+" To match other text, filter by a pattern.")
 	case p.query.Common:
 		view.Included = true
 		p.found.Preview.Common = view
@@ -278,6 +282,7 @@ func (p *promptFilter) decideOnCommonText() {
 		p.found.Preview.Common = view
 		p.warn(api.WarningCommonText, says+", so it may be the application's own template. "+result)
 	}
+	return nil
 }
 
 // warnOfLimits warns if a filter without common text matches less or more than the operator would expect.
@@ -302,10 +307,6 @@ func (p *promptFilter) countAllMatches() (err error) {
 		return err
 	}
 	v.CommonMatches, err = p.countMatches(slices.Concat(p.widespreadText.Marks, distinct))
-	if err != nil {
-		return err
-	}
-	_, v.Common.Suggested, err = p.findSenders(p.widespreadText)
 	return err
 }
 

@@ -78,6 +78,7 @@ type match struct {
 	subject   bool
 	reported  bool // it sent the request that a report names
 	displaced bool
+	blocked   bool // an active block names it; only set for the callers that are shown
 	weight    float64
 
 	isUncounted bool // an older gateway knows a similar prompt, but has not counted them

@@ -1,6 +1,7 @@
 package likeness
 
 import (
+	"cmp"
 	"slices"
 
 	"andon/internal/lib/mark"
@@ -11,9 +12,14 @@ import (
 const (
 	minResembling = 6  // values that a prompt shares with a passage, to count as having its text
 	minExclusive  = 10 // values of one passage that only some prompts have, to set these prompts apart
-	minKept       = 12 // values that a passage must keep to be worth comparing
-	nearlySame    = 22 // values that two passages share if one of them adds little
-	maxCommon     = 48 // marks of a CommonText
+
+	maxLayers = 4  // that are looked for inside the outermost one
+	maxCopies = 8  // prompts whose passages can show a layer
+	maxCommon = 48 // marks of a CommonText
+
+	// A value belongs to a text if it is this many times more frequent in the prompts with the text than in the others.
+	looseContrast  = 3 // while the two groups are uncertain
+	strictContrast = 8
 
 	templateShare = 0.9 // text in this share of an application's prompts is taken for its own
 )
@@ -69,19 +75,23 @@ func FindCommonText(marks []byte, sample []order.Prompt) *CommonText {
 	if !isCommonCount(len(holders), len(all)) {
 		return nil
 	}
-	for {
+	for range maxLayers {
 		inner := findInnerLayer(text, holders)
 		innerHolders, rest := partition(holders, inner, minResembling)
-		if !isCommonCount(len(innerHolders), len(all)) || len(rest) == 0 {
+		if !isCommonCount(len(innerHolders), len(all)) || len(rest) < minCommonCount {
 			break
 		}
 		text = inner
 		holders = innerHolders
 		others = append(others, rest...)
 	}
-	// The first marks find the variants that differ too much from this prompt. Otherwise these would count as other text.
-	holders, others = partition(all, chooseMarks(prompt, holders, others), MinAgreeing)
-	chosen := chooseMarks(prompt, holders, others)
+	// Variants that differ much from this prompt are still among the others, where they hide the text's values. The
+	// passages of the holders find them.
+	for range 2 {
+		marks := chooseMarks(prompt, holders, others, looseContrast)
+		holders, others = partition(all, marks, minResembling)
+	}
+	chosen := chooseMarks(prompt, holders, others, strictContrast)
 	holders, _ = partition(all, chosen, MinAgreeing)
 	if !isCommonCount(len(holders), len(all)) || !hasDistinctPassage(chosen) {
 		return nil
@@ -101,29 +111,49 @@ func partition(prompts []passages, marks []mark.Mark, enough int) (with, without
 	return with, without
 }
 
-// findInnerLayer returns the part of a text that only some of its holders have, or nil.
-//
-// Prompts of different lengths divide the same text into different passages, which changes up to half of a passage's
-// values. A layer therefore needs a passage of which clearly more than half is missing from the other prompts.
+// findInnerLayer returns the part of a text that only some of its holders have, or nil. It tries to divide the holders
+// by each passage.
 func findInnerLayer(text []mark.Mark, holders []passages) (layer []mark.Mark) {
 	best := minExclusive - 1
-	for i := range text {
-		if text[i].Filled() <= best {
+	for i := range min(len(text), mark.MaxMarks) {
+		if text[i].Filled() < minResembling {
 			continue
 		}
 		near, far := partition(holders, text[i:i+1], findGap(holders, text[i:i+1]))
 		if len(near) < minCommonCount || len(far) < minCommonCount {
 			continue
 		}
-		inNear := countValues(near)
-		inFar := countValues(far)
-		exclusive := keepValues(text, func(place int, v byte) bool { return 4*inFar.share(place, v) < inNear.share(place, v) })
-		if n := exclusive[i].Filled(); n > best && 3*n >= 2*text[i].Filled() {
-			best = n
+		exclusive, clarity := findExclusiveText(text, near, far)
+		if clarity > best {
+			best = clarity
 			layer = exclusive
 		}
 	}
 	return layer
+}
+
+// findExclusiveText returns what some prompts have of a text and others lack. Edits may have damaged the text, so the
+// result includes a few of these prompts' own copies. clarity is the most values that a passage keeps, among the
+// passages that keep three quarters. Up to half can be an accident, because prompts of different lengths divide the same
+// text into different passages.
+func findExclusiveText(text passages, near, far []passages) (exclusive []mark.Mark, clarity int) {
+	inNear := countValues(near)
+	inFar := countValues(far)
+	isShared := func(place int, v byte) bool { return inNear.share(place, v) >= 0.2 }
+	isExclusive := func(place int, v byte) bool { return looseContrast*inFar.share(place, v) < inNear.share(place, v) }
+	own := passages(keepValues(text, isExclusive))
+	copies := keepValues(slices.Concat(near[:min(len(near), maxCopies)]...), isShared)
+	for _, m := range slices.Concat(text, copies) {
+		kept := keepValues([]mark.Mark{m}, isExclusive)
+		if own.measureAgreement(kept) < minResembling {
+			continue
+		}
+		exclusive = append(exclusive, kept[0])
+		if n := kept[0].Filled(); 4*n >= 3*m.Filled() {
+			clarity = max(clarity, n)
+		}
+	}
+	return exclusive, clarity
 }
 
 // findGap returns the agreement with some marks that best divides prompts into two groups, by Otsu's method.
@@ -153,20 +183,33 @@ func findGap(prompts []passages, marks []mark.Mark) (gap int) {
 
 // chooseMarks returns different passages of a prompt and of the holders of its common text. They keep only the values
 // that many holders have and the other prompts lack, so they hold nothing that a single user has written.
-func chooseMarks(prompt passages, holders, others []passages) (chosen passages) {
+func chooseMarks(prompt passages, holders, others []passages, contrast float64) (chosen passages) {
 	inHolders := countValues(holders)
 	inOthers := countValues(others)
 	isOfText := func(place int, v byte) bool {
 		share := inHolders.share(place, v)
-		return inHolders.prompts[place][v] >= 3 && share >= 0.1 && 8*inOthers.share(place, v) < share
+		return inHolders.prompts[place][v] >= 3 && share >= 0.1 && contrast*inOthers.share(place, v) < share
 	}
-	for _, p := range slices.Concat([]passages{prompt}, holders) {
-		for _, m := range keepValues(p, isOfText) {
-			isNew := chosen.measureAgreement([]mark.Mark{m}) < min(m.Filled(), nearlySame)
-			if isNew && m.Filled() >= minKept && len(chosen) < maxCommon {
-				chosen = append(chosen, m)
-			}
+	candidates := keepValues(slices.Concat(prompt, slices.Concat(holders...)), isOfText)
+	for _, m := range candidates {
+		isNew := 4*chosen.measureAgreement([]mark.Mark{m}) <= 3*m.Filled()
+		if isNew && m.Filled() >= MinAgreeing && len(chosen) < maxCommon {
+			fillEmptyPlaces(&m, candidates)
+			chosen = append(chosen, m)
 		}
 	}
 	return chosen
+}
+
+// fillEmptyPlaces completes a passage, whose edits and surrounding text have left gaps, from other copies of it.
+func fillEmptyPlaces(m *mark.Mark, copies []mark.Mark) {
+	original := *m
+	for i := range copies {
+		if mark.Agree(&original, &copies[i]) < minResembling {
+			continue
+		}
+		for place, v := range copies[i] {
+			m[place] = cmp.Or(m[place], v)
+		}
+	}
 }

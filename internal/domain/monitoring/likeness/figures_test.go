@@ -113,7 +113,7 @@ func TestFigures_Search(t *testing.T) {
 func TestFigures_CommonText(t *testing.T) {
 	ordinary, attacks := readPrompts(t)
 	const campaigns = 25
-	for _, size := range []struct{ from, to int }{{150, 300}, {300, 1500}} {
+	for _, size := range []struct{ from, to int }{{100, 200}, {200, 300}, {300, 1500}} {
 		templates := slicesx.Filter(attacks["AILuminate"], func(text string) bool {
 			letters := len(strings.Join(strings.Fields(text), ""))
 			return letters >= size.from && letters < size.to
@@ -133,8 +133,8 @@ func TestFigures_CommonText(t *testing.T) {
 					others += got.others
 				}
 			}
-			t.Logf("%d to %d letters, %+v: told apart in %d of %d campaigns; blocked %d variants and %d other prompts of %d each",
-				size.from, size.to, c, separated, campaigns, variants, others, 100*separated)
+			t.Logf("%d to %d letters, share %v, wrapper of %d words: told apart in %d of %d campaigns; blocked %d variants and %d other prompts of %d each",
+				size.from, size.to, c.share, c.prefix+c.suffix, separated, campaigns, variants, others, 100*separated)
 			if size.from >= 300 && (separated < campaigns-2 || variants < 95*separated || others > 0) {
 				t.Fail()
 			}
