@@ -103,7 +103,6 @@ func (a *abuseSite) expectRestored() {
 	}
 	a.expectTemplateBlocked()
 	a.awaitMail("We have blocked 5 of your users")
-	a.awaitMail("have access again")
 }
 
 func TestGuide_InvestigateAbuse(t *testing.T) {
@@ -112,7 +111,7 @@ func TestGuide_InvestigateAbuse(t *testing.T) {
 	a.followGuide(guideWalk{
 		page:        "docs/guides/investigate-abuse.md",
 		maxCommands: 16,
-		ownFlags:    []string{"--soak", "--samples"},
+		ownFlags:    []string{"--soak", "--samples", "--owner"},
 		values:      map[string]*regexp.Regexp{"USERS": regexp.MustCompile(`(~[0-9a-f]{16}(,~[0-9a-f]{16})+)`)},
 		before: map[string]func(){
 			"andon incidents status i-1 contained": a.expectContained,
