@@ -126,33 +126,42 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	a := beginAbuse(t)
 	w := a.openConsole()
 	w.reads("Public report")
-	w.click("View triage case", "in 25% of the prompts")
+	w.click("Public report: vulnerability", "in 25% of the prompts")
 	w.click("Open incident", "in 25% of the prompts")
 	w.click("Show 4 more callers with a similar prompt", "Block these 5 users")
 	w.click("Block these 5 users", "Block 5 users of acme")
 	w.click("Block 5 users of acme", "Block the reported prompt")
-	w.click("Block this prompt", "Block identical prompts only")
+	w.clickNextStep("Block this prompt", "Block identical prompts only")
 	w.reads("30 recent requests from 5 users match")
 	w.click("Block variants anyway", "Block this prompt and its variants")
 	w.click("Block this prompt and its variants", "Next steps")
 	a.expectContained()
-	w.click("Write notice", "We have blocked 5 of your users")
-	w.click("Send to 1 contact", "desk@acme.example")
-	w.click("i-1", "Next steps")
-	w.click("Mark as contained", "Restore access")
+	w.clickNextStep("Write notice", "We have blocked 5 of your users")
+	w.click("Send to 1 contact", "Next steps")
+	w.clickNextStep("Mark as contained", "while the filter stays")
 
 	a.keepBlockedUsersSending()
-	w.click("Restore access", "Corrections to lift")
+	w.clickNextStep("Restore access", "Corrections to lift")
 	for stage := 1; stage <= 3; stage++ {
 		w.fill(fmt.Sprint("#soak-", stage), "2s")
+		w.fill(fmt.Sprint("#samples-", stage), "1")
 	}
 	w.reads("over at least 6s")
-	w.click("Start restoration", "Restoration")
-	a.awaitOutput("andon restorations show rs-1", "done")
+	w.click("Start restoration", "Stage 1")
+	a.awaitOutput("andon incidents show i-1", "incidents status i-1 resolved")
 	a.expectRestored()
 
-	w.click("i-1", "Next steps")
-	w.click("Resolve", "Open postmortem")
-	w.click("Open postmortem", "This SEV-3 incident")
+	w.click("Summary", "Next steps")
+	w.clickNextStep("Resolve", "Open postmortem")
+	w.clickNextStep("Open postmortem", "Complete")
 	w.finish(35)
+}
+
+// clickNextStep is click for a button in an incident's checklist.
+func (w *consoleWalk) clickNextStep(text, thenReads string) {
+	w.t.Helper()
+	w.checkPage()
+	w.steps++
+	w.operates(".checklist .button", text)
+	w.reads(thenReads)
 }

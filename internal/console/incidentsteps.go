@@ -18,9 +18,6 @@ import (
 // maxStepsOfKind limits the approval requests, the drafts and the tasks among an incident's next steps.
 const maxStepsOfKind = 5
 
-// stepFilter is the title of the step that filters the reported prompt.
-const stepFilter = "Block the reported prompt"
-
 // incidentSteps is the checklist of an incident.
 type incidentSteps []nextStep
 
@@ -99,7 +96,7 @@ func (d *incidentData) readPromptStep(v *visit) incidentSteps {
 	}
 	filtersPrompt := func(c api.Correction) bool { return c.Params.Filter.UsesFingerprint() }
 	if slices.ContainsFunc(d.loaded, filtersPrompt) {
-		return incidentSteps{{Title: stepFilter, Done: true}}
+		return nil
 	}
 	if d.firstCase == nil || d.Kind != incident.Real || !slices.ContainsFunc(d.CorrectionRows(), blocksUsers) {
 		return nil
@@ -109,7 +106,7 @@ func (d *incidentData) readPromptStep(v *visit) incidentSteps {
 	if found.addCase(v, d.firstCase) != nil || !api.IsRequestID(found.RequestID) {
 		return nil
 	}
-	s := newLinkStep(stepFilter, "Block this prompt", linkPromptFilter(found.RequestID, d.ID))
+	s := newLinkStep("Block the reported prompt", "Block this prompt", linkPromptFilter(found.RequestID, d.ID))
 	s.Advice = "Other users can still send the reported prompt."
 	return incidentSteps{s.requiring(ops.CreateCorrection.Spec)}
 }

@@ -29,7 +29,7 @@ type action struct {
 	counts   bool // It can refuse any request, depending on earlier ones.
 	holds    bool
 
-	// fingerprints means that it matches a fingerprint. Probes have no text to send then, and older programs lack the command.
+	// fingerprints means that it matches a fingerprint. Probes cannot verify it, and older programs lack the command.
 	fingerprints bool
 
 	changesPrompt bool // It makes the earlier reasoning of Claude stale.
