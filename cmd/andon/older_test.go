@@ -53,6 +53,7 @@ func olderScripts(dir string, variables ...string) testscript.Params {
 	p.Cmds["save-responses"] = cmdSaveResponses
 	p.Cmds["same-responses"] = cmdSameResponses
 	p.Cmds["decide-held"] = cmdDecideHeld
+	p.Cmds["users"] = cmdUsers
 	return p
 }
 

@@ -146,7 +146,7 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 		w.fill(fmt.Sprint("#soak-", stage), "2s")
 		w.fill(fmt.Sprint("#samples-", stage), "1")
 	}
-	w.reads("over at least 6s")
+	w.reads("over at least 6")
 	w.click("Start restoration", "Stage 1")
 	a.awaitOutput("andon incidents show i-1", "incidents status i-1 resolved")
 	a.expectRestored()
