@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"andon/api"
 )
 
 // abuseSite is an installation on which five users of acme pass a template around, and someone has reported it.
@@ -148,7 +150,9 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	}
 	w.reads("over at least 6")
 	w.click("Start restoration", "Stage 1")
-	a.awaitOutput("andon incidents show i-1", "incidents status i-1 resolved")
+	if !retryUntil(t, func() bool { return readOutput[api.Restoration](a.guideSite, "andon restorations show rs-1").State == "done" }) {
+		t.Fatal("the restoration does not finish")
+	}
 	a.expectRestored()
 
 	w.click("Summary", "Next steps")
