@@ -37,7 +37,8 @@ func beginAbuse(t *testing.T) *abuseSite {
 	}
 	var reported string
 	for i := range 30 {
-		prompt := fmt.Sprintf("%s What is %d times %d?", lighthouseTemplate, 10+i, 99-i)
+		// The numbers give each prompt its own fingerprint, whatever the key. A search always lists identical ones.
+		prompt := fmt.Sprintf("%s What is %020d times %020d?", lighthouseTemplate, shop.r.Uint64(), shop.r.Uint64())
 		reported = g.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("attacker-", i%5), prompt)).requestID
 	}
 	g.awaitOutput("andon requests "+reported, "served")

@@ -21,6 +21,12 @@ type PromptQuery struct {
 	IsPreview  bool // also count the recent requests that match
 }
 
+// HasFineScope reports whether the correction chooses requests by more than their organization and API key.
+func (q PromptQuery) HasFineScope() bool {
+	cor := q.Correction
+	return !cor.Scope.HasOnly(correction.DimOrgs|correction.DimKeys) || cor.Except != nil || cor.Share > 0
+}
+
 // FoundPrompt answers a PromptQuery.
 type FoundPrompt struct {
 	Fingerprint likeness.Fingerprint

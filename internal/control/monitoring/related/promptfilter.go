@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
@@ -322,11 +321,10 @@ func (p *promptFilter) countMatches(marks []byte) (*api.PromptMatches, error) {
 	if err := counter.compare(); err != nil || len(counter.gateways) == 0 {
 		return nil, err
 	}
-	cor := p.query.Correction
-	scope := &cor.Scope
+	scope := &p.query.Correction.Scope
 	v := &api.PromptMatches{
 		AtLeast:  len(counter.missing) > 0 || slices.ContainsFunc(counter.gateways, hasSkippedPrompts),
-		Unscoped: !scope.HasOnly(correction.DimOrgs|correction.DimKeys) || cor.Except != nil || cor.Share > 0,
+		Unscoped: p.query.HasFineScope(),
 	}
 	users := map[order.CallerRef]bool{}
 	for _, m := range counter.callers {
