@@ -99,16 +99,17 @@ func TestLabel_NamesTheSetsOfStoredFilters(t *testing.T) {
 	}
 }
 
-func TestGuide_ListsWhatEachSetMatches(t *testing.T) {
+func TestManual_ListsWhatEachSetMatches(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../../docs/guides/restrict-a-model.md")
+	page, err := os.ReadFile("../../../../docs/reference/cli.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, set := range Sets {
-		row := "| " + set.Name + " | " + set.Describe() + " |"
-		if !strings.Contains(strings.ReplaceAll(string(page), "`", ""), row) {
-			t.Errorf("the guide lacks the row %s", row)
+		for _, matches := range set.Matches {
+			if !strings.Contains(string(page), matches) {
+				t.Errorf("the reference does not say that %s matches %s", set.Name, matches)
+			}
 		}
 	}
 }
