@@ -27,7 +27,7 @@ func CheckIDsIn(cmd *cobra.Command, flags ...string) {
 // checkIDsInFlags returns an error for the first ID in a command's filters and references that does not exist.
 func (c *Command) checkIDsInFlags(cmd *cobra.Command) error {
 	names := strings.Fields(cmd.Annotations[checkedFlagsFact])
-	if cmd.Name() == "list" || hasFact(cmd, nounFact) {
+	if cmd.Name() == "list" || cmd.HasAlias("list") || hasFact(cmd, nounFact) {
 		names = append(names, filterFlags...)
 	}
 	for _, name := range names {
