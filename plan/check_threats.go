@@ -58,7 +58,7 @@ func (g *gate) threats() {
 			narrow, measured := false, false
 			isOutage := slices.ContainsFunc(t.Indicators, func(in Indicator) bool { return in.Signal == signaltype.UpstreamFailing })
 			for _, r := range row.Rungs {
-				failsOver := isOutage && r.Fallback != "" && r.Fallback != NoFallback // Nothing narrower helps if the provider fails.
+				failsOver := isOutage && r.Fallback != "" && r.Fallback != NoFallback      // Nothing narrower helps if the provider fails.
 				narrow = narrow || r.Enforced != CanNo && (r.cor.Level() < 2 || failsOver) // running requests are not cut
 				measured = measured || r.P99 != nil
 			}

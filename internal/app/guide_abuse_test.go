@@ -151,7 +151,9 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	}
 	w.reads("over at least 6")
 	w.click("Start restoration", "Stage 1")
-	if !retryUntil(t, func() bool { return readOutput[api.Restoration](a.guideSite, "andon restorations show rs-1").State == "done" }) {
+	if !retryUntil(t, func() bool {
+		return readOutput[api.Restoration](a.guideSite, "andon restorations show rs-1").State == "done"
+	}) {
 		t.Fatal("the restoration does not finish")
 	}
 	a.expectRestored()
