@@ -54,7 +54,7 @@ func ReachesNobody(cor *correction.Correction, v *api.Preview) []api.Warning {
 func (c *Service) RecordedWarnings(ctx context.Context, cor correction.Correction) []api.Warning {
 	ctx, cancel := context.WithTimeout(ctx, combinedTime)
 	defer cancel()
-	strange := c.UnofferedInScope(ctx, &cor)
+	strange := c.WarnOfUnofferedNames(ctx, &cor)
 	if combined(&cor.Scope) == "" && len(cor.Tools()) == 0 && cor.Params.Instruct == nil {
 		return strange
 	}

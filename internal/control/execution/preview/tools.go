@@ -76,21 +76,27 @@ func UnofferedTools(cor *correction.Correction, v *api.Preview) (out []api.Warni
 	return out
 }
 
-// UnofferedInScope warns about each tool in a scope that no recorded request has offered, so that the
-// correction reaches nobody by it. Gateways are asked as for a correction that disables the tools.
-func (c *Service) UnofferedInScope(ctx context.Context, cor *correction.Correction) (out []api.Warning) {
-	if len(cor.Scope.Tools) == 0 {
-		return nil
+// WarnOfUnofferedNames warns about each tool that a correction holds or has in its scope, and that no recorded request
+// has offered.
+func (c *Service) WarnOfUnofferedNames(ctx context.Context, cor *correction.Correction) []api.Warning {
+	inScope, _ := c.warnOfUnoffered(ctx, "scope.tools", cor.Scope.Tools)
+	held, _ := c.warnOfUnoffered(ctx, heldToolsField, cor.Params.Filter.HeldTools())
+	return append(inScope, held...)
+}
+
+const heldToolsField = "params.filter.patterns"
+
+// warnOfUnoffered returns a warning for each of the tools in a field that no recorded request has offered. isFinal is
+// false if a gateway has not answered.
+func (c *Service) warnOfUnoffered(ctx context.Context, field string, tools []string) (out []api.Warning, isFinal bool) {
+	if len(tools) == 0 {
+		return nil, true
 	}
-	probe := correction.Correction{Kind: correction.Capability, Scope: correction.Scope{All: true}, Reason: cor.Reason}
-	for _, name := range cor.Scope.Tools {
-		probe.Params.Disable = append(probe.Params.Disable, "tool:"+name)
-	}
-	v, err := c.Preview(ctx, &probe)
+	v, err := c.Preview(ctx, newToolQuestion(tools))
 	if err != nil {
-		return nil // no gateway could be asked
+		return nil, false
 	}
-	for i, name := range cor.Scope.Tools {
+	for i, name := range tools {
 		at := slices.IndexFunc(v.Tools, func(t order.ToolOffered) bool { return t.Name == name })
 		if at < 0 || v.Tools[at].Requests > 0 {
 			continue
@@ -99,7 +105,17 @@ func (c *Service) UnofferedInScope(ctx context.Context, cor *correction.Correcti
 		if similar := v.Tools[at].Similar; len(similar) > 0 {
 			text += " Similar tools in use: " + strings.Join(similar, ", ") + "."
 		}
-		out = append(out, api.Warning{Code: "unknown_tool", Field: fmt.Sprintf("scope.tools[%d]", i), Detail: text})
+		out = append(out, api.Warning{Code: "unknown_tool", Field: fmt.Sprintf("%s[%d]", field, i), Detail: text})
 	}
-	return out
+	return out, hasAllAnswers(&v)
+}
+
+// newToolQuestion returns a correction whose preview says how many requests offered these tools. Gateways report that
+// only for tools that a correction disables.
+func newToolQuestion(tools []string) *correction.Correction {
+	disable := &correction.Correction{Kind: correction.Capability, Scope: correction.Scope{All: true}, Reason: "compare the names of tools"}
+	for _, name := range tools {
+		disable.Params.Disable = append(disable.Params.Disable, "tool:"+name)
+	}
+	return disable
 }

@@ -49,7 +49,8 @@ func listCallers(cor *correction.Correction) *correction.Scope {
 func namesContent(cor *correction.Correction) bool {
 	p := &cor.Params
 	hasOwnUseCase := p.UseCase != "" && p.Basis != "inferred" && !correction.KnownUse(p.UseCase)
-	return len(cor.Tools())+len(cor.Scope.Tools) > 0 || hasOwnUseCase || p.Instruct != nil && len(p.Instruct.Replace) > 0
+	namesTools := len(cor.Tools())+len(cor.Scope.Tools)+len(p.Filter.HeldTools()) > 0
+	return namesTools || hasOwnUseCase || p.Instruct != nil && len(p.Instruct.Replace) > 0
 }
 
 // areCallersKnown reports whether the control plane can tell without the gateways if a scope's callers exist. For the
@@ -135,6 +136,9 @@ func (c *Service) findUnseenContent(ctx context.Context, cor *correction.Correct
 	if unseen, isFinal = c.findMistypedTools(ctx, cor.Scope.Tools); unseen != "" {
 		return unseen, isFinal
 	}
+	if held := cor.Params.Filter.HeldTools(); len(held) > 0 {
+		return c.findUnofferedHold(ctx, held)
+	}
 	if cor.Params.Instruct == nil {
 		return c.findMistypedTools(ctx, cor.Tools())
 	}
@@ -152,17 +156,24 @@ func (c *Service) findUnseenContent(ctx context.Context, cor *correction.Correct
 	return "", hasAllAnswers(&v)
 }
 
+// findUnofferedHold says so if no request has offered any of the tools that a filter holds. It needs no similar name
+// as evidence, because operators hold tools that agents are already using.
+func (c *Service) findUnofferedHold(ctx context.Context, tools []string) (unseen string, isFinal bool) {
+	warnings, isFinal := c.warnOfUnoffered(ctx, heldToolsField, tools)
+	if len(warnings) < len(tools) {
+		return "", isFinal
+	}
+	return warnings[0].Detail, isFinal
+}
+
 // findMistypedTools looks for tools that no request has offered, although one with a similar name is in use. Without
 // such a name there is no doubt, because it is normal to disable a tool before anybody uses it.
 func (c *Service) findMistypedTools(ctx context.Context, tools []string) (unseen string, isFinal bool) {
 	if len(tools) == 0 {
 		return "", true
 	}
-	disable := correction.Correction{Kind: correction.Capability, Scope: correction.Scope{All: true}, Reason: "compare the names of tools"}
-	for _, name := range tools {
-		disable.Params.Disable = append(disable.Params.Disable, "tool:"+name)
-	}
-	v, err := c.Preview(ctx, &disable)
+	disable := newToolQuestion(tools)
+	v, err := c.Preview(ctx, disable)
 	if err != nil {
 		return "", false
 	}
@@ -170,7 +181,7 @@ func (c *Service) findMistypedTools(ctx context.Context, tools []string) (unseen
 		return "", true
 	}
 	v.Tools = slices.DeleteFunc(v.Tools, func(t order.ToolOffered) bool { return len(t.Similar) == 0 })
-	if warnings := UnofferedTools(&disable, &v); len(warnings) > 0 {
+	if warnings := UnofferedTools(disable, &v); len(warnings) > 0 {
 		return warnings[0].Detail, hasAllAnswers(&v)
 	}
 	return "", true

@@ -207,3 +207,21 @@ func TestAssessment_SeenCallersOutliveRestarts(t *testing.T) {
 	in.gateways("gw-1") // It has an empty data folder.
 	in.expectDoubts(id)
 }
+
+func TestAssessment_HoldOfAnUnknownTool(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	chat(in.gateways("gw-1")[0], key, "u-1")
+	in.awaitRecorded(1)
+
+	for tool, isUnknown := range map[string]bool{"Snd": true, "send_email": false} {
+		filter := `{"direction":"output","detector":"patterns","exact":true,"by_name":true,"in":["tool-calls"],"action":"hold","patterns":["` + tool + `"]}`
+		body := `{"kind":"capability","params":{"filter":` + filter + `},"scope":{"all":true},"reason":"r"}`
+		hold := ask[api.Correction](in, "POST", "/corrections", jsontext.Value(body))
+		isWarned := slices.ContainsFunc(hold.Warnings, func(w api.Warning) bool { return w.Code == "unknown_tool" })
+		assessment := in.assess(hold.ID)
+		if isWarned != isUnknown || assessment.HasDoubt(api.DoubtNeverMatched) != isUnknown {
+			t.Errorf("the hold of %s has the warnings %+v and the assessment %+v", tool, hold.Warnings, assessment)
+		}
+	}
+}
