@@ -72,7 +72,22 @@ type textValue struct {
 	cmd  *cobra.Command
 }
 
+// hasUnquotedLineBreak reports whether a list has a line break outside quotation marks. Lists are read as one line of
+// CSV, so the rest would be lost.
+func hasUnquotedLineBreak(list string) bool {
+	for i, part := range strings.Split(list, `"`) {
+		if i%2 == 0 && strings.Contains(part, "\n") {
+			return true
+		}
+	}
+	return false
+}
+
 func (v *textValue) Set(text string) error {
+	if v.Type() == "stringSlice" && hasUnquotedLineBreak(text) {
+		return Usagef("Separate values with commas. If the line break is part of a name, put double quotes around the name, inside the shell's quotes.",
+			"The value of --%s has a line break.", v.flag.Name)
+	}
 	if v.Type() == "stringSlice" && strings.Contains(text, ",") && !strings.Contains(text, `"`) {
 		if _, err := Values("--"+v.flag.Name+" "+text, text); err != nil {
 			return err
