@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/cli/term"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -45,12 +46,35 @@ func TestFilter_ToolWithoutAPatternIsHeld(t *testing.T) {
 		}
 	}
 	for arguments, hint := range map[string]string{
-		"--action hold --all": "--ready",
-		"--tool bash":         "--action hold",
+		"--action hold --all":                         "--ready",
+		"--tool bash --action hodl":                   `no filter action "hodl"`,
+		"--tool bash":                                 "--action hold",
 		"--tool bash --action hold --direction input": "Remove --direction",
 	} {
 		if r := newFake(t).run(t, strings.Fields("filter --reason test "+arguments)...); !strings.Contains(r.err, hint) {
 			t.Errorf("%s prints: %s", arguments, r.err)
 		}
 	}
+}
+
+func TestListFlags_NeverCutAtALineBreak(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	for _, args := range [][]string{{"filter", "--tool", "a\nb"}, {"block", "--user", "a\n"}, {"keys", "create", "--app", "a,b\nc"}} {
+		if r := f.run(t, args...); r.code != term.ExitUsage || !strings.Contains(r.err, "has a line break") {
+			t.Errorf("%q exits with %d: %s", args, r.code, r.err)
+		}
+	}
+	args := []string{"--server", f.URL, "block", "--user", "\"a\nb\"", "--reason", "x"}
+	if got := fmt.Sprint(sentBy(t, f, args, "POST /corrections", "scope", "users")); got != "[a\nb]" {
+		t.Errorf("a quoted name is sent as %q", got)
+	}
+}
+
+func TestHeldToolCall_IsNamedWithItsDeadlines(t *testing.T) {
+	t.Parallel()
+	const hold = `{"id":"h-1","correction":"c-3","model":"coder","tool":"bash","session":"run-17","until":"2026-11-20T12:01:40Z","excerpt":"secret"}`
+	f := newFake(t).on("GET /points", 200, `{"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /holds", 200, `{"holds":[`+hold+`]}`)
+	f.run(t, "status").want(t, 0, `A call to tool "bash" from coder in agent session "run-17"`, "next: andon approvals held")
+	f.run(t, "approvals", "held").want(t, 0, "The hold expires in 100s.", "after 50 seconds")
 }

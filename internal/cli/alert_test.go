@@ -140,7 +140,7 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 		on("GET /cases", 200, `{"cases":[{"id":"t-7","title":"odd answers","severity":"sev2"}]}`).
 		on("GET /concerns", 200, `{"concerns":[{"id":"k-1","topic":"loss_of_control"}]}`)
 	r := f.run(t, "status")
-	first := `  A request to sim-large for organization acme is held for review by correction c-3 (to read it: andon approvals held), will be refused in 100s: andon approvals held allow h-a-1, or andon approvals held reject h-a-1` + "\n"
+	first := `  A request to sim-large for organization acme is held for review by correction c-3 (to read it: andon approvals held), expires in 100s: andon approvals held allow h-a-1, or andon approvals held reject h-a-1` + "\n"
 	if !strings.HasPrefix(r.out, "Needs your attention\n! two histories\n"+first+"  A response from sim-large is held") {
 		t.Errorf("the held call that ends first does not come first:\n%s", r.out)
 	}

@@ -102,7 +102,7 @@ func TestSuggestedCommand_StopsTheSessionThatIsShown(t *testing.T) {
 	t.Parallel()
 	for _, id := range []string{"run-b,run-a", "a\x00b"} {
 		f := newFake(t).on("GET /agents/x", 200, toJSON(t, api.AgentTree{Sessions: []api.Agent{{ID: id, Org: "acme, inc."}}}))
-		args := readByShell(t, []string{printedAfter(t, f, "next: ", "agents", "show", "x")})[0]
+		args := readByShell(t, []string{printedAfter(t, f, "hint: To stop this session: ", "agents", "show", "x")})[0]
 		want := map[string]any{"sessions": []any{id}, "orgs": []any{"acme, inc."}}
 		if got := sentBy(t, f, args, "POST /corrections", "scope"); fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
 			t.Errorf("%q sends %q, want %q", args, got, want)

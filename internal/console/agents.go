@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -147,6 +149,7 @@ type agentData struct {
 	Below       []agentRow
 	Steps       []requestRow
 	OnlyMatched bool
+	HeldBy      map[string]string // the ID of the correction that holds every call to a tool, by the tool's name
 }
 
 func (v *visit) showAgent() error {
@@ -165,8 +168,28 @@ func (v *visit) showAgent() error {
 	d.AgentTree = tree
 	d.Top = rows[0]
 	d.Below = rows[1:]
+	d.HeldBy = v.findToolHolds(&d.Top.Agent)
 	d.Steps = slicesx.Map(tree.Timeline, func(r order.RecordedRequest) requestRow { return requestRow{RecordedRequest: r} })
 	return v.show("agent", "agents", "Agent session", d)
+}
+
+// findToolHolds returns the corrections that are known to hold all of a session's calls to a tool, by the tool's name.
+func (v *visit) findToolHolds(a *api.Agent) map[string]string {
+	request := ops.Call(ops.ListCorrections).With("state", "active").With("kind", string(correction.Capability)).With("brief", "true")
+	list, _ := fetch(v, request) // Without the list, the page offers to hold every tool.
+	fits := func(values []string, value string) bool { return len(values) == 0 || slices.Contains(values, value) }
+	heldBy := map[string]string{}
+	for i := range list.Corrections {
+		c := &list.Corrections[i]
+		coversSession := c.Scope.HasOnly(correction.DimKeys|correction.DimOrgs) && fits(c.Scope.Keys, a.Key) && fits(c.Scope.Orgs, a.Org)
+		if !coversSession || c.Unenforced || !effect.AppliesToWholeScope(&c.Correction) {
+			continue
+		}
+		for _, tool := range c.Params.Filter.HeldTools() {
+			heldBy[tool] = c.ID
+		}
+	}
+	return heldBy
 }
 
 // MatchedLink returns the address of the page with only the calls that matched in its timeline.

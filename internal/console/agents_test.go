@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/correction"
 	"andon/order"
 )
 
@@ -30,6 +31,15 @@ func TestAgents_NamesStayText(t *testing.T) {
 	}
 	if count := strings.Count(a.markup(t, "/agents/x"), "hold_tools="); count != 1 {
 		t.Errorf("%d tools can be held, but only one has a name that a filter accepts", count)
+	}
+	for key, isHeld := range map[string]bool{"k-2": true, "k-3": false} {
+		hold := correction.Correction{ID: "c-4", Kind: correction.Capability, Scope: correction.Scope{Keys: []string{key}}}
+		hold.Params.Filter = correction.NewToolHold([]string{"bash"})
+		a["/corrections"] = api.CorrectionList{Corrections: []api.Correction{{Correction: hold, State: "active"}}}
+		page := a.page(t, "/agents/x")
+		if strings.Contains(page, "Held by c-4") != isHeld || strings.Contains(page, "Hold every call") == isHeld {
+			t.Errorf("with a hold for %s, the page says: %s", key, page)
+		}
 	}
 }
 

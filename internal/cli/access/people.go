@@ -89,6 +89,7 @@ func (c *command) listSessions(cmd *cobra.Command, owner string) error {
 	request := ops.Call(ops.ListSessions).With("operator", owner)
 	return term.List(c.Command, cmd, request, term.Listing[api.SessionList, api.Session]{
 		Items: func(list *api.SessionList) *[]api.Session { return &list.Sessions },
+		Empty: term.Textf("No login sessions found. To list agent sessions, run: %s", words.ListAgents.With()),
 		Head:  []string{"ID", "OPERATOR", "METHOD", "STARTED", "LAST USE", "EXPIRES", ""},
 		Row:   c.formatSessionRow,
 	})

@@ -59,7 +59,12 @@ func (c *command) listHolds(ctx context.Context) error {
 
 // printHold prints a held request with everything that an operator needs for a decision.
 func (c *command) printHold(h *order.Hold) {
-	c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). The request will be refused %s.\n", h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), words.Until(h.Until, c.Now()))
+	ending := "The request will be refused"
+	if h.Tool != "" { // The hold of a tool call can outlast its request.
+		ending = "The hold expires"
+	}
+	c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). %s %s.\n",
+		h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), ending, words.Until(h.Until, c.Now()))
 	if h.Hidden {
 		c.Printf("  You cannot read or allow this request, because its filter belongs to a restricted incident.\n")
 		return
@@ -68,8 +73,12 @@ func (c *command) printHold(h *order.Hold) {
 	if !strings.HasSuffix(h.Excerpt, h.Arguments) {
 		c.Printf("  Complete arguments:\n    | %s\n", strings.ReplaceAll(h.Arguments, "\n", "\n    | "))
 	}
-	if h.ClientGone {
-		c.Printf("  The client has stopped waiting. If you allow the call, the same API key can repeat it once within 15 minutes.\n")
+	const retry = "the same API key can repeat it once within 15 minutes"
+	switch {
+	case h.ClientGone:
+		c.Printf("  The client has stopped waiting. If you allow the call, %s.\n", retry)
+	case h.Tool != "":
+		c.Printf("  Some clients, such as those that do not stream, get an error after 50 seconds. If you allow the call later, %s.\n", retry)
 	}
 }
 

@@ -5,10 +5,14 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 var errNothingToMatch = term.Usagef("Add --pattern TEXT, --pattern-file FILE, --regexp RE, --detector NAME or --like ID. For dangerous tool calls, add "+
 	"--ready sql,shell,cloud,git. To hold every call to a tool, use --tool NAME --action hold.", "The filter has nothing to match.")
+
+// filterActions are the values of --action.
+var filterActions = []string{"block", "redact", "cut", "reroute", "hold"}
 
 // holdNamedTools completes a filter that has nothing to match. Its --tool then names the tools whose calls are held,
 // and no longer limits the scope, because a model can also call a tool that the request does not list.
@@ -20,6 +24,8 @@ func holdNamedTools(scope *correction.Scope, p term.Params) error {
 	tools := scope.Tools
 	checksOtherParts := f.Direction != "output" || f.In != nil && !slices.Equal(f.In, []string{correction.InToolCalls})
 	switch {
+	case !slices.Contains(filterActions, f.Action):
+		return term.Usagef("Use --action with "+words.Either(filterActions)+".", "There is no filter action %q.", f.Action)
 	case len(tools) == 0:
 		return errNothingToMatch
 	case f.Action != "hold":

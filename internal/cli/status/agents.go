@@ -255,8 +255,13 @@ func (c *command) suggestRestrictions(s *api.Agent) {
 			c.Printf("hint: To see what all sessions of this API key have spent: %s\n", words.ListAgents.With("--key", s.Key))
 		}
 	}
-	if !s.Stopped {
+	_, matched := s.CountCalls()
+	switch {
+	case s.Stopped:
+	case matched > 0:
 		c.PrintNext(s.StopAction())
+	default:
+		c.Printf("hint: To stop this session: %s\n", s.StopAction())
 	}
 }
 

@@ -105,7 +105,7 @@ func (c *command) printItem(t *api.WaitingItem, next term.Text) {
 	switch {
 	case t.Due.IsZero():
 	case t.Kind == "hold":
-		details += ", will be refused " + words.Until(t.Due, c.Now())
+		details += ", expires " + words.Until(t.Due, c.Now())
 	default:
 		details += ", due " + words.Until(t.Due, c.Now())
 	}

@@ -13,23 +13,38 @@ import (
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/order"
 )
+
+// describeHeld names what is held, without its content. The names of tools and sessions come from outside, so they are
+// quoted and cut.
+func describeHeld(h *order.Hold) string {
+	quote := func(name string) string { return words.QuoteInput(words.Shorten(name, 40)) }
+	what := "A request to "
+	switch {
+	case h.Tool != "" && !h.Hidden:
+		what = "A call to tool " + quote(h.Tool) + " from "
+	case h.Tool != "":
+		what = "A tool call from "
+	case h.Direction == "output":
+		what = "A response from "
+	}
+	what += h.Model
+	if h.Session != "" && !h.Hidden {
+		what += " in agent session " + quote(h.Session)
+	}
+	if h.Org != "" {
+		what += " for organization " + h.Org
+	}
+	return what
+}
 
 // holds are requests that a filter holds. Only a ledger with two histories comes before
 // them, since a caller is waiting and is refused within minutes if no operator decides.
 func (m *maker) holds() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListHolds))
 	for _, h := range got.Holds {
-		what := "A request to "
-		if h.Tool != "" {
-			what = "A tool call from "
-		} else if h.Direction == "output" {
-			what = "A response from "
-		}
-		what += h.Model
-		if h.Org != "" {
-			what += " for organization " + h.Org
-		}
+		what := describeHeld(&h)
 		t := api.WaitingItem{
 			Kind:     "hold",
 			ID:       h.ID,
