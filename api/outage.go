@@ -11,7 +11,7 @@ const (
 	OutageFailing    = "failing"     // callers get the provider's errors
 	OutageFailedOver = "failed_over" // gateways send the failed requests to the fallback
 	OutageStopped    = "stopped"     // a stop keeps requests from the model, so its health is unknown
-	OutageRestoring  = "restoring"   // a restoration lets some requests through that stop
+	OutageRestoring  = "restoring"   // requests test the model, during a restoration or after that stop
 	OutageRecovered  = "recovered"   // the provider serves the model again
 	OutageIdle       = "idle"        // the model has had no requests for an hour
 )

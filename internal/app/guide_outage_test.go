@@ -63,7 +63,7 @@ func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 		w.look("outage" + strings.ReplaceAll(page, "/", "-"))
 	}
 	w.click("Fail over to chat-small", "chat-small")
-	w.click("Stop chat-large", "Restore in stages")
+	w.click("Fail over", "Restore in stages")
 	g.expectServedBy("chat-small", request)
 
 	g.provider.setReply("chat-large", mockReply{})

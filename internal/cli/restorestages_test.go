@@ -62,6 +62,12 @@ func TestRestorePreview_MergesIdleStages(t *testing.T) {
 	}
 }
 
+func TestRestorePreview_NamesTheMinimumAndHowToFinishSooner(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration()))
+	f.run(t, "restore", "c-1", "--preview").want(t, 0, "above 20% in at least 20 requests", "hint: To finish sooner")
+}
+
 func TestRestorePreview_KeepsCustomStages(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*stage.Stage){

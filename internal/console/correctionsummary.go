@@ -37,13 +37,22 @@ func (s *correctionSummary) asCorrection() *correction.Correction {
 	return c
 }
 
-// Button returns the label of the final button. If a filter blocks a prompt with common text, it names the decision.
+// Button returns the label of the final button. It names the decision for a failover, and for a filter that blocks a
+// prompt with common text.
 func (s *correctionSummary) Button() string {
+	if s.isFailover() {
+		return "Fail over"
+	}
 	p := s.Preview.Prompt
 	if p.OffersCommon() && p.Exact && s.Params.Filter.Action == "block" && !s.Shadow() {
 		return "Block identical prompts only"
 	}
 	return s.Label()
+}
+
+// isFailover reports whether the correction is a stop whose callers all get the fallback that the operator chose.
+func (s *correctionSummary) isFailover() bool {
+	return s.Fallback != "" && s.ServedInstead() == s.Fallback
 }
 
 // Shadow reports whether the correction only counts requests.
@@ -130,7 +139,8 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(i.By == "" && c.Action() == correction.ActionStop, "Callers of "+i.Model+" get no fallback.")
 	}
 	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
-	add((c.Action().Refuses() || p.Maximum() > 0) && !s.Preview.StatusVaries, "Refused requests get status "+strconv.Itoa(c.Status())+".")
+	refuses := c.Action().Refuses() && !s.isFailover() || p.Maximum() > 0
+	add(refuses && !s.Preview.StatusVaries, "Refused requests get status "+strconv.Itoa(c.Status())+".")
 	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(len(p.Disable)+len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
 	return all

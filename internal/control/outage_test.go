@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/lib/words"
 	"andon/order"
 	"andon/plan"
 )
@@ -116,7 +117,12 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 
 	w.ok(201, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"outage"}`, nil)
 	w.expectOutageCase("t-1", api.OutageStopped, "andon restore c-1 --preview")
+	soon(t, "the stop is noticed", func() bool {
+		untested := w.c.fleet.Untested.Load()
+		return untested != nil && (*untested)["sim-large"]
+	})
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"it is back"}`, nil)
+	w.expectOutageCase("t-1", api.OutageRestoring, "andon requests --model sim-large")
 	w.receiveSignals(3, order.GatewaySignal{Type: "traffic.calls", Source: "traffic", Model: "sim-large", Count: 10, Data: map[string]string{"outcome": "served"}})
 	w.awaitOutage("sim-large", false)
 	w.expectOutageCase("t-1", api.OutageRecovered, "andon cases close t-1 true_positive")
@@ -126,6 +132,8 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 	if relapse := w.awaitOutage("sim-large", true); relapse.Case != "t-1" || !relapse.Resumes {
 		t.Errorf("a relapse is recorded as %+v", relapse)
 	}
+	soon(t, "the relapse is noticed", func() bool { return !(*w.c.fleet.Untested.Load())["sim-large"] })
+	w.expectOutageCase("t-1", api.OutageFailing, failOver)
 	w.ok(404, "GET", "/cases/t-2", "", nil)
 }
 
@@ -147,6 +155,26 @@ func TestOutage_IncidentSuggestsTheFailover(t *testing.T) {
 	w.ok(201, "POST", "/incidents", `{"title":"outage","cases":["t-1"]}`, &in)
 	if got := in.Step.Action.Command(); got != "andon stop sim-large --fallback sim-small --incident i-1 --reason 'provider outage' --preview" {
 		t.Errorf("the next step is %s", got)
+	}
+}
+
+func TestOutage_WithdrawnModel(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	w.reportFailures("gw-1", 1, "sim-large", 3, map[string]string{"cause": "404", "fault": "withdrawn"})
+	w.awaitOutage("sim-large", true)
+	w.ok(201, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"gone"}`, nil)
+	var k api.TriageCase
+	w.ok(200, "GET", "/cases/t-1", "", &k)
+	if !strings.Contains(k.Step.Says, "move your applications to sim-small") || !strings.Contains(jsonText(k.Outage.Hints), "next time") {
+		t.Error(jsonText(k.Outage))
+	}
+
+	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"a test"}`, nil)
+	var in api.Incident
+	w.ok(201, "POST", "/incidents", `{"title":"outage","cases":["t-1"]}`, &in)
+	if !in.Step.Action.Is(words.Stop, words.ListRequests) { // The second, if the job has seen the stop.
+		t.Errorf("the next step is %s", jsonText(in.Step))
 	}
 }
 

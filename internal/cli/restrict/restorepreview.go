@@ -79,7 +79,9 @@ func (c *command) printGates(v *api.Restoration) {
 	for i, x := range v.Steps {
 		subject := "A stage"
 		if i > 0 {
-			if x.Pass == v.Steps[i-1].Pass && x.Breach == v.Steps[i-1].Breach {
+			previous := &v.Steps[i-1]
+			hasSameMinimum := x.Breach != stage.DefaultBreach || *x.Samples == *previous.Samples
+			if x.Pass == previous.Pass && x.Breach == previous.Breach && hasSameMinimum {
 				continue
 			}
 			subject = fmt.Sprintf("From stage %d on, a stage", i+1)
@@ -90,7 +92,8 @@ func (c *command) printGates(v *api.Restoration) {
 			c.Printf("%s passes if %s.\n", subject, stage.DescribeGate(x.Pass))
 		}
 		if x.Breach == stage.DefaultBreach {
-			c.Printf("%s restricts access again after 5 %s matches, or after 5 errors with an error rate above 20%%.\n", subject, matches)
+			c.Printf("%s restricts access again after 5 %s matches, or after 5 errors with an error rate above 20%% in at least %s.\n",
+				subject, matches, words.Plural(max(5, *x.Samples), "request"))
 		} else {
 			c.Printf("%s restricts access again as soon as %s.\n", subject, stage.DescribeGate(x.Breach))
 		}
@@ -114,6 +117,10 @@ func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids
 			return
 		}
 		step.Who = words.Any(p.Allowed)
+	}
+	hasOwnStages := slices.ContainsFunc([]string{"stages", "soak", "file"}, flags.Changed)
+	if !hasOwnStages && !v.Steps[0].Concealed() {
+		c.Printf("hint: To finish sooner, preview fewer or shorter stages, for example with --stages 100%% --soak 1m.\n")
 	}
 	args, omit := slices.Clone(ids), []string{"preview", "follow"}
 	if shares, soak := mergeIdleStages(v.Steps); shares != nil {

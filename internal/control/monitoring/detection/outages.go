@@ -38,6 +38,7 @@ type outageJob struct {
 type watchedModel struct {
 	outage.History
 	lastFailure signallog.Record
+	isUntested  bool // it has not failed since it was last stopped
 }
 
 // requestData is the data of the signals upstream.failing and traffic.calls.
@@ -83,6 +84,7 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 		j.watch(name)
 	}
 	figures := map[string]outage.Figures{}
+	untested := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(j.models)) {
 		m, record := j.models[name], records[name]
 		m.Forget(now)
@@ -91,9 +93,14 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 			continue
 		}
 		figures[name] = m.Measure(record.Figures.From, complete)
+		if core.Read(j.Core, func(*state.State) bool { return j.fleet.FindStop(nil, name) != nil }) {
+			m.isUntested = true
+		}
+		untested[name] = m.isUntested
 		err = errors.Join(err, j.endIfOver(ctx, record, now))
 	}
 	j.fleet.OutageFigures.Store(&figures)
+	j.fleet.Untested.Store(&untested)
 	return err
 }
 
@@ -128,6 +135,7 @@ func (m *watchedModel) add(r *signallog.Record, data *requestData) {
 		if counts, isWithdrawn := data.classify(); counts {
 			m.AddFailure(outage.Failure{At: r.ObservedAt, Count: r.Count, Caller: caller, Error: data.Cause, Withdrawn: isWithdrawn})
 			m.lastFailure = *r
+			m.isUntested = false
 		}
 	case data.Outcome == "served", data.Outcome == "fallback":
 		m.AddServed(r.ObservedAt, caller, r.Count)

@@ -10,8 +10,10 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
 	"andon/order"
+	"andon/recovery/stage"
 )
 
 // maxFallbacks is how many other models an outage offers.
@@ -71,6 +73,8 @@ func (c *Service) viewOutage(op *state.Operator, record outage.Record) *api.Outa
 	switch {
 	case !record.IsOpen():
 		describeEnd(v, record)
+	case stop == nil && c.isUntested(record.Model):
+		describeWait(v)
 	case stop == nil:
 		c.describeFailure(op, v, figures)
 	}
@@ -89,6 +93,18 @@ func describeEnd(v *api.Outage, record outage.Record) {
 		v.State = api.OutageRecovered
 		v.Says = v.Model + " has recovered: provider " + v.Provider + " was serving it again at " + outage.FormatTime(record.EndedAt)
 	}
+}
+
+func (c *Service) isUntested(model string) bool {
+	untested := c.Untested.Load()
+	return untested != nil && (*untested)[model]
+}
+
+// describeWait describes a model whose stop has ended. Gateways report failures at once, but successes seconds later.
+func describeWait(v *api.Outage) {
+	v.State = api.OutageRestoring
+	v.Says = v.Model + " has not failed since its stop ended, and Andon is waiting for enough requests to confirm a recovery"
+	v.Step = &api.Step{Action: words.ListRequests.With("--model", v.Model)}
 }
 
 func (c *Service) describeFailure(op *state.Operator, v *api.Outage, figures outage.Figures) {
@@ -125,8 +141,21 @@ func (c *Service) describeFailure(op *state.Operator, v *api.Outage, figures out
 		}
 	}
 	if !failsOver {
-		v.Hints = append(v.Hints, api.Step{Says: outage.AutomaticFailover})
+		v.Hints = append(v.Hints, c.suggestSettings(v)...)
 	}
+}
+
+// suggestSettings returns the hint on automatic failover. Those settings come too late for a model that is already
+// withdrawn, so that hint ends once they seem to be there. Gateways say only whether any of their models has them.
+func (c *Service) suggestSettings(v *api.Outage) []api.Step {
+	if v.Cause != order.CauseWithdrawn {
+		return []api.Step{{Says: outage.AutomaticFailover}}
+	}
+	canFailOver := func(p *Point) bool { return p.Knows != nil && p.Knows.Failover }
+	if c.ModelNamesLocked().Models[v.Model].Fallback != "" && slices.ContainsFunc(c.Live(), canFailOver) {
+		return nil
+	}
+	return []api.Step{{Says: "to fail over automatically next time, set fallback and on_withdrawn on your models before they are withdrawn"}}
 }
 
 func suggestFailover(v *api.Outage, fallback string) *words.Action {
@@ -165,14 +194,17 @@ func (c *Service) listFallbacks(op *state.Operator, failing api.Model, isProvide
 	return working
 }
 
-// describeStop makes restoring the model the next step. An outage that has ended keeps its state.
+// describeStop says what to do about a stopped model. An outage that has ended keeps its state.
 func (c *Service) describeStop(v *api.Outage, stop *state.Record) {
 	v.Stop = stop.ID
 	restoration := c.State.Restorations.Of(stop.ID)
 	if restoration != nil && slices.Contains(c.State.Restorations.Live(), restoration) {
-		v.State = cmp.Or(v.State, api.OutageRestoring)
-		v.Says = cmp.Or(v.Says, "restoration "+restoration.ID+" is testing whether "+v.Model+" works again")
-		v.Step = &api.Step{Action: words.ShowRestoration.On(restoration.ID)}
+		describeRestoration(v, restoration)
+		return
+	}
+	v.Hints = c.suggestSettings(v)
+	if v.Cause == order.CauseWithdrawn && v.EndedAt.IsZero() {
+		c.describeWithdrawal(v, stop)
 		return
 	}
 	v.State = cmp.Or(v.State, api.OutageStopped)
@@ -181,5 +213,44 @@ func (c *Service) describeStop(v *api.Outage, stop *state.Record) {
 		Says:   "when the provider is back, restore the model in stages. The first stage tests it",
 		Action: words.Restore.On(stop.ID, "--preview"),
 	}
-	v.Hints = []api.Step{{Says: outage.AutomaticFailover}}
+}
+
+// describeWithdrawal describes a stopped model that is not expected to return.
+func (c *Service) describeWithdrawal(v *api.Outage, stop *state.Record) {
+	successor := cmp.Or(stop.Fallback, c.ModelNamesLocked().Models[v.Model].Fallback)
+	if successor == "" || successor == correction.NoFallback {
+		successor = "another model"
+	}
+	v.State = api.OutageStopped
+	v.Says = outage.Headline(v.Model, v.Cause) + " and is stopped by " + stop.ID
+	v.Step = &api.Step{
+		Says:   "move your applications to " + successor + ", and then remove " + v.Model + " from the configuration",
+		Action: words.ListRequests.With("--model", v.Model),
+	}
+	v.Hints = append(v.Hints, api.Step{Says: "if the provider offers the model again", Action: words.Restore.On(stop.ID, "--preview")})
+}
+
+// describeRestoration says what the restoration of a stopped model has found so far.
+func describeRestoration(v *api.Outage, r *recovery.Record) {
+	v.Step = &api.Step{Action: words.ShowRestoration.On(r.ID)}
+	if r.State != recovery.Tightened {
+		v.State = cmp.Or(v.State, api.OutageRestoring)
+		v.Says = cmp.Or(v.Says, "restoration "+r.ID+" is testing whether "+v.Model+" works again")
+		return
+	}
+	says := "restoration " + r.ID + " has stopped " + v.Model + " again"
+	if r.Cause == recovery.ByBreach && slices.ContainsFunc(r.Last(recovery.TypeBreached).Gates, readsErrors) {
+		says = v.Model + " still fails, so restoration " + r.ID + " has stopped it again"
+	}
+	if r.Proven > 0 {
+		says += " for some callers"
+	}
+	v.State = cmp.Or(v.State, api.OutageStopped)
+	v.Says = cmp.Or(v.Says, says)
+}
+
+// readsErrors reports whether a condition of a breach gate is about the provider's errors.
+func readsErrors(condition stage.Reading) bool {
+	gate, err := stage.Compile(condition.Text, stage.Breach)
+	return err == nil && (slices.Contains(gate.Reads(), stage.Errors) || slices.Contains(gate.Reads(), stage.ErrorRate))
 }

@@ -41,6 +41,8 @@ type Service struct {
 
 	// OutageFigures has the recent failures of the models with an open outage. Package detection sets it.
 	OutageFigures atomic.Pointer[map[string]outage.Figures]
+	// Untested has those of them that have not failed since they were last stopped. Package detection sets it.
+	Untested atomic.Pointer[map[string]bool]
 
 	announcements announcements
 }
