@@ -116,7 +116,7 @@ func (d *postmortemData) Figures() (figures []postmortemFigure) {
 			figures = append(figures, postmortemFigure{figure.Label, about[took.Status] + document.Seconds(*took.Seconds), figure.Note})
 		}
 	}
-	exposure := postmortemFigure{"Requests exposed", "Unknown", "Before the first correction"}
+	exposure := postmortemFigure{"Requests exposed", "Unknown", "Not counting those before the first signal"}
 	if n := d.Exposure.Requests; n != nil {
 		exposure.Value = about[d.Exposure.Status] + words.Number(*n)
 	}

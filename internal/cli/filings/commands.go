@@ -15,10 +15,12 @@ import (
 )
 
 var (
-	writeField     = words.NewVerb("filing.write_field", "filings", "write")
-	finalizeFiling = words.NewVerb("filing.finalize", "filings", "finalize")
-	exportFiling   = words.NewVerb("filing.export", "filings", "export")
-	recordSent     = words.NewVerb("filing.record_sent", "filings", "sent")
+	correctFirstSignal = words.NewVerb("filing.set_incident_time", "incidents", "time")
+	decideRegime       = words.NewVerb("filing.decide", "filings", "decide")
+	writeField         = words.NewVerb("filing.write_field", "filings", "write")
+	finalizeFiling     = words.NewVerb("filing.finalize", "filings", "finalize")
+	exportFiling       = words.NewVerb("filing.export", "filings", "export")
+	recordSent         = words.NewVerb("filing.record_sent", "filings", "sent")
 )
 
 type command struct{ *term.Command }
@@ -137,6 +139,9 @@ func (c *command) finalizeCmd() *cobra.Command {
 		Long:    "Finish a filing, so that you can submit it.\n\nOnce approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.",
 		Example: "  andon filings finalize f-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if c.Output != "json" {
+				c.warnOfGaps(cmd.Context(), args[0])
+			}
 			return term.Run(c.Command, cmd, ops.Call(ops.FinalizeFiling, args[0]), c.printState)
 		},
 	}

@@ -2,6 +2,8 @@ package filings
 
 import (
 	"cmp"
+	"context"
+	"slices"
 	"strings"
 
 	"andon/api"
@@ -9,6 +11,7 @@ import (
 	"andon/internal/domain/execution/filing"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -52,6 +55,10 @@ func (c *command) printFiling(v *api.Filing) error {
 		}
 	}
 	c.Printf("\n")
+	if v.State == api.FilingDraft && v.Incident != "" {
+		c.Printf("Andon counts affected requests from the incident's first signal. You can correct that time until 24 hours after the first correction.\n")
+		c.Printf("hint: To count earlier requests, set first_signal_at of %s. To see how: %s\n", v.Incident, correctFirstSignal.With("--help"))
+	}
 	return c.printState(v)
 }
 
@@ -62,11 +69,7 @@ func (c *command) printState(v *api.Filing) error {
 		c.Printf("Filing %s is waiting for approval.\n", v.ID)
 		c.PrintNext(words.ShowApproval.On(v.Approval))
 	case v.State == api.FilingDraft:
-		c.Printf("Filing %s is a draft, and %d of its %d fields have a text.\n", v.ID, slicesx.Count(v.Fields, func(f api.FilingField) bool { return f.Text != "" }), len(v.Fields))
-		if missing := slicesx.Find(v.Fields, func(f api.FilingField) bool { return f.Text == "" }); missing.Name != "" {
-			c.Printf("To write the next missing field: %s\n", writeField.On(v.ID, missing.Name, "TEXT"))
-		}
-		c.PrintNext(finalizeFiling.On(v.ID))
+		c.printDraftState(v)
 	case v.State == api.FilingApproved && v.Exercise:
 		c.Printf("Filing %s is approved. Do not submit it, because it belongs to an exercise.\n", v.ID)
 	case v.State == api.FilingApproved:
@@ -81,6 +84,54 @@ func (c *command) printState(v *api.Filing) error {
 		c.Printf("Filing %s is not required.\n", v.ID)
 	}
 	return nil
+}
+
+// printDraftState suggests deciding whether the regime applies, then writing the empty fields, and then finalizing.
+func (c *command) printDraftState(v *api.Filing) {
+	empty := listEmptyFields(v)
+	c.Printf("Filing %s is a draft, and %d of its %d fields have a text.\n", v.ID, len(v.Fields)-len(empty), len(v.Fields))
+	if len(empty) > 0 {
+		c.Printf("Empty fields: %s.\n", strings.Join(empty, ", "))
+	}
+	switch {
+	case v.Applicability == filing.Undecided:
+		incidentID := cmp.Or(v.Incident, filing.NoIncident)
+		c.Printf("First decide whether %s applies.\n", filing.NameLaw(v.Regime))
+		c.Printf("hint: If it does not: %s\n", decideRegime.On(incidentID, v.Regime, filing.No, "--reason", "TEXT"))
+		c.PrintNext(decideRegime.On(incidentID, v.Regime, filing.Yes, "--reason", "TEXT"))
+	case len(empty) > 0:
+		if !slices.ContainsFunc(v.Fields, func(f api.FilingField) bool { return f.Required && f.Text == "" }) {
+			c.Printf("hint: To report the empty fields as \"Not yet known\": %s\n", finalizeFiling.On(v.ID))
+		}
+		c.PrintNext(writeField.On(v.ID, empty[0], "TEXT"))
+	default:
+		c.PrintNext(finalizeFiling.On(v.ID))
+	}
+}
+
+// listEmptyFields returns the names of the fields that have no text.
+func listEmptyFields(v *api.Filing) (names []string) {
+	for _, f := range v.Fields {
+		if f.Text == "" {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
+// warnOfGaps says on standard error what a draft lacks. It asks nothing, so scripts keep working.
+func (c *command) warnOfGaps(ctx context.Context, id string) {
+	v, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetFiling, id))
+	if err != nil || v.State != api.FilingDraft {
+		return // Finalizing reports the error.
+	}
+	if empty := listEmptyFields(&v); len(empty) > 0 {
+		c.Eprintf("%s These fields of %s are empty, and read \"Not yet known\": %s. Until you submit the filing, you can write them and finalize it again.\n",
+			term.Warning, v.ID, strings.Join(empty, ", "))
+	}
+	if v.Applicability == filing.Undecided {
+		c.Eprintf("%s Nobody has recorded whether %s applies.\n", term.Warning, filing.NameLaw(v.Regime))
+	}
 }
 
 func (c *command) printRegimes(list *api.RegimeList) error {

@@ -138,12 +138,27 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 	case ops.AddRedaction.Spec:
 		r.c.Printf("Added the redaction to %s. Recipients see [redacted: %s] instead. Anything already sent is unchanged.\n", v.ID, body["category"])
 		return
+	case ops.SetSeverity.Spec:
+		given, _ := body["harm"].([]incident.Fact)
+		r.c.printRecordedHarm(v, given)
 	case ops.SetStatus.Spec:
 		if body["to"] != string(v.Status) { // The incident had already passed this status.
 			undo = nil
 		}
 	}
 	r.c.printIncidentChange(v, term.TextOf(undo))
+}
+
+// printRecordedHarm prints the status that each of the given harms now has.
+func (c *command) printRecordedHarm(v *api.Incident, given []incident.Fact) {
+	for _, f := range v.Harm {
+		if slices.ContainsFunc(given, func(g incident.Fact) bool { return g.Harm == f.Harm }) {
+			c.Printf("Recorded the harm %s as %s.\n", f.Harm, words.Spaced(f.Status))
+		}
+	}
+	if slices.ContainsFunc(given, func(g incident.Fact) bool { return g.Status == "" }) {
+		c.Printf("A harm counts as known unless you add :suspected to its name.\n")
+	}
 }
 
 // findUndo returns the action that undoes the verb, or nil. next has the statuses that an incident can change to.

@@ -34,6 +34,9 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 	}
 	c.Printf("Preview: %s. Nothing has changed.\n", term.Tidy(d.DescribeEffect(&p).Imperative))
 	c.printImpact(&p, d.Scope.Has(correction.DimUsers|correction.DimKeys|correction.DimLists), c.Now())
+	if p.Prompt != nil {
+		c.Printf("%s\n", systemPromptLimit)
+	}
 	refused := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
 	proceeds := !refused && c.printTrial(p.Command)
 	for _, w := range p.Warnings {

@@ -17,6 +17,9 @@ import (
 // promptPreviewTime bounds a preview that the operator has not asked for. It takes several rounds with the gateways.
 const promptPreviewTime = 10 * time.Second
 
+// systemPromptLimit says what a filter for similar prompts does not see.
+const systemPromptLimit = "System prompts are not checked."
+
 // promptFlags are the flags of a filter for similar prompts that are not part of the stored filter.
 type promptFlags struct {
 	textFile string
@@ -107,6 +110,9 @@ func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
 // suggestPromptFilter follows a new correction with the filter that would complete it, if there is one. withCommon is
 // the same command with --common.
 func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *api.Correction, withCommon *words.Action) {
+	if v.Params.Filter.UsesFingerprint() {
+		c.Printf("%s\n", systemPromptLimit)
+	}
 	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == api.WarningCommonText }) {
 		c.Printf("hint: To block variants anyway: %s\n", withCommon)
 	}

@@ -22,7 +22,13 @@ func otherNumber(name string) string {
 }
 
 // sameFlags maps flags to those that mean the same in other commands.
-var sameFlags = map[string][]string{"reason": {"note", "text"}, "note": {"reason"}, "for": {"expires"}, "expires": {"for"}}
+var sameFlags = map[string][]string{
+	"reason":      {"note", "text"},
+	"note":        {"reason"},
+	"for":         {"expires"},
+	"expires":     {"for"},
+	"common-text": {"common"},
+}
 
 // spellFlags makes a command, and those below it that args name, accept each flag in singular and plural,
 // with underscores, and by the name that it has in other commands: --roles for --role, --public_reason for

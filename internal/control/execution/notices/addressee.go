@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
@@ -156,6 +157,47 @@ func (t *topic) resolveEmail(email, org string) (thread.Party, error) {
 	a.Commitment, a.sealed = ledger.Commit([]byte(email))
 	t.addresses = append(t.addresses, a)
 	return a.party(), nil
+}
+
+// checkOrgIsKnown refuses to file a new address under an organization that is probably misspelled. The notice would
+// greet the wrong name, and leave out the customer's restrictions.
+func (c *Service) checkOrgIsKnown(t *topic, org string) error {
+	isOfOrg := func(a *addressee) bool { return a.Org == org }
+	if org == "" || !slices.ContainsFunc(t.addresses[t.knownAddresses:], isOfOrg) {
+		return nil
+	}
+	hasAffected := func(r *thread.Restriction) bool { return r.Hit != nil && r.Hit(org) }
+	if slices.Contains(c.listKnownOrgs(t), org) || slices.ContainsFunc(t.Restrictions, hasAffected) {
+		return nil
+	}
+	says := "Andon does not know the organization " + words.QuoteInput(org) + ", because no API key or contact belongs to it, and the notice's incident and corrections do not name it."
+	if near := correction.Nearest(org, t.namedOrgs); near != "" {
+		says += " Did you mean " + near + "?"
+	}
+	return api.BadField("org", says+" If the name is right, first add the address as a contact of that customer.")
+}
+
+// listKnownOrgs returns the organizations that a topic, an API key or a contact names. The list has duplicates.
+func (c *Service) listKnownOrgs(t *topic) []string {
+	orgs := slices.Clone(t.namedOrgs)
+	for _, a := range slices.Concat(t.dir.customers, t.addresses[:t.knownAddresses]) {
+		orgs = append(orgs, a.Org)
+	}
+	for _, planned := range t.dir.orgs {
+		orgs = append(orgs, planned...)
+	}
+	for _, r := range t.Restrictions {
+		orgs = append(orgs, r.Scope.Orgs...)
+	}
+	c.View(func(s *state.State) {
+		for _, k := range s.KeyList {
+			orgs = append(orgs, k.Org)
+		}
+		if in := s.Book().Incident(t.Thread); in != nil {
+			orgs = append(orgs, in.Subject.Orgs...)
+		}
+	})
+	return orgs
 }
 
 // findOrgOfDomain returns the organization whose name is an address's domain, if the topic's corrections name it.

@@ -71,6 +71,16 @@ func TestAddress_ReadsOnlyAboutItsOwnOrganization(t *testing.T) {
 	}
 }
 
+func TestAddress_NeedsAKnownOrganization(t *testing.T) {
+	w := newCampaign(t)
+	const misspelled = `{"to":["sec@acme.example"],"org":"acmee","incident":"i-1"}`
+	if got := w.do(422, "POST /notices", misspelled, nil); !strings.Contains(got, "Did you mean acme?") {
+		t.Error(got)
+	}
+	w.do(201, "POST /customer-contacts", `{"org":"acmee","email":"desk@example.com"}`, nil)
+	w.do(200, "POST /notices/preview", misspelled, nil)
+}
+
 func TestAddress_MustBeSafeInAHeader(t *testing.T) {
 	w := newWorldWithoutPlan(t)
 	for _, address := range []string{

@@ -248,6 +248,9 @@ func (c *Service) draftRequested(t *topic, b *api.NewNotice, old *notice.Notice)
 	if err != nil {
 		return nil, err
 	}
+	if err := c.checkOrgIsKnown(t, b.Org); err != nil {
+		return nil, err
+	}
 	return c.draftEach(t, b, to)
 }
 

@@ -146,10 +146,25 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 	if !q.named && !q.compares(order.TraitPrompt) {
 		w.note("Prompts were not compared, because your roles do not have the %s permission.", ops.MaySearchPrompts.Name)
 	}
+	w.noteOrdinaryPrompts()
 	if w.comparesPrompts() {
 		err = c.recordSearch(cl, disclosure.Searched{Like: q.like, Incident: q.incident, Found: w.prompt.Callers, CommonText: w.commonText})
 	}
 	return w, found, err
+}
+
+// noteOrdinaryPrompts warns that a search for common text started from whatever some callers sent. Their ordinary
+// prompts then lead to ordinary callers.
+func (w *search) noteOrdinaryPrompts() {
+	includesCommonText := w.commonText || w.common
+	if !includesCommonText || !w.fromCallers || len(w.whole) == 0 || w.whole[0].Flagged {
+		return
+	}
+	advice := "To compare only one prompt, search from its request."
+	if len(w.about.reported) > 0 {
+		advice = "To compare only the reported prompt: " + words.Command("requests", "--like", w.about.reported[0], "--common-text")
+	}
+	w.note("The search started from the recent prompts of the callers behind %s, including their ordinary ones, so it may list callers who did nothing wrong. %s", w.like, advice)
 }
 
 // findNarrowest is find for an operator's question. Widespread traits include the organization and the model, which

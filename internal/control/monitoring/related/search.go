@@ -53,7 +53,8 @@ type search struct {
 	silent   []string // those of missing that have not answered at all
 	notes    []string
 
-	countFrom int // as in order.LikeAsk
+	countFrom   int  // as in order.LikeAsk
+	fromCallers bool // whole has the latest prompts of some callers, and not those of named requests
 
 	hasCommonValues bool            // distinct differs from whole
 	commonOnly      int64           // callers left out because they share only common text
@@ -212,6 +213,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 		}
 		if len(subjects) > 0 {
 			w.whole = likeness.Choose(w.whole, q.Before.UnixMilli())
+			w.fromCallers = len(q.Requests) == 0
 			break
 		}
 	}

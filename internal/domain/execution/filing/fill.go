@@ -104,7 +104,8 @@ func FillFromPostmortem(f *draft.Facts, surfaces []string) Fills {
 		x.Add(Fills{"timeline": "The record has further events, which are not listed."})
 	}
 	if n := v.Exposure.Requests; n != nil {
-		x["affected"] = "Requests served in the affected scope between the first signal and containment: " + words.Number(*n) + markEstimate(v.Exposure.Status) + "."
+		x["affected"] = "Requests served in the affected scope between the first signal and containment: " + words.Number(*n) + markEstimate(v.Exposure.Status) +
+			". Requests before the first signal are not counted."
 	}
 	if len(v.Models)+len(surfaces) > 0 {
 		x["internal_use"] = describeInternalUse(f.Plan, incident.Subject{Models: v.Models, Surfaces: surfaces})
