@@ -20,7 +20,7 @@ control:
 
   # Webhooks that alert your team. To test one, run: andon config alerts test pager
   # alerts:
-  #   - {name: pager, url: "https://hooks.example.com/andon", secret: "${ANDON_PAGER_SECRET}"}
+  #   - {name: pager, url: "https://hooks.example.com/andon", secret: "${PAGER_SECRET}"}
 
 # No provider API key was found, so this file uses a simulated provider. Remove it after you add your own.
 sim:

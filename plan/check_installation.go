@@ -18,6 +18,8 @@ type Setup struct {
 // Paging is what a control plane knows about the ways in which it pages people.
 type Paging struct {
 	HasEndpoint bool     `json:"has_endpoint"`          // an alert endpoint takes pages, and is neither failing nor disabled
+	Failing     []string `json:"failing,omitempty"`     // alert endpoints that take pages, and are failing or disabled
+	Untested    []string `json:"untested,omitempty"`    // other alert endpoints that take pages, and have never accepted an alert or a test
 	Unreachable []string `json:"unreachable,omitempty"` // contacts of the active plan that have no working channel
 	Substitutes []string `json:"substitutes,omitempty"` // operators who have taken over a shift
 }
@@ -63,6 +65,12 @@ func (g *gate) checkSetup() {
 	unpageable := g.p.FindUnpageable(slicesx.SortUnique(people), setup.Paging)
 	g.ask(ruleNoPaging, "paging", "rosters", len(unpageable) > 0,
 		"Andon cannot page %s, who would be on call", words.Few(unpageable, shownNames))
+	if failing := setup.Paging.Failing; len(unpageable) > 0 && len(failing) > 0 {
+		finding := &g.findings[len(g.findings)-1]
+		finding.Do = "Repair alert endpoint " + failing[0] + ", then test it again: " + words.TestAlert.On(failing[0]).Command()
+	}
+	g.ask(ruleUntestedPaging, "alert-test", "", len(setup.Paging.Untested) > 0,
+		"Andon has no record that %s has ever accepted an alert, so pages may not arrive", words.Few(setup.Paging.Untested, shownNames))
 	g.ask(ruleNoEmergencyKey, "emergency-key", "", setup.EmergencyKeys == 0,
 		"No emergency key is trusted, so you cannot stop a model while the control plane is down")
 	g.ask(ruleNoBackup, "backup", "", setup.LastBackup.IsZero(), "Andon knows of no backup of this installation")

@@ -104,16 +104,17 @@ const (
 	ruleOtherFallback    = "ANDON-PLAN-510"
 	ruleMayShare         = "ANDON-PLAN-511"
 
-	ruleRoleGap      = "ANDON-PLAN-601"
-	ruleNoRoster     = "ANDON-PLAN-602"
-	ruleTeamGap      = "ANDON-PLAN-603"
-	ruleRosterGap    = "ANDON-PLAN-604"
-	ruleNoAccount    = "ANDON-PLAN-606"
-	ruleLacksRole    = "ANDON-PLAN-607"
-	ruleOnePerson    = "ANDON-PLAN-609"
-	ruleNoDeputy     = "ANDON-PLAN-610"
-	ruleRosterBroken = "ANDON-PLAN-612"
-	ruleNoPaging     = "ANDON-PLAN-613"
+	ruleRoleGap        = "ANDON-PLAN-601"
+	ruleNoRoster       = "ANDON-PLAN-602"
+	ruleTeamGap        = "ANDON-PLAN-603"
+	ruleRosterGap      = "ANDON-PLAN-604"
+	ruleNoAccount      = "ANDON-PLAN-606"
+	ruleLacksRole      = "ANDON-PLAN-607"
+	ruleOnePerson      = "ANDON-PLAN-609"
+	ruleNoDeputy       = "ANDON-PLAN-610"
+	ruleRosterBroken   = "ANDON-PLAN-612"
+	ruleNoPaging       = "ANDON-PLAN-613"
+	ruleUntestedPaging = "ANDON-PLAN-614"
 
 	ruleHole         = "ANDON-PLAN-701"
 	ruleBuiltIn      = "ANDON-PLAN-702"
@@ -219,6 +220,7 @@ var rules = []Rule{
 	{ruleNoDeputy, Note, "Each one-person shift has a deputy", "Add a deputy to the shift as a backup.", nil},
 	{ruleRosterBroken, Blocking, "Each on-call roster is valid", "Correct the roster's time zone, days or times.", nil},
 	{ruleNoPaging, Blocking, "Andon can page whoever is on call", "Add a working endpoint for \"page\" events to control.alerts and restart Andon, or give each person a contact with their name in the plan.", needsSetup},
+	{ruleUntestedPaging, Warning, "Each alert endpoint that takes pages has accepted an alert", "Send the endpoint a test alert. For instructions, run: andon config alerts test --help", needsSetup},
 
 	{ruleHole, Blocking, "Approval rules cover applying corrections, lifting them and irreversible actions", "Add a rule for these cases to the plan's authority section. A rule without conditions covers every case.", nil},
 	{ruleBuiltIn, Warning, "Approval rules cover decisions, plans, personal data, roles and signing keys", "Add a rule for this action to the plan's authority section.", nil},

@@ -188,6 +188,7 @@ var gapCases = []struct {
 
 	{ruleNoEmergencyKey, "emergency-key", "No emergency key is trusted", "", func(w world) { w.o.Setup.EmergencyKeys = 0 }},
 	{ruleNoBackup, "backup", "no backup", "", func(w world) { w.o.Setup.LastBackup = time.Time{} }},
+	{ruleUntestedPaging, "alert-test", "no record that pager has ever accepted an alert", "", func(w world) { w.o.Setup.Paging.Untested = []string{"pager"} }},
 	{ruleNoPaging, "paging", "cannot page ann, bea, cem", "rosters", func(w world) { w.o.Setup.Paging.HasEndpoint = false }},
 
 	{ruleTooLarge, "plan", "5001 shifts", "", func(w world) { w.p.Rosters[0].Shifts = make([]Shift, 5001) }},

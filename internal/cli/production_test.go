@@ -21,7 +21,7 @@ func TestPlanInit_FromInstallation(t *testing.T) {
 	f.run(t, "plan", "init", "--from-installation", dir, "--example", "company").want(t, 2, "together")
 	f.run(t, "plan", "init", "--from-installation", dir, "--org", "acme").want(t, 0, "1 model and 1 gateway", "next: andon plan check")
 	f.run(t, "plan", "check", dir).want(t, 0, "The plan for acme is READY", "No emergency key", "no backup", "next: andon plan apply")
-	f.run(t, "plan", "init", "--from-installation", dir).want(t, 1, "already exists")
+	f.run(t, "plan", "init", "--from-installation", dir).want(t, 1, "plan.yaml already exists")
 	f.run(t, "plan", "check", dir).want(t, 0, "The plan for acme")
 }
 

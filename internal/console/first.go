@@ -114,7 +114,7 @@ func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
 		{"key", "Create an API key", hasKey || served}, // callers can also be identified by a proxy
 		{"request", "Send your first request", served},
 		{"password", "Set your password", len(me.Factors) > 0},
-		{"correction", "Try a correction in shadow mode", len(corrections.Corrections) > 0},
+		{"correction", "Try a correction", len(corrections.Corrections) > 0},
 		{"team", "Add your team", len(currentOperators(v)) > 1},
 		{"plan", "Apply a response plan", duty.Plan > 0},
 	}}

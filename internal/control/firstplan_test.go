@@ -7,6 +7,8 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/sim/sink"
 	"andon/plan"
 )
@@ -73,4 +75,37 @@ func TestPaging_StatusAndCheckAgree(t *testing.T) {
 	must(t, pager.Answer(sink.Answer{Status: 503, Times: 1}))
 	w.ok(200, "POST", "/alerts/pager/test", "", nil)
 	expect(w, "the endpoint has failed", true)
+	w.restart()
+	expect(w, "the endpoint failed before a restart", true)
+	if finding := w.readinessFinding("ANDON-PLAN-613", "paging"); finding == nil || !strings.HasSuffix(finding.Do, "andon config alerts test pager") {
+		t.Errorf("the finding does not ask for another test: %+v", finding)
+	}
+	if e := w.endpoint("pager"); e.Failing.IsZero() || !strings.Contains(e.Error, "503") {
+		t.Errorf("the time or the cause of the failure is lost: %s", jsonText(e))
+	}
+	w.ok(200, "POST", "/alerts/pager/test", "", nil)
+	w.restart()
+	expect(w, "the endpoint recovered before a restart", false)
+}
+
+func TestPaging_WarnsUntilAnEndpointAcceptsAnAlert(t *testing.T) {
+	t.Parallel()
+	w := alerted(t, newReceived(t, "pager", "page"))
+	w.applyPlan(examplePlan(t, nil), 0)
+	expect := func(what string, wantWarning bool) {
+		t.Helper()
+		finding := w.readinessFinding("ANDON-PLAN-614", "alert-test")
+		if (finding != nil) != wantWarning || finding != nil && finding.Blocks() {
+			t.Errorf("%s: %+v", what, finding)
+		}
+	}
+	expect("a new endpoint", true)
+	w.ok(200, "POST", "/alerts/pager/test", "", nil)
+	w.restart()
+	expect("a tested endpoint after a restart", false)
+
+	moved := newReceived(t, "pager", "page")
+	w.config = func(c *core.Config) { c.Alerts = []controlconfig.AlertEndpoint{moved.AlertEndpoint} }
+	w.restart()
+	expect("an endpoint with a new URL", true)
 }

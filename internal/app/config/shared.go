@@ -27,7 +27,7 @@ func PlacementOf(name string) Placement {
 	case "ca.crt", "ledger.pub", "ledger.key.pub":
 		return Shared | Local
 	case "ca", "ca.next", "ca.seed", "ledger.key", "order.key", "keys", "fingerprints.key", "status-page.key", "peer.key", "peers", "model-versions.json", "seen-scopes.json",
-		"people.json", "alerts.json", "agent-sessions.jsonl", "limit-counts.jsonl", "lists", "attachments", "evidence", "signals", "notices", "blocked-prompts":
+		"people.json", "alerts.json", "alert-health.json", "agent-sessions.jsonl", "limit-counts.jsonl", "lists", "attachments", "evidence", "signals", "notices", "blocked-prompts":
 		return Shared
 	case "cache", "gateway", "status-page", "running.json", "order.anchor", "operator.token", "readmit", "place", "restored",
 		"node.json", "checkpoint", "migrated", "handover", "dev.json", "emergency.key", "last-backup":

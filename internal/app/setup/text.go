@@ -24,7 +24,7 @@ control:
 
   # Webhooks that alert your team. To test one, run: andon config alerts test pager
   # alerts:
-  #   - {name: pager, url: "https://hooks.example.com/andon", secret: "${ANDON_PAGER_SECRET}"}
+  #   - {name: pager, url: "https://hooks.example.com/andon", secret: "${PAGER_SECRET}"}
 `
 
 	simulator = `

@@ -95,7 +95,11 @@ func (c *command) formatAlertEndpointRow(e *api.AlertEndpoint) []string {
 	}
 	note := e.Error
 	if e.State == "failing" && !e.Failing.IsZero() {
-		note = fmt.Sprintf("first failed %s, next retry %s: %s", words.Until(e.Failing, c.Now()), words.Until(e.Next, c.Now()), e.Error)
+		note = "first failed " + words.Until(e.Failing, c.Now())
+		if !e.Next.IsZero() { // A failed test is not retried.
+			note += ", next retry " + words.Until(e.Next, c.Now())
+		}
+		note += ": " + e.Error
 	}
 	return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 400)}
 }

@@ -56,7 +56,7 @@ func (c *command) initPlan(cmd *cobra.Command, dir string, o initOptions) error 
 		return term.Usagef("Use --example company or --example frontier.", "There is no example plan named %q.", o.example)
 	}
 	if file := term.FindPlanFile(dir); file != "" { // Two plans in one folder would be read as one.
-		return term.WithHint(fmt.Errorf("cannot write the plan, because %s already exists", file), "Choose a folder that has no YAML files.")
+		return term.WithHint(fmt.Errorf("cannot write the plan, because %s already exists", file), "Edit the existing plan, or choose an empty folder.")
 	}
 	if o.fromInstallation {
 		return c.writeInstallationPlan(cmd.Context(), dir, o.org)

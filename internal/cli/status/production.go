@@ -47,7 +47,7 @@ func (c *command) printProductionSteps(ctx context.Context, cl *term.Client) {
 	here := c.findLocalFiles()
 	steps := slices.Concat(
 		listConfigurationSteps(&seen, alerts.Alerts, here),
-		listAlertTests(&seen, alerts.Alerts),
+		listAlertTests(seen.Setup.Paging),
 		listBackupSteps(&seen, here, c.Now()),
 		listPlanSteps(ctx, cl, &seen),
 	)
@@ -84,9 +84,10 @@ func exists(name string) bool {
 	return err == nil
 }
 
-const alertsAdvice = `To get alerts, add your pager's webhook to andon.yaml. The secret is whsec_ and 32 random bytes in base64.
+const alertsAdvice = `To get alerts, add your pager's webhook to andon.yaml.
   control:
-    alerts: [{name: pager, url: "https://hooks.example.com/andon", secret: "${ANDON_PAGER_SECRET}"}]
+    alerts: [{name: pager, url: "https://hooks.example.com/andon", secret: "${PAGER_SECRET}"}]
+Set PAGER_SECRET to whsec_ followed by the output of "openssl rand -base64 32", and give your pager the same secret.
 `
 
 // listConfigurationSteps returns the steps that change andon.yaml. They share their advice, so that one restart is enough.
@@ -121,16 +122,12 @@ func listConfigurationSteps(seen *plan.Observed, endpoints []api.AlertEndpoint, 
 
 func takesPages(e api.AlertEndpoint) bool { return slices.Contains(e.Events, alertevent.Page) }
 
-// listAlertTests returns the test of an endpoint that has not received anything. The control plane forgets tests when
-// it restarts, so an installation with a plan is not asked again.
-func listAlertTests(seen *plan.Observed, endpoints []api.AlertEndpoint) []productionStep {
-	untested := slicesx.Find(endpoints, func(e api.AlertEndpoint) bool {
-		return takesPages(e) && e.Tested.IsZero() && e.Last == nil
-	})
-	if untested.Name == "" || seen.PlanDigest != "" {
+// listAlertTests returns the test of an endpoint that has never accepted an alert.
+func listAlertTests(paging plan.Paging) []productionStep {
+	if len(paging.Untested) == 0 {
 		return nil
 	}
-	return []productionStep{{need: "a test of its alerts", action: words.TestAlert.On(untested.Name)}}
+	return []productionStep{{need: "a test of its alerts", action: words.TestAlert.On(paging.Untested[0])}}
 }
 
 func listBackupSteps(seen *plan.Observed, here localFiles, now time.Time) []productionStep {

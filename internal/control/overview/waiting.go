@@ -311,7 +311,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		}
 		switch e.State {
 		case "failing":
-			t.Says = fmt.Sprintf("Alerts to endpoint %s started failing %s: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
+			t.Says = fmt.Sprintf("Alerts to endpoint %s started failing %s. The last error was: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
 		case "disabled":
 			t.Says = "Alerts to endpoint " + e.Name + " are disabled, because it responded with status 410 (Gone)"
 		default:

@@ -39,9 +39,7 @@ func (c *Service) listAlerts(*core.Call) (api.AlertList, error) {
 
 func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
 	isOff := c.alertOff(e)
-	e.mu.Lock()
-	progress := e.alertProgress
-	e.mu.Unlock()
+	progress := e.readProgress()
 	v := api.AlertEndpoint{
 		Name:    e.Name,
 		Host:    e.host,
@@ -63,9 +61,6 @@ func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
 		v.Error = "the endpoint is disabled because it returned status 410. To enable it, send a successful test or change its URL"
 	case !progress.failing.IsZero():
 		v.State = Failing
-	case progress.testErr != "":
-		v.State = Failing
-		v.Error = "the last test failed: " + progress.testErr
 	}
 	return v
 }
@@ -102,13 +97,13 @@ func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
 	v.TookMS = float64(time.Since(began).Microseconds()) / 1000
 	if err != nil {
 		v.Error = strings.ToValidUTF8(err.Error(), "")
-	}
-	e.note(func(p *alertProgress) { p.testErr = v.Error })
-	if err != nil {
+		e.note(func(p *alertProgress) { p.recordFailedTest(now, v.Error) })
+		c.saveHealth()
 		return v, nil
 	}
 	v.Delivered = true
-	e.note(func(p *alertProgress) { p.tested = now })
+	e.note(func(p *alertProgress) { p.recordAcceptedTest(now) })
+	c.saveHealth()
 	e.again.Store(true)
 	if c.alertOff(e) {
 		_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {

@@ -13,13 +13,24 @@ import (
 // ObservePaging returns the ways in which people can be paged now. The warning in the overview and the plan check
 // both depend on it. The caller must not hold a lock.
 func (c *Service) ObservePaging() plan.Paging {
-	takesPages := func(e *alertEnd) bool {
-		return slices.Contains(e.Events, alertevent.Page) && c.viewEndpoint(e).State == Ready
+	var paging plan.Paging
+	for _, e := range c.Alerts.Ends {
+		if !slices.Contains(e.Events, alertevent.Page) {
+			continue
+		}
+		if c.viewEndpoint(e).State != Ready {
+			paging.Failing = append(paging.Failing, e.Name)
+			continue
+		}
+		paging.HasEndpoint = true
+		if !e.readProgress().accepted {
+			paging.Untested = append(paging.Untested, e.Name)
+		}
 	}
-	if slices.ContainsFunc(c.Alerts.Ends, takesPages) {
-		return plan.Paging{HasEndpoint: true}
+	if paging.HasEndpoint {
+		return paging
 	}
-	paging := plan.Paging{Unreachable: c.ListUnreachable()}
+	paging.Unreachable = c.ListUnreachable()
 	now := c.Cfg.Now()
 	c.View(func(s *state.State) {
 		for _, shift := range s.Alert.Taken {

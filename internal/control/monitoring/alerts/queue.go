@@ -41,6 +41,7 @@ const (
 type alerts struct {
 	Ends    []*alertEnd
 	cursors *cursors
+	health  *healthFile
 	retry   time.Duration // alertRetry, except in tests
 }
 
@@ -72,17 +73,17 @@ type queued struct {
 
 // alertProgress is the state of an endpoint's deliveries.
 type alertProgress struct {
-	testErr string    // why the last test failed, until a test or an alert is delivered
-	tested  time.Time // when a test was last delivered
-	last    *api.AlertDelivered
-	failing time.Time // since when; zero: it works
-	alarmed bool
-	err     string
-	tries   int
-	next    time.Time
-	waiting int
-	more    bool
-	givenUp int
+	accepted bool      // the endpoint has accepted a test or an alert, possibly before a restart
+	tested   time.Time // when a test was last delivered
+	last     *api.AlertDelivered
+	failing  time.Time // since when tests or alerts have failed; zero: it works
+	alarmed  bool
+	err      string
+	tries    int
+	next     time.Time
+	waiting  int
+	more     bool
+	givenUp  int
 }
 
 // OpenAlerts reads the configured endpoints. A new one gets alerts from now on.
@@ -96,6 +97,13 @@ func (c *Service) OpenAlerts() error {
 		return err
 	} else if err != nil {
 		c.Log.Error("cannot read which alerts were already sent, so endpoints will get only new alerts", "error", err)
+	}
+	c.Alerts.health, err = openHealthFile(c.Cfg.Store)
+	if store.IsUnavailable(err) {
+		return err
+	}
+	if err != nil {
+		c.Log.Error("cannot read which alert endpoints were failing, so test each endpoint again", "error", err)
 	}
 	if c.Alerts.retry = c.Cfg.AlertRetry; c.Alerts.retry == 0 {
 		c.Alerts.retry = alertRetry
@@ -125,6 +133,7 @@ func (c *Service) OpenAlerts() error {
 			}
 		}
 		e.read, e.saved = next, next
+		c.restoreHealth(e)
 		c.Alerts.Ends = append(c.Alerts.Ends, e)
 	}
 	c.Alerts.cursors.keep(func(name string) bool {
@@ -153,7 +162,7 @@ func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
 	}
 	if c.alertOff(e) {
 		e.queue = nil
-		e.note(func(p *alertProgress) { *p = alertProgress{last: p.last, givenUp: p.givenUp} })
+		e.note(func(p *alertProgress) { *p = alertProgress{accepted: p.accepted, last: p.last, givenUp: p.givenUp} })
 	}
 	if len(e.queue) == 0 {
 		if e.read >= e.saved+alertSkips {
@@ -205,12 +214,19 @@ func (c *Service) took(e *alertEnd, n int) {
 	recovered := false
 	e.note(func(p *alertProgress) {
 		recovered = !p.failing.IsZero()
-		*p = alertProgress{last: &api.AlertDelivered{Entry: done.seq, Type: done.what.Type, At: now}, givenUp: p.givenUp, waiting: len(e.queue), more: p.more && len(e.queue) > 0}
+		*p = alertProgress{
+			accepted: true,
+			last:     &api.AlertDelivered{Entry: done.seq, Type: done.what.Type, At: now},
+			givenUp:  p.givenUp,
+			waiting:  len(e.queue),
+			more:     p.more && len(e.queue) > 0,
+		}
 	})
 	if recovered {
 		c.Log.Info("an alert endpoint is accepting alerts again", "endpoint", e.Name)
 	}
 	c.saveCursor(e)
+	c.saveHealth()
 }
 
 // failed records a failure and when to retry.
@@ -231,6 +247,7 @@ func (c *Service) failed(e *alertEnd, err error, tries int) time.Duration {
 		}
 		p.err, p.next = err.Error(), now.Add(wait)
 	})
+	c.saveHealth()
 	switch {
 	case alarm:
 		c.Alarm("an alert endpoint has been failing for at least 10 minutes", "endpoint", e.Name, "waiting", len(e.queue), "error", err)
