@@ -79,7 +79,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		"! Playbook run r-1, step ask: contained? (somebody who decides), due 10m ago: andon playbooks runs show r-1", "  Playbook run r-2: what follows the stop-gap of leak (somebody who decides), due in 20m: andon playbooks runs show r-2",
 		"Decision d-1 is open: withdraw sim-large?, due in 60m: andon incidents decisions show d-1",
 		"i-1  sev2...\"leak\" (contained, 1 active correction)...: andon incidents show i-1", "  i-2  sev1...\"worse\" (open, 0 active corrections, no incident lead)",
-		"! nobody who may agree to loosen (approver) is on call from now", "bea is on call for safety, but has no account", "On call: safety ann, bea",
+		"! nobody who may agree to loosen (approver) is on call from now", "bea is on call for safety, but has no account", "On call: ann and bea (roster safety)",
 		"! Version 2...review...2026-11-01: andon plan check",
 		"! Gateway gw-1 reports an error: another root", "credential of gateway gw-2 expires", "warning: Could not read alerts: Something went wrong inside",
 		"3 of 3 gateways are up to date", "c-3  active")

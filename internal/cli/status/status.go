@@ -84,7 +84,7 @@ func (c *command) showStatus(ctx context.Context, watch bool, from string) error
 	}
 	next := chooseNext(s.Waiting)
 	nextCommand := term.ActionOr(next.Action, next.Do)
-	c.printLook(&s.outlook, nextCommand)
+	c.printLook(s, nextCommand)
 	c.printOverview(c.Stdout, &s.overview)
 	for _, o := range s.Outages {
 		if next.Kind == "outage" && next.ID == o.Model {

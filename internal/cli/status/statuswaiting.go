@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
@@ -46,6 +47,21 @@ type status struct {
 	Incidents jsontext.Value `json:"incidents,omitzero"` // open ones with their next step, for programs
 	Rosters   jsontext.Value `json:"rosters,omitzero"`
 	Next      string         `json:"next,omitempty"` // there are more corrections
+}
+
+// describeOnCall returns a text such as "ann and bea (roster safety)".
+func (s *status) describeOnCall() string {
+	var rosters []api.OnCallRoster
+	if err := json.Unmarshal(s.Rosters, &rosters); err != nil || len(rosters) == 0 {
+		return strings.Join(s.OnCall, "; ")
+	}
+	var parts []string
+	for _, roster := range rosters {
+		if len(roster.OnCall) > 0 {
+			parts = append(parts, words.And(roster.OnCall)+" (roster "+roster.Name+")")
+		}
+	}
+	return strings.Join(parts, "; ")
 }
 
 // describeOlderControl says what is unread if the control plane has no overview. The text is part of the JSON output.
@@ -135,7 +151,8 @@ func (c *command) describeItem(t *api.WaitingItem, continues bool) term.Text {
 }
 
 // printLook prints it, and nothing where there is nothing.
-func (c *command) printLook(o *outlook, next term.Text) {
+func (c *command) printLook(s *status, next term.Text) {
+	o := &s.outlook
 	count, printed := map[string]int{}, len(o.Waiting) > 0
 	if printed {
 		c.Printf("%s\n", term.Caution("Needs your attention"))
@@ -163,7 +180,7 @@ func (c *command) printLook(o *outlook, next term.Text) {
 		}
 	}
 	if len(o.OnCall) > 0 {
-		c.Printf("On call: %s\n", strings.Join(o.OnCall, "; "))
+		c.Printf("On call: %s\n", s.describeOnCall())
 		printed = true
 	}
 	if len(o.Drills) > 0 && o.Drills[0].Last != nil { // the halt drill
