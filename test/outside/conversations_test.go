@@ -228,10 +228,10 @@ func (k *checker) checkTurn(x *exchange) {
 	for _, d := range rejections {
 		k.counts.add(rejectionCauses+d.rejectedFor, 1)
 	}
+	wasRefused := correctionIDPattern.MatchString(x.received) && !strings.Contains(x.received, repairedCode)
 	if len(rejections) > 0 {
 		last := rejections[len(rejections)-1]
 		wasAccepted := slices.ContainsFunc(deliveries, func(d delivery) bool { return !d.arrived.Before(last.arrived) })
-		wasRefused := correctionIDPattern.MatchString(x.received) && !strings.Contains(x.received, repairedCode)
 		if !wasAccepted && !wasRefused {
 			k.report("5: a conversation broke at the "+x.endpoint.name+", because "+last.rejectedFor, "The client of %s got: %.500s", x.id, x.received)
 		}
@@ -243,7 +243,8 @@ func (k *checker) checkTurn(x *exchange) {
 	for _, d := range deliveries {
 		k.checkEarlierTurns(x, d)
 	}
-	if x.findServingModel() != "" && !x.secretInResponse && !signaturePattern.MatchString(x.received) {
+	// A correction can end a response before its signature, as when Envoy delivers the call of a disabled tool.
+	if x.findServingModel() != "" && !x.secretInResponse && !wasRefused && !signaturePattern.MatchString(x.received) {
 		k.report("5: the client did not get its reasoning"+describeCircumstance(x), "The client of %s got: %.500s", x.id, x.received)
 	}
 }
