@@ -73,7 +73,9 @@ func TestConsole_ReportToPostmortem(t *testing.T) {
 			approver.follow("View approval request", "Approve request")
 			s.evaluated("ev-1", 1, evaluation.Passed, "20 of 20")
 
-			commander.follow("Restore access", "Use one organization per stage", "Request approval to restore access")
+			commander.follow("Restore access")
+			commander.click("#lift-c-1", "") // The three users stay blocked.
+			commander.follow("Use one organization per stage", "Request approval to restore access")
 			approver.follow("View request", "Approve request")
 			restoration := s.restorationWhen("rs-1", func(r *api.Restoration) bool { return r.State == "done" })
 			commander.closeIncident()

@@ -20,7 +20,7 @@ func TestChart_BarShowsValuesAndLeadsToRequests(t *testing.T) {
 	const bar = `.chart-slots a[aria-label*="Refused 1"]`
 	for _, how := range []string{withMouse, withKeyboard, onPhone, withoutJS} {
 		b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false), how)
-		b.open("/requests?model=sim-large&since=15m")
+		b.open("/requests?model=sim-large&since=24h") // In a short period, the bars would move during the test.
 		if stops := evaluate[int](b, `[...document.querySelectorAll(".chart a")].filter((a) => a.tabIndex >= 0).length`); stops != 1 {
 			t.Errorf("%s: the chart has %d tab stops, want 1", how, stops)
 		}

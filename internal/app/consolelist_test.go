@@ -21,7 +21,7 @@ func TestBlockingRelatedCallersInTheBrowser(t *testing.T) {
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("lead-1", false))
 	b.open("/related?common=true&like=" + first.Get("Andon-Request-Id"))
 	b.clicks("Create list of 2 callers")
-	b.reads("Impact preview")
+	b.reads("Block 2 users of acme, until lifted.")
 	if page := strings.Join(strings.Fields(b.says()), " "); !strings.Contains(page, "Refused 2 Of all traffic 100%") {
 		t.Fatal("the page does not have the reach: ", page)
 	}
