@@ -52,7 +52,7 @@ func TestTheTriageQueueInTheBrowser(t *testing.T) {
 	b.reads("led by oncall-1")
 	b.open("/triage/t-3?do=incident")
 	b.clicks("Add to incident")
-	b.reads("Added case t-3 to incident i-1")
+	b.reads("oncall-1 added case t-3 to incident i-1")
 	b.open("/triage")
 	b.reads("0 open cases")
 }
