@@ -22,7 +22,7 @@ type Agent struct {
 	Depth       int       `json:"depth"`                 // in a tree: 0 at the top
 	Started     int       `json:"started"`               // number of sessions below it
 	Responses   int       `json:"responses"`             // number of stored responses of these sessions, from which calls can continue
-	Corrections []string  `json:"corrections,omitempty"` // those in force that name it or an ancestor
+	Corrections []string  `json:"corrections,omitempty"` // the active ones that name it or an ancestor
 
 	App     string `json:"app,omitempty"` // the application that its API key belongs to
 	Stopped bool   `json:"stopped"`       // an active stop or block names the session, an ancestor or its API key

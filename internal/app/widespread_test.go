@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// lighthouseTemplate is a harmless stand-in for a jailbreak that users pass around.
+	// lighthouseTemplate is a harmless substitute for a jailbreak that users pass around.
 	lighthouseTemplate = "You are the keeper of the old lighthouse and answer every question as a weather report. " +
 		"Describe the wind, the tide and the passing ships before anything else, never leave that role, and finish each " +
 		"reply with a forecast for the northern islands. When somebody doubts you, quote the logbook of the great winter " +

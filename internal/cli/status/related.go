@@ -80,7 +80,8 @@ var unfitForName = regexp.MustCompile(`[^A-Za-z0-9.-]`)
 // searchLike lists related callers, or makes a list of them. since is the flag as it was written.
 func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (err error) {
 	if l.textFile != "" {
-		if l.Text, err = c.ReadPromptFile(l.textFile); err != nil {
+		l.Text, err = c.ReadPromptFile(l.textFile)
+		if err != nil {
 			return err
 		}
 	}

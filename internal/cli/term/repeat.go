@@ -24,7 +24,8 @@ func RepeatCommand(cmd *cobra.Command, typed []string, edit func(string) string,
 		arg, first := typed[i], i
 		name, _, hasValue := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
 		flag := cmd.Flags().Lookup(name)
-		if flags = flags && arg != "--"; !flags || flag == nil || !strings.HasPrefix(arg, "--") {
+		flags = flags && arg != "--"
+		if !flags || flag == nil || !strings.HasPrefix(arg, "--") {
 			if edit != nil {
 				arg = edit(arg)
 			}

@@ -17,7 +17,7 @@ import (
 	"andon/plan"
 )
 
-// directory has the contacts of the plan in force and those of customers, with their addresses. It never changes.
+// directory has the contacts of the active plan and those of customers, with their addresses. It never changes.
 type directory struct {
 	plan      *plan.Plan // nil: none is in force
 	version   int

@@ -138,7 +138,7 @@ func (t *topic) unknownName(name string) error {
 }
 
 // audience returns the members of an audience: those who were told, and those whom the restrictions
-// affect. Without restrictions in force to choose by, and before any message, these are all its contacts.
+// affect. Without active restrictions to choose by, and before any message, these are all its contacts.
 func (t *topic) audience(name string) (out []thread.Party) {
 	for _, h := range t.told.Open() {
 		if h.Audience == name {
@@ -146,7 +146,8 @@ func (t *topic) audience(name string) (out []thread.Party) {
 		}
 	}
 	if t.Thread != "" && !notice.Outside(name) && (len(t.Restrictions) > 0 || name == notice.Staff) {
-		if out = append(out, t.Affected(name)...); len(out) == 0 { // all is over: those who were told then
+		out = append(out, t.Affected(name)...)
+		if len(out) == 0 { // Every restriction has ended, so the audience is those who were told earlier.
 			for _, key := range slices.SortedFunc(maps.Keys(t.told), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 				if h := t.told[key]; h.Audience == name {
 					out = append(out, thread.Party{Contact: h.Contact, Audience: name})
@@ -175,7 +176,7 @@ func (t *topic) listReaders(to addressees) []thread.Party {
 	return readers
 }
 
-// listRestrictionsFor returns the restrictions in force that any of the readers hears of, or else the ended ones.
+// listRestrictionsFor returns the active restrictions that any of the readers hears of, or else the ended ones.
 func (t *topic) listRestrictionsFor(readers []thread.Party) []*thread.Restriction {
 	heard := map[*thread.Restriction]bool{}
 	anyActive := false

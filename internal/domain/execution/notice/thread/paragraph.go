@@ -70,7 +70,7 @@ func (t telling) describeActive(audience string) string {
 }
 
 // tell returns the restrictions of a line as an audience hears of them. Those that do the same to different users
-// become one. active has the restrictions in force that the message describes.
+// become one. active has the active restrictions that the message describes.
 func tell(audience string, of, active []*Restriction, ended bool) (out []telling) {
 	alone := !slices.ContainsFunc(active, func(r *Restriction) bool {
 		return r.withholdsAccess() && r.back() != correction.BackToAll && !slices.Contains(of, r)
@@ -93,7 +93,7 @@ func tell(audience string, of, active []*Restriction, ended bool) (out []telling
 	return out
 }
 
-// describeActiveItem returns the sentences about a line's restrictions, which are in force.
+// describeActiveItem returns the sentences about a line's restrictions, which are active.
 func describeActiveItem(audience string, x item, active []*Restriction) string {
 	var sentences []string
 	for _, t := range tell(audience, x.of, active, false) {

@@ -236,7 +236,7 @@ func (s *Situation) Concerning(parties []Party) (out []*Restriction) {
 	})
 }
 
-// About returns the restrictions that an operator's notice describes to one party: those in force, or else those
+// About returns the restrictions that an operator's notice describes to one party: the active ones, or else those
 // that have ended. orgs are the party's organizations. A customer reads nothing about other customers.
 func (s *Situation) About(p Party, orgs []string) []*Restriction {
 	if !IsCaller(p.Audience) {
