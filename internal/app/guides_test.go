@@ -433,14 +433,6 @@ func (w *consoleWalk) fill(selector, text string) {
 	w.types(selector, text)
 }
 
-// choose picks an option of the select that matches a CSS selector.
-func (w *consoleWalk) choose(selector, value string) {
-	w.t.Helper()
-	w.checkPage()
-	w.steps++
-	w.selects(selector, value)
-}
-
 // finish checks the last page, and fails the test if the walk took too many clicks and fields.
 func (w *consoleWalk) finish(maxSteps int) {
 	w.t.Helper()

@@ -92,13 +92,6 @@ func (p *mockProvider) setReply(model string, reply mockReply) {
 	p.replies[model] = reply
 }
 
-// countRequests returns how many requests for a model have arrived.
-func (p *mockProvider) countRequests(model string) int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.received[model]
-}
-
 // mockResponse is one reply that is being written.
 type mockResponse struct {
 	mockReply

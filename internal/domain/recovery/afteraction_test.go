@@ -30,8 +30,13 @@ func TestAfterAction_WorkingDaysSkipTheWeekend(t *testing.T) {
 
 func TestAfterAction_WhichEntriesRequireAReview(t *testing.T) {
 	for _, tc := range []struct{ kind, body, want string }{
-		{"probe.verdict", `{"state":"ineffective"}`, afteraction.Ineffective}, {"probe.verdict", `{"state":"too_wide"}`, afteraction.TooWide}, {"probe.verdict", `{"state":"effective"}`, ""},
-		{"appeal.decided", `{"outcome":"overturned"}`, afteraction.Appeal}, {"appeal.decided", `{"outcome":"upheld"}`, ""}, {"restoration.breached", `{}`, afteraction.Breach}, {"correction.lifted", `{}`, ""},
+		{"probe.verdict", `{"state":"ineffective"}`, afteraction.Ineffective},
+		{"probe.verdict", `{"state":"too_wide"}`, afteraction.TooWide},
+		{"probe.verdict", `{"state":"effective"}`, ""},
+		{"appeal.decided", `{"outcome":"overturned"}`, afteraction.Appeal},
+		{"appeal.decided", `{"outcome":"upheld"}`, ""},
+		{"restoration.breached", `{}`, afteraction.Breach},
+		{"correction.lifted", `{}`, ""},
 	} {
 		var b afteraction.Book
 		for range 2 {
@@ -75,13 +80,21 @@ func TestAfterAction_EventsThatAreRefused(t *testing.T) {
 	fold(t, &b, 2, &afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-2", Text: "an idea"}})
 	fold(t, &b, 3, &afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Public, Reason: "r", Text: "t", Hazards: safe}})
 	for field, events := range map[string][]afteraction.Event{
-		"origins":     {&afteraction.Answered{Ref: ref}, &afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Origins: []string{"fate"}}}, &afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Origins: []string{"slip", "slip"}}}},
+		"origins": {
+			&afteraction.Answered{Ref: ref},
+			&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Origins: []string{"fate"}}},
+			&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Origins: []string{"slip", "slip"}}},
+		},
 		"let_through": {&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{LetThrough: []string{afteraction.NoCause, afteraction.Unread}}}},
 		"surprised":   {&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Surprised: "\x1b[2J"}}},
-		"text":        {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-3"}}, &afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Limited, Reason: "r"}}},
-		"evidence":    {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Status: afteraction.ActionDone}}},
-		"owner":       {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-2", Status: afteraction.ActionDone, Evidence: "plan:1"}}},
-		"reason": {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Status: afteraction.ActionDropped}}, &afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Due: friday.Add(time.Hour)}},
+		"text": {
+			&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-3"}},
+			&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Limited, Reason: "r"}},
+		},
+		"evidence": {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Status: afteraction.ActionDone}}},
+		"owner":    {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-2", Status: afteraction.ActionDone, Evidence: "plan:1"}}},
+		"reason": {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Status: afteraction.ActionDropped}},
+			&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Due: friday.Add(time.Hour)}},
 			&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Withheld}}},
 		"until":                  {&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Deferred, Reason: "r"}}},
 		"hazards.teaches_attack": {&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Limited, Reason: "r", Text: "t"}}},
