@@ -12,6 +12,11 @@ const NeedsReturnedNames = "returned.names"
 // MaxClauseNames is the largest number of names in one clause.
 const MaxClauseNames = 10_000
 
+// BlocksUsers reports whether the correction blocks named users, or the callers on a list.
+func (c *Correction) BlocksUsers() bool {
+	return c.Action() == ActionBlock && c.Scope.Has(DimUsers|DimLists)
+}
+
 // CanReturnByName reports whether the correction reaches a request only if that has one of the users of its scope, or
 // an entry of its lists. A caller who sends another name is then not restricted anyway, so a stage needs no verified
 // identity. The caller of this method has to check that the lists contain users.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
@@ -91,9 +90,7 @@ func (d *incidentData) describeCurrentStep() nextStep {
 // readPromptStep returns the step that blocks the reported prompt, while users are blocked and no filter matches it.
 // The page also works without it, so errors only leave it out.
 func (d *incidentData) readPromptStep(v *visit) incidentSteps {
-	blocksUsers := func(c api.Correction) bool {
-		return c.Action() == correction.ActionBlock && c.Scope.Has(correction.DimUsers|correction.DimLists)
-	}
+	blocksUsers := func(c api.Correction) bool { return c.BlocksUsers() }
 	filtersPrompt := func(c api.Correction) bool { return c.Params.Filter.UsesFingerprint() }
 	if slices.ContainsFunc(d.loaded, filtersPrompt) {
 		return nil

@@ -116,7 +116,7 @@ func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *a
 	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == api.WarningCommonText }) {
 		c.Printf("hint: To block variants anyway: %s\n", withCommon)
 	}
-	blocksUsers := v.Action() == correction.ActionBlock && v.Scope.Has(correction.DimUsers|correction.DimLists)
+	blocksUsers := v.BlocksUsers()
 	if !blocksUsers || v.Mode == correction.Shadow || v.Incident == "" || !canFilterPrompt(ctx, cl, v.Incident) {
 		return
 	}

@@ -107,7 +107,7 @@ func missesCallers(s *state.State, r *state.Record) string {
 // heldOf returns what has become of a correction of an incident.
 func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string, now time.Time) incident.Held {
 	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
-	h.BlocksUsers = r.Action() == correction.ActionBlock && r.Scope.Has(correction.DimUsers|correction.DimLists)
+	h.BlocksUsers = r.BlocksUsers()
 	h.Filters = r.Params.Filter != nil
 	h.OnPrompts = h.Filters && r.Params.Filter.Direction != "output"
 	if !r.Status(now).Ended() {
