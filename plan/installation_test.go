@@ -132,14 +132,14 @@ func TestMayServeAs(t *testing.T) {
 	p := load(t, "company")
 	commander := authority.SetOf(authority.Commander)
 	if !p.MayServeAs(commander, authority.Responder) || p.MayServeAs(authority.SetOf(authority.Responder), authority.Commander) {
-		t.Error("a commander must be able to stand in for a responder, and not the reverse")
+		t.Error("a commander must be able to act as a responder, and not the reverse")
 	}
 	if p.MayServeAs(authority.SetOf(authority.Administrator), authority.Commander) {
-		t.Error("an administrator stands in for a commander, but may not decide")
+		t.Error("an administrator acts as a commander, but may not decide")
 	}
 	p.Authority[0].Roles = []authority.Role{authority.Responder}
 	if p.MayServeAs(commander, authority.Responder) {
-		t.Error("a commander stands in for a responder, but may not restrict")
+		t.Error("a commander acts as a responder, but may not restrict")
 	}
 }
 

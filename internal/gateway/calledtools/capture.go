@@ -25,7 +25,8 @@ const (
 // Budget counts the memory of a gateway's captures. The zero value is ready, and safe for concurrent use.
 type Budget struct{ used atomic.Int64 }
 
-func (b *Budget) take(size int) bool {
+// reserveBytes counts more memory as used, and reports whether it fits.
+func (b *Budget) reserveBytes(size int) bool {
 	if b.used.Add(int64(size)) > maxTotal {
 		b.used.Add(-int64(size))
 		return false
@@ -79,7 +80,7 @@ func (c *Capture) reserve(size int) bool {
 		return true
 	}
 	more := max(size-c.reserved, reserveStep)
-	if size > maxResponse || !c.budget.take(more) {
+	if size > maxResponse || !c.budget.reserveBytes(more) {
 		return false
 	}
 	c.reserved += more

@@ -39,7 +39,7 @@ func (f *Facts) findCallers(in *Incident) NextStep {
 }
 
 // keepsFilter reports whether the next steps leave a correction active, because lifting it would remove a protection.
-// That is any filter of a resolved incident, and before that a filter on prompts that stands in for a fix of the model
+// That is any filter of a resolved incident, and before that a filter on prompts that takes the place of a fix of the model
 // while blocked users return.
 func (f *Facts) keepsFilter(in *Incident, c Held) bool {
 	if in.Kind != Real || !c.Stands || !c.Filters || c.Since.IsZero() || c.Owner != "" || c.Restoration != "" {

@@ -69,9 +69,9 @@ func (t telling) describeActive(audience string) string {
 	return words.Join(" ", append(sentences, t.describeStages())...)
 }
 
-// tell returns the restrictions of a line as an audience hears of them. Those that do the same to different users
+// groupForAudience returns the restrictions of a line as an audience hears of them. Those that do the same to different users
 // become one. active has the active restrictions that the message describes.
-func tell(audience string, of, active []*Restriction, ended bool) (out []telling) {
+func groupForAudience(audience string, of, active []*Restriction, ended bool) (out []telling) {
 	alone := !slices.ContainsFunc(active, func(r *Restriction) bool {
 		return r.withholdsAccess() && r.back() != correction.BackToAll && !slices.Contains(of, r)
 	})
@@ -96,7 +96,7 @@ func tell(audience string, of, active []*Restriction, ended bool) (out []telling
 // describeActiveItem returns the sentences about a line's restrictions, which are active.
 func describeActiveItem(audience string, x item, active []*Restriction) string {
 	var sentences []string
-	for _, t := range tell(audience, x.of, active, false) {
+	for _, t := range groupForAudience(audience, x.of, active, false) {
 		sentences = append(sentences, t.describeActive(audience))
 	}
 	if slices.ContainsFunc(x.of, func(r *Restriction) bool { return fewer(r) != "" }) {
@@ -108,7 +108,7 @@ func describeActiveItem(audience string, x item, active []*Restriction) string {
 // describeEndedItem returns the sentences about a line's restrictions, which no longer apply to the readers.
 func describeEndedItem(audience string, x item, active []*Restriction) string {
 	var sentences []string
-	for _, t := range tell(audience, x.of, active, true) {
+	for _, t := range groupForAudience(audience, x.of, active, true) {
 		end := t.describeEnd()
 		if slices.ContainsFunc(active, t.resembles) {
 			end = "This restriction no longer applies, but another restriction of this kind does."
