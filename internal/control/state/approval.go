@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -38,7 +39,7 @@ type PendingAct struct {
 	Revision    uint64 // revision that the command made; 0: none
 	Corrections []string
 
-	endedBefore string // the ID of the previous request that has ended in the same state
+	position int // how many requests were made before it
 }
 
 // Concerns reports whether a request is about something with this id.
@@ -73,8 +74,8 @@ func (s *State) FindApprovalAskedIn(seq uint64) *PendingAct {
 	return s.ApprovalAt(position)
 }
 
-// ApprovalsBackward yields the approval requests in a state, or all of them if it is empty. The request that has
-// entered the state last comes first. Stop as early as you can.
+// ApprovalsBackward yields the approval requests in a state, or all of them if it is empty. The request that was
+// made last comes first. Stop as early as you can.
 func (s *State) ApprovalsBackward(state string) iter.Seq[*PendingAct] {
 	return func(yield func(*PendingAct) bool) {
 		switch state {
@@ -86,7 +87,22 @@ func (s *State) ApprovalsBackward(state string) iter.Seq[*PendingAct] {
 			for i := len(ids) - 1; i >= 0 && yield(s.Approval(ids[i])); i-- {
 			}
 		default:
-			for p := s.Approval(s.Authority.lastEnded[state]); p != nil && yield(p); p = s.Approval(p.endedBefore) {
+			s.yieldEndedApprovals(state, yield)
+		}
+	}
+}
+
+// approvalsPerGroup is how many consecutive requests share a key in the index of ended requests.
+const approvalsPerGroup = 256
+
+func makeEndedKey(state string, group int) string { return state + " " + strconv.Itoa(group) }
+
+func (s *State) yieldEndedApprovals(state string, yield func(*PendingAct) bool) {
+	for group := s.CountApprovals() / approvalsPerGroup; group >= 0; group-- {
+		positions := paged.Value(&s.Authority.ended, makeEndedKey(state, group))
+		for _, position := range slices.Backward(slices.Sorted(slices.Values(positions))) {
+			if !yield(s.ApprovalAt(position)) {
+				return
 			}
 		}
 	}
@@ -97,7 +113,7 @@ func foldAsked(s *State, e ledger.Entry, b entry.AskedBody, _ *order.Order) (fun
 		return nil, fmt.Errorf("approval request %q already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
-		p := &PendingAct{AskedBody: b, By: e.Actor, At: e.At.UTC(), Entry: e.Seq, State: ActOpen}
+		p := &PendingAct{AskedBody: b, By: e.Actor, At: e.At.UTC(), Entry: e.Seq, State: ActOpen, position: s.CountApprovals()}
 		paged.Set(&s.Authority.acts, b.ID, p)
 		paged.Append(&s.Authority.asked, listedApproval{b.ID, e.Seq})
 		s.indexApproval(p)
@@ -107,14 +123,9 @@ func foldAsked(s *State, e ledger.Entry, b entry.AskedBody, _ *order.Order) (fun
 // indexApproval runs after each change of an approval request. A request that has ended accepts no further entries.
 func (s *State) indexApproval(p *PendingAct) {
 	s.Open.act(p)
-	if p.State == ActOpen {
-		return
+	if p.State != ActOpen {
+		paged.AppendTo(&s.Authority.ended, makeEndedKey(p.State, p.position/approvalsPerGroup), p.position)
 	}
-	if s.Authority.lastEnded == nil {
-		s.Authority.lastEnded = map[string]string{}
-	}
-	p.endedBefore = s.Authority.lastEnded[p.State]
-	s.Authority.lastEnded[p.State] = p.ID
 }
 
 func foldAnswered(s *State, e ledger.Entry, b entry.AnsweredBody, _ *order.Order) (func(), error) {

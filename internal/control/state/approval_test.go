@@ -2,6 +2,9 @@ package state
 
 import (
 	"errors"
+	"math/rand/v2"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -207,6 +210,36 @@ func TestRecord_SeenByOthersOnlyThroughTheirConfirmation(t *testing.T) {
 		r := Record{CreatedBy: "ann", History: []api.Change{change}}
 		if got := r.SeenByOthers(); got != want {
 			t.Errorf("%+v: got %t", change, got)
+		}
+	}
+}
+
+// The API shows only the first 500, so the order decides which requests it lists.
+func TestApprovalsBackward_IgnoresTheOrderOfEnding(t *testing.T) {
+	t.Parallel()
+	const requests = 2*approvalsPerGroup + 20
+	random := rand.New(rand.NewPCG(1, 2))
+	s := New()
+	for n := range requests {
+		foldEntryBy(t, s, "ann", entry.TypeAsked, newLiftRequest("a-"+strconv.Itoa(n+1)))
+	}
+	for _, position := range random.Perm(requests) {
+		id := s.ApprovalAt(position).ID
+		switch random.IntN(4) {
+		case 0:
+			foldEntryBy(t, s, "ann", entry.TypeRetracted, entry.AnsweredBody{ID: id})
+		case 1:
+			foldEntryBy(t, s, "system", entry.TypeLapsed, entry.EndedBody{ID: id})
+		case 2:
+			foldEntryBy(t, s, "system", entry.TypeLapsed, entry.EndedBody{ID: id, Overdue: true})
+		}
+	}
+	for _, state := range []string{ActOpen, ActWithdrawn, "lapsed"} {
+		want := slices.Collect(s.ApprovalsBackward(""))
+		want = slices.DeleteFunc(want, func(p *PendingAct) bool { return p.State != state })
+		got := slices.Collect(s.ApprovalsBackward(state))
+		if len(want) == 0 || !slices.Equal(got, want) {
+			t.Errorf("the %d %s requests differ from the %d in the list of all requests", len(got), state, len(want))
 		}
 	}
 }

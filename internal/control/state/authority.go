@@ -20,7 +20,7 @@ import (
 type authorityState struct {
 	acts                      paged.Map[string, PendingAct]
 	asked                     paged.List[listedApproval] // in the order of their entries
-	lastEnded                 map[string]string          // by state: the ID of the request that has last ended in it
+	ended                     paged.Map[string, []int]   // the positions of ended requests, by makeEndedKey
 	ActNumbers, reviewNumbers incident.Numbering
 	Reviews                   map[string]*api.Review
 	Reviewed                  []string // ids, in the order of opening

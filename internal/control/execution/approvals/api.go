@@ -1,7 +1,6 @@
 package approvals
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -78,18 +77,13 @@ func (c *Service) listApprovals(cl *core.Call) (api.ApprovalList, error) {
 	want := cl.Query().Get("state")
 	out := api.ApprovalList{Approvals: []api.PendingAct{}}
 	c.View(func(s *state.State) {
-		var found []*state.PendingAct
 		for p := range s.ApprovalsBackward(want) {
 			if casework.SeesAct(s, cl.Op, p) {
-				found = append(found, p)
+				out.Approvals = append(out.Approvals, actView(s, p, cl.Op))
 			}
-			if len(found) == maxShown {
+			if len(out.Approvals) == maxShown {
 				break
 			}
-		}
-		slices.SortFunc(found, func(a, b *state.PendingAct) int { return cmp.Compare(b.Entry, a.Entry) })
-		for _, p := range found {
-			out.Approvals = append(out.Approvals, actView(s, p, cl.Op))
 		}
 	})
 	return out, nil
