@@ -13,7 +13,9 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/state"
+	"andon/internal/domain/recovery/afteraction"
 	"andon/plan"
 )
 
@@ -366,5 +368,50 @@ func TestAnIncidentIsJudgedByThePlanOfItsTime(t *testing.T) {
 	}
 	if said := jsonText(first.Summary); !strings.Contains(said, "was SEV-3") || !strings.Contains(said, "from SEV-3 to SEV-2") {
 		t.Error(said)
+	}
+}
+
+// No reminder is recorded here, as if the control plane had been off since the postmortem was reopened.
+func TestPostmortem_StaysOverdueLongAfterItWasReopened(t *testing.T) {
+	t.Parallel()
+	const stop = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"`
+	for name, reopen := range map[string]func(w *world){
+		"a hard stop": func(w *world) { w.create(stop + `,"incident":"i-1"}`) },
+		"a merged incident with a hard stop": func(w *world) {
+			w.open(`{"title":"more","severity":"SEV-3"}`)
+			w.create(stop + `,"incident":"i-2"}`)
+			w.step("i-2/merge", `{"into":"i-1","reason":"r"}`)
+		},
+		"a higher severity": func(w *world) { w.step("i-1/severity", `{"severity":"SEV-2"}`) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := clocked(t)
+			isOverdueNextYear := func() bool {
+				return core.Read(w.c.Core, func(s *state.State) bool {
+					all := afteractions.AllOverdue(s, w.clock.Now().AddDate(1, 0, 0))
+					return slices.ContainsFunc(all, func(x afteractions.Overdue) bool { return x.Item == afteraction.ItemReview+" i-1" })
+				})
+			}
+			w.open(`{"title":"leak","severity":"SEV-3"}`)
+			w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"incident":"i-1","reason":"r"}`)
+			w.step("i-1/status", `{"to":"contained"}`)
+			w.ok(200, "POST", "/after-actions/i-1/complete", `{"waive":"nothing to learn"}`, nil)
+			if isOverdueNextYear() {
+				t.Error("the waived postmortem is overdue")
+			}
+			reopen(w)
+			w.step("i-1/status", `{"to":"resolved"}`)
+			owners := map[string]string{}
+			w.c.View(func(s *state.State) {
+				for _, r := range s.Unended {
+					owners[r.ID] = "ann"
+				}
+			})
+			w.step("i-1/close", `{"reason":"resolved","owners":`+jsonText(owners)+`}`)
+			if !isOverdueNextYear() {
+				t.Error("the reopened postmortem is not overdue")
+			}
+		})
 	}
 }

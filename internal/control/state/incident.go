@@ -21,6 +21,8 @@ type incidentState struct {
 	Used   bool // an entry has changed the book
 	triage triage.State
 	told   int // how many corrections the book has been told about
+
+	reasonsSeen int // how many reasons for postmortems reopenPostmortems has looked at
 }
 
 // Book returns the incidents, for reading.
@@ -87,6 +89,7 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 		s.Book().Concern(id, metaOf(e)) // no effect if it is there already or the incident does not exist
 		s.Triage().Concerned(s.Book(), metaOf(e), id)
 	}
+	s.reopenPostmortems(timelines)
 }
 
 // mentioned adds an entry to the timeline of an incident that it mentions, or of the incident of a correction or

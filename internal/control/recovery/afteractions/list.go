@@ -62,7 +62,7 @@ func listReviews(s *state.State, waiting bool, now time.Time) (all []listed) {
 	begun := s.AfterActions.All()
 	if waiting {
 		newest = now.Add(-aloneAfter)
-		begun = listUnfinishedOrReopened(s, newest)
+		begun = s.AfterActions.Unfinished()
 	}
 	for _, x := range candidates(s, begun, newest, now) {
 		if waiting && x.contained().IsZero() && !s.AfterActions.Has(x.id) {

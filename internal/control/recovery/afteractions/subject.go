@@ -73,27 +73,14 @@ func seen(s *state.State, op *state.Operator, id string) (subject, error) {
 }
 
 // reasons returns the events that require the review, oldest first.
-func (x subject) reasons(s *state.State) (all []api.AfterActionReason) {
-	in := x.incident
+func (x subject) reasons(s *state.State) []api.AfterActionReason {
 	switch {
-	case x.partOf(s) != "", in != nil && (in.Kind == incident.Exercise || in.Closing == incident.CloseTest):
+	case x.incident != nil:
+		return s.ListPostmortemReasons(x.incident)
+	case x.partOf(s) != "":
 		return nil
-	case in == nil:
-		return s.AfterActions.Reasons(x.id)
 	}
-	restricted := false
-	for _, part := range s.Book().Family(in.ID) {
-		all = append(all, s.AfterActions.Reasons(part.ID)...)
-		for _, l := range part.Corrections {
-			restricted, all = true, append(all, s.AfterActions.Reasons(l.ID)...)
-		}
-	}
-	nothing := !restricted && slices.Contains([]string{incident.CloseFalsePositive, incident.CloseBenign, incident.CloseDuplicate}, in.Closing)
-	if in.Severity.Worse(incident.Sev3) && !nothing {
-		all = append(all, api.AfterActionReason{Kind: afteraction.Severity, Subject: in.ID, At: in.OpenedAt, Entry: in.Entries[0]})
-	}
-	slices.SortStableFunc(all, func(a, b api.AfterActionReason) int { return cmp.Compare(a.Entry, b.Entry) })
-	return all
+	return s.AfterActions.Reasons(x.id)
 }
 
 // began returns when the subject was opened, applied or used.
@@ -225,17 +212,6 @@ func candidates(s *state.State, begun iter.Seq[*afteraction.Review], newest, now
 		}
 	}
 	return all
-}
-
-// listUnfinishedOrReopened yields the unfinished reviews, and the begun ones that have got a reason since a time.
-func listUnfinishedOrReopened(s *state.State, since time.Time) iter.Seq[*afteraction.Review] {
-	reviews := slices.Collect(s.AfterActions.Unfinished())
-	for _, reason := range s.AfterActions.ReasonsSince(since) {
-		if x, ok := subjectOf(s, reason.Subject); ok && s.AfterActions.Has(x.id) {
-			reviews = append(reviews, s.AfterActions.Get(x.id))
-		}
-	}
-	return slices.Values(reviews)
 }
 
 // Overdue is a review, an action or a deferred decision on disclosure that is past its date.

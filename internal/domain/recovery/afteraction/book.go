@@ -37,14 +37,14 @@ type Review struct {
 	Completion *Completion // the last one; nil: it was never completed
 
 	position int  // how many reviews were begun before it
-	reminded bool // operators were reminded of it since its last completion
+	reopened bool // it may have become due again since its last completion
 }
 
 // isFinished reports whether nothing is left to do. A later reason can still reopen the review.
 func (r *Review) isFinished() bool {
 	hasOpenAction := slicesx.FindPointer(r.Actions, IsOpen) != nil
 	isDeferred := r.Disclosure != nil && !r.Disclosure.Until.IsZero()
-	return r.Completion != nil && !r.reminded && !hasOpenAction && !isDeferred
+	return r.Completion != nil && !r.reopened && !hasOpenAction && !isDeferred
 }
 
 // Completion is the entry that completed a review.
@@ -98,9 +98,16 @@ func (b *Book) Has(id string) bool { return paged.Get(&b.reviews, id) != nil }
 // All loads the reviews of which Has is true, oldest first. Its cost grows with history, so prefer Unfinished.
 func (b *Book) All() iter.Seq[*Review] { return paged.Values(&b.reviews, &b.list) }
 
-// Unfinished yields the reviews that were begun and are not completed, or have an open action or a deferred
-// disclosure, oldest first. A review that a later reason has reopened is among them from its first reminder on.
+// Unfinished yields the reviews that were begun and are not completed, were reopened, or have an open action or a
+// deferred disclosure, oldest first. No other begun review can be due.
 func (b *Book) Unfinished() iter.Seq[*Review] { return slices.Values(b.unfinished) }
+
+// Reopen lists a completed review as unfinished until its next completion. Standing decides whether it is due.
+func (b *Book) Reopen(id string) {
+	if b.Get(id).Completion != nil {
+		b.update(id, func(r *Review) { r.reopened = true })
+	}
+}
 
 // update changes a review, which it begins if necessary.
 func (b *Book) update(id string, change func(*Review)) {
@@ -131,7 +138,7 @@ const (
 // completed; see Lapsed.
 func (b *Book) Reminded(item string) {
 	if id, ok := strings.CutPrefix(item, ItemReview+" "); ok {
-		b.update(id, func(r *Review) { r.reminded = true })
+		b.update(id, func(r *Review) { r.reopened = true })
 	}
 }
 
@@ -143,6 +150,7 @@ func (b *Book) Require(kind, subject string, e ledger.Entry) {
 	r := api.AfterActionReason{Kind: kind, Subject: subject, At: e.At.UTC(), Entry: e.Seq}
 	paged.Append(&b.reasons, r)
 	paged.AppendTo(&b.bySubject, subject, r)
+	b.Reopen(subject)
 }
 
 // RequireFor notes a hard stop or a use of break-glass. d is the decision that it is about, or nil.
@@ -240,6 +248,12 @@ func (b *Book) Reasons(subject string) []api.AfterActionReason {
 func (b *Book) ReasonsSince(t time.Time) []api.AfterActionReason {
 	return listFrom(&b.reasons, func(r api.AfterActionReason) bool { return !r.At.Before(t) })
 }
+
+// CountReasons returns how many events have ever required a review.
+func (b *Book) CountReasons() int { return paged.Len(&b.reasons) }
+
+// ReasonAt returns the event at a position from 0 to CountReasons()-1.
+func (b *Book) ReasonAt(position int) api.AfterActionReason { return paged.At(&b.reasons, position) }
 
 // Entries returns the entries about a correction since it first required a review.
 func (b *Book) Entries(correction string) []uint64 { return paged.Value(&b.entries, correction) }

@@ -93,12 +93,7 @@ func DueAfter(t time.Time) time.Time {
 // contained; zero if it is not yet. A reason that comes after the completion opens the review again.
 func (b *Book) Standing(id string, reasons []api.AfterActionReason, contained, now time.Time) (state string, due time.Time) {
 	done := b.Get(id).Completion
-	var first time.Time
-	for _, r := range reasons {
-		if (done == nil || r.Entry > done.Entry || r.Kind == Severity && done.Waive != "") && (first.IsZero() || r.At.Before(first)) {
-			first = r.At
-		}
-	}
+	first := findFirstUncovered(done, reasons)
 	switch {
 	case done != nil && first.IsZero() && done.Waive != "":
 		return Waived, due
@@ -115,6 +110,22 @@ func (b *Book) Standing(id string, reasons []api.AfterActionReason, contained, n
 		return Draft, time.Time{}
 	}
 	return Draft, due
+}
+
+// IsRequired reports whether a review has a reason that its last completion, if any, does not cover.
+func (b *Book) IsRequired(id string, reasons []api.AfterActionReason) bool {
+	return !findFirstUncovered(b.Get(id).Completion, reasons).IsZero()
+}
+
+// findFirstUncovered returns the time of the first reason that a completion does not cover, or zero. done may be nil.
+func findFirstUncovered(done *Completion, reasons []api.AfterActionReason) (first time.Time) {
+	for _, r := range reasons {
+		isUncovered := done == nil || r.Entry > done.Entry || r.Kind == Severity && done.Waive != ""
+		if isUncovered && (first.IsZero() || r.At.Before(first)) {
+			first = r.At
+		}
+	}
+	return first
 }
 
 // Waivable reports whether a review with these reasons can be waived.

@@ -269,7 +269,7 @@ func (x *Completed) Says() string {
 func (x *Completed) fold(b *Book, e ledger.Entry) (func(), error) {
 	complete := func(r *Review) {
 		r.Completion = &Completion{*x, e.Actor, e.At.UTC(), e.Seq}
-		r.reminded = false
+		r.reopened = false
 	}
 	return func() { b.update(x.Review, complete) }, wrong("waive", field.Line(x.Waive, MaxLine))
 }
