@@ -149,7 +149,7 @@ func (b *Book) release(n *Notice, m incident.Meta) {
 	n.ReleasedAt, n.Order = m.At, m.Seq
 	delete(b.Waiting, n.ID)
 	b.Unsettled[n.ID] = n
-	paged.Append(&b.releases, release{n.describe(), m.At})
+	b.indexRelease(n)
 	if n.isForStatusPages() {
 		paged.Append(&b.published, n.ID)
 	}

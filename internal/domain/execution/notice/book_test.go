@@ -117,3 +117,17 @@ func TestAnAnswerToATestVerifiesUntilTheAddressChanges(t *testing.T) {
 		t.Error("still verified")
 	}
 }
+
+func TestListCurrent_AfterTheClockWentBack(t *testing.T) {
+	l := ledger{T: t, size: 1000} // The size is also the time.
+	recent := l.write("system", notice.Written{Kind: notice.First, Audience: notice.Staff})
+	l.add("system", &notice.Settled{Totals: map[string]notice.Totals{recent.ID: {}}})
+	l.size = 10
+	l.write("system", notice.Written{Kind: notice.First, Audience: notice.Staff})
+	for listed := range l.ListCurrent(time.Unix(500, 0)) {
+		if listed.ID == recent.ID {
+			return
+		}
+	}
+	t.Error("the recent notice is missing")
+}

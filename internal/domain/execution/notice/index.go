@@ -27,7 +27,7 @@ type Personal struct {
 
 type release struct {
 	Listed
-	at time.Time
+	at time.Time // the latest time of all releases so far, so that the list stays sorted if the clock goes back
 }
 
 func (n *Notice) describe() Listed { return Listed{n.ID, cmp.Or(n.Incident, n.Thread)} }
@@ -66,6 +66,14 @@ func (b *Book) insert(n *Notice) {
 		commitments = append(commitments, a.Commitment)
 	}
 	paged.Append(&b.personal, Personal{n.ID, n.WrittenAt, commitments})
+}
+
+func (b *Book) indexRelease(n *Notice) {
+	at := n.ReleasedAt
+	if count := paged.Len(&b.releases); count > 0 {
+		at = timex.Later(at, paged.At(&b.releases, count-1).at)
+	}
+	paged.Append(&b.releases, release{n.describe(), at})
 }
 
 // Of returns the notices of a thread in the order of writing.
@@ -110,7 +118,8 @@ func (b *Book) ListWaiting() iter.Seq[Listed] {
 	return sortNewestFirst(found)
 }
 
-// ListCurrent yields the notices that are being delivered, promise an update or were released since a time, newest first.
+// ListCurrent yields at least the notices that are being delivered, promise an update or were released since a time,
+// newest first.
 func (b *Book) ListCurrent(since time.Time) iter.Seq[Listed] {
 	found := map[Listed]bool{}
 	for _, n := range b.Unsettled {
