@@ -76,6 +76,36 @@ func TestEviction_AgreesWithSorting(t *testing.T) {
 	}
 }
 
+// busyLock changes the graph whenever it is released, as another goroutine might.
+type busyLock struct{ change func() }
+
+func (busyLock) Lock() {}
+
+func (l busyLock) Unlock() { l.change() }
+
+func TestListNewestFirst_SortsWhileSessionsChange(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	g := newGraph(1000)
+	for i := range 200 {
+		link := order.SessionLink{Org: strconv.Itoa(i % 3), ID: strconv.Itoa(i / 3)}
+		g.add(&link, start.Add(time.Duration(random.IntN(20))*time.Second))
+	}
+	want := slices.SortedFunc(maps.Values(g.nodes), newer)
+	var visited *node
+	lock := busyLock{func() {
+		if visited != nil {
+			g.touch(visited.Org, visited.ID, false, start.Add(time.Hour))
+		}
+	}}
+	got := listNewestFirst(lock, g.nodes, func(n *node) bool {
+		visited = n
+		return true
+	})
+	if !slices.Equal(got, want) {
+		t.Error("the sessions are not sorted by the times that they had when they were visited")
+	}
+}
+
 // timedLock measures how long it is held.
 type timedLock struct {
 	since   time.Time
@@ -86,7 +116,8 @@ func (l *timedLock) Lock() { l.since = time.Now() }
 
 func (l *timedLock) Unlock() { l.longest = max(l.longest, time.Since(l.since)) }
 
-// BenchmarkLongestHold adds 50,000 sessions to a full graph, lists it for storage, and lets all sessions expire.
+// BenchmarkLongestHold adds 50,000 sessions to a full graph, lists it for storage and for an operator, and lets all
+// sessions expire.
 func BenchmarkLongestHold(b *testing.B) {
 	for _, children := range []int{4, MaxKept} {
 		b.Run(fmt.Sprint("children=", children), func(b *testing.B) {
@@ -101,6 +132,7 @@ func BenchmarkLongestHold(b *testing.B) {
 					lock.Unlock()
 				}
 				g.lines(&lock)
+				listNewestFirst(&lock, g.nodes, (*node).isRoot)
 				g.expire(&lock, start.Add(KeptFor))
 			}
 			b.ReportMetric(lock.longest.Seconds()*1000, "longest-ms")

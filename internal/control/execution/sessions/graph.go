@@ -135,9 +135,9 @@ func ancestors(n *node) []*node {
 	return all[1:]
 }
 
-func newer(a, b *node) int {
-	return cmp.Or(b.last.Compare(a.last), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Org, b.Org))
-}
+func newer(a, b *node) int { return cmp.Or(b.last.Compare(a.last), compareNames(a, b)) }
+
+func compareNames(a, b *node) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Org, b.Org)) }
 
 // named returns the sessions that a scope names, in the orgs that it reaches.
 func (g *graph) named(s *correction.Scope) (out []*node) {

@@ -1,11 +1,13 @@
 package sessions
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"andon/api"
@@ -86,26 +88,43 @@ func (c *Service) listAgentSessions(cl *core.Call) (api.AgentList, error) {
 }
 
 // selectNodes returns the top-level sessions, or else the dangerous ones, newest first. org and key may be empty.
-func (c *Service) selectNodes(op *state.Operator, org, key string, onlyDangerous bool) (nodes []*node) {
+func (c *Service) selectNodes(op *state.Operator, org, key string, onlyDangerous bool) []*node {
 	since := c.Cfg.Now().Add(-dangerFor)
-	c.mu.Lock()
 	candidates := c.graph.nodes
 	isWanted := (*node).isRoot
 	if onlyDangerous {
 		candidates = c.graph.matched
 		isWanted = func(n *node) bool { return n.match.last.After(since) }
 	}
-	for _, n := range candidates {
-		if (org == "" || n.Org == org) && (key == "" || n.key == key) && isWanted(n) {
-			nodes = append(nodes, n)
-		}
-	}
-	slices.SortFunc(nodes, newer)
-	c.mu.Unlock()
+	nodes := listNewestFirst(&c.mu, candidates, func(n *node) bool {
+		return (org == "" || n.Org == org) && (key == "" || n.key == key) && isWanted(n)
+	})
 	if onlyDangerous {
 		return c.dropStopped(op, nodes[:min(len(nodes), maxShown)])
 	}
 	return nodes
+}
+
+// listNewestFirst returns the wanted nodes of a map that lock guards. A stop of a session waits for that lock, so it is
+// held for one node at a time, and never while sorting.
+func listNewestFirst(lock sync.Locker, nodes map[correction.Session]*node, isWanted func(*node) bool) []*node {
+	type datedNode struct {
+		node *node
+		last time.Time // a copy, because the node can change. Its Session cannot.
+	}
+	lock.Lock()
+	count := len(nodes)
+	lock.Unlock()
+	found := make([]datedNode, 0, count)
+	visitEach(lock, nodes, func(n *node) {
+		if isWanted(n) {
+			found = append(found, datedNode{n, n.last})
+		}
+	})
+	slices.SortFunc(found, func(a, b datedNode) int {
+		return cmp.Or(b.last.Compare(a.last), compareNames(a.node, b.node))
+	})
+	return slicesx.Map(found, func(x datedNode) *node { return x.node })
 }
 
 // dropStopped removes the sessions that are stopped.
