@@ -65,7 +65,6 @@ func New(cfg core.Config) (*Control, error) {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.retention.DropDocuments()
-	c.evidence.SweepEvidence()
 	if err := c.namedlist.OpenStore(); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}

@@ -12,8 +12,8 @@ import (
 	"andon/internal/lib/words/wordstest"
 )
 
-// TestStraysOfEvidenceAreSwept checks that a start removes documents without an entry,
-// which a crash has left, once they are a day old, and never one that an entry names.
+// TestStraysOfEvidenceAreSwept checks that the sweep removes documents without an entry,
+// which a crash has left, once they are a day old, and never one that an entry names or will name.
 func TestStraysOfEvidenceAreSwept(t *testing.T) {
 	t.Parallel()
 	w := takingWorld(t)
@@ -26,13 +26,13 @@ func TestStraysOfEvidenceAreSwept(t *testing.T) {
 	dir := filepath.Join(w.dir, "evidence")
 	at := func(digest string) string { return filepath.Join(dir, digest[:2], digest) }
 	var strays []string
-	for _, text := range []string{"left long ago", "left just now"} { // documents that were written without their entries
+	for _, text := range []string{"left long ago", "left just now", "stored again"} { // documents that were written without their entries
 		digest, err := w.c.evidence.Evidence.Store.Put([]byte(text))
 		must(t, err)
 		strays = append(strays, digest)
 	}
 	old := time.Now().Add(-25 * time.Hour)
-	for _, digest := range []string{strays[0], v.SHA256} {
+	for _, digest := range []string{strays[0], strays[2], v.SHA256} {
 		must(t, os.Chtimes(at(digest), old, old))
 	}
 	foreign := filepath.Join(dir, "notes.txt")
@@ -40,10 +40,13 @@ func TestStraysOfEvidenceAreSwept(t *testing.T) {
 	must(t, os.Chtimes(foreign, old, old))
 	used := w.c.evidence.Evidence.Store.Used()
 	w.restart()
+	_, err := w.c.evidence.Evidence.Store.Put([]byte("stored again"))
+	must(t, err)
+	w.c.evidence.SweepEvidence(t.Context())
 	if _, err := os.Stat(at(strays[0])); !os.IsNotExist(err) {
 		t.Error("the stray is still there:", err)
 	}
-	for _, name := range []string{at(strays[1]), at(v.SHA256), foreign} {
+	for _, name := range []string{at(strays[1]), at(strays[2]), at(v.SHA256), foreign} {
 		if _, err := os.Stat(name); err != nil {
 			t.Error(err)
 		}

@@ -55,16 +55,19 @@ func (s *evidenceState) FindByDigest(digest string) []*Evidence {
 	return slicesx.Filter(all, func(x *Evidence) bool { return x.SHA256 == digest })
 }
 
-// CountFileUses returns how many snapshots name each document or transcript, by its digest.
-func (s *evidenceState) CountFileUses() map[string]int {
-	uses := map[string]int{}
-	for change := range paged.All(&s.files) {
+// CountFileUses counts in uses how many snapshots name each document or transcript, by its digest. So that the caller
+// can release its lock, each call reads only a part. Begin with 0, and pass next until the result is complete.
+func (s *evidenceState) CountFileUses(uses map[string]int, from int) (next int, isComplete bool) {
+	const changesPerCall = 256
+	next = min(from+changesPerCall, paged.Len(&s.files))
+	for i := from; i < next; i++ {
+		change := paged.At(&s.files, i)
 		uses[change.added]++
 		if change.replaced != "" {
 			uses[change.replaced]--
 		}
 	}
-	return uses
+	return next, next == paged.Len(&s.files)
 }
 
 func (s *evidenceState) indexSealed(x *Evidence) {

@@ -21,6 +21,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"sync"
 	"time"
@@ -52,6 +53,7 @@ type Store struct {
 	changing sync.Mutex       // held while a file is added or removed
 	mu       sync.Mutex       // guards the fields below; never held during I/O
 	sizes    map[string]int64 // by name
+	put      map[string]bool  // the digests that Put has stored since Open
 	used     int64
 }
 
@@ -70,7 +72,7 @@ func Open(files store.Store, b Bounds) (*Store, error) {
 	if err = cmp.Or(err, store.EnsureFolder(files)); err != nil {
 		return nil, fmt.Errorf("cannot open the file store: %w", err)
 	}
-	s := &Store{files: files, bounds: b, sizes: map[string]int64{}}
+	s := &Store{files: files, bounds: b, sizes: map[string]int64{}, put: map[string]bool{}}
 	for _, f := range all {
 		if strings.HasSuffix(f.Name, partial) {
 			_ = files.Remove(f.Name) // on a read-only disk it stays
@@ -96,6 +98,7 @@ func (s *Store) removeFile(name string) error {
 	defer s.mu.Unlock()
 	s.used -= s.sizes[name]
 	delete(s.sizes, name)
+	delete(s.put, path.Base(name))
 	return nil
 }
 
@@ -168,10 +171,24 @@ func (s *Store) Put(content []byte) (digest string, err error) {
 		}
 	}
 	s.noteSize(name, int64(len(content)))
+	s.notePut(digest)
 	if err := s.files.Remove(name + tombstone); err != nil {
 		return "", fmt.Errorf("cannot store the file: %w", err)
 	}
 	return digest, nil
+}
+
+func (s *Store) notePut(digest string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.put[digest] = true
+}
+
+// WasPut reports whether Put has stored a file since Open. The file can be older, because Put does not rewrite it.
+func (s *Store) WasPut(digest string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.put[digest]
 }
 
 // Get returns the content with this digest, after it has verified the digest.
@@ -240,20 +257,27 @@ func (s *Store) Delete(digest string, now time.Time) error {
 // Sweep removes files that were stored before a time and that named does not report as
 // referenced. A crash leaves such files if it happens after Put and before the ledger entry
 // that refers to the file. Sweep leaves no tombstones, as nothing refers to these files, and
-// returns how many it removed.
+// returns how many it removed. No Put runs between a call of named and the removal of that file.
 func (s *Store) Sweep(before time.Time, named func(digest string) bool) (removed int, err error) {
-	s.changing.Lock()
-	defer s.changing.Unlock()
 	all, err := s.files.List("")
 	for _, f := range all {
 		_, digest, _ := strings.Cut(f.Name, "/")
-		if own, _ := s.path(digest); own != f.Name || named(digest) || !f.Modified.Before(before) {
+		own, _ := s.path(digest)
+		if own != f.Name || !f.Modified.Before(before) {
 			continue
 		}
-		if err = s.removeFile(f.Name); err != nil {
+		s.changing.Lock()
+		isOrphan := !named(digest)
+		if isOrphan {
+			err = s.removeFile(f.Name)
+		}
+		s.changing.Unlock()
+		if err != nil {
 			break
 		}
-		removed++
+		if isOrphan {
+			removed++
+		}
 	}
 	if err != nil {
 		return removed, fmt.Errorf("cannot delete orphaned files from the store: %w", err)

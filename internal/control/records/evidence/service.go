@@ -28,6 +28,6 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: c.evidenceRoutes(),
 		Clock:  c.evidenceClock,
-		Jobs:   []core.Job{{Name: "evidence", Run: c.keepEvidence}},
+		Jobs:   []core.Job{{Name: "evidence", Run: c.keepEvidence}, {Name: "orphaned evidence files", Run: c.sweepAfterStart}},
 	}
 }
