@@ -42,10 +42,12 @@ func (c *Service) FindHidden(op *state.Operator) Hidden {
 
 // listNamedInHidden returns the sessions that the records of hidden incidents name.
 func listNamedInHidden(s *state.State, op *state.Operator) (sessions []correction.Session) {
+	isAnyHidden := false
 	for _, in := range s.Book().Incidents() {
 		if !s.HiddenFrom(op, in.ID) {
 			continue
 		}
+		isAnyHidden = true
 		for _, id := range in.Subject.Sessions {
 			sessions = append(sessions, correction.Session{ID: id})
 		}
@@ -55,6 +57,9 @@ func listNamedInHidden(s *state.State, op *state.Operator) (sessions []correctio
 				sessions = append(sessions, r.Reached...)
 			}
 		}
+	}
+	if !isAnyHidden {
+		return nil // No snapshot can be hidden either, so none has to be loaded.
 	}
 	for x := range s.Evidence.WithTranscripts() {
 		if !s.HiddenFrom(op, s.IncidentOfEvidence(x)) {
