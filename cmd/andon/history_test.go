@@ -36,13 +36,34 @@ func BenchmarkHistory(b *testing.B) {
 			measureHistory(b, size, "expired", func(c *crashes, blocks int) uint64 { return c.writeHistory(recordTimedBlock(b), blocks) })
 		})
 	}
+	var first historyCost
 	for size := range strings.SplitSeq(*finishedRecords, ",") {
-		b.Run("records-"+size, func(b *testing.B) { measureHistory(b, size, "lifted", (*crashes).writeRecords) })
+		b.Run("records-"+size, func(b *testing.B) {
+			cost := measureHistory(b, size, "lifted", (*crashes).writeRecords)
+			if first == (historyCost{}) {
+				first = cost
+				return
+			}
+			checkGrowth(b, "memory", cost.anonymousMB/first.anonymousMB)
+			checkGrowth(b, "start-cpu", cost.startCPUMillis/first.startCPUMillis)
+		})
+	}
+}
+
+// historyCost has the figures that must not grow with finished records.
+type historyCost struct{ anonymousMB, startCPUMillis float64 }
+
+// checkGrowth reports the ratio of a figure to that of the first size, and says if it misses the target.
+func checkGrowth(b *testing.B, name string, ratio float64) {
+	const target = 1.2
+	b.ReportMetric(ratio, name+"-ratio")
+	if ratio > target {
+		b.Logf("missed the target: %s-ratio is %.2f, want at most %.1f", name, ratio, target)
 	}
 }
 
 // measureHistory runs the program on a ledger that write fills with a number of corrections, which end in lastState.
-func measureHistory(b *testing.B, size, lastState string, write func(c *crashes, corrections int) (entries uint64)) {
+func measureHistory(b *testing.B, size, lastState string, write func(c *crashes, corrections int) (entries uint64)) historyCost {
 	c := &crashes{TB: b, dir: b.TempDir(), blocked: map[string]string{}}
 	corrections, err := strconv.Atoi(size)
 	c.require(err)
@@ -73,13 +94,15 @@ func measureHistory(b *testing.B, size, lastState string, write func(c *crashes,
 		scrapes = append(scrapes, time.Since(began))
 	}
 	b.ReportMetric(percentile(starts, 50), "start-ms")
-	b.ReportMetric(percentile(startCPU, 50), "start-cpu-ms")
+	cost := historyCost{anonymousMB: c.readMemory("RssAnon"), startCPUMillis: percentile(startCPU, 50)}
+	b.ReportMetric(cost.startCPUMillis, "start-cpu-ms")
 	b.ReportMetric(percentile(commands, 50), "block-ms")
 	b.ReportMetric(percentile(scrapes, 50), "metrics-ms")
 	b.ReportMetric(c.readMemory("VmRSS"), "resident-MB")
-	b.ReportMetric(c.readMemory("RssAnon"), "anonymous-MB") // without the program's own file
+	b.ReportMetric(cost.anonymousMB, "anonymous-MB") // without the program's own file
 	b.ReportMetric(0, "ns/op")
 	c.stop()
+	return cost
 }
 
 // writeRecords fills a new ledger with a number of finished records of each kind, and returns its size.
