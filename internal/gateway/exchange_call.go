@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"weak"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -54,7 +55,7 @@ type call struct {
 
 	userAgent string // of the client, which decides how a stream is ended
 
-	bodyMemory weakBuffer // the buffer into which a large request was read; only the call's goroutine uses it
+	releasedBody weak.Pointer[[]byte] // see releaseBody; only the call's goroutine uses it
 
 	state  atomic.Int32
 	why    atomic.Pointer[reason]

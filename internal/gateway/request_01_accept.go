@@ -89,8 +89,8 @@ func (x *exchange) end() {
 	if s := x.signals.sample; s != nil {
 		s.End()
 	}
-	if x.body == nil { // A stream has let go of it.
-		x.body = c.bodyMemory.reclaim()
+	if body := c.releasedBody.Value(); body != nil {
+		x.body = *body
 	}
 	x.free()
 }

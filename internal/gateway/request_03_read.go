@@ -25,9 +25,6 @@ func (x *exchange) receive(c *call, unserved *wire.Problem) (*catalog.Model, *wi
 		return nil, p
 	}
 	x.received = time.Since(c.began)
-	if cap(x.body) > bufferSize {
-		c.bodyMemory = newWeakBuffer(x.body)
-	}
 	if p := x.understand(); p != nil {
 		return nil, p
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"time"
+	"weak"
 
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/filter"
@@ -369,10 +370,18 @@ func (x *exchange) keepOnly(c *call, resp *http.Response) {
 	x.recordRunningRequest()
 	if cap(x.body) > bufferSize {
 		x.signals.notePrompt(c)
-		// env refers to the body. Only what the end of the request reads is kept.
-		x.body, x.env = nil, wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts}
+		x.releaseBody(c)
 	}
 	x.rewrite.body, x.head, resp.Header = nil, nil, nil
+}
+
+// releaseBody lets the garbage collector free the request's body. If the stream ends first, a later request reuses
+// the buffer. It must not be reused earlier, because strings of this request may still point into it.
+func (x *exchange) releaseBody(c *call) {
+	c.releasedBody = weak.Make(new(x.body))
+	x.body = nil
+	// env refers to the body. Only what the end of the request reads is kept.
+	x.env = wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts}
 }
 
 // searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,
