@@ -27,9 +27,15 @@ const maxJudgedCases = 5 * precisionWindow
 // precisionRecord holds the verdicts on the cases of one kind of signal.
 type precisionRecord struct {
 	incident.Rating
-	judged         []*caseState // judged holds the last maxJudgedCases cases, in the order of their verdicts.
+	judged         []judgedCase // judged holds the last maxJudgedCases cases, in the order of their verdicts.
 	judgedAtReview int          // judgedAtReview is the value of Judged at the last review.
 	task           *Task
+}
+
+// judgedCase is a copy of a case's verdict. A pointer to the case would keep it in memory.
+type judgedCase struct {
+	id      string
+	verdict incident.Verdict
 }
 
 // Task asks the owner of a source that raises mostly false alarms to review it.
@@ -100,7 +106,7 @@ func (s *State) updatePrecision(cs *caseState, verdict incident.Verdict) {
 	for _, k := range cs.ratedKinds[:cs.ratedCount] {
 		r := s.precision[k]
 		r.Add(cs.verdict, -1)
-		r.judged = slices.DeleteFunc(r.judged, func(o *caseState) bool { return o == cs })
+		r.judged = slices.DeleteFunc(r.judged, func(other judgedCase) bool { return other.id == cs.id })
 	}
 	cs.verdict = verdict
 	cs.ratedCount = 0
@@ -113,7 +119,7 @@ func (s *State) updatePrecision(cs *caseState, verdict incident.Verdict) {
 		}
 		r := s.precision[k]
 		r.Add(verdict, 1)
-		r.judged = append(r.judged[max(0, len(r.judged)+1-maxJudgedCases):], cs)
+		r.judged = append(r.judged[max(0, len(r.judged)+1-maxJudgedCases):], judgedCase{cs.id, verdict})
 	}
 	for _, k := range cs.ratedKinds {
 		s.updateImprecise(k)
@@ -136,8 +142,8 @@ func (r *precisionRecord) needsTask() bool {
 }
 
 func (r *precisionRecord) rateRecentCases() (last incident.Rating) {
-	for _, cs := range r.judged[max(0, len(r.judged)-precisionWindow):] {
-		last.Add(cs.verdict, 1)
+	for _, judged := range r.judged[max(0, len(r.judged)-precisionWindow):] {
+		last.Add(judged.verdict, 1)
 	}
 	return last
 }
