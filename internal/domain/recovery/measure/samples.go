@@ -37,19 +37,24 @@ func (s *samples) add(x api.MetricSample) {
 
 func (s *samples) distribution() api.Distribution {
 	d := s.d
-	slices.SortStableFunc(s.all, func(a, b api.MetricSample) int { return cmp.Compare(b.Value, a.Value) })
-	d.Worst = s.all[:min(len(s.all), listed)]
-	var values []float64 // ascending
-	for _, x := range slices.Backward(s.all) {
+	d.Worst = listWorst(s.all)
+	values := make([]float64, 0, len(s.all))
+	for _, x := range s.all {
 		over := 0
 		if x.Value > x.Threshold {
 			over = 1
 		}
 		if x.Pending {
-			d.Pending, d.Overdue = d.Pending+1, d.Overdue+over
+			d.Pending++
+			d.Overdue += over
 			continue
 		}
-		values, d.Sum, d.Over = append(values, x.Value), d.Sum+x.Value, d.Over+over
+		values = append(values, x.Value)
+		d.Over += over
+	}
+	slices.Sort(values)
+	for _, value := range values { // in ascending order, which rounds the least
+		d.Sum += value
 	}
 	d.Count = len(values)
 	for _, bound := range s.bounds {
@@ -60,4 +65,15 @@ func (s *samples) distribution() api.Distribution {
 		d.P50, d.P90, d.P99, d.Max = rank(50), rank(90), rank(99), rank(100)
 	}
 	return d
+}
+
+// listWorst returns the samples with the highest values, the highest first. Equal ones keep their order.
+func listWorst(all []api.MetricSample) (worst []api.MetricSample) {
+	for _, x := range all {
+		place := sort.Search(len(worst), func(i int) bool { return worst[i].Value < x.Value })
+		if place < listed {
+			worst = slices.Insert(worst[:min(len(worst), listed-1)], place, x)
+		}
+	}
+	return worst
 }
