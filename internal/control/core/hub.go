@@ -148,6 +148,11 @@ func (m *Message) Encode() (err error) {
 // EntryLine returns the text of an entry for a list of all entries. The caller holds mu.
 func EntryLine(s *state.State, e ledger.Entry) string {
 	about, _ := state.About(e) // of a body that cannot be read, nothing is known
+	return EntryLineAbout(s, e, about)
+}
+
+// EntryLineAbout is EntryLine for a caller that already knows what the entry is about.
+func EntryLineAbout(s *state.State, e ledger.Entry, about state.Subject) string {
 	return s.Book().MarkExercise(s.Tell(e).Line(), about.Signal, about.Case, s.References(e.Seq, about).Incidents)
 }
 

@@ -143,6 +143,8 @@ func (d *Event[Body]) about(e ledger.Entry) (Subject, error) {
 	return d.About(b), nil
 }
 
+var typeToWords = strings.NewReplacer(".", " ", "_", " ")
+
 func (d *Event[Body]) tell(s *State, e ledger.Entry) incident.Told {
 	b, err := d.read(e)
 	if err == nil && d.Tell != nil {
@@ -153,7 +155,7 @@ func (d *Event[Body]) tell(s *State, e ledger.Entry) incident.Told {
 		Reason any `json:"reason"`
 	}
 	_ = json.Unmarshal(e.Body, &said) // missing fields are left out
-	told := incident.Told{Text: strings.NewReplacer(".", " ", "_", " ").Replace(e.Type)}
+	told := incident.Told{Text: typeToWords.Replace(e.Type)}
 	if id, ok := said.ID.(string); ok {
 		told.Text, told.Refs = told.Text+" "+id, []string{id}
 	}
@@ -189,6 +191,9 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 	told := d.tell(s, e)
 	if p := s.carriedOut(e.Seq); p != nil {
 		told.Text += " (requested by " + p.By + " in approval request " + p.ID + ")"
+	}
+	if !strings.Contains(told.Text, "op-") { // Most texts name nobody, and the regular expression is slow.
+		return told
 	}
 	told.Text = operatorID.ReplaceAllStringFunc(told.Text, func(id string) string {
 		if strings.Contains(told.Text, id+" ("+AccountName(s, id)+")") { // it says both

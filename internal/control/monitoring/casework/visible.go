@@ -33,6 +33,15 @@ func seenSignal(s *state.State, op *state.Operator, id string) (*incident.Signal
 // mentions such an incident or one of its records, such as the lift of a correction, is shown without its body.
 func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body bool) {
 	about, err := state.About(e)
+	if err != nil { // Nobody can tell which incidents the entry is about.
+		seesAll := s.ReaderOf(op).All() || !s.Incident.Used
+		return seesAll, seesAll
+	}
+	return VisibleAbout(s, op, e, about)
+}
+
+// VisibleAbout is VisibleTo for a caller that already knows what the entry is about.
+func VisibleAbout(s *state.State, op *state.Operator, e ledger.Entry, about state.Subject) (entry, body bool) {
 	if h := s.Retention.Hold(about.Hold); h != nil && !SeesHold(s, op, h) {
 		return false, false
 	}
@@ -46,8 +55,7 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 	}
 	run := paged.Get(&s.Playbook.Runs, about.Run)
 	switch {
-	case err != nil,
-		slices.ContainsFunc(about.Incidents, hidden),
+	case slices.ContainsFunc(about.Incidents, hidden),
 		about.Signal != "" && !b.SeesSignal(r, b.Signal(about.Signal)),
 		about.Case != "" && !b.SeesCase(r, b.Case(about.Case)),
 		about.Decision != "" && !correct.SeesDecision(s, op, s.Decision.All.Get(about.Decision)),

@@ -103,7 +103,11 @@ func readSince(q core.Query, now time.Time) (time.Time, error) {
 // describeEntry returns an entry as a change. It reports false if the reader may not see the entry, or if the change
 // is limited to other models than the wanted ones. The caller holds mu.
 func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []string) (v api.RecentChange, ok bool) {
-	visible, readable := casework.VisibleTo(s, op, e)
+	about, err := state.About(e)
+	visible, readable := casework.VisibleAbout(s, op, e, about)
+	if err != nil {
+		visible, readable = casework.VisibleTo(s, op, e)
+	}
 	if !visible || e.Seq >= s.Size { // The state cannot yet say who may read an entry that it has not folded.
 		return v, false
 	}
@@ -123,7 +127,6 @@ func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []
 		_ = json.Unmarshal(e.Body, &began)
 		v.At = began.Figures.From
 	}
-	about, _ := state.About(e)
 	ids := slices.Concat(about.Creates, about.Corrections)
 	if len(ids) == 1 || len(about.Creates) == 1 {
 		v.Correction = ids[0]
@@ -136,7 +139,7 @@ func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []
 	if !readable {
 		v.Says = s.DescribeHidden("Need-to-know change to", ids...)
 	} else if v.Says == "" {
-		v.Says = words.Capital(core.EntryLine(s, e))
+		v.Says = words.Capital(core.EntryLineAbout(s, e, about))
 	}
 	return v, wanted == nil || models == nil || slicesx.Overlap(models, wanted)
 }
