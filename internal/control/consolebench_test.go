@@ -70,6 +70,7 @@ func BenchmarkConsoleLarge(b *testing.B) {
 					}
 				}
 			}
+			b.ReportMetric(took[0].Seconds()*1000, "ms-first")
 			slices.Sort(took)
 			b.ReportMetric(took[len(took)/2].Seconds()*1000, "ms-median")
 			b.ReportMetric((cpuTime(b)-cpu).Seconds()*1000/float64(len(took)), "ms-cpu") // that of the gateways, the bus and the client included

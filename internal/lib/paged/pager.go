@@ -24,7 +24,8 @@ type Pager struct {
 	recent recentValues
 	root   any
 	tables []*table
-	step   atomic.Uint64 // the running one; 0 between steps
+	step   atomic.Uint64          // the running one; 0 between steps
+	uses   atomic.Pointer[useLog] // nil until the first Watch
 }
 
 // Image is what has to be stored, in one transaction, to restore a root.

@@ -49,7 +49,13 @@ func (t *table) set(key string, value unsafe.Pointer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.missing, key)
-	t.resident[key] = resident{value, t.pager.step.Load()}
+	t.use(key, value, t.pager.step.Load())
+}
+
+// use keeps a value that a step may change in memory until it is saved.
+func (t *table) use(key string, value unsafe.Pointer, step uint64) {
+	t.resident[key] = resident{value, step}
+	t.pager.noteUse(key, step)
 }
 
 // decodeValue reads a pointer to one of the table's values.
@@ -75,7 +81,7 @@ func (t *table) get(key string) unsafe.Pointer {
 		value = t.readRow(key)
 	}
 	if step := t.pager.step.Load(); value != nil && step != 0 {
-		t.resident[key] = resident{value, step}
+		t.use(key, value, step)
 	}
 	return value
 }

@@ -11,7 +11,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/recovery/afteractions"
-	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
@@ -32,14 +31,16 @@ type incidentRow struct {
 	harms     []incident.Fact
 	causes    []string
 	isOpen    bool
-	measured  *measure.Incident
+	measured  *measure.Incident // nil in olderOpen
+
+	isFalseAlarm bool // Only opened is set besides.
 }
 
-func (x incidentRow) isSevere() bool { return x.severity.Worse(incident.Sev3) }
+func (x *incidentRow) isSevere() bool { return x.severity.Worse(incident.Sev3) }
 
 // period has the real incidents that were opened in a period, oldest first.
 type period struct {
-	incidents   []incidentRow
+	incidents   []*incidentRow
 	falseAlarms int
 }
 
@@ -53,41 +54,56 @@ func (r *report) readIncidents() {
 		first = sort.Search(end, func(i int) bool { return !book.IncidentAt(i).OpenedAt.Before(earliest) })
 		for _, in := range book.Unclosed() {
 			if in.OpenedAt.Before(r.Since) && in.Status != incident.StatusResolved && r.isReal(from, in) {
-				r.olderOpen = append(r.olderOpen, r.readIncident(from, in))
+				r.olderOpen = append(r.olderOpen, readIncident(from, in))
 			}
 		}
 	})
-	for i := first; i < end; i++ {
-		r.read(func(from *state.State) {
-			in := from.Book().IncidentAt(i)
-			its := &r.current
-			if in.OpenedAt.Before(r.Since) {
-				its = &r.previous
-			}
-			switch {
-			case !r.isReal(from, in):
-			case in.Closing == incident.CloseFalsePositive, in.Closing == incident.CloseBenign:
-				its.falseAlarms++
-			default:
-				its.incidents = append(its.incidents, r.readIncident(from, in))
-			}
-		})
+	for position := first; position < end; position++ {
+		var row *incidentRow
+		r.read(func(from *state.State) { row = r.recallIncident(from, position) })
+		if row == nil {
+			continue
+		}
+		its := &r.current
+		if row.opened.Before(r.Since) {
+			its = &r.previous
+		}
+		if row.isFalseAlarm {
+			its.falseAlarms++
+		} else {
+			its.incidents = append(its.incidents, row)
+		}
 	}
+}
+
+// recallIncident returns the row of the incident at a position, or nil unless it is real. Reports share the row.
+func (r *report) recallIncident(from *state.State, position int) *incidentRow {
+	return state.RecallIncident(&r.incidentMemo, from, r.reader, position, func(in *incident.Incident) *incidentRow {
+		if !r.isReal(from, in) {
+			return nil
+		}
+		if in.Closing == incident.CloseFalsePositive || in.Closing == incident.CloseBenign {
+			return &incidentRow{opened: in.OpenedAt, isFalseAlarm: true}
+		}
+		row := readIncident(from, in)
+		row.measured = r.measures.RecallIncident(r.reader, position, r.At)
+		return row
+	})
 }
 
 // isReal reports whether the reader may see an incident, and it is neither an exercise, a test nor part of another.
 func (r *report) isReal(from *state.State, in *incident.Incident) bool {
 	return in.Kind == incident.Real && in.MergedInto == "" && in.Closing != incident.CloseTest && in.Closing != incident.CloseDuplicate &&
-		from.Book().Sees(from.ReaderOf(r.op), in)
+		from.Book().Sees(r.reader, in)
 }
 
-func (r *report) readIncident(from *state.State, in *incident.Incident) incidentRow {
+func readIncident(from *state.State, in *incident.Incident) *incidentRow {
 	title := "Title withheld (need-to-know)"
 	if !in.NeedToKnow() {
 		title = from.Book().Redactions(in.ID).Apply(in.Title, "title")
 		title = mention.Hide(title, afteractions.ListUsers(from, in), document.HiddenUser)
 	}
-	return incidentRow{
+	return &incidentRow{
 		id:       in.ID,
 		title:    title,
 		opened:   in.OpenedAt,
@@ -96,7 +112,6 @@ func (r *report) readIncident(from *state.State, in *incident.Incident) incident
 		harms:    slices.Clone(in.Harm),
 		causes:   slicesx.Map(from.AfterActions.Get(in.ID).Findings.Origins, afteraction.Origins.Says),
 		isOpen:   in.Status != incident.StatusResolved && in.Status != incident.StatusClosed,
-		measured: measures.IncidentFacts(from, in, r.At),
 	}
 }
 
@@ -139,7 +154,9 @@ func formatWas(n int) string {
 func (p *period) describeHarms(status, verb string) string {
 	var sentences []string
 	for _, harm := range incident.Harms {
-		n := p.count(func(in incidentRow) bool { return slices.Contains(in.harms, incident.Fact{Harm: harm, Status: status}) })
+		n := p.count(func(in *incidentRow) bool {
+			return slices.Contains(in.harms, incident.Fact{Harm: harm, Status: status})
+		})
 		subject := formatCount(n, "incident")
 		if len(p.incidents) == 1 {
 			subject = "It"
@@ -153,21 +170,25 @@ func (p *period) describeHarms(status, verb string) string {
 	return strings.Join(sentences, " ")
 }
 
-func (p *period) count(matches func(incidentRow) bool) int {
+func (p *period) count(matches func(*incidentRow) bool) int {
 	return len(slicesx.Filter(p.incidents, matches))
 }
 
-func (p *period) countSevere() int { return p.count(incidentRow.isSevere) }
+func (p *period) countSevere() int { return p.count((*incidentRow).isSevere) }
 
 // countHarmful counts the incidents with a known or suspected harm that is more than a near miss or a hazard.
 func (p *period) countHarmful() int {
-	return p.count(func(in incidentRow) bool { return incident.FloorOf(in.harms).Worse(incident.Sev4) })
+	return p.count(func(in *incidentRow) bool { return incident.FloorOf(in.harms).Worse(incident.Sev4) })
+}
+
+// computeTimes returns the distributions of the response times.
+func (p *period) computeTimes(now time.Time) []api.Distribution {
+	facts := &measure.Facts{Incidents: slicesx.Map(p.incidents, func(in *incidentRow) *measure.Incident { return in.measured })}
+	return measure.Compute(facts, measure.DefaultThresholds, time.Time{}, now).Real.Distributions
 }
 
 // findMedian returns the median of one of the response times, or nil if it has no sample.
-func (p *period) findMedian(name string, now time.Time) *time.Duration {
-	facts := &measure.Facts{Incidents: slicesx.Map(p.incidents, func(in incidentRow) *measure.Incident { return in.measured })}
-	all := measure.Compute(facts, measure.DefaultThresholds, time.Time{}, now).Real.Distributions
+func findMedian(all []api.Distribution, name string) *time.Duration {
 	median := slicesx.Find(all, func(d api.Distribution) bool { return d.Name == name }).P50
 	if median == nil {
 		return nil
@@ -182,7 +203,7 @@ func (r *report) addIncidents() {
 	s := newSection("Incidents", "These incidents were opened in the period or are still open. The most severe come first, on a scale from SEV-1 to SEV-4.",
 		"Opened", "Incident", "Severity", "Harm", "Root cause", "Status")
 	all := slices.Concat(r.olderOpen, r.current.incidents)
-	slices.SortStableFunc(all, func(a, b incidentRow) int { return cmp.Compare(a.severity, b.severity) })
+	slices.SortStableFunc(all, func(a, b *incidentRow) int { return cmp.Compare(a.severity, b.severity) })
 	if r.Board && len(all) > maxBoardIncidents {
 		s.Text = append(s.Text, "The readiness report lists "+formatCount(len(all)-maxBoardIncidents, "more incident")+".")
 		all = all[:maxBoardIncidents]
@@ -218,12 +239,13 @@ func (r *report) addTrends() {
 	addCounts("Severe incidents", now.countSevere(), before.countSevere())
 	addCounts("Incidents with known or suspected harm", now.countHarmful(), before.countHarmful())
 	addCounts("False alarms, which are not counted above", now.falseAlarms, before.falseAlarms)
+	times, timesBefore := now.computeTimes(r.At), before.computeTimes(r.At)
 	for _, step := range []struct{ name, label string }{
 		{"detect", "median time to detect an incident"},
 		{"decide", "median time from detection to the first restriction"},
 		{"restore", "median time until access was restored"},
 	} {
-		took, tookBefore := now.findMedian(step.name, r.At), before.findMedian(step.name, r.At)
+		took, tookBefore := findMedian(times, step.name), findMedian(timesBefore, step.name)
 		s.addRow(words.Capital(step.label), formatMedian(took), formatMedian(tookBefore))
 		if took != nil && tookBefore != nil {
 			s.Text[0] += " The " + step.label + " went from " + draft.SpellDuration(*tookBefore) + " to " + draft.SpellDuration(*took) + "."
@@ -242,7 +264,7 @@ func (r *report) addTrends() {
 
 func (p *period) listRepeatedCauses() (repeated []string) {
 	for _, cause := range afteraction.Origins {
-		if n := p.count(func(in incidentRow) bool { return slices.Contains(in.causes, cause.Says) }); n > 1 {
+		if n := p.count(func(in *incidentRow) bool { return slices.Contains(in.causes, cause.Says) }); n > 1 {
 			repeated = append(repeated, cause.Says+" ("+formatCount(n, "incident")+")")
 		}
 	}

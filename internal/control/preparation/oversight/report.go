@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
@@ -19,17 +20,18 @@ type report struct {
 	api.ReadinessReport
 	*Service
 	op      *state.Operator
-	plan    *plan.Plan // empty if none is active
+	reader  incident.Reader // op, with the teams of the plan
+	plan    *plan.Plan      // empty if none is active
 	planned bool
 	seen    plan.Observed
 	check   plan.Report
 
 	problems          []problem
-	probed            []probeResult // of the corrections that are active or were applied in the period
-	bypassCases       []string      // the cases about the bypassed stops among the problems
-	timelyFilings     []api.Filing  // the filings that are not among the problems
-	current, previous period        // the report's period, and the equally long one before it
-	olderOpen         []incidentRow // from before the period, and not resolved
+	probed            []probeResult  // of the corrections that are active or were applied in the period
+	bypassCases       []string       // the cases about the bypassed stops among the problems
+	timelyFilings     []api.Filing   // the filings that are not among the problems
+	current, previous period         // the report's period, and the equally long one before it
+	olderOpen         []*incidentRow // from before the period, and not resolved
 
 	triggersAct bool // false: the plan is from before triggers could apply corrections
 }
@@ -38,7 +40,9 @@ func (r *report) build(cl *core.Call) error {
 	r.Title, r.plan = "Readiness report", &plan.Plan{}
 	basis := "No plan is active, so the built-in approval rules apply."
 	r.read(func(s *state.State) {
-		if r.planned = s.Plan.Current != nil; r.planned {
+		r.reader = s.ReaderOf(r.op)
+		r.planned = s.Plan.Current != nil
+		if r.planned {
 			last := s.Plan.Last()
 			r.triggersAct = s.Plan.Acts
 			r.plan, basis = s.Plan.Current, fmt.Sprintf("It describes version %d of the plan, applied on %s (audit log entry #%d).", last.Version, formatTime(last.AppliedAt), last.Entry.Seq)

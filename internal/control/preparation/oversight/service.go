@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/preparation/readiness"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/recovery/measures"
+	"andon/internal/control/state"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -32,6 +33,9 @@ type Service struct {
 	postmortems *afteractions.Service
 	filings     *filings.Service
 	legalOrders *legalorders.Service
+
+	incidentMemo   state.Memo[*incidentRow]
+	correctionMemo state.Memo[correctionRow]
 }
 
 // New returns the service.

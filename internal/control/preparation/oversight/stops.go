@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/bypass/finding"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -22,7 +23,8 @@ const bypassText = "the model generated output for requests that did not pass th
 
 // isReported reports whether a correction restricts real traffic, and whether the report's reader may see it.
 func (r *report) isReported(from *state.State, c *state.Record) bool {
-	return c.Restricts(false) && !from.HiddenFrom(r.op, c.ID)
+	isHidden := func(in *incident.Incident) bool { return !from.Book().Sees(r.reader, in) }
+	return c.Restricts(false) && !slices.ContainsFunc(from.RestrictedIncidents(c.ID), isHidden)
 }
 
 // listSourceRows returns what usage sources say about a stop. The caller holds mu.
@@ -53,7 +55,7 @@ func (r *report) findFailedCorrections() {
 		}
 	})
 	check := func(position int) {
-		r.read(func(from *state.State) { r.checkCorrection(from, from.CorrectionAt(position)) })
+		r.read(func(from *state.State) { r.checkCorrection(from, position) })
 	}
 	for _, position := range positions {
 		check(position)
@@ -63,11 +65,36 @@ func (r *report) findFailedCorrections() {
 	}
 }
 
-func (r *report) checkCorrection(from *state.State, c *state.Record) {
-	if !r.isReported(from, c) {
-		return
+// correctionRow is what a report needs to know about every correction.
+type correctionRow struct {
+	isReported     bool
+	mayHaveProblem bool // false: findProblemsOf would find nothing
+	probed         probeResult
+}
+
+func (r *report) checkCorrection(from *state.State, position int) {
+	row := state.RecallCorrection(&r.correctionMemo, from, r.reader, position, func(c *state.Record) correctionRow {
+		if !r.isReported(from, c) {
+			return correctionRow{}
+		}
+		return correctionRow{isReported: true, mayHaveProblem: mayHaveProblem(from, c), probed: readProbeResult(from, c)}
+	})
+	if row.isReported {
+		r.probed = append(r.probed, row.probed)
 	}
-	r.probed = append(r.probed, readProbeResult(from, c))
+	if row.mayHaveProblem {
+		r.findProblemsOf(from, from.CorrectionAt(position))
+	}
+}
+
+// mayHaveProblem must hold for each correction for which findProblemsOf can add anything.
+func mayHaveProblem(from *state.State, c *state.Record) bool {
+	recorded := from.Verdicts.Of(c.ID)
+	hasFailed := verdict.Failed(recorded.State) || verdict.Failed(recorded.Was)
+	return hasFailed || !c.EndRecorded() || c.LastLift != nil || len(from.Bypasses.OfStop(c.ID)) > 0
+}
+
+func (r *report) findProblemsOf(from *state.State, c *state.Record) {
 	name := func() string { return words.Capital(draft.NameCorrection(&c.Correction)) }
 	recorded := from.Verdicts.Of(c.ID)
 	add := func(text string) { r.addProblem(name()+" "+text, c.ID, c.History[0].Entry, recorded.Entry) }

@@ -25,10 +25,9 @@ type citations map[string][]uint64
 
 func (c citations) add(name string, entries ...uint64) { c[name] = append(c[name], entries...) }
 
-// addRestriction cites a restriction, which the entry applied has created.
-func (c citations) addRestriction(r *measure.Restriction, applied uint64) {
-	c.add("effect", applied)
-	c.add("verify", applied)
+func (c citations) addRestriction(r citedRestriction) {
+	c.add("effect", r.applied)
+	c.add("verify", r.applied)
 	if r.Verified != nil {
 		c.add("verify", r.Verified.Entry)
 	}
@@ -37,31 +36,62 @@ func (c citations) addRestriction(r *measure.Restriction, applied uint64) {
 	}
 }
 
-func (c citations) addIncident(s *state.State, in *measure.Incident) {
-	var detected []uint64
-	for _, member := range s.Book().Family(in.ID) {
-		for _, held := range member.Times {
-			switch held.Name {
-			case "aware_at": // Its first value is set by the entry that opens the incident.
-				detected = append(detected, held.History[0].Entry)
-			case "started_at", "first_signal_at", "detected_at":
-				detected = append(detected, held.Last().Entry)
-			}
-		}
-		for _, id := range member.Cases {
-			detected = append(detected, s.Book().Case(id).Entries...)
-		}
-	}
-	c.add("detect", detected...)
-	for i, r := range in.Restrictions {
-		history := s.Correction(r.ID).History
-		c.add("restore", history[0].Entry, history[len(history)-1].Entry)
+func (c citations) addIncident(in citedIncident) {
+	c.add("detect", in.detected...)
+	for i, r := range in.restrictions {
+		c.add("restore", r.applied, r.lastChanged)
 		if i == 0 {
-			c.add("decide", append(detected, history[0].Entry)...)
-			c.add("exposure", history[0].Entry)
+			c.add("decide", in.detected...)
+			c.add("decide", r.applied)
+			c.add("exposure", r.applied)
 		}
 	}
 	if in.Exposure != nil {
 		c.add("exposure", in.Exposure.Entry)
 	}
+}
+
+// citedCase has the facts of a case, with the entries behind them. Case is nil if the case does not count.
+type citedCase struct {
+	*measure.Case
+	entries []uint64
+}
+
+// citedIncident is citedCase for an incident.
+type citedIncident struct {
+	*measure.Incident
+	detected     []uint64
+	restrictions []citedRestriction
+}
+
+// citedRestriction is citedCase for a correction.
+type citedRestriction struct {
+	*measure.Restriction
+	applied, lastChanged uint64
+}
+
+func citeRestriction(s *state.State, r *measure.Restriction) citedRestriction {
+	history := s.Correction(r.ID).History
+	return citedRestriction{r, history[0].Entry, history[len(history)-1].Entry}
+}
+
+func citeIncident(s *state.State, in *measure.Incident) citedIncident {
+	cited := citedIncident{Incident: in}
+	for _, member := range s.Book().Family(in.ID) {
+		for _, held := range member.Times {
+			switch held.Name {
+			case "aware_at": // Its first value is set by the entry that opens the incident.
+				cited.detected = append(cited.detected, held.History[0].Entry)
+			case "started_at", "first_signal_at", "detected_at":
+				cited.detected = append(cited.detected, held.Last().Entry)
+			}
+		}
+		for _, id := range member.Cases {
+			cited.detected = append(cited.detected, s.Book().Case(id).Entries...)
+		}
+	}
+	for _, r := range in.Restrictions {
+		cited.restrictions = append(cited.restrictions, citeRestriction(s, r))
+	}
+	return cited
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // readFacts returns the facts that a reader may see. It may leave out those from before since. Unless cited is nil, it
-// adds the entries behind the real ones since then, while their records are in memory.
+// adds the entries behind the real ones since then.
 func (c *Service) readFacts(reader incident.Reader, since, now time.Time, cited citations) *measure.Facts {
 	s, f := c.State, &measure.Facts{}
 	var cases int
@@ -30,44 +30,40 @@ func (c *Service) readFacts(reader incident.Reader, since, now time.Time, cited 
 	})
 	isCited := func(isExercise bool, at time.Time) bool { return cited != nil && !isExercise && !at.Before(since) }
 	c.visit(0, cases, func(i int) {
-		k := s.Book().CaseAt(i)
-		if addCase(f, s.Book(), reader, k) && isCited(k.Exercise, k.OpenedAt) {
-			cited.add("triage", k.Entries...)
+		k := c.recallCase(reader, i)
+		if k.Case == nil {
+			return
+		}
+		f.Cases = append(f.Cases, *k.Case)
+		if isCited(k.Exercise, k.Opened) {
+			cited.add("triage", k.entries...)
 		}
 	})
-	applied := map[string]uint64{} // by correction: the entry that created it
+	inIncident := map[string]citedRestriction{}
 	c.visit(0, incidents, func(i int) {
-		x := addIncident(f, s, reader, s.Book().IncidentAt(i), now)
-		if x == nil {
+		in := c.recallCitedIncident(reader, i, now)
+		if in.Incident == nil {
 			return
 		}
-		for _, r := range x.Restrictions {
-			applied[r.ID] = s.Correction(r.ID).History[0].Entry
+		f.Incidents = append(f.Incidents, in.Incident)
+		for _, r := range in.restrictions {
+			inIncident[r.ID] = r
 		}
-		if isCited(x.Exercise, x.Detected) {
-			cited.addIncident(s, x)
+		if isCited(in.Exercise, in.Detected) {
+			cited.addIncident(in)
 		}
 	})
-	inIncident := map[string]*measure.Restriction{}
-	for _, x := range f.Restrictions {
-		inIncident[x.ID] = x
-	}
-	f.Restrictions = nil // They are added again in the order of acceptance.
-	c.visit(first, corrections, func(i int) {
-		id := s.CorrectionIDAt(i)
-		x := inIncident[id]
-		if s.Book().IncidentOf(id) == "" && s.Correction(id).Restricts(false) {
-			r := s.Correction(id)
-			x = RestrictionFacts(s, r, now)
-			x.Verdict = r.Verdict
-			applied[id] = r.History[0].Entry
+	c.visit(first, corrections, func(i int) { // in the order of acceptance
+		r, isInIncident := inIncident[s.CorrectionIDAt(i)]
+		if !isInIncident {
+			r = c.recallRestriction(reader, i, now)
 		}
-		if x == nil {
+		if r.Restriction == nil {
 			return
 		}
-		f.Restrictions = append(f.Restrictions, x)
-		if isCited(x.Exercise, x.Ordered) {
-			cited.addRestriction(x, applied[id])
+		f.Restrictions = append(f.Restrictions, r.Restriction)
+		if isCited(r.Exercise, r.Ordered) {
+			cited.addRestriction(r)
 		}
 	})
 	return f
@@ -82,19 +78,18 @@ func (c *Service) visit(from, to int, read func(position int)) {
 	}
 }
 
-// addCase adds a case that a signal has opened, unless it was closed as a test. The caller holds mu.
-func addCase(f *measure.Facts, b *incident.Book, reader incident.Reader, k *incident.Case) (added bool) {
+// readCase returns the facts of a case that a signal has opened. It returns nil for other cases, and if the case was
+// closed as a test. The caller holds mu.
+func readCase(b *incident.Book, reader incident.Reader, k *incident.Case) *measure.Case {
 	bySignal := k.Key != incident.Key{} || len(k.Signals) > 0 && b.Signal(k.Signals[0]).At.Equal(k.OpenedAt)
 	if bySignal && k.Closing != incident.CloseTest && (b.Active(k) || !k.LookedAt.IsZero()) && b.SeesCase(reader, k) {
-		f.Cases = append(f.Cases, measure.Case{ID: k.ID, Exercise: k.Exercise, Opened: k.OpenedAt, Judged: k.LookedAt})
-		return true
+		return &measure.Case{ID: k.ID, Exercise: k.Exercise, Opened: k.OpenedAt, Judged: k.LookedAt}
 	}
-	return false
+	return nil
 }
 
-// addIncident adds an incident and its restrictions, unless it was closed as a test. It returns what it has added, or
-// nil. The caller holds mu.
-func addIncident(f *measure.Facts, s *state.State, reader incident.Reader, in *incident.Incident, now time.Time) *measure.Incident {
+// readIncident returns the facts of an incident, or nil if it does not count. The caller holds mu.
+func readIncident(s *state.State, reader incident.Reader, in *incident.Incident, now time.Time) *measure.Incident {
 	if in.MergedInto != "" || in.Closing == incident.CloseTest || !s.Book().Sees(reader, in) {
 		return nil
 	}
@@ -102,8 +97,6 @@ func addIncident(f *measure.Facts, s *state.State, reader incident.Reader, in *i
 	for _, r := range x.Restrictions { // A review is about the restriction itself, so it overrides its incident.
 		r.Verdict = cmp.Or(s.Correction(r.ID).Verdict, r.Verdict)
 	}
-	f.Incidents = append(f.Incidents, x)
-	f.Restrictions = append(f.Restrictions, x.Restrictions...)
 	return x
 }
 

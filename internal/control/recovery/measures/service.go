@@ -25,6 +25,7 @@ type Service struct {
 	*core.Core
 	fleet   *fleet.Service
 	traffic *traffic.Service
+	memos   memos
 }
 
 // New returns the service.

@@ -54,13 +54,20 @@ func (c *Service) countAll(kept *settled) api.Metrics {
 	kept.cases.read(c, cases, func(i int) bool {
 		k := s.Book().CaseAt(i)
 		isSettled := s.IsCaseSettled(k)
-		addCase(facts[isSettled], s.Book(), incident.Reader{}, k)
+		if x := readCase(s.Book(), incident.Reader{}, k); x != nil {
+			f := facts[isSettled]
+			f.Cases = append(f.Cases, *x)
+		}
 		return isSettled
 	})
 	kept.incidents.read(c, incidents, func(i int) bool {
 		in := s.Book().IncidentAt(i)
 		isSettled := isIncidentSettled(s, s.Book().Root(in.ID), now)
-		addIncident(facts[isSettled], s, incident.Reader{}, in, now)
+		if x := readIncident(s, incident.Reader{}, in, now); x != nil {
+			f := facts[isSettled]
+			f.Incidents = append(f.Incidents, x)
+			f.Restrictions = append(f.Restrictions, x.Restrictions...)
+		}
 		return isSettled
 	})
 	counts, all := c.compute(facts[true], time.Time{}, now), c.compute(facts[false], time.Time{}, now)

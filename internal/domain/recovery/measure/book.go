@@ -71,7 +71,7 @@ func (x Exposure) Text() string {
 type Book struct {
 	effects       paged.Map[string, Effect]       // by correction
 	verifications paged.Map[string, Verification] // by correction
-	exposures     map[string]*Exposure            // by incident
+	exposures     paged.Map[string, Exposure]     // by incident
 }
 
 // AddEffect records the effect of a correction, unless it has one: later ones are those of changes.
@@ -85,19 +85,14 @@ func (b *Book) AddEffect(correction string, e Effect) {
 // one.
 func (b *Book) FoldExposure(e ledger.Entry, x Exposure) (apply func(), err error) {
 	x.Entry = e.Seq
-	return func() {
-		if b.exposures == nil {
-			b.exposures = map[string]*Exposure{}
-		}
-		b.exposures[x.Incident] = &x
-	}, nil
+	return func() { paged.Set(&b.exposures, x.Incident, &x) }, nil
 }
 
 // Effect returns the effect of a correction, or nil.
 func (b *Book) Effect(correction string) *Effect { return paged.Get(&b.effects, correction) }
 
 // Exposure returns the exposure of an incident, or nil.
-func (b *Book) Exposure(incident string) *Exposure { return b.exposures[incident] }
+func (b *Book) Exposure(incident string) *Exposure { return paged.Get(&b.exposures, incident) }
 
 // AddVerification records the verification of a correction, unless it has one.
 func (b *Book) AddVerification(v Verification) {
