@@ -110,6 +110,7 @@ func (c *crashes) writeRecords(each int) uint64 {
 	log := c.openLedger()
 	defer log.Close()
 	c.require(years.WriteRecords(c.Context(), log, each, time.Now()))
+	c.require(years.WriteEvidenceFiles(config.LayoutOf(c.dir).Evidence(), each))
 	return log.Size()
 }
 

@@ -24,6 +24,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"andon/internal/lib/durable"
@@ -51,6 +52,7 @@ type Store struct {
 	bounds Bounds
 
 	changing sync.Mutex       // held while a file is added or removed
+	hasSizes atomic.Bool      // loadSizes has filled sizes and used
 	mu       sync.Mutex       // guards the fields below; never held during I/O
 	sizes    map[string]int64 // by name
 	put      map[string]bool  // the digests that Put has stored since Open
@@ -62,25 +64,40 @@ const (
 	tombstone = ".gone"
 )
 
-// Open opens a store. It removes incomplete files that a
-// crash has left.
+// Open opens a store. It does not list the files, so that a program starts equally fast with any number of them.
 func Open(files store.Store, b Bounds) (*Store, error) {
 	if b.One <= 0 {
 		return nil, errors.New("cannot open the file store, because the maximum file size (Bounds.One) is not set")
 	}
-	all, err := files.List("")
-	if err = cmp.Or(err, store.EnsureFolder(files)); err != nil {
+	if err := store.EnsureFolder(files); err != nil {
 		return nil, fmt.Errorf("cannot open the file store: %w", err)
 	}
-	s := &Store{files: files, bounds: b, sizes: map[string]int64{}, put: map[string]bool{}}
+	return &Store{files: files, bounds: b, sizes: map[string]int64{}, put: map[string]bool{}}, nil
+}
+
+// loadSizes lists the files, unless it has done so before, and removes incomplete files that a crash has left.
+func (s *Store) loadSizes() error {
+	if s.hasSizes.Load() {
+		return nil
+	}
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	if s.hasSizes.Load() {
+		return nil
+	}
+	all, err := s.files.List("")
+	if err != nil {
+		return err
+	}
 	for _, f := range all {
 		if strings.HasSuffix(f.Name, partial) {
-			_ = files.Remove(f.Name) // on a read-only disk it stays
+			_ = s.files.Remove(f.Name) // on a read-only disk it stays
 		} else if !strings.HasSuffix(f.Name, tombstone) {
 			s.noteSize(f.Name, f.Size)
 		}
 	}
-	return s, nil
+	s.hasSizes.Store(true)
+	return nil
 }
 
 func (s *Store) noteSize(name string, size int64) {
@@ -106,6 +123,9 @@ func (s *Store) removeFile(name string) error {
 func (s *Store) findSize(name string) (int64, error) {
 	if _, onDisk := s.files.(store.Dir); onDisk {
 		return store.Size(s.files, name)
+	}
+	if err := s.loadSizes(); err != nil {
+		return 0, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -155,6 +175,9 @@ func (s *Store) Put(content []byte) (digest string, err error) {
 	name, err := s.path(digest)
 	if err != nil {
 		return "", err
+	}
+	if err := s.loadSizes(); err != nil {
+		return "", fmt.Errorf("cannot store the file: %w", err)
 	}
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -285,8 +308,11 @@ func (s *Store) Sweep(before time.Time, named func(digest string) bool) (removed
 	return removed, nil
 }
 
-// Used returns how many bytes are stored.
+// Used returns how many bytes are stored, or 0 while the files cannot be listed.
 func (s *Store) Used() int64 {
+	if s.loadSizes() != nil {
+		return 0
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.used

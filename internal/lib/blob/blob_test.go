@@ -128,8 +128,9 @@ func TestACrashLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = open(t, dir)
-	if _, err := os.Stat(left); err == nil || s.Used() != 4 {
-		t.Error("what a crash left is still there", s.Used())
+	used := s.Used()
+	if _, err := os.Stat(left); err == nil || used != 4 {
+		t.Error("what a crash left is still there", used)
 	}
 	// As after a crash between tombstone and removal: the file exists, and can be removed
 	// again.

@@ -2,7 +2,6 @@ package years
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"strings"
 	"time"
@@ -13,6 +12,8 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/blob"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/recovery/stage"
 )
@@ -33,6 +34,24 @@ func WriteRecords(ctx context.Context, log ledger.Log, responses int, end time.T
 	return nil
 }
 
+// WriteEvidenceFiles stores the files of the evidence snapshots that WriteRecords names.
+func WriteEvidenceFiles(folder string, responses int) error {
+	files, err := blob.Open(store.Dir(folder), blob.Bounds{One: evidenceSize})
+	if err != nil {
+		return err
+	}
+	for n := 1; n <= responses; n++ {
+		if _, err := files.Put(makeEvidence(n)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const evidenceSize = 4096
+
+func makeEvidence(n int) []byte { return fmt.Appendf(nil, "%*d", evidenceSize, n) }
+
 func (w *writer) writeResponse(ctx context.Context, n int) {
 	put := func(kind string, body any) { w.put(ctx, Commander, kind, body) }
 	putEvent := func(e interface{ Type() string }) { put(e.Type(), e) }
@@ -47,8 +66,8 @@ func (w *writer) writeResponse(ctx context.Context, n int) {
 		Scope: correction.Scope{Orgs: []string{"acme"}}, Reason: "wrong responses", Incident: id,
 	}})
 	put("evidence.sealed", object{
-		"id": makeID("e"), "incident": id, "reason": "before the block", "size": 4096, "points_asked": 2, "points_answered": 2,
-		"sha256": fmt.Sprintf("%x", sha256.Sum256([]byte(id))),
+		"id": makeID("e"), "incident": id, "reason": "before the block", "size": evidenceSize, "points_asked": 2, "points_answered": 2,
+		"sha256": blob.Digest(makeEvidence(n)),
 	})
 
 	putEvent(&notice.Written{
