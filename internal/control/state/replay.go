@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -26,6 +27,14 @@ type replay struct {
 	state  *State
 	saved  uint64       // the size of the state in the file
 	stored *paged.Image // of the last save
+	write  *write       // nil unless a save is running
+}
+
+// write is the part of a save that runs on another core, while the next entries are folded.
+type write struct {
+	image *paged.Image
+	size  uint64 // of the state in the image
+	done  chan error
 }
 
 // intervalsPerBatch bounds the memory of a long replay, which saves after this many intervals.
@@ -92,39 +101,73 @@ func (r *replay) start(ctx context.Context, size uint64) error {
 	return r.state.foldUntil(ctx, r.log, size)
 }
 
-// advance folds and saves up to a size.
+// advance folds and saves up to a size. No write is running when it returns.
 func (r *replay) advance(ctx context.Context, size uint64) error {
-	for r.saved < size {
-		if hasRoom := r.cache.HasRoom; r.path != "" && hasRoom != nil && !hasRoom() {
-			return fmt.Errorf("%w: the disk is almost full", errUnsaved)
+	if r.saved >= size {
+		return nil
+	}
+	if err := r.checkRoom(); err != nil {
+		return err
+	}
+	batch := intervalsPerBatch * r.cache.Interval
+	first := r.state.Size
+	err := r.state.foldEach(ctx, r.log, size, func() error {
+		if r.state.Size < size && (r.state.Size-first)%batch != 0 {
+			return nil
 		}
-		if err := r.state.foldUntil(ctx, r.log, min(size, r.saved+intervalsPerBatch*r.cache.Interval)); err != nil {
-			return err
-		}
-		label, err := r.makeLabel(ctx, r.state.Size)
-		if err != nil {
-			return err
-		}
-		if err := r.save(label); err != nil {
-			return fmt.Errorf("%w: %w", errUnsaved, err)
-		}
+		return r.beginSave(ctx)
+	})
+	writeErr := r.finishSave()
+	return cmp.Or(err, writeErr)
+}
+
+func (r *replay) checkRoom() error {
+	if hasRoom := r.cache.HasRoom; r.path != "" && hasRoom != nil && !hasRoom() {
+		return fmt.Errorf("%w: the disk is almost full", errUnsaved)
 	}
 	return nil
 }
 
-func (r *replay) save(label string) error {
+// beginSave encodes the state, and starts to write it. It first waits for the previous save, because an image has
+// only the rows that the file lacks.
+func (r *replay) beginSave(ctx context.Context) error {
+	if err := r.finishSave(); err != nil {
+		return err
+	}
+	if err := r.checkRoom(); err != nil {
+		return err
+	}
+	label, err := r.makeLabel(ctx, r.state.Size)
+	if err != nil {
+		return err
+	}
 	image, err := r.state.pager.Save(r.state.Size)
 	if err == nil && r.file == nil {
 		r.file, err = rowfile.Create(r.path)
 	}
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errUnsaved, err)
 	}
-	if err := r.file.Write(label, image.Snapshot, image.Rows); err != nil {
-		return err
+	w := &write{image: image, size: r.state.Size, done: make(chan error, 1)}
+	r.write = w
+	go func() { w.done <- r.file.Write(label, image.Snapshot, image.Rows) }()
+	return nil
+}
+
+// finishSave waits for the running save, if there is one. The saved values stay in memory until then, so a failed
+// write loses nothing.
+func (r *replay) finishSave() error {
+	w := r.write
+	if w == nil {
+		return nil
 	}
-	r.state.pager.Discard(image)
-	r.saved, r.stored = r.state.Size, image
+	r.write = nil
+	if err := <-w.done; err != nil {
+		return fmt.Errorf("%w: %w", errUnsaved, err)
+	}
+	r.state.pager.Discard(w.image)
+	r.saved = w.size
+	r.stored = w.image
 	return nil
 }
 
