@@ -86,7 +86,9 @@ func (k *Skim) fold(e ledger.Entry) error {
 // countCorrections keeps the IDs of an entry's new corrections from being used again.
 func (k *Skim) countCorrections(e ledger.Entry) error {
 	count := func(id string) { k.State.NCorrections = max(k.State.NCorrections, Number(id, "c-")) }
-	if rest, ok := bytes.CutPrefix(e.Body, []byte(`{"correction":{"id":"`)); ok { // as the control plane writes it
+	// The ledger sorts the members of a body, so the ID is not the first one. Most bodies have no other ID.
+	if idMember := []byte(`"id":"`); e.Type == entry.TypeCreated && bytes.Count(e.Body, idMember) == 1 {
+		_, rest, _ := bytes.Cut(e.Body, idMember)
 		id, _, _ := bytes.Cut(rest, []byte(`"`))
 		count(string(id))
 		return nil

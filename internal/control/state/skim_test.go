@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/control/entry"
 	"andon/internal/lib/paged/pagedtest"
 	"andon/ledger"
 )
@@ -53,5 +54,22 @@ func TestSkim_RefusesUnknownEntries(t *testing.T) {
 	log.size.Store(1)
 	if _, err := SkimLedger(t.Context(), log); err == nil {
 		t.Error("an entry of a later release was skipped")
+	}
+}
+
+func TestSkim_CountsCorrectionsInAnyBody(t *testing.T) {
+	t.Parallel()
+	for _, body := range []string{
+		`{"correction":{"id":"c-7","kind":"access"}}`,
+		`{"correction":{"applied_at":"2026-11-23T14:00:00Z","id":"c-7"}}`,
+		`{"correction":{"fallback":"\"id\":\"c-9","id":"c-7"}}`,
+		`{"correction":{"except":{"id":"c-9"},"id":"c-7"}}`,
+		`{"correction":{"id":"c-7","reached_sessions":[{"id":"c-9"}]}}`,
+	} {
+		k := &Skim{State: New()}
+		check(t, k.add(ledger.Entry{Type: entry.TypeCreated, Body: []byte(body)}))
+		if k.State.NCorrections != 7 {
+			t.Errorf("%s: the last correction has the number %d, want 7", body, k.State.NCorrections)
+		}
 	}
 }
