@@ -53,7 +53,11 @@ func (b block) findValue(wanted string) []byte {
 
 // merge returns the blocks that replace b if some rows are added or replaced. keys are sorted, and b covers them.
 func (b block) merge(keys []string, rows map[string][]byte) []block {
-	var merged []byte
+	room := len(b.value)
+	for _, key := range keys {
+		room += len(key) + len(rows[key]) + 2*binary.MaxVarintLen32
+	}
+	merged := make([]byte, 0, room)
 	old := b.value
 	for _, added := range keys {
 		for len(old) > 0 {
