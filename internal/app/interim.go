@@ -13,13 +13,14 @@ import (
 	"andon/internal/control"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/lib/headroom"
 	"andon/internal/lib/timex"
 	"andon/internal/ops"
 	"andon/ledger"
 	"andon/order"
 )
 
-// Rebuilding the state cache from a long ledger takes a minute or more. Meanwhile, a control.Interim takes stops, and
+// Rebuilding the state cache from a long ledger takes many seconds. Meanwhile, a control.Interim takes stops, and
 // the gateway of this process serves its callers with the policy that it has kept.
 
 const (
@@ -45,6 +46,8 @@ func (a *App) openStateWhile(ctx context.Context, log ledger.Log, meanwhile func
 		}
 	}()
 	if timex.Sleep(rebuilding, interimAfter) == nil {
+		endRelaxing := headroom.Relax()
+		defer endRelaxing()
 		meanwhile(rebuilding)
 	}
 	<-finished

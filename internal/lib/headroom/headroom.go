@@ -1,8 +1,11 @@
-// Package headroom limits the memory that Go's garbage collector leaves unused in a large process.
+// Package headroom controls how much memory Go's garbage collector leaves unused.
 //
 // By default, the heap may grow to twice its live size before the next collection. A gateway's live memory is mostly
 // open connections, which produce little garbage, so it can collect earlier at little cost. A small heap keeps the
-// default, because it would be collected too often.
+// default, because it would be collected too often. A rebuild of the state cache is the opposite case: it has little
+// live memory and produces gigabytes of garbage.
+//
+// The package does nothing if the environment variable GOGC is set.
 package headroom
 
 import (
@@ -11,16 +14,35 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"sync/atomic"
 )
 
 const (
-	wanted                     = 32 << 20 // bytes by which the heap may grow between collections
-	leastPercent, usualPercent = 35, 100  // the bounds of that growth, relative to the live size
+	limitedGrowth = 32 << 20  // bytes by which the heap may grow between collections after Limit
+	relaxedGrowth = 128 << 20 // the same during Relax
+
+	leastPercent, usualPercent, mostPercent = 35, 100, 800 // the bounds of that growth, relative to the live size
 )
 
-// Limit adjusts the collector after each collection, for the rest of the process's life. It does nothing if the
-// environment variable GOGC is set, or when it is called again.
-var Limit = sync.OnceFunc(func() {
+var (
+	isLimited atomic.Bool
+	relaxing  atomic.Int32 // the calls of Relax that have not ended
+)
+
+// Limit collects a large heap earlier, for the rest of the process's life.
+func Limit() {
+	isLimited.Store(true)
+	startAdjusting()
+}
+
+// Relax collects a small heap less often, until the first collection after end is called.
+func Relax() (end func()) {
+	relaxing.Add(1)
+	startAdjusting()
+	return func() { relaxing.Add(-1) }
+}
+
+var startAdjusting = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		adjust(usualPercent)
 	}
@@ -28,7 +50,15 @@ var Limit = sync.OnceFunc(func() {
 
 // percentFor returns the value of GOGC for a live size in bytes. It changes in steps, because each change pauses the program.
 func percentFor(live uint64) int {
-	return int(min(max(wanted*100/max(live, 1)/5*5, leastPercent), usualPercent))
+	toPercent := func(growth uint64) int { return int(min(growth*100/max(live, 1)/5*5, mostPercent)) }
+	percent := usualPercent
+	if isLimited.Load() {
+		percent = min(max(toPercent(limitedGrowth), leastPercent), usualPercent)
+	}
+	if relaxing.Load() > 0 {
+		percent = max(percent, toPercent(relaxedGrowth))
+	}
+	return percent
 }
 
 // adjust sets GOGC unless it already has the right value, and has itself called again after the next collection.

@@ -23,6 +23,10 @@ func TestLimit_FollowsTheLiveSize(t *testing.T) {
 	Limit()
 	large := make([]byte, 200<<20)
 	await(leastPercent)
+	end := Relax()
+	await(60) // 128 MB of 200 MB
 	runtime.KeepAlive(large)
+	await(mostPercent)
+	end()
 	await(usualPercent)
 }
