@@ -103,7 +103,7 @@ func (c *conn) serve(config *tls.Config) {
 			if b, err := c.r.Peek(4); err == nil && string(b) == preface[:4] {
 				handed = true
 				c.allow(0, 0)
-				shared := newSharedConn(c.nc, c.sock)
+				shared := newSharedConn(c.nc)
 				select {
 				case c.s.twos.conns <- &reread{shared, &c.r.Reader, address(remote)}:
 				case <-c.s.twos.done:

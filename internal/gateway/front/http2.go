@@ -6,8 +6,6 @@ import (
 	"runtime"
 	"sync"
 	"time"
-
-	"andon/internal/gateway/socket"
 )
 
 // serveHTTP2 serves a request of an HTTP/2 connection.
@@ -34,7 +32,6 @@ func growStack(index int) byte {
 
 const (
 	mostUnsent   = 64 << 10    // bytes from which a write to a sharedConn waits
-	maxRecord    = 16 << 10    // bytes of data in a TLS record
 	closeTimeout = time.Second // for the bytes that are unsent when it is closed
 )
 
@@ -45,7 +42,6 @@ var unsentBuffers = sync.Pool{New: func() any { return new([]byte) }}
 // lets the others run first, but never waits for more to send.
 type sharedConn struct {
 	net.Conn
-	sock *socket.Conn // what Conn writes to, directly or through TLS
 
 	mu      sync.Mutex
 	changed sync.Cond
@@ -53,8 +49,8 @@ type sharedConn struct {
 	ended   error   // of later writes
 }
 
-func newSharedConn(nc net.Conn, sock *socket.Conn) *sharedConn {
-	c := &sharedConn{Conn: nc, sock: sock}
+func newSharedConn(nc net.Conn) *sharedConn {
+	c := &sharedConn{Conn: nc}
 	c.changed.L = &c.mu
 	go c.sendUntilClosed()
 	return c
@@ -94,22 +90,13 @@ func (c *sharedConn) end(err error) {
 func (c *sharedConn) sendUntilClosed() {
 	defer c.Conn.Close()
 	for b := c.takeUnsent(); b != nil; b = c.takeUnsent() {
-		if err := c.send(*b); err != nil {
+		if _, err := c.Conn.Write(*b); err != nil {
 			c.end(err)
 			return
 		}
 		*b = (*b)[:0]
 		unsentBuffers.Put(b)
 	}
-}
-
-// send writes b with few system calls. TLS alone would make one for each record.
-func (c *sharedConn) send(b []byte) error {
-	if len(b) > maxRecord && c.Conn != net.Conn(c.sock) {
-		return c.sock.WriteTogether(c.Conn, b)
-	}
-	_, err := c.Conn.Write(b)
-	return err
 }
 
 // takeUnsent waits for bytes to send. It returns nil if the connection has ended and there are none.
