@@ -42,10 +42,17 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r = collapseSlashes(r)
 	if strings.HasPrefix(r.URL.Path, hook.PathPrefix) {
-		g.serveHook(w, r, hook.Find(r.URL.Path), nil)
+		g.serveHookAtPath(w, r)
 		return
 	}
 	g.handle(w, r, upstream.HTTP{}, nil)
+}
+
+// serveHookAtPath is not inlined, because its variables would stay on the stack of every waiting stream.
+//
+//go:noinline
+func (g *Gateway) serveHookAtPath(w http.ResponseWriter, r *http.Request) {
+	g.serveHook(w, r, hook.Find(r.URL.Path), nil)
 }
 
 // handle serves a call, and reaches its provider through transport. probe is nil, except in the sandbox

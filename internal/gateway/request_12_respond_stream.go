@@ -41,6 +41,18 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
 	x.beginRecordedResponse(c, resp)
+	r := x.beginRelay(c, conn, resp)
+	x.chooseKeepAlive(c, resp, true)
+	defer c.stopKeepAlives()
+	if x.usesFailover(c) && r.failOverOpening() {
+		return false
+	}
+	return r.run()
+}
+
+// beginRelay prepares the relay of a stream. It has returned before the stream waits, so that its large stack frame
+// does not add to the memory of each stream.
+func (x *exchange) beginRelay(c *call, conn upstream.Body, resp *http.Response) *relay {
 	r := &x.answer.relay
 	*r = relay{x: x, c: c, conn: conn, resp: resp, framer: wire.NewFramer(x.rt)}
 	r.stands = r.framer
@@ -52,12 +64,7 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 	x.rewrite.length.Reset()
 	x.sieve.Reset()
 	x.lastEvent = x.lastEvent[:0]
-	x.chooseKeepAlive(c, resp, true)
-	defer c.stopKeepAlives()
-	if x.usesFailover(c) && r.failOverOpening() {
-		return false
-	}
-	return r.run()
+	return r
 }
 
 // relay is the state of one stream between two reads from the provider.
