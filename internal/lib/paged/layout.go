@@ -1,7 +1,7 @@
 package paged
 
 import (
-	"encoding/binary"
+	"bytes"
 	"reflect"
 	"sync"
 	"time"
@@ -116,18 +116,16 @@ func storeNumber(at unsafe.Pointer, size int, bits uint64) {
 	}
 }
 
+var zeros [1024]byte
+
 // isZero reports whether size bytes of memory are all zero.
 func isZero(at unsafe.Pointer, size int) bool {
-	memory := unsafe.Slice((*byte)(at), size)
-	for ; len(memory) >= 8; memory = memory[8:] {
-		if binary.NativeEndian.Uint64(memory) != 0 {
+	for memory := unsafe.Slice((*byte)(at), size); len(memory) > 0; {
+		n := min(len(memory), len(zeros))
+		if !bytes.Equal(memory[:n], zeros[:n]) {
 			return false
 		}
-	}
-	for _, b := range memory {
-		if b != 0 {
-			return false
-		}
+		memory = memory[n:]
 	}
 	return true
 }
