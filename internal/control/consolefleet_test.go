@@ -106,8 +106,8 @@ func newLarge(b *testing.B) *large {
 	l.ok(201, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
 	l.ok(200, "POST", "/incidents/i-9981/regimes/eu-ai-act", `{"answer":"yes","reason":"a caller was harmed"}`, nil)
 	l.ok(201, "POST", "/notices", `{"to":["operations-phone","leads-phone"],"incident":"i-9981","hold":true,"text":"Please call in."}`, nil)
-	l.connect(100, models)
-	l.gate("gw-agents", true).reportSessions(order.SessionLink{Org: "org-7", ID: "run-17", Matched: "git"})
+	gateways := l.connect(100, models)
+	gateways[0].reportSessions(order.SessionLink{Org: "org-7", ID: "run-17", Matched: "git"})
 	l.catchUp()
 	return l
 }
@@ -123,7 +123,7 @@ func (l *large) catchUp() {
 }
 
 // connect adds gateways that have traffic for all models in every slot, from 20 orgs with 200 users.
-func (w *world) connect(gateways int, models []string) {
+func (w *world) connect(gateways int, models []string) (connected []*gate) {
 	var answers sync.Map // by question: they are the same for all, so that the gateways cost little
 	var beat order.Beat
 	w.c.View(func(s *state.State) {
@@ -152,7 +152,9 @@ func (w *world) connect(gateways int, models []string) {
 		must(w.t, g.bus.Flush(w.t.Context()))
 		beat.Gateway = g.name
 		g.beatWith(beat)
+		connected = append(connected, g)
 	}
+	return connected
 }
 
 // busyUsage returns the sums of such a gateway, whose requests take from 0.2 to 20 seconds.
