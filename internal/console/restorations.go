@@ -220,7 +220,8 @@ func (v *visit) showRestoration(id string, d *restorationData) error {
 		d.Ask = whoMay(v, c.LiftedBy)
 	}
 	if r.Live() || r.State == "done" {
-		list, err := fetchIfAllowed(v, ops.Call(ops.ListCorrections).With("state", "active").With("brief", "true"))
+		active := ops.Call(ops.ListCorrections).With("state", "active").With("brief", "true")
+		list, err := fetchIfAllowed(v, active.With("model", r.Models...))
 		if err != nil {
 			return err
 		}

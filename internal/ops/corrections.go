@@ -128,6 +128,7 @@ var ListCorrections = declare[None, api.CorrectionList](Spec{
 		number("changed_after", "only corrections that changed after this revision", 0, 0),
 		flag("lapsed", "true: only corrections that ended in the last 24 hours because nobody confirmed them in time"),
 		{Name: "state", In: "query", Text: "only corrections in one of these states", OneOf: []string{"scheduled", "active", "expired", "lifted"}, Many: true},
+		{Name: "model", In: "query", Text: "only corrections whose scope names one of these models, or names none", Many: true},
 		query("after", "ID to continue after, from the field next of the previous page"),
 		number("limit", "page size; default: all", 1, 500),
 	},

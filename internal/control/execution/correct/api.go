@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 )
 
@@ -114,6 +115,7 @@ func (c *Service) listCorrections(cl *core.Call) (api.CorrectionList, error) {
 	q := cl.Query()
 	l := listing{
 		states:       q.Values["state"],
+		models:       q.Values["model"],
 		kind:         q.Get("kind"),
 		words:        strings.Fields(strings.ToLower(q.Get("q"))),
 		limit:        q.Number("limit", 0),
@@ -139,7 +141,7 @@ func (c *Service) listCorrections(cl *core.Call) (api.CorrectionList, error) {
 
 // listing is a request for a list of corrections, and how far it has been answered.
 type listing struct {
-	states, words              []string
+	states, words, models      []string
 	kind                       string
 	changedAfter               *uint64
 	limit                      int
@@ -198,25 +200,30 @@ func (c *Service) listMore(op *state.Operator, l *listing) bool {
 			i = l.count - 1 - l.from
 		}
 		r := l.at(i)
-		if !l.asksFor(c.State, r, early, now) {
-			continue
-		}
-		var v api.Correction
-		if l.brief {
-			v = c.fleet.ViewWith(op, r, effect)
-		} else {
-			v = c.fleet.ViewFor(op, r)
-		}
-		if !c.mentions(&v, l.words) {
+		if !l.asksFor(c.State, r, early, now) || !c.matchesSearch(op, r, l) {
 			continue
 		}
 		if l.limit > 0 && len(l.answer.Corrections) == l.limit {
 			l.answer.Next = l.answer.Corrections[l.limit-1].ID
 			return false
 		}
-		l.answer.Corrections = append(l.answer.Corrections, v)
+		if l.brief {
+			l.answer.Corrections = append(l.answer.Corrections, c.fleet.ViewWith(op, r, effect))
+		} else {
+			l.answer.Corrections = append(l.answer.Corrections, c.fleet.ViewFor(op, r))
+		}
 	}
 	return l.from < l.count
+}
+
+// matchesSearch checks the words and models of a listing. It uses only what the operator may see of the correction.
+func (c *Service) matchesSearch(op *state.Operator, r *state.Record, l *listing) bool {
+	if len(l.words) == 0 && len(l.models) == 0 {
+		return true
+	}
+	v := c.fleet.ViewOutline(op, r)
+	isForOtherModels := len(l.models) > 0 && len(v.Scope.Models) > 0 && !slicesx.Overlap(v.Scope.Models, l.models)
+	return !isForOtherModels && c.mentions(&v, l.words)
 }
 
 // asksFor reports whether r meets every condition but the words, which need its view.

@@ -20,11 +20,12 @@ import (
 // computing the effect may complete its measurement.
 func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
 	now := c.EarliestNow()
-	v := api.Correction{Correction: r.Correction, State: r.StateAt(now), CurrentStatus: r.Status(now),
-		Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r), ListSize: c.State.MeasureList(&r.Correction)}
-	v.Context = c.State.FindContext(&r.Correction)
-	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
-	if v.CurrentStatus.Ended() {                                     // its stages have ended with it
+	v := c.outline(r)
+	v.State = r.StateAt(now)
+	v.CurrentStatus = r.Status(now)
+	v.Revision = r.Revision
+	v.History = history(c.State, r)
+	if v.CurrentStatus.Ended() { // Its stages have ended with it.
 		v.Returned = nil
 	}
 	v.Exercise = c.State.InExercise(v.Incident)
@@ -242,6 +243,23 @@ func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Rati
 // The caller holds mu for writing.
 func (c *Service) ViewFor(op *state.Operator, r *state.Record) api.Correction {
 	return c.ViewWith(op, r, func(r *state.Record) (api.Effect, *float64) { return c.Effect(r, c.Cfg.Now()) })
+}
+
+// ViewOutline returns only what describes a correction, without its status, effect and verdict, which take long to
+// compute. Use it to select corrections.
+func (c *Service) ViewOutline(op *state.Operator, r *state.Record) api.Correction {
+	v := c.outline(r)
+	if c.State.HiddenFrom(op, r.ID) {
+		concealView(&v)
+	}
+	return v
+}
+
+func (c *Service) outline(r *state.Record) api.Correction {
+	v := api.Correction{Correction: r.Correction, CreatedBy: r.CreatedBy, ListSize: c.State.MeasureList(&r.Correction)}
+	v.Context = c.State.FindContext(&r.Correction)
+	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // It may have moved to another.
+	return v
 }
 
 // ViewWith is ViewFor with another way to find out where a correction is enforced, such as Tally.
