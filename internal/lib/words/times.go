@@ -27,7 +27,9 @@ func IncidentTime(name string) string {
 	return cmp.Or(incidentTimes[name], Spaced(name))
 }
 
+var separatorsToSpaces = strings.NewReplacer("_", " ", ".", " ")
+
 // Spaced writes an identifier such as false_positive or correction.create as separate words.
 func Spaced(identifier string) string {
-	return strings.NewReplacer("_", " ", ".", " ").Replace(identifier)
+	return separatorsToSpaces.Replace(identifier)
 }

@@ -91,7 +91,7 @@ func (c *Service) addGatewayDoubt(found *fleet.Findings, r *state.Record, p *fle
 		found.MarkPending()
 		return
 	}
-	if p.HasActed(r) {
+	if p.HasActed(r) || found.CountIfOmitted(api.DoubtNotProbed) {
 		return
 	}
 	var why string

@@ -44,6 +44,15 @@ func (f *Findings) Add(code api.DoubtCode, text string, action *api.Action) {
 	}
 }
 
+// CountIfOmitted counts a doubt and reports true if enough doubts have its code, so that its text is not needed.
+func (f *Findings) CountIfOmitted(code api.DoubtCode) bool {
+	if f.counts[code] < maxDoubtsPerCode {
+		return false
+	}
+	f.counts[code]++
+	return true
+}
+
 // Has reports whether a doubt with a code was added.
 func (f *Findings) Has(code api.DoubtCode) bool { return f.counts[code] > 0 }
 

@@ -68,13 +68,14 @@ func (c *Service) mayBeDerived(model string) bool {
 }
 
 // Live returns the gateways with a valid lease. The caller holds mu.
-func (c *Service) Live() (out []*Point) {
-	for _, pt := range c.Points {
-		if c.Cfg.Now().Before(pt.Lease) {
-			out = append(out, pt)
+func (c *Service) Live() (live []*Point) {
+	now := c.Cfg.Now()
+	for _, p := range c.Points {
+		if now.Before(p.Lease) {
+			live = append(live, p)
 		}
 	}
-	return out
+	return live
 }
 
 // CurrentVersions returns, by model, the sorted versions that live gateways serve under the model's own name. The
