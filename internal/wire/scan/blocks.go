@@ -33,9 +33,6 @@ func markBlock(b *[blockSize + 8]byte) (marks, all uint64) {
 // that is something else, or of the last bytes of b. It also returns whether it has seen an escape, and the bitwise or
 // of the words that it has read, which may go beyond that offset.
 func skipBlocks(b []byte, j int) (next int, escaped bool, all uint64) {
-	if hasVectors {
-		return skipVectors(b, j)
-	}
 	for len(b)-j >= blockSize+8 {
 		block := (*[blockSize + 8]byte)(b[j:])
 		marks, words := markBlock(block)
@@ -60,14 +57,7 @@ func unescapeBlocks(dst, b []byte) (written, read int) {
 	const step = 16 // bytes that are copied at once, whether or not all of them are needed
 	for len(b)-read >= blockSize+step {
 		block, from := (*[blockSize + step]byte)(b[read:]), 0
-		var marks uint64
-		if hasVectors {
-			var classes blockClasses
-			classifyBlock((*[blockSize]byte)(block[:]), &classes)
-			marks = classes.backslashes
-		} else {
-			marks, _ = markBlock((*[blockSize + 8]byte)(block[:]))
-		}
+		marks, _ := markBlock((*[blockSize + 8]byte)(block[:]))
 		for {
 			k := bits.TrailingZeros64(marks)
 			for ; from < k; from += step {

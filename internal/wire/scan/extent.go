@@ -41,10 +41,6 @@ func findClosingQuote(b []byte, open int) int {
 		if backslashes%2 == 0 {
 			return i
 		}
-		if hasVectors { // More escaped quotes are likely to follow.
-			next, _, _ := skipVectors(b, i+1)
-			i = next - 1
-		}
 	}
 }
 
