@@ -215,8 +215,7 @@ func (s *guardrailStage) recordBlockedResponse(c *call) {
 		c.model = remembered.asked
 		c.req = remembered.req
 	}
-	var r record.Call
-	s.x.summarize(c, &r)
+	r := s.x.summarize(c)
 	remembered.blocked = true
 	s.x.g.checked.Put(s.check, &remembered, time.Now())
 	r.Request.Live, r.Outcome, r.Code = false, record.Cut, record.ResponseBlocked

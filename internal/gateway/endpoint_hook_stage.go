@@ -198,8 +198,7 @@ func (s *hookStage) finish(c *call) {
 	if x.outcome.result == resultRejected {
 		x.outcome.class = record.Refused // No provider has failed.
 	}
-	var r record.Call
-	x.summarize(c, &r)
+	r := x.summarize(c)
 	r.Hook = string(s.check.name)
 	r.Status = min(r.Status, http.StatusOK) // A refusal is in the body.
 	r.Name = cmp.Or(r.Name, unknownModelName)

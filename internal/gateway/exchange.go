@@ -135,19 +135,11 @@ func (x *exchange) free() {
 	}
 	x.env.Reset()
 	x.dropTools()
-	env, verdict, eventSieve := x.env, x.verdict, x.sieve
-	body, buf, head := keep(x.body), keep(x.buf), keep(x.head)
-	lastEvent, providerID := x.lastEvent[:0], x.providerID[:0]
-	sessions, limits, rewrite := x.sessions.emptied(), x.limits.emptied(), x.rewrite.emptied()
-	provider, answer, outcome := x.provider.emptied(), x.answer.emptied(), x.outcome.emptied()
-
-	// A literal with these fields would be built on the stack, which would then have to grow to 16 KB.
-	*x = exchange{}
-	x.env, x.verdict, x.sieve = env, verdict, eventSieve
-	x.body, x.buf, x.head = body, buf, head
-	x.lastEvent, x.providerID = lastEvent, providerID
-	x.sessions, x.limits, x.rewrite = sessions, limits, rewrite
-	x.provider, x.answer, x.outcome = provider, answer, outcome
+	*x = exchange{
+		env: x.env, verdict: x.verdict, sieve: x.sieve, body: keep(x.body), buf: keep(x.buf), head: keep(x.head), lastEvent: x.lastEvent[:0],
+		sessions: x.sessions.emptied(), limits: x.limits.emptied(), rewrite: x.rewrite.emptied(),
+		provider: x.provider.emptied(), answer: x.answer.emptied(), outcome: x.outcome.emptied(), providerID: x.providerID[:0],
+	}
 	x.connectStages()
 	exchanges.Put(x)
 }

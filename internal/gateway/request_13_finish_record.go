@@ -39,8 +39,7 @@ func (x *exchange) reportRequest(c *call) {
 	if !recorded && !exported {
 		return
 	}
-	var r record.Call
-	x.summarize(c, &r)
+	r := x.summarize(c)
 	if recorded {
 		x.addToRecord(&r)
 		x.signals.noteTraits(c, &r)
@@ -50,26 +49,15 @@ func (x *exchange) reportRequest(c *call) {
 	}
 }
 
-// summarize fills the empty r with the facts of a request that has ended, for the record, its span and the access log.
-// It returns no value, because copies of the large record would make the stack of each HTTP/2 request grow again.
-func (x *exchange) summarize(c *call, r *record.Call) {
-	r.Request = c.req
-	r.ID, r.TraceID = x.id, x.trace.id
-	r.At, r.Took = c.began, time.Since(c.began)
-	r.Outcome, r.Status = x.outcome.class, x.outcome.status
-	r.Corrections, r.Shadows = x.outcome.corrections, x.outcome.shadows
-
+// summarize returns the facts of a request that has ended, for the record, its span and the access log.
+func (x *exchange) summarize(c *call) record.Call {
+	now := time.Now()
 	used := x.completeUsage()
-	r.Input, r.Output = x.tally.usage.Input, x.tally.outputTokens()
-	r.Cached, r.CacheWrite = x.tally.usage.Cached, x.tally.usage.CacheWrite
-	r.Basis = x.tariff(nil).Basis
-	r.Billing = record.NewBilling(&used, x.tariff(c.model).Asked)
-	r.ToolCalls = x.tally.toolCalls()
-	r.Unused = x.tally.unused
-	r.Counts = x.rt.Op == wire.OpCountTokens
-
-	r.ProviderID = record.NewProviderID(x.providerID)
-	r.Channel = record.PackChannel(c.channel())
+	r := record.Call{Request: c.req, At: c.began, Took: now.Sub(c.began), Outcome: x.outcome.class,
+		ID: x.id, TraceID: x.trace.id, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
+		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached, CacheWrite: x.tally.usage.CacheWrite,
+		Basis: x.tariff(nil).Basis, Billing: record.NewBilling(&used, x.tariff(c.model).Asked), ProviderID: record.NewProviderID(x.providerID),
+		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens, Channel: record.PackChannel(c.channel())}
 	r.Session = cmp.Or(x.sessions.recorded, x.sessions.own)
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.isProviderFailure() {
 		r.Code = x.cause()
@@ -81,7 +69,7 @@ func (x *exchange) summarize(c *call, r *record.Call) {
 		r.Code, r.Name = u.code, u.name
 	}
 	if c.asked == nil {
-		return
+		return r
 	}
 	r.Name = cmp.Or(r.Name, c.asked.Name)
 	c.asked.Describe(&r.Request)
@@ -97,4 +85,5 @@ func (x *exchange) summarize(c *call, r *record.Call) {
 	for i := range r.OtherDerivatives {
 		r.OtherDerivatives[i] = c.others[i].Derivative
 	}
+	return r
 }
