@@ -35,7 +35,7 @@ func TestProfiles_AreOffByDefault(t *testing.T) {
 	m := &member{installation: &installation{t: t}, cfg: *local(t)}
 	defer m.stop()
 	m.start()
-	m.checkProfile(m.a.AdminURL(), "heap", "", 404)
+	m.says(m.checkProfile(m.a.AdminURL(), "heap", "", 404), "gateway.pprof")
 	m.says(m.checkProfile(m.a.ControlURL(), "heap", m.a.OperatorToken, 404), "control.pprof")
 }
 

@@ -18,10 +18,16 @@ func (g *Gateway) adminHandler() http.Handler {
 	mux.HandleFunc("GET /readyz", g.serveReadiness)
 	mux.Handle("GET /metrics", promhttp.HandlerFor(g.metrics.registry, promhttp.HandlerOpts{}))
 	mux.Handle("POST /emergency", g.newEmergencyHandler())
-	if g.cfg.Pprof {
-		mux.HandleFunc("GET "+profiling.Root, profiling.Serve)
-	}
+	mux.HandleFunc("GET "+profiling.Root, g.serveProfile)
 	return mux
+}
+
+func (g *Gateway) serveProfile(w http.ResponseWriter, r *http.Request) {
+	if !g.cfg.Pprof {
+		http.Error(w, "This gateway does not serve profiles. To turn them on, set gateway.pprof to true and restart it.", http.StatusNotFound)
+		return
+	}
+	profiling.Serve(w, r)
 }
 
 // serveReadiness answers GET /readyz, on both listeners.

@@ -74,7 +74,7 @@ func (rec recording) serve(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	err := rec.start(w)
 	if err != nil {
-		http.Error(w, "This profile is already being recorded. Try again when that recording has ended.", http.StatusConflict)
+		fail(w, "This profile is already being recorded. Try again when that recording has ended.", http.StatusConflict)
 		return
 	}
 	defer rec.stop()
@@ -84,11 +84,11 @@ func (rec recording) serve(w http.ResponseWriter, r *http.Request) {
 func serveSnapshot(w http.ResponseWriter, r *http.Request, name string) {
 	profile := pprof.Lookup(name)
 	if profile == nil {
-		http.Error(w, "There is no profile with this name. "+Root+" lists all profiles.", http.StatusNotFound)
+		fail(w, "There is no profile with this name. "+Root+" lists all profiles.", http.StatusNotFound)
 		return
 	}
 	if r.URL.Query().Has("seconds") {
-		http.Error(w, "This profile is a snapshot, so it takes no seconds. To see a change, fetch it twice and use go tool pprof -base.", http.StatusBadRequest)
+		fail(w, "This profile is a snapshot, so it takes no seconds. To see a change, fetch it twice and use go tool pprof -base.", http.StatusBadRequest)
 		return
 	}
 	debug, ok := readNumber(w, r, "debug", 0, 0, 1) // Level 2 would show the arguments of functions.
@@ -113,8 +113,14 @@ func readNumber(w http.ResponseWriter, r *http.Request, name string, fallback, l
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < least || n > most {
-		http.Error(w, fmt.Sprintf("The parameter %s must be a whole number from %d to %d.", name, least, most), http.StatusBadRequest)
+		fail(w, fmt.Sprintf("The parameter %s must be a whole number from %d to %d.", name, least, most), http.StatusBadRequest)
 		return 0, false
 	}
 	return n, true
+}
+
+// fail sends an error. go tool pprof shows its text only if the response has the header X-Go-Pprof.
+func fail(w http.ResponseWriter, text string, status int) {
+	w.Header().Set("X-Go-Pprof", "1")
+	http.Error(w, text, status)
 }
