@@ -18,6 +18,7 @@ func TestListCorrections_SelectsByModel(t *testing.T) {
 		"model=sim-large":                 {"c-1", "c-3"},
 		"model=sim-large&model=sim-small": {"c-1", "c-2", "c-3"},
 		"model=sim-small&q=sim-small":     {"c-2"},
+		"model=&q=acme+":                  {"c-1", "c-2", "c-3"},
 		"model=unknown":                   {"c-3"},
 	} {
 		var list api.CorrectionList
@@ -27,4 +28,5 @@ func TestListCorrections_SelectsByModel(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", query, got, want)
 		}
 	}
+	w.ok(400, "GET", "/corrections?model=sim-large,sim-small", "", nil)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -78,6 +79,8 @@ func checkValue(p *openapi.Param, v string) error {
 		if _, err := strconv.ParseUint(v, 10, 64); err != nil {
 			return BadQuery(p.Name, strconv.Quote(api.Short(v))+" is not valid. Use a whole number that is 0 or greater.")
 		}
+	case p.Max == 0 && p.Name == "q": // Spaces around the words of a search do not matter.
+		return api.CheckLine(p.Name, strings.Trim(v, " "), 512)
 	case p.Max == 0:
 		return api.CheckLine(p.Name, v, 512)
 	}

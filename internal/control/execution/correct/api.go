@@ -115,7 +115,6 @@ func (c *Service) listCorrections(cl *core.Call) (api.CorrectionList, error) {
 	q := cl.Query()
 	l := listing{
 		states:       q.Values["state"],
-		models:       q.Values["model"],
 		kind:         q.Get("kind"),
 		words:        strings.Fields(strings.ToLower(q.Get("q"))),
 		limit:        q.Number("limit", 0),
@@ -127,6 +126,10 @@ func (c *Service) listCorrections(cl *core.Call) (api.CorrectionList, error) {
 	}
 	var err error
 	l.brief, err = cl.Flag("brief", "true")
+	if err != nil {
+		return api.CorrectionList{}, err
+	}
+	l.models, err = c.readModels(q)
 	if err != nil {
 		return api.CorrectionList{}, err
 	}
@@ -214,6 +217,19 @@ func (c *Service) listMore(op *state.Operator, l *listing) bool {
 		}
 	}
 	return l.from < l.count
+}
+
+// readModels returns the names in the parameter "model", and the models that they stand for.
+func (c *Service) readModels(q core.Query) (models []string, err error) {
+	for _, name := range q.Values["model"] {
+		if strings.Contains(name, ",") {
+			return nil, core.BadQuery("model", "The parameter model takes one name. Repeat it for each model.")
+		}
+		if name != "" {
+			models = append(models, name, c.fleet.ModelNames().ModelMeant(name))
+		}
+	}
+	return models, nil
 }
 
 // matchesSearch checks the words and models of a listing. It uses only what the operator may see of the correction.
