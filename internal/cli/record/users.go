@@ -57,12 +57,12 @@ func (c *command) retentionEraseCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "erase-user USER --reason TEXT", Short: "Erase an end user's name, prompt fingerprints and transcripts on all gateways", Args: term.Exactly(1),
 		Long: `Permanently erase the data that gateways store about an end user to find related callers: the name,
-request traits and prompt fingerprints. Gateways also delete the transcripts of the user's sessions.
-USER is a pseudonym or a name. The plan's approval rules for "unmask" apply. The transcripts of the user's sessions are erased too, also in evidence snapshots.
+request traits and prompt fingerprints. The transcripts of the user's sessions are erased too, also in
+evidence snapshots. USER is a pseudonym or a name. The plan's approval rules for "unmask" apply.
 
 The user's pseudonym is also removed from the signal log. It stays in the audit log, and in recorded
-requests until they expire. Corrections that affect the user stay active. Transcripts that an evidence
-snapshot or an eval includes stay until their own retention ends.`,
+requests until they expire. Corrections that affect the user stay active. A request that you have
+copied into an eval stays there.`,
 		Example: `  andon ledger retention erase-user u-17 --reason "asked for erasure"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&x.Reason, "--reason", "the user requested erasure"); err != nil {

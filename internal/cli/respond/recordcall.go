@@ -144,6 +144,12 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 		} else if isGiven {
 			r.c.Printf("Incident %s is not marked as internal use, so periodic summaries leave it out.\n", v.ID)
 		}
+	case ops.SetMarking.Spec:
+		if entry, isGiven := body["entry"]; isGiven {
+			r.c.Printf("Changed the marking of entry %v.\n", entry)
+		} else {
+			r.c.Printf("Marked %s as TLP:%s.\n", v.ID, v.Marking.Label())
+		}
 	case ops.SetSeverity.Spec:
 		given, _ := body["harm"].([]incident.Fact)
 		r.c.printRecordedHarm(v, given)
