@@ -25,7 +25,7 @@ type Inbox struct {
 	fleet  *fleet.Service
 	store  *signallog.Store
 
-	bulk     turn   // held while a request with several signals is parsed and stored: a burst takes one core
+	bulk     turn   // held while many signals are parsed, stored or read again: a burst takes one core
 	placing  turn   // held while signals are placed and stored; taken after bulk and before Command
 	keysFrom uint64 // guarded by placing: dedup keys from this record on are still to be read; 0: none
 }
@@ -47,6 +47,18 @@ func (t turn) take(ctx context.Context) (done func(), err error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// ReadNext returns a follower's next records. It takes turns with the requests that bring many signals, so that a
+// burst leaves a core free for stops.
+func (c *Inbox) ReadNext(ctx context.Context, log *signallog.Follower) ([]signallog.Record, error) {
+	done, err := c.bulk.take(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	c.Priority.Yield(ctx)
+	return log.Next()
 }
 
 // Incoming is a signal as it arrives.

@@ -62,8 +62,9 @@ func (c *Service) newJob(name, failure string, round func(context.Context) error
 func (c *Service) readSignals(ctx context.Context, position *uint64, take func([]signallog.Record) error) error {
 	last := c.signals.Last()
 	*position = min(*position, last)
-	for log := c.signals.FollowAfter(*position); *position < last && ctx.Err() == nil; c.Priority.Yield(ctx) {
-		records, err := log.Next()
+	log := c.signals.FollowAfter(*position)
+	for *position < last && ctx.Err() == nil {
+		records, err := c.inbox.ReadNext(ctx, log)
 		if err != nil && !store.IsUnavailable(err) {
 			continue // The file is lost, and the follower goes on behind it.
 		}
