@@ -148,7 +148,7 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 		if entry, isGiven := body["entry"]; isGiven {
 			r.c.Printf("Changed the marking of entry %v.\n", entry)
 		} else {
-			r.c.Printf("Marked %s as TLP:%s.\n", v.ID, v.Marking.Label())
+			r.c.Printf("Marked %s as TLP:%s.\n", v.ID, v.TLP)
 		}
 	case ops.SetSeverity.Spec:
 		given, _ := body["harm"].([]incident.Fact)
