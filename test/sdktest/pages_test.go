@@ -28,7 +28,7 @@ func TestPages(t *testing.T) {
 			programs = append(programs, program{page, text, folder(t, "node"), "node", "--input-type=module --eval"})
 		}
 	}
-	equal(t, "programs", len(programs), 13)
+	equal(t, "programs", len(programs), 9)
 	run := func(p program, key string) string {
 		cmd := exec.CommandContext(within(t), p.runs, append(strings.Fields(p.from), p.text)...)
 		cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "KEY="+key)
