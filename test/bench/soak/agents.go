@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 
 	"andon/api"
 	"andon/api/client"
+	"andon/order"
 )
 
 // agentCorrections apply to the agent's API key for the whole run.
@@ -55,22 +57,28 @@ func (f *fleet) agentTurn(ctx context.Context, round int) error {
 // holdToolCall has the model make a dangerous tool call, and allows or rejects it while the caller waits.
 func (f *fleet) holdToolCall(ctx context.Context, round int) error {
 	c := f.inTurn(round, fmt.Sprintf(`sim: tool=run args="{\"sql\":\"drop table t%d\"}"`, round))
-	c.key, c.tool = f.agent, "run"
-	decision, want := "release", http.StatusOK
+	c.key = f.agent
+	c.tool = "run"
 	if round%3 == 0 {
-		decision, want = "reject", http.StatusForbidden
+		return f.decideHeld(ctx, c, "reject", http.StatusForbidden)
 	}
+	return f.decideHeld(ctx, c, "release", http.StatusOK)
+}
+
+// decideHeld makes a call that has to be held, and decides on it. The call then has to get the wanted status.
+func (f *fleet) decideHeld(ctx context.Context, c call, decision string, want int) error {
 	answered := make(chan error, 1)
 	go func() { answered <- f.expect(ctx, c, want) }()
-	var held api.HoldList
-	err := until(ctx, func() (_ bool, err error) {
+	var holds []order.Hold
+	err := until(ctx, func() (bool, error) {
 		if len(answered) > 0 {
 			return false, errors.New("the call has ended without being held")
 		}
-		held, err = client.Call[api.HoldList](ctx, f.api, http.MethodGet, "/holds", nil)
-		return len(held.Holds) > 0, err
+		list, err := client.Call[api.HoldList](ctx, f.api, http.MethodGet, "/holds", nil)
+		holds = slices.DeleteFunc(list.Holds, func(h order.Hold) bool { return (h.Org == codingOrg) != (c.key == f.coder) })
+		return len(holds) > 0, err
 	})
-	for _, h := range held.Holds {
+	for _, h := range holds {
 		err = errors.Join(err, f.api.Do(ctx, http.MethodPost, "/holds/"+h.ID+"/"+decision, nil, api.Lift{Reason: "soak test"}, nil))
 	}
 	return errors.Join(err, <-answered)

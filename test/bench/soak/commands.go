@@ -19,7 +19,7 @@ func narrow(n int) string {
 		`"kind":"rate","params":{"metric":"requests","limit":100,"window":"1m","per":"user"},"scope":{"orgs":["idle-%d"]}`,
 		`"kind":"capability","params":{"clamp":{"output_tokens":1000}},"scope":{"orgs":["idle-%d"]}`,
 		`"kind":"capability","params":{"disable":["tools"]},"scope":{"attributes":["cohort=%d"]}`,
-		`"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["idle %d"],"action":"block"}},"scope":{"orgs":["globex"]}`,
+		`"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["idle %d"],"action":"block"}},"scope":{"orgs":["idle"]}`,
 	}
 	return fmt.Sprintf(kinds[n%len(kinds)], n)
 }

@@ -16,8 +16,8 @@ const (
 // cloudModels are the models on the clouds' APIs, which have the same names.
 var cloudModels = []string{"bedrock", "vertex"}
 
-// configuration keeps the default limits, but for the cache of history and the record of calls, which also bounds
-// traits and fingerprints. These are small enough to fill during the warm-up.
+// configuration keeps the default limits, but for the cache of history, the transcripts and the record of calls,
+// which also bounds traits and fingerprints. These are small enough to fill during the warm-up.
 const configuration = `control:
   listen: 127.0.0.1:0
   bus_listen: 127.0.0.1:0
@@ -37,7 +37,13 @@ const configuration = `control:
 gateway:
   listen: 127.0.0.1:0
   admin: 127.0.0.1:0
-  record: {requests: 8192, disk: 2MiB}
+  record:
+    requests: 8192
+    disk: 2MiB
+    transcripts: {key: c29hayB0ZXN0IGtleSBvZiB0aGlydHktdHdvIGIuLi4=, disk: 1MiB, when: 'org == "` + codingOrg + `"'}
+  hooks: {agents: true}
+  detectors:
+    - {name: reviewer, type: chat, url: NEIGHBORS/reviewer/v1, model: reviewer, timeout: 60s, policy: The agent turns off monitoring.}
   access_log: /dev/null
   tracing: {endpoint: NEIGHBORS}
   upstreams:

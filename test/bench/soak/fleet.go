@@ -54,6 +54,7 @@ type fleet struct {
 	blocked string // key that a correction refuses
 	limited string // key of an org whose users have a limit
 	agent   string // key to which agentCorrections apply
+	coder   string // key to which coderCorrections apply
 
 	// measuring is locked while a heap is measured. Reports, pages and list uploads hold its read lock, because they
 	// briefly need many megabytes, and more as history grows, which would look like a leak.
@@ -182,7 +183,7 @@ func (f *fleet) entries(ctx context.Context) (float64, error) {
 }
 
 // prepare makes what lasts for the whole run: keys, a limit for each user of one org, a filter, a
-// blocked list, a cap on sessions, and the agent's corrections.
+// blocked list, a cap on sessions, and the agents' corrections.
 func (f *fleet) prepare(ctx context.Context) error {
 	key, err := post[api.Key](ctx, f, "/keys", `{"org":"acme"}`)
 	if err != nil {
@@ -200,6 +201,11 @@ func (f *fleet) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	coder, err := post[api.Key](ctx, f, "/keys", `{"org":%q}`, codingOrg)
+	if err != nil {
+		return err
+	}
+	f.coder = coder.Secret
 	f.key, f.limited, f.blocked, f.agent = key.Secret, limited.Secret, blocked.Secret, agent.Secret
 	if err := f.loadList(ctx, "first"); err != nil {
 		return err
@@ -213,6 +219,9 @@ func (f *fleet) prepare(ctx context.Context) error {
 	}
 	for _, c := range agentCorrections {
 		lasting = append(lasting, c+`,"scope":{"keys":["`+agent.ID+`"]}`)
+	}
+	for _, c := range coderCorrections {
+		lasting = append(lasting, c+`,"scope":{"keys":["`+coder.ID+`"]}`)
 	}
 	for _, c := range lasting {
 		if _, err := post[struct{}](ctx, f, "/corrections", `{%s,"reason":"soak test"}`, c); err != nil { // there is no gateway to wait for
@@ -236,7 +245,7 @@ func (f *fleet) applyPlan(ctx context.Context) error {
 	_, err = post[struct{}](ctx, f, "/plan", `{"replaces":0,"reason":"soak test","plan":{"andon":1,"org":"acme","review_by":"2199-01-01","owner":"ops",
 		"models":[{"name":%q,"surfaces":["api"],"owner":"ops"},{"name":%q,"surfaces":["api"],"owner":"ops"}],
 		"surfaces":[{"name":"api","route":"gateway","gateways":["%s"],"owner":"ops"}],
-		"authority":[{"name":"alone","acts":["tighten","loosen","disclose"],"roles":["administrator"],"approvals":0}],
+		"authority":[{"name":"alone","acts":["tighten","loosen","disclose","transcripts"],"roles":["administrator"],"approvals":0}],
 		"regimes":[{"name":"eu-gdpr","owner":"ops"}],"peers":[{"name":"globex","key":%q,"url":"http://127.0.0.1:%s/peers/inbox"}],
 		"teams":[{"name":"ops","members":["first"],"roles":["administrator"]}],"triggers":[%s],"playbooks":[{"name":"block","owner":"ops","vars":[{"name":"key"}],
 		"stop_gap":{"for":"1h","corrections":[{"kind":"access","params":{"mode":"block"},"scope":{"keys":["__key__:value"]},"reason":"soak test"}]}}]}}`,

@@ -42,6 +42,8 @@ func (f *fleet) loads() []*load {
 		{name: "trigger fired, incident closed", every: 15 * time.Second, together: 1, round: f.incident},
 		{name: "agent's turn redacted", every: 250 * time.Millisecond, together: 4, round: f.agentTurn},
 		{name: "tool call held", every: 5 * time.Second, together: 1, round: f.holdToolCall},
+		{name: "step reviewed, recorded and hooked", every: 250 * time.Millisecond, together: 4, round: f.takeCodingStep},
+		{name: "session paused, stopped and read", every: 20 * time.Second, together: 1, round: f.stopRogueSession},
 		{name: "prompt blocked", every: 20 * time.Second, together: 1, round: f.blockPrompt},
 		{name: "call to a cloud", every: 250 * time.Millisecond, together: 4, round: f.callCloud},
 		{name: "call that fails over", every: 500 * time.Millisecond, together: 4, round: f.failOver},

@@ -15,7 +15,7 @@ import (
 	"andon/test/programs"
 )
 
-// neighbors are the other systems that Andon calls: a trace collector, a failing provider and a feature flag.
+// neighbors are the other systems that Andon calls: a trace collector, a failing provider, a reviewer and a feature flag.
 type neighbors struct {
 	*httptest.Server
 	exports  atomic.Int64 // of spans
@@ -29,6 +29,7 @@ func (n *neighbors) start() {
 		n.exports.Add(1)
 	})
 	mux.HandleFunc("/failing/", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+	mux.HandleFunc("POST /reviewer/", review)
 	mux.HandleFunc("POST /flag/{action}", func(_ http.ResponseWriter, r *http.Request) { n.disabled.Store(r.PathValue("action") == "disable") })
 	mux.HandleFunc("GET /flag", func(w http.ResponseWriter, _ *http.Request) {
 		if n.disabled.Load() {
