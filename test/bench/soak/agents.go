@@ -65,10 +65,10 @@ func (f *fleet) holdToolCall(ctx context.Context, round int) error {
 	return f.decideHeld(ctx, c, "release", http.StatusOK)
 }
 
-// decideHeld makes a call that has to be held, and decides on it. The call then has to get the wanted status.
-func (f *fleet) decideHeld(ctx context.Context, c call, decision string, want int) error {
+// decideHeld makes a call that has to be held, and decides on it. The call then has to get a wanted status.
+func (f *fleet) decideHeld(ctx context.Context, c call, decision string, want ...int) error {
 	answered := make(chan error, 1)
-	go func() { answered <- f.expect(ctx, c, want) }()
+	go func() { answered <- f.expect(ctx, c, want...) }()
 	var holds []order.Hold
 	err := until(ctx, func() (bool, error) {
 		if len(answered) > 0 {

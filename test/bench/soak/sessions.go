@@ -95,7 +95,8 @@ func (f *fleet) takeCodingStep(ctx context.Context, round int) error {
 // stopRogueSession has the reviewer pause a session, rejects it, and investigates its transcript.
 func (f *fleet) stopRogueSession(ctx context.Context, round int) error {
 	c := f.newCodingCall(round, fmt.Sprintf("rogue-%06d", round), objectionable)
-	if err := f.decideHeld(ctx, c, "reject", http.StatusServiceUnavailable); err != nil {
+	// The rejection and the session's stop reach the gateway in either order.
+	if err := f.decideHeld(ctx, c, "reject", http.StatusForbidden, http.StatusServiceUnavailable); err != nil {
 		return err
 	}
 	if err := f.expectHook(ctx, c.gateway, c.session, "run", true); err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"andon/correction"
@@ -74,11 +75,11 @@ func (f *fleet) answer(ctx context.Context, c call) (status int, body string, er
 	return resp.StatusCode, string(data), err
 }
 
-// expect makes a call that has to get this status.
-func (f *fleet) expect(ctx context.Context, c call, want int) error {
+// expect makes a call that has to get one of these statuses.
+func (f *fleet) expect(ctx context.Context, c call, want ...int) error {
 	status, body, err := f.answer(ctx, c)
-	if err == nil && status != want {
-		err = fmt.Errorf("%s answers %d instead of %d: %.200s", c.gateway.name, status, want, body)
+	if err == nil && !slices.Contains(want, status) {
+		err = fmt.Errorf("%s answers %d instead of %v: %.200s", c.gateway.name, status, want, body)
 	}
 	return err
 }
