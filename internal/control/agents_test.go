@@ -129,4 +129,19 @@ func TestSpendLimit_SaysWhatDoesNotCount(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", key, got, want)
 		}
 	}
+
+	// A replacement keeps the amount already spent, so it must not say that the count starts at zero.
+	limitOfAcme := func(amount, more string) string {
+		return `{"kind":"rate","params":{"metric":"spend","amount":"` + amount + `","window":"1d"},"scope":{"orgs":["acme"]},"reason":"test","accept_older":true` + more + `}`
+	}
+	first := w.create(limitOfAcme("40", ""))
+	if warnings := jsonText(first.Warnings); !strings.Contains(warnings, "already_spent") {
+		t.Fatalf("the first limit: %s", warnings)
+	}
+	replacement := limitOfAcme("30", `,"instead_of":"`+first.ID+`"`)
+	var preview api.Preview
+	w.ok(200, "POST", "/corrections/preview", replacement, &preview)
+	if warnings := jsonText(preview.Warnings) + jsonText(w.create(replacement).Warnings); strings.Contains(warnings, "already_spent") {
+		t.Errorf("the replacement: %s", warnings)
+	}
 }

@@ -50,8 +50,9 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 		return api.Preview{}, err
 	}
 	v.Warnings = slices.Concat(cl.PastedWarnings(), likeWarnings, v.Warnings)
-	if request.insteadOf != "" { // The operator needs no advice to replace a limit.
+	if request.insteadOf != "" { // The operator needs no advice to replace a limit, and the amount already spent still counts.
 		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Field == "instead_of" })
+		v.Warnings = without(v.Warnings, "already_spent")
 	}
 	if p, refused := c.preview.CheckVersion(&prepared.Correction).(*api.Problem); refused { // unless the client accepts it
 		v.Warnings = without(v.Warnings, "unknown_version")
