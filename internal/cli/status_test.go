@@ -67,3 +67,12 @@ func TestStatusWatch_LeavesOutWhatSaysNothingNew(t *testing.T) {
 		t.Errorf("got:\n%s\nwant:\n%s", r.out, &want)
 	}
 }
+
+func TestGateways_DeleteThoseThatAreStale(t *testing.T) {
+	t.Parallel()
+	const list = `{"points":[{"name":"pod-a","state":"stale"},{"name":"pod-b","state":"synced"},{"name":"pod-c","state":"stale"}]}`
+	f := newFake(t).on("GET /points", 200, list).on("DELETE /points/pod-a", 204, "").on("DELETE /points/pod-c", 204, "")
+	f.run(t, "gateways").want(t, 0, "hint: ...andon gateways delete pod-a pod-c\n")
+	f.run(t, "gateways", "delete", "pod-a", "pod-c").want(t, 0, "Deleted gateway pod-a.", "Deleted gateway pod-c.")
+	f.run(t, "gateways", "delete").want(t, 2)
+}

@@ -289,21 +289,48 @@ func (c *command) gatewaysCmd() *cobra.Command {
 				c.printPoints(c.Stdout, ps.Points, ps.Revision)
 				c.warnOfUnrecordedOrders(c.Stdout, ps.Points)
 				c.printRecording(c.Stdout, ps.Points)
+				c.suggestDeletingStale(ps.Points)
 				return nil
 			})
 		},
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "delete NAME", Short: "Delete a gateway that is permanently shut down", Args: term.Exactly(1),
-		Example: "  andon gateways delete gw-2",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			result := map[string]any{"name": args[0], "removed": true}
-			return term.Done(c.Command, cmd, ops.Call(ops.RemovePoint, args[0]), result, term.Textf("Deleted gateway %s.", args[0]))
-		},
+		Use: "delete NAME...", Short: "Delete gateways that are permanently shut down", Args: cobra.MinimumNArgs(1),
+		Example: "  andon gateways delete gw-2\n  andon gateways delete pod-a pod-b pod-c",
+		RunE:    c.deleteGateways,
 	}, c.showGatewayCmd(), c.revokeCmd(), c.credentialsCmd())
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "gateways")
 	return cmd
+}
+
+// deleteGateways deletes gateways in the given order, prints one result for each, and stops at the first error.
+func (c *command) deleteGateways(cmd *cobra.Command, names []string) error {
+	for _, name := range names {
+		result := map[string]any{"name": name, "removed": true}
+		err := term.Done(c.Command, cmd, ops.Call(ops.RemovePoint, name), result, term.Textf("Deleted gateway %s.", name))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// suggestDeletingStale says what to do about stale gateways, if there are any.
+func (c *command) suggestDeletingStale(gateways []api.Point) {
+	var stale []string
+	for _, gateway := range gateways {
+		if gateway.State == "stale" {
+			stale = append(stale, gateway.Name)
+		}
+	}
+	if len(stale) == 0 {
+		return
+	}
+	c.PrintHints([]api.Step{{
+		Says:   "a stale gateway may still serve requests without your latest corrections. Reconnect it, or delete it if you know that it is permanently shut down",
+		Action: term.DeleteGateway.On(stale[0], stale[1:]...),
+	}})
 }
 
 // correctionsOptions are the flags of andon corrections.
