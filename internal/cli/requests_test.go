@@ -32,6 +32,14 @@ func TestRequests(t *testing.T) {
 	f.run(t, "requests", "a", "b").want(t, 2)
 }
 
+func TestRequests_OneWarningForReplacedGateways(t *testing.T) {
+	t.Parallel()
+	const list = `{"requests":[],"callers":[],"missing":[{"gateway":"pod-a","why":"it left","until":"2026-11-20T11:00:00Z"},
+		{"gateway":"pod-b","why":"it left","until":"2026-11-20T11:02:00Z"},{"gateway":"pod-c","why":"it left","until":"2026-11-20T11:01:00Z"}]}`
+	r := newFake(t).on("GET /requests", 200, list).run(t, "requests")
+	r.want(t, 0, "from gateway pod-b (it left). Earlier requests from pod-a, pod-c are missing")
+}
+
 func TestTraffic(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /traffic", 200, `{"since":"2026-11-20T11:00:00Z","until":"2026-11-20T11:06:00Z","slot_seconds":60,"models":[

@@ -67,4 +67,12 @@ func TestWhatIsMissingIsSaidShortly(t *testing.T) {
 	if got := lacks(all); len(got) != 4 || got[3].Gateways != "requests of 97 other gateways" {
 		t.Errorf("%+v", got)
 	}
+	for i := range all {
+		all[i].Why = "it left"
+		all[i].Until = time.Date(2026, 11, 20, 11, 0, i, 0, time.UTC)
+	}
+	const want = "the requests before 11:01:39 of gw-99 (and earlier ones of gw-0, gw-1, gw-2 and 96 more)"
+	if got := lacks(all); len(got) != 1 || got[0].Gateways != want {
+		t.Errorf("after a rolling update: %+v", got)
+	}
 }

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/pricetext"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -60,33 +62,51 @@ const mostLacks = 3
 
 // lacks says in a few lines whose requests an answer lacks, however many gateways there are.
 func lacks(missing []api.MissingRecord) (out []lack) {
-	names := map[string][]string{}
-	var order []string
-	for _, m := range missing {
-		what := "all requests of"
-		if !m.Until.IsZero() {
-			what = "the requests before " + m.Until.UTC().Format("15:04:05") + " of"
+	byReason := map[gapReason][]recordgap.Group{}
+	var reasons []gapReason
+	for _, gap := range recordgap.Merge(missing) {
+		reason := gapReason{gap.Why, !gap.Until.IsZero()}
+		if byReason[reason] == nil {
+			reasons = append(reasons, reason)
 		}
-		key := what + "\n" + m.Why
-		if names[key] == nil {
-			order = append(order, key)
-		}
-		names[key] = append(names[key], m.Gateway)
+		byReason[reason] = append(byReason[reason], gap)
 	}
-	for i, key := range order {
-		if i == mostLacks && len(order) > mostLacks+1 {
-			rest := 0
-			for _, key := range order[i:] {
-				rest += len(names[key])
-			}
-			return append(out, lack{"requests of " + words.Plural(int64(rest), "other gateway"), "for other reasons"})
+	unnamed := len(missing)
+	for i, reason := range reasons {
+		if i == mostLacks && len(reasons) > mostLacks+1 {
+			return append(out, lack{"requests of " + words.Plural(int64(unnamed), "other gateway"), "for other reasons"})
 		}
-		what, why, _ := strings.Cut(key, "\n")
-		who := names[key]
-		if more := len(who) - mostLacks; more > 1 {
-			who = append(who[:mostLacks:mostLacks], words.Plural(int64(more), "other gateway"))
+		gaps := byReason[reason]
+		unnamed -= len(gaps) + len(gaps[0].Others)
+		if reason.hasEnd {
+			out = append(out, describeEndedGap(gaps[0]))
+		} else {
+			out = append(out, describeOpenGaps(gaps))
 		}
-		out = append(out, lack{what + " " + strings.Join(who, ", "), why})
 	}
 	return out
+}
+
+// gapReason identifies the gaps that share a line.
+type gapReason struct {
+	why    string
+	hasEnd bool
+}
+
+// describeEndedGap describes the gateways whose requests are missing until a time.
+func describeEndedGap(gap recordgap.Group) lack {
+	what := "the requests before " + gap.Until.UTC().Format("15:04:05") + " of " + gap.Gateway
+	if len(gap.Others) > 0 {
+		what += " (and earlier ones of " + gap.NameOthers() + ")"
+	}
+	return lack{what, gap.Why}
+}
+
+// describeOpenGaps describes the gateways whose requests are all missing for one reason.
+func describeOpenGaps(gaps []recordgap.Group) lack {
+	names := slicesx.Map(gaps, func(gap recordgap.Group) string { return gap.Gateway })
+	if more := len(names) - mostLacks; more > 1 {
+		names = append(names[:mostLacks], words.Plural(int64(more), "other gateway"))
+	}
+	return lack{"all requests of " + strings.Join(names, ", "), gaps[0].Why}
 }

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -335,21 +336,27 @@ func (c *command) printNone(none string, missing []api.MissingRecord) {
 	c.Printf("%s\n", none)
 }
 
-// mostMissing limits the gateways that a command names as missing.
+// mostMissing limits the warnings about gateways whose requests are missing.
 const mostMissing = 10
 
 // printMissing says which gateways' requests an answer lacks.
 func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
-	for i, m := range missing {
+	unnamed := len(missing)
+	for i, gap := range recordgap.Merge(missing) {
 		if i == mostMissing {
-			c.PrintWarning("Requests from %s are also missing. To list the gateways, add -o json.", words.Plural(int64(len(missing)-i), "other gateway"))
+			c.PrintWarning("Requests from %s are also missing. To list the gateways, add -o json.", words.Plural(int64(unnamed), "other gateway"))
 			break
 		}
+		unnamed -= 1 + len(gap.Others)
 		what := "all requests"
-		if !m.Until.IsZero() {
-			what = "requests before " + m.Until.Local().Format("2006-01-02 15:04:05")
+		if !gap.Until.IsZero() {
+			what = "requests before " + gap.Until.Local().Format("2006-01-02 15:04:05")
 		}
-		c.PrintWarning("The results omit %s from gateway %s (%s).", what, m.Gateway, term.Prose(m.Why))
+		others := ""
+		if len(gap.Others) > 0 {
+			others = " Earlier requests from " + gap.NameOthers() + " are missing for the same reason."
+		}
+		c.PrintWarning("The results omit %s from gateway %s (%s).%s", what, gap.Gateway, term.Prose(gap.Why), others)
 	}
 	if lost > 0 {
 		c.PrintWarning("The results may be incomplete, because gateways could not record %s.", words.Plural(lost, "request"))
