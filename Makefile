@@ -56,10 +56,10 @@ run: build ## control plane, gateway, ledger, bus and a simulated provider in on
 demo: build ## one incident from the first signal to the postmortem, in under a minute
 	@exec ./bin/andon demo
 
-build: ## build bin/andon
+build: ## build bin/andon and bin/andon-verify
 	@GO="$(GO)" sh .ci/build.sh
 
-install: ## the program, manual pages and shell completion into PREFIX, by default /usr/local
+install: ## the programs, manual pages and shell completion into PREFIX, by default /usr/local
 	@GO="$(GO)" PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" sh .ci/install.sh
 
 dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them; ONLY=linux/amd64,darwin/arm64

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds bin/andon and says what it is doing while that takes long.
+# Builds bin/andon and bin/andon-verify, and says what it is doing while that takes long.
 set -u
 GO=${GO:-go}
 if ! command -v "$GO" >/dev/null 2>&1; then
@@ -23,7 +23,7 @@ show_progress() {
 	done
 }
 # -w leaves out the linker's part of the debugger's tables. Stack traces and profiles do not need them.
-{ "$GO" build -v -ldflags "-w -X main.version=$(sh .ci/version.sh)" -o bin/andon ./cmd/andon 2>&1 || touch bin/.failed; } | show_progress
+{ "$GO" build -v -ldflags "-w -X main.version=$(sh .ci/version.sh)" -o bin/ ./cmd/andon ./cmd/andon-verify 2>&1 || touch bin/.failed; } | show_progress
 if [ -e bin/.failed ]; then
 	rm -f bin/.failed
 	exit 1

@@ -30,7 +30,8 @@ inside() {
 }
 
 # first_steps follows the quick start of README.md, as a user who owns nothing. The
-# call after the stop is the one that andon dev prints.
+# call after the stop is the one that andon dev prints. It then exports the audit log to /tmp/audit,
+# and checks it with the installed andon-verify.
 first_steps() {
 	{
 		echo 'cd "$(mktemp -d)"'
@@ -40,12 +41,22 @@ first_steps() {
 		echo 'sed -n "/^  curl /,/}. *$/p" log >call'
 		echo 'set -x'
 		sed -n 's/^\$ andon /andon /p' README.md | sed '/^andon stop /a sh call | grep "a short test"'
+		echo 'rm -rf /tmp/audit && mkdir /tmp/audit'
+		echo 'andon ledger public-key >/tmp/audit/ledger.pub'
+		echo 'andon ledger export -f /tmp/audit/ledger.jsonl'
+		echo 'andon-verify -key /tmp/audit/ledger.pub /tmp/audit/ledger.jsonl'
 	} >"$root/steps"
 	inside <<-'END'
 		ip link set lo up
 		id visitor >/dev/null 2>&1 || useradd --create-home visitor
 		su - visitor -c 'sh -eu /steps'
 	END
+}
+
+# verify_in runs the andon-verify $2 in the root $1, on the audit log of first_steps.
+verify_in() {
+	cp "$root/tmp/audit/ledger.pub" "$1/ledger.pub"
+	chroot "$1" "$2" -key /ledger.pub - <"$root/tmp/audit/ledger.jsonl"
 }
 
 echo "== a clean root"
@@ -59,6 +70,7 @@ debootstrap --variant=minbase --include=curl,iproute2,systemd "$suite" "$root" "
 
 echo "== the deb"
 "$GO" run ./packaging -o "$tmp/dist" -only "linux/$arch"
+grep -q '"andon/cmd/andon-verify"' "$tmp"/dist/*.cdx.json
 cp "$tmp"/dist/*.deb "$root/andon.deb"
 inside <<'END'
 dpkg -i /andon.deb
@@ -81,6 +93,7 @@ echo "== removal keeps the data"
 inside <<'END'
 dpkg --purge andon
 test ! -e /usr/bin/andon
+test ! -e /usr/bin/andon-verify
 test -s /var/lib/andon/data/ledger.db
 END
 
@@ -93,9 +106,11 @@ echo "== the archive in an empty root"
 mkdir "$root/empty"
 tar -xzf "$tmp"/dist/andon_*_linux_"$arch".tar.gz -C "$root/empty" --strip-components=1
 chroot "$root/empty" /andon --version
+verify_in "$root/empty" /andon-verify
 
 echo "== the image's files, by the command of the Dockerfile"
 cp -R -p "$tmp/dist/image/linux_$arch" "$root/image"
+verify_in "$root/image" /usr/bin/andon-verify
 sed -n 's/^ENTRYPOINT \|^CMD //p' packaging/Dockerfile | tr -d '[]",' | tr '\n' ' ' >"$root/command"
 inside <<'END'
 ip link set lo up

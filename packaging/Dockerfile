@@ -1,4 +1,4 @@
-# An image with nothing but the static program. After `make dist`:
+# An image with nothing but the static programs andon and andon-verify. After `make dist`:
 #   docker build dist/image -f packaging/Dockerfile -t andon
 FROM scratch
 ARG TARGETARCH

@@ -23,9 +23,12 @@ type member struct {
 }
 
 // archive writes the tar archive of a platform.
-func (r *release) archive(p platform, program string) error {
+func (r *release) archive(p platform, programs []string) error {
 	top := fmt.Sprintf("andon_%s_%s_%s", r.version, p.os, p.arch)
-	members := []member{{filepath.Base(program), program, 0o755}, {"LICENSE", "LICENSE", 0o644}, {"README.md", "README.md", 0o644}, {"andon.example.yaml", "andon.example.yaml", 0o644}}
+	members := []member{{"LICENSE", "LICENSE", 0o644}, {"README.md", "README.md", 0o644}, {"andon.example.yaml", "andon.example.yaml", 0o644}}
+	for _, program := range programs {
+		members = append(members, member{filepath.Base(program), program, 0o755})
+	}
 	members = append(members, member{"litellm/andon_guardrail.py", "internal/app/setup/litellmhook/andon_guardrail.py", 0o644})
 	if p.os == "linux" {
 		members = append(members, member{"service/andon.service", "packaging/andon.service", 0o644}, member{"service/andon.yaml", r.config(), 0o644}, member{"service/environment", "packaging/environment", 0o600})

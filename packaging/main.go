@@ -33,6 +33,9 @@ func (p platform) String() string { return p.os + "/" + p.arch }
 
 var platforms = []platform{{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "amd64"}, {"darwin", "arm64"}, {"windows", "amd64"}}
 
+// programNames are the programs of a release, by their folders in cmd.
+var programNames = []string{"andon", "andon-verify"}
+
 // release is what all of its files have in common.
 type release struct {
 	version string
@@ -152,27 +155,32 @@ func (r *release) build(chosen []platform, key string) error {
 }
 
 // platform builds the programs for a platform, and packs them. The archive, the apk and the image
-// have a static program. Only one that is linked with the system's C library can load PKCS#11
+// have static programs. Only one that is linked with the system's C library can load PKCS#11
 // modules, so the deb and the rpm have that.
 func (r *release) platform(p platform) (programs []string, err error) {
 	if p != (platform{runtime.GOOS, runtime.GOARCH}) { // make check vets for this one
-		if err := r.vet(p, "./cmd/andon"); err != nil {
-			return nil, err
+		for _, name := range programNames {
+			if err := r.vet(p, "./cmd/"+name); err != nil {
+				return nil, err
+			}
 		}
 	}
+	parts := filepath.Join(r.parts, p.os+"_"+p.arch)
 	if p.os != "linux" {
-		program := filepath.Join(r.parts, p.os+"_"+p.arch, "andon")
-		if p.os == "windows" {
-			program += ".exe"
-		}
-		if err := r.compile(p, program, ""); err != nil {
+		programs, err = r.compile(p, parts, "")
+		if err != nil {
 			return nil, err
 		}
-		return []string{program}, r.archive(p, program)
+		return programs, r.archive(p, programs)
 	}
 	image := filepath.Join(r.dir, "image", "linux_"+p.arch)
-	static, linked := filepath.Join(image, "usr/bin/andon"), filepath.Join(r.parts, "linux_"+p.arch, "andon")
-	if err := errors.Join(r.compile(p, static, "static"), r.compile(p, linked, "")); err != nil {
+	staticFolder := filepath.Join(image, "usr/bin")
+	static, err := r.compile(p, staticFolder, "static")
+	if err != nil {
+		return nil, err
+	}
+	linked, err := r.compile(p, parts, "")
+	if err != nil {
 		return nil, err
 	}
 	for dir, mode := range map[string]fs.FileMode{"etc/andon": 0o755, "var/lib/andon": 0o777 | fs.ModeSticky, "tmp": 0o777 | fs.ModeSticky} { // for any user
@@ -184,23 +192,35 @@ func (r *release) platform(p platform) (programs []string, err error) {
 	if err := os.Link(r.config(), filepath.Join(image, "etc/andon/andon.yaml")); err != nil {
 		return nil, err
 	}
-	for format, program := range map[string]string{"deb": linked, "rpm": linked, "apk": static} {
-		if err := r.pack(p, format, program); err != nil {
+	for format, folder := range map[string]string{"deb": parts, "rpm": parts, "apk": staticFolder} {
+		if err := r.pack(p, format, folder); err != nil {
 			return nil, err
 		}
 	}
-	return []string{static, linked}, r.archive(p, static)
+	return slices.Concat(static, linked), r.archive(p, static)
 }
 
 func environment(p platform) []string {
 	return append(os.Environ(), "GOOS="+p.os, "GOARCH="+p.arch, "CGO_ENABLED=0")
 }
 
-func (r *release) compile(p platform, program, tags string) error {
-	// With the switches given here, GOFLAGS of the environment cannot change the result.
-	cmd := exec.Command(goTool(), "build", "-trimpath", "-buildvcs=false", "-tags="+tags, "-ldflags=-s -w -X main.version="+r.version+" -X main.commit="+r.commit, "-o", program, "./cmd/andon")
-	cmd.Env = environment(p)
-	return show(cmd)
+// compile builds the programs of a release into a folder, and returns their files.
+func (r *release) compile(p platform, folder, tags string) (files []string, err error) {
+	linkerFlags := "-s -w -X main.version=" + r.version + " -X main.commit=" + r.commit
+	for _, name := range programNames {
+		file := filepath.Join(folder, name)
+		if p.os == "windows" {
+			file += ".exe"
+		}
+		// With the switches given here, GOFLAGS of the environment cannot change the result.
+		cmd := exec.Command(goTool(), "build", "-trimpath", "-buildvcs=false", "-tags="+tags, "-ldflags="+linkerFlags, "-o", file, "./cmd/"+name)
+		cmd.Env = environment(p)
+		if err := show(cmd); err != nil {
+			return nil, err
+		}
+		files = append(files, file)
+	}
+	return files, nil
 }
 
 // vet checks the packages of the main module that a program consists of, as they are compiled for
@@ -241,14 +261,14 @@ func (r *release) vet(p platform, program string) error {
 	return show(cmd)
 }
 
-// pack builds a package of packaging/nfpm.yaml.
-func (r *release) pack(p platform, format, program string) error {
+// pack builds a package of packaging/nfpm.yaml with the programs in a folder.
+func (r *release) pack(p platform, format, folder string) error {
 	before, err := filepath.Glob(filepath.Join(r.dir, "*."+format))
 	if err != nil {
 		return err
 	}
 	cmd := exec.Command(goTool(), "tool", "-modfile=tools/go.mod", "nfpm", "package", "--config", "packaging/nfpm.yaml", "--packager", format, "--target", r.dir)
-	cmd.Env = append(os.Environ(), "VERSION="+r.version, "ARCH="+p.arch, "PROGRAM="+program, "MANUAL="+r.manual(), "CONFIG="+r.config(), "SOURCE_DATE_EPOCH="+strconv.FormatInt(r.date.Unix(), 10))
+	cmd.Env = append(os.Environ(), "VERSION="+r.version, "ARCH="+p.arch, "PROGRAMS="+folder, "MANUAL="+r.manual(), "CONFIG="+r.config(), "SOURCE_DATE_EPOCH="+strconv.FormatInt(r.date.Unix(), 10))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", format, err, out)
 	}

@@ -13,7 +13,8 @@ description: |
 license: Apache-2.0
 
 contents:
-  - {src: "${PROGRAM}", dst: /usr/bin/andon, expand: true, file_info: {mode: 0755}}
+  - {src: "${PROGRAMS}/andon", dst: /usr/bin/andon, expand: true, file_info: {mode: 0755}}
+  - {src: "${PROGRAMS}/andon-verify", dst: /usr/bin/andon-verify, expand: true, file_info: {mode: 0755}}
   - {src: "${MANUAL}/man/man1/*", dst: /usr/share/man/man1, expand: true, file_info: {mode: 0644}}
   - {src: "${MANUAL}/bash-completion/completions/andon", dst: /usr/share/bash-completion/completions/andon, expand: true, file_info: {mode: 0644}}
   - {src: "${MANUAL}/zsh/site-functions/_andon", dst: /usr/share/zsh/vendor-completions/_andon, expand: true, packager: deb, file_info: {mode: 0644}}

@@ -51,12 +51,17 @@ func packaged(t *testing.T, format string) map[string]string {
 	if err := errors.Join(r.writeManual(), r.writeConfig()); err != nil {
 		t.Fatal(err)
 	}
+	for _, name := range programNames {
+		if err := os.WriteFile(filepath.Join(r.parts, name), nil, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
 	files := map[string]string{}
 	for _, c := range list.Contents {
 		if c.Packager != "" && c.Packager != format {
 			continue
 		}
-		src := strings.NewReplacer("${MANUAL}", r.manual(), "${CONFIG}", r.config(), "${PROGRAM}", os.Args[0]).Replace(c.Src)
+		src := strings.NewReplacer("${MANUAL}", r.manual(), "${CONFIG}", r.config(), "${PROGRAMS}", r.parts).Replace(c.Src)
 		switch found, err := filepath.Glob(src); {
 		case c.Type == "dir", c.Type == "tree":
 			files[c.Dst] = ""
@@ -83,7 +88,7 @@ func TestMain(m *testing.M) {
 func TestPackagesHaveWhatTheServiceNeeds(t *testing.T) {
 	for format, unit := range map[string]string{"deb": "/usr/lib/systemd/system/andon.service", "rpm": "/usr/lib/systemd/system/andon.service", "apk": "/etc/init.d/andon"} {
 		files := packaged(t, format)
-		for _, name := range []string{unit, "/usr/bin/andon", "/etc/andon/andon.yaml", "/etc/andon/environment", "/var/lib/andon", "/usr/share/man/man1/andon-stop.1.gz", "/usr/share/bash-completion/completions/andon"} {
+		for _, name := range []string{unit, "/usr/bin/andon", "/usr/bin/andon-verify", "/etc/andon/andon.yaml", "/etc/andon/environment", "/var/lib/andon", "/usr/share/man/man1/andon-stop.1.gz", "/usr/share/bash-completion/completions/andon"} {
 			if _, ok := files[name]; !ok {
 				t.Errorf("%s has no %s, but %q", format, name, slices.Sorted(maps.Keys(files)))
 			}

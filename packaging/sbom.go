@@ -39,7 +39,7 @@ type dependency struct {
 	DependsOn []string `json:"dependsOn"`
 }
 
-// writeSBOM lists the modules that the linker recorded in any of the programs, and the standard
+// writeSBOM lists the programs, the modules that the linker recorded in any of them, and the standard
 // library.
 func (r *release) writeSBOM(programs []string) error {
 	b, err := r.sbom(programs)
@@ -63,6 +63,7 @@ func (r *release) sbom(programs []string) (*bom, error) {
 		if err != nil {
 			return nil, err
 		}
+		b.Components = append(b.Components, module("application", info.Path, r.version))
 		b.Components = append(b.Components, module("library", "std", strings.TrimPrefix(info.GoVersion, "go")))
 		for _, m := range info.Deps {
 			if m.Replace != nil {
