@@ -235,6 +235,7 @@ type Wanted struct {
 	Subject   string
 	Subjects  []string // all, if there are several; Subject is the first
 	Says      string
+	Skips     entry.Check // for alerts, which cannot quote Says
 	What      any
 	Reason    string
 	Glass     bool    // break-glass: without waiting for approvals
@@ -355,7 +356,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 	}
 	id = "a-" + strconv.Itoa(s.Authority.ActNumbers.Number(s.CountApprovals()+1))
 	b := entry.AskedBody{ID: id, Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Subjects: w.Subjects, Says: w.Says, What: what, Reason: w.Reason,
-		Takes: a, Until: now.Add(time.Duration(a.Within)), Questions: enforced(w.Questions)}
+		Takes: a, Until: now.Add(time.Duration(a.Within)), Questions: enforced(w.Questions), Skips: w.Skips}
 	if w.evidence.Take != "" {
 		b.Evidence = &w.evidence
 	}

@@ -45,7 +45,7 @@ func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answe
 		return nil, api.NewProblem("limit_reached", fmt.Sprintf("You have skipped approvals with break-glass %d times within a day, which is the limit. Ask another operator to review those uses first.", n))
 	}
 	return []Draft{{entry.TypeGlass, entry.BreakGlassBody{Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Subjects: w.Subjects,
-		Says: w.Says, Reason: w.Reason, Takes: a}}}, nil
+		Says: w.Says, Reason: w.Reason, Takes: a, Skips: w.Skips}}}, nil
 }
 
 // alert logs an alert. A hard stop is logged as a warning; an alarm is also counted.

@@ -34,7 +34,16 @@ type AskedBody struct {
 	Subjects  []string             `json:"subjects,omitempty"`  // all, if it is about several; Subject is the first
 	Questions []authority.Question `json:"questions,omitempty"` // from which Takes was computed; they are evaluated again later
 	Evidence  *api.EvidenceWish    `json:"evidence,omitempty"`  // options for evidence that came with the command
+	Skips     Check                `json:"skips,omitempty"`
 }
+
+// Check is a safeguard of a restoration that a command can skip.
+type Check string
+
+const (
+	CheckGates Check = "gates" // skipped by an advance
+	CheckUnmet Check = "unmet" // evals and criteria, skipped by an override
+)
 
 // AnsweredBody approves, declines or withdraws a request.
 type AnsweredBody struct {

@@ -67,7 +67,7 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 	case "decide":
 		return "make decision " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject)
 	case "restoration":
-		return "restore access in stages for " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject)
+		return b.describeRestoration(correction)
 	case "withdraw":
 		return "withdraw custody record " + b.Subject + " and lift its stop"
 	case "enable-actuator":
@@ -84,7 +84,22 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 	return b.Do // its subject may be a customer
 }
 
+// describeRestoration is AsksTo for a restoration, whose subjects are its own ID and then those of its corrections.
+func (b *AskedBody) describeRestoration(correction func(id string) string) string {
+	lifted := "its corrections"
+	if len(b.Subjects) > 1 {
+		lifted = Few(slicesx.Map(b.Subjects[1:], correction))
+	}
+	switch b.Skips {
+	case CheckUnmet:
+		return "let restoration " + b.Subject + " lift " + lifted + " although an eval has not passed or a criterion is not met"
+	case CheckGates:
+		return "skip the gates of the current stage of restoration " + b.Subject + ", which lifts " + lifted
+	}
+	return "let restoration " + b.Subject + " lift " + lifted + " in stages"
+}
+
 // Asked returns the request that break-glass took the place of, as far as AsksTo needs it.
 func (b *BreakGlassBody) Asked() *AskedBody {
-	return &AskedBody{Do: b.Do, Subject: b.Subject, Subjects: b.subjects()}
+	return &AskedBody{Do: b.Do, Subject: b.Subject, Subjects: b.subjects(), Skips: b.Skips}
 }

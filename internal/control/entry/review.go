@@ -20,6 +20,7 @@ type BreakGlassBody struct {
 	Takes   authority.Answer `json:"takes"` // required approvals
 
 	Subjects []string `json:"subjects,omitempty"` // all, if there are several; Subject is the first
+	Skips    Check    `json:"skips,omitempty"`
 }
 
 // ReviewedBody concludes a review.

@@ -24,6 +24,14 @@ func TestAsksTo(t *testing.T) {
 		"make decision d-1":                                              {Do: "decide", Subject: "d-1"},
 		"revert all corrections to an earlier state":                     {Do: "restore", Subject: "state"},
 		"waive a readiness finding about the plan":                       {Do: "waive", Subject: "fallback m1"},
+
+		"let restoration rs-1 lift c-15 in stages": {Do: "restoration", Subject: "rs-1", Subjects: []string{"rs-1", "c-15"}},
+		"skip the gates of the current stage of restoration rs-1, which lifts c-15": {
+			Do: "restoration", Subject: "rs-1", Subjects: []string{"rs-1", "c-15"}, Skips: entry.CheckGates,
+		},
+		"let restoration rs-1 lift c-14 (1 organization blocked) although an eval has not passed or a criterion is not met": {
+			Do: "restoration", Subject: "rs-1", Subjects: []string{"rs-1", "c-14"}, Skips: entry.CheckUnmet,
+		},
 	} {
 		if got := s.AsksTo(&b); got != want || strings.Contains(got, "acme") {
 			t.Errorf("%q, want %q", got, want)

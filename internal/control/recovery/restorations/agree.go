@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
+	"andon/internal/control/entry"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -40,12 +41,15 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 	what := strings.Join(says, " and ")
 	switch next := r.Step() + 1; {
 	case a.Override != nil:
+		w.Skips = entry.CheckUnmet
 		w.Says = fmt.Sprintf("let restoration %s lift %s although %s", r.ID, words.Few(r.Corrections, shownNames), recovery.ListUnmet(a.Override))
 	case a.Stages != nil:
 		w.Says = fmt.Sprintf("%s %s in %s as %s", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), r.ID)
 	case next > len(r.Stages.Steps):
+		w.Skips = entry.CheckGates
 		w.Says = fmt.Sprintf("skip the checks of the last stage of restoration %s, and lift %s", r.ID, what)
 	default:
+		w.Skips = entry.CheckGates
 		w.Says = fmt.Sprintf("open stage %d of restoration %s for %s without waiting for its checks to pass, which loosens %s", next, r.ID, r.Stages.Steps[next-1].Whom(), what)
 	}
 	if r.State == recovery.Tightened {

@@ -256,7 +256,11 @@ func TestWanted_TellsApproversWhatTheyAgreeTo(t *testing.T) {
 			"advance":  {},
 			"resume":   {Stages: &f.record().Stages},
 		}[tc.kind]
-		golden.Record(t, fmt.Sprintf("%s after %q", tc.kind, tc.story), f.wanted(f.State, f.record(), a, "resume restoring", false).Says)
+		wanted := f.wanted(f.State, f.record(), a, "resume restoring", false)
+		golden.Record(t, fmt.Sprintf("%s after %q", tc.kind, tc.story), wanted.Says)
+		if skips := map[string]entry.Check{"override": entry.CheckUnmet, "advance": entry.CheckGates}[tc.kind]; wanted.Skips != skips {
+			t.Errorf("%s skips %q, want %q", tc.kind, wanted.Skips, skips)
+		}
 	}
 }
 
