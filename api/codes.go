@@ -130,5 +130,6 @@ var Codes = map[string]code{
 	"evidence_erased": {410, "The evidence document was erased"},
 	"too_many_holds":  {409, "Too many legal holds"},
 
-	"not_recovered": {404, "No item with this ID needs review after the backup was restored"}, "list_changed": {409, "The list has changed in the meantime"},
+	"not_dismissible": {409, "The warning about a restored backup cannot be dismissed now"},
+	"not_recovered":   {404, "No item with this ID needs review after the backup was restored"}, "list_changed": {409, "The list has changed in the meantime"},
 }

@@ -59,7 +59,7 @@ type WaitingItem struct {
 
 	Title    string    `json:"title,omitempty"`    // of a case or an incident: says without the ID and the severity
 	Severity string    `json:"severity,omitempty"` // of a case or an incident
-	Since    time.Time `json:"since,omitzero"`     // when the case or the incident was opened
+	Since    time.Time `json:"since,omitzero"`     // when the case or the incident was opened, or the backup was restored
 
 	Action   *Action `json:"action,omitempty"`    // do as data
 	OrAction *Action `json:"or_action,omitempty"` // or as data

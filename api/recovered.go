@@ -41,6 +41,9 @@ type RecoveredList struct {
 	RestoredAt time.Time `json:"restored_at,omitzero"` // when the control plane last found that its ledger was restored from a backup; missing: never
 	Restored   string    `json:"restored,omitempty"`   // how it found that
 
+	Dismissible bool `json:"dismissible,omitempty"` // the warning about the restore can be dismissed now
+	Dismissed   bool `json:"dismissed,omitempty"`   // an operator has dismissed the warning, and nothing new needs review
+
 	NothingNewer bool     `json:"nothing_newer,omitempty"`              // every known gateway has connected, and none had anything newer than the backup: restrictions made since are missing, and keys revoked since are valid again
 	Heard        string   `json:"heard,omitempty" enum:"none,some,all"` // after a restore: how many of the gateways have reported their state since the start
 	Newer        bool     `json:"newer,omitempty"`                      // a gateway had something newer than the backup
@@ -53,6 +56,12 @@ type RecoveredList struct {
 	RolesLost []LostRoles `json:"roles_lost,omitempty"` // operators who were given a role after the backup, until their roles are set again
 
 	RevocationsError string `json:"revocations_error,omitempty"` // why the file of revocations cannot be written, also without a restore. Until it can, restoring a backup gives ended access back
+}
+
+// RestoreDismissal dismisses the warning about a restored backup.
+type RestoreDismissal struct {
+	RestoredAt time.Time `json:"restored_at"`      // restored_at of the recovered changes, which identifies the restore that you have checked
+	Reason     string    `json:"reason,omitempty"` // what you have checked
 }
 
 // LostRoles is an operator who lacks a role since a restore, which never grants one.

@@ -85,7 +85,7 @@ func (c *command) buildTree() *cobra.Command {
 		nest(status.Gateways, access.CA, access.SigningKeys, access.JoinTokens, drills.Check, status.Report),
 		nest(c.configCmd(), prepare.Alerts, c.manualCmd()),
 		nest(record.Ledger, status.Log, record.Retention, record.OpenC2),
-		term.Group("backups", "Create and restore backups of Andon's data", backup.Create, backup.Restore, record.Adopt, record.Drop),
+		term.Group("backups", "Create and restore backups of Andon's data", backup.Create, backup.Restore, record.Adopt, record.Drop, record.Dismiss),
 	)
 	c.addOldSpellings(andon, status.Watch, c.versionCmd())
 	return andon

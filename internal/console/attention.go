@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/internal/lib/slicesx"
@@ -122,6 +123,29 @@ type attentionRow struct {
 	First item
 	Rest  []item
 	Late  bool // any of the items
+}
+
+// DismissibleRestore returns the time of the restore whose warning the reader can dismiss in this row, or "".
+func (r attentionRow) DismissibleRestore() string {
+	for _, t := range append([]item{r.First}, r.Rest...) {
+		if t.Yours && t.Action.Is(words.DismissRestore) {
+			return t.Since.Format(time.RFC3339Nano)
+		}
+	}
+	return ""
+}
+
+// dismissRestore dismisses the warning about the restore that the overview showed.
+func (v *visit) dismissRestore() error {
+	restoredAt, err := time.Parse(time.RFC3339Nano, v.trimmedField("restored_at"))
+	if err != nil {
+		return problem("invalid_field", "The form does not say which restore you have checked. Reload the overview and try again.")
+	}
+	_, err = send(v, ops.Send(ops.DismissRestore, api.RestoreDismissal{RestoredAt: restoredAt}))
+	if err != nil {
+		return err
+	}
+	return v.goTo("/")
 }
 
 // attentionGroup is the rows below one heading.

@@ -17,6 +17,7 @@ func overviewRoutes() []route {
 	return []route{
 		{"GET /{$}", (*visit).overview},
 		{"GET /traffic", (*visit).overview},
+		{"POST /backup-warning/dismiss", (*visit).dismissRestore},
 	}
 }
 

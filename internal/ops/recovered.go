@@ -27,6 +27,16 @@ var AdoptRecovered = declare[api.Lift, api.Recovered](Spec{
 	Returns:    "The change that was kept",
 })
 
+var DismissRestore = declare[api.RestoreDismissal, None](Spec{
+	Route:   "POST /recovered/dismiss",
+	ID:      "dismissRestore",
+	Summary: "Dismiss the warning about a restored backup",
+	Details: "This changes no correction and no access. It is refused until every gateway has reported, every recovered " +
+		"change is kept or undone, and any revoked access that came back is revoked again. A later restore raises a new warning.",
+	Permission: allow("recovered.dismiss", Administrators),
+	Returns:    "The warning is dismissed",
+})
+
 var DropRecovered = declare[api.Lift, api.Recovered](Spec{
 	Route:      "POST /recovered/{id}/drop",
 	ID:         "dropRecovered",

@@ -19,6 +19,7 @@ type Commands struct {
 	Unmask    *cobra.Command // andon callers unmask
 	Adopt     *cobra.Command // andon backups adopt
 	Drop      *cobra.Command // andon backups drop
+	Dismiss   *cobra.Command // andon backups dismiss
 }
 
 // New constructs the commands.
@@ -31,5 +32,6 @@ func New(t *term.Command) Commands {
 		Unmask:    c.unmaskCmd(),
 		Adopt:     c.adoptCmd(),
 		Drop:      c.dropCmd(),
+		Dismiss:   c.dismissCmd(),
 	}
 }

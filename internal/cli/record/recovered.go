@@ -39,6 +39,30 @@ func (c *command) dropCmd() *cobra.Command {
 		`  andon backups drop c-7 --reason "was lifted after the backup"`)
 }
 
+func (c *command) dismissCmd() *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use: "dismiss", Short: "Dismiss the warning about a restored backup", Args: term.Exactly(0),
+		Long: `Dismiss the warning about a restored backup, which "andon status" and the console otherwise show for
+seven days. You must be an administrator. The audit log records the dismissal, and nothing else changes.
+
+First wait for every gateway to reconnect, and keep or undo each recovered change. The warning returns
+if you restore a backup again, or if a gateway later brings changes that need review.`,
+		Example: `  andon backups dismiss --reason "compared the API keys and operators with our records"`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			list, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.ListRecovered))
+			if err != nil {
+				return err
+			}
+			dismissal := api.RestoreDismissal{RestoredAt: list.RestoredAt, Reason: reason}
+			message := term.Textf("The warning about the restore of %s is dismissed.", list.RestoredAt.UTC().Format("2006-01-02 15:04 UTC"))
+			return term.Done(c.Command, cmd, ops.Send(ops.DismissRestore, dismissal), dismissal, message)
+		},
+	}
+	term.AddReason(cmd, &reason)
+	return cmd
+}
+
 // recoveredOptions are the flags of andon backups adopt and andon backups drop.
 type recoveredOptions struct {
 	drop       bool
@@ -147,7 +171,7 @@ var nextSteps = []struct {
 }
 
 func (c *command) printRecovered(l *api.RecoveredList) error {
-	if !l.RestoredAt.IsZero() && c.Now().Before(l.RestoredAt.Add(restoredShown)) {
+	if !l.RestoredAt.IsZero() && !l.Dismissed && c.Now().Before(l.RestoredAt.Add(restoredShown)) {
 		if l.NothingNewer || l.Heard != "" && !l.Newer {
 			w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
 			says, _ := w.Says()

@@ -13,6 +13,8 @@ const (
 	TypeRecovered = "backup.recovered" // revision
 	TypeReserved  = "backup.reserved"
 	TypeKeptOn    = "backup.adopted"
+
+	TypeRestoreDismissed = "backup.warning_dismissed" // its body is an api.RestoreDismissal
 )
 
 // RecoveredBody has what a gateway held and this ledger had lost.

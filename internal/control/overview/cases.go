@@ -233,6 +233,21 @@ func accessSince(l *api.RecoveredList) string {
 	return says
 }
 
+// describeRestore returns the warning that a backup was restored.
+func (m *maker) describeRestore(l *api.RecoveredList) api.WaitingItem {
+	restored := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
+	says, late := restored.Says()
+	item := api.WaitingItem{Kind: "backup", Late: late, Says: says}
+	if l.Dismissible {
+		item.Says += ". When you are done, dismiss this warning"
+		item.Since = l.RestoredAt
+		item.Yours = m.may(ops.DismissRestore.Spec)
+		item.Action = words.DismissRestore.With()
+		item.Route = ops.DismissRestore.Spec.RequestLine()
+	}
+	return item
+}
+
 func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	l, err := read(m, ops.Call(ops.ListRecovered))
 	if l.RevocationsError != "" {
@@ -241,10 +256,8 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		setEffect(&t, says, ". ", "Andon keeps retrying. The last error was: "+l.RevocationsError)
 		out = append(out, t)
 	}
-	if !l.RestoredAt.IsZero() && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
-		w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
-		says, late := w.Says()
-		out = append(out, api.WaitingItem{Kind: "backup", Late: late, Says: says})
+	if !l.RestoredAt.IsZero() && !l.Dismissed && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
+		out = append(out, m.describeRestore(&l))
 		if len(l.Awaited) > 0 {
 			out = append(out, api.WaitingItem{
 				Kind:   "backup",

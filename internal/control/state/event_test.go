@@ -81,7 +81,7 @@ ca.announced ca.withdrawn ca.gateway_moved ca.withdrawal_overdue ca.certificate_
 retention.without_prompts retention.noticed retention.observed retention.clock_confirmed personal.erased user.looked_up user.erased
 witness.known witness.alarmed witness.forked concern.raised concern.status concern.message appeal.received legal_order.recorded legal_order.closed
 custody.leak_recorded custody.leak_withdrawn
-gateway.alarmed gateway.settled alarm.raised roster.gap roster.taken alert.disabled alert.enabled backup.reserved
+gateway.alarmed gateway.settled alarm.raised roster.gap roster.taken alert.disabled alert.enabled backup.reserved backup.warning_dismissed
 drill.started drill.ordered drill.lifted drill.finished drill.scored drill.detour drill.reminded
 `
 

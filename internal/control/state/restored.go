@@ -37,6 +37,8 @@ type restoredState struct {
 	Newer    bool         // a gateway has reported newer data since then
 	First    [2]int       // first free numbers of corrections and keys after that
 
+	Dismissed bool // an operator has dismissed the warning since ids were last reserved
+
 	Erased []order.Erasure // from all entries that erase something
 }
 
@@ -57,6 +59,9 @@ var backupEvents = []declared{
 		}},
 	&Event[entry.ReservedBody]{Type: entry.TypeReserved, Fold: foldReserved, Text: func(b entry.ReservedBody) string {
 		return "new IDs skip ahead to the next multiple of 100,000, so that no ID is used twice" + because(b.Reason)
+	}},
+	&Event[api.RestoreDismissal]{Type: entry.TypeRestoreDismissed, Fold: foldRestoreDismissed, Text: func(b api.RestoreDismissal) string {
+		return "the warning about the restored backup was dismissed" + because(b.Reason)
 	}},
 	&Event[entry.KeptOnBody]{Type: entry.TypeKeptOn, Fold: foldKeptOn,
 		Mentions: func(b entry.KeptOnBody) mention.Refs { return mention.Refs{Subjects: []string{b.ID}} },
@@ -246,10 +251,18 @@ func foldKeptOn(s *State, e ledger.Entry, b entry.KeptOnBody, _ *order.Order) (f
 	}, nil
 }
 
+func foldRestoreDismissed(s *State, _ ledger.Entry, b api.RestoreDismissal, _ *order.Order) (func(), error) {
+	if b.RestoredAt.IsZero() || !b.RestoredAt.Equal(s.Restored.Reserved) {
+		return nil, fmt.Errorf("the dismissed warning is not about the latest restore: %w", api.ErrInconsistent)
+	}
+	return func() { s.Restored.Dismissed = true }, nil
+}
+
 func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order) (func(), error) {
 	return func() {
 		s.Restored.Reserved, s.Restored.Why = e.At.UTC(), b.Reason
 		s.Restored.Newer = false
+		s.Restored.Dismissed = false
 		for _, n := range []*int{&s.NCorrections, &s.NKeys, &s.NOperators, &s.NAcknowledged, &s.People.NTokens, &s.People.NSessions} {
 			*n = incident.NextFull(*n) - 1
 		}

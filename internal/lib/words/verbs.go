@@ -125,6 +125,7 @@ var (
 	RestoreBackup   = NewVerb("backup.restore", "backups", "restore")
 	Adopt           = NewVerb("recovered.adopt", "backups", "adopt")
 	Drop            = NewVerb("recovered.drop", "backups", "drop")
+	DismissRestore  = NewVerb("recovered.dismiss", "backups", "dismiss")
 )
 
 // The commands that show the other kinds of records.

@@ -24,6 +24,7 @@ func (c *Service) recoveredRoutes() []core.Route {
 		core.Handle(ops.ListRecovered, c.listRecovered),
 		core.HandleBody(ops.AdoptRecovered, c.adoptRecovered),
 		core.HandleBody(ops.DropRecovered, c.dropRecovered),
+		core.HandleBody(ops.DismissRestore, c.dismissRestore),
 	}
 }
 
@@ -61,6 +62,8 @@ func (c *Service) listRecovered(cl *core.Call) (api.RecoveredList, error) {
 			c.describeAccess(&v)
 			v.Newer = s.Restored.Newer || len(v.Kept) > 0
 			v.NothingNewer = v.Heard == HeardAll && !v.Newer
+			v.Dismissed = s.Restored.Dismissed && describeOpenWork(&v) == ""
+			v.Dismissible = !v.Dismissed && checkDismissible(&v) == nil
 		}
 	})
 	slices.SortFunc(v.Kept, func(a, b api.KeptAtGateway) int { return strings.Compare(a.Gateway, b.Gateway) })
