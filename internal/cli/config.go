@@ -68,7 +68,8 @@ func (c *command) configInitCmd() *cobra.Command {
 The file names the variables, and contains no keys. If no key is set, the file uses the simulated
 provider. An existing file is never overwritten.
 
---provider adds a provider whose key is not set yet: ` + strings.Join(setup.Names(), ", ") + `.
+--provider adds a provider whose key is not set yet:
+  ` + term.WrapWords(setup.Names()) + `
 
 --provider also adds a self-hosted server, which needs no key: ` + strings.Join(wire.Servers, ", ") + `.
 Andon asks the server for its models, at its usual port on this machine or at --base-url.`,

@@ -15,7 +15,7 @@ import (
 
 const (
 	helpWidth         = 110
-	maxUngroupedFlags = 15
+	maxUngroupedFlags = 12
 	maxSummaryLines   = 4
 )
 

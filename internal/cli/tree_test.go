@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -151,6 +152,30 @@ func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
 		}
 	}
 	newFake(t).run(t, "ratify", "--help").want(t, 0, "Usage:\n  andon ratify ID")
+}
+
+// helpVerbs are the words with which a help text can begin. Add any other verb that you need.
+const helpVerbs = `Abort Accept Activate Add Allow Apply Approve Assign Attach Back Block Buy Cap Change Check Choose Close Compare
+Comply Confirm Continue Convert Copy Count Create Declare Decline Delete Disable Disconnect Dismiss Download Draft End Erase
+Exempt Export Find Follow Go Hand Hide Inspect Install Keep Let Lift Limit List Load Lock Log Make Manage Mark Measure Merge
+Move Mute Notify Open Pause Permanently Place Postpone Practice Preserve Print Propose Raise Read Record Refuse Register
+Reject Release Remove Reopen Replace Report Request Restore Restrict Resume Retry Return Review Revoke Roll Run Save See
+Send Serve Set Show Sign Skip Start Stop Suggest Summarize Take Tell Test Track Treat Triage Undo Verify Warn Watch
+Withdraw Write`
+
+func TestHelp_BeginsWithWhatTheCommandDoes(t *testing.T) {
+	t.Parallel()
+	verbs := strings.Fields(helpVerbs)
+	for _, cmd := range visibleCommands(root(&term.Command{})) {
+		for _, text := range []string{helpText(cmd), cmp.Or(cmd.Long, cmd.Short)} { // The manual page begins with Long.
+			if first := strings.TrimSuffix(strings.Fields(text)[0], ","); !slices.Contains(verbs, first) {
+				t.Errorf("the help of %s must begin with a verb from helpVerbs, but begins with %q", cmd.CommandPath(), first)
+			}
+		}
+		if strings.HasSuffix(cmd.Example, " NAME") {
+			t.Errorf("the example of %s has a placeholder instead of a value: %s", cmd.CommandPath(), cmd.Example)
+		}
+	}
 }
 
 func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {

@@ -29,6 +29,7 @@ type registeredApp struct {
 func (c *command) appsCmd() *cobra.Command {
 	cmd := term.Noun(nil, "apps", "Manage applications and their declared use cases", c.appsCreateCmd(), c.appsListCmd(), c.appsDeleteCmd())
 	term.OfferListAndShow(cmd, "applications")
+	term.SetShowExample(cmd, "NAME", "reader")
 	return cmd
 }
 
@@ -42,7 +43,7 @@ type appOptions struct {
 func (c *command) appsCreateCmd() *cobra.Command {
 	var o appOptions
 	cmd := &cobra.Command{
-		Use: "create NAME --use-case NODE", Short: "Register an application and declare its use cases",
+		Use: "create NAME --use-case USE_CASE", Short: "Register an application and declare its use cases",
 		Long:    "Declare what an application is used for, so that prohibiting a use case also restricts the\napplication. The use cases apply to every API key with the attribute app=NAME.",
 		Example: `  andon callers apps create reader --use-case medical --reason "as agreed with acme"`,
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.createApp(cmd, args, o) },

@@ -222,6 +222,7 @@ func (c *command) reviewsCmd() *cobra.Command {
 	cmd.AddCommand(c.completeReviewCmd())
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "reviews")
+	term.SetShowExample(cmd, "ID", "v-1")
 	return cmd
 }
 

@@ -1,8 +1,8 @@
 package afteractions
 
-const postmortemsHelp = `Andon drafts a postmortem for each incident from the audit log. Read the draft with "show", add what
-only people know with "update", "action" and "disclose", and then "complete" it. A postmortem has
-the ID of its incident, or of its correction if there was no incident.
+const postmortemsHelp = `Write up an incident, starting from a draft that Andon makes from the audit log. Read the draft with
+"show", add what only people know with "update", "action" and "disclose", and then "complete" it.
+A postmortem has the ID of its incident, or of its correction if there was no incident.
 
 A postmortem is required after a SEV-1 or SEV-2 incident, a hard stop, a use of break-glass, a
 correction that probes found ineffective or too broad, a breached restoration, or a successful
@@ -16,6 +16,7 @@ an eval or a case. Dropping or postponing an item needs a reason.`
 
 const discloseHelp = `Record who outside your organization will learn about an incident. This command sends nothing.
 
+Choose who learns about it:
   public    Everyone.
   limited   Only customers, partners, peers or authorities.
   deferred  Decide later. Andon reminds you at --until.

@@ -76,7 +76,7 @@ it, the drill sends --calls requests as fast as it can, which is usually too sho
 
 The drill sends short, real requests through a gateway to the provider, with the API key in
 ANDON_CALLER_KEY. They count toward that key's limits and cost money, and the result shows how much.
-Under "make run", Andon finds the gateway and the API key for you.`,
+Under "andon dev", Andon finds the gateway and the API key for you.`,
 		Example: "  andon plan drills fallback sim-small --duration 30s\n  andon plan drills fallback sim-small --calls 20",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.runFallbackDrill(cmd, args[0], l, yes) },
 	}
@@ -85,7 +85,7 @@ Under "make run", Andon finds the gateway and the API key for you.`,
 	f.DurationVar(&l.duration, "duration", 0, "sustain the rate for this `time`, from 30s to 10m, instead of sending --calls requests")
 	f.Float64Var(&l.rate, "rate", 0, "`requests` per second that the model must serve (default: the fallback's capacity in the plan)")
 	f.IntVar(&l.parallel, "parallel", 16, "number of concurrent requests, up to 256, which is the default with --duration")
-	f.StringVar(&l.gateway, "gateway", "", "`URL` of the gateway to send requests to (default: the gateway that make run started)")
+	f.StringVar(&l.gateway, "gateway", "", "`URL` of the gateway to send requests to (default: the gateway that andon dev started)")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }

@@ -35,7 +35,7 @@ not start during a SEV-1 or SEV-2 incident, and is aborted if anyone applies a c
 is recorded in the audit log and compared with the previous drill.
 
 With an emergency key, the drill also measures an emergency order, which goes directly to up to 16
-gateways. Under "make run", Andon finds that key for you.
+gateways. Under "andon dev", Andon finds that key for you.
 
 Each time runs from the control plane's command to the last byte of the test stream, or to the
 first refused request for a rate limit. It excludes your own request to the API. If the control

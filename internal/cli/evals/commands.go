@@ -27,7 +27,7 @@ type command struct{ *term.Command }
 func New(t *term.Command) *cobra.Command {
 	c := &command{t}
 	cmd := term.Noun(kinds.Eval, "evals", "Test a fix with the prompts that caused an incident", c.createCmd(), c.runCmd(), c.listCmd(), c.showCmd(), c.stopCmd(), c.exampleCmd())
-	cmd.Long = "An eval is a set of saved prompts that tests whether a fix works. Until an incident's evals pass,\nAndon does not lift its corrections in stages, and warns you if you lift them all at once."
+	cmd.Long = "Test whether a fix works with an eval, which is a set of saved prompts. Until an incident's evals pass,\nAndon does not lift its corrections in stages, and warns you if you lift them all at once."
 	cmd.Example = "  andon evals example > moon.yaml\n  andon evals create i-1 moon.yaml\n  andon evals run ev-1 --reason \"test the fix\""
 	return cmd
 }

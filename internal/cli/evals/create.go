@@ -31,6 +31,7 @@ func (c *command) createCmd() *cobra.Command {
 			return c.createFromFile(cmd, eval)
 		},
 	}
+	term.SetCommonFlags(cmd, "from fail-if reason match model name")
 	flags, o := cmd.Flags(), &eval.Dataset
 	flags.StringSliceVar(&eval.From, "from", nil, "`IDs` of up to 20 recorded requests to replay, instead of a file")
 	flags.StringVar(&eval.Reason, "reason", "", "reason for replaying the requests, recorded in the audit log; required with --from")

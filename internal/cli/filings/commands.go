@@ -156,7 +156,7 @@ when gateways delete their records, and so do later reports. To count again, wri
 func (c *command) finalizeCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "finalize ID", Short: "Request approval of a filing, which freezes its document", Args: term.Exactly(1),
-		Long:    "Finish a filing, so that you can submit it.\n\nOnce approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.\nA filing for a public database must also pass the disclosure check.",
+		Long:    "Request approval of a filing, which freezes its document so that you can submit it.\n\nOnce approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.\nA filing for a public database must also pass the disclosure check.",
 		Example: "  andon filings finalize f-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if c.Output != "json" {

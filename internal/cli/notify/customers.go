@@ -84,7 +84,7 @@ func (c *command) createCustomerContactCmd() *cobra.Command {
 	var contact api.NewCustomerContact
 	cmd := &cobra.Command{
 		Use: "create", Short: "Add an email address at which a customer gets notices", Args: cobra.NoArgs,
-		Long:    "Add a contact for a customer. The audience customers then includes it whenever a correction affects\nthat organization. An organization can have 20 contacts.",
+		Long:    "Add a contact for a customer. It gets the notices to customers whenever a correction affects\nits organization. An organization can have 20 contacts.",
 		Example: "  andon callers contacts create --org acme --email desk@acme.example",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.createCustomerContact(cmd, contact) },
 	}

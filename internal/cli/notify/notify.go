@@ -120,8 +120,9 @@ func (c *command) sendCmd() *cobra.Command {
 		Long: `Send a notice to email addresses, contacts, dependent systems or partners, or to a whole audience:
 ` + strings.Join(notice.Addressable, ", ") + `.
 
-An email address reads only about restrictions on all callers and on its own organization. Name that
-with --org, unless the address is a contact's or its domain is the name of a restricted organization.
+A notice to an email address mentions only the restrictions on all callers and on the recipient's
+organization. Name that organization with --org, unless the address belongs to a contact, or its
+domain is the name of a restricted organization.
 
 Without --to, the notice goes to the staff, dependent systems, customers and named contacts that were
 already notified of the incident. Without --text, Andon fills in the audience's template. In a
@@ -147,6 +148,7 @@ each recipient's name and a link to the details. Temporary failures are retried 
 	f.BoolVar(&o.notice.Hold, "hold", false, "save the notice as a draft to approve later")
 	f.BoolVar(&o.preview, "preview", false, "show the text and recipients without sending the notice")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	term.SetCommonFlags(cmd, "to incident org text subject preview")
 	return cmd
 }
 

@@ -23,7 +23,7 @@ func (c *command) appealsCmd() *cobra.Command {
 		c.decideCmd("uphold", appeal.Upheld, "Reject an appeal and uphold the restriction", `--reason "the key is still being misused"`),
 		c.decideCmd("overturn", appeal.Overturned, "Accept an appeal and show how to exempt the caller", `--reason "a nightly job, not misuse" --answer "We are sorry."`),
 		c.outcomesCmd(), c.appealEraseCmd())
-	cmd.Long = "A restricted caller can appeal through the appeal_url in the error response. Deciding an appeal\ndoes not change any correction, so after you overturn a restriction, run the command that Andon\nprints. You can change your decision later. Up to 2,000 appeals can await a decision."
+	cmd.Long = "Review the appeals that restricted callers send through the appeal_url of an error response. Deciding\nan appeal does not change any correction, so after you overturn a restriction, run the command that\nAndon prints. You can change your decision later. Up to 2,000 appeals can await a decision."
 	return cmd
 }
 

@@ -47,7 +47,7 @@ To see what is published, run "andon notices pages".`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.serveStatusPage(cmd.Context(), o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.listen, "listen", config.StatusPageListen, "address")
+	f.StringVar(&o.listen, "listen", config.StatusPageListen, "address to listen on")
 	f.StringVar(&o.dir, "dir", "", "`folder` with the status page files (default: the local control plane's folder)")
 	f.StringVar(&o.data, "data", "", term.DataHelp)
 	f.StringVar(&o.configFile, "config", "", "configuration `file` (default: ./andon.yaml if it exists, ANDON_CONFIG)")

@@ -16,9 +16,9 @@ import (
 
 func (c *command) alertsCmd() *cobra.Command {
 	cmd := term.Noun(nil, "alerts", "List and test the endpoints that alert your team", c.alertsListCmd(), c.alertsTestCmd())
-	cmd.Long = `Alert endpoints page your team, for example when a stop ends running requests. Configure them in the
-control.alerts setting (url, secret, events). Andon delivers alerts as Standard Webhooks 1.0
-messages, in order and at least once, even after a crash.
+	cmd.Long = `List and test the endpoints that page your team, for example when a stop ends running requests.
+Configure them in the control.alerts setting (url, secret, events). Andon delivers alerts as Standard
+Webhooks 1.0 messages, in order and at least once, even after a crash.
 
 To try alerts with a local receiver, run: andon serve sim sink
 

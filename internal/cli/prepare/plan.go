@@ -23,8 +23,9 @@ import (
 func (c *command) planCmd() *cobra.Command {
 	cmd := term.Group("plan", "Write, check and apply your incident response plan", c.planInitCmd(), c.planDiffCmd(), c.planApplyCmd(),
 		c.planShowCmd(), c.planVersionsCmd(), c.planSchemaCmd(), c.planCheckCmd(), c.planReportCmd(), c.planWaiveCmd(), c.planUnwaiveCmd(), c.planWaiversCmd())
-	cmd.Long = `The plan records what you decide before an incident: your models, threats, triggers, playbooks,
-approval rules, on-call rosters and contacts. It is a folder of YAML files that you review like code.
+	cmd.Long = `Write, check and apply your plan, which records what you decide before an incident: your models,
+threats, triggers, playbooks, approval rules, on-call rosters and contacts. The plan is a folder of
+YAML files that you review like code.
 
 Andon reads every .yaml and .yml file in the folder, up to 8 levels deep. It skips names that start
 with a dot and refuses symbolic links. A plan can have up to 200 files of 256 KiB each, and 4 MiB in

@@ -32,9 +32,9 @@ func (c *command) triggersCmd() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use: "triggers", Short: "Inspect and test the rules that open incidents automatically", Args: term.NoneBelow,
-		Long: `A trigger opens an incident when signals, such as filter matches, cross a threshold. With
-"containment: true", it also applies its playbook's temporary containment. You define triggers in the
-plan's triggers section.
+		Long: `Inspect and test the triggers in your plan. A trigger opens an incident when signals, such as filter
+matches, cross a threshold. With "containment: true", it also applies its playbook's temporary
+containment. You define triggers in the plan's triggers section.
 
 A trigger has one or more of these states:
   watching       The trigger is counting normally.

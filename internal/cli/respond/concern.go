@@ -25,7 +25,7 @@ const maxConcernText = 64 << 10
 func (c *command) concernsCmd() *cobra.Command {
 	cmd := term.Noun(kinds.Concern, "concerns", "Raise a concern as a staff member, anonymously if you wish",
 		c.concernRaiseCmd(), c.concernStatusCmd(), c.concernReplyCmd(), c.concernListCmd(), c.concernShowCmd(), c.concernMoveCmd())
-	cmd.Long = "Any staff member who sees a problem can raise a concern. Unless you add --named, the concern is\nanonymous: no token is sent, and neither your name nor your IP address is stored. Keep the receipt,\nbecause you need it to see the outcome.\n\n" + reportInGoodFaith
+	cmd.Long = "Raise a concern about a problem that you have seen, or handle the concerns of other staff. Unless\nyou add --named, a concern is anonymous: no token is sent, and neither your name nor your IP address\nis stored. Keep the receipt, because you need it to see the outcome.\n\n" + reportInGoodFaith
 	return cmd
 }
 
@@ -232,6 +232,8 @@ func (c *command) concernMoveCmd() *cobra.Command {
 	var message string
 	cmd := &cobra.Command{
 		Use: "move ID [STATE] --message TEXT", Short: "Change a concern's state or reply to the person who raised it",
+		Long: `Change a concern's state, or reply to the person who raised it. STATE is acknowledged, looking,
+acted_on, no_action or referred.`,
 		Example: `  andon signals concerns move k-2 looking --message "We are investigating."`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 && len(args) != 2 {

@@ -23,7 +23,7 @@ import (
 func (c *command) decisionsCmd() *cobra.Command {
 	cmd := term.Noun(kinds.Decision, "decisions", "Compare options, choose one before a deadline and record why",
 		c.decisionCreateCmd(), c.decisionListCmd(), c.decisionShowCmd(), c.decisionCompareCmd(), c.decisionDoCmd(), c.dissentCmd(), c.criteriaCmd())
-	cmd.Long = `Use a decision to compare ways to respond to an incident. For each option, Andon shows what it
+	cmd.Long = `Compare ways to respond to an incident, and choose one. For each option, Andon shows what it
 restricts, who is affected, how fast it takes effect, how to undo it and which approvals it needs.
 Doing nothing is always an option.
 
@@ -106,6 +106,7 @@ A decision can have up to 16 options, and each option can apply or lift up to 8 
 	f.StringVar(&o.decision.Known, "known", "", "facts that you know so far")
 	f.StringVar(&o.decision.Missing, "missing", "", "facts that you lack and that could change the decision")
 	f.StringVar(&o.decision.Waiting, "cost-of-waiting", "", "harm or cost of postponing the decision")
+	term.SetCommonFlags(cmd, "threat model incident options within default")
 	return cmd
 }
 

@@ -28,7 +28,7 @@ func (c *command) decisionListCmd() *cobra.Command {
 			return term.Run(c.Command, cmd, request, c.printDecisions)
 		},
 	}
-	cmd.Flags().StringVar(&state, "state", "", strings.Join(incident.DecisionStates, ", "))
+	cmd.Flags().StringVar(&state, "state", "", "show only decisions in this state: "+strings.Join(incident.DecisionStates, ", "))
 	cmd.Flags().StringVar(&inc, "incident", "", "show only decisions of the incident with this ID")
 	return cmd
 }

@@ -120,7 +120,7 @@ func (c *command) acknowledge(ctx context.Context, id string, body api.OnBehalf,
 // useCasesCmd prints the taxonomy of this program.
 func (c *command) useCasesCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "use-cases [NODE]", Short: "List the use cases that callers can declare and you can prohibit", Args: cobra.MaximumNArgs(1),
+		Use: "use-cases [USE_CASE]", Short: "List the use cases that callers can declare and you can prohibit", Args: cobra.MaximumNArgs(1),
 		Example: "  andon callers use-cases medical",
 		RunE:    func(_ *cobra.Command, args []string) error { return c.printUseCases(args) },
 	}

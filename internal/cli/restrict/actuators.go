@@ -29,6 +29,7 @@ actuators under control.actuators in andon.yaml.`,
 	cmd.AddCommand(c.switchActuatorCmd(disableActuator), c.switchActuatorCmd(enableActuator))
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "actuators")
+	term.SetShowExample(cmd, "NAME", "large-eu")
 	return cmd
 }
 
@@ -76,15 +77,27 @@ func (c *command) printActuator(a *api.Actuator) {
 type actuatorSwitch struct {
 	name          string
 	short         string
+	long          string
 	exampleReason string
 	verb          words.Verb
 	apply         ops.Op[api.ActuatorCommand, api.Actuator]
 	preview       ops.Op[api.ActuatorCommand, api.ActuatorPreview]
 }
 
+const disableActuatorHelp = `Stop an actuator's models on the gateways, and disable its target, such as a model server.
+
+The command exits with 4 if a gateway does not enforce the stop, or if no check confirms the target's
+state within --wait. Andon keeps trying after that.`
+
+const enableActuatorHelp = `Return an actuator's target to the state that it had before you disabled it. This does not lift the
+stop of the actuator's models. To do that, use "andon lift" or "andon restore".
+
+The command exits with 4 if no check confirms the state within --wait. Andon keeps trying after that.`
+
 var disableActuator = actuatorSwitch{
 	name:          "disable",
 	short:         "Stop an actuator's models and disable its target",
+	long:          disableActuatorHelp,
 	exampleReason: "the server is reachable directly",
 	verb:          words.DisableActuator,
 	apply:         ops.DisableActuator,
@@ -94,6 +107,7 @@ var disableActuator = actuatorSwitch{
 var enableActuator = actuatorSwitch{
 	name:          "enable",
 	short:         "Restore an actuator's target to its earlier state",
+	long:          enableActuatorHelp,
 	exampleReason: "the fix is deployed",
 	verb:          words.EnableActuator,
 	apply:         ops.EnableActuator,
@@ -112,7 +126,7 @@ func (c *command) switchActuatorCmd(s actuatorSwitch) *cobra.Command {
 	var o switchOptions
 	cmd := &cobra.Command{
 		Use: s.name + " NAME", Short: s.short, Args: term.Exactly(1),
-		Long:    s.short + ".\n\nThe command exits with 4 if no check confirms the state within --wait. Andon\nkeeps trying after that. Disabling also exits with 4 if a gateway does not\nenforce the stop of the actuator's models.",
+		Long:    s.long,
 		Example: "  andon actuators " + s.name + ` large-eu --reason "` + s.exampleReason + `"`,
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.switchActuator(cmd, s, args[0], o) },
 	}

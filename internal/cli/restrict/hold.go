@@ -29,6 +29,7 @@ You can still allow the session for 24 hours after --hold-for. Rejecting it also
 	cmd.AddCommand(c.decideHoldCmd(allowHold), c.decideHoldCmd(rejectHold))
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "held requests")
+	term.SetShowExample(cmd, "ID", "h-1")
 	return cmd
 }
 

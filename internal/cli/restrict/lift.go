@@ -59,6 +59,7 @@ refused unless you add --release-held.`,
 	addPreview(cmd, &o.preview)
 	term.AddWait(cmd, &o.wait)
 	term.SetKind(cmd, kinds.Correction)
+	term.SetCommonFlags(cmd, "reason preview mine all what-changed yes")
 	return cmd
 }
 

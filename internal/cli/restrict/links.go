@@ -32,7 +32,7 @@ func (c *command) linksCmd() *cobra.Command {
 	}
 	cmd.AddCommand(c.deleteLinkCmd())
 	term.MarkNoun(cmd, kinds.Correction)
-	term.OfferList(cmd, "callers that are linked to a block")
+	term.OfferList(cmd, "shared values that extend a block to other callers")
 	return cmd
 }
 

@@ -35,8 +35,9 @@ func sendReason(op ops.Op[api.Lift, api.Restoration]) requestMaker {
 
 func (c *command) restorationsCmd() *cobra.Command {
 	cmd := &cobra.Command{Use: "restorations", Short: "Follow and control corrections that are being lifted in stages",
-		Long: `A restoration lifts corrections for a growing share of callers. Each stage opens when the previous
-one passes its gates, and closes again if Andon sees trouble. To start one: andon restore ID`,
+		Long: `Follow and control restorations, which lift corrections for a growing share of callers. Each stage
+opens when the previous one passes its gates, and closes again if Andon sees trouble.
+To start a restoration: andon restore ID`,
 		Example: "  andon restorations list --open\n  andon restorations show rs-1 --follow"}
 	pause := c.restorationVerb("pause", "Stop a restoration from opening more stages", "wait for the night shift", false, sendReason(ops.PauseRestoration))
 	pause.Long = "Stop a restoration from opening more stages until you resume it. Open stages stay open, and Andon\nstill closes them if their breach gate becomes true."

@@ -77,7 +77,7 @@ them. Pass the IDs of corrections, or the ID of an incident to lift all its acti
 
 Each stage opens when the previous one passes, and the last one lifts the corrections for everyone.
 A restoration needs the same approvals as a lift, once for all stages. No stage opens or passes
-until the incident's evals pass and the criteria of its decisions are met.
+until the incident's evals pass and all criteria for lifting are met.
 
 The stages (at most 12) come from your flags, the playbook or the plan, in that order. By default
 they serve 10%, 50% and 100% of callers for 5m, 10m and 15m, need 20 requests each, and use these

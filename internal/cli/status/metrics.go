@@ -30,6 +30,7 @@ func (c *command) metricsCmd() *cobra.Command {
 		Long: `Measure how quickly your team responds to incidents, and how many restrictions were unjustified.
 Give the NAME of a metric to see its full definition and its ten largest values.
 
+NAME is one of:
   detect    from the start of an incident until an operator assesses it
   triage    from the opening of a case until an operator assesses, closes or acts on it
   decide    from detection until the command for the first restriction

@@ -19,6 +19,7 @@ func (c *command) modelsCmd() *cobra.Command {
 		Use: "models", Short: "List models with their versions and fallbacks", Args: term.NoneBelow,
 		Long: `List the models that you can restrict with corrections.
 
+The list has these columns:
   VERSION         the version that is served by default
   OTHER VERSIONS  versions that you can roll back to with "andon pin"
   FALLBACK        the model that serves requests while this one is stopped or has failed over
@@ -34,6 +35,7 @@ func (c *command) modelsCmd() *cobra.Command {
 	cmd.AddCommand(c.retryModelCmd(), c.modelPricesCmd())
 	term.MarkNoun(cmd, nil)
 	term.OfferListAndShow(cmd, "models")
+	term.SetShowExample(cmd, "NAME", "sim-large")
 	return cmd
 }
 
@@ -73,8 +75,8 @@ func (c *command) printModels(l *api.ModelList) error {
 func (c *command) retryModelCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "retry MODEL", Short: "End a model's automatic failover on every gateway", Args: term.Exactly(1),
-		Long: `Send requests to a model again without waiting for its trials to succeed. If the provider still
-fails, the fallback serves those requests and a new failover begins.`,
+		Long: `End a model's automatic failover on every gateway, without waiting for trial requests to succeed.
+If the provider still fails, the fallback serves the requests and a new failover begins.`,
 		Example: "  andon models retry sim-large",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Run(c.Command, cmd, ops.Call(ops.RetryModel, args[0]), c.printRetry)

@@ -19,6 +19,7 @@ const (
 	keepsActionFact  = "andon.keeps_action"
 	recordsFact      = "andon.records"
 	offersShowFact   = "andon.offers_show"
+	showExampleFact  = "andon.show_example"
 	generatedFact    = "andon.generated"
 	idPrefixFact     = "andon.id_prefix"
 	nameListFact     = "andon.name_list"
@@ -58,6 +59,12 @@ func KeepAction(noun *cobra.Command) { setFact(noun, keepsActionFact, "") }
 func OfferListAndShow(noun *cobra.Command, records string) {
 	OfferList(noun, records)
 	setFact(noun, offersShowFact, "")
+}
+
+// SetShowExample names the argument of the show verb that OfferListAndShow adds, such as NAME, and gives a value
+// for its example. A noun with SetKind does not need it.
+func SetShowExample(noun *cobra.Command, argument, example string) {
+	setFact(noun, showExampleFact, argument+" "+example)
 }
 
 // OfferList is OfferListAndShow for a noun whose argument is the ID of the record that the listed ones belong to.

@@ -49,9 +49,9 @@ func (c *Command) setUpNoun(cmd *cobra.Command) {
 // completion offer them.
 func addReadingVerbs(noun *cobra.Command) {
 	records := noun.Annotations[recordsFact]
-	prefix, hasIDs := IDPrefix(noun)
-	argument, example := "NAME", "NAME"
-	if hasIDs {
+	prefix, _ := IDPrefix(noun)
+	argument, example, isSet := strings.Cut(noun.Annotations[showExampleFact], " ")
+	if !isSet {
 		argument, example = "ID", prefix+"1"
 	}
 	list := newReadingVerb(noun, "list", "List the "+records)
