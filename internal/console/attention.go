@@ -128,7 +128,7 @@ type attentionRow struct {
 // DismissibleRestore returns the time of the restore whose warning the reader can dismiss in this row, or "".
 func (r attentionRow) DismissibleRestore() string {
 	for _, t := range append([]item{r.First}, r.Rest...) {
-		if t.Yours && t.Action.Is(words.DismissRestore) {
+		if t.Action.Is(words.DismissRestore) {
 			return t.Since.Format(time.RFC3339Nano)
 		}
 	}

@@ -233,21 +233,6 @@ func accessSince(l *api.RecoveredList) string {
 	return says
 }
 
-// describeRestore returns the warning that a backup was restored.
-func (m *maker) describeRestore(l *api.RecoveredList) api.WaitingItem {
-	restored := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
-	says, late := restored.Says()
-	item := api.WaitingItem{Kind: "backup", Late: late, Says: says}
-	if l.Dismissible {
-		item.Says += ". When you are done, dismiss this warning"
-		item.Since = l.RestoredAt
-		item.Yours = m.may(ops.DismissRestore.Spec)
-		item.Action = words.DismissRestore.With()
-		item.Route = ops.DismissRestore.Spec.RequestLine()
-	}
-	return item
-}
-
 func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	l, err := read(m, ops.Call(ops.ListRecovered))
 	if l.RevocationsError != "" {
@@ -257,7 +242,9 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		out = append(out, t)
 	}
 	if !l.RestoredAt.IsZero() && !l.Dismissed && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
-		out = append(out, m.describeRestore(&l))
+		w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
+		says, late := w.Says()
+		out = append(out, api.WaitingItem{Kind: "backup", Late: late, Says: says})
 		if len(l.Awaited) > 0 {
 			out = append(out, api.WaitingItem{
 				Kind:   "backup",
@@ -283,6 +270,16 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 				Says:   says,
 				Action: do,
 				Route:  ops.ChangeRoles.Spec.RequestLine(r.Name),
+			})
+		}
+		if l.Dismissible && m.may(ops.DismissRestore.Spec) {
+			// Without Yours, this comes after the warnings, and is not suggested as the next step.
+			out = append(out, api.WaitingItem{
+				Kind:   "backup",
+				Says:   "When you have checked the restore, dismiss its warnings",
+				Since:  l.RestoredAt,
+				Action: words.DismissRestore.With(),
+				Route:  ops.DismissRestore.Spec.RequestLine(),
 			})
 		}
 	}
