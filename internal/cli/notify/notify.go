@@ -45,11 +45,12 @@ func New(t *term.Command) Commands {
 func (c *command) noticesCmd() *cobra.Command {
 	cmd := term.Noun(kinds.Notice, "notices", "Notify staff, customers and others about an incident",
 		c.listCmd(), c.showCmd(), c.sendCmd(), c.approveCmd(), c.withdrawCmd(), c.unansweredCmd(), c.ackCmd(), c.bounceCmd(), c.resumeCmd())
-	cmd.Long = `A notice is a message about an incident. When you stop a model or restrict it during an incident,
-Andon immediately notifies staff and the owners of dependent systems. It also drafts a notice to
-affected customers for you to approve. Everyone who was notified gets a last notice when the
-restrictions end. You can write to any email address, to your customers' contacts, and to the
-contacts in your plan.`
+	cmd.Long = `Notify staff, customers and others about an incident. You can write to any email address, to your
+customers' contacts, and to the contacts in your plan.
+
+When you stop a model or restrict it during an incident, Andon immediately notifies staff and the
+owners of dependent systems. It also drafts a notice to affected customers for you to approve.
+Everyone who was notified gets a last notice when the restrictions end.`
 	return cmd
 }
 
