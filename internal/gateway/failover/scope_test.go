@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -109,5 +110,23 @@ func TestTrials_OneCallerCannotKeepOthersAway(t *testing.T) {
 	}
 	if covered := listCovered(tr); covered != "g" {
 		t.Errorf("after ten minutes, the failover covers %q", covered)
+	}
+}
+
+func TestTrials_SeveralCallersDoubleThePauseOnce(t *testing.T) {
+	tr := playCallers(open(t.TempDir(), start), order.CauseFailing, strings.Repeat("ag", 10))
+	var rounds []int
+	for second := range 8 * 60 {
+		now := start.Add(time.Duration(second) * time.Second)
+		for _, source := range []Source{acme, globex} {
+			if tr.TakeTrial(now, source) {
+				tr.CountFailure(now, source, order.CauseFailing, true)
+				rounds = append(rounds, second)
+			}
+		}
+	}
+	want := []int{30, 90, 210, 450}
+	if got := slices.Compact(rounds); !slices.Equal(got, want) {
+		t.Errorf("trials came after %v seconds, want %v", got, want)
 	}
 }

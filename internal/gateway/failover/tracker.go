@@ -44,6 +44,7 @@ type state struct {
 	blamed        uint64
 	othersTrial   time.Time
 	othersHealthy bool
+	othersAreDue  bool // The blamed member has already doubled the pause, and the others' trial is still to come.
 }
 
 func (s *state) pause() time.Duration {
@@ -226,11 +227,15 @@ func (s *state) afterFailedTrial(now time.Time, source Source, cause string, ser
 	if cause == order.CauseWithdrawn {
 		next.Cause = cause
 	}
+	if s.othersAreDue && !s.isBlamed(source) {
+		next.Failures = s.Failures
+	}
 	next.NextTrial = now.Add(next.pause())
 	next.blamed = s.Scope.findMember(source)
 	next.othersTrial = next.NextTrial
 	if s.isBlamed(source) {
 		next.othersTrial = s.othersTrial
+		next.othersAreDue = true
 	}
 	return next
 }
