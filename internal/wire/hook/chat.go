@@ -1,6 +1,7 @@
 package hook
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/go-json-experiment/json"
@@ -38,7 +39,8 @@ func (c *Check) ChatRequest() []byte {
 	return encode(body)
 }
 
-// ChatResponse returns the body of a chat completion with the check's tool calls.
+// ChatResponse returns the body of a chat completion with the check's tool calls. A call keeps its ID, by which a
+// transcript recognizes that the proxy has recorded it already.
 func (c *Check) ChatResponse() []byte {
 	type choice struct {
 		Index   int         `json:"index"`
@@ -47,7 +49,8 @@ func (c *Check) ChatResponse() []byte {
 	message := chatMessage{Role: "assistant"}
 	for i, call := range c.Calls {
 		function := chatFunction{Name: call.Name, Arguments: string(call.Arguments)}
-		message.ToolCalls = append(message.ToolCalls, chatCall{ID: strconv.Itoa(i), Type: "function", Function: function})
+		id := cmp.Or(call.ID, strconv.Itoa(i))
+		message.ToolCalls = append(message.ToolCalls, chatCall{ID: id, Type: "function", Function: function})
 	}
 	return encode(struct {
 		Choices []choice `json:"choices"`

@@ -39,6 +39,7 @@ type agentCheck struct {
 	Prompt    jsontext.Value `json:"prompt"`
 	ToolName  jsontext.Value `json:"tool_name"`
 	ToolInput jsontext.Value `json:"tool_input"`
+	CallID    jsontext.Value `json:"tool_use_id"`
 }
 
 // Read parses an agent's check. The result has the event also if there is an error. Errors never quote the check.
@@ -105,7 +106,8 @@ func (sent *agentCheck) readToolCall(check *Check) error {
 	case len(sent.ToolInput) == 0:
 		return errors.New("tool_input is missing")
 	}
-	check.Calls = []toolcall.Call{{Name: name, Arguments: sent.ToolInput}}
+	id, _ := readName("tool_use_id", sent.CallID) // No decision depends on the ID, so a bad one is ignored.
+	check.Calls = []toolcall.Call{{ID: id, Name: name, Arguments: sent.ToolInput}}
 	return nil
 }
 

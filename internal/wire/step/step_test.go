@@ -266,6 +266,18 @@ func TestReadCheck_EqualsItsChatForm(t *testing.T) {
 	}
 }
 
+// A transcript would otherwise show a call twice if the agent uses both the proxy and hooks.
+func TestCheck_KeepsTheIDOfItsCall(t *testing.T) {
+	for sent, want := range map[string]string{`"toolu_1"`: "toolu_1", `null`: "0", `{}`: "0"} {
+		body := `{"hook_event_name":"PreToolUse","session_id":"s","tool_name":"Bash","tool_input":{},"tool_use_id":` + sent + `}`
+		check, err := hook.ClaudeCode.Read([]byte(body))
+		steps := ReadResponse(check.ChatResponse())
+		if err != nil || len(steps) != 1 || steps[0].ID != want {
+			t.Errorf("%s: got %+v and %v, want the ID %s", sent, steps, err, want)
+		}
+	}
+}
+
 func FuzzSteps(f *testing.F) {
 	for _, example := range examples {
 		f.Add(example.plain)
