@@ -56,6 +56,8 @@ func TestHeldRestoration_SaysEachThingOnceAndNeedsAReason(t *testing.T) {
 	shows(in.printed("approvals", "show", request), "Stage 1 of the restoration can expect", 1)
 	in.command(lead, "POST", "/approvals/"+request+"/approve", because, nil)
 
+	in.says(in.printed("restorations", "show", "rs-1"), "next: andon evals show ev-1")
+
 	var out bytes.Buffer
 	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": in.a.OperatorToken}
 	if code := cli.Main(bounded(t), cli.Env{Args: []string{"restorations", "override", "rs-1"}, Stdin: strings.NewReader(""),
@@ -67,4 +69,13 @@ func TestHeldRestoration_SaysEachThingOnceAndNeedsAReason(t *testing.T) {
 	held := textOf(reader.opens("/restorations/rs-1").main())
 	shows(held, "Override", 1)
 	shows(held, "Skip the gates", 0)
+}
+
+// An incident's evals gate only its own corrections, so the operator must not overlook the stop of its agent.
+func TestIncident_WithoutSubjectSuggestsLinkingAStoppedSession(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.post("/incidents", `{"title":"an agent deleted a file"}`)
+	in.post("/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"orgs":["acme"],"sessions":["run-17"]},"reason":"runaway agent"}`)
+	in.says(in.printed("incidents", "show", "i-1"), "next: andon incidents update i-1 --correction c-1")
 }

@@ -27,6 +27,7 @@ func (c *command) printCase(v *api.EvaluationView) {
 
 // printNextStep prints the command that runs or follows an eval, or the incident's next step once the eval passes.
 func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
+	c.warnWithoutVersion(v)
 	switch {
 	case isRunning(v):
 		c.PrintNext(words.ShowEval.On(v.ID, "--follow"))
@@ -40,6 +41,15 @@ func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 			c.PrintNextText(suggestRun(v.ID))
 		}
 	}
+}
+
+// warnWithoutVersion warns of an eval that cannot tell the old model from a fix, while it can still be replaced.
+func (c *command) warnWithoutVersion(v *api.EvaluationView) {
+	if v.IncidentVersion != "" || len(v.Keep) > 0 || len(v.Results) > 0 {
+		return
+	}
+	c.PrintWarning("Model %s has no version, so this eval cannot pass after you deploy a fixed one. "+
+		"Before you run it, set the model's version in the gateway's configuration, and create the eval again under the same name.", v.Model)
 }
 
 // lacksFix reports whether the latest run found no fix to test, and nothing has changed since.
@@ -86,7 +96,7 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 		outcome := map[string]string{evaluation.Passed: "passed", evaluation.Failed: "failed", evaluation.Unknown: "was inconclusive"}[r.State]
 		c.Printf("Eval %s %s: %s.\n", v.ID, cmp.Or(outcome, "is "+r.State), term.Prose(r.Summary))
 		if r.Gateway != "" {
-			c.Printf("The eval sent %s through gateway %s, which cost $%.4f.\n", words.Plural(int64(r.Calls), "request"), r.Gateway, r.Dollars)
+			c.Printf("The eval sent %s through gateway %s%s.\n", words.Plural(int64(r.Calls), "request"), r.Gateway, describeCost(r.Dollars))
 		}
 		if f := r.Fallback; f.Why != "" {
 			c.Printf("The fallback model %s was not fully tested: %s.\n", f.Model, term.Prose(f.Why))
@@ -95,7 +105,8 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 		}
 	}
 	if lacksFix(v) {
-		c.Printf("Deploy a fixed model version, and the eval runs again. If callers already have the fix, create the eval under a new name with --incident-version.\n")
+		c.Printf("Deploy a fixed model version, and the eval runs again.\n")
+		c.Printf("If callers already have the fix, create the eval under a new name with --incident-version, and override %s in the restoration.\n", v.ID)
 		c.Printf("A correction, such as an instruction, counts as the fix only if the eval's file lists it under fix.keep.\n")
 	}
 	switch {
@@ -105,6 +116,14 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 	default:
 		c.PrintWarning("Eval %s does not count as passed: %s.", v.ID, term.Prose(v.Why))
 	}
+}
+
+// describeCost returns a clause with the cost of a run, or "" for no cost, which means that the model has no price.
+func describeCost(dollars float64) string {
+	if dollars == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", which cost $%.4f", dollars)
 }
 
 func (c *command) printAll(v *api.EvaluationView) {

@@ -175,14 +175,15 @@ func proposed(s *state.State, of map[string]bool) *words.Action {
 }
 
 // apart returns the newest stop or block of the last day that belongs to no incident, and may have contained
-// in; nil if there is none. It reaches what in is about, and had not ended before its first signal.
+// in; nil if there is none. It fits what in is about, and had not ended before its first signal.
 func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
 	signal, _ := in.Time("first_signal_at") // zero without signals
 	for r := range s.CorrectionsBackward() {
 		if now.Sub(r.Created()) > 24*time.Hour {
 			break
 		}
-		if r.With != "" || (r.Mode == correction.Shadow) != (in.Kind == incident.Exercise) || !reaches(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
+		hasSameMode := (r.Mode == correction.Shadow) == (in.Kind == incident.Exercise)
+		if r.With != "" || !hasSameMode || !fitsSubject(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}
 		if status := r.Status(now); !since(s, r, now).IsZero() && (!status.Ended() || !status.EndsAt.Before(signal.Value)) {

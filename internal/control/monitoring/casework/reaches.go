@@ -23,6 +23,13 @@ func matches(in *incident.Incident, words []string) bool {
 	})
 }
 
+// fitsSubject reports whether a correction may have been applied for an incident with this subject. An incident that
+// was created to read a transcript often names nothing, and rejecting the paused session links its stop to no incident.
+func fitsSubject(c *correction.Correction, who *incident.Subject) bool {
+	stopsSession := c.Action() == correction.ActionStop && len(c.Scope.Sessions) > 0
+	return reaches(c, who) || stopsSession && len(who.All()) == 0
+}
+
 // reaches reports whether a correction is a stop or a block of what a subject names. If the subject names
 // callers, it must be certain that the correction reaches one of them: lists, conditions, shares and
 // exceptions leave that open. Otherwise, restricting a part of its models or orgs is enough.

@@ -43,6 +43,14 @@ func (c *Service) refuseWhileHeld(s *state.State, r *recovery.Record) error {
 		"The restoration continues once its evals pass and its criteria are met. To continue anyway: "+overrideCommand(r))
 }
 
+// suggestUnblocking returns the next command for a blocked restoration. An eval should be made to pass, not overridden.
+func suggestUnblocking(r *recovery.Record, holds []recovery.Unmet) string {
+	if i := slices.IndexFunc(holds, recovery.Unmet.IsEval); i >= 0 {
+		return words.ShowEval.On(holds[i].ID).Command()
+	}
+	return overrideCommand(r)
+}
+
 func overrideCommand(r *recovery.Record) string {
 	return words.Command("restorations", "override", r.ID, "--reason", "TEXT")
 }

@@ -292,7 +292,8 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 	case r.State == recovery.Tightened || r.Held():
 		n.Says, n.Command = "no stage opens until an operator resumes the restoration", "andon restorations resume "+r.ID
 	case len(in.Unmet) > 0:
-		n.Says, n.Command = "the restoration is blocked until its evals pass and its criteria for lifting are met, or an operator overrides them", overrideCommand(r)
+		n.Says = "the restoration is blocked until its evals pass and its criteria for lifting are met, or an operator overrides them"
+		n.Command = suggestUnblocking(r, in.Unmet)
 	case r.Cause == recovery.Inconclusive:
 		n.Says, n.Command = then+" when the missing data arrives, or when an operator advances the restoration", "andon restorations advance "+r.ID
 	case r.State == recovery.Paused && r.Cause == recovery.NoData:

@@ -20,6 +20,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/guard"
+	"andon/internal/lib/words"
 	"andon/internal/wire/sample"
 	"andon/order"
 )
@@ -69,7 +70,7 @@ func (j *Job) Run(ctx context.Context) evaluation.Finished {
 
 func (t *trial) decide(ctx context.Context) (state, why string) {
 	k := &t.EvaluationCounts
-	gone := "the old version " + k.Old.Version + " is not served, so the eval cannot reproduce the incident and an operator must judge the fix"
+	gone := words.Join(" ", "the old version", k.Old.Version) + " is not served, so the eval cannot reproduce the incident and an operator must judge the fix"
 	if !k.Reused {
 		if !t.OldServed {
 			return evaluation.Unknown, gone
