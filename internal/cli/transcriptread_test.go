@@ -73,6 +73,15 @@ func TestTranscript_ExportIsPrivateAndStaysInItsFolder(t *testing.T) {
 	f.run(t, args...).want(t, 2, "already exists")
 }
 
+func TestPausedSession_IsMarkedAndReadable(t *testing.T) {
+	t.Parallel()
+	holds := `{"holds":[{"id":"h-1","paused":true,"org":"acme","session":"run-17","steps":[
+		{"kind":"system","text":"` + strings.Repeat("Be helpful. ", 50) + `The end."},{"kind":"user","text":"Tidy up"}]}]}`
+	f := newFake(t).on("GET /agents", 200, `{"agents":[{"id":"run-17","org":"acme"}]}`).on("GET /holds", 200, holds)
+	f.run(t, "callers", "sessions").want(t, 0, "paused")
+	f.run(t, "approvals", "held").want(t, 0, "system (shortened", "Tidy up")
+}
+
 func TestSessionsShow_LeadsToTheTranscript(t *testing.T) {
 	t.Parallel()
 	tree := api.AgentTree{Sessions: []api.Agent{{ID: "run-17", Org: "acme", Stopped: true}}, Recorded: true}

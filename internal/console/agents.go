@@ -38,6 +38,7 @@ type agentRow struct {
 	api.Agent
 	Calls   int64
 	Matched int64
+	Paused  bool // set only in the list of sessions
 }
 
 func newAgentRow(a api.Agent) agentRow {
@@ -128,6 +129,10 @@ func (v *visit) listAgents() error {
 	}
 	d.AgentList = list
 	d.Rows = slicesx.Map(list.Agents, newAgentRow)
+	holds, _ := fetch(v, ops.Call(ops.ListHolds)) // The page must work without it.
+	for i := range d.Rows {
+		d.Rows[i].Paused = slices.ContainsFunc(holds.Holds, func(h order.Hold) bool { return api.PausesAny(&h, list.Agents[i:i+1]) })
+	}
 	return v.show("agents", "agents", "Agent sessions", d)
 }
 

@@ -9,6 +9,17 @@ import (
 	"andon/order"
 )
 
+func TestAgents_ListMarksPausedSessions(t *testing.T) {
+	a := answers{
+		"/overview": api.Overview{},
+		"/agents":   api.AgentList{Agents: []api.Agent{{ID: "run-17", Org: "acme"}, {ID: "run-18", Org: "acme"}}},
+		"/holds":    map[string][]order.Hold{"holds": {{ID: "h-1", Paused: true, Org: "acme", Session: "run-17"}}},
+	}
+	if count := strings.Count(a.markup(t, "/agents"), ">Paused<"); count != 1 {
+		t.Errorf("%d sessions are marked as paused, want 1", count)
+	}
+}
+
 func TestAgents_NamesStayText(t *testing.T) {
 	const name = "<img src=x>\x1b[2J\u202e"
 	agent := api.Agent{ID: name, Org: "acme", Key: "k-2", App: name, Steps: 3, Spend: 67, Tools: []order.ToolTotal{

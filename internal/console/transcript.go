@@ -83,7 +83,8 @@ func newStepView(s *api.TranscriptStep, session string) stepView {
 		view.Source += ", in " + api.Short(s.Session)
 	}
 	if s.Outcome != order.OutcomeServed {
-		view.Outcome = "Request " + strings.ReplaceAll(s.Outcome, "_", " ")
+		request := requestRow{RecordedRequest: order.RecordedRequest{Outcome: s.Outcome}}
+		view.Outcome = "Request " + strings.ToLower(request.Badge().Label)
 	}
 	return view
 }

@@ -1,11 +1,18 @@
 package restrict
 
 import (
+	"strings"
+	"unicode/utf8"
+
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
 	"andon/order"
 )
+
+// maxShownSystemPrompt is how many characters of a reviewed system prompt are printed. The prompts of coding agents
+// fill several screens, and would bury what the user has asked for.
+const maxShownSystemPrompt = 120
 
 // printPause prints a paused agent session with everything that an operator needs for a decision.
 func (c *command) printPause(h *order.Hold) {
@@ -17,12 +24,16 @@ func (c *command) printPause(h *order.Hold) {
 	}
 	newSteps := 0
 	for _, step := range h.Steps {
+		text := step.Text
 		note := ""
 		if step.New {
 			note = "new"
 			newSteps++
+		} else if step.Kind == "system" && utf8.RuneCountInString(text) > maxShownSystemPrompt {
+			text = words.Shorten(strings.Join(strings.Fields(text), " "), maxShownSystemPrompt)
+			note = "shortened; -o json shows all"
 		}
-		c.PrintTranscriptStep(step.Kind, step.Tool, step.Text, note)
+		c.PrintTranscriptStep(step.Kind, step.Tool, text, note)
 	}
 	c.Printf("  %s\n", api.DescribePauseMatch(h))
 	if newSteps > 1 {

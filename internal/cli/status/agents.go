@@ -45,16 +45,16 @@ the requests that gateways still have on record.`,
 
 func (c *command) listSessions(cmd *cobra.Command, org, key string, limit int) error {
 	request := ops.Call(ops.ListAgentSessions).With("org", org).With("key", key).With("limit", strconv.Itoa(limit))
-	return term.Run(c.Command, cmd, request, c.printSessionList)
+	return term.Run(c.Command, cmd, request, func(l *api.AgentList) error { return c.printSessionList(cmd.Context(), l) })
 }
 
-func (c *command) printSessionList(l *api.AgentList) error {
+func (c *command) printSessionList(ctx context.Context, l *api.AgentList) error {
 	if len(l.Agents) == 0 {
 		c.Printf("No agent sessions found. A session appears when a client sends a session ID, or continues a conversation that offers tools.\n")
 		c.printUnknown(l.Unknown)
 		return nil
 	}
-	c.printAgents(l.Agents)
+	c.printAgents(l.Agents, c.fetchHolds(ctx))
 	if l.Total > len(l.Agents) {
 		c.Printf("Showing %d of %s sessions. Use --limit to show up to 500.\n", len(l.Agents), words.Number(int64(l.Total)))
 	}
@@ -78,7 +78,7 @@ func compareDanger(a, b api.Agent) int {
 	return cmp.Or(cmp.Compare(aMatched, bMatched), cmp.Compare(a.Spend, b.Spend))
 }
 
-func (c *command) printAgents(all []api.Agent) {
+func (c *command) printAgents(all []api.Agent, holds []order.Hold) {
 	const deepest = 20
 	rows := [][]string{{"SESSION", "ORG", "KEY", "APP", "MODEL", "STEPS", "SPEND", "TOOL CALLS", "MATCHED", "SUBSESSIONS", "LAST ACTIVE", "STATUS"}}
 	for _, s := range all {
@@ -90,7 +90,7 @@ func (c *command) printAgents(all []api.Agent) {
 		rows = append(rows, []string{
 			name, c.Cut(term.Dash(s.Org), 40), c.Cut(term.Dash(s.Key), 40), c.Cut(term.Dash(s.App), 40), c.Cut(term.Dash(s.Model), 40),
 			words.Number(s.Steps), formatSpend(s.Spend), words.Number(calls), words.Number(matched),
-			strconv.Itoa(s.Started), words.Until(s.Last, c.Now()), term.Dash(describeRestriction(&s)),
+			strconv.Itoa(s.Started), words.Until(s.Last, c.Now()), term.Dash(describeRestriction(&s, isPaused(&s, holds))),
 		})
 	}
 	if !slices.ContainsFunc(all, func(s api.Agent) bool { return s.Started > 0 }) {
@@ -112,11 +112,13 @@ func formatSpend(dollars float64) string {
 	return words.Cost(dollars)
 }
 
-// describeRestriction says whether a session is stopped, or which corrections name it.
-func describeRestriction(s *api.Agent) string {
+// describeRestriction says whether a session is stopped or paused, and which corrections name it.
+func describeRestriction(s *api.Agent, isPaused bool) string {
 	state := ""
 	if s.Stopped {
 		state = "stopped"
+	} else if isPaused {
+		state = "paused"
 	}
 	return words.Join(" ", state, strings.Join(s.Corrections, " "))
 }
@@ -168,16 +170,17 @@ func (c *command) showSession(cmd *cobra.Command, id string, o *showSessionOptio
 		request = request.With("limit", strconv.Itoa(o.limit))
 	}
 	return term.Run(c.Command, cmd, request, func(t *api.AgentTree) error {
-		c.printPauses(cmd.Context(), t.Sessions)
 		c.printSessionTree(cmd.Context(), t, o.limit)
 		return nil
 	})
 }
 
 func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit int) {
+	holds := c.fetchHolds(ctx)
+	c.printPauses(holds, t.Sessions)
 	tops := slicesx.Filter(t.Sessions, func(s api.Agent) bool { return s.Depth == 0 })
 	if len(tops) != 1 {
-		c.printAgents(t.Sessions)
+		c.printAgents(t.Sessions, holds)
 		c.Printf("Several organizations use this session ID.\n")
 		for _, s := range tops {
 			c.Printf("hint: To see the session of %s: %s\n", term.Dash(s.Org), s.ShowAction())
@@ -185,12 +188,12 @@ func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit 
 		return
 	}
 	top := &tops[0]
-	c.printSessionFacts(top)
+	c.printSessionFacts(top, holds)
 	c.printToolTotals(top)
 	c.printTimeline(t, limit)
 	if len(t.Sessions) > 1 {
 		c.Printf("\n")
-		c.printAgents(t.Sessions)
+		c.printAgents(t.Sessions, holds)
 	}
 	if t.More > 0 {
 		c.Printf("The list omits %s.\n", words.Plural(int64(t.More), "more session"))
@@ -204,9 +207,9 @@ func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit 
 	}
 }
 
-func (c *command) printSessionFacts(s *api.Agent) {
+func (c *command) printSessionFacts(s *api.Agent, holds []order.Hold) {
 	c.Printf("%s  Agent session\n", term.Tidy(s.ID))
-	term.Row(c.Command, "Status", term.Status(words.Capital(describeRestriction(s))))
+	term.Row(c.Command, "Status", term.Status(words.Capital(describeRestriction(s, isPaused(s, holds)))))
 	term.Row(c.Command, "Application", s.App)
 	term.Row(c.Command, "Organization", s.Org)
 	term.Row(c.Command, "API key", s.Key)

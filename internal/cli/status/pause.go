@@ -2,16 +2,27 @@ package status
 
 import (
 	"context"
+	"slices"
 
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/ops"
+	"andon/order"
 )
 
+// fetchHolds returns the open holds, or none if they cannot be read. Sessions are shown without them, too.
+func (c *command) fetchHolds(ctx context.Context) []order.Hold {
+	list, _ := term.Fetch(ctx, c.Command, ops.Call(ops.ListHolds))
+	return list.Holds
+}
+
+func isPaused(s *api.Agent, holds []order.Hold) bool {
+	return slices.ContainsFunc(holds, func(h order.Hold) bool { return api.PausesAny(&h, []api.Agent{*s}) })
+}
+
 // printPauses says which holds pause these sessions.
-func (c *command) printPauses(ctx context.Context, sessions []api.Agent) {
-	list, _ := term.Fetch(ctx, c.Command, ops.Call(ops.ListHolds)) // The session is shown without it, too.
-	for _, h := range list.Holds {
+func (c *command) printPauses(holds []order.Hold, sessions []api.Agent) {
+	for _, h := range holds {
 		if api.PausesAny(&h, sessions) {
 			c.PrintWarning("Filter %s has paused session %s as %s. %s", h.Correction, term.Tidy(h.Session), h.ID, api.DescribePauseDeadline(&h, c.Now()))
 			c.Printf("hint: To read its steps and decide: %s\n\n", term.ListHeld.With())
