@@ -49,7 +49,7 @@ func (c *command) warnWithoutVersion(v *api.EvaluationView) {
 		return
 	}
 	c.PrintWarning("Model %s has no version, so this eval cannot pass after you deploy a fixed one. "+
-		"Before you run it, set the model's version in the gateway's configuration, and create the eval again under the same name.", v.Model)
+		"Before you run it, set the model's version in the gateway's configuration, and create the eval again with that version as its incident version.", v.Model)
 }
 
 // lacksFix reports whether the latest run found no fix to test, and nothing has changed since.
