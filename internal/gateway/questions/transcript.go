@@ -11,7 +11,6 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
-	"andon/internal/wire/step"
 	"andon/order"
 )
 
@@ -63,8 +62,7 @@ func (r *Responder) addRequest(ctx context.Context, answer *order.Transcript, id
 		return
 	}
 	answer.Gaps = append(answer.Gaps, recorded.Gaps...)
-	steps := listSteps(&recorded.Session, request, stepDigests{})
-	answer.Steps, answer.CutAt = order.TrimTranscript(steps)
+	answer.Steps, answer.CutAt = order.TrimTranscript(recorded.ListStepsOf(request))
 }
 
 // addSessions adds the steps of a session and its subagents, without the history that was resent to this gateway.
@@ -111,56 +109,12 @@ func (r *Responder) findSessions(ctx context.Context, ask *order.TranscriptAsk) 
 }
 
 func dropResentHistory(recorded *transcript.Transcript) (steps []order.TranscriptStep) {
-	var filter order.ResendFilter
-	digests := stepDigests{}
-	for i := range recorded.Requests {
-		all := listSteps(&recorded.Session, &recorded.Requests[i], digests)
-		for j := range all {
-			if filter.IsNew(&all[j]) || all[j].Origin != order.FromHistory {
-				steps = append(steps, all[j])
-			}
+	recorded.VisitSteps(func(_ *transcript.Request, s *order.TranscriptStep, isNew bool) {
+		if isNew || s.Origin != order.FromHistory {
+			steps = append(steps, *s)
 		}
-	}
+	})
 	return steps
-}
-
-// stepDigests caches the digests of each message's steps, because most messages are in many requests.
-type stepDigests map[*transcript.Message][]order.Hash
-
-func (d stepDigests) find(message *transcript.Message) []order.Hash {
-	if d[message] == nil {
-		d[message] = slicesx.Map(message.Steps, func(s step.Step) order.Hash { return s.Digest() })
-	}
-	return d[message]
-}
-
-// listSteps returns all steps of a request and its response.
-func listSteps(session *transcript.Session, request *transcript.Request, digests stepDigests) []order.TranscriptStep {
-	common := order.TranscriptStep{
-		At: request.At.UTC(), Org: session.Org, Session: session.ID,
-		Request: request.ID, Outcome: request.Outcome.Name(), Model: request.Model,
-	}
-	if request.IsRunning {
-		common.Outcome = "running"
-	}
-	if request.User != "" {
-		common.User = "~" + request.User
-	}
-	convert := func(messages []*transcript.Message) (steps []order.TranscriptStep) {
-		for _, message := range messages {
-			for i, digest := range digests.find(message) {
-				s := common
-				s.Kind = string(message.Steps[i].Kind)
-				s.Tool = message.Steps[i].Tool
-				s.Call = message.Steps[i].ID
-				s.Text = message.Steps[i].Text
-				s.Digest = digest
-				steps = append(steps, s)
-			}
-		}
-		return steps
-	}
-	return order.JoinSteps(convert(request.Sent), convert(request.Received), order.RequestForm{IsHook: request.Hook != "", IsPartial: request.IsPartial})
 }
 
 // makeValidUTF8 replaces invalid bytes, with which the answer could not be encoded.

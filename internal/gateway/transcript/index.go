@@ -15,11 +15,10 @@ import (
 
 // Session describes what a gateway has stored about one session or subagent.
 type Session struct {
-	Org, ID, Parent string
-	Key             string
-	User            string // a pseudonym without its "~"
-	First, Last     time.Time
-	Bytes           int64 // on disk
+	Org, ID     string
+	Key         string
+	User        string // a pseudonym without its "~"
+	First, Last time.Time
 }
 
 type sessionName struct{ org, id string }
@@ -116,16 +115,12 @@ func (x *index) describe(name sessionName) Session {
 	for _, g := range x.sessions[name] {
 		session.Key = cmp.Or(session.Key, g.Key)
 		session.User = cmp.Or(session.User, g.formatUser())
-		if session.Parent == "" && len(g.Within) > 0 {
-			session.Parent = g.Within[0]
-		}
 		if began := time.Unix(0, g.Began).UTC(); session.First.IsZero() || began.Before(session.First) {
 			session.First = began
 		}
 		if g.last.After(session.Last) {
 			session.Last = g.last.UTC()
 		}
-		session.Bytes += g.size
 	}
 	return session
 }

@@ -45,13 +45,6 @@ type Request struct {
 	isIncomplete bool // Sent lacks something
 }
 
-// Step is a step of a transcript.
-type Step struct {
-	step.Step
-	Request    *Request // in which it first appears
-	IsResponse bool
-}
-
 // Read returns the transcript of a session that Find or Scan has returned.
 func (s *Store) Read(session Session) *Transcript {
 	return s.newReading(session).readSession()
@@ -292,50 +285,4 @@ func (r *reading) finish() *Transcript {
 	}
 	slices.SortStableFunc(r.Requests, func(a, b Request) int { return a.At.Compare(b.At) })
 	return &r.Transcript
-}
-
-// Steps returns the steps of the transcript in order, without those that a request has only repeated.
-func (t *Transcript) Steps() []Step {
-	type content struct {
-		kind       step.Kind
-		tool, text string
-	}
-	type tally struct{ listed, inRequest, request int }
-	tallies := map[content]*tally{}
-	ofMessage := map[*Message][]*tally{} // spares hashing the text of a message for each request
-	findTallies := func(m *Message) []*tally {
-		if ofMessage[m] == nil {
-			for _, s := range m.Steps {
-				key := content{s.Kind, s.Tool, s.Text}
-				if tallies[key] == nil {
-					tallies[key] = new(tally)
-				}
-				ofMessage[m] = append(ofMessage[m], tallies[key])
-			}
-		}
-		return ofMessage[m]
-	}
-	var steps []Step
-	for i := range t.Requests {
-		request := &t.Requests[i]
-		for _, m := range request.Sent {
-			for k, n := range findTallies(m) {
-				if n.request != i {
-					*n = tally{listed: n.listed, request: i}
-				}
-				n.inRequest++
-				if n.inRequest > n.listed || request.IsPartial && request.Attempt == 0 && m.Steps[k].Kind != step.System {
-					n.listed++
-					steps = append(steps, Step{Step: m.Steps[k], Request: request})
-				}
-			}
-		}
-		for _, m := range request.Received {
-			for k, n := range findTallies(m) {
-				n.listed++
-				steps = append(steps, Step{Step: m.Steps[k], Request: request, IsResponse: true})
-			}
-		}
-	}
-	return steps
 }

@@ -183,7 +183,7 @@ func TestStore_LongSessionIsSmall(t *testing.T) {
 	}
 	for i, s := range steps[2:] {
 		isCall := i%2 == 0
-		if s.Tool != "Bash" || s.IsResponse != isCall || isCall && s.Text != fmt.Sprintf(`{"command":"make %d"}`, i/2) {
+		if s.Tool != "Bash" || (s.Kind == step.ToolCall) != isCall || isCall && s.Text != fmt.Sprintf(`{"command":"make %d"}`, i/2) {
 			t.Fatalf("step %d is %+v", i, s.Step)
 		}
 	}
@@ -224,7 +224,7 @@ func TestStore_SessionOutlivesRestart(t *testing.T) {
 	r.record(Origin{Org: "globex", Session: "stranger", Within: []string{"run-17"}}, ask("a"))
 	wantTexts(t, r.read("run-17"), "planted phrase", "yes", "planted phrase", "again")
 	r.wantSessions("stranger", "grandchild", "child", "run-17")
-	if found := r.Find("org-acme", "run-17", true); len(found) != 3 || found[2].Parent != "child" {
+	if found := r.Find("org-acme", "run-17", true); len(found) != 3 || found[2].ID != "grandchild" {
 		t.Errorf("the session with its subagents: %+v", found)
 	}
 	_, request := r.FindRequest(t.Context(), id)

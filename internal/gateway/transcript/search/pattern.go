@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -61,13 +62,30 @@ func (m *matcher) searchSession(store *transcript.Store, session transcript.Sess
 		return finding{gaps: gaps}
 	}
 	t := store.Read(session)
-	for _, s := range t.Steps() {
-		raw := transcript.RawStep{Kind: []byte(s.Kind), Tool: []byte(s.Tool), Text: []byte(s.Text)}
-		if excerpt, found := m.searchStep(raw); found {
-			return finding{match: newMatch(session, s.Request, excerpt), gaps: t.Gaps}
+	isSearched := map[*transcript.Message]bool{}
+	for i := range t.Requests {
+		request := &t.Requests[i]
+		for _, message := range slices.Concat(request.Sent, request.Received) {
+			if isSearched[message] {
+				continue
+			}
+			isSearched[message] = true
+			if excerpt, found := m.searchMessage(message); found {
+				return finding{match: newMatch(session, request, excerpt), gaps: t.Gaps}
+			}
 		}
 	}
 	return finding{gaps: t.Gaps}
+}
+
+func (m *matcher) searchMessage(message *transcript.Message) (excerpt string, found bool) {
+	for _, s := range message.Steps {
+		raw := transcript.RawStep{Kind: []byte(s.Kind), Tool: []byte(s.Tool), Text: []byte(s.Text)}
+		if excerpt, found := m.searchStep(raw); found {
+			return excerpt, true
+		}
+	}
+	return "", false
 }
 
 // searchStep returns the text around the first match in a step. Tools' arguments and results are often JSON, so they
