@@ -1,13 +1,77 @@
 #!/bin/sh
-# Runs every fuzz target for FUZZTIME each.
+# Runs each fuzz target for FUZZTIME. ONLY is a regular expression that selects targets by their folder or name.
+# The message and the input of each failure are kept in OUT. Go also writes the input to the package's testdata/fuzz,
+# where it becomes a test case.
 set -u
 GO=${GO:-go}
-bad=0
-for dir in $("$GO" list -f '{{.Dir}}' ./...); do
-	targets=$(grep -hoE '^func Fuzz[A-Za-z0-9_]*' "$dir"/*_test.go 2>/dev/null | sed 's/^func //')
-	for target in $targets; do
+OUT=${OUT:-fuzz-failures}
+tmp=$(mktemp -d)
+trap 'rm -rf "$tmp"' EXIT
+trap 'exit 1' INT TERM
+
+# list_targets prints the folder, the name and the file of each selected target.
+list_targets() {
+	grep -rE --include='*_test.go' --exclude-dir='.?*' --exclude-dir=node_modules --exclude-dir=testdata \
+		'^func Fuzz[A-Za-z0-9_]*\(' -- * |
+		sed -E 's|^((.*)/[^/]*):func ([A-Za-z0-9_]*).*|\2 \3 \1|' |
+		awk '$1 ~ ENVIRON["ONLY"] || $2 ~ ENVIRON["ONLY"]' | sort
+}
+
+# list_tags prints the build tags that the selected targets of a folder need, except those that Go sets by itself.
+list_tags() {
+	awk -v dir="$1" '$1 == dir { print $3 }' "$tmp/targets" | xargs sed -n 's|^//go:build ||p' |
+		grep -oE '!?[A-Za-z0-9_.]+' | grep -v -e '^!' -e '^go1\.' | grep -vxFf "$tmp/builtin-tags" | sort -u | paste -sd , -
+}
+
+# keep_failure saves the log of a target, or of a build, and the input that the log names.
+keep_failure() {
+	kept=$OUT/$1/$2
+	mkdir -p "$kept"
+	cp "$tmp/log" "$kept/message.txt"
+	input=$(sed -n 's|.*Failing input written to ||p' "$tmp/log")
+	[ -z "$input" ] || cp "$1/$input" "$kept/"
+	cat "$tmp/log"
+	echo "  $1 $2: see $kept" >>"$tmp/failed"
+}
+
+# fuzz_folder compiles the tests of a folder once, and runs its selected targets.
+fuzz_folder() {
+	dir=$1
+	if ! "$GO" test -vet=off -tags "$(list_tags "$dir")" -c -fuzz . -o "$tmp/program" "./$dir" >"$tmp/log" 2>&1; then
+		keep_failure "$dir" build
+		return
+	fi
+	for target in $(awk -v dir="$dir" '$1 == dir { print $2 }' "$tmp/targets"); do
 		echo "== $dir $target"
-		(cd "$dir" && "$GO" test -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-20s}" -fuzzminimizetime 5s .) || bad=1
+		if [ ! -x "$tmp/program" ] || [ -z "$(cd "$dir" && "$tmp/program" -test.list "^$target\$" 2>&1)" ]; then
+			echo "not run, because it is not built on this system"
+		elif (cd "$dir" && "$tmp/program" -test.run '^$' -test.fuzz "^$target\$" -test.fuzzcachedir "$cache/$dir" \
+			-test.fuzztime "${FUZZTIME:-20s}" -test.fuzzminimizetime 5s) >"$tmp/log" 2>&1; then
+			grep '^fuzz: ' "$tmp/log" | tail -n 1
+			passed=$((passed + 1))
+		else
+			keep_failure "$dir" "$target"
+		fi
 	done
+	rm -f "$tmp/program"
+}
+
+export ONLY="${ONLY:-.}"
+list_targets >"$tmp/targets"
+if [ ! -s "$tmp/targets" ]; then
+	echo "No fuzz target matches ONLY=$ONLY. Give a part of its name or folder, such as ONLY=Proxy or ONLY=internal/wire." >&2
+	exit 2
+fi
+{ "$GO" tool dist list | tr / '\n'; printf '%s\n' unix cgo race gc ignore; } >"$tmp/builtin-tags"
+cache=$("$GO" env GOCACHE)/fuzz/$("$GO" list -m) # The inputs that earlier runs have found are here, as with go test.
+passed=0
+for folder in $(cut -d ' ' -f 1 "$tmp/targets" | uniq); do
+	fuzz_folder "$folder"
 done
-exit $bad
+
+echo "$passed of $(grep -c . "$tmp/targets") fuzz targets passed."
+if [ -s "$tmp/failed" ]; then
+	echo "Failed:"
+	cat "$tmp/failed"
+	exit 1
+fi
