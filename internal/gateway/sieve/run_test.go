@@ -75,3 +75,16 @@ func compareRuns(t *testing.T, w wire.Wire, stream []byte) (inRuns int) {
 		}
 	}
 }
+
+func FuzzFindRun(f *testing.F) {
+	f.Add(chunk, chunk)
+	f.Add("event: a\n"+chunk, "event: a\n"+strings.Replace(chunk, `"id"`, `"usage":{"total_tokens":1},"id"`, 1))
+	f.Add(chunk, strings.Replace(chunk, "\n", "\r", 1))
+	f.Fuzz(func(t *testing.T, usual, other string) {
+		const repeats = 8 // A run is only looked for among several similar events.
+		run := strings.Repeat(usual, repeats)
+		for _, w := range wires.All {
+			compareRuns(t, w, []byte(run+other+run))
+		}
+	})
+}

@@ -125,3 +125,30 @@ func TestLoad_ReportsAnIDWithOtherTextThatWasMeant(t *testing.T) {
 		t.Errorf("column 1 was not split, without a warning: %+v, %v", r, err)
 	}
 }
+
+// An ID with other text, which would match nobody, is refused or reported, and the list has each entry that was read.
+func FuzzLoadColumns(f *testing.F) {
+	for _, text := range []string{"u-1 spam\nu-2 spam\n", "user  reason\nu-1   spam\n", "| u-1 | spam |\n", "- u-1\n- u-2\n", `[{"user":"u-1"}]`} {
+		f.Add(text, "")
+		f.Add(text, "1")
+	}
+	f.Fuzz(func(t *testing.T, text, column string) {
+		format := Format{Strict: true, Column: column}
+		entries, report, err := loadEntries("users", text, format)
+		if err != nil {
+			return
+		}
+		set, _, err := Load("users", strings.NewReader(text), Options{Format: format})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, entry := range entries {
+			if !set.Has(entry) {
+				t.Fatalf("the list lacks %q", entry)
+			}
+			if column == "" && report.Column == "" && HasIDWithText("users", entry) && report.SpacedFirst == "" {
+				t.Fatalf("%q was accepted without a warning", entry)
+			}
+		}
+	})
+}
