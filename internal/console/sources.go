@@ -26,5 +26,9 @@ func translateBypassStep(step *api.Step) *nextStep {
 	case step.Who != "":
 		return &nextStep{Says: "ask " + step.Who + " to " + step.Says, Button: "View actuators", Path: "/actuators"}
 	}
-	return &nextStep{Says: step.Says, Button: "Disable " + step.Action.ID, Path: "/actuators/" + url.PathEscape(step.Action.ID) + "/disable"}
+	path := "/actuators/" + url.PathEscape(step.Action.ID) + "/disable"
+	if args := step.Action.Args; len(args) == 2 {
+		path += "?incident=" + url.QueryEscape(args[1]) // the value of --incident
+	}
+	return &nextStep{Says: step.Says, Button: "Disable " + step.Action.ID, Path: path}
 }

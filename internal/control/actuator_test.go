@@ -244,3 +244,24 @@ func TestActuators_AuthorityAndNeedToKnow(t *testing.T) {
 	w.approve(tok["ap2"], second.ID)
 	w.awaitActuator("enabled")
 }
+
+func TestActuators_LiftWarnsOfDisabledTarget(t *testing.T) {
+	t.Parallel()
+	w := timed(t)
+	w.addFlagActuator("sim-large")
+	w.switchActuator("disable")
+	w.awaitActuator("disabled")
+	other := w.create(strings.Replace(stopLarge, "sim-large", "sim-small", 1))
+	for id, wantsWarning := range map[string]bool{w.readActuator().Stops[0]: true, other.ID: false} {
+		var preview api.ChangePreview
+		w.ok(200, "POST", "/corrections/"+id+"/preview", `{"do":"lift"}`, &preview)
+		if changes := jsonText(preview.Changes); strings.Contains(changes, "until you enable actuator sharing") != wantsWarning {
+			t.Errorf("the preview for %s has the changes %s", id, changes)
+		}
+		var lifted api.Correction
+		w.ok(200, "POST", "/corrections/"+id+"/lift", `{"reason":"fixed"}`, &lifted)
+		if warnings := jsonText(lifted.Warnings); strings.Contains(warnings, "andon actuators enable sharing") != wantsWarning {
+			t.Errorf("the lift of %s has the warnings %s", id, warnings)
+		}
+	}
+}

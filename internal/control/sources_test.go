@@ -120,6 +120,7 @@ func TestUsageSource_BypassedStopFailsUntilItsCaseIsClosed(t *testing.T) {
 func TestUsageSource_IncidentKeepsBypassedStop(t *testing.T) {
 	t.Parallel()
 	w := newSourceWorld(t)
+	w.addFlagActuator("sim-large")
 	stop := w.create(stopLarge)
 	w.await("the stop is bypassed", time.Second, func() bool {
 		w.tokens.Add(5)
@@ -135,6 +136,25 @@ func TestUsageSource_IncidentKeepsBypassedStop(t *testing.T) {
 	w.ok(201, "POST", "/incidents", `{"title":"bypass","severity":"SEV-3","cases":["`+source.Case+`"]}`, &opened)
 	path := "/incidents/" + opened.ID
 	w.ok(200, "POST", path+"/describe", `{"corrections":["`+stop.ID+`"]}`, nil)
+	expectStep := func(path, want string) {
+		t.Helper()
+		var shown struct {
+			Step *api.Step `json:"step"`
+		}
+		w.ok(200, "GET", path, "", &shown)
+		if shown.Step == nil || shown.Step.Action.Command() != want {
+			t.Errorf("the next step of %s is %s, want %s", path, jsonText(shown.Step), want)
+		}
+	}
+	expectStep(path, "andon cases show "+source.Case)
+	expectStep("/cases/"+source.Case, "andon actuators disable sharing --incident "+opened.ID)
+	w.switchActuator("disable")
+	w.awaitActuator("disabled")
+	expectStep("/cases/"+source.Case, "andon incidents status "+opened.ID+" contained")
+	if shown := w.get(stop.ID).Assessment; !shown.HasFailed() || !strings.Contains(jsonText(shown), "Actuator sharing has been disabled") {
+		t.Errorf("after the route was closed, the stop is assessed as %s", jsonText(shown))
+	}
+
 	var step string
 	for _, status := range []string{"contained", "resolved"} {
 		w.ok(200, "POST", path+"/status", `{"to":"`+status+`"}`, nil)

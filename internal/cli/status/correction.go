@@ -46,7 +46,7 @@ func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string
 		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
 	if found := v.Verified; found != nil && found.Next != nil {
-		c.Printf("%s\n", term.Prose(words.Sentence(found.Next.Says)))
+		c.Printf("%s.\n", term.Prose(strings.TrimSuffix(words.Capital(found.Next.Says), ".")))
 		c.PrintNextText(term.ActionOr(found.Next.Action, found.Next.Command))
 	}
 	return nil

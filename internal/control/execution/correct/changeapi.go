@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/ops"
 )
 
@@ -42,6 +43,11 @@ func (c *Service) liftCorrection(cl *core.Call, x api.LiftCorrections) (api.Corr
 		return api.Correction{}, err
 	}
 	warnings := append(c.unmetWarnings(cl.Op, id, x.Also...), c.liftedUsersWarnings(ids)...)
+	c.View(func(s *state.State) {
+		for _, detail := range c.fleet.WarnOfDisabledActuators(s, ids...) {
+			warnings = append(warnings, api.Warning{Code: "still_refused", Detail: detail})
+		}
+	})
 	return c.fleet.ShowChanged(cl.Op, id, warnings...)
 }
 

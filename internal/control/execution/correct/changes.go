@@ -41,6 +41,9 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 		}
 		if !r.Status(now).Scheduled() {
 			v.Then, v.Still = back(lists, &r.Correction, reachedInFull(&r.Correction), after)
+			for _, name := range c.fleet.ListDisabledActuators(s, id) {
+				v.Then += "; requests may fail until you enable actuator " + name
+			}
 		}
 		out = append(out, v)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
@@ -19,30 +18,69 @@ import (
 
 func isBypass(x api.Signal) bool { return defaultcase.IsBypass(x.By, x.Type) }
 
-// suggestForBypass returns the next step of an open case about a bypass, or nil for any other case.
-func (c *Service) suggestForBypass(s *state.State, op *state.Operator, k *incident.Case, signals []api.Signal) *api.Step {
+// suggestForBypass returns the next step of a case about a bypass. usual is the step that the case would have
+// otherwise, and is returned if the route needs no attention.
+func (c *Service) suggestForBypass(s *state.State, op *state.Operator, k *incident.Case, signals []api.Signal, usual *api.Step) *api.Step {
 	i := slices.IndexFunc(signals, isBypass)
-	if i < 0 || k.Status != incident.CaseNew && k.Status != incident.CaseTriaged {
-		return nil
+	isOpen := k.Status == incident.CaseNew || k.Status == incident.CaseTriaged
+	uncontained := findUncontainedIncident(s, k)
+	if i < 0 || !isOpen && (uncontained == nil || !s.Book().Sees(s.ReaderOf(op), uncontained)) {
+		return usual
 	}
 	name := c.fleet.FindActuator(signals[i].Subject.Models)
-	if name == "" || s.Actuators.Records[name].Desired == api.ActuatorDisabled {
+	var next incident.NextStep
+	switch {
+	case name != "" && s.Actuators.Records[name].Desired != api.ActuatorDisabled:
+		next.Says = "close the route with actuator " + name + ", which also stops its models for all callers"
+		next.Action = words.DisableActuator.On(name)
+		if uncontained != nil {
+			next.Action = words.DisableActuator.On(name, "--incident", uncontained.ID)
+		}
+		next.Permission = ops.DisableActuator.Spec.Permission.Name
+	case isOpen:
 		return &api.Step{Says: "check whether the bypass continues, and close the case when it has ended", Action: words.ShowTraffic.With("--sources")}
+	case usual != nil && usual.Action.Is(words.ShowCase): // The incident's step leads back to the case.
+		next.Says = "when no route avoids the gateways any more, mark the incident as contained"
+		next.Action = words.SetStatus.On(uncontained.ID, string(incident.StatusContained))
+		next.Permission = ops.SetStatus.Spec.Permission.Name
+	default:
+		return usual
 	}
-	disable := words.Step{Says: "close the route with actuator " + name + ", which also stops its models for all callers", Action: words.DisableActuator.On(name)}
-	return stepFor(s, op, incident.NextStep{Step: disable, Permission: ops.DisableActuator.Spec.Permission.Name})
+	return stepFor(s, op, next)
 }
 
-// listBypassed returns what an incident has to do about the bypasses of one of its stops. It leaves out those whose
-// case has become part of an incident, because that case ends only with the incident.
+// findUncontainedIncident returns the incident that a case is part of, or nil if it has none or that is contained.
+func findUncontainedIncident(s *state.State, k *incident.Case) *incident.Incident {
+	if k.Status != incident.CasePromoted {
+		return nil
+	}
+	in := s.Book().Root(k.Incident)
+	if in == nil || in.Status.Contained() || in.Status == incident.StatusClosed {
+		return nil
+	}
+	return in
+}
+
+// listBypassed returns what an incident has to do about the bypasses of one of its stops. A case that has become part
+// of an incident ends only with the incident, so it counts until an operator marks that incident as contained.
 func listBypassed(s *state.State, r *state.Record, now time.Time) (failing []incident.Failing) {
 	for _, b := range s.ListBypasses(r, now) {
-		if k := s.Book().Case(b.Case); k == nil || k.Status == incident.CasePromoted {
+		k := s.Book().Case(b.Case)
+		if k == nil {
 			continue
 		}
-		step := fleet.SuggestAfterBypass(s, b)
-		step.Says = "correction " + r.ID + " is bypassed. " + words.Capital(step.Says)
-		step.Repairs = r.ID
+		ending := "close case " + b.Case
+		if k.Status == incident.CasePromoted {
+			if findUncontainedIncident(s, k) == nil {
+				continue
+			}
+			ending = "mark the incident of case " + b.Case + " as contained"
+		}
+		step := words.Step{
+			Says:    "correction " + r.ID + " was bypassed. Make sure that the route is closed, and then " + ending,
+			Action:  words.ShowCase.On(b.Case),
+			Repairs: r.ID,
+		}
 		failing = append(failing, incident.Failing{Since: b.At, Step: step})
 	}
 	return failing

@@ -45,7 +45,7 @@ func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
 		if o := v.Outage; o != nil && o.Step != nil && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
 			v.Step = suggestForOutage(s, cl.Op, o)
 		}
-		v.Step = cmp.Or(c.suggestForBypass(s, cl.Op, k, v.Signals), v.Step)
+		v.Step = c.suggestForBypass(s, cl.Op, k, v.Signals, v.Step)
 		v.Threat = threatOf(s, k)
 		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
 			latest = append(latest, seek{seq: seq})

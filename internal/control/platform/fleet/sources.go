@@ -64,7 +64,7 @@ func (c *Service) AddSourceRows(v *api.Verified, r *state.Record, withRows bool)
 		v.Why = first.Describe()
 		v.Source = first.Source
 		if !r.Status(c.EarliestNow()).Ended() {
-			v.Next = probe.StepView(SuggestAfterBypass(c.State, first))
+			v.Next = probe.StepView(c.suggestAfterBypass(first))
 		}
 	}
 	if !withRows {
@@ -82,20 +82,24 @@ func (c *Service) AddSourceRows(v *api.Verified, r *state.Record, withRows bool)
 	}
 }
 
-// SuggestAfterBypass returns what to do about a stop that is bypassed.
-func SuggestAfterBypass(s *state.State, b finding.Record) words.Step {
-	step := words.Step{Says: "close the route that avoids the gateways, and then close case " + b.Case, Action: words.ShowCase.On(b.Case)}
-	if k := s.Book().Case(b.Case); k != nil && k.Status == incident.CasePromoted {
-		step.Says = "close the route that avoids the gateways, and then resolve and close the incident of case " + b.Case +
-			". You can keep the stop by giving it an owner when you close the incident"
+// suggestAfterBypass returns what to do about a stop that is bypassed. The caller holds mu.
+func (c *Service) suggestAfterBypass(b finding.Record) words.Step {
+	ending := "close case " + b.Case
+	if k := c.State.Book().Case(b.Case); k != nil && k.Status == incident.CasePromoted {
+		ending = "resolve and close the incident of case " + b.Case + ". You can keep the stop by giving it an owner when you close the incident"
 	}
-	return step
+	says := "close the route that avoids the gateways, and then " + ending
+	name := c.FindActuator(b.Models)
+	if record := c.State.Actuators.Records[name]; record.Desired == api.ActuatorDisabled && record.Pending.IsZero() && !record.Suspended {
+		says = "actuator " + name + " has been disabled. If no other route avoids the gateways, " + ending
+	}
+	return words.Step{Says: says, Action: words.ShowCase.On(b.Case)}
 }
 
 // addBypassDoubts adds a doubt for each usage source that has shown a stop to be bypassed.
 func (c *Service) addBypassDoubts(found *Findings, r *state.Record) {
 	for _, b := range c.State.ListBypasses(r, c.EarliestNow()) {
-		step := SuggestAfterBypass(c.State, b)
+		step := c.suggestAfterBypass(b)
 		found.Add(api.DoubtSourceBypassed, endSentence(words.Capital(b.Describe()))+" "+endSentence(words.Capital(step.Says)), step.Action)
 	}
 }

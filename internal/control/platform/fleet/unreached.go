@@ -8,6 +8,8 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/unreached"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // findUnreached returns what an active stop does not reach, or nil for any other correction. The caller holds mu.
@@ -26,4 +28,30 @@ func (c *Service) findUnreached(r *state.Record) *api.Unreached {
 		stop.Except = nil
 	}
 	return unreached.Find(&stop, enabled, core.Planned(c.State))
+}
+
+// ListDisabledActuators returns the actuators that keep a model of these stops disabled after the stops have ended.
+// It ignores other kinds of corrections.
+func (c *Service) ListDisabledActuators(s *state.State, ids ...string) (names []string) {
+	for _, a := range c.Cfg.Actuators {
+		isAffected := func(id string) bool {
+			r := s.Correction(id)
+			if r == nil || r.Kind != correction.Stop || r.Mode == correction.Shadow {
+				return false
+			}
+			return len(a.Models) > 0 && r.Scope.All || slicesx.Overlap(r.Scope.Models, a.Models)
+		}
+		if s.Actuators.Records[a.Name].Desired == api.ActuatorDisabled && slices.ContainsFunc(ids, isAffected) {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}
+
+// WarnOfDisabledActuators returns a warning for each actuator that ListDisabledActuators returns.
+func (c *Service) WarnOfDisabledActuators(s *state.State, ids ...string) []string {
+	return slicesx.Map(c.ListDisabledActuators(s, ids...), func(name string) string {
+		enable := words.EnableActuator.On(name, "--reason", "TEXT")
+		return "Actuator " + name + " is still disabled, so requests to its models may fail. To enable it, run: " + enable.Command()
+	})
 }
