@@ -307,6 +307,9 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 	if v.Step > 0 {
 		c.Printf("To restrict access again: %s\n", tightenRestoration.On(v.ID))
 	}
+	if suggestEvalCommand(v) != nil {
+		c.Printf("If the eval is irrelevant, you can override it: %s\n", words.Command("restorations", "override", v.ID, "--reason", "TEXT"))
+	}
 	if v.Next.Command != "" {
 		c.PrintNextText(term.TextOf(term.Prose(v.Next.Command)))
 	} else {
