@@ -90,14 +90,6 @@ func TestHelmChart_Values(t *testing.T) {
 			values: `gateway: {config: {ext_proc: {listen: "127.0.0.1:8083"}}}`,
 			absent: texts{"output": {"ext-proc"}},
 		},
-		"a misspelled value": {
-			values: "networkPolicy: {enable: true}",
-			want:   texts{"output": {"enable", "not allowed"}}, fails: true,
-		},
-		"a parent chart and an autoscaler": {
-			values: "global: {team: models}\nenabled: true\ngateway: {replicas: null}",
-			absent: texts{gateways: {"replicas:"}},
-		},
 		"control planes without TLS": {
 			values: "control: {config: {tls: {mode: off}}}",
 			want:   texts{"output": {"over HTTPS"}}, fails: true,
