@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/triage"
 	"andon/plan"
 )
 
@@ -36,13 +39,29 @@ func TestConsoleTriage_FromReportToBlock(t *testing.T) {
 	v.opens("/triage/t-1").reads("View incident i-1")
 }
 
+// makeOldEnoughToMute acts as if a source had first sent a type of signal eight days ago. The clock cannot advance
+// instead, because the gateway runs in real time.
+func (in *installation) makeOldEnoughToMute(signalType, source string) {
+	in.t.Helper()
+	_, err := in.a.control.Execute(bounded(in.t), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		in.a.control.Lock()
+		defer in.a.control.Unlock()
+		s.Triage().RecordArrival(now.AddDate(0, 0, -8), triage.Kind{Source: source, Type: signalType}, nil)
+		return nil, nil
+	})
+	if err != nil {
+		in.t.Fatal(err)
+	}
+}
+
 func TestConsoleTriage_MuteCloseAndReopen(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.sendPublicReport("r-unknown")
 	v := in.colleague("oncall-1", "responder").opens("/triage").follows("harmful").reads("The ID may be wrong")
 	v.follows("Mute similar cases").reads("cannot be muted during its first week")
-	in.post("/signals", `{"type":"misuse","source":"watch","title":"Spam","severity":"SEV-4","observed_at":"`+time.Now().AddDate(0, 0, -8).Format(time.RFC3339)+`"}`)
+	in.post("/signals", `{"type":"misuse","source":"watch","title":"Spam","severity":"SEV-4"}`)
+	in.makeOldEnoughToMute("misuse", "watch")
 	v.opens("/triage/t-2").follows("Mute similar cases").presses("Mute alerts", "reason", "Known spam").reads("Known spam").presses("Unmute").reads("Nothing is muted")
 	v.opens("/triage/t-1").presses("Save assessment", "text", "Harmless").reads("Triaged")
 	v.presses("Close case").reads("Closed: false positive").presses("Reopen case", "reason", "It came back").reads("Open an incident")

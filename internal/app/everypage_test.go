@@ -79,8 +79,8 @@ func (in *installation) night(say wording) map[string]string {
 		say("Does the stop stay?", incident.MaxTitle), say("Lift it", incident.MaxTitle))
 	post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["project zebra"],"action":"hold"}},"scope":{"models":["sim-large"]},"reason":"a leak"}`)
 	for _, source := range []string{"billing", "help-desk"} {
-		post("/signals", `{"type":"misuse","source":%s,"severity":"SEV-4","title":%s,"subject":{"orgs":[%s]},"observed_at":%s}`, source, say("More calls than usual", incident.MaxTitle), org,
-			time.Now().AddDate(0, 0, -8).UTC().Format(time.RFC3339)) // a type of signal can be muted after a week
+		post("/signals", `{"type":"misuse","source":%s,"severity":"SEV-4","title":%s,"subject":{"orgs":[%s]}}`, source, say("More calls than usual", incident.MaxTitle), org)
+		in.makeOldEnoughToMute("misuse", source)
 	}
 	post("/mutes", `{"case":"t-3","for":"2h","reason":%s}`, say("a planned load test", api.MaxReason))
 	if status, _, answer := in.do("PUT", in.a.ControlURL()+"/api/v1/lists/campaign?dimension=users&reason=related", in.a.OperatorToken, "alice\n", "Content-Type", "text/plain"); status != http.StatusCreated {

@@ -30,9 +30,9 @@ func (in *installation) createOneOfEachKind() (map[*kinds.Kind]searchResult, map
 		in.t.Helper()
 		in.command(in.a.OperatorToken, "POST", path, body, nil)
 	}
-	lastWeek := time.Now().AddDate(0, 0, -8).UTC().Format(time.RFC3339) // A type of signal can be muted after a week.
 	post("/signals", `{"type":"misuse","source":"billing","severity":"SEV-4","title":"More calls than usual",
-		"subject":{"orgs":["globex"]},"observed_at":"`+lastWeek+`"}`)
+		"subject":{"orgs":["globex"]}}`)
+	in.makeOldEnoughToMute("misuse", "billing")
 	post("/mutes", `{"case":"t-1","for":"2h","reason":"a load test"}`)
 	post("/incidents", `{"title":"Wrong doses","subject":{"models":["sim-small"]},"harm":[{"harm":"serious_health","status":"suspected"}]}`)
 	post("/incidents/i-1/regimes/eu-ai-act", `{"answer":"yes","reason":"people were harmed"}`)

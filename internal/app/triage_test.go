@@ -2,11 +2,7 @@
 
 package app
 
-import (
-	"fmt"
-	"testing"
-	"time"
-)
+import "testing"
 
 // TestTheTriageQueueInTheBrowser works through a queue: it mutes a noisy source, closes its case, and
 // makes one incident of two others.
@@ -14,12 +10,13 @@ func TestTheTriageQueueInTheBrowser(t *testing.T) {
 	in := install(t)
 	in.team(nil, map[string]string{"oncall-1": "responder"})
 	for _, signal := range []string{
-		fmt.Sprintf(`{"type":"drift","source":"monitor","title":"Answers get longer","severity":"SEV-4","count":1940,"observed_at":%q}`, time.Now().AddDate(0, 0, -8).Format(time.RFC3339)),
+		`{"type":"drift","source":"monitor","title":"Answers get longer","severity":"SEV-4","count":1940}`,
 		`{"type":"misuse","source":"scanner","title":"A key is in a public repository","severity":"SEV-2","group":"keys"}`,
 		`{"type":"misuse","source":"provider","title":"The provider warns about a key","severity":"SEV-3"}`,
 	} {
 		in.command(in.a.OperatorToken, "POST", "/signals", signal, nil)
 	}
+	in.makeOldEnoughToMute("drift", "monitor")
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("oncall-1", false), withoutJS)
 	b.open("/triage")
 	b.reads("3 open cases")

@@ -3,9 +3,27 @@ package cli
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"andon/internal/cli/term"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/triage"
 )
+
+// makeOldEnoughToMute acts as if a source had first sent a type of signal eight days ago.
+func (r *real) makeOldEnoughToMute(signalType, source string) {
+	r.t.Helper()
+	_, err := r.c.Execute(r.t.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		r.c.Lock()
+		defer r.c.Unlock()
+		s.Triage().RecordArrival(now.AddDate(0, 0, -8), triage.Kind{Source: source, Type: signalType}, nil)
+		return nil, nil
+	})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
 
 func TestTriageByCommands(t *testing.T) {
 	t.Parallel()
@@ -20,6 +38,8 @@ func TestTriageByCommands(t *testing.T) {
 		t.Errorf("what has no severity comes before SEV-4:\n%s", out)
 	}
 
+	ann("mute", "t-1", "--for", "1h", "--reason", "r").want(t, 2, "cannot be muted during its first week")
+	r.makeOldEnoughToMute("drift", "monitor")
 	ann("mute", "t-2", "--for", "1h", "--reason", "r").want(t, 2, "cannot be muted", "andon cases assess t-2")
 	ann("mute", "t-1", "--reason", "r").want(t, 2, "Use --for")
 	ann("mute", "t-1", "--for", "8d", "--reason", "r").want(t, 2, "up to 7d")

@@ -99,10 +99,23 @@ func TestAMuteCountsWhatGoesToTheLog(t *testing.T) {
 	d.told("ten times the usual number of signals arrived in one hour. It matched 240 signals")
 }
 
+func TestMute_BackdatedSignalIsStillNew(t *testing.T) {
+	d := newDesk(t)
+	backdated := noise(incident.Sev4)
+	backdated.ObservedAt = d.now.Add(-2 * week)
+	d.send(backdated)
+	_, _, err := d.state.NewMute(d.situation(), monitor, time.Hour, "r")
+	if err == nil || !strings.Contains(err.Error(), "cannot be muted during its first week") {
+		t.Fatalf("muting a type that has just arrived: %v", err)
+	}
+	d.wait(week)
+	d.mute(monitor, time.Hour)
+}
+
 func TestWhatCannotBeMuted(t *testing.T) {
 	d := noisy(t)
+	d.state.RecordArrival(d.now.Add(-2*week), Kind{Source: "scanner", Type: "leak"}, nil)
 	old := signal("leak", "scanner", "")
-	old.ObservedAt = d.now.Add(-2 * week)
 	fresh := signal("drift", "new", incident.Sev4)
 	fresh.Subject.Models = []string{"sim-new"}
 	d.send(old, fresh, signal("novel", "monitor", incident.Sev4))

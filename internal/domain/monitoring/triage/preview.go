@@ -170,7 +170,7 @@ func (s *State) checkMatch(match *Match, now time.Time) error {
 			err.Hint = "andon signals list"
 			return err
 		case s.isTooNew(n, now):
-			return newFieldError(field, "The %s %q cannot be muted during its first week. Its first signal was observed %s, so you can mute it from %s.",
+			return newFieldError(field, "The %s %q cannot be muted during its first week. Its first signal arrived %s, so you can mute it from %s.",
 				n.field, n.value, words.Until(first, now), first.Add(minAgeToMute).UTC().Format(time.RFC3339))
 		}
 	}

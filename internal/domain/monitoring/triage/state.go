@@ -173,9 +173,7 @@ func (s *State) Concerned(b *incident.Book, m incident.Meta, incidentID string) 
 // recordSignal adds a new signal to a case, and applies the active mutes. The weight is 0 for a repetition.
 func (s *State) recordSignal(k *incident.Case, cs *caseState, signal *incident.Signal, weight int64, opened bool, m incident.Meta) {
 	if signal.Marking == nil {
-		s.recordFirstSeen(signal.ObservedAt, "type", signal.Type)
-		s.recordFirstSeen(signal.ObservedAt, "source", signal.Source)
-		s.recordFirstSeen(signal.ObservedAt, "model", signal.Subject.Models...)
+		s.RecordArrival(m.At, Kind{Source: signal.Source, Type: signal.Type}, signal.Subject.Models)
 	}
 	rose := cs.addSignal(signal, weight)
 	cs.lastReceived = m.At
@@ -205,6 +203,15 @@ func (s *State) recordSignal(k *incident.Case, cs *caseState, signal *incident.S
 			}
 		}
 	}
+}
+
+// RecordArrival records that Andon received a signal, which decides from when its type, source and models can be
+// muted. The time must come from Andon's clock, because a sender can claim any time of observation.
+func (s *State) RecordArrival(at time.Time, kind Kind, models []string) {
+	s.initMaps()
+	s.recordFirstSeen(at, "type", kind.Type)
+	s.recordFirstSeen(at, "source", kind.Source)
+	s.recordFirstSeen(at, "model", models...)
 }
 
 func (s *State) recordFirstSeen(at time.Time, field string, values ...string) {
