@@ -119,6 +119,10 @@ func TestWhoIsRefusedStill(t *testing.T) {
 	if got := still(block); !slices.Equal(got, []string{"Correction c-1 still refuses org acme (All callers blocked). To exempt these callers from that correction too, run: andon corrections except c-1 org=acme"}) {
 		t.Errorf("%q", got)
 	}
+	allowOneTool := `{"kind":"capability","params":{"disable":["tools"]},"scope":{"all":true},"except":{"tools":["read"]},"reason":"r"}`
+	if got := still(allowOneTool); got != nil {
+		t.Errorf("an allowlist of tools suggests loosening a block: %q", got)
+	}
 	w.ok(200, "POST", "/corrections/c-1/except", `{"except":{"orgs":["acme"]},"reason":"r"}`, nil)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"r"}`) // refuses one user of them at most
 	if got := still(block); got != nil {

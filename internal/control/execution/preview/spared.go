@@ -61,6 +61,9 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 	return core.Read(c.Core, func(st *state.State) (out []api.Warning) {
 		for at, s := range cor.Except.Alternatives() {
 			one := effect.Alternative(s)
+			if len(one.Tools) > 0 && one.HasOnly(correction.DimTools) {
+				continue // An exception for tools exempts no callers.
+			}
 			spared := models.Exempted(cor, &one)
 			callers := models.AffectedBy(spared) // to pass over most corrections quickly
 			parts := map[string]*effect.Population{}
