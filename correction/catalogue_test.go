@@ -118,6 +118,7 @@ func TestScopeString(t *testing.T) {
 		{Scope{Models: []string{"a", "b", "c", "d"}}, "model a or b or c or d", "model a or b or c or d"},
 		{Scope{Users: []string{"a", "b", "c", "d", "e"}}, "user a or b or c or 2 more", "this end user"},
 		{Scope{Tools: []string{"web"}, UseCases: []string{"x/y"}, When: `tier == "free"`}, `tool web, use case x/y, when tier == "free"`, "tool web, use case x/y, when certain conditions are met"},
+		{Scope{When: `tier == "free"`}, `when tier == "free"`, "requests that meet certain conditions"},
 		{Scope{Lists: []string{"bad"}}, "list bad", "this caller (on a list of restricted callers)"},
 		{Scope{}, "nothing", "nothing"},
 	} {

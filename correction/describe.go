@@ -53,6 +53,9 @@ func (s *Scope) Public() string {
 
 // public describes the scope with other words for each dimension that names callers.
 func (s *Scope) public(callers func(dimension string) string) string {
+	if s.When != "" && !s.All && !s.Has(AllDims) {
+		return "requests that meet certain conditions"
+	}
 	pub := *s
 	if pub.When != "" {
 		pub.When = "certain conditions are met"

@@ -106,7 +106,7 @@ var clamps = []clamp{
 	{ValueInfo{Name: clampToolCalls, Summary: "tool calls in one agent session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampSeconds, Summary: "seconds since an agent session's first request", Wires: everyWire, Effects: []string{refused, cut}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampSpend, Summary: "cost of one agent session in US dollars, at the configured prices", Wires: everyWire, Effects: []string{refused}}, 0, maxWhole, false, true},
-	{ValueInfo{Name: clampParallel, Summary: "concurrent requests in one agent session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampParallel, Summary: "concurrent requests of one caller, or of one session that the provider stores", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 }
 
 // sessionClamp reports whether a clamp applies to a session instead of one request.

@@ -28,11 +28,14 @@ Gateways remove the feature from each request and serve the rest. If that would 
 of the request, or leave it with no tool, they refuse it with status 422. If the model calls a
 disabled tool anyway, the response is ended.
 
+To allow only some tools, disable the feature tools and name them with --except tool=NAME,NAME.
+
 The feature mcp covers only servers that the provider calls. To disable a client's own MCP server,
 use 'tool:PREFIX*', which covers every tool whose name starts with PREFIX. Claude Code and Codex name
 these tools mcp__SERVER__TOOL, and Gemini CLI names them mcp_SERVER_TOOL. Gateways of an older release
 disable all tools instead, so the command asks first.`,
 		example: `  andon disable tools sim-large --reason "runs commands it should not"
+  andon disable tools --except tool=read,grep --all --reason "read-only agents"
   andon disable web_search shell org=acme --reason "exfiltration"
   andon disable tool:send_mail app=support-bot --reason "sends what it should not"
   andon disable 'tool:mcp__github__*' --all --reason "the server is compromised"`,
@@ -145,7 +148,8 @@ Gateways lower output_tokens, choices, temperature and reasoning_tokens to the c
 requests that exceed any other cap with status 422. For details, run "andon corrections kinds".
 If a request does not mention reasoning, reasoning_tokens applies only to Gemini models.
 
-All gateways share the usage of a session.
+All gateways share the usage of a session. session_parallel counts all of a caller's requests together,
+even across sessions, unless they continue a response or conversation that the provider stores.
 session_spend is in US dollars. To end a session immediately, use "andon stop --session".`,
 		example: `  andon clamp sim-large output_tokens=200 --reason "long answers leak"
   andon clamp session_steps=20 session_spend=0.5 --all --reason "runaway agents"`,

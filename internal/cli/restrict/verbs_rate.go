@@ -93,7 +93,7 @@ func (l *limitFlags) params(args *[]string, _ time.Time) (term.Params, error) {
 		return nil, err
 	}
 	if p["metric"] == nil {
-		return nil, term.Usagef("Add --requests 10/1m, --input-tokens, --uncached-input-tokens, --output-tokens, --total-tokens, --tool-calls, --distinct-users, --distinct-apps or --concurrent 4.", "Specify what to limit and the maximum rate.")
+		return nil, term.Usagef("Add --requests 10/1m, --spend 50/1d, --input-tokens, --uncached-input-tokens, --output-tokens, --total-tokens, --tool-calls, --distinct-users, --distinct-apps or --concurrent 4.", "Specify what to limit and the maximum rate.")
 	}
 	if l.insteadOf != "" {
 		p["instead_of"] = l.insteadOf
