@@ -19,3 +19,10 @@ func TestActuators_ExitCodeFollowsTheObservedState(t *testing.T) {
 		f.run(t, "actuators", "disable", "lab", "--reason", "r", "--wait", c.wait).want(t, c.code, "Actuator lab")
 	}
 }
+
+func TestActuators_ShowPrintsDoubtsAsRows(t *testing.T) {
+	t.Parallel()
+	const listed = `{"name":"lab","assessments":{"c-1":{"verdict":"failed","doubts":[{"code":"source_bypassed","text":"It is bypassed."}]}}}`
+	f := newFake(t).on("GET /actuators", 200, `{"actuators":[`+listed+`]}`)
+	f.run(t, "actuators", "show", "lab").want(t, 0, "doubts\n", " It is bypassed.\n")
+}

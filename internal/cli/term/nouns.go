@@ -256,10 +256,12 @@ func (c *Command) printRecord(record jsontext.Value, indent string) error {
 		if text == "[]" || text == "{}" || text == `""` || text == "null" {
 			continue
 		}
-		if value.Kind() == '{' {
-			c.Printf("%s\n", label)
-			if err := c.printRecord(value, indent+"  "); err != nil {
-				return err
+		if nested := listObjects(value); len(nested) > 0 {
+			for _, object := range nested {
+				c.Printf("%s\n", label)
+				if err := c.printRecord(object, indent+"  "); err != nil {
+					return err
+				}
 			}
 			continue
 		}
@@ -278,4 +280,16 @@ func (c *Command) printRecord(record jsontext.Value, indent string) error {
 		c.Printf("%-*s %s\n", 14+len(indent), label, text)
 	}
 	return nil
+}
+
+// listObjects returns a JSON object itself, or the elements of a list of objects. It returns nil for any other value.
+func listObjects(value jsontext.Value) []jsontext.Value {
+	if value.Kind() == '{' {
+		return []jsontext.Value{value}
+	}
+	var list []jsontext.Value
+	if json.Unmarshal(value, &list) != nil || slices.ContainsFunc(list, func(v jsontext.Value) bool { return v.Kind() != '{' }) {
+		return nil
+	}
+	return list
 }
