@@ -371,6 +371,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	out = append(out, c.expiryWarnings(s, r)...)
 	out = append(out, c.warnOfGatewaysWithoutNames(r)...)
 	out = append(out, c.warnOfHooks(s, r)...)
+	out = append(out, c.fleet.WarnOfDisabledActuators(s, r.Corrections...)...)
 	var old []string
 	lacking := map[string][]string{} // gateways, by detector
 	for _, p := range c.fleet.Ordered() {
