@@ -60,7 +60,7 @@ func (j *deltaJoiner) flush() {
 }
 
 // cutString splits the inside of a JSON string from its closing quote and what follows. after is empty without that quote.
-func cutString(rest []byte) (text, after []byte) {
+func cutString[T string | []byte](rest T) (text, after T) {
 	for i := 0; i < len(rest); i++ {
 		switch rest[i] {
 		case '\\':
@@ -69,7 +69,7 @@ func cutString(rest []byte) (text, after []byte) {
 			return rest[:i], rest[i:]
 		}
 	}
-	return rest, nil
+	return rest, after
 }
 
 // isEqualButForPadding compares the ends of two events. Anthropic puts spaces between their closing braces.

@@ -69,8 +69,8 @@ func (r redactor) redactJSON(value string, nesting int) string {
 			label = ""
 		}
 		start += end
-		end = findStringEnd(value, start)
-		text := value[start+1 : end-1]
+		text, _ := cutString(value[start+1:])
+		end = min(start+len(text)+len(`""`), len(value))
 		if strings.Contains(text, `\`) {
 			text = string(scan.AppendText(nil, []byte(value[start:end])))
 		}
@@ -85,17 +85,4 @@ func (r redactor) redactJSON(value string, nesting int) string {
 		return value
 	}
 	return string(append(out, value[copied:]...))
-}
-
-// findStringEnd returns the offset after the string that begins at start.
-func findStringEnd(value string, start int) int {
-	for i := start + 1; i < len(value); i++ {
-		switch value[i] {
-		case '\\':
-			i++
-		case '"':
-			return i + 1
-		}
-	}
-	return len(value)
 }
