@@ -156,8 +156,8 @@ bench: ## the benchmarks of docs/reference/benchmarks.md, next to nginx, HAProxy
 soak: $(if $(PROGRAM),,build) ## an hour of mixed load, under which memory, goroutines, descriptors and disk have to stay flat; options: FOR=20m OUT=DIR PROGRAM=FILE (already built)
 	@$(GO) run ./test/bench/soak/run $(if $(FOR),-for "$(FOR)") $(if $(OUT),-out "$(OUT)") $(if $(PROGRAM),-program "$(PROGRAM)")
 
-fuzz: ## every fuzz target for FUZZTIME each (default 20s)
-	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" sh .ci/fuzz.sh
+fuzz: ## every fuzz target, and keeps the message and the input of each failure; options: FUZZTIME=20s ONLY=Proxy (a regular expression for names or folders) OUT=fuzz-failures
+	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" ONLY='$(value ONLY)' OUT="$(OUT)" sh .ci/fuzz.sh
 
 # Earlier names of targets.
 suites: test-suites
