@@ -98,8 +98,12 @@ func instructionSchema() object {
 	}
 }
 
+// withoutInstruction replaces an instruction by a stop. The stop has no fallback, because a
+// fallback model would get the unchanged system prompt.
 func withoutInstruction(c *Correction) string {
-	c.Kind, c.Params = Stop, Params{Level: "L3"}
+	c.Kind = Stop
+	c.Params = Params{Level: "L3"}
+	c.Fallback = NoFallback
 	return "stops all requests in the scope (L3) instead of changing their system prompt"
 }
 

@@ -72,6 +72,18 @@ func TestNeedsConsent_Instruction(t *testing.T) {
 	checkEqual(t, "a stop", parseFields(t, stopOn+onAll).NeedsConsent(nil), false)
 }
 
+func TestStandIn_InstructionUsesNoFallback(t *testing.T) {
+	t.Parallel()
+	for _, fallback := range []string{"", "small"} {
+		c := parseFields(t, withParams(Capability, `"instruct":{"add":"Be brief."}`))
+		c.Fallback = fallback
+		c.Needs = NeedsOf(c)
+		standIn, _ := StandIn(c, nil)
+		checkEqual(t, "level", standIn.Params.Level, "L3")
+		checkEqual(t, "fallback", standIn.Fallback, NoFallback)
+	}
+}
+
 func TestIsPseudonym_OnlyATildeAndSixteenDigits(t *testing.T) {
 	t.Parallel()
 	for user, want := range map[string]bool{" ~0123456789ABCDEF": true, somePseudonym + "0": false, "~0123456789abcdeg": false} {
