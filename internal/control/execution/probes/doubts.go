@@ -2,6 +2,7 @@ package probes
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -92,6 +93,11 @@ func (c *Service) addGatewayDoubt(found *fleet.Findings, r *state.Record, p *fle
 		return
 	}
 	if p.HasActed(r) || found.CountIfOmitted(api.DoubtNotProbed) {
+		return
+	}
+	if errors.Is(unprobeable, ErrTooOld) {
+		// Another probe would not help. Without an action, all corrections share this doubt, so it is printed once.
+		found.Add(api.DoubtNotProbed, "Andon cannot verify corrections on "+p.Gateway+", because "+ErrTooOld.Error()+". Upgrade the gateway.", nil)
 		return
 	}
 	var why string
