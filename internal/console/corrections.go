@@ -40,7 +40,6 @@ type correctionData struct {
 	Proof        proof
 	Asked        []api.PendingAct // changes of it that wait for approval
 	Apart        []api.Correction // the stops of dependent systems that were made with it
-	now          time.Time
 }
 
 func (d *correctionData) exercise() bool { return d.Exercise }
@@ -150,7 +149,7 @@ func (v *visit) correction() error {
 	if err != nil {
 		return err
 	}
-	d := correctionData{Correction: c, now: v.Now(), Further: further(&c.Correction), ChangeAmount: linkToReplacement(&c.Correction, v.Now())}
+	d := correctionData{Correction: c, Further: further(&c.Correction), ChangeAmount: linkToReplacement(&c.Correction, v.Now())}
 	var enforcing []api.PointEffect
 	for _, p := range asApplied(&c) {
 		if p.State == "synced" {

@@ -16,7 +16,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/execution/approvals"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/state"
 	"andon/ledger"
@@ -381,10 +380,10 @@ func TestAReleaseTakesWhatLooseningTakes(t *testing.T) {
 	act := w.asked(com, "/retention/holds/lh-1/release", `{"reason":"settled"}`)
 	w.later(12 * aDay)
 	w.erasesNothing() // the hold stays until others approve its release; the rule gives them an hour
-	if w.act(act.ID).State != approvals.ActLapsed && w.retention("").Holds[0].ReleasedAt.IsZero() == false {
+	if w.act(act.ID).State != "lapsed" && w.retention("").Holds[0].ReleasedAt.IsZero() == false {
 		t.Error("released by one")
 	}
-	w.eventually(func() bool { return w.act(act.ID).State == approvals.ActLapsed })
+	w.eventually(func() bool { return w.act(act.ID).State == "lapsed" })
 	act = w.asked(com, "/retention/holds/lh-1/release", `{"reason":"settled"}`)
 	if done := w.approve(ap, act.ID); done.State != state.ActOpen {
 		t.Errorf("what a release takes is not known, so it takes the most: %s", jsonText(done))

@@ -75,7 +75,6 @@ type socket struct {
 
 	heard correction.Verdict // on the session in its current state
 	size  int64              // bytes of the current event
-	over  error              // why the client's side ended
 }
 
 const (
@@ -251,7 +250,6 @@ func (s *socket) fromClient() {
 	for {
 		kind, data, err := s.client.Read(context.Background())
 		if err != nil {
-			s.over = err
 			s.c.depart()
 			return
 		}

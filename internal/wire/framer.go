@@ -44,9 +44,6 @@ func (f *Framer) Frame(b []byte) (n int) {
 	return n
 }
 
-// Begun reports whether any event has been completed.
-func (f *Framer) Begun() bool { return f.begun }
-
 // Data returns the data of an event, usually JSON. It is part of event, or built in dst if the
 // event has several data lines or is in Base64. ok is false for an event without data, such as a comment that
 // keeps a connection alive.

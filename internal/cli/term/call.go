@@ -85,17 +85,6 @@ func (cl *Client) doWithJSON(ctx context.Context, m *ops.Message, out any) (json
 	return raw, Unmarshal(raw, out)
 }
 
-// EachPage reads a list to its end, and passes each page to visit.
-func EachPage[Page any](ctx context.Context, cl *Client, r ops.Request[Page], visit func(*Page) error) error {
-	return cl.Pages(ctx, r.Message.Target(), func(raw jsontext.Value) error {
-		page := new(Page)
-		if err := Unmarshal(raw, page); err != nil {
-			return err
-		}
-		return visit(page)
-	})
-}
-
 // Unmarshal parses an answer of the control plane. It ignores an empty one.
 func Unmarshal(raw jsontext.Value, out any) error {
 	if len(raw) == 0 {

@@ -28,9 +28,6 @@ type incidentState struct {
 // Book returns the incidents, for reading.
 func (s *State) Book() *incident.Book { return &s.Incident.book }
 
-// AttachCommand is the only command of incidents whose request body is a file.
-const AttachCommand = "incident.attach"
-
 // incidentEvents are about signals, triage cases and incidents.
 var incidentEvents = func() (out []declared) {
 	for _, t := range incident.Types() {

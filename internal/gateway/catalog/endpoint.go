@@ -89,7 +89,6 @@ func (e *Endpoint) setHost(previous *Endpoint) error {
 		return err
 	}
 	host.Trust(e.authorities)
-	host.AnswerWithin = e.AnswerWithin
 	if e.mayBeAzure {
 		host.MayBeAzure()
 	}

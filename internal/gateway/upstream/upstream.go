@@ -50,8 +50,6 @@ var errReset = errors.New("the upstream closed an idle connection")
 type Host struct {
 	Name string // Host header
 
-	AnswerWithin time.Duration // how long it may take to begin an answer; 0: no limit. Host itself does not enforce it
-
 	Azure bool // it uses Azure's paths; for other hosts they are translated to OpenAI's
 
 	isAzureHost  bool // its name is one of Azure's own

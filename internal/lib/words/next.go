@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"andon/internal/lib/slicesx"
 )
 
 // RunAction returns the action with which a person does what a playbook run waits for. step is "" for the whole
@@ -20,15 +18,6 @@ func RunAction(do, run, step string, choice ...string) *Action {
 		args = append(args, step)
 	}
 	return AdvanceRun.With(append(args, choice...)...)
-}
-
-// RunStep returns the command of RunAction for each choice.
-func RunStep(do, run, step string, choices ...string) string {
-	if len(choices) == 0 {
-		return RunAction(do, run, step).Command()
-	}
-	all := slicesx.Map(choices, func(choice string) string { return RunAction(do, run, step, choice).Command() })
-	return strings.Join(all, ", or ")
 }
 
 // DrillAction returns the action that holds a kind of drill, or that says what the drill needs.

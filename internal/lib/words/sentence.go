@@ -12,6 +12,15 @@ var openers = strings.Fields(`a add all an another ask at cannot check choose co
 	invalid it no none not nothing one only remove run set some that the there these this to too two unexpected unknown use
 	wait write you your`)
 
+// Clause turns a sentence into a clause that can follow a colon. Its first word must not be a name.
+func Clause(sentence string) string {
+	if sentence == "" {
+		return ""
+	}
+	first, size := utf8.DecodeRuneInString(sentence)
+	return string(unicode.ToLower(first)) + strings.TrimSuffix(sentence[size:], ".")
+}
+
 // Sentence turns the lower-case text of a Go error into a sentence. It adds a period only after a plain word, and not
 // to a text with a command or several lines, so that nobody copies the period by accident.
 func Sentence(text string) string {

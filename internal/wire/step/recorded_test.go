@@ -65,7 +65,7 @@ func TestRecorded_NextRequestRepeatsTheSteps(t *testing.T) {
 			}
 			received := ReadResponse([]byte(exchange.Response.Body))
 			if !strings.HasPrefix(exchange.Response.Body, "{") {
-				received = ReadStream(wire.Route{SSE: true}, []byte(exchange.Response.Body))
+				received = readStream(wire.Route{SSE: true}, []byte(exchange.Response.Body))
 			}
 			ranOutOfTokens := strings.Contains(exchange.Response.Body, `"length"`) // while it was reasoning
 			if len(sent) == 0 || len(received) == 0 && !ranOutOfTokens {

@@ -3,8 +3,6 @@ package step
 import (
 	"bytes"
 	"strings"
-
-	"andon/internal/wire"
 )
 
 // Response assembles the steps of one response. The zero value is ready, and must not be copied after its first use.
@@ -20,23 +18,6 @@ type Response struct {
 func ReadResponse(body []byte) []Step {
 	var r Response
 	r.Add(body)
-	return r.Steps()
-}
-
-// ReadStream returns the steps of a streamed response as the provider sent it, up to its last complete event.
-func ReadStream(rt wire.Route, stream []byte) []Step {
-	var r Response
-	framer := wire.NewFramer(rt)
-	for len(stream) > 0 {
-		size := framer.Frame(stream)
-		if size == 0 {
-			break
-		}
-		if data, ok := framer.Data(stream[:size], nil); ok {
-			r.Add(data)
-		}
-		stream = stream[size:]
-	}
 	return r.Steps()
 }
 

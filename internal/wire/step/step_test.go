@@ -166,6 +166,23 @@ func checkParts(t *testing.T, body []byte) {
 	}
 }
 
+// readStream returns the steps of a streamed response as the provider sent it, up to its last complete event.
+func readStream(rt wire.Route, stream []byte) []Step {
+	var r Response
+	framer := wire.NewFramer(rt)
+	for len(stream) > 0 {
+		size := framer.Frame(stream)
+		if size == 0 {
+			break
+		}
+		if data, ok := framer.Data(stream[:size], nil); ok {
+			r.Add(data)
+		}
+		stream = stream[size:]
+	}
+	return r.Steps()
+}
+
 func TestReadRequest_Blocks(t *testing.T) {
 	const png = "user() [omitted: image/png, 4 bytes]"
 	for _, c := range []struct{ body, want string }{
@@ -244,7 +261,7 @@ func TestResponse_CutShort(t *testing.T) {
 		`{"type":"error","error":{"message":"overloaded"}}`:                                                            "",
 	} {
 		stream := "data: " + events + "\n\ndata: {\"ty"
-		if got := describe(ReadStream(wire.Route{SSE: true}, []byte(stream))); got != want {
+		if got := describe(readStream(wire.Route{SSE: true}, []byte(stream))); got != want {
 			t.Errorf("%s: got %s", events, got)
 		}
 	}

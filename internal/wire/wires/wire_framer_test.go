@@ -100,9 +100,6 @@ func TestArrayCutAnywhere(t *testing.T) {
 
 func TestStreamCutAnywhere(t *testing.T) {
 	f := wire.NewFramer(sseRoute)
-	if f.Begun() {
-		t.Error("begun before anything was sent")
-	}
 	for range 2 {
 		end := f.AppendEnd(nil, openai.Wire, sseRoute, problem)
 		g := wire.NewFramer(sseRoute)
@@ -113,9 +110,6 @@ func TestStreamCutAnywhere(t *testing.T) {
 			t.Fatalf("the end carries %q", data)
 		}
 		f.Frame([]byte("data: {}\n\n"))
-	}
-	if !f.Begun() {
-		t.Error("not begun after an event")
 	}
 }
 

@@ -39,9 +39,6 @@ func (c *Service) outcome(p *state.PendingAct, v *api.PendingAct) {
 	v.Effect = &e
 }
 
-// ActLapsed is the state of an approval request that has lapsed.
-const ActLapsed = "lapsed"
-
 // agreed returns the required approvals of a request with those given that count now, from
 // operators who still have the role.
 func agreed(s *state.State, p *state.PendingAct, takes authority.Answer) *authority.Consent {

@@ -50,7 +50,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 		add("", runs.PreparedCorrections(filled, true))
 		for i := range filled.Steps {
 			if s := &filled.Steps[i]; s.Correction != nil {
-				add(s.Name, []runs.Prepared{{At: "", What: "step " + strconv.Quote(s.Name), Correction: *s.Correction, Stands: s.For}})
+				add(s.Name, []runs.Prepared{{At: "", What: "step " + strconv.Quote(s.Name), Correction: *s.Correction}})
 			}
 		}
 	}

@@ -104,7 +104,6 @@ func (c *Service) enforcers() []playbook.Point {
 type Prepared struct {
 	At, What string // its field in the playbook, and its name for messages
 	correction.Correction
-	Stands correction.Duration // until it expires; 0: until it is lifted
 }
 
 // PreparedCorrections returns the corrections of a playbook whose variables are filled in: those of its
@@ -114,13 +113,13 @@ func PreparedCorrections(p *playbook.Playbook, gap bool) []Prepared {
 	if gap {
 		if p.StopGap != nil {
 			for i, k := range p.StopGap.Corrections {
-				out = append(out, Prepared{fmt.Sprintf("stop_gap.corrections[%d]", i), "the temporary containment", k, p.StopGap.For})
+				out = append(out, Prepared{fmt.Sprintf("stop_gap.corrections[%d]", i), "the temporary containment", k})
 			}
 		}
 	} else {
 		for i := range p.Steps {
 			if s := &p.Steps[i]; s.Correction != nil {
-				out = append(out, Prepared{fmt.Sprintf("steps[%d].correction", i), "step " + strconv.Quote(s.Name), *s.Correction, s.For})
+				out = append(out, Prepared{fmt.Sprintf("steps[%d].correction", i), "step " + strconv.Quote(s.Name), *s.Correction})
 			}
 		}
 	}

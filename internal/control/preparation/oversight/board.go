@@ -11,10 +11,10 @@ import (
 func (r *report) addBoardSections(actions api.CorrectiveActionList) {
 	r.add(&section{Title: "Summary", Text: append([]string{r.summarizeIncidents()}, r.summarizeProblems()...)})
 	r.addIncidents()
-	r.read(r.addTimelyFilings)
+	r.View(r.addTimelyFilings)
 	r.addTrends()
 	s := newSection("Preparation", r.describePlanForBoard())
-	r.read(func(from *state.State) { s.Text = append(s.Text, r.describeHaltForBoard(from)) })
+	r.View(func(from *state.State) { s.Text = append(s.Text, r.describeHaltForBoard(from)) })
 	s.Text = append(s.Text, "The reviews of past incidents have "+formatCount(actions.Total, "open action item")+".",
 		"The readiness report has the evidence for these statements. Neither report makes a claim of legal compliance.")
 	r.add(s)

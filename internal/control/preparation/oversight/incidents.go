@@ -48,7 +48,7 @@ type period struct {
 func (r *report) readIncidents() {
 	earliest := r.Since.Add(-r.At.Sub(r.Since))
 	var first, end int
-	r.read(func(from *state.State) {
+	r.View(func(from *state.State) {
 		book := from.Book()
 		end = book.CountIncidents()
 		first = sort.Search(end, func(i int) bool { return !book.IncidentAt(i).OpenedAt.Before(earliest) })
@@ -60,7 +60,7 @@ func (r *report) readIncidents() {
 	})
 	for position := first; position < end; position++ {
 		var row *incidentRow
-		r.read(func(from *state.State) { row = r.recallIncident(from, position) })
+		r.View(func(from *state.State) { row = r.recallIncident(from, position) })
 		if row == nil {
 			continue
 		}
@@ -254,7 +254,7 @@ func (r *report) addTrends() {
 	if repeated := now.listRepeatedCauses(); len(repeated) > 0 {
 		s.Text = append(s.Text, "These root causes occurred more than once: "+words.And(repeated)+".")
 	}
-	r.read(func(from *state.State) {
+	r.View(func(from *state.State) {
 		if from.Book().CountIncidents() > 0 && len(before.incidents)+before.falseAlarms == 0 {
 			s.Text = append(s.Text, "The previous period has no recorded incident. If Andon was not in use then, the periods cannot be compared.")
 		}

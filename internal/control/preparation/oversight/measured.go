@@ -154,7 +154,7 @@ func (r *report) addProbes() {
 		add(probed[0].id, probed[0].last)
 		probed = probed[1:]
 	}
-	r.read(func(from *state.State) {
+	r.View(func(from *state.State) {
 		for _, surface := range r.plan.Surfaces {
 			if last := from.Verdicts.Of(verdict.Change{Surface: surface.Name}.Subject()); last.State != "" {
 				add(last.Subject(), last)

@@ -35,7 +35,7 @@ func (r *report) addProblem(text, record string, entries ...uint64) {
 
 // findProblems collects the bad news, the gravest kinds first.
 func (r *report) findProblems(ctx context.Context, actions api.CorrectiveActionList) error {
-	r.read(r.findLeaks)
+	r.View(r.findLeaks)
 	r.findOpenIncidents()
 	if err := r.readFilings(); err != nil {
 		return err
@@ -45,7 +45,7 @@ func (r *report) findProblems(ctx context.Context, actions api.CorrectiveActionL
 			r.addProblem("A legal order from "+order.Issuer+" "+text, order.ID, order.Entry)
 		}
 	}
-	r.read(r.findActuatorProblems)
+	r.View(r.findActuatorProblems)
 	r.findFailedCorrections()
 	r.findBypassedSources()
 	for _, name := range r.listUnservedSurfaces() {
@@ -87,7 +87,7 @@ func (r *report) readFilings() error {
 			r.timelyFilings = append(r.timelyFilings, f)
 			continue
 		}
-		r.read(func(from *state.State) {
+		r.View(func(from *state.State) {
 			r.addProblem(describeFiling(from, f), f.ID, from.Filings.Find(f.ID).Entry)
 		})
 	}
@@ -153,7 +153,7 @@ func (r *report) findActuatorProblems(from *state.State) {
 // findBypassedSources adds the usage sources that have counted traffic that avoided the gateways. It leaves out the
 // bypasses that findFailedCorrections has already reported.
 func (r *report) findBypassedSources() {
-	r.read(func(from *state.State) {
+	r.View(func(from *state.State) {
 		for _, source := range r.fleet.UsageSources.List(r.Since) {
 			var others []finding.Record
 			for _, found := range from.Bypasses.Latest {

@@ -39,7 +39,7 @@ type report struct {
 func (r *report) build(cl *core.Call) error {
 	r.Title, r.plan = "Readiness report", &plan.Plan{}
 	basis := "No plan is active, so the built-in approval rules apply."
-	r.read(func(s *state.State) {
+	r.View(func(s *state.State) {
 		r.reader = s.ReaderOf(r.op)
 		r.planned = s.Plan.Current != nil
 		if r.planned {
@@ -88,11 +88,11 @@ func (r *report) addAuditSections(actions api.CorrectiveActionList) {
 		r.addTrends()
 	}
 	r.addResponseTimes()
-	r.read(r.addDrills)
-	r.read(r.addHaltBySurface)
+	r.View(r.addDrills)
+	r.View(r.addHaltBySurface)
 	r.addProbes()
-	r.read(r.addSourceConfirmations)
-	r.read(r.addActuators)
+	r.View(r.addSourceConfirmations)
+	r.View(r.addActuators)
 	if r.Public {
 		r.addPublicProtocol()
 		return
@@ -106,12 +106,6 @@ func (r *report) addAuditSections(actions api.CorrectiveActionList) {
 	r.addDeclaredDates()
 	r.addFindings()
 	r.addActions(actions)
-}
-
-func (r *report) read(from func(*state.State)) {
-	r.View(func(s *state.State) {
-		from(s)
-	})
 }
 
 // section is a part of the report that is being written.
@@ -192,7 +186,7 @@ func (r *report) addActions(list api.CorrectiveActionList) {
 		} else if a.Late {
 			due += " (overdue)"
 		}
-		r.read(func(from *state.State) { s.addRow(a.Review, a.Text, from.NameOf(a.Owner), due) })
+		r.View(func(from *state.State) { s.addRow(a.Review, a.Text, from.NameOf(a.Owner), due) })
 	}
 	r.add(s, "No postmortem has an open action item.")
 }

@@ -45,7 +45,7 @@ func (r *report) listSourceRows(c *state.Record) []api.VerifiedPoint {
 func (r *report) findFailedCorrections() {
 	var positions []int
 	var first, end int
-	r.read(func(from *state.State) {
+	r.View(func(from *state.State) {
 		end = from.CountCorrections()
 		first = sort.Search(end, func(i int) bool { return !from.CorrectionAt(i).Created().Before(r.Since) })
 		for _, c := range from.Unended {
@@ -55,7 +55,7 @@ func (r *report) findFailedCorrections() {
 		}
 	})
 	check := func(position int) {
-		r.read(func(from *state.State) { r.checkCorrection(from, position) })
+		r.View(func(from *state.State) { r.checkCorrection(from, position) })
 	}
 	for _, position := range positions {
 		check(position)

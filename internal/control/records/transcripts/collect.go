@@ -8,8 +8,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"andon/api"
 	"andon/correction"
@@ -174,18 +172,12 @@ func listGaps(gateway string, answer *order.Transcript) []api.MissingRecord {
 		if why == "" || api.CheckLine("gap", why, maxGapBytes) != nil {
 			why = "the gateway reported a gap whose description cannot be shown"
 		}
-		return api.MissingRecord{Gateway: gateway, Why: makeClause(why)}
+		return api.MissingRecord{Gateway: gateway, Why: words.Clause(why)}
 	})
 	if !answer.CutAt.IsZero() {
 		gaps = append(gaps, describeCut(gateway, answer.CutAt))
 	}
 	return gaps
-}
-
-// makeClause gives a gateway's sentence the form that the other gaps have.
-func makeClause(sentence string) string {
-	first, size := utf8.DecodeRuneInString(sentence)
-	return string(unicode.ToLower(first)) + strings.TrimSuffix(sentence[size:], ".")
 }
 
 // ViewSteps returns steps as the API shows them.

@@ -37,16 +37,16 @@ type All struct {
 
 // Concern is a concern without its texts: it only has their commitments.
 type Concern struct {
-	ID, Topic, receipt string
-	Text, Contact      string // commitments; contact may be ""
-	About              string // commitment; may be ""
-	At                 time.Time
-	By                 string // commitment to the reporter's id, if they gave their name
-	Named              string // operator, in older entries that name them openly
-	State              string
-	Changed            time.Time
-	Entry              uint64
-	Messages           []Message
+	ID, Topic     string
+	Text, Contact string // commitments; contact may be ""
+	About         string // commitment; may be ""
+	At            time.Time
+	By            string // commitment to the reporter's id, if they gave their name
+	Named         string // operator, in older entries that name them openly
+	State         string
+	Changed       time.Time
+	Entry         uint64
+	Messages      []Message
 }
 
 // Message is a message from or to the reporter.
@@ -67,7 +67,7 @@ func (s *All) Raise(e ledger.Entry, b entry.ConcernBody) (func(), error) {
 		if s.Concerns == nil {
 			s.Concerns, s.ByReceipt = map[string]*Concern{}, map[string]*Concern{}
 		}
-		k := &Concern{ID: b.ID, Topic: b.Topic, receipt: b.Receipt, Text: b.Text, About: b.About, Contact: b.Contact, By: b.By, At: e.At.UTC(), State: States[0], Changed: e.At.UTC(), Entry: e.Seq}
+		k := &Concern{ID: b.ID, Topic: b.Topic, Text: b.Text, About: b.About, Contact: b.Contact, By: b.By, At: e.At.UTC(), State: States[0], Changed: e.At.UTC(), Entry: e.Seq}
 		if e.Actor != Anonymous {
 			k.Named = e.Actor
 		}

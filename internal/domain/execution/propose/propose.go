@@ -75,7 +75,7 @@ func Proposals(c Case, now time.Time, keyOrgs ...string) ([]Proposal, error) {
 	if err := c.check(now); err != nil {
 		return nil, err
 	}
-	b := builder{Case: c, threat: &threats[at].Threat, now: now, keyOrgs: keyOrgs}
+	b := builder{Case: c, threat: &threats[at].Threat, keyOrgs: keyOrgs}
 	for _, r := range threats[at].ladder {
 		r(&b)
 	}

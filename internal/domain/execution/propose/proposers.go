@@ -17,7 +17,6 @@ type proposer func(*builder)
 type builder struct {
 	Case
 	threat *Threat
-	now    time.Time
 	out    []Proposal
 
 	keyOrgs []string // of the keys in scope; nil: not known

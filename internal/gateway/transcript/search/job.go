@@ -6,7 +6,6 @@ import (
 	"maps"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -214,7 +213,7 @@ func (j *job) report(session transcript.Session, f finding) {
 		j.news.Searched = append(j.news.Searched, order.DigestSession(session.Org, session.ID))
 	}
 	if len(f.gaps) > 0 {
-		why := makeClause(f.gaps[len(f.gaps)-1])
+		why := words.Clause(f.gaps[len(f.gaps)-1])
 		if j.skipped[why] == 0 && len(j.skipped) >= maxKindsOfGap {
 			why = "they have other gaps"
 		}
@@ -229,16 +228,11 @@ func (j *job) report(session transcript.Session, f finding) {
 	}
 }
 
-// makeClause turns one of the store's sentences into the form that the reasons for missing records have.
-func makeClause(gap string) string {
-	return strings.ToLower(gap[:1]) + strings.TrimSuffix(gap[1:], ".")
-}
-
 func (j *job) addGaps(gaps ...string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, gap := range gaps {
-		gap = makeClause(gap)
+		gap = words.Clause(gap)
 		if !slices.Contains(j.gaps, gap) {
 			j.gaps = append(j.gaps, gap)
 		}
