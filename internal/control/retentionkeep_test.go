@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -75,10 +76,12 @@ func TestAClockThatLeapsErasesNothing(t *testing.T) {
 	w.later(9 * aDay)
 	w.clock.advance(366 * aDay)
 	w.erasesNothing()
-	if v := w.retention(""); v.Clock.State != "in_doubt" || !strings.Contains(v.Clock.Why, "the last audit log entry at 2030-01-10") || retentionClass(&v, "evidence").Due != 1 {
+	// The reason has two forms, because a background job may already have written an entry with the new time.
+	if v := w.retention(""); v.Clock.State != "in_doubt" || !strings.Contains(v.Clock.Why, "2030-01-10") || retentionClass(&v, "evidence").Due != 1 {
 		t.Fatalf("%s", jsonText(v))
 	}
-	w.eventually(func() bool { return strings.Contains(w.logs.String(), "ALARM: The control plane's clock shows 2031") })
+	alarm := regexp.MustCompile("ALARM: (The control plane's clock shows 2031|The audit log's time jumped from 2030-01-10)")
+	w.eventually(func() bool { return alarm.MatchString(w.logs.String()) })
 	w.open(`{"title":"somebody works on"}`)
 	w.later(3 * aDay)
 	w.erasesNothing()
