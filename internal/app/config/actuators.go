@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"net/url"
+	"os/exec"
 	"regexp"
 	"strings"
 
@@ -39,6 +40,28 @@ func (k *checker) actuators() {
 			k.fail(at+"name", fmt.Sprintf("%q is a duplicate. Give each actuator a unique name", a.Name))
 		}
 		names[a.Name] = true
+	}
+}
+
+// warnOfActuatorPrograms warns about each program of an actuator that this machine cannot run. That is no error,
+// because the file may be meant for another machine.
+func (k *checker) warnOfActuatorPrograms() {
+	for i, a := range k.c.Control.Actuators {
+		at := fmt.Sprintf("control.actuators[%d].command.", i)
+		k.warnOfMissingProgram(at+"disable", a.Command.Disable)
+		k.warnOfMissingProgram(at+"enable", a.Command.Enable)
+		k.warnOfMissingProgram(at+"check", a.Command.Check)
+	}
+}
+
+// warnOfMissingProgram does not quote the program, because a whole command line written in its place can contain a secret.
+func (k *checker) warnOfMissingProgram(path string, command []string) {
+	if len(command) == 0 {
+		return
+	}
+	if _, err := exec.LookPath(command[0]); err != nil {
+		k.fail(path, "this program is missing or not executable on this machine, so the actuator cannot run it here. "+
+			"Check the path, and list each argument separately")
 	}
 }
 

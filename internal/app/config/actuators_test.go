@@ -77,3 +77,25 @@ func TestActuators_InvalidSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestActuators_WarnOfMissingPrograms(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	for name, mode := range map[string]os.FileMode{"program": 0o700, "text": 0o600} {
+		if err := os.WriteFile(filepath.Join(folder, name), nil, mode); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const settings = `control: {actuators: [{name: lab, command: {disable: ["DIR/program SECRET"], enable: ["DIR/text"], check: ["DIR/program"]}}]}`
+	c, err := loadActuators(t, strings.ReplaceAll(settings, "DIR", folder))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := c.Warnings()
+	if len(got) != 2 || !strings.Contains(got[0].Error(), "command.disable") || !strings.Contains(got[1].Error(), "command.enable") {
+		t.Errorf("got %v, want warnings about disable and enable", got)
+	}
+	if strings.Contains(fmt.Sprint(got), "SECRET") {
+		t.Errorf("the warnings show a secret: %v", got)
+	}
+}

@@ -35,6 +35,7 @@ func (c *Config) Warnings() []error {
 	k.warnOfPricesPerToken()
 	k.warnOfGuardCategories()
 	k.warnOfSourceUpstreams()
+	k.warnOfActuatorPrograms()
 	if g.Passthrough != "" && g.Mode != settings.Observe {
 		k.fail("gateway.passthrough", "this setting applies only in observe mode, so this gateway refuses unknown models and routes. Remove the setting")
 	}
