@@ -115,6 +115,15 @@ func TestUsageSource_BypassedStopFailsUntilItsCaseIsClosed(t *testing.T) {
 	if source := after.Sources[0]; source.State == api.SourceBypassed || source.Case != "" || !strings.Contains(source.Why, "its case is closed") {
 		t.Errorf("after the case was closed, the source is shown as %s", jsonText(source))
 	}
+
+	w.tokens.Store(-1)
+	w.await("a poll has failed", time.Second, func() bool {
+		w.ok(200, "GET", "/traffic/sources", "", &after)
+		return after.Sources[0].Error != ""
+	})
+	if source := after.Sources[0]; strings.Contains(source.Why, source.Error) || !strings.Contains(source.Why, "its case is closed") {
+		t.Errorf("after a failed poll, the source is shown as %s", jsonText(source))
+	}
 }
 
 func TestUsageSource_IncidentKeepsBypassedStop(t *testing.T) {

@@ -73,6 +73,9 @@ func (s *source) addRecorded(st *state.State, v *api.UsageSource, since time.Tim
 			v.Why += ". The latest output of " + words.Few(open.Models, 3) + " was counted at " + formatTime(last)
 		}
 	case closed.Source != "" && v.State != api.SourceBypassed:
+		if v.Why == v.Error { // Clients show the error separately whenever Why is something else.
+			v.Why = ""
+		}
 		v.Why = words.Join("; ", v.Why, "the last bypass was reported at "+formatTime(closed.At)+", and its case is closed")
 	}
 }
