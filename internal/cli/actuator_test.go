@@ -1,6 +1,9 @@
 package cli
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestActuators_ExitCodeFollowsTheObservedState(t *testing.T) {
 	t.Parallel()
@@ -25,4 +28,24 @@ func TestActuators_ShowPrintsDoubtsAsRows(t *testing.T) {
 	const listed = `{"name":"lab","assessments":{"c-1":{"verdict":"failed","doubts":[{"code":"source_bypassed","text":"It is bypassed."}]}}}`
 	f := newFake(t).on("GET /actuators", 200, `{"actuators":[`+listed+`]}`)
 	f.run(t, "actuators", "show", "lab").want(t, 0, "doubts\n", " It is bypassed.\n")
+}
+
+func TestCases_ShowBypassInOrder(t *testing.T) {
+	t.Parallel()
+	const shown = `{"id":"t-1","status":"new","title":"bypassed","signal_count":1,
+		"signals":[{"id":"s-1","by":"control","type":"traffic.bypassed","count":1}],
+		"timeline":[{"type":"case.assigned","actor":"op-1","text":"assigned the case"}],
+		"step":{"action":{"verb":"traffic.show"}}}`
+	f := newFake(t).
+		on("GET /cases/t-1", 200, shown).
+		on("GET /signals/s-1", 200, `{"id":"s-1","text":"The source counted tokens."}`)
+	result := f.run(t, "cases", "show", "t-1")
+	rest := result.out
+	for _, text := range []string{"s-1", "The source counted tokens.", "assigned the case", "open an incident", "close t-1 true_positive", "next: andon traffic"} {
+		_, after, isFound := strings.Cut(rest, text)
+		if !isFound {
+			t.Fatalf("%q is missing or comes too early:\n%s", text, result.out)
+		}
+		rest = after
+	}
 }

@@ -3,6 +3,7 @@ package respond
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,7 +104,9 @@ func (c *command) showCase(cmd *cobra.Command, id string) error {
 		if namesRequest && v.Status == incident.CaseNew {
 			v.Step = &api.Step{Action: words.FindRelated.With("--like", v.ID)}
 		}
+		c.printCaseTimeline(v)
 		c.printContainment(cmd.Context(), v.Incident)
+		c.printIncidentHint(v)
 		c.caseNext(v)
 		return nil
 	})
@@ -124,9 +127,6 @@ func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
 	}
 	if k.Outage != nil {
 		c.Printf("%s.\n", k.Outage.Says)
-		if k.Status == incident.CaseNew {
-			c.Printf("hint: To notify customers or write a postmortem, open an incident: %s\n", words.OpenIncident.With("--case", k.ID))
-		}
 		return
 	}
 	newest, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetSignal, k.Signals[0].ID))
@@ -135,9 +135,19 @@ func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
 		return
 	}
 	c.PrintQuoted(newest.Text)
-	if k.Status == incident.CaseNew {
-		c.Printf("hint: If this is a real problem, open an incident: %s\n", words.OpenIncident.With("--case", k.ID))
+}
+
+// printIncidentHint offers to open an incident for a new default case, whose next step is something else.
+func (c *command) printIncidentHint(k *api.TriageCase) {
+	if !isDefaultCase(k) || k.Status != incident.CaseNew {
+		return
 	}
+	open := words.OpenIncident.With("--case", k.ID)
+	if k.Outage != nil {
+		c.Printf("hint: To notify customers or write a postmortem, open an incident: %s\n", open)
+		return
+	}
+	c.Printf("hint: If this is a real problem, open an incident: %s\n", open)
 }
 
 // printedSignals is how many signals of a case are printed.
@@ -186,7 +196,7 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	}
 }
 
-// printTriage prints a triage case.
+// printTriage prints the facts and the signals of a triage case.
 func (c *command) printTriage(v *api.TriageCase) {
 	exercise := ""
 	if v.Exercise {
@@ -194,20 +204,39 @@ func (c *command) printTriage(v *api.TriageCase) {
 	}
 	c.Printf("%s  %s%s\n", v.ID, v.Title, exercise)
 	c.printCaseFacts(v)
-	counted := 0
 	for _, s := range v.Signals[:min(len(v.Signals), printedSignals)] {
 		c.Printf("  %s  %s  %s from %s, %s, last seen %s\n", s.ID, s.Title, s.Type, s.Source, words.Plural(int64(s.Count), "time"), words.Until(s.LastAt, c.Now()))
-		counted += s.Count
 	}
-	all := counted >= v.Count+v.Repeats
-	if !all {
+	if !printsAllSignals(v) {
 		c.Printf("  To list all signals in this case: %s\n", term.ListSignals.With("--case", v.ID))
 	}
+}
+
+// printsAllSignals reports whether the signals that printTriage prints are all that the case has.
+func printsAllSignals(v *api.TriageCase) bool {
+	counted := 0
+	for _, s := range v.Signals[:min(len(v.Signals), printedSignals)] {
+		counted += s.Count
+	}
+	return counted >= v.Count+v.Repeats
+}
+
+// printCaseTimeline prints what has happened to a case. It leaves out the signals of public reports and default cases,
+// because their text is printed separately.
+func (c *command) printCaseTimeline(v *api.TriageCase) {
+	showsSignals := printsAllSignals(v) && !isDefaultCase(v)
 	for _, e := range v.Entries {
-		if all && e.Actor != "anonymous" && !isDefaultCase(v) || !strings.HasPrefix(e.Type, "signal.") { // the text of public reports and default cases is printed separately
+		isSignal := strings.HasPrefix(e.Type, "signal.")
+		if !isSignal || showsSignals && e.Actor != "anonymous" {
 			c.Printf("%s  %-13s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 13), c.Named(e.Text))
 		}
 	}
+}
+
+// awaitsEndOfBypass reports whether the next step of a case is to check that a bypass has ended.
+func awaitsEndOfBypass(v *api.TriageCase) bool {
+	isBypass := func(s api.Signal) bool { return defaultcase.IsBypass(s.By, s.Type) }
+	return slices.ContainsFunc(v.Signals, isBypass) && v.Step != nil && v.Step.Action.Is(words.ShowTraffic)
 }
 
 func (c *command) caseNext(v *api.TriageCase) {
@@ -216,6 +245,9 @@ func (c *command) caseNext(v *api.TriageCase) {
 	case isOpen && v.Outage != nil:
 		c.PrintHints(v.Outage.Hints)
 	case isOpen:
+		if awaitsEndOfBypass(v) {
+			c.Printf("hint: When the bypass has ended, close the case: %s\n", words.CloseCase.On(v.ID, "true_positive"))
+		}
 		c.Printf("hint: If this is a false alarm, close the case: %s\n", words.CloseCase.On(v.ID, "false_positive"))
 	}
 	c.PrintStep(v.Step, v.NextStep)
