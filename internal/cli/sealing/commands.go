@@ -10,6 +10,9 @@ import (
 
 var (
 	withdrawCustody   = words.NewVerb("custody.withdraw", "corrections", "custody", "withdraw")
+	sealWeights       = words.NewVerb("custody.seal", "corrections", "custody", "seal")
+	unsealWeights     = words.NewVerb("custody.unseal", "corrections", "custody", "unseal")
+	closeCustody      = words.NewVerb("custody.close", "corrections", "custody", "close")
 	writeCertificate  = words.NewVerb("custody.write_certificate", "corrections", "custody", "certificate")
 	verifyCertificate = words.NewVerb("custody.verify_certificate", "corrections", "custody", "verify")
 )

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -74,7 +75,7 @@ service, withdraw the record, or unseal them with approval if they are already s
 	f.StringVar(&o.spec.PublicReason, "public-reason", "", "explanation that affected callers see")
 	f.StringVar(&o.spec.Fallback, "fallback", "", "model that serves the requests instead, or none to refuse them")
 	f.IntVar(&o.quorum, "quorum", 2, "number of operators who must approve besides the proposer, from 2 to 20")
-	f.StringVar(&o.coolingOff, "cooling-off", "", "waiting time between approval and destruction, from 1h to 90d (default 72h)")
+	f.StringVar(&o.coolingOff, "cooling-off", "", "waiting time between approval and destruction, from 1h to 90d, or less with --exercise (default 72h)")
 	f.BoolVar(&o.spec.Exercise, "exercise", false, "practice the steps without refusing any requests")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	term.AddWait(cmd, &o.wait)
@@ -206,11 +207,7 @@ func (c *command) printCase(k *custody.CaseView) error {
 		}
 		term.Table(c.Stdout, rows)
 	}
-	for _, t := range k.Transfers {
-		if t.AcceptedAt.IsZero() {
-			c.Printf("Transfer %s of model copy %s from %s to %s has not been accepted.\n", t.ID, t.Copy, c.Person(t.From), c.Person(t.To))
-		}
-	}
+	c.printOpenTransfers(k)
 	for _, cr := range k.Credentials {
 		state := "has not been revoked yet"
 		if !cr.WithdrawnAt.IsZero() {
@@ -245,6 +242,41 @@ func (c *command) printCase(k *custody.CaseView) error {
 			c.Printf("Before you can take the next step:\n")
 		}
 		c.Printf("  %s\n", term.Prose(m))
+	}
+	if step := findReadyStep(k); step != nil {
+		c.PrintNext(step)
+	}
+	return nil
+}
+
+// printOpenTransfers lists the transfers that nobody has accepted, and how to accept the latest one of each copy.
+func (c *command) printOpenTransfers(k *custody.CaseView) {
+	for i, t := range k.Transfers {
+		if !t.AcceptedAt.IsZero() {
+			continue
+		}
+		c.Printf("Transfer %s of model copy %s from %s to %s has not been accepted.\n", t.ID, t.Copy, c.Person(t.From), c.Person(t.To))
+		isReplaced := slices.ContainsFunc(k.Transfers[i+1:], func(later custody.Transfer) bool { return later.Copy == t.Copy })
+		if k.Live() && !isReplaced {
+			c.Printf("  Another operator, %s, must confirm that it arrived: %s\n", c.Person(t.To), words.AcceptCopy.On(k.ID, t.ID))
+		}
+	}
+}
+
+// findReadyStep returns the next step of a record that has met every requirement for that step, or nil.
+func findReadyStep(k *custody.CaseView) *words.Action {
+	isSealed := k.State == custody.CaseSealed
+	switch {
+	case len(k.Missing) > 0:
+		return nil
+	case k.State == custody.CaseOpen:
+		return sealWeights.On(k.ID)
+	case isSealed && k.Begun():
+		return closeCustody.On(k.ID)
+	case isSealed && k.Motion != nil && k.Motion.Action == custody.ActionUnseal:
+		return unsealWeights.On(k.ID)
+	case k.State == custody.CaseDestroyed, isSealed && k.Motion == nil && len(k.LacksCopies()) == 0:
+		return writeCertificate.On(k.ID)
 	}
 	return nil
 }
