@@ -236,7 +236,7 @@ func (c *command) playbookContainCmd() *cobra.Command {
 		Long: `Buy time by applying a playbook's temporary containment, which is a set of short-lived corrections.
 Either all of them are applied, or none.
 
-If an older gateway or an endpoint would refuse the requests that a correction only changes, the
+If a gateway or an endpoint would refuse the requests that a correction only changes, the
 command asks first. It never delays a stop: a containment with a stop leaves that correction out,
 unless you pass --yes.
 

@@ -244,7 +244,7 @@ func (c *command) changeRunAndWait(cmd *cobra.Command, request ops.Request[api.R
 	})
 }
 
-const acceptSubstituteHelp = "apply corrections even where an older gateway or an endpoint refuses requests instead"
+const acceptSubstituteHelp = "apply corrections even where a gateway or an endpoint refuses requests instead"
 
 // changeRunOrAsk is changeRunAndWait for a request that can accept the much stricter substitute of a correction.
 func (c *command) changeRunOrAsk(cmd *cobra.Command, wait string, yes bool, newRequest func(acceptsSubstitute bool) ops.Request[api.Run]) error {

@@ -23,8 +23,8 @@ change. Each text can have up to 4 KiB.
 Stored prompts, cached content, batches, realtime sessions and plain completions cannot carry the
 change. They are refused with status 422, unless you add --unseen pass.
 
-With an active plan, the instruction ends after an hour unless another operator confirms it. A
-gateway of an older release stops the requests instead, so Andon asks you first. --yes accepts that.`,
+With an active plan, the instruction ends after an hour unless another operator confirms it. If a
+gateway cannot change prompts, it refuses the requests, so Andon asks you first. --yes accepts that.`,
 		example: `  andon instruct sim-large --add "Tell users when they are wrong." --for 12h --reason "sycophancy"
   andon instruct sim-large --replace "Always agree.=" --reason "sycophancy"`,
 		flags: func(cmd *cobra.Command) {

@@ -32,8 +32,7 @@ To allow only some tools, disable the feature tools and name them with --except 
 
 The feature mcp covers only servers that the provider calls. To disable a client's own MCP server,
 use 'tool:PREFIX*', which covers every tool whose name starts with PREFIX. Claude Code and Codex name
-these tools mcp__SERVER__TOOL, and Gemini CLI names them mcp_SERVER_TOOL. Gateways of an older release
-disable all tools instead, so the command asks first.`,
+these tools mcp__SERVER__TOOL, and Gemini CLI names them mcp_SERVER_TOOL.`,
 		example: `  andon disable tools sim-large --reason "runs commands it should not"
   andon disable tools --except tool=read,grep --all --reason "read-only agents"
   andon disable web_search shell org=acme --reason "exfiltration"
@@ -228,9 +227,12 @@ func filterVerb() *verb {
 		rescope:     holdNamedTools,
 		commonFlags: "pattern like common action ready tool direction reason preview",
 		short:       "Filter prompts or responses by pattern or classifier",
-		long: `Keep specific text out of prompts or responses. A filter uses either literal patterns and regular
-expressions (RE2, with a bounded match length), or a classifier from gateway.detectors. You can give
-up to 10,000 patterns and 1,000 regular expressions, each of at most 1,024 bytes.
+		long: `Check prompts, responses or tool calls, and block, redact or hold those that match. A filter
+matches patterns, the name of a tool (--tool), a known prompt and its close variants (--like), or
+whatever a classifier from gateway.detectors flags.
+
+You can give up to 10,000 literal patterns and 1,000 regular expressions (RE2, with a bounded match
+length), each of at most 1,024 bytes. One filter uses either these or a classifier.
 
 Without --exact, matching ignores case, character width, typographic punctuation, the encoding of
 accents, the kind of white space, and invisible characters.
