@@ -408,12 +408,35 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 // otherRefusals returns the corrections in force that refuse every call that they reach (stops, blocks, allow-only),
 // are not part of a restoration, and may reach its callers.
 func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []string) {
-	models, now := modelsOf(s, r.Corrections), c.EarliestNow()
+	models := modelsOf(s, r.Corrections)
+	now := c.EarliestNow()
 	for _, k := range c.Unended() {
-		if refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access; refuses && !slices.Contains(r.Corrections, k.ID) && k.Status(now).Active() &&
-			k.BackTo() < correction.BackCapped && restrictsToo(s, r, models, k) {
+		refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access
+		if !refuses || slices.Contains(r.Corrections, k.ID) || !k.Status(now).Active() || k.BackTo() >= correction.BackCapped {
+			continue
+		}
+		sharesSession := func(id string) bool { return mayShareSession(&k.Correction, &s.Correction(id).Correction) }
+		if restrictsToo(s, r, models, k) && slices.ContainsFunc(r.Corrections, sharesSession) {
 			ids = append(ids, k.ID)
 		}
+	}
+	return ids
+}
+
+// mayShareSession reports whether two corrections may apply to the same agent session.
+func mayShareSession(a, b *correction.Correction) bool {
+	return overlap(listSessions(a), listSessions(b))
+}
+
+// listSessions returns the sessions that a correction names, and those of their known subagents. It returns nil if
+// the correction may apply to any session.
+func listSessions(c *correction.Correction) []string {
+	if c.ReachedMore {
+		return nil
+	}
+	ids := slices.Clone(c.Scope.Sessions)
+	for _, session := range c.Reached {
+		ids = append(ids, session.ID)
 	}
 	return ids
 }

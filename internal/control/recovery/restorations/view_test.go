@@ -280,3 +280,22 @@ func TestWarnings_NameOtherCorrectionsThatRefuse(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherRefusals_OmitsStopsOfOtherSessions(t *testing.T) {
+	f := newFixture(t)
+	stop := func(members string) string {
+		return f.apply(`"kind": "stop", "params": {"level": "L3"}, ` + members)
+	}
+	restored := stop(`"scope": {"models": ["small"], "sessions": ["run-1"]}`)
+	f.restore(`"corrections": ["` + restored + `"], "steps": [{"share": 1}]`)
+	stop(`"scope": {"sessions": ["run-2"]}`)
+	want := []string{
+		stop(`"scope": {"sessions": ["run-1", "run-2"]}`),
+		stop(`"scope": {"sessions": ["parent"]}, "reached_sessions": [{"id": "run-1"}]`),
+		stop(`"scope": {"sessions": ["swarm"]}, "reached_more": true`),
+		stop(`"scope": {"orgs": ["acme"]}`),
+	}
+	if got := f.otherRefusals(f.State, f.record()); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
