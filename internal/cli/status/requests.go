@@ -42,7 +42,8 @@ the search starts from the request that the reporter named. Add --make-list to s
 list that you can block with one command.
 
 With --search or --ask, search the transcripts that gateways record, for an open incident. --search
-ignores case. --ask has a chat detector read each session, and a score of 0.5 is a match. --since
+ignores case. --ask has a chat detector read each session, and a score of 0.5 is a match. A match names
+the last request that the detector read, so look in the transcript for the step itself. --since
 selects the sessions that were active since then, and the default is all. The result first says how
 many sessions were searched. With any gap, such as a silent gateway, the command exits with 1.
 

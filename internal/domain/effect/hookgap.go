@@ -12,7 +12,8 @@ import (
 // Hooks lack nearly every capability, but they still enforce stops, blocks and disabled tools. Their gaps therefore
 // follow from FindCheckEffect and not from capabilities.
 
-const precheckAdvice = " If your coding agents also use the proxy, set gateway.hooks.precheck."
+const precheckAdvice = " If all your coding agents also use the proxy, set gateway.hooks.precheck, " +
+	"which leaves filters and pauses to the proxy too."
 
 // keyDims are the conditions whose values come from an API key, which Claude Enterprise does not send.
 const keyDims = correction.DimKeys | correction.DimTiers | correction.DimAttributes | correction.DimUseCases

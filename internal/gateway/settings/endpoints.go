@@ -37,8 +37,9 @@ type Hooks struct {
 	// Turns on `POST /andon/hooks/claude-code`, `/codex` and `/gemini-cli` on the `listen` address. Callers
 	// authenticate as at the proxy, and `max_body` limits the size of a check.
 	Agents bool `yaml:"agents"`
-	// Set this if the agents also use the proxy. Their hooks then apply only disabled tools, blocks, and stops
-	// without a fallback. Anthropic's route ignores this setting.
+	// Set this if all agents also use the proxy. Their hooks then apply only disabled tools, blocks, and stops
+	// without a fallback, so an agent that bypasses the proxy escapes filters and pauses.
+	// Anthropic's route ignores this setting.
 	Precheck bool `yaml:"precheck"`
 	// Turns on `POST /andon/hooks/anthropic` on the `listen` address, for the Inference Hooks of Claude Enterprise.
 	Anthropic AnthropicHooks `yaml:"anthropic"`
