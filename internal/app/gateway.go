@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 
 	"andon/internal/app/config"
 	"andon/internal/gateway"
@@ -56,13 +57,15 @@ func (a *App) startGateway(ctx context.Context) error {
 	a.gateway = g
 	a.onStop("gateway", g.Stop)
 	if a.joined != nil {
-		renewing, stop := context.WithCancel(context.WithoutCancel(ctx))
-		ended := make(chan struct{})
-		go func() { // renews the certificate before it expires
-			defer close(ended)
-			a.keepJoined(renewing)
-		}()
-		a.onStop("gateway's certificate", func(context.Context) error { stop(); <-ended; return nil })
+		background, stop := context.WithCancel(context.WithoutCancel(ctx))
+		var tasks sync.WaitGroup
+		tasks.Go(func() { a.keepJoined(background) })
+		tasks.Go(func() { a.followMovedBuses(background, b) })
+		a.onStop("gateway's certificate", func(context.Context) error {
+			stop()
+			tasks.Wait()
+			return nil
+		})
 	}
 	return nil
 }

@@ -193,7 +193,7 @@ func (a *App) followAuthorities(ctx context.Context) (moves bool, err error) {
 		return false, a.withAdvice(fmt.Errorf("cannot get the current CA certificates from the control plane: %w", err))
 	}
 	if len(now.Buses) > 0 && !a.gateway.HasLease() { // The gateway may know only the bus of a standby.
-		a.controlPlanes.OnBuses(append(now.Buses, a.controlPlanes.Buses()...))
+		a.tryBuses(now.Buses)
 	}
 	if err := a.joined.Learn(now.Authorities); err != nil {
 		return false, err
