@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"slices"
 	"strings"
 
 	"andon/api"
@@ -9,7 +10,8 @@ import (
 	"andon/order"
 )
 
-// failovers notes the models that have failed over, and returns an item for each.
+// failovers notes the models that have failed over, and returns an item for each. If the item of an outage already
+// reports the failover, that outage gets a hint instead.
 func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 	for _, model := range models {
 		f := model.Failover
@@ -21,7 +23,13 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 		if f.NextTrial.After(m.now) {
 			trial = "is at " + f.NextTrial.UTC().Format("15:04:05 UTC")
 		}
-		says := "Affected requests for model " + words.Join(" version ", f.Model, f.Version) + " try the fallback " + f.Fallback +
+		name := words.Join(" version ", f.Model, f.Version)
+		if outage := m.findFailedOverOutage(f.Model); outage != nil {
+			hint := api.Step{Says: "the next trial of " + name + " " + trial + ". To end the failover now", Action: words.RetryModel.On(f.Model)}
+			outage.Hints = append(slices.Clip(outage.Hints), hint)
+			continue
+		}
+		says := "Affected requests for model " + name + " try the fallback " + f.Fallback +
 			", because " + order.DescribeCause(f.Cause) + `. "` + words.Command("requests", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
 		out = append(out, api.WaitingItem{
 			Kind:    "failover",
@@ -35,4 +43,15 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 		})
 	}
 	return out
+}
+
+// findFailedOverOutage returns a model's listed outage if it says that gateways fail over, or nil.
+func (m *maker) findFailedOverOutage(model string) *api.Outage {
+	for i := range m.out.Outages {
+		outage := &m.out.Outages[i]
+		if outage.Model == model && outage.State == api.OutageFailedOver {
+			return outage
+		}
+	}
+	return nil
 }

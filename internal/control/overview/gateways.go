@@ -55,6 +55,9 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 			t.Says = "The credential of gateway " + p.Name + " was revoked"
 		case !p.CredentialExpires.IsZero() && p.CredentialExpires.Sub(m.now) < credentialSoon:
 			t.Says, t.Due = "The credential of gateway "+p.Name+" expires soon. Check that the gateway is running, so that it can renew the credential", p.CredentialExpires
+		case p.State == "stale":
+			t.Says = "Gateway " + p.Name + " is stale, so it may serve requests without your latest corrections. Reconnect it, or delete it if it is permanently shut down"
+			t.Late = true
 		default:
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 	"andon/internal/ops"
 )
 
-// models returns an item for each model that is failing, and then one for each that has failed over.
+// models returns an item for each model that is failing, and then one for each other failover.
 func (m *maker) models() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListModels))
 	for _, state := range []string{api.OutageFailing, api.OutageFailedOver} { // Callers of the first kind get errors.
