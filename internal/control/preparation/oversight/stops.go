@@ -67,9 +67,9 @@ func (r *report) findFailedCorrections() {
 
 // correctionRow is what a report needs to know about every correction.
 type correctionRow struct {
-	isReported     bool
-	mayHaveProblem bool // false: findProblemsOf would find nothing
-	probed         probeResult
+	isReported bool
+	isSettled  bool // it has ended without a problem, so reports need not load it again
+	probed     probeResult
 }
 
 func (r *report) checkCorrection(from *state.State, position int) {
@@ -77,51 +77,60 @@ func (r *report) checkCorrection(from *state.State, position int) {
 		if !r.isReported(from, c) {
 			return correctionRow{}
 		}
-		return correctionRow{isReported: true, mayHaveProblem: mayHaveProblem(from, c), probed: readProbeResult(from, c)}
+		isSettled := c.EndRecorded() && len(r.listProblemsOf(from, c)) == 0
+		return correctionRow{isReported: true, isSettled: isSettled, probed: readProbeResult(from, c)}
 	})
-	if row.isReported {
-		r.probed = append(r.probed, row.probed)
-	}
-	if row.mayHaveProblem {
-		r.findProblemsOf(from, from.CorrectionAt(position))
-	}
-}
-
-// mayHaveProblem must hold for each correction for which findProblemsOf can add anything.
-func mayHaveProblem(from *state.State, c *state.Record) bool {
-	recorded := from.Verdicts.Of(c.ID)
-	hasFailed := verdict.Failed(recorded.State) || verdict.Failed(recorded.Was)
-	return hasFailed || !c.EndRecorded() || c.LastLift != nil || len(from.Bypasses.OfStop(c.ID)) > 0
-}
-
-func (r *report) findProblemsOf(from *state.State, c *state.Record) {
-	name := func() string { return words.Capital(draft.NameCorrection(&c.Correction)) }
-	recorded := from.Verdicts.Of(c.ID)
-	add := func(text string) { r.addProblem(name()+" "+text, c.ID, c.History[0].Entry, recorded.Entry) }
-	if lift := c.LastLift; lift != nil && len(lift.Unmet) > 0 {
-		r.addProblem(name()+" was lifted on "+formatDay(lift.At)+" although "+draft.CountUnmet(lift.Unmet)+".", c.ID, lift.Entry)
-	}
-	bypasses := from.Bypasses.OfStop(c.ID)
-	for _, found := range bypasses {
-		r.bypassCases = append(r.bypassCases, found.Case)
-	}
-	isActive := c.Status(r.EarliestNow()).Active()
-	if isActive && len(from.ListBypasses(c, r.EarliestNow())) > 0 {
-		add("was bypassed, and the case about that is still open: " + bypassText)
+	if !row.isReported {
 		return
 	}
-	if len(bypasses) > 0 {
-		add("was bypassed on " + formatDay(bypasses[0].At) + ": " + bypassText + " " + describeBypassEnd(from, bypasses))
+	r.probed = append(r.probed, row.probed)
+	if row.isSettled {
+		return
+	}
+	c := from.CorrectionAt(position)
+	for _, p := range r.listProblemsOf(from, c) {
+		r.addProblem(p.text, p.record, p.entries...)
+	}
+	for _, found := range from.Bypasses.OfStop(c.ID) {
+		r.bypassCases = append(r.bypassCases, found.Case)
+	}
+}
+
+// listProblemsOf returns the problems of a correction. A state.Memo keeps whether an ended correction has any, so that
+// must not depend on the time or on the report's period.
+func (r *report) listProblemsOf(from *state.State, c *state.Record) (problems []problem) {
+	add := func(text string, entries ...uint64) {
+		name := words.Capital(draft.NameCorrection(&c.Correction))
+		problems = append(problems, problem{name + " " + text, c.ID, entries})
+	}
+	if lift := c.LastLift; lift != nil && len(lift.Unmet) > 0 {
+		add("was lifted on "+formatDay(lift.At)+" although "+draft.CountUnmet(lift.Unmet)+".", lift.Entry)
+	}
+	for _, text := range r.describeFailures(from, c) {
+		add(text, c.History[0].Entry, from.Verdicts.Of(c.ID).Entry)
+	}
+	return problems
+}
+
+// describeFailures says in which ways a correction has not held. Each text continues the correction's name.
+func (r *report) describeFailures(from *state.State, c *state.Record) (texts []string) {
+	isActive := c.Status(r.EarliestNow()).Active()
+	if isActive && len(from.ListBypasses(c, r.EarliestNow())) > 0 {
+		return []string{"was bypassed, and the case about that is still open: " + bypassText}
+	}
+	if bypasses := from.Bypasses.OfStop(c.ID); len(bypasses) > 0 {
+		texts = append(texts, "was bypassed on "+formatDay(bypasses[0].At)+": "+bypassText+" "+describeBypassEnd(from, bypasses))
 	}
 	if isActive {
 		if text := r.describeWeakness(c); text != "" {
-			add(text)
-			return
+			return append(texts, text)
 		}
 	}
+	recorded := from.Verdicts.Of(c.ID)
 	if failure := slicesx.Find([]string{recorded.State, recorded.Was}, verdict.Failed); failure != "" {
-		add("was " + verdict.Words(failure) + " for some time after it was applied on " + formatDay(c.Created()) + ".")
+		texts = append(texts, "was "+verdict.Words(failure)+" for some time after it was applied on "+formatDay(c.Created())+".")
 	}
+	return texts
 }
 
 // describeBypassEnd says whether the cases about some bypasses are closed.
