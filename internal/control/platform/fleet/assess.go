@@ -111,7 +111,8 @@ func (c *Service) assessWith(r *state.Record, probed *api.Verified) *api.Assessm
 		return found.conclude()
 	}
 	if losses := c.LostCounts.Load(); losses != nil {
-		addCountDoubts(&found, &r.Correction, *losses, c.EarliestNow())
+		since := findCountingStart(&r.Correction, c.State.Correction)
+		addCountDoubts(&found, &r.Correction, *losses, since, c.EarliestNow())
 	}
 	c.Probes.AddDoubts(&found, r, enforcing)
 	assessment := found.conclude()

@@ -5,21 +5,18 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/state"
 	"andon/internal/domain/counts"
 )
 
 // addCountDoubts adds a doubt for each loss of counts that is still within the window of a rate limit, or
-// within the life of a capped session.
-func addCountDoubts(found *Findings, cor *correction.Correction, losses []counts.Loss, now time.Time) {
+// within the life of a capped session. since is when its counts began.
+func addCountDoubts(found *Findings, cor *correction.Correction, losses []counts.Loss, since, now time.Time) {
 	window := time.Duration(cor.Params.Window)
 	if counts.CapsSessions(cor) {
 		window = counts.SessionKept
 	} else if cor.Kind != correction.Rate {
 		return
-	}
-	since := cor.AppliedAt
-	if cor.Counter != "" { // It continues the counts of an earlier limit.
-		since = time.Time{}
 	}
 	for _, loss := range losses {
 		onlyRateLimits := loss.Cause == counts.CauseUnaware || loss.Cause == counts.CauseFull
@@ -28,6 +25,19 @@ func addCountDoubts(found *Findings, cor *correction.Correction, losses []counts
 			found.Add(api.DoubtCountsLost, describeLoss(loss)+" Until "+until+", callers may get more than the limit allows. Block a caller who must not get more.", nil)
 		}
 	}
+}
+
+// findCountingStart returns when a correction's counts began. A limit that replaces another continues the counts of the
+// first one, so it shares that limit's losses, but not earlier ones. find returns a correction by its ID, or nil.
+func findCountingStart(cor *correction.Correction, find func(id string) *state.Record) time.Time {
+	if cor.Counter == "" {
+		return cor.AppliedAt
+	}
+	first := find(cor.Counter)
+	if first == nil { // A restored backup may lack it, so any loss may concern it.
+		return time.Time{}
+	}
+	return first.AppliedAt
 }
 
 func describeLoss(loss counts.Loss) string {
