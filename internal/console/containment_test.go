@@ -9,6 +9,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -93,6 +94,20 @@ func TestAContainmentShowsItsNumbers(t *testing.T) {
 	gap := &playbook.StopGap{For: correction.Duration(2 * time.Hour), Corrections: []correction.Correction{limit}}
 	a := answers{"/overview": silentFleet(), "/corrections/preview": api.Preview{}, "/playbooks/leak": api.PlaybookView{Playbook: playbook.Playbook{Name: "leak", StopGap: gap}}}
 	says(t, a.page(t, "/playbooks/leak?do=stop-gap"), "17 requests per minute", "decide within 2h")
+}
+
+func TestDoubts_LinkToPages(t *testing.T) {
+	c := silentFleet().Corrections[0]
+	c.Assessment = &api.Assessment{Verdict: api.VerdictDoubtful, Doubts: []api.Doubt{
+		{Code: api.DoubtGatewayUnconfirmed, Text: "Gateway gw-2 is disconnected.", Action: words.ListGateways.With()},
+		{Code: api.DoubtNotProbed, Text: "Probes have failed.", Action: words.Probe.On(c.ID)},
+		{Code: api.DoubtUnhookedScripts, Text: "Scripts are not checked.", Action: words.PrintHooks.With("codex")},
+	}}
+	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/approvals": api.ApprovalList{}, "/requests": "{}", "/runs": api.RunList{}}
+	says(t, a.markup(t, "/corrections/c-38"),
+		`disconnected. <a href="/gateways">View gateways</a></p>`,
+		`failed. <a href="/corrections/c-38#probes">View probes</a></p>`,
+		"not checked. Run <code>andon ")
 }
 
 func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {

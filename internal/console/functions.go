@@ -54,6 +54,7 @@ func (s *site) more() template.FuncMap {
 
 		"unknownReasons":       listUnknownReasons,
 		"limitsOf":             listLimits,
+		"translateDoubt":       translateDoubt,
 		"nameEndpoint":         nameEndpoint,
 		"describeCapabilities": describeCapabilities,
 

@@ -172,6 +172,22 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	return nextStep{Title: "Continue in a terminal"}
 }
 
+// translateDoubt returns a link to the page that does the same as a doubt's command, or nil if there is none.
+func translateDoubt(doubt api.Doubt) *nextStep {
+	action := doubt.Action
+	switch {
+	case action.Is(words.ListGateways):
+		return &nextStep{Button: "View gateways", Path: "/gateways"}
+	case action.Is(words.ListModels):
+		return &nextStep{Button: "View models", Path: "/models"}
+	case action.Is(words.ListKeys):
+		return &nextStep{Button: "View API keys", Path: "/settings/keys"}
+	case action.Is(words.Probe) && action.ID != "":
+		return &nextStep{Button: "View probes", Path: kinds.Correction.Link(action.ID) + "#probes"}
+	}
+	return translateBypassStep(&api.Step{Action: action})
+}
+
 // selectCorrections returns the rest of a query that selects the corrections which an action names. It is empty if the
 // action names their incident.
 func selectCorrections(a *api.Action) (query string) {
