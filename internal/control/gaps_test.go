@@ -111,7 +111,22 @@ func TestGaps_ObserveModeIsRecordedAndStaysInTheHistory(t *testing.T) {
 	if w.ok(200, "GET", "/corrections/c-1", "", &v); v.Effect.Enforcing != 1 || v.Effect.Limited != 0 {
 		t.Errorf("%+v", v.Effect)
 	}
+	w.eventually(func() bool {
+		return core.Read(w.c.Core, func(s *state.State) bool { return !s.Limited[0].Until.IsZero() })
+	})
+	expectReported := func(when string) {
+		var report api.ReadinessReport
+		w.ok(200, "GET", "/plan/report?format=json&board=true", "", &report)
+		text := jsonText(report)
+		if !strings.Contains(text, "was not enforced on every gateway") || strings.Contains(text, "such cases") {
+			t.Errorf("%s, the oversight report must name one stop: %s", when, text)
+		}
+	}
+	expectReported("while the stop is active")
+	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"over"}`, nil)
+	w.ok(201, "POST", "/corrections", stopBigAtOnce, nil) // This stop begins after the time in observe mode.
 	w.restart()
+	expectReported("after a lift and a restart")
 	var changes []ledger.Entry
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
 		if e.Type == "point.mode_changed" {

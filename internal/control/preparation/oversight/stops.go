@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/bypass/finding"
 	"andon/internal/domain/monitoring/incident"
@@ -70,6 +71,7 @@ type correctionRow struct {
 	isReported bool
 	isSettled  bool // it has ended without a problem, so reports need not load it again
 	probed     probeResult
+	stopBounds effect.Period // see boundStop
 }
 
 func (r *report) checkCorrection(from *state.State, position int) {
@@ -78,12 +80,13 @@ func (r *report) checkCorrection(from *state.State, position int) {
 			return correctionRow{}
 		}
 		isSettled := c.EndRecorded() && len(r.listProblemsOf(from, c)) == 0
-		return correctionRow{isReported: true, isSettled: isSettled, probed: readProbeResult(from, c)}
+		return correctionRow{isReported: true, isSettled: isSettled, probed: readProbeResult(from, c), stopBounds: boundStop(c)}
 	})
 	if !row.isReported {
 		return
 	}
 	r.probed = append(r.probed, row.probed)
+	r.checkObservedStop(from, position, row.stopBounds)
 	if row.isSettled {
 		return
 	}
