@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -91,6 +92,22 @@ func (w *world) content(id string) (evidence.Doc, []byte) {
 }
 
 const stopInIncident = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"drill"}`
+
+func TestEvidence_SaysThatAGatewayOnlyObserved(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) { c.Evidence, c.Lease = true, time.Minute })
+	g := w.gate("gw-1", true)
+	g.snapshots(honest("gw-1", `{"role":"system","content":"prompt of acme"}`))
+	w.ok(201, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"abuse"}`, nil)
+	w.awaitMeasured("c-1")
+	g.beatAs(order.ModeObserve)
+	w.ok(201, "POST", "/evidence", `{"reason":"audit"}`, nil)
+	d, data := w.content("e-1")
+	c := d.Corrections[0]
+	if d.Table[0].Mode != order.ModeObserve || c.Verdict != api.VerdictDoubtful || !slices.Contains(c.Doubts, api.DoubtObserving) {
+		t.Error(string(data))
+	}
+}
 
 func TestEvidenceBeforeAnAlteration(t *testing.T) {
 	t.Parallel()

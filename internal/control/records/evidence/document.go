@@ -91,6 +91,23 @@ type docCorrection struct {
 	Revision   uint64                `json:"revision"` // of its last change before this was taken
 	By         string                `json:"created_by"`
 	History    []api.Change          `json:"history"` // until this was taken, including changes after before_revision
+
+	// These are from when the snapshot was taken. Doubts are only codes, because their texts can name hidden callers.
+	Verdict api.Verdict     `json:"verdict,omitempty"` // missing: not known
+	Doubts  []api.DoubtCode `json:"doubts,omitempty"`
+}
+
+// noteAssessment records whether the correction was known to work. The assessment may be nil.
+func (x *docCorrection) noteAssessment(assessment *api.Assessment) {
+	if assessment == nil {
+		return
+	}
+	x.Verdict = assessment.Verdict
+	for _, doubt := range assessment.Doubts {
+		if !slices.Contains(x.Doubts, doubt.Code) {
+			x.Doubts = append(x.Doubts, doubt.Code)
+		}
+	}
 }
 
 type docOpen struct {
@@ -103,6 +120,7 @@ type docPoint struct {
 	Name     string    `json:"name"`
 	Version  string    `json:"version"`
 	State    string    `json:"state"`
+	Mode     string    `json:"mode,omitempty"` // missing in the snapshots of earlier releases
 	Revision uint64    `json:"revision"`
 	Live     int64     `json:"live"`
 	Seen     time.Time `json:"seen,omitzero"`
@@ -257,12 +275,23 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		d.Lists = s.ListRefs()
 		for name, p := range c.fleet.Points {
 			d.Asked++
-			d.Table = append(d.Table, docPoint{name, p.Version, p.State(now, s.Revision), p.Revision, p.Live, p.Seen.UTC(), p.Trouble(now), p.Models})
+			d.Table = append(d.Table, docPoint{
+				Name:     name,
+				Version:  p.Version,
+				State:    p.State(now, s.Revision),
+				Mode:     p.Mode(),
+				Revision: p.Revision,
+				Live:     p.Live,
+				Seen:     p.Seen.UTC(),
+				Trouble:  p.Trouble(now),
+				Models:   p.Models,
+			})
 		}
 		slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
 		for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= first }) {
 			if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
-				x := docCorrection{r.Correction, r.Revision, r.CreatedBy, slices.Clone(r.History)}
+				x := docCorrection{Correction: r.Correction, Revision: r.Revision, By: r.CreatedBy, History: slices.Clone(r.History)}
+				x.noteAssessment(c.fleet.Assess(r))
 				if !toldIn(s, r.Incident, b.Incident) {
 					x.Correction.Incident = ""
 				}
