@@ -58,7 +58,8 @@ func (c *command) printModels(l *api.ModelList) error {
 		if m.Outage != nil {
 			c.Printf("%s.\n", m.Outage.Says)
 		}
-		if f := m.Failover; f != nil {
+		isStopped := m.Outage != nil && m.Outage.State == api.OutageStopped
+		if f := m.Failover; f != nil && !isStopped {
 			c.Printf("Affected requests for model %s try the fallback %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
 			c.Printf("To see whether they are served, run: %s\n", words.ListRequests.With("--model", m.Name))
 		}
@@ -86,7 +87,7 @@ If the provider still fails, the fallback serves the requests and a new failover
 
 func (c *command) printRetry(r *api.ModelRetry) error {
 	if len(r.Cleared) > 0 {
-		c.Printf("Requests go to %s again on %s.\n", term.Tidy(r.Model), words.Plural(int64(len(r.Cleared)), "gateway"))
+		c.Printf("Ended the automatic failover of %s on %s.\n", term.Tidy(r.Model), words.Plural(int64(len(r.Cleared)), "gateway"))
 	} else if len(r.Pending) == 0 {
 		c.Printf("No gateway has reported a failover of %s.\n", term.Tidy(r.Model))
 	}

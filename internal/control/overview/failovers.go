@@ -19,6 +19,9 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 			continue
 		}
 		m.out.Failovers = append(m.out.Failovers, *f)
+		if model.Outage != nil && model.Outage.State == api.OutageStopped {
+			continue // No request tries a stopped model, so ending its failover would change nothing.
+		}
 		trial := "is its next request"
 		if f.NextTrial.After(m.now) {
 			trial = "is at " + f.NextTrial.UTC().Format("15:04:05 UTC")
