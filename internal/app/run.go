@@ -179,6 +179,9 @@ func (a *App) printGateway(out io.Writer) {
 	if addr := a.gateway.ExtProcAddr(); addr != "" {
 		printRow(out, "Envoy ext_proc", addr)
 	}
+	if a.cfg.Gateway.Mode == order.ModeObserve {
+		printRow(out, "Mode", "observe (enforces no corrections and uses no fallbacks)")
+	}
 }
 
 // printRow prints one labeled line of the start-up banner.
