@@ -192,6 +192,7 @@ func (x *exchange) waitForPause(ctx context.Context, c *call, p *pause.Pause) (p
 // whether the hold shows the calls of this response. For pause.Refused, it also returns what to tell the agent.
 func (a *answerStage) awaitPause(c *call, p *pause.Pause, showsCalls bool) (outcome pause.Outcome, detail string) {
 	x := a.x
+	x.recordPausedResponse(c, a.review.steps)
 	if r := &a.relay; r.x != nil {
 		if wires.TakesHoldKeepAlives(x.wr) {
 			r.send(nil, &r.framer) // SDKs expect the opening events before any other.

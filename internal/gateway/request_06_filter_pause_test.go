@@ -31,7 +31,7 @@ func answerPauses(p *plane) (isAllowing *atomic.Bool) {
 		var reply order.PauseSyncReply
 		if json.Unmarshal(m.Data, &request) == nil && isAllowing.Load() {
 			for _, one := range request.Unsaved {
-				reply.Releases = append(reply.Releases, must(order.Sign(order.Release{Hold: one.ID, Gateway: request.Gateway, Let: true}, p.signer)))
+				reply.Releases = append(reply.Releases, must(order.Sign(order.Release{Hold: one.ID, Gateway: request.Gateway, Let: true, SawMatch: true}, p.signer)))
 			}
 		}
 		m.Respond(must(json.Marshal(reply)))

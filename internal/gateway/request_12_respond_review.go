@@ -41,7 +41,8 @@ type reviewStage struct {
 	needsState bool   // the request builds on something that the provider stores
 
 	response   step.Response
-	responseID string // set only if the provider stores the response
+	steps      []step.Step // of the response, once it is complete
+	responseID string      // set only if the provider stores the response
 	calls      toolcall.Reader
 	hasCalls   bool // the response calls a tool that the client runs
 
@@ -307,7 +308,8 @@ func (s *reviewStage) readSubject(c *call) (subject *review.Subject, remember fu
 	}
 	subject = &review.Subject{Org: strings.Clone(c.req.Org), Key: strings.Clone(c.req.Key), Session: s.session}
 	subject.Secret = x.g.pseudo.Number("histories\x00of reviews")
-	subject.Response = review.NewView(s.response.Steps(), parts)
+	s.steps = s.response.Steps()
+	subject.Response = review.NewView(s.steps, parts)
 	sent, isPartial := s.readRequest(parts)
 	from, to := s.nameHistory()
 	histories := &x.g.reviewer().Histories

@@ -10,6 +10,7 @@ import (
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/transcript"
 	"andon/internal/wire/hook"
+	"andon/internal/wire/step"
 	"andon/order"
 )
 
@@ -130,6 +131,21 @@ func (x *exchange) recordRunningRequest() {
 		facts.IsRunning = true
 		x.g.transcripts.Add(r.origin, facts, x.body, nil)
 		r.hasBody = true
+	}
+}
+
+// recordPausedResponse records a response that waits for an operator, who needs its tool calls to decide. The record of
+// the request's end replaces it. A guardrail's check is left out, because that record may not follow.
+func (x *exchange) recordPausedResponse(c *call, steps []step.Step) {
+	if x.guardrail != nil {
+		return
+	}
+	x.beginRecording(c)
+	x.recordRunningRequest()
+	if r := x.recording; r != nil {
+		facts := r.facts
+		facts.IsRunning = true
+		x.g.transcripts.Add(r.origin, facts, nil, transcript.CaptureSteps(steps))
 	}
 }
 

@@ -171,3 +171,24 @@ func TestRecording_ChecksSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestRecording_HasAPausedCallBeforeTheDecision(t *testing.T) {
+	r := newReviewRig(t, `"detector":"reviewer","action":"hold"`, "enforce", recordText)
+	isAllowing := answerPauses(r.plane)
+	const prompt = `sim: tool=wipe args="{\"path\":\"/\"}"`
+	want := []string{"user: " + prompt, `tool_call: {"path":"/"}`}
+	status := make(chan int, 1)
+	go func() { status <- send(t, r.g, chatPath, chat("sim-large", prompt), "Andon-Session", "run-1").status }()
+	if requests := awaitRecordedSteps(t, r.g, want...); !requests[0].IsRunning {
+		t.Error("the request has ended without a decision")
+	}
+	isAllowing.Store(true)
+	r.g.pauses.Wake()
+	if got := <-status; got != http.StatusOK {
+		t.Errorf("the allowed request got status %d", got)
+	}
+	r.plane.await("the record of the request's end", func() bool {
+		steps, requests := listRecordedSteps(t, r.g)
+		return slices.Equal(steps, want) && len(requests) == 1 && !requests[0].IsRunning
+	})
+}

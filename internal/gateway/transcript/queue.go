@@ -2,6 +2,7 @@ package transcript
 
 import (
 	"encoding/binary"
+	"strings"
 	"sync"
 	"time"
 
@@ -123,6 +124,17 @@ type Capture struct {
 	reader       step.Response
 	bytes        int
 	isIncomplete bool
+	steps        []step.Step // instead of events; see CaptureSteps
+}
+
+// CaptureSteps returns a Capture with a copy of a response that has been read already. Do not call its Add.
+func CaptureSteps(steps []step.Step) *Capture {
+	c := new(Capture)
+	for _, s := range steps {
+		c.steps = append(c.steps, step.Step{Kind: s.Kind, Tool: strings.Clone(s.Tool), Text: strings.Clone(s.Text), ID: strings.Clone(s.ID)})
+		c.bytes += len(s.Text)
+	}
+	return c
 }
 
 // Add copies a whole response, or the data of one event.
@@ -158,8 +170,11 @@ func (c *Capture) readEvents() {
 
 // listSteps returns the steps of the response. c may be nil.
 func (c *Capture) listSteps() []step.Step {
-	if c == nil || c.unread == nil {
+	if c == nil {
 		return nil
+	}
+	if c.unread == nil {
+		return c.steps
 	}
 	c.readEvents()
 	return c.reader.Steps()
