@@ -264,3 +264,25 @@ func TestTranscripts_InSnapshotsExpireAsPrompts(t *testing.T) {
 		t.Errorf("got %+v", v)
 	}
 }
+
+func TestTranscripts_ShowAPromptOnceIfAHookAndTheProxySawIt(t *testing.T) {
+	t.Parallel()
+	w := newTranscriptWorld(t)
+	prompt := func(second int, origin order.StepOrigin, outcome, text string) order.TranscriptStep {
+		step := recordedStep("run-17", second, origin, text)
+		step.Kind = "user"
+		step.Outcome = outcome
+		step.Context[0] = byte(second)
+		return step
+	}
+	const served, refused = order.OutcomeServed, order.OutcomeRefused
+	w.addRecordingGate("gw-1", prompt(1, order.FromHook, refused, "go"), prompt(2, order.FromHook, served, "go"),
+		prompt(4, order.FromHook, served, "go"), prompt(6, order.FromHook, served, "not proxied"))
+	w.addRecordingGate("gw-2", prompt(3, order.FromLastInput, served, "go"), prompt(5, order.FromLastInput, served, "go"))
+	var v api.Transcript
+	w.ok(200, "POST", "/transcripts/read", readRun17, &v)
+	requests := slicesx.Map(v.Steps, func(s api.TranscriptStep) string { return s.Request })
+	if want := []string{"r-1", "r-3", "r-5", "r-6"}; !slices.Equal(requests, want) {
+		t.Errorf("got the prompts of %q, want %q", requests, want)
+	}
+}

@@ -48,6 +48,7 @@ func (c *Service) CollectSession(ctx context.Context, org, id string) (Collected
 		all.Missing = append(all.Missing, api.MissingRecord{Why: why})
 	}
 	all.dropResent()
+	all.dropCheckedPrompts()
 	all.trim()
 	all.noteUnrecorded(family.Called)
 	return all, nil
@@ -59,6 +60,36 @@ func (all *Collected) dropResent() {
 	kept := all.Steps[:0]
 	for i := range all.Steps {
 		if filter.IsNew(&all.Steps[i]) {
+			kept = append(kept, all.Steps[i])
+		}
+	}
+	all.Steps = kept
+}
+
+// dropCheckedPrompts removes the prompts that a hook has allowed and that the agent then sent through the proxy. The
+// proxied step stays, because its request has the response and can be replayed.
+func (all *Collected) dropCheckedPrompts() {
+	type prompt struct{ org, session, text string }
+	lastCheck := map[prompt]int{} // the index of a check that no request has followed yet
+	isRepeated := make([]bool, len(all.Steps))
+	for i := range all.Steps {
+		step := &all.Steps[i]
+		if step.Kind != "user" {
+			continue
+		}
+		key := prompt{step.Org, step.Session, step.Text}
+		check, wasChecked := lastCheck[key]
+		switch {
+		case step.Origin == order.FromHook && step.Outcome == order.OutcomeServed:
+			lastCheck[key] = i
+		case step.Origin != order.FromHook && wasChecked:
+			isRepeated[check] = true
+			delete(lastCheck, key)
+		}
+	}
+	kept := all.Steps[:0]
+	for i := range all.Steps {
+		if !isRepeated[i] {
 			kept = append(kept, all.Steps[i])
 		}
 	}
