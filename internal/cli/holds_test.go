@@ -34,11 +34,14 @@ func TestHolds_DecisionSaysWhenItIsUnconfirmed(t *testing.T) {
 	decide(`,"outcome":"timed_out"`).want(t, 4, "was refused")
 }
 
-func TestHolds_RejectingAPauseSaysHowToLiftItsStop(t *testing.T) {
+func TestHolds_RejectingAPauseSaysHowToLiftItsStopAndAddItToAnIncident(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /holds/h-1/reject", 204, "").
-		on("GET /holds/h-1", 200, `{"id":"h-1","paused":true,"stop":"c-4","decision":"rejected","decided_by":"ann","outcome":"rejected"}`)
-	f.run(t, "approvals", "held", "reject", "h-1").want(t, 0, "c-4 stops the session", "undo: andon lift c-4")
+		on("GET /holds/h-1", 200, `{"id":"h-1","paused":true,"stop":"c-4","decision":"rejected","decided_by":"ann","outcome":"rejected"}`).
+		on("GET /corrections/c-4", 200, `{"id":"c-4","kind":"stop","scope":{"sessions":["run-17"]}}`).
+		on("GET /incidents", 200, `{"incidents":[{"id":"i-2","title":"Deleted files"}]}`)
+	f.run(t, "approvals", "held", "reject", "h-1").want(t, 0, "c-4 stops the session", "undo: andon lift c-4",
+		"andon incidents update i-2 --correction c-4", "andon incidents create 'Agent session run-17' --correction c-4")
 }
 
 func TestHolds_LiftNamesThemAndAsks(t *testing.T) {

@@ -67,3 +67,24 @@ func TestApprovals_HeldCallsComeFirstAndAreCounted(t *testing.T) {
 	}
 	says(t, strings.Join(strings.Fields(tags.ReplaceAllString(a.wholePage(t, "/approvals"), " ")), " "), "Approvals 2")
 }
+
+func TestHolds_ARejectedSessionOffersAnIncidentForItsStop(t *testing.T) {
+	for incident, isOffered := range map[string]bool{"": true, "i-1": false} {
+		var stop api.Correction
+		stop.Incident = incident
+		stop.ID = "c-4"
+		stop.Kind = correction.Stop
+		stop.Scope.Sessions = []string{"run-17"}
+		a := answers{
+			"/overview":        api.Overview{},
+			"/holds":           api.HoldList{},
+			"/holds/h-1":       api.HoldStatus{ID: "h-1", Paused: true, Stop: "c-4", Decision: order.HoldRejected},
+			"/corrections/c-4": stop,
+			"/incidents":       map[string]any{"incidents": []map[string]string{{"id": "i-2", "title": "Deleted files"}}},
+		}
+		page := a.page(t, "/holds?decided=reject&hold=h-1")
+		if strings.Contains(page, "Add to i-2") != isOffered || strings.Contains(page, "Create incident") != isOffered {
+			t.Errorf("with the incident %q, the page says: %s", incident, page)
+		}
+	}
+}

@@ -40,6 +40,7 @@ type correctionData struct {
 	Proof        proof
 	Asked        []api.PendingAct // changes of it that wait for approval
 	Apart        []api.Correction // the stops of dependent systems that were made with it
+	Unlinked     *unlinkedStop
 }
 
 func (d *correctionData) exercise() bool { return d.Exercise }
@@ -163,6 +164,7 @@ func (v *visit) correction() error {
 	d.Gateways = d.Gateways[:len(d.Gateways)-d.MoreGateways]
 	d.JustApplied = v.r.URL.Query().Get("applied") == c.ID && !d.Ended()
 	d.Gets = d.callersGet(c)
+	d.Unlinked = v.findUnlinkedStop(&c)
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err
 	}

@@ -80,6 +80,7 @@ func postIncident(v *visit) error {
 		x.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: incident.FactSuspected}}
 	}
 	x.Subject.Models, x.Subject.Orgs = separated(f.Get("models")), separated(f.Get("orgs"))
+	x.Corrections = separated(f.Get("corrections"))
 	made, err := send(v, ops.Send(ops.OpenIncident, x))
 	if p := correctable(err); p != nil {
 		return showIncidents(v, incidentForm{"open", f, "The incident was not opened. " + explained(p)})

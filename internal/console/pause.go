@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -38,6 +39,27 @@ func (h heldRow) RejectionStops() bool { return api.RejectionStops(&h.Hold) }
 
 // ListNewSteps returns the steps that a lift would allow with a paused session.
 func (d *liftData) ListNewSteps(h order.Hold) []stepView { return listHoldSteps(h, true) }
+
+// unlinkedStop is the stop of an agent session that belongs to no incident, so that no eval gates its restoration.
+type unlinkedStop struct {
+	ID    string
+	Title string            // of a new incident
+	Open  []api.IncidentRow // the newest open incidents
+}
+
+// findUnlinkedStop returns the offer to add a correction to an incident, or nil if it is no such stop or the reader
+// cannot add it.
+func (v *visit) findUnlinkedStop(c *api.Correction) *unlinkedStop {
+	if c.Kind != correction.Stop || len(c.Scope.Sessions) == 0 || c.Incident != "" || c.CurrentStatus.Ended() {
+		return nil
+	}
+	reader, err := v.fetchReader()
+	if err != nil || !mayUse(reader, ops.OpenIncident.Spec) {
+		return nil
+	}
+	open, _ := fetch(v, ops.Call(ops.ListIncidents).WithFlag("open", true).With("limit", "3")) // The page must work without it.
+	return &unlinkedStop{ID: c.ID, Title: "Agent session " + words.Shorten(c.Scope.Sessions[0], 60), Open: open.Incidents}
+}
 
 // findPauses returns the holds that pause the sessions of a page. A single one is shown with its steps.
 func (v *visit) findPauses(sessions []api.Agent) []heldRow {

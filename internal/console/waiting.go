@@ -48,7 +48,8 @@ type holdsData struct {
 	Ended   bool   // the request that the address names is no longer held
 	Decided string // "allowed" or "rejected", after the reader's decision
 
-	Status *api.HoldStatus // of the request that the address names, if it needs no decision any more
+	Status   *api.HoldStatus // of the request that the address names, if it needs no decision any more
+	Unlinked *unlinkedStop
 }
 
 // heldRow is a held request with what the reader can do about it.
@@ -100,6 +101,7 @@ func showHolds(v *visit, form incidentForm) error {
 		d.Holds, d.Ended = nil, d.Decided == ""
 		d.Unconfirmed = slices.DeleteFunc(d.Unconfirmed, func(s api.HoldStatus) bool { return s.ID == id })
 		d.Status = findHoldStatus(v, id)
+		d.offerIncident(v)
 	case i >= 0:
 		d.Holds = d.Holds[i : i+1]
 		d.Rows = v.newHeldRows(d.Holds, form)
@@ -112,6 +114,20 @@ func showHolds(v *visit, form incidentForm) error {
 		d.Ask = v.askUnlessAllowed(ops.RejectHold.Spec)
 	}
 	return v.show("holds", "approvals", "Held requests", d)
+}
+
+// offerIncident offers to add the stop that a rejection has applied to an incident.
+func (d *holdsData) offerIncident(v *visit) {
+	id := d.StopID
+	if d.Status != nil {
+		id = cmp.Or(id, d.Status.Stop)
+	}
+	if id == "" {
+		return
+	}
+	if stop, err := fetchPointer(v, ops.Call(ops.GetCorrection, id)); err == nil {
+		d.Unlinked = v.findUnlinkedStop(stop)
+	}
 }
 
 // postHold lets a held request through, or refuses it.

@@ -190,6 +190,7 @@ func (c *command) decideHold(ctx context.Context, d holdDecision, args []string,
 	}
 	if status.Stop != "" && c.Output != "json" {
 		c.PrintUndo(words.Lift.On(status.Stop))
+		c.offerIncidentForStop(ctx, cl, status.Stop)
 	}
 	if limit == 0 || isOlder || status.IsConfirmed() || status.Decision == order.HoldRejected && wasRefused(status) {
 		return nil

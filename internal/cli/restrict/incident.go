@@ -40,3 +40,26 @@ func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Cor
 		}
 	}
 }
+
+// offerIncidentForStop prints how to add the stop of a rejected session to the newest open incident, or to a new one.
+// The stop is in force already, so nothing is said if it or the incidents cannot be read.
+func (c *command) offerIncidentForStop(ctx context.Context, cl *term.Client, id string) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	stop, err := term.Do(ctx, cl, ops.Call(ops.GetCorrection, id))
+	if err != nil || stop.Incident != "" || len(stop.Scope.Sessions) == 0 {
+		return
+	}
+	open, err := term.Do(ctx, cl, ops.Call(ops.ListIncidents).WithFlag("open", true))
+	if err != nil {
+		return
+	}
+	if len(open.Incidents) > 0 {
+		in := &open.Incidents[0]
+		c.Printf("hint: If this stop is for incident %s (%q), add it to the incident: %s\n",
+			in.ID, c.Cut(in.Title, 60), words.AddCorrection.On(in.ID, "--correction", id))
+	}
+	title := "Agent session " + words.Shorten(term.Tidy(stop.Scope.Sessions[0]), 60)
+	c.Printf("hint: Evals gate the restoration of %s only if it belongs to an incident. To create one: %s\n",
+		id, words.OpenIncident.With(title, "--correction", id))
+}
