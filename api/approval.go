@@ -80,7 +80,7 @@ func (a *PendingAct) Final() bool { return a.Act == authority.Irreversible || a.
 
 // withoutBreakGlass are the values of Do whose commands do not take break-glass, although their act
 // allows it.
-var withoutBreakGlass = []string{"acknowledge", "app", "list", "release", "unlink", "waive", "withdraw"}
+var withoutBreakGlass = []string{"acknowledge", "app", "list", "release", "replace_eval", "unlink", "waive", "withdraw"}
 
 // TakesBreakGlass reports whether a command can be run with break-glass. do is as in PendingAct.
 func TakesBreakGlass(act authority.Act, do string) bool {

@@ -15,7 +15,7 @@ type NewEvaluation struct {
 	Dataset EvaluationDataset `json:"dataset,omitzero"` // only for a source in JSON Lines or CSV, and for from
 
 	From   []string `json:"from,omitempty"`   // instead of source: the IDs of up to 20 recorded requests to replay; needs dataset.fail_if
-	Reason string   `json:"reason,omitempty"` // required with from, and recorded in the audit log
+	Reason string   `json:"reason,omitempty"` // required with from and to replace a failed eval, and recorded in the audit log
 }
 
 // EvaluationDataset has what a dataset of another evaluation tool does not say about a regression case.
@@ -58,6 +58,7 @@ type EvaluationCase struct {
 // EvaluationView is a regression case with its results.
 type EvaluationView struct {
 	EvaluationCase
+	Replaces  string             `json:"replaces,omitempty"` // the ID of the eval that had its name before
 	AddedBy   string             `json:"added_by"`
 	AddedAt   time.Time          `json:"added_at"`
 	Holds     string             `json:"holds" enum:"yes,no,unknown"` // the value of eval[name] in gates, now

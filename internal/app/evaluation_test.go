@@ -223,3 +223,33 @@ func TestEval_FirstRunWithoutAFixOpensNoCase(t *testing.T) {
 		}
 	}
 }
+
+func TestEval_ReplacingAFailedOneNeedsTheApprovalsOfALift(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"oncall-1": "responder"})
+	lead, other := tokens["lead-1"], tokens["lead-2"]
+	in.stoppedForIncident(lead)
+	in.addCase("incident_version: sim-large-0", "incident_version: sim-large-1", "only=sim-large-0 ", "only=sim-large-1 ")
+	in.runCase(lead, "moon", 202)
+	in.command(other, "POST", "/approvals/a-1/approve", `{}`, nil)
+	in.evaluated("moon", 1, evaluation.Failed, "there is no fix to test")
+	replace := func(token, reason string, want int) string {
+		t.Helper()
+		body := `{"incident":"i-1","reason":"` + reason + `","source":` + quoted(casefile.Example) + `}`
+		status, _, answer := in.do("POST", in.a.ControlURL()+"/api/v1/evaluations", token, body)
+		if status != want {
+			t.Fatalf("got %d, want %d: %s", status, want, answer)
+		}
+		return answer
+	}
+	in.says(replace(lead, "", 422), "replaces eval ev-1")
+	replace(tokens["oncall-1"], "wrong version", 403)
+	in.says(replace(lead, "wrong version", 202), "replace the failed eval ev-1 (moon), which blocks the restoration of c-1")
+	replace(lead, "wrong version", 409)
+	in.command(other, "POST", "/approvals/a-2/approve", `{}`, nil)
+	if v := in.evaluated("moon", 1, evaluation.Failed, ""); v.Holds != evaluation.No {
+		t.Errorf("the approval alone has changed the gate to %s", v.Holds)
+	}
+	in.says(replace(lead, "wrong version", 201), `"replaces":"ev-1"`, `"holds":"unknown"`)
+}

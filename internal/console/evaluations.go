@@ -182,7 +182,7 @@ func (v *visit) saveAndRunEval() error {
 	var eval api.EvaluationView
 	source, err := encodeEval(form)
 	if err == nil {
-		eval, err = v.addEval("eval", source)
+		eval, err = v.addEval("eval", source, form.Get("reason"))
 	}
 	if err != nil {
 		return v.finishEvalForm("new", "The eval was not saved.", err)
@@ -205,13 +205,13 @@ func (v *visit) uploadEval() error {
 	if source, err = textfile.Decode(source); err != nil {
 		return v.showEvals(incidentForm{Act: "upload", Wrong: "The eval was not saved, because the file is not text."})
 	}
-	_, err = v.addEval(head.Filename, source)
+	_, err = v.addEval(head.Filename, source, v.trimmedField("replace_reason"))
 	return v.finishEvalForm("upload", "The eval was not saved.", err)
 }
 
-// addEval adds an eval file to the page's incident.
-func (v *visit) addEval(filename string, source []byte) (api.EvaluationView, error) {
-	eval := api.NewEvaluation{Incident: v.r.PathValue("id"), Source: string(source), File: filename}
+// addEval adds an eval file to the page's incident. The reason is needed only if it replaces a failed eval.
+func (v *visit) addEval(filename string, source []byte, reason string) (api.EvaluationView, error) {
+	eval := api.NewEvaluation{Incident: v.r.PathValue("id"), Source: string(source), File: filename, Reason: reason}
 	return send(v, ops.Send(ops.AddEvaluation, eval))
 }
 

@@ -20,7 +20,8 @@ var AddEvaluation = declare[api.NewEvaluation, api.EvaluationView](Spec{
 	ID:      "addEvaluation",
 	Summary: "Create an eval for an incident",
 	Details: "The eval file becomes an attachment of the incident. It replaces an eval with the same name, unless that " +
-		"eval has already passed or failed. With `from`, the eval replays recorded requests and can have 8 MiB. The approval " +
+		"eval has passed. Replacing a failed eval needs `reason`, and the approvals for lifting the corrections that it gates. " +
+		"With `from`, the eval replays recorded requests and can have 8 MiB. The approval " +
 		"rules for transcripts then apply. If approval is required, send the request again after it is given.",
 	MayNeedApprovals: true,
 	Permission:       allow("evaluation.add", Actors),

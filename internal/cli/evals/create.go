@@ -34,7 +34,7 @@ func (c *command) createCmd() *cobra.Command {
 	term.SetCommonFlags(cmd, "from fail-if reason match model name")
 	flags, o := cmd.Flags(), &eval.Dataset
 	flags.StringSliceVar(&eval.From, "from", nil, "`IDs` of up to 20 recorded requests to replay, instead of a file")
-	flags.StringVar(&eval.Reason, "reason", "", "reason for replaying the requests, recorded in the audit log; required with --from")
+	flags.StringVar(&eval.Reason, "reason", "", "reason for the audit log; required with --from, and to replace a failed eval")
 	flags.StringVar(&o.Name, "name", "", "name of the eval (default: the file name, or replay- and the first request)")
 	flags.StringVar(&o.Model, "model", "", "model to test (default: the incident's model, or that of the replayed requests)")
 	flags.StringVar(&o.IncidentVersion, "incident-version", "", "model version that misbehaved (default: the version that callers get)")
@@ -67,13 +67,10 @@ func (c *command) createFromRequests(cmd *cobra.Command, eval api.NewEvaluation)
 	if err := c.Need(&eval.Reason, "--reason", "test the fix"); err != nil {
 		return err
 	}
-	return c.RepeatAfterApproval(cmd, c.createEval(cmd, eval, ""))
+	return c.createEval(cmd, eval, "")
 }
 
 func (c *command) createFromFile(cmd *cobra.Command, eval api.NewEvaluation) error {
-	if eval.Reason != "" {
-		return term.Usagef("Remove --reason.", "The flag --reason applies only to --from.")
-	}
 	data, err := bounded.ReadFile(eval.File, 2*casefile.MaxSize) // UTF-16 has twice the size.
 	if err == nil {
 		data, err = textfile.Decode(data)
@@ -98,7 +95,7 @@ func (c *command) createFromFile(cmd *cobra.Command, eval api.NewEvaluation) err
 
 // createEval sends a new eval, and prints it with a note, which may be empty.
 func (c *command) createEval(cmd *cobra.Command, eval api.NewEvaluation, note string) error {
-	return term.Run(c.Command, cmd, ops.Send(ops.AddEvaluation, eval), func(v *api.EvaluationView) error {
+	err := term.Run(c.Command, cmd, ops.Send(ops.AddEvaluation, eval), func(v *api.EvaluationView) error {
 		c.Printf("Created eval %s (%s) for incident %s.\n", v.ID, v.Name, v.Incident)
 		c.printCase(v)
 		if note != "" {
@@ -107,4 +104,5 @@ func (c *command) createEval(cmd *cobra.Command, eval api.NewEvaluation, note st
 		c.printNextStep(cmd.Context(), v)
 		return nil
 	})
+	return c.RepeatAfterApproval(cmd, err)
 }

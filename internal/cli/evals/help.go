@@ -7,7 +7,8 @@ For a file to start from: andon evals example
 A YAML eval file has these fields:
 
   name              Unique within the incident. Reusing a name replaces that eval, unless it has
-                    already passed or failed.
+                    passed. Replacing a failed eval needs --reason, and the same approvals as
+                    lifting the incident's corrections.
   model             The model's name in the gateway configuration.
   incident_version  The version that misbehaved (default: the version that callers get now).
   fix.version       The version to test (default: the version that callers get).

@@ -18,6 +18,7 @@ func (c *command) printCase(v *api.EvaluationView) {
 	if len(v.Keep) > 0 {
 		fix += " with " + strings.Join(v.Keep, ", ")
 	}
+	term.Row(c.Command, "Replaces", v.Replaces)
 	term.Row(c.Command, "Old version", cmp.Or(v.IncidentVersion, v.Model))
 	term.Row(c.Command, "Fix", fix)
 	term.Row(c.Command, "Test", words.Plural(int64(v.Runs), "run")+" of "+words.Plural(int64(v.Requests), "request"))
@@ -35,7 +36,11 @@ func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 		c.Next(ctx, v.Incident)
 	case lacksFix(v): // Another run would end the same way, and the verdict says what to do.
 	default:
-		if step := c.FetchStep(ctx, v.Incident); step != nil && step.Action.Is(words.RunEval) && step.Action.ID == v.ID {
+		step := c.FetchStep(ctx, v.Incident)
+		if step != nil && step.Action.Is(words.AddCorrection) {
+			c.Printf("hint: An eval gates only its incident's corrections. If this one belongs to %s, add it: %s\n", v.Incident, step.Action)
+		}
+		if step != nil && step.Action.Is(words.RunEval) && step.Action.ID == v.ID {
 			c.PrintStep(step, "")
 		} else {
 			c.PrintNextText(suggestRun(v.ID))
@@ -106,7 +111,7 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 	}
 	if lacksFix(v) {
 		c.Printf("Deploy a fixed model version, and the eval runs again.\n")
-		c.Printf("If callers already have the fix, create the eval under a new name with --incident-version, and override %s in the restoration.\n", v.ID)
+		c.Printf("If callers already have the fix, or the eval is wrong, replace it: create it again with the same name and a --reason, and name the faulty version as its incident version.\n")
 		c.Printf("A correction, such as an instruction, counts as the fix only if the eval's file lists it under fix.keep.\n")
 	}
 	switch {

@@ -90,7 +90,7 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 		r := s.Correction(id)
 		switch {
 		case r == nil:
-		case p.Do == "lift", p.Do == "replace_limit", p.Do == DoesRestoration:
+		case p.Do == "lift", p.Do == "replace_limit", p.Do == DoesRestoration, p.Do == evaluation.ReplaceAct:
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		case p.Do == "except":
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))

@@ -28,7 +28,7 @@ func RequireCriteria(s *state.State, id string, now time.Time) error {
 
 // RequireCriteriaOfAct is RequireCriteria for each correction that a command lifts or weakens. do names its Action.
 func RequireCriteriaOfAct(s *state.State, do string, questions []authority.Question, now time.Time) error {
-	if do == evaluation.Act || do == "acknowledge" { // Both leave the correction as it is.
+	if do == evaluation.Act || do == evaluation.ReplaceAct || do == "acknowledge" { // These leave the correction as it is.
 		return nil
 	}
 	for _, q := range questions {

@@ -28,7 +28,7 @@ func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 		return !s.HiddenFrom(op, p.Subject)
 	case p.Do == DoesDecide:
 		return correct.SeesDecision(s, op, s.Decision.All.Get(p.Subject))
-	case p.Do == evaluation.Act:
+	case p.Do == evaluation.Act, p.Do == evaluation.ReplaceAct:
 		return fleet.Knows(s, op, s.Evaluations.Get(p.Subject).Incident)
 	case p.Do == "release" && h != nil:
 		return fleet.Knows(s, op, h.Incident)

@@ -44,9 +44,6 @@ func (c *Service) readCase(cl *core.Call, x *api.NewEvaluation) (f *casefile.Fil
 	if len(x.From) > 0 {
 		return c.replayRequests(cl, x)
 	}
-	if x.Reason != "" {
-		return nil, api.BadField("reason", "A reason applies only to an eval that replays recorded requests. Remove it.")
-	}
 	name, source := cmp.Or(x.File, "case.yaml"), []byte(x.Source)
 	if casefile.IsDataset(name, source) {
 		if x.Dataset.Model == "" {
@@ -104,14 +101,13 @@ func (c *Service) addEvaluation(cl *core.Call, x api.NewEvaluation) (api.Evaluat
 		SHA256: blob.Digest([]byte(x.Source)),
 		Text:   "eval file",
 	}
-	var id string
-	decide := func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-		id, drafts, err = c.draftCase(s, cl.Op, &x, f, file, now)
-		return drafts, err
-	}
+	var added newCase
 	c.View(func(s *state.State) {
-		_, err = decide(s, c.Cfg.Now()) // so that a refused file is not stored
+		added, err = c.draftCase(s, cl.Op, &x, f, file, c.Cfg.Now()) // so that a refused file is not stored
 	})
+	if err == nil && added.replacesFailed != "" {
+		err = c.allowReplacement(cl, added.replacesFailed, x.Reason)
+	}
 	if err != nil {
 		return api.EvaluationView{}, err
 	}
@@ -123,58 +119,78 @@ func (c *Service) addEvaluation(cl *core.Call, x api.NewEvaluation) (api.Evaluat
 	} else if err != nil {
 		return api.EvaluationView{}, err
 	}
-	entries, err := c.Execute(cl.R.Context(), cl.Op.ID, decide)
+	entries, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) (_ []core.Draft, err error) {
+		added, err = c.draftCase(s, cl.Op, &x, f, file, now)
+		if err == nil && added.replacesFailed != "" {
+			return nil, refused("Eval "+added.replacesFailed+" was not replaced, because it has just failed again.", "Check its result, and try again.")
+		}
+		return added.drafts, err
+	})
 	if err != nil {
 		c.casework.DropFile(file.SHA256)
 		return api.EvaluationView{}, err
 	}
 	if len(entries) > 0 { // Otherwise the eval exists already.
 		cl.Status = http.StatusCreated
-		cl.SetLocation(ops.GetEvaluation.Spec, id)
+		cl.SetLocation(ops.GetEvaluation.Spec, added.id)
 	}
-	return c.show(cl, id)
+	return c.show(cl, added.id)
+}
+
+// newCase is the result of draftCase.
+type newCase struct {
+	id             string
+	drafts         []core.Draft
+	replacesFailed string // the ID of a failed case, whose replacement must be allowed before the drafts are valid
 }
 
 // draftCase drafts the entries that add a case; none if the incident has the same file as a case already.
-func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvaluation, f *casefile.File, file incident.Attached, now time.Time) (string, []core.Draft, error) {
+func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvaluation, f *casefile.File, file incident.Attached, now time.Time) (newCase, error) {
 	in, err := correct.Seen(s, op, x.Incident)
 	if err != nil {
-		return "", nil, err
+		return newCase{}, err
 	}
 	b := evaluation.Added{EvaluationCase: api.EvaluationCase{ID: s.Evaluations.NextID(), Name: f.Name, Incident: in.ID, Attachment: fmt.Sprintf("a-%d", len(in.Attachments)+1),
 		Model: f.Model, FixVersion: f.Fix.Version, Keep: f.Fix.Keep, Judge: f.Judge.Kind(), Requests: len(f.Requests), Runs: f.Runs, From: x.From}}
+	added := newCase{id: b.ID}
 	cases := 0
 	for _, k := range s.Evaluations.All() {
 		if k.ReplacedBy != "" || !within(s, k, in.ID) {
 			continue
 		}
-		switch cases++; {
+		cases++
+		switch {
 		case k.Name != f.Name:
 		case !correct.SeesEval(s, op, k):
-			return "", nil, refused("An eval named "+f.Name+" already exists in this incident.", "Give the new eval a different name.")
+			return newCase{}, refused("An eval named "+f.Name+" already exists in this incident.", "Give the new eval a different name.")
 		case correct.EvalFile(s, k).SHA256 == file.SHA256 && retired(s, k) == "":
-			return k.ID, nil, nil
-		case k.Decided:
-			return "", nil, refused("Eval "+k.ID+" ("+f.Name+") cannot be replaced, because it already has a result that restorations may rely on.", "Give the changed eval a different name.")
+			return newCase{id: k.ID}, nil
+		case k.Decided && !k.FailedLast():
+			return newCase{}, refused("Eval "+k.ID+" ("+f.Name+") cannot be replaced, because it has passed, and restorations may rely on that.", "Give the changed eval a different name.")
 		case k.Open() != nil:
-			return "", nil, refused("Eval "+k.ID+" ("+f.Name+") cannot be replaced while it is running.", "Wait for the run to finish, or stop it: andon evals stop "+k.ID)
+			return newCase{}, refused("Eval "+k.ID+" ("+f.Name+") cannot be replaced while it is running.", "Wait for the run to finish, or stop it: andon evals stop "+k.ID)
 		default:
 			b.Replaces = k.ID
+			added.replacesFailed = ""
+			if k.Decided {
+				added.replacesFailed = k.ID
+			}
 		}
 	}
 	if cases >= maxCases && b.Replaces == "" {
-		return "", nil, api.NewProblem("incident_full", fmt.Sprintf("Incident %s already has %d evals, which is the limit.", in.ID, cases))
+		return newCase{}, api.NewProblem("incident_full", fmt.Sprintf("Incident %s already has %d evals, which is the limit.", in.ID, cases))
 	}
 	if err := c.checkNames(s, f); err != nil {
-		return "", nil, api.BadField("source", err.Error())
+		return newCase{}, api.BadField("source", err.Error())
 	}
 	m, err := c.served(f.Model)
 	if err != nil && (f.IncidentVersion == "" || f.Fix.Version != "") {
-		return "", nil, refused("The eval was not created, because Andon cannot tell which model version callers get: "+err.Error()+".", "Try again when all gateways serve the same version. To check: andon gateways")
+		return newCase{}, refused("The eval was not created, because Andon cannot tell which model version callers get: "+err.Error()+".", "Try again when all gateways serve the same version. To check: andon gateways")
 	}
 	b.Served, b.IncidentVersion = m.Current, cmp.Or(f.IncidentVersion, m.Current)
 	drafts, err := casework.Draft(s, op, &incident.On[incident.Attached]{Incident: in.ID, Step: file}, now)
-	return b.ID, append(drafts, core.Draft{Kind: evaluation.TypeAdded, Body: b}), err
+	added.drafts = append(drafts, core.Draft{Kind: evaluation.TypeAdded, Body: b})
+	return added, err
 }
 
 // checkNames checks what a file says about this installation. Versions may come or go, so they are checked

@@ -8,6 +8,7 @@
 //     other callers, on any release of a gateway, and a crash leaves nothing to take back.
 //   - After a crash, a run is recorded as unknown and counts as having used all that was left of its bounds.
 //   - The runs of one incident take turns, so that shared bounds hold.
+//   - A failed case is replaced only with a reason, and with the approvals that a lift of its corrections needs.
 //   - A case is visible to those who may read its file.
 //   - Recorded requests get into a file, and out of it, only under the act transcripts.
 package evaluations
@@ -45,11 +46,14 @@ func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, casework *c
 	return &Service{Core: c, fleet: fleet, probes: probes, casework: casework, transcripts: transcripts, wake: make(chan struct{}, 1), active: map[string]*active{}}
 }
 
-// Module returns the package's routes, its action and its job.
+// Module returns the package's routes, its actions and its job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes:  slices.Concat(c.addRoutes(), c.viewRoutes(), c.runRoutes()),
-		Actions: map[string]core.Action{evaluation.Act: core.TypedAction(c.doRun)},
-		Jobs:    []core.Job{{Name: "evaluations", Run: c.work}},
+		Routes: slices.Concat(c.addRoutes(), c.viewRoutes(), c.runRoutes()),
+		Actions: map[string]core.Action{
+			evaluation.Act:        core.TypedAction(c.doRun),
+			evaluation.ReplaceAct: core.TypedAction(c.doAllowReplacement),
+		},
+		Jobs: []core.Job{{Name: "evaluations", Run: c.work}},
 	}
 }

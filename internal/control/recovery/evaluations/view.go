@@ -90,7 +90,7 @@ func (c *Service) GateOf(k *evaluation.Case, lifts []string) (holds, why string)
 
 // view returns a case with at most so many results. The caller holds the core's lock.
 func (c *Service) view(k *evaluation.Case, results int) api.EvaluationView {
-	v := api.EvaluationView{EvaluationCase: k.EvaluationCase, AddedBy: k.By, AddedAt: k.At, Allowance: k.Allowance()}
+	v := api.EvaluationView{EvaluationCase: k.EvaluationCase, Replaces: k.Replaces, AddedBy: k.By, AddedAt: k.At, Allowance: k.Allowance()}
 	v.Holds, v.Why = c.GateOf(k, nil)
 	for _, r := range slices.Backward(k.Results[max(0, len(k.Results)-results):]) {
 		v.Results = append(v.Results, *r)

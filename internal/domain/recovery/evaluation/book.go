@@ -44,7 +44,7 @@ type Case struct {
 	ReplacedBy string
 	Results    []*api.EvaluationResult // the oldest first
 	Baseline   api.EvaluationCount     // the last whole count of the incident's version that had failures
-	Decided    bool                    // a result has passed or failed
+	Decided    bool                    // a result has passed or failed, and no replacement was allowed since
 	Lasts      time.Duration           // for how long its allowance was given
 
 	except []string
@@ -189,5 +189,11 @@ func (k *Book) Stop(_ ledger.Entry, b Stopped) (apply func(), err error) {
 	if c == nil {
 		return nil, inconsistent("cannot stop eval %q, because it does not exist", b.ID)
 	}
-	return func() { c.except, c.budget = nil, nil }, nil
+	return func() {
+		c.except = nil
+		c.budget = nil
+		if b.Replaceable {
+			c.Decided = false
+		}
+	}, nil
 }

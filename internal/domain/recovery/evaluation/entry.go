@@ -36,7 +36,7 @@ func (r Ref) Incidents() []string { return []string{r.Incident} }
 type Added struct {
 	api.EvaluationCase
 	Served   string `json:"served,omitempty"`   // the version that callers got at that time
-	Replaces string `json:"replaces,omitempty"` // a case of the same name that has neither passed nor failed
+	Replaces string `json:"replaces,omitempty"` // a case of the same name that is not Decided
 }
 
 // Ref returns the case's Ref.
@@ -156,16 +156,23 @@ func named(name string) string {
 // Stopped ends a case's allowance, and with it the open run and automatic ones.
 type Stopped struct {
 	Ref
-	Reason string `json:"reason,omitempty"`
+	Reason      string `json:"reason,omitempty"`
+	Replaceable bool   `json:"replaceable,omitzero"` // the case has failed, and may be replaced until it has another result
 }
 
 // Text describes the entry.
 func (b Stopped) Text() string {
+	if b.Replaceable {
+		return "eval " + b.ID + " was stopped, and may be replaced although it has failed: " + b.Reason
+	}
 	return strings.TrimSuffix("eval "+b.ID+" was stopped, and is no longer exempt from corrections: "+b.Reason, ": ")
 }
 
 // Act is the name of the action that queues a run, in requests for approval.
 const Act = "evaluate"
+
+// ReplaceAct is the name of the action that lets a failed case be replaced.
+const ReplaceAct = "replace_eval"
 
 // Asked is the payload of Act.
 type Asked struct {
