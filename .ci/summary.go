@@ -166,19 +166,18 @@ func report(result map[name]string, output map[name][]string) (bad bool) {
 	return len(failed) > 0
 }
 
-// reason is what a skipped test said.
+// reason returns what a skipped test said. It passes over the log of a server that the test had started.
 func reason(lines []string) string {
-	for _, l := range lines {
-		l = strings.TrimSpace(l)
-		if l == "" || strings.HasPrefix(l, "===") || strings.HasPrefix(l, "--- SKIP") {
-			continue
+	for _, line := range lines {
+		message := strings.TrimSpace(line)
+		if _, afterFile, found := strings.Cut(message, ".go:"); found {
+			_, message, _ = strings.Cut(afterFile, ": ")
 		}
-		if _, after, ok := strings.Cut(l, ".go:"); ok {
-			if _, after, ok = strings.Cut(after, ": "); ok {
-				return after
-			}
+		fromGoTest := strings.HasPrefix(message, "===") || strings.HasPrefix(message, "--- SKIP")
+		fromServer := strings.HasPrefix(message, "time=")
+		if message != "" && !fromGoTest && !fromServer {
+			return message
 		}
-		return l
 	}
 	return "no reason was given"
 }
