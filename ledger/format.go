@@ -14,6 +14,12 @@ const Format = 18
 // ErrNewerFormat means that a newer release has written to the store.
 var ErrNewerFormat = errors.New("a newer release of Andon has written this data")
 
+// A FormatReader is a Store that records the format of its data.
+type FormatReader interface {
+	// ReadFormat returns the Format of the newest release that has written to the store.
+	ReadFormat(ctx context.Context) (int, error)
+}
+
 // CheckFormat returns an error that wraps ErrNewerFormat if this release cannot read a stored format.
 func CheckFormat(stored int) error {
 	if stored > Format {
@@ -36,5 +42,19 @@ func readFormat(ctx context.Context, q querier) (format int, err error) {
 // verifiers of earlier releases still read the file.
 func recordFormat(ctx context.Context, tx *sql.Tx) error {
 	_, err := tx.ExecContext(ctx, fmt.Sprintf("CREATE TABLE IF NOT EXISTS format (number INTEGER PRIMARY KEY) STRICT; INSERT OR IGNORE INTO format VALUES (%d)", Format))
+	return err
+}
+
+// copyFormat gives a new SQLite file the format of the store that it copies, if that store records one.
+func copyFormat(ctx context.Context, from Store, to *sql.Tx) error {
+	reader, ok := from.(FormatReader)
+	if !ok {
+		return nil
+	}
+	format, err := reader.ReadFormat(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = to.ExecContext(ctx, "UPDATE format SET number = ?", format)
 	return err
 }

@@ -31,6 +31,7 @@ func VerifyStore(ctx context.Context, s Store, v note.Verifier, o VerifyOptions)
 
 // CopyStore writes the ledger in s, which must not change meanwhile, into a new SQLite file. Damage is copied
 // too, so that Verify can name it. Bodies and personal values that no entry refers to are left out.
+// If s is a FormatReader, the copy has its format, so that the release that wrote s can open the copy.
 func CopyStore(ctx context.Context, s Store, to string) error {
 	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -57,6 +58,9 @@ func fillFile(ctx context.Context, s Store, path string) error {
 		return err
 	}
 	defer tx.Rollback()
+	if err := copyFormat(ctx, s, tx); err != nil {
+		return err
+	}
 	c := copier{ctx: ctx, from: s, to: tx}
 	signed, size, err := s.Head(ctx)
 	if c.check(err) && signed != nil {

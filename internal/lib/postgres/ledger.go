@@ -41,6 +41,12 @@ func (l *ledgerStore) Head(ctx context.Context) ([]byte, uint64, error) {
 	return bytes.Clone(head.Note), head.Size, err
 }
 
+// ReadFormat implements ledger.FormatReader.
+func (l *ledgerStore) ReadFormat(ctx context.Context) (int, error) {
+	found, err := readInstallation(ctx, l.source, len(migrations))
+	return found.Format, err
+}
+
 func (l *ledgerStore) Count(ctx context.Context) (uint64, int64, error) {
 	count, err := queryRow[struct{ Leaves, Hashes int64 }](ctx, l.source, nil,
 		"SELECT (SELECT greatest(max(seq) + 1, 0) FROM andon_entry), (SELECT greatest(max(idx) + 1, 0) FROM andon_hash)")

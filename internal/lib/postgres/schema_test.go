@@ -2,14 +2,17 @@ package postgres
 
 import (
 	"crypto/rand"
+	"database/sql"
 	"errors"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/store"
 	"andon/ledger"
 )
 
@@ -56,6 +59,26 @@ func TestTryLead_RecordsTheFormatAndRefusesOtherData(t *testing.T) {
 	pgtest.Exec(t, url, "UPDATE andon_installation SET format = 1, id = 'other'")
 	_, err = db.TryLead(t.Context(), "standby", 0)
 	expect(t, err, ErrOtherInstallation)
+}
+
+// A backup that this release takes before an upgrade must still open in the previous release.
+func TestSnapshot_ACopyKeepsTheFormat(t *testing.T) {
+	t.Parallel()
+	url := newSchema(t)
+	db := connect(t, url)
+	pgtest.Exec(t, url, "UPDATE andon_installation SET format = 17")
+	file := filepath.Join(t.TempDir(), "ledger.db")
+	expect(t, db.Snapshot(t.Context(), func(entries ledger.Store, _ store.Store) error {
+		return ledger.CopyStore(t.Context(), entries, file)
+	}), nil)
+
+	copied := must(sql.Open("sqlite", file))
+	defer copied.Close()
+	var format int
+	expect(t, copied.QueryRow("SELECT max(number) FROM format").Scan(&format), nil)
+	if format != 17 {
+		t.Errorf("The copy has format %d, want 17.", format)
+	}
 }
 
 func TestOpen_RefusesBadInputAndChangesNothing(t *testing.T) {
