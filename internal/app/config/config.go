@@ -107,9 +107,8 @@ type Control struct {
 	// variables, restoration stages and the plan. Exceptions show them as exact pseudonyms, which begin with `~~`. An
 	// API key also keeps its user's ID encrypted, so that gateways can read it. In a reason or title, Andon replaces
 	// only IDs of four or more characters that the same request has in a scope or subject, or that are in the scope
-	// of a correction that the request acts on. Other free text,
-	// attachments, patterns, emergency orders and earlier entries are stored as typed. Gateways of release 4d5ee7b
-	// restrict every user instead of a pseudonym, and all earlier releases ignore exceptions for one.
+	// of a correction that the request acts on. Other free text, attachments, patterns, emergency orders and earlier
+	// entries are stored as typed.
 	PseudonymizeUsers bool `yaml:"pseudonymize_users"`
 	// Resource limits for triggers, the rules in your plan that open incidents automatically.
 	Triggers Triggers `yaml:"triggers"`
