@@ -10,7 +10,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/domain/controlconfig"
 	"andon/plan"
 )
 
@@ -60,16 +59,31 @@ func TestATriggerOverAnUnknownTypeIsRefused(t *testing.T) {
 	}
 }
 
+// triggerWorldWithDeadline is triggerWorld for a trigger whose case is overdue after ten minutes, which causes another
+// page. The first page may be sent before the trigger has applied its containment.
+func triggerWorldWithDeadline(t *testing.T, severity int, receivers ...*received) *world {
+	t.Helper()
+	w := newWorldAt(t, time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), func(c *core.Config) {
+		for _, r := range receivers {
+			c.Alerts = append(c.Alerts, r.AlertEndpoint)
+		}
+	})
+	for _, r := range receivers {
+		r.clock.Store(w.clock)
+	}
+	p := w.triggerPlan(func(trigger *plan.Trigger) { trigger.Severity = severity })
+	p.Threats[0].Triggers = []string{p.Triggers[0].Name}
+	p.Threats[0].Detect = correction.Duration(10 * time.Minute)
+	w.applyPlan(p, 0)
+	return w
+}
+
 // TestAlertsOfATriggerNameItsContainment, and end only what was sent.
 func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
 	t.Parallel()
 	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case"}} {
 		all, pager := newReceived(t, "all", "incident", "case"), newReceived(t, "pager", "page")
-		w := triggerWorld(t, func(t *plan.Trigger) { t.Severity = severity }, func(c *core.Config) {
-			c.Alerts = []controlconfig.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}
-		})
-		all.clock.Store(w.clock)
-		pager.clock.Store(w.clock)
+		w := triggerWorldWithDeadline(t, severity, all, pager)
 		w.hits(w.key(`{"org":"acme"}`), 5)
 		told := all.wait(t, len(want))
 		for i, event := range want {
@@ -78,6 +92,7 @@ func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
 			}
 		}
 		if severity == 2 {
+			pager.wait(t, 1)
 			w.clock.advance(time.Hour) // nobody has looked
 			soon(t, "a page names the containment", func() bool { return strings.Contains(fmt.Sprint(pager.told(t)), "c-1 is active") })
 			continue
@@ -117,10 +132,10 @@ func TestAPageDoesNotCallASuspendedContainmentInForce(t *testing.T) {
 		"c-1 is suspended by":               {All: true},
 	} {
 		pager := newReceived(t, "pager", "page")
-		w := triggerWorld(t, nil, func(c *core.Config) { c.Alerts = []controlconfig.AlertEndpoint{pager.AlertEndpoint} })
-		pager.clock.Store(w.clock)
+		w := triggerWorldWithDeadline(t, 2, pager)
 		w.hits(w.key(`{"org":"acme"}`), 5)
 		soon(t, "the trigger has applied its containment", func() bool { return w.do("GET", apiRoot+"/corrections/c-1", "", nil).StatusCode == 200 })
+		pager.wait(t, 1)
 		w.changeState(func(s *state.State) {
 			s.Correction("c-1").Returned = []correction.Clause{{Stage: "s1", Scope: restored}}
 		})
