@@ -87,9 +87,10 @@ test: ## all but the slow tests, the long ones with fewer rounds; may install th
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(TEST_PACKAGES)" sh .ci/test.sh -short -timeout 12m
 	@echo "not run  $(words $(subst |, ,$(SLOW_TESTS))) (in make test-slow), the providers' Go and Python SDKs (in make test-sdks)"
 
+# Some slow tests build the program themselves. Go's test cache does not see its sources, so it is turned off.
 test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier releases, the manual's commands, and the tools for benchmarks and packages
 	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER)" PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
-		sh .ci/test.sh -tags slow -short -timeout 30m -run '^($(SLOW_TESTS))$$'
+		sh .ci/test.sh -tags slow -short -count=1 -timeout 30m -run '^($(SLOW_TESTS))$$'
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
 	@GO="$(GO)" WANT="$(NODE)" PACKAGES="./test/sdktest ./internal/wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
