@@ -81,6 +81,9 @@ func CheckHash(hash string) error {
 }
 
 func decodeHash(hash string) (p Params, salt, tag []byte, err error) {
+	if strings.ContainsAny(hash, "\r\n") { // The Base64 decoder would skip them.
+		return p, nil, nil, errHash
+	}
 	parts := strings.Split(hash, "$")
 	if len(hash) > 512 || len(parts) != 6 || parts[0] != "" || parts[1] != "argon2id" || parts[2] != argonVersion {
 		return p, nil, nil, errHash

@@ -49,6 +49,7 @@ func TestCheckHash_Format(t *testing.T) {
 		{"long tag", formatHash(params, 8, 65), errHash},
 		{"salt that ends in another character", strings.Replace(good, "A$", "A!$", 1), errHash},
 		{"tag that ends in another character", good + "!", errHash},
+		{"line break in the salt", strings.Replace(good, "A$", "A\n$", 1), errHash},
 		{"text in front", "x" + good, errHash},
 		{"another part", good + "$", errHash},
 		{"another algorithm", strings.Replace(good, "argon2id", "argon2i", 1), errHash},
