@@ -52,7 +52,7 @@ func Parse(text string) (Checkpoint, error) {
 		return Checkpoint{}, fmt.Errorf("the size %.40q in the audit log's checkpoint is not a decimal number without leading zeros", f[1])
 	}
 	root, err := base64.StdEncoding.Strict().DecodeString(f[2])
-	if err != nil || len(root) != tlog.HashSize {
+	if err != nil || len(root) != tlog.HashSize || strings.Contains(f[2], "\r") { // The decoder skips line breaks.
 		return Checkpoint{}, fmt.Errorf("the root hash %.80q in the audit log's checkpoint is not a base64-encoded SHA-256 hash", f[2])
 	}
 	return Checkpoint{f[0], uint64(n), tlog.Hash(root)}, nil

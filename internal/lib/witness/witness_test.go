@@ -447,6 +447,7 @@ func newWitness(t *testing.T, l *tree, size int64) *string {
 
 func FuzzSplit(f *testing.F) {
 	f.Add([]byte("example.com/log\n3\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n\n— example.com/log AAAA\n"))
+	f.Add([]byte("example.com/log\n3\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\r\n\n— example.com/log AAAA\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		text, _, err := witness.Split(data)
 		if err != nil {
