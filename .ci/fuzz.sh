@@ -34,7 +34,8 @@ keep_failure() {
 	echo "  $1 $2: see $kept" >>"$tmp/failed"
 }
 
-# fuzz_folder compiles the tests of a folder once, and runs its selected targets.
+# fuzz_folder compiles the tests of a folder once, and runs its selected targets. Go shortens every input that reaches
+# new code, and tries nothing else meanwhile. It gets 100 attempts for that, or long inputs would use up all the time.
 fuzz_folder() {
 	dir=$1
 	if ! "$GO" test -vet=off -tags "$(list_tags "$dir")" -c -fuzz . -o "$tmp/program" "./$dir" >"$tmp/log" 2>&1; then
@@ -46,7 +47,7 @@ fuzz_folder() {
 		if [ ! -x "$tmp/program" ] || [ -z "$(cd "$dir" && "$tmp/program" -test.list "^$target\$" 2>&1)" ]; then
 			echo "not run, because it is not built on this system"
 		elif (cd "$dir" && "$tmp/program" -test.run '^$' -test.fuzz "^$target\$" -test.fuzzcachedir "$cache/$dir" \
-			-test.fuzztime "${FUZZTIME:-20s}" -test.fuzzminimizetime 5s) >"$tmp/log" 2>&1; then
+			-test.fuzztime "${FUZZTIME:-20s}" -test.fuzzminimizetime 100x) >"$tmp/log" 2>&1; then
 			grep '^fuzz: ' "$tmp/log" | tail -n 1
 			passed=$((passed + 1))
 		else
