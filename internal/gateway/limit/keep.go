@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"time"
 )
 
@@ -12,6 +13,9 @@ import (
 const KeptFrom = time.Minute
 
 const keptMagic = "andon usage 1\n"
+
+// maxKeptTime is the latest time of a limiter that Restore accepts, about 146 years. A later one could overflow.
+const maxKeptTime = math.MaxInt64 / 2
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -83,7 +87,7 @@ func (l *Limiter) Restore(data []byte, mono int64) (wall int64, err error) {
 	r := reader{data: data[len(keptMagic) : len(data)-4]}
 	now := int64(r.uint64())
 	wall = int64(r.uint64())
-	if now < 0 || wall < 0 {
+	if now < 0 || now > maxKeptTime || wall < 0 {
 		return 0, ErrBroken
 	}
 	var buckets []*bucket
@@ -118,7 +122,11 @@ func (l *Limiter) Restore(data []byte, mono int64) (wall int64, err error) {
 		for range n {
 			v := r.uint64()
 			in := int64(r.take(1)[0]) % steps
-			b.set.own[v] = mark{step: b.step - (b.step-in+steps)%steps, again: true}
+			step := b.step - (b.step-in+steps)%steps
+			if step < 0 {
+				r.bad = true
+			}
+			b.set.own[v] = mark{step: step, again: true}
 		}
 		b.kept = &kept{b.step, b.ring[b.step%steps]}
 		b.inherited = b.sum

@@ -37,6 +37,8 @@ func TestRestore_ChecksEveryField(t *testing.T) {
 		"valid":                {func(*usageFile) {}, nil},
 		"another format":       {func(f *usageFile) { f.magic = "andon usage 2\n" }, ErrBroken},
 		"negative time":        {func(f *usageFile) { f.now = -1 }, ErrBroken},
+		"latest time":          {func(f *usageFile) { f.now = maxKeptTime }, nil},
+		"time too late":        {func(f *usageFile) { f.now = maxKeptTime + 1 }, ErrBroken},
 		"negative wall time":   {func(f *usageFile) { f.wall = -1 }, ErrBroken},
 		"zero count":           {func(f *usageFile) { f.count = 0 }, nil},
 		"negative count":       {func(f *usageFile) { f.count = -1 }, ErrBroken},
