@@ -13,7 +13,7 @@ import (
 )
 
 // outputLimitField matches a standard or extension field with an output limit that is not null.
-var outputLimitField = regexp.MustCompile(`(?i)"(n(um)?_predict|max_\w*tokens|min_\w*tokens)"\s*:\s*[^n\s]`)
+var outputLimitField = regexp.MustCompile(`(?i)"(n(um)?_predict|max\w*tokens|maxtokencount|max_gen_len|min_\w*tokens)"\s*:\s*[^n\s]`)
 
 var extensibleRoutes = []string{"/v1/chat/completions", "/v1/completions", "/v1/responses", "/v1/messages"}
 

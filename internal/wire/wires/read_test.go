@@ -272,6 +272,9 @@ func TestReadDoesNotAllocate(t *testing.T) {
 // routerField matches the fields in which a router accepts other models.
 var routerField = regexp.MustCompile(`fallback|"models"|model_list|lora_path`)
 
+// toolExtension matches the extension fields that offer tools, or that can contain a field that does.
+var toolExtension = regexp.MustCompile(`(?i)"(data_sources|cached_?content|extra_body|google|options|\w+_(kwargs|params)|\w+config)"`)
+
 func FuzzRead(f *testing.F) {
 	routes := []string{}
 	for _, c := range bodies {
@@ -304,6 +307,9 @@ func FuzzRead(f *testing.F) {
 		}
 		if w.Name() == "openai" && bytes.Contains(body, []byte("user_id")) { // of metadata or of Azure, which the oracle does not read
 			want.Users = fromEnvelope(body, &e).Users
+		}
+		if w.Name() != "gemini" && (toolExtension.Match(body) || rt.API == "openai.completions") {
+			want.HasTools = want.HasTools || e.HasTools // The reader may find more than the oracle, but never less.
 		}
 		isMissing := func(model string) bool { return !slices.Contains(e.Others, model) }
 		if routerField.Match(body) && !slices.ContainsFunc(want.Others, isMissing) {

@@ -663,7 +663,8 @@ func checkTakenOut(t failer, w wire.Wire, rt wire.Route, out []byte, e *wire.Env
 	if more := again.Features &^ e.Features; more != 0 {
 		t.Fatalf("%v has come in: %s", more.Names(), out)
 	}
-	if c.Temperature >= 0 && again.Temperature > c.Temperature || c.Choices > 0 && again.Choices > max(c.Choices, 1) {
+	clampsTemperature := c.Temperature >= 0 && rt.Op == wire.OpGenerate // It has no effect on a count of tokens.
+	if clampsTemperature && again.Temperature > c.Temperature || c.Choices > 0 && again.Choices > max(c.Choices, 1) {
 		t.Fatalf("temperature %v, choices %d: %s", again.Temperature, again.Choices, out)
 	}
 	if n := c.ReasoningTokens; n != 0 && again.Reasoning > max(n, 0) {
