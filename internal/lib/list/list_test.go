@@ -377,6 +377,9 @@ func FuzzLoad(f *testing.F) {
 		if err != nil {
 			return
 		}
+		if endsInCarriage([]byte(text)) {
+			text = strings.ReplaceAll(text, "\r", "\n")
+		}
 		for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
 			line = strings.TrimSpace(line)
 			if line == "" || line[0] == '#' {
