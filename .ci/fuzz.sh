@@ -34,8 +34,26 @@ keep_failure() {
 	echo "  $1 $2: see $kept" >>"$tmp/failed"
 }
 
-# fuzz_folder compiles the tests of a folder once, and runs its selected targets. Go shortens every input that reaches
-# new code, and tries nothing else meanwhile. It gets 100 attempts for that, or long inputs would use up all the time.
+# fuzz_once runs a target of a folder. Go shortens every input that reaches new code, and tries nothing else meanwhile.
+# It gets 100 attempts for that, or long inputs would use up all the time.
+fuzz_once() {
+	(cd "$1" && "$tmp/program" -test.run '^$' -test.fuzz "^$2\$" -test.fuzzcachedir "$cache/$1" \
+		-test.fuzztime "${FUZZTIME:-20s}" -test.fuzzminimizetime 100x) >"$tmp/log" 2>&1
+}
+
+# fuzz_target runs a target up to three times, because Go sometimes reports the end of FUZZTIME itself as a failure.
+# No other failure is repeated.
+fuzz_target() {
+	for attempt in 1 2 3; do
+		fuzz_once "$1" "$2" && return 0
+		grep -q 'Failing input written' "$tmp/log" && return 1
+		grep -qx '    context deadline exceeded' "$tmp/log" || return 1
+		echo "Attempt $attempt of 3 has no result, because Go reported the end of its time as a failure."
+	done
+	return 1
+}
+
+# fuzz_folder compiles the tests of a folder once, and runs its selected targets.
 fuzz_folder() {
 	dir=$1
 	if ! "$GO" test -vet=off -tags "$(list_tags "$dir")" -c -fuzz . -o "$tmp/program" "./$dir" >"$tmp/log" 2>&1; then
@@ -46,8 +64,7 @@ fuzz_folder() {
 		echo "== $dir $target"
 		if [ ! -x "$tmp/program" ] || [ -z "$(cd "$dir" && "$tmp/program" -test.list "^$target\$" 2>&1)" ]; then
 			echo "not run, because it is not built on this system"
-		elif (cd "$dir" && "$tmp/program" -test.run '^$' -test.fuzz "^$target\$" -test.fuzzcachedir "$cache/$dir" \
-			-test.fuzztime "${FUZZTIME:-20s}" -test.fuzzminimizetime 100x) >"$tmp/log" 2>&1; then
+		elif fuzz_target "$dir" "$target"; then
 			grep '^fuzz: ' "$tmp/log" | tail -n 1
 			passed=$((passed + 1))
 		else
