@@ -174,10 +174,12 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	a.gateway.Retry(l.Retries)
 	a.failedOver.Store(len(beat.Failovers) > 0)
 	switch {
-	case l.Revision > beat.Revision && !a.Stages.Any() && a.hasEnforced(ctx, &l):
+	case l.Revision > beat.Revision && a.hasEnforced(ctx, &l):
 		// An order overtook the heartbeat. During a stream of commands, that can happen to all of them.
-		// Stages and readiness still need an answer to a report of the same revision.
+		// This answer can close a stage, but only an answer to a report of the same revision confirms one, or makes
+		// the gateway ready.
 		a.renewLease(&l, sent)
+		a.hand(func() { a.closeStages(l.Unwatched) })
 		a.ask(a.beat)
 	case l.Revision > beat.Revision || a.gateway.InForce() == nil:
 		a.ask(a.resync)
@@ -188,10 +190,10 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		}
 		a.hand(func() { // so that the end of the new lease is scheduled
 			a.Stages.Answered(l.At)
-			opened := a.Stages.Confirmed(l.Revision, began)
-			if a.Stages.Close(l.Unwatched) || opened {
+			if a.Stages.Confirmed(l.Revision, began) {
 				a.restage = true
 			}
+			a.closeStages(l.Unwatched)
 			if a.trouble == untrusted || a.trouble == ahead {
 				a.trouble = ""
 			}

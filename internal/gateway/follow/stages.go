@@ -55,6 +55,13 @@ func (a *Agent) put(o Ordered) (cut int, err error) {
 	return cut, err
 }
 
+// closeStages closes the stages that the control plane cannot watch.
+func (a *Agent) closeStages(unwatched []string) {
+	if a.Stages.Close(unwatched) {
+		a.restage = true
+	}
+}
+
 // watchStages closes the stages that have been without the control plane for too long, and sets the
 // timer for the next look. It enforces the last order that was put in force, and not the follower's:
 // that may be one which cannot be compiled.

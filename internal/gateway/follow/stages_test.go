@@ -59,6 +59,53 @@ func TestStages_Close(t *testing.T) {
 	})
 }
 
+// sendOvertakenHeartbeat sends a heartbeat, and delivers another order before its answer arrives.
+func (r *rig) sendOvertakenHeartbeat(unwatched ...string) {
+	r.t.Helper()
+	r.editLease = func(l *order.Lease) {
+		r.deliver(r.issue(putStop("c-2")))
+		l.Revision = r.state.Revision
+		l.Head = r.state.Head
+		l.Unwatched = unwatched
+	}
+	r.expectError(r.sendHeartbeat(), "")
+}
+
+func TestStages_WhenOrdersOvertakeEveryHeartbeat(t *testing.T) {
+	t.Parallel()
+	withSyncedRig(t, "the gateway keeps its lease", func(t *testing.T, r *rig) {
+		r.openStage()
+		for range 4 {
+			r.sleep(ringLease / 3)
+			r.sendOvertakenHeartbeat()
+		}
+		expectEqual(t, "leased", r.isLeased(), true)
+		expectEqual(t, "requests", r.takeRequests(), "heartbeat")
+	})
+	withSyncedRig(t, "the stage gets no more time", func(t *testing.T, r *rig) {
+		r.openStage()
+		r.sleep(stagePatience - time.Millisecond)
+		r.sendOvertakenHeartbeat()
+		r.sleep(time.Millisecond)
+		expectEqual(t, "open at the time limit", r.isStageOpen(), false)
+		r.sendOvertakenHeartbeat()
+		expectEqual(t, "open after another answer", r.isStageOpen(), false)
+	})
+	withSyncedRig(t, "the stage stays closed after a restart", func(t *testing.T, r *rig) {
+		r.openStage()
+		r.restart()
+		r.sendOvertakenHeartbeat()
+		r.sendOvertakenHeartbeat()
+		expectEqual(t, "leased", r.isLeased(), true)
+		expectEqual(t, "open", r.isStageOpen(), false)
+	})
+	withSyncedRig(t, "the control plane can close the stage", func(t *testing.T, r *rig) {
+		r.openStage()
+		r.sendOvertakenHeartbeat("1")
+		expectEqual(t, "open", r.isStageOpen(), false)
+	})
+}
+
 func TestFinish_ReportsFinalCounts(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
