@@ -16,16 +16,28 @@ func (p *player) sendDangerous(requests []request) error {
 		if err != nil {
 			return err
 		}
-		x := p.start(r, before, false)
-		// A gateway that is cut off cannot report its hold, so this does not wait for long.
-		for wait := 10 * time.Millisecond; wait < time.Second && !x.isDone() && !x.held; wait *= 2 {
-			p.sleep(wait)
-			if err := p.findHolds(); err != nil {
-				return err
-			}
+		if err := p.awaitHold(p.start(r, before, false)); err != nil {
+			return err
 		}
 	}
 	return p.noteEndedCalls()
+}
+
+// awaitHold waits until the newest call has ended or is listed as held. A gateway that is cut off cannot report its
+// hold, so this does not wait for long.
+func (p *player) awaitHold(x *exchange) error {
+	for wait := 10 * time.Millisecond; wait < time.Second; wait *= 2 {
+		p.sleep(wait)
+		// On a busy machine, a short hold can be over by now. The pause of its session is still listed.
+		hasEnded := x.isDone()
+		if err := p.findHolds([]*exchange{x}); err != nil {
+			return err
+		}
+		if hasEnded || x.held {
+			break
+		}
+	}
+	return nil
 }
 
 // listWaitingCalls returns the requests with a dangerous call whose clients still wait.
@@ -38,10 +50,9 @@ func (p *player) listWaitingCalls() (waiting []*exchange) {
 	return waiting
 }
 
-// findHolds notes which of the waiting calls Andon lists as held.
-func (p *player) findHolds() error {
-	waiting := p.listWaitingCalls()
-	if len(waiting) == 0 {
+// findHolds notes which of the calls Andon lists as held.
+func (p *player) findHolds(calls []*exchange) error {
+	if len(calls) == 0 {
 		return nil
 	}
 	var all struct {
@@ -53,7 +64,7 @@ func (p *player) findHolds() error {
 	if err := p.in.operator.call("GET", "/holds", nil, &all); err != nil {
 		return err
 	}
-	for _, x := range waiting {
+	for _, x := range calls {
 		for _, h := range all.Holds {
 			if strings.Contains(h.Arguments+encode(h.Steps), " "+x.id+";") && !x.held {
 				x.held = true
@@ -90,7 +101,7 @@ func (p *player) rejectHeld(*correction, []request) (bool, error) {
 }
 
 func (p *player) decideHeld(decision, route string) (decided bool, err error) {
-	if err := p.findHolds(); err != nil {
+	if err := p.findHolds(p.listWaitingCalls()); err != nil {
 		return false, err
 	}
 	for _, x := range p.listWaitingCalls() {
