@@ -106,12 +106,17 @@ func (p *player) previewAndApply(plan *correctionPlan) error {
 
 func (p *player) apply(c *correction, command string, fields object) error {
 	var created shownCorrection
+	send := func() error { return p.in.operator.call("POST", "/corrections"+p.waitForGateways(), fields, &created) }
 	c.appliedAt = time.Now()
-	err := p.in.operator.call("POST", "/corrections"+p.waitForGateways(), fields, &created)
+	err := send()
 	if hasCode(err, "older_gateways") { // Andon asks first, because an endpoint would refuse requests instead.
 		fields["accept_older"] = true
 		command += " --yes"
-		err = p.in.operator.call("POST", "/corrections"+p.waitForGateways(), fields, &created)
+		err = send()
+	}
+	// On a busy machine, the command can wait for longer than the correction's lifetime. Andon then refuses it.
+	for c.expires && hasCode(err, "invalid_field") && time.Since(c.appliedAt) > lifetime && time.Since(c.appliedAt) < patience {
+		err = send()
 	}
 	if err != nil {
 		return err

@@ -95,7 +95,7 @@ func playRounds(t *testing.T, seed uint64, count int) map[string][]failure {
 			for i, r := range results {
 				for j, v := range r.violations {
 					if !(result{violations: r.violations[:j]}).has(v.kind) {
-						t.Logf("A history failed with %s: %s", origin, v.kind)
+						t.Logf("A history failed with %s: %s\n%s", origin, v.kind, v.detail)
 						failures[v.kind] = append(failures[v.kind], failure{setup: s, history: histories[i], result: r, origin: origin, kind: v.kind})
 					}
 				}
