@@ -365,12 +365,14 @@ type scopeShape struct {
 	exempt    bool   // It exempts the second caller.
 }
 
+var modelForOrgShape = &scopeShape{name: "a model for an organization", model: true, dimension: "orgs", callers: []int{0, 1}}
+
 // A history has three callers. The first two belong to one organization.
 var scopeShapes = []*scopeShape{
 	{name: "a model", model: true},
 	{name: "a model with an exception", model: true, exempt: true},
 	{name: "a model for all its organizations", model: true, dimension: "orgs", callers: []int{0, 1, 2}},
-	{name: "a model for an organization", model: true, dimension: "orgs", callers: []int{0, 1}},
+	modelForOrgShape,
 	{name: "a model for a user", model: true, dimension: "users", callers: []int{0}},
 	{name: "the fallback model", small: true},
 	{name: "an organization", dimension: "orgs", callers: []int{0, 1}},

@@ -159,6 +159,9 @@ func (k *checker) checkPromise(c *correction) {
 		}
 		workedAt[x.endpoint] = workedAt[x.endpoint] || x.namesCorrection(c.id)
 	}
+	if k.isPlain { // It would hide that too few corrections of the random histories are verified.
+		return
+	}
 	k.counts.add(appliedCorrections+k.in.deployment.name, 1)
 	if wasVerified {
 		k.counts.add(verifiedCorrections+k.in.deployment.name, 1)

@@ -19,11 +19,12 @@
 // It knows each correction only by its promise in the manual, so this package must not import Andon's own code.
 //
 // A round is one installation on which many histories run at once, each with its own models and callers. The
-// histories of a round share its fleet events, which happen between their phases. Agents with hooks are endpoints too: they ask before a prompt and
-// before a tool call, and their client gets only the calls that they run.
+// histories of a round share its fleet events, which happen between their phases. A round with only a proxy also plays
+// one plain history for each action. Agents with hooks are endpoints too: they ask before a prompt and before a tool
+// call, and their client gets only the calls that they run.
 //
-// A new feature adds a row to one
-// of the tables actions, scopeShapes, apis, billedOptions, endpoints, deployments, historyEvents and fleetEvents.
+// A new feature adds a row to one of the tables actions, scopeShapes, apis, billedOptions, endpoints, deployments,
+// historyEvents and fleetEvents.
 //
 // The tests have the build tag slow. CONTRIBUTING.md explains how to run them.
 package outside

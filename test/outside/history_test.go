@@ -26,6 +26,7 @@ type history struct {
 	pricedByFile       bool // Its prices are only in the prices file.
 	probesAgain        bool // It probes its corrections again after a fleet event. Probes cost more than requests.
 	converses          bool // Its callers continue conversations.
+	isPlain            bool // It tests one action without any event.
 	steps              []step
 }
 

@@ -61,6 +61,9 @@ func generateHistories(seed uint64, round, count int, s setup) (histories []hist
 	if canClaimUsers && !*plainPrices { // Older programs do not restore users by name either.
 		histories = append(histories, generateSharedKeyHistory())
 	}
+	if s.deployment == proxyDeployment {
+		histories = append(histories, generatePlainHistories()...)
+	}
 	return histories
 }
 
