@@ -105,18 +105,12 @@ func (p *player) previewAndApply(plan *correctionPlan) error {
 }
 
 func (p *player) apply(c *correction, command string, fields object) error {
-	var created shownCorrection
-	send := func() error { return p.in.operator.call("POST", "/corrections"+p.waitForGateways(), fields, &created) }
 	c.appliedAt = time.Now()
-	err := send()
+	created, err := p.sendCorrection(c, fields)
 	if hasCode(err, "older_gateways") { // Andon asks first, because an endpoint would refuse requests instead.
 		fields["accept_older"] = true
 		command += " --yes"
-		err = send()
-	}
-	// On a busy machine, the command can wait for longer than the correction's lifetime. Andon then refuses it.
-	for c.expires && hasCode(err, "invalid_field") && time.Since(c.appliedAt) > lifetime && time.Since(c.appliedAt) < patience {
-		err = send()
+		created, err = p.sendCorrection(c, fields)
 	}
 	if err != nil {
 		return err
@@ -134,6 +128,19 @@ func (p *player) apply(c *correction, command string, fields object) error {
 	}
 	p.corrections = append(p.corrections, c)
 	return nil
+}
+
+// sendCorrection sends the command that applies a correction. On a busy machine, the command can wait for longer than
+// the correction's lifetime. Andon then refuses it, so it is sent again.
+func (p *player) sendCorrection(c *correction, fields object) (created shownCorrection, err error) {
+	for {
+		sent := time.Now()
+		err = p.in.operator.call("POST", "/corrections"+p.waitForGateways(), fields, &created)
+		hasExpired := c.expires && hasCode(err, "invalid_field") && time.Since(sent) >= lifetime
+		if !hasExpired || time.Since(c.appliedAt) > patience {
+			return created, err
+		}
+	}
 }
 
 // replaces reports whether applying c ends an earlier correction. A pin replaces one with the same scope.
