@@ -5,6 +5,7 @@ package outside
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // sharedKeyUsers is how many blocked users share one API key. Each stage but the last returns one more of them.
@@ -67,12 +68,22 @@ func (p *player) blockSharedKeyUsers() error {
 	story.correctionID = block.ID
 	story.restorationID = started.ID
 	p.sharedKey = story
-	if err := p.sendAsSharedKeyUsers(1); err != nil {
-		return err
+	if started.Step != 1 {
+		return p.sendAsSharedKeyUsers(1)
 	}
-	if started.Step == 1 && len(story.served) == 0 {
-		story.violations = append(story.violations, violation{"3: a stage returned none of the users that its block names", "Stage 1 of " + started.ID + " is open."})
+	return p.awaitFirstSharedKeyUser()
+}
+
+// awaitFirstSharedKeyUser sends requests until the open stage has let a user in. The manual lets a gateway whose lease
+// has expired open a stage late, which happens on a busy machine.
+func (p *player) awaitFirstSharedKeyUser() error {
+	story := p.sharedKey
+	for began := time.Now(); time.Since(began) < patience; p.sleep(time.Second) {
+		if err := p.sendAsSharedKeyUsers(1); err != nil || len(story.served) > 0 {
+			return err
+		}
 	}
+	story.violations = append(story.violations, violation{"3: a stage returned none of the users that its block names", "Stage 1 of " + story.restorationID + " is open."})
 	return nil
 }
 
