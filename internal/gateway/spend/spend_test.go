@@ -1,4 +1,4 @@
-package gateway_test
+package spend_test
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package gateway_test
+package settings_test
 
 import (
 	"testing"
