@@ -30,7 +30,7 @@ func Main(ctx context.Context, env Env) int {
 	return t.Run(ctx, root(t))
 }
 
-// root is the command andon with all commands below it. It has only the old spellings that the arguments of t can need.
+// root is the command andon with all commands below it.
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := c.buildTree()

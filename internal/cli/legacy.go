@@ -2,7 +2,6 @@ package cli
 
 import (
 	"slices"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -17,10 +16,6 @@ type oldCommand struct {
 	released string
 	current  string // its path today
 	aliases  []string
-}
-
-func (old oldCommand) hasName(name string) bool {
-	return old.released == name || slices.Contains(old.aliases, name)
 }
 
 var oldCommands = []oldCommand{
@@ -190,7 +185,7 @@ var oldAliases = map[string][]string{
 
 // addOldSpellings makes the spellings of earlier releases work. replaced are released commands whose job a flag has
 // taken over, such as andon watch.
-func (c *command) addOldSpellings(andon *cobra.Command, replaced ...*cobra.Command) {
+func addOldSpellings(andon *cobra.Command, replaced ...*cobra.Command) {
 	for path, verb := range oldVerbs {
 		cmd := commandAt(andon, path)
 		cmd.Aliases = append(cmd.Aliases, verb)
@@ -206,19 +201,10 @@ func (c *command) addOldSpellings(andon *cobra.Command, replaced ...*cobra.Comma
 		originals[i] = commandAt(andon, old.current)
 		moved[originals[i]] = true
 	}
-	word := c.FirstWord()
-	isOld := slices.ContainsFunc(oldCommands, func(old oldCommand) bool { return old.hasName(word) })
-	copiesAll := !isOld && !term.HasSubcommand(andon, word) // A run of a known command needs no other copy.
-	if !copiesAll {
-		c.CompleteTree = sync.OnceValue(func() *cobra.Command { return root(&term.Command{}) })
-	}
 	hidden := replaced
 	for i, old := range oldCommands {
 		current := originals[i]
 		current.SuggestFor = append(current.SuggestFor, old.released)
-		if !copiesAll && !old.hasName(word) {
-			continue
-		}
 		cmd := copyAsReleased(current, old.released, moved)
 		cmd.Aliases = slices.Clone(old.aliases)
 		hidden = append(hidden, cmd)
@@ -227,9 +213,7 @@ func (c *command) addOldSpellings(andon *cobra.Command, replaced ...*cobra.Comma
 		cmd.Hidden = true
 		andon.AddCommand(cmd)
 	}
-	if drill := commandAt(andon, "drill"); drill != andon {
-		joinHaltDrill(drill)
-	}
+	joinHaltDrill(andon)
 }
 
 // copyAsReleased returns a copy of a command under its released name. The copy has the subcommands under their
@@ -252,7 +236,8 @@ func copyAsReleased(current *cobra.Command, name string, moved map[*cobra.Comman
 }
 
 // joinHaltDrill makes andon drill without a verb run the halt drill, which is andon plan drills run today.
-func joinHaltDrill(drill *cobra.Command) {
+func joinHaltDrill(andon *cobra.Command) {
+	drill := commandAt(andon, "drill")
 	run := commandAt(drill, "run")
 	drill.RemoveCommand(run)
 	drill.Short = "Measure how fast each gateway enforces a correction"

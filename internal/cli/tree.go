@@ -87,7 +87,7 @@ func (c *command) buildTree() *cobra.Command {
 		nest(record.Ledger, status.Log, record.Retention, record.OpenC2),
 		term.Group("backups", "Create and restore backups of Andon's data", backup.Create, backup.Restore, record.Adopt, record.Drop, record.Dismiss),
 	)
-	c.addOldSpellings(andon, status.Watch, c.versionCmd())
+	addOldSpellings(andon, status.Watch, c.versionCmd())
 	return andon
 }
 

@@ -195,26 +195,3 @@ func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {
 		t.Errorf("an unknown command sent %v", f.seen)
 	}
 }
-
-// A run sets up only its own command, but its hints can name any other, also by an old spelling.
-func TestTree_HintsNameCommandsThatDoNotRun(t *testing.T) {
-	complete := root(&term.Command{})
-	printHints := func(args ...string) string {
-		var out strings.Builder
-		c := &term.Command{Env: term.Env{Args: args, Stdout: &out, Lookup: lookUpToken, Now: noonNow}}
-		if err := root(c).PersistentFlags().Set("server", "http://127.0.0.1:1"); err != nil {
-			t.Fatal(err)
-		}
-		for _, cmd := range term.Descendants(complete) {
-			path := strings.Fields(cmd.CommandPath())[1:]
-			c.PrintNext(term.CommandLine(append(path, "c-1")...))
-		}
-		return out.String()
-	}
-	want := printHints()
-	for _, running := range []string{"status", "incident"} {
-		if got := printHints(running); got != want {
-			t.Errorf("the hints of andon %s differ from those of a complete tree:\n%s", running, got)
-		}
-	}
-}

@@ -71,12 +71,6 @@ func (c *command) correct(v *verb) *cobra.Command {
 			return c.suggestTool(cmd, args, c.runVerb(cmd, v, &o, args))
 		},
 	}
-	c.DeferFlags(cmd, func() { addVerbFlags(cmd, v, &o) })
-	return cmd
-}
-
-// addVerbFlags declares the flags of a verb's command.
-func addVerbFlags(cmd *cobra.Command, v *verb, o *options) {
 	o.add(cmd)
 	term.SetCommonFlags(cmd, v.commonFlags)
 	if slices.Contains([]string{"block", "allow-only", "prohibit", "filter"}, cmd.Name()) {
@@ -92,6 +86,7 @@ func addVerbFlags(cmd *cobra.Command, v *verb, o *options) {
 	if v.kind != correction.Stop { // which has the model's own fallback without one
 		term.MustNotBeEmpty(cmd, "fallback")
 	}
+	return cmd
 }
 
 // runVerb previews or applies the correction that a command describes.

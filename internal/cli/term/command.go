@@ -77,17 +77,11 @@ type Command struct {
 	asked                      *Client           // the last client that was created
 	names                      map[string]string // of operators, by id; nil until they are loaded
 	root                       *cobra.Command
-	running                    *cobra.Command            // nil until the arguments are known to be valid
-	repeatedFlags              map[Runner][]string       // the result of findConnectionFlags
-	deferredSetUps             map[*cobra.Command]func() // for the branches that do not run
-	deferredFlags              map[*cobra.Command]func() // see DeferFlags
-
-	// CompleteTree returns a root with every old spelling, which a hint from an earlier control plane can use. Its
-	// commands are never run. It is nil if the root of SetUpRoot is complete.
-	CompleteTree func() *cobra.Command
+	running                    *cobra.Command      // nil until the arguments are known to be valid
+	repeatedFlags              map[Runner][]string // the result of findConnectionFlags
 }
 
-// SetUpRoot adds the global flags to the command andon, and the shared behavior to the commands below it.
+// SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.
 func (c *Command) SetUpRoot(root *cobra.Command) {
 	root.Short = "Restrict or stop a deployed AI model, and manage the incident"
 	root.Example = rootExamples
@@ -113,7 +107,12 @@ func (c *Command) SetUpRoot(root *cobra.Command) {
 	_ = f.SetAnnotation("dev", restricting, []string{"true"}) // it would be another installation
 	root.SetFlagErrorFunc(c.wrongFlag)
 	nameEmpty(root, f)
-	c.setUpBranches(root)
+	for _, cmd := range Descendants(root) {
+		nameEmpty(cmd, cmd.Flags())
+	}
+	explainArguments(root)
+	c.readIDs(root)
+	c.addNouns(root)
 	c.addFirstPage(root)
 	c.addShow(root)
 	c.root = root
@@ -249,18 +248,13 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 func (c *Command) verb() string {
 	for i := 0; i < len(c.Args); i++ {
 		switch a := c.Args[i]; {
-		case takesValue(a):
+		case a == "--server" || a == "--token" || a == "--ca" || a == "--dev" || a == "--output" || a == "-o" || a == "--config" || a == "--set":
 			i++
 		case !strings.HasPrefix(a, "-"):
 			return a
 		}
 	}
 	return ""
-}
-
-// takesValue reports whether an argument is a flag that can precede the command, followed by its value.
-func takesValue(arg string) bool {
-	return slices.Contains([]string{"--server", "--token", "--ca", "--dev", "--output", "-o", "--config", "--set"}, arg)
 }
 
 // wantsJSON reports whether the arguments contain -o json.

@@ -81,7 +81,7 @@ func (r renderer) findAdditions(args []string) (connection, placeholders []strin
 	if r.command == nil || len(args) == 0 {
 		return nil, nil
 	}
-	cmd, rest := r.command.findCommand(args)
+	cmd, rest := descendWords(r.command.root, args)
 	if !cmd.HasParent() && findKinds(args[0]) == nil { // It is neither a command nor andon ID.
 		return nil, nil
 	}

@@ -22,10 +22,10 @@ var flagKinds = map[string]*kinds.Kind{"incident": kinds.Incident, "correction":
 // noID marks an argument that is not an id.
 const noID = "-"
 
-// readIDs makes commands accept ids in upper or lower case and without their prefix,
+// readIDs makes all commands below root accept ids in upper or lower case and without their prefix,
 // and names instead of ids where there are some. Several ids can be separated by commas.
-func (c *Command) readIDs(cmds []*cobra.Command) {
-	for _, cmd := range cmds {
+func (c *Command) readIDs(root *cobra.Command) {
+	for _, cmd := range Descendants(root) {
 		own, known := IDPrefix(cmd)
 		if !known {
 			continue

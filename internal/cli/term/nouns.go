@@ -18,8 +18,8 @@ import (
 )
 
 // addNouns makes every noun accept list, show ID and a bare ID, where it has no such subcommand.
-func (c *Command) addNouns(cmds []*cobra.Command) {
-	for _, cmd := range cmds {
+func (c *Command) addNouns(root *cobra.Command) {
+	for _, cmd := range Descendants(root) {
 		if hasFact(cmd, nounFact) {
 			c.setUpNoun(cmd)
 		}
