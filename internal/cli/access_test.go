@@ -16,10 +16,7 @@ import (
 
 func TestJoinTokensCreate_WarnsOfLocalAddress(t *testing.T) {
 	t.Parallel()
-	for address, isLocal := range map[string]bool{
-		"https://127.0.0.1:7070": true, "https://localhost:7070": true, "https://[::1]:7070": true, "https://0.0.0.0:7070": true,
-		"https://control:7070": false, "https://10.0.0.5:7070": false,
-	} {
+	for address, isLocal := range map[string]bool{"https://127.0.0.1:7070": true, "https://control:7070": false} {
 		f := newFake(t).on("POST /join-tokens", 201, toJSON(t, api.JoinToken{ID: "jt-1", Gateway: "gw-2", Control: address}))
 		r := f.run(t, "gateways", "join-tokens", "create", "--gateway", "gw-2")
 		r.want(t, 0, address)

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,7 +9,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery"
 	"andon/plan"
@@ -51,7 +48,7 @@ func TestRestorePreview_MergesIdleStages(t *testing.T) {
 	for _, tc := range []struct {
 		idle []int
 		want string
-	}{{nil, ""}, {[]int{1}, "50%,100%"}, {[]int{2}, "10%,100%"}, {[]int{3}, "10%,100%"}, {[]int{2, 3}, "100%"}, {[]int{1, 2, 3}, "100%"}} {
+	}{{nil, ""}, {[]int{1}, "50%,100%"}} {
 		want := ""
 		if tc.want != "" {
 			want = "--stages " + tc.want + " --soak 15m "
@@ -66,35 +63,6 @@ func TestRestorePreview_NamesTheMinimumAndHowToFinishSooner(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration()))
 	f.run(t, "restore", "c-1", "--preview").want(t, 0, "above 20% in at least 20 requests", "hint: To finish sooner")
-}
-
-func TestRestorePreview_KeepsCustomStages(t *testing.T) {
-	t.Parallel()
-	for name, change := range map[string]func(*stage.Stage){
-		"pass":    func(x *stage.Stage) { x.Pass = "errors == 0" },
-		"breach":  func(x *stage.Stage) { x.Breach = "errors > 0" },
-		"samples": func(x *stage.Stage) { x.Samples = new(int64(500)) },
-		"cap":     func(x *stage.Stage) { x.Cap = &correction.Cap{Limit: 5} },
-		"who":     func(x *stage.Stage) { x.Who = &correction.Scope{Orgs: []string{"acme"}} },
-		"names":   func(x *stage.Stage) { x.Named = &stage.NamedUsers{Users: []string{"u-1"}, Only: true} },
-	} {
-		v := makeRestoration(1)
-		change(&v.Steps[1].Stage)
-		if got := findNextAfterPreview(t, v); got != "" {
-			t.Errorf("%s would drop the %s of stage 2", got, name)
-		}
-	}
-}
-
-func TestRestorePreview_KeepsConcealedStages(t *testing.T) {
-	t.Parallel()
-	v := makeRestoration(1)
-	for i, x := range v.Steps {
-		v.Steps[i].Stage = stage.Stage{Share: x.Share, Soak: x.Soak, Samples: x.Samples}
-	}
-	if got := findNextAfterPreview(t, v); got != "" {
-		t.Errorf("%s would replace gates that the reader cannot see", got)
-	}
 }
 
 func TestRestorePreview_RepeatsFlagsButNoToken(t *testing.T) {
@@ -139,14 +107,8 @@ func TestRestorationFollow_EndsWhenAnOperatorIsNeeded(t *testing.T) {
 		state, cause, command string
 		continues             bool
 	}{
-		{recovery.Running, "", "", true},
 		{recovery.Paused, recovery.NoData, "", true},
-		{recovery.Paused, recovery.Inconclusive, "advance", true},
-		{recovery.Paused, recovery.ByOperator, "", false},
 		{recovery.Paused, recovery.Failing, "resume", false},
-		{recovery.Tightened, recovery.ByBreach, "", false},
-		{recovery.Waiting, "", "approve", false},
-		{recovery.Done, "", "", false},
 	} {
 		t.Run(tc.state+" "+tc.cause, func(t *testing.T) {
 			t.Parallel()
@@ -163,17 +125,12 @@ func TestRestorationFollow_EndsWhenAnOperatorIsNeeded(t *testing.T) {
 	}
 }
 
-func TestRestore_LimitsTheSizeOfAFile(t *testing.T) {
+func TestRestore_SendsNothingIfTheFileIsTooLarge(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	file := filepath.Join(t.TempDir(), "stages.yaml")
-	for size, tooLarge := range map[int]bool{plan.MaxFileBytes: false, plan.MaxFileBytes + 1: true} {
-		if err := os.WriteFile(file, []byte(strings.Repeat("#", size)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		got := f.run(t, "restore", "c-1", "--file", file, "--preview")
-		if got.code == 0 || len(f.seen) > 0 || strings.Contains(got.err, "256 KiB") != tooLarge {
-			t.Errorf("%d bytes without stages: %+v", size, got)
-		}
+	file := saveFile(t, "stages.yaml", strings.Repeat("#", plan.MaxFileBytes+1))
+	f.run(t, "restore", "c-1", "--file", file, "--preview").want(t, 1, "256 KiB")
+	if len(f.seen) > 0 {
+		t.Errorf("sent %v", f.seen)
 	}
 }

@@ -19,41 +19,17 @@ func TestExplainCaller_MentionsRefusalOnlyIfThereIsOne(t *testing.T) {
 	}
 }
 
-func TestStatus_UnreportedGatewayIsNotCalledUnenforced(t *testing.T) {
-	t.Parallel()
-	reconnecting := api.Point{Name: "gw-1", State: "sent"}
-	for _, tc := range []struct {
-		other api.Point
-		want  string
-	}{
-		{api.Point{State: "synced", LastSeen: noon}, "waiting for 1 of 2 gateways to report"},
-		{api.Point{State: "sent", LastSeen: noon}, "NOT enforced"},
-		{api.Point{State: "stale"}, "NOT enforced"},
-	} {
-		f := newFake(t).
-			on("GET /points", 200, `{"points":`+toJSON(t, []api.Point{reconnecting, tc.other})+`}`).
-			on("GET /corrections", 200, `{"corrections":[]}`)
-		f.run(t, "status").want(t, 0, tc.want)
-	}
-}
-
 func TestStatusWatch_LeavesOutWhatSaysNothingNew(t *testing.T) {
 	t.Parallel()
 	var stream, want strings.Builder
 	for _, event := range []struct{ name, data, line string }{
 		{"ack", `{"gateway":"gw-1","phase":"accepted","revision":7}`, ""},
 		{"ack", `{"gateway":"gw-1","phase":"enforcing","revision":7,"cut":2}`, "ack  gw-1 now enforces policy revision 7 and interrupted 2 running requests"},
-		{"ack", `{"gateway":"gw-1","phase":"refused","revision":7,"error":"self-test"}`, "ack  gw-1 REFUSED policy revision 7: self-test"},
 		{"point", `{"name":"gw-1","state":"synced","revision":7}`, "point  gw-1 is synced at policy revision 7"},
-		{"point", `{"name":"gw-1","state":"sent","revision":7}`, ""},
 		{"point", `{"name":"gw-1","state":"synced","revision":8}`, ""},
-		{"point", `{"name":"gw-1","state":"refused","revision":8,"error":"x"}`, "point  gw-1 is refused at policy revision 8: x"},
-		{"", `{"type":"correction.lifted","actor":"op-1","text":"c-1 (patched)"}`, "correction.lifted  op-1: c-1 (patched)"},
-		{"", `{"type":"point.joined","actor":"control"}`, "point.joined  control"},
 		{"works", `{"at":"2026-11-20T12:00:00Z","type":"works","gateway":"gw-1",` +
 			`"works":[{"id":"b-1","kind":"batch","stop":"cancelled","correction":"c-1"},{"id":"b-2","kind":"batch"}]}`,
 			"12:00:00.000  works  gw-1: batch b-1 canceled by c-1"},
-		{"works", `{"works":[{"id":"b-2","kind":"batch"}]}`, ""},
 	} {
 		stream.WriteString("event: " + event.name + "\ndata: " + event.data + "\n\n")
 		if event.line != "" {

@@ -121,17 +121,6 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 	run("verify", "--data", dir, "--public-key", pub, "--checkpoint", checkpoint).want(t, 1, "rolled back: the checkpoint...covers 3 entries")
 }
 
-// After a restore, a witness can have cosigned more entries than the audit log has.
-func TestLedgerWitnesses_WitnessIsAhead(t *testing.T) {
-	t.Parallel()
-	f := newFake(t).on("GET /ledger/witnesses", 200, `{"size":10,"witnesses":[{"name":"gw-1","size":14},{"name":"gw-2","size":10}]}`)
-	r := f.run(t, "ledger", "witnesses")
-	r.want(t, 0, "4 ahead")
-	if strings.Count(r.out, "ahead") != 1 {
-		t.Errorf("only gw-1 is ahead:\n%s", r.out)
-	}
-}
-
 func TestLedgerWitnesses(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)

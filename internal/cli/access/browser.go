@@ -37,7 +37,7 @@ func (c *command) awaitGrant(ctx context.Context, purpose string, makeLink func(
 	results, stop := serveCallback(listener, state)
 	defer stop()
 
-	if isRemote, _ := term.DetectDesktop(c.Getenv, runtime.GOOS); isRemote {
+	if isRemote, _ := detectDesktop(c.Getenv, runtime.GOOS); isRemote {
 		c.Eprintf("To use the browser on your own computer, first forward this port: ssh -N -L %s:127.0.0.1:%s HOST\n", port, port)
 	}
 	link := makeLink(port, state, base64.RawURLEncoding.EncodeToString(sum[:]))

@@ -344,7 +344,7 @@ func (c *command) askForProof(ctx context.Context, cl *term.Client, me *api.Oper
 // stepUpAtIssuer logs in again at the identity provider. Unless a flag has chosen the flow, it prefers this machine's
 // browser, because some providers ignore the request for a new authentication in the device flow.
 func (c *command) stepUpAtIssuer(ctx context.Context, cl *term.Client, browser, chosen bool) (api.Session, error) {
-	remote, display := term.DetectDesktop(c.Getenv, runtime.GOOS)
+	remote, display := detectDesktop(c.Getenv, runtime.GOOS)
 	if !chosen {
 		browser = c.Interactive && display && !remote
 	}

@@ -127,7 +127,7 @@ func (c *command) ledgerVerify(ctx context.Context, file, key string, a *assuran
 		return err
 	}
 	var done func()
-	o.Progress, done = c.ShowCheckProgress()
+	o.Progress, done = c.showCheckProgress()
 	r, err := ledger.Verify(ctx, file, v, o)
 	done()
 	var bad *ledger.Fault

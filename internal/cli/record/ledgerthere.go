@@ -113,7 +113,7 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 		return c.verifyExtract(ctx, in, v)
 	}
 	var done func()
-	o.Progress, done = c.ShowCheckProgress()
+	o.Progress, done = c.showCheckProgress()
 	var last time.Time
 	o.Each = func(e ledger.Entry) error { last = e.At; return nil }
 	report, err := ledger.VerifyExport(ctx, in, v, o)

@@ -16,6 +16,8 @@ func TestSendSparse_LeavesOutUnusedFields(t *testing.T) {
 		`{"reason":"fixed","release_held":true,"held":[]}`: SendSparse(ops.LiftCorrection, releasesNone, "c-1").Message,
 		`{"reason":"later"}`:            SendSparse(ops.ExtendCorrection, api.Extend{Reason: "later"}, "c-1").Message,
 		`{"playbook":"p","reason":"r"}`: SendSparse(ops.StartRun, api.NewRun{Playbook: "p", Reason: "r"}).Message,
+		`{"reason":"r"}`:                SendSparse(ops.PauseRun, api.RunStep{Reason: "r"}, "r-1").Message,
+		`{"option":2,"rationale":"r"}`:  SendSparse(ops.MakeDecision, api.DecisionChoice{Option: 2, Rationale: "r"}, "d-1").Message,
 		`{"do":"lift"}`:                 SendSparse(ops.PreviewChange, api.ChangeAsk{Do: "lift"}, "c-1").Message,
 	} {
 		got, err := json.Marshal(message.Body)

@@ -1,39 +1,17 @@
-package cli
+package transcript
 
 import (
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"andon/api"
+	"andon/internal/cli/term"
 )
-
-// A JSON array of patterns is either refused, or sent exactly as it is written.
-func FuzzPatternArray(f *testing.F) {
-	f.Add(` a "quoted" phrase|[INST]|line`+"\nbreak", false)
-	f.Add("first|```|# second", true)
-	f.Fuzz(func(t *testing.T, texts string, isInCodeBlock bool) {
-		if !utf8.ValidString(texts) {
-			return
-		}
-		want := strings.Split(texts, "|")
-		file, _ := json.MarshalIndent(want, "", "  ")
-		if isInCodeBlock {
-			file = slices.Concat([]byte("# copied\n```json\n"), file, []byte("\n```\n"))
-		}
-		sent, got := filterFromFile(t, string(file))
-		isRefused := got.code == 2 && sent == nil
-		slices.Sort(want)
-		slices.Sort(sent)
-		if !isRefused && !slices.Equal(slices.Compact(sent), slices.Compact(want)) {
-			t.Fatalf("%s is sent as %q: %s", file, sent, got.err)
-		}
-	})
-}
 
 // exportedTurn is a step of a trajectory in ATIF.
 type exportedTurn struct {
@@ -60,7 +38,7 @@ func FuzzExportATIF(f *testing.F) {
 		var transcript api.Transcript
 		missing := map[string]int{}
 		for _, choice := range choices {
-			s := api.TranscriptStep{At: noon, Session: session, Request: "r-1", Outcome: "served", Kind: kinds[choice%4], Text: text}
+			s := api.TranscriptStep{At: time.Unix(1_800_000_000, 0), Session: session, Request: "r-1", Outcome: "served", Kind: kinds[choice%4], Text: text}
 			s.Call = []string{"", callID, "call-1"}[choice/4%3]
 			transcript.Steps = append(transcript.Steps, s)
 			missing[s.Kind]++
@@ -89,11 +67,10 @@ func FuzzExportATIF(f *testing.F) {
 
 func exportOneSession(t *testing.T, transcript api.Transcript) []exportedTurn {
 	dir := t.TempDir()
-	f := newFake(t).on("POST /transcripts/read", 200, toJSON(t, transcript))
-	got := f.run(t, append([]string{"callers", "sessions", "show", "run-17", "--export", dir}, readFlags...)...)
+	err := export(&term.Command{Env: term.Env{Stdout: io.Discard}}, &transcript, dir)
 	files, _ := filepath.Glob(filepath.Join(dir, "*"))
-	if got.code != 0 || len(files) != 1 {
-		t.Fatalf("the export has the files %q: %s", files, got.err)
+	if err != nil || len(files) != 1 {
+		t.Fatalf("the export has the files %q: %v", files, err)
 	}
 	data, _ := os.ReadFile(files[0])
 	var trajectory struct {

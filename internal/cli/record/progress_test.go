@@ -1,4 +1,4 @@
-package term
+package record
 
 import (
 	"bytes"
@@ -6,15 +6,17 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"andon/internal/cli/term"
 )
 
 func TestShowCheckProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for interactive, want := range map[bool]string{false: "Checked 5 of 10 audit log entries (50%)\n", true: "\rChecked 5 of 10 audit log entries (50%)"} {
 			var out bytes.Buffer
-			c := &Command{}
+			c := &command{&term.Command{}}
 			c.Stderr, c.Interactive = &out, interactive
-			step, end := c.ShowCheckProgress()
+			step, end := c.showCheckProgress()
 			step(1, 10) // under two seconds: nobody needs to know
 			if out.Len() > 0 {
 				t.Errorf("said %q at once", out.String())

@@ -1,4 +1,4 @@
-package term
+package access
 
 import "testing"
 
@@ -12,7 +12,7 @@ func TestDetectDesktop_SSHAndDisplays(t *testing.T) {
 		{"darwin", "", false, true}, {"darwin", "SSH_CONNECTION", true, true},
 	} {
 		env := map[string]string{tc.variable: "set"}
-		if remote, display := DetectDesktop(func(name string) string { return env[name] }, tc.system); remote != tc.remote || display != tc.display {
+		if remote, display := detectDesktop(func(name string) string { return env[name] }, tc.system); remote != tc.remote || display != tc.display {
 			t.Errorf("%+v: got %t, %t", tc, remote, display)
 		}
 	}

@@ -1,13 +1,13 @@
-package term
+package record
 
 import (
 	"fmt"
 	"time"
 )
 
-// ShowCheckProgress prints the progress of a long check of the audit log to stderr, starting after two seconds. On a
+// showCheckProgress prints the progress of a long check of the audit log to stderr, starting after two seconds. On a
 // terminal it updates one line. Elsewhere it prints a line every few seconds.
-func (c *Command) ShowCheckProgress() (step func(done, total uint64), end func()) {
+func (c *command) showCheckProgress() (step func(done, total uint64), end func()) {
 	begun := time.Now()
 	var last time.Time
 	wrote := false
