@@ -15,6 +15,7 @@ fi
 make --no-print-directory lint || bad=1
 make --no-print-directory test-sdks || bad=1
 make --no-print-directory test-slow || bad=1
+make --no-print-directory test-race || bad=1
 make --no-print-directory test || bad=1
 after=$(git status --porcelain 2>/dev/null)
 if [ "$before" != "$after" ]; then

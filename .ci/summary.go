@@ -1,6 +1,6 @@
 // Command summary runs the "go test -json" command in its arguments. It shows the closing line of each
-// package and the output of what failed. It ends with what ran, what did not and why, the time of each
-// phase, and the slowest packages.
+// package and the output of what failed. It ends with what ran, what did not and why, the time that it
+// took, and the slowest packages.
 package main
 
 import (
@@ -29,7 +29,6 @@ type name struct{ pkg, test string }
 
 func main() {
 	started := flag.Int64("started", time.Now().Unix(), "when the setup began, in seconds since 1970")
-	actions := flag.String("actions", "", "the file that the command writes for -debug-actiongraph")
 	flag.Parse()
 	setup := time.Since(time.Unix(*started, 0))
 
@@ -47,8 +46,7 @@ func main() {
 	bad = cmd.Wait() != nil || bad
 
 	total := time.Since(time.Unix(*started, 0))
-	fmt.Printf("time     %.0f s: %.0f s to set up, %.0f s to build and test\n", total.Seconds(), setup.Seconds(), (total - setup).Seconds())
-	reportPhases(*actions, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+	fmt.Printf("time     %.0f s: %.0f s to set up and compile, %.0f s to link and test\n", total.Seconds(), setup.Seconds(), (total - setup).Seconds())
 	reportSlowest(seconds)
 	if bad {
 		os.Exit(1)
@@ -95,25 +93,6 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 		}
 	}
 	return seconds, report(result, output) || bad || in.Err() != nil
-}
-
-// reportPhases prints the processor time of compiling, linking and testing. go test overlaps these phases,
-// so they have no separate time on the clock.
-func reportPhases(actionGraph string, total time.Duration) {
-	var actions []struct {
-		Mode            string
-		CmdUser, CmdSys time.Duration
-	}
-	data, err := os.ReadFile(actionGraph)
-	if err != nil || json.Unmarshal(data, &actions) != nil {
-		return // go test failed before it built anything.
-	}
-	used := map[string]time.Duration{}
-	for _, a := range actions {
-		used[a.Mode] += a.CmdUser + a.CmdSys
-	}
-	fmt.Printf("CPU      %.0f s: %.0f s to compile, %.0f s to link, %.0f s to test\n",
-		total.Seconds(), used["build"].Seconds(), used["link"].Seconds(), (total - used["build"] - used["link"]).Seconds())
 }
 
 func reportSlowest(seconds map[string]float64) {

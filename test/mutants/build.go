@@ -118,9 +118,9 @@ func (w *workspace) buildProgram(ctx context.Context, dir, pattern string) ([]*t
 	return tests, nil
 }
 
-// runGo runs the go command on the rewritten sources. The probe is optimized whatever GOFLAGS says.
+// runGo runs the go command on the rewritten sources.
 func (w *workspace) runGo(ctx context.Context, command string, args ...string) error {
-	common := []string{command, "-overlay", w.overlayPath(), "-gcflags", probePackage + "=-dwarf=false"}
+	common := []string{command, "-overlay", w.overlayPath()}
 	output, err := exec.CommandContext(ctx, "go", append(common, args...)...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("could not compile the mutants: %w\n%s", err, output)
