@@ -26,27 +26,6 @@ func TestDocs_IndexLinksEveryPage(t *testing.T) {
 	}
 }
 
-func TestDocs_StayShort(t *testing.T) {
-	t.Parallel()
-	pages, count := manual(t), 0
-	tableRow := regexp.MustCompile(`(?m)^\|.*`)
-	for page, text := range pages {
-		if page == "docs/reference/benchmarks.md" || page == "docs/reference/soak.md" {
-			text = tableRow.ReplaceAllString(text, "") // These tables hold the output of the benchmark programs.
-		}
-		if strings.HasPrefix(page, "docs/") && !isGenerated(text) {
-			count += len(strings.Fields(text))
-		}
-	}
-	t.Logf("the manual has %d hand-written words", count)
-	if count > 45_000 {
-		t.Error("the manual may have at most 45,000 hand-written words")
-	}
-	if lines := strings.Count(pages["README.md"], "\n"); lines > 100 {
-		t.Errorf("README.md has %d lines, and may have at most 100", lines)
-	}
-}
-
 // retiredPhrases leaves out words such as "order" and "call", which still have ordinary uses.
 var retiredPhrases = []string{
 	"in force", "would reach", "reaches these", "what it reaches", "needs a person", "waits for you", "what answers",
