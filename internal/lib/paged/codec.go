@@ -3,6 +3,7 @@ package paged
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"reflect"
 	"time"
 	"unsafe"
@@ -11,6 +12,8 @@ import (
 // The encoding follows the layout of Go types, so only the build that wrote it can read it. Unlike gob
 // and JSON, it has unexported fields, tells nil from empty, and keeps shared pointers and maps shared.
 // Both directions panic on failure; see catch.
+
+var timeType = reflect.TypeFor[time.Time]()
 
 // A pointer or a map starts with one of these markers.
 const (
@@ -21,13 +24,7 @@ const (
 
 type reference struct {
 	to unsafe.Pointer
-	as *layout
-}
-
-// sliceHeader is the memory of any slice.
-type sliceHeader struct {
-	data     unsafe.Pointer
-	len, cap int
+	as reflect.Type
 }
 
 type encoder struct {
@@ -37,27 +34,33 @@ type encoder struct {
 
 func newEncoder() *encoder { return &encoder{seen: map[reference]uint64{}} }
 
-// write appends the value that p points to.
-func (e *encoder) write(p any) {
-	v := reflect.ValueOf(p)
-	e.writeValue(layoutOf(v.Type().Elem()), v.UnsafePointer())
+// openField returns a field of an addressable struct so that it can be read and set, even if it is unexported.
+func openField(v reflect.Value, i int) reflect.Value {
+	f := v.Field(i)
+	if f.CanSet() {
+		return f
+	}
+	return reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem()
 }
+
+// write appends the value that p points to.
+func (e *encoder) write(p any) { e.writeValue(reflect.ValueOf(p).Elem()) }
 
 func (e *encoder) writeNumber(n uint64) { e.data = binary.AppendUvarint(e.data, n) }
 
-// hasWritten reports whether the data contains a pointer with the layout l.
-func (e *encoder) hasWritten(l *layout, pointer unsafe.Pointer) bool {
-	_, ok := e.seen[reference{pointer, l}]
+// hasWritten reports whether the data contains the pointer v.
+func (e *encoder) hasWritten(v reflect.Value) bool {
+	_, ok := e.seen[reference{v.UnsafePointer(), v.Type()}]
 	return ok
 }
 
 // writeMarker begins a pointer or a map, and reports whether its contents must follow.
-func (e *encoder) writeMarker(l *layout, pointer unsafe.Pointer) bool {
-	if pointer == nil || l.unsaved {
+func (e *encoder) writeMarker(v reflect.Value) bool {
+	ref := reference{v.UnsafePointer(), v.Type()}
+	if v.IsNil() || v.Type().Implements(unsavedType) {
 		e.writeNumber(markNil)
 		return false
 	}
-	ref := reference{pointer, l}
 	if n, ok := e.seen[ref]; ok {
 		e.writeNumber(markSeen + n)
 		return false
@@ -67,77 +70,61 @@ func (e *encoder) writeMarker(l *layout, pointer unsafe.Pointer) bool {
 	return true
 }
 
-// writeValue appends the value at an address.
-func (e *encoder) writeValue(l *layout, at unsafe.Pointer) {
-	switch l.form {
-	case formNumber:
-		e.writeNumber(loadNumber(at, l.size))
-	case formString:
-		text := *(*string)(at)
-		e.writeNumber(uint64(len(text)))
-		e.data = append(e.data, text...)
-	case formSlice:
-		slice := (*sliceHeader)(at)
-		if slice.data == nil {
-			e.writeNumber(0)
+func (e *encoder) writeValue(v reflect.Value) {
+	switch kind := v.Kind(); {
+	case kind == reflect.Bool && v.Bool():
+		e.writeNumber(1)
+	case kind == reflect.Bool, kind == reflect.Slice && v.IsNil():
+		e.writeNumber(0)
+	case v.CanInt():
+		e.writeNumber(uint64(v.Int()))
+	case v.CanUint():
+		e.writeNumber(v.Uint())
+	case v.CanFloat():
+		e.writeNumber(math.Float64bits(v.Float()))
+	case kind == reflect.String:
+		e.writeNumber(uint64(v.Len()))
+		e.data = append(e.data, v.String()...)
+	case kind == reflect.Slice, kind == reflect.Array:
+		e.writeNumber(uint64(v.Len()) + 1)
+		if v.Type().Elem().Kind() == reflect.Uint8 {
+			e.data = append(e.data, v.Bytes()...)
 			return
 		}
-		e.writeElements(l.elem, slice.data, slice.len)
-	case formArray:
-		e.writeElements(l.elem, at, l.typ.Len())
-	case formPointer:
-		e.writePointer(l, *(*unsafe.Pointer)(at))
-	case formMap:
-		if e.writeMarker(l, *(*unsafe.Pointer)(at)) {
-			e.writeMap(l, reflect.NewAt(l.typ, at).Elem())
+		for i := range v.Len() {
+			e.writeValue(v.Index(i))
 		}
-	case formTime:
-		e.writeTime(*(*time.Time)(at))
-	case formStruct:
-		e.writeFields(l, at)
+	case kind == reflect.Pointer:
+		if e.writeMarker(v) {
+			e.writeValue(v.Elem())
+		}
+	case kind == reflect.Map:
+		if e.writeMarker(v) {
+			e.writeMap(v)
+		}
+	case v.Type() == timeType:
+		e.writeTime(*v.Addr().Interface().(*time.Time))
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			if !v.Field(i).IsZero() {
+				e.writeNumber(uint64(i) + 1)
+				e.writeValue(openField(v, i))
+			}
+		}
+		e.writeNumber(0)
 	default:
-		panic(fmt.Errorf("a value of type %s cannot be saved", l.typ))
+		panic(fmt.Errorf("a value of type %s cannot be saved", v.Type()))
 	}
 }
 
-func (e *encoder) writePointer(l *layout, pointer unsafe.Pointer) {
-	if e.writeMarker(l, pointer) {
-		e.writeValue(l.elem, pointer)
-	}
-}
-
-// writeFields leaves out the fields that were never set.
-func (e *encoder) writeFields(l *layout, at unsafe.Pointer) {
-	for i, f := range l.fields {
-		address := unsafe.Add(at, f.offset)
-		if !isZero(address, f.layout.size) {
-			e.writeNumber(uint64(i) + 1)
-			e.writeValue(f.layout, address)
-		}
-	}
-	e.writeNumber(0)
-}
-
-func (e *encoder) writeElements(elem *layout, first unsafe.Pointer, n int) {
-	e.writeNumber(uint64(n) + 1)
-	if elem.isByte() {
-		e.data = append(e.data, unsafe.Slice((*byte)(first), n)...)
-		return
-	}
-	for i := range n {
-		e.writeValue(elem, unsafe.Add(first, i*elem.size))
-	}
-}
-
-func (e *encoder) writeMap(l *layout, m reflect.Value) {
-	e.writeNumber(uint64(m.Len()))
-	key := reflect.New(l.key.typ)
-	value := reflect.New(l.elem.typ)
-	for it := m.MapRange(); it.Next(); {
-		key.Elem().SetIterKey(it)
-		value.Elem().SetIterValue(it)
-		e.writeValue(l.key, key.UnsafePointer())
-		e.writeValue(l.elem, value.UnsafePointer())
+func (e *encoder) writeMap(v reflect.Value) {
+	e.writeNumber(uint64(v.Len()))
+	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+	for it := v.MapRange(); it.Next(); {
+		key.SetIterKey(it)
+		value.SetIterValue(it)
+		e.writeValue(key)
+		e.writeValue(value)
 	}
 }
 
@@ -152,15 +139,12 @@ func (e *encoder) writeTime(t time.Time) {
 // decoder reads data whose checksum was verified.
 type decoder struct {
 	data      []byte
-	seen      []reference
+	seen      []reflect.Value
 	allocated int // about how many bytes of memory the values take
 }
 
 // read fills the zero value that p points to.
-func (d *decoder) read(p any) {
-	v := reflect.ValueOf(p)
-	d.readValue(layoutOf(v.Type().Elem()), v.UnsafePointer())
-}
+func (d *decoder) read(p any) { d.readValue(reflect.ValueOf(p).Elem()) }
 
 func (d *decoder) readNumber() uint64 {
 	n, size := binary.Uvarint(d.data)
@@ -177,82 +161,72 @@ func (d *decoder) readBytes(n int) []byte {
 	return b
 }
 
-// readValue fills the zero value at an address.
-func (d *decoder) readValue(l *layout, at unsafe.Pointer) {
-	n := d.readNumber()
-	switch {
-	case l.form == formTime:
-		*(*time.Time)(at) = d.readTime(int64(n))
+func (d *decoder) readValue(v reflect.Value) {
+	switch kind, n := v.Kind(), d.readNumber(); {
+	case v.Type() == timeType:
+		t := time.Unix(int64(n), int64(d.readNumber())).UTC()
+		if offset := int(d.readNumber()); offset != 0 {
+			t = t.In(time.FixedZone("", offset))
+		}
+		*v.Addr().Interface().(*time.Time) = t
 	case n == 0: // the zero value of every other type
-	case l.form == formNumber:
-		storeNumber(at, l.size, n)
-	case l.form == formString:
-		*(*string)(at) = string(d.readBytes(int(n)))
+	case kind == reflect.Bool:
+		v.SetBool(true)
+	case v.CanInt():
+		v.SetInt(int64(n))
+	case v.CanUint():
+		v.SetUint(n)
+	case v.CanFloat():
+		v.SetFloat(math.Float64frombits(n))
+	case kind == reflect.String:
+		v.SetString(string(d.readBytes(int(n))))
 		d.allocated += int(n)
-	case l.form == formSlice:
-		length := int(n - 1)
-		first := reflect.MakeSlice(l.typ, length, length).UnsafePointer()
-		*(*sliceHeader)(at) = sliceHeader{first, length, length}
-		d.allocated += length * l.elem.size
-		d.readElements(l.elem, first, length)
-	case l.form == formArray:
-		d.readElements(l.elem, at, l.typ.Len())
-	case l.form == formStruct:
+	case kind == reflect.Slice, kind == reflect.Array:
+		d.readElements(v, int(n-1))
+	case kind == reflect.Struct:
 		for ; n > 0; n = d.readNumber() {
-			f := l.fields[n-1]
-			d.readValue(f.layout, unsafe.Add(at, f.offset))
+			d.readValue(openField(v, int(n-1)))
 		}
 	case n >= markSeen:
-		earlier := d.seen[n-markSeen]
-		if earlier.as != l {
-			panic("a saved value refers to one of another type")
-		}
-		*(*unsafe.Pointer)(at) = earlier.to
-	case l.form == formPointer:
-		pointer := reflect.New(l.elem.typ).UnsafePointer()
-		*(*unsafe.Pointer)(at) = pointer
-		d.seen = append(d.seen, reference{pointer, l})
-		d.allocated += l.elem.size
-		d.readValue(l.elem, pointer)
-	case l.form == formMap:
-		d.readMap(l, at)
+		v.Set(d.seen[n-markSeen])
+	case kind == reflect.Pointer:
+		p := reflect.New(v.Type().Elem())
+		d.seen = append(d.seen, p)
+		d.allocated += int(v.Type().Elem().Size())
+		v.Set(p)
+		d.readValue(p.Elem())
 	default:
-		panic(fmt.Errorf("a value of type %s cannot be restored", l.typ))
+		d.readMap(v)
 	}
 }
 
-func (d *decoder) readTime(seconds int64) time.Time {
-	t := time.Unix(seconds, int64(d.readNumber())).UTC()
-	if offset := int(d.readNumber()); offset != 0 {
-		t = t.In(time.FixedZone("", offset))
+func (d *decoder) readElements(v reflect.Value, n int) {
+	if v.Kind() == reflect.Slice {
+		v.Set(reflect.MakeSlice(v.Type(), n, n))
+		d.allocated += n * int(v.Type().Elem().Size())
 	}
-	return t
-}
-
-func (d *decoder) readElements(elem *layout, first unsafe.Pointer, n int) {
-	if elem.isByte() {
-		copy(unsafe.Slice((*byte)(first), n), d.readBytes(n))
+	if v.Type().Elem().Kind() == reflect.Uint8 {
+		copy(v.Bytes(), d.readBytes(n))
 		return
 	}
 	for i := range n {
-		d.readValue(elem, unsafe.Add(first, i*elem.size))
+		d.readValue(v.Index(i))
 	}
 }
 
-func (d *decoder) readMap(l *layout, at unsafe.Pointer) {
+func (d *decoder) readMap(v reflect.Value) {
 	n := int(d.readNumber())
-	m := reflect.MakeMapWithSize(l.typ, n)
-	*(*unsafe.Pointer)(at) = m.UnsafePointer()
-	d.seen = append(d.seen, reference{m.UnsafePointer(), l})
-	d.allocated += max(2*n, 8) * (l.key.size + l.elem.size) // A map has spare slots, and at least eight.
-	key := reflect.New(l.key.typ)
-	value := reflect.New(l.elem.typ)
+	m := reflect.MakeMapWithSize(v.Type(), n)
+	d.seen = append(d.seen, m)
+	v.Set(m)
+	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+	d.allocated += max(2*n, 8) * int(key.Type().Size()+value.Type().Size()) // A map has spare slots, and at least eight.
 	for range n {
-		key.Elem().SetZero()
-		value.Elem().SetZero()
-		d.readValue(l.key, key.UnsafePointer())
-		d.readValue(l.elem, value.UnsafePointer())
-		m.SetMapIndex(key.Elem(), value.Elem())
+		key.SetZero()
+		value.SetZero()
+		d.readValue(key)
+		d.readValue(value)
+		m.SetMapIndex(key, value)
 	}
 }
 

@@ -18,7 +18,6 @@ type table struct {
 	pager  *Pager
 	prefix string       // of its row keys
 	elem   reflect.Type // what the values point to
-	layout *layout      // of the values, which are pointers
 
 	mu       sync.Mutex
 	resident map[string]resident           // values that may differ from their rows
@@ -36,7 +35,7 @@ type resident struct {
 // newTable returns a table with the contents of a map from a Key to pointers.
 func newTable(p *Pager, prefix string, contents reflect.Value) *table {
 	t := &table{
-		pager: p, prefix: prefix, elem: contents.Type().Elem().Elem(), layout: layoutOf(contents.Type().Elem()),
+		pager: p, prefix: prefix, elem: contents.Type().Elem().Elem(),
 		resident: map[string]resident{}, lent: map[string]weak.Pointer[byte]{}, missing: map[string]bool{},
 	}
 	for it := contents.MapRange(); it.Next(); {
@@ -60,9 +59,9 @@ func (t *table) use(key string, value unsafe.Pointer, step uint64) {
 
 // decodeValue reads a pointer to one of the table's values.
 func (t *table) decodeValue(d *decoder) unsafe.Pointer {
-	var value unsafe.Pointer
-	d.readValue(t.layout, unsafe.Pointer(&value))
-	return value
+	value := reflect.New(reflect.PointerTo(t.elem)).Elem()
+	d.readValue(value)
+	return value.UnsafePointer()
 }
 
 // makeRowKey returns a key that sorts "c-9" before "c-10".
@@ -138,19 +137,20 @@ func (t *table) save(snapshot *encoder, to *Image) {
 	e := newEncoder()
 	for key, r := range t.resident {
 		row := t.makeRowKey(key)
-		if snapshot.hasWritten(t.layout, r.value) {
+		value := reflect.NewAt(t.elem, r.value)
+		if snapshot.hasWritten(value) {
 			saved.pinned, to.pinned[row] = append(saved.pinned, key), true
 			continue
 		}
 		e.data = e.data[:0]
 		clear(e.seen)
-		e.writePointer(t.layout, r.value)
+		e.writeValue(value)
 		to.Rows[row] = bytes.Clone(e.data)
 		saved.lastRow = max(saved.lastRow, row)
 	}
 	snapshot.write(&saved)
 	for _, key := range saved.pinned {
-		snapshot.writePointer(t.layout, t.resident[key].value)
+		snapshot.writeValue(reflect.NewAt(t.elem, t.resident[key].value))
 	}
 }
 
