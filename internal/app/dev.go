@@ -104,8 +104,8 @@ func devConfig(cfg *config.Config) error {
 	if len(g.Upstreams) == 0 && len(g.Models) == 0 {
 		g.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: settings.Simulated}}
 		g.Models = []settings.Model{
-			{Name: "sim-large", Upstream: "sim", Version: "sim-large-1", Versions: []settings.Version{{Version: "sim-large-0"}}, OnStale: "hold", Fallback: "sim-small", Price: settings.Price{InputPerM: "2.50", OutputPerM: "10"}},
-			{Name: "sim-small", Upstream: "sim", Version: "sim-small-1", OnStale: "hold", Price: settings.Price{InputPerM: "0.25", OutputPerM: "1"}},
+			{Name: "sim-large", Upstream: "sim", Version: "sim-large-1", Versions: []settings.Version{{Version: "sim-large-0"}}, OnStale: "hold", Fallback: "sim-small", Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "2.50", OutputPerM: "10"}}},
+			{Name: "sim-small", Upstream: "sim", Version: "sim-small-1", OnStale: "hold", Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "0.25", OutputPerM: "1"}}},
 		}
 	}
 	if len(g.EmergencyTrust) == 0 {

@@ -65,7 +65,7 @@ func TestUsage_StoredResponseCostsOnce(t *testing.T) {
 	t.Parallel()
 	in := install(t, func(c *config.Config) {
 		c.Gateway.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: "sim:", Account: "pass"}}
-		c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", Price: settings.Price{InputPerM: "1", OutputPerM: "2"}}}
+		c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "2"}}}}
 	})
 	base := in.a.GatewayURL() + "/v1/"
 	_, _, text := in.do("POST", base+"responses", in.d.CallerKey, `{"model":"sim-large","input":"Hello","store":true}`)

@@ -115,7 +115,7 @@ func TestToolCallsAndSpendOfASessionAreBounded(t *testing.T) {
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
 		toProvider(pr, "")(c)
-		c.Models[0].Price = settings.Price{InputPerM: "1", OutputPerM: "9"} // one call of this provider costs a cent
+		c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "9"}} // one call of this provider costs a cent
 	})
 	const path = "/v1/chat/completions"
 	id := p.apply(1, `{"kind":"capability","params":{"clamp":{"session_tool_calls":3}},"scope":{"all":true},"reason":"t"}`)

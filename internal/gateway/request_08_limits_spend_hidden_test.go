@@ -20,7 +20,7 @@ func startPriced(t *testing.T, dollars string, answer http.HandlerFunc) (*plane,
 		usePricedModels(c)
 		pass(c)
 		c.Models = append(c.Models, settings.Model{Name: "drawing", Upstream: "sim",
-			Price: settings.Price{InputPerM: "0.3", OutputPerM: "2.5", ImageOutputPerM: "30"}})
+			Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "0.3", OutputPerM: "2.5", ImageOutputPerM: "30"}}})
 	})
 	return p, g, p.apply(1, spendOf(dollars))
 }

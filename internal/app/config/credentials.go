@@ -37,10 +37,8 @@ func (c *Config) trim() {
 func (k *checker) texts(v reflect.Value, path string) {
 	switch {
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			if tag := v.Type().Field(i).Tag.Get("yaml"); tag != "" {
-				k.texts(v.Field(i), yamlfile.Join(path, tag))
-			}
+		for _, field := range yamlfile.ListFields(v, "yaml") {
+			k.texts(field.Value, yamlfile.Join(path, field.Name))
 		}
 	case v.Kind() == reflect.Slice:
 		for i := range v.Len() {

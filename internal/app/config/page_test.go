@@ -89,14 +89,10 @@ func (p *page) section(title, path string, v reflect.Value) {
 		p.text.WriteString("Every listener has its own TLS section. If other machines can reach the listener, you must set `mode`, or `cert` and `key`.\n\n")
 	}
 	p.text.WriteString("| Setting | Type | Default | Description |\n|---|---|---|---|\n")
-	for i := range v.NumField() {
-		f := v.Type().Field(i)
-		key := yamlfile.FieldName(f, "yaml")
-		if key == "" {
-			continue
-		}
+	for _, f := range yamlfile.ListFields(v, "yaml") {
+		key := f.Name
 		at, kind, set := yamlfile.Join(path, key), "", ""
-		switch x := v.Field(i).Interface().(type) {
+		switch x := f.Value.Interface().(type) {
 		case settings.TLS:
 			kind = "[section](#tls)"
 		case string:
@@ -125,10 +121,10 @@ func (p *page) section(title, path string, v reflect.Value) {
 			}
 			below = append(below, inner{at, value})
 		}
-		if value := v.Field(i); !value.IsZero() && !strings.Contains(kind, "section") {
-			set = "`" + fmt.Sprint(shown(at, value)) + "`"
+		if !f.Value.IsZero() && !strings.Contains(kind, "section") {
+			set = "`" + fmt.Sprint(shown(at, f.Value)) + "`"
 		}
-		text := p.comments[v.Type().Name()+"."+f.Name]
+		text := p.comments[f.Owner.Name()+"."+f.GoName]
 		if text == "" {
 			p.missing = append(p.missing, at)
 		}

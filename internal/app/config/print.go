@@ -95,12 +95,10 @@ func (c *Config) Print(w io.Writer) error {
 }
 
 func (c *Config) lines(v reflect.Value, prefix string, indent int, out []line) []line {
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag.Get("yaml")
-		if tag == "" {
-			continue
-		}
-		f, path := v.Field(i), yamlfile.Join(prefix, tag)
+	for _, field := range yamlfile.ListFields(v, "yaml") {
+		tag := field.Name
+		f := field.Value
+		path := yamlfile.Join(prefix, tag)
 		switch {
 		case f.Kind() == reflect.Struct && f.IsZero() && isActuatorSetting(path): // a driver that is not used
 		case strings.Contains(path, ".price.") && f.IsZero() && tag != "input_per_m" && tag != "output_per_m": // Most rates are rarely set.

@@ -65,15 +65,12 @@ func set(v reflect.Value, text string) error {
 // walk calls fn with the path of every setting below the section v. A list of sections, such as
 // the upstreams, is one setting.
 func walk(v reflect.Value, prefix string, fn func(path string, v reflect.Value)) {
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag.Get("yaml")
-		if tag == "" {
-			continue
-		}
-		if f, path := v.Field(i), yamlfile.Join(prefix, tag); f.Kind() == reflect.Struct {
-			walk(f, path, fn)
+	for _, field := range yamlfile.ListFields(v, "yaml") {
+		path := yamlfile.Join(prefix, field.Name)
+		if field.Value.Kind() == reflect.Struct {
+			walk(field.Value, path, fn)
 		} else {
-			fn(path, f)
+			fn(path, field.Value)
 		}
 	}
 }

@@ -99,9 +99,9 @@ func formatPrice(v reflect.Value) string {
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	default:
-		for i := range v.NumField() {
-			if !v.Field(i).IsZero() {
-				parts = append(parts, v.Type().Field(i).Tag.Get("yaml")+": "+formatPrice(v.Field(i)))
+		for _, field := range yamlfile.ListFields(v, "yaml") {
+			if !field.Value.IsZero() {
+				parts = append(parts, field.Name+": "+formatPrice(field.Value))
 			}
 		}
 	}

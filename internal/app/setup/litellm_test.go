@@ -66,7 +66,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 	}
 	g := &c.Gateway
 	for name, want := range map[string]settings.Model{
-		"gpt-4o":     {Upstream: "acme-eu", UpstreamModel: "gpt-4o-eu", Fallback: "claude", Aliases: []string{"gpt-4"}, Price: settings.Price{InputPerM: "2.5", OutputPerM: "10"}},
+		"gpt-4o":     {Upstream: "acme-eu", UpstreamModel: "gpt-4o-eu", Fallback: "claude", Aliases: []string{"gpt-4"}, Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "2.5", OutputPerM: "10"}}},
 		"gpt-4o-2":   {Upstream: "acme-ca", UpstreamModel: "gpt-4o-ca", Base: "gpt-4o"},
 		"claude":     {Upstream: "anthropic", UpstreamModel: "claude-sonnet-4-5"},
 		"gpt-5-mini": {Upstream: "openai"},

@@ -19,7 +19,7 @@ func TestPricesFile_PricesEachVersionByItsOwnName(t *testing.T) {
 	models := []settings.Model{
 		{Name: "m", Upstream: "sim", Version: "m-new", Price: settings.Price{PerFileSearch: "0.0025"},
 			Versions: []settings.Version{{Version: "m-old"}, {Version: "m-older", Upstream: "groq"}, {Version: "m-oldest"}}},
-		{Name: "own", Upstream: "sim", Price: settings.Price{InputPerM: "9", OutputPerM: "9"}},
+		{Name: "own", Upstream: "sim", Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "9", OutputPerM: "9"}}},
 	}
 	prices, err := pricetable.Parse([]byte(table), upstreams)
 	if err != nil {

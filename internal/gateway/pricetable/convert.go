@@ -42,7 +42,7 @@ const (
 type converter struct {
 	Source
 	uplift   float64
-	tiers    map[tierID]*settings.PriceTier
+	tiers    map[tierID]*settings.TokenRates
 	price    settings.Price
 	problems []Problem
 }
@@ -50,7 +50,7 @@ type converter struct {
 // Convert returns the price as the configuration would have it, and what that price leaves out. The price is zero if
 // the source has none, or lacks the input or the output rate.
 func (s Source) Convert() (settings.Price, []Problem) {
-	c := &converter{Source: s, uplift: 1, tiers: map[tierID]*settings.PriceTier{{}: {}}}
+	c := &converter{Source: s, uplift: 1, tiers: map[tierID]*settings.TokenRates{{}: {}}}
 	var keys []string
 	for key, value := range s.Fields {
 		if value != nil && IsPriceKey(key) {
@@ -161,7 +161,7 @@ func (c *converter) setRate(id tierID, rate string, amount settings.Amount) {
 		return
 	}
 	if c.tiers[id] == nil {
-		c.tiers[id] = &settings.PriceTier{}
+		c.tiers[id] = &settings.TokenRates{}
 	}
 	field := findRate(c.tiers[id], rate)
 	if toDollars(amount) >= toDollars(*field) {
@@ -186,7 +186,7 @@ func (c *converter) readRanges(key string) {
 		for _, rate := range slices.Sorted(maps.Keys(rates)) {
 			switch {
 			case !IsPriceKey(rate):
-			case !isNumber || !(from >= 0 && from < math.MaxInt32) || findRate(&settings.PriceTier{}, rate) == nil:
+			case !isNumber || !(from >= 0 && from < math.MaxInt32) || findRate(&settings.TokenRates{}, rate) == nil:
 				c.fail(key, notUnderstood)
 			default:
 				c.setRate(tierID{aboveTokens: int(from)}, rate, c.readAmount(key, rates[rate], 1e6*c.uplift))
@@ -198,7 +198,7 @@ func (c *converter) readRanges(key string) {
 // readOtherPrice reads a key that holds no token rate. All token rates have been read.
 func (c *converter) readOtherPrice(key string) {
 	value, mode := c.Fields[key], c.readText("mode")
-	hasTokenRates := *c.tiers[tierID{}] != settings.PriceTier{}
+	hasTokenRates := *c.tiers[tierID{}] != settings.TokenRates{}
 	restated := restatedPrice.FindStringSubmatch(key)
 	switch {
 	case key == "search_context_cost_per_query":
@@ -287,7 +287,7 @@ func (c *converter) producesTokens() bool {
 // draws has the rate of its medium for all tokens.
 func (c *converter) completeStandardRates() bool {
 	standard := c.tiers[tierID{}]
-	if *standard == (settings.PriceTier{}) && len(c.tiers) == 1 {
+	if *standard == (settings.TokenRates{}) && len(c.tiers) == 1 {
 		return false
 	}
 	for _, tier := range c.tiers {

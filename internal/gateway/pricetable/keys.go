@@ -15,36 +15,36 @@ const (
 )
 
 // findRate returns the field for one of LiteLLM's token rates, or nil if the key is none.
-func findRate(tier *settings.PriceTier, key string) *settings.Amount {
+func findRate(rates *settings.TokenRates, key string) *settings.Amount {
 	switch key {
 	case inputKey:
-		return &tier.InputPerM
+		return &rates.InputPerM
 	case outputKey:
-		return &tier.OutputPerM
+		return &rates.OutputPerM
 	case "cache_read_input_token_cost", "input_cost_per_token_cache_hit":
-		return &tier.CachedPerM
+		return &rates.CachedPerM
 	case "cache_creation_input_token_cost":
-		return &tier.CacheWritePerM
+		return &rates.CacheWritePerM
 	case "cache_creation_input_token_cost_above_1hr":
-		return &tier.CacheWrite1hPerM
+		return &rates.CacheWrite1hPerM
 	case "output_cost_per_reasoning_token":
-		return &tier.ReasoningPerM
+		return &rates.ReasoningPerM
 	case "input_cost_per_audio_token":
-		return &tier.AudioInputPerM
+		return &rates.AudioInputPerM
 	case "output_cost_per_audio_token":
-		return &tier.AudioOutputPerM
+		return &rates.AudioOutputPerM
 	case "cache_read_input_audio_token_cost":
-		return &tier.CachedAudioPerM
+		return &rates.CachedAudioPerM
 	case "input_cost_per_image_token":
-		return &tier.ImageInputPerM
+		return &rates.ImageInputPerM
 	case "output_cost_per_image_token":
-		return &tier.ImageOutputPerM
+		return &rates.ImageOutputPerM
 	case "cache_read_input_image_token_cost":
-		return &tier.CachedImagePerM
+		return &rates.CachedImagePerM
 	case "input_cost_per_video_token":
-		return &tier.VideoInputPerM
+		return &rates.VideoInputPerM
 	case "output_cost_per_video_token":
-		return &tier.VideoOutputPerM
+		return &rates.VideoOutputPerM
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func splitThreshold(key string) (rate string, id tierID, ok bool) {
 			id.aboveTokens, _ = strconv.Atoi(match[2] + map[string]string{"k": "000", "m": "000000"}[match[3]])
 		}
 	}
-	return rate, id, findRate(&settings.PriceTier{}, rate) != nil
+	return rate, id, findRate(&settings.TokenRates{}, rate) != nil
 }
 
 // IsPriceKey reports whether a key of an entry seems to affect what a request costs.

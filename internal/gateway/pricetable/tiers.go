@@ -21,26 +21,26 @@ func (c *converter) addTiers() {
 	}
 	hearsAtTextRate := c.Fields["supports_audio_input"] == true && c.tiers[tierID{}].AudioInputPerM == ""
 	for _, id := range ids { // In this order, the tiers from which one derives its rates come before it.
-		tier := c.tiers[id]
-		tier.InputPerM = cmp.Or(tier.InputPerM, c.deriveRate(id, inputKey))
-		tier.OutputPerM = cmp.Or(tier.OutputPerM, c.deriveRate(id, outputKey))
-		if tier.InputPerM == "" || tier.OutputPerM == "" {
+		rates := c.tiers[id]
+		rates.InputPerM = cmp.Or(rates.InputPerM, c.deriveRate(id, inputKey))
+		rates.OutputPerM = cmp.Or(rates.OutputPerM, c.deriveRate(id, outputKey))
+		if rates.InputPerM == "" || rates.OutputPerM == "" {
 			c.problems = append(c.problems, Problem{Key: inputKey + "_" + id.name, Why: "and the tier's output rate are not both given", IsOption: true})
 			delete(c.tiers, id)
 			continue
 		}
 		if hearsAtTextRate {
-			tier.AudioInputPerM = cmp.Or(tier.AudioInputPerM, tier.InputPerM)
+			rates.AudioInputPerM = cmp.Or(rates.AudioInputPerM, rates.InputPerM)
 		}
 		if id == (tierID{}) {
-			c.setStandardRates(tier)
+			c.setStandardRates(*rates)
 			continue
 		}
-		tier.AboveTokens = id.aboveTokens
+		tier := settings.PriceTier{AboveTokens: id.aboveTokens, TokenRates: *rates}
 		if id.name != "" {
 			tier.Name = order.NormalizeTier(id.name)
 		}
-		c.price.Tiers = append(c.price.Tiers, *tier)
+		c.price.Tiers = append(c.price.Tiers, tier)
 	}
 }
 
@@ -79,22 +79,9 @@ func (c *converter) findShorterTier(id tierID) (shorter tierID, found bool) {
 	return shorter, found
 }
 
-func (c *converter) setStandardRates(rates *settings.PriceTier) {
-	p := &c.price
-	p.InputPerM = rates.InputPerM
-	p.OutputPerM = rates.OutputPerM
-	p.CachedPerM = rates.CachedPerM
-	p.CacheWritePerM = rates.CacheWritePerM
-	p.CacheWrite1hPerM = rates.CacheWrite1hPerM
-	p.AudioInputPerM = rates.AudioInputPerM
-	p.AudioOutputPerM = rates.AudioOutputPerM
-	p.CachedAudioPerM = rates.CachedAudioPerM
-	p.ImageInputPerM = rates.ImageInputPerM
-	p.ImageOutputPerM = rates.ImageOutputPerM
-	p.CachedImagePerM = rates.CachedImagePerM
-	p.VideoInputPerM = rates.VideoInputPerM
-	p.VideoOutputPerM = rates.VideoOutputPerM
-	if rates.ReasoningPerM != rates.OutputPerM { // Otherwise, reasoning follows the output rate of each tier.
-		p.ReasoningPerM = rates.ReasoningPerM
+func (c *converter) setStandardRates(rates settings.TokenRates) {
+	if rates.ReasoningPerM == rates.OutputPerM {
+		rates.ReasoningPerM = "" // Reasoning then follows the output rate of each tier.
 	}
+	c.price.TokenRates = rates
 }

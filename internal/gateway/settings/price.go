@@ -11,6 +11,42 @@ import (
 
 // Price is what a model costs. The input and output prices are both given, or neither.
 type Price struct {
+	TokenRates `yaml:",inline"`
+	// The price of one request on a route that reports no tokens, such as speech.
+	PerRequest Amount `yaml:"per_request"`
+	// The price of one generated image, if it is not charged by tokens. On image routes, the default is `per_request`.
+	PerImage Amount `yaml:"per_image"`
+	// The price of one web search.
+	PerSearch Amount `yaml:"per_search"`
+	// The price of a request that searches the web, however often. It replaces `per_search`.
+	PerGroundedPrompt Amount `yaml:"per_grounded_prompt"`
+	// The price of one search in Google Maps.
+	PerMapsSearch Amount `yaml:"per_maps_search"`
+	// The price of one file search.
+	PerFileSearch Amount `yaml:"per_file_search"`
+	// The price of a code interpreter's container, charged for each request that runs code.
+	PerContainer Amount `yaml:"per_container"`
+	// The price of one call of any other tool that the provider runs and counts.
+	PerToolCall Amount `yaml:"per_tool_call"`
+	// Other token prices for service tiers and long prompts. Each tier needs `input_per_m` and `output_per_m`. If it omits
+	// a rate that is set here, that rate rises by the same factor as the tier's price for text.
+	Tiers []PriceTier `yaml:"tiers"`
+	// Factors on all token prices, by service tier or region, such as `{fast: 2, us: 1.1}`.
+	Multipliers map[string]Amount `yaml:"multipliers"`
+}
+
+// PriceTier holds the token prices of a service tier, of long prompts, or of long prompts in a service tier.
+type PriceTier struct {
+	// The service tier, such as `priority`, `flex` or `batch`. Omit it for the standard tier.
+	Name string `yaml:"name"`
+	// These prices apply to the whole request if it has more input tokens than this.
+	AboveTokens int `yaml:"above_tokens"`
+
+	TokenRates `yaml:",inline"`
+}
+
+// TokenRates are the prices of each kind of token, in a [Price] or in one of its tiers.
+type TokenRates struct {
 	// The price in US dollars per million input tokens.
 	InputPerM Amount `yaml:"input_per_m"`
 	// The price in US dollars per million output tokens.
@@ -39,62 +75,6 @@ type Price struct {
 	VideoInputPerM Amount `yaml:"video_input_per_m"`
 	// The price per million video output tokens.
 	VideoOutputPerM Amount `yaml:"video_output_per_m"`
-	// The price of one request on a route that reports no tokens, such as speech.
-	PerRequest Amount `yaml:"per_request"`
-	// The price of one generated image, if it is not charged by tokens. On image routes, the default is `per_request`.
-	PerImage Amount `yaml:"per_image"`
-	// The price of one web search.
-	PerSearch Amount `yaml:"per_search"`
-	// The price of a request that searches the web, however often. It replaces `per_search`.
-	PerGroundedPrompt Amount `yaml:"per_grounded_prompt"`
-	// The price of one search in Google Maps.
-	PerMapsSearch Amount `yaml:"per_maps_search"`
-	// The price of one file search.
-	PerFileSearch Amount `yaml:"per_file_search"`
-	// The price of a code interpreter's container, charged for each request that runs code.
-	PerContainer Amount `yaml:"per_container"`
-	// The price of one call of any other tool that the provider runs and counts.
-	PerToolCall Amount `yaml:"per_tool_call"`
-	// Other token prices for service tiers and long prompts.
-	Tiers []PriceTier `yaml:"tiers"`
-	// Factors on all token prices, by service tier or region, such as `{fast: 2, us: 1.1}`.
-	Multipliers map[string]Amount `yaml:"multipliers"`
-}
-
-// PriceTier holds the token prices of a service tier, of long prompts, or of long prompts in a service tier.
-type PriceTier struct {
-	// The service tier, such as `priority`, `flex` or `batch`. Omit it for the standard tier.
-	Name string `yaml:"name"`
-	// These prices apply to the whole request if it has more input tokens than this.
-	AboveTokens int `yaml:"above_tokens"`
-	// The price in US dollars per million input tokens. It is required.
-	InputPerM Amount `yaml:"input_per_m"`
-	// The price in US dollars per million output tokens. It is required.
-	OutputPerM Amount `yaml:"output_per_m"`
-	// The tier's price per million input tokens read from the provider's cache.
-	CachedPerM Amount `yaml:"cached_per_m"`
-	// The tier's price per million input tokens written to that cache.
-	CacheWritePerM Amount `yaml:"cache_write_per_m"`
-	// The tier's price per million input tokens cached for an hour.
-	CacheWrite1hPerM Amount `yaml:"cache_write_1h_per_m"`
-	// The tier's price per million reasoning tokens.
-	ReasoningPerM Amount `yaml:"reasoning_per_m"`
-	// The tier's price per million audio input tokens.
-	AudioInputPerM Amount `yaml:"audio_input_per_m"`
-	// The tier's price per million audio output tokens.
-	AudioOutputPerM Amount `yaml:"audio_output_per_m"`
-	// The tier's price per million audio tokens read from the cache.
-	CachedAudioPerM Amount `yaml:"cached_audio_per_m"`
-	// The tier's price per million image input tokens.
-	ImageInputPerM Amount `yaml:"image_input_per_m"`
-	// The tier's price per million image output tokens.
-	ImageOutputPerM Amount `yaml:"image_output_per_m"`
-	// The tier's price per million image tokens read from the cache.
-	CachedImagePerM Amount `yaml:"cached_image_per_m"`
-	// The tier's price per million video input tokens.
-	VideoInputPerM Amount `yaml:"video_input_per_m"`
-	// The tier's price per million video output tokens.
-	VideoOutputPerM Amount `yaml:"video_output_per_m"`
 }
 
 // MaxPriceTiers limits the tiers and the multipliers of one price, which every heartbeat carries.
@@ -108,38 +88,43 @@ func (p Price) Equal(other Price) bool { return reflect.DeepEqual(p.Parse(), oth
 
 // Parse returns the prices as numbers, or nil if there are none.
 func (p Price) Parse() *order.Price {
-	input, hasTokenPrices := p.InputPerM.Dollars()
-	output, _ := p.OutputPerM.Dollars()
-	price := &order.Price{
-		InputPerM:         input,
-		OutputPerM:        output,
-		OnlyPerRequest:    !hasTokenPrices,
-		CachedPerM:        p.CachedPerM.optional(),
-		CacheWritePerM:    p.CacheWritePerM.optional(),
-		CacheWrite1hPerM:  p.CacheWrite1hPerM.optional(),
-		ReasoningPerM:     p.ReasoningPerM.optional(),
-		AudioInputPerM:    p.AudioInputPerM.optional(),
-		AudioOutputPerM:   p.AudioOutputPerM.optional(),
-		CachedAudioPerM:   p.CachedAudioPerM.optional(),
-		ImageInputPerM:    p.ImageInputPerM.optional(),
-		ImageOutputPerM:   p.ImageOutputPerM.optional(),
-		CachedImagePerM:   p.CachedImagePerM.optional(),
-		VideoInputPerM:    p.VideoInputPerM.optional(),
-		VideoOutputPerM:   p.VideoOutputPerM.optional(),
-		PerRequest:        p.PerRequest.optional(),
-		PerImage:          p.PerImage.optional(),
-		PerSearch:         p.PerSearch.optional(),
-		PerGroundedPrompt: p.PerGroundedPrompt.optional(),
-		PerMapsSearch:     p.PerMapsSearch.optional(),
-		PerFileSearch:     p.PerFileSearch.optional(),
-		PerContainer:      p.PerContainer.optional(),
-		PerToolCall:       p.PerToolCall.optional(),
-		Options:           p.parseOptions(),
-	}
-	if *price == (order.Price{OnlyPerRequest: true}) {
+	price := p.parseRates()
+	_, hasTokenPrices := p.InputPerM.Dollars()
+	price.OnlyPerRequest = !hasTokenPrices
+	price.PerRequest = p.PerRequest.optional()
+	price.PerImage = p.PerImage.optional()
+	price.PerSearch = p.PerSearch.optional()
+	price.PerGroundedPrompt = p.PerGroundedPrompt.optional()
+	price.PerMapsSearch = p.PerMapsSearch.optional()
+	price.PerFileSearch = p.PerFileSearch.optional()
+	price.PerContainer = p.PerContainer.optional()
+	price.PerToolCall = p.PerToolCall.optional()
+	price.Options = p.parseOptions()
+	if price == (order.Price{OnlyPerRequest: true}) {
 		return nil
 	}
-	return price
+	return &price
+}
+
+func (r TokenRates) parseRates() order.Price {
+	input, _ := r.InputPerM.Dollars()
+	output, _ := r.OutputPerM.Dollars()
+	return order.Price{
+		InputPerM:        input,
+		OutputPerM:       output,
+		CachedPerM:       r.CachedPerM.optional(),
+		CacheWritePerM:   r.CacheWritePerM.optional(),
+		CacheWrite1hPerM: r.CacheWrite1hPerM.optional(),
+		ReasoningPerM:    r.ReasoningPerM.optional(),
+		AudioInputPerM:   r.AudioInputPerM.optional(),
+		AudioOutputPerM:  r.AudioOutputPerM.optional(),
+		CachedAudioPerM:  r.CachedAudioPerM.optional(),
+		ImageInputPerM:   r.ImageInputPerM.optional(),
+		ImageOutputPerM:  r.ImageOutputPerM.optional(),
+		CachedImagePerM:  r.CachedImagePerM.optional(),
+		VideoInputPerM:   r.VideoInputPerM.optional(),
+		VideoOutputPerM:  r.VideoOutputPerM.optional(),
+	}
 }
 
 func (p Price) parseOptions() *order.PriceOptions {
@@ -160,24 +145,7 @@ func (p Price) parseOptions() *order.PriceOptions {
 }
 
 func (t PriceTier) parse() order.PriceTier {
-	input, _ := t.InputPerM.Dollars()
-	output, _ := t.OutputPerM.Dollars()
-	tier := order.PriceTier{AboveTokens: int64(t.AboveTokens), Rates: order.Price{
-		InputPerM:        input,
-		OutputPerM:       output,
-		CachedPerM:       t.CachedPerM.optional(),
-		CacheWritePerM:   t.CacheWritePerM.optional(),
-		CacheWrite1hPerM: t.CacheWrite1hPerM.optional(),
-		ReasoningPerM:    t.ReasoningPerM.optional(),
-		AudioInputPerM:   t.AudioInputPerM.optional(),
-		AudioOutputPerM:  t.AudioOutputPerM.optional(),
-		CachedAudioPerM:  t.CachedAudioPerM.optional(),
-		ImageInputPerM:   t.ImageInputPerM.optional(),
-		ImageOutputPerM:  t.ImageOutputPerM.optional(),
-		CachedImagePerM:  t.CachedImagePerM.optional(),
-		VideoInputPerM:   t.VideoInputPerM.optional(),
-		VideoOutputPerM:  t.VideoOutputPerM.optional(),
-	}}
+	tier := order.PriceTier{AboveTokens: int64(t.AboveTokens), Rates: t.parseRates()}
 	if name := order.NormalizeTier(t.Name); name != order.TierStandard {
 		tier.Name = name
 	}

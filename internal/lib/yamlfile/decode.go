@@ -146,9 +146,10 @@ func (d *decoder) fields(n ast.Node, v reflect.Value, path string, depth int) {
 		d.wrong(first(n), path, "expected a map of fields, but found "+what(n), FieldNames(v.Type(), d.Tag)...)
 		return
 	}
+	fields := ListFields(v, d.Tag)
 	for _, kv := range pairs {
 		key, at := keyOf(kv), Join(path, keyOf(kv))
-		f, ok := fieldOf(v, key, d.Tag)
+		f, ok := findField(fields, key)
 		if !ok {
 			d.Lost = true
 			f := Fault{Position: d.at(kv.Key.GetToken()), Path: at, Detail: "unknown field " + words.QuoteInput(key), Allowed: FieldNames(v.Type(), d.Tag), Unknown: true}
@@ -347,11 +348,11 @@ func what(n ast.Node) string {
 	return "another kind of value"
 }
 
-// fieldOf is the field of a struct with that name.
-func fieldOf(v reflect.Value, name, tag string) (reflect.Value, bool) {
-	for i := range v.NumField() {
-		if n := FieldName(v.Type().Field(i), tag); n != "" && n == name {
-			return v.Field(i), true
+// findField returns the value of the field with that name.
+func findField(fields []Field, name string) (reflect.Value, bool) {
+	for _, field := range fields {
+		if field.Name == name {
+			return field.Value, true
 		}
 	}
 	return reflect.Value{}, false

@@ -151,23 +151,3 @@ func Join(path, name string) string {
 	}
 	return path + "." + name
 }
-
-// FieldNames lists the names that the fields of a struct have in files. tag is the struct
-// tag that holds them.
-func FieldNames(t reflect.Type, tag string) (names []string) {
-	for i := range t.NumField() {
-		if n := FieldName(t.Field(i), tag); n != "" {
-			names = append(names, n)
-		}
-	}
-	return names
-}
-
-// FieldName is the name that a field has in files; "" if it has none.
-func FieldName(f reflect.StructField, tag string) string {
-	name, _, _ := strings.Cut(f.Tag.Get(tag), ",")
-	if !f.IsExported() || name == "-" {
-		return ""
-	}
-	return name
-}
