@@ -21,7 +21,7 @@ func TestRead_InlineStruct(t *testing.T) {
 	if want := (box{Name: "a", Size: Size{Height: 2}, Weight: 3}); got != want {
 		t.Errorf("read %+v, want %+v", got, want)
 	}
-	if want := `f:4:1: size: unknown field "size". Allowed: name, width, height, weight`; faults(r) != want {
+	if want := `f:4:1: size: unknown field "size"; allowed: name, width, height, weight`; faults(r) != want {
 		t.Errorf("the faults are %q, want %q", faults(r), want)
 	}
 }
