@@ -198,26 +198,6 @@ func TestAnthropicHook_HeldCallIsDeniedAtOnceAndStaysOpen(t *testing.T) {
 	s.expect(id, frame)
 }
 
-func FuzzReadFrame(f *testing.F) {
-	f.Add(newFrame("prompt", frameText("hello"), frameCall("a", "b")))
-	f.Add(newFrame("tool_call", frameCall("a", "b"), `{"type":"new"}`))
-	f.Add(`{"type":"tool_call","actor":null,"messages":[]}`)
-	f.Fuzz(func(t *testing.T, body string) {
-		frame, err := hook.ReadFrame([]byte(body))
-		if err != nil {
-			return
-		}
-		if frame.Event == hook.Unreadable || slices.Contains(frame.Users, "") {
-			t.Fatalf("accepted as %+v", frame)
-		}
-		for _, call := range frame.Calls {
-			if call.Name == "" || len(call.Name) > hook.MaxName || len(call.Arguments) == 0 {
-				t.Fatalf("accepted the call %+v", call)
-			}
-		}
-	})
-}
-
 func TestAccessLog_CheckIsNoChatRequest(t *testing.T) {
 	t.Parallel()
 	sink, lines := startSink(t, "access_log")

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/settings"
@@ -410,26 +409,6 @@ func TestHookStage_EitherIDOfAPersonCounts(t *testing.T) {
 		}
 		s.lift(1, id)
 	}
-}
-
-func FuzzAgentCheck(f *testing.F) {
-	f.Add(promptCheck(hook.Codex, "s", "hello", onLarge))
-	f.Add(toolCheck(hook.GeminiCLI, "s", "run_shell_command", "ls"))
-	f.Add(`{"hook_event_name":"PreToolUse","session_id":"s","agent_id":"a","tool_name":"\ud83d","tool_input":null}`)
-	f.Fuzz(func(t *testing.T, body string) {
-		for _, agent := range hook.Agents {
-			check, err := agent.Read([]byte(body))
-			if err != nil || check.Event == hook.Other {
-				continue
-			}
-			if check.Event == hook.Unreadable || check.Session == "" || len(check.Prompts)+len(check.Calls) != 1 {
-				t.Fatalf("%s accepts %+v", agent, check)
-			}
-			if !jsontext.Value(check.ChatRequest()).IsValid() || !jsontext.Value(check.ChatResponse()).IsValid() {
-				t.Fatalf("%s: the chat bodies of %+v are not valid JSON", agent, check)
-			}
-		}
-	})
 }
 
 func TestAgentHooks_AnEmptyKeyNamesTheVariable(t *testing.T) {

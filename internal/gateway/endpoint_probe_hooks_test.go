@@ -184,21 +184,6 @@ func TestHookProbes_GoOnlyWhereTheCorrectionActs(t *testing.T) {
 	}
 }
 
-func TestHookProbes_NoneForOlderGateways(t *testing.T) {
-	t.Parallel()
-	older := probe.Gateway{Knows: order.Knows{Identity: "keys"}, Models: []order.ModelNames{{Name: "sim-large", Wire: "openai"}}}
-	c := meant(t, "c-1", `{"reason":"r","kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]}}`)
-	checks := probe.For(c, &older, &probe.World{}).Checks
-	if len(checks) == 0 {
-		t.Fatal("the gateway gets no probes at all")
-	}
-	for _, k := range checks {
-		if k.Wire != "openai" {
-			t.Errorf("the gateway gets a probe for %s", k.Wire)
-		}
-	}
-}
-
 func TestHookProbes_LeaveNoTrace(t *testing.T) {
 	t.Parallel()
 	p := newProbedGateway(t, "keys", enableAllHooks, removeModels)

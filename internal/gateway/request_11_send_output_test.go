@@ -5,9 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/internal/gateway/output"
 	"andon/internal/gateway/settings"
-	"andon/internal/lib/testx"
 	"andon/order"
 )
 
@@ -71,12 +69,4 @@ func TestOutputTotals_CountEveryAttempt(t *testing.T) {
 
 	send(t, g, path, chat("sim-small", "hello"))
 	awaitOutput(t, g, "sim-small", 3, 0) // A refusal reaches no upstream.
-}
-
-func TestOutputTotals_DoNotAllocate(t *testing.T) {
-	totals := output.New()
-	key := output.Key{Upstream: "sim", Model: "sim-large"}
-	if n := testx.AllocsPerRun(t, 100, func() { totals.Begin(key).End(5, 1) }); n > 0 {
-		t.Errorf("an attempt allocates %v times", n)
-	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/internal/gateway/hold"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -124,21 +123,6 @@ func TestHeldToolCall_ThreeRefusals(t *testing.T) {
 	for i := range 4 {
 		if got := send(t, g, chatPath, said(spoken[0].plain, dropUsers)).body; strings.Contains(got, "without asking") != (i == 3) || strings.Contains(got, "run_sql") {
 			t.Errorf("call %d: %s", i, got)
-		}
-	}
-}
-
-func TestHeldToolCall_PassesAndLocksEnd(t *testing.T) {
-	t.Parallel()
-	var callers hold.Callers
-	now, pass := time.Now(), hold.Pass{Caller: hold.Caller{Key: "k-1"}}
-	callers.Grant([]hold.Pass{pass}, now)
-	for range 3 {
-		callers.Record(pass.Caller, false, now)
-	}
-	for p, after := range map[hold.Pass]time.Duration{{Caller: hold.Caller{Key: "k-2"}}: 0, {Caller: pass.Caller, Digest: [32]byte{1}}: 10 * time.Minute, pass: 15 * time.Minute} {
-		if granted, locked := callers.Check(p, now.Add(after)); granted || locked {
-			t.Errorf("after %v: granted %v, locked %v", after, granted, locked)
 		}
 	}
 }

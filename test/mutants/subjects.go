@@ -72,7 +72,7 @@ var subjects = []subject{
 		"internal/gateway/request_06_filter.go",
 		"internal/gateway/request_12_respond_filter.go",
 		"internal/lib/detect/*.go",
-	}, []string{gateway}},
+	}, []string{gateway, "internal/lib/sensitive"}},
 	{"holds", []string{
 		"internal/control/execution/holds/*.go",
 		"internal/control/state/hold.go",

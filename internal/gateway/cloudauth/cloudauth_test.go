@@ -152,18 +152,6 @@ func TestAWS_AssumesARole(t *testing.T) {
 	}
 }
 
-func TestFindRegion(t *testing.T) {
-	t.Parallel()
-	for url, want := range map[string]string{
-		"https://bedrock-runtime.eu-central-1.amazonaws.com/openai": "eu-central-1", "https://bedrock-mantle.us-gov-west-1.api.aws": "us-gov-west-1",
-		"https://vpce-0a-b1.bedrock-runtime.us-east-1.vpce.amazonaws.com": "us-east-1", "https://llm.acme.example/a.us-east-1.b": "",
-	} {
-		if got := (&settings.Upstream{BaseURL: url}).AWSRegion(); got != want {
-			t.Errorf("%s: %q, want %q", url, got, want)
-		}
-	}
-}
-
 func writeFile(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "credentials.json")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

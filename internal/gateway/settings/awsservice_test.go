@@ -25,3 +25,15 @@ func TestSettings_AWSService(t *testing.T) {
 		}
 	}
 }
+
+func TestFindRegion(t *testing.T) {
+	t.Parallel()
+	for url, want := range map[string]string{
+		"https://bedrock-runtime.eu-central-1.amazonaws.com/openai": "eu-central-1", "https://bedrock-mantle.us-gov-west-1.api.aws": "us-gov-west-1",
+		"https://vpce-0a-b1.bedrock-runtime.us-east-1.vpce.amazonaws.com": "us-east-1", "https://llm.acme.example/a.us-east-1.b": "",
+	} {
+		if got := (&settings.Upstream{BaseURL: url}).AWSRegion(); got != want {
+			t.Errorf("%s: %q, want %q", url, got, want)
+		}
+	}
+}

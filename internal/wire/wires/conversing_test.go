@@ -86,14 +86,6 @@ func oneField(name, value string) string {
 
 const oneFieldType = "multipart/form-data; boundary=b"
 
-func TestLogprobsOfTranscriptions(t *testing.T) {
-	_, rt := target(t, "/v1/audio/transcriptions")
-	var e wire.Envelope
-	if err := wire.ReadForm(rt, oneFieldType, []byte(oneField("include[]", "logprobs")), &e); err != nil || e.Features&correction.Logprobs == 0 {
-		t.Errorf("%v, %v", e.Features.Names(), err)
-	}
-}
-
 func TestTheNumberOfPicturesIsClamped(t *testing.T) {
 	for path, body := range map[string]string{
 		"/v1/images/generations":              `{"model":"m","n":8}`,

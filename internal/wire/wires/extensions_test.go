@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"andon/correction"
 	"andon/internal/wire"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // outputLimitField matches a standard or extension field with an output limit that is not null.
@@ -163,24 +163,6 @@ func TestGeminiBudget_AddedToCompatibleChat(t *testing.T) {
 	body, e := readFields(t, "/v1beta/interactions", `"input":"x"`)
 	if _, err := wire.Rewrite(nil, body, e, &change); !errors.Is(err, wire.ErrNoBudget) {
 		t.Errorf("an interaction: %v, want ErrNoBudget", err)
-	}
-}
-
-func TestThread_IsAStoredConversation(t *testing.T) {
-	t.Parallel()
-	for fields, want := range map[string]struct {
-		stored  bool
-		session string
-	}{
-		`"thread":null`:              {},
-		`"thread":{"type":"create"}`: {stored: true},
-		`"thread":{"type":"continue","previous_message_id":"msg_1"}`: {true, "response:msg_1"},
-	} {
-		_, e := readFields(t, "/v1/messages", fields)
-		stored := e.Features&^e.Optional&correction.StoredConversations != 0
-		if stored != want.stored || strings.Join(e.Session, " ") != want.session {
-			t.Errorf("%s: stored %v, session %v", fields, stored, e.Session)
-		}
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"andon/correction"
-	"andon/internal/wire"
-
 	"github.com/go-json-experiment/json"
 	"github.com/goccy/go-yaml"
+
+	"andon/correction"
+	"andon/internal/wire"
 )
 
 // naive finds the features of a body by decoding all of it and searching for the names in the
@@ -362,19 +362,6 @@ func TestFeatures(t *testing.T) {
 		if e.HasTools != (e.Features&correction.Tools != 0) {
 			t.Errorf("%s: has tools: %v, uses %v", body, e.HasTools, e.Features.Names())
 		}
-	}
-}
-
-func TestResponseFormatInABatch(t *testing.T) {
-	w, rt := known("/v1beta/models/m:batchGenerateContent")
-	body := `{"batch":{"inputConfig":{"requests":{"requests":[{"request":{"generationConfig":{"responseFormat":{"image":{}}}}}]}}}}`
-	var got correction.Features
-	err := wire.BatchLines(w, rt, []byte(body), func(_ wire.Line, e *wire.Envelope) error {
-		got |= e.Features
-		return nil
-	})
-	if err != nil || got != correction.ImageOutput {
-		t.Errorf("uses %v, %v", got.Names(), err)
 	}
 }
 

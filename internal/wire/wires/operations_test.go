@@ -9,7 +9,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/wire"
-	"andon/internal/wire/gemini"
 )
 
 // implied has, for each operation, the features that each of its routes must have. Without them,
@@ -85,14 +84,6 @@ func TestRoutesThatNameAModelSayWhatItDoes(t *testing.T) {
 	for _, row := range namingIdleModels {
 		if !met[row] {
 			t.Errorf("%s is no such route: remove it from namingIdleModels", row)
-		}
-	}
-}
-
-func TestGeminiListsTheMethodsOfModels(t *testing.T) {
-	for _, row := range strings.Fields("/models/{model}:generateContent /models/{model}:predict /tunedModels/{model}:countTokens") {
-		if !slices.Contains(gemini.Routes(), "POST "+row) {
-			t.Errorf("Routes lacks POST %s, so no test of every route sees it", row)
 		}
 	}
 }

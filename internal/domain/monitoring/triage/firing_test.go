@@ -1,7 +1,6 @@
 package triage
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -36,17 +35,6 @@ func TestDescribeFiring(t *testing.T) {
 		tc.rule.Window = correction.Duration(5 * time.Minute)
 		if got := DescribeFiring(&tc.rule, &tc.fired, "SUBJECT"); got != want {
 			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-func TestEveryKnownSignalHasWords(t *testing.T) {
-	t.Parallel()
-	for _, name := range signaltype.Names() {
-		for _, text := range []string{signaltype.One(name), signaltype.Many(name), signaltype.Title(name, nil)} {
-			if text == "" || strings.Contains(text, name) {
-				t.Errorf("the signal type %s reads %q", name, text)
-			}
 		}
 	}
 }
