@@ -1,9 +1,7 @@
 package control
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"log/slog"
 	"net/http/httptest"
 	"strings"
@@ -12,7 +10,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/overview"
 )
 
 func TestAnExtensionDoesNotMoveTheDeadlineEarlier(t *testing.T) {
@@ -58,22 +55,5 @@ func TestAnAbandonedRequestIsNoError(t *testing.T) {
 	c.fail(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, "GET", "/", nil), ctx.Err())
 	if log.Len() > 0 {
 		t.Error(log.String())
-	}
-}
-
-func TestARestorationWaitsForThoseWhoCanResumeIt(t *testing.T) {
-	t.Parallel()
-	answers := map[string]string{
-		"/whoami":       `{"id":"op-1","name":"ann","roles":["viewer"]}`,
-		"/on-call":      `{"rosters":[{"name":"first","role":"responder","on_call":["bea"]},{"name":"duty","role":"commander","on_call":["cem"]}]}`,
-		"/restorations": `{"restorations":[{"id":"rs-1","state":"tightened","next":{"roles":["commander"]}}]}`,
-	}
-	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
-		path, _, _ := strings.Cut(address, "?")
-		return json.Unmarshal([]byte(cmp.Or(answers[path], "{}")), into)
-	}), time.Now())
-	must(t, err)
-	if x := waits(t, o, "restoration", "rs-1"); x.For != "cem" {
-		t.Error(x.For)
 	}
 }

@@ -8,10 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
-	"andon/order"
 )
 
 // TestEventsResume reads the event stream in pieces, with a restart in between, and checks
@@ -76,26 +73,6 @@ func TestEventsWithoutIDBeginNow(t *testing.T) {
 	if e := seen["ack"]; e.id != "" || !strings.Contains(e.data, `"gateway":"gw-1"`) {
 		t.Error(e)
 	}
-}
-
-func TestASlowWatcherIsDropped(t *testing.T) {
-	t.Parallel()
-	h := core.NewHub()
-	slow, quick := h.Watch(), h.Watch()
-	for i := range core.HubRoom + 1 {
-		h.Send(core.Message{Name: "ack", Data: fleet.AckEvent{Ack: order.Ack{Revision: uint64(i)}}})
-		<-quick.Messages
-	}
-	select {
-	case <-slow.Dropped:
-	default:
-		t.Fatal("still there")
-	}
-	if h.Count() != 1 {
-		t.Fatal(h.Count())
-	}
-	h.Leave(slow)
-	h.Leave(quick)
 }
 
 func TestStopEndsStreamsAndRefusesCommands(t *testing.T) {

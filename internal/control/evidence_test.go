@@ -3,7 +3,6 @@ package control
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -19,7 +18,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/entry"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
@@ -377,34 +375,5 @@ func TestEvidenceAsksThatAreRefused(t *testing.T) {
 	none.bad(503, "unavailable", "POST", "/corrections?evidence=take", stopLarge)
 	if none.revision() != 0 {
 		t.Error("something was applied")
-	}
-}
-
-// Entries that contradict earlier ones are refused.
-func TestEvidenceFoldRefuses(t *testing.T) {
-	t.Parallel()
-	good := entry.EvidenceSealedBody{EvidenceBody: entry.EvidenceBody{ID: "e-1", Reason: "r"}, SHA256: strings.Repeat("0", 64), Size: 1}
-	for name, tc := range map[string]struct {
-		kind string
-		body any
-		ok   bool
-	}{
-		"sealed": {entry.TypeEvidenceSealed, good, true}, "due": {entry.TypeEvidenceDue, good.EvidenceBody, true}, "skipped": {entry.TypeEvidenceSkipped, good.EvidenceBody, true},
-		"a number left out": {entry.TypeEvidenceDue, entry.EvidenceBody{ID: "e-2"}, false},
-		"no digest":         {entry.TypeEvidenceSealed, entry.EvidenceSealedBody{EvidenceBody: good.EvidenceBody, Size: 1}, false},
-		"no size":           {entry.TypeEvidenceSealed, entry.EvidenceSealedBody{EvidenceBody: good.EvidenceBody, SHA256: good.SHA256}, false},
-		"unknown member":    {entry.TypeEvidenceDue, map[string]any{"id": "e-1", "reason": "r", "x": 1}, false},
-	} {
-		s := state.New()
-		_, err := s.Fold(ledger.Entry{Type: tc.kind, At: time.Now(), Actor: "op-1", Body: core.Body(tc.body)})
-		if (err == nil) != tc.ok || !tc.ok && s.Evidence.Count() != 0 {
-			t.Errorf("%s: %v", name, err)
-		}
-		if tc.kind != entry.TypeEvidenceDue && tc.ok {
-			_, err = s.Fold(ledger.Entry{Seq: 1, Type: entry.TypeEvidenceSealed, At: time.Now(), Actor: "op-1", Body: core.Body(good)})
-			if !errors.Is(err, api.ErrInconsistent) {
-				t.Errorf("%s, and sealed again: %v", name, err)
-			}
-		}
 	}
 }

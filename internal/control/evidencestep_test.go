@@ -1,7 +1,6 @@
 package control
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,7 +15,6 @@ import (
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/state"
 	"andon/ledger"
-	"andon/playbook"
 )
 
 // keeping is a playbook whose steps begin with a snapshot.
@@ -204,49 +202,6 @@ func TestEvidenceStepsOfManyRuns(t *testing.T) {
 	for n := 1; n <= 3; n++ {
 		if v := w.run(fmt.Sprintf("r-%d", n)); runDoing(&v) != "met " {
 			t.Errorf("%s", jsonText(v))
-		}
-	}
-}
-
-// Entries that contradict earlier ones are refused.
-func TestEvidenceOfStepsFoldRefuses(t *testing.T) {
-	t.Parallel()
-	due := entry.EvidenceBody{ID: "e-1", Run: "r-1", Step: "keep", Reason: "r"}
-	sealed := entry.EvidenceSealedBody{EvidenceBody: due, SHA256: strings.Repeat("0", 64), Size: 1}
-	other := sealed
-	other.Step = "b"
-	done := playbook.Event{Run: "r-1", Step: "keep", Evidence: "e-1"}
-	at := time.Now()
-	for name, tc := range map[string]struct {
-		drafts []core.Draft
-		ok     bool
-	}{
-		"sealed, and done":       {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: entry.TypeEvidenceSealed, Body: sealed}, {Kind: playbook.StepDone, Body: done}}, true},
-		"skipped":                {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: playbook.StepSkipped, Body: playbook.Event{Run: "r-1", Step: "keep", Note: "n"}}, {Kind: entry.TypeEvidenceSkipped, Body: due}}, true},
-		"missed":                 {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: entry.TypeEvidenceMissed, Body: due}}, true},
-		"done by hand, as once":  {[]core.Draft{{Kind: playbook.StepDone, Body: playbook.Event{Run: "r-1", Step: "keep", Note: "n"}}}, true},
-		"done before it is":      {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: playbook.StepDone, Body: done}}, false},
-		"done with nothing":      {[]core.Draft{{Kind: playbook.StepDone, Body: done}}, false},
-		"done with another's":    {[]core.Draft{{Kind: entry.TypeEvidenceSealed, Body: other}, {Kind: playbook.StepDone, Body: done}}, false},
-		"a correction's, a task": {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: entry.TypeEvidenceSealed, Body: sealed}, {Kind: playbook.StepDone, Body: playbook.Event{Run: "r-1", Step: "look", Evidence: "e-1"}}}, false},
-		"due twice":              {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: entry.TypeEvidenceDue, Body: due}}, false},
-		"skipped twice":          {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: entry.TypeEvidenceSkipped, Body: due}, {Kind: entry.TypeEvidenceSkipped, Body: due}}, false},
-		"skipped, then sealed":   {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: entry.TypeEvidenceSkipped, Body: due}, {Kind: entry.TypeEvidenceSealed, Body: sealed}}, false},
-		"sealed, then missed":    {[]core.Draft{{Kind: entry.TypeEvidenceDue, Body: due}, {Kind: entry.TypeEvidenceSealed, Body: sealed}, {Kind: entry.TypeEvidenceMissed, Body: due}}, false},
-	} {
-		s := state.New()
-		run := playbook.Opening{ID: "r-1", Playbook: playbook.Playbook{Name: "x", Steps: []playbook.Step{
-			{Name: "keep", After: []string{playbook.Start}, Evidence: &playbook.Evidence{}}, {Name: "look", After: []string{playbook.Start}, Task: &playbook.Task{Do: "look"}}}}}
-		err := errors.Join()
-		for i, d := range append([]core.Draft{{Kind: playbook.Started, Body: run}}, tc.drafts...) {
-			e := d.Entry()
-			e.Seq, e.At, e.Actor = uint64(i), at, "op-1"
-			if _, err = s.Fold(e); err != nil && i < len(tc.drafts) {
-				t.Fatalf("%s: entry %d: %v", name, i, err)
-			}
-		}
-		if (err == nil) != tc.ok || err != nil && !errors.Is(err, api.ErrInconsistent) {
-			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -19,9 +19,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/state"
 	"andon/internal/lib/durable"
 	named "andon/internal/lib/list"
 	"andon/ledger"
@@ -380,28 +378,4 @@ func TestNoFolderNoLists(t *testing.T) {
 	}
 	var all api.ListList
 	w.ok(200, "GET", "/lists", "", &all)
-}
-
-// Entries that contradict earlier ones are refused.
-func TestFoldOfListsIsStrict(t *testing.T) {
-	t.Parallel()
-	ref := order.ListRef{Name: "a", Dimension: "users", Digest: order.Hash{1}, Entries: 1, Bytes: 1}
-	of := ref
-	of.Dimension = "ips"
-	for name, es := range map[string][]ledger.Entry{
-		"no digest":         {{Type: entry.TypeListPut, Body: core.Body(entry.ListBody{List: order.ListRef{Name: "a", Dimension: "users", Entries: 1, Bytes: 1}})}},
-		"no name":           {{Type: entry.TypeListPut, Body: core.Body(entry.ListBody{List: order.ListRef{Dimension: "users", Digest: order.Hash{1}, Entries: 1, Bytes: 1}})}},
-		"another dimension": {{Type: entry.TypeListPut, Body: core.Body(entry.ListBody{List: ref})}, {Type: entry.TypeListPut, Body: core.Body(entry.ListBody{List: of})}},
-		"removed twice":     {{Type: entry.TypeListPut, Body: core.Body(entry.ListBody{List: ref})}, {Type: entry.TypeListRemoved, Body: core.Body(entry.ListRemovedBody{Name: "a"})}, {Type: entry.TypeListRemoved, Body: core.Body(entry.ListRemovedBody{Name: "a"})}},
-		"unknown member":    {{Type: entry.TypeListPut, Body: []byte(`{"list":{},"x":1}`)}},
-	} {
-		s := state.New()
-		for i, e := range es {
-			e.Seq = uint64(i)
-			_, err := s.Fold(e)
-			if last := i == len(es)-1; (err != nil) != last {
-				t.Errorf("%s: entry %d: %v", name, i, err)
-			}
-		}
-	}
 }

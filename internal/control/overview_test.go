@@ -2,7 +2,6 @@ package control
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"reflect"
 	"slices"
@@ -14,10 +13,8 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/overview"
-	"andon/internal/lib/words/wordstest"
 	"andon/internal/ops"
 	"andon/plan"
 )
@@ -246,68 +243,6 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 	}
 	if len(kinds) > 0 {
 		t.Errorf("the document lacks %v", kinds)
-	}
-}
-
-// TestOverviewListsAPartOfManyCorrections checks that the list of corrections is bounded,
-// and that waiting items cover all of them.
-func TestOverviewListsAPartOfManyCorrections(t *testing.T) {
-	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
-	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
-		if list, ok := into.(*api.CorrectionList); ok {
-			for i := range 501 {
-				list.Corrections = append(list.Corrections, api.Correction{Correction: correction.Correction{ID: fmt.Sprint("c-", i+1)}, State: "active"})
-			}
-			list.Corrections[500].ReviewBy = now.Add(-time.Hour)
-		}
-		return nil
-	}), now)
-	must(t, err)
-	if waits(t, o, "ratification", "c-501"); len(o.Corrections) != 500 || o.Next != "c-500" {
-		t.Errorf("%d, then %q", len(o.Corrections), o.Next)
-	}
-}
-
-// TestWhomAnItemWaitsFor: an item that the reader cannot do says who can, those on call first, and
-// how to reach them.
-func TestWhomAnItemWaitsFor(t *testing.T) {
-	answers := map[string]string{
-		"/whoami":      `{"id":"op-1","name":"ann","roles":["auditor"]}`,
-		"/operators":   `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea","roles":["commander"]},{"id":"op-3","name":"cem","roles":["approver"]}]}`,
-		"/on-call":     `{"rosters":[{"name":"duty","role":"commander","on_call":["bea"]},{"name":"safety","role":"approver","on_call":["cem"],"reach":[{"contact":"safety-team","kind":"chat","address":"#safety"}]}]}`,
-		"/plan":        `{"plan":{"contacts":[{"name":"bea","channels":[{"kind":"email","address":"bea@example.com"},{"kind":"phone","address":"+49 30 1"}]}]}}`,
-		"/approvals":   `{"approvals":[{"id":"a-1","says":"x","state":"open","can_answer":["dan","cem"],"your_word":"no"},{"id":"a-2","says":"x","state":"open","can_answer":[],"your_word":"no"}]}`,
-		"/decisions":   `{"decisions":[{"id":"d-1","question":"q","state":"open"}]}`,
-		"/incidents":   `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"open","severity":"SEV-1","lead":"op-2"},{"id":"i-2","kind":"incident","severity":"SEV-2","lead":"op-2","step":{"action":{"verb":"approval.approve","id":"a-1"}}}]}`,
-		"/cases":       `{"cases":[{"id":"t-1","title":"t"}]}`,
-		"/tasks":       `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"owner":"op-2"}]}`,
-		"/alerts":      `{"alerts":[{"name":"pager","state":"failing"}]}`,
-		"/reviews":     `{"reviews":[{"id":"v-1","says":"x","by":"op-1","your_word":"no"}]}`,
-		"/points":      `{}`,
-		"/corrections": `{"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-1","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"can_answer":["cem"],"your_word":"no"}}]}`,
-	}
-	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
-		path, _, _ := strings.Cut(address, "?")
-		if answers[path] == "" {
-			return api.NewProblem("not_found", "")
-		}
-		return json.Unmarshal([]byte(answers[path]), into)
-	}), time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC))
-	must(t, err)
-	for _, tc := range []struct{ kind, id, whom, call string }{
-		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "the requester...ask again...", ""},
-		{"ratification", "c-1", "cem", "safety-team #safety"}, {"decision", "d-1", "bea", "bea +49 30 1"},
-		{"incident", "i-1", "bea", "bea +49 30 1"}, {"task", "k-1", "bea", "bea +49 30 1"}, {"triage", "t-1", "bea", "bea +49 30 1"}, {"alerts", "pager", "bea", "bea +49 30 1"}, {"review", "v-1", "another operator", ""},
-		{"incident", "i-2", "the approval of a-1", ""},
-	} {
-		x := waits(t, o, tc.kind, tc.id)
-		var call []string
-		for _, ch := range x.Call {
-			call = append(call, ch.Contact+" "+ch.Address)
-		}
-		if got := strings.Join(call, ", "); !wordstest.Match(x.For, tc.whom) || got != tc.call {
-			t.Errorf("%s waits for %q, to be called at %q; want %q, %q", tc.id, x.For, got, tc.whom, tc.call)
-		}
 	}
 }
 

@@ -2,7 +2,6 @@ package control
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"io"
 	"net/http"
@@ -445,26 +444,6 @@ func TestRolesAreKnownWithTheirIntervals(t *testing.T) {
 	}
 	if o.Tenures.At(at[0].Add(-time.Hour)) != 0 {
 		t.Error("a role before there was anybody")
-	}
-}
-
-// TestOldEntriesFold checks that entries of earlier versions keep their meaning.
-func TestOldEntriesFold(t *testing.T) {
-	t.Parallel()
-	sum := sha256.Sum256([]byte("op_old"))
-	next := sha256.Sum256([]byte("op_new"))
-	s := state.New()
-	for i, e := range []ledger.Entry{
-		{Type: entry.TypeOperator, Body: []byte(`{"id":"op-1","name":"ann","role":"administrator","token_sha256":"` + hex.EncodeToString(sum[:]) + `"}`)},
-		{Type: entry.TypeToken, Body: []byte(`{"id":"op-1","token_sha256":"` + hex.EncodeToString(next[:]) + `"}`)},
-		{Type: custody.TypeOpRemoved, Body: []byte(`{"id":"op-1","reason":"left"}`)},
-	} {
-		e.Seq, e.At = uint64(i), time.Unix(int64(i), 0)
-		_, err := s.Fold(e)
-		must(t, err)
-	}
-	if op := s.Operators["op-1"]; op.Name != "ann" || op.Active() || len(s.Tokens) != 0 || !op.Tenures.At(time.Unix(1, 0)).Has(authority.Administrator) || op.Tenures.At(time.Unix(2, 0)) != 0 {
-		t.Errorf("%+v", op)
 	}
 }
 

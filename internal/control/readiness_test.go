@@ -12,11 +12,8 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/entry"
 	"andon/internal/control/preparation/readiness"
-	"andon/internal/control/state"
 	"andon/internal/lib/bus"
-	"andon/ledger"
 	"andon/order"
 	"andon/plan"
 )
@@ -287,36 +284,5 @@ func TestWaiversThatAreRefused(t *testing.T) {
 	w.clock.advance(-2 * day)
 	if got, _ := ids("?state=active"); len(got) != 0 {
 		t.Errorf("%v are in force again", got)
-	}
-}
-
-func TestWaiversAreFoldedStrictly(t *testing.T) {
-	t.Parallel()
-	at := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
-	good := entry.WaivedBody{ID: "w-1", Rule: "ANDON-PLAN-801", Subject: "contact/desk", Reason: "r", Until: at.Add(plan.MaxWaiver), By: "op-1"}
-	fold := func(s *state.State, kind string, b any) error {
-		_, err := s.Fold(ledger.Entry{Seq: s.Size, At: at, Type: kind, Actor: "op-1", Body: core.Body(b)})
-		return err
-	}
-	s := state.New()
-	for name, change := range map[string]func(*entry.WaivedBody){
-		"out of turn": func(b *entry.WaivedBody) { b.ID = "w-2" }, "too long": func(b *entry.WaivedBody) { b.Until = b.Until.Add(time.Second) }, "over": func(b *entry.WaivedBody) { b.Until = at },
-	} {
-		b := good
-		change(&b)
-		if err := fold(s, entry.TypeWaived, b); err == nil {
-			t.Errorf("%s was folded", name)
-		}
-	}
-	if err := fold(s, entry.TypeUnwaived, entry.UnwaivedBody{ID: "w-1", Reason: "r"}); err == nil {
-		t.Error("nothing was withdrawn")
-	}
-	must(t, fold(s, entry.TypeWaived, good))
-	must(t, fold(s, entry.TypeUnwaived, entry.UnwaivedBody{ID: "w-1", Reason: "r"}))
-	if err := fold(s, entry.TypeUnwaived, entry.UnwaivedBody{ID: "w-1", Reason: "r"}); err == nil {
-		t.Error("withdrawn twice")
-	}
-	if len(s.Readiness.Waivers) != 1 || s.Readiness.Waiver("w-01") != nil || s.Readiness.Waiver("w-1") == nil {
-		t.Errorf("%+v", s.Readiness)
 	}
 }

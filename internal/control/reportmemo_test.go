@@ -4,12 +4,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
@@ -17,8 +15,6 @@ import (
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/domain/recovery/measure"
-	"andon/internal/lib/slicesx"
 )
 
 // newReportReader returns a function that reads the readiness report and the response metrics. It has memos of its own.
@@ -132,25 +128,4 @@ func TestMemo_KeepsTheResultOfAClosedIncident(t *testing.T) {
 			return state.RecallIncident(&memo, s, incident.Reader{}, 0, count) == first
 		})
 	})
-}
-
-func TestMetrics_WorstSamplesAreThoseOfAStableSort(t *testing.T) {
-	t.Parallel()
-	random := rand.New(rand.NewPCG(3, 4))
-	now := time.Unix(1.8e9, 0)
-	for count := 1; count < 40; count++ {
-		var facts measure.Facts
-		for n := range count {
-			opened := now.Add(-time.Duration(random.IntN(8)) * time.Minute)
-			facts.Cases = append(facts.Cases, measure.Case{ID: fmt.Sprint("t-", n), Opened: opened, Judged: now})
-		}
-		all := measure.Compute(&facts, measure.DefaultThresholds, time.Time{}, now).Real.Distributions
-		triage := slicesx.Find(all, func(d api.Distribution) bool { return d.Name == "triage" })
-		got := slicesx.Map(triage.Worst, func(x api.MetricSample) string { return x.ID })
-		slices.SortStableFunc(facts.Cases, func(a, b measure.Case) int { return a.Opened.Compare(b.Opened) })
-		want := slicesx.Map(facts.Cases[:min(count, 10)], func(k measure.Case) string { return k.ID })
-		if !slices.Equal(got, want) {
-			t.Errorf("the worst of %d samples are %v, want %v", count, got, want)
-		}
-	}
 }

@@ -20,6 +20,7 @@ const (
 	app     = "internal/app"
 	control = "internal/control"
 	gateway = "internal/gateway"
+	probes  = "internal/control/execution/probes"
 )
 
 // subjects says what is mutated. Choose its files by what they do, never by how well they are tested.
@@ -29,13 +30,13 @@ var subjects = []subject{
 		"internal/domain/effect/*.go",
 		"internal/gateway/gateway_enforce.go",
 		"internal/gateway/gateway_sweep.go",
-	}, []string{control, gateway}},
+	}, []string{control, gateway, probes, "internal/control/execution/preview"}},
 	{"orders", []string{
 		"order/*.go",
 		"internal/gateway/follow/*.go",
 		"internal/gateway/emergency/*.go",
 		"internal/gateway/ruleset/ruleset.go",
-	}, []string{control, gateway}},
+	}, []string{control, gateway, probes, "internal/control/platform/trust"}},
 	{"ledger", []string{
 		"ledger/*.go",
 	}, []string{control, "cmd/andon-verify"}},
@@ -56,7 +57,7 @@ var subjects = []subject{
 		"internal/control/recovery/appeals/conceal.go",
 		"internal/control/state/conceal.go",
 		"internal/domain/monitoring/incident/marking.go",
-	}, []string{control}},
+	}, []string{control, "internal/control/records/export"}},
 	{"limits", []string{
 		"internal/domain/counts/*.go",
 		"internal/gateway/limit/*.go",

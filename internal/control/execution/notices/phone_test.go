@@ -1,0 +1,10 @@
+package notices_test
+
+import "testing"
+
+func TestStaffWithOnlyAPhoneNumberAreListedToBeCalled(t *testing.T) {
+	w := newWorld(t)
+	w.apply(`{kind: webhook, address: "HOOKS/ann", exercise: true}`, `{kind: phone, address: "+1 555 010 0199"}`)
+	w.pull("")
+	w.says("/notices/unanswered?call=true", "+1 555 010 0199")
+}
