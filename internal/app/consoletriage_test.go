@@ -43,10 +43,10 @@ func TestConsoleTriage_FromReportToBlock(t *testing.T) {
 // instead, because the gateway runs in real time.
 func (in *installation) makeOldEnoughToMute(signalType, source string) {
 	in.t.Helper()
-	_, err := in.a.control.Execute(bounded(in.t), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		in.a.control.Lock()
-		defer in.a.control.Unlock()
-		s.Triage().RecordArrival(now.AddDate(0, 0, -8), triage.Kind{Source: source, Type: signalType}, nil)
+	_, err := in.a.control.Execute(bounded(in.t), core.System, func(_ *state.State, now time.Time) ([]core.Draft, error) {
+		in.a.control.Update(func(s *state.State) {
+			s.Triage().RecordArrival(now.AddDate(0, 0, -8), triage.Kind{Source: source, Type: signalType}, nil)
+		})
 		return nil, nil
 	})
 	if err != nil {

@@ -228,12 +228,12 @@ func (n *node) endTerm(ctx context.Context, l *leadership) {
 				l.log.Warn("cannot stop the control plane cleanly", "error", err)
 			}
 		})
-		c.Command.Lock()
-		if head, err := l.record.Checkpoint(ctx); err == nil && began && n.candidacy.Err() != nil && l.term.Valid() {
-			l.store.Write(handoverFile, head) // only saves the next leader some time
-		}
-		l.term.Release()
-		c.Command.Unlock()
+		c.BetweenCommands(func(*state.State) {
+			if head, err := l.record.Checkpoint(ctx); err == nil && began && n.candidacy.Err() != nil && l.term.Valid() {
+				l.store.Write(handoverFile, head) // only saves the next leader some time
+			}
+			l.term.Release()
+		})
 		n.rememberTerm(ctx, l)
 		<-stopped
 	}
@@ -266,7 +266,9 @@ func (l *leadership) shareFirstOperator() error {
 	if store.IsUnavailable(err) {
 		return err
 	}
-	if interrupted := err == nil && len(stored) == 0; len(l.control.State.Operators) > 0 && !interrupted {
+	interrupted := err == nil && len(stored) == 0
+	hasOperators := core.Read(l.control.Core, func(s *state.State) bool { return len(s.Operators) > 0 })
+	if hasOperators && !interrupted {
 		if l.control.TokenValid(strings.TrimSpace(string(stored))) {
 			return nil
 		}

@@ -12,6 +12,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/control"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/lib/store"
 	"andon/ledger"
 )
@@ -47,6 +48,11 @@ func OpenMuted(ctx context.Context, cfg *config.Config) (held api.DrillCopy, err
 	if err != nil {
 		return held, err
 	}
-	held = api.DrillCopy{Entries: report.Size, Root: report.Root.String(), Revision: c.State.Revision, Head: c.State.Head.String(), Corrections: len(c.State.Past.At(report.Size).Corrections)}
+	held = api.DrillCopy{Entries: report.Size, Root: report.Root.String()}
+	c.View(func(s *state.State) {
+		held.Revision = s.Revision
+		held.Head = s.Head.String()
+		held.Corrections = len(s.Past.At(report.Size).Corrections)
+	})
 	return held, c.Stop(ctx)
 }

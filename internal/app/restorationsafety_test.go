@@ -15,6 +15,7 @@ import (
 	"andon/internal/cli"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/ledger"
 	"andon/plan"
 	"andon/recovery/stage"
@@ -48,15 +49,15 @@ func TestOnlyItsSourceShowsThatSignalsWouldCome(t *testing.T) {
 // refusesEntries makes every command fail as on a full disk, while the result is true.
 func (in *installation) refusesEntries() *atomic.Bool {
 	c, full := in.a.control, new(atomic.Bool)
-	c.Command.Lock()
-	defer c.Command.Unlock()
-	canSign := c.Hooks.CanSign
-	c.Hooks.CanSign = func(entries []ledger.Entry) error {
-		if full.Load() {
-			return ledger.ErrFull
+	c.BetweenCommands(func(*state.State) {
+		canSign := c.Hooks.CanSign
+		c.Hooks.CanSign = func(s *state.State, entries []ledger.Entry) error {
+			if full.Load() {
+				return ledger.ErrFull
+			}
+			return canSign(s, entries)
 		}
-		return canSign(entries)
-	}
+	})
 	return full
 }
 

@@ -14,10 +14,10 @@ import (
 // makeOldEnoughToMute acts as if a source had first sent a type of signal eight days ago.
 func (r *real) makeOldEnoughToMute(signalType, source string) {
 	r.t.Helper()
-	_, err := r.c.Execute(r.t.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		r.c.Lock()
-		defer r.c.Unlock()
-		s.Triage().RecordArrival(now.AddDate(0, 0, -8), triage.Kind{Source: source, Type: signalType}, nil)
+	_, err := r.c.Execute(r.t.Context(), core.System, func(_ *state.State, now time.Time) ([]core.Draft, error) {
+		r.c.Update(func(s *state.State) {
+			s.Triage().RecordArrival(now.AddDate(0, 0, -8), triage.Kind{Source: source, Type: signalType}, nil)
+		})
 		return nil, nil
 	})
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -237,17 +238,17 @@ func TestGatewaysInTrouble(t *testing.T) {
 	if got := r.wait(t, 1); got[0] != "alert.gateway Gateway gw-1 rejected a policy update." {
 		t.Errorf("%q", got)
 	}
-	w.c.Lock()
-	w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
-	w.c.fleet.Points["gw-2"] = &fleet.Point{Gateway: "gw-2", Known: true, Diverged: true}
-	w.c.Unlock()
+	w.c.Update(func(*state.State) {
+		w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
+		w.c.fleet.Points["gw-2"] = &fleet.Point{Gateway: "gw-2", Known: true, Diverged: true}
+	})
 	if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got, []string{"refused gw-1", "ahead gw-2", "twins gw-1"}) {
 		t.Fatal(got)
 	}
 	r.wait(t, 3)
-	w.c.Lock()
-	w.c.fleet.Points["gw-1"].Refused, w.c.fleet.Points["gw-1"].Err = 0, ""
-	w.c.Unlock()
+	w.c.Update(func(*state.State) {
+		w.c.fleet.Points["gw-1"].Refused, w.c.fleet.Points["gw-1"].Err = 0, ""
+	})
 	w.clock.advance(5 * time.Minute)
 	if got := said(entry.TypeGatewaySettled); len(got) != 0 {
 		t.Fatal("settled too early:", got)
@@ -256,9 +257,9 @@ func TestGatewaysInTrouble(t *testing.T) {
 	if got := said(entry.TypeGatewaySettled); !slices.Equal(got, []string{"refused gw-1", "twins gw-1"}) {
 		t.Fatal(got)
 	}
-	w.c.Lock()
-	w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
-	w.c.Unlock()
+	w.c.Update(func(*state.State) {
+		w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
+	})
 	if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got[3:], []string{"silent gw-1,gw-2", "twins gw-1"}) {
 		t.Fatal(got)
 	}

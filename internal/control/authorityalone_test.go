@@ -323,7 +323,7 @@ func TestWhatOneOperatorMayAskFor(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
-	_, err := w.c.Execute(t.Context(), operators.OperatorNamed(w.c.State, "com").ID, func(_ *state.State, now time.Time) (out []core.Draft, _ error) {
+	_, err := w.c.Execute(t.Context(), operators.OperatorNamed(w.state, "com").ID, func(_ *state.State, now time.Time) (out []core.Draft, _ error) {
 		for i := range core.MaxOwnActs {
 			out = append(out, core.Draft{Kind: entry.TypeAsked, Body: entry.AskedBody{ID: fmt.Sprint("x-", i), Until: now.Add(time.Hour)}})
 		}

@@ -48,15 +48,17 @@ func (c *Control) recordOnce(ctx context.Context) {
 		c.RecordAfter = c.Cfg.Now().Add(runs.RecordRest) // do not try a full disk four times a second
 		return
 	}
-	c.Lock()
-	defer c.Unlock()
-	c.fleet.Forget()
+	c.Update(func(s *state.State) {
+		c.fleet.Forget(s)
+	})
 }
 
 func (c *Control) anythingToRecord() bool {
-	c.Command.Lock()
-	defer c.Command.Unlock()
-	return c.Broken == nil && len(c.record(c.State)) > 0
+	var isDue bool
+	c.BetweenCommands(func(s *state.State) {
+		isDue = c.Broken == nil && len(c.record(s)) > 0
+	})
+	return isDue
 }
 
 // record drafts what is due. The caller runs a command, so the state has no other writer.

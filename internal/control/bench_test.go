@@ -84,22 +84,22 @@ func BenchmarkClockTick(b *testing.B) {
 	must(b, err)
 	cor, err = w.c.preview.Check(cor, time.Now())
 	must(b, err)
-	w.c.Lock()
-	add := func(kind string, v any) {
-		_, err := w.c.State.Fold(ledger.Entry{Seq: w.c.State.Size, At: time.Now(), Type: kind, Actor: "op-1", Body: core.Body(v)})
-		must(b, err)
-	}
-	for i := range 10_000 {
-		n := strconv.Itoa(i + 1)
-		cor.ID = "c-" + n
-		add(entry.TypeCreated, entry.CreatedBody{Correction: cor})
-		add(entry.TypeReviewed, entry.ReviewedBody{ID: "v-" + n, Finding: "justified"})
-		add(entry.TypeAsked, entry.AskedBody{ID: "a-" + n, Do: "lift", Subject: cor.ID})
-		add(entry.TypeGiven, entry.AnsweredBody{ID: "a-" + n})
-		add(entry.TypeCarried, entry.EndedBody{ID: "a-" + n, Then: 1})
-		add(entry.TypeLifted, entry.ChangedBody{ID: cor.ID})
-	}
-	w.c.Unlock()
+	w.c.Update(func(s *state.State) {
+		add := func(kind string, v any) {
+			_, err := s.Fold(ledger.Entry{Seq: s.Size, At: time.Now(), Type: kind, Actor: "op-1", Body: core.Body(v)})
+			must(b, err)
+		}
+		for i := range 10_000 {
+			n := strconv.Itoa(i + 1)
+			cor.ID = "c-" + n
+			add(entry.TypeCreated, entry.CreatedBody{Correction: cor})
+			add(entry.TypeReviewed, entry.ReviewedBody{ID: "v-" + n, Finding: "justified"})
+			add(entry.TypeAsked, entry.AskedBody{ID: "a-" + n, Do: "lift", Subject: cor.ID})
+			add(entry.TypeGiven, entry.AnsweredBody{ID: "a-" + n})
+			add(entry.TypeCarried, entry.EndedBody{ID: "a-" + n, Then: 1})
+			add(entry.TypeLifted, entry.ChangedBody{ID: cor.ID})
+		}
+	})
 	for b.Loop() {
 		w.c.recordOnce(b.Context())
 	}

@@ -375,7 +375,7 @@ func TestRenewalsAreCounted(t *testing.T) {
 	t.Parallel()
 	w := newCAWorld(t)
 	wild, calm := w.gateway("gw-1"), w.gateway("gw-2")
-	size := w.c.State.Size
+	size := w.state.Size
 	refused := 0
 	for range 60 {
 		var g credential.Grant
@@ -392,7 +392,7 @@ func TestRenewalsAreCounted(t *testing.T) {
 		t.Error("nothing was refused")
 	}
 	calm.round()
-	if w.c.State.Size != size {
+	if w.state.Size != size {
 		t.Error("the ledger can be filled by renewing")
 	}
 	// Hundreds of unknown tokens are limited by address and write no entries.
@@ -405,7 +405,7 @@ func TestRenewalsAreCounted(t *testing.T) {
 			refused++
 		}
 	}
-	if refused == 0 || w.c.State.Size != size {
+	if refused == 0 || w.state.Size != size {
 		t.Error("joining is not counted:", refused)
 	}
 	w.create(stopLarge) // a stop still succeeds

@@ -134,7 +134,7 @@ func TestLedgerFails(t *testing.T) {
 			if !p.Retry || p.Instance == "" {
 				t.Errorf("%+v", p)
 			}
-			if w.revision() != 0 || w.c.State.CountCorrections() != 0 || w.log.Size() > 2 {
+			if w.revision() != 0 || w.state.CountCorrections() != 0 || w.log.Size() > 2 {
 				t.Fatal("something was applied")
 			}
 			w.log.set(nil)

@@ -84,7 +84,7 @@ func newLarge(b *testing.B) *large {
 		must(b, err)
 	}
 	l.start()
-	cached := l.c.State
+	cached := l.state
 	b.Cleanup(func() { l.stop(); cached.Close() })
 	l.token, err = l.c.ReplaceToken("cem")
 	must(b, err)

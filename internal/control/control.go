@@ -34,7 +34,7 @@ func New(cfg core.Config) (*Control, error) {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.connect()
-	if err := c.State.CatchUp(context.Background(), c.Cfg.Log); err != nil {
+	if err := c.LoadState(context.Background()); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, core.NewLeaderGauge(true), c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
@@ -43,9 +43,11 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.trust.OpenSigner(); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
-	c.trust.TrustCAs()
-	c.recall()
-	c.State.Triage().Restore(c.casework.Inbox.Counts)
+	c.Update(func(s *state.State) {
+		c.trust.TrustCAs(s)
+		c.recall(s)
+		s.Triage().Restore(c.casework.Inbox.Counts)
+	})
 	if c.signals.ReserveIDs(cfg.Restored); c.Unread != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", c.Unread)
 	}
@@ -104,20 +106,20 @@ func (c *Control) connect() {
 	c.Hooks = core.Hooks{
 		StillMay: c.operators.StillMay, Heard: c.reconcile.HeardGateways, Hear: c.reconcile.HearGateways, Evidence: c.evidence.WithEvidence, CanSign: c.trust.CanSign, Settle: c.fleet.Settle, Signer: c.trust.ActiveSigner,
 		Writing: c.holds.RejectBeforeLoosening,
-		Issue: func(o *order.Order, durable time.Time) {
-			c.fleet.TrackOrder(o, durable)
-			c.fleet.Publish(o)
+		Issue: func(s *state.State, o *order.Order, durable time.Time) {
+			c.fleet.TrackOrder(s, o, durable)
+			c.fleet.Publish(s, o)
 		},
-		Follow: func(e ledger.Entry) {
-			c.trust.SwitchKeyLocked(e)
-			c.trust.ApplyCAChange(e)
+		Follow: func(s *state.State, e ledger.Entry) {
+			c.trust.SwitchKeyLocked(s, e)
+			c.trust.ApplyCAChange(s, e)
 			c.triggers.Follow(e)
 			c.actuators.Follow(e)
-			c.fleet.FollowDeparture(e)
+			c.fleet.FollowDeparture(s, e)
 		},
-		Written: func(entries []ledger.Entry) {
+		Written: func(s *state.State, entries []ledger.Entry) {
 			c.reconcile.NoteErasures(entries)
-			c.reconcile.NoteRevocations(entries)
+			c.reconcile.NoteRevocations(s, entries)
 			c.evidence.EvidenceDue()
 		},
 	}
@@ -126,20 +128,20 @@ func (c *Control) connect() {
 
 // recall restores, after a restart, what was only in memory: gateways in the ledger are
 // listed until they reconnect or are removed, and missing measurements of effects continue.
-func (c *Control) recall() {
-	c.trust.SignLastLocked() // no lock is needed yet
-	for name, d := range c.State.Points {
+func (c *Control) recall(s *state.State) {
+	c.trust.SignLastLocked(s)
+	for name, d := range s.Points {
 		// Its lease may have been issued just before the last process ended.
 		c.fleet.Points[name] = &fleet.Point{Gateway: name, PointBody: *d, Known: true, Lease: c.Started.Add(c.Cfg.Lease + fleet.LeaseSlack)}
-		if fleet.Revoked(c.Core, name) {
-			c.fleet.NoLeaseAfter(name, c.State.Join.Credentials[name].Revoked)
+		if fleet.Revoked(c.Core, s, name) {
+			c.fleet.NoLeaseAfter(name, s.Join.Credentials[name].Revoked)
 		}
 	}
 	c.fleet.Arrange()
-	for _, id := range slices.Sorted(maps.Keys(c.State.Summary.Unmeasured)) {
-		c.fleet.Track(c.State.Correction(id), true)
+	for _, id := range slices.Sorted(maps.Keys(s.Summary.Unmeasured)) {
+		c.fleet.Track(s.Correction(id), true)
 	}
-	for _, r := range c.State.Unended {
+	for _, r := range s.Unended {
 		if r.Measured == nil && r.Revision > 0 {
 			c.fleet.Track(r, true)
 		}
@@ -234,12 +236,17 @@ func (c *Control) Stop(ctx context.Context) error {
 	}
 	c.leave()
 	c.Running.Wait()
-	c.Command.Lock() // wait for the running command
-	defer c.Command.Unlock()
-	if kerr := c.operators.Logins.Close(c.Cfg.Now()); kerr != nil {
-		c.Log.Warn("cannot save when login sessions were last used, so they may expire early", "error", kerr)
+	c.BetweenCommands(func(*state.State) {
+		c.closeLogins()
+		err = errors.Join(err, c.signals.Close())
+	})
+	return err
+}
+
+func (c *Control) closeLogins() {
+	if err := c.operators.Logins.Close(c.Cfg.Now()); err != nil {
+		c.Log.Warn("cannot save when login sessions were last used, so they may expire early", "error", err)
 	}
-	return errors.Join(err, c.signals.Close())
 }
 
 func (c *Control) leave() {

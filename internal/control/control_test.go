@@ -110,6 +110,7 @@ type world struct {
 	server    *embedded.Server
 	log       *faulty
 	c         *Control
+	state     *state.State // of c; a test that reads it must know that no command runs
 	token     string
 	logs      *lockedBuffer
 	bus       *bus.Bus
@@ -195,6 +196,10 @@ func (w *world) start() {
 	if w.cached {
 		cfg.State = w.openCachedState()
 	}
+	if cfg.State == nil {
+		cfg.State = state.New()
+	}
+	w.state = cfg.State
 	w.c, err = New(cfg)
 	must(w.t, err)
 	if w.beforeStart != nil {
@@ -217,7 +222,7 @@ func (w *world) stop() {
 	if err := w.c.Stop(ctx); err != nil {
 		w.t.Error(err)
 	}
-	if err := errors.Join(openIsKnown(w.c.State), checkSummary(w.c.State)); err != nil {
+	if err := errors.Join(openIsKnown(w.state), checkSummary(w.state)); err != nil {
 		w.t.Error(err)
 	}
 	if w.cached {
@@ -504,9 +509,5 @@ func (w *world) writeEntry(kind string, body any) {
 
 // changeState changes the state without an entry, while no command runs.
 func (w *world) changeState(change func(*state.State)) {
-	w.c.Command.Lock()
-	defer w.c.Command.Unlock()
-	w.c.Lock()
-	defer w.c.Unlock()
-	change(w.c.State)
+	w.c.BetweenCommands(func(*state.State) { w.c.Update(change) })
 }

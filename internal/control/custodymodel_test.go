@@ -33,8 +33,10 @@ func TestCustodyModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		log := &memory{}
 		clk := &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
+		var current *state.State // of the control plane that was started last
 		start := func() *Control {
-			c, err := New(core.Config{Log: log, Signer: signer, Now: clk.Now, Logger: slog.New(slog.DiscardHandler)})
+			current = state.New()
+			c, err := New(core.Config{Log: log, State: current, Signer: signer, Now: clk.Now, Logger: slog.New(slog.DiscardHandler)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -87,7 +89,7 @@ func TestCustodyModel(t *testing.T) {
 		yesNo := true
 		for range 400 {
 			op := "op-" + strconv.Itoa(rapid.IntRange(1, hired).Draw(t, "op"))
-			k := c.State.Cases["case-1"]
+			k := current.Cases["case-1"]
 			m := "m-" + strconv.Itoa(1+rapid.IntRange(0, len(k.Copies)).Draw(t, "copy"))
 			action := rapid.SampledFrom([]string{custody.ActionSeal, custody.ActionUnseal, custody.ActionDestroy, custody.ActionDestroy, custody.ActionDestroy, custody.ActionDestroy, custody.ActionDestroy}).Draw(t, "action")
 			what := rapid.IntRange(0, 24).Draw(t, "step")
@@ -181,14 +183,14 @@ func TestCustodyModel(t *testing.T) {
 					}
 				}
 			}
-			k = c.State.Cases["case-1"]
-			r := c.State.Correction("c-1")
+			k = current.Cases["case-1"]
+			r := current.Correction("c-1")
 			level := map[string]string{custody.CaseOpen: "L4", custody.CaseSealed: "L5", custody.CaseDestroyed: "L6"}[k.State]
 			if level != "" && (r.Params.Level != level || r.Gone != "") || level == "" && r.Gone != "lifted" {
 				t.Fatalf("the case is %s, and the stop %s %s", k.State, r.Params.Level, r.Gone)
 			}
 			if k.State == custody.CaseDestroyed {
-				cert := sealing.Certificate(c.State, k)
+				cert := sealing.Certificate(current, k)
 				if err := cert.Check(); err != nil {
 					t.Fatal(err)
 				}
@@ -197,8 +199,9 @@ func TestCustodyModel(t *testing.T) {
 				break
 			}
 		}
-		again := start()
-		if a, b := core.Body(again.State.Cases["case-1"]), core.Body(c.State.Cases["case-1"]); string(a) != string(b) {
+		before := current
+		start()
+		if a, b := core.Body(current.Cases["case-1"]), core.Body(before.Cases["case-1"]); string(a) != string(b) {
 			t.Fatalf("another process reads another case:\n%s\n%s", a, b)
 		}
 	})

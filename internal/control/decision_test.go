@@ -465,7 +465,7 @@ func TestTwoDeciders(t *testing.T) {
 			t.Fatalf("%v %v", problems[0], problems[1])
 		}
 		v := w.decision("GET", id, "")
-		if v.Decided.Option != won+2 || len(v.Decided.Applied) != 1 || w.c.State.CountCorrections() != round+1 {
+		if v.Decided.Option != won+2 || len(v.Decided.Applied) != 1 || w.state.CountCorrections() != round+1 {
 			t.Fatalf("%s", jsonText(v))
 		}
 	}
@@ -482,7 +482,7 @@ func TestADecisionAndItsCorrectionsAreOne(t *testing.T) {
 	w.bad(503, "ledger_unavailable", "POST", "/decisions/d-1/decide", `{"option":2,"rationale":"r"}`)
 	w.log.set(nil)
 	for range 2 {
-		if v := w.decision("GET", "/decisions/d-1", ""); v.State != "open" || w.get("c-1").State != "active" || w.c.State.CountCorrections() != 1 {
+		if v := w.decision("GET", "/decisions/d-1", ""); v.State != "open" || w.get("c-1").State != "active" || w.state.CountCorrections() != 1 {
 			t.Fatalf("%s", jsonText(v))
 		}
 		w.restart()

@@ -206,7 +206,7 @@ func TestDecisionModel(t *testing.T) {
 		made := map[string]string{} // each decision as it was made
 		words := map[string]int{}
 		for range rapid.IntRange(10, 60).Draw(t, "steps") {
-			all := &s.c.State.Decision.All
+			all := &s.state.Decision.All
 			op := fmt.Sprintf("op-%d", rapid.IntRange(1, 3).Draw(t, "op"))
 			on := fmt.Sprintf("/decisions/d-%d", rapid.IntRange(1, max(1, len(all.List()))).Draw(t, "decision"))
 			s.log.before, s.log.after = false, false
@@ -217,13 +217,13 @@ func TestDecisionModel(t *testing.T) {
 				s.log.after = true
 			}
 			what := rapid.SampledFrom([]string{"open", "open", "compare", "decide", "decide", "dissent", "tick", "lift", "time", "clerk", "clerk", "leaves", "restart"}).Draw(t, "what")
-			active := s.c.State.Operators[op].Active()
-			before := s.c.State.CountCorrections()
+			active := s.state.Operators[op].Active()
+			before := s.state.CountCorrections()
 			var err error
 			switch what {
 			case "open":
 				lift := ""
-				for r := range s.c.State.CorrectionsFrom(0) {
+				for r := range s.state.CorrectionsFrom(0) {
 					if r.Gone == "" {
 						lift = `,{"title":"lift","lift":["` + r.ID + `"]}`
 					}
@@ -267,7 +267,7 @@ func TestDecisionModel(t *testing.T) {
 				t.Fatal("who is no operator did something: ", what)
 			}
 			owned := map[string]string{}
-			all = &s.c.State.Decision.All
+			all = &s.state.Decision.All
 			open := 0
 			for _, d := range all.List() {
 				if d.State == incident.DecisionOpen {
@@ -285,7 +285,7 @@ func TestDecisionModel(t *testing.T) {
 						t.Fatal("not all was done, or more: ", jsonText(d.Made))
 					}
 					for _, id := range d.Made.Applied {
-						if owned[id] != "" || s.c.State.Correction(id).Reason != o.Title || !s.c.State.Correction(id).History[0].At.Equal(d.MadeAt) {
+						if owned[id] != "" || s.state.Correction(id).Reason != o.Title || !s.state.Correction(id).History[0].At.Equal(d.MadeAt) {
 							t.Fatal("another correction: ", id)
 						}
 						owned[id] = d.ID
@@ -303,7 +303,7 @@ func TestDecisionModel(t *testing.T) {
 				}
 				words[d.ID] = len(d.Dissents)
 			}
-			if open != len(s.c.State.Open[state.OpenDecision].IDs()) {
+			if open != len(s.state.Open[state.OpenDecision].IDs()) {
 				t.Fatal("open ones are not counted")
 			}
 			for id := range made {
@@ -311,13 +311,13 @@ func TestDecisionModel(t *testing.T) {
 					t.Fatal("a decision was unmade: ", id)
 				}
 			}
-			if len(owned) != s.c.State.CountCorrections() {
+			if len(owned) != s.state.CountCorrections() {
 				t.Fatal("a correction without its decision")
 			}
 		}
-		was := jsonText(s.c.State.Decision.All.List())
+		was := jsonText(s.state.Decision.All.List())
 		s.start()
-		if now := jsonText(s.c.State.Decision.All.List()); now != was {
+		if now := jsonText(s.state.Decision.All.List()); now != was {
 			t.Fatal("another process reads something else: ", was, now)
 		}
 	})

@@ -23,7 +23,7 @@ import (
 func atAsk(t *testing.T, w *world) {
 	t.Helper()
 	w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"seen","again":true}`, nil)
-	id := fmt.Sprintf("/runs/r-%d", paged.Len(&w.c.State.Playbook.List))
+	id := fmt.Sprintf("/runs/r-%d", paged.Len(&w.state.Playbook.List))
 	w.ok(200, "POST", id+"/done", `{"step":"look","note":"n"}`, nil)
 	w.ok(200, "POST", id+"/skip", `{"step":"wait","reason":"no time"}`, nil)
 }
@@ -125,7 +125,7 @@ func TestAStopGapIsDecidedAsADecision(t *testing.T) {
 			t.Errorf("%+v", p)
 		}
 	}
-	if paged.Len(&w.c.State.Playbook.List) != 2 {
+	if paged.Len(&w.state.Playbook.List) != 2 {
 		t.Error("the ladder was begun twice")
 	}
 	was := jsonText(w.decision("GET", "/decisions/r-1", ""))

@@ -161,8 +161,8 @@ func TestWhoMadeTheOneThatAsksIsShown(t *testing.T) {
 // alarmsAbout returns the texts of the alarms that begin with one of the ids. Background work
 // raises others at times of its own, for example after a test has moved the clock.
 func (w *world) alarmsAbout(ids ...string) (said []string) {
-	must(w.t, w.log.Read(w.t.Context(), 0, w.c.State.Size, func(e ledger.Entry) error {
-		a := alertOf(w.c.State, e)
+	must(w.t, w.log.Read(w.t.Context(), 0, w.state.Size, func(e ledger.Entry) error {
+		a := alertOf(w.state, e)
 		if a.Event == alertevent.Alarm && slices.ContainsFunc(strings.Fields(a.Text), func(word string) bool { return slices.Contains(ids, word) }) {
 			said = append(said, a.Text)
 		}

@@ -23,9 +23,10 @@ func TestHoldStep_IgnoresWording(t *testing.T) {
 	} {
 		// Without a folder for evidence, every snapshot fails.
 		log := &memory{}
-		control, err := New(core.Config{Log: log, Store: store.Dir(t.TempDir()), Signer: mustSigner(t), Logger: slog.New(slog.DiscardHandler)})
+		s := state.New()
+		control, err := New(core.Config{Log: log, State: s, Store: store.Dir(t.TempDir()), Signer: mustSigner(t), Logger: slog.New(slog.DiscardHandler)})
 		must(t, err)
-		paged.Set(&control.State.Playbook.Runs, "r-1", &playbook.Run{
+		paged.Set(&s.Playbook.Runs, "r-1", &playbook.Run{
 			ID:       "r-1",
 			State:    playbook.Running,
 			Playbook: &playbook.Playbook{Steps: make([]playbook.Step, 1)},

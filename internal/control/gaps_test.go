@@ -141,7 +141,7 @@ func TestGaps_ObserveModeIsRecordedAndStaysInTheHistory(t *testing.T) {
 			}
 		}
 		r := s.Correction("c-1")
-		if past := w.c.fleet.PastGaps(r, core.Periods(s, r)("").Periods); len(past) != 1 || past[0].Until.IsZero() || !strings.Contains(past[0].Text, "observe mode") {
+		if past := w.c.fleet.PastGaps(s, r, core.Periods(s, r)("").Periods); len(past) != 1 || past[0].Until.IsZero() || !strings.Contains(past[0].Text, "observe mode") {
 			t.Errorf("%+v", past)
 		}
 	})
@@ -174,7 +174,7 @@ func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) 
 	w.restart()
 	w.c.View(func(s *state.State) {
 		r := s.Correction("c-1")
-		past := w.c.fleet.PastGaps(r, core.Periods(s, r)("").Periods)
+		past := w.c.fleet.PastGaps(s, r, core.Periods(s, r)("").Periods)
 		if len(past) != 2 || !strings.Contains(past[0].Text, "refusals do not reach") || !past[0].Until.Equal(past[1].From) || past[1].Until.IsZero() {
 			t.Errorf("the replaced checks: %+v", past)
 		}

@@ -91,9 +91,9 @@ func TestOddMessagesFromGateways(t *testing.T) {
 func TestAClockThatPanicsKeepsNoOtherBack(t *testing.T) {
 	t.Parallel()
 	w := clocked(t)
-	w.c.Command.Lock() // background work reads the list under this lock
-	w.c.Clocks = append([]core.Clock{func(*state.State, time.Time) []core.Draft { panic("a broken clock") }}, w.c.Clocks...)
-	w.c.Command.Unlock()
+	w.c.BetweenCommands(func(*state.State) { // background work reads the list under this lock
+		w.c.Clocks = append([]core.Clock{func(*state.State, time.Time) []core.Draft { panic("a broken clock") }}, w.c.Clocks...)
+	})
 	w.create(strings.Replace(stopLarge, `"reason"`, `"expires_at":"`+w.clock.Now().Add(time.Minute).UTC().Format(time.RFC3339Nano)+`","reason"`, 1))
 	w.clock.advance(2 * time.Minute)
 	w.eventually(func() bool {

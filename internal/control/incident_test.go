@@ -215,10 +215,10 @@ func TestNothingLeaks(t *testing.T) {
 	}
 	routes := []string{"/signals", "/signals/s-1", "/signals/outcomes", "/cases", "/cases/t-1", "/incidents", "/incidents?kind=all&q=" + secretWord, "/incidents/i-1", "/incidents/i-2", "/incidents/i-1/timeline",
 		"/incidents/i-2/timeline", "/incidents/i-2/attachments/a-1", "/incidents/i-1/attachments/a-1", "/near-misses", "/corrections", "/corrections/c-1", "/openc2", "/evidence", "/reviews", "/approvals", "/decisions", "/runs", "/overview"}
-	for n := range w.c.State.Size {
+	for n := range w.state.Size {
 		routes = append(routes, "/ledger/entries/"+itoa(n))
 	}
-	routes = append(routes, "/ledger/tile/entries/000.p/"+itoa(w.c.State.Size))
+	routes = append(routes, "/ledger/tile/entries/000.p/"+itoa(w.state.Size))
 	found := map[string]int{}
 	for who, token := range map[string]string{"meant": meantToken, "outside": outside, "auditor": auditor} {
 		w.token = token

@@ -88,16 +88,18 @@ func (in *Interim) open() (err error) {
 	// These hooks belong to services that need the whole state.
 	c.Hooks.Heard = func([]core.Draft) bool { return true }
 	c.Hooks.Evidence = func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts }
-	c.Hooks.Follow = func(ledger.Entry) {}
-	c.Hooks.Written = func([]ledger.Entry) {}
+	c.Hooks.Follow = func(*state.State, ledger.Entry) {}
+	c.Hooks.Written = func(*state.State, []ledger.Entry) {}
 	if c.Metrics, err = core.NewMetrics(nil, c.Guard); err != nil {
 		return err
 	}
 	if err := c.trust.OpenSigner(); err != nil {
 		return err
 	}
-	c.trust.TrustCAs()
-	c.recall()
+	c.Update(func(s *state.State) {
+		c.trust.TrustCAs(s)
+		c.recall(s)
+	})
 	if err := c.trust.RecordRekeying(); err != nil { // It fails if there is something to record.
 		return fmt.Errorf("the key of the audit log has changed: %w", err)
 	}
@@ -113,23 +115,19 @@ func (in *Interim) Stop() {
 	in.EndLifetime()
 	in.leave()
 	in.Running.Wait()
-	in.Command.Lock()
-	defer in.Command.Unlock()
-	if err := in.operators.Logins.Close(in.Cfg.Now()); err != nil {
-		in.Log.Warn("cannot save when login sessions were last used, so they may expire early", "error", err)
-	}
+	in.BetweenCommands(func(*state.State) { in.closeLogins() })
 }
 
 // checkEntries lets only new stops into the ledger, whose fold needs nothing that a Skim lacks. Any other entry might
 // contradict the whole state, and the ledger could then never be read again.
-func (in *Interim) checkEntries(entries []ledger.Entry) error {
+func (in *Interim) checkEntries(s *state.State, entries []ledger.Entry) error {
 	for _, e := range entries {
 		b, err := api.Read[entry.CreatedBody](e.Body)
 		if e.Type != entry.TypeCreated || err != nil || b.Correction.Kind != correction.Stop || len(b.Replaces) > 0 {
 			return api.NewProblem("unavailable", onlyPlainStops)
 		}
 	}
-	if err := in.trust.CanSign(entries); err != nil {
+	if err := in.trust.CanSign(s, entries); err != nil {
 		return err
 	}
 	in.mu.Lock()
@@ -150,14 +148,14 @@ func (in *Interim) isChained() bool {
 	}
 }
 
-// issue sends an order, unless it is unknown which one it follows. The caller holds the state's lock.
-func (in *Interim) issue(o *order.Order, durable time.Time) {
-	in.fleet.TrackOrder(o, durable)
+// issue sends an order, unless it is unknown which one it follows.
+func (in *Interim) issue(s *state.State, o *order.Order, durable time.Time) {
+	in.fleet.TrackOrder(s, o, durable)
 	if !in.isChained() {
 		in.Log.Warn("a stop was recorded, but no gateway with the latest policy is connected; gateways get it when the control plane has started")
 		return
 	}
-	in.fleet.Publish(o)
+	in.fleet.Publish(s, o)
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.orders[o.Revision] = in.Last
@@ -179,10 +177,14 @@ func (in *Interim) onSync(m bus.Msg) {
 	if json.Unmarshal(m.Data, &q) != nil || q.Holds == nil {
 		return
 	}
-	in.Command.Lock()
-	defer in.Command.Unlock()
-	in.Lock()
-	defer in.Unlock()
+	in.BetweenCommands(func(*state.State) {
+		in.Update(func(*state.State) { in.continueFrom(q) })
+	})
+}
+
+// continueFrom chains the next order to the one that a gateway has, if that is the last one. It changes the state, so
+// the caller must exclude both commands and readers.
+func (in *Interim) continueFrom(q order.SyncRequest) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.unsent || len(in.orders) > 0 {

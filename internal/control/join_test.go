@@ -119,7 +119,7 @@ func TestAGatewayJoins(t *testing.T) {
 	_, other := request(t)
 	j.bad(403, "join_token_used", "POST", "/join", joinText("gw-2", tok.Secret, other))
 	j.token = operator
-	before, entries := j.c.State.Size, 0
+	before, entries := j.state.Size, 0
 	j.restart()
 	if _, err := j.c.trust.Admits(c); err != nil {
 		t.Error("forgotten after a restart:", err)
@@ -392,11 +392,11 @@ func TestRenewal(t *testing.T) {
 	if _, err := j.c.trust.Admits(leaf(t, next)); err != nil {
 		t.Error(err)
 	}
-	size := j.c.State.Size // a heartbeat this soon after joining writes no entry
+	size := j.state.Size // a heartbeat this soon after joining writes no entry
 	for range 3 {
 		renew(leaf(t, g), key)
 	}
-	if j.c.State.Size != size {
+	if j.state.Size != size {
 		t.Error("the ledger can be filled by renewing")
 	}
 	if status, _ := renew(nil, nil); status != 403 {

@@ -84,8 +84,10 @@ func TestModel(t *testing.T) {
 		run++
 		log := &memory{}
 		clk := &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
+		var current *state.State // of the control plane that was started last
 		start := func() *Control {
-			c, err := New(core.Config{Log: log, Signer: signer, Now: clk.Now, Logger: slog.New(slog.DiscardHandler)})
+			current = state.New()
+			c, err := New(core.Config{Log: log, State: current, Signer: signer, Now: clk.Now, Logger: slog.New(slog.DiscardHandler)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -136,7 +138,7 @@ func TestModel(t *testing.T) {
 				if rapid.Bool().Draw(t, "expires") {
 					cor.ExpiresAt = clk.Now().Add(time.Duration(rapid.IntRange(1, 100).Draw(t, "in")) * time.Second)
 				}
-				late := !c.State.Last.Before(cor.ExpiresAt) && !cor.ExpiresAt.IsZero() // the ledger's time is ahead of a clock that went back
+				late := !current.Last.Before(cor.ExpiresAt) && !cor.ExpiresAt.IsZero() // the ledger's time is ahead of a clock that went back
 				made, err := c.correct.Create(ctx, op, cor, correct.Created{})
 				if outcome(err, !late, "create") {
 					standing[made.ID] = cor.ExpiresAt
@@ -151,14 +153,14 @@ func TestModel(t *testing.T) {
 			"extend": func(t *rapid.T) {
 				id := pick(t)
 				x := clk.Now().Add(time.Duration(rapid.IntRange(1, 200).Draw(t, "to")) * time.Second)
-				ok := inForce(id) && !standing[id].IsZero() && !x.Before(standing[id]) && x.After(c.State.Last)
+				ok := inForce(id) && !standing[id].IsZero() && !x.Before(standing[id]) && x.After(current.Last)
 				if outcome(c.correct.Extend(ctx, op, id, api.Extend{Reason: "r", ExpiresAt: x}), ok, "extend") {
 					standing[id] = x
 				}
 			},
 			"ratify": func(t *rapid.T) {
 				id := pick(t)
-				ok := inForce(id) && (standing[id].IsZero() || standing[id].After(c.State.Last))
+				ok := inForce(id) && (standing[id].IsZero() || standing[id].After(current.Last))
 				outcome(c.correct.Ratify(ctx, op, id, api.Ratify{Reason: "r", ReviewBy: clk.Now().Add(1000 * time.Hour)}), ok, "ratify")
 			},
 			"ledger fails or heals": func(t *rapid.T) {
@@ -171,17 +173,17 @@ func TestModel(t *testing.T) {
 				clk.advance(time.Duration(rapid.IntRange(1, 60).Draw(t, "s")) * time.Second)
 			},
 			"clerk": func(t *rapid.T) {
-				before := c.State.Revision
+				before := current.Revision
 				c.recordOnce(ctx)
 				for id, x := range standing {
-					if r := c.State.Correction(id); r != nil && r.Gone == "expired" {
+					if r := current.Correction(id); r != nil && r.Gone == "expired" {
 						if clk.Now().Before(x.Add(correct.ExpiryMargin)) {
 							t.Fatal("dropped before its time:", id)
 						}
 						delete(standing, id)
 					}
 				}
-				revision += c.State.Revision - before
+				revision += current.Revision - before
 				deliver()
 			},
 			"restart": func(*rapid.T) { c = start() },
@@ -195,15 +197,15 @@ func TestModel(t *testing.T) {
 				}
 			},
 			"": func(t *rapid.T) {
-				if c.State.Size < log.Size() {
+				if current.Size < log.Size() {
 					if err := c.CatchUp(ctx); err != nil {
 						t.Fatal(err)
 					}
 				}
-				if c.State.Revision != revision {
-					t.Fatalf("revision %d, not %d", c.State.Revision, revision)
+				if current.Revision != revision {
+					t.Fatalf("revision %d, not %d", current.Revision, revision)
 				}
-				full := fleet.Full(c.State)
+				full := fleet.Full(current)
 				var ids []string
 				for _, x := range full.Corrections {
 					ids = append(ids, x.ID)

@@ -122,7 +122,7 @@ func TestAWaitingChangeFollowsTheList(t *testing.T) {
 	}
 	w.ok(200, "POST", "/lists/banned/add", `{"entries":["u-30"],"reason":"r"}`, nil)
 	w.c.recordOnce(t.Context())
-	if got := w.kept(); !slices.Equal(got, files(w.c.State.Lists["banned"].Digest)) {
+	if got := w.kept(); !slices.Equal(got, files(w.state.Lists["banned"].Digest)) {
 		t.Errorf("old contents are kept: %v", got)
 	}
 }

@@ -57,7 +57,7 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 		now := c.Cfg.Now()
 		for _, p := range c.fleet.Points {
 			points[p.State(now, revision)]++
-			if new(c.fleet.Abilities(p)).Limited() {
+			if new(c.fleet.Abilities(s, p)).Limited() {
 				limited++
 			}
 		}

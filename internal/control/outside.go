@@ -39,9 +39,9 @@ func (c *Control) ReplaceToken(name string) (token string, err error) {
 // Configure replaces the models that the configuration names, and their names at the providers.
 func (c *Control) Configure(models []api.Model, upstreamNames map[string][]string) {
 	c.fleet.Configure(models)
-	c.Lock()
-	defer c.Unlock()
-	c.Cfg.UpstreamNames = upstreamNames
+	c.Update(func(*state.State) {
+		c.Cfg.UpstreamNames = upstreamNames
+	})
 }
 
 // TokenValid reports whether a token is an operator's valid token.

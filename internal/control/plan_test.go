@@ -147,7 +147,7 @@ func TestAPlanIsPutInForce(t *testing.T) {
 	look()
 
 	// Addresses are stored outside the ledger's entries.
-	for n := range w.c.State.Size {
+	for n := range w.state.Size {
 		resp := w.do("GET", apiRoot+"/ledger/entries/"+jsonText(n), "", nil)
 		data, _ := io.ReadAll(resp.Body)
 		if strings.Contains(string(data), "globex.example") || strings.Contains(string(data), "555 0100") {
@@ -166,7 +166,7 @@ func TestAPlanIsReviewedLikeAChange(t *testing.T) {
 	p.Contacts[0].Channels[0].Address = "+49 30 555 0199"
 	var wait api.Waiting
 	w.ok(202, "POST", "/plan", applyBody(t, p, 1), &wait)
-	if w.c.State.Plan.Version() != 1 {
+	if w.state.Plan.Version() != 1 {
 		t.Fatal("it waited for nobody")
 	}
 	w.bad(409, "approval_open", "POST", "/plan", applyBody(t, p, 1))
@@ -291,7 +291,7 @@ func TestPlansThatAreRefused(t *testing.T) {
 			}
 		})
 	}
-	if w.c.State.Plan.Version() != 0 || w.c.State.Size != 1 {
+	if w.state.Plan.Version() != 0 || w.state.Size != 1 {
 		t.Fatal("something was written")
 	}
 }
@@ -301,7 +301,7 @@ func TestAddressesOfAPlanCanBeErased(t *testing.T) {
 	w := newWorld(t, nil)
 	auditor := w.member("reviewer", "auditor")
 	w.applyPlan(examplePlan(t, nil), 0)
-	name := w.c.State.Plan.Last().Sealed
+	name := w.state.Plan.Last().Sealed
 	must(t, w.c.Cfg.Log.Erase(t.Context(), name))
 	var v api.PlanVersion
 	if status := w.said(auditor, "/plan", &v); status != 200 || v.Addresses != core.AddressesErased || v.Plan.Contacts[0].Channels[0].Address != "" {

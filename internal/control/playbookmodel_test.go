@@ -72,7 +72,8 @@ type stage struct {
 	clk    *clock
 	signer order.Signer
 	c      *Control
-	dir    string // folder for evidence
+	state  *state.State // of c
+	dir    string       // folder for evidence
 }
 
 type fataler interface {
@@ -118,7 +119,8 @@ func (s *stage) write(actor, kind string, b any) {
 }
 
 func (s *stage) start() {
-	c, err := New(core.Config{Log: s.log, Evidence: true, Store: store.Dir(s.dir), Signer: s.signer, Now: s.clk.Now, Logger: slog.New(slog.DiscardHandler)})
+	s.state = state.New()
+	c, err := New(core.Config{Log: s.log, State: s.state, Evidence: true, Store: store.Dir(s.dir), Signer: s.signer, Now: s.clk.Now, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -158,7 +160,7 @@ func (s *stage) post(op, path, body string) error {
 	if serve == nil {
 		s.t.Fatal("no such route: ", path)
 	}
-	return serve(&core.Call{W: &recorder{header: http.Header{}}, R: req, Op: s.c.State.Operators[op]})
+	return serve(&core.Call{W: &recorder{header: http.Header{}}, R: req, Op: s.state.Operators[op]})
 }
 
 func startBody(again bool) string {
@@ -170,8 +172,8 @@ func startBody(again bool) string {
 // and the one that completed it is its own and is sealed.
 func (s *stage) check() {
 	owned := map[string]string{}
-	for id := range paged.All(&s.c.State.Playbook.List) {
-		r := paged.Get(&s.c.State.Playbook.Runs, id)
+	for id := range paged.All(&s.state.Playbook.List) {
+		r := paged.Get(&s.state.Playbook.Runs, id)
 		for i := range r.Steps {
 			st := &r.Steps[i]
 			if (st.State == playbook.Done && st.Kind == playbook.KindCorrection) != (st.Correction != "") {
@@ -184,15 +186,15 @@ func (s *stage) check() {
 				s.t.Fatal(st.Correction, " is of two steps")
 			}
 			owned[st.Correction] = id + " " + st.Name
-			if k := s.c.State.Correction(st.Correction); k == nil || k.Reason != st.Name {
+			if k := s.state.Correction(st.Correction); k == nil || k.Reason != st.Name {
 				s.t.Fatal("another correction: ", st)
 			}
 		}
 	}
 	taken := map[[2]string]bool{}
-	for x := range s.c.State.Evidence.From(0) {
+	for x := range s.state.Evidence.From(0) {
 		at := [2]string{x.Run, x.Step}
-		r := paged.Get(&s.c.State.Playbook.Runs, x.Run)
+		r := paged.Get(&s.state.Playbook.Runs, x.Run)
 		if r == nil || taken[at] {
 			s.t.Fatal("a snapshot of no step, or a second one: ", x.ID, at)
 		}
@@ -203,7 +205,7 @@ func (s *stage) check() {
 			s.t.Fatal("step and snapshot do not go together: ", x, st)
 		}
 	}
-	for k := range s.c.State.CorrectionsFrom(0) {
+	for k := range s.state.CorrectionsFrom(0) {
 		if owned[k.ID] == "" {
 			s.t.Fatal("a correction without its step: ", k.ID, k.Reason)
 		}
@@ -215,7 +217,7 @@ func (s *stage) check() {
 func story(s *stage) {
 	act := func(done func(r *playbook.Run) bool, op, path, body string) {
 		for try := 0; ; try++ {
-			if r := paged.Get(&s.c.State.Playbook.Runs, "r-1"); r != nil && done(r) {
+			if r := paged.Get(&s.state.Playbook.Runs, "r-1"); r != nil && done(r) {
 				return
 			}
 			if try > 6 {
@@ -261,12 +263,12 @@ func (s *stage) killed(err error) bool { return errors.Is(err, errKilled) }
 
 // picture describes a run without times and operators.
 func (s *stage) picture() string {
-	r := paged.Get(&s.c.State.Playbook.Runs, "r-1")
+	r := paged.Get(&s.state.Playbook.Runs, "r-1")
 	var out []string
 	for i := range r.Steps {
 		out = append(out, r.Steps[i].Name+" "+r.Steps[i].State+" "+r.Steps[i].Choice+r.Steps[i].Evidence)
 	}
-	return fmt.Sprint(r.State, out, s.c.State.Evidence.Count(), len(s.c.State.Evidence.Due), s.c.State.CountCorrections())
+	return fmt.Sprint(r.State, out, s.state.Evidence.Count(), len(s.state.Evidence.Due), s.state.CountCorrections())
 }
 
 // TestRunsSurviveADeathAtEveryEntry crashes the control plane at each append of a complete
@@ -313,12 +315,12 @@ func TestRunModel(t *testing.T) {
 		names := []string{"one", "two", "look", "pause", "keep", "ask", "three", "four", "tell", "nowhere"}
 		for range rapid.IntRange(20, 120).Draw(t, "steps") {
 			op := fmt.Sprintf("op-%d", rapid.IntRange(1, 3).Draw(t, "op"))
-			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, paged.Len(&s.c.State.Playbook.List))).Draw(t, "run"))
+			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, paged.Len(&s.state.Playbook.List))).Draw(t, "run"))
 			name := rapid.SampledFrom(names).Draw(t, "step")
-			before := s.c.State.CountCorrections()
+			before := s.state.CountCorrections()
 			paused := map[string]int{}
-			for id := range paged.All(&s.c.State.Playbook.List) {
-				if r := paged.Get(&s.c.State.Playbook.Runs, id); r.State != playbook.Running {
+			for id := range paged.All(&s.state.Playbook.List) {
+				if r := paged.Get(&s.state.Playbook.Runs, id); r.State != playbook.Running {
 					paused[id] = len(r.Corrections())
 				}
 			}
@@ -329,7 +331,7 @@ func TestRunModel(t *testing.T) {
 			case 1:
 				s.log.after = true
 			}
-			active := s.c.State.Operators[op].Active()
+			active := s.state.Operators[op].Active()
 			var err error
 			what := rapid.SampledFrom([]string{"start", "advance", "confirm", "done", "skip", "decide", "retry", "pause", "resume", "abort", "end", "met", "take", "take", "take", "tick", "tick", "tick", "time", "leaves", "abandon", "restart"}).Draw(t, "what")
 			switch what {
@@ -396,7 +398,7 @@ func TestRunModel(t *testing.T) {
 			case "restart":
 				s.start()
 			}
-			if err == nil && !active && what != "tick" && what != "take" && what != "time" && what != "leaves" && what != "abandon" && what != "restart" && s.c.State.CountCorrections() > before {
+			if err == nil && !active && what != "tick" && what != "take" && what != "time" && what != "leaves" && what != "abandon" && what != "restart" && s.state.CountCorrections() > before {
 				t.Fatal("somebody who has left applied a correction:", what)
 			}
 			if s.log.before || s.log.after {
@@ -406,13 +408,13 @@ func TestRunModel(t *testing.T) {
 			}
 			s.check()
 			for id, n := range paused {
-				if r := paged.Get(&s.c.State.Playbook.Runs, id); r.State != playbook.Running && len(r.Corrections()) != n {
+				if r := paged.Get(&s.state.Playbook.Runs, id); r.State != playbook.Running && len(r.Corrections()) != n {
 					t.Fatal(id, "applied a correction while it was", r.State)
 				}
 			}
-			for id := range paged.All(&s.c.State.Playbook.List) {
-				for i := range paged.Get(&s.c.State.Playbook.Runs, id).Steps {
-					st := &paged.Get(&s.c.State.Playbook.Runs, id).Steps[i]
+			for id := range paged.All(&s.state.Playbook.List) {
+				for i := range paged.Get(&s.state.Playbook.Runs, id).Steps {
+					st := &paged.Get(&s.state.Playbook.Runs, id).Steps[i]
 					if st.Held != "" {
 						reached["held"]++
 					}
@@ -428,9 +430,9 @@ func TestRunModel(t *testing.T) {
 				}
 			}
 		}
-		was, _ := json.Marshal(slices.Collect(s.c.State.Playbook.All()), json.Deterministic(true))
+		was, _ := json.Marshal(slices.Collect(s.state.Playbook.All()), json.Deterministic(true))
 		s.start()
-		is, _ := json.Marshal(slices.Collect(s.c.State.Playbook.All()), json.Deterministic(true))
+		is, _ := json.Marshal(slices.Collect(s.state.Playbook.All()), json.Deterministic(true))
 		if string(was) != string(is) {
 			t.Fatalf("another process reads other runs:\n%s\n%s", was, is)
 		}

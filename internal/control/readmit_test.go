@@ -42,17 +42,17 @@ func TestReadmitted(t *testing.T) {
 	mine := w.enrol(token)
 	w.fails("unauthenticated", token, "GET", "/points", "")
 	w.good(mine, "POST", "/corrections/c-1/ratify", `{"reason":"fine"}`, nil)
-	if note := w.c.State.Relationships(w.c.State.Operators[id], w.clock.Now()); !strings.Contains(note, "data folder") {
+	if note := w.state.Relationships(w.state.Operators[id], w.clock.Now()); !strings.Contains(note, "data folder") {
 		t.Errorf("%q", note)
 	}
 	w.clock.advance(state.DiscloseFor)
-	if note := w.c.State.Relationships(w.c.State.Operators[id], w.clock.Now()); note != "" {
+	if note := w.state.Relationships(w.state.Operators[id], w.clock.Now()); note != "" {
 		t.Errorf("a week later: %q", note)
 	}
 	alarmed := false
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
 		if e.Type == entry.TypeReadmitted {
-			a := alertOf(w.c.State, e)
+			a := alertOf(w.state, e)
 			alarmed = a.Event == alertevent.Alarm && strings.Contains(a.Text, "credentials of operator com were reset")
 			if strings.Contains(string(e.Body), token) {
 				t.Error("the secret is in the ledger")

@@ -92,7 +92,7 @@ func TestMemo_ReportsStayTheSameAsWithoutIt(t *testing.T) {
 		steps = 40
 	}
 	for n := range steps {
-		must(t, w.c.State.Save()) // so that finished records leave memory
+		must(t, w.state.Save()) // so that finished records leave memory
 		for _, op := range readers {
 			size := w.log.Size()
 			got, want := readWithMemos(op), w.newReportReader()(op)
@@ -122,7 +122,7 @@ func TestMemo_KeepsTheResultOfAClosedIncident(t *testing.T) {
 		return computed
 	}
 	w.eventually(func() bool { // A background job may still write about the incident.
-		must(w.t, w.c.State.Save())
+		must(w.t, w.state.Save())
 		return core.Read(w.c.Core, func(s *state.State) bool {
 			first := state.RecallIncident(&memo, s, incident.Reader{}, 0, count)
 			return state.RecallIncident(&memo, s, incident.Reader{}, 0, count) == first

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -87,9 +88,9 @@ func TestRequestsOfAllGateways(t *testing.T) {
 	}
 	w.gate("gw-mute", true).recorder(noRequests, noTraffic)
 	w.ok(200, "GET", "/requests?since="+url.QueryEscape(at.Add(-90*time.Minute).Format(time.RFC3339)), "", &l)
-	w.c.fleet.Lock()
-	w.c.fleet.Points["gw-mute"].Lease = time.Time{} // it is not waited for again
-	w.c.fleet.Unlock()
+	w.c.Update(func(*state.State) {
+		w.c.fleet.Points["gw-mute"].Lease = time.Time{} // it is not waited for again
+	})
 	var missing []string
 	for _, m := range l.Missing {
 		missing = append(missing, m.Gateway+": "+m.Why)

@@ -60,9 +60,9 @@ func TestRestoreWarning_CanBeDismissed(t *testing.T) {
 	w.ok(204, "POST", path, second, nil)
 
 	// Corrections that turn up afterward bring the warning back.
-	w.c.Lock()
-	w.c.fleet.Points["gw-1"].Forgotten = []string{"c-9"}
-	w.c.Unlock()
+	w.c.Update(func(*state.State) {
+		w.c.fleet.Points["gw-1"].Forgotten = []string{"c-9"}
+	})
 	if !isWarned() {
 		t.Error("the dismissal hides a gateway's newer corrections")
 	}

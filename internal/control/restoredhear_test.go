@@ -113,9 +113,9 @@ func TestARevokedGatewayIsNotAwaited(t *testing.T) {
 	j.config = func(c *core.Config) { joining(c); c.Restored = "restored by a test" }
 	j.start()
 	j.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: 9, Head: order.Hash{1}})
-	j.c.Lock()
-	j.c.fleet.Points["gw-2"].Lease = time.Time{} // it has gone away again
-	j.c.Unlock()
+	j.c.Update(func(*state.State) {
+		j.c.fleet.Points["gw-2"].Lease = time.Time{} // it has gone away again
+	})
 	var before, after api.RecoveredList
 	j.ok(200, "GET", "/recovered", "", &before)
 	j.ok(200, "POST", "/points/gw-2/revoke", `{"reason":"r"}`, nil)

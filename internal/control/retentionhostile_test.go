@@ -127,8 +127,8 @@ func TestAHoldOfAConcernIsTheDesks(t *testing.T) {
 	w.ok(200, "POST", "/retention/holds/lh-1/release", `{"reason":"zebra settled"}`, nil)
 	w.joins("vie", "viewer")
 	vie := w.operatorNamed("vie")
-	must(t, w.log.Read(context.Background(), 0, w.c.State.Size, func(e ledger.Entry) error {
-		if _, told := casework.VisibleTo(w.c.State, vie, e); told && strings.Contains(string(e.Body), "zebra") {
+	must(t, w.log.Read(context.Background(), 0, w.state.Size, func(e ledger.Entry) error {
+		if _, told := casework.VisibleTo(w.state, vie, e); told && strings.Contains(string(e.Body), "zebra") {
 			t.Errorf("%s: %s", e.Type, e.Body)
 		}
 		return nil
@@ -137,7 +137,7 @@ func TestAHoldOfAConcernIsTheDesks(t *testing.T) {
 
 func (w *world) operatorNamed(name string) *state.Operator {
 	w.t.Helper()
-	for _, op := range w.c.State.Operators {
+	for _, op := range w.state.Operators {
 		if op.Name == name {
 			return op
 		}

@@ -321,10 +321,11 @@ func TestFoldsRefuseErasuresThatCannotBe(t *testing.T) {
 		"no hold":          {Kind: entry.TypeRetentionReleased, Body: entry.ReleasedBody{ID: "lh-1"}},
 	} {
 		entry := d.Entry()
-		w.c.Lock()
-		entry.Seq, entry.At, entry.Actor = w.c.State.Size, w.clock.Now(), core.System
-		_, err := w.c.State.Fold(entry)
-		w.c.Unlock()
+		err := core.UpdateValue(w.c.Core, func(s *state.State) error {
+			entry.Seq, entry.At, entry.Actor = s.Size, w.clock.Now(), core.System
+			_, err := s.Fold(entry)
+			return err
+		})
 		if err == nil {
 			t.Fatal(name, "was taken")
 		}

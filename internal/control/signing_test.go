@@ -363,7 +363,7 @@ func TestTheLedgersKeyIsRecorded(t *testing.T) {
 		return n
 	}
 	w.restart()
-	if n := count(); n != 1 || w.c.State.Signing.LedgerKey() != b.To {
+	if n := count(); n != 1 || w.state.Signing.LedgerKey() != b.To {
 		t.Fatal(n)
 	}
 	b.From, b.To = b.To, "example.com/andon+22222222+AA"
@@ -373,7 +373,7 @@ func TestTheLedgersKeyIsRecorded(t *testing.T) {
 	}
 	b.From, b.To = b.To, "example.com/andon+11111111+AA" // an earlier key may be used again: both have signed that
 	w.restart()
-	if n := count(); n != 3 || w.c.State.Signing.LedgerKey() != b.To {
+	if n := count(); n != 3 || w.state.Signing.LedgerKey() != b.To {
 		t.Fatal(n)
 	}
 	// A key that does not follow from the ledger's keys is refused.

@@ -43,7 +43,7 @@ func (w *world) closeCachedState() {
 		must(w.t, s.Save())
 		must(w.t, s.Close())
 	}
-	compare(w.c.State, !*cacheEverywhere) // some tests set its fields, and the ledger reorders raw JSON
+	compare(w.state, !*cacheEverywhere) // some tests set its fields, and the ledger reorders raw JSON
 	compare(w.openCachedState(), true)
 }
 

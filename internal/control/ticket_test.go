@@ -19,8 +19,8 @@ func TestTicket(t *testing.T) {
 	if v.Ticket != link {
 		t.Errorf("%q", v.Ticket)
 	}
-	o, err := json.Marshal(w.c.State.LastOrder)
-	if err != nil || len(w.c.State.LastOrder.Put) != 1 || strings.Contains(string(o), "jira") {
+	o, err := json.Marshal(w.state.LastOrder)
+	if err != nil || len(w.state.LastOrder.Put) != 1 || strings.Contains(string(o), "jira") {
 		t.Errorf("%v %s", err, o)
 	}
 	var log api.Log

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/state"
 	"andon/plan"
 )
 
@@ -67,11 +68,11 @@ func TestABurstNeedsNoCommand(t *testing.T) {
 	w := newWorld(t, nil)
 	body := burst(300, func(int) string { return "" })
 	w.ok(200, "POST", "/signals", body, nil)
-	w.c.Command.Lock()
-	defer w.c.Command.Unlock()
-	if w.ok(200, "POST", "/signals", body, nil); w.triageCase("t-1").Count != 600 {
-		t.Error("not counted")
-	}
+	w.c.BetweenCommands(func(*state.State) {
+		if w.ok(200, "POST", "/signals", body, nil); w.triageCase("t-1").Count != 600 {
+			t.Error("not counted")
+		}
+	})
 }
 
 func TestTriggersCountEachSignalOfABurstOnce(t *testing.T) {

@@ -253,7 +253,7 @@ func TestACampaignIsOneIncident(t *testing.T) {
 		w.triggers()
 		w.restart()
 	}
-	if size := w.c.State.Size; size > 100 {
+	if size := w.state.Size; size > 100 {
 		t.Errorf("%d entries", size)
 	}
 }

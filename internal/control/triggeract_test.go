@@ -56,7 +56,7 @@ func (w *world) withSecondPerson(path, body string) {
 	var asked struct {
 		Approval api.PendingAct `json:"approval"`
 	}
-	first, second := w.token, w.joins(fmt.Sprint("cam-", w.c.State.NOperators), "commander")
+	first, second := w.token, w.joins(fmt.Sprint("cam-", w.state.NOperators), "commander")
 	w.ok(202, "POST", path, body, &asked)
 	w.token = second
 	w.ok(200, "POST", "/approvals/"+asked.Approval.ID+"/approve", `{"reason":"agreed"}`, nil)
@@ -124,12 +124,12 @@ func TestEachConditionAloneOnlyProposes(t *testing.T) {
 			if w.clock.advance(time.Hour); c.before != nil {
 				c.before(w)
 			}
-			fired, made := w.triggers().Fired, w.c.State.CountCorrections()
+			fired, made := w.triggers().Fired, w.state.CountCorrections()
 			r := w.observed(w.key(`{"org":"acme"}`), 500, c.ago)
 			r.Type = kind
 			w.stores(r)
 			f := w.fires(fired + 1).Latest[0]
-			if made = w.c.State.CountCorrections() - made; (f.Run == "") != (c.why != "") || (made == 0) != (c.why != "") || !strings.Contains(f.Why, c.why) || f.Incident == "" {
+			if made = w.state.CountCorrections() - made; (f.Run == "") != (c.why != "") || (made == 0) != (c.why != "") || !strings.Contains(f.Why, c.why) || f.Incident == "" {
 				t.Errorf("%d corrections were made: %s", made, jsonText(f))
 			}
 		})
@@ -175,8 +175,8 @@ func TestAContainmentComesBack(t *testing.T) {
 		}
 	}
 	w.lifts(v.Latest[0].Run)
-	if w.hits(k, 5); w.c.State.CountCorrections() != 2 {
-		t.Errorf("%d corrections: one that was lifted came back", w.c.State.CountCorrections())
+	if w.hits(k, 5); w.state.CountCorrections() != 2 {
+		t.Errorf("%d corrections: one that was lifted came back", w.state.CountCorrections())
 	}
 }
 

@@ -31,8 +31,8 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 			if w.lifts(first.Run); status != "" {
 				w.ok(200, "POST", path+"/status", `{"to":"`+status+`"}`, nil)
 			}
-			if w.hits(k, 5); w.c.State.CountCorrections() != 1 || len(w.toldAgain()) != 1 {
-				t.Fatalf("a firing that continues: %d corrections, %q", w.c.State.CountCorrections(), w.toldAgain())
+			if w.hits(k, 5); w.state.CountCorrections() != 1 || len(w.toldAgain()) != 1 {
+				t.Fatalf("a firing that continues: %d corrections, %q", w.state.CountCorrections(), w.toldAgain())
 			}
 			w.clock.advance(3 * time.Hour)
 			second := w.hits(k, 5).Latest[0]
@@ -55,8 +55,8 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 				t.Fatalf("the overview: %s", jsonText(items))
 			}
 			w.lifts(second.Run)
-			if w.hits(k, 5); w.c.State.CountCorrections() != 2 {
-				t.Errorf("%d corrections: one that was lifted came back", w.c.State.CountCorrections())
+			if w.hits(k, 5); w.state.CountCorrections() != 2 {
+				t.Errorf("%d corrections: one that was lifted came back", w.state.CountCorrections())
 			}
 			if w.ok(200, "GET", path, "", &v); !strings.Contains(v.NextStep, "contain the incident") {
 				t.Errorf("next, with nothing in force: %s", v.NextStep)

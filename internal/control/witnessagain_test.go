@@ -72,9 +72,9 @@ func TestAForkIsListedOnceAndNamesARestoreThatCanExplainIt(t *testing.T) {
 	}
 	for since, explains := range map[time.Duration]bool{-time.Hour: false, time.Hour: true} {
 		w.eventually(func() bool { // A background job may record a restore of its own between these steps.
-			w.c.Lock()
-			w.c.State.Restored.Reserved = time.Now().Add(since)
-			w.c.Unlock()
+			w.c.Update(func(s *state.State) {
+				s.Restored.Reserved = time.Now().Add(since)
+			})
 			hasTime := strings.Contains(jsonText(w.witnesses()), "restored_at")
 			hasExplanation := strings.Contains(jsonText(w.waiting("ledger")), "restoring the backup")
 			return hasTime == explains && hasExplanation == explains

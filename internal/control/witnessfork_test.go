@@ -116,7 +116,7 @@ func TestTheLedgerForks(t *testing.T) {
 			must(t, w.c.Cfg.Log.Read(t.Context(), 0, w.c.Cfg.Log.Size(), func(e ledger.Entry) error {
 				if e.Type == entry.TypeWitnessForked {
 					n++
-					a := alertOf(w.c.State, e)
+					a := alertOf(w.state, e)
 					if a.Event == alertevent.SplitView && strings.HasPrefix(a.Text, "The"+strings.TrimPrefix(says, "the")) {
 						list++
 					}

@@ -299,7 +299,7 @@ func TestOutsideWitness(t *testing.T) {
 	}
 	await("the first cosignature", func() bool { return !w.witnesses().Witnesses[0].At.IsZero() }) // perhaps of an empty ledger
 	w.c.audit.KeepSeen(t.Context())
-	if got := w.c.State.Witness.Outside[cl.Name()]; got != out.Key() {
+	if got := w.state.Witness.Outside[cl.Name()]; got != out.Key() {
 		t.Fatalf("the record names %q as its key", got)
 	}
 	w.create(stopLarge)
@@ -391,7 +391,7 @@ func TestAGatewaysMemoryGoesBack(t *testing.T) {
 	if v := w.witnesses(); !strings.Contains(v.Witnesses[0].Alarm, "its disk was restored") {
 		t.Errorf("%q", v.Witnesses[0].Alarm)
 	}
-	if len(w.c.State.Witness.Alarms["gw-1"]) == 0 {
+	if len(w.state.Witness.Alarms["gw-1"]) == 0 {
 		t.Error("it is not in the record")
 	}
 	g.tell(nil)

@@ -31,11 +31,11 @@ type Hooks struct {
 	Heard    func([]Draft) bool                                                // whether gateways have reported what a restored ledger lacks
 	Hear     func(context.Context)                                             // waits for those reports; no lock is held
 	Evidence func(ctx context.Context, s *state.State, drafts []Draft) []Draft // adds entries for evidence that these entries require
-	CanSign  func([]ledger.Entry) error                                        // error if the resulting order cannot be signed
+	CanSign  func(s *state.State, entries []ledger.Entry) error                // error if the resulting order cannot be signed
 	Writing  func(s *state.State, entries []ledger.Entry)                      // warns older gateways of entries that are about to be written; mu is not held; may be nil
-	Issue    func(o *order.Order, durable time.Time)                           // sends the order to the gateways; mu is held
-	Follow   func(ledger.Entry)                                                // applies changed keys and CAs; mu is held
-	Written  func([]ledger.Entry)                                              // stores erasures outside of the ledger, and starts collecting evidence
+	Issue    func(s *state.State, o *order.Order, durable time.Time)           // sends the order to the gateways; mu is held
+	Follow   func(s *state.State, e ledger.Entry)                              // applies changed keys and CAs; mu is held
+	Written  func(s *state.State, entries []ledger.Entry)                      // stores erasures outside of the ledger, and starts collecting evidence
 	Settle   func(ctx context.Context, before uint64)                          // waits for gateways if the caller asked for it; no lock is held
 	Signer   func() order.Signer                                               // signs orders
 }
@@ -66,8 +66,8 @@ func (c *Core) Execute(ctx context.Context, actor string, decide func(s *state.S
 
 // commit is Execute without waiting for gateways.
 func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
-	c.Command.Lock()
-	defer c.Command.Unlock()
+	c.command.Lock()
+	defer c.command.Unlock()
 	if c.Lifetime.Err() != nil {
 		return nil, c.explainUnwritten(ctx, api.NewProblem("unavailable", "The control plane is shutting down, so nothing was changed. Try again after it restarts."))
 	}
@@ -78,13 +78,13 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 		}
 		// The state has no other writer now, so it can be read without mu.
 		now := c.Cfg.Now().UTC().Round(0)
-		if now.Before(c.State.Last) {
-			now = c.State.Last // the clock went back; times in the ledger never do
+		if now.Before(c.state.Last) {
+			now = c.state.Last // the clock went back; times in the ledger never do
 		}
-		if err := c.Hooks.StillMay(ctx, c.State, actor); err != nil {
+		if err := c.Hooks.StillMay(ctx, c.state, actor); err != nil {
 			return nil, err
 		}
-		drafts, err := decide(c.State, now)
+		drafts, err := decide(c.state, now)
 		if err != nil || len(drafts) == 0 {
 			return nil, err
 		}
@@ -94,30 +94,30 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 		}
 		if !heard && !c.Hooks.Heard(drafts) {
 			heard = true
-			c.Command.Unlock()
+			c.command.Unlock()
 			c.Hooks.Hear(ctx)
-			c.Command.Lock()
+			c.command.Lock()
 			continue // decide again: the state may have changed
 		}
-		drafts = c.Hooks.Evidence(ctx, c.State, drafts)
+		drafts = c.Hooks.Evidence(ctx, c.state, drafts)
 		entries := make([]ledger.Entry, len(drafts))
 		for i, d := range drafts {
 			entries[i] = d.Entry()
-			entries[i].Seq, entries[i].At, entries[i].Actor = c.State.Size+uint64(i), now, actor
+			entries[i].Seq, entries[i].At, entries[i].Actor = c.state.Size+uint64(i), now, actor
 		}
-		if err := c.Hooks.CanSign(entries); err != nil {
+		if err := c.Hooks.CanSign(c.state, entries); err != nil {
 			return nil, err
 		}
 		if c.Hooks.Writing != nil {
-			c.Hooks.Writing(c.State, entries)
+			c.Hooks.Writing(c.state, entries)
 		}
-		_, err = c.Cfg.Log.Append(ctx, c.State.Size, entries...)
+		_, err = c.Cfg.Log.Append(ctx, c.state.Size, entries...)
 		if err == nil || isStorageFailure(ctx, err) {
 			c.Unwritten.Store(err != nil)
 		}
 		switch {
 		case err == nil:
-			defer c.Hooks.Written(entries)
+			defer c.Hooks.Written(c.state, entries)
 			return entries, c.take(entries)
 		case errors.Is(err, ledger.ErrConflict) && try < MaxConflicts:
 			if err := c.CatchUp(ctx); err != nil {
@@ -149,7 +149,7 @@ func (c *Core) take(entries []ledger.Entry) error {
 	defer c.mu.Unlock()
 	durable := c.Cfg.Now()
 	for _, e := range entries {
-		o, err := c.State.Fold(e)
+		o, err := c.state.Fold(e)
 		if err != nil {
 			// The entry is durable but cannot be applied: a bug. Accept no more commands.
 			c.Broken = fmt.Errorf("cannot apply audit log entry %d (%s): %w", e.Seq, e.Type, err)
@@ -160,15 +160,15 @@ func (c *Core) take(entries []ledger.Entry) error {
 		// being applied.
 		c.Guard.Do("publishing the policy", func() {
 			if o != nil {
-				c.Hooks.Issue(o, durable)
+				c.Hooks.Issue(c.state, o, durable)
 			}
 		})
 		c.Guard.Do("processing a new audit log entry", func() {
-			c.Hooks.Follow(e)
+			c.Hooks.Follow(c.state, e)
 			if c.Hub.Count() > 0 {
-				c.Hub.Send(EntryMessage(c.State, e))
+				c.Hub.Send(EntryMessage(c.state, e))
 			}
-			for _, a := range c.State.Alerts(e) {
+			for _, a := range c.state.Alerts(e) {
 				c.alert(e, a)
 			}
 		})
@@ -176,10 +176,19 @@ func (c *Core) take(entries []ledger.Entry) error {
 	return nil
 }
 
-// CatchUp applies entries that another process appended.
+// LoadState applies the entries that Config.State lacks, without calling any hook. Call it before the first command.
+func (c *Core) LoadState(ctx context.Context) error {
+	c.command.Lock()
+	defer c.command.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.state.CatchUp(ctx, c.Cfg.Log)
+}
+
+// CatchUp applies entries that another process appended. No other command may run meanwhile.
 func (c *Core) CatchUp(ctx context.Context) error {
 	var entries []ledger.Entry
-	err := c.Cfg.Log.Read(ctx, c.State.Size, c.Cfg.Log.Size(), func(e ledger.Entry) error {
+	err := c.Cfg.Log.Read(ctx, c.state.Size, c.Cfg.Log.Size(), func(e ledger.Entry) error {
 		entries = append(entries, e)
 		return nil
 	})
@@ -209,7 +218,7 @@ func (c *Core) Background(doing string, f func()) {
 }
 
 // RecordTime returns the current time, but never one before the last ledger entry. Waivers
-// end by it. The caller holds mu or runs a command.
+// end by it.
 func (c *Core) RecordTime(s *state.State) time.Time {
 	now := c.Cfg.Now().UTC().Round(0)
 	if now.Before(s.Last) {
@@ -225,7 +234,7 @@ func (c *Core) ErasedUnder(commitments ...string) string {
 	defer c.mu.RUnlock()
 	var said []string
 	for _, n := range commitments {
-		if words := c.State.Retention.Under[n].Words(); words != "" && !slices.Contains(said, words) {
+		if words := c.state.Retention.Under[n].Words(); words != "" && !slices.Contains(said, words) {
 			said = append(said, words)
 		}
 	}

@@ -27,9 +27,9 @@ type Core struct {
 	Guard     *guard.Guard
 	Metrics   *metrics
 	Started   time.Time
-	Command   sync.Mutex   // held while a command runs; taken before mu
+	command   sync.Mutex   // held while a command runs; taken before mu
 	mu        sync.RWMutex // guards the fields below
-	State     *state.State // changed only while Command is held as well
+	state     *state.State // changed only while command is held as well
 	Broken    error        // set if the state could not apply a durable entry: no more commands
 	Last      []byte       // the last signed order
 	Unwritten atomic.Bool  // the last command could not be written, for example because the disk is full
@@ -50,6 +50,6 @@ type Core struct {
 	Hooks       Hooks
 	Actions     map[string]Action  // commands that approvals carry out, by name
 	Current     map[string]Current // by the same name
-	Clocks      []Clock            // write entries that are due by time; called while Command is held
+	Clocks      []Clock            // write entries that are due by time; called while no other command runs
 	RecordAfter time.Time          // the background loop writes nothing before; used only by that loop
 }

@@ -19,7 +19,7 @@ type derived[T any] struct {
 }
 
 // Of returns the value for a state, which is shared and read-only. compute must be the same function
-// in each call. The caller holds mu.
+// in each call.
 func (d *Derived[T]) Of(s *state.State, compute func(*state.State) T) T {
 	last := d.last.Load()
 	if last == nil || last.of != s || last.size != s.Size {
@@ -37,7 +37,7 @@ func (c *Core) YieldReadLock() {
 }
 
 // Unended returns the corrections whose end is not in the ledger, in the order of acceptance. Some may
-// not have begun, or may just have expired. The list is read-only. The caller holds mu.
-func (c *Core) Unended() []*state.Record {
-	return c.unended.Of(c.State, func(s *state.State) []*state.Record { return slices.Clone(s.Unended) })
+// not have begun, or may just have expired. The list is read-only.
+func (c *Core) Unended(s *state.State) []*state.Record {
+	return c.unended.Of(s, func(s *state.State) []*state.Record { return slices.Clone(s.Unended) })
 }

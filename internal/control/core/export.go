@@ -7,5 +7,5 @@ import (
 
 // ExportFor returns the source of an operator's STIX and OCSF exports.
 func (c *Core) ExportFor(op *state.Operator) export.Source {
-	return export.Source{State: c.State, View: c.View, Log: c.Cfg.Log, Reader: op}
+	return export.Source{View: c.View, Log: c.Cfg.Log, Reader: op}
 }

@@ -80,9 +80,8 @@ const (
 )
 
 // CredentialOf returns how a gateway authenticates, and when its own credential expires.
-// The caller holds mu.
-func (c *Core) CredentialOf(gateway string) (string, time.Time) {
-	cr := c.State.Join.Credentials[gateway]
+func (c *Core) CredentialOf(s *state.State, gateway string) (string, time.Time) {
+	cr := s.Join.Credentials[gateway]
 	switch {
 	case cr.Active():
 		return credentialOwn, cr.ExpiresAt
@@ -94,9 +93,9 @@ func (c *Core) CredentialOf(gateway string) (string, time.Time) {
 	return credentialShared, time.Time{}
 }
 
-// RecallCredential returns how a gateway that has not connected yet last authenticated. The caller holds mu.
-func (c *Core) RecallCredential(gateway string) string {
-	how, _ := c.CredentialOf(gateway)
+// RecallCredential returns how a gateway that has not connected yet last authenticated.
+func (c *Core) RecallCredential(s *state.State, gateway string) string {
+	how, _ := c.CredentialOf(s, gateway)
 	if how == credentialShared && slices.Contains(c.Cfg.BuiltIn, gateway) {
 		return credentialLocal
 	}
@@ -119,8 +118,8 @@ func (c *Core) Speaks(m bus.Msg, on, gateway string) bool {
 // authenticated name, which the bus checks; "" is any sender with the shared token.
 func (c *Core) TrustsSender(from, gateway string) bool {
 	var how string
-	c.View(func(*state.State) {
-		how, _ = c.CredentialOf(gateway)
+	c.View(func(s *state.State) {
+		how, _ = c.CredentialOf(s, gateway)
 	})
 	if from == gateway && (how == credentialOwn || how == credentialLocal) || from == "" && how == credentialShared {
 		return true

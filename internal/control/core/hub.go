@@ -145,7 +145,7 @@ func (m *Message) Encode() (err error) {
 	return err
 }
 
-// EntryLine returns the text of an entry for a list of all entries. The caller holds mu.
+// EntryLine returns the text of an entry for a list of all entries.
 func EntryLine(s *state.State, e ledger.Entry) string {
 	about, _ := state.About(e) // of a body that cannot be read, nothing is known
 	return EntryLineAbout(s, e, about)
@@ -156,7 +156,7 @@ func EntryLineAbout(s *state.State, e ledger.Entry, about state.Subject) string 
 	return s.Book().MarkExercise(s.Tell(e).Line(), about.Signal, about.Case, s.References(e.Seq, about).Incidents)
 }
 
-// EntryMessage returns a ledger entry as an event, with its text. The caller holds mu.
+// EntryMessage returns a ledger entry as an event, with its text.
 func EntryMessage(s *state.State, e ledger.Entry) Message {
 	v := api.LedgerEvent{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: EntryLine(s, e), Body: e.Body}
 	if len(e.Body) > maxEventBody {

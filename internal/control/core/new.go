@@ -27,9 +27,11 @@ func New(cfg Config) (*Core, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	if cfg.State == nil {
-		cfg.State = state.New()
+	s := cfg.State
+	if s == nil {
+		s = state.New()
 	}
+	cfg.State = nil // Services can read Cfg, but must get the state through the lock.
 	if cfg.Leading == nil {
 		cfg.Leading = func() bool { return true }
 	}
@@ -38,7 +40,7 @@ func New(cfg Config) (*Core, error) {
 	}
 	lifetime, end := context.WithCancel(context.Background())
 	return &Core{
-		Cfg: cfg, Log: cfg.Logger, Started: cfg.Now(), State: cfg.State, Hub: NewHub(),
+		Cfg: cfg, Log: cfg.Logger, Started: cfg.Now(), state: s, Hub: NewHub(),
 		Wake: make(chan struct{}, 1), Lifetime: lifetime, EndLifetime: end,
 	}, nil
 }

@@ -44,6 +44,7 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 	}
 	c.mu.RLock()
 	defer c.mu.RUnlock()
+	s := c.state
 	if err == nil && len(t.Drafts) == 0 {
 		v.Outcome = WouldNothing
 	}
@@ -59,8 +60,8 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 	}
 	if w != nil {
 		v.Outcome = WouldWait
-		if p := c.State.Approval(w.ID); p != nil && len(t.Drafts) == 0 {
-			takes := TakesNow(c.State, p)
+		if p := s.Approval(w.ID); p != nil && len(t.Drafts) == 0 {
+			takes := TakesNow(s, p)
 			asks(&p.AskedBody, takes)
 			v.Waiting, signoff = w.ID, p.Signoff(takes)
 		}
@@ -73,11 +74,11 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 		case entry.CreatedBody:
 			ruled(b.Ratification, op.ID)
 		case entry.ChangedBody:
-			ruled(b.Ratification, op.ID, cmp.Or(c.State.Correction(b.ID), &state.Record{}).CreatedBy)
+			ruled(b.Ratification, op.ID, cmp.Or(s.Correction(b.ID), &state.Record{}).CreatedBy)
 		}
 	}
 	if v.Approvals > 0 {
-		operators, _ := c.State.Eligible(signoff)
+		operators, _ := s.Eligible(signoff)
 		v.CanAnswer, v.ToEnrol = operators.Names()
 	}
 	return v

@@ -92,9 +92,9 @@ func (c *Service) standing(op *state.Operator, id string) *correction.Correction
 
 // inForce counts the corrections that gateways have to enforce now.
 func (c *Service) inForce() (n int) {
-	return core.Read(c.Core, func(*state.State) (n int) {
+	return core.Read(c.Core, func(s *state.State) (n int) {
 		early := c.EarliestNow()
-		for _, r := range c.Unended() {
+		for _, r := range c.Unended(s) {
 			if r.Status(early).EnforcedOrSuspended() {
 				n++
 			}

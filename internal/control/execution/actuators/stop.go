@@ -49,7 +49,7 @@ func (c *Service) draftStop(s *state.State, op *state.Operator, models []string,
 // describeStop returns the step of a preview for a stop, with what gateways could not enforce of it.
 func (c *Service) describeStop(stop *correction.Correction) string {
 	step := "Stop " + strings.Join(stop.Scope.Models, ", ") + " at the gateways (L3)"
-	gaps := core.Read(c.Core, func(*state.State) []string { return c.fleet.Gaps(stop) })
+	gaps := core.Read(c.Core, func(s *state.State) []string { return c.fleet.Gaps(s, stop) })
 	if len(gaps) == 0 {
 		return step + ", which ends running requests."
 	}

@@ -79,7 +79,7 @@ func (c *Service) viewTarget(t *target, op *state.Operator) api.Actuator {
 		v.Stops, running = findStops(s, models, t.Models, c.EarliestNow())
 		v.Assessments = map[string]*api.Assessment{}
 		for _, id := range v.Stops {
-			v.Assessments[id] = c.fleet.Assess(s.Correction(id))
+			v.Assessments[id] = c.fleet.Assess(s, s.Correction(id))
 		}
 	})
 	v.Unstopped = c.listUnstopped(&r, running)

@@ -31,7 +31,6 @@ func (c *Service) approvalRoutes() []core.Route {
 }
 
 // actView returns a request for approval as the API shows it to an operator; to may be nil.
-// The caller holds mu.
 func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.PendingAct {
 	v := api.PendingAct{ID: p.ID, Act: p.Act, Do: p.Do, Subject: p.Subject, Subjects: p.Subjects, Says: p.Says, Reason: p.Reason, AskedBy: p.By, AskedAt: p.At, Until: p.Until,
 		State: p.State, Overdue: p.Overdue, EndedAt: p.Ended, Why: p.Why, Takes: p.Takes, Evidence: p.Evidence, Answers: []api.Answer{}, CanAnswer: []string{}, Revision: p.Revision, Corrections: p.Corrections}
@@ -90,15 +89,15 @@ func (c *Service) listApprovals(cl *core.Call) (api.ApprovalList, error) {
 }
 
 func (c *Service) showAct(id string, to *state.Operator) (api.PendingAct, error) {
-	c.Lock() // computing the effect may complete its measurement
-	defer c.Unlock()
-	p := c.State.Approval(id)
-	if p == nil || !casework.SeesAct(c.State, to, p) {
-		return api.PendingAct{}, noAct(id)
-	}
-	v := actView(c.State, p, to)
-	c.outcome(p, &v)
-	return v, nil
+	return core.UpdatePair(c.Core, func(s *state.State) (api.PendingAct, error) { // computing the effect may complete its measurement
+		p := s.Approval(id)
+		if p == nil || !casework.SeesAct(s, to, p) {
+			return api.PendingAct{}, noAct(id)
+		}
+		v := actView(s, p, to)
+		c.outcome(s, p, &v)
+		return v, nil
+	})
 }
 
 func (c *Service) getApproval(cl *core.Call) (api.PendingAct, error) {

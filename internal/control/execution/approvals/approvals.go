@@ -19,15 +19,15 @@ import (
 
 // outcome adds the effect of an approved command that made an order. The caller holds mu
 // for writing.
-func (c *Service) outcome(p *state.PendingAct, v *api.PendingAct) {
+func (c *Service) outcome(s *state.State, p *state.PendingAct, v *api.PendingAct) {
 	if p.Revision == 0 {
 		return
 	}
 	now := c.Cfg.Now()
 	for _, id := range p.Corrections {
-		if r := c.State.Correction(id); r != nil && r.Revision == p.Revision { // not changed since
+		if r := s.Correction(id); r != nil && r.Revision == p.Revision { // not changed since
 			// Gateways get all of them at once, so any will do, unless one has more gaps.
-			if e, ms := c.fleet.Effect(r, now); v.Effect == nil || e.Limited > v.Effect.Limited {
+			if e, ms := c.fleet.Effect(s, r, now); v.Effect == nil || e.Limited > v.Effect.Limited {
 				v.Effect, v.TimeToEffect = &e, ms
 			}
 		}
@@ -35,7 +35,7 @@ func (c *Service) outcome(p *state.PendingAct, v *api.PendingAct) {
 	if v.Effect != nil {
 		return
 	}
-	e := c.fleet.EffectOf(p.Revision, now, func(*fleet.Point, *api.PointEffect) {})
+	e := c.fleet.EffectOf(s, p.Revision, now, func(*fleet.Point, *api.PointEffect) {})
 	v.Effect = &e
 }
 

@@ -165,7 +165,7 @@ func (c *Service) showKey(id string) api.Key {
 	return core.Read(c.Core, func(s *state.State) api.Key {
 		k := s.Keys[id]
 		v := namedlist.ViewKey(k)
-		effect := c.fleet.EffectOf(k.Revision, c.Cfg.Now(), func(*fleet.Point, *api.PointEffect) {})
+		effect := c.fleet.EffectOf(s, k.Revision, c.Cfg.Now(), func(*fleet.Point, *api.PointEffect) {})
 		v.Effect = &effect
 		return v
 	})

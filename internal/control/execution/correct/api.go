@@ -164,7 +164,7 @@ func (c *Service) startListing(l *listing, q core.Query) bool {
 		case l.lapsed:
 			l.setCandidates(s, s.RecentlyLapsed(c.EarliestNow()))
 		case l.due || len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
-			l.setCandidates(s, c.Unended())
+			l.setCandidates(s, c.Unended(s))
 		case l.changedAfter != nil && s.Revision <= *l.changedAfter+correctionsMost:
 			l.setCandidates(s, s.UnendedOr(func(e state.End) bool { return e.Revision > *l.changedAfter }))
 		default:
@@ -193,31 +193,31 @@ func (l *listing) setCandidates(s *state.State, records []*state.Record) {
 
 // listMore looks at up to correctionsMost candidates, and reports whether the answer needs more.
 func (c *Service) listMore(op *state.Operator, l *listing) bool {
-	c.Lock()
-	defer c.Unlock()
-	now := c.Cfg.Now()
-	early, effect := c.EarliestNow(), c.fleet.Tally(now)
-	l.answer.Revision = c.State.Revision
-	for end := min(l.count, l.from+correctionsMost); l.from < end; l.from++ {
-		i := l.from
-		if l.newest {
-			i = l.count - 1 - l.from
+	return core.UpdateValue(c.Core, func(s *state.State) bool {
+		now := c.Cfg.Now()
+		early, effect := c.EarliestNow(), c.fleet.Tally(s, now)
+		l.answer.Revision = s.Revision
+		for end := min(l.count, l.from+correctionsMost); l.from < end; l.from++ {
+			i := l.from
+			if l.newest {
+				i = l.count - 1 - l.from
+			}
+			r := l.at(i)
+			if !l.asksFor(s, r, early, now) || !c.matchesSearch(s, op, r, l) {
+				continue
+			}
+			if l.limit > 0 && len(l.answer.Corrections) == l.limit {
+				l.answer.Next = l.answer.Corrections[l.limit-1].ID
+				return false
+			}
+			if l.brief {
+				l.answer.Corrections = append(l.answer.Corrections, c.fleet.ViewWith(s, op, r, effect))
+			} else {
+				l.answer.Corrections = append(l.answer.Corrections, c.fleet.ViewFor(s, op, r))
+			}
 		}
-		r := l.at(i)
-		if !l.asksFor(c.State, r, early, now) || !c.matchesSearch(op, r, l) {
-			continue
-		}
-		if l.limit > 0 && len(l.answer.Corrections) == l.limit {
-			l.answer.Next = l.answer.Corrections[l.limit-1].ID
-			return false
-		}
-		if l.brief {
-			l.answer.Corrections = append(l.answer.Corrections, c.fleet.ViewWith(op, r, effect))
-		} else {
-			l.answer.Corrections = append(l.answer.Corrections, c.fleet.ViewFor(op, r))
-		}
-	}
-	return l.from < l.count
+		return l.from < l.count
+	})
 }
 
 // readModels returns the names in the parameter "model", and the models that they stand for.
@@ -234,13 +234,13 @@ func (c *Service) readModels(q core.Query) (models []string, err error) {
 }
 
 // matchesSearch checks the words and models of a listing. It uses only what the operator may see of the correction.
-func (c *Service) matchesSearch(op *state.Operator, r *state.Record, l *listing) bool {
+func (c *Service) matchesSearch(s *state.State, op *state.Operator, r *state.Record, l *listing) bool {
 	if len(l.words) == 0 && len(l.models) == 0 {
 		return true
 	}
-	v := c.fleet.ViewOutline(op, r)
+	v := c.fleet.ViewOutline(s, op, r)
 	isForOtherModels := len(l.models) > 0 && len(v.Scope.Models) > 0 && !slicesx.Overlap(v.Scope.Models, l.models)
-	return !isForOtherModels && c.mentions(&v, l.words)
+	return !isForOtherModels && c.mentions(s, &v, l.words)
 }
 
 // asksFor reports whether r meets every condition but the words, which need its view.
@@ -266,13 +266,13 @@ func isDue(s *state.State, r *state.Record, now time.Time) bool {
 }
 
 // mentions reports whether a correction, as its reader sees it, contains all words, which are in
-// lower case. Its users count in any spelling. The caller holds mu.
-func (c *Service) mentions(v *api.Correction, words []string) bool {
+// lower case. Its users count in any spelling.
+func (c *Service) mentions(s *state.State, v *api.Correction, words []string) bool {
 	if len(words) == 0 {
 		return true
 	}
-	text := strings.ToLower(strings.Join([]string{v.ID, v.Title(), v.Does(), v.Reaches(), v.Reason, v.Incident, c.State.NameOf(v.CreatedBy),
-		c.State.LabelOf(v.CreatedBy)}, "\n"))
+	text := strings.ToLower(strings.Join([]string{v.ID, v.Title(), v.Does(), v.Reaches(), v.Reason, v.Incident, s.NameOf(v.CreatedBy),
+		s.LabelOf(v.CreatedBy)}, "\n"))
 	return !slices.ContainsFunc(words, func(w string) bool {
 		f := correction.FoldUser(w)
 		return !strings.Contains(text, w) && (f == "" || !slices.ContainsFunc(v.Scope.Users, func(u string) bool { return strings.Contains(correction.FoldUser(u), f) }))

@@ -26,40 +26,40 @@ func (c *Service) listRestrictedModels(cl *core.Call) (api.RestrictedModels, err
 	models := c.fleet.Models()
 	catalog := c.fleet.Catalog()
 	list := api.RestrictedModels{Models: []api.RestrictedModel{}}
-	c.Lock() // a view may complete a measurement
-	early := c.EarliestNow()
-	effect := c.fleet.Tally(c.Cfg.Now())
-	var enforced []*state.Record
-	for _, r := range slices.Backward(c.Unended()) {
-		if r.Status(early).EnforcedOrSuspended() {
-			enforced = append(enforced, r)
+	c.Update(func(s *state.State) { // a view may complete a measurement
+		early := c.EarliestNow()
+		effect := c.fleet.Tally(s, c.Cfg.Now())
+		var enforced []*state.Record
+		for _, r := range slices.Backward(c.Unended(s)) {
+			if r.Status(early).EnforcedOrSuspended() {
+				enforced = append(enforced, r)
+			}
 		}
-	}
-	slices.SortStableFunc(enforced, func(a, b *state.Record) int { return cmp.Compare(stopsFirst(a), stopsFirst(b)) })
-	scopes := slicesx.Map(enforced, func(r *state.Record) []string { return catalog.WidenStop(&r.Correction).Scope.Models })
-	for _, name := range slices.Sorted(maps.Keys(models)) {
-		if q.Has("model") && q.Get("model") != name {
-			continue
-		}
-		m := api.RestrictedModel{Model: name}
-		names := []string{name, cmp.Or(models[name].Base, models[name].SameAs, name)}
-		if former := catalog.Model(name).Former; former != nil {
-			names = append(names, former.Model)
-		}
-		for i, r := range enforced {
-			if named := scopes[i]; len(named) > 0 && !slicesx.Overlap(named, names) {
+		slices.SortStableFunc(enforced, func(a, b *state.Record) int { return cmp.Compare(stopsFirst(a), stopsFirst(b)) })
+		scopes := slicesx.Map(enforced, func(r *state.Record) []string { return catalog.WidenStop(&r.Correction).Scope.Models })
+		for _, name := range slices.Sorted(maps.Keys(models)) {
+			if q.Has("model") && q.Get("model") != name {
 				continue
 			}
-			m.Total++
-			if m.Total <= limit {
-				m.Corrections = append(m.Corrections, c.fleet.ViewWith(cl.Op, r, effect))
+			m := api.RestrictedModel{Model: name}
+			names := []string{name, cmp.Or(models[name].Base, models[name].SameAs, name)}
+			if former := catalog.Model(name).Former; former != nil {
+				names = append(names, former.Model)
+			}
+			for i, r := range enforced {
+				if named := scopes[i]; len(named) > 0 && !slicesx.Overlap(named, names) {
+					continue
+				}
+				m.Total++
+				if m.Total <= limit {
+					m.Corrections = append(m.Corrections, c.fleet.ViewWith(s, cl.Op, r, effect))
+				}
+			}
+			if m.Total > 0 {
+				list.Models = append(list.Models, m)
 			}
 		}
-		if m.Total > 0 {
-			list.Models = append(list.Models, m)
-		}
-	}
-	c.Unlock()
+	})
 	return list, nil
 }
 

@@ -131,7 +131,7 @@ func (c *Service) checkSubstitutes(cor *correction.Correction, how Created) erro
 	case how.acceptOlder:
 		return nil
 	case how.direct:
-		return core.Read(c.Core, func(*state.State) error { return c.fleet.CheckSubstitutes(cor) })
+		return core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckSubstitutes(s, cor) })
 	case cor.IsSpendLimit():
 		return nil
 	}

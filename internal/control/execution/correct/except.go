@@ -175,7 +175,7 @@ func (c *Service) exceptedWarnings(id string, x *api.NewExcept, has []api.Warnin
 		cor = s.Correction(id).Correction
 		cor.Except = &x.Except
 		listed = fromList(s, &cor, x.Except.Users)
-		unspared = c.fleet.UnsparedUsers(&cor)
+		unspared = c.fleet.UnsparedUsers(s, &cor)
 	})
 	warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
 	masked := c.lists.PseudonymListWarnings(x.Except.Users, func(_, by string) bool { return by == id && !x.FromScope })

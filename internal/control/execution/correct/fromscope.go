@@ -131,7 +131,7 @@ func fromScopeWarnings(cor *correction.Correction, all []api.Warning) []api.Warn
 }
 
 // fromList says how users whom a correction reaches by a list are served; "" if it has no list of
-// users. The caller holds mu.
+// users.
 func fromList(s *state.State, cor *correction.Correction, users []string) string {
 	var commands []string
 	for _, name := range cor.Scope.Lists {

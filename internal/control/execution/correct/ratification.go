@@ -201,7 +201,7 @@ func (c *Service) unmetWarnings(op *state.Operator, id string, also ...string) [
 	return core.Read(c.Core, func(s *state.State) []api.Warning {
 		lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return s.Correction(other) == nil })
 		out := warnOfUnmet(s, op, append(lifted, id))
-		if v := c.fleet.Probes.Verified(s.Correction(id), "", 0); v != nil && verdict.Failed(v.State) {
+		if v := c.fleet.Probes.Verified(s, s.Correction(id), "", 0); v != nil && verdict.Failed(v.State) {
 			found := fmt.Sprintf("Test requests (probes) found it %s: %s", verdict.Words(v.State), v.Why)
 			if v.Source != "" {
 				found = words.Capital(v.Why) + "."

@@ -16,15 +16,17 @@ import (
 )
 
 // EvalGate says whether an eval passes once the corrections in lifts have ended: yes, no or unknown, and why.
-type EvalGate func(eval *evaluation.Case, lifts []string) (holds, why string)
+type EvalGate func(s *state.State, eval *evaluation.Case, lifts []string) (holds, why string)
 
 // recordedGate is the EvalGate for what the ledger stores. Unlike Service.EvalGate, it needs no lock.
-var recordedGate EvalGate = (*evaluation.Case).RecordedGate
+func recordedGate(_ *state.State, eval *evaluation.Case, lifts []string) (holds, why string) {
+	return eval.RecordedGate(lifts)
+}
 
 // lockingEvalGate is EvalGate for a caller that runs a command and does not hold the core's lock.
-func (c *Service) lockingEvalGate(eval *evaluation.Case, lifts []string) (holds, why string) {
-	return core.ReadPair(c.Core, func(*state.State) (holds, why string) {
-		return c.EvalGate(eval, lifts)
+func (c *Service) lockingEvalGate(_ *state.State, eval *evaluation.Case, lifts []string) (holds, why string) {
+	return core.ReadPair(c.Core, func(s *state.State) (holds, why string) {
+		return c.EvalGate(s, eval, lifts)
 	})
 }
 
@@ -42,7 +44,7 @@ func FindUnmet(s *state.State, gate EvalGate, corrections []string, otherInciden
 		if removed := !EvalFile(s, eval).RemovedAt.IsZero(); removed && !eval.FailedLast() {
 			continue // removing the file retires an eval, but must not be a way around its failure
 		}
-		if holds, why := gate(eval, corrections); holds != evaluation.Yes {
+		if holds, why := gate(s, eval, corrections); holds != evaluation.Yes {
 			failing := holds == evaluation.No || eval.FailedLast()
 			unmet = append(unmet, recovery.Unmet{ID: eval.ID, Failing: failing, Failures: eval.Failures(), Detail: why})
 		}
@@ -76,7 +78,9 @@ func IncidentUnmet(s *state.State, in *incident.Incident) []recovery.Unmet {
 			corrections = append(corrections, linked.ID)
 		}
 	}
-	liftingNothing := func(eval *evaluation.Case, _ []string) (holds, why string) { return eval.RecordedGate(nil) }
+	liftingNothing := func(_ *state.State, eval *evaluation.Case, _ []string) (holds, why string) {
+		return eval.RecordedGate(nil)
+	}
 	return FindUnmet(s, liftingNothing, corrections, in.ID)
 }
 

@@ -66,16 +66,16 @@ func (m *matter) shares(o matter) bool {
 }
 
 // listInForce lists in v what is in force on a matter, and what its options lift. It returns those
-// that restrict calls now, without the stops that were made with another. The caller holds mu.
-func (c *Service) listInForce(v *api.DecisionRecord, m matter) (now []*state.Record) {
+// that restrict calls now, without the stops that were made with another.
+func (c *Service) listInForce(s *state.State, v *api.DecisionRecord, m matter) (now []*state.Record) {
 	at := c.EarliestNow()
 	var lifted, others []api.DecidedCorrection
-	for _, r := range c.Unended() {
+	for _, r := range c.Unended(s) {
 		status, lifts := r.Status(at), slices.Contains(m.lifts, r.ID)
-		own := m.incident != "" && c.State.Book().IncidentOf(r.ID) == m.incident
+		own := m.incident != "" && s.Book().IncidentOf(r.ID) == m.incident
 		restricts := status.EnforcedOrSuspended()
 		line := func() api.DecidedCorrection {
-			return api.DecidedCorrection{ID: r.ID, Says: standing(c.State, r, at), State: r.StateAt(at), Status: status}
+			return api.DecidedCorrection{ID: r.ID, Says: standing(s, r, at), State: r.StateAt(at), Status: status}
 		}
 		switch {
 		case lifts && !status.Ended():
@@ -107,10 +107,9 @@ func standing(s *state.State, r *state.Record, at time.Time) string {
 }
 
 // around adds to a decision what is in force on the same matter, and the other open decisions
-// about it. The caller holds mu.
-func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []*state.Record {
-	s := c.State
-	now := c.listInForce(v, m)
+// about it.
+func (c *Service) around(s *state.State, op *state.Operator, v *api.DecisionRecord, m matter) []*state.Record {
+	now := c.listInForce(s, v, m)
 	other := func(id, question string) {
 		if id != v.ID && len(v.Others) < maxAround {
 			v.Others = append(v.Others, api.DecisionOther{ID: id, Question: question})
@@ -121,7 +120,7 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 			other(id, d.Question)
 		}
 	}
-	for _, x := range c.openChoices(op, "") {
+	for _, x := range c.openChoices(s, op, "") {
 		if r := paged.Get(&s.Playbook.Runs, x.Run); casework.Sees(s, op, r) && m.shares(matterOfRun(r)) {
 			other(x.ID, x.Question)
 		}

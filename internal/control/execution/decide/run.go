@@ -71,10 +71,10 @@ func runChoice(s *state.State, op *state.Operator, id string) (r *playbook.Run, 
 	return nil, 0, nil, p
 }
 
-// viewRunChoice returns a run's choice as a decision. The caller holds mu.
-func (c *Service) viewRunChoice(r *playbook.Run, n int, options []string) (api.DecisionRecord, error) {
-	v := api.DecisionRecord{ID: runChoiceID(r.ID, n), Run: r.ID, Incident: r.Incident, Exercise: c.State.InExercise(r.Incident), OpenedBy: r.By, State: incident.DecisionOpen, Options: []api.DecisionOptionSeen{}, Criteria: []incident.LiftCriterion{}, Dissents: []incident.Dissent{}}
-	if in := c.State.Book().Incident(r.Incident); in != nil {
+// viewRunChoice returns a run's choice as a decision.
+func (c *Service) viewRunChoice(s *state.State, r *playbook.Run, n int, options []string) (api.DecisionRecord, error) {
+	v := api.DecisionRecord{ID: runChoiceID(r.ID, n), Run: r.ID, Incident: r.Incident, Exercise: s.InExercise(r.Incident), OpenedBy: r.By, State: incident.DecisionOpen, Options: []api.DecisionOptionSeen{}, Criteria: []incident.LiftCriterion{}, Dissents: []incident.Dissent{}}
+	if in := s.Book().Incident(r.Incident); in != nil {
 		v.TLP, v.Restricted = in.Marking.Label(), in.NeedToKnow()
 	}
 	for i, o := range options {
@@ -152,11 +152,11 @@ func (c *Service) showRunChoice(cl *core.Call, id string) (api.DecisionRecord, e
 		if err != nil {
 			return api.DecisionRecord{}, err
 		}
-		v, err := c.viewRunChoice(r, n, options)
+		v, err := c.viewRunChoice(s, r, n, options)
 		if err != nil {
 			return api.DecisionRecord{}, err
 		}
-		c.around(cl.Op, &v, matterOfRun(r))
+		c.around(s, cl.Op, &v, matterOfRun(r))
 		return v, nil
 	})
 }

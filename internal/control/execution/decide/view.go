@@ -28,9 +28,8 @@ func (c *Service) viewRoutes() []core.Route {
 	}
 }
 
-// viewDecision returns a decision as the API shows it. The caller holds mu.
-func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
-	s := c.State
+// viewDecision returns a decision as the API shows it.
+func (c *Service) viewDecision(s *state.State, d *incident.Decision) api.DecisionRecord {
 	v := api.DecisionRecord{ID: d.ID, Incident: d.Incident, Question: d.Question, Threat: d.Threat, State: d.State, OpenedAt: d.OpenedAt, OpenedBy: d.OpenedBy, Entry: d.Entry,
 		Deadline: d.Deadline, Default: d.Default, Overdue: d.Overdue, Known: d.Known, Missing: d.Missing, Waiting: d.Waiting, Options: []api.DecisionOptionSeen{},
 		Criteria: append([]incident.LiftCriterion{}, d.Criteria...), Dissents: append([]incident.Dissent{}, d.Dissents...)}
@@ -91,8 +90,8 @@ func (c *Service) showDecision(cl *core.Call, id string) (api.DecisionRecord, er
 		if err != nil {
 			return api.DecisionRecord{}, err
 		}
-		v := c.viewDecision(d)
-		inForce := c.around(cl.Op, &v, matterOf(s, d))
+		v := c.viewDecision(s, d)
+		inForce := c.around(s, cl.Op, &v, matterOf(s, d))
 		v.Outcomes = outcomes(s, models, d, inForce, c.EarliestNow())
 		return v, nil
 	})
@@ -125,35 +124,35 @@ func (c *Service) listDecisions(cl *core.Call) (api.DecisionList, error) {
 				out.After = out.Decisions[p.Limit-1].ID
 				break
 			}
-			out.Decisions = append(out.Decisions, c.lineOf(d))
+			out.Decisions = append(out.Decisions, c.lineOf(s, d))
 		}
 		if !q.Has("after") && (state == "" || state == incident.DecisionOpen) {
-			out.Choices = c.openChoices(op, in)
+			out.Choices = c.openChoices(s, op, in)
 		}
 		return out, nil
 	})
 }
 
-func (c *Service) lineOf(d *incident.Decision) api.DecisionLine {
+func (c *Service) lineOf(s *state.State, d *incident.Decision) api.DecisionLine {
 	v := api.DecisionLine{ID: d.ID, Incident: d.Incident, Question: d.Question, State: d.State, OpenedAt: d.OpenedAt, OpenedBy: d.OpenedBy, Deadline: d.Deadline, Overdue: d.Overdue != "",
-		Options: len(d.Options), Default: d.Option(d.Default).Title, Unmet: len(d.Unmet()), Dissents: len(d.Dissents), Exercise: c.State.InExercise(d.Incident)}
+		Options: len(d.Options), Default: d.Option(d.Default).Title, Unmet: len(d.Unmet()), Dissents: len(d.Dissents), Exercise: s.InExercise(d.Incident)}
 	if d.State != incident.DecisionOpen {
 		v.Chosen, v.By, v.At, v.ReviewBy = d.Option(d.Made.Option).Title, d.Made.By, d.MadeAt, d.Made.ReviewBy
-	} else if p := casework.WaitingChoice(c.State, d.ID); p != nil {
+	} else if p := casework.WaitingChoice(s, d.ID); p != nil {
 		v.Approval = p.ID
 	}
 	return v
 }
 
-// openChoices returns the open choices of runs. The caller holds mu.
-func (c *Service) openChoices(op *state.Operator, in string) []api.DecisionInRun {
+// openChoices returns the open choices of runs.
+func (c *Service) openChoices(st *state.State, op *state.Operator, in string) []api.DecisionInRun {
 	out := []api.DecisionInRun{}
-	for _, id := range c.State.Open[state.OpenRun].IDs() {
-		r := paged.Get(&c.State.Playbook.Runs, id)
-		if !casework.Sees(c.State, op, r) || in != "" && r.Incident != in || r.State != playbook.Running {
+	for _, id := range st.Open[state.OpenRun].IDs() {
+		r := paged.Get(&st.Playbook.Runs, id)
+		if !casework.Sees(st, op, r) || in != "" && r.Incident != in || r.State != playbook.Running {
 			continue
 		}
-		for _, p := range c.runs.Pending(r, c.Cfg.Now()) {
+		for _, p := range c.runs.Pending(st, r, c.Cfg.Now()) {
 			if p.Do != "decide" {
 				continue
 			}

@@ -33,6 +33,7 @@ import (
 // The filters c-1 and c-2 are active. The gateways are "new" and "old", which does not confirm decisions.
 type holdDesk struct {
 	*holds.Service
+	State    *state.State // the one that the Core was given
 	t        *testing.T
 	gateways *fleet.Service
 	admin    *state.Operator
@@ -55,8 +56,8 @@ func runHoldDesk(t *testing.T, name string, test func(*holdDesk)) {
 }
 
 func newHoldDesk(t *testing.T) *holdDesk {
-	d := &holdDesk{t: t, admin: &state.Operator{ID: "op-1", Name: "admin", Roles: authority.SetOf(authority.Administrator)}}
-	k, err := core.New(core.Config{Log: discardingLog{}})
+	d := &holdDesk{State: state.New(), t: t, admin: &state.Operator{ID: "op-1", Name: "admin", Roles: authority.SetOf(authority.Administrator)}}
+	k, err := core.New(core.Config{Log: discardingLog{}, State: d.State})
 	d.must(err)
 	k.Guard = guard.New(k.Log)
 	k.Metrics, err = core.NewMetrics(nil)
@@ -69,11 +70,11 @@ func newHoldDesk(t *testing.T) *holdDesk {
 		StillMay: func(context.Context, *state.State, string) error { return nil },
 		Heard:    func([]core.Draft) bool { return true },
 		Evidence: func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts },
-		CanSign:  func([]ledger.Entry) error { return nil },
+		CanSign:  func(*state.State, []ledger.Entry) error { return nil },
 		Writing:  d.RejectBeforeLoosening,
-		Issue:    func(*order.Order, time.Time) {},
-		Follow:   func(e ledger.Entry) { d.entries = append(d.entries, e) },
-		Written:  func([]ledger.Entry) {},
+		Issue:    func(*state.State, *order.Order, time.Time) {},
+		Follow:   func(_ *state.State, e ledger.Entry) { d.entries = append(d.entries, e) },
+		Written:  func(*state.State, []ledger.Entry) {},
 		Settle:   func(context.Context, uint64) {},
 	}
 	for _, id := range []string{"c-1", "c-2"} {
@@ -174,9 +175,9 @@ func (d *holdDesk) play(gateway, story string) {
 			body := entry.ListBody{List: order.ListRef{Name: "list-of-" + argument}}
 			d.RejectBeforeLoosening(d.State, []ledger.Entry{core.Draft{Kind: entry.TypeListPut, Body: body}.Entry()})
 		case "remove-gateway":
-			d.Lock()
-			delete(d.gateways.Points, gateway)
-			d.Unlock()
+			d.Update(func(*state.State) {
+				delete(d.gateways.Points, gateway)
+			})
 		default:
 			duration, err := time.ParseDuration(step)
 			d.must(err)

@@ -68,7 +68,7 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 			return b, err
 		}
 		c.View(func(s *state.State) {
-			m.PastGaps = c.fleet.PastGaps(s.Correction(id), m.Periods)
+			m.PastGaps = c.fleet.PastGaps(s, s.Correction(id), m.Periods)
 		})
 		m.Fallbacks = c.fleet.Catalog().FallbacksOf(&v.Correction)
 		if b.Measures = append(b.Measures, m); v.Reason == own && v.History[0].Action == "created" {

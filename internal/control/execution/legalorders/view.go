@@ -65,8 +65,8 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 
 // compared is view with the differences between an order and its corrections, and what gateways cannot enforce of
 // it. The caller holds mu.
-func (c *Service) compared(o *legalorder.Order, models effect.Catalog) api.LegalOrder {
-	s, now := c.State, c.EarliestNow()
+func (c *Service) compared(s *state.State, o *legalorder.Order, models effect.Catalog) api.LegalOrder {
+	now := c.EarliestNow()
 	var measures, together []legalorder.Measure // together: each stop with those of its dependent systems
 	v := view(s, o, now)
 	for _, id := range o.Corrections {
@@ -82,7 +82,7 @@ func (c *Service) compared(o *legalorder.Order, models effect.Catalog) api.Legal
 	v.Differences, _ = legalorder.Compare(&o.Recorded, measures)
 	_, v.Differs = legalorder.Compare(&o.Recorded, together)
 	if v.State == inForce || v.State == scheduled {
-		v.Gaps = c.fleet.Gaps(new(o.Correction(api.Comply{}, now)))
+		v.Gaps = c.fleet.Gaps(s, new(o.Correction(api.Comply{}, now)))
 	}
 	return v
 }
@@ -92,7 +92,7 @@ func (c *Service) list() []api.LegalOrder {
 	return core.Read(c.Core, func(s *state.State) []api.LegalOrder {
 		out := []api.LegalOrder{}
 		for _, o := range slices.Backward(s.LegalOrders.All()) {
-			out = append(out, c.compared(o, models))
+			out = append(out, c.compared(s, o, models))
 		}
 		return out
 	})
@@ -114,7 +114,7 @@ func (c *Service) lookAt(id string) (recorded legalorder.Recorded, view api.Lega
 		if err != nil {
 			return err
 		}
-		view = c.compared(o, models)
+		view = c.compared(s, o, models)
 		recorded, err = api.Read[legalorder.Recorded](core.Body(o.Recorded)) // checks of corrections change their slices
 		return err
 	})
@@ -152,8 +152,8 @@ func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing [
 		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"the correction for the legal order cannot be previewed: " + api.AsProblem(err).Detail}}
 	}
 	f := legalorder.Assess(&o.LegalOrderTerms, p.Impact)
-	return core.Read(c.Core, func(*state.State) api.Feasibility {
-		if c.fleet.IsUnenforceable(&cor) {
+	return core.Read(c.Core, func(s *state.State) api.Feasibility {
+		if c.fleet.IsUnenforceable(s, &cor) {
 			f.Enforceable = legalorder.Not
 		}
 		return f

@@ -165,10 +165,12 @@ func uploadProblem(err error) error {
 // ClearStore deletes versions of lists that are no longer used. While the outcome of a
 // command is unknown, it keeps everything.
 func (c *Service) ClearStore() {
-	c.Command.Lock() // so that no command is between the ledger and the state
-	unsure := c.Broken != nil || c.Cfg.Log.Size() != c.State.Size
-	refs := slices.Concat(c.State.ListRefs(), waitingLists(c.State), waitingFrom(c.State), c.prepared.refs(c.State))
-	c.Command.Unlock()
+	var unsure bool
+	var refs []order.ListRef
+	c.BetweenCommands(func(s *state.State) { // so that no command is between the ledger and the state
+		unsure = c.Broken != nil || c.Cfg.Log.Size() != s.Size
+		refs = slices.Concat(s.ListRefs(), waitingLists(s), waitingFrom(s), c.prepared.refs(s))
+	})
 	if unsure {
 		return
 	}
@@ -179,8 +181,12 @@ func (c *Service) ClearStore() {
 
 // OpenStore opens the contents of the lists after a start.
 func (c *Service) OpenStore() error {
-	refs := append(c.State.ListRefs(), waitingLists(c.State)...)
-	if err := c.Store.open(slices.Concat(refs, waitingFrom(c.State))); err != nil {
+	var refs, earlier []order.ListRef
+	c.View(func(s *state.State) {
+		refs = append(s.ListRefs(), waitingLists(s)...)
+		earlier = waitingFrom(s)
+	})
+	if err := c.Store.open(slices.Concat(refs, earlier)); err != nil {
 		return err
 	}
 	if err := c.openNames(); err != nil {

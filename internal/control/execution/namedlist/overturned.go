@@ -112,7 +112,7 @@ func (o Overturned) Says() string {
 
 // appealOf returns the latest overturned appeal of the caller whom an entry of a list stands for;
 // nil if there is none. The caller holds mu.
-func (c *Service) appealOf(l *state.ListRecord, entry string) *appeal.Appeal {
+func (c *Service) appealOf(s *state.State, l *state.ListRecord, entry string) *appeal.Appeal {
 	if l == nil {
 		return nil
 	}
@@ -122,7 +122,7 @@ func (c *Service) appealOf(l *state.ListRecord, entry string) *appeal.Appeal {
 			entry = key.Of(entry)
 		}
 	}
-	for _, a := range slices.Backward(c.State.Appeals.All()) {
+	for _, a := range slices.Backward(s.Appeals.All()) {
 		if a.Status() == appeal.Overturned && a.Call() != nil && ValueOf(l.Dimension, a.Call()) == entry {
 			return a
 		}
@@ -157,7 +157,7 @@ func OtherOrgs(s *state.State, list, org string) string {
 func (c *Service) otherOrgsWarnings(l *state.ListRecord, entries []string) (out []api.Warning) {
 	return core.Read(c.Core, func(s *state.State) (out []api.Warning) {
 		for _, e := range entries[:min(len(entries), MaxAsked)] {
-			a := c.appealOf(l, e)
+			a := c.appealOf(s, l, e)
 			if a == nil {
 				continue
 			}
@@ -174,7 +174,7 @@ func (c *Service) otherOrgsWarnings(l *state.ListRecord, entries []string) (out 
 func (c *Service) whoIs(list, entry string) string {
 	return core.Read(c.Core, func(s *state.State) string {
 		text := ""
-		if a := c.appealOf(s.Lists[list], entry); a != nil {
+		if a := c.appealOf(s, s.Lists[list], entry); a != nil {
 			if text = "; this caller won appeal " + a.ID; a.Call().Org != "" {
 				text += ", organization " + a.Call().Org
 			}

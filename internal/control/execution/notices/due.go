@@ -83,8 +83,8 @@ func (c *Service) round(ctx context.Context) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	c.queue(ctx)
-	paused := core.Read(c.Core, func(*state.State) bool {
-		return c.paused() != ""
+	paused := core.Read(c.Core, func(s *state.State) bool {
+		return c.paused(s) != ""
 	})
 	err := c.pages(ctx, paused)
 	if paused {
@@ -163,7 +163,7 @@ func (c *Service) signOf(s *state.State, root string, records int) sign {
 	}
 	for _, id := range corrections {
 		if r := s.Correction(id); r != nil {
-			if c.fleet.IsApplied(r) {
+			if c.fleet.IsApplied(s, r) {
 				x.applied++
 			}
 			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && effect.OffersFallback(&r.Correction) {

@@ -34,7 +34,7 @@ func (c *Service) withdrawIfOutdated(ctx context.Context, n *notice.Notice) (err
 	var current bool
 	c.View(func(s *state.State) {
 		root = rootOf(s, n.Thread)
-		current = c.upToDate(s, n) || c.paused() != ""
+		current = c.upToDate(s, n) || c.paused(s) != ""
 	})
 	if !current {
 		_, err = c.tell(ctx, root)

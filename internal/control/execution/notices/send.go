@@ -18,12 +18,12 @@ import (
 	"andon/internal/ops"
 )
 
-// paused returns why nothing is sent; "" if notices are sent. The caller holds mu.
-func (c *Service) paused() string {
+// paused returns why nothing is sent; "" if notices are sent.
+func (c *Service) paused(s *state.State) string {
 	switch {
 	case c.Cfg.Notices.Paused:
 		return "control.notices.paused is set"
-	case c.State.Notices.Paused:
+	case s.Notices.Paused:
 		return "this installation was restored from a backup or copied, and the original may have notified the contacts already"
 	}
 	return ""
@@ -37,7 +37,7 @@ func (c *Service) queue(ctx context.Context) {
 	var paused bool
 	var stale uint64
 	c.View(func(s *state.State) {
-		paused = c.paused() != ""
+		paused = c.paused(s) != ""
 		stale = s.Notices.Stale
 		for id, n := range s.Notices.Unsettled {
 			if abandoned, known := c.queued[id]; !known || !abandoned && n.Order < stale {

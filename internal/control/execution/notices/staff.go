@@ -45,14 +45,14 @@ func (c *Service) readMarks() error {
 	if store.IsUnavailable(err) {
 		return err
 	}
-	size := c.State.Size
+	size := core.Read(c.Core, func(s *state.State) uint64 { return s.Size })
 	if c.marks.saved = c.marks.Pages; err == nil && c.marks.Pages <= size {
 		return nil
 	}
 	if !errors.Is(err, store.ErrNotFound) {
 		c.complain("cannot read which events were already checked for notices, so only new events will cause notices", err)
 	}
-	c.marks = marks{Since: size, SinceAt: c.RecordTime(c.State), Pages: size}
+	c.marks = marks{Since: size, SinceAt: core.Read(c.Core, c.RecordTime), Pages: size}
 	c.saveMarks()
 	return nil
 }

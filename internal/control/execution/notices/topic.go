@@ -151,7 +151,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		if r := s.Correction(id); restricts(r, t.Exercise) {
 			x := restriction(s, r, !slices.Contains(own, id))
 			x.Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
-			x.Unapplied = !t.Exercise && !c.fleet.IsApplied(r)
+			x.Unapplied = !t.Exercise && !c.fleet.IsApplied(s, r)
 			t.Restrictions = append(t.Restrictions, x)
 			t.namedOrgs = slicesx.AppendUnique(t.namedOrgs, listNamedOrgs(s, r, in)...)
 			fresh = fresh || !r.EndRecorded() && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)

@@ -43,7 +43,7 @@ func listNamedOrgs(s *state.State, r *state.Record, in *incident.Incident) []str
 func (c *Service) listUntoldOrgs(s *state.State, in *incident.Incident) (orgs []string) {
 	corrections, threads := members(s, in.ID)
 	for _, id := range corrections {
-		if r := s.Correction(id); restricts(r, false) && !r.EndRecorded() && r.With == "" && c.fleet.IsApplied(r) {
+		if r := s.Correction(id); restricts(r, false) && !r.EndRecorded() && r.With == "" && c.fleet.IsApplied(s, r) {
 			orgs = append(orgs, listNamedOrgs(s, r, in)...)
 		}
 	}

@@ -163,7 +163,7 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	var paused string
 	var recorded map[string]string
 	c.View(func(s *state.State) {
-		paused = c.paused()
+		paused = c.paused(s)
 		recorded = map[string]string{} // by contact: an answer that an operator has entered
 		for _, a := range n.Answers {
 			if a.Channel == "" {
@@ -272,7 +272,7 @@ func (c *Service) newest(cl *core.Call, source noticeSource, take noticeFilter) 
 				break
 			}
 		}
-		paused = c.paused()
+		paused = c.paused(s)
 	})
 	return out, paused, nil
 }

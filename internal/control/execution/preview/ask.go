@@ -62,7 +62,7 @@ func (c *Service) listQuestions(cor *correction.Correction) (questions []questio
 		form *correction.Correction
 	}
 	var all []asked
-	c.View(func(*state.State) {
+	c.View(func(s *state.State) {
 		priced := plain
 		c.fleet.SetSpendSubstitute(&priced)
 		priced = core.WithNeeds(priced).Ordered()
@@ -71,7 +71,7 @@ func (c *Service) listQuestions(cor *correction.Correction) (questions []questio
 			if features := slices.Concat(p.Features, readableNeeds); priced.Lacks(features) != nil {
 				form, _ = correction.StandIn(&priced, features)
 			}
-			all = append(all, asked{c.fleet.Abilities(p), form})
+			all = append(all, asked{c.fleet.Abilities(s, p), form})
 		}
 	})
 	for _, a := range all {

@@ -47,7 +47,7 @@ func (c *Service) besideStops(cor *correction.Correction) []api.Warning {
 	sameCallers := others.Models.Requests(cor.Scope.Only(correction.CallerDims))
 	var partly []partStop
 	c.View(func(s *state.State) {
-		for _, r := range c.Unended() {
+		for _, r := range c.Unended(s) {
 			switch {
 			case r.ID == cor.ID || cor.ID != "" && r.With == cor.ID || !r.Status(now).Enforced():
 			case appliesToEveryone(&r.Correction):

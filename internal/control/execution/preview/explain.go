@@ -94,9 +94,9 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 		w.pseudonyms = c.fleet.Pseudonyms()
 		err = w.complete(s, now)
 		w.surfaceOf(c.fleet.Live())
-		failovers = c.fleet.Failovers()
+		failovers = c.fleet.Failovers(s)
 		hooks = c.fleet.ListHookChannels()
-		for _, r := range c.Unended() {
+		for _, r := range c.Unended(s) {
 			if r.Status(now).EnforcedOrSuspended() {
 				force = append(force, r.Correction)
 			}
@@ -150,13 +150,13 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 			named[id] = true
 		}
 	}
-	c.Lock()
-	for _, cor := range force {
-		if named[cor.ID] {
-			v.Corrections = append(v.Corrections, c.fleet.ViewFor(cl.Op, c.State.Correction(cor.ID)))
+	c.Update(func(s *state.State) {
+		for _, cor := range force {
+			if named[cor.ID] {
+				v.Corrections = append(v.Corrections, c.fleet.ViewFor(s, cl.Op, s.Correction(cor.ID)))
+			}
 		}
-	}
-	c.Unlock()
+	})
 	if !w.ended { // Gateways in observe mode check API keys too.
 		addGaps(&v)
 	}

@@ -44,8 +44,8 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 		m.Refused, m.Changed = m.Refused+m.Changed, 0 // recorded traffic does not show which other versions exist
 	}
 	v.Instead = c.Instead(cor)
-	c.View(func(*state.State) {
-		v.StatusVaries = c.fleet.HasOtherStatus(cor)
+	c.View(func(s *state.State) {
+		v.StatusVaries = c.fleet.HasOtherStatus(s, cor)
 	})
 	m.substitute(&v, cor, c.fleet.Models())
 	c.substituted(ctx, &v, cor)

@@ -20,10 +20,10 @@ const scriptsTime = time.Second
 // splitByScripts returns the live gateways that read scripts, and the older ones. It leaves out those that only observe,
 // because their hooks refuse nothing.
 func (c *Service) splitByScripts() (current, older []string) {
-	c.View(func(*state.State) {
+	c.View(func(s *state.State) {
 		for _, p := range c.fleet.Live() {
 			switch {
-			case c.fleet.Abilities(p).Observes:
+			case c.fleet.Abilities(s, p).Observes:
 			case p.ReadsScripts():
 				current = append(current, p.Gateway)
 			default:

@@ -67,7 +67,7 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 			spared := models.Exempted(cor, &one)
 			callers := models.AffectedBy(spared) // to pass over most corrections quickly
 			parts := map[string]*effect.Population{}
-			for _, r := range c.Unended() {
+			for _, r := range c.Unended(st) {
 				if r.ID == id || r.With == id && id != "" || !r.Status(now).Active() || callers.RefusedBy(&r.Correction) == effect.None || !refusesWhere(models, r, spared, parts) {
 					continue
 				}

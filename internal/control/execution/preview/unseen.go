@@ -19,7 +19,7 @@ import (
 const typedDims = correction.CallerDims &^ correction.DimCountries
 
 // NamesUnknownValues reports whether a correction has names or texts that neither an API key nor a reported agent
-// session shows to exist. The caller holds the core's lock.
+// session shows to exist.
 func NamesUnknownValues(s *state.State, cor *correction.Correction) bool {
 	return namesCallers(cor) && !areCallersKnown(s, cor) || namesContent(cor)
 }

@@ -47,23 +47,23 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	return core.Read(c.Core, func(s *state.State) []api.Warning {
 		out = append(out, TermsWarnings(s, &needing)...)
 		out = append(out, noticeWarnings(s, &needing, c.Cfg.Now())...)
-		out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(), cor)...)
+		out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(s), cor)...)
 		out = append(out, linkWarnings(s, cor)...)
 		out = append(out, callerWarnings(s, cor)...)
 		out = append(out, otherOrgsWarnings(s, &cor.Scope)...)
-		for _, w := range c.fleet.UnsparedUsers(cor) {
+		for _, w := range c.fleet.UnsparedUsers(s, cor) {
 			if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
 				out = append(out, w)
 			}
 		}
-		for _, gap := range c.fleet.ListGaps(cor) {
+		for _, gap := range c.fleet.ListGaps(s, cor) {
 			code := "refuses_instead"
 			if gap.LetsThrough {
 				code = "not_enforced"
 			}
 			out = append(out, api.Warning{Code: code, Detail: gap.Text})
 		}
-		out = append(out, c.fleet.ListHookWarnings(cor)...)
+		out = append(out, c.fleet.ListHookWarnings(s, cor)...)
 		live := c.fleet.Live()
 		if len(live) == 0 {
 			return out // no gateway to ask
@@ -71,7 +71,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		needing.Needs = c.fleet.NeedsLocked(s, cor)
 		c.fleet.SetSpendSubstitute(&needing)
 		out = append(out, c.fleet.StandInWarnings(needing.WithListed(s.ListsPseudonyms))...)
-		out = append(out, c.fleet.PseudonymWarnings(cor)...)
+		out = append(out, c.fleet.PseudonymWarnings(s, cor)...)
 		slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 		out = append(out, untold(s, cor, live)...)
 		out = append(out, featureWarnings(cor, live)...)

@@ -42,13 +42,13 @@ func (c *Service) jobFor(id string) (*job, error) {
 			}
 			return nil, api.NewProblem("not_in_force", "Correction "+id+" is "+is+". Only active corrections can be verified with test requests.")
 		}
-		return c.newJob(r, nil), nil
+		return c.newJob(s, r, nil), nil
 	})
 }
 
-// incidentOf returns the incident of a correction, if the operator may see it. The caller holds mu.
-func (c *Service) incidentOf(op *state.Operator, id string) string {
-	if in := c.State.Book().IncidentOf(id); fleet.Knows(c.State, op, in) {
+// incidentOf returns the incident of a correction, if the operator may see it.
+func (c *Service) incidentOf(s *state.State, op *state.Operator, id string) string {
+	if in := s.Book().IncidentOf(id); fleet.Knows(s, op, in) {
 		return in
 	}
 	return ""
@@ -65,7 +65,7 @@ func (c *Service) probeCorrection(cl *core.Call) (api.Verified, error) {
 	both.Wait()
 	var v *api.Verified
 	c.View(func(s *state.State) {
-		v = c.Verified(s.Correction(j.correction.ID), c.incidentOf(cl.Op, j.correction.ID), math.MaxInt)
+		v = c.Verified(s, s.Correction(j.correction.ID), c.incidentOf(s, cl.Op, j.correction.ID), math.MaxInt)
 		if s.HiddenFrom(cl.Op, j.correction.ID) {
 			fleet.ConcealVerdict(j.correction.ID, v)
 		}
@@ -90,7 +90,7 @@ func (c *Service) signProbes(cl *core.Call, ask api.ProbeCallsAsk) (api.ProbeCal
 		err = c.probeable(p)
 		if err == nil {
 			v.Key = p.Probing.Key.String()
-			v.Why = c.waitsFor(p, s.Correction(j.correction.ID))
+			v.Why = c.waitsFor(s, p, s.Correction(j.correction.ID))
 			if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
 				v.URLs = append(v.URLs, at)
 			}
@@ -144,15 +144,15 @@ func (c *Service) findings(op *state.Operator) api.Probes {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		v := api.Probes{Findings: []api.ProbeFinding{}, Surfaces: []api.VerifiedPoint{}}
-		for _, s := range c.planned() {
-			v.Surfaces = append(v.Surfaces, c.surfacePoint(&s))
+		for _, s := range c.planned(st) {
+			v.Surfaces = append(v.Surfaces, c.surfacePoint(st, &s))
 		}
 		for _, f := range st.Verdicts.Failing() {
 			step := words.Step{Says: verdict.Reroute, Action: words.Probe.With()}
 			if r := st.Correction(f.Correction); r != nil && !r.Status(c.EarliestNow()).Active() {
 				continue
 			} else if r != nil {
-				step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))
+				step = verdict.Next(&r.Correction, f.State, c.incidentOf(st, op, r.ID))
 			}
 			next := probe.StepView(step)
 			if st.HiddenFrom(op, f.Correction) {

@@ -21,11 +21,11 @@ import (
 const probeWithin = 30 * time.Second
 
 // AddDoubts implements fleet.Probes.
-func (c *Service) AddDoubts(found *fleet.Findings, r *state.Record, enforcing []*fleet.Point) {
+func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Record, enforcing []*fleet.Point) {
 	for _, w := range c.preview.ListSetupWarnings(&r.Correction, enforcing) {
 		found.Add(api.DoubtGatewaySetup, w.Detail, nil)
 	}
-	for _, b := range c.preview.ListBypasses(c.State, &r.Correction) {
+	for _, b := range c.preview.ListBypasses(s, &r.Correction) {
 		found.Add(api.DoubtFallbackBypass, "Correction "+b.By+" sends requests for "+b.Model+" to the fallback model "+b.Fallback+
 			", which this correction does not restrict. To keep the restriction, apply it to "+b.Fallback+" too.", nil)
 	}
@@ -34,13 +34,13 @@ func (c *Service) AddDoubts(found *fleet.Findings, r *state.Record, enforcing []
 			"Apply the correction again with the star at the end of the name, and then lift this one.", nil)
 	}
 	c.preview.AddScriptDoubts(found, r, enforcing)
-	if c.fleet.AllowsNobody(&r.Correction) {
+	if c.fleet.AllowsNobody(s, &r.Correction) {
 		found.Add(api.DoubtNeverMatched, "This allowlist refuses every caller, because no valid API key was issued to anyone on it. Check the names in its scope.", words.ListKeys.With())
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(enforcing) > 0 {
-		c.addScopeDoubt(found, r)
+		c.addScopeDoubt(s, found, r)
 	}
 	var results map[string]result
 	if k := c.known[r.ID]; k != nil && k.revision == r.Revision {
@@ -53,8 +53,8 @@ func (c *Service) AddDoubts(found *fleet.Findings, r *state.Record, enforcing []
 			elsewhere++
 			continue
 		}
-		c.addGatewayDoubt(found, r, p, res)
-		for _, endpoint := range c.fleet.ListUnprovenEndpoints(p, r) {
+		c.addGatewayDoubt(s, found, r, p, res)
+		for _, endpoint := range c.fleet.ListUnprovenEndpoints(s, p, r) {
 			found.Add(api.DoubtNotProbed, "Probes cannot reach "+p.Gateway+" "+effect.DescribeChannel(endpoint)+
 				", and the correction has not acted on a real request there yet. Send a request in its scope that way.", nil)
 		}
@@ -62,7 +62,7 @@ func (c *Service) AddDoubts(found *fleet.Findings, r *state.Record, enforcing []
 	if elsewhere > 0 && elsewhere == len(enforcing) {
 		found.Add(api.DoubtGatewaySetup, "No gateway that enforces the correction serves requests in its scope. Check its models, versions and surfaces.", words.ListModels.With())
 	}
-	for _, surface := range c.surfacesOf(r) {
+	for _, surface := range c.surfacesOf(s, r) {
 		switch {
 		case surface.State != verdict.Unknown:
 		case surface.At.IsZero() && c.isProbeAwaited(nil, r):
@@ -81,7 +81,7 @@ func (c *Service) isProbeAwaited(p *fleet.Point, r *state.Record) bool {
 
 // addGatewayDoubt adds a doubt unless probes or a real request have shown a correction's effect at a gateway. A probe
 // that another correction has masked is no reason for doubt, because that correction keeps its callers out.
-func (c *Service) addGatewayDoubt(found *fleet.Findings, r *state.Record, p *fleet.Point, res result) {
+func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *state.Record, p *fleet.Point, res result) {
 	isCurrent := res.boot == p.Boot()
 	inconclusive := slices.IndexFunc(res.rows, func(row probe.Row) bool { return row.State == verdict.Unknown && row.IsInconclusive })
 	if isCurrent && len(res.rows) > 0 && inconclusive < 0 {
@@ -107,7 +107,7 @@ func (c *Service) addGatewayDoubt(found *fleet.Findings, r *state.Record, p *fle
 	case !isCurrent && c.Cfg.Probes.Every == 0:
 		why = "automatic probes are turned off (control.probes.every is 0)"
 	case !isCurrent:
-		why = cmp.Or(c.waitsFor(p, r), unprobed(r))
+		why = cmp.Or(c.waitsFor(s, p, r), unprobed(r))
 	case inconclusive >= 0:
 		why = res.rows[inconclusive].Why
 	default:
@@ -127,7 +127,7 @@ func (c *Service) KeepAssessment(r *state.Record, a *api.Assessment) {
 }
 
 // LastAssessment implements fleet.Probes. After a restart, only what the ledger has is known.
-func (c *Service) LastAssessment(r *state.Record) *api.Assessment {
+func (c *Service) LastAssessment(s *state.State, r *state.Record) *api.Assessment {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if k := c.known[r.ID]; k != nil && k.assessment != nil {
@@ -136,7 +136,7 @@ func (c *Service) LastAssessment(r *state.Record) *api.Assessment {
 	if last := c.ended[r.ID]; last != nil && last.assessment != nil {
 		return last.assessment
 	}
-	switch recorded := c.State.Verdicts.Of(r.ID); {
+	switch recorded := s.Verdicts.Of(r.ID); {
 	case verdict.Failed(recorded.State), recorded.State == verdict.Unknown && verdict.Failed(recorded.Was):
 		doubt := api.Doubt{Code: api.DoubtProbeFailed, Text: "Test requests (probes) found that the correction did not work as intended."}
 		return &api.Assessment{Verdict: api.VerdictFailed, Doubts: []api.Doubt{doubt}}

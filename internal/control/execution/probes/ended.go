@@ -25,9 +25,9 @@ type lastResult struct {
 
 // forgetEnded reduces older ended corrections to their verdicts, and deletes the verdicts that are too old. To hold
 // the locks only briefly, it may leave some for the next call, and then returns false. The caller holds both locks.
-func (c *Service) forgetEnded() (finished bool) {
+func (c *Service) forgetEnded(s *state.State) (finished bool) {
 	since := c.Cfg.Now().Add(-keepEnded)
-	recent, examined := c.State.RecentIDs(detailsKept, since), 0
+	recent, examined := s.RecentIDs(detailsKept, since), 0
 	for id, k := range c.known {
 		if recent[id] {
 			continue
@@ -39,7 +39,7 @@ func (c *Service) forgetEnded() (finished bool) {
 			c.ended[id] = &lastResult{c.lastVerdict(k), k.assessment}
 		}
 	}
-	state.ForgetEnded(c.State, c.ended, since)
+	state.ForgetEnded(s, c.ended, since)
 	return true
 }
 

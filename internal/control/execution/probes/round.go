@@ -60,14 +60,14 @@ func (c *Service) probeableNow(r *state.Record) bool {
 
 // waitsFor returns why a gateway that can be probed does not enforce a correction yet; "" if it does. The
 // caller holds mu.
-func (c *Service) waitsFor(p *fleet.Point, r *state.Record) string {
+func (c *Service) waitsFor(s *state.State, p *fleet.Point, r *state.Record) string {
 	if p.Revision < r.Revision || p.Diverged {
 		return "the gateway has not confirmed that it received the correction"
 	}
 	if p.HasClosed(&r.Correction) {
 		return "the gateway closed the restoration stage after losing contact with the control plane"
 	}
-	return c.fleet.Awaits(p, &r.Correction)
+	return c.fleet.Awaits(s, p, &r.Correction)
 }
 
 func targetOf(p *fleet.Point) target {
@@ -81,10 +81,10 @@ func targetOf(p *fleet.Point) target {
 }
 
 // newJob returns the round for the gateways that enforce a correction and are wanted. The caller holds mu.
-func (c *Service) newJob(r *state.Record, wanted func(*fleet.Point) bool) *job {
+func (c *Service) newJob(s *state.State, r *state.Record, wanted func(*fleet.Point) bool) *job {
 	j := &job{correction: r.Correction, revision: r.Revision}
 	for _, p := range c.fleet.Ordered() {
-		if c.probeable(p) == nil && c.waitsFor(p, r) == "" && (wanted == nil || wanted(p)) {
+		if c.probeable(p) == nil && c.waitsFor(s, p, r) == "" && (wanted == nil || wanted(p)) {
 			j.gateways = append(j.gateways, targetOf(p))
 		}
 	}

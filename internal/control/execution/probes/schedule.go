@@ -83,24 +83,24 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 	return core.ReadPair(s.Core, func(st *state.State) (ended []string, settled bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.watchFleet()
-		if now.Sub(s.swept) > min(s.Cfg.Probes.Every, time.Minute) && s.forgetEnded() {
+		s.watchFleet(st)
+		if now.Sub(s.swept) > min(s.Cfg.Probes.Every, time.Minute) && s.forgetEnded(st) {
 			s.swept = now
 		}
-		if !s.settled(now) {
+		if !s.settled(st, now) {
 			return nil, false
 		}
 		list := st.Unended
 		examined := 0
 		for _, r := range slices.Backward(list[max(0, len(list)-mostPassed):]) {
 			if s.urgent >= 1 && examined < mostExamined && s.Cfg.Now().Sub(timex.Later(r.Changed, r.StartsAt)) < newFor {
-				examined += s.consider(r, now, true)
+				examined += s.consider(st, r, now, true)
 			}
 		}
 		examined = 0
 		for passed := 0; passed < min(len(list), mostPassed) && examined < mostExamined && s.calls > 0 && s.running.Load() < mostRounds/2; passed++ {
 			s.cursor = (s.cursor + len(list) - 1) % len(list) // the newest first
-			examined += s.consider(list[s.cursor], now, false)
+			examined += s.consider(st, list[s.cursor], now, false)
 		}
 		for _, v := range st.Verdicts.Failing() {
 			if r := st.Correction(v.Correction); r != nil && !r.Status(s.EarliestNow()).Active() {
@@ -112,9 +112,9 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 }
 
 // settled reports whether rounds may start.
-func (s *schedule) settled(now time.Time) bool {
-	if s.State.Revision != s.revision {
-		if s.revision, s.ordered = s.State.Revision, now; s.busySince.IsZero() {
+func (s *schedule) settled(st *state.State, now time.Time) bool {
+	if st.Revision != s.revision {
+		if s.revision, s.ordered = st.Revision, now; s.busySince.IsZero() {
 			s.busySince = now
 		}
 	}
@@ -126,14 +126,14 @@ func (s *schedule) settled(now time.Time) bool {
 }
 
 // watchFleet notices gateways that have come, gone or restarted.
-func (s *schedule) watchFleet() {
+func (s *schedule) watchFleet(st *state.State) {
 	var h maphash.Hash
 	h.SetSeed(s.seed)
 	for _, p := range s.fleet.Ordered() {
 		if h.WriteString(p.Gateway + "\n"); s.probeable(p) == nil {
 			h.WriteString(p.Boot())
 		}
-		if can := s.fleet.Abilities(p); can.Limited() {
+		if can := s.fleet.Abilities(st, p); can.Limited() {
 			h.WriteString(can.DescribeLimits())
 		}
 	}
@@ -144,7 +144,7 @@ func (s *schedule) watchFleet() {
 }
 
 // consider starts a round for a correction if one is due. It returns 1 if it has looked at each gateway, else 0.
-func (s *schedule) consider(r *state.Record, now time.Time, changed bool) int {
+func (s *schedule) consider(st *state.State, r *state.Record, now time.Time, changed bool) int {
 	if !s.probeableNow(r) {
 		return 0
 	}
@@ -160,7 +160,7 @@ func (s *schedule) consider(r *state.Record, now time.Time, changed bool) int {
 			k.looked = 0
 		}
 	}
-	j := s.newJob(r, func(p *fleet.Point) bool {
+	j := s.newJob(st, r, func(p *fleet.Point) bool {
 		res := k.results[p.Gateway]
 		return again || res.boot != p.Boot() || res.retry && s.Cfg.Now().Sub(res.at) >= retryAfter && age >= retryAfter
 	})

@@ -31,8 +31,8 @@ const (
 
 // addScopeDoubt adds a doubt if a correction has a name or a text that no real request has had. The caller holds
 // both locks.
-func (c *Service) addScopeDoubt(found *fleet.Findings, r *state.Record) {
-	if !c.needsTrafficCheck(r) {
+func (c *Service) addScopeDoubt(s *state.State, found *fleet.Findings, r *state.Record) {
+	if !c.needsTrafficCheck(s, r) {
 		return
 	}
 	k := c.known[r.ID]
@@ -49,8 +49,8 @@ func (c *Service) addScopeDoubt(found *fleet.Findings, r *state.Record) {
 
 // needsTrafficCheck reports whether only recorded requests can show that a correction's names exist. The caller holds
 // both locks.
-func (c *Service) needsTrafficCheck(r *state.Record) bool {
-	if c.seen[r.ID] || !preview.NamesUnknownValues(c.State, &r.Correction) {
+func (c *Service) needsTrafficCheck(s *state.State, r *state.Record) bool {
+	if c.seen[r.ID] || !preview.NamesUnknownValues(s, &r.Correction) {
 		return false
 	}
 	if c.fleet.HasMatched(r.ID) {
@@ -73,7 +73,7 @@ func (c *Service) checkTraffic(ctx context.Context, j *job) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		k := c.known[id]
-		return c.needsTrafficCheck(s.Correction(id)) && (k == nil || !k.isUnseenFinal)
+		return c.needsTrafficCheck(s, s.Correction(id)) && (k == nil || !k.isUnseenFinal)
 	})
 	if !isDue {
 		return
@@ -147,11 +147,11 @@ func (c *Service) saveSeen() error {
 	if !isUnsaved {
 		return nil
 	}
-	ids := core.Read(c.Core, func(*state.State) []string {
+	ids := core.Read(c.Core, func(s *state.State) []string {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		unended := map[string]bool{}
-		for _, r := range c.Unended() {
+		for _, r := range c.Unended(s) {
 			if c.seen[r.ID] {
 				unended[r.ID] = true
 			}

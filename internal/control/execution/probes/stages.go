@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/verdict"
 )
@@ -12,7 +13,7 @@ import (
 // given back are served, and the others in scope are restricted. It is "no" if a verdict has failed, "yes" if
 // all are effective, and else "unknown". Gateways that do not know stages restrict everybody, and those that
 // observe restrict nobody, so both count only if a verdict fails there. The caller holds the core's lock.
-func (c *Service) Fit(ids ...string) (holds, why string) {
+func (c *Service) Fit(s *state.State, ids ...string) (holds, why string) {
 	if c.Cfg.Probes.Every == 0 {
 		return "unknown", "test requests are turned off (control.probes.every is 0)"
 	}
@@ -20,10 +21,10 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 	defer c.mu.Unlock()
 	holds = "yes"
 	for _, id := range ids {
-		r := c.State.Correction(id)
+		r := s.Correction(id)
 		v := api.Verified{State: verdict.Unknown, Why: "the correction is not active"}
 		if r != nil && r.Status(c.EarliestNow()).Active() {
-			points, _ := c.points(r, c.known[id])
+			points, _ := c.points(s, r, c.known[id])
 			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {
 				gateway := c.fleet.Points[p.Name]
 				return !verdict.Failed(p.State) && (!gateway.KnowsStages() || gateway.Observes)
@@ -33,7 +34,7 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 					p.State = verdict.Effective // the other one restricts that caller, and is probed itself
 				}
 			}
-			v = probe.Whole(append(points, c.surfacesOf(r)...))
+			v = probe.Whole(append(points, c.surfacesOf(s, r)...))
 		}
 		switch {
 		case verdict.Failed(v.State):

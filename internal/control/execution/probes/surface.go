@@ -35,9 +35,9 @@ type surface struct {
 	running bool
 }
 
-// planned returns the surfaces of the plan that have a public address. The caller holds the core's lock.
-func (c *Service) planned() (all []plan.Surface) {
-	if p := c.State.Plan.Current; p != nil {
+// planned returns the surfaces of the plan that have a public address.
+func (c *Service) planned(st *state.State) (all []plan.Surface) {
+	if p := st.Plan.Current; p != nil {
 		for _, s := range p.Surfaces {
 			if s.URL != "" {
 				all = append(all, s)
@@ -57,9 +57,9 @@ func (c *Service) surfaceOf(s *plan.Surface) *surface {
 	return k
 }
 
-func (c *Service) surfacePoint(s *plan.Surface) api.VerifiedPoint {
+func (c *Service) surfacePoint(st *state.State, s *plan.Surface) api.VerifiedPoint {
 	p := c.surfaceOf(s).point
-	if was := c.State.Verdicts.Of(verdict.Change{Surface: s.Name}.Subject()); verdict.Failed(was.State) && !verdict.Failed(p.State) && p.State != verdict.Effective {
+	if was := st.Verdicts.Of(verdict.Change{Surface: s.Name}.Subject()); verdict.Failed(was.State) && !verdict.Failed(p.State) && p.State != verdict.Effective {
 		p = api.VerifiedPoint{State: was.State, Why: was.Why, At: was.At} // silence does not end it
 	} else if p.State == "" {
 		p = api.VerifiedPoint{State: verdict.Unknown, Why: "the public address has not been checked yet"}
@@ -69,11 +69,11 @@ func (c *Service) surfacePoint(s *plan.Surface) api.VerifiedPoint {
 }
 
 // Surfaces implements fleet.Probes.
-func (c *Service) Surfaces() (all []plan.SurfaceProbe) {
+func (c *Service) Surfaces(st *state.State) (all []plan.SurfaceProbe) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range c.planned() {
-		p := c.surfacePoint(&s)
+	for _, s := range c.planned(st) {
+		p := c.surfacePoint(st, &s)
 		all = append(all, plan.SurfaceProbe{Surface: s.Name, URL: s.URL, Why: p.Why,
 			Confirmed: p.State == verdict.Effective, Bypassed: p.State == verdict.Bypassed})
 	}
@@ -81,10 +81,10 @@ func (c *Service) Surfaces() (all []plan.SurfaceProbe) {
 }
 
 // surfacesOf returns the verdicts about the surfaces on which a correction has to hold. The caller holds both locks.
-func (c *Service) surfacesOf(r *state.Record) (all []api.VerifiedPoint) {
-	for _, s := range c.planned() {
-		if fleet.HoldsOn(&r.Correction, c.State.Plan.Current, s.Name) {
-			all = append(all, c.surfacePoint(&s))
+func (c *Service) surfacesOf(st *state.State, r *state.Record) (all []api.VerifiedPoint) {
+	for _, s := range c.planned(st) {
+		if fleet.HoldsOn(&r.Correction, st.Plan.Current, s.Name) {
+			all = append(all, c.surfacePoint(st, &s))
 		}
 	}
 	return all
@@ -95,7 +95,7 @@ func (s *schedule) watchSurfaces(now time.Time) {
 	var all []plan.Surface
 	var failing []verdict.Recorded
 	s.View(func(st *state.State) {
-		all = s.planned()
+		all = s.planned(st)
 		failing = st.Verdicts.Failing()
 		s.mu.Lock()
 		for _, one := range all {
@@ -124,8 +124,8 @@ func (s *schedule) watchSurfaces(now time.Time) {
 
 // askSurfaces asks the public addresses of all surfaces now.
 func (c *Service) askSurfaces(ctx context.Context) {
-	all := core.Read(c.Core, func(*state.State) []plan.Surface {
-		return c.planned()
+	all := core.Read(c.Core, func(s *state.State) []plan.Surface {
+		return c.planned(s)
 	})
 	var asking guard.Group
 	for _, s := range all {

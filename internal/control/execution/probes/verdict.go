@@ -86,7 +86,7 @@ func unprobed(r *state.Record) string {
 
 // points returns the verdicts about a correction at the gateways. pending reports whether a gateway that can be
 // probed has no result yet. k may be nil. The caller holds both locks.
-func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint, pending bool) {
+func (c *Service) points(s *state.State, r *state.Record, k *standing) (all []api.VerifiedPoint, pending bool) {
 	inForce := r.Status(c.EarliestNow()).Active()
 	for _, p := range c.fleet.Ordered() {
 		var res result
@@ -96,7 +96,7 @@ func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint,
 		if err := c.probeable(p); inForce && err != nil {
 			res, pending = result{why: err.Error()}, pending || p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease)
 		} else if inForce && res.boot != p.Boot() {
-			res, pending = result{why: cmp.Or(c.waitsFor(p, r), unprobed(r))}, true
+			res, pending = result{why: cmp.Or(c.waitsFor(s, p, r), unprobed(r))}, true
 		}
 		all, pending = res.appendPoints(all, p.Gateway), pending || res.retry
 	}
@@ -118,9 +118,9 @@ func (res result) appendPoints(all []api.VerifiedPoint, gateway string) []api.Ve
 
 // doubtLimited replaces the results of each gateway that cannot fully enforce a correction by "unknown", unless they
 // have failed. Probes test only what a gateway can do, so they say nothing about its gaps.
-func (c *Service) doubtLimited(r *state.Record, points []api.VerifiedPoint) []api.VerifiedPoint {
+func (c *Service) doubtLimited(s *state.State, r *state.Record, points []api.VerifiedPoint) []api.VerifiedPoint {
 	for _, p := range c.fleet.Ordered() {
-		can := c.fleet.Abilities(p)
+		can := c.fleet.Abilities(s, p)
 		gap := can.FindGap(&r.Correction)
 		if gap.Missing == nil || slices.ContainsFunc(points, func(v api.VerifiedPoint) bool { return v.Name == p.Gateway && verdict.Failed(v.State) }) {
 			continue
@@ -135,14 +135,14 @@ func (c *Service) doubtLimited(r *state.Record, points []api.VerifiedPoint) []ap
 // nil for one that is not active and has none.
 // For one that has ended it is the last verdict before that. incident is the correction's, if the
 // reader may see it. The caller holds the core's lock.
-func (c *Service) Verified(r *state.Record, incident string, most int) *api.Verified {
+func (c *Service) Verified(s *state.State, r *state.Record, incident string, most int) *api.Verified {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	k, inForce, recorded := c.known[r.ID], r.Status(c.EarliestNow()).Active(), c.State.Verdicts.Of(r.ID)
+	k, inForce, recorded := c.known[r.ID], r.Status(c.EarliestNow()).Active(), s.Verdicts.Of(r.ID)
 	probed := k != nil && len(k.results) > 0 && (k.revision == r.Revision || !inForce)
 	var surfaces []api.VerifiedPoint
 	if inForce {
-		surfaces = c.surfacesOf(r)
+		surfaces = c.surfacesOf(s, r)
 	}
 	public := slices.ContainsFunc(surfaces, func(p api.VerifiedPoint) bool { return p.State != verdict.Effective })
 	var v api.Verified
@@ -158,9 +158,9 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 	case most == 0 && !public && k.summary != nil && k.summaryFleet == c.fleetNow:
 		v = *k.summary
 	default:
-		points, _ := c.points(r, k)
+		points, _ := c.points(s, r, k)
 		if inForce {
-			points = c.doubtLimited(r, points)
+			points = c.doubtLimited(s, r, points)
 		}
 		if v = probe.Whole(append(points, surfaces...)); len(c.fleet.Points) == 0 && v.State == verdict.Unknown {
 			v.Why = "no gateway is connected"
@@ -174,9 +174,9 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 		v.Next = probe.StepView(verdict.Next(&r.Correction, v.State, incident))
 	}
 	if inForce {
-		c.doubt(c.State, r, &v)
+		c.doubt(s, r, &v)
 	}
-	c.fleet.AddSourceRows(&v, r, most > 0)
+	c.fleet.AddSourceRows(s, &v, r, most > 0)
 	return &v
 }
 
@@ -190,11 +190,11 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 		}
 		return nil
 	}
-	assessment := c.fleet.Assess(r)
+	assessment := c.fleet.Assess(s, r)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	points, pending := c.points(r, c.known[id])
-	v := probe.Whole(c.doubtLimited(r, points))
+	points, pending := c.points(s, r, c.known[id])
+	v := probe.Whole(c.doubtLimited(s, r, points))
 	c.doubt(s, r, &v)
 	forTheRecord := was == "" && assessment.IsVerified() && v.State == verdict.Effective && (r.LegalOrder != "" || s.Book().IncidentOf(id) != "")
 	switch {

@@ -388,7 +388,7 @@ func (c *Service) holding(s *state.State, op *state.Operator, r *playbook.Run, s
 	if _, err := c.Rule(s, op, &cor, nil, c.Cfg.Now()); err != nil || r.Playbook.AcceptSubstitutes {
 		return err
 	}
-	return c.fleet.CheckSubstitutes(&cor)
+	return c.fleet.CheckSubstitutes(s, &cor)
 }
 
 // takeStep applies one automatic step, or records why it cannot. unfit is what is wrong

@@ -27,15 +27,15 @@ func (c *Service) viewRoutes() []core.Route {
 	}
 }
 
-// viewRun returns a run as the API shows it. The caller holds mu.
-func (c *Service) viewRun(r *playbook.Run) api.Run {
+// viewRun returns a run as the API shows it.
+func (c *Service) viewRun(st *state.State, r *playbook.Run) api.Run {
 	now := c.Cfg.Now()
-	v := api.Run{ID: r.ID, Playbook: r.Playbook.Name, Digest: r.Digest, Plan: r.Plan, Incident: r.Incident, Exercise: c.State.InExercise(r.Incident), Reason: r.Reason, Vars: r.Vars, From: r.From, State: r.State,
+	v := api.Run{ID: r.ID, Playbook: r.Playbook.Name, Digest: r.Digest, Plan: r.Plan, Incident: r.Incident, Exercise: st.InExercise(r.Incident), Reason: r.Reason, Vars: r.Vars, From: r.From, State: r.State,
 		StartedAt: r.StartedAt, StartedBy: r.StartedBy, By: r.By, PausedAt: r.PausedAt, EndedAt: r.EndedAt, EndedBy: r.EndedBy, Note: r.Note,
 		Steps: []api.RunStepState{}, Exit: []api.RunCriterion{}, Corrections: []api.RunCorrection{}, Pending: []api.RunPending{}, Open: []string{}}
 	for i := range r.Steps {
 		s := &r.Playbook.Steps[i]
-		sv := api.RunStepState{StepState: r.Steps[i], What: c.says(r, s), Who: s.Taker(), Before: r.Before(s.Name)}
+		sv := api.RunStepState{StepState: r.Steps[i], What: c.says(st, r, s), Who: s.Taker(), Before: r.Before(s.Name)}
 		if s.Decision != nil {
 			sv.Options, sv.Default = s.Decision.Options, s.Decision.Default
 		}
@@ -46,10 +46,10 @@ func (c *Service) viewRun(r *playbook.Run) api.Run {
 		v.Exit = append(v.Exit, api.RunCriterion{Criterion: e, N: i + 1})
 	}
 	for _, id := range r.Corrections() {
-		if k := c.State.Correction(id); k != nil {
+		if k := st.Correction(id); k != nil {
 			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), Status: k.Status(c.EarliestNow()),
-				ExpiresAt: k.ExpiresAt, Says: c.State.Title(&k.Correction),
-				Ratification: fleet.RatificationOf(c.State, k, c.EarliestNow())})
+				ExpiresAt: k.ExpiresAt, Says: st.Title(&k.Correction),
+				Ratification: fleet.RatificationOf(st, k, c.EarliestNow())})
 		}
 	}
 	if r.Gap != nil {
@@ -58,22 +58,22 @@ func (c *Service) viewRun(r *playbook.Run) api.Run {
 	}
 	if r.Live() {
 		v.Open = append(v.Open, r.Open()...)
-		v.Pending = c.Pending(r, now)
-		p, err := PlaybookNamed(c.State, r.Playbook.Name)
+		v.Pending = c.Pending(st, r, now)
+		p, err := PlaybookNamed(st, r.Playbook.Name)
 		v.Changed = r.Plan > 0 && (err != nil || p.Digest() != r.Digest) // others were never in a plan
 	}
 	return v
 }
 
 // says describes a step. In an exercise, nobody outside hears of it.
-func (c *Service) says(r *playbook.Run, s *playbook.Step) string {
-	if written := c.State.Notices.OfStep(r.ID, s.Name); len(written) > 0 && !c.State.InExercise(r.Incident) {
+func (c *Service) says(st *state.State, r *playbook.Run, s *playbook.Step) string {
+	if written := st.Notices.OfStep(r.ID, s.Name); len(written) > 0 && !st.InExercise(r.Incident) {
 		return s.Words() + " (" + noticeWords(written) + ")"
 	}
-	if s.Revoke != nil && c.State.InExercise(r.Incident) {
+	if s.Revoke != nil && st.InExercise(r.Incident) {
 		return "practice only, without revoking a key: " + s.Words()
 	}
-	if (s.Task != nil || s.Notice != nil) && c.State.InExercise(r.Incident) {
+	if (s.Task != nil || s.Notice != nil) && st.InExercise(r.Incident) {
 		return "practice only, without contacting anyone outside: " + s.Words()
 	}
 	return s.Words()
@@ -100,10 +100,10 @@ func noticeWords(all []*notice.Notice) string {
 }
 
 // Pending returns what operators have to do for a run now.
-func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
+func (c *Service) Pending(s *state.State, r *playbook.Run, now time.Time) []api.RunPending {
 	out := []api.RunPending{}
 	add := func(p api.RunPending) {
-		p.Run, p.Exercise = r.ID, c.State.InExercise(r.Incident)
+		p.Run, p.Exercise = r.ID, s.InExercise(r.Incident)
 		p.Late = !p.Due.IsZero() && now.After(p.Due)
 		out = append(out, p)
 	}
@@ -116,38 +116,38 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 		return out
 	}
 	for i := range r.Steps {
-		st, s := &r.Steps[i], &r.Playbook.Steps[i]
-		p := api.RunPending{Step: st.Name, What: c.says(r, s), Who: s.Taker(), Due: st.Due}
+		progress, step := &r.Steps[i], &r.Playbook.Steps[i]
+		p := api.RunPending{Step: progress.Name, What: c.says(s, r, step), Who: step.Taker(), Due: progress.Due}
 		switch {
-		case st.State == playbook.Failed:
-			p.Do, p.What = "retry", "the step failed: "+st.Note
-		case st.State != playbook.Ready || st.Kind == playbook.KindWait:
+		case progress.State == playbook.Failed:
+			p.Do, p.What = "retry", "the step failed: "+progress.Note
+		case progress.State != playbook.Ready || progress.Kind == playbook.KindWait:
 			continue
-		case st.Kind == playbook.KindEvidence && st.Held == "":
+		case progress.Kind == playbook.KindEvidence && progress.Held == "":
 			continue // the control plane is taking the snapshot
-		case st.Kind == playbook.KindEvidence:
-			p.Do, p.What, p.Who = "skip", "the evidence snapshot failed and will be retried ("+st.Held+"). To continue without it, skip the step", "an operator"
-		case st.Code == awaitsApproval:
+		case progress.Kind == playbook.KindEvidence:
+			p.Do, p.What, p.Who = "skip", "the evidence snapshot failed and will be retried ("+progress.Held+"). To continue without it, skip the step", "an operator"
+		case progress.Code == awaitsApproval:
 			p.Who = "an operator"
-			p.Approval = findRevocationRequest(c.State, r.ID, st.Name)
-			p.Do, p.What = "approve", "another operator must approve request "+p.Approval+" to "+s.Words()
+			p.Approval = findRevocationRequest(s, r.ID, progress.Name)
+			p.Do, p.What = "approve", "another operator must approve request "+p.Approval+" to "+step.Words()
 			if p.Approval == "" {
 				p.Do, p.What = "confirm", "the revocation was not approved. Confirm the step to ask again, or skip it"
 			}
-		case st.Held != "" && st.Code == fleet.SubstituteCode:
-			p.Do, p.What, p.Who = "confirm", "accept a stricter substitute (--yes), or skip the step. "+st.Held, "an operator"
-		case st.Held != "":
-			p.Do, p.What, p.Who = "resume", "the step is blocked: "+st.Held, "an operator with the required role"
-		case st.Kind == playbook.KindDecision:
+		case progress.Held != "" && progress.Code == fleet.SubstituteCode:
+			p.Do, p.What, p.Who = "confirm", "accept a stricter substitute (--yes), or skip the step. "+progress.Held, "an operator"
+		case progress.Held != "":
+			p.Do, p.What, p.Who = "resume", "the step is blocked: "+progress.Held, "an operator with the required role"
+		case progress.Kind == playbook.KindDecision:
 			p.Do = "decide"
-		case !s.Restricts():
+		case !step.Restricts():
 			p.Do = "done"
-		case s.Confirm:
+		case step.Confirm:
 			p.Do = "confirm"
 		default:
 			continue
 		}
-		if s.Task != nil && p.Who == s.Task.Who {
+		if step.Task != nil && p.Who == step.Task.Who {
 			p.Assignee = p.Who
 		}
 		add(p)
@@ -178,7 +178,7 @@ func (c *Service) ShowRun(cl *core.Call, id string) (api.Run, error) {
 		if err != nil {
 			return api.Run{}, err
 		}
-		return c.viewRun(r), nil
+		return c.viewRun(s, r), nil
 	})
 	if err != nil {
 		return api.Run{}, err
@@ -282,12 +282,12 @@ func (c *Service) findRuns(op *state.Operator, want, incident, after string, lim
 				out.Next = out.Runs[limit-1].ID
 				break
 			}
-			out.Runs = append(out.Runs, c.viewRun(r))
+			out.Runs = append(out.Runs, c.viewRun(s, r))
 		}
 		now := c.Cfg.Now()
 		for _, id := range s.Open[state.OpenRun].IDs() {
 			if r := paged.Get(&s.Playbook.Runs, id); listed(r) {
-				out.Pending = append(out.Pending, c.Pending(r, now)...)
+				out.Pending = append(out.Pending, c.Pending(s, r, now)...)
 			}
 		}
 		return out, nil

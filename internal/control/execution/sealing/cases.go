@@ -32,19 +32,19 @@ func (c *Service) custodyRoutes() []core.Route {
 	}
 }
 
-// viewCase returns a custody case as the API shows it. The caller holds mu.
-func (c *Service) viewCase(k *custody.Case) custody.CaseView {
-	v := custody.CaseView{Case: *k.Clone(), Missing: k.Missing(c.State, c.EarliestNow()), Remain: k.Remain()}
+// viewCase returns a custody case as the API shows it.
+func (c *Service) viewCase(s *state.State, k *custody.Case) custody.CaseView {
+	v := custody.CaseView{Case: *k.Clone(), Missing: k.Missing(s, c.EarliestNow()), Remain: k.Remain()}
 	for i := range v.Carried {
 		v.Carried[i].Approvals = slices.Clone(v.Carried[i].Approvals)
-		showRelationships(c.State, &v.Carried[i])
+		showRelationships(s, &v.Carried[i])
 	}
 	if m := v.Motion; m != nil {
-		showRelationships(c.State, m)
+		showRelationships(s, m)
 		for i := range m.Approvals {
-			m.Approvals[i].Counts = c.State.Operators[m.Approvals[i].By].Active()
+			m.Approvals[i].Counts = s.Operators[m.Approvals[i].By].Active()
 		}
-		v.Agreed = m.Agreed(c.State)
+		v.Agreed = m.Agreed(s)
 		if m.Action == custody.ActionDestroy && !v.Agreed.IsZero() {
 			v.CoolsUntil = v.Agreed.Add(time.Duration(k.CoolingOff))
 		}
@@ -76,7 +76,7 @@ func (c *Service) ShowCase(id string) (custody.CaseView, error) {
 		if k == nil {
 			return custody.CaseView{}, reportMissingRecord(id)
 		}
-		return c.viewCase(k), nil
+		return c.viewCase(s, k), nil
 	})
 }
 
@@ -84,7 +84,7 @@ func (c *Service) listCustody(cl *core.Call) (custody.CaseList, error) {
 	list := custody.CaseList{Cases: []custody.CaseView{}}
 	c.View(func(s *state.State) {
 		for _, id := range s.CaseList {
-			list.Cases = append(list.Cases, c.viewCase(s.Cases[id]))
+			list.Cases = append(list.Cases, c.viewCase(s, s.Cases[id]))
 		}
 	})
 	return list, nil

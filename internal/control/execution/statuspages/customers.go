@@ -90,7 +90,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 			if r == nil || r.Mode == correction.Shadow || r.Quiet {
 				continue
 			}
-			if !c.fleet.IsApplied(r) && !toldOf(ns, id) {
+			if !c.fleet.IsApplied(s, r) && !toldOf(ns, id) {
 				continue
 			}
 			applied := core.Periods(s, r)(page.Org)

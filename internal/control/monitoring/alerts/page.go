@@ -58,7 +58,7 @@ func (c *Service) containment(caseID string) string {
 				continue
 			}
 			if r := s.Correction(f.Correction); r != nil && r.Status(now).Active() {
-				return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "." + c.describeDoubts(r)
+				return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "." + c.describeDoubts(s, r)
 			}
 		}
 		return ""
@@ -67,11 +67,11 @@ func (c *Service) containment(caseID string) string {
 
 // describeDoubts returns a sentence about why an active correction may not work, which begins with a space, or "" if
 // there is no doubt. It names no caller, because alerts leave the installation. The caller holds mu.
-func (c *Service) describeDoubts(r *state.Record) string {
+func (c *Service) describeDoubts(s *state.State, r *state.Record) string {
 	if r == nil || !r.Status(c.EarliestNow()).Active() {
 		return ""
 	}
-	summaries := c.fleet.Assess(r).Summarize()
+	summaries := c.fleet.Assess(s, r).Summarize()
 	if len(summaries) == 0 {
 		return ""
 	}

@@ -108,6 +108,7 @@ func (c *Service) OpenAlerts() error {
 	if c.Alerts.retry = c.Cfg.AlertRetry; c.Alerts.retry == 0 {
 		c.Alerts.retry = alertRetry
 	}
+	size := core.Read(c.Core, func(s *state.State) uint64 { return s.Size })
 	for _, cfg := range c.Cfg.Alerts {
 		e := &alertEnd{AlertEndpoint: cfg, digest: blob.Digest([]byte(cfg.URL))}
 		e.Name = cfg.Label()
@@ -122,12 +123,12 @@ func (c *Service) OpenAlerts() error {
 			return err
 		}
 		next, had := c.Alerts.cursors.of(e.Name)
-		if next > c.State.Size {
-			c.Log.Error("an alert endpoint's saved position is past the end of the audit log, so the endpoint will get only new alerts", "endpoint", e.Name, "sent", next, "entries", c.State.Size)
+		if next > size {
+			c.Log.Error("an alert endpoint's saved position is past the end of the audit log, so the endpoint will get only new alerts", "endpoint", e.Name, "sent", next, "entries", size)
 			had = false
 		}
 		if !had {
-			next = c.State.Size
+			next = size
 			if err := c.Alerts.cursors.set(e.Name, next); err != nil {
 				c.Log.Error("cannot save which alerts were sent, so this endpoint may miss alerts after a crash", "endpoint", e.Name, "error", err)
 			}
@@ -356,7 +357,7 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Filing: a.Filing, Link: c.LinkTo(&a, seq)}
 		data.Model, data.Fallback, data.Cause = a.Failover.Model, a.Failover.Fallback, a.Failover.Cause
 		if a.Event == alertevent.Pull && !a.Over {
-			c.View(func(s *state.State) { data.Says += c.describeDoubts(s.Correction(a.Correction)) })
+			c.View(func(s *state.State) { data.Says += c.describeDoubts(s, s.Correction(a.Correction)) })
 		}
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)

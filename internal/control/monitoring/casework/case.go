@@ -39,9 +39,9 @@ func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
 		if err != nil {
 			return err
 		}
-		v = c.queueFor(cl.Op).view(k, true)
-		v.Step = c.preferOutageStep(cl.Op, k.Incident, nextOf(s, cl.Op, k, c.EarliestNow()))
-		v.Outage = c.fleet.ViewOutageOfCase(cl.Op, k.ID)
+		v = c.queueFor(s, cl.Op).view(k, true)
+		v.Step = c.preferOutageStep(s, cl.Op, k.Incident, nextOf(s, cl.Op, k, c.EarliestNow()))
+		v.Outage = c.fleet.ViewOutageOfCase(s, cl.Op, k.ID)
 		if o := v.Outage; o != nil && o.Step != nil && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
 			v.Step = suggestForOutage(s, cl.Op, o)
 		}

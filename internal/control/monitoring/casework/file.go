@@ -272,16 +272,24 @@ func (c *Service) DropFiles() {
 	}
 	c.Filing.Lock()
 	defer c.Filing.Unlock()
-	for _, in := range c.State.Book().WithFiles() {
+	for _, digest := range core.Read(c.Core, listRemovedFiles) {
+		if _, err := c.Files.Stat(digest); err == nil {
+			c.DropFile(digest)
+		}
+	}
+}
+
+// listRemovedFiles returns the digests of the attachments that entries have removed.
+func listRemovedFiles(s *state.State) []string {
+	var digests []string
+	for _, in := range s.Book().WithFiles() {
 		for _, a := range in.Attachments {
-			if a.RemovedAt.IsZero() {
-				continue
-			}
-			if _, err := c.Files.Stat(a.SHA256); err == nil {
-				c.DropFile(a.SHA256)
+			if !a.RemovedAt.IsZero() {
+				digests = append(digests, a.SHA256)
 			}
 		}
 	}
+	return digests
 }
 
 // Count formats a number of things: "1 file", "2 files".

@@ -74,7 +74,7 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 		}
 		reader := s.ReaderOf(cl.Op)
 		list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}}
-		for i := range c.places(q.Get("open") == "true") {
+		for i := range c.places(s, q.Get("open") == "true") {
 			c.YieldReadLock()
 			in := s.Book().IncidentAt(i)
 			if !fits(in) || !s.Book().Sees(reader, in) {
@@ -85,7 +85,7 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 			switch {
 			case i >= page.Below:
 			case len(list.Incidents) < page.Limit:
-				list.Incidents = append(list.Incidents, c.shownRow(cl.Op, in))
+				list.Incidents = append(list.Incidents, c.shownRow(s, cl.Op, in))
 			default:
 				list.After = list.Incidents[page.Limit-1].ID
 			}
@@ -95,10 +95,9 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 }
 
 // shownRow is rowOf without incidents that the reader may not see.
-func (c *Service) shownRow(op *state.Operator, in *incident.Incident) api.IncidentRow {
-	s := c.State
+func (c *Service) shownRow(s *state.State, op *state.Operator, in *incident.Incident) api.IncidentRow {
 	v := rowOf(s, op, in, c.EarliestNow())
-	setStep(&v, c.preferOutageStep(op, in.ID, v.Step))
+	setStep(&v, c.preferOutageStep(s, op, in.ID, v.Step))
 	if !s.Book().Sees(s.ReaderOf(op), s.Book().Incident(v.MergedInto)) {
 		v.MergedInto = ""
 	}

@@ -36,8 +36,8 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 		if err != nil {
 			return api.Incident{}, err
 		}
-		v := c.viewIncident(cl.Op, in)
-		v.Step = c.preferOutageStep(cl.Op, in.ID, v.Step)
+		v := c.viewIncident(s, cl.Op, in)
+		v.Step = c.preferOutageStep(s, cl.Op, in.ID, v.Step)
 		return v, nil
 	})
 	if err != nil {

@@ -38,7 +38,7 @@ func (c *Service) logRoutes() []core.Route {
 	}
 }
 
-// wants reports whether an entry is selected. The caller holds mu.
+// wants reports whether an entry is selected.
 func (q *logQuery) wants(s *state.State, e *ledger.Entry) bool {
 	isWanted := func(actor string) bool {
 		return actor == q.actor || strings.EqualFold(state.AccountName(s, actor), q.actor)
@@ -129,8 +129,7 @@ func viewLogEntry(s *state.State, op *state.Operator, e ledger.Entry) (v api.Log
 	return v, true
 }
 
-// incidentsOf returns the incidents that an entry belongs to and that the reader may see. The caller
-// holds mu.
+// incidentsOf returns the incidents that an entry belongs to and that the reader may see.
 func incidentsOf(s *state.State, op *state.Operator, e ledger.Entry) (ids []string) {
 	about, err := state.About(e)
 	if err != nil {

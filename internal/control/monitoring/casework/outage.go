@@ -10,15 +10,15 @@ import (
 
 // preferOutageStep replaces the general steps of an incident that began as an outage. Its containment is a failover,
 // and its fix is the provider's, which no eval can test. The caller holds mu.
-func (c *Service) preferOutageStep(op *state.Operator, incidentID string, step *api.Step) *api.Step {
+func (c *Service) preferOutageStep(s *state.State, op *state.Operator, incidentID string, step *api.Step) *api.Step {
 	if step == nil || !step.Action.Is(words.Suggest, words.AddCorrection, words.CreateEval) {
 		return step
 	}
-	in := c.State.Book().Root(incidentID)
+	in := s.Book().Root(incidentID)
 	if in == nil || len(in.Cases) == 0 {
 		return step
 	}
-	o := c.fleet.ViewOutageOfCase(op, in.Cases[0])
+	o := c.fleet.ViewOutageOfCase(s, op, in.Cases[0])
 	switch {
 	case o == nil:
 		return step
@@ -33,7 +33,7 @@ func (c *Service) preferOutageStep(op *state.Operator, incidentID string, step *
 		return o.Step
 	case o.State == api.OutageRecovered && step.Action.Is(words.Suggest) && len(in.Corrections) == 0:
 		resolve := api.Step{Says: "the model has recovered, so resolve the incident", Action: words.SetStatus.On(in.ID, string(incident.StatusResolved))}
-		return stepFor(c.State, op, incident.NextStep{Step: resolve, Permission: ops.SetStatus.Spec.Permission.Name})
+		return stepFor(s, op, incident.NextStep{Step: resolve, Permission: ops.SetStatus.Spec.Permission.Name})
 	}
 	return step
 }

@@ -11,11 +11,11 @@ import (
 
 // places returns the places of incidents in the list of all, the newest first; with onlyOpen, of those
 // that are not closed. The caller holds mu.
-func (c *Service) places(onlyOpen bool) iter.Seq[int] {
+func (c *Service) places(s *state.State, onlyOpen bool) iter.Seq[int] {
 	if onlyOpen {
-		return slices.Values(c.open.Of(c.State, openPlaces))
+		return slices.Values(c.open.Of(s, openPlaces))
 	}
-	return countDown(c.State.Book().CountIncidents())
+	return countDown(s.Book().CountIncidents())
 }
 
 func pageIncidents(q core.Query, b *incident.Book) (core.Page, error) {
@@ -23,13 +23,13 @@ func pageIncidents(q core.Query, b *incident.Book) (core.Page, error) {
 }
 
 // casePlaces is places for triage cases. Open ones are new or assessed.
-func (c *Service) casePlaces(onlyOpen bool) iter.Seq[int] {
+func (c *Service) casePlaces(s *state.State, onlyOpen bool) iter.Seq[int] {
 	if onlyOpen {
-		places := c.State.Book().OpenCasePositions()
+		places := s.Book().OpenCasePositions()
 		slices.Reverse(places)
 		return slices.Values(places)
 	}
-	return countDown(c.State.Book().CountCases())
+	return countDown(s.Book().CountCases())
 }
 
 // countDown returns the numbers below n, the largest first.

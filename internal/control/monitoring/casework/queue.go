@@ -31,8 +31,8 @@ func (c *Service) queueRoutes() []core.Route {
 	}
 }
 
-func (c *Service) queueFor(op *state.Operator) *queue {
-	return &queue{c.State, c.Inbox.Counts, c.State.ReaderOf(op), c.RecordTime(c.State)}
+func (c *Service) queueFor(s *state.State, op *state.Operator) *queue {
+	return &queue{s, c.Inbox.Counts, s.ReaderOf(op), c.RecordTime(s)}
 }
 
 // listCases lists triage cases.
@@ -43,7 +43,7 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 	onlyOverdue := params.Get("overdue") == "true"
 	list := api.TriageCaseList{ByStatus: map[string]int{}, Cases: []api.TriageCase{}}
 	err := core.Read(c.Core, func(s *state.State) error {
-		q := c.queueFor(cl.Op)
+		q := c.queueFor(s, cl.Op)
 		b := s.Book()
 		owner := operators.IDOf(s, params.Get("owner"))
 		p, err := params.Page(b.CountCases(), func(i int) string { return b.CaseAt(i).ID })
@@ -51,7 +51,7 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 			return err
 		}
 		var found []*incident.Case
-		for i := range c.casePlaces(status == "open" || status == incident.CaseNew || status == incident.CaseTriaged) {
+		for i := range c.casePlaces(s, status == "open" || status == incident.CaseNew || status == incident.CaseTriaged) {
 			c.YieldReadLock()
 			k := b.CaseAt(i)
 			fits := (status == "" || status == "open" || k.Status == status) &&
@@ -75,7 +75,7 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 		}
 		for _, k := range found[:min(len(found), p.Limit)] {
 			v := q.view(k, false)
-			v.Outage = c.fleet.ViewOutageOfCase(cl.Op, k.ID)
+			v.Outage = c.fleet.ViewOutageOfCase(s, cl.Op, k.ID)
 			list.Cases = append(list.Cases, v)
 		}
 		return nil
@@ -216,7 +216,7 @@ func (c *Service) measureSignals(cl *core.Call) (api.SignalOutcomes, error) {
 	return list, nil
 }
 
-// DetectorTasks returns the open tasks about sources that are mostly wrong. The caller holds mu.
+// DetectorTasks returns the open tasks about sources that are mostly wrong.
 func DetectorTasks(s *state.State) []api.DetectorTask {
 	out := []api.DetectorTask{}
 	for _, t := range s.Triage().Tasks() {

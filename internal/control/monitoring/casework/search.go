@@ -62,7 +62,7 @@ func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []s
 			}
 			list.Total++
 			list.ByStatus[string(in.Status)]++
-			list.Incidents = append(list.Incidents, c.shownRow(op, in))
+			list.Incidents = append(list.Incidents, c.shownRow(s, op, in))
 		}
 		return list, nil
 	})

@@ -28,7 +28,7 @@ func (c *Service) listTasks(cl *core.Call) (api.TaskList, error) {
 	c.View(func(s *state.State) {
 		b := s.Book()
 		r := s.ReaderOf(cl.Op)
-		for _, i := range slices.Backward(slices.Collect(c.places(id == ""))) {
+		for _, i := range slices.Backward(slices.Collect(c.places(s, id == ""))) {
 			c.YieldReadLock()
 			in := b.IncidentAt(i)
 			if id == "" && (in.MergedInto != "" || in.Kind == incident.Exercise) || !b.Sees(r, in) {

@@ -32,7 +32,7 @@ func (c *Service) timelineRoutes() []core.Route {
 
 // places returns up to limit entries of an incident and of those merged into it, as far as
 // the reader may see them: the first after a number, or the last before one. more reports
-// whether there are others. The caller holds mu.
+// whether there are others.
 func places(s *state.State, r incident.Reader, in *incident.Incident, after, before *uint64, limit int) (out []place, more bool) {
 	b := s.Book()
 	for _, f := range b.Family(in.ID) {

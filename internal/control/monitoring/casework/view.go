@@ -49,8 +49,7 @@ func setStep(v *api.IncidentRow, step *api.Step) {
 
 // viewIncident returns an incident for a reader who may see it. Incidents merged into it
 // are included as far as the reader may see them. The caller holds mu.
-func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.Incident {
-	s := c.State
+func (c *Service) viewIncident(s *state.State, op *state.Operator, in *incident.Incident) api.Incident {
 	b, r, early := s.Book(), s.ReaderOf(op), c.EarliestNow()
 	sees := func(id string) bool { return b.Sees(r, b.Incident(id)) }
 	seen := func(ids []string) []string {
@@ -91,7 +90,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	})
 	for _, f := range b.Family(in.ID) {
 		if b.Sees(r, f) {
-			c.addContents(&v, r, f, early)
+			c.addContents(s, &v, r, f, early)
 		}
 	}
 	if in.Status == incident.StatusContained {
@@ -138,8 +137,8 @@ func stillInForce(all []api.IncidentCorrection) []string {
 
 // addContents adds to the view of an incident what the reader may see in f: that incident itself, or
 // one that was merged into it.
-func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.Incident, early time.Time) {
-	s, b := c.State, c.State.Book()
+func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader, f *incident.Incident, early time.Time) {
+	b := s.Book()
 	from := ""
 	if f.ID != v.ID {
 		from = f.ID
@@ -162,10 +161,10 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 			x.Kind, x.Says, x.State = string(rec.Kind), s.Title(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
 			x.Status, x.Verified = rec.Status(early), s.Verdicts.Of(l.ID).State
 			if x.Status.Active() {
-				found := c.fleet.Probes.Verified(rec, "", 0) // the ledger has no entry when it becomes unknown
+				found := c.fleet.Probes.Verified(s, rec, "", 0) // the ledger has no entry when it becomes unknown
 				x.Verified, x.Warning = found.State, found.Warning
 			}
-			x.Assessment = c.fleet.Assess(rec)
+			x.Assessment = c.fleet.Assess(s, rec)
 		}
 		v.Corrections = append(v.Corrections, x)
 	}

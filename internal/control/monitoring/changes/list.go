@@ -101,7 +101,7 @@ func readSince(q core.Query, now time.Time) (time.Time, error) {
 }
 
 // describeEntry returns an entry as a change. It reports false if the reader may not see the entry, or if the change
-// is limited to other models than the wanted ones. The caller holds mu.
+// is limited to other models than the wanted ones.
 func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []string) (v api.RecentChange, ok bool) {
 	about, err := state.About(e)
 	visible, readable := casework.VisibleAbout(s, op, e, about)

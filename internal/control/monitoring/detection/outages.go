@@ -93,7 +93,7 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 			continue
 		}
 		figures[name] = m.Measure(record.Figures.From, complete)
-		if core.Read(j.Core, func(*state.State) bool { return j.fleet.FindStop(nil, name) != nil }) {
+		if core.Read(j.Core, func(s *state.State) bool { return j.fleet.FindStop(s, nil, name) != nil }) {
 			m.isUntested = true
 		}
 		untested[name] = m.isUntested
@@ -188,7 +188,7 @@ func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now tim
 		return nil
 	}
 	isAvoided := core.Read(j.Core, func(s *state.State) bool {
-		stop := j.fleet.FindStop(nil, record.Model)
+		stop := j.fleet.FindStop(s, nil, record.Model)
 		return s.Failovers.Open[record.Model].Model != "" || stop != nil && !ended.Recovered
 	})
 	if isAvoided {

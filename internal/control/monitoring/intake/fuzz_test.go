@@ -12,16 +12,19 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/webhook"
+	"andon/ledger"
 )
 
 var fuzzNow = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // newBareService returns a service that can convert alerts, but cannot store them.
 func newBareService() *Service {
-	c := &core.Core{State: &state.State{}}
+	c, err := core.New(core.Config{Log: struct{ ledger.Log }{}})
+	if err != nil {
+		panic(err)
+	}
 	return &Service{Core: c, fleet: &fleet.Service{Core: c}}
 }
 

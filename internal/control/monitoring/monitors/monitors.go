@@ -55,14 +55,14 @@ func (c *Service) getMonitor(cl *core.Call) (api.Monitor, error) {
 
 // all returns the monitors of the connected gateways, by name.
 func (c *Service) all() []api.Monitor {
-	return core.Read(c.Core, func(*state.State) []api.Monitor {
+	return core.Read(c.Core, func(s *state.State) []api.Monitor {
 		live := c.fleet.Live()
 		slices.SortFunc(live, func(a, b *fleet.Point) int { return cmp.Compare(a.Gateway, b.Gateway) })
 		all := []api.Monitor{}
 		for _, p := range live {
 			for _, m := range p.Monitors {
 				if !slices.ContainsFunc(all, func(v api.Monitor) bool { return v.Name == m.Name }) {
-					all = append(all, c.view(m.Name, live))
+					all = append(all, c.view(s, m.Name, live))
 				}
 			}
 		}
@@ -72,7 +72,7 @@ func (c *Service) all() []api.Monitor {
 }
 
 // view adds up a monitor. The caller holds mu.
-func (c *Service) view(name string, live []*fleet.Point) api.Monitor {
+func (c *Service) view(s *state.State, name string, live []*fleet.Point) api.Monitor {
 	v := api.Monitor{Monitor: fleet.MonitorOf(live, name), Source: signaltype.MonitorSource + name}
 	for _, p := range live {
 		if i := slices.IndexFunc(p.Monitors, func(m order.Monitor) bool { return m.Name == name }); i >= 0 {
@@ -81,9 +81,9 @@ func (c *Service) view(name string, live []*fleet.Point) api.Monitor {
 			v.Missing = append(v.Missing, p.Gateway)
 		}
 	}
-	rating := c.State.Triage().Precision(triage.Kind{Source: v.Source, Type: signaltype.MonitorFlagged})
+	rating := s.Triage().Precision(triage.Kind{Source: v.Source, Type: signaltype.MonitorFlagged})
 	v.Right, v.Judged = rating.Right, rating.Judged
-	for _, r := range c.State.Unended {
+	for _, r := range s.Unended {
 		if f := r.Params.Filter; r.Mode != correction.Shadow && f != nil && f.Detector == v.Name {
 			v.Filters = append(v.Filters, r.ID)
 		}

@@ -67,14 +67,14 @@ func (c *Service) runDeliveries(ctx context.Context) {
 }
 
 // isPaused reports whether nothing may be sent. The caller holds the read lock.
-func (c *Service) isPaused() bool { return c.Cfg.Notices.Paused || c.State.Notices.Paused }
+func (c *Service) isPaused(s *state.State) bool { return c.Cfg.Notices.Paused || s.Notices.Paused }
 
 func (c *Service) queueBundles(queued map[string]bool) error {
 	var pending []advisory.Bundle
 	var paused bool
 	var stale uint64
 	c.View(func(s *state.State) {
-		paused = c.isPaused()
+		paused = c.isPaused(s)
 		stale = s.Notices.Stale
 		for id := range s.Bundles.Pending {
 			pending = append(pending, *s.Bundles.Get(id))
@@ -171,8 +171,8 @@ func (c *Service) explainDelivery(b *advisory.Bundle) string {
 	if b.Delivery != advisory.Pending && b.Delivery != advisory.Failed {
 		return ""
 	}
-	paused := core.Read(c.Core, func(*state.State) bool {
-		return c.isPaused()
+	paused := core.Read(c.Core, func(s *state.State) bool {
+		return c.isPaused(s)
 	})
 	if paused && b.Delivery == advisory.Pending {
 		return "nothing is sent while notices are paused"

@@ -131,10 +131,10 @@ func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) erro
 // show has views of a block say how many callers have come back.
 func (c *Service) show(block string, callers int) {
 	if callers > 0 {
-		c.Lock()
-		defer c.Unlock()
-		c.fleet.Displaced[block] = callers
-		state.LimitEnded(c.State, c.fleet.Displaced)
+		c.Update(func(s *state.State) {
+			c.fleet.Displaced[block] = callers
+			state.LimitEnded(s, c.fleet.Displaced)
+		})
 	}
 }
 

@@ -80,10 +80,11 @@ func (c *Service) Module() core.Module {
 // ReserveIDs makes sure that no id is used twice if the data folder has come back from a backup; why is "" if it
 // has not. Call it once the ledger is read, before anything is written to it.
 func (c *Service) ReserveIDs(why string) {
-	if why == "" || c.State.Last.IsZero() {
+	last := core.Read(c.Core, func(s *state.State) time.Time { return s.Last })
+	if why == "" || last.IsZero() {
 		return
 	}
-	if err := c.SkipSince(c.State.Last); err != nil && !c.NoteUnread(err) {
+	if err := c.SkipSince(last); err != nil && !c.NoteUnread(err) {
 		c.Log.Error("cannot reserve signal IDs after restoring a backup, so new signals may reuse old IDs", "error", err)
 	}
 }

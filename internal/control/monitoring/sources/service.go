@@ -172,8 +172,8 @@ func (c *Service) observe() {
 	stops := map[*source][]bypass.Stop{}
 	c.View(func(st *state.State) {
 		now = c.Cfg.Now()
-		reports = c.listReports(now)
-		for _, r := range c.Unended() {
+		reports = c.listReports(st, now)
+		for _, r := range c.Unended(st) {
 			models := c.fleet.ListStoppedModels(r)
 			if len(models) == 0 {
 				continue
@@ -195,14 +195,14 @@ func (c *Service) observe() {
 }
 
 // listReports returns the latest heartbeat of each gateway. The caller holds the core's lock.
-func (c *Service) listReports(now time.Time) (reports []bypass.Report) {
+func (c *Service) listReports(s *state.State, now time.Time) (reports []bypass.Report) {
 	for _, p := range c.fleet.Ordered() {
 		reports = append(reports, bypass.Report{
 			Gateway: p.Gateway,
 			Boot:    p.Boot(),
 			Started: p.Started(),
 			At:      p.Seen,
-			IsStale: p.State(now, c.State.Revision) == fleet.PointStale,
+			IsStale: p.State(now, s.Revision) == fleet.PointStale,
 			Output:  p.Output,
 		})
 	}

@@ -38,10 +38,10 @@ func (c *Service) listUsageSources(cl *core.Call) (api.UsageSourceList, error) {
 }
 
 // List implements fleet.UsageSources.
-func (c *Service) List(since time.Time) []api.UsageSource {
+func (c *Service) List(s *state.State, since time.Time) []api.UsageSource {
 	sources := c.describeSources(since)
 	for i := range sources {
-		c.sources[i].addRecorded(c.State, &sources[i], since)
+		c.sources[i].addRecorded(s, &sources[i], since)
 	}
 	return sources
 }
@@ -114,7 +114,7 @@ func (c *Service) FindSources() map[string][]string {
 }
 
 // ListConfirmations implements fleet.UsageSources.
-func (c *Service) ListConfirmations(r *state.Record) (rows []api.VerifiedPoint) {
+func (c *Service) ListConfirmations(st *state.State, r *state.Record) (rows []api.VerifiedPoint) {
 	if len(c.sources) == 0 {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (c *Service) ListConfirmations(r *state.Record) (rows []api.VerifiedPoint) 
 		return nil
 	}
 	for _, s := range c.sources {
-		stop := describeStop(c.State, r, models, s.Name)
+		stop := describeStop(st, r, models, s.Name)
 		if stop.IsBypassed {
 			continue
 		}
@@ -134,7 +134,7 @@ func (c *Service) ListConfirmations(r *state.Record) (rows []api.VerifiedPoint) 
 			continue
 		}
 		row := describeConfirmation(s.Name, confirmation)
-		if earlier, ok := findBypass(c.State, r.ID, s.Name); ok {
+		if earlier, ok := findBypass(st, r.ID, s.Name); ok {
 			row.Why = words.Join("; ", row.Why, "it counted a bypass until "+formatTime(earlier.Until)+", whose case is closed")
 		}
 		rows = append(rows, row)

@@ -33,7 +33,7 @@ func (c *Service) NamedWitnesses(names []string) map[string]string {
 	return core.Read(c.Core, func(s *state.State) map[string]string {
 		var out map[string]string
 		for _, name := range names[:min(len(names), order.MaxPeers)] {
-			if how, _ := c.CredentialOf(name); s.Witness.Keys[name] == "" || how == core.CredentialRevoked {
+			if how, _ := c.CredentialOf(s, name); s.Witness.Keys[name] == "" || how == core.CredentialRevoked {
 				continue
 			}
 			if out == nil {

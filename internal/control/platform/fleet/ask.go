@@ -181,14 +181,14 @@ func (c *Service) explainRequest(cl *core.Call) (api.Request, error) {
 
 // ViewIDs returns the corrections with these ids, each once, as the operator may see them.
 func (c *Service) ViewIDs(op *state.Operator, ids []string) []api.Correction {
-	c.Lock()
-	defer c.Unlock()
-	out, seen := []api.Correction{}, map[string]bool{}
-	for _, id := range ids {
-		if r := c.State.Correction(id); r != nil && !seen[id] {
-			seen[id] = true
-			out = append(out, c.ViewFor(op, r))
+	return core.UpdateValue(c.Core, func(s *state.State) []api.Correction {
+		out, seen := []api.Correction{}, map[string]bool{}
+		for _, id := range ids {
+			if r := s.Correction(id); r != nil && !seen[id] {
+				seen[id] = true
+				out = append(out, c.ViewFor(s, op, r))
+			}
 		}
-	}
-	return out
+		return out
+	})
 }

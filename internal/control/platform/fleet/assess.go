@@ -86,35 +86,35 @@ func (f *Findings) conclude() *api.Assessment {
 //
 // For a correction that has ended, Assess returns the last assessment from before the end, or nil if that is not known.
 // The result must not be changed. The caller holds mu.
-func (c *Service) Assess(r *state.Record) *api.Assessment {
-	return c.assessWith(r, c.Probes.Verified(r, "", 0))
+func (c *Service) Assess(s *state.State, r *state.Record) *api.Assessment {
+	return c.assessWith(s, r, c.Probes.Verified(s, r, "", 0))
 }
 
 // assessWith is Assess for a caller that has the result of the probes already.
-func (c *Service) assessWith(r *state.Record, probed *api.Verified) *api.Assessment {
+func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verified) *api.Assessment {
 	status := r.Status(c.EarliestNow())
 	var found Findings
-	c.addBypassDoubts(&found, r)
+	c.addBypassDoubts(s, &found, r)
 	if status.Ended() && found.Has(api.DoubtSourceBypassed) {
 		return found.conclude()
 	}
 	if status.Ended() {
-		return c.Probes.LastAssessment(r)
+		return c.Probes.LastAssessment(s, r)
 	}
 	if probed != nil {
 		c.addProbeDoubts(&found, r, probed)
 	}
-	enforcing := c.addGatewayDoubts(&found, r)
-	c.addHookDoubts(&found, r)
+	enforcing := c.addGatewayDoubts(s, &found, r)
+	c.addHookDoubts(s, &found, r)
 	if status.Scheduled() {
 		found.MarkPending()
 		return found.conclude()
 	}
 	if losses := c.LostCounts.Load(); losses != nil {
-		since := findCountingStart(&r.Correction, c.State.Correction)
+		since := findCountingStart(&r.Correction, s.Correction)
 		addCountDoubts(&found, &r.Correction, *losses, since, c.EarliestNow())
 	}
-	c.Probes.AddDoubts(&found, r, enforcing)
+	c.Probes.AddDoubts(s, &found, r, enforcing)
 	assessment := found.conclude()
 	c.Probes.KeepAssessment(r, assessment)
 	return assessment
@@ -151,7 +151,7 @@ var gapDoubts = map[effect.GapCause]api.DoubtCode{
 
 // addGatewayDoubts adds a doubt for each gateway that does not enforce a correction as it is written. It returns the
 // other gateways that serve one of the correction's models.
-func (c *Service) addGatewayDoubts(found *Findings, r *state.Record) (enforcing []*Point) {
+func (c *Service) addGatewayDoubts(s *state.State, found *Findings, r *state.Record) (enforcing []*Point) {
 	if len(c.ordered) == 0 {
 		found.Add(api.DoubtGatewayUnconfirmed, "No gateway is connected, so nothing enforces the correction. Start a gateway.", words.ListGateways.With())
 		return nil
@@ -159,10 +159,10 @@ func (c *Service) addGatewayDoubts(found *Findings, r *state.Record) (enforcing 
 	now := c.Cfg.Now()
 	isServed := false
 	for _, p := range c.ordered {
-		gateway := c.Abilities(p)
+		gateway := c.Abilities(s, p)
 		serves := gateway.Serves(&r.Correction)
 		isServed = isServed || serves
-		isConfirmed := c.checkConfirmation(found, p, r, now)
+		isConfirmed := c.checkConfirmation(s, found, p, r, now)
 		if serves {
 			checkHolding(found, p, r)
 		}
@@ -176,7 +176,7 @@ func (c *Service) addGatewayDoubts(found *Findings, r *state.Record) (enforcing 
 	if !isServed {
 		found.Add(api.DoubtGatewaySetup, "No gateway serves a model that the correction names. It applies as soon as one does.", words.ListModels.With())
 	}
-	for _, w := range c.StandInWarnings(r.WithListed(c.State.ListsPseudonyms)) {
+	for _, w := range c.StandInWarnings(r.WithListed(s.ListsPseudonyms)) {
 		found.Add(api.DoubtOlderGateway, w.Detail, words.ListGateways.With())
 	}
 	return enforcing
@@ -194,9 +194,9 @@ func checkHolding(found *Findings, p *Point, r *state.Record) {
 
 // checkConfirmation reports whether a gateway has confirmed a correction's last change. If not, it adds the reason to
 // the findings.
-func (c *Service) checkConfirmation(found *Findings, p *Point, r *state.Record, now time.Time) bool {
+func (c *Service) checkConfirmation(s *state.State, found *Findings, p *Point, r *state.Record, now time.Time) bool {
 	var text string
-	switch p.State(now, c.State.Revision) {
+	switch p.State(now, s.Revision) {
 	case PointStale:
 		text = "Gateway " + p.Gateway + " is disconnected, and may still serve requests without this correction."
 		if p.Revision >= r.Revision {
@@ -208,7 +208,7 @@ func (c *Service) checkConfirmation(found *Findings, p *Point, r *state.Record, 
 	default:
 		why := "it has not received the latest change"
 		if p.Revision >= r.Revision {
-			why = c.Awaits(p, &r.Correction)
+			why = c.Awaits(s, p, &r.Correction)
 		}
 		if why == "" {
 			return true
@@ -241,7 +241,7 @@ func (c *Service) FindLastChange(p *Point, r *state.Record) time.Time {
 // IsApplied reports whether at least one gateway applies some of a correction to real requests. Nobody may be told of
 // a restriction otherwise. For a correction that has ended, it reports whether one did when the correction began.
 // The caller holds mu.
-func (c *Service) IsApplied(r *state.Record) bool {
+func (c *Service) IsApplied(s *state.State, r *state.Record) bool {
 	if r.EndRecorded() {
 		return r.First == nil || len(r.First.Points) == 0 || len(api.Effect{Points: r.First.Points}.ListServing()) < len(r.First.Points)
 	}
@@ -252,7 +252,7 @@ func (c *Service) IsApplied(r *state.Record) bool {
 		firstRevision = r.Revision
 	}
 	return slices.ContainsFunc(c.ordered, func(p *Point) bool {
-		gateway := c.Abilities(p)
+		gateway := c.Abilities(s, p)
 		hadItBeforeRestart := p.Seen.IsZero() && r.First != nil
 		return gateway.Applies(&r.Correction) && (p.Revision >= firstRevision || hadItBeforeRestart)
 	})
@@ -268,13 +268,13 @@ func (p *Point) HasActed(r *state.Record) bool {
 func (c *Service) CountVerdicts() map[api.Verdict]int {
 	counts := map[api.Verdict]int{api.VerdictPending: 0, api.VerdictVerified: 0, api.VerdictDoubtful: 0, api.VerdictFailed: 0}
 	c.View(func(s *state.State) {
-		for _, unended := range c.Unended() {
+		for _, unended := range c.Unended(s) {
 			c.YieldReadLock()
 			r := s.Correction(unended.ID)
 			if !r.Status(c.EarliestNow()).Active() {
 				continue
 			}
-			if assessment := c.Assess(r); assessment != nil {
+			if assessment := c.Assess(s, r); assessment != nil {
 				counts[assessment.Verdict]++
 			}
 		}

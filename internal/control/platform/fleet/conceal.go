@@ -66,7 +66,7 @@ func HiddenProbeStep(id string) *api.ProbeStep {
 }
 
 // ConcealChanges hides the details of changes from an operator who may not see the incident of their subject, or of
-// the records with these IDs. It reports whether it has hidden any. The caller holds mu.
+// the records with these IDs. It reports whether it has hidden any.
 func ConcealChanges(s *state.State, op *state.Operator, changes []api.ActChange, ids ...string) (hidden bool) {
 	all := s.HiddenFrom(op, ids...)
 	for i, change := range changes {

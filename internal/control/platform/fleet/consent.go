@@ -24,8 +24,8 @@ const maxNamedGateways = 3
 
 // CheckSubstitutes returns an error if a live gateway would enforce a substitute that an operator has to accept. The
 // caller holds mu.
-func (c *Service) CheckSubstitutes(cor *correction.Correction) error {
-	return askToAccept(c.describeOlderGateways(cor), c.describeRefusingEndpoints(cor), cor)
+func (c *Service) CheckSubstitutes(s *state.State, cor *correction.Correction) error {
+	return askToAccept(c.describeOlderGateways(cor), c.describeRefusingEndpoints(s, cor), cor)
 }
 
 // CheckOlderGateways is CheckSubstitutes for only the gateways that run an older release. The caller must not
@@ -45,13 +45,13 @@ func (c *Service) describeOlderGateways(cor *correction.Correction) []string {
 	return slicesx.Map(c.StandInWarnings(&priced), func(w api.Warning) string { return w.Detail })
 }
 
-func (c *Service) describeRefusingEndpoints(cor *correction.Correction) (sentences []string) {
+func (c *Service) describeRefusingEndpoints(s *state.State, cor *correction.Correction) (sentences []string) {
 	if cor.Kind == correction.Stop {
 		return nil
 	}
 	now := c.Cfg.Now()
 	for _, p := range c.ordered {
-		gateway := c.Abilities(p)
+		gateway := c.Abilities(s, p)
 		refusal := words.Join(" ", gateway.FindGap(cor).Refusal, gateway.DescribeRefusedChecks(cor))
 		if refusal != "" && now.Before(p.Lease) {
 			sentences = append(sentences, "With this correction, "+refusal)

@@ -30,13 +30,13 @@ type tracker struct {
 
 // TrackOrder starts to measure a new order. The caller holds mu, and the order is not
 // published yet.
-func (c *Service) TrackOrder(o *order.Order, durable time.Time) {
+func (c *Service) TrackOrder(s *state.State, o *order.Order, durable time.Time) {
 	var ids []string
 	for i := range o.Put {
 		ids = append(ids, o.Put[i].ID)
 	}
 	for _, id := range o.Drop {
-		if r := c.State.Correction(id); r == nil || !r.ExpiryRecorded() { // gateways end expired corrections themselves
+		if r := s.Correction(id); r == nil || !r.ExpiryRecorded() { // gateways end expired corrections themselves
 			ids = append(ids, id)
 		}
 	}
@@ -94,18 +94,18 @@ func (c *Service) accepted(p *Point, revision uint64, now time.Time) {
 
 // enforced records that a gateway enforces a revision, and thus all earlier ones. cuts has,
 // by revision, how many running requests each ended.
-func (c *Service) enforced(p *Point, revision uint64, now time.Time, cuts map[uint64]int) {
+func (c *Service) enforced(s *state.State, p *Point, revision uint64, now time.Time, cuts map[uint64]int) {
 	for _, t := range c.trackers {
 		if t.revision > revision {
 			continue
 		}
 		e := t.of(p.Gateway)
 		e.Cut = max(e.Cut, cuts[t.revision])
-		if !e.EnforcingAt.IsZero() || c.awaitsAny(p, t.corrections) {
+		if !e.EnforcingAt.IsZero() || c.awaitsAny(s, p, t.corrections) {
 			continue
 		}
 		e.EnforcingAt, e.After = now.UTC().Round(0), max(0, now.Sub(t.accepted))
-		if g := c.Abilities(p); g.MayHaveGaps() {
+		if g := c.Abilities(s, p); g.MayHaveGaps() {
 			if t.limited == nil {
 				t.limited = map[string]*effect.Gateway{}
 			}
@@ -120,14 +120,14 @@ func (c *Service) enforced(p *Point, revision uint64, now time.Time, cuts map[ui
 }
 
 // complete finishes a measurement if every gateway that could enforce the revision does.
-func (c *Service) complete(t *tracker, now time.Time) {
+func (c *Service) complete(s *state.State, t *tracker, now time.Time) {
 	if t.done != nil {
 		return
 	}
 	var last time.Duration
 	enforcing := false
 	body := &entry.MeasuredBody{Revision: t.revision, Corrections: slices.Clone(t.corrections), AtMost: t.recalled, HasVerdicts: true}
-	if t.recalled && now.Before(c.Started.Add(c.Cfg.Lease+LeaseSlack)) && !c.allSeen() {
+	if t.recalled && now.Before(c.Started.Add(c.Cfg.Lease+LeaseSlack)) && !c.allSeen(s) {
 		return // others may still connect
 	}
 	for name, p := range c.Points {
@@ -156,7 +156,7 @@ func (c *Service) complete(t *tracker, now time.Time) {
 		body.TimeToEffect = new(float64(last.Microseconds()) / 1000)
 	}
 	slices.SortFunc(body.Points, func(a, b api.PointEffect) int { return strings.Compare(a.Name, b.Name) })
-	t.done = c.splitByGaps(t, body)
+	t.done = c.splitByGaps(s, t, body)
 	if !t.recalled && slices.ContainsFunc(t.done, func(b entry.MeasuredBody) bool { return b.TimeToEffect != nil }) {
 		c.Metrics.Effect.Observe(last.Seconds())
 	}
@@ -176,9 +176,9 @@ func (c *Service) addPoint(p *Point) {
 
 func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-func (c *Service) allSeen() bool {
+func (c *Service) allSeen(s *state.State) bool {
 	for _, p := range c.Points {
-		if p.Seen.IsZero() && !Revoked(c.Core, p.Gateway) {
+		if p.Seen.IsZero() && !Revoked(c.Core, s, p.Gateway) {
 			return false
 		}
 	}
@@ -187,10 +187,10 @@ func (c *Service) allSeen() bool {
 
 // EffectOf returns how far each gateway has enforced a revision. of adds details for one
 // gateway. The caller holds mu.
-func (c *Service) EffectOf(revision uint64, now time.Time, of func(*Point, *api.PointEffect)) api.Effect {
+func (c *Service) EffectOf(s *state.State, revision uint64, now time.Time, of func(*Point, *api.PointEffect)) api.Effect {
 	v := api.Effect{Points: make([]api.PointEffect, 0, len(c.ordered))}
 	for _, p := range c.ordered {
-		e := api.PointEffect{Name: p.Gateway, Revision: p.Revision, Error: p.Trouble(now), State: p.State(now, c.State.Revision)}
+		e := api.PointEffect{Name: p.Gateway, Revision: p.Revision, Error: p.Trouble(now), State: p.State(now, s.Revision)}
 		if p.Revision >= revision && e.State == PointSent {
 			e.State = PointSynced // enforces this order, if not later ones
 		}
@@ -213,7 +213,7 @@ func (c *Service) EffectOf(revision uint64, now time.Time, of func(*Point, *api.
 
 // Effect returns where the last change of a correction is enforced, and how long that took
 // in ms if it is complete. The caller holds mu.
-func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) {
+func (c *Service) Effect(s *state.State, r *state.Record, now time.Time) (api.Effect, *float64) {
 	t := c.trackers[r.Revision]
 	recorded := map[string]api.PointEffect{}
 	if r.Measured != nil {
@@ -221,7 +221,7 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 			recorded[e.Name] = e
 		}
 	}
-	v := c.EffectOf(r.Revision, now, func(p *Point, e *api.PointEffect) {
+	v := c.EffectOf(s, r.Revision, now, func(p *Point, e *api.PointEffect) {
 		seen := recorded[p.Gateway]
 		if t != nil && t.seen[p.Gateway] != nil {
 			seen = *t.seen[p.Gateway]
@@ -234,11 +234,11 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 			e.AfterMS = seen.AfterMS // as the ledger has it
 		}
 		if e.State == PointSynced {
-			if why := c.Awaits(p, &r.Correction); why != "" && !r.EndRecorded() {
+			if why := c.Awaits(s, p, &r.Correction); why != "" && !r.EndRecorded() {
 				e.State, e.Error = PointSent, why
 			}
 		}
-		switch gap := findGap(new(c.Abilities(p)), r); {
+		switch gap := findGap(new(c.Abilities(s, p)), r); {
 		case gap.Missing == nil:
 		case e.State == PointSynced:
 			markLimited(e, gap)
@@ -246,16 +246,16 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 			e.Missing, e.Gap = gap.Missing, gap.Text
 		}
 	})
-	return v, c.timeToEffect(r, &v, now)
+	return v, c.timeToEffect(s, r, &v, now)
 }
 
 // timeToEffect returns how long the last change took to the gateways, in ms. A measurement leaves out
 // stale gateways, so it no longer counts once one of them has come back: that one took longer.
 // There is none while a gateway is limited.
-func (c *Service) timeToEffect(r *state.Record, v *api.Effect, now time.Time) *float64 {
+func (c *Service) timeToEffect(s *state.State, r *state.Record, v *api.Effect, now time.Time) *float64 {
 	m := r.Measured
 	if t := c.trackers[r.Revision]; t != nil {
-		c.complete(t, now)
+		c.complete(s, t, now)
 		for i := range t.done {
 			if part := &t.done[i]; part.TimeToEffect != nil && slices.Contains(part.Corrections, r.ID) {
 				m = part
@@ -275,7 +275,7 @@ func (c *Service) timeToEffect(r *state.Record, v *api.Effect, now time.Time) *f
 
 // Tally returns a function like Effect that counts the gateways without listing them. For a list of
 // many corrections, that takes a fraction of the time. The caller holds mu while it uses the function.
-func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64) {
+func (c *Service) Tally(s *state.State, now time.Time) func(*state.Record) (api.Effect, *float64) {
 	type standing struct {
 		*Point
 		state string
@@ -283,7 +283,7 @@ func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64
 	}
 	all := make([]standing, 0, len(c.Points))
 	for _, p := range c.Points {
-		all = append(all, standing{p, p.State(now, c.State.Revision), c.Abilities(p)})
+		all = append(all, standing{p, p.State(now, s.Revision), c.Abilities(s, p)})
 	}
 	return func(r *state.Record) (api.Effect, *float64) {
 		v := api.Effect{Desired: len(all)}
@@ -294,13 +294,13 @@ func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64
 				v.Stale++
 			case p.state == PointRefused:
 				v.Refused++
-			case p.state != PointSynced && p.Revision < r.Revision, waits && c.Awaits(p.Point, &r.Correction) != "":
+			case p.state != PointSynced && p.Revision < r.Revision, waits && c.Awaits(s, p.Point, &r.Correction) != "":
 			case findGap(&p.can, r).Missing != nil:
 				v.Limited++
 			default:
 				v.Enforcing++
 			}
 		}
-		return v, c.timeToEffect(r, &v, now)
+		return v, c.timeToEffect(s, r, &v, now)
 	}
 }

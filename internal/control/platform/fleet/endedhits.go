@@ -12,7 +12,7 @@ import (
 
 // keepEndedHits keeps what a gateway has last reported of corrections that have ended, if its new
 // heartbeat no longer has them. The caller holds mu.
-func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
+func (c *Service) keepEndedHits(s *state.State, p *Point, b *order.Beat) {
 	for id, h := range p.hits {
 		if h.Calls > 0 && b.Hits[id].Calls == 0 {
 			c.matched[id] = true
@@ -20,12 +20,12 @@ func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 		if _, still := b.Hits[id]; still {
 			continue
 		}
-		if r := c.State.Correction(id); r != nil && r.EndRecorded() {
+		if r := s.Correction(id); r != nil && r.EndRecorded() {
 			c.endedHits[id] = p.addHits(c.endedHits[id], r)
 		}
 	}
-	state.LimitEnded(c.State, c.matched)
-	state.LimitEnded(c.State, c.endedHits)
+	state.LimitEnded(s, c.matched)
+	state.LimitEnded(s, c.endedHits)
 }
 
 // HasMatched reports whether a gateway has reported a request that a correction matched, since the control
@@ -80,8 +80,8 @@ func markPartial(s *state.State, r *state.Record, h *api.Hits) {
 
 // hitsOfEnded is hitsOf for a correction that has ended. The counts are not stored, so it returns nil
 // for one that ended before the control plane started, or long ago. The caller holds mu.
-func (c *Service) hitsOfEnded(r *state.Record) *api.Hits {
-	if r.Changed.Before(c.Started) || c.State.IsForgotten(r) {
+func (c *Service) hitsOfEnded(s *state.State, r *state.Record) *api.Hits {
+	if r.Changed.Before(c.Started) || s.IsForgotten(r) {
 		return nil
 	}
 	sum, counted := c.endedHits[r.ID]

@@ -14,14 +14,14 @@ import (
 // Probes reach a gateway's proxy and hooks, and never pass through Envoy or LiteLLM. Those endpoints are proven by a real request
 // on which the correction has acted there. A conformance check that shows Envoy to obey also proves its endpoint,
 // because that runs the same code as a probe. The caller holds mu.
-func (c *Service) ListUnprovenEndpoints(p *Point, r *state.Record) (types []string) {
-	if gateway := c.Abilities(p); !gateway.ServesModel(&r.Correction) {
+func (c *Service) ListUnprovenEndpoints(s *state.State, p *Point, r *state.Record) (types []string) {
+	if gateway := c.Abilities(s, p); !gateway.ServesModel(&r.Correction) {
 		return nil
 	}
 	hits, _ := p.splitHits(r)
 	isOnly := len(p.Endpoints) == 1
 	isOnlyForRequests := slicesx.Count(p.Endpoints, func(e order.Endpoint) bool { return !e.IsHook() }) == 1
-	check := c.State.Drills.LastCheck(p.Gateway)
+	check := s.Drills.LastCheck(p.Gateway)
 	for _, e := range p.Endpoints {
 		switch {
 		case e.Type == order.EndpointProxy, e.Precheck, e.IsHook():

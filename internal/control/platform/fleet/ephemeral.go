@@ -19,15 +19,15 @@ const VanishedAfter = 15 * time.Minute
 // ListReturned lists an ephemeral gateway as stale that has presented a credential which the ledger no longer has. It
 // is evidently running, so no correction may count as enforced everywhere until it has joined again.
 func (c *Service) ListReturned(name string) {
-	c.Lock()
-	defer c.Unlock()
-	switch p := c.Points[name]; {
-	case c.State.Join.Credentials[name] != nil:
-	case p == nil && len(c.Points) < core.MaxPoints:
-		c.Points[name] = &Point{Gateway: name, Known: true, Unrecorded: true, Returned: c.Cfg.Now(),
-			Err: "the gateway gets no policy updates until it has joined again with the current join secret"}
-		c.Arrange()
-	}
+	c.Update(func(s *state.State) {
+		switch p := c.Points[name]; {
+		case s.Join.Credentials[name] != nil:
+		case p == nil && len(c.Points) < core.MaxPoints:
+			c.Points[name] = &Point{Gateway: name, Known: true, Unrecorded: true, Returned: c.Cfg.Now(),
+				Err: "the gateway gets no policy updates until it has joined again with the current join secret"}
+			c.Arrange()
+		}
+	})
 }
 
 // MayRejoin reports whether the gateway is listed only because of ListReturned.
@@ -48,17 +48,19 @@ func (c *Service) IsLeaving(name string) bool { return c.leaving[name] != nil }
 // Leave removes an ephemeral gateway that has stopped serving, and waits until that is recorded. The next round of
 // background work does it, so that the gateway's last messages on the bus are still accepted.
 func (c *Service) Leave(ctx context.Context, name string) error {
-	c.Lock()
-	if !c.State.Join.Credentials[name].Ephemeral() {
-		c.Unlock()
-		return api.NewProblem("credential_refused", "Gateway "+name+" did not join with the join secret, so only an operator can remove it.")
+	left, err := core.UpdatePair(c.Core, func(s *state.State) (chan struct{}, error) {
+		if !s.Join.Credentials[name].Ephemeral() {
+			return nil, api.NewProblem("credential_refused", "Gateway "+name+" did not join with the join secret, so only an operator can remove it.")
+		}
+		c.ReadStages(s)
+		if !c.IsLeaving(name) {
+			c.leaving[name] = make(chan struct{})
+		}
+		return c.leaving[name], nil
+	})
+	if err != nil {
+		return err
 	}
-	c.ReadStages()
-	if !c.IsLeaving(name) {
-		c.leaving[name] = make(chan struct{})
-	}
-	left := c.leaving[name]
-	c.Unlock()
 	select {
 	case <-left:
 		return nil
@@ -91,13 +93,13 @@ func (c *Service) draftDepartures(s *state.State) (drafts []core.Draft) {
 }
 
 // FollowDeparture drops what is in memory about a gateway, if the entry says that it has left. The caller holds mu.
-func (c *Service) FollowDeparture(e ledger.Entry) {
+func (c *Service) FollowDeparture(s *state.State, e ledger.Entry) {
 	if e.Type != entry.TypeGatewayLeft {
 		return
 	}
 	b, _ := api.Read[entry.RemovedBody](e.Body) // The state has accepted it.
 	if p := c.Points[b.Name]; p != nil {
-		c.keepEndedHits(p, &order.Beat{})
+		c.keepEndedHits(s, p, &order.Beat{})
 	}
 	c.dropPoint(b.Name)
 	c.audit.ForgetWitness(b.Name)

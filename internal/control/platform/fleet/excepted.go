@@ -12,7 +12,7 @@ import (
 
 // UnsparedUsers warns about users whom a correction's exceptions name and cannot spare at present: its
 // scope does not have them, or nothing confirms them. The caller holds mu.
-func (c *Service) UnsparedUsers(cor *correction.Correction) (out []api.Warning) {
+func (c *Service) UnsparedUsers(s *state.State, cor *correction.Correction) (out []api.Warning) {
 	reach := &cor.Scope
 	if cor.Action() == correction.ActionAllowOnly || len(cor.Params.Linked) > 0 { // it also refuses callers that it does not name
 		reach = &correction.Scope{}
@@ -26,7 +26,7 @@ func (c *Service) UnsparedUsers(cor *correction.Correction) (out []api.Warning) 
 		outside := slices.DeleteFunc(usersOutside(reach, except.Users), correction.IsExactPseudonym)
 		warn(outside, "the correction applies only to other users.")
 		if rest := correction.UsersWithout(except.Users, outside); len(rest) > 0 && c.onlyKeysConfirm() {
-			warn(correction.UsersWithout(rest, c.confirmedUsers(reach, except)), "no valid API key in its scope was issued to exactly that user. A user name in a request does not count. To check the keys: andon keys list")
+			warn(correction.UsersWithout(rest, c.confirmedUsers(s, reach, except)), "no valid API key in its scope was issued to exactly that user. A user name in a request does not count. To check the keys: andon keys list")
 		}
 	}
 	return out
@@ -54,14 +54,14 @@ func usersOutside(s *correction.Scope, users []string) []string {
 
 // AllowsNobody reports whether a correction is an allowlist that no caller can be on, because only API keys identify
 // callers, and no valid key fits its scope. The caller holds mu.
-func (c *Service) AllowsNobody(cor *correction.Correction) bool {
-	if cor.Action() != correction.ActionAllowOnly || len(c.State.KeyList) == 0 || !c.onlyKeysConfirm() {
+func (c *Service) AllowsNobody(s *state.State, cor *correction.Correction) bool {
+	if cor.Action() != correction.ActionAllowOnly || len(s.KeyList) == 0 || !c.onlyKeysConfirm() {
 		return false
 	}
 	scope := &cor.Scope
 	fits := func(values []string, value string) bool { return len(values) == 0 || slices.Contains(values, value) }
 	now := c.EarliestNow()
-	return !slices.ContainsFunc(c.State.KeyList, func(k *state.KeyRecord) bool {
+	return !slices.ContainsFunc(s.KeyList, func(k *state.KeyRecord) bool {
 		if KeyEnded(k, now) || !fits(scope.Orgs, k.Org) || !fits(scope.Keys, k.ID) || !fits(scope.Tiers, k.Tier) {
 			return false
 		}
@@ -84,7 +84,7 @@ func (c *Service) onlyKeysConfirm() bool {
 }
 
 // confirmedUsers returns the users of the valid keys whose org, id and tier fit both a scope and its exception.
-func (c *Service) confirmedUsers(reach, except *correction.Scope) (users []string) {
+func (c *Service) confirmedUsers(st *state.State, reach, except *correction.Scope) (users []string) {
 	fits := func(s *correction.Scope, k *state.KeyRecord) bool {
 		has := func(values []string, v string) bool {
 			return len(values) == 0 || v == "" && s.Unknown == "include" || slices.Contains(values, v)
@@ -92,7 +92,7 @@ func (c *Service) confirmedUsers(reach, except *correction.Scope) (users []strin
 		return has(s.Orgs, k.Org) && has(s.Keys, k.ID) && has(s.Tiers, k.Tier)
 	}
 	now := c.EarliestNow()
-	for _, k := range c.State.KeyList {
+	for _, k := range st.KeyList {
 		if k.User != "" && !KeyEnded(k, now) && fits(reach, k) && fits(except, k) {
 			users = append(users, c.ListUserNames(k)...)
 		}

@@ -41,11 +41,11 @@ func (p *Point) hasFailover(s *state.State, model string, afterRetry bool) bool 
 }
 
 // Failovers merges the failovers of the live gateways, by model. The caller holds mu.
-func (c *Service) Failovers() map[string]*api.Failover {
+func (c *Service) Failovers(s *state.State) map[string]*api.Failover {
 	out, now := map[string]*api.Failover{}, c.Cfg.Now()
 	for _, p := range c.ordered {
 		for _, f := range p.failovers {
-			if !now.Before(p.Lease) || f.Retry != c.State.Failovers.Retries[f.Model] {
+			if !now.Before(p.Lease) || f.Retry != s.Failovers.Retries[f.Model] {
 				continue
 			}
 			all := cmp.Or(out[f.Model], &api.Failover{Model: f.Model, Version: f.Version, Fallback: f.Fallback, Cause: f.Cause, Since: f.Since, NextTrial: f.NextTrial})
@@ -62,7 +62,7 @@ func (c *Service) Failovers() map[string]*api.Failover {
 
 // draftFailovers drafts an entry when the first gateway fails over, and when the last one has returned.
 func (c *Service) draftFailovers(s *state.State) (out []core.Draft) {
-	current := c.Failovers()
+	current := c.Failovers(s)
 	for _, model := range slices.Sorted(maps.Keys(current)) {
 		if _, open := s.Failovers.Open[model]; !open {
 			f := current[model]
@@ -98,15 +98,15 @@ func (c *Service) retryModel(cl *core.Call) (api.ModelRetry, error) {
 	if _, known := names.Models[model]; !known {
 		return api.ModelRetry{}, names.Unknown("name", name)
 	}
-	failedOver := c.findGateways(func(p *Point) bool { return p.hasFailover(c.State, model, true) })
+	failedOver := c.findGateways(func(s *state.State, p *Point) bool { return p.hasFailover(s, model, true) })
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
 		return []core.Draft{{Kind: entry.TypeModelRetried, Body: entry.RetriedBody{Model: model}}}, nil
 	})
 	if err != nil {
 		return api.ModelRetry{}, err
 	}
-	isPending := func(p *Point) bool { return p.hasFailover(c.State, model, false) }
-	isAwaited := func(p *Point) bool { return isPending(p) && c.Cfg.Now().Before(p.Lease) }
+	isPending := func(s *state.State, p *Point) bool { return p.hasFailover(s, model, false) }
+	isAwaited := func(s *state.State, p *Point) bool { return isPending(s, p) && c.Cfg.Now().Before(p.Lease) }
 	for began := time.Now(); len(c.findGateways(isAwaited)) > 0 && time.Since(began) < 5*time.Second; {
 		if err := timex.Sleep(cl.R.Context(), 20*time.Millisecond); err != nil {
 			return api.ModelRetry{}, err
@@ -118,8 +118,9 @@ func (c *Service) retryModel(cl *core.Call) (api.ModelRetry, error) {
 }
 
 // findGateways returns the names of the gateways that match. The caller must not hold mu.
-func (c *Service) findGateways(matches func(*Point) bool) []string {
-	return core.Read(c.Core, func(*state.State) []string {
-		return slicesx.Map(slicesx.Filter(c.ordered, matches), func(p *Point) string { return p.Gateway })
+func (c *Service) findGateways(matches func(*state.State, *Point) bool) []string {
+	return core.Read(c.Core, func(s *state.State) []string {
+		found := slicesx.Filter(c.ordered, func(p *Point) bool { return matches(s, p) })
+		return slicesx.Map(found, func(p *Point) string { return p.Gateway })
 	})
 }

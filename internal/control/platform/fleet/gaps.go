@@ -40,12 +40,12 @@ func readAbilities(b *order.Beat) (a entry.Abilities) {
 }
 
 // Abilities returns what decides how much a gateway can enforce now. The caller holds mu.
-func (c *Service) Abilities(p *Point) effect.Gateway {
+func (c *Service) Abilities(s *state.State, p *Point) effect.Gateway {
 	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.names, Escaped: p.escaped,
 		IgnoresSessions: !slices.Contains(p.Features, correction.NeedsSessions)}
 	g.DropsRestrictions = !slices.Contains(p.Features, order.FeatureRestrictedFailover)
 	g.FailsOver = p.Knows != nil && p.Knows.Failover
-	if check := c.State.Drills.LastCheck(p.Gateway); check != nil {
+	if check := s.Drills.LastCheck(p.Gateway); check != nil {
 		g.Disproved = effect.Disprove(check.Level)
 	}
 	return g
@@ -68,9 +68,9 @@ func markLimited(e *api.PointEffect, gap effect.Gap) {
 }
 
 // ListGaps returns how each gateway would depart from a correction. The caller holds mu.
-func (c *Service) ListGaps(cor *correction.Correction) (gaps []effect.Gap) {
+func (c *Service) ListGaps(s *state.State, cor *correction.Correction) (gaps []effect.Gap) {
 	for _, p := range c.ordered {
-		if gap := new(c.Abilities(p)).FindGap(cor); gap.Missing != nil {
+		if gap := new(c.Abilities(s, p)).FindGap(cor); gap.Missing != nil {
 			gaps = append(gaps, gap)
 		}
 	}
@@ -79,8 +79,8 @@ func (c *Service) ListGaps(cor *correction.Correction) (gaps []effect.Gap) {
 
 // Gaps returns a sentence about each gateway that would let something through that a correction forbids. The caller
 // holds mu.
-func (c *Service) Gaps(cor *correction.Correction) (texts []string) {
-	for _, gap := range c.ListGaps(cor) {
+func (c *Service) Gaps(s *state.State, cor *correction.Correction) (texts []string) {
+	for _, gap := range c.ListGaps(s, cor) {
 		if gap.LetsThrough {
 			texts = append(texts, gap.Text)
 		}
@@ -91,12 +91,12 @@ func (c *Service) Gaps(cor *correction.Correction) (texts []string) {
 // PastGaps returns the gaps that a correction has had during the periods in which it applied: those that gateways
 // reported or conformance checks found, and those that were measured when it was applied. It leaves out the present
 // gaps of a correction that has not ended, because its effect has these. The caller holds mu.
-func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []effect.PastGap) {
+func (c *Service) PastGaps(s *state.State, r *state.Record, applied []effect.Period) (gaps []effect.PastGap) {
 	present := map[string]bool{}
 	known := map[string][]order.Capability{} // By gateway: what a present or past gap has named as missing.
 	if !r.Status(c.EarliestNow()).Ended() {
 		for _, p := range c.ordered {
-			gap := new(c.Abilities(p)).FindGap(&r.Correction)
+			gap := new(c.Abilities(s, p)).FindGap(&r.Correction)
 			present[p.Gateway], known[p.Gateway] = gap.LetsThrough, slices.Clone(gap.Missing)
 		}
 	}
@@ -114,10 +114,10 @@ func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []eff
 			}
 		}
 	}
-	for _, limited := range c.State.Limited {
+	for _, limited := range s.Limited {
 		add(effect.Gateway{Name: limited.Gateway, Observes: limited.Observes, Endpoints: limited.Endpoints}, limited.Period)
 	}
-	for _, check := range c.State.Drills.ListFailedChecks() {
+	for _, check := range s.Drills.ListFailedChecks() {
 		add(effect.Gateway{Name: check.Gateway, Disproved: effect.Disprove(check.Level)}, effect.Period{From: check.At, Until: check.Replaced})
 	}
 	if r.First != nil && len(applied) > 0 {
@@ -133,9 +133,9 @@ func (c *Service) PastGaps(r *state.Record, applied []effect.Period) (gaps []eff
 
 // IsUnenforceable reports whether gateways serve a correction's models, and none of them can enforce any of it. The
 // caller holds mu.
-func (c *Service) IsUnenforceable(cor *correction.Correction) (unenforceable bool) {
+func (c *Service) IsUnenforceable(s *state.State, cor *correction.Correction) (unenforceable bool) {
 	for _, p := range c.ordered {
-		if g := c.Abilities(p); g.Serves(cor) {
+		if g := c.Abilities(s, p); g.Serves(cor) {
 			if g.Applies(cor) {
 				return false
 			}
@@ -147,37 +147,37 @@ func (c *Service) IsUnenforceable(cor *correction.Correction) (unenforceable boo
 
 // HasOtherStatus reports whether some callers that a correction refuses do not get its own HTTP status, because
 // LiteLLM, a hook or their API replaces it. The caller holds mu.
-func (c *Service) HasOtherStatus(cor *correction.Correction) bool {
+func (c *Service) HasOtherStatus(s *state.State, cor *correction.Correction) bool {
 	isGuardrail := func(e order.Endpoint) bool { return e.Type == order.EndpointGuardrail }
 	changesStatus := func(m order.ModelNames) bool {
 		return effect.IncludesModel(cor, &m) && wires.RefusalStatus(m.Wire, cor.Status()) != cor.Status()
 	}
 	return slices.ContainsFunc(c.ordered, func(p *Point) bool {
-		gateway := c.Abilities(p)
+		gateway := c.Abilities(s, p)
 		hasGuardrail := slices.ContainsFunc(p.Endpoints, isGuardrail) && gateway.ServesModel(cor)
 		return hasGuardrail || len(gateway.ListHooks(cor)) > 0 || slices.ContainsFunc(p.names, changesStatus)
 	})
 }
 
 // describeAbilities adds a gateway's mode, endpoints and last conformance check to its view. The caller holds mu.
-func (c *Service) describeAbilities(p *Point, v *api.Point) {
-	g := c.Abilities(p)
+func (c *Service) describeAbilities(s *state.State, p *Point, v *api.Point) {
+	g := c.Abilities(s, p)
 	v.Mode, v.Endpoints, v.Limits = p.Mode(), g.WorkingEndpoints(), g.DescribeLimits()
-	if check := c.State.Drills.LastCheck(p.Gateway); check != nil {
+	if check := s.Drills.LastCheck(p.Gateway); check != nil {
 		v.Check = &api.GatewayCheck{Level: check.Level, URL: check.URL, At: core.UTC(check.At)}
 	}
 }
 
 // splitByGaps returns a measurement as the ledger gets it. Each gateway counts with the capabilities that it had when
 // it acknowledged the revision. One order can have corrections with different gaps, which then need separate entries.
-func (c *Service) splitByGaps(t *tracker, whole *entry.MeasuredBody) (parts []entry.MeasuredBody) {
+func (c *Service) splitByGaps(s *state.State, t *tracker, whole *entry.MeasuredBody) (parts []entry.MeasuredBody) {
 	if len(t.limited) == 0 {
 		return []entry.MeasuredBody{*whole}
 	}
 	for _, id := range whole.Corrections {
 		part := *whole
 		part.Corrections, part.Points = []string{id}, slicesx.Map(whole.Points, func(e api.PointEffect) api.PointEffect {
-			if gap := t.findGap(e.Name, c.State.Correction(id)); gap.Missing != nil {
+			if gap := t.findGap(e.Name, s.Correction(id)); gap.Missing != nil {
 				markLimited(&e, gap)
 			}
 			return e

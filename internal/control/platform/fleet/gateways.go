@@ -19,15 +19,15 @@ import (
 
 // WatchLeases notifies watchers of gateways whose lease has run out.
 func (c *Service) WatchLeases() {
-	c.Lock()
-	defer c.Unlock()
-	now := c.Cfg.Now()
-	for _, p := range c.Points {
-		c.show(p, now)
-	}
-	for _, t := range c.trackers {
-		c.complete(t, now)
-	}
+	c.Update(func(s *state.State) {
+		now := c.Cfg.Now()
+		for _, p := range c.Points {
+			c.show(s, p, now)
+		}
+		for _, t := range c.trackers {
+			c.complete(s, t, now)
+		}
+	})
 }
 
 // unrecorded drafts entries for new, changed or departed gateways, and for completed measurements.
@@ -56,15 +56,15 @@ func (c *Service) unrecorded(s *state.State, now time.Time) []core.Draft {
 }
 
 // Forget drops what the ledger now has.
-func (c *Service) Forget() {
+func (c *Service) Forget(s *state.State) {
 	for _, p := range c.Points {
-		if d := c.State.Points[p.Gateway]; d != nil && p.same(*d) {
+		if d := s.Points[p.Gateway]; d != nil && p.same(*d) {
 			p.Known = true
 		}
 	}
 	for rev, t := range c.trackers {
 		t.corrections = slices.DeleteFunc(t.corrections, func(id string) bool {
-			r := c.State.Correction(id)
+			r := s.Correction(id)
 			return r == nil || r.Revision != rev || r.Measured != nil
 		})
 		if len(t.corrections) == 0 {

@@ -32,15 +32,15 @@ func listHookChannels(gateways []*Point) (hooks []effect.Channel) {
 
 // ListHookWarnings says where checks get something else from a correction than requests to a proxy do, although that
 // is no gap. The caller holds mu.
-func (c *Service) ListHookWarnings(cor *correction.Correction) (warnings []api.Warning) {
-	if text := c.describeUnknownModel(cor); text != "" {
+func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (warnings []api.Warning) {
+	if text := c.describeUnknownModel(s, cor); text != "" {
 		warnings = append(warnings, api.Warning{Code: "unknown_model", Field: "scope.unknown", Detail: text})
 	}
 	if cor.Kind == correction.Stop { // Its preview names the channels that cannot use the fallback.
 		return warnings
 	}
 	for _, p := range c.ordered {
-		if text := new(c.Abilities(p)).DescribeRefusedChecks(cor); text != "" {
+		if text := new(c.Abilities(s, p)).DescribeRefusedChecks(cor); text != "" {
 			warnings = append(warnings, api.Warning{Code: "refuses_instead", Detail: text})
 		}
 	}
@@ -48,8 +48,8 @@ func (c *Service) ListHookWarnings(cor *correction.Correction) (warnings []api.W
 }
 
 // addHookDoubts adds the reasons why agents that send checks may escape a correction, other than gaps.
-func (c *Service) addHookDoubts(found *Findings, r *state.Record) {
-	if text := c.describeUnknownModel(&r.Correction); text != "" {
+func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record) {
+	if text := c.describeUnknownModel(s, &r.Correction); text != "" {
 		found.Add(api.DoubtUnknownModel, text, c.findActionForUnknownModel(r.Correction))
 	}
 	if c.leavesToMissingProxy(&r.Correction) {
@@ -73,7 +73,7 @@ func (c *Service) leavesToMissingProxy(cor *correction.Correction) bool {
 
 // describeUnknownModel says that a correction on a model misses the checks that name no model, and what to do. It
 // returns "" if there are no such checks, or if another correction covers them.
-func (c *Service) describeUnknownModel(cor *correction.Correction) string {
+func (c *Service) describeUnknownModel(s *state.State, cor *correction.Correction) string {
 	misses := func(p *Point) bool {
 		gateway := effect.Gateway{Observes: p.Observes, Endpoints: p.Endpoints}
 		return gateway.MissesUnknownModel(cor)
@@ -87,7 +87,7 @@ func (c *Service) describeUnknownModel(cor *correction.Correction) string {
 	if !canIncludeUnknownModel(cor) {
 		return problem + "To restrict them too, apply it without a condition on the model."
 	}
-	if c.hasTwinForUnknownModel(cor) {
+	if c.hasTwinForUnknownModel(s, cor) {
 		return ""
 	}
 	return problem + "To restrict them too, whichever model they use, apply it with --unknown include."
@@ -98,11 +98,11 @@ func canIncludeUnknownModel(cor *correction.Correction) bool {
 }
 
 // hasTwinForUnknownModel reports whether the same correction is also active with unknown "include".
-func (c *Service) hasTwinForUnknownModel(cor *correction.Correction) bool {
+func (c *Service) hasTwinForUnknownModel(s *state.State, cor *correction.Correction) bool {
 	scope := cor.Scope
 	scope.Unknown = "include"
 	now := c.EarliestNow()
-	for _, r := range c.Unended() {
+	for _, r := range c.Unended(s) {
 		if r.Scope.Unknown == scope.Unknown && r.Kind == cor.Kind && r.Status(now).Active() && effect.AppliesToWholeScope(&r.Correction) &&
 			reflect.DeepEqual(r.Scope, scope) && reflect.DeepEqual(r.Params, cor.Params) {
 			return true

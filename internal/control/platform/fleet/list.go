@@ -32,7 +32,7 @@ func (c *Service) listPoints(cl *core.Call) (api.PointList, error) {
 		list = api.PointList{Revision: s.Revision, Points: make([]api.Point, 0, len(c.Points))}
 		now := c.Cfg.Now()
 		for _, p := range c.Points {
-			list.Points = append(list.Points, c.pointView(p, now))
+			list.Points = append(list.Points, c.pointView(s, p, now))
 		}
 	})
 	list.Trouble = c.Storage().Problem
@@ -62,9 +62,9 @@ func (c *Service) removePoint(cl *core.Call) (ops.None, error) {
 	if err != nil {
 		return ops.None{}, err
 	}
-	c.Lock()
-	c.dropPoint(name)
-	c.Unlock()
+	c.Update(func(*state.State) {
+		c.dropPoint(name)
+	})
 	return ops.None{}, nil
 }
 
@@ -79,14 +79,14 @@ func (c *Service) dropPoint(name string) {
 func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 	models := c.Models()
 	list := api.ModelList{Models: []api.Model{}}
-	c.View(func(*state.State) {
+	c.View(func(s *state.State) {
 		live := c.Live()
-		failovers := c.Failovers()
+		failovers := c.Failovers(s)
 		for _, name := range slices.Sorted(maps.Keys(models)) {
 			m := models[name]
 			m.Failover = failovers[name]
-			if record := c.State.Outages[name]; record.IsOpen() {
-				m.Outage = c.viewOutage(cl.Op, record)
+			if record := s.Outages[name]; record.IsOpen() {
+				m.Outage = c.viewOutage(s, cl.Op, record)
 			}
 			for _, p := range live {
 				if v := p.Versions[name]; m.Version == "" && len(v) > 0 {

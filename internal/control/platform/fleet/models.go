@@ -51,10 +51,10 @@ func (c *Service) Catalog() effect.Catalog { return c.ModelNames().Catalog }
 
 // Configure replaces the models of the configuration.
 func (c *Service) Configure(models []api.Model) {
-	c.Lock()
-	defer c.Unlock()
-	c.Cfg.Models = models
-	c.names.Store(nil)
+	c.Update(func(*state.State) {
+		c.Cfg.Models = models
+		c.names.Store(nil)
+	})
 }
 
 // ModelNames returns the names of all models. The result is shared and read-only; it is
@@ -411,8 +411,8 @@ func (n *ModelNames) fallsWith(cor *correction.Correction) string {
 // reported yet after the start.
 func (c *Service) ModelsHeld(cor *correction.Correction) (sure bool) {
 	names := c.ModelNames()
-	all := core.Read(c.Core, func(*state.State) bool {
-		return c.allSeen() || !c.Cfg.Now().Before(c.Started.Add(c.Cfg.Lease+LeaseSlack))
+	all := core.Read(c.Core, func(s *state.State) bool {
+		return c.allSeen(s) || !c.Cfg.Now().Before(c.Started.Add(c.Cfg.Lease+LeaseSlack))
 	})
 	sure = true
 	names.sellers.NameModels(cor, func(name string) (out []correction.ModelName) {

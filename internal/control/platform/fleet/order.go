@@ -13,7 +13,7 @@ import (
 
 // Publish signs and sends an order. Orders may get lost: gateways notice the gap and ask
 // for the state. The caller holds mu, so orders are sent in sequence.
-func (c *Service) Publish(o *order.Order) {
+func (c *Service) Publish(s *state.State, o *order.Order) {
 	signed, err := order.Sign(*o, c.Signer())
 	if err != nil {
 		c.Log.Error("cannot sign a policy update; gateways will get it when they resync", "revision", o.Revision, "error", err)
@@ -21,8 +21,8 @@ func (c *Service) Publish(o *order.Order) {
 	}
 	c.Last = signed
 	if !c.Send(signed) {
-		c.remind(o)
-	} else if reminder := c.reminder(o); reminder != nil { // gateways then ask for the state, which is sent in parts
+		c.remind(s, o)
+	} else if reminder := c.reminder(s, o); reminder != nil { // gateways then ask for the state, which is sent in parts
 		c.Last = reminder
 		c.Send(reminder)
 	}
@@ -86,18 +86,18 @@ func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
 
 // remind makes gateways that cannot read an order ask for the whole state at once. The
 // caller holds mu and has just sent the order.
-func (c *Service) remind(o *order.Order) {
+func (c *Service) remind(s *state.State, o *order.Order) {
 	needs := correction.Correction{Needs: o.Needs()}
 	if needs.Needs == nil || !slices.ContainsFunc(c.Live(), func(p *Point) bool { return needs.Lacks(p.Features) != nil }) {
 		return
 	}
-	c.Send(c.reminder(o))
+	c.Send(c.reminder(s, o))
 }
 
 // reminder returns a signed order that follows o. Gateways that did not apply o notice the
-// gap and ask for the whole state. It returns nil on error. The caller holds mu.
-func (c *Service) reminder(o *order.Order) []byte {
-	signed, err := order.Sign(o.Reminder(c.State.Head), c.Signer())
+// gap and ask for the whole state. It returns nil on error.
+func (c *Service) reminder(s *state.State, o *order.Order) []byte {
+	signed, err := order.Sign(o.Reminder(s.Head), c.Signer())
 	if err != nil {
 		c.Log.Warn("cannot resend a policy update; gateways that missed it will catch up at their next heartbeat", "revision", o.Revision, "error", err)
 		return nil
@@ -106,12 +106,12 @@ func (c *Service) reminder(o *order.Order) []byte {
 }
 
 // cannotRead reports whether a gateway cannot read the newest order. It will refuse it and
-// get the state, with a stand-in. The caller holds mu.
-func (c *Service) cannotRead(p *Point) bool {
-	if c.State.LastOrder == nil {
+// get the state, with a stand-in.
+func (c *Service) cannotRead(s *state.State, p *Point) bool {
+	if s.LastOrder == nil {
 		return false
 	}
-	needs := correction.Correction{Needs: c.State.LastOrder.Needs()}
+	needs := correction.Correction{Needs: s.LastOrder.Needs()}
 	return needs.Lacks(p.Features) != nil
 }
 

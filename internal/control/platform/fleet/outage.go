@@ -21,17 +21,17 @@ const maxFallbacks = 3
 
 // FindStop returns an enforced stop of a model for all its callers, or nil. A restoration may already let some of them
 // through. It skips stops that op may not see, unless op is nil. The caller holds mu.
-func (c *Service) FindStop(op *state.Operator, model string) *state.Record {
+func (c *Service) FindStop(s *state.State, op *state.Operator, model string) *state.Record {
 	m := c.ModelNamesLocked().Models[model]
 	isModel := func(name string) bool { return name == model || name == m.Base || name == m.SameAs }
 	now := c.EarliestNow()
-	for _, r := range c.Unended() {
+	for _, r := range c.Unended(s) {
 		if r.Kind != correction.Stop || r.Level() < 2 || !r.Status(now).Enforced() {
 			continue
 		}
 		whole := r.Correction
 		whole.Returned = nil
-		if whole.CoversWholeModels() && (r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)) && !c.State.HiddenFrom(op, r.ID) {
+		if whole.CoversWholeModels() && (r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)) && !s.HiddenFrom(op, r.ID) {
 			return r
 		}
 	}
@@ -39,17 +39,17 @@ func (c *Service) FindStop(op *state.Operator, model string) *state.Record {
 }
 
 // ViewOutageOfCase returns the outage for which a case was opened, or nil. The caller holds mu.
-func (c *Service) ViewOutageOfCase(op *state.Operator, caseID string) *api.Outage {
-	for _, record := range c.State.Outages {
+func (c *Service) ViewOutageOfCase(s *state.State, op *state.Operator, caseID string) *api.Outage {
+	for _, record := range s.Outages {
 		if record.Case == caseID {
-			return c.viewOutage(op, record)
+			return c.viewOutage(s, op, record)
 		}
 	}
 	return nil
 }
 
 // viewOutage says what has become of an outage, and what to do next. The caller holds mu.
-func (c *Service) viewOutage(op *state.Operator, record outage.Record) *api.Outage {
+func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.Record) *api.Outage {
 	figures := record.Figures
 	if all := c.OutageFigures.Load(); all != nil && record.IsOpen() {
 		figures = cmp.Or((*all)[record.Model], figures)
@@ -61,7 +61,7 @@ func (c *Service) viewOutage(op *state.Operator, record outage.Record) *api.Outa
 		Since:    record.Figures.From,
 		EndedAt:  record.EndedAt,
 	}
-	book, reader := c.State.Book(), c.State.ReaderOf(op)
+	book, reader := s.Book(), s.ReaderOf(op)
 	k := book.Case(record.Case)
 	if k != nil && book.SeesCase(reader, k) {
 		v.Case = k.ID
@@ -69,17 +69,17 @@ func (c *Service) viewOutage(op *state.Operator, record outage.Record) *api.Outa
 			v.Incident = in.ID
 		}
 	}
-	stop := c.FindStop(op, record.Model)
+	stop := c.FindStop(s, op, record.Model)
 	switch {
 	case !record.IsOpen():
 		describeEnd(v, record)
 	case stop == nil && c.isUntested(record.Model):
 		describeWait(v)
 	case stop == nil:
-		c.describeFailure(op, v, figures)
+		c.describeFailure(s, op, v, figures)
 	}
 	if stop != nil {
-		c.describeStop(v, stop)
+		c.describeStop(s, v, stop)
 	} else if !record.IsOpen() && v.Case != "" && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
 		v.Step = &api.Step{Says: "close the case if nothing is left to do", Action: words.CloseCase.On(v.Case, "true_positive")}
 	}
@@ -107,13 +107,13 @@ func describeWait(v *api.Outage) {
 	v.Step = &api.Step{Action: words.ListRequests.With("--model", v.Model)}
 }
 
-func (c *Service) describeFailure(op *state.Operator, v *api.Outage, figures outage.Figures) {
+func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Outage, figures outage.Figures) {
 	v.State = api.OutageFailing
 	v.Says = outage.Headline(v.Model, v.Cause) + ": " + figures.Describe(v.Provider)
 	model := c.ModelNamesLocked().Models[v.Model]
-	v.Fallbacks = c.listFallbacks(op, model, figures.AffectsWholeProvider())
+	v.Fallbacks = c.listFallbacks(s, op, model, figures.AffectsWholeProvider())
 	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
-	failsOver := figures.Retried || c.Failovers()[v.Model] != nil
+	failsOver := figures.Retried || c.Failovers(s)[v.Model] != nil
 	switch {
 	case fallbackWorks && failsOver:
 		v.State = api.OutageFailedOver
@@ -168,7 +168,7 @@ func suggestFailover(v *api.Outage, fallback string) *words.Action {
 
 // listFallbacks returns working models that can serve the callers of a model: its own fallback first, and then those of
 // other providers. If the whole provider is down, it leaves out that provider's models.
-func (c *Service) listFallbacks(op *state.Operator, failing api.Model, isProviderDown bool) []string {
+func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.Model, isProviderDown bool) []string {
 	models := c.ModelNamesLocked().Models
 	rank := func(name string) int {
 		switch {
@@ -186,8 +186,8 @@ func (c *Service) listFallbacks(op *state.Operator, failing api.Model, isProvide
 		m := models[name]
 		hasSameAPI := name == failing.Fallback || m.Wire == failing.Wire || m.Wire == "all"
 		isStoppedToo := name == failing.Name || m.Base == failing.Name || m.SameAs == failing.Name || slices.Contains(failing.StoppedWith, name)
-		isFailingToo := c.State.Outages[name].IsOpen() || isProviderDown && m.Upstream == failing.Upstream
-		if len(working) < maxFallbacks && hasSameAPI && !isStoppedToo && !isFailingToo && c.FindStop(op, name) == nil {
+		isFailingToo := s.Outages[name].IsOpen() || isProviderDown && m.Upstream == failing.Upstream
+		if len(working) < maxFallbacks && hasSameAPI && !isStoppedToo && !isFailingToo && c.FindStop(s, op, name) == nil {
 			working = append(working, name)
 		}
 	}
@@ -195,10 +195,10 @@ func (c *Service) listFallbacks(op *state.Operator, failing api.Model, isProvide
 }
 
 // describeStop says what to do about a stopped model. An outage that has ended keeps its state.
-func (c *Service) describeStop(v *api.Outage, stop *state.Record) {
+func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record) {
 	v.Stop = stop.ID
-	restoration := c.State.Restorations.Of(stop.ID)
-	if restoration != nil && slices.Contains(c.State.Restorations.Live(), restoration) {
+	restoration := s.Restorations.Of(stop.ID)
+	if restoration != nil && slices.Contains(s.Restorations.Live(), restoration) {
 		describeRestoration(v, restoration)
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/internal/control/state/signing"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/slicesx"
@@ -153,9 +154,9 @@ func (p *Point) Trouble(now time.Time) string {
 	return p.Err
 }
 
-// Revoked reports whether a gateway's credential is revoked, so that it cannot report. The caller holds mu.
-func Revoked(c *core.Core, gateway string) bool {
-	how, _ := c.CredentialOf(gateway)
+// Revoked reports whether a gateway's credential is revoked, so that it cannot report.
+func Revoked(c *core.Core, s *state.State, gateway string) bool {
+	how, _ := c.CredentialOf(s, gateway)
 	return how == core.CredentialRevoked
 }
 
@@ -170,11 +171,14 @@ func (c *Service) NoLeaseAfter(gateway string, at time.Time) {
 // Heartbeat applies a heartbeat and returns a new lease for the current revision. The gateway
 // checks whether it has that revision.
 func (c *Service) Heartbeat(b order.Beat) order.Lease {
-	c.Lock()
-	defer c.Unlock()
+	return core.UpdateValue(c.Core, func(s *state.State) order.Lease { return c.recordHeartbeat(s, b) })
+}
+
+// recordHeartbeat does the work of Heartbeat. Call it inside Update.
+func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	now := c.Cfg.Now()
 	lease := order.Lease{
-		Gateway: b.Gateway, Nonce: b.Nonce, Revision: c.State.Revision, Head: c.State.Head,
+		Gateway: b.Gateway, Nonce: b.Nonce, Revision: s.Revision, Head: s.Head,
 		At: now.UTC().Round(0), TTL: correction.Duration(c.Cfg.Lease),
 	}
 	if b.Mode == order.ModeObserve {
@@ -215,9 +219,9 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.escaped = b.Escaped[:min(len(b.Escaped), maxPointLists)]
 	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
-	lease.ModeRecorded = p.noteModeChanges(c.State, &b)
+	lease.ModeRecorded = p.noteModeChanges(s, &b)
 	if p.noteFailovers(&b); b.Knows != nil && b.Knows.Failover {
-		lease.Retries = c.State.Failovers.Retries
+		lease.Retries = s.Failovers.Retries
 	}
 	lease.Unwatched = p.reported(c.Unwatched.Load())
 	if !slices.Contains(b.Features, order.FeatureProbes) {
@@ -226,7 +230,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
 	p.Reviewers = b.Reviewers[:min(len(b.Reviewers), len(b.Detectors))]
-	c.keepEndedHits(p, &b)
+	c.keepEndedHits(s, p, &b)
 	p.shadows, p.hits, p.started, p.hitsServed = b.Shadows, b.Hits, b.Started, d.Observes
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())
@@ -240,23 +244,23 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	if b.Error != "" || p.Refused <= p.Revision {
 		p.Err = b.Error
 	}
-	ahead := b.Revision > c.State.Revision || b.Revision == c.State.Revision && b.Head != c.State.Head
+	ahead := b.Revision > s.Revision || b.Revision == s.Revision && b.Head != s.Head
 	if ahead && !p.Diverged {
 		// It keeps its orders, which may be stricter. An operator has to look at it.
 		c.Sound("a gateway has a newer policy than the control plane, so either the audit log was rolled back or the gateway follows another control plane",
-			"gateway", b.Gateway, "its_revision", b.Revision, "revision", c.State.Revision)
+			"gateway", b.Gateway, "its_revision", b.Revision, "revision", s.Revision)
 	}
 	if ahead {
-		p.Err = "the gateway's policy (revision " + strconv.FormatUint(b.Revision, 10) + ") is ahead of the control plane's (revision " + strconv.FormatUint(c.State.Revision, 10) + "), or comes from a different audit log"
+		p.Err = "the gateway's policy (revision " + strconv.FormatUint(b.Revision, 10) + ") is ahead of the control plane's (revision " + strconv.FormatUint(s.Revision, 10) + "), or comes from a different audit log"
 	}
 	p.Diverged = ahead
-	p.foreign = !c.State.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
-	p.Heard = p.Heard || !ahead && len(b.Forgotten) == 0 && c.State.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
+	p.foreign = !s.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
+	p.Heard = p.Heard || !ahead && len(b.Forgotten) == 0 && s.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
 	if !ahead {
-		c.enforced(p, b.Revision, now, b.Cuts)
+		c.enforced(s, p, b.Revision, now, b.Cuts)
 	}
-	c.show(p, now)
-	if !p.Known || len(p.draftRecordingChange(c.State, now)) > 0 {
+	c.show(s, p, now)
+	if !p.Known || len(p.draftRecordingChange(s, now)) > 0 {
 		c.WakeBackground()
 	}
 	return lease
@@ -269,10 +273,13 @@ func (p *Point) same(d entry.PointBody) bool {
 
 // ack applies what a gateway reports about a revision.
 func (c *Service) ack(a order.Ack) {
-	c.Lock()
-	defer c.Unlock()
+	c.Update(func(s *state.State) { c.recordAck(s, a) })
+}
+
+// recordAck does the work of ack. Call it inside Update.
+func (c *Service) recordAck(s *state.State, a order.Ack) {
 	p := c.Points[a.Gateway]
-	if p == nil || p.boot != a.Boot || a.Revision > c.State.Revision {
+	if p == nil || p.boot != a.Boot || a.Revision > s.Revision {
 		return // its heartbeat comes first and has more details
 	}
 	now := c.Cfg.Now()
@@ -287,10 +294,10 @@ func (c *Service) ack(a order.Ack) {
 		if p.Revision >= p.Refused && !p.Diverged {
 			p.Refused, p.Err = 0, ""
 		}
-		c.enforced(p, a.Revision, now, map[uint64]int{a.Revision: a.Cut})
+		c.enforced(s, p, a.Revision, now, map[uint64]int{a.Revision: a.Cut})
 	case order.PhaseRefused:
-		if c.cannotRead(p) {
-			c.Log.Info("an older gateway cannot read a policy update, so it gets a full policy with substitute corrections that it supports", "gateway", a.Gateway, "revision", c.State.Revision)
+		if c.cannotRead(s, p) {
+			c.Log.Info("an older gateway cannot read a policy update, so it gets a full policy with substitute corrections that it supports", "gateway", a.Gateway, "revision", s.Revision)
 			return
 		}
 		p.Refused, p.Err = max(p.Refused, a.Revision), a.Error
@@ -299,7 +306,7 @@ func (c *Service) ack(a order.Ack) {
 		return
 	}
 	c.Hub.Send(core.Message{Name: "ack", Data: AckEvent{now.UTC().Round(0), "ack", a}})
-	c.show(p, now)
+	c.show(s, p, now)
 }
 
 type AckEvent struct {
@@ -309,13 +316,13 @@ type AckEvent struct {
 }
 
 // show notifies watchers if a gateway has changed.
-func (c *Service) show(p *Point, now time.Time) {
-	st := p.State(now, c.State.Revision)
+func (c *Service) show(s *state.State, p *Point, now time.Time) {
+	st := p.State(now, s.Revision)
 	if st == p.shown && p.Revision == p.shownAt {
 		return
 	}
 	p.shown, p.shownAt = st, p.Revision
-	c.Hub.Send(core.Message{Name: "point", Data: pointEvent{now.UTC().Round(0), "point", c.pointView(p, now)}})
+	c.Hub.Send(core.Message{Name: "point", Data: pointEvent{now.UTC().Round(0), "point", c.pointView(s, p, now)}})
 }
 
 type pointEvent struct {
@@ -324,37 +331,37 @@ type pointEvent struct {
 	api.Point
 }
 
-func (c *Service) pointView(p *Point, now time.Time) api.Point {
+func (c *Service) pointView(s *state.State, p *Point, now time.Time) api.Point {
 	v := api.Point{
-		Name: p.Gateway, State: p.State(now, c.State.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.selfStale,
+		Name: p.Gateway, State: p.State(now, s.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.selfStale,
 		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.boot, LastSeen: core.UTC(p.Seen), Foreign: p.foreign, Error: p.Trouble(now),
-		Duplicate: p.isDuplicate(now), Transcripts: p.RecordsTranscripts(c.State),
+		Duplicate: p.isDuplicate(now), Transcripts: p.RecordsTranscripts(s),
 	}
-	if trouble := c.newerKey(p); trouble != "" {
+	if trouble := c.newerKey(s, p); trouble != "" {
 		v.Error, v.RefusesKey = trouble, true
 	}
-	v.Credential, v.CredentialExpires = c.CredentialOf(p.Gateway)
+	v.Credential, v.CredentialExpires = c.CredentialOf(s, p.Gateway)
 	if p.Seen.IsZero() {
-		v.Credential = c.RecallCredential(p.Gateway)
+		v.Credential = c.RecallCredential(s, p.Gateway)
 	}
-	if p.Unrecorded && p.Seen.IsZero() && c.State.Join.Credentials[p.Gateway] == nil {
+	if p.Unrecorded && p.Seen.IsZero() && s.Join.Credentials[p.Gateway] == nil {
 		v.Credential = "unknown"
 	}
 	if v.Vouched, v.SplitView = c.audit.WitnessOf(p.Gateway); v.Error == "" {
 		v.Error = v.SplitView // must be visible in every list of gateways
 	}
 	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p))
-	c.describeAbilities(p, &v)
-	v.StandIns = standIns(c.State, p)
-	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !c.State.Adopted[id] })
+	c.describeAbilities(s, p, &v)
+	v.StandIns = standIns(s, p)
+	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !s.Adopted[id] })
 	return v
 }
 
 // newerKey returns the trouble of a gateway that trusts only keys which a restored ledger has never
 // had, so that no succession leads it to the current one; else "". The caller holds mu.
-func (c *Service) newerKey(p *Point) string {
-	if c.State.Restored.Reserved.IsZero() || len(p.Trusts) == 0 || slices.Contains(p.Trusts, c.OrderKey().ID()) ||
-		slices.ContainsFunc(c.State.Signing.Links, func(l signing.Link) bool { return slices.Contains(p.Trusts, l.From.ID()) }) {
+func (c *Service) newerKey(s *state.State, p *Point) string {
+	if s.Restored.Reserved.IsZero() || len(p.Trusts) == 0 || slices.Contains(p.Trusts, c.OrderKey().ID()) ||
+		slices.ContainsFunc(s.Signing.Links, func(l signing.Link) bool { return slices.Contains(p.Trusts, l.From.ID()) }) {
 		return ""
 	}
 	return "the gateway rejects this control plane's signing key, so it gets no policy updates or stops. " +

@@ -15,21 +15,21 @@ import (
 type Probes interface {
 	// Verified returns the verdict about a correction with at most this many points; nil if it has none.
 	// incident is the correction's, if the reader may see it. The caller holds mu.
-	Verified(r *state.Record, incident string, most int) *api.Verified
+	Verified(s *state.State, r *state.Record, incident string, most int) *api.Verified
 	// AddDoubts adds the reasons why probes and real requests have not shown a correction's effect on the gateways
 	// that enforce it. The caller holds mu.
-	AddDoubts(found *Findings, r *state.Record, enforcing []*Point)
+	AddDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*Point)
 	// KeepAssessment remembers an assessment, and LastAssessment returns it after the correction has ended. The
 	// caller holds mu.
 	KeepAssessment(r *state.Record, a *api.Assessment)
-	LastAssessment(r *state.Record) *api.Assessment
+	LastAssessment(s *state.State, r *state.Record) *api.Assessment
 	// Before probes corrections that are about to be loosened. The caller holds no lock.
 	Before(ctx context.Context, ids ...string)
 	// Fit says whether the verdicts about corrections fit their stages as they are now: yes, no or unknown, and
 	// unless it is yes, why. The caller holds mu.
-	Fit(ids ...string) (holds, why string)
+	Fit(s *state.State, ids ...string) (holds, why string)
 	// Surfaces returns what was found at the public addresses of the plan's surfaces. The caller holds mu.
-	Surfaces() []plan.SurfaceProbe
+	Surfaces(s *state.State) []plan.SurfaceProbe
 }
 
 // listedPoints is how many points of a verdict a list of corrections has for each.

@@ -140,7 +140,7 @@ func (c *Service) ListUserNames(k *state.KeyRecord) []string {
 
 // otherKey returns why a gateway does not find the users whom a correction names by pseudonym; ""
 // if it does, or the correction names none. The caller holds mu.
-func (c *Service) otherKey(p *Point, cor *correction.Correction) string {
+func (c *Service) otherKey(s *state.State, p *Point, cor *correction.Correction) string {
 	has := p.pseudonymKey()
 	differs := func(made string) bool {
 		if made == "" {
@@ -150,7 +150,7 @@ func (c *Service) otherKey(p *Point, cor *correction.Correction) string {
 	}
 	if cor.UsesPseudonyms() && differs(cor.PseudonymKey) ||
 		cor.ListsPseudonyms(func(name string) bool {
-			return c.State.ListsPseudonyms(name) && differs(c.State.Lists[name].Body.PseudonymKey)
+			return s.ListsPseudonyms(name) && differs(s.Lists[name].Body.PseudonymKey)
 		}) {
 		return "the gateway does not recognize these users, because their pseudonyms were made with a different key; " + sameKey
 	}
@@ -168,13 +168,13 @@ func (c *Service) keyNotice(p *Point) string {
 
 // PseudonymWarnings says where the pseudonyms of a correction will not work, and which users look
 // like a pseudonym without being one. The caller holds mu.
-func (c *Service) PseudonymWarnings(cor *correction.Correction) (out []api.Warning) {
+func (c *Service) PseudonymWarnings(s *state.State, cor *correction.Correction) (out []api.Warning) {
 	for i, u := range cor.Scope.Users {
 		if len(out) == 0 && correction.IsPseudonym("~"+u) {
 			out = append(out, api.Warning{Code: "pseudonym_mark", Field: fmt.Sprintf("scope.users[%d]", i), Detail: fmt.Sprintf("%q is treated as a user name. If you meant a user's pseudonym, write ~%s.", u, u)})
 		}
 	}
-	if names := c.liveNames(func(p *Point) bool { return c.otherKey(p, cor) != "" }); names != "" {
+	if names := c.liveNames(func(p *Point) bool { return c.otherKey(s, p, cor) != "" }); names != "" {
 		out = append(out, api.Warning{Code: "pseudonym_key", Detail: "These users are not recognized on " + names + ", because their pseudonyms were made with a different key. To fix this, " + sameKey + "."})
 	}
 	return out
@@ -187,7 +187,7 @@ func (c *Service) ListWarnings(name string) []api.Warning {
 		if !s.ListsPseudonyms(name) {
 			return nil
 		}
-		out := c.PseudonymWarnings(&correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
+		out := c.PseudonymWarnings(s, &correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
 		if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
 			out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + names + " cannot read user pseudonyms, which list " + name + " contains or once contained. " +
 				"Corrections that use the list therefore affect every end user there. Upgrade Andon there, or load the list without pseudonyms: " + words.Command("callers", "lists", "load", name, "FILE", "--drop-added")})

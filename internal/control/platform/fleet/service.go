@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/audit"
+	"andon/internal/control/state"
 	"andon/internal/domain/counts"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/bus"
@@ -29,7 +30,7 @@ type Service struct {
 	Probes     Probes                                  // package probes sets it
 	OrderKey   func() order.PublicKey                  // the key that signs orders now; it comes from package trust
 	Unwatched  atomic.Pointer[[]string]                // stages that gateways have to close (order.Lease.Unwatched); package restorations sets it
-	ReadStages func()                                  // has restorations take in the reported counts, under mu; package restorations sets it
+	ReadStages func(s *state.State)                    // has restorations take in the reported counts, under mu; package restorations sets it
 	FindHolds  func(requestID string) []api.HoldStatus // it comes from package holds, and is called without locks
 	LostCounts atomic.Pointer[[]counts.Loss]           // why limits lack counts, latest first; package savedcounts sets it
 	endedHits  map[string]api.Hits                     // by correction that has ended: the counts that gateways no longer report

@@ -47,7 +47,7 @@ func (c *Service) isSilent(s *state.State, p *Point, now time.Time) bool {
 		return true // A restart of the control plane does not end the alert.
 	}
 	since := timex.Later(c.Started, timex.Later(p.Lease, p.Returned)) // A gateway that was refused has no lease.
-	if now.Before(since.Add(SilentAfter)) || Revoked(c.Core, p.Gateway) {
+	if now.Before(since.Add(SilentAfter)) || Revoked(c.Core, s, p.Gateway) {
 		return false
 	}
 	leavesByItself := s.Join.Credentials[p.Gateway].Ephemeral() && p.refusesWithoutLease()

@@ -19,11 +19,11 @@ import (
 // UsageSources is package sources, which stands above this one. The caller of its methods holds mu.
 type UsageSources interface {
 	// List returns each source with its counts since a time, for reports.
-	List(since time.Time) []api.UsageSource
+	List(s *state.State, since time.Time) []api.UsageSource
 	// FindSources returns the names of the sources, by the model whose tokens they count.
 	FindSources() map[string][]string
 	// ListConfirmations returns a row for each source that counts a model of a stop, unless it is bypassed there.
-	ListConfirmations(r *state.Record) []api.VerifiedPoint
+	ListConfirmations(s *state.State, r *state.Record) []api.VerifiedPoint
 }
 
 // ListStoppedModels returns the configured models of which a correction now refuses every request. It returns none
@@ -56,15 +56,15 @@ func NewSourceRow(source, state string) api.VerifiedPoint {
 
 // AddSourceRows adds the usage sources to the results of a correction's probes. A bypass becomes their state, unless a
 // probe has failed too. Without withRows, only the state changes. The caller holds mu.
-func (c *Service) AddSourceRows(v *api.Verified, r *state.Record, withRows bool) {
-	bypasses := c.State.ListBypasses(r, c.EarliestNow())
+func (c *Service) AddSourceRows(s *state.State, v *api.Verified, r *state.Record, withRows bool) {
+	bypasses := s.ListBypasses(r, c.EarliestNow())
 	if len(bypasses) > 0 && !verdict.Failed(v.State) {
 		first := bypasses[0]
 		v.State = verdict.Bypassed
 		v.Why = first.Describe()
 		v.Source = first.Source
 		if !r.Status(c.EarliestNow()).Ended() {
-			v.Next = probe.StepView(c.suggestAfterBypass(first))
+			v.Next = probe.StepView(c.suggestAfterBypass(s, first))
 		}
 	}
 	if !withRows {
@@ -78,28 +78,28 @@ func (c *Service) AddSourceRows(v *api.Verified, r *state.Record, withRows bool)
 	})
 	v.Points = slices.Insert(v.Points, 0, rows...)
 	if c.UsageSources != nil {
-		v.Points = append(v.Points, c.UsageSources.ListConfirmations(r)...)
+		v.Points = append(v.Points, c.UsageSources.ListConfirmations(s, r)...)
 	}
 }
 
-// suggestAfterBypass returns what to do about a stop that is bypassed. The caller holds mu.
-func (c *Service) suggestAfterBypass(b finding.Record) words.Step {
+// suggestAfterBypass returns what to do about a stop that is bypassed.
+func (c *Service) suggestAfterBypass(s *state.State, b finding.Record) words.Step {
 	ending := "close case " + b.Case
-	if k := c.State.Book().Case(b.Case); k != nil && k.Status == incident.CasePromoted {
+	if k := s.Book().Case(b.Case); k != nil && k.Status == incident.CasePromoted {
 		ending = "resolve and close the incident of case " + b.Case + ". You can keep the stop by giving it an owner when you close the incident"
 	}
 	says := "close the route that avoids the gateways, and then " + ending
 	name := c.FindActuator(b.Models)
-	if record := c.State.Actuators.Records[name]; record.Desired == api.ActuatorDisabled && record.Pending.IsZero() && !record.Suspended {
+	if record := s.Actuators.Records[name]; record.Desired == api.ActuatorDisabled && record.Pending.IsZero() && !record.Suspended {
 		says = "actuator " + name + " has been disabled. If no other route avoids the gateways, " + ending
 	}
 	return words.Step{Says: says, Action: words.ShowCase.On(b.Case)}
 }
 
 // addBypassDoubts adds a doubt for each usage source that has shown a stop to be bypassed.
-func (c *Service) addBypassDoubts(found *Findings, r *state.Record) {
-	for _, b := range c.State.ListBypasses(r, c.EarliestNow()) {
-		step := c.suggestAfterBypass(b)
+func (c *Service) addBypassDoubts(s *state.State, found *Findings, r *state.Record) {
+	for _, b := range s.ListBypasses(r, c.EarliestNow()) {
+		step := c.suggestAfterBypass(s, b)
 		found.Add(api.DoubtSourceBypassed, endSentence(words.Capital(b.Describe()))+" "+endSentence(words.Capital(step.Says)), step.Action)
 	}
 }

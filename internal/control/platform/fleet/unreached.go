@@ -12,14 +12,14 @@ import (
 	"andon/internal/lib/words"
 )
 
-// findUnreached returns what an active stop does not reach, or nil for any other correction. The caller holds mu.
-func (c *Service) findUnreached(r *state.Record) *api.Unreached {
+// findUnreached returns what an active stop does not reach, or nil for any other correction.
+func (c *Service) findUnreached(s *state.State, r *state.Record) *api.Unreached {
 	if r.Kind != correction.Stop || r.Mode == correction.Shadow || r.With != "" {
 		return nil
 	}
 	var enabled []unreached.Actuator
 	for _, a := range c.Cfg.Actuators {
-		if c.State.Actuators.Records[a.Name].Desired != api.ActuatorDisabled {
+		if s.Actuators.Records[a.Name].Desired != api.ActuatorDisabled {
 			enabled = append(enabled, unreached.Actuator{Name: a.Name, Models: slices.Clone(a.Models)})
 		}
 	}
@@ -27,7 +27,7 @@ func (c *Service) findUnreached(r *state.Record) *api.Unreached {
 	if len(r.Held) > 0 { // Its exceptions are dependent systems, which have stops of their own.
 		stop.Except = nil
 	}
-	return unreached.Find(&stop, enabled, core.Planned(c.State))
+	return unreached.Find(&stop, enabled, core.Planned(s))
 }
 
 // ListDisabledActuators returns the actuators that keep a model of these stops disabled after the stops have ended.

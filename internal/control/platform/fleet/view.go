@@ -18,31 +18,31 @@ import (
 
 // view returns a correction as the API shows it. The caller holds mu for writing, since
 // computing the effect may complete its measurement.
-func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
+func (c *Service) view(s *state.State, r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
 	now := c.EarliestNow()
-	v := c.outline(r)
+	v := c.outline(s, r)
 	v.State = r.StateAt(now)
 	v.CurrentStatus = r.Status(now)
 	v.Revision = r.Revision
-	v.History = history(c.State, r)
+	v.History = history(s, r)
 	if v.CurrentStatus.Ended() { // Its stages have ended with it.
 		v.Returned = nil
 	}
-	v.Exercise = c.State.InExercise(v.Incident)
+	v.Exercise = s.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
-	v.Ratification = RatificationOf(c.State, r, c.EarliestNow())
-	v.DecideBy, v.DecideIn = decideBy(c.State, r)
-	if with := Leads(c.State, r); with != r {
+	v.Ratification = RatificationOf(s, r, c.EarliestNow())
+	v.DecideBy, v.DecideIn = decideBy(s, r)
+	if with := Leads(s, r); with != r {
 		v.With = with.ID
 	}
-	if restoration := c.State.Restorations.Of(r.ID); restoration != nil {
+	if restoration := s.Restorations.Of(r.ID); restoration != nil {
 		v.Restoration = restoration.ID
 	}
-	v.RevocableKeys = listRevocableKeys(c.State, r, now)
+	v.RevocableKeys = listRevocableKeys(s, r, now)
 	v.Criteria = r.Criteria
-	v.NeedsCriteria = c.State.LacksCriteria(r, now)
-	if v.Staged = NeedsStages(c.State, r, now); v.CurrentStatus.Lifted {
+	v.NeedsCriteria = s.LacksCriteria(r, now)
+	if v.Staged = NeedsStages(s, r, now); v.CurrentStatus.Lifted {
 		v.LiftedAt = r.Changed
 	}
 	if r.Mode == correction.Shadow && !r.EndRecorded() {
@@ -54,19 +54,19 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if !r.EndRecorded() {
 		v.Hits = c.hitsOf(r)
 	} else {
-		v.Hits = c.hitsOfEnded(r)
+		v.Hits = c.hitsOfEnded(s, r)
 	}
 	if v.Hits != nil {
-		markPartial(c.State, r, v.Hits)
+		markPartial(s, r, v.Hits)
 	}
 	if v.Hits != nil && r.Params.Filter.ReviewsSessions() {
 		v.SessionReviews = &v.Hits.Reviews
 	}
 	if !v.CurrentStatus.Ended() {
-		v.Warnings = append(c.UnsparedUsers(&r.Correction), WarnOfRevokedAdvice(c.State, r)...)
-		v.Unenforced = v.Effect.Limited > 0 && c.IsUnenforceable(&r.Correction)
+		v.Warnings = append(c.UnsparedUsers(s, &r.Correction), WarnOfRevokedAdvice(s, r)...)
+		v.Unenforced = v.Effect.Limited > 0 && c.IsUnenforceable(s, &r.Correction)
 	}
-	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
+	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(s.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
 	return v
 }
 
@@ -141,32 +141,35 @@ func (c *Service) hitsOf(r *state.Record) *api.Hits {
 }
 
 func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction, error) {
-	c.Lock()
-	defer c.Unlock()
-	r := c.State.Correction(id)
+	return core.UpdatePair(c.Core, func(s *state.State) (api.Correction, error) { return c.viewInDetail(s, op, id) })
+}
+
+// viewInDetail does the work of ShowCorrection. Call it inside Update, because it may complete a measurement.
+func (c *Service) viewInDetail(s *state.State, op *state.Operator, id string) (api.Correction, error) {
+	r := s.Correction(id)
 	if r == nil {
 		return api.Correction{}, api.NewProblem("not_found", "There is no correction "+strconv.Quote(api.Short(id))+".")
 	}
-	v := c.ViewFor(op, r)
+	v := c.ViewFor(s, op, r)
 	if !v.CurrentStatus.Ended() {
-		v.Warnings = append(v.Warnings, c.StandInWarnings(r.WithListed(c.State.ListsPseudonyms))...)
-		v.Unreached = c.findUnreached(r)
+		v.Warnings = append(v.Warnings, c.StandInWarnings(r.WithListed(s.ListsPseudonyms))...)
+		v.Unreached = c.findUnreached(s, r)
 	}
-	v.StatusVaries = !v.CurrentStatus.Ended() && c.HasOtherStatus(&r.Correction)
-	v.First = c.firstEffect(r)
+	v.StatusVaries = !v.CurrentStatus.Ended() && c.HasOtherStatus(s, &r.Correction)
+	v.First = c.firstEffect(s, r)
 	for _, id := range r.Held {
-		addCut(v.First, c.firstEffect(c.State.Correction(id)))
+		addCut(v.First, c.firstEffect(s, s.Correction(id)))
 	}
 	if v.Verified != nil && len(v.Verified.Points) >= listedPoints || len(v.Effect.Points) == 0 {
-		v.Verified = c.Probes.Verified(r, v.Incident, math.MaxInt)
+		v.Verified = c.Probes.Verified(s, r, v.Incident, math.MaxInt)
 	}
-	if c.State.HiddenFrom(op, id) { // Warnings and the verdict may be new.
+	if s.HiddenFrom(op, id) { // Warnings and the verdict may be new.
 		concealView(&v)
 		v.Unreached = nil
 	}
-	if until := core.UndoAlone(c.State, op, r); c.EarliestNow().Before(until) {
+	if until := core.UndoAlone(s, op, r); c.EarliestNow().Before(until) {
 		v.UndoAlone = until
-	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.EndRecorded() {
+	} else if a, err := core.Require(s, op, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare())); r.EndRecorded() {
 		return v, nil
 	} else if err != nil {
 		v.LiftedBy, v.LiftTakes = authority.SetOf(a.Roles...).Names(), a.Approvals
@@ -178,11 +181,11 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 
 // firstEffect returns how a correction took effect when it was applied; nil if it was changed before
 // that was measured. The caller holds mu for writing.
-func (c *Service) firstEffect(r *state.Record) *api.FirstEffect {
+func (c *Service) firstEffect(s *state.State, r *state.Record) *api.FirstEffect {
 	switch {
 	case r == nil:
 	case r.AsApplied(), r.First != nil && r.First.Revision == r.Revision:
-		e, took := c.Effect(r, c.Cfg.Now())
+		e, took := c.Effect(s, r, c.Cfg.Now())
 		return &api.FirstEffect{Revision: r.Revision, TimeToEffect: took, Points: e.Points}
 	case r.First != nil:
 		return &api.FirstEffect{Revision: r.First.Revision, TimeToEffect: r.First.TimeToEffect, Points: append([]api.PointEffect{}, r.First.Points...)}
@@ -241,39 +244,39 @@ func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Rati
 
 // ViewFor is view for an operator: it conceals what belongs to an incident that the operator may not see.
 // The caller holds mu for writing.
-func (c *Service) ViewFor(op *state.Operator, r *state.Record) api.Correction {
-	return c.ViewWith(op, r, func(r *state.Record) (api.Effect, *float64) { return c.Effect(r, c.Cfg.Now()) })
+func (c *Service) ViewFor(s *state.State, op *state.Operator, r *state.Record) api.Correction {
+	return c.ViewWith(s, op, r, func(r *state.Record) (api.Effect, *float64) { return c.Effect(s, r, c.Cfg.Now()) })
 }
 
 // ViewOutline returns only what describes a correction, without its status, effect and verdict, which take long to
 // compute. Use it to select corrections.
-func (c *Service) ViewOutline(op *state.Operator, r *state.Record) api.Correction {
-	v := c.outline(r)
-	if c.State.HiddenFrom(op, r.ID) {
+func (c *Service) ViewOutline(s *state.State, op *state.Operator, r *state.Record) api.Correction {
+	v := c.outline(s, r)
+	if s.HiddenFrom(op, r.ID) {
 		concealView(&v)
 	}
 	return v
 }
 
-func (c *Service) outline(r *state.Record) api.Correction {
-	v := api.Correction{Correction: r.Correction, CreatedBy: r.CreatedBy, ListSize: c.State.MeasureList(&r.Correction)}
-	v.Context = c.State.FindContext(&r.Correction)
-	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // It may have moved to another.
+func (c *Service) outline(s *state.State, r *state.Record) api.Correction {
+	v := api.Correction{Correction: r.Correction, CreatedBy: r.CreatedBy, ListSize: s.MeasureList(&r.Correction)}
+	v.Context = s.FindContext(&r.Correction)
+	v.Incident = cmp.Or(s.Book().IncidentOf(r.ID), r.Incident) // It may have moved to another.
 	return v
 }
 
 // ViewWith is ViewFor with another way to find out where a correction is enforced, such as Tally.
-func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
-	v := c.view(r, effect)
-	if lead := Leads(c.State, r); v.Ratification != nil && lead.Ratification.Pending() && !v.CurrentStatus.Ended() {
+func (c *Service) ViewWith(s *state.State, op *state.Operator, r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
+	v := c.view(s, r, effect)
+	if lead := Leads(s, r); v.Ratification != nil && lead.Ratification.Pending() && !v.CurrentStatus.Ended() {
 		act := lead.Signoff()
-		operators, whyNot := c.State.Eligible(act)
+		operators, whyNot := s.Eligible(act)
 		v.Ratification.CanAnswer, _ = operators.Names()
 		v.Ratification.YourWord = act.Explain(whyNot(op))
 	}
-	v.Verified = c.Probes.Verified(r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
-	v.Assessment = c.assessWith(r, v.Verified)
-	if c.State.HiddenFrom(op, r.ID) {
+	v.Verified = c.Probes.Verified(s, r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
+	v.Assessment = c.assessWith(s, r, v.Verified)
+	if s.HiddenFrom(op, r.ID) {
 		concealView(&v)
 	}
 	return v

@@ -15,7 +15,7 @@ import (
 
 // Awaits returns why a gateway does not enforce a correction although it has the order: it
 // has not loaded a list yet. "" means that it does. The caller holds mu.
-func (c *Service) Awaits(p *Point, cor *correction.Correction) string {
+func (c *Service) Awaits(s *state.State, p *Point, cor *correction.Correction) string {
 	for _, name := range state.ListNames(cor) {
 		switch h, told := p.Lists[name]; {
 		case !told:
@@ -24,7 +24,7 @@ func (c *Service) Awaits(p *Point, cor *correction.Correction) string {
 			return strings.TrimSuffix(fmt.Sprintf("the gateway is loading list %s (%d%%): %s", name, h.Percent, api.Short(h.Error)), ": ")
 		}
 	}
-	return c.otherKey(p, cor)
+	return c.otherKey(s, p, cor)
 }
 
 // mayWait reports whether awaits can apply to a correction.
@@ -33,10 +33,10 @@ func mayWait(r *state.Record) bool {
 }
 
 // awaitsAny reports whether Awaits applies to any of these corrections.
-func (c *Service) awaitsAny(p *Point, ids []string) bool {
+func (c *Service) awaitsAny(s *state.State, p *Point, ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool {
-		r := c.State.Correction(id)
-		return r != nil && !r.EndRecorded() && c.Awaits(p, &r.Correction) != ""
+		r := s.Correction(id)
+		return r != nil && !r.EndRecorded() && c.Awaits(s, p, &r.Correction) != ""
 	})
 }
 
@@ -96,7 +96,7 @@ func (c *Service) enforcedEverywhere(revision uint64, lists []*state.ListRecord,
 				}
 			}
 			for _, cor := range naming {
-				if c.Awaits(p, cor) != "" {
+				if c.Awaits(s, p, cor) != "" {
 					return false
 				}
 			}

@@ -37,6 +37,7 @@ var (
 // fixture is the service without the rest of a control plane. It has no background work, and its clock stands still.
 type fixture struct {
 	*Service
+	State *state.State // the one that the Core was given
 	t     *testing.T
 	now   time.Time
 	admin string // the token of op-1, who is called ann
@@ -72,9 +73,10 @@ func must(t testing.TB, err error) {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	f := &fixture{t: t, now: time.Now().UTC().Truncate(time.Second)}
+	f := &fixture{State: state.New(), t: t, now: time.Now().UTC().Truncate(time.Second)}
 	c, err := core.New(core.Config{
 		Log:     &f.log,
+		State:   f.State,
 		Store:   storetest.Remote{Store: &f.files, Before: f.failFile},
 		Hashing: quickHash,
 		Now:     func() time.Time { return f.now },
@@ -90,9 +92,9 @@ func newFixture(t *testing.T) *fixture {
 		StillMay: f.beginCommand,
 		Heard:    func([]core.Draft) bool { return true },
 		Evidence: func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts },
-		CanSign:  func([]ledger.Entry) error { return nil },
-		Follow:   func(ledger.Entry) {},
-		Written:  func([]ledger.Entry) {},
+		CanSign:  func(*state.State, []ledger.Entry) error { return nil },
+		Follow:   func(*state.State, ledger.Entry) {},
+		Written:  func(*state.State, []ledger.Entry) {},
 		Settle:   func(context.Context, uint64) {},
 	}
 	must(t, f.OpenLogins(KnownActions(f.Module().Routes)))

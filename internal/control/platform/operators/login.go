@@ -245,8 +245,8 @@ func (c *Service) openSession(ctx context.Context, method string, decide func(s 
 		return api.Session{}, err
 	}
 	c.Logins.file.touch(id, c.Cfg.Now())
-	return core.ReadPair(c.Core, func(*state.State) (api.Session, error) {
-		v, ok := c.viewSession(id, id)
+	return core.ReadPair(c.Core, func(s *state.State) (api.Session, error) {
+		v, ok := c.viewSession(s, id, id)
 		if !ok {
 			return v, api.NewProblem("unauthenticated", "The new login session was ended before it could be used. Log in again.")
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/people"
 )
 
@@ -129,14 +130,19 @@ func (c *Service) OpenLogins(actions []string) error {
 		}
 	}
 	c.Logins = d
-	// Remove what a crash or a refused command left behind.
+	c.BetweenCommands(func(s *state.State) { err = dropUnused(s, file) })
+	return err
+}
+
+// dropUnused removes from the file what a crash or a refused command left behind.
+func dropUnused(s *state.State, file *PeopleFile) error {
 	counts := map[string]bool{}
-	for _, op := range c.State.Operators {
+	for _, op := range s.Operators {
 		counts[op.Verifier] = op.Active()
 	}
 	return file.drop(func(v string) bool { return !counts[v] }, func(id string) bool {
-		k := c.State.People.ByID[id]
-		return !c.State.Operators[id].Active() && (k == nil || !k.Ended.IsZero())
+		k := s.People.ByID[id]
+		return !s.Operators[id].Active() && (k == nil || !k.Ended.IsZero())
 	})
 }
 

@@ -24,12 +24,12 @@ func (c *Service) sessionRoutes() []core.Route {
 }
 
 // viewSession returns an open session as the API shows it. The caller holds mu.
-func (c *Service) viewSession(id, current string) (api.Session, bool) {
-	k := c.State.People.ByID[id]
+func (c *Service) viewSession(s *state.State, id, current string) (api.Session, bool) {
+	k := s.People.ByID[id]
 	if k == nil || k.Kind != entry.KindSession {
 		return api.Session{}, false
 	}
-	op := c.State.Operators[k.Owner]
+	op := s.Operators[k.Owner]
 	seen := timex.Later(c.Logins.file.seen(id), k.Made)
 	v := api.Session{ID: id, Operator: op.ID, Name: op.Name, Roles: roleNames(op), Method: k.Method, OpenedAt: k.Made, ExpiresAt: k.Expires,
 		LastUsedAt: seen.Truncate(time.Minute), IdleUntil: seen.Add(c.Logins.span.Idle), ProvedAt: k.Proved, Current: id == current}
@@ -73,7 +73,7 @@ func (c *Service) listSessions(cl *core.Call) (api.SessionList, error) {
 	late := c.LatestNow()
 	c.View(func(s *state.State) {
 		for id, k := range s.People.ByID {
-			if v, ok := c.viewSession(id, current); ok && (all || k.Owner == owner) && c.over(k, late) == "" {
+			if v, ok := c.viewSession(s, id, current); ok && (all || k.Owner == owner) && c.over(k, late) == "" {
 				list.Sessions = append(list.Sessions, v)
 			}
 		}
@@ -134,8 +134,8 @@ func (c *Service) getCurrentOperator(cl *core.Call) (api.Operator, error) {
 		v.ExpiresAt = k.Expires
 		if k.Kind == entry.KindSession {
 			var s api.Session
-			c.View(func(*state.State) {
-				s, _ = c.viewSession(k.ID, k.ID)
+			c.View(func(st *state.State) {
+				s, _ = c.viewSession(st, k.ID, k.ID)
 			})
 			v.IdleUntil = s.IdleUntil
 		}

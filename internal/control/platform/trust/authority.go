@@ -108,28 +108,27 @@ func (c *Service) caClock(s *state.State, early time.Time) []core.Draft {
 	return out[:min(len(out), 100)]
 }
 
-// TrustCAs makes the CAs that the ledger names the trusted ones. The caller holds mu, or
-// is the only user of the service.
-func (c *Service) TrustCAs() {
+// TrustCAs makes the CAs that the ledger names the trusted ones.
+func (c *Service) TrustCAs(s *state.State) {
 	j := c.Cfg.Joining
 	if j == nil {
 		return
 	}
 	next := ""
-	if c.State.CA.Next != nil {
-		next = c.State.CA.Next.Authority
+	if s.CA.Next != nil {
+		next = s.CA.Next.Authority
 	}
-	if err := j.CA.Trust(c.State.CA.Current, next); err != nil {
+	if err := j.CA.Trust(s.CA.Current, next); err != nil {
 		c.Alarm("the certificate authorities in the data folder differ from those in the audit log; Andon is using the ones in the data folder", "error", err)
 	}
 }
 
-// ApplyCAChange applies an entry that changes the trusted CAs at once. The caller holds mu.
-func (c *Service) ApplyCAChange(e ledger.Entry) {
+// ApplyCAChange applies an entry that changes the trusted CAs at once.
+func (c *Service) ApplyCAChange(s *state.State, e ledger.Entry) {
 	if e.Type != entry.TypeCAAnnounced && e.Type != entry.TypeCAWithdrawn {
 		return
 	}
-	c.TrustCAs()
+	c.TrustCAs(s)
 	c.Log.Warn("the trusted certificate authorities have changed", "entry", e.Type, "by", e.Actor)
 	b, err := api.Read[entry.CAWithdrawn](e.Body)
 	if j := c.Cfg.Joining; err == nil && e.Type == entry.TypeCAWithdrawn && j != nil && j.Disconnect != nil {

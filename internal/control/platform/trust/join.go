@@ -89,8 +89,11 @@ func (c *Service) listUnknown(id credential.Identity, key string) {
 	if known {
 		return
 	}
-	c.Lock()
-	defer c.Unlock()
+	c.Update(func(*state.State) { c.markUnknown(id) })
+}
+
+// markUnknown lists a gateway as one that the audit log does not know. Call it inside Update.
+func (c *Service) markUnknown(id credential.Identity) {
 	p := c.fleet.Points[id.Name]
 	switch {
 	case p == nil && len(c.fleet.Points) >= core.MaxPoints:

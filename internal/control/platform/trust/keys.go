@@ -101,7 +101,7 @@ func FindAnchor(s *state.State, current order.PublicKey) order.PublicKey {
 // last order.
 func (c *Service) OpenSigner() error {
 	c.signers.woken = make(chan struct{}, 1)
-	public, source := c.State.Signing.Current()
+	public, source := core.ReadPair(c.Core, func(s *state.State) (order.PublicKey, string) { return s.Signing.Current() })
 	if public.ID() == "" {
 		root := c.Cfg.Signer
 		if root.Public().ID() == "" && c.Cfg.OpenSigner != nil {
@@ -212,10 +212,10 @@ func (c *Service) RenewSigner() {
 		}
 		return
 	}
-	c.Lock()
-	c.signers.now.Store(i)
-	c.SignLastLocked()
-	c.Unlock()
+	c.Update(func(s *state.State) {
+		c.signers.now.Store(i)
+		c.SignLastLocked(s)
+	})
 	c.signers.clear()
 	if !old.signs(now) {
 		c.Log.Info("the policy signing key is available again", "key", i.public.ID())
@@ -224,9 +224,9 @@ func (c *Service) RenewSigner() {
 }
 
 // SignLastLocked signs the last order again, for gateways that missed it.
-func (c *Service) SignLastLocked() {
+func (c *Service) SignLastLocked(s *state.State) {
 	c.Last = nil
-	if o := c.State.LastOrder; o != nil {
+	if o := s.LastOrder; o != nil {
 		signed, err := order.Sign(*o, c.Signer())
 		if err != nil {
 			c.Log.Error("cannot sign the latest policy update; gateways will get it when they resync", "revision", o.Revision, "error", err)
@@ -289,9 +289,9 @@ func (c *Service) carry(ctx context.Context, want *signing.Chosen, s order.Succe
 		if err != nil {
 			return err
 		}
-		c.Lock()
-		c.signers.next = next
-		c.Unlock()
+		c.Update(func(*state.State) {
+			c.signers.next = next
+		})
 	}
 	s.From, s.To, s.At = old.public, next.public, c.Cfg.Now().UTC().Round(0)
 	signed, err := order.SignSuccession(s, old.root, next.root)
@@ -312,14 +312,14 @@ func (c *Service) carry(ctx context.Context, want *signing.Chosen, s order.Succe
 
 // SwitchKeyLocked applies an entry that changes the signing key at once, so that the new key
 // signs the next order. The caller holds mu.
-func (c *Service) SwitchKeyLocked(e ledger.Entry) {
+func (c *Service) SwitchKeyLocked(s *state.State, e ledger.Entry) {
 	if e.Type == entry.TypeKeyChosen {
 		c.wakeSigner() // the rotation may have just been approved
 	}
 	if e.Type != entry.TypeKeyRotated {
 		return
 	}
-	public, source := c.State.Signing.Current()
+	public, source := s.Signing.Current()
 	if next := c.signers.next; next != nil && next.public == public {
 		c.signers.now.Store(next)
 	} else { // another process wrote it
@@ -327,15 +327,15 @@ func (c *Service) SwitchKeyLocked(e ledger.Entry) {
 		c.wakeSigner()
 	}
 	c.signers.next = nil
-	c.Log.Warn("the policy is now signed with a new key", "key", public.String(), "source", source, "revision", c.State.Revision)
+	c.Log.Warn("the policy is now signed with a new key", "key", public.String(), "source", source, "revision", s.Revision)
 	if c.Cfg.Bus != nil {
-		if data, err := json.Marshal(SuccessionsOf(&c.State.Signing)); err == nil {
+		if data, err := json.Marshal(SuccessionsOf(&s.Signing)); err == nil {
 			if err := c.Cfg.Bus.Publish(order.SubjectSuccession, data); err != nil {
 				c.Log.Warn("cannot announce the new signing key; gateways will request it themselves", "error", err)
 			}
 		}
 	}
-	c.SignLastLocked()
+	c.SignLastLocked(s)
 	c.fleet.Send(c.Last)
 }
 
@@ -361,14 +361,14 @@ func (c *Service) onSuccessions(m bus.Msg) {
 
 // CanSign returns an error for commands that make an order while none can be signed.
 // Otherwise the ledger would have a stop that no gateway enforces.
-func (c *Service) CanSign(entries []ledger.Entry) error {
+func (c *Service) CanSign(s *state.State, entries []ledger.Entry) error {
 	i := c.signingKey()
 	if i.signs(c.Cfg.Now()) {
 		return nil
 	}
 	for _, e := range entries {
 		var o order.Order
-		if _, err := c.State.Prepare(e, &o); err != nil {
+		if _, err := s.Prepare(e, &o); err != nil {
 			continue // it depends on the previous entry, which was checked
 		}
 		if !o.Empty() {

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/trust"
+	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
 	"andon/internal/control/state/signing"
 	"andon/internal/lib/credential"
@@ -20,15 +21,22 @@ import (
 	"andon/order"
 )
 
+// trustService is the service with the state that it was given.
+type trustService struct {
+	*trust.Service
+	State *state.State
+}
+
 // newTrustService returns the service alone, for tests that set its state themselves and write no entries.
-func newTrustService(t *testing.T, cfg core.Config) *trust.Service {
+func newTrustService(t *testing.T, cfg core.Config) trustService {
 	t.Helper()
 	cfg.Log = struct{ ledger.Log }{}
+	cfg.State = state.New()
 	c, err := core.New(cfg)
 	must(t, err)
 	c.Metrics, err = core.NewMetrics(nil)
 	must(t, err)
-	return trust.New(c, nil, nil)
+	return trustService{trust.New(c, nil, nil), cfg.State}
 }
 
 func TestOpenSigner_FirstKey(t *testing.T) {
@@ -136,7 +144,7 @@ func TestSuccessionsOf_HasAtMostWhatGatewaysAccept(t *testing.T) {
 	}
 }
 
-func newCAService(t *testing.T) (*trust.Service, *credential.Authorities) {
+func newCAService(t *testing.T) (trustService, *credential.Authorities) {
 	t.Helper()
 	ca, err := credential.OpenAuthorities(new(store.Memory), new(store.Memory), "acme", time.Now)
 	must(t, err)
@@ -180,7 +188,7 @@ func TestCAClock_WithdrawsTheOldAuthority(t *testing.T) {
 	}
 	announced.WithdrawAfter = now
 	expectDrafts("while the new authority is not trusted", now)
-	service.TrustCAs()
+	service.TrustCAs(service.State)
 	expectDrafts("before its time", now.Add(-time.Second))
 	expectDrafts("at its time", now, entry.TypeCAWithdrawn)
 
@@ -203,7 +211,7 @@ func TestTrustCAs_AlarmsIfAKeyIsMissing(t *testing.T) {
 	logs := new(strings.Builder)
 	service.Log = slog.New(slog.NewTextHandler(logs, nil))
 	service.State.CA.Current = "another"
-	service.TrustCAs()
+	service.TrustCAs(service.State)
 	if !strings.Contains(logs.String(), "differ from those in the audit log") {
 		t.Errorf("the log has %q", logs)
 	}

@@ -116,9 +116,9 @@ func (c *Service) rotateSigningKey(cl *core.Call, b api.Rotation) (api.SigningKe
 	if err != nil {
 		return api.SigningKeyList{}, signerProblem("The new signing key cannot be used", err)
 	}
-	c.Lock()
-	c.signers.next = next
-	c.Unlock()
+	c.Update(func(*state.State) {
+		c.signers.next = next
+	})
 	what := entry.ChosenBody{Key: next.public, Source: b.To, Reason: b.Reason}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		return core.Wanted{

@@ -143,7 +143,7 @@ func (c *Service) measure(ctx context.Context, run *haltRun, emergency *emergenc
 	b := drill.Finished{ID: run.id, State: drill.Judge(gateways, nil), TookMS: drill.MS(time.Since(began)), Gateways: gateways}
 	if err == nil {
 		c.View(func(s *state.State) {
-			b.Surfaces = drill.MeasureSurfaces(s.Plan.Current, c.fleet.ObserveSurfaces(), gateways)
+			b.Surfaces = drill.MeasureSurfaces(s.Plan.Current, c.fleet.ObserveSurfaces(s), gateways)
 		})
 	} else {
 		b.State, b.Why = drill.Aborted, err.Error()

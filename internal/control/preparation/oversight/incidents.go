@@ -86,7 +86,7 @@ func (r *report) recallIncident(from *state.State, position int) *incidentRow {
 			return &incidentRow{opened: in.OpenedAt, isFalseAlarm: true}
 		}
 		row := readIncident(from, in)
-		row.measured = r.measures.RecallIncident(r.reader, position, r.At)
+		row.measured = r.measures.RecallIncident(from, r.reader, position, r.At)
 		return row
 	})
 }

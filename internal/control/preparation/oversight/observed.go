@@ -24,7 +24,7 @@ func boundStop(c *state.Record) effect.Period {
 }
 
 // checkObservedStop adds a problem if a gateway was in observe mode while a stop was in force. The result is not kept
-// in a state.Memo, because a gateway can report such a time after the stop has ended. The caller holds mu.
+// in a state.Memo, because a gateway can report such a time after the stop has ended.
 func (r *report) checkObservedStop(from *state.State, position int, bounds effect.Period) {
 	if bounds.From.IsZero() {
 		return

@@ -29,11 +29,11 @@ func (r *report) isReported(from *state.State, c *state.Record) bool {
 }
 
 // listSourceRows returns what usage sources say about a stop. The caller holds mu.
-func (r *report) listSourceRows(c *state.Record) []api.VerifiedPoint {
+func (r *report) listSourceRows(s *state.State, c *state.Record) []api.VerifiedPoint {
 	if c.Kind != correction.Stop {
 		return nil
 	}
-	verified := r.fleet.Probes.Verified(c, "", math.MaxInt)
+	verified := r.fleet.Probes.Verified(s, c, "", math.MaxInt)
 	if verified == nil {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (r *report) describeFailures(from *state.State, c *state.Record) (texts []s
 		texts = append(texts, "was bypassed on "+formatDay(bypasses[0].At)+": "+bypassText+" "+describeBypassEnd(from, bypasses))
 	}
 	if isActive {
-		if text := r.describeWeakness(c); text != "" {
+		if text := r.describeWeakness(from, c); text != "" {
 			return append(texts, text)
 		}
 	}
@@ -151,8 +151,8 @@ func describeBypassEnd(from *state.State, bypasses []finding.Record) string {
 
 // describeWeakness says why an active correction fails, or why an active stop is not confirmed. It returns "" if
 // neither is the case. The caller holds mu.
-func (r *report) describeWeakness(c *state.Record) string {
-	assessment := r.fleet.Assess(c)
+func (r *report) describeWeakness(s *state.State, c *state.Record) string {
+	assessment := r.fleet.Assess(s, c)
 	isUnknown := func(p api.VerifiedPoint) bool { return p.State == verdict.Unknown }
 	switch {
 	case assessment.HasFailed():
@@ -161,7 +161,7 @@ func (r *report) describeWeakness(c *state.Record) string {
 		return ""
 	case len(assessment.ListDoubts()) > 0:
 		return "is not verified, because " + words.And(assessment.Summarize()) + "."
-	case slices.ContainsFunc(r.listSourceRows(c), isUnknown):
+	case slices.ContainsFunc(r.listSourceRows(s, c), isUnknown):
 		return "is not confirmed by the model's server or provider, so requests that avoid the gateways may still be served."
 	}
 	return ""
@@ -179,7 +179,7 @@ func (r *report) addSourceConfirmations(from *state.State) {
 			continue
 		}
 		name := words.Capital(draft.NameCorrection(&c.Correction)) + " (" + c.ID + ")"
-		rows := r.listSourceRows(c)
+		rows := r.listSourceRows(from, c)
 		if len(rows) == 0 {
 			s.addRow(name, "None", "Only the gateways were checked")
 		}

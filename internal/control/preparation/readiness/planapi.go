@@ -225,7 +225,7 @@ func (c *Service) planChanges(p *plan.Plan) (changes []plan.Change, loosens int)
 // maxPlanWarnings is how many people, and how many organizations, a plan's warnings name.
 const maxPlanWarnings = 20
 
-// planWarnings warns if a plan does not fit the current operators. The caller holds mu.
+// planWarnings warns if a plan does not fit the current operators.
 func planWarnings(s *state.State, p *plan.Plan) []api.Warning {
 	var out []api.Warning
 	said := map[string]bool{}

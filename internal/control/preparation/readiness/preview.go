@@ -43,7 +43,7 @@ func (c *Service) previewPlan(cl *core.Call, b api.NewPlan) (api.PlanPreview, er
 	return core.Read(c.Core, func(s *state.State) api.PlanPreview {
 		losses := lossFinder{state: s, operator: cl.Op, plan: p, preview: api.PlanPreview{Restrictions: []string{}, Corrections: []string{}}}
 		now := c.EarliestNow()
-		losses.addLifts(slicesx.Filter(c.Unended(), func(r *state.Record) bool { return !r.Status(now).Ended() }))
+		losses.addLifts(slicesx.Filter(c.Unended(s), func(r *state.Record) bool { return !r.Status(now).Ended() }))
 		losses.addOtherActs()
 		losses.addMissingApprovers()
 		return losses.preview

@@ -55,8 +55,8 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 				o.Received[contact] = at
 			}
 		}
-		o.FallbackDrills, o.Surfaces = s.Drills.FallbackDrills(), c.fleet.Probes.Surfaces()
-		o.SurfaceUse = c.fleet.ObserveSurfaces()
+		o.FallbackDrills, o.Surfaces = s.Drills.FallbackDrills(), c.fleet.Probes.Surfaces(s)
+		o.SurfaceUse = c.fleet.ObserveSurfaces(s)
 		sources := c.fleet.UsageSources.FindSources()
 		for i := range o.Models {
 			o.Models[i].UsageSources = strings.Join(sources[o.Models[i].Name], ", ")
@@ -67,7 +67,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 			g := plan.Gateway{Name: name, State: p.State(now, s.Revision), Revision: p.Revision,
 				Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
 			g.AnswersHooks = slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook)
-			if can := c.fleet.Abilities(p); can.MayHaveGaps() {
+			if can := c.fleet.Abilities(s, p); can.MayHaveGaps() {
 				g.Limits = describeSetupLimits(can)
 				g.FindGap = func(cor *correction.Correction) string {
 					gap := can.FindGap(cor)

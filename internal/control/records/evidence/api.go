@@ -125,7 +125,7 @@ func modelsOf(s *state.State, in *incident.Incident) []string {
 	return out
 }
 
-// EvidenceFor returns an evidence that the operator may see. The caller holds mu.
+// EvidenceFor returns an evidence that the operator may see.
 func EvidenceFor(s *state.State, op *state.Operator, id string) (*state.Evidence, error) {
 	x := s.Evidence.Find(id)
 	if x == nil || !seesEvidence(s, op, x) {

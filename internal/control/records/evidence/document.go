@@ -291,7 +291,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= first }) {
 			if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
 				x := docCorrection{Correction: r.Correction, Revision: r.Revision, By: r.CreatedBy, History: slices.Clone(r.History)}
-				x.noteAssessment(c.fleet.Assess(r))
+				x.noteAssessment(c.fleet.Assess(s, r))
 				if !toldIn(s, r.Incident, b.Incident) {
 					x.Correction.Incident = ""
 				}

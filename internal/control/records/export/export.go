@@ -19,8 +19,7 @@ import (
 
 // Source is an installation as one operator sees it.
 type Source struct {
-	State  *state.State
-	View   func(read func(*state.State)) // locks State for reading; it is never held while the ledger is read or the export is written
+	View   func(read func(*state.State)) // locks the state for reading; it is never held while the ledger is read or the export is written
 	Log    ledger.Log
 	Reader *state.Operator
 }
@@ -29,10 +28,6 @@ type Source struct {
 func (x Source) identify(ctx context.Context) (string, error) {
 	root, err := x.Log.Root(ctx, 1)
 	return root.String(), err
-}
-
-func (x Source) withLock(read func()) {
-	x.View(func(*state.State) { read() })
 }
 
 // readEvent returns the body of an entry, or nil if package incident does not define it.

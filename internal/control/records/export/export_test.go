@@ -25,8 +25,9 @@ import (
 // exportHistory is a ledger with its state. Its reader is a responder.
 type exportHistory struct {
 	export.Source
-	t   *testing.T
-	now time.Time
+	State *state.State
+	t     *testing.T
+	now   time.Time
 }
 
 func newExportHistory(t *testing.T) *exportHistory {
@@ -36,8 +37,8 @@ func newExportHistory(t *testing.T) *exportHistory {
 	reader.ID, reader.Roles = "op-2", authority.SetOf(authority.Responder)
 	s := state.New()
 	view := func(read func(*state.State)) { read(s) }
-	source := export.Source{State: s, View: view, Log: ledgertest.Open(t, signer), Reader: reader}
-	return &exportHistory{source, t, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}
+	source := export.Source{View: view, Log: ledgertest.Open(t, signer), Reader: reader}
+	return &exportHistory{source, s, t, time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)}
 }
 
 func (h *exportHistory) write(kind string, body any) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
 )
@@ -97,9 +98,9 @@ func (t *translator) listFindings(ctx context.Context, e ledger.Entry) (events [
 			return nil, err
 		}
 		activity := f.follow(id, e.Seq, event)
-		t.withLock(func() {
-			if in := t.State.Book().Incident(id); activity != (enum{}) && t.isVisible(in, e.Seq) && !t.State.HiddenFrom(t.Reader, ids...) {
-				events = append(events, t.newFinding(e, activity, in, f))
+		t.View(func(s *state.State) {
+			if in := s.Book().Incident(id); activity != (enum{}) && t.isVisible(s, in, e.Seq) && !s.HiddenFrom(t.Reader, ids...) {
+				events = append(events, t.newFinding(s, e, activity, in, f))
 			}
 		})
 	}
@@ -112,8 +113,8 @@ func (t *translator) loadFinding(ctx context.Context, id string, before uint64) 
 		return f, nil
 	}
 	var earlier []uint64
-	t.withLock(func() {
-		entries := t.State.Book().Incident(id).Entries
+	t.View(func(s *state.State) {
+		entries := s.Book().Incident(id).Entries
 		n, _ := slices.BinarySearch(entries, before)
 		earlier = slices.Clone(entries[:n])
 	})
@@ -129,8 +130,8 @@ func (t *translator) loadFinding(ctx context.Context, id string, before uint64) 
 	return f, nil
 }
 
-func (t *translator) newFinding(e ledger.Entry, activity enum, in *incident.Incident, f *finding) *ocsfEvent {
-	rules := t.State.Book().Redactions(in.ID).For("")
+func (t *translator) newFinding(s *state.State, e ledger.Entry, activity enum, in *incident.Incident, f *finding) *ocsfEvent {
+	rules := s.Book().Redactions(in.ID).For("")
 	event := t.newEvent(e, incidentFinding, activity, in.ID, in)
 	event.Message, event.Unmapped.Models = rules.Apply(f.title, "title"), rules.ApplyAll(in.Subject.Models, "models")
 	event.Findings = []findingInfo{{UID: in.ID, Title: event.Message, Created: in.OpenedAt.UnixMilli()}}
@@ -138,7 +139,7 @@ func (t *translator) newFinding(e ledger.Entry, activity enum, in *incident.Inci
 	event.Status, event.StatusDetail, event.Verdict = cmp.Or(statusIDs[f.status], inProgress), string(f.status), verdictIDs[f.closing]
 	for i, held := range in.Roles { // The first role is that of the first lead.
 		if i == 0 || held.Role == incident.Commander && !held.From.After(e.At) {
-			event.Assignee = entity{UID: rules.Apply(held.Operator), Name: rules.Apply(t.State.LabelOf(held.Operator))}
+			event.Assignee = entity{UID: rules.Apply(held.Operator), Name: rules.Apply(s.LabelOf(held.Operator))}
 		}
 	}
 	return event

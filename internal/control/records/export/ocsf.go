@@ -94,7 +94,7 @@ func (x Source) WriteOCSF(ctx context.Context, w io.Writer, from uint64) error {
 	}
 	t := &translator{Source: x, key: key, findings: map[string]*finding{}}
 	var size uint64
-	x.withLock(func() { size = x.State.Size })
+	x.View(func(s *state.State) { size = s.Size })
 	for ; from < size; from += batchSize {
 		var batch []ledger.Entry
 		err := x.Log.Read(ctx, from, min(from+batchSize, size), func(e ledger.Entry) error {
@@ -118,9 +118,9 @@ func (t *translator) writeEntry(ctx context.Context, w io.Writer, e ledger.Entry
 		return err
 	}
 	events, err := t.listFindings(ctx, e)
-	t.withLock(func() {
-		for _, id := range slicesx.Union(about.Corrections, about.Creates, t.State.Mentions.Of(e.Seq)) {
-			if event := t.newRemediation(e, t.State.Correction(id)); event != nil {
+	t.View(func(s *state.State) {
+		for _, id := range slicesx.Union(about.Corrections, about.Creates, s.Mentions.Of(e.Seq)) {
+			if event := t.newRemediation(s, e, s.Correction(id)); event != nil {
 				events = append(events, event)
 			}
 		}
@@ -144,17 +144,17 @@ func (t *translator) newEvent(e ledger.Entry, class, activity enum, record strin
 }
 
 // newRemediation returns nil unless the entry applies or ends the correction.
-func (t *translator) newRemediation(e ledger.Entry, r *state.Record) *ocsfEvent {
-	if r == nil || t.State.HiddenFrom(t.Reader, r.ID) {
+func (t *translator) newRemediation(s *state.State, e ledger.Entry, r *state.Record) *ocsfEvent {
+	if r == nil || s.HiddenFrom(t.Reader, r.ID) {
 		return nil
 	}
-	book := t.State.Book()
+	book := s.Book()
 	id := book.IncidentOf(r.ID)
 	if id == "" {
 		id = book.IncidentOf(r.With)
 	}
 	in, i := book.Incident(id), slices.IndexFunc(r.History, func(h api.Change) bool { return h.Entry == e.Seq })
-	if i < 0 || in != nil && !t.isVisible(in, e.Seq) {
+	if i < 0 || in != nil && !t.isVisible(s, in, e.Seq) {
 		return nil
 	}
 	change, activity, prefix := r.History[i], harden, "Applied: "
@@ -178,6 +178,6 @@ func (t *translator) newRemediation(e ledger.Entry, r *state.Record) *ocsfEvent 
 }
 
 // isVisible reports whether the export has an entry of an incident.
-func (t *translator) isVisible(in *incident.Incident, seq uint64) bool {
-	return in.Kind != incident.Exercise && !t.State.HiddenFrom(t.Reader, in.ID) && t.State.Book().Tells(t.State.ReaderOf(t.Reader), in, seq)
+func (t *translator) isVisible(s *state.State, in *incident.Incident, seq uint64) bool {
+	return in.Kind != incident.Exercise && !s.HiddenFrom(t.Reader, in.ID) && s.Book().Tells(s.ReaderOf(t.Reader), in, seq)
 }

@@ -80,12 +80,12 @@ func (x Source) WriteSTIX(ctx context.Context, w io.Writer, id string, now time.
 	}
 	b := &bundler{Source: x, key: key, now: now}
 	var corrections, cases []string
-	x.withLock(func() { corrections, cases = b.addFamily(id) })
+	x.View(func(s *state.State) { corrections, cases = b.addFamily(s, id) })
 	for _, id := range corrections {
-		x.withLock(func() { b.addTask(x.State.Correction(id)) })
+		x.View(func(s *state.State) { b.addTask(s, s.Correction(id)) })
 	}
 	for _, id := range cases {
-		x.withLock(func() { b.addEvents(x.State.Book().Case(id)) })
+		x.View(func(s *state.State) { b.addEvents(s, s.Book().Case(id)) })
 	}
 	if b.opening != nil {
 		event, err := x.readEvent(ctx, *b.opening)
@@ -100,15 +100,15 @@ func (x Source) WriteSTIX(ctx context.Context, w io.Writer, id string, now time.
 }
 
 // addFamily adds the incident and its harms, and returns the records that belong to it.
-func (b *bundler) addFamily(id string) (corrections, cases []string) {
-	book := b.State.Book()
+func (b *bundler) addFamily(s *state.State, id string) (corrections, cases []string) {
+	book := s.Book()
 	in := book.Incident(id)
 	b.rules, b.tlp = book.Redactions(id).For(""), in.Marking.Label()
 	for _, source := range book.RedactionSources(id) {
 		b.modified = timex.Later(b.modified, source.ChangedAt)
 	}
 	for _, member := range book.Family(id) {
-		if book.Sees(b.State.ReaderOf(b.Reader), member) && !b.isStricter(member.Marking) {
+		if book.Sees(s.ReaderOf(b.Reader), member) && !b.isStricter(member.Marking) {
 			cases = append(cases, member.Cases...)
 			for _, linked := range member.Corrections {
 				corrections = append(corrections, linked.ID)
@@ -193,11 +193,11 @@ func (b *bundler) formatTime(in *incident.Incident, name string) (at, fidelity s
 	return stix.FormatTime(t.Value), t.Precision
 }
 
-func (b *bundler) addTask(r *state.Record) {
-	if r == nil || b.State.HiddenFrom(b.Reader, r.ID) {
+func (b *bundler) addTask(s *state.State, r *state.Record) {
+	if r == nil || s.HiddenFrom(b.Reader, r.ID) {
 		return
 	}
-	status, probed := r.Status(b.now), b.State.Verdicts.Of(r.ID)
+	status, probed := r.Status(b.now), s.Verdicts.Of(r.ID)
 	start, end, outcome := timex.Later(r.Created(), r.StartsAt), time.Time{}, "ongoing"
 	switch {
 	case status.Scheduled():
@@ -226,8 +226,8 @@ func describeCorrection(c correction.Correction, rules redact.Set) (title, reaso
 	return rules.Apply(c.AnonymousTitle(), "response"), rules.Apply(c.Reason, "response", "reason"), rules.ApplyAll(c.Scope.Models)
 }
 
-func (b *bundler) addEvents(k *incident.Case) {
-	book, reader := b.State.Book(), b.State.ReaderOf(b.Reader)
+func (b *bundler) addEvents(s *state.State, k *incident.Case) {
+	book, reader := s.Book(), s.ReaderOf(b.Reader)
 	for _, id := range k.Signals {
 		signal := book.Signal(id)
 		if !book.SeesSignal(reader, signal) || b.isStricter(signal.Marking) || b.isStricter(k.Marking) {

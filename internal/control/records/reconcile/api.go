@@ -58,8 +58,8 @@ func (c *Service) listRecovered(cl *core.Call) (api.RecoveredList, error) {
 			}
 		}
 		if !v.RestoredAt.IsZero() {
-			v.Heard, v.Awaited = c.heard()
-			c.describeAccess(&v)
+			v.Heard, v.Awaited = c.heard(s)
+			c.describeAccess(s, &v)
 			v.Newer = s.Restored.Newer || len(v.Kept) > 0
 			v.NothingNewer = v.Heard == HeardAll && !v.Newer
 			v.Dismissed = s.Restored.Dismissed && describeOpenWork(&v) == ""

@@ -44,7 +44,8 @@ func (c *Service) OpenErasures(ctx context.Context) {
 	c.shareRevocations(c.storedRevocations()...)
 	c.eraseAgain(ctx, set.All())
 	c.takeActuatorNotes(ctx)
-	if err := c.keepErasures(c.State.Restored.Erased...); err != nil {
+	erased := core.Read(c.Core, func(s *state.State) []order.Erasure { return slices.Clone(s.Restored.Erased) })
+	if err := c.keepErasures(erased...); err != nil {
 		trouble(err)
 	}
 }

@@ -39,7 +39,7 @@ func (c *Service) HeardGateways(drafts []core.Draft) bool {
 	}
 	return core.Read(c.Core, func(s *state.State) bool {
 		for name := range s.Points {
-			if p := c.fleet.Points[name]; name != c.Cfg.Local && !fleet.Revoked(c.Core, name) && (p == nil || p.Seen.IsZero() || p.Diverged) {
+			if p := c.fleet.Points[name]; name != c.Cfg.Local && !fleet.Revoked(c.Core, s, name) && (p == nil || p.Seen.IsZero() || p.Diverged) {
 				return false
 			}
 		}
@@ -87,20 +87,20 @@ const (
 // heard returns how many gateways have reported their state since the start, and which have
 // not. One that is connected is not named, even if the ledger lacks what it holds: its own state
 // says why. The caller holds mu.
-func (c *Service) heard() (how string, awaited []string) {
+func (c *Service) heard(s *state.State) (how string, awaited []string) {
 	connected := false
 	for name, p := range c.fleet.Points {
 		connected = connected || !p.Seen.IsZero()
-		if !p.Heard && c.State.Points[name] == nil {
+		if !p.Heard && s.Points[name] == nil {
 			awaited = append(awaited, name)
 		}
 	}
-	for name := range c.State.Points {
+	for name := range s.Points {
 		if p := c.fleet.Points[name]; p == nil || !p.Heard {
 			awaited = append(awaited, name)
 		}
 	}
-	awaited = slices.DeleteFunc(awaited, func(name string) bool { return fleet.Revoked(c.Core, name) })
+	awaited = slices.DeleteFunc(awaited, func(name string) bool { return fleet.Revoked(c.Core, s, name) })
 	slices.Sort(awaited)
 	switch {
 	case !connected:
@@ -128,7 +128,7 @@ func (c *Service) SayMissing(said string) string {
 	var awaited []string
 	var newer bool
 	c.View(func(s *state.State) {
-		how, awaited = c.heard()
+		how, awaited = c.heard(s)
 		newer = s.Restored.Newer
 	})
 	if how == said {

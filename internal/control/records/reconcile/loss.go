@@ -40,7 +40,7 @@ func (c *Service) ReserveIDs(why string) error {
 	if why == "" {
 		return nil
 	}
-	c.backupEnds = c.State.Last
+	c.backupEnds = core.Read(c.Core, func(s *state.State) time.Time { return s.Last })
 	_, err := c.Execute(context.Background(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		return draftLoss(s, why, now), nil
 	})

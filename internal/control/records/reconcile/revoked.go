@@ -61,15 +61,19 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 	f.set.Store(set)
 	stored := c.storedRevocations()
 	begun := slices.IndexFunc(stored, func(r revocation) bool { return r.Type == noteBegun })
-	lacks := c.readUnstoredRevocations(ctx, stored)
-	if begun < 0 {
-		lacks = append(lacks, revocation{Type: noteBegun, At: c.State.Last})
-	}
+	var lacks []revocation
+	var at time.Time
+	c.BetweenCommands(func(s *state.State) {
+		lacks = c.readUnstoredRevocations(ctx, s, stored)
+		if begun < 0 {
+			lacks = append(lacks, revocation{Type: noteBegun, At: s.Last})
+		}
+		at = s.Restored.Reserved
+	})
 	c.keepRevocations(lacks...)
 	if c.Cfg.Restored == "" {
 		return
 	}
-	at := c.State.Restored.Reserved
 	c.keepRevocations(revocation{Type: noteRestored, At: at})
 	if begun < 0 || stored[begun].At.After(c.backupEnds) || others > 0 {
 		c.keepRevocations(revocation{Type: noteMissing, At: at, Seq: 1})
@@ -78,17 +82,17 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 }
 
 // readUnstoredRevocations returns the revocations in the ledger that the last process could not write to the file.
-func (c *Service) readUnstoredRevocations(ctx context.Context, stored []revocation) (lacks []revocation) {
+func (c *Service) readUnstoredRevocations(ctx context.Context, s *state.State, stored []revocation) (lacks []revocation) {
 	has := map[[2]int64]bool{}
 	for _, r := range stored {
 		has[r.entry()] = true
 	}
-	for _, x := range c.State.Revocations {
+	for _, x := range s.Revocations {
 		if has[(&revocation{Seq: x.Seq, At: x.At}).entry()] {
 			continue
 		}
 		if err := c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
-			if r, ok := c.revocationOf(e); ok {
+			if r, ok := c.revocationOf(s, e); ok {
 				r.Created = x.Created
 				lacks = append(lacks, r)
 			}
@@ -101,9 +105,9 @@ func (c *Service) readUnstoredRevocations(ctx context.Context, stored []revocati
 }
 
 // NoteRevocations stores the revocations among new entries.
-func (c *Service) NoteRevocations(entries []ledger.Entry) {
+func (c *Service) NoteRevocations(s *state.State, entries []ledger.Entry) {
 	for _, e := range entries {
-		if r, ok := c.revocationOf(e); ok && c.revocations.set.Load() != nil {
+		if r, ok := c.revocationOf(s, e); ok && c.revocations.set.Load() != nil {
 			c.keepRevocations(r)
 			c.shareRevocations(r)
 		}
@@ -111,7 +115,7 @@ func (c *Service) NoteRevocations(entries []ledger.Entry) {
 }
 
 // revocationOf returns the revocation in an entry that was just applied, if it is one.
-func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
+func (c *Service) revocationOf(s *state.State, e ledger.Entry) (r revocation, ok bool) {
 	if !state.IsRevocation(e.Type) {
 		return r, false
 	}
@@ -120,7 +124,7 @@ func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
 		return r, false
 	}
 	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, isRepeated(e)
-	r.Created = c.State.AccessCreated(r.ID) // no other command runs, so the state can be read
+	r.Created = s.AccessCreated(r.ID) // no other command runs, so the state can be read
 	return r, e.Type != entry.TypeJoinRevoked || !r.Created.IsZero()
 }
 
@@ -143,10 +147,10 @@ func compareRevocations(a, b revocation) int {
 }
 
 // describeAccess adds what has become of ended access at the last restore. The caller holds mu.
-func (c *Service) describeAccess(v *api.RecoveredList) {
+func (c *Service) describeAccess(s *state.State, v *api.RecoveredList) {
 	given := map[string][]string{} // the roles that each operator was last given, by id
 	for _, r := range c.storedRevocations() {
-		op, name := c.State.Operators[r.ID], r.ID
+		op, name := s.Operators[r.ID], r.ID
 		if op != nil {
 			name = op.Name
 		}
@@ -167,7 +171,7 @@ func (c *Service) describeAccess(v *api.RecoveredList) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(given)) {
-		op := c.State.Operators[id]
+		op := s.Operators[id]
 		if had, _ := authority.ParseRoles(given[id]...); had&^op.Roles != 0 && op.Roles&^had == 0 {
 			v.RolesLost = append(v.RolesLost, api.LostRoles{Name: op.Name, Had: had.Names(), Has: append([]string{}, op.Roles.Names()...)})
 		}

@@ -311,7 +311,8 @@ func (c *Service) DropDocuments() {
 	if c.evidence.Evidence.Store == nil {
 		return
 	}
-	for _, digest := range c.State.Retention.Gone {
+	gone := core.Read(c.Core, func(s *state.State) []string { return slices.Clone(s.Retention.Gone) })
+	for _, digest := range gone {
 		if _, err := c.evidence.Evidence.Store.Stat(digest); err == nil {
 			c.dropDocument(digest)
 		}

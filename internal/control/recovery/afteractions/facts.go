@@ -106,7 +106,7 @@ type gatherer struct {
 
 	graded   []incident.Graded // of the parts
 	verdicts map[uint64]string // the texts of verdicts on hard stops and break-glass, by their entries
-	assess   func(*state.Record) *api.Assessment
+	assess   func(*state.State, *state.Record) *api.Assessment
 }
 
 func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
@@ -249,7 +249,7 @@ func (g *gatherer) addCorrections() {
 		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
 		c.ListSize = g.s.MeasureList(&r.Correction)
 		c.Context = g.s.FindContext(&c.Correction)
-		c.Doubts = g.assess(r).Summarize()
+		c.Doubts = g.assess(g.s, r).Summarize()
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "Trigger " + name
 		}

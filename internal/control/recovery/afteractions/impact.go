@@ -28,8 +28,7 @@ func (g *gatherer) addImpact() {
 	}
 }
 
-// ListUsers returns the end users whom an incident, its signals or its corrections name, the longest ID first. The
-// caller holds mu.
+// ListUsers returns the end users whom an incident, its signals or its corrections name, the longest ID first.
 func ListUsers(s *state.State, root *incident.Incident) (users []string) {
 	book := s.Book()
 	for _, in := range book.Family(root.ID) {

@@ -29,7 +29,7 @@ func (c *Service) readRoutes() []core.Route {
 
 // begun calls use for each review that was begun and that the caller may see, while it holds mu. With
 // withActions it leaves out those that are finished or have no action items.
-func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now time.Time)) {
+func (c *Service) begun(cl *core.Call, withActions bool, use func(s *state.State, x subject, now time.Time)) {
 	c.View(func(s *state.State) {
 		reader, now := s.ReaderOf(cl.Op), c.EarliestNow()
 		reviews := s.AfterActions.All()
@@ -41,7 +41,7 @@ func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now
 				continue
 			}
 			if x, ok := subjectOf(s, r.ID); ok && x.seenBy(s, reader) {
-				use(x, now)
+				use(s, x, now)
 			}
 		}
 	})
@@ -53,8 +53,8 @@ func (c *Service) listCorrectiveActions(cl *core.Call) (api.CorrectiveActionList
 
 // ListOpenActions returns the open action items that the caller may see, earliest due date first.
 func (c *Service) ListOpenActions(cl *core.Call, onlyLate bool) (list api.CorrectiveActionList) {
-	c.begun(cl, true, func(x subject, now time.Time) {
-		for _, a := range actions(c.State, x.id, now) {
+	c.begun(cl, true, func(s *state.State, x subject, now time.Time) {
+		for _, a := range actions(s, x.id, now) {
 			if afteraction.IsOpen(&a) && (a.Late || !onlyLate) {
 				list.Actions = append(list.Actions, a)
 			}
@@ -68,12 +68,12 @@ func (c *Service) ListOpenActions(cl *core.Call, onlyLate bool) (list api.Correc
 
 func (c *Service) countCauses(cl *core.Call) (api.CauseList, error) {
 	var list api.CauseList
-	c.begun(cl, false, func(x subject, now time.Time) {
+	c.begun(cl, false, func(s *state.State, x subject, now time.Time) {
 		if now.Sub(x.began()) > year || x.incident != nil && !happened(x.incident) {
 			return
 		}
-		e := causesOf(c.State, x)
-		open := openActions(c.State.AfterActions.Get(x.id))
+		e := causesOf(s, x)
+		open := openActions(s.AfterActions.Get(x.id))
 		for question, causes := range map[string][]string{"origin": e.Origins, "let_through": e.LetThrough, "threat": e.Threats} {
 			for _, cause := range causes {
 				i := slices.IndexFunc(list.Causes, func(n api.CauseCount) bool { return n.Question == question && n.Cause == cause })

@@ -222,7 +222,7 @@ type Overdue struct {
 	Incident *incident.Incident // nil: there is none
 }
 
-// AllOverdue lists what operators should have done by now. The caller holds mu or runs a command.
+// AllOverdue lists what operators should have done by now.
 func AllOverdue(s *state.State, now time.Time) (all []Overdue) {
 	for _, x := range candidates(s, s.AfterActions.Unfinished(), now.Add(-afteraction.WorkingDays*24*time.Hour), now) {
 		r := s.AfterActions.Get(x.id)

@@ -110,11 +110,11 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	if err != nil {
 		return core.Wanted{}, err
 	}
-	p, err := c.prepare(k, f)
+	p, err := c.prepare(s, k, f)
 	if err != nil {
 		return core.Wanted{}, refused("Eval "+k.ID+" cannot run, because "+err.Error()+".", "To see which models and versions the gateways serve: andon models")
 	}
-	except, now := c.inTheWay(k, p.survey, p.calls, p.gateway), c.Cfg.Now()
+	except, now := c.inTheWay(s, k, p.survey, p.calls, p.gateway), c.Cfg.Now()
 	asked := &evaluation.Asked{ID: k.ID, Reason: x.Reason}
 	w := core.Wanted{Do: evaluation.Act, Subject: k.ID, What: asked, Reason: x.Reason, Alone: true}
 	if u := k.Allowance(); u != nil && !own && len(except) > 0 && evaluation.Left(u, k.LeastCalls(), now) &&
@@ -152,7 +152,7 @@ func (c *Service) commandsAlone(s *state.State, op *state.Operator, k *evaluatio
 		return false
 	}
 	_, err := core.Require(s, op, qs...)
-	return err == nil && in.Lead() == op.ID && op.Enrolled() == nil && !slices.ContainsFunc(except, func(id string) bool { return !c.belongs(id, k) })
+	return err == nil && in.Lead() == op.ID && op.Enrolled() == nil && !slices.ContainsFunc(except, func(id string) bool { return !c.belongs(s, id, k) })
 }
 
 // exceptable returns an error if one of the corrections allows no exception.

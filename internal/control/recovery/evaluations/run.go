@@ -29,11 +29,11 @@ type prepared struct {
 }
 
 // prepare needs the core's lock.
-func (c *Service) prepare(k *evaluation.Case, f *casefile.File) (p prepared, err error) {
-	if p.survey, err = c.survey(k); err != nil {
+func (c *Service) prepare(s *state.State, k *evaluation.Case, f *casefile.File) (p prepared, err error) {
+	if p.survey, err = c.survey(s, k); err != nil {
 		return p, err
 	}
-	if p.gateway, err = c.gatewayFor(k, p.survey, f.Judge.Detector); err != nil {
+	if p.gateway, err = c.gatewayFor(s, k, p.survey, f.Judge.Detector); err != nil {
 		return p, err
 	}
 	var ok bool
@@ -52,7 +52,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	var err error
 	c.View(func(s *state.State) {
 		digest = correct.EvalFile(s, k).SHA256
-		err = c.over(k)
+		err = c.over(s, k)
 	})
 	if err != nil {
 		return unknown(err)
@@ -63,9 +63,9 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	}
 	var job *runner.Job
 	var gateway string
-	_, err = c.Execute(context.Background(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
-		p, err := c.prepare(k, f)
-		if err = errors.Join(c.over(k), err); err != nil {
+	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		p, err := c.prepare(s, k, f)
+		if err = errors.Join(c.over(s, k), err); err != nil {
 			return nil, err
 		}
 		job, gateway = jobOf(k, f, p), p.gateway.Gateway
@@ -79,8 +79,8 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 		return unknown(errors.New("cannot send requests through gateway " + gateway + ": " + err.Error()))
 	}
 	job.Send = func(ctx context.Context, x call.Call) (*http.Response, error) {
-		err := core.Read(c.Core, func(*state.State) error {
-			return c.over(k)
+		err := core.Read(c.Core, func(s *state.State) error {
+			return c.over(s, k)
 		})
 		if err != nil { // nothing is signed after the allowance has ended
 			a.cancel(err)

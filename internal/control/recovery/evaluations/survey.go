@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/recovery/evaluation"
@@ -55,26 +56,26 @@ func has(p *fleet.Point, model, version string) bool {
 
 // policyNow returns the corrections in force as if each reached its whole scope, so that neither a share nor
 // the stage of a restoration hides one.
-func (c *Service) policyNow() (*correction.Policy, error) {
+func (c *Service) policyNow(s *state.State) (*correction.Policy, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.policy != nil && c.revision == c.State.Revision {
+	if c.policy != nil && c.revision == s.Revision {
 		return c.policy, nil
 	}
 	var all []*correction.Correction
-	for _, r := range c.Unended() {
+	for _, r := range c.Unended(s) {
 		if whole := r.Correction; whole.Mode != correction.Shadow {
 			whole.Share, whole.Returned = 0, nil
 			all = append(all, &whole)
 		}
 	}
 	lists := map[string]string{}
-	for name, l := range c.State.Lists {
+	for name, l := range s.Lists {
 		lists[name] = l.Dimension
 	}
 	p, err := c.policy.Next(all, probe.Lists(lists))
 	if err == nil {
-		c.policy, c.revision = p, c.State.Revision
+		c.policy, c.revision = p, s.Revision
 	}
 	return p, err
 }
@@ -97,20 +98,20 @@ func (w *survey) decide(q correction.Request, version, surface string) (v correc
 	return v
 }
 
-func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
+func (c *Service) survey(s *state.State, k *evaluation.Case) (w *survey, err error) {
 	now := c.Cfg.Now()
 	w = &survey{keep: map[string]bool{}, now: correction.At(now)}
 	if w.model, err = c.served(k.Model); err != nil {
 		return nil, err
 	}
 	w.base, _ = c.served(w.model.Base) // Only its same_as matters, and other models have no base.
-	if w.policy, err = c.policyNow(); err != nil {
+	if w.policy, err = c.policyNow(s); err != nil {
 		return nil, err
 	}
 	var filters []string
 	w.setup.Version = w.model.Current
 	for _, id := range k.Keep {
-		if r := c.State.Correction(id); r.Status(now).EnforcedOrSuspended() {
+		if r := s.Correction(id); r.Status(now).EnforcedOrSuspended() {
 			w.keep[id], filters = r.Params.Filter != nil, append(filters, id)
 			w.setup.Version = cmp.Or(r.Params.Pin, w.setup.Version)
 		}
@@ -131,10 +132,10 @@ func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
 }
 
 // gatewayFor returns the gateway that runs a case: of those that can, one with the newest order.
-func (c *Service) gatewayFor(k *evaluation.Case, w *survey, detector string) (*fleet.Point, error) {
+func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, detector string) (*fleet.Point, error) {
 	fix, least := k.Candidate(w.setup.Version), uint64(0)
 	for id := range w.keep { // without these the fix would fail, and a failure stands
-		least = max(least, c.State.Correction(id).Revision)
+		least = max(least, s.Correction(id).Revision)
 	}
 	able := c.fleet.Live()
 	for _, need := range []struct {
@@ -158,7 +159,7 @@ func (c *Service) gatewayFor(k *evaluation.Case, w *survey, detector string) (*f
 
 // inTheWay returns the corrections from which a case's calls need an exception: all that refuse or pin
 // them, and of those that limit or change them, the incident's own and the fix's.
-func (c *Service) inTheWay(k *evaluation.Case, w *survey, calls []sample.Request, at *fleet.Point) (ids []string) {
+func (c *Service) inTheWay(s *state.State, k *evaluation.Case, w *survey, calls []sample.Request, at *fleet.Point) (ids []string) {
 	surface := ""
 	if at.Knows != nil {
 		surface = at.Knows.Surface
@@ -171,7 +172,7 @@ func (c *Service) inTheWay(k *evaluation.Case, w *survey, calls []sample.Request
 				ids = append(ids, r.Correction.ID)
 			}
 			for _, r := range slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Instructions, v.Sessions) {
-				if id := r.Correction.ID; c.belongs(id, k) || slices.Contains(k.Keep, id) {
+				if id := r.Correction.ID; c.belongs(s, id, k) || slices.Contains(k.Keep, id) {
 					ids = append(ids, id)
 				}
 			}
@@ -181,7 +182,7 @@ func (c *Service) inTheWay(k *evaluation.Case, w *survey, calls []sample.Request
 }
 
 // belongs reports whether a correction is one of the case's incident.
-func (c *Service) belongs(id string, k *evaluation.Case) bool {
-	of := c.State.Book().IncidentOf(id)
-	return of != "" && within(c.State, k, of)
+func (c *Service) belongs(s *state.State, id string, k *evaluation.Case) bool {
+	of := s.Book().IncidentOf(id)
+	return of != "" && within(s, k, of)
 }

@@ -67,21 +67,20 @@ func seen(s *state.State, op *state.Operator, name string) (*evaluation.Case, er
 
 // Gate returns the value of eval[name] for a restoration that ends the corrections in lifts: yes, no or
 // unknown, and why. name may be an id, and incidentID may be "". The caller holds the core's lock.
-func (c *Service) Gate(incidentID, name string, lifts []string) (holds, why string) {
-	s := c.State
+func (c *Service) Gate(s *state.State, incidentID, name string, lifts []string) (holds, why string) {
 	k, err := find(s, name, func(k *evaluation.Case) bool { return k.ID == name || within(s, k, incidentID) })
 	if err != nil {
 		return evaluation.Unknown, strings.TrimSuffix(api.AsProblem(err).Detail, ".")
 	}
-	return c.GateOf(k, lifts)
+	return c.GateOf(s, k, lifts)
 }
 
 // GateOf is Gate for a case that is known. The caller holds the core's lock.
-func (c *Service) GateOf(k *evaluation.Case, lifts []string) (holds, why string) {
-	if why := retired(c.State, k); why != "" {
+func (c *Service) GateOf(s *state.State, k *evaluation.Case, lifts []string) (holds, why string) {
+	if why := retired(s, k); why != "" {
 		return evaluation.Unknown, why
 	}
-	w, err := c.survey(k)
+	w, err := c.survey(s, k)
 	if err != nil {
 		return evaluation.Unknown, err.Error()
 	}
@@ -89,9 +88,9 @@ func (c *Service) GateOf(k *evaluation.Case, lifts []string) (holds, why string)
 }
 
 // view returns a case with at most so many results. The caller holds the core's lock.
-func (c *Service) view(k *evaluation.Case, results int) api.EvaluationView {
+func (c *Service) view(s *state.State, k *evaluation.Case, results int) api.EvaluationView {
 	v := api.EvaluationView{EvaluationCase: k.EvaluationCase, Replaces: k.Replaces, AddedBy: k.By, AddedAt: k.At, Allowance: k.Allowance()}
-	v.Holds, v.Why = c.GateOf(k, nil)
+	v.Holds, v.Why = c.GateOf(s, k, nil)
 	for _, r := range slices.Backward(k.Results[max(0, len(k.Results)-results):]) {
 		v.Results = append(v.Results, *r)
 	}
@@ -110,7 +109,7 @@ func (c *Service) show(cl *core.Call, name string) (api.EvaluationView, error) {
 		if err != nil {
 			return api.EvaluationView{}, err
 		}
-		return c.view(k, len(k.Results)), nil
+		return c.view(s, k, len(k.Results)), nil
 	})
 }
 
@@ -134,7 +133,7 @@ func (c *Service) listEvaluations(cl *core.Call) (api.EvaluationList, error) {
 				list.Next = list.Evaluations[len(list.Evaluations)-1].ID
 				break
 			}
-			list.Evaluations = append(list.Evaluations, c.view(k, 1))
+			list.Evaluations = append(list.Evaluations, c.view(s, k, 1))
 		}
 	})
 	return list, nil

@@ -67,9 +67,9 @@ func (c *Service) work(ctx context.Context) {
 }
 
 // due returns the entry that runs a case again, or nil, and its setup. The caller holds the core's lock.
-func (c *Service) due(k *evaluation.Case, now time.Time) (*evaluation.Requested, api.EvaluationSetup) {
-	if k.Allowance() != nil && retired(c.State, k) == "" {
-		if w, err := c.survey(k); err == nil {
+func (c *Service) due(s *state.State, k *evaluation.Case, now time.Time) (*evaluation.Requested, api.EvaluationSetup) {
+	if k.Allowance() != nil && retired(s, k) == "" {
+		if w, err := c.survey(s, k); err == nil {
 			return k.Rerun(w.setup, now), w.setup
 		}
 	}
@@ -83,8 +83,8 @@ func (c *Service) rerun(ctx context.Context, changes map[string]change) error {
 	for _, k := range all {
 		var b *evaluation.Requested
 		var setup api.EvaluationSetup
-		c.View(func(*state.State) { // for each case, so that no command waits for all
-			b, setup = c.due(k, c.Cfg.Now())
+		c.View(func(s *state.State) { // for each case, so that no command waits for all
+			b, setup = c.due(s, k, c.Cfg.Now())
 		})
 		switch was, known := changes[k.ID]; {
 		case b == nil:
@@ -92,8 +92,8 @@ func (c *Service) rerun(ctx context.Context, changes map[string]change) error {
 		case !known || was.setup != setup:
 			changes[k.ID] = change{setup, time.Now()}
 		case time.Since(was.since) >= settles:
-			_, err := c.Execute(ctx, core.System, func(_ *state.State, now time.Time) ([]core.Draft, error) {
-				if b, _ := c.due(k, now); b != nil {
+			_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+				if b, _ := c.due(s, k, now); b != nil {
 					return []core.Draft{{Kind: evaluation.TypeRequested, Body: b}}, nil
 				}
 				return nil, nil
@@ -119,7 +119,7 @@ func (c *Service) dispatch(ctx context.Context) error {
 			case r == nil:
 				continue
 			case a != nil:
-				if err := c.over(k); err != nil {
+				if err := c.over(s, k); err != nil {
 					a.cancel(err)
 				}
 			case r.State == evaluation.Running:
@@ -146,14 +146,14 @@ func (c *Service) dispatch(ctx context.Context) error {
 	return nil
 }
 
-// over returns why a case may make no more calls; nil if it may. The caller holds the core's lock.
-func (c *Service) over(k *evaluation.Case) error {
-	switch u, why := k.Allowance(), retired(c.State, k); {
+// over returns why a case may make no more calls; nil if it may.
+func (c *Service) over(s *state.State, k *evaluation.Case) error {
+	switch u, why := k.Allowance(), retired(s, k); {
 	case why != "":
 		return errors.New(why)
 	case u == nil:
 		return errStopped
-	case !c.RecordTime(c.State).Before(u.Until):
+	case !c.RecordTime(s).Before(u.Until):
 		return errLate
 	}
 	return nil

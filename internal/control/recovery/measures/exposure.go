@@ -56,7 +56,7 @@ func (c *Service) measureExposures(ctx context.Context) {
 }
 
 // dueExposures returns what can be measured now, and whether more can be when a scheduled
-// restriction has started. The caller holds mu.
+// restriction has started.
 func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 	for _, in := range s.Book().OpenSince(now.Add(-measure.ExposureWithin)) {
 		if in.MergedInto != "" || len(in.Corrections)+len(in.Merged) == 0 {

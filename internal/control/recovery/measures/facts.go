@@ -17,20 +17,20 @@ import (
 // readFacts returns the facts that a reader may see. It may leave out those from before since. Unless cited is nil, it
 // adds the entries behind the real ones since then.
 func (c *Service) readFacts(reader incident.Reader, since, now time.Time, cited citations) *measure.Facts {
-	s, f := c.State, &measure.Facts{}
+	f := &measure.Facts{}
 	var cases int
 	var incidents int
 	var corrections int
 	var first int
-	c.View(func(*state.State) {
+	c.View(func(s *state.State) {
 		cases = s.Book().CountCases()
 		incidents = s.Book().CountIncidents()
 		corrections = s.CountCorrections()
 		first = sort.Search(corrections, func(i int) bool { return !s.CorrectionAt(i).Created().Before(since) })
 	})
 	isCited := func(isExercise bool, at time.Time) bool { return cited != nil && !isExercise && !at.Before(since) }
-	c.visit(0, cases, func(i int) {
-		k := c.recallCase(reader, i)
+	c.visit(0, cases, func(s *state.State, i int) {
+		k := c.recallCase(s, reader, i)
 		if k.Case == nil {
 			return
 		}
@@ -40,8 +40,8 @@ func (c *Service) readFacts(reader incident.Reader, since, now time.Time, cited 
 		}
 	})
 	inIncident := map[string]citedRestriction{}
-	c.visit(0, incidents, func(i int) {
-		in := c.recallCitedIncident(reader, i, now)
+	c.visit(0, incidents, func(s *state.State, i int) {
+		in := c.recallCitedIncident(s, reader, i, now)
 		if in.Incident == nil {
 			return
 		}
@@ -53,10 +53,10 @@ func (c *Service) readFacts(reader incident.Reader, since, now time.Time, cited 
 			cited.addIncident(in)
 		}
 	})
-	c.visit(first, corrections, func(i int) { // in the order of acceptance
+	c.visit(first, corrections, func(s *state.State, i int) { // in the order of acceptance
 		r, isInIncident := inIncident[s.CorrectionIDAt(i)]
 		if !isInIncident {
-			r = c.recallRestriction(reader, i, now)
+			r = c.recallRestriction(s, reader, i, now)
 		}
 		if r.Restriction == nil {
 			return
@@ -70,10 +70,10 @@ func (c *Service) readFacts(reader incident.Reader, since, now time.Time, cited 
 }
 
 // visit calls read for a range of positions. It holds mu only during each call, so that no command waits long.
-func (c *Service) visit(from, to int, read func(position int)) {
+func (c *Service) visit(from, to int, read func(s *state.State, position int)) {
 	for i := from; i < to; i++ {
-		c.View(func(*state.State) {
-			read(i)
+		c.View(func(s *state.State) {
+			read(s, i)
 		})
 	}
 }
@@ -88,7 +88,7 @@ func readCase(b *incident.Book, reader incident.Reader, k *incident.Case) *measu
 	return nil
 }
 
-// readIncident returns the facts of an incident, or nil if it does not count. The caller holds mu.
+// readIncident returns the facts of an incident, or nil if it does not count.
 func readIncident(s *state.State, reader incident.Reader, in *incident.Incident, now time.Time) *measure.Incident {
 	if in.MergedInto != "" || in.Closing == incident.CloseTest || !s.Book().Sees(reader, in) {
 		return nil

@@ -25,13 +25,13 @@ type unsettled struct {
 }
 
 // read calls settle for each position below count, and drops those for which it returns true.
-func (u *unsettled) read(c *Service, count int, settle func(position int) bool) {
+func (u *unsettled) read(c *Service, count int, settle func(s *state.State, position int) bool) {
 	for ; u.next < count; u.next++ {
 		u.positions = append(u.positions, u.next)
 	}
 	var left []int
-	c.visit(0, len(u.positions), func(i int) {
-		if !settle(u.positions[i]) {
+	c.visit(0, len(u.positions), func(s *state.State, i int) {
+		if !settle(s, u.positions[i]) {
 			left = append(left, u.positions[i])
 		}
 	})
@@ -40,10 +40,10 @@ func (u *unsettled) read(c *Service, count int, settle func(position int) bool) 
 
 // countAll returns the counts and sums of everything that has no need-to-know list, and updates kept.
 func (c *Service) countAll(kept *settled) api.Metrics {
-	s, now := c.State, c.EarliestNow()
+	now := c.EarliestNow()
 	var cases int
 	var incidents int
-	c.View(func(*state.State) {
+	c.View(func(s *state.State) {
 		if kept.lateChanges != s.Summary.LateChanges || kept.plan != s.Plan.Version() {
 			*kept = settled{lateChanges: s.Summary.LateChanges, plan: s.Plan.Version()}
 		}
@@ -51,7 +51,7 @@ func (c *Service) countAll(kept *settled) api.Metrics {
 		incidents = s.Book().CountIncidents()
 	})
 	facts := map[bool]*measure.Facts{false: {}, true: {}} // by whether they are settled
-	kept.cases.read(c, cases, func(i int) bool {
+	kept.cases.read(c, cases, func(s *state.State, i int) bool {
 		k := s.Book().CaseAt(i)
 		isSettled := s.IsCaseSettled(k)
 		if x := readCase(s.Book(), incident.Reader{}, k); x != nil {
@@ -60,7 +60,7 @@ func (c *Service) countAll(kept *settled) api.Metrics {
 		}
 		return isSettled
 	})
-	kept.incidents.read(c, incidents, func(i int) bool {
+	kept.incidents.read(c, incidents, func(s *state.State, i int) bool {
 		in := s.Book().IncidentAt(i)
 		isSettled := isIncidentSettled(s, s.Book().Root(in.ID), now)
 		if x := readIncident(s, incident.Reader{}, in, now); x != nil {
@@ -74,7 +74,7 @@ func (c *Service) countAll(kept *settled) api.Metrics {
 	measure.AddCounts(&counts, kept.counts)
 	measure.AddCounts(&all, counts)
 	kept.counts = counts
-	return core.Read(c.Core, func(*state.State) api.Metrics {
+	return core.Read(c.Core, func(s *state.State) api.Metrics {
 		s.Summary.Restrictions.AddTo(&all)
 		return all
 	})

@@ -45,7 +45,7 @@ func (c *Service) measureVerifications(ctx context.Context) {
 
 func (c *Service) addNewCorrections(waiting *unverified) {
 	end := core.Read(c.Core, (*state.State).CountCorrections)
-	c.visit(waiting.next, end, func(i int) { waiting.due[c.State.CorrectionAt(i).ID] = time.Time{} })
+	c.visit(waiting.next, end, func(s *state.State, i int) { waiting.due[s.CorrectionAt(i).ID] = time.Time{} })
 	waiting.next = end
 }
 
@@ -69,7 +69,7 @@ func (c *Service) findVerified(waiting *unverified) (verified []string) {
 			}
 			age := c.Cfg.Now().Sub(timex.Later(r.Created(), r.StartsAt))
 			waiting.due[id] = now.Add(min(age.Abs()/verifyFraction, verifySlowest))
-			if c.fleet.Assess(r).IsVerified() {
+			if c.fleet.Assess(s, r).IsVerified() {
 				verified = append(verified, id)
 			}
 		})

@@ -49,6 +49,7 @@ const (
 // fixture is the service on a state in memory, with a clock of its own. No job runs and no gateway answers.
 type fixture struct {
 	*Service
+	State  *state.State // the one that the Core was given
 	t      *testing.T
 	now    time.Time
 	admin  *state.Operator
@@ -78,13 +79,13 @@ type fakeProbes struct {
 	sent bool
 }
 
-func (p *fakeProbes) Before(context.Context, ...string) { p.sent = true }
-func (p *fakeProbes) Fit(...string) (holds, why string) { return "no", "a probe failed" }
+func (p *fakeProbes) Before(context.Context, ...string)               { p.sent = true }
+func (p *fakeProbes) Fit(*state.State, ...string) (holds, why string) { return "no", "a probe failed" }
 
 // newFixture returns a fixture in which c-1 stops the model large.
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{t: t, now: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), ledger: &fakeLedger{}, probes: &fakeProbes{}}
-	k, err := core.New(core.Config{Log: f.ledger, Now: func() time.Time { return f.now }})
+	f := &fixture{State: state.New(), t: t, now: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), ledger: &fakeLedger{}, probes: &fakeProbes{}}
+	k, err := core.New(core.Config{Log: f.ledger, State: f.State, Now: func() time.Time { return f.now }})
 	f.must(err)
 	t.Cleanup(k.EndLifetime)
 	k.Guard = guard.New(k.Log)
@@ -94,10 +95,10 @@ func newFixture(t *testing.T) *fixture {
 		StillMay: func(context.Context, *state.State, string) error { return nil },
 		Heard:    func([]core.Draft) bool { return true },
 		Evidence: func(_ context.Context, _ *state.State, drafts []core.Draft) []core.Draft { return drafts },
-		CanSign:  func([]ledger.Entry) error { return nil },
-		Issue:    func(*order.Order, time.Time) {},
-		Follow:   func(ledger.Entry) {},
-		Written:  func([]ledger.Entry) {},
+		CanSign:  func(*state.State, []ledger.Entry) error { return nil },
+		Issue:    func(*state.State, *order.Order, time.Time) {},
+		Follow:   func(*state.State, ledger.Entry) {},
+		Written:  func(*state.State, []ledger.Entry) {},
 		Settle:   func(context.Context, uint64) {},
 	}
 	f.Service = assembleService(k)

@@ -33,16 +33,16 @@ func (c *Service) look(s *state.State, r *recovery.Record) (*watch.Input, *watch
 
 // readStages takes in what gateways have reported, so that the final counts of one that leaves are not lost. The caller
 // holds the core's lock.
-func (c *Service) readStages() {
-	for _, r := range c.State.Restorations.Live() {
-		c.look(c.State, r)
+func (c *Service) readStages(s *state.State) {
+	for _, r := range s.Restorations.Live() {
+		c.look(s, r)
 	}
 }
 
 // input collects what the control plane knows now. The caller holds the core's lock.
 func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 	models := modelsOf(s, r.Corrections)
-	in := &watch.Input{Now: c.Cfg.Now(), Facts: c.facts(s, r), Newer: newer(s, r, models), Versions: c.versions(r, models)}
+	in := &watch.Input{Now: c.Cfg.Now(), Facts: c.facts(s, r), Newer: newer(s, r, models), Versions: c.versions(s, r, models)}
 	for _, p := range c.fleet.Ordered() {
 		if !p.KnowsStages() {
 			continue
@@ -75,7 +75,7 @@ func (c *Service) listGuardrails(s *state.State, r *recovery.Record) (names []st
 		if !slices.ContainsFunc(p.Endpoints, isGuardrail) {
 			continue
 		}
-		gateway := c.fleet.Abilities(p)
+		gateway := c.fleet.Abilities(s, p)
 		if slices.ContainsFunc(r.Corrections, func(id string) bool { return gateway.ServesModel(&s.Correction(id).Correction) }) {
 			names = append(names, p.Gateway)
 		}
@@ -89,7 +89,7 @@ func (c *Service) warnOfHooks(s *state.State, r *recovery.Record) []string {
 	var names []string
 	hasProxy := false
 	for _, p := range c.fleet.Ordered() {
-		gateway := c.fleet.Abilities(p)
+		gateway := c.fleet.Abilities(s, p)
 		hasProxy = hasProxy || gateway.HasProxy()
 		if slices.ContainsFunc(r.Corrections, func(id string) bool { return len(gateway.ListHooks(&s.Correction(id).Correction)) > 0 }) {
 			names = append(names, p.Gateway)
@@ -121,7 +121,7 @@ func (c *Service) facts(s *state.State, r *recovery.Record) stage.Facts {
 	facts, names := stage.Facts{}, reads(r)
 	ids := slicesx.Map(inForce(s, r, c.EarliestNow()), func(k *state.Record) string { return k.ID })
 	if slices.Contains(names, stage.Probes) {
-		facts[stage.Probes] = truth(c.fleet.Probes.Fit(ids...))
+		facts[stage.Probes] = truth(c.fleet.Probes.Fit(s, ids...))
 	}
 	of := r.Incident
 	if in := s.Book().Root(of); in != nil {
@@ -129,7 +129,7 @@ func (c *Service) facts(s *state.State, r *recovery.Record) stage.Facts {
 	}
 	for _, name := range stage.Keys(stage.Eval, names) {
 		if c.Eval != nil {
-			facts[stage.Key(stage.Eval, name)] = truth(c.Eval(of, name, ids))
+			facts[stage.Key(stage.Eval, name)] = truth(c.Eval(s, of, name, ids))
 		}
 	}
 	for _, kind := range stage.Keys(stage.Signals, names) {
@@ -195,7 +195,7 @@ func shareCallers(a, b *correction.Scope) bool {
 
 // versions says which versions of some models the callers of a stage get: those that gateways serve, and those
 // of other corrections that pin one.
-func (c *Service) versions(r *recovery.Record, models []string) string {
+func (c *Service) versions(s *state.State, r *recovery.Record, models []string) string {
 	served := map[string]bool{}
 	for _, p := range c.fleet.Ordered() {
 		for _, m := range p.Names() {
@@ -205,7 +205,7 @@ func (c *Service) versions(r *recovery.Record, models []string) string {
 		}
 	}
 	all := slices.Collect(maps.Keys(served))
-	for _, k := range c.Unended() {
+	for _, k := range c.Unended(s) {
 		if k.Params.Pin != "" && k.Mode != correction.Shadow && overlap(k.Scope.Models, models) && !slices.Contains(r.Corrections, k.ID) {
 			all = append(all, k.Params.Pin+" by "+k.ID)
 		}

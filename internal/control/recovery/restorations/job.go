@@ -71,8 +71,8 @@ func (c *Service) forgetAllBut(all []*recovery.Record) {
 // follow writes what is due for one restoration. It only becomes a command, for which a stop would have to wait,
 // if something is.
 func (c *Service) follow(ctx context.Context, id string) error {
-	due := func(s *state.State, now time.Time) ([]core.Draft, error) {
-		return core.ReadPair(c.Core, func(*state.State) ([]core.Draft, error) {
+	due := func(now time.Time) ([]core.Draft, error) {
+		return core.ReadPair(c.Core, func(s *state.State) ([]core.Draft, error) {
 			r := s.Restorations.Get(id)
 			if !r.Live() {
 				return nil, nil
@@ -93,10 +93,10 @@ func (c *Service) follow(ctx context.Context, id string) error {
 			return c.drafts(s, r, events, now)
 		})
 	}
-	if drafts, err := due(c.State, c.Cfg.Now()); err != nil || len(drafts) == 0 {
+	if drafts, err := due(c.Cfg.Now()); err != nil || len(drafts) == 0 {
 		return err
 	}
-	_, err := c.Execute(ctx, core.System, due)
+	_, err := c.Execute(ctx, core.System, func(_ *state.State, now time.Time) ([]core.Draft, error) { return due(now) })
 	return err
 }
 

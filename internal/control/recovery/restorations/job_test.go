@@ -103,7 +103,7 @@ func TestRun_TellsGatewaysToCloseWhatItCannotWatch(t *testing.T) {
 		{"all is well", func(f *fixture) { f.report("gw-1", order.Stage{}) }, false},
 		{"a breach cannot be written", func(f *fixture) {
 			f.report("gw-1", oneFind)
-			f.Hooks.CanSign = func([]ledger.Entry) error { return errors.New("the key is gone") }
+			f.Hooks.CanSign = func(*state.State, []ledger.Entry) error { return errors.New("the key is gone") }
 		}, true},
 		{"another command was not written", func(f *fixture) { f.Unwritten.Store(true) }, true},
 		{"the same with no stage to test", func(f *fixture) { f.play("pass breached"); f.Unwritten.Store(true) }, false},
@@ -187,7 +187,7 @@ func TestListGuardrails_OnlyThoseThatDecideAlone(t *testing.T) {
 func TestFacts_AreThoseOfTheGatesThatMatterNow(t *testing.T) {
 	f := newFixture(t)
 	own := f.openIncident(incident.OpenSpec{Corrections: []string{"c-1"}})
-	f.Eval = func(of, name string, _ []string) (holds, why string) { return name, "an eval of " + of }
+	f.Eval = func(_ *state.State, of, name string, _ []string) (holds, why string) { return name, "an eval of " + of }
 	f.restore(`"steps": [{"share": 0.1, "pass": "eval['yes']", "breach": "eval['unknown']"}, {"share": 1, "pass": "probes"}]`)
 	want := stage.Facts{"eval['yes']": {Value: true}, "eval['unknown']": {Why: "an eval of " + own}}
 	if got := f.facts(f.State, f.record()); !maps.Equal(got, want) {
@@ -263,12 +263,12 @@ func TestVersions_AreThoseThatTheStagesCallersGet(t *testing.T) {
 	f.beat(order.Beat{Gateway: "gw-1", Names: []order.ModelNames{
 		{Name: "large", Current: "v2"}, {Name: "tuned", Base: "large", Current: "tuned-1"}, {Name: "small", Current: "s1"}, {Name: "resold", SameAs: "large"},
 	}})
-	if got, want := f.versions(f.record(), []string{"large"}), "pinned by c-3, tuned-1, v2"; got != want {
+	if got, want := f.versions(f.State, f.record(), []string{"large"}), "pinned by c-3, tuned-1, v2"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	for length, wantDigest := range map[int]bool{400: false, 401: true} {
 		f.beat(order.Beat{Gateway: "gw-1", Names: []order.ModelNames{{Name: "long", Current: strings.Repeat("v", length)}}})
-		if got := f.versions(f.record(), []string{"long"}); strings.Contains(got, "digest") != wantDigest {
+		if got := f.versions(f.State, f.record(), []string{"long"}); strings.Contains(got, "digest") != wantDigest {
 			t.Errorf("%d bytes: got %.40q", length, got)
 		}
 	}

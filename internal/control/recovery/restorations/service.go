@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/watch"
 )
@@ -33,7 +34,7 @@ type Service struct {
 	seedSalt  string // keeps callers from working out who will be drawn; see seedFor
 
 	// Eval says whether a regression case passes: yes, no or unknown, and why. It is called with the core's lock.
-	Eval func(incident, name string, lifts []string) (holds, why string)
+	Eval func(s *state.State, incident, name string, lifts []string) (holds, why string)
 
 	// Current returns a signal of the ledger with the repetitions that only the signal log has.
 	Current func(*incident.Signal) *incident.Signal

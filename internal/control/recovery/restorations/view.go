@@ -83,25 +83,24 @@ func (c *Service) show(cl *core.Call, id string) (*api.Restoration, error) {
 }
 
 func (c *Service) detailed(op *state.Operator, id string) (*api.Restoration, error) {
-	c.Lock() // computing the effect may complete its measurement
-	defer c.Unlock()
-	s := c.State
-	r, err := find(s, id)
-	if err != nil {
-		return nil, err
-	}
-	v := c.view(s, op, r)
-	for _, h := range r.History[max(0, len(r.History)-shownChanges):] {
-		v.History = append(v.History, api.RestorationChange{At: h.At, By: s.LabelOf(h.By), Type: h.Type, Step: h.Step, Says: h.Says(), Entry: h.Entry})
-	}
-	latest := slices.MaxFunc(r.Corrections, func(a, b string) int { return cmp.Compare(s.Correction(a).Revision, s.Correction(b).Revision) })
-	effect, _ := c.fleet.Effect(s.Correction(latest), c.Cfg.Now())
-	v.Revision = s.Correction(latest).Revision
-	v.Effect = &effect
-	if op.MayCall(ops.GetApproval.Spec) == nil && asked(s, id) != "" {
-		v.Approval = &api.PendingAct{ID: asked(s, id)}
-	}
-	return shownTo(s, op, r, v), nil
+	return core.UpdatePair(c.Core, func(s *state.State) (*api.Restoration, error) { // computing the effect may complete its measurement
+		r, err := find(s, id)
+		if err != nil {
+			return nil, err
+		}
+		v := c.view(s, op, r)
+		for _, h := range r.History[max(0, len(r.History)-shownChanges):] {
+			v.History = append(v.History, api.RestorationChange{At: h.At, By: s.LabelOf(h.By), Type: h.Type, Step: h.Step, Says: h.Says(), Entry: h.Entry})
+		}
+		latest := slices.MaxFunc(r.Corrections, func(a, b string) int { return cmp.Compare(s.Correction(a).Revision, s.Correction(b).Revision) })
+		effect, _ := c.fleet.Effect(s, s.Correction(latest), c.Cfg.Now())
+		v.Revision = s.Correction(latest).Revision
+		v.Effect = &effect
+		if op.MayCall(ops.GetApproval.Spec) == nil && asked(s, id) != "" {
+			v.Approval = &api.PendingAct{ID: asked(s, id)}
+		}
+		return shownTo(s, op, r, v), nil
+	})
 }
 
 // preview returns a restoration that was not requested.
@@ -410,7 +409,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []string) {
 	models := modelsOf(s, r.Corrections)
 	now := c.EarliestNow()
-	for _, k := range c.Unended() {
+	for _, k := range c.Unended(s) {
 		refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access
 		if !refuses || slices.Contains(r.Corrections, k.ID) || !k.Status(now).Active() || k.BackTo() >= correction.BackCapped {
 			continue
