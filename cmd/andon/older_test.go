@@ -54,10 +54,13 @@ func olderScripts(dir string, variables ...string) testscript.Params {
 	p.Cmds["same-responses"] = cmdSameResponses
 	p.Cmds["decide-held"] = cmdDecideHeld
 	p.Cmds["users"] = cmdUsers
+	p.Cmds["find"] = cmdFind
+	p.Cmds["reviewer"] = cmdReviewer
+	p.Cmds["check-tool"] = cmdCheckTool
 	return p
 }
 
-// buildReleased builds the program of a commit from this repository's history, which takes up to a minute.
+// buildReleased builds the program of a commit from this repository's history, as a release is built.
 // If a variable such as ANDON_RELEASED_4d5ee7b names a built program, it uses that.
 func buildReleased(t *testing.T, released string) string {
 	if program := os.Getenv("ANDON_RELEASED_" + released); program != "" {
@@ -86,9 +89,9 @@ func buildReleased(t *testing.T, released string) string {
 		t.Fatal(err)
 	}
 	program := filepath.Join(dir, "andon-older")
-	// Without optimization, the program's own packages compile in half the time.
-	build := exec.Command("go", "build", "-buildvcs=false", "-gcflags=andon/...=-N -l", "-ldflags=-s -w", "-o", program, "./cmd/andon")
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "./cmd/andon")
 	build.Dir = dir
+	build.Env = append(build.Environ(), "CGO_ENABLED=0")
 	if msg, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v: %s", released, err, msg)
 	}

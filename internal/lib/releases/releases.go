@@ -4,6 +4,7 @@ package releases
 
 // Release is an earlier release of Andon.
 type Release struct {
+	Name       string // The manual uses this name.
 	Commit     string
 	PostgreSQL bool // It can store its data in PostgreSQL.
 	EntryTypes int  // Its sample ledgers in internal/control/testdata have at least this many types of entries.
@@ -11,7 +12,8 @@ type Release struct {
 
 // All has every release, oldest first.
 var All = []Release{
-	{Commit: "4d5ee7b", EntryTypes: 140},
-	{Commit: "f3384aa4", EntryTypes: 176},
-	{Commit: "10272234", EntryTypes: 206, PostgreSQL: true},
+	{Name: "0.1", Commit: "4d5ee7b", EntryTypes: 140},
+	{Name: "0.2", Commit: "f3384aa4", EntryTypes: 176},
+	{Name: "0.3", Commit: "10272234", EntryTypes: 206, PostgreSQL: true},
+	{Name: "0.4", Commit: "344610f8", EntryTypes: 238, PostgreSQL: true},
 }
