@@ -80,7 +80,7 @@ func (e exposure) visit(t types.Type, from string) {
 			e.visit(arg, from)
 		}
 		name := t.Obj()
-		if name.Pkg() == nil || !strings.HasPrefix(name.Pkg().Path(), "andon/") || e[name] != "" {
+		if name.Pkg() == nil || !isOwn(name.Pkg().Path()) || e[name] != "" {
 			return
 		}
 		e[name] = from
