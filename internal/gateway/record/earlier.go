@@ -9,7 +9,7 @@ import (
 // Rows of the first release (row.call is 0) do not say which users and use cases the caller only
 // claimed, whether it asked for reasoning in words, or which version a name stands for.
 
-const unknownEarlier = "requests that the first release of Andon recorded, because they do not show whether a user or use case was verified, " +
+const unknownEarlier = "requests that Andon 0.1 recorded, because they do not show whether a user or use case was verified, " +
 	"whether a reasoning effort was requested, or which version a fine-tune or a name such as -latest refers to"
 
 // judge returns the effect on a call. It is undecided if it depends on what the row lacks.
