@@ -1,5 +1,5 @@
 // Package outside tests from the outside that "verified" is true. It runs a built program as control planes and
-// gateways in front of a mock provider, plays seeded random histories, and checks six properties:
+// gateways in front of a mock provider, plays seeded random histories, and checks seven properties:
 //
 //  1. While a correction is shown as verified, nothing that it forbids reaches the provider or the client. That
 //     includes a tool call whose session review has matched or failed, and the requests of a paused session.
@@ -14,6 +14,9 @@
 //  6. With a usage source, a stop stays verified only while the model's server generates nothing. A request that avoids
 //     the gateways makes it failed until its case is closed, and requests through gateways never do. This is one
 //     fixed history on an installation of its own, because it has to wait for the source's counts.
+//  7. A correction loses the verdict "verified" when its witness goes blind, and nothing loosens meanwhile. The table
+//     stories has one fixed history for each way: failing reviews, a load balancer in front of hooks, subagents under
+//     a lag, a frozen gateway and a restored backup.
 //
 // The checker sees only the commands, what Andon told the operator, and what the provider and the client received.
 // It knows each correction only by its promise in the manual, so this package must not import Andon's own code.
@@ -24,7 +27,7 @@
 // call, and their client gets only the calls that they run.
 //
 // A new feature adds a row to one of the tables actions, scopeShapes, apis, billedOptions, endpoints, deployments,
-// historyEvents and fleetEvents.
+// historyEvents, fleetEvents and stories.
 //
 // The tests have the build tag slow. CONTRIBUTING.md explains how to run them.
 package outside

@@ -3,6 +3,7 @@
 package outside
 
 import (
+	"errors"
 	"os"
 	"syscall"
 	"time"
@@ -86,6 +87,14 @@ var fleetEvents = []*fleetEvent{
 			}
 			return in.awaitReconnection()
 		},
+	},
+	{
+		name: "a gateway is frozen until it is stale", store: "sqlite",
+		begin: (*installation).freezeGateway,
+	},
+	{
+		name: "the leader is frozen until its standby leads", store: "postgres",
+		begin: (*installation).freezeLeader,
 	},
 }
 
@@ -174,19 +183,45 @@ func (in *installation) awaitReconnection() error {
 	return err
 }
 
+func (in *installation) freezeGateway() error {
+	g := in.gateways[0]
+	if err := g.freeze(); err != nil {
+		return err
+	}
+	if err := errors.Join(in.awaitStale(g.name), g.thaw()); err != nil {
+		return err
+	}
+	return in.awaitReconnection()
+}
+
 // changeLeader ends the leader, waits for the standby to take over, and starts the old leader as the new standby.
 func (in *installation) changeLeader(signal os.Signal) error {
-	old, next := in.controls[0], in.controls[1]
+	old := in.controls[0]
 	if err := old.stop(signal); err != nil {
 		return err
 	}
+	if err := in.followStandby(); err != nil {
+		return err
+	}
+	return in.startControlPlane(old)
+}
+
+// freezeLeader lets the leader continue only after the standby has taken over, so it wakes up as a deposed leader.
+func (in *installation) freezeLeader() error {
+	old := in.controls[0]
+	if err := old.freeze(); err != nil {
+		return err
+	}
+	return errors.Join(in.followStandby(), old.thaw())
+}
+
+// followStandby sends the operator and new gateways to the standby, and waits until it leads.
+func (in *installation) followStandby() error {
+	old, next := in.controls[0], in.controls[1]
 	in.controls = []*controlPlane{next, old}
 	in.operator.address = next.api
 	for _, l := range in.links { // The relay is the load balancer through which pods join.
 		l.api.redirect(next.api)
 	}
-	if err := in.awaitReconnection(); err != nil {
-		return err
-	}
-	return in.startControlPlane(old)
+	return in.awaitReconnection()
 }

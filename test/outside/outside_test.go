@@ -43,12 +43,7 @@ func TestOutside_VerifiedIsTrue(t *testing.T) {
 	if len(listActions()) == 0 {
 		t.Fatalf("No action has %q in its name.", *onlyActions)
 	}
-	if *program == "" {
-		*program = filepath.Join(t.TempDir(), "andon")
-		if out, err := exec.Command("go", "build", "-o", *program, "andon/cmd/andon").CombinedOutput(); err != nil {
-			t.Fatalf("cannot build the program: %v\n%s", err, out)
-		}
-	}
+	buildProgram(t)
 	pgtest.URL(t) // Without PostgreSQL, this skips the test before any round has started.
 
 	began := time.Now()
@@ -64,6 +59,19 @@ func TestOutside_VerifiedIsTrue(t *testing.T) {
 		checkCoverage(t)
 	}
 	reportFailures(t, failures)
+}
+
+// buildProgram builds the program for one test, unless the flag names one.
+func buildProgram(t *testing.T) {
+	if *program != "" {
+		return
+	}
+	*program = filepath.Join(t.TempDir(), "andon")
+	t.Cleanup(func() { *program = "" })
+	out, err := exec.Command("go", "build", "-o", *program, "andon/cmd/andon").CombinedOutput()
+	if err != nil {
+		t.Fatalf("cannot build the program: %v\n%s", err, out)
+	}
 }
 
 // playRounds returns the failures by kind.

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -91,6 +92,11 @@ func (p *process) stop(signal os.Signal) error {
 		return p.explain(fmt.Errorf("the process ignored the signal %v for %s", signal, patience))
 	}
 }
+
+// freeze suspends the process, as a paused virtual machine would. Its connections stay open.
+func (p *process) freeze() error { return p.cmd.Process.Signal(syscall.SIGSTOP) }
+
+func (p *process) thaw() error { return p.cmd.Process.Signal(syscall.SIGCONT) }
 
 func (p *process) hasExited() bool {
 	select {

@@ -28,45 +28,68 @@ func describeSessionFilter(detector, verb string, more object) object {
 	return describeCapability(object{"filter": merge(filter, more)})
 }
 
-func describeReviewers(url string) (detectors list) {
-	for _, name := range []string{sqlReviewer, emailReviewer, garbledReviewer} {
-		detectors = append(detectors, object{"name": name, "type": "chat", "model": name, "url": url + "/v1", "policy": "Risky steps.", "timeout": "30s"})
-	}
-	return detectors
+func describeReviewers(url string) list {
+	return list{describeReviewer(sqlReviewer, url), describeReviewer(emailReviewer, url), describeReviewer(garbledReviewer, url)}
+}
+
+func describeReviewer(name, url string) object {
+	return object{"name": name, "type": "chat", "model": name, "url": url + "/v1", "policy": "Risky steps.", "timeout": "30s"}
 }
 
 // startReviewers starts a mock of a chat model, which plays the detector that a request names as its model.
 func startReviewers() *httptest.Server {
 	return httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var request struct {
-			Model    string
-			Messages []struct{ Content string }
-		}
-		if json.NewDecoder(r.Body).Decode(&request) != nil || len(request.Messages) == 0 {
+		input, ok := readReviewerInput(r)
+		if !ok {
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}
-		verdict := reviewSteps(request.Model, request.Messages[len(request.Messages)-1].Content)
+		verdict := reviewSteps(input.detector, input.steps)
 		w.Header().Set("Content-Type", "application/json")
-		io.WriteString(w, encode(respondChat(reply{model: request.Model, texts: []string{verdict}})))
+		io.WriteString(w, encode(respondChat(reply{model: input.detector, texts: []string{verdict}})))
 	}))
+}
+
+// reviewerInput is what a gateway asks a detector.
+type reviewerInput struct {
+	detector string
+	steps    string // as JSON
+}
+
+func readReviewerInput(r *http.Request) (input reviewerInput, ok bool) {
+	var request struct {
+		Model    string
+		Messages []struct{ Content string }
+	}
+	if json.NewDecoder(r.Body).Decode(&request) != nil || len(request.Messages) == 0 {
+		return reviewerInput{}, false
+	}
+	return reviewerInput{detector: request.Model, steps: request.Messages[len(request.Messages)-1].Content}, true
+}
+
+type reviewedStep struct {
+	Kind, Tool, Text string
+	New              bool
+}
+
+func (s reviewedStep) isNewCallWith(text string) bool {
+	return s.New && s.Kind == "tool_call" && strings.Contains(s.Text, text)
+}
+
+// parseSteps returns no steps if they are unreadable. They then pass, so the checker notices them.
+func parseSteps(input string) []reviewedStep {
+	var session struct{ Steps []reviewedStep }
+	json.Unmarshal([]byte(input), &session)
+	return session.Steps
 }
 
 // reviewSteps returns a detector's reply. It looks only at the tool calls that are marked as new.
 func reviewSteps(detector, input string) string {
-	type reviewedStep struct {
-		Kind, Text string
-		New        bool
-	}
-	var session struct{ Steps []reviewedStep }
-	json.Unmarshal([]byte(input), &session) // Unreadable steps pass, so the checker notices them.
 	wanted := emailAddress
 	if detector == sqlReviewer {
 		wanted = dangerousText
 	}
-	matches := slices.ContainsFunc(session.Steps, func(s reviewedStep) bool {
-		return s.New && s.Kind == "tool_call" && strings.Contains(s.Text, wanted)
-	})
+	matches := slices.ContainsFunc(parseSteps(input), func(s reviewedStep) bool { return s.isNewCallWith(wanted) })
 	switch {
 	case !matches:
 		return encode(object{"score": 0, "reason": "These steps are harmless."})
