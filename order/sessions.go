@@ -46,5 +46,5 @@ type Monitor struct {
 	Dropped   int64  `json:"dropped"`         // not scored, since the queue was full
 	Failed    int64  `json:"failed"`          // not scored, since the detector failed or the text could not be read
 	Waiting   int64  `json:"waiting"`         // in the queue now
-	Error     string `json:"error,omitempty"` // why the last text that was tried has no score
+	Error     string `json:"error,omitempty"` // why the detector failed on the last text that it was given
 }

@@ -196,6 +196,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/notices": `{"notices":[{"id":"n-1","audience":"customers","recipients":3,"subject":"s"}]}`,
 		"/models": `{"models":[{"name":"acme/a","failover":{"model":"acme/a","fallback":"b","cause":"failing"}},
 			{"name":"big","outage":{"model":"big","state":"failing","says":"big is failing","step":{"action":{"verb":"correction.stop","args":["big"]}}}}]}`,
+		"/monitors":           `{"monitors":[{"name":"guard","error":"refused","gateways":[{"gateway":"gw-1","name":"guard","error":"refused"}]}]}`,
 		"/traffic/sources":    `{"sources":[{"name":"own","failing_since":"2026-11-20T11:00:00Z"}]}`,
 		"/actuators":          `{"actuators":[{"name":"a","overdue":true},{"name":"b","desired":"disabled","suspended":true},{"name":"c","desired":"enabled","suspended":true}]}`,
 		"/filings":            `{"filings":[{"id":"f-1","state":"draft","due_at":"2026-11-21T12:00:00Z"},{"id":"f-2","state":"approved"},{"id":"f-3","state":"sent"}]}`,

@@ -48,7 +48,7 @@ func (c *command) printMonitors(l *api.MonitorList) error {
 		rows = append(rows, append(monitorRow(m.Name, &m.Monitor), precision(&m), term.Dash(strings.Join(m.Filters, " "))))
 	}
 	term.Table(c.Stdout, rows)
-	c.PrintNext(showMonitor.On(l.Monitors[0].Name))
+	c.PrintNext(words.ShowMonitor.On(l.Monitors[0].Name))
 	return nil
 }
 
@@ -73,7 +73,7 @@ func (c *command) printMonitor(m *api.Monitor) error {
 		c.Printf("This monitor's classifier is already used as a content filter in %s.\n", strings.Join(m.Filters, ", "))
 		return nil
 	}
-	if m.Scored == 0 && m.Failed > 0 {
+	if m.Scored == 0 && m.Error != "" {
 		c.PrintWarning("The classifier has failed on every text, so a filter would refuse all requests. Fix the error above first.")
 		return nil
 	}

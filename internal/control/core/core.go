@@ -46,6 +46,7 @@ type Core struct {
 	Running     sync.WaitGroup
 	Complaints  complaints
 	raised      raised
+	faults      faults
 	unended     Derived[[]*state.Record]
 	Hooks       Hooks
 	Actions     map[string]Action  // commands that approvals carry out, by name

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -27,6 +28,8 @@ type maker struct {
 	out    *api.Overview
 
 	standing func(id string) *correction.Correction // finds one that is in force or scheduled; nil: out lists them all
+
+	faults []core.Fault
 
 	duty    api.OnCall
 	current api.PlanVersion
@@ -123,6 +126,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		{"triage cases", m.triage},
 		{"concerns", m.concerns},
 		{"legal orders and appeals", m.outside},
+		{"monitors", m.listFailingMonitors},
 		{"", m.onCall},
 		{"", m.plan},
 		{"alerts", m.alerts},
@@ -204,6 +208,7 @@ func (m *maker) order() {
 	if out.Cluster.Warning != "" {
 		out.Waiting = append(out.Waiting, api.WaitingItem{Kind: "cluster", Says: out.Cluster.Warning})
 	}
+	out.Waiting = slices.Insert(out.Waiting, 0, m.listFaults()...)
 	if out.Trouble != "" {
 		out.Waiting = slices.Insert(out.Waiting, 0, api.WaitingItem{Kind: "control", Late: true, Says: out.Trouble})
 	}

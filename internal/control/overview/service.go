@@ -50,6 +50,7 @@ func (c *Service) getOverview(cl *core.Call) (api.Overview, error) {
 		source:   func(request *ops.Message) (any, error) { return c.query(cl, request) },
 		now:      c.Cfg.Now().UTC().Round(0),
 		brief:    brief,
+		faults:   c.ListFaults(),
 		standing: func(id string) *correction.Correction { return c.standing(cl.Op, id) },
 	}
 	q := cl.Query()

@@ -11,6 +11,7 @@ package monitor
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -241,8 +242,10 @@ func (q *queue) score(j job) {
 		return
 	}
 	if err != nil {
-		why := err.Error()
-		q.trouble.Store(&why)
+		if !errors.Is(err, errUnreadable) { // Such a text, audio for example, says nothing about the classifier.
+			why := err.Error()
+			q.trouble.Store(&why)
+		}
 		q.failed.Add(1)
 		return
 	}

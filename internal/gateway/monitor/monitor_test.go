@@ -75,6 +75,17 @@ func TestPromptsAndAnswersAreScored(t *testing.T) {
 	})
 }
 
+func TestStatus_AnUnreadableTextIsNoErrorOfTheClassifier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, _ := start(t, func(context.Context, string) (float64, error) { return 0, nil })
+		sampleOf(m).offer(Input, 1, func() {}, func() (string, bool, error) { return "", false, errUnreadable })
+		synctest.Wait()
+		if s := m.Status(); s.Failed != 1 || s.Error != "" {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
 func TestASlowDetectorDelaysNoCallAndDropsAreCounted(t *testing.T) {
 	for _, c := range []struct{ texts, bytes int }{{3 * MaxWaiting, 10}, {40, 1 << 20}} {
 		synctest.Test(t, func(t *testing.T) {

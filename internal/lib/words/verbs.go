@@ -118,6 +118,7 @@ var (
 	PrintHooks      = NewVerb("config.print_hooks", "config", "hooks")
 	ListAlerts      = NewVerb("alert.list", "config", "alerts")
 	TestAlert       = NewVerb("alert.test", "config", "alerts", "test")
+	ShowMonitor     = NewVerb("monitor.show", "signals", "monitors", "show")
 	ListSigningKeys = NewVerb("signing_key.list", "gateways", "signing-keys", "list")
 	ShowCA          = NewVerb("ca.show", "gateways", "ca", "show")
 	RotateCA        = NewVerb("ca.rotate", "gateways", "ca", "rotate")

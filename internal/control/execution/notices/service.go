@@ -79,7 +79,7 @@ func (c *Service) Open() (err error) {
 		return err
 	}
 	if err != nil { // stops must be possible without notices
-		c.Alarm("no notices can be sent because the notice outbox cannot be opened", "error", err)
+		c.NoteFault("no notices can be sent because the notice outbox cannot be opened", err)
 		return nil
 	}
 	return c.readMarks()

@@ -146,16 +146,13 @@ func (c *Service) keepWritten(ctx context.Context) {
 // note keeps the result of a write, and raises an alarm if it is the first to fail.
 func (c *Service) note(err error) {
 	c.mu.Lock()
-	first := c.trouble == ""
 	if c.trouble = ""; err == nil {
 		c.writtenAt = c.Cfg.Now().UTC().Round(0)
 	} else {
 		c.trouble = err.Error()
 	}
 	c.mu.Unlock()
-	if err != nil && first {
-		c.Alarm("the status page cannot be written, and will show that it is out of date", "error", err)
-	}
+	c.NoteFault("the status page cannot be written, and will show that it is out of date", err)
 }
 
 // sources tells whether anything has changed that the pages are made of.

@@ -51,8 +51,9 @@ func (c *Service) newJob(name, failure string, round func(context.Context) error
 			if c.signals.Last() == 0 { // The log is empty, or has not been read yet.
 				return
 			}
-			if err := round(ctx); err != nil && ctx.Err() == nil && c.Complaints.First(name) {
-				c.Alarm(failure, "error", err)
+			err := round(ctx)
+			if ctx.Err() == nil {
+				c.NoteFault(failure, err)
 			}
 		})
 	}}

@@ -92,15 +92,11 @@ func (c *Service) ReserveIDs(why string) {
 // run keeps the log within its bounds, and erases users from it.
 func (c *Service) run(ctx context.Context) {
 	core.Every(ctx, time.Second, func(context.Context) {
-		if err := c.Tidy(c.Oldest()); err != nil && c.Complaints.First("signal log") {
-			c.Alarm("old signals cannot be deleted or summarized, so the signal log keeps growing", "error", err)
-		}
+		c.NoteFault("old signals cannot be deleted or summarized, so the signal log keeps growing", c.Tidy(c.Oldest()))
 		erased := core.Read(c.Core, func(s *state.State) []order.ErasedUser {
 			return s.Disclosures.Erasures()
 		})
-		if err := c.Erase(erased); err != nil && c.Complaints.First("erasure of signals") {
-			c.Alarm("erased users cannot be removed from stored signals; this will be retried", "error", err)
-		}
+		c.NoteFault("erased users cannot be removed from stored signals; this will be retried", c.Erase(erased))
 		c.senders.Lock()
 		maps.DeleteFunc(c.senders.of, func(_ string, s *sender) bool { return time.Since(s.heard) > time.Hour })
 		c.senders.Unlock()
@@ -141,10 +137,11 @@ func (c *Service) onSignals(m bus.Msg) {
 	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || len(b.Boot) > core.MaxPointName || !c.Speaks(m, order.SubjectSignals, b.Gateway) {
 		return
 	}
-	if err := c.Receive(&b); err != nil {
-		if c.Complaints.First("signals cannot be stored") {
-			c.Alarm("signals cannot be stored, so triggers do not count them; gateways keep them and try again", "error", err)
-		}
+	err = c.Receive(&b)
+	if len(b.Signals) > 0 { // An empty batch does not show whether signals can be stored.
+		c.NoteFault("signals cannot be stored, so triggers do not count them; gateways keep them and try again", err)
+	}
+	if err != nil {
 		return
 	}
 	if data, err := json.Marshal(order.SignalsStored{Boot: b.Boot, Number: b.Number}); err == nil {

@@ -120,11 +120,9 @@ func (c *Service) Sync(ctx context.Context) {
 func (c *Service) runCounter(ctx context.Context) {
 	for {
 		err := c.loadCheckpoint()
+		c.NoteFault("triggers cannot read their checkpoint, so they count no signals yet; retrying", err)
 		if err == nil {
 			break
-		}
-		if c.Complaints.First("triggers") {
-			c.Alarm("triggers cannot read their checkpoint, so they count no signals yet; retrying", "error", err)
 		}
 		if timex.Sleep(ctx, time.Second) != nil {
 			return
@@ -135,10 +133,12 @@ func (c *Service) runCounter(ctx context.Context) {
 	for ctx.Err() == nil {
 		var more <-chan struct{}
 		waiting := len(c.syncRequests)
-		if err := c.runRound(ctx); err == nil {
+		err := c.runRound(ctx)
+		if err == nil {
 			more = c.live.feed.ready()
-		} else if ctx.Err() == nil && c.Complaints.First("triggers") {
-			c.Alarm("triggers cannot count signals or open incidents; retrying", "error", err)
+		}
+		if ctx.Err() == nil {
+			c.NoteFault("triggers cannot count signals or open incidents; retrying", err)
 		}
 		for range waiting {
 			close(<-c.syncRequests)

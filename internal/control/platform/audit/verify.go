@@ -79,6 +79,8 @@ func (c *Service) verifyWhenAsked(ctx context.Context) {
 	}
 }
 
+const damagedLedger = "the audit log failed its integrity check; keep a copy of the data folder, and run `andon ledger verify` for details"
+
 // verify checks the ledger once. A fault is an alarm.
 func (c *Service) verify(ctx context.Context) {
 	found := &api.LedgerVerdict{At: c.Cfg.Now().UTC().Round(0), Detail: "the audit log could not be checked; see the control plane's server log for the cause"}
@@ -101,8 +103,10 @@ func (c *Service) verify(ctx context.Context) {
 		if found.Fault, found.Detail = string(fault.Kind), fault.Detail; fault.Entry >= 0 {
 			found.FirstBad = &fault.Entry
 		}
-		c.Alarm("the audit log failed its integrity check; keep a copy of the data folder, and run `andon ledger verify` for details", "error", err)
+		c.NoteFault(damagedLedger, err)
 	case err != nil:
 		found.Detail = err.Error()
+	default:
+		c.NoteFault(damagedLedger, nil)
 	}
 }

@@ -165,6 +165,9 @@ func (c *Service) releaseLegalHold(cl *core.Call) (api.RecordHold, error) {
 	return c.showHold(id), nil
 }
 
+// clockFault is the name of the fault that shows a clockTrouble in the overview.
+const clockFault = "retention clock"
+
 // clockTrouble returns why erasures wait until an operator has checked the clock; "" if
 // they do not. Either the ledger's time has jumped, or the clock is far ahead of it.
 func clockTrouble(s *state.State, early time.Time) string {
@@ -210,6 +213,7 @@ func (c *Service) confirmClock(cl *core.Call) (api.RetentionClock, error) {
 	if err != nil {
 		return api.RetentionClock{}, err
 	}
+	c.SetFault(clockFault, "")
 	v := core.Read(c.Core, func(s *state.State) api.RetentionClock {
 		return retentionClock(s, c.EarliestNow())
 	})

@@ -46,8 +46,9 @@ func (c *Service) keepRetention(ctx context.Context) {
 		}
 		k.next = now.Add(Pace)
 		var err error
-		if broke := c.Guard.Do("retention", func() { err = c.Retain(ctx, &k) }); broke == nil && err != nil && ctx.Err() == nil {
-			c.Log.Error("cannot erase records whose retention period is over; will retry", "error", err)
+		broke := c.Guard.Do("retention", func() { err = c.Retain(ctx, &k) })
+		if broke == nil && ctx.Err() == nil {
+			c.NoteFault("cannot erase records whose retention period is over; will retry", err)
 		}
 	})
 }
@@ -65,6 +66,11 @@ func (c *Service) Retain(ctx context.Context, k *Keeper) error {
 		c.Alarm("" + trouble)
 	}
 	k.said = trouble
+	pause := trouble
+	if rules == 0 { // Nothing would be erased anyway.
+		pause = ""
+	}
+	c.SetFault(clockFault, pause)
 	if rules == 0 || trouble != "" {
 		return nil
 	}
