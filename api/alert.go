@@ -23,6 +23,8 @@ type AlertEndpoint struct {
 	Waiting int             `json:"waiting"`            // alerts that are still to be delivered
 	More    bool            `json:"more,omitempty"`     // there are more alerts than waiting says
 	GivenUp int             `json:"given_up,omitempty"` // alerts that were given up since the control plane started, because the endpoint refused them and accepted the next
+
+	Untested bool `json:"untested,omitzero"` // it has never accepted an alert or a test, so the state ready says only that nothing has failed
 }
 
 // AlertDelivered is an alert that an endpoint has accepted.

@@ -217,6 +217,8 @@ type WorkList struct {
 	States   map[string]int `json:"states"` // how many there are, by state
 	Stops    map[string]int `json:"stops"`  // how many are cancelled because of a correction, by the result so far
 	Works    []order.Work   `json:"works"`
+
+	Disconnected []string `json:"disconnected,omitempty"` // gateways that could not be asked, so their background jobs are not known
 }
 
 type HoldList struct {

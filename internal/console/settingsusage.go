@@ -172,10 +172,30 @@ type providerRow struct {
 	Wire             string
 	Models           []string
 	Requests, Failed int64
+
+	served     int64
+	isFailing  bool // Its failed requests may be missing from Failed, because a fallback has served them.
+	isUntested bool // An outage has not ended, and few requests or none reach the model.
 }
 
-// Unhealthy reports whether more than 5% of the requests failed.
-func (p *providerRow) Unhealthy() bool { return 20*p.Failed > p.Requests }
+// Unhealthy reports whether one of its models is failing, or more than 5% of the requests failed.
+func (p *providerRow) Unhealthy() bool { return p.isFailing || 20*p.Failed > p.Requests }
+
+// Unproven reports whether nothing shows that the provider works, although it has had requests or an outage.
+func (p *providerRow) Unproven() bool { return p.isUntested || p.Requests > 0 && p.served == 0 }
+
+// noteOutage records what is known about a model beyond its recorded requests.
+func (p *providerRow) noteOutage(m *api.Model) {
+	switch {
+	case m.Failover != nil:
+		p.isFailing = true
+	case m.Outage == nil:
+	case m.Outage.State == api.OutageFailing, m.Outage.State == api.OutageFailedOver:
+		p.isFailing = true
+	default:
+		p.isUntested = true
+	}
+}
 
 func (v *visit) showProviders() error {
 	list, err := fetch(v, ops.Call(ops.ListModels))
@@ -193,7 +213,9 @@ func (v *visit) showProviders() error {
 		if row := d.Usage.Of(m.Name); row != nil {
 			p.Requests += row.Requests - row.Outcomes[order.OutcomeRefused] - row.Outcomes[order.OutcomeFallback]
 			p.Failed += row.Failed
+			p.served += row.Outcomes[order.OutcomeServed] + row.Outcomes[order.OutcomeChanged]
 		}
+		p.noteOutage(&m)
 	}
 	d.searchedRows = searchRows(v, "/settings/models", "Model or provider", list.Models, func(m api.Model) string { return m.Name + " " + m.Upstream })
 	return v.show("settings-models", "settings", "Providers and models", d)

@@ -68,6 +68,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.fleet.OrderKey = c.trust.OrderKey
 	c.sessions = sessions.New(k)
 	c.sessions.Traffic = c.traffic
+	c.sessions.ListDisconnected = c.fleet.ListDisconnected
 	c.sessions.ListRecording = c.fleet.ListRecording
 	c.transcripts = transcripts.New(k, c.fleet, c.sessions)
 	c.monitors = monitors.New(k, c.fleet)

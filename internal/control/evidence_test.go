@@ -262,6 +262,15 @@ func TestEvidenceThatWasTamperedWith(t *testing.T) {
 	if !wordstest.Contains(w.logs.String(), "ALARM: ...evidence...damaged..."+v.SHA256) {
 		t.Error("no alarm")
 	}
+	w.ok(200, "GET", "/evidence/e-1", "", &v)
+	if v.Stored != "lost" {
+		t.Errorf("a file that is known to be damaged is %s", v.Stored)
+	}
+	must(t, os.WriteFile(name, data, 0o600))
+	w.ok(200, "GET", "/evidence/e-1", "", &v)
+	if v.Stored != "intact" {
+		t.Errorf("the restored file is %s", v.Stored)
+	}
 	must(t, os.Remove(name))
 	if w.ok(200, "GET", "/evidence/e-1", "", &v); v.Stored != "lost" {
 		t.Errorf("%s", jsonText(v))

@@ -98,6 +98,9 @@ func TestPaging_WarnsUntilAnEndpointAcceptsAnAlert(t *testing.T) {
 		if (finding != nil) != wantWarning || finding != nil && finding.Blocks() {
 			t.Errorf("%s: %+v", what, finding)
 		}
+		if endpoint := w.endpoint("pager"); endpoint.Untested != wantWarning {
+			t.Errorf("%s: %+v", what, endpoint)
+		}
 	}
 	expect("a new endpoint", true)
 	w.ok(200, "POST", "/alerts/pager/test", "", nil)

@@ -143,6 +143,9 @@ func TestTheControlPlaneVerifiesItsLedger(t *testing.T) {
 	if found := verify(); found.Sound || found.FirstBad == nil || *found.FirstBad != 1 {
 		t.Fatal(jsonText(found))
 	}
+	if !w.needsAttention("audit log failed its integrity check") {
+		t.Error("the status does not mention the damage")
+	}
 }
 
 func TestLedger_OldDamageRaisesAnAlarm(t *testing.T) {

@@ -82,6 +82,8 @@ func TestAClockThatLeapsErasesNothing(t *testing.T) {
 	}
 	alarm := regexp.MustCompile("ALARM: (The control plane's clock shows 2031|The audit log's time jumped from 2030-01-10)")
 	w.eventually(func() bool { return alarm.MatchString(w.logs.String()) })
+	const paused = "Automatic erasure of old records is paused"
+	w.eventually(func() bool { return w.needsAttention(paused) })
 	w.open(`{"title":"somebody works on"}`)
 	w.later(3 * aDay)
 	w.erasesNothing()
@@ -101,6 +103,9 @@ func TestAClockThatLeapsErasesNothing(t *testing.T) {
 	w.ok(200, "POST", "/retention/clock", `{"now":"`+now+`","reason":"the machine was off; my watch says so"}`, &v)
 	if v.State != "sound" {
 		t.Fatalf("%s", jsonText(v))
+	}
+	if w.needsAttention(paused) {
+		t.Error("the status still says that erasure is paused")
 	}
 	size := w.log.Size()
 	w.ok(200, "POST", "/retention/clock", `{"now":"`+now+`","reason":"again"}`, &v)

@@ -94,6 +94,9 @@ func (c *command) formatAlertEndpointRow(e *api.AlertEndpoint) []string {
 		events = "all"
 	}
 	note := e.Error
+	if e.State == "ready" && e.Untested {
+		note = "untested: it has never accepted an alert"
+	}
 	if e.State == "failing" && !e.Failing.IsZero() {
 		note = "first failed " + words.Until(e.Failing, c.Now())
 		if !e.Next.IsZero() { // A failed test is not retried.

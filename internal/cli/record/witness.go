@@ -271,8 +271,6 @@ A new entry records who erased the data and why. Existing backups, and exports t
 
 func (c *command) printErasure(v *api.Erasure) error {
 	c.Printf("Permanently erased the personal data. Audit log entry %d records the erasure.\n", v.Entry)
-	if !v.Gone {
-		c.PrintWarning("The erased data stays on disk until another process finishes reading the audit log database.")
-	}
+	c.WarnUnlessGone(v.Gone)
 	return nil
 }

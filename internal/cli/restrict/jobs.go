@@ -65,13 +65,17 @@ func (c *command) printJobs(list *api.WorkList, isFiltered bool) {
 	if list.Answered < list.Points {
 		c.PrintWarning("Only %d of %d connected gateways responded, so some background jobs may be missing.", list.Answered, list.Points)
 	}
+	c.warnOfUnaskedGateways(list)
 	switch {
 	case len(list.Works) > 0:
+	case list.Answered < list.Points || len(list.Disconnected) > 0:
+		c.Printf("No background jobs were found, but there may be some at the gateways that did not respond.\n")
+		return
 	case isFiltered:
 		c.Printf("No background jobs match. To list all jobs, run: %s\n", listJobs.With())
 		return
 	default:
-		c.Printf("There are no background jobs at any provider.\n")
+		c.Printf("The gateways know of no background jobs. They track only jobs that were started through them.\n")
 		return
 	}
 	rows := [][]string{{"ID", "KIND", "MODEL", "ORG", "STARTED", "STATE", "CANCELLATION"}}
@@ -86,6 +90,12 @@ func (c *command) printJobs(list *api.WorkList, isFiltered bool) {
 	term.Table(c.Stdout, rows)
 	if more := list.Total - len(list.Works); more > 0 {
 		c.Printf("The table omits %s. To list more, add --limit %d.\n", words.Plural(int64(more), "more job"), order.MaxWorks)
+	}
+}
+
+func (c *command) warnOfUnaskedGateways(list *api.WorkList) {
+	if len(list.Disconnected) > 0 {
+		c.PrintWarning("The background jobs of disconnected gateways are unknown, and may still be running: %s.", words.Few(list.Disconnected, 5))
 	}
 }
 
@@ -113,6 +123,7 @@ func (c *command) reportCanceledJobs(ctx context.Context, cl *term.Client, v *ap
 	if list.Answered < list.Points {
 		c.PrintWarning("Only %d of %d connected gateways reported their background jobs, so some jobs may still be running.", list.Answered, list.Points)
 	}
+	c.warnOfUnaskedGateways(&list)
 	if list.Total == 0 {
 		return
 	}

@@ -30,18 +30,21 @@ func (c *Command) eraseSubmitted(ctx context.Context, get *ops.Message, reason s
 		return err
 	}
 	var erased []string
+	isGone := true
 	for _, field := range []string{"contact", "text"} {
 		if v.Personal[field] == "" || onlyContact && field != "contact" {
 			continue
 		}
 		erase := ops.Send(ops.ErasePersonal, api.Lift{Reason: reason}, v.Personal[field])
-		if _, err := Do(ctx, cl, erase); err != nil {
+		result, err := Do(ctx, cl, erase)
+		if err != nil {
 			if !onlyContact && field == "contact" && v.Personal["text"] != "" {
 				fmt.Fprintf(c.Stderr, "The text of %s has not been erased yet either. Run this command again after the contact details are erased.\n", v.ID)
 			}
 			return err
 		}
 		erased = append(erased, field)
+		isGone = isGone && result.Gone
 	}
 	switch {
 	case c.Output == "json":
@@ -50,6 +53,14 @@ func (c *Command) eraseSubmitted(ctx context.Context, get *ops.Message, reason s
 		c.Printf("%s has no personal data left to erase.\n", v.ID)
 	default:
 		c.Printf("Permanently erased the %s of %s.\n", strings.Join(erased, " and "), v.ID)
+		c.WarnUnlessGone(isGone)
 	}
 	return nil
+}
+
+// WarnUnlessGone warns if erased data could not be removed from the disk yet.
+func (c *Command) WarnUnlessGone(isGone bool) {
+	if !isGone {
+		c.PrintWarning("The erased data stays on disk until another process finishes reading the audit log database.")
+	}
 }

@@ -194,6 +194,7 @@ func (c *Command) printEnforcement(v *api.Correction, everywhere, countedElsewhe
 	if everywhere && v.TimeToEffect != nil {
 		latency = " in " + words.Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond)))
 	}
+	everywhere = everywhere && countsEveryGateway(points, v.Effect.Points)
 	var cut int64
 	for _, p := range points {
 		cut += int64(p.Cut)
@@ -210,6 +211,16 @@ func (c *Command) printEnforcement(v *api.Correction, everywhere, countedElsewhe
 	c.Printf("%s\n", text)
 	c.PrintGaps(&v.Effect)
 	c.Points(&api.Effect{Points: slices.DeleteFunc(slices.Clone(v.Effect.Points), func(p api.PointEffect) bool { return (p.State == "synced" || isLimited(p)) && p.Error == "" })})
+}
+
+// countsEveryGateway reports whether a measurement covers all gateways. It leaves out those that were disconnected when
+// the command was accepted.
+func countsEveryGateway(measured, all []api.PointEffect) bool {
+	isMeasured := map[string]bool{}
+	for _, p := range measured {
+		isMeasured[p.Name] = true
+	}
+	return !slices.ContainsFunc(all, func(p api.PointEffect) bool { return !isMeasured[p.Name] })
 }
 
 // liftNeeds says what it takes to lift a correction, such as " (needs the role commander)"; "" if the user can do it alone.

@@ -64,6 +64,7 @@ func (c *Service) listWorks(cl *core.Call) (api.WorkList, error) {
 		return api.WorkList{}, err
 	}
 	list := api.WorkList{Points: c.fleet.LivePoints(), States: map[string]int{}, Stops: map[string]int{}, Works: []order.Work{}}
+	list.Disconnected = c.fleet.ListDisconnected()
 	for _, answer := range c.fleet.GatherWithin(cl.R.Context(), worksTime, order.SubjectWorks, data, list.Points) {
 		var a order.WorksAnswer
 		if err := json.Unmarshal(answer, &a); err != nil {

@@ -31,3 +31,14 @@ func (c *Service) noteDeparted(cov *api.Coverage) {
 		cov.Notes = append(cov.Notes, "The requests of gateways that left during this period are not counted: "+words.Few(names, 3)+".")
 	}
 }
+
+// noteDisconnected makes the counts of a preview lower bounds while a gateway is disconnected, because the affected
+// callers may use exactly that gateway.
+func (c *Service) noteDisconnected(v *api.Preview) {
+	names := c.fleet.ListDisconnected()
+	if len(names) == 0 || v.Requests == nil {
+		return
+	}
+	v.Incomplete = true
+	v.Unknown = append(v.Unknown, "past traffic of disconnected gateways ("+words.Few(names, 3)+")")
+}

@@ -56,6 +56,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	c.criticality(m, cor)
 	m.View(&v, cor)
 	c.noteDeparted(&v.Coverage)
+	c.noteDisconnected(&v)
 	c.countedByEarlier(&v, cor)
 	c.countedByKey(&v, cor)
 	c.monitored(&v, cor)

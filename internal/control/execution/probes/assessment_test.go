@@ -227,3 +227,14 @@ func TestAssessment_HoldOfAnUnknownTool(t *testing.T) {
 		}
 	}
 }
+
+func TestAssessment_WithoutProbesOnlyARealRequestVerifies(t *testing.T) {
+	t.Parallel()
+	in := install(t, controlconfig.Probes{})
+	g := in.gateways("gw-1")[0]
+	id := in.apply("stop", `{"level":"L3"}`, `{"all":true}`)
+	in.expectDoubts(id, api.DoubtNotProbed)
+
+	chat(g, in.keys["acme"], "u-1")
+	in.awaitVerdict(id, api.VerdictVerified)
+}

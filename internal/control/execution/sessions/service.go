@@ -47,6 +47,8 @@ type Service struct {
 	Traffic *traffic.Service
 	// ListRecording names the gateways that record transcripts. It has to be set before then too.
 	ListRecording func() []string
+	// ListDisconnected names the gateways that cannot report sessions at the moment. It has to be set as well.
+	ListDisconnected func() []string
 
 	wake    chan struct{}
 	unsaved chan report

@@ -81,6 +81,9 @@ func (c *Service) listAgentSessions(cl *core.Call) (api.AgentList, error) {
 		}
 		v.Missing = records.Missing
 		v.Unknown = append(v.Unknown, counted.listGaps()...)
+		if len(v.Agents) == 0 { // No gateway was asked, so Missing names none.
+			v.Unknown = append(v.Unknown, c.warnOfDisconnected()...)
+		}
 		slices.SortStableFunc(v.Agents, func(a, b api.Agent) int { return b.Last.Compare(a.Last) })
 	}
 	c.addState(cl.Op, v.Agents)
@@ -308,6 +311,14 @@ func (c *Service) unknown(lost int64) (out []string) {
 		out = append(out, "Agent sessions on "+strings.Join(older, ", ")+" are missing, because older versions of Andon do not report them. Upgrade those gateways.")
 	}
 	return out
+}
+
+func (c *Service) warnOfDisconnected() []string {
+	names := c.ListDisconnected()
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{"Agent sessions may be missing, because these gateways are disconnected: " + words.Few(names, 5) + "."}
 }
 
 // Warnings says what may be a mistake about the sessions of a correction, after Reach. The caller

@@ -55,6 +55,7 @@ func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
 		More:    progress.more,
 		GivenUp: progress.givenUp,
 	}
+	v.Untested = !progress.accepted
 	switch {
 	case isOff:
 		v.State = Gone

@@ -28,6 +28,20 @@ func (p *Point) refusesWithoutLease() bool {
 	return len(p.Models) > 0
 }
 
+// ListDisconnected returns the sorted names of the gateways without a lease. They answer no question, but may still
+// serve requests. The caller must not hold mu.
+func (c *Service) ListDisconnected() (names []string) {
+	c.View(func(*state.State) {
+		now := c.Cfg.Now()
+		for _, p := range c.ordered {
+			if !now.Before(p.Lease) {
+				names = append(names, p.Gateway)
+			}
+		}
+	})
+	return names
+}
+
 // FindTroubles returns a gateway's current problems with details, by GatewayBody.About. The caller holds mu.
 func (c *Service) FindTroubles(s *state.State, p *Point, now time.Time) map[string]string {
 	troubles := p.Troubles(now, s.Revision)

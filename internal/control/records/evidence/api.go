@@ -145,7 +145,7 @@ func (c *Service) viewEvidence(x *state.Evidence) api.EvidenceView {
 	} else if x.State == state.EvidenceIsSealed {
 		v.Stored = "lost"
 		if c.Evidence.Store != nil {
-			if size, err := c.Evidence.Store.Stat(x.SHA256); err == nil && size == x.Size {
+			if size, err := c.Evidence.Store.Stat(x.SHA256); err == nil && size == x.Size && !c.isStillDamaged(x.SHA256) {
 				v.Stored = "intact"
 			}
 		}
@@ -219,6 +219,18 @@ func (c *Service) findSealed(op *state.Operator, id string) (api.EvidenceView, e
 	return v, nil
 }
 
+// isStillDamaged checks a file again if a download has found it damaged. Other files are too large to read for a list.
+func (c *Service) isStillDamaged(sha256 string) bool {
+	if _, wasDamaged := c.damaged.Load(sha256); !wasDamaged {
+		return false
+	}
+	if _, err := c.Evidence.Store.Get(sha256); err != nil {
+		return true
+	}
+	c.damaged.Delete(sha256)
+	return false
+}
+
 // getEvidenceContent returns the document as a download, byte for byte as it was sealed, or
 // an error if it is missing or damaged.
 func (c *Service) getEvidenceContent(cl *core.Call) error {
@@ -234,6 +246,7 @@ func (c *Service) getEvidenceContent(cl *core.Call) error {
 	}
 	data, err := c.Evidence.Store.Get(v.SHA256)
 	if blob.IsLost(err) {
+		c.damaged.Store(v.SHA256, true)
 		c.Alarm("the file of an evidence snapshot is missing or damaged; restore it from a backup", "evidence", v.ID, "sha256", v.SHA256, "error", err)
 		return api.NewProblem("evidence_lost", "The file of evidence snapshot "+v.ID+" is missing or damaged. Restore the file with the SHA-256 hash "+v.SHA256+" from a backup.")
 	}
