@@ -26,7 +26,15 @@ func (g *Gateway) openTranscripts() (err error) {
 			return err
 		}
 	}
-	g.transcripts, err = transcript.Open(transcript.Config{Dir: dir, Key: cfg.DecodeKey(), Keep: cfg.Keep, Disk: int64(cfg.Disk), Boot: g.boot, Log: g.log})
+	g.transcripts, err = transcript.Open(transcript.Config{
+		Dir:        dir,
+		Key:        cfg.DecodeKey(),
+		FormerKeys: cfg.DecodeFormerKeys(),
+		Keep:       cfg.Keep,
+		Disk:       int64(cfg.Disk),
+		Boot:       g.boot,
+		Log:        g.log,
+	})
 	return err
 }
 

@@ -161,6 +161,8 @@ func TestRecording_ChecksSettings(t *testing.T) {
 		"keep": {{Key: key, Keep: time.Second}},
 		"disk": {{Key: key, Disk: 1000}},
 		"when": {{Key: key, When: "prompt == 1"}},
+
+		"former_keys": {{Key: key, FormerKeys: []string{key, "c2hvcnQ="}}},
 	} {
 		for _, transcripts := range wrong {
 			s := settings.Default()

@@ -29,6 +29,8 @@ type Value struct {
 
 const hidden = "[redacted]"
 
+const formerTranscriptKeys = "gateway.record.transcripts.former_keys"
+
 // Redact returns the value at a path with secrets replaced.
 func Redact(path, value string) string {
 	if value == "" {
@@ -37,7 +39,7 @@ func Redact(path, value string) string {
 	if path == "control.token" || path == "control.store_key" || path == "control.oidc.client_secret" || path == "gateway.join" || path == "control.initial_token" || path == "control.join_secret" || path == "gateway.pseudonym_key" || alertSecret(path) || noticeSecret(path) || webhookSecrets(path) || (strings.HasPrefix(path, "gateway.upstreams") || strings.HasPrefix(path, "gateway.detectors")) && strings.HasSuffix(path, ".key") {
 		return hidden
 	}
-	if path == "control.bus_client.password" || path == "gateway.guardrail.key" || path == "gateway.record.transcripts.key" {
+	if path == "control.bus_client.password" || path == "gateway.guardrail.key" || path == "gateway.record.transcripts.key" || path == formerTranscriptKeys {
 		return hidden
 	}
 	if isActuatorSetting(path) {
@@ -189,7 +191,7 @@ func shown(path string, f reflect.Value) any {
 		if x == nil {
 			return []string{}
 		}
-		if webhookSecrets(path) {
+		if webhookSecrets(path) || path == formerTranscriptKeys {
 			return slices.Repeat([]string{hidden}, len(x))
 		}
 		if isUsageSourceSetting(path) {

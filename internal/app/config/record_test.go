@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -16,14 +17,14 @@ func TestRecordIsConfigured(t *testing.T) {
 	}
 	g := &c.Gateway
 	transcripts := settings.Transcripts{Keep: 72 * time.Hour, Disk: 10 << 30}
-	if g.Record != (settings.Record{Requests: 4096, Keep: 3 * time.Hour, Disk: 1 << 30, Transcripts: transcripts}) || g.PseudonymKey != "a-pseudonym-secret" {
+	if !reflect.DeepEqual(g.Record, settings.Record{Requests: 4096, Keep: 3 * time.Hour, Disk: 1 << 30, Transcripts: transcripts}) || g.PseudonymKey != "a-pseudonym-secret" {
 		t.Errorf("%+v", g.Record)
 	}
 	var b bytes.Buffer
 	if err := c.Print(&b); err != nil || strings.Contains(b.String(), "a-pseudonym-secret") || !strings.Contains(b.String(), "4096") {
 		t.Errorf("%v\n%s", err, b.String())
 	}
-	if d := Default().Gateway.Record; d != (settings.Record{Requests: 262144, Keep: 24 * time.Hour, Disk: 1 << 30, Transcripts: transcripts}) {
+	if d := Default().Gateway.Record; !reflect.DeepEqual(d, settings.Record{Requests: 262144, Keep: 24 * time.Hour, Disk: 1 << 30, Transcripts: transcripts}) {
 		t.Errorf("%+v", d)
 	}
 	c, err = Load(Options{File: write(t, "gateway:\n  record: {requests: 12, keep: 1s}\n  pseudonym_key: short\n")})
@@ -40,7 +41,7 @@ func TestRecordIsConfigured(t *testing.T) {
 
 func TestPrint_HidesKeyOfTranscripts(t *testing.T) {
 	key := strings.Repeat("k", 43) + "="
-	c, err := Load(Options{File: write(t, "gateway:\n  record: {transcripts: {key: "+key+"}}\n")})
+	c, err := Load(Options{File: write(t, "gateway:\n  record: {transcripts: {key: "+key+", former_keys: ["+key+"]}}\n")})
 	if err != nil {
 		t.Fatal(err)
 	}

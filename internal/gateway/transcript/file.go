@@ -7,7 +7,6 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -36,21 +35,9 @@ type header struct {
 	Continues bool  // the session had a segment already
 }
 
-var (
-	errWrongKey = errors.New("the segment has another key")
-	errDamaged  = errors.New("the segment is damaged")
-)
+var errDamaged = errors.New("the segment is damaged")
 
 var allowInvalidText = jsontext.AllowInvalidUTF8(true)
-
-// newWrapper returns the cipher of the configured key, which chooses its own nonces.
-func newWrapper(key []byte) (cipher.AEAD, error) {
-	if len(key) != keySize {
-		return nil, fmt.Errorf("it has %d bytes instead of %d", len(key), keySize)
-	}
-	block, _ := aes.NewCipher(key) // The size is valid.
-	return cipher.NewGCMWithRandomNonce(block)
-}
 
 // newSegmentCipher returns the cipher of a key of keySize bytes.
 func newSegmentCipher(key []byte) cipher.AEAD {
@@ -75,7 +62,7 @@ func (s *Store) beginFile(h *header) (cipher.AEAD, []byte) {
 	rand.Read(key)
 	aead := newSegmentCipher(key)
 	content, _ := json.Marshal(h, allowInvalidText) // It has only strings and numbers.
-	data := s.wrapper.Seal([]byte(magic), nil, key, []byte(magic))
+	data := append([]byte(magic), s.keys.Encrypt(key, magic)...)
 	return aead, appendFrame(data, aead, int64(keyEnd), content)
 }
 
@@ -95,9 +82,9 @@ func (s *Store) readHeader(file io.Reader, size int64) (*frameReader, *header, e
 	if err != nil || string(start[:len(magic)]) != magic {
 		return nil, nil, errDamaged
 	}
-	key, err := s.wrapper.Open(nil, nil, start[len(magic):], []byte(magic))
+	key, err := s.keys.Decrypt(start[len(magic):], magic)
 	if err != nil {
-		return nil, nil, errWrongKey
+		return nil, nil, err
 	}
 	r := &frameReader{in: in, aead: newSegmentCipher(key), offset: int64(keyEnd), size: size}
 	content, err := r.next()

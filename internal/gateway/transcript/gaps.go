@@ -123,7 +123,7 @@ func (s *Store) addDrop(d drop) {
 func (s *Store) readLosses() {
 	data, err := os.ReadFile(filepath.Join(s.cfg.Dir, lossesFile))
 	if err == nil {
-		data, err = s.wrapper.Open(nil, nil, data, []byte(lossesFile))
+		data, err = s.keys.Decrypt(data, lossesFile)
 	}
 	if err == nil {
 		err = json.Unmarshal(data, &s.loss, allowInvalidText)
@@ -152,7 +152,7 @@ func (s *Store) saveLosses() {
 		err = os.MkdirAll(s.cfg.Dir, 0o700)
 	}
 	if err == nil {
-		err = durable.WriteFile(filepath.Join(s.cfg.Dir, lossesFile), s.wrapper.Seal(nil, nil, data, []byte(lossesFile)), 0o600)
+		err = durable.WriteFile(filepath.Join(s.cfg.Dir, lossesFile), s.keys.Encrypt(data, lossesFile), 0o600)
 	}
 	if err != nil { // The writer reports a failing disk. The next round tries again.
 		s.mu.Lock()
@@ -227,7 +227,7 @@ func (s *Store) describeUnreadable(since time.Time) (gaps []string) {
 			counts[g.fault]++
 		}
 	}
-	if count := counts[errWrongKey]; count > 0 {
+	if count := counts[ErrWrongKey]; count > 0 {
 		gaps = append(gaps, "The key in gateway.record.transcripts.key does not decrypt "+words.Plural(count, "transcript file")+
 			". If the key was changed, restore the earlier one.")
 	}

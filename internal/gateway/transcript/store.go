@@ -14,7 +14,6 @@ package transcript
 
 import (
 	"context"
-	"crypto/cipher"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -45,6 +44,8 @@ type Config struct {
 	Boot string        // the prefix of this process's request IDs
 	Log  *slog.Logger
 
+	FormerKeys [][]byte // with which older segments may be wrapped
+
 	// These replace the wall clock and the time since Open. They may be nil.
 	Now    func() time.Time
 	Uptime func() time.Duration
@@ -52,9 +53,9 @@ type Config struct {
 
 // Store is the transcripts of one gateway. It is safe for concurrent use. A nil Store has no sessions.
 type Store struct {
-	cfg     Config
-	wrapper cipher.AEAD
-	opened  time.Time
+	cfg    Config
+	keys   *Keys
+	opened time.Time
 
 	queue       chan *queued
 	queuedBytes atomic.Int64
@@ -78,9 +79,9 @@ type Store struct {
 
 // Open prepares a store. The segments of earlier processes are read later, so that recording can begin at once.
 func Open(cfg Config) (*Store, error) {
-	wrapper, err := newWrapper(cfg.Key)
+	keys, err := NewKeys(cfg.Key, cfg.FormerKeys...)
 	if err != nil {
-		return nil, fmt.Errorf("cannot use the key for transcripts: %w", err)
+		return nil, fmt.Errorf("cannot use the keys for transcripts: %w", err)
 	}
 	started := time.Now()
 	if cfg.Now == nil {
@@ -91,7 +92,7 @@ func Open(cfg Config) (*Store, error) {
 	}
 	s := &Store{
 		cfg:         cfg,
-		wrapper:     wrapper,
+		keys:        keys,
 		opened:      cfg.Now().Round(0),
 		queue:       make(chan *queued, maxQueueRecords),
 		wake:        make(chan struct{}, 1),
