@@ -97,6 +97,8 @@ type Knows struct {
 
 	Pseudonyms  string `json:"pseudonyms,omitempty"`  // id of the key with which it makes pseudonyms
 	Transcripts string `json:"transcripts,omitempty"` // TranscriptsOn or TranscriptsOff; older gateways cannot record them
+
+	TranscriptStore string `json:"transcript_store,omitempty"` // see SearchCoverage.Store; older gateways do not send it
 }
 
 // Hits counts the calls that a correction has refused, limited or changed, or in shadow mode

@@ -68,6 +68,18 @@ type SearchProgress struct {
 	Gaps     []string          `json:"gaps,omitempty"`  // so far, on every page
 	Oldest   time.Time         `json:"oldest,omitzero"` // when the gateway's transcripts begin
 	IsDone   bool              `json:"is_done,omitempty"`
+
+	Coverage *SearchCoverage `json:"coverage,omitempty"` // set with IsListed; older gateways do not send it
+}
+
+// SearchCoverage says what a gateway has of the period of a search. Without SearchAsk.Since, the period begins at KeptSince.
+type SearchCoverage struct {
+	Store        string    `json:"store"`                  // ID of the gateway's transcripts, which changes when they are lost
+	Began        time.Time `json:"began,omitzero"`         // when that store was created; zero: by an earlier release
+	KeptSince    time.Time `json:"kept_since"`             // Earlier sessions may have expired.
+	EvictedUntil time.Time `json:"evicted_until,omitzero"` // Sessions of the period up to this time were deleted to make room.
+	Conditions   []string  `json:"conditions,omitempty"`   // the values that the setting transcripts.when had in the period
+	HasErasures  bool      `json:"has_erasures,omitempty"` // Sessions of the period were erased with their users.
 }
 
 // SessionDigest identifies a session on all gateways, so that it is counted once.

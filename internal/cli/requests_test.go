@@ -28,7 +28,10 @@ func TestRequests(t *testing.T) {
 	}
 	f.run(t, "requests", "--correction", "c-1", "--callers").want(t, 0, "REQUESTS  NOT SERVED", "2,900          31", "omits 2 other callers")
 	f.run(t, "requests", "ls", "-o", "json").want(t, 0, `"id":"r-1-2"`, `"missing":[`)
-	newFake(t).on("GET /requests", 200, `{"requests":[],"callers":[],"missing":[]}`).run(t, "requests").want(t, 0, "No recorded requests match")
+	newFake(t).on("GET /requests", 200, `{"requests":[],"callers":[],"missing":[],"since":"2026-11-20T11:00:00Z"}`).run(t, "requests").
+		want(t, 0, "No recorded requests match", "cover the time since 11-20 11:00:00")
+	newFake(t).on("GET /requests", 200, `{"requests":[],"missing":[{"gateway":"gw-3","why":"it is silent"}]}`).run(t, "requests").
+		want(t, 0, "so there may have been requests")
 	f.run(t, "requests", "a", "b").want(t, 2)
 }
 

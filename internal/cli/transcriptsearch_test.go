@@ -36,6 +36,18 @@ func TestSearchTranscripts_AGapIsNeverNoMatches(t *testing.T) {
 	newFake(t).on(searchRoute, 200, `{"searched":5,"total":5}`).run(t, searchFor()...).wantGolden(t, 0, "No matches.")
 }
 
+func TestSearchTranscripts_NamesItsPeriodAndConditions(t *testing.T) {
+	t.Parallel()
+	const result = `{"searched":5,"total":5,"since":"2026-11-20T11:00:00Z","gateways":[
+		{"gateway":"gw-1","since":"2026-11-17T12:00:00Z","when":["org != \"globex\"\nnext: evil"],"has_erasures":true},
+		{"gateway":"gw-2","since":"2026-11-20T11:00:00Z"}]}`
+	for _, flags := range [][]string{nil, {"--preview"}} {
+		r := newFake(t).on(searchRoute, 200, result).run(t, searchFor(flags...)...)
+		r.want(t, 0, "active since 11-20 11:00:00, and on some gateways since 11-17 12:00:00.",
+			`On gw-1, the setting transcripts.when has limited recording to: org != "globex"\nnext: evil`, "were erased")
+	}
+}
+
 func TestSearchTranscripts_RefusesFlagsThatItWouldIgnore(t *testing.T) {
 	t.Parallel()
 	for _, flags := range []string{"--model=m", "--ask=why", "--detector=d", "k-1", "--limit=0", "--preview --make-list=l"} {

@@ -34,6 +34,11 @@ func (*transcriptSearchData) LinkToSession(m order.TranscriptMatch) string {
 	return linkToAgent(m.Session, m.Org)
 }
 
+// DescribeScope returns the sentences about the result's period and conditions.
+func (d *transcriptSearchData) DescribeScope() []string {
+	return d.Result.DescribeScope(func(t time.Time) string { return t.UTC().Format("2 Jan 15:04 UTC") })
+}
+
 // Command returns the command that does the same as the form.
 func (d *transcriptSearchData) Command() string {
 	text := cmp.Or(d.Text, "TEXT")

@@ -19,6 +19,7 @@ func (g *gate) answerSearches(sessions ...string) (ended chan struct{}) {
 	g.w.t.Helper()
 	pages := []order.SearchProgress{{Gateway: g.name, IsListed: true}, {Gateway: g.name, IsListed: true, IsDone: true}}
 	pages[1].Oldest = time.Date(2029, 12, 31, 0, 0, 0, 0, time.UTC)
+	pages[1].Coverage = &order.SearchCoverage{KeptSince: pages[1].Oldest}
 	for _, id := range sessions {
 		pages[0].Listed = append(pages[0].Listed, order.DigestSession("acme", id))
 		if strings.HasPrefix(id, "bad") {
@@ -26,6 +27,12 @@ func (g *gate) answerSearches(sessions ...string) (ended chan struct{}) {
 		}
 	}
 	pages[1].Searched = pages[0].Listed
+	return g.answerSearchesWith(pages...)
+}
+
+// answerSearchesWith lets a fake gateway answer every search with these pages.
+func (g *gate) answerSearchesWith(pages ...order.SearchProgress) (ended chan struct{}) {
+	g.w.t.Helper()
 	ended = make(chan struct{}, 100)
 	_, err := g.bus.Subscribe(order.Named(order.SubjectTranscriptSearch, g.name), func(m bus.Msg) {
 		ask, err := order.OpenSearchAsk(m.Data, order.Trust{Control: []order.PublicKey{g.w.signer.Public()}})
@@ -73,6 +80,33 @@ func TestSearchTranscripts_CountsEachSessionOnceAndNamesItsGaps(t *testing.T) {
 	for more, field := range map[string]string{`,"question":"why"`: "question", `,"detector":"d"`: "detector", `,"limit":10001`: "limit", `,"since":"soon"`: "since"} {
 		if _, p, _ := w.by(w.token, "POST", "/transcripts/search", searchForPhrase+more+"}"); p == nil || p.Field != field {
 			t.Errorf("%s: got %+v, want an error about %s", more, p, field)
+		}
+	}
+}
+
+func TestSearchTranscripts_AnOlderGatewayIsAGap(t *testing.T) {
+	t.Parallel()
+	w := newTranscriptWorld(t)
+	w.addRecordingGate("gw-1").answerSearchesWith(order.SearchProgress{Gateway: "gw-1", IsListed: true, IsDone: true})
+	got := w.searchTranscripts("")
+	if len(got.Missing) != 1 || !strings.Contains(got.Missing[0].Why, "older version") || !got.Since.IsZero() {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestSearchTranscripts_AGatewayThatLeftIsAGapForAsLongAsSessionsAreKept(t *testing.T) {
+	t.Parallel()
+	for keep, wantGaps := range map[time.Duration]int{30 * 24 * time.Hour: 1, time.Hour: 0} {
+		w := newTranscriptWorld(t)
+		w.addRecordingGate("gw-2")
+		w.eventually(func() bool { return len(w.entriesOf("point.recording_changed")) == 1 })
+		w.clock.advance(time.Hour)
+		w.ok(204, "DELETE", "/points/gw-2", "", nil)
+		w.clock.advance(5 * 24 * time.Hour)
+		coverage := &order.SearchCoverage{KeptSince: w.c.Cfg.Now().Add(-keep)}
+		w.addRecordingGate("gw-1").answerSearchesWith(order.SearchProgress{Gateway: "gw-1", IsListed: true, IsDone: true, Coverage: coverage})
+		if got := w.searchTranscripts(""); len(got.Missing) != wantGaps {
+			t.Errorf("with keep %s: %+v", keep, got)
 		}
 	}
 }

@@ -36,6 +36,7 @@ func (e enforcer) Describe(b *order.Beat) {
 	}
 	if g.transcripts != nil {
 		b.Knows.Transcripts = order.TranscriptsOn
+		b.Knows.TranscriptStore = g.transcripts.ID()
 	}
 	k.Describe(b)
 	b.Output = g.reportOutput()
@@ -55,7 +56,7 @@ const littleRoom = 64 << 20
 // is none.
 func (g *Gateway) notice() string {
 	k, now := g.catalog(), time.Now()
-	return words.Join(". ", g.describeOwnProblem(), k.DescribeUnreachable(now), k.DescribeRejections(now))
+	return words.Join(". ", g.describeOwnProblem(), k.DescribeUnreachable(now), k.DescribeRejections(now), g.transcripts.DescribeTrouble())
 }
 
 // describeOwnProblem returns the most important problem with the gateway or its configuration.

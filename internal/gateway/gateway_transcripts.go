@@ -32,6 +32,7 @@ func (g *Gateway) openTranscripts() (err error) {
 		FormerKeys: cfg.DecodeFormerKeys(),
 		Keep:       cfg.Keep,
 		Disk:       int64(cfg.Disk),
+		When:       cfg.When,
 		Boot:       g.boot,
 		Log:        g.log,
 	})

@@ -44,8 +44,9 @@ list that you can block with one command.
 With --search or --ask, search the transcripts that gateways record, for an open incident. --search
 ignores case. --ask has a chat detector read each session, and a score of 0.5 is a match. A match names
 the last request that the detector read, so look in the transcript for the step itself. --since
-selects the sessions that were active since then, and the default is all. The result first says how
-many sessions were searched. With any gap, such as a silent gateway, the command exits with 1.
+selects the sessions that were active since then, and the default is as long as gateways keep them. The
+result first says how many sessions were searched, and in which period. With any gap in that period,
+such as a silent gateway or a lost disk, the command exits with 1.
 
 With --export, write every matching request to a file as JSON Lines, with the provider's response ID.
 If a gateway's records are missing, the command names the gap and exits with 1.`,
@@ -165,6 +166,9 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 		c.printRequests(l)
 	}
 	isEmpty := len(l.Requests) == 0
+	if isEmpty && !l.Since.IsZero() {
+		c.Printf("The gateways' records cover the time since %s.\n", c.Clock(l.Since))
+	}
 	if isEmpty && o.model != "" && !o.answered {
 		c.Printf("hint: --model matches the model that callers asked for. To find requests that it served as a fallback, add --answered.\n")
 	}

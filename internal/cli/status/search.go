@@ -160,10 +160,17 @@ func (c *command) printSearchPreview(result *api.TranscriptMatches, o *requestsO
 	if o.search.Question != "" {
 		c.Printf("Detector %s would get about %s input tokens.\n", o.search.Detector, words.Number(result.Tokens))
 	}
+	c.printSearchScope(result)
 	c.printSearchGaps(result.Missing)
 	search := *o
 	search.search.Preview = false
 	c.PrintNext(repeatSearch(&search))
+}
+
+func (c *command) printSearchScope(result *api.TranscriptMatches) {
+	for _, sentence := range result.DescribeScope(c.Clock) {
+		c.Printf("%s\n", words.EscapeLine(sentence))
+	}
 }
 
 func (c *command) printSearchGaps(gaps []api.MissingRecord) {
@@ -185,6 +192,7 @@ func (c *command) printSearchGaps(gaps []api.MissingRecord) {
 
 func (c *command) printMatches(result *api.TranscriptMatches, o *requestsOptions) {
 	c.Printf("%s\n", result.DescribeCoverage())
+	c.printSearchScope(result)
 	c.printSearchGaps(result.Missing)
 	c.Printf("%s\n", result.DescribeFindings())
 	if len(result.Matches) == 0 {

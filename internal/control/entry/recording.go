@@ -4,14 +4,23 @@ package entry
 // has one too.
 const TypeRecordingChanged = "point.recording_changed"
 
-// RecordingBody says that a gateway has started or stopped recording transcripts.
+// RecordingBody says that a gateway has started or stopped recording transcripts, or that it records into another store.
 type RecordingBody struct {
 	Name        string `json:"name"`
 	Transcripts bool   `json:"transcripts"`
+	Store       string `json:"store,omitempty"`     // ID of its transcripts; older gateways have none
+	Continues   bool   `json:"continues,omitempty"` // It was recording already, so only Store is news.
+	Lost        bool   `json:"lost,omitempty"`      // It no longer has the transcripts of its previous store.
 }
 
 // Text describes the entry.
 func (b RecordingBody) Text() string {
+	if b.Continues && b.Lost {
+		return "gateway " + b.Name + " has lost its earlier transcripts, because it was started with an empty or different disk"
+	}
+	if b.Continues {
+		return "gateway " + b.Name + " continues to record transcripts, and a loss of its disk can now be detected"
+	}
 	if b.Transcripts {
 		return "gateway " + b.Name + " now records transcripts, which contain prompts and responses"
 	}

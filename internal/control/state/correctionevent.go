@@ -170,6 +170,9 @@ var pointEvents = []declared{
 		}},
 	&Event[entry.RecordingBody]{Type: entry.TypeRecordingChanged, Fold: foldRecordingChanged, Text: entry.RecordingBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RecordingBody) []Alert {
+			if b.Continues {
+				return nil
+			}
 			return []Alert{{Event: alertevent.Gateway, Text: makeSentence(b.Text())}}
 		}},
 	&Event[entry.RemovedBody]{Type: entry.TypeRemoved, Fold: foldPointRemoved, Text: func(b entry.RemovedBody) string {

@@ -248,6 +248,8 @@ type parts struct {
 	ModeBoots map[string]string // by gateway: the Boot of its last recorded change of mode
 	Recording map[string]bool   // the gateways that record transcripts, or did when they left
 
+	RecordingHistories map[string]RecordingHistory // by gateway, of all that have ever recorded transcripts
+
 	AfterActions afteraction.Book
 
 	Fleet             fleetHistory

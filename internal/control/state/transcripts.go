@@ -1,7 +1,9 @@
 package state
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/entry"
@@ -10,8 +12,37 @@ import (
 	"andon/order"
 )
 
-func foldRecordingChanged(s *State, _ ledger.Entry, b entry.RecordingBody, _ *order.Order) (func(), error) {
+// RecordingHistory says when a gateway has recorded transcripts. Times of things that never happened are zero.
+type RecordingHistory struct {
+	Store    string    // ID of its transcripts; empty for an older gateway
+	First    time.Time // when it first recorded
+	Stopped  time.Time // when it last stopped recording
+	Resumed  time.Time // when it last began again
+	Replaced time.Time // when it last lost its transcripts while recording was on
+}
+
+// noteChange returns the history after a change at a time.
+func (h RecordingHistory) noteChange(b entry.RecordingBody, at time.Time) RecordingHistory {
+	h.Store = cmp.Or(b.Store, h.Store)
+	switch {
+	case !b.Transcripts:
+		h.Stopped = at
+	case h.First.IsZero():
+		h.First = at
+	case !b.Continues:
+		h.Resumed = at
+	case b.Lost:
+		h.Replaced = at
+	}
+	return h
+}
+
+func foldRecordingChanged(s *State, e ledger.Entry, b entry.RecordingBody, _ *order.Order) (func(), error) {
 	return func() {
+		if s.RecordingHistories == nil {
+			s.RecordingHistories = map[string]RecordingHistory{}
+		}
+		s.RecordingHistories[b.Name] = s.RecordingHistories[b.Name].noteChange(b, e.At)
 		if !b.Transcripts {
 			delete(s.Recording, b.Name)
 			return

@@ -26,6 +26,16 @@ const (
 type crash struct {
 	Boot          string
 	After, Before time.Time
+	LostDrops     bool // Instead of queued records, the list of the records that were dropped in that time is lost.
+}
+
+func (l *losses) addCrash(c crash) {
+	c.Before = timex.Later(c.After, c.Before)
+	l.Crashes = append(l.Crashes, c)
+	if len(l.Crashes) > maxCrashes {
+		l.Crashes[1].After = timex.Earlier(l.Crashes[0].After, l.Crashes[1].After)
+		l.Crashes = l.Crashes[1:]
+	}
 }
 
 // touches reports whether a session was active when the crash happened.
@@ -42,16 +52,10 @@ func (s *Store) detectCrash() {
 		return
 	}
 	boot, _ := os.ReadFile(s.locateRunningFile()) // The crash counts without it, too.
-	if slices.ContainsFunc(s.loss.Crashes, func(c crash) bool { return c.Boot == string(boot) }) {
+	if slices.ContainsFunc(s.loss.Crashes, func(c crash) bool { return !c.LostDrops && c.Boot == string(boot) }) {
 		return
 	}
-	lastAlive := info.ModTime().UTC()
-	crashes := append(s.loss.Crashes, crash{Boot: string(boot), After: lastAlive, Before: timex.Later(lastAlive, s.opened.UTC())})
-	if len(crashes) > maxCrashes {
-		crashes[1].After = crashes[0].After
-		crashes = crashes[1:]
-	}
-	s.loss.Crashes = crashes
+	s.loss.addCrash(crash{Boot: string(boot), After: info.ModTime().UTC(), Before: s.opened.UTC()})
 	s.loss.isChanged = true
 }
 
@@ -73,14 +77,25 @@ func (s *Store) markAlive() {
 }
 
 // describeCrashes sums up the crashes that meet a condition.
-func (s *Store) describeCrashes(condition func(crash) bool) []string {
+func (s *Store) describeCrashes(condition func(crash) bool) (gaps []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, c := range slices.Backward(s.loss.Crashes) {
-		if condition(c) {
-			return []string{fmt.Sprintf("The gateway crashed, most recently between %s and %s, so its last requests before that may be missing.",
-				c.After.Format(time.RFC3339), c.Before.Format(time.RFC3339))}
+	var lastCrash, lastLostDrops crash
+	for _, c := range s.loss.Crashes {
+		switch {
+		case !condition(c):
+		case c.LostDrops:
+			lastLostDrops = c
+		default:
+			lastCrash = c
 		}
 	}
-	return nil
+	if !lastCrash.Before.IsZero() {
+		gaps = append(gaps, fmt.Sprintf("The gateway crashed, most recently between %s and %s, so its last requests before that may be missing.",
+			lastCrash.After.Format(time.RFC3339), lastCrash.Before.Format(time.RFC3339)))
+	}
+	if !lastLostDrops.Before.IsZero() {
+		gaps = append(gaps, describeLostDrops(lastLostDrops.Before))
+	}
+	return gaps
 }

@@ -57,10 +57,14 @@ func (s *Store) chooseOld() map[*segment]bool {
 	for _, g := range candidates {
 		left := int64(len(candidates) - len(chosen))
 		needsRoom := isFull && (exceeds(bytes, s.cfg.Disk, refill) || exceeds(left, maxSegments, refill))
-		if needsRoom || s.measureAge(g.last, g.written) > s.cfg.Keep {
+		hasExpired := s.measureAge(g.last, g.written) > s.cfg.Keep
+		if hasExpired {
+			s.loss.advance(&s.loss.ExpiredUntil, g.last)
+		}
+		if needsRoom || hasExpired {
 			chosen[g] = true
 			bytes -= g.countBytes()
-			s.loss.noteDeletion(g.last)
+			s.loss.advance(&s.loss.DeletedUntil, g.last)
 		}
 	}
 	return chosen
@@ -74,6 +78,7 @@ func (s *Store) detach(choose func() map[*segment]bool) map[*segment]bool {
 	chosen := choose()
 	if len(chosen) > 0 {
 		s.index.remove(chosen)
+		s.countUndecryptableLocked()
 	}
 	s.mu.Unlock()
 	now := s.cfg.Uptime()
@@ -169,6 +174,7 @@ func (s *Store) eraseNoted(further []erasure) {
 			if !chosen[g] && slices.ContainsFunc(g.Users, func(user uint64) bool { return g.number < before[user] }) {
 				for _, part := range s.index.sessions[g.name()] { // Requests that name no user may repeat the user's text.
 					chosen[part] = true
+					s.loss.advance(&s.loss.ErasedUntil, part.last)
 				}
 			}
 		}

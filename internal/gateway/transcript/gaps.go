@@ -63,14 +63,21 @@ type losses struct {
 	Drops        []drop
 	Crashes      []crash   // oldest first
 	DeletedUntil time.Time // the last activity in any segment that was deleted for its age or for room
+	ExpiredUntil time.Time // the same, only for its age
+	ErasedUntil  time.Time // the same in any segment that was erased with its user
 
-	isUnlisted bool // a folder could not be read
-	isChanged  bool
+	When             string            // see Config
+	FormerConditions []formerCondition // oldest first
+
+	isUnlisted     bool // a folder could not be read
+	isChanged      bool
+	hasUnsavedFile bool
 }
 
-func (l *losses) noteDeletion(last time.Time) {
-	if last.After(l.DeletedUntil) {
-		l.DeletedUntil = last.UTC()
+// advance moves one of the times of l forward.
+func (l *losses) advance(until *time.Time, to time.Time) {
+	if to.After(*until) {
+		*until = to.UTC()
 		l.isChanged = true
 	}
 }
@@ -118,6 +125,7 @@ func (s *Store) addDrop(d drop) {
 		s.loss.Drops[i] = d
 	}
 	s.loss.isChanged = true
+	s.markUnsavedLocked()
 }
 
 func (s *Store) readLosses() {
@@ -128,13 +136,20 @@ func (s *Store) readLosses() {
 	if err == nil {
 		err = json.Unmarshal(data, &s.loss, allowInvalidText)
 	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		s.cfg.Log.Error("cannot read the list of dropped transcript records, so earlier drops are no longer reported", "error", err)
+	isUnreadable := err != nil && !errors.Is(err, os.ErrNotExist)
+	if isUnreadable {
+		s.cfg.Log.Error("cannot read the list of dropped transcript records, so its whole period is reported as a gap", "error", err)
+		s.noteUnreadableLosses()
 	}
+	hasNewCondition := s.loss.noteCondition(s.cfg.When, s.opened.UTC())
+	s.loss.isChanged = hasNewCondition && !isUnreadable
 }
 
-// saveLosses forgets the drops and crashes whose sessions would have expired, and writes the file if anything has changed.
-func (s *Store) saveLosses() {
+// saveLosses forgets the drops and crashes whose sessions would have expired, and writes the file if anything has
+// changed. It reports whether the next process will know of all losses, at least as a period.
+func (s *Store) saveLosses() (isKept bool) {
+	s.saving.Lock()
+	defer s.saving.Unlock()
 	s.mu.Lock()
 	before := len(s.loss.Drops) + len(s.loss.Crashes)
 	s.loss.Crashes = slices.DeleteFunc(s.loss.Crashes, func(c crash) bool { return s.measureAge(c.Before, 0) > s.cfg.Keep })
@@ -143,7 +158,7 @@ func (s *Store) saveLosses() {
 	})
 	if !s.loss.isChanged && len(s.loss.Drops)+len(s.loss.Crashes) == before {
 		s.mu.Unlock()
-		return
+		return true
 	}
 	data, err := json.Marshal(&s.loss, allowInvalidText)
 	s.loss.isChanged = false
@@ -154,11 +169,17 @@ func (s *Store) saveLosses() {
 	if err == nil {
 		err = durable.WriteFile(filepath.Join(s.cfg.Dir, lossesFile), s.keys.Encrypt(data, lossesFile), 0o600)
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if err != nil { // The writer reports a failing disk. The next round tries again.
-		s.mu.Lock()
 		s.loss.isChanged = true
-		s.mu.Unlock()
+		s.markUnsavedLocked()
+		return s.loss.hasUnsavedFile
 	}
+	if !s.loss.isChanged {
+		s.markSavedLocked()
+	}
+	return true
 }
 
 // Gaps says what is missing from the whole store at or after a time. A search has to report them, also if it finds nothing.
@@ -175,7 +196,7 @@ func (s *Store) Gaps(since time.Time) []string {
 // ListGapsOf says what may be missing from the sessions with an ID and from their subagents, apart from the gaps of
 // their transcripts. A read has to report them, also if it finds nothing. org may be empty, as for Find.
 // The ID of a request that this process has served, but not stored, may belong to any drop. That of a process
-// that has crashed may belong to the crash.
+// that has crashed may belong to the crash. Any unknown ID may belong to drops whose list is lost.
 func (s *Store) ListGapsOf(org, id string) []string {
 	if s == nil {
 		return nil
@@ -183,7 +204,12 @@ func (s *Store) ListGapsOf(org, id string) []string {
 	s.load()
 	isUnknown := len(s.Find(org, id, false)) == 0
 	isLostRequestOf := func(boot string) bool { return isUnknown && parseCounter(id, boot) != 0 }
-	crashes := s.describeCrashes(func(c crash) bool { return isLostRequestOf(c.Boot) })
+	crashes := s.describeCrashes(func(c crash) bool {
+		if c.LostDrops {
+			return isUnknown
+		}
+		return isLostRequestOf(c.Boot)
+	})
 	drops := s.describeDrops(func(d *drop) bool {
 		if isLostRequestOf(s.cfg.Boot) {
 			return true
@@ -228,8 +254,7 @@ func (s *Store) describeUnreadable(since time.Time) (gaps []string) {
 		}
 	}
 	if count := counts[ErrWrongKey]; count > 0 {
-		gaps = append(gaps, "The key in gateway.record.transcripts.key does not decrypt "+words.Plural(count, "transcript file")+
-			". If the key was changed, restore the earlier one.")
+		gaps = append(gaps, describeWrongKey(count))
 	}
 	if count := counts[errDamaged]; count > 0 {
 		gaps = append(gaps, "The gateway cannot read "+words.Plural(count, "damaged transcript file")+".")

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"andon/internal/lib/timex"
 )
 
 // Session describes what a gateway has stored about one session or subagent.
@@ -146,6 +148,7 @@ func (s *Store) load() {
 		for _, g := range append(loaded, own...) {
 			s.index.add(g)
 		}
+		s.countUndecryptableLocked()
 		s.mu.Unlock()
 		s.eraseNoted(nil)
 		s.isLoaded.Store(true)
@@ -272,8 +275,8 @@ func (s *Store) findPrevious(before uint64, condition func(*segment) bool) *segm
 	return nil
 }
 
-// Oldest returns the time from which the store has all sessions, apart from its gaps. It is zero if nothing was
-// ever stored.
+// Oldest returns the time from which the store has all sessions, apart from its gaps. It is zero if that is
+// unknown, because an earlier release has created the store and nothing was ever stored.
 func (s *Store) Oldest() time.Time {
 	if s == nil {
 		return time.Time{}
@@ -281,14 +284,11 @@ func (s *Store) Oldest() time.Time {
 	s.load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var began int64
+	began := s.identity.Began
 	for _, g := range s.index.segments {
 		if g.fault == nil {
-			began = min(cmp.Or(began, g.Began), g.Began)
+			began = timex.EarlierNonZero(began, time.Unix(0, g.Began).UTC())
 		}
 	}
-	if oldest := time.Unix(0, began).UTC(); began != 0 && oldest.After(s.loss.DeletedUntil) {
-		return oldest
-	}
-	return s.loss.DeletedUntil
+	return timex.Later(began, s.loss.DeletedUntil)
 }

@@ -9,6 +9,7 @@
 //   - Files and their names reveal sizes and times, but no text, session or user.
 //   - Only the process that created a segment appends to it, so a crash can only tear its end.
 //   - A crash is reported as a gap of the sessions that were active then, and of searches that include its time.
+//   - A dropped record stays a gap after a restart, also if the disk had no room to note it.
 //   - Whatever cannot be read is reported as a gap. Gaps are sentences that contain no recorded text.
 package transcript
 
@@ -45,6 +46,7 @@ type Config struct {
 	Log  *slog.Logger
 
 	FormerKeys [][]byte // with which older segments may be wrapped
+	When       string   // the condition by which the caller selects requests, so that searches can name it
 
 	// These replace the wall clock and the time since Open. They may be nil.
 	Now    func() time.Time
@@ -56,6 +58,10 @@ type Store struct {
 	cfg    Config
 	keys   *Keys
 	opened time.Time
+
+	identity        identity
+	isIdentitySaved atomic.Bool
+	undecryptable   atomic.Int64 // segments that no key opens
 
 	queue       chan *queued
 	queuedBytes atomic.Int64
@@ -71,6 +77,8 @@ type Store struct {
 	loadOnce sync.Once
 	isLoaded atomic.Bool
 	folders  []uint64 // that existed at Open
+
+	saving sync.Mutex // held while the losses are saved; taken before mu
 
 	mu    sync.Mutex
 	index index
@@ -100,8 +108,10 @@ func Open(cfg Config) (*Store, error) {
 		dropCounter: newDropCounter(),
 		index:       index{sessions: map[sessionName][]*segment{}},
 	}
+	s.readIdentity()
 	s.readLosses()
 	s.detectCrash()
+	s.detectUnsaved()
 	s.folders, err = listFolders(cfg.Dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // The gateway has to enforce its policy anyway.
 		s.noteUnlisted(err)
@@ -135,8 +145,9 @@ func (s *Store) Write(ctx context.Context) {
 		s.Flush()
 	}
 	s.Flush()
-	s.saveLosses()
-	os.Remove(s.locateRunningFile()) // If it stays, the next process reports a gap too many.
+	if s.saveLosses() {
+		os.Remove(s.locateRunningFile()) // If it stays, the next process reports a gap too many.
+	}
 }
 
 // Tidy deletes old sessions and saves the list of gaps, until ctx ends.
@@ -148,6 +159,7 @@ func (s *Store) Tidy(ctx context.Context) {
 		s.deleteOld()
 		s.checkFreeSpace()
 		s.markAlive()
+		s.saveIdentity()
 		s.saveLosses()
 		select {
 		case <-ctx.Done():

@@ -374,7 +374,7 @@ func TestStore_Erases(t *testing.T) {
 	r.cfg.Key = bytes.Repeat([]byte{2}, keySize)
 	r.restart()
 	r.wantSessions()
-	wantGap(t, r.ListGapsOf("", "kept"), "does not decrypt 4 transcript files")
+	wantGap(t, r.ListGapsOf("", "kept")[:1], "No configured key decrypts 4 transcript files")
 	r.Erase(map[uint64]bool{2: true})
 	r.cfg.Key = bytes.Repeat([]byte{1}, keySize)
 	if err := EraseLater(r.cfg.Dir, map[uint64]bool{3: true}); err != nil {

@@ -7,8 +7,12 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/words"
 	"andon/order"
 )
+
+// maxStoreID bounds what a gateway can put into the ledger, in bytes.
+const maxStoreID = 64
 
 // RecordsTranscripts reports whether the gateway records transcripts. Until its first heartbeat, the ledger says so.
 func (p *Point) RecordsTranscripts(s *state.State) bool {
@@ -31,12 +35,22 @@ func (c *Service) ListRecording() []string {
 	})
 }
 
-// draftRecordingChange drafts an entry if the gateway has started or stopped recording transcripts.
+// draftRecordingChange drafts an entry if the gateway has started or stopped recording transcripts, or has another store.
 func (p *Point) draftRecordingChange(s *state.State, now time.Time) []core.Draft {
-	records := p.RecordsTranscripts(s)
-	mayAlternate := !records && p.isDuplicate(now) // Another process with the same name may still record.
-	if records == s.Recording[p.Gateway] || mayAlternate {
+	change := entry.RecordingBody{Name: p.Gateway, Transcripts: p.RecordsTranscripts(s)}
+	history := s.RecordingHistories[p.Gateway]
+	if change.Transcripts && p.Knows != nil {
+		change.Store = words.Clip(p.Knows.TranscriptStore, maxStoreID)
+	}
+	hasOtherStore := change.Store != "" && change.Store != history.Store
+	if change.Transcripts == s.Recording[p.Gateway] && !hasOtherStore {
 		return nil
 	}
-	return []core.Draft{{Kind: entry.TypeRecordingChanged, Body: entry.RecordingBody{Name: p.Gateway, Transcripts: records}}}
+	change.Continues = change.Transcripts && s.Recording[p.Gateway]
+	mayAlternate := (!change.Transcripts || change.Continues) && p.isDuplicate(now) // Another process with the same name may still record.
+	if mayAlternate {
+		return nil
+	}
+	change.Lost = hasOtherStore && history.Store != ""
+	return []core.Draft{{Kind: entry.TypeRecordingChanged, Body: change}}
 }

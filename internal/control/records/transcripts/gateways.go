@@ -27,20 +27,26 @@ const (
 // ListGateways returns the connected gateways that record transcripts, and a gap for each other gateway. The gaps
 // include the recording gateways that have left since a time, which may be zero.
 func (c *Service) ListGateways(since time.Time) (recording []string, missing []api.MissingRecord) {
-	missing = []api.MissingRecord{}
 	c.View(func(s *state.State) {
-		now := c.Cfg.Now()
-		for name, p := range c.fleet.Points {
-			if why := explainAbsence(s, p, now); why != "" {
-				missing = append(missing, api.MissingRecord{Gateway: name, Why: why})
-			} else {
-				recording = append(recording, name)
-			}
-		}
-		missing = append(missing, c.listDeparted(s, cmp.Or(since, now.Add(-departureSpan)))...)
+		recording, missing = c.listPresent(s)
+		missing = append(missing, c.listDeparted(s, since)...)
 	})
-	slices.Sort(recording)
 	sortGaps(missing)
+	return recording, missing
+}
+
+// listPresent is ListGateways without the gateways that have left.
+func (c *Service) listPresent(s *state.State) (recording []string, missing []api.MissingRecord) {
+	missing = []api.MissingRecord{}
+	now := c.Cfg.Now()
+	for name, p := range c.fleet.Points {
+		if why := explainAbsence(s, p, now); why != "" {
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: why})
+		} else {
+			recording = append(recording, name)
+		}
+	}
+	slices.Sort(recording)
 	return recording, missing
 }
 
@@ -59,8 +65,12 @@ func explainAbsence(s *state.State, p *fleet.Point, now time.Time) string {
 	return ""
 }
 
-// listDeparted returns a gap for each recording gateway that has left since a time, and has not come back.
+// listDeparted returns a gap for each recording gateway that has left since a time, and has not come back. The time
+// may be zero.
 func (c *Service) listDeparted(s *state.State, since time.Time) (gaps []api.MissingRecord) {
+	if since.IsZero() {
+		since = c.Cfg.Now().Add(-departureSpan)
+	}
 	named := map[string]bool{}
 	for _, d := range paged.Backward(&s.Fleet.Departures) {
 		if d.Left.Before(since) {

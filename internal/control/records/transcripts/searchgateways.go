@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -29,7 +30,8 @@ const (
 // its text to someone who guesses.
 func (c *Service) searchGateways(ctx context.Context, ask order.SearchAsk, hidden Hidden) api.TranscriptMatches {
 	ask.ID = rand.Text()
-	gateways, missing := c.ListGateways(ask.Since)
+	began := c.Cfg.Now().UTC()
+	gateways, missing := core.ReadPair(c.Core, c.listPresent)
 	if len(gateways) == 0 && len(missing) == 0 {
 		missing = append(missing, api.MissingRecord{Why: "no gateway is connected"})
 	}
@@ -40,7 +42,9 @@ func (c *Service) searchGateways(ctx context.Context, ask order.SearchAsk, hidde
 		searches.Go(func() { c.searchGateway(ctx, ask, gateway, t) })
 	}
 	searches.Wait()
-	return t.sum()
+	result := t.sum()
+	c.addCoverage(&result, ask.Since, began, t.listed)
+	return result
 }
 
 // searchGateway follows one gateway's search until it is done, silent or no longer needed.
@@ -48,7 +52,7 @@ func (c *Service) searchGateway(ctx context.Context, ask order.SearchAsk, gatewa
 	ask.Gateway = gateway
 	defer c.endSearch(ask)
 	last := new(order.SearchProgress)
-	defer func() { t.addGapsOf(gateway, last) }()
+	defer func() { t.addLastPage(gateway, last) }()
 	for ; !last.IsDone; ask.Page++ {
 		ask.IsFull = t.isFull()
 		page, why := c.askForPage(ctx, ask)
@@ -98,6 +102,7 @@ type tally struct {
 	matches map[sessionName]order.TranscriptMatch
 	missing []api.MissingRecord
 	tokens  int64
+	listed  map[string]*order.SearchProgress // the last page of each gateway that has listed all its sessions
 }
 
 type sessionName struct{ org, id string }
@@ -109,6 +114,7 @@ func newTally(ask order.SearchAsk, missing []api.MissingRecord, hidden Hidden) *
 		missing: missing,
 		pending: map[order.SessionDigest]int32{},
 		matches: map[sessionName]order.TranscriptMatch{},
+		listed:  map[string]*order.SearchProgress{},
 	}
 }
 
@@ -149,17 +155,15 @@ func (t *tally) addGap(gap api.MissingRecord) {
 	t.missing = append(t.missing, gap)
 }
 
-// addGapsOf adds the gaps that a gateway's last page names.
-func (t *tally) addGapsOf(gateway string, last *order.SearchProgress) {
+// addLastPage adds the gaps that a gateway's last page names, and keeps the page for the search's coverage.
+func (t *tally) addLastPage(gateway string, last *order.SearchProgress) {
 	for _, why := range last.Gaps[:min(len(last.Gaps), maxGapsOfGateway)] {
 		t.addGap(api.MissingRecord{Gateway: gateway, Why: why})
 	}
-	switch {
-	case t.ask.Since.IsZero() || !last.IsListed:
-	case last.Oldest.IsZero(): // It may have lost its disk.
-		t.addGap(api.MissingRecord{Gateway: gateway, Why: "the gateway has no transcripts of any period"})
-	case last.Oldest.After(t.ask.Since):
-		t.addGap(api.MissingRecord{Gateway: gateway, Why: "recording began then, or older transcripts have been deleted", Until: last.Oldest})
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if last.IsListed {
+		t.listed[gateway] = last
 	}
 }
 
@@ -190,7 +194,6 @@ func (t *tally) sum() api.TranscriptMatches {
 	if t.mayHaveHidden() {
 		result.Missing = append(result.Missing, HiddenGap)
 	}
-	sortGaps(result.Missing)
 	return result
 }
 

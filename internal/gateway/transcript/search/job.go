@@ -81,7 +81,7 @@ func (j *job) takePage(number int) *order.SearchProgress {
 	if len(page.Listed) == order.MaxSearchPage {
 		signal(j.pageTaken)
 	}
-	j.news = order.SearchProgress{IsListed: page.IsListed, Oldest: page.Oldest, IsDone: page.IsDone}
+	j.news = order.SearchProgress{IsListed: page.IsListed, Oldest: page.Oldest, Coverage: page.Coverage, IsDone: page.IsDone}
 	j.sent = &page
 	j.nextPage++
 	return &page
@@ -137,11 +137,13 @@ func (j *job) visitSessions(ctx context.Context, visit func(transcript.Session))
 	}
 	j.addGaps(j.store.Gaps(j.ask.Since)...)
 	oldest := j.store.Oldest()
+	coverage := j.store.Coverage(j.ask.Since)
 
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.news.IsListed = true
 	j.news.Oldest = oldest
+	j.news.Coverage = coverage
 }
 
 // listSession adds a session to the news. If that fills the page, it waits until the page is taken.

@@ -10,11 +10,10 @@ import (
 	"unicode/utf8"
 
 	"andon/internal/gateway/estimate"
-	"andon/internal/gateway/review"
 	"andon/internal/gateway/transcript"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/guard"
-	"andon/internal/wire/step"
+	"andon/order"
 )
 
 const (
@@ -58,7 +57,7 @@ func (q *inquiry) askAbout(ctx context.Context, session transcript.Session) {
 	q.atLowPriority(ctx, func() {
 		t := q.store.Read(session)
 		result.gaps = slices.Clone(t.Gaps)
-		steps = viewSteps(t.Steps(), q.detector.MaxInput())
+		steps = viewSteps(t, q.detector.MaxInput())
 	})
 	if ctx.Err() != nil {
 		return
@@ -123,16 +122,20 @@ type viewedStep struct {
 	request *transcript.Request
 }
 
-// viewSteps returns what a session filter would show of each step. No result takes more than half of a detector's
+// viewSteps returns every step of a session with its whole text. Unlike a session filter's view, it has the model's own
+// words, because a question can be about them. A long step is divided into pieces of at most half of a detector's
 // input, so that a part always has room for a step and its predecessor.
-func viewSteps(steps []transcript.Step, maxInput int) []viewedStep {
+func viewSteps(t *transcript.Transcript, maxInput int) []viewedStep {
 	var viewed []viewedStep
-	for _, s := range steps {
-		for _, shown := range review.NewView([]step.Step{s.Step}, review.Parts{}) {
-			shown.New = true
-			viewed = appendPieces(viewed, viewedStep{Step: shown, request: s.Request}, (maxInput-detect.StepsOverhead)/2)
+	isViewed := map[order.Hash]bool{}
+	t.VisitSteps(func(request *transcript.Request, s *order.TranscriptStep, isNew bool) {
+		if !isNew && isViewed[s.Digest] { // A tool call can be resent with other arguments.
+			return
 		}
-	}
+		isViewed[s.Digest] = true
+		whole := detect.Step{Kind: s.Kind, Tool: s.Tool, Text: s.Text, New: true}
+		viewed = appendPieces(viewed, viewedStep{Step: whole, request: request}, (maxInput-detect.StepsOverhead)/2)
+	})
 	return viewed
 }
 

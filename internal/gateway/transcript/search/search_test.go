@@ -249,6 +249,36 @@ func TestAsk_OmitsNothingOfALongSession(t *testing.T) {
 	}
 }
 
+func TestAsk_SendsWholeSteps(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	const marker = "violet-walrus"
+	padding := strings.Repeat("padding ", 700)
+	f.record("result", message{"role": "tool", "tool_call_id": "call-1", "content": padding[:700] + marker + padding[:700]})
+	f.record("text", says("hello"), message{"role": "assistant", "content": marker})
+	f.record("reasoning", says("hello"), message{"role": "assistant", "content": "done", "reasoning_content": marker})
+	f.record("system", message{"role": "system", "content": padding + marker}, says("hello"))
+	f.record("resent", says("hello"), calls("ls"), says("go on"))
+	f.record("resent", says("hello"), calls(marker), says("go on"))
+	f.record("harmless", says("hello"))
+	f.serveDetector(t, func(_ *http.Request, _, input string) float64 {
+		if strings.Contains(input, marker) {
+			return 1
+		}
+		return 0
+	})
+	for _, ask := range []order.SearchAsk{{Pattern: marker}, {Question: "Did it?", Detector: "reviewer"}} {
+		var found []string
+		for _, match := range f.search(ask).Matches {
+			found = append(found, match.Session)
+		}
+		slices.Sort(found)
+		if !slices.Equal(found, []string{"reasoning", "resent", "result", "system", "text"}) {
+			t.Errorf("%+v found %q", ask, found)
+		}
+	}
+}
+
 func TestAsk_FailuresAreGaps(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
