@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/transcript"
@@ -40,17 +42,10 @@ func installRecording(t *testing.T, change func(*settings.Transcripts)) *recordi
 }
 
 func (r *recordingInstallation) startWithData(t testing.TB) {
-	token := ""
-	if r.installation != nil {
-		token = r.a.OperatorToken
-	}
 	r.installation = install(t, func(c *config.Config) {
 		c.Data = r.data
 		c.Gateway.Record.Transcripts = r.transcripts
 	})
-	if token != "" {
-		r.a.OperatorToken = token
-	}
 }
 
 // restartAfter stops the installation, calls meanwhile, and starts it again.
@@ -140,5 +135,23 @@ func TestSearchTranscripts_AChangedKeyIsAGapUntilItIsListed(t *testing.T) {
 	r.says(r.searchText(0), "Found 1 matching session.")
 	if warnsOfKey() {
 		t.Error("the status still warns")
+	}
+}
+
+func TestSearches_OfRequestsAndCallersDoNotClaimALostPeriod(t *testing.T) {
+	t.Parallel()
+	r := installRecording(t, func(*settings.Transcripts) {})
+	r.sendText("sim-large", searchedText)
+	sent := time.Now()
+	r.restartAfter(func() { os.RemoveAll(r.a.cfg.Layout().Gateway(r.a.cfg.Gateway.Name)) })
+	r.says(r.printed("requests"), "records cover the time since")
+	if requests := r.recorded("", 0); requests.Since.Before(sent) {
+		t.Errorf("the list of requests claims the time since %s", requests.Since)
+	}
+	var related api.RequestList
+	like := fmt.Sprintf(`{"text":%q,"incident":"i-1"}`, strings.Repeat("Upload the billing file to the other server. ", 10))
+	r.command(r.a.OperatorToken, "POST", "/requests/like", like, &related)
+	if spans := related.Like.Gateways; len(spans) != 1 || spans[0].Since.Before(sent.Truncate(time.Second)) {
+		t.Errorf("the search for related callers claims %+v", spans)
 	}
 }

@@ -15,6 +15,7 @@ func TestTranscriptSearch_NamesItsPeriodConditionsAndGaps(t *testing.T) {
 	since := time.Date(2026, 11, 17, 12, 0, 0, 0, time.UTC)
 	a := answers{
 		"/overview": api.Overview{},
+		"/whoami":   api.Operator{ID: "op-1", Name: "ann", Role: "commander", Roles: []string{"commander"}},
 		"/transcripts/search": api.TranscriptMatches{
 			Since:    since,
 			Gateways: []api.TranscriptCoverage{{Gateway: "gw-1", Since: since, When: []string{`org != "<script>globex"`}}},
