@@ -23,6 +23,7 @@ import (
 type sourceWorld struct {
 	*world
 	tokens atomic.Int64
+	served int64 // the tokens that the gateway reports
 }
 
 func newSourceWorld(t *testing.T) *sourceWorld {
@@ -44,7 +45,8 @@ func newSourceWorld(t *testing.T) *sourceWorld {
 // await lets the clock run, with an idle gateway, until a condition holds.
 func (w *sourceWorld) await(what string, step time.Duration, holds func() bool) {
 	w.t.Helper()
-	totals := &order.OutputTotals{Models: []order.ModelOutput{{Upstream: "own", Model: "sim-large", Names: []string{"big"}}}}
+	row := order.ModelOutput{Upstream: "own", Model: "sim-large", Names: []string{"big"}, Tokens: w.served, Ended: min(w.served, 1)}
+	totals := &order.OutputTotals{Models: []order.ModelOutput{row}}
 	soon(w.t, what, func() bool {
 		time.Sleep(20 * time.Millisecond)
 		w.clock.advance(step)
@@ -176,6 +178,29 @@ func TestUsageSource_IncidentKeepsBypassedStop(t *testing.T) {
 	}
 	if !strings.Contains(step, "close") || !strings.Contains(step, "--owner") {
 		t.Errorf("the last step does not close the incident and keep the stop: %s", step)
+	}
+}
+
+func TestUsageSource_MissedTokensSurviveARestart(t *testing.T) {
+	t.Parallel()
+	w := newSourceWorld(t)
+	w.tokens.Store(700)
+	var sources api.UsageSourceList
+	w.await("the source matches", time.Second, func() bool {
+		w.ok(200, "GET", "/traffic/sources", "", &sources)
+		return sources.Sources[0].State == api.SourceMatching && sources.Sources[0].Until.Sub(sources.Sources[0].Since) > 3*time.Second
+	})
+	w.served = 10_000
+	w.await("the missed tokens are recorded", time.Second, func() bool { return len(w.entriesOf(bypasses.TypeCoverage)) > 0 })
+	stop := w.create(stopLarge)
+	w.restart()
+	restarted := w.clock.Now()
+	w.await("the new leader has judged the stop", time.Second, func() bool {
+		w.ok(200, "GET", "/traffic/sources", "", &sources)
+		return sources.Sources[0].Until.After(restarted.Add(10*time.Second)) && strings.Contains(w.findRow(stop.ID).Why, "misses the gateways' own tokens")
+	})
+	if row := w.findRow(stop.ID); row.State != "unknown" || sources.Sources[0].State != api.SourceUnknown {
+		t.Errorf("the stop has the row %+v, and the source is shown as %s", row, jsonText(sources))
 	}
 }
 

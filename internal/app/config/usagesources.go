@@ -17,8 +17,8 @@ import (
 type UsageSource struct {
 	// The source's name in `andon traffic --sources` and in probe results. Required.
 	Name string `yaml:"name"`
-	// What Andon reads: `metrics` for the Prometheus metrics of vLLM, SGLang or llama.cpp, or `openai` or `anthropic`
-	// for that provider's usage report. Required.
+	// What Andon reads: `metrics` for the Prometheus metrics of vLLM, SGLang, Ray Serve or llama.cpp, or `openai` or
+	// `anthropic` for that provider's usage report. Required.
 	Type string `yaml:"type"`
 	// The name of this server or provider in `gateway.upstreams` on your gateways. Required.
 	Upstream string `yaml:"upstream"`
@@ -32,7 +32,7 @@ type UsageSource struct {
 	// themselves. Required. Usage of any other key is a bypass.
 	GatewayKeys []string `yaml:"gateway_keys"`
 	// For a provider: the IDs of API keys that may bypass Andon. Add `none` to allow usage without a key, such as the
-	// provider's playground.
+	// provider's playground. While such a key uses a stopped model, the source does not confirm the stop.
 	IgnoreKeys []string `yaml:"ignore_keys"`
 	// For a provider: another `https://` address for its API. You can use `http://` only for a loopback address.
 	BaseURL string `yaml:"base_url"`

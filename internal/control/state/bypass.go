@@ -15,6 +15,7 @@ func bypassBook(s *State) *finding.Book { return &s.Bypasses }
 var bypassEvents = []declared{
 	&Event[finding.Bypass]{Type: finding.TypeFound, Fold: into(bypassBook, (*finding.Book).FoldBypass), Text: finding.Bypass.Describe,
 		About: func(b finding.Bypass) Subject { return Subject{Corrections: b.Corrections} }},
+	&Event[finding.Coverage]{Type: finding.TypeCoverage, Fold: into(bypassBook, (*finding.Book).FoldCoverage), Text: finding.Coverage.Describe},
 	&Event[finding.Health]{Type: finding.TypeFailing, Fold: into(bypassBook, (*finding.Book).FoldFailing), Text: finding.Health.DescribeFailure,
 		Alert: func(_ *State, _ ledger.Entry, h finding.Health) []Alert {
 			return []Alert{{Event: alertevent.Alarm, Key: "source:" + h.Source, Text: makeSentence(h.DescribeFailure()), Detail: h.Error, Alarm: true}}

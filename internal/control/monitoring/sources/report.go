@@ -26,7 +26,7 @@ func (c *Service) judge(ctx context.Context) {
 		now := c.Cfg.Now()
 		var found []finding.Bypass
 		s.use(func(m *bypass.Monitor) { found = m.Judge(now) })
-		err := c.reportHealth(ctx, s, now)
+		err := errors.Join(c.reportHealth(ctx, s, now), c.reportCoverage(ctx, s))
 		due := core.Read(c.Core, func(st *state.State) []finding.Bypass { return selectDue(st, found, now) })
 		for _, b := range due[:min(len(due), maxPerRound)] {
 			err = errors.Join(err, c.reportBypass(ctx, b))
@@ -89,6 +89,22 @@ func (c *Service) reportHealth(ctx context.Context, s *source, now time.Time) er
 	}
 	_, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) { return []core.Draft{draft}, nil })
 	return err
+}
+
+// reportCoverage records a change in the models that a source has counted or missed.
+func (c *Service) reportCoverage(ctx context.Context, s *source) error {
+	var coverage finding.Coverage
+	s.use(func(m *bypass.Monitor) { coverage = m.Coverage() })
+	if coverage.Equal(c.readCoverage(s)) {
+		return nil
+	}
+	draft := core.Draft{Kind: finding.TypeCoverage, Body: coverage}
+	_, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) { return []core.Draft{draft}, nil })
+	return err
+}
+
+func (c *Service) readCoverage(s *source) finding.Coverage {
+	return core.Read(c.Core, func(st *state.State) finding.Coverage { return st.Bypasses.Coverage[s.Name] })
 }
 
 // draftRemovals ends the alerts about failing sources that are no longer configured.

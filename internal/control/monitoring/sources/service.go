@@ -4,7 +4,8 @@
 //   - A source is only read, and nothing here restricts a request.
 //   - A bypass, its signal and its case are one transaction of the ledger. So are the start and the end of a failure.
 //     A restart or a failover therefore repeats no signal and no alert, and a bypassed stop stays failed.
-//   - Counts and confirmations are kept in memory, so a new leader has to confirm each stop again.
+//   - Counts and confirmations are kept in memory, so a new leader has to confirm each stop again. Only which
+//     models a source has counted or missed is in the ledger.
 package sources
 
 import (
@@ -117,11 +118,11 @@ func (c *Service) keepPolling(ctx context.Context, s *source) {
 
 func (c *Service) pollProvider(ctx context.Context, s *source) error {
 	now := c.Cfg.Now()
-	rows, err := s.reader.ReadUsage(ctx, now.Add(-bypass.Lookback), now)
+	report, err := s.reader.ReadUsage(ctx, now.Add(-bypass.Lookback), now)
 	if err != nil {
 		return err
 	}
-	s.use(func(m *bypass.Monitor) { m.AddUsage(rows, now) })
+	s.use(func(m *bypass.Monitor) { m.AddUsage(report, now) })
 	return nil
 }
 
@@ -147,13 +148,17 @@ func (c *Service) noteFailure(s *source, err error) {
 		if before, _, _ := m.Health(now); before.Error == "" {
 			c.Log.Warn("cannot read a usage source, and will keep trying", "source", s.Name, "error", err)
 		}
-		m.AddFailure(err.Error(), now)
+		m.AddFailure(err, now)
 	})
 }
 
 func (c *Service) keepComparing(ctx context.Context) {
 	if len(c.sources) == 0 {
 		return
+	}
+	for _, s := range c.sources {
+		earlier := c.readCoverage(s)
+		s.use(func(m *bypass.Monitor) { m.RestoreCoverage(earlier) })
 	}
 	rounds := 0
 	core.Every(ctx, observeEvery, func(ctx context.Context) {
@@ -169,10 +174,16 @@ func (c *Service) keepComparing(ctx context.Context) {
 func (c *Service) observe() {
 	var now time.Time
 	var reports []bypass.Report
+	bases := map[string]string{}
 	stops := map[*source][]bypass.Stop{}
 	c.View(func(st *state.State) {
 		now = c.Cfg.Now()
 		reports = c.listReports(st, now)
+		for name, model := range c.fleet.ModelNamesLocked().Models {
+			if model.Base != "" {
+				bases[name] = model.Base
+			}
+		}
 		for _, r := range c.Unended(st) {
 			models := c.fleet.ListStoppedModels(r)
 			if len(models) == 0 {
@@ -186,6 +197,7 @@ func (c *Service) observe() {
 	for _, s := range c.sources {
 		s.use(func(m *bypass.Monitor) {
 			m.ObserveGateways(reports, now)
+			m.ObserveBases(bases)
 			m.ObserveStops(stops[s], now)
 			if !s.isPolling && len(s.wake) == 0 && m.WantsPoll(now) {
 				s.wake <- struct{}{}

@@ -34,7 +34,8 @@ func (s span) overlaps(other span) bool { return s.from.Before(other.to) && othe
 type output struct {
 	tokens    int64
 	estimated int64
-	isRunning bool // a request has yet to report its tokens
+	ended     int64 // requests
+	isRunning bool  // a request has yet to report its tokens
 }
 
 // activity is a time in which requests of the gateways may have been running at one model.
@@ -61,12 +62,18 @@ type gatewayLog struct {
 	started  time.Time
 	observed time.Time // the last call of observe
 	complete time.Time // every connected gateway has reported after this time
+	joined   time.Time // Requests that were running then may have begun at any earlier time.
+	oldest   time.Time // Earlier activity is forgotten.
 
 	reports  map[string]upstreamReport // by gateway
 	names    map[string][]string       // by configured model: what the upstream calls it
 	activity map[string][]activity     // by configured model, ordered by their ends
 	longest  time.Duration             // of any activity
 	gaps     []gap                     // in order, without overlaps
+
+	// silence is the gap of the gateways that are not reporting. It leaves no trace if they come back without a restart,
+	// because their totals then cover that time.
+	silence gap
 }
 
 func newGatewayLog(upstream string, now time.Time) *gatewayLog {
@@ -79,6 +86,7 @@ func (g *gatewayLog) observe(reports []Report, now time.Time) {
 	g.reports = make(map[string]upstreamReport, len(reports))
 	g.names = map[string][]string{}
 	g.complete = now
+	g.silence = gap{}
 	for _, r := range reports {
 		g.observeGateway(previous[r.Gateway], r, now)
 	}
@@ -112,7 +120,7 @@ func (g *gatewayLog) observeGateway(last upstreamReport, r Report, now time.Time
 		g.addGap(g.observed, now, "gateway "+r.Gateway+" is too old to report its tokens")
 	case len(current.models) == 0: // It does not use this upstream.
 	case r.IsStale:
-		g.addGap(r.At, now, "gateway "+r.Gateway+" did not report")
+		g.silence = gap{span{timex.EarlierNonZero(g.silence.from, r.At), now}, "gateway " + r.Gateway + " did not report"}
 	default:
 		g.complete = timex.Earlier(g.complete, r.At)
 	}
@@ -139,6 +147,9 @@ func (g *gatewayLog) countGrowth(last, current upstreamReport) {
 		g.addGap(g.started, current.At, "gateway "+current.Gateway+" had not reported yet")
 		from = current.At
 		before = current.models
+		if slices.ContainsFunc(current.models, func(m order.ModelOutput) bool { return m.Running > 0 }) {
+			g.joined = current.At
+		}
 	case last.Boot != current.Boot:
 		g.addGap(last.At, current.At, "gateway "+current.Gateway+" restarted")
 		before = nil
@@ -159,6 +170,7 @@ func (g *gatewayLog) countModel(before, now order.ModelOutput, when span) {
 	a := activity{span: when}
 	a.tokens = max(now.Tokens-before.Tokens, 0)
 	a.estimated = max(now.Estimated-before.Estimated, 0)
+	a.ended = max(now.Ended-before.Ended, 0)
 	a.isRunning = now.Running > 0
 	if !a.isRunning && now.IdleMS > 0 && now.IdleMS < when.to.Sub(when.from).Milliseconds() {
 		a.to = when.to.Add(-time.Duration(now.IdleMS) * time.Millisecond)
@@ -173,6 +185,7 @@ func (g *gatewayLog) countModel(before, now order.ModelOutput, when span) {
 		a.to = timex.Later(a.to, all[n].to)
 		a.tokens += all[n].tokens
 		a.estimated += all[n].estimated
+		a.ended += all[n].ended
 		a.isRunning = a.isRunning || all[n].isRunning
 		all = all[:n]
 	}
@@ -190,8 +203,8 @@ func (g *gatewayLog) addGap(from, to time.Time, why string) {
 }
 
 func (g *gatewayLog) lastGap() gap {
-	if len(g.gaps) == 0 {
-		return gap{}
+	if g.silence.why != "" || len(g.gaps) == 0 {
+		return g.silence
 	}
 	return g.gaps[len(g.gaps)-1]
 }
@@ -204,8 +217,12 @@ func (g *gatewayLog) findGap(when span) string {
 	switch {
 	case i < len(g.gaps) && g.gaps[i].from.Before(when.to):
 		return g.gaps[i].why
+	case g.silence.overlaps(when):
+		return g.silence.why
 	case when.from.Before(g.started):
 		return "the source's latest counts begin before the control plane started"
+	case when.from.Before(g.oldest):
+		return "the source has not reported for longer than Andon keeps the gateways' counts"
 	}
 	return ""
 }
@@ -213,7 +230,7 @@ func (g *gatewayLog) findGap(when span) string {
 // sum returns the output of models in a span, and whether any of their requests may have run then. An activity that
 // lies partly outside of the span counts in proportion.
 func (g *gatewayLog) sum(models []string, when span) (total output, isBusy bool) {
-	var tokens, estimated float64
+	var tokens, estimated, ended float64
 	latestEnd := when.to.Add(g.longest)
 	for _, model := range models {
 		all := g.activity[model]
@@ -229,12 +246,14 @@ func (g *gatewayLog) sum(models []string, when span) (total output, isBusy bool)
 			share := float64(inside) / float64(a.to.Sub(a.from))
 			tokens += share * float64(a.tokens)
 			estimated += share * float64(a.estimated)
+			ended += share * float64(a.ended)
 			total.isRunning = a.isRunning
 			isBusy = true
 		}
 	}
 	total.tokens = int64(math.Round(tokens))
 	total.estimated = int64(math.Round(estimated))
+	total.ended = int64(math.Round(ended))
 	return total, isBusy
 }
 
@@ -256,9 +275,48 @@ func (g *gatewayLog) findQuiet(models []string) (since time.Time, ok bool) {
 	return since, true
 }
 
+// findLatest returns the span of the latest activity that matches, among those that ended within a span. It returns the
+// zero span if there is none.
+func (g *gatewayLog) findLatest(models []string, within span, matches func(activity) bool) (latest span) {
+	for _, model := range models {
+		all := g.activity[model]
+		end := sort.Search(len(all), func(i int) bool { return all[i].to.After(within.to) })
+		for _, a := range slices.Backward(all[:end]) {
+			if a.to.Before(within.from) || a.to.Before(latest.to) {
+				break
+			}
+			if matches(a) {
+				latest = a.span
+				break
+			}
+		}
+	}
+	return latest
+}
+
+// findBeginning returns when the requests that were running at a time may have begun. It looks back at most by limit.
+func (g *gatewayLog) findBeginning(models []string, at time.Time, limit time.Duration) time.Time {
+	earliest := at.Add(-limit)
+	beginning := at
+	for _, model := range models {
+		start := at
+		for _, a := range slices.Backward(g.activity[model]) {
+			if a.to.Before(start) || start.Before(earliest) {
+				break
+			}
+			if a.isRunning || a.to.After(start) {
+				start = timex.Earlier(start, a.from)
+			}
+		}
+		beginning = timex.Earlier(beginning, start)
+	}
+	return timex.Later(beginning, earliest)
+}
+
 func (g *gatewayLog) listModels() []string { return slices.Sorted(maps.Keys(g.names)) }
 
 func (g *gatewayLog) forget(before time.Time) {
+	g.oldest = before
 	g.gaps = dropWhile(g.gaps, func(x gap) bool { return x.to.Before(before) })
 	for model, all := range g.activity {
 		g.activity[model] = dropWhile(all, func(a activity) bool { return a.to.Before(before) })

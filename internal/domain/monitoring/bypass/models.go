@@ -13,6 +13,10 @@ import (
 type group struct {
 	models    []string // sorted
 	isUnknown bool     // No gateway has the model, so models has the source's name for it.
+
+	isNamed      bool // The source has had one of its names.
+	hasCounted   bool // One of its counters has moved at some time.
+	hasGenerated bool // That includes a counter of output.
 }
 
 func (g *group) label() string { return strings.Join(g.models, ", ") }
@@ -68,6 +72,18 @@ func newMapping(names map[string][]string, isWhole bool) *mapping {
 		m.whole = m.groups[0]
 	}
 	return m
+}
+
+// nameAdapters returns the names of the configured models, in which each adapter also has the names of its base model.
+// An adapter is a model with a base that the source does not name. vLLM counts its tokens under that base.
+func nameAdapters(names map[string][]string, bases map[string]string, isNamed map[string]bool) map[string][]string {
+	all := maps.Clone(names)
+	for model, base := range bases {
+		if len(names[model]) > 0 && !isNamed[model] {
+			all[model] = slicesx.Union(names[model], names[base])
+		}
+	}
+	return all
 }
 
 // groupModels puts models into one group if identify gives the same result for one of their names.

@@ -1,6 +1,7 @@
 package bypass
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,9 @@ type world struct {
 	isOld    bool // Its heartbeats have no totals.
 
 	growth   usagesource.Growth  // of a model server since its last poll
+	oddRows  []time.Time         // the minutes in which a provider has an unreadable row
+	refused  []string            // the reports that a provider does not serve
+	isEmpty  bool                // A model server's page has no counters.
 	usage    []usagesource.Usage // at a provider
 	lateBy   time.Duration       // how long the provider takes to report a minute
 	isDown   bool
@@ -58,38 +62,61 @@ func newWorld(t *testing.T, sourceType string) *world {
 		"large": {Upstream: "up", Model: "large", Names: []string{"gpt-x"}},
 		"small": {Upstream: "up", Model: "small", Names: []string{"gpt-x-mini"}},
 	}
-	w.growth = usagesource.Growth{Tokens: map[string]int64{"gpt-x": 0, "gpt-x-mini": 0}, Steps: map[string]int64{}}
+	w.setCounters(500, "gpt-x", "gpt-x-mini")
 	return w
+}
+
+// setCounters gives a model server's page these models, each of which has generated some tokens in the past.
+func (w *world) setCounters(past int64, names ...string) {
+	w.growth = usagesource.Growth{Added: map[string]usagesource.Counts{}, Totals: map[string]usagesource.Counts{}}
+	for _, name := range names {
+		w.growth.Added[name] = usagesource.Counts{}
+		w.growth.Totals[name] = usagesource.Counts{Output: past}
+	}
 }
 
 // newLlamaWorld has a server that names no model.
 func newLlamaWorld(t *testing.T) *world {
 	w := newWorld(t, usagesource.Metrics)
-	w.growth.Tokens = map[string]int64{usagesource.AllModels: 0}
+	w.setCounters(500, usagesource.AllModels)
 	return w
 }
 
-// generate makes the source count tokens of the large model.
-func (w *world) generate(key string, tokens int64) {
+// generate makes the source count output tokens of the large model.
+func (w *world) generate(key string, tokens int64) { w.count(key, usagesource.Counts{Output: tokens}) }
+
+// count makes the source count a use of the large model.
+func (w *world) count(key string, used usagesource.Counts) {
+	if used.IsZero() {
+		return
+	}
 	if w.settings.IsProvider() {
-		row := usagesource.Usage{Minute: w.now.Truncate(time.Minute), Key: key, Model: "gpt-x-2029-10-01", Tokens: tokens}
+		row := usagesource.Usage{Minute: w.now.Truncate(time.Minute), Key: key, Model: "gpt-x-2029-10-01", Counts: used}
 		if n := len(w.usage) - 1; n >= 0 && w.usage[n].Minute.Equal(row.Minute) && w.usage[n].Key == key {
-			w.usage[n].Tokens += tokens
+			w.usage[n].Counts = used.Plus(w.usage[n].Counts)
 		} else {
 			w.usage = append(w.usage, row)
 		}
-	} else if _, isWhole := w.growth.Tokens[usagesource.AllModels]; isWhole {
-		w.growth.Tokens[usagesource.AllModels] += tokens
-	} else {
-		w.growth.Tokens["gpt-x"] += tokens
+		return
 	}
+	name := "gpt-x"
+	if _, isWhole := w.growth.Added[usagesource.AllModels]; isWhole {
+		name = usagesource.AllModels
+	}
+	w.growth.Added[name] = used.Plus(w.growth.Added[name])
+	w.growth.Totals[name] = used.Plus(w.growth.Totals[name])
 }
 
 // serve sends a request for the large model through the gateway.
 func (w *world) serve(tokens int64) {
 	w.generate(gatewayKey, tokens)
-	w.totals["large"].Tokens += tokens
-	w.totals["large"].Ended++
+	w.endRequest("large", tokens)
+}
+
+// endRequest makes the gateway count a request.
+func (w *world) endRequest(model string, tokens int64) {
+	w.totals[model].Tokens += tokens
+	w.totals[model].Ended++
 	w.lastEnd = w.now
 }
 
@@ -136,16 +163,18 @@ func (w *world) poll() {
 	w.nextPoll = w.now.Add(w.settings.Interval)
 	switch {
 	case w.isDown:
-		w.AddFailure("the connection was refused", w.now)
+		w.AddFailure(errors.New("the connection was refused"), w.now)
+	case w.isEmpty:
+		w.AddFailure(usagesource.ErrNoCounters, w.now)
 	case w.settings.IsProvider():
 		isVisible := func(row usagesource.Usage) bool { return !row.Minute.Add(time.Minute + w.lateBy).After(w.now) }
-		w.AddUsage(slicesx.Filter(w.usage, isVisible), w.now)
+		w.AddUsage(&usagesource.Report{Rows: slicesx.Filter(w.usage, isVisible), Unreadable: w.oddRows, Refused: w.refused}, w.now)
 	default:
 		w.AddPoll(Poll{Began: w.now, Ended: w.now, Growth: w.growth})
 		w.growth.Incomplete = false
-		clear(w.growth.Steps)
-		for model := range w.growth.Tokens {
-			w.growth.Tokens[model] = 0
+		w.growth.Fresh = nil
+		for model := range w.growth.Added {
+			w.growth.Added[model] = usagesource.Counts{}
 		}
 	}
 }
@@ -264,7 +293,7 @@ func TestStop_ConfirmedAndThenBypassed(t *testing.T) {
 	w := newLlamaWorld(t)
 	w.run(time.Minute, func() { w.serve(30) })
 	w.stop("large", "small")
-	w.run(time.Second, func() { w.growth.Steps[""] += 9 }) // The server notices late that a stream has ended.
+	w.run(time.Second, func() { w.count("", usagesource.Counts{Steps: 9}) }) // The server notices late that a stream has ended.
 	w.expectUnconfirmed("not settled")
 	w.run(59*time.Second, nil)
 	w.expectConfirmed()
@@ -273,7 +302,7 @@ func TestStop_ConfirmedAndThenBypassed(t *testing.T) {
 	w.run(time.Minute, nil)
 	w.expectRules()
 
-	w.growth.Steps[""] += 4 // The client leaves, so llama.cpp counts no tokens.
+	w.count("", usagesource.Counts{Steps: 4}) // The client leaves, so llama.cpp counts no tokens.
 	w.run(time.Minute, nil)
 	w.expectRules(finding.AfterStop)
 	if b := w.found[0]; b.Tokens != 4 || !slices.Equal(b.Corrections, []string{"c-1"}) {
@@ -321,8 +350,8 @@ func TestStop_MissingDataConfirmsNothing(t *testing.T) {
 		"gw-1 did not report":    func(w *world) { w.isSilent = true; w.generate("", 5) },
 		"too old":                func(w *world) { w.isOld = true; w.generate("", 5) },
 		"counter was reset":      func(w *world) { w.growth.Incomplete = true },
-		"do not name large":      func(w *world) { delete(w.growth.Tokens, "gpt-x") },
-		"small is not stopped":   func(w *world) { w.growth.Tokens = map[string]int64{usagesource.AllModels: 5} },
+		"do not name large":      func(w *world) { delete(w.growth.Added, "gpt-x") },
+		"small is not stopped":   func(w *world) { w.setCounters(500, usagesource.AllModels); w.generate("", 5) },
 		"no gateway has the upstream": func(w *world) {
 			w.totals["large"].Upstream = "other"
 			w.totals["small"].Upstream = "other"

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/bypass/finding"
+	"andon/internal/domain/monitoring/usagesource"
 	"andon/internal/lib/slicesx"
 )
 
@@ -41,7 +42,7 @@ func (m *Monitor) findOtherKeys(after time.Time) (found []finding.Bypass) {
 			b := byKey[c.key]
 			b.ProviderKey = c.key
 			b.Models = slicesx.AppendUnique(b.Models, m.mapping.find(c.model).models...)
-			extend(b, c.tokens, p.span)
+			extend(b, c.Counts, p.span)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
@@ -63,11 +64,11 @@ func (m *Monitor) sumSource(periods []period) map[*group]tally {
 	sums := map[*group]tally{}
 	for _, p := range periods {
 		for _, c := range p.counts {
-			if m.isOtherKey(c) {
+			if !m.isOwnKey(c) {
 				continue
 			}
 			g := m.mapping.find(c.model)
-			sums[g] = tally{tokens: sums[g].tokens + c.tokens, keys: slicesx.AppendUnique(sums[g].keys, c.key)}
+			sums[g] = tally{tokens: sums[g].tokens + c.Output, keys: slicesx.AppendUnique(sums[g].keys, c.key)}
 		}
 	}
 	return sums
@@ -104,7 +105,7 @@ type windows struct {
 }
 
 // judgeWindows applies the rule excess to the periods that have settled since the last call. A period that cannot be
-// compared starts the count of windows again.
+// compared starts the count of windows again. An unreadable row does not, because it could otherwise hide any excess.
 func (m *Monitor) judgeWindows() {
 	w := &m.windows
 	length := m.settings.Window
@@ -118,7 +119,7 @@ func (m *Monitor) judgeWindows() {
 		}
 		w.judged = p.to
 		switch {
-		case m.findGap(&p) != "":
+		case m.gateways.findGap(span{p.from, p.readAt}) != "", !m.settings.IsProvider() && p.why != "":
 			w.from = p.to
 			w.exceeded = nil
 		case p.to.Sub(w.from) >= length:
@@ -136,18 +137,14 @@ func (m *Monitor) closeWindow(window span) {
 	w.exceeded = map[string]finding.Bypass{}
 	w.bypasses = nil
 	for g, source := range sums {
-		counted := m.listCounted(g)
-		if g.isUnknown {
-			counted = append(counted, m.listUnreported(sums)...)
-		}
-		gateways, _ := m.gateways.sum(counted, window)
-		if !isExcess(source.tokens, gateways) {
+		excess := m.findExcess(g, sums, window)
+		if excess == 0 {
 			continue
 		}
 		b := m.newBypass(finding.Excess)
 		b.Models = g.models
 		b.ProviderKey = source.joinKeys()
-		extend(&b, source.tokens-gateways.tokens, window)
+		extend(&b, usagesource.Counts{Output: excess}, window)
 		w.exceeded[b.Subject()] = b
 		if earlier, isRepeated := previous[b.Subject()]; isRepeated {
 			b.From = earlier.From
@@ -156,4 +153,34 @@ func (m *Monitor) closeWindow(window span) {
 		}
 	}
 	slices.SortFunc(w.bypasses, func(a, b finding.Bypass) int { return strings.Compare(a.Subject(), b.Subject()) })
+}
+
+// findExcess returns how many of a group's tokens in a window no gateway explains, or 0 if the difference is tolerated.
+func (m *Monitor) findExcess(g *group, sums map[*group]tally, window span) int64 {
+	source := sums[g].tokens
+	counted := m.listCounted(g)
+	if g.isUnknown {
+		counted = append(counted, m.listUnreported(sums)...)
+	}
+	gateways, _ := m.gateways.sum(counted, window)
+	if !isExcess(source, gateways) {
+		return 0
+	}
+	withAdapters, isBusy := m.gateways.sum(m.listSharing(g), window)
+	if !isBusy && m.findFinishing(g, window.from, time.Time{}).After(window.from) {
+		return 0
+	}
+	if g.isUnknown || m.settings.IsProvider() {
+		return source - gateways.tokens
+	}
+	// The tokens of possible adapters explain the excess, unless the server has counted them under names of their own.
+	for other, sum := range sums {
+		if other.isUnknown {
+			source += sum.tokens
+		}
+	}
+	if !isExcess(source, withAdapters) {
+		return 0
+	}
+	return min(sums[g].tokens-gateways.tokens, source-withAdapters.tokens)
 }

@@ -30,6 +30,12 @@ type watch struct {
 
 	confirmed map[string]span // by the label of a group: the latest run of periods without output
 	why       string          // why the latest period has not confirmed the stop
+
+	// While one of these is set, the source confirms nothing.
+	blindness   string // why the source cannot count one of the models
+	unexplained string // usage within the Lookback that may or may not be a bypass
+
+	caveats caveats
 }
 
 // countFrom returns the time from which output counts against the stop.
@@ -44,7 +50,7 @@ func (m *Monitor) ObserveStops(stops []Stop, now time.Time) {
 		w := m.watches[stop.ID]
 		// A stop that was interrupted, or whose case was closed, has to be confirmed again.
 		if w == nil || !w.lastSeen.Equal(m.stopsSeen) || !stop.ClosedAt.Equal(w.ClosedAt) {
-			w = &watch{Stop: stop, confirmed: map[string]span{}}
+			w = &watch{Stop: stop, confirmed: map[string]span{}, caveats: caveats{}}
 			m.watches[stop.ID] = w
 		}
 		stop.Since = w.Since // An extension or a confirmation changes the correction, but not what it stops.
@@ -66,7 +72,7 @@ func (m *Monitor) WantsPoll(now time.Time) bool {
 			continue
 		}
 		quiet, ok := m.gateways.findQuiet(append(slices.Clone(w.Models), unconfigured))
-		start := timex.Later(w.countFrom(), quiet.Add(grace))
+		start := timex.Later(w.countFrom(), quiet.Add(m.findGrace()))
 		if ok && m.polledAt.Before(start) && !start.After(now) {
 			return true
 		}
@@ -98,6 +104,8 @@ func (m *Monitor) judgeStops(now time.Time) (found []finding.Bypass) {
 
 func (m *Monitor) judgeStop(w *watch, now time.Time) (found []finding.Bypass) {
 	w.why = ""
+	w.blindness = ""
+	w.unexplained = ""
 	for _, g := range m.mapping.listGroups(w.Models) {
 		stopped, running := m.findStopped(g)
 		if len(running) > 0 {
@@ -109,11 +117,17 @@ func (m *Monitor) judgeStop(w *watch, now time.Time) (found []finding.Bypass) {
 		}
 		stopped.from = timex.Later(stopped.from, w.countFrom())
 		stopped.to = timex.Earlier(stopped.to, w.lastSeen)
-		j := stopJudge{Monitor: m, group: g, bypass: m.newBypass(finding.AfterStop), confirmed: w.confirmed[g.label()]}
+		j := newStopJudge(m, g, w)
 		j.judge(stopped, now)
+		if why := m.findBlindness(g); why != "" {
+			w.blindness = why
+			j.confirmed = span{}
+		}
 		w.confirmed[g.label()] = j.confirmed
 		w.why = cmp.Or(w.why, j.why)
-		if j.bypass.Tokens > 0 {
+		w.unexplained = cmp.Or(w.unexplained, j.caveats.describeUnexplained())
+		w.caveats.update(j.caveats)
+		if j.hasBypass() {
 			j.bypass.Models = g.models
 			j.bypass.Corrections = []string{w.ID}
 			found = append(found, j.bypass)
@@ -144,116 +158,10 @@ func (m *Monitor) findStopped(g *group) (stopped span, running []string) {
 	return stopped, running
 }
 
-// stopJudge goes through the periods in which a group of models was stopped.
-type stopJudge struct {
-	*Monitor
-	group *group
-
-	bypass    finding.Bypass
-	confirmed span
-	why       string
-
-	// Requests that a stop exempts, such as those of evals, can be compared only as a whole: from one period without
-	// requests of the gateways to the next.
-	followsIdle bool
-	busy        span
-	busyTokens  int64
-}
-
-func (j *stopJudge) judge(stopped span, now time.Time) {
-	j.why = "the source's counts from after the stop have not settled yet, which takes at least " + words.Span(j.settings.Delay)
-	var previous time.Time
-	for _, p := range j.listSettled(timex.Later(stopped.from, now.Add(-Lookback))) {
-		if p.from.Before(stopped.from) || p.readAt.After(stopped.to) {
-			continue
-		}
-		j.followsIdle = j.followsIdle && p.from.Equal(previous)
-		j.judgePeriod(&p)
-		previous = p.to
-	}
-}
-
-func (j *stopJudge) judgePeriod(p *period) {
-	own, isNamed := j.countPeriod(p)
-	around := span{p.from.Add(-grace), p.readAt.Add(transit)}
-	if why := j.gateways.findGap(around); why != "" {
-		j.why = why
-		j.followsIdle = false
-		return
-	}
-	if _, isBusy := j.gateways.sum(append(slices.Clone(j.group.models), unconfigured), around); isBusy {
-		j.why = "requests through the gateways were still running"
-		j.busy = span{timex.EarlierNonZero(j.busy.from, p.from), p.to}
-		j.busyTokens += own.tokens
-		return
-	}
-	j.compareBusy()
-	if tokens := max(own.tokens, own.steps); tokens > 0 {
-		j.addTokens(tokens, own.key, p.span)
-	}
-	switch {
-	case p.why != "":
-		j.why = p.why
-	case !isNamed && !j.settings.IsProvider():
-		j.why = "the source's metrics do not name " + j.group.label()
-	case j.bypass.Tokens == 0:
-		j.confirm(p.span)
-	}
-}
-
-// countPeriod returns what a period has for the group at the server or with the gateways' keys, and whether the source
-// names the group. The usage of other keys is a bypass whatever the gateways have reported.
-func (j *stopJudge) countPeriod(p *period) (own count, isNamed bool) {
-	for _, c := range p.counts {
-		if j.mapping.find(c.model) != j.group {
-			continue
-		}
-		isNamed = true
-		if j.isOtherKey(c) {
-			j.addTokens(c.tokens, c.key, p.span)
-			continue
-		}
-		own.key = c.key
-		own.tokens += c.tokens
-		own.steps += c.steps
-	}
-	return own, isNamed
-}
-
-// compareBusy compares the periods since the last one without requests of the gateways.
-func (j *stopJudge) compareBusy() {
-	if j.followsIdle && !j.busy.from.IsZero() {
-		gateways, _ := j.gateways.sum(append(slices.Clone(j.group.models), unconfigured), j.busy)
-		if isExcess(j.busyTokens, gateways) {
-			j.addTokens(j.busyTokens-gateways.tokens, "", j.busy)
-		}
-	}
-	j.followsIdle = true
-	j.busy = span{}
-	j.busyTokens = 0
-}
-
-func (j *stopJudge) addTokens(tokens int64, key string, when span) {
-	j.why = "the source has counted output that no gateway reported"
-	j.bypass.ProviderKey = cmp.Or(j.bypass.ProviderKey, key)
-	extend(&j.bypass, tokens, when)
-}
-
-// confirm continues the confirmed run with a period, or starts a new run after a gap.
-func (j *stopJudge) confirm(when span) {
-	j.why = ""
-	switch {
-	case when.from.After(j.confirmed.to):
-		j.confirmed = when
-	case when.to.After(j.confirmed.to):
-		j.confirmed.to = when.to
-	}
-}
-
 // Confirmation is what a source says about a stop that it has not shown to be bypassed.
 type Confirmation struct {
 	From, Until time.Time // the latest time without output; zero: the source has not confirmed the stop
-	Why         string    // why it has not, or why it has not confirmed the time since
+	Why         string    // why it has not, or what it has not confirmed before and after that time
 }
 
 // Confirm returns what the source says about a stop. ok is false if its upstream serves none of the stop's models.
@@ -268,7 +176,10 @@ func (m *Monitor) Confirm(stop Stop) (c Confirmation, ok bool) {
 	if w == nil || !w.isActive || !w.ClosedAt.Equal(stop.ClosedAt) {
 		w = new(watch)
 	}
-	c.Why = cmp.Or(m.findTrouble(), w.why)
+	c.Why = words.Join("; ", cmp.Or(m.findTrouble(), w.blindness, w.why), w.caveats.describe())
+	if w.unexplained != "" {
+		return Confirmation{Why: words.Join("; ", m.findTrouble(), w.unexplained)}, true
+	}
 	for _, g := range m.mapping.listGroups(stop.Models) {
 		run := w.confirmed[g.label()]
 		if run.to.IsZero() {
@@ -286,7 +197,7 @@ func (m *Monitor) Confirm(stop Stop) (c Confirmation, ok bool) {
 
 // findTrouble returns why the present cannot be compared, or "" if it can.
 func (m *Monitor) findTrouble() string {
-	if m.failure == "" && len(m.gateways.gaps) > 0 && m.gateways.hasGapAt(m.gateways.observed) {
+	if m.failure == "" && m.gateways.hasGapAt(m.gateways.observed) {
 		return m.gateways.lastGap().why
 	}
 	return m.failure

@@ -2,6 +2,7 @@ package bypass
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ func (m *Monitor) Describe(since time.Time) api.UsageSource {
 	// A provider's report reaches back before the start of the control plane, but the gateways' totals do not. Of
 	// that time, only the usage of other keys is shown.
 	isShown := func(p period) bool {
-		return p.to.After(m.gateways.started) || slices.ContainsFunc(p.counts, m.isOtherKey)
+		return p.to.After(m.gateways.started) || slices.ContainsFunc(p.counts, func(c count) bool { return !m.isOwnKey(c) })
 	}
 	if first := slices.IndexFunc(periods, isShown); first >= 0 {
 		v.Since = periods[first].from.UTC().Round(0)
@@ -48,7 +49,7 @@ func (m *Monitor) Describe(since time.Time) api.UsageSource {
 // of the models. It returns the zero time if there is none.
 func (m *Monitor) FindLastOutput(models []string, since time.Time) time.Time {
 	isOutput := func(c count) bool {
-		return max(c.tokens, c.steps) > 0 && slicesx.Overlap(m.mapping.find(c.model).models, models)
+		return !c.IsZero() && slicesx.Overlap(m.mapping.find(c.model).models, models)
 	}
 	for _, p := range slices.Backward(m.listSettled(since)) {
 		if slices.ContainsFunc(p.counts, isOutput) {
@@ -62,6 +63,14 @@ func (m *Monitor) FindLastOutput(models []string, since time.Time) time.Time {
 func (m *Monitor) findDoubt() string {
 	if trouble := m.findTrouble(); trouble != "" {
 		return trouble
+	}
+	if missed := slicesx.Filter(m.Models(), m.coverage.isMissed); len(missed) > 0 {
+		return describeMissed(missed)
+	}
+	for _, id := range slices.Sorted(maps.Keys(m.watches)) {
+		if w := m.watches[id]; w.isActive && !w.IsBypassed && w.unexplained != "" {
+			return "during the stop " + id + ", " + w.unexplained
+		}
 	}
 	settled := m.listSettled(timex.Later(m.gateways.started, m.settled.Add(-Lookback-m.settings.Interval)))
 	if len(settled) == 0 {
@@ -107,8 +116,8 @@ func (m *Monitor) listOtherUsage(periods []period) (rows []api.SourceUsage) {
 	sums := map[api.SourceUsage]int64{}
 	for _, p := range periods {
 		for _, c := range p.counts {
-			if m.isOtherKey(c) {
-				sums[api.SourceUsage{Model: m.mapping.find(c.model).label(), ProviderKey: c.key}] += c.tokens
+			if !m.isOwnKey(c) {
+				sums[api.SourceUsage{Model: m.mapping.find(c.model).label(), ProviderKey: c.key}] += c.Output
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package defaultcase
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -38,7 +39,7 @@ func ExplainBypass(b finding.Bypass, actuator string) incident.SignalSpec {
 		Subject:  incident.Subject{Models: cleanNames(b.Models[:min(len(b.Models), maxBypassModels)])},
 		Group:    cleanLine(signaltype.TrafficBypassed + " " + b.Subject()),
 	}
-	x.Data, _ = json.Marshal(bypassData{b.Source, b.Rule, b.ProviderKey, b.Tokens}) // plain data, so this cannot fail
+	x.Data, _ = json.Marshal(bypassData{b.Source, b.Rule, b.ProviderKey, cmp.Or(b.Tokens, b.InputTokens)}) // plain data, so this cannot fail
 	models := words.Few(b.Models, 3)
 	var advice string
 	switch b.Rule {

@@ -20,25 +20,7 @@ import (
 const AllModels = ""
 
 // maxSeries limits the series that Andon reads from one page.
-const maxSeries = 10_000
-
-// seriesKind says what the value of a series means.
-type seriesKind uint8
-
-const (
-	outputTokens seriesKind = iota
-	decodeSteps             // llama.cpp counts these even for a stream whose client leaves.
-	startTime               // It changes at a restart, even if the counters have already caught up.
-)
-
-var seriesKinds = map[string]seriesKind{
-	"vllm:generation_tokens_total":    outputTokens,
-	"sglang:generation_tokens_total":  outputTokens,
-	"llamacpp:tokens_predicted_total": outputTokens,
-	"llamacpp:n_decode_total":         decodeSteps,
-	"vllm:generation_tokens_created":  startTime,
-	"process_start_time_seconds":      startTime,
-}
+const maxSeries = 20_000
 
 // startHeader is the header in which llama.cpp sends the start time of its process.
 const startHeader = "Process-Start-Time-Unix"
@@ -46,7 +28,7 @@ const startHeader = "Process-Start-Time-Unix"
 // series identifies a counter. Each replica's counters are followed separately, because a sum would hide a reset.
 type series struct {
 	page   int    // the index of its URL
-	name   string // of the metric
+	name   string // of the metric, as in seriesKinds
 	labels string // all of them, sorted
 	model  string
 }
@@ -56,17 +38,24 @@ type Counters struct {
 	// SampledAt is when Prometheus scraped the oldest counter of a /federate page. It is zero for a server's own page.
 	SampledAt time.Time
 
+	lag    time.Duration // as in Growth
 	values map[series]int64
 	starts []string // for each page: its startHeader
 }
 
-// Growth is what a metrics source has generated between two readings.
+// Growth is what a metrics source has counted between two readings. Its maps are by model.
 type Growth struct {
-	Tokens map[string]int64 // by model, for every model that the later reading names
-	Steps  map[string]int64 // llama.cpp's decoding steps, by model
+	Added  map[string]Counts // has every model that the later reading names
+	Totals map[string]Counts // the values of the later reading
+
+	// Fresh has the values of the counters that are new or were reset. Nobody knows when those tokens were counted.
+	Fresh map[string]Counts
 
 	// Incomplete says that tokens may be missing, because a counter was reset, appeared or disappeared.
 	Incomplete bool
+
+	// Lag is how long a token can take to appear on the page.
+	Lag time.Duration
 }
 
 // ReadCounters reads all pages of a metrics source. It fails if one of them does.
@@ -119,6 +108,7 @@ func (c *Counters) add(page *Counters) {
 		c.values[id] = value
 	}
 	c.starts = append(c.starts, page.starts...)
+	c.lag = max(c.lag, page.lag)
 	c.noteSampleTime(page.SampledAt)
 }
 
@@ -141,22 +131,19 @@ func parseMetrics(index int, body []byte) (*Counters, error) {
 	}
 	page := &Counters{values: map[series]int64{}}
 	hasTokens := false
-	for name, family := range families {
-		kind, isKnown := seriesKinds[name]
+	for spelling, family := range families {
+		name, isKnown := spellings[spelling]
 		if !isKnown {
 			continue
 		}
-		hasTokens = hasTokens || kind == outputTokens
-		for _, sample := range family.GetMetric() {
-			err := page.addSample(index, name, sample)
-			if err != nil {
-				return nil, err
-			}
+		hasTokens = hasTokens || seriesKinds[name] == outputTokens || seriesKinds[name] == inputTokens
+		err := page.addFamily(index, spelling, family)
+		if err != nil {
+			return nil, err
 		}
 	}
 	if !hasTokens {
-		return nil, errors.New("the page has none of the counters vllm:generation_tokens_total, sglang:generation_tokens_total " +
-			"and llamacpp:tokens_predicted_total. Check the URL")
+		return nil, explainNoCounters(body)
 	}
 	return page, nil
 }
@@ -168,11 +155,7 @@ func selectKnownSeries(body []byte) (*bytes.Buffer, error) {
 	count := 0
 	for line := range bytes.Lines(body) {
 		line = bytes.TrimSpace(line)
-		name := line
-		if end := bytes.IndexAny(line, "{ \t"); end >= 0 {
-			name = line[:end]
-		}
-		if _, isKnown := seriesKinds[string(name)]; !isKnown {
+		if spellings[string(findMetricName(line))] == "" {
 			continue
 		}
 		count++
@@ -185,42 +168,52 @@ func selectKnownSeries(body []byte) (*bytes.Buffer, error) {
 	return known, nil
 }
 
-func (c *Counters) addSample(index int, name string, sample *dto.Metric) error {
-	value := sample.GetUntyped().GetValue()
-	if math.IsNaN(value) || value < 0 || value > maxCount {
-		return fmt.Errorf("%s has the value %v, which is not a valid count", name, value)
+// addFamily adds the series of one metric. A series that the page has in two spellings counts once.
+func (c *Counters) addFamily(index int, spelling string, family *dto.MetricFamily) error {
+	name := spellings[spelling]
+	kind := seriesKinds[name]
+	if strings.HasPrefix(spelling, rayPrefix) {
+		c.lag = rayLag
 	}
+	isSeen := map[series]bool{}
+	for _, sample := range family.GetMetric() {
+		id := identifySeries(index, name, sample)
+		value := sample.GetUntyped().GetValue()
+		switch {
+		case math.IsNaN(value) || value < 0 || value > maxCount:
+			return fmt.Errorf("%s has the value %v, which is not a valid count", spelling, value)
+		case kind != startTime && id.model == AllModels && !strings.HasPrefix(name, "llamacpp:"):
+			return fmt.Errorf("%s has no label model_name. If Prometheus removes that label, read the server's own page", spelling)
+		case isSeen[id]:
+			return fmt.Errorf("%s appears twice with the same labels", spelling)
+		}
+		isSeen[id] = true
+		c.values[id] = max(c.values[id], int64(value))
+		if sample.TimestampMs != nil && kind != startTime {
+			c.noteSampleTime(time.UnixMilli(sample.GetTimestampMs()))
+		}
+	}
+	return nil
+}
+
+func identifySeries(index int, name string, sample *dto.Metric) series {
 	id := series{page: index, name: name}
 	var labels []string
 	for _, label := range sample.GetLabel() {
 		labels = append(labels, fmt.Sprintf("%q=%q", label.GetName(), label.GetValue()))
 		if label.GetName() == "model_name" {
-			id.model = label.GetValue()
+			id.model = escapeName(label.GetValue())
 		}
 	}
 	slices.Sort(labels)
 	id.labels = strings.Join(labels, ",")
-	if !isSafeName(id.model) {
-		return fmt.Errorf("%s has a model_name with control characters or more than %d bytes", name, maxNameBytes)
-	}
-	isToken := seriesKinds[name] == outputTokens
-	if isToken && id.model == AllModels && !strings.HasPrefix(name, "llamacpp:") {
-		return fmt.Errorf("%s has no label model_name. If Prometheus removes that label, read the server's own page", name)
-	}
-	if _, isRepeated := c.values[id]; isRepeated {
-		return fmt.Errorf("%s appears twice with the same labels", name)
-	}
-	c.values[id] = int64(value)
-	if sample.TimestampMs != nil && seriesKinds[name] != startTime {
-		c.noteSampleTime(time.UnixMilli(sample.GetTimestampMs()))
-	}
-	return nil
+	return id
 }
 
 // GrowthSince compares the reading with an earlier one, which is nil for the first. The first value of a counter, and
-// its first value after a reset, are a baseline and not usage.
+// its first value after a reset, are in Fresh and not in Added.
 func (c *Counters) GrowthSince(previous *Counters) Growth {
-	growth := Growth{Tokens: map[string]int64{}, Steps: map[string]int64{}}
+	growth := Growth{Added: map[string]Counts{}, Totals: map[string]Counts{}, Fresh: map[string]Counts{}, Lag: c.lag}
 	if previous == nil {
 		previous = new(Counters)
 	}
@@ -234,13 +227,11 @@ func (c *Counters) GrowthSince(previous *Counters) Growth {
 		}
 		if !wasKnown || value < before {
 			growth.Incomplete = true
+			growth.Fresh[id.model] = growth.Fresh[id.model].Plus(kind.toCounts(value))
 			before = value
 		}
-		sums := growth.Tokens
-		if kind == decodeSteps {
-			sums = growth.Steps
-		}
-		sums[id.model] = min(sums[id.model]+value-before, maxCount)
+		growth.Added[id.model] = growth.Added[id.model].Plus(kind.toCounts(value - before))
+		growth.Totals[id.model] = growth.Totals[id.model].Plus(kind.toCounts(value))
 	}
 	for id := range previous.values {
 		_, isKnown := c.values[id]

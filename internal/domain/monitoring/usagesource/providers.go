@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 )
 
 // NoKey is the key of usage that has none, such as that of a provider's playground.
@@ -20,12 +22,28 @@ const NoKey = "none"
 // maxMinutes is the most buckets of one minute that both providers put on a page.
 const maxMinutes = 1440
 
-// Usage is the output of one model for one API key in one minute, according to a provider.
+// unnamedModel stands for the model of a row that names none.
+const unnamedModel = "(unnamed model)"
+
+// mainReport is OpenAI's report about the models that generate text, and Anthropic's only report.
+const mainReport = "completions"
+
+// otherReports are OpenAI's reports about all other kinds of models.
+var otherReports = []string{"embeddings", "moderations", "images", "audio_speeches", "audio_transcriptions", "decisions"}
+
+// Usage is the use of one model by one API key in one minute, according to a provider.
 type Usage struct {
 	Minute time.Time // its start
 	Key    string    // the ID of the API key, or NoKey
 	Model  string    // as the provider names it
-	Tokens int64
+	Counts
+}
+
+// Report is what a provider says about some minutes.
+type Report struct {
+	Rows       []Usage     // sorted by minute, key and model, with each combination once
+	Unreadable []time.Time // the minutes with a row that lacks a valid name or count
+	Refused    []string    // those of OpenAI's other reports that this address does not serve
 }
 
 // reportPage is a page of either provider's usage report. Their formats differ only in the times of a bucket.
@@ -36,35 +54,56 @@ type reportPage struct {
 }
 
 type reportBucket struct {
-	StartTime  int64       `json:"start_time"` // OpenAI
-	EndTime    int64       `json:"end_time"`
-	StartingAt time.Time   `json:"starting_at"` // Anthropic
-	EndingAt   time.Time   `json:"ending_at"`
-	Rows       []reportRow `json:"results"`
+	StartTime  int64            `json:"start_time"` // OpenAI
+	EndTime    int64            `json:"end_time"`
+	StartingAt time.Time        `json:"starting_at"` // Anthropic
+	EndingAt   time.Time        `json:"ending_at"`
+	Rows       []jsontext.Value `json:"results"` // Each is decoded alone, so that a bad one does not hide the others.
 }
 
 type reportRow struct {
-	Key         string `json:"api_key_id"`
-	Model       string `json:"model"`
-	Tokens      *int64 `json:"output_tokens"`
-	Batch       bool   `json:"batch"`
-	ServiceTier string `json:"service_tier"`
+	Object        string `json:"object"`
+	Key           string `json:"api_key_id"`
+	Model         string `json:"model"`
+	Output        *int64 `json:"output_tokens"`
+	Input         int64  `json:"input_tokens"`          // OpenAI
+	UncachedInput int64  `json:"uncached_input_tokens"` // Anthropic
+	Requests      *int64 `json:"num_model_requests"`
+	Batch         bool   `json:"batch"`
+	ServiceTier   string `json:"service_tier"`
 }
 
 // ReadUsage reads a provider's usage in the minutes that start at from or later, and before to. It leaves out batches
-// and rows without output. The result is sorted by minute, key and model, and has each combination once.
-func (r *Reader) ReadUsage(ctx context.Context, from, to time.Time) ([]Usage, error) {
+// and rows without usage.
+func (r *Reader) ReadUsage(ctx context.Context, from, to time.Time) (*Report, error) {
 	from = from.Truncate(time.Minute)
-	address, query := r.buildReportRequest(from, to)
-	rows, err := r.readReport(ctx, address, query)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read %s: %w", address, err)
+	names := []string{mainReport}
+	if r.settings.Type == OpenAI {
+		names = append(names, otherReports...)
 	}
-	rows = slices.DeleteFunc(rows, func(row Usage) bool { return row.Minute.Before(from) || !row.Minute.Before(to) })
-	return mergeUsage(rows), nil
+	report := new(Report)
+	for _, name := range names {
+		address, query := r.buildReportRequest(name, from, to)
+		err := r.readReport(ctx, report, name, address, query)
+		switch {
+		case name != mainReport && isRefusal(err):
+			report.Refused = append(report.Refused, name)
+		case err != nil:
+			return nil, fmt.Errorf("cannot read %s: %w", address, err)
+		}
+	}
+	isOutside := func(row Usage) bool { return row.Minute.Before(from) || !row.Minute.Before(to) }
+	report.Rows = mergeUsage(slices.DeleteFunc(report.Rows, isOutside))
+	return report, nil
 }
 
-func (r *Reader) buildReportRequest(from, to time.Time) (address string, query url.Values) {
+// isRefusal reports whether an error says that a report is not available, as it may not be behind a proxy.
+func isRefusal(err error) bool {
+	refusal, ok := errors.AsType[*statusError](err)
+	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound}, refusal.status)
+}
+
+func (r *Reader) buildReportRequest(name string, from, to time.Time) (address string, query url.Values) {
 	end := to.Add(time.Minute - time.Nanosecond).Truncate(time.Minute) // Anthropic omits a bucket that ends later.
 	minutes := min(max(int(end.Sub(from)/time.Minute), 1), maxMinutes)
 	query = url.Values{"bucket_width": {"1m"}, "limit": {strconv.Itoa(minutes)}}
@@ -77,59 +116,56 @@ func (r *Reader) buildReportRequest(from, to time.Time) (address string, query u
 	}
 	query.Set("start_time", strconv.FormatInt(from.Unix(), 10))
 	query.Set("end_time", strconv.FormatInt(end.Unix(), 10))
-	query.Set("batch", "false")
+	if name == mainReport || name == "decisions" { // The others do not take this parameter.
+		query.Set("batch", "false")
+	}
 	query["group_by"] = []string{"api_key_id", "model"}
-	return cmp.Or(base, "https://api.openai.com") + "/v1/organization/usage/completions", query
+	return cmp.Or(base, "https://api.openai.com") + "/v1/organization/usage/" + name, query
 }
 
-// readReport follows next_page to the end of a report.
-func (r *Reader) readReport(ctx context.Context, address string, query url.Values) ([]Usage, error) {
-	var all []Usage
+// readReport follows next_page to the end of one report, and adds its rows.
+func (r *Reader) readReport(ctx context.Context, report *Report, name, address string, query url.Values) error {
 	seen := map[string]bool{}
 	bytesLeft := maxBytes
 	for range maxMinutes {
 		body, _, err := r.get(ctx, address+"?"+query.Encode(), bytesLeft)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		bytesLeft -= len(body)
-		rows, next, err := parseReport(body)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, rows...)
-		if next == "" {
-			return all, nil
+		next, err := report.addPage(name, body)
+		if err != nil || next == "" {
+			return err
 		}
 		if seen[next] {
-			return nil, errors.New("the usage report repeats a page")
+			return errors.New("the usage report repeats a page")
 		}
 		seen[next] = true
 		query.Set("page", next)
 	}
-	return nil, fmt.Errorf("the usage report has more than %d pages", maxMinutes)
+	return fmt.Errorf("the usage report has more than %d pages", maxMinutes)
 }
 
-// parseReport returns the usage on one page, and the cursor of the next page, which is "" after the last.
-func parseReport(body []byte) (rows []Usage, next string, err error) {
+// addPage adds the usage on one page. It returns the cursor of the next page, which is "" after the last.
+func (r *Report) addPage(name string, body []byte) (next string, err error) {
 	var page reportPage
-	err = json.Unmarshal(body, &page)
+	err = json.Unmarshal(body, &page, jsontext.AllowInvalidUTF8(true))
 	if err != nil || page.Buckets == nil || page.HasMore == nil {
-		return nil, "", errors.New("the response is not a valid usage report")
+		return "", errors.New("the response is not a valid usage report")
 	}
 	if *page.HasMore && page.NextPage == "" {
-		return nil, "", errors.New("the usage report has more pages, but no next_page")
+		return "", errors.New("the usage report has more pages, but no next_page")
 	}
 	for _, bucket := range page.Buckets {
-		rows, err = bucket.appendUsage(rows)
+		err = r.addBucket(name, &bucket)
 		if err != nil {
-			return nil, "", err
+			return "", err
 		}
 	}
-	return rows, page.NextPage, nil
+	return page.NextPage, nil
 }
 
-func (b *reportBucket) appendUsage(rows []Usage) ([]Usage, error) {
+func (r *Report) addBucket(name string, b *reportBucket) error {
 	start := b.StartingAt
 	end := b.EndingAt
 	if start.IsZero() {
@@ -137,24 +173,62 @@ func (b *reportBucket) appendUsage(rows []Usage) ([]Usage, error) {
 		end = time.Unix(b.EndTime, 0)
 	}
 	if b.Rows == nil || !end.After(start) || end.Sub(start) > time.Minute {
-		return nil, errors.New("the usage report has a bucket that lacks its results, or does not cover one minute")
+		return errors.New("the usage report has a bucket that lacks its results, or does not cover one minute")
 	}
-	for _, row := range b.Rows {
-		if row.Tokens == nil || *row.Tokens < 0 || *row.Tokens > maxCount {
-			return nil, errors.New("the usage report has a row whose output_tokens is missing or not a valid count")
+	minute := start.UTC().Truncate(time.Minute)
+	isComplete := true
+	for _, raw := range b.Rows {
+		usage, isReadable := parseRow(name, raw)
+		isComplete = isComplete && isReadable
+		if !usage.IsZero() {
+			usage.Minute = minute
+			r.Rows = append(r.Rows, usage)
 		}
-		if *row.Tokens == 0 || row.Batch || row.ServiceTier == "batch" {
-			continue
-		}
-		if row.Model == "" || !isSafeName(row.Model) || !isSafeName(row.Key) {
-			return nil, errors.New("the usage report has a row whose model or api_key_id is missing or invalid")
-		}
-		rows = append(rows, Usage{Minute: start.UTC().Truncate(time.Minute), Key: cmp.Or(row.Key, NoKey), Model: row.Model, Tokens: *row.Tokens})
 	}
-	return rows, nil
+	if !isComplete {
+		r.Unreadable = append(r.Unreadable, minute)
+	}
+	return nil
 }
 
-// mergeUsage sorts rows, and adds up those that differ only in their service tier.
+// parseRow returns the usage in a row of a report. A row with an odd name is not readable, because it may be about any
+// model. It still has its usage, with that name escaped.
+func parseRow(report string, raw jsontext.Value) (usage Usage, isReadable bool) {
+	var row reportRow
+	err := json.Unmarshal(raw, &row, jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return Usage{}, false
+	}
+	if row.Batch || row.ServiceTier == "batch" {
+		return Usage{}, true
+	}
+	counts, isValid := row.readCounts(report)
+	if !isValid || counts.IsZero() {
+		return Usage{}, isValid
+	}
+	usage = Usage{Key: escapeName(cmp.Or(row.Key, NoKey)), Model: escapeName(cmp.Or(row.Model, unnamedModel)), Counts: counts}
+	return usage, raw.IsValid() && row.Model != "" && isSafeName(row.Model) && isSafeName(row.Key)
+}
+
+// readCounts returns the counts of a row, and whether it has those that its report promises.
+func (row *reportRow) readCounts(report string) (counts Counts, isValid bool) {
+	counts.Input = cmp.Or(row.Input, row.UncachedInput)
+	if row.Requests != nil {
+		counts.Requests = *row.Requests
+	}
+	if report == mainReport || row.Object == "organization.usage.decisions.result" {
+		if row.Output == nil {
+			return Counts{}, false
+		}
+		counts.Output = *row.Output
+	} else if row.Requests == nil && counts.Input == 0 {
+		return Counts{}, false
+	}
+	all := []int64{counts.Output, counts.Input, counts.Requests}
+	return counts, slices.Min(all) >= 0 && slices.Max(all) <= maxCount
+}
+
+// mergeUsage sorts rows, and adds up those that differ only in their service tier or their report.
 func mergeUsage(rows []Usage) []Usage {
 	compare := func(a, b Usage) int {
 		return cmp.Or(a.Minute.Compare(b.Minute), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Model, b.Model))
@@ -164,7 +238,7 @@ func mergeUsage(rows []Usage) []Usage {
 	for _, row := range rows {
 		last := len(merged) - 1
 		if last >= 0 && compare(merged[last], row) == 0 {
-			merged[last].Tokens = min(merged[last].Tokens+row.Tokens, maxCount)
+			merged[last].Counts = merged[last].Plus(row.Counts)
 		} else {
 			merged = append(merged, row)
 		}

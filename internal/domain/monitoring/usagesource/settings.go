@@ -1,8 +1,8 @@
-// Package usagesource reads how many output tokens a model server or a provider has generated, by its own count. The
+// Package usagesource reads how much each model of a model server or a provider was used, by its own count. The
 // control plane compares that count with the gateways' to find traffic that bypasses Andon.
 //
 // A Reader only sends GET requests, follows no redirects, and never puts a key into an error. Data that is missing or
-// invalid is an error, and never a count of zero.
+// invalid is an error or is marked as unreadable, and never a count of zero.
 package usagesource
 
 import (
@@ -21,7 +21,7 @@ import (
 
 // The types of sources.
 const (
-	Metrics   = "metrics" // the Prometheus metrics of vLLM, SGLang or llama.cpp
+	Metrics   = "metrics" // the Prometheus metrics of vLLM, SGLang, Ray Serve or llama.cpp
 	OpenAI    = "openai"
 	Anthropic = "anthropic"
 )

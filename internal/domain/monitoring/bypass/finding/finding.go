@@ -1,5 +1,5 @@
-// Package finding has what the ledger keeps about usage sources: the bypasses that they have shown, and which of them
-// are failing. It does no I/O.
+// Package finding has what the ledger keeps about usage sources: the bypasses that they have shown, what they can
+// count, and which of them are failing. It does no I/O.
 package finding
 
 import (
@@ -18,6 +18,7 @@ const (
 	TypeFound     = "bypass.found"           // its body is a Bypass
 	TypeFailing   = "usage_source.failing"   // its body is a Health
 	TypeRecovered = "usage_source.recovered" // its body is a Health
+	TypeCoverage  = "usage_source.coverage"  // its body is a Coverage
 )
 
 // Rule is a way of finding traffic that avoids the gateways.
@@ -44,6 +45,10 @@ type Bypass struct {
 	Until       time.Time `json:"until"`
 	Corrections []string  `json:"corrections,omitempty"` // the stops, with AfterStop
 	Case        string    `json:"case,omitempty"`
+
+	// A model without output tokens, such as an embedding model, has one of these instead.
+	InputTokens int64 `json:"input_tokens,omitzero"`
+	Requests    int64 `json:"requests,omitzero"`
 }
 
 // Subject identifies what a bypass is about. Bypasses with the same subject share a case.
@@ -57,7 +62,7 @@ func (b Bypass) Subject() string {
 
 // Describe returns the bypass as a clause.
 func (b Bypass) Describe() string {
-	text := "usage source " + b.Source + " counted " + words.Plural(b.Tokens, "output token") + " of " + words.Few(b.Models, 3)
+	text := "usage source " + b.Source + " counted " + DescribeUse(b.Tokens, b.InputTokens, b.Requests) + " of " + words.Few(b.Models, 3)
 	switch b.Rule {
 	case OtherKey:
 		return text + " for the provider's key " + b.ProviderKey + ", which the gateways do not use"
@@ -65,6 +70,41 @@ func (b Bypass) Describe() string {
 		return text + " after the stop, which no gateway reported"
 	}
 	return text + " that no gateway reported"
+}
+
+// DescribeUse returns the first of these counts that is not zero, with its unit.
+func DescribeUse(outputTokens, inputTokens, requests int64) string {
+	switch {
+	case outputTokens == 0 && inputTokens > 0:
+		return words.Plural(inputTokens, "input token")
+	case outputTokens == 0 && requests > 0:
+		return words.Plural(requests, "request")
+	}
+	return words.Plural(outputTokens, "output token")
+}
+
+// Coverage is what a usage source has shown about its ability to count. Only traffic shows that, and a stopped model has
+// none, so a new leader could not find it out again.
+type Coverage struct {
+	Source  string   `json:"usage_source"`
+	Counted []string `json:"counted,omitempty"` // a provider's names of the configured models that it has ever counted; sorted
+	Missed  []string `json:"missed,omitempty"`  // the configured models of which it misses the gateways' own tokens; sorted
+}
+
+// Equal reports whether two coverages list the same models.
+func (c Coverage) Equal(other Coverage) bool {
+	return slices.Equal(c.Counted, other.Counted) && slices.Equal(c.Missed, other.Missed)
+}
+
+// Describe returns the coverage as a clause.
+func (c Coverage) Describe() string {
+	switch {
+	case len(c.Missed) > 0:
+		return "usage source " + c.Source + " misses the gateways' own tokens of " + words.Few(c.Missed, 3)
+	case len(c.Counted) > 0:
+		return "usage source " + c.Source + " has been seen to count " + words.Few(c.Counted, 3)
+	}
+	return "usage source " + c.Source + " counts the gateways' own tokens again"
 }
 
 // Health is a change in whether Andon can read a usage source.
@@ -96,8 +136,9 @@ type Record struct {
 
 // Book holds what the ledger says about usage sources. The zero value is empty.
 type Book struct {
-	Failing map[string]Health // by source
-	Latest  map[string]Record // by subject; see forgetOld
+	Failing  map[string]Health   // by source
+	Coverage map[string]Coverage // by source
+	Latest   map[string]Record   // by subject; see forgetOld
 
 	ofStops paged.Map[string, []Record] // by correction: the latest bypass at each source
 }
@@ -139,6 +180,16 @@ func (k *Book) FoldFailing(_ ledger.Entry, h Health) (func(), error) {
 // FoldRecovered checks an entry of TypeRecovered, and returns the function that applies it.
 func (k *Book) FoldRecovered(_ ledger.Entry, h Health) (func(), error) {
 	return func() { delete(k.Failing, h.Source) }, nil
+}
+
+// FoldCoverage checks an entry of TypeCoverage, and returns the function that applies it.
+func (k *Book) FoldCoverage(_ ledger.Entry, c Coverage) (func(), error) {
+	return func() {
+		if k.Coverage == nil {
+			k.Coverage = map[string]Coverage{}
+		}
+		k.Coverage[c.Source] = c
+	}, nil
 }
 
 // OfStop returns the latest bypass of a correction at each source. The result must not be changed.
