@@ -36,7 +36,7 @@ type Correction struct {
 	Instead        []Instead             `json:"instead,omitempty"`           // not in lists, and not after it has ended: what callers of the refused models get instead
 	Counted        *int64                `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started
 	Hits           *Hits                 `json:"hits,omitempty"`              // what it has done; missing: no gateway counts it, or it ended before the control plane started
-	SessionReviews *order.SessionReviews `json:"session_reviews,omitempty"`   // of a session filter: its reviews in the period of hits
+	SessionReviews *order.SessionReviews `json:"session_reviews,omitempty"`   // of a session filter: its reviews; unlike hits, they survive the restart of a gateway that keeps its disk
 	LiftedBy       []string              `json:"lifted_by,omitempty"`         // only of a single one that you may not lift: the roles that may
 	LiftTakes      int                   `json:"lift_approvals,omitempty"`    // only of a single one: how many others have to approve its lift
 	UndoAlone      time.Time             `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan
@@ -54,6 +54,8 @@ type Correction struct {
 	NeedsCriteria bool                   `json:"needs_criteria,omitzero"` // the plan requires criteria before it is lifted or weakened, and none are recorded
 
 	RevocableKeys []string `json:"revocable_keys,omitempty"` // of a stop or block that names API keys: the IDs of the first 20 that are still valid
+
+	PausedSessions []PausedSession `json:"paused_sessions,omitempty"` // only of a single session filter: the paused sessions that continue when it ends, and for a day afterward those that it left undecided
 
 	Unreached *Unreached `json:"unreached,omitempty"` // only of a single stop that has not ended: what its level does not reach
 

@@ -14,6 +14,25 @@ import (
 // paused instead.
 func RejectionStops(h *order.Hold) bool { return h.Paused && !correction.IsDerivedSession(h.Session) }
 
+// PausedSession is an agent session that continues without a decision when the filter that paused it ends.
+type PausedSession struct {
+	ID   string  `json:"id"`
+	Org  string  `json:"org,omitempty"`
+	Key  string  `json:"key,omitempty"` // the ID of its API key
+	Stop *Action `json:"stop"`          // stops the session and its subagents
+}
+
+// NewPausedSession returns a session with the action that stops it.
+func NewPausedSession(id, org, key string) PausedSession {
+	agent := Agent{ID: id, Org: org, Key: key}
+	return PausedSession{ID: id, Org: org, Key: key, Stop: agent.StopAction()}
+}
+
+// DescribeResumption says what the end of a filter does to the sessions that it has paused.
+func DescribeResumption(sessions int) string {
+	return "Without the filter, " + words.Plural(int64(sessions), "paused agent session") + " will continue."
+}
+
 // DescribePauseDeadline says what happens to a paused session if nobody decides.
 func DescribePauseDeadline(h *order.Hold, now time.Time) string {
 	if now.Before(h.Until) {
@@ -59,7 +78,7 @@ func (h HoldStatus) describePause() string {
 	case h.Outcome == order.HoldTimedOut:
 		return "No operator allowed the session in time, so its requests are refused until the filter ends."
 	}
-	return "The pause ended with its filter, and the waiting requests were refused."
+	return "The pause ended with its filter. The waiting requests were refused, but the session can continue."
 }
 
 // PausesAny reports whether a hold pauses one of these sessions, or the session that started it.

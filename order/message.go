@@ -112,7 +112,8 @@ type Hits struct {
 
 	Endpoints []string `json:"endpoints,omitempty"` // types of the endpoints at which the calls arrived; older gateways do not send them
 
-	Reviews SessionReviews `json:"session_reviews,omitzero"`
+	Reviews SessionReviews `json:"session_reviews,omitzero"` // with FeatureReviewLapses, also those from before the gateway's start
+	Lapses  []ReviewLapse  `json:"review_lapses,omitempty"`
 }
 
 // MaxShadows limits the corrections in Beat.Shadows and in Beat.Hits.

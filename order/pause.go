@@ -8,7 +8,7 @@ import (
 
 // The subjects for agent sessions that a session filter has paused.
 const (
-	SubjectPaused = "andon.paused" // gateway → gateways: NewPauses
+	SubjectPaused = "andon.paused" // gateway → gateways: NewPauses or SeenSessions
 	SubjectPauses = "andon.pauses" // gateway → control: request PauseSync → PauseSyncReply
 )
 

@@ -65,3 +65,13 @@ func TestHolds_LiftNamesThemAndAsks(t *testing.T) {
 		t.Error(body)
 	}
 }
+
+func TestHolds_LiftSaysThatPausedSessionsContinue(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("GET /holds", 200, `{"holds":[{"id":"h-1","correction":"c-3","paused":true,"session":"run-1","org":"acme"}]}`)
+	r := runWith(t, term.Env{Args: []string{"lift", "c-3", "--reason", "r"}, Lookup: at(f.URL, token), Stdin: strings.NewReader("n\n"), Interactive: true})
+	r.want(t, 1, "1 paused agent session will continue", "andon stop --session run-1 --org acme", "Canceled")
+	if strings.Contains(r.out, "The lift refuses") {
+		t.Error(r.out)
+	}
+}

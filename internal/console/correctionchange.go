@@ -92,6 +92,16 @@ func (d *liftData) CanReleaseHeld() bool {
 	return len(d.Held) > 0 && !slices.ContainsFunc(d.Held, func(h order.Hold) bool { return h.Hidden })
 }
 
+// CountHeldRequests returns how many of the holds are requests, which a lift refuses, and not paused sessions.
+func (d *liftData) CountHeldRequests() (count int) {
+	for _, h := range d.Held {
+		if !h.Paused {
+			count++
+		}
+	}
+	return count
+}
+
 // limiting returns the first few of the limits, filters and clamps whose scopes do not rule out the callers of c.
 func limiting(c *api.Correction, all []api.Correction) []api.Correction {
 	const most = 5

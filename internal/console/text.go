@@ -19,12 +19,13 @@ import (
 // escapes: text of models, callers and operators is never markup.
 func (s *site) functions() template.FuncMap {
 	return template.FuncMap{
-		"until":        func(t time.Time) string { return words.Until(t, s.Now()) },
-		"clock":        func(t time.Time) string { return clock(t, s.Now()) },
-		"plural":       func(n any, one string) string { return words.Plural(whole(n), one) },
-		"number":       func(n any) string { return words.Number(whole(n)) },
-		"percent":      percent,
-		"bundleStatus": advisory.DescribeStatus, "adviceText": advisory.FormatAdvice,
+		"until":          func(t time.Time) string { return words.Until(t, s.Now()) },
+		"clock":          func(t time.Time) string { return clock(t, s.Now()) },
+		"pausedSessions": describePausedSessions,
+		"plural":         func(n any, one string) string { return words.Plural(whole(n), one) },
+		"number":         func(n any) string { return words.Number(whole(n)) },
+		"percent":        percent,
+		"bundleStatus":   advisory.DescribeStatus, "adviceText": advisory.FormatAdvice,
 		"valuesOf": values.ListCorrection,
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,

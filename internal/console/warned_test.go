@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/correction"
 	"andon/playbook"
 )
 
@@ -30,4 +31,22 @@ func TestTheTimeToApproveALiftIsNotTheEndOfTheCorrection(t *testing.T) {
 	o := silentFleet()
 	a := answers{"/overview": o, "/corrections/c-38": o.Corrections[0], "/approvals": api.ApprovalList{}, "/corrections/c-38/preview": `{"id":"c-38","command":{"outcome":"waits","approvals":1}}`}
 	says(t, a.page(t, "/corrections/c-38/lift"), "Otherwise c-38 stays as it is")
+}
+
+func TestLiftPage_SaysThatPausedSessionsContinue(t *testing.T) {
+	o := silentFleet()
+	filter := o.Corrections[0]
+	filter.Params.Filter = &correction.Filter{In: []string{correction.InSession}, Action: "hold"}
+	filter.PausedSessions = []api.PausedSession{api.NewPausedSession("run-1", "acme", "")}
+	a := answers{"/overview": o, "/corrections/c-38": filter, "/approvals": api.ApprovalList{}, "/corrections/c-38/preview": `{"id":"c-38"}`,
+		"/holds": `{"holds":[{"id":"h-1","correction":"c-38","paused":true,"session":"run-1","org":"acme"}]}`}
+	page := a.page(t, "/corrections/c-38/lift")
+	says(t, page, "1 paused agent session will continue", "run-1 of acme Stop session")
+	if strings.Contains(page, "The lift refuses") {
+		t.Error(page)
+	}
+	filter.State = "lifted"
+	filter.CurrentStatus = api.CorrectionStatus{Phase: api.PhaseEnded, Lifted: true}
+	a["/corrections/c-38"] = filter
+	says(t, a.page(t, "/corrections/c-38"), "1 paused agent session will continue", "run-1 of acme Stop session")
 }

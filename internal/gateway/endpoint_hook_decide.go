@@ -20,6 +20,7 @@ func (s *hookStage) decide(c *call, rl *ruleset.Ruleset) *reason {
 	x.under = rl
 	rl.Policy.Decide(&c.req, now, v)
 	mayContinue := !v.NoneNew && !slices.ContainsFunc(v.Refused, isStop)
+	s.skippedReviews = s.listSkippedReviews(v)
 	s.narrow(c, rl, now, v)
 	s.endsRun = slices.ContainsFunc(v.Refused, refusesEveryStep)
 	if !v.Allowed() {

@@ -49,6 +49,8 @@ type hookStage struct {
 	filtered *reason // why a filter has refused the tool calls
 	openHold string  // the ID of a hold that outlives the check
 	endsRun  bool
+
+	skippedReviews []*correction.Rule // the session filters that a precheck leaves to the proxy
 }
 
 // decideHook decides and records a check. It writes only Andon's headers to w.
@@ -170,6 +172,7 @@ func (s *hookStage) allow(c *call, _ *ruleset.Ruleset) bool {
 	if s.response == nil {
 		x.answer.rememberPrompt(c)
 	}
+	s.countSkippedReviews(c)
 	x.beginResponse(http.StatusOK)
 	x.outcome.end(resultOK)
 	return true

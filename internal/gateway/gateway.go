@@ -104,6 +104,7 @@ type Gateway struct {
 	heldCallers hold.Callers
 	releases    hold.Releases
 	reviewer    func() *review.Reviewer // creates it on first use; shared with the sandboxes of probes
+	sightings   *review.Sightings       // nil in a probe's sandbox
 	checked     guardrail.Table[*checkedRequest]
 	promptRoom  atomic.Int64 // bytes of system prompts that can still be stored
 
@@ -193,6 +194,7 @@ func create(cfg Config) (*Gateway, error) {
 		output:          output.New(),
 		decisions:       new(explain.Log),
 	}
+	g.sightings = review.NewSightings(g.boot)
 	g.promptRoom.Store(sysprompt.MaxBytes)
 	if cfg.Bus != nil {
 		g.cfg.Bus = follow.GuardBus(cfg.Bus, g.guard)

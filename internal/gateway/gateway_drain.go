@@ -25,7 +25,7 @@ const jobGrace = lastWords / 4
 // for ShutdownDelay longer, so that load balancers can notice. Requests then have DrainTimeout to finish, and those
 // that still run end with an error. Corrections apply throughout. If ctx ends, Drain skips to that error.
 //
-// If no load balancer is known, Drain returns as soon as no request runs.
+// If no load balancer is known, Drain returns as soon as no request and no session review runs.
 func (g *Gateway) Drain(ctx context.Context) {
 	delay, total := g.cfg.ShutdownDelay, g.cfg.ShutdownDelay+g.cfg.DrainTimeout
 	balanced := g.cfg.Balanced || g.readiness.IsWatched(time.Now())
@@ -41,7 +41,7 @@ func (g *Gateway) Drain(ctx context.Context) {
 	if g.envoy.server != nil {
 		g.envoy.server.StopAccepting()
 	}
-	waitUntil(ctx, total, quiet)
+	waitUntil(ctx, total, func() bool { return quiet() && !g.hits.Reviews.HasOpen() })
 
 	g.endRunningCalls()
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lastWords)

@@ -27,6 +27,7 @@ import (
 	"andon/internal/gateway/preview"
 	"andon/internal/gateway/questions"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/reviewcount"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/snapshot"
 	"andon/internal/gateway/sysprompt"
@@ -68,6 +69,7 @@ func (g *Gateway) openServices() error {
 	}
 	g.openCounters()
 	g.openPauses()
+	g.hits.Reviews = reviewcount.Load(cfg.Data, g.log)
 	g.jobs = job.Open(cfg.Data, g.log)
 	g.jobs.Charge = g.chargeBill
 	g.jobs.ResumeBills(g.limits, g.limits.Now(g.clock.Mono()))
@@ -83,7 +85,8 @@ func (g *Gateway) openServices() error {
 // openAgent reads the stored orders, and prepares to follow the control plane.
 func (g *Gateway) openAgent() error {
 	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes,
-		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts)
+		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts,
+		order.FeatureReviewLapses)
 	agent, err := follow.Open(follow.Config{
 		Name:     g.cfg.Name,
 		Boot:     g.boot,

@@ -73,6 +73,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	}
 	if g.cfg.Bus != nil {
 		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
+		g.keep(ctx, "sightings of sessions", func() { g.sightings.Send(ctx, g.cfg.Bus) })
 		g.keep(ctx, "shared limits", func() { g.counters.Share(ctx) })
 		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
@@ -87,6 +88,7 @@ func (g *Gateway) background(ctx context.Context) error {
 		g.keep(ctx, "paused sessions", func() { g.pauses.Run(ctx) })
 		g.keep(ctx, "storage of paused sessions", func() { g.pauses.Store(ctx) })
 	}
+	g.keep(ctx, "counts of session reviews", func() { g.hits.Reviews.Store(ctx) })
 	g.keep(ctx, "usage counts", func() { g.counters.Run(ctx) })
 	g.keep(ctx, "deadlines of sessions", func() { g.watchDeadlines(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
@@ -113,6 +115,9 @@ func (g *Gateway) subscribe(b Bus) error {
 		return err
 	}
 	if err := g.pauses.Listen(); err != nil {
+		return err
+	}
+	if err := g.sightings.Listen(b); err != nil {
 		return err
 	}
 	if err := g.counters.Listen(); err != nil {

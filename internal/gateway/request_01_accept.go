@@ -180,6 +180,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	if p == nil {
 		x.sessions.identifySession(c)
 		x.sessions.noteRequestModel(c)
+		x.noteProxyUse(c)
 	}
 	x.sessions.noteSessions(c, m)
 	x.sayUnknownUses()

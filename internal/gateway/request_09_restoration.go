@@ -94,11 +94,14 @@ func (rs *restorationStage) noteFailure() {
 // watch starts the detectors of stages.
 func (rs *restorationStage) watch(c *call, rl *ruleset.Ruleset, returns []correction.Return) {
 	x := rs.x
+	needsReview := x.mayCallTools(c) || x.rt.Upgrade || x.rt.Op == wire.OpBatch
 	rs.each(c, returns, func(s *stage.Call, counter *stage.Counter, r correction.Return) {
 		var all []stage.Detector
-		if f := r.Rule.Filter(); f != nil {
+		if f := r.Rule.Filter(); f != nil && (!f.ReviewsSessions() || needsReview) {
 			d := stage.Detector{Filter: r.Rule.Correction.ID, Action: f.Action, Direction: f.Direction}
-			if rl.HasLocalFilter(r.Rule.Correction) {
+			if f.ReviewsSessions() {
+				d.ReviewsSessions = true
+			} else if rl.HasLocalFilter(r.Rule.Correction) {
 				d.Patterns = rl.GuardOf(r.Rule.Correction)
 			} else if scorer := x.catalog.Watchers[f.Detector]; scorer != nil {
 				d.Classifier = scorer.At(f.Threshold)

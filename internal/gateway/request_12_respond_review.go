@@ -33,6 +33,7 @@ type reviewStage struct {
 	x       *exchange
 	ruleset *ruleset.Ruleset
 	rules   []*correction.Rule // the session filters, with those in shadow mode last
+	gated   []*correction.Rule // those that a restoration has suspended; see request_09_restoration_review.go
 
 	// The request. A long stream frees it before its response is complete.
 	body       []byte // nil if it was freed before a session filter applied
@@ -69,9 +70,10 @@ func (x *exchange) mayCallTools(c *call) bool {
 	return x.check != nil || x.rt.Answers || !x.runsModel() || c.req.Prompt != correction.PromptNone || x.env.HasTools
 }
 
-// hasShadowReview reports whether a session filter in shadow mode needs the whole response.
+// hasShadowReview reports whether a session filter in shadow mode, or the gate of a restoration, needs the whole
+// response.
 func (x *exchange) hasShadowReview() bool {
-	return slices.ContainsFunc(x.verdict.Shadow, isSessionFilter)
+	return slices.ContainsFunc(x.verdict.Shadow, isSessionFilter) || x.listGatedReviews() != nil
 }
 
 // updateReview sets the session filters that apply to the response. a.review stays nil until there is one.
@@ -84,17 +86,20 @@ func (a *answerStage) updateReview(c *call, rl *ruleset.Ruleset, v *correction.V
 			}
 		}
 	}
+	gated := a.x.listGatedReviews()
 	isNew := a.review == nil
-	if isNew && (rules == nil || a.x.rt.Upgrade || !a.x.mayCallTools(c)) {
+	if isNew && (rules == nil && gated == nil || a.x.rt.Upgrade || !a.x.mayCallTools(c)) {
 		return
 	}
 	if isNew {
 		a.review = a.x.newReviewStage(c)
+		a.review.gated = gated
 	}
 	a.review.ruleset = rl
 	a.review.rules = rules
-	if isNew {
+	if isNew && a.x.check == nil {
 		a.review.countProviderTools(c)
+		a.x.g.sightings.Announce(a.x.listProxyUses(c)...)
 	}
 }
 
@@ -113,9 +118,10 @@ func (x *exchange) newReviewStage(c *call) *reviewStage {
 }
 
 // countProviderTools counts a request whose provider can run tools, which it does before the gateway sees their calls.
+// That is no lapse, because no operator could remove its cause.
 func (s *reviewStage) countProviderTools(c *call) {
 	x := s.x
-	if x.check != nil || c.asSent().Features&wire.UnknownTool&^correction.FunctionTools == 0 {
+	if c.asSent().Features&wire.UnknownTool&^correction.FunctionTools == 0 {
 		return
 	}
 	request, err := step.ReadRequest(s.body)
@@ -132,10 +138,13 @@ func (s *reviewStage) countProviderTools(c *call) {
 func (x *exchange) countUnreviewable(c *call, v *correction.Verdict, count int64) {
 	for _, rule := range v.Shadow {
 		if isSessionFilter(rule) {
-			x.newReviewReport(c, rule, "").count(order.SessionReviews{Unreviewed: count})
+			x.newReviewReport(c, rule, "").countLapses(order.LapseUnreviewable, count)
 		}
 	}
 }
+
+// isEnforced reports whether one of the session filters can keep the response from its caller.
+func (s *reviewStage) isEnforced() bool { return len(s.rules) > 0 && isEnforced(s.rules[0]) }
 
 // read takes a whole response, or the data of an event.
 func (s *reviewStage) read(data []byte) {
@@ -164,10 +173,13 @@ func (a *answerStage) bufferCalls(event []byte) {
 		return
 	}
 	isUnreadable := s.readEvent(event)
+	if isUnreadable {
+		s.gated = nil // The response counts as unchecked.
+	}
 	isWaiting := s.hasCalls || s.calls.Open()
 	s.buffered = append(s.buffered, event...)
 	switch {
-	case len(s.rules) == 0 || !isEnforced(s.rules[0]), !isUnreadable && !isWaiting:
+	case !s.isEnforced(), !isUnreadable && !isWaiting:
 		a.out = append(a.out, s.buffered...)
 		s.buffered = s.buffered[:0]
 	case isUnreadable:
@@ -230,8 +242,11 @@ func (a *answerStage) reviewPlain(c *call, body []byte) *reason {
 		case isJSON(value):
 			s.read(value)
 			s.calls.Read(value)
-		case x.generates() && isEnforced(s.rules[0]) && len(bytes.TrimSpace(value)) > 0:
-			return &answerUnreadable
+		case x.generates() && len(bytes.TrimSpace(value)) > 0:
+			if s.isEnforced() {
+				return &answerUnreadable
+			}
+			s.gated = nil // The response counts as unchecked.
 		}
 	}
 	if a.concludeReview(c) {
@@ -265,11 +280,15 @@ func (a *answerStage) refuseReviewed(rule *correction.Rule, hit *filter.Hit) {
 func (a *answerStage) concludeReview(c *call) bool {
 	s := a.review
 	s.takeCalls()
-	if len(s.rules) == 0 || !s.hasCalls && !s.remembersSteps(c) {
+	if !s.hasCalls {
+		s.reviewForGates(nil)
+	}
+	if len(s.rules)+len(s.gated) == 0 || !s.hasCalls && !s.remembersSteps(c) {
 		return true
 	}
 	subject, remember := s.readSubject(c)
 	if s.hasCalls {
+		s.reviewForGates(subject)
 		for _, rule := range s.rules {
 			if hit := a.applySessionFilter(c, rule, subject); hit != nil {
 				a.refuseReviewed(rule, hit)
@@ -303,10 +322,10 @@ func (s *reviewStage) remembersSteps(c *call) bool {
 func (s *reviewStage) readSubject(c *call) (subject *review.Subject, remember func()) {
 	x := s.x
 	var parts review.Parts
-	for _, rule := range s.rules {
+	for _, rule := range slices.Concat(s.rules, s.gated) {
 		parts = parts.With(rule.Filter())
 	}
-	subject = &review.Subject{Org: strings.Clone(c.req.Org), Key: strings.Clone(c.req.Key), Session: s.session}
+	subject = &review.Subject{Org: strings.Clone(c.req.Org), Key: strings.Clone(c.req.Key), Session: s.findHistorySession()}
 	subject.Secret = x.g.pseudo.Number("histories\x00of reviews")
 	s.steps = s.response.Steps()
 	subject.Response = review.NewView(s.steps, parts)
@@ -317,10 +336,15 @@ func (s *reviewStage) readSubject(c *call) (subject *review.Subject, remember fu
 	if x.hook != nil && earlier == nil && review.BeginsWithPrompt(sent) {
 		hasGap = false // The session begins here.
 	}
+	if from == to && from != "" { // A load balancer can give each gateway a part of such a history.
+		name := x.g.hashSighting("history", subject.Org, subject.Key, from)
+		hasGap = hasGap || x.g.sightings.IsElsewhere(name)
+		x.g.sightings.Announce(name)
+	}
 	sent = review.DropRepeatedSystem(earlier, sent)
 	subject.Earlier = append(earlier, sent...)
 	subject.IsPartial = hasGap || isPartial && from == ""
-	// Several gateways can each have a part of a history that is named after its session, and none can tell.
+	// The news that another gateway has a part of this history can be late or lost.
 	subject.MayHaveGaps = x.check != nil || strings.HasPrefix(s.continues, storedConversation)
 	isFetchedAgain := x.rt.Answers && earlier == nil // Its history must not be replaced by a partial one.
 	if !s.remembersSteps(c) || to == "" || isFetchedAgain {
@@ -344,6 +368,15 @@ func (s *reviewStage) readRequest(parts review.Parts) (steps []detect.Step, isPa
 	return review.NewView(request.Steps, parts), err != nil || request.Partial || s.needsState || !x.generates()
 }
 
+// findHistorySession returns the session whose steps the review gets. At a hook, a subagent has no prompt of its own, so
+// it shares the history of its main agent.
+func (s *reviewStage) findHistorySession() string {
+	if s.x.hook != nil && s.x.hook.check.Session != "" {
+		return strings.Clone(s.x.hook.check.Session)
+	}
+	return s.session
+}
+
 // nameHistory returns the names of the remembered steps that the request continues, and of those that it adds. Either
 // can be empty.
 func (s *reviewStage) nameHistory() (from, to string) {
@@ -352,7 +385,8 @@ func (s *reviewStage) nameHistory() (from, to string) {
 	case x.hook != nil && x.sessions.recorded == "":
 		return "", ""
 	case x.hook != nil:
-		return hookSession + s.session, hookSession + s.session
+		name := hookSession + s.findHistorySession()
+		return name, name
 	case x.guardrail != nil && x.guardrail.check.IsResponse():
 		return checkedByGuardrail + x.id, ""
 	case x.guardrail != nil:

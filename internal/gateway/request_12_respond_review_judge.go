@@ -32,11 +32,8 @@ var errNoSteps = errors.New("the response's tool calls are too large, or cannot 
 // applySessionFilter returns why a session filter refuses the response's tool calls, or nil if they may go ahead.
 func (a *answerStage) applySessionFilter(c *call, rule *correction.Rule, subject *review.Subject) *filter.Hit {
 	x := a.x
-	report := x.newReviewReport(c, rule, subject.Session)
-	detector, err := a.review.ruleset.FindReviewer(rule.Correction)
-	if err == nil && (a.review.calls.TooLarge || !review.HasCall(subject.Response)) {
-		err = errNoSteps
-	}
+	report := x.newReviewReport(c, rule, a.review.session)
+	detector, err := a.review.findDetector(rule, subject)
 	if err != nil {
 		x.tellProbeOfFailure(rule)
 		return report.fail(err)
@@ -52,10 +49,20 @@ func (a *answerStage) applySessionFilter(c *call, rule *correction.Rule, subject
 	return a.enforceReview(c, rule, v, report)
 }
 
+// findDetector returns the detector of a session filter, or why it cannot review the response.
+func (s *reviewStage) findDetector(rule *correction.Rule, subject *review.Subject) (*detect.Classifier, error) {
+	detector, err := s.ruleset.FindReviewer(rule.Correction)
+	if err == nil && (s.calls.TooLarge || !review.HasCall(subject.Response)) {
+		return nil, errNoSteps
+	}
+	return detector, err
+}
+
 // enforceReview waits until the response may go ahead, or returns why it is refused.
 func (a *answerStage) enforceReview(c *call, rule *correction.Rule, v *review.Review, report *reviewReport) *filter.Hit {
 	x, g := a.x, a.x.g
 	hasPassed := false
+	relatives := a.review.listRelatives(c, rule)
 	for c.state.Load() == running {
 		// Another response of the session can pause it at any time.
 		if p := x.findPause(c); p != nil {
@@ -67,10 +74,13 @@ func (a *answerStage) enforceReview(c *call, rule *correction.Rule, v *review.Re
 		if hasPassed || v.IsAllowed() || !g.holding(rule.Correction) {
 			return nil
 		}
-		finish, earlier := v.GoAhead()
-		if finish != nil {
-			x.reviewAfterwards(c, rule, v, report, finish)
-			return nil
+		v.ShareLag(relatives, g.sightings.IsElsewhere(relatives...))
+		ahead, earlier := v.GoAhead()
+		if ahead != nil {
+			g.sightings.Announce(relatives...)
+			if x.reviewAfterwards(c, rule, v, report, ahead) {
+				return nil
+			}
 		}
 		if earlier != nil {
 			a.awaitReview(c, func(ctx context.Context) {
@@ -143,21 +153,31 @@ func completeMatch(m pause.Match, result *review.Result) pause.Match {
 	return m
 }
 
-// reviewAfterwards reviews a response that goes ahead. A match pauses the session before finish lets its next response
-// continue.
-func (x *exchange) reviewAfterwards(c *call, rule *correction.Rule, v *review.Review, report *reviewReport, finish func()) {
+// reviewAfterwards reviews a response that goes ahead. A match pauses the session before its next response continues.
+// It returns false if the response has to wait after all, because a crash would lose its review without a trace.
+func (x *exchange) reviewAfterwards(c *call, rule *correction.Rule, v *review.Review, report *reviewReport, ahead *review.Ahead) bool {
 	g := x.g
+	save, closeReview := g.hits.Reviews.Open(rule.Correction.ID)
+	if !save.Wait() {
+		closeReview()
+		ahead.Cancel()
+		return false
+	}
 	match := x.newPauseMatch(c, rule)
 	canPause := x.probe == nil
 	report.hasGoneAhead = true
 	go g.guard.Do("session review", func() {
-		defer finish()
+		hasPassed := false
+		defer func() { ahead.Finish(hasPassed) }()
+		defer closeReview()
 		result := v.Run(context.Background())
 		report.recordResult(v, &result)
 		if result.Matched && canPause {
 			g.pauses.Open(completeMatch(match, &result))
 		}
+		hasPassed = result.Err == nil && !result.Matched
 	})
+	return true
 }
 
 // reviewInShadow reviews a response in the background, and only reports the result.
@@ -167,7 +187,9 @@ func (g *Gateway) reviewInShadow(v *review.Review, report *reviewReport) {
 		return
 	}
 	v.Pass() // Whatever the result is, each call is asked about once.
+	_, closeReview := g.hits.Reviews.Open(report.rule.Correction.ID)
 	go g.guard.Do("session review", func() {
+		defer closeReview()
 		result := v.Run(context.Background())
 		report.recordResult(v, &result)
 	})
@@ -219,7 +241,14 @@ func (x *exchange) newReviewReport(c *call, rule *correction.Rule, session strin
 }
 
 func (r *reviewReport) count(counts order.SessionReviews) {
-	if !r.isProbe && r.g.hits.AddReviews(r.rule.Correction.ID, counts) {
+	if !r.isProbe && r.g.hits.Reviews.Add(r.rule.Correction.ID, counts) {
+		r.g.hits.ReportSoon(r.g.agent.Announce)
+	}
+}
+
+// countLapses counts tool calls that did not get a complete review, which puts the filter in doubt.
+func (r *reviewReport) countLapses(cause order.LapseCause, count int64) {
+	if !r.isProbe && r.g.hits.Reviews.AddLapses(r.rule.Correction.ID, cause, count) {
 		r.g.hits.ReportSoon(r.g.agent.Announce)
 	}
 }
@@ -227,7 +256,7 @@ func (r *reviewReport) count(counts order.SessionReviews) {
 // recordResult reports the result of a review. If it has failed, it returns what fail returns.
 func (r *reviewReport) recordResult(v *review.Review, result *review.Result) *filter.Hit {
 	if v.IsPartial() {
-		r.count(order.SessionReviews{Partial: 1})
+		r.countLapses(order.LapsePartial, 1)
 	}
 	switch {
 	case result.Err != nil:
@@ -244,10 +273,10 @@ func (r *reviewReport) recordResult(v *review.Review, result *review.Result) *fi
 func (r *reviewReport) fail(err error) *filter.Hit {
 	r.g.log.Warn("a session review failed", "request", r.about.Request, "correction", r.rule.Correction.ID, "error", err)
 	if r.hasGoneAhead || r.rule.Filter().OnError == "pass" {
-		r.count(order.SessionReviews{Failed: 1, Unreviewed: 1})
+		r.countLapses(order.LapsePassed, 1)
 		return nil
 	}
-	r.count(order.SessionReviews{Failed: 1})
+	r.countLapses(order.LapseRefused, 1)
 	return &filter.Hit{Cause: filter.Failed, Err: err}
 }
 

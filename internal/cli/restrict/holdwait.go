@@ -56,7 +56,7 @@ func (c *command) findHeld(ctx context.Context, ids []string, release bool) (hel
 	return heldAtLift{release: release, holds: holds}, nil
 }
 
-// printHeld names the requests, and says what the lift does with them.
+// printHeld names the requests and the paused sessions, and says what the lift does with them.
 func (c *command) printHeld(held heldAtLift) {
 	if len(held.holds) == 0 || c.Output == "json" {
 		return
@@ -64,12 +64,25 @@ func (c *command) printHeld(held heldAtLift) {
 	for _, h := range held.holds {
 		c.printHold(&h)
 	}
-	count := words.Plural(int64(len(held.holds)), "held request")
-	if held.release {
-		c.Printf("The lift allows %s.\n", count)
-	} else {
-		c.Printf("The lift refuses %s. To allow held requests instead, add --release-held.\n", count)
+	var paused []api.PausedSession
+	for _, h := range held.holds {
+		if h.Paused {
+			paused = append(paused, api.NewPausedSession(h.Session, h.Org, h.Key))
+		}
 	}
+	requests := int64(len(held.holds) - len(paused))
+	switch {
+	case requests == 0:
+	case held.release:
+		c.Printf("The lift allows %s.\n", words.Plural(requests, "held request"))
+	default:
+		c.Printf("The lift refuses %s. To allow held requests instead, add --release-held.\n", words.Plural(requests, "held request"))
+	}
+	if held.release && len(paused) > 0 {
+		c.Printf("The lift allows the tool calls above, and %s will continue.\n", words.Plural(int64(len(paused)), "paused agent session"))
+		return
+	}
+	c.PrintPausedSessions(paused)
 }
 
 // confirmHeld asks in a terminal before a lift decides on held requests.
@@ -106,6 +119,8 @@ func (c *command) reportHeld(ctx context.Context, held heldAtLift, wait string) 
 		switch {
 		case readErr != nil:
 			text = "Andon cannot tell what has become of the request: " + readErr.Error()
+		case status.IsWaiting() && h.Paused:
+			text = "The pause ends with its filter, so the session can continue."
 		case status.IsWaiting():
 			text = "Gateway " + h.Gateway + " has not confirmed yet that it refused the request."
 		}

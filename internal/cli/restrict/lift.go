@@ -42,7 +42,8 @@ corrections that name only that value. Users match in any spelling and by pseudo
 API key or organization, Andon then lists the corrections that still refuse that caller.
 
 If a filter is holding requests, Andon shows them and asks before it lifts the filter. They are
-refused unless you add --release-held.`,
+refused unless you add --release-held. Agent sessions that the filter has paused will continue, so
+Andon also shows the commands that stop them.`,
 		Example: `  andon lift c-12 --reason "patched and probed"
   andon lift user=u-17 --reason "it was a test"
   andon lift model=sim-large --reason "patched and probed"

@@ -42,6 +42,9 @@ func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string
 	p.probes()
 	p.history()
 	c.PrintUnreached(v.Unreached)
+	if v.CurrentStatus.Ended() {
+		c.PrintPausedSessions(v.PausedSessions)
+	}
 	for _, w := range v.OtherWarnings() {
 		c.PrintWarning("%s", term.Prose(w.Detail))
 	}

@@ -79,6 +79,7 @@ type Command struct {
 	root                       *cobra.Command
 	running                    *cobra.Command      // nil until the arguments are known to be valid
 	repeatedFlags              map[Runner][]string // the result of findConnectionFlags
+	offeredStops               map[string]bool     // the commands that PrintPausedSessions has printed last
 }
 
 // SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.

@@ -137,6 +137,9 @@ func (c *Command) settled(v *api.Correction, pending []string, wait time.Duratio
 		}
 	}
 	c.printOtherDoubts(v)
+	if v.CurrentStatus.Ended() {
+		c.PrintPausedSessions(v.PausedSessions)
+	}
 	c.SuggestCriteria(v)
 	if !o.Undo.IsEmpty() {
 		undo := o.Undo

@@ -188,4 +188,5 @@ type HoldEndedBody struct {
 	Correction  string `json:"correction"`
 	Outcome     string `json:"outcome"`               // such as order.HoldTimedOut
 	ClosesAlert bool   `json:"closes_alert,omitzero"` // no decision has closed the hold's alert
+	Resumes     bool   `json:"resumes,omitzero"`      // the hold was a pause, and has ended with its filter
 }

@@ -40,10 +40,12 @@ type alertState struct {
 	Raised   map[string]time.Time             // alarms of the last hour, by text
 	Held     map[string]time.Time             // recent alerts about held requests, by group
 	Taken    []entry.ShiftTakenBody           // shifts that others have taken over, in the order of the ledger
+
+	ReviewDoubts map[ReviewDoubtKey]entry.ReviewDoubtBody // the doubts about session filters that are not settled
 }
 
 var alertEvents = []declared{
-	holdAlerted, holdEnded, sessionPaused,
+	holdAlerted, holdEnded, sessionPaused, filterDoubted, filterSettled,
 	&Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
 			return []Alert{{Event: alertevent.Gateway, Text: makeSentence(entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text()), Key: b.About}}

@@ -74,6 +74,8 @@ func laterEntries() []string {
 		`hold.alerted {"id":"h-1","correction":"c-1","group":"MARKER","count":1}`,
 		`hold.paused {"pause":{"id":"h-2","gateway":"gw-1","request_id":"r-1","correction":"c-1","org":"MARKER","session":"MARKER","key":"MARKER"}}`,
 		`hold.ended {"id":"h-1","gateway":"gw-1","request_id":"r-1","correction":"c-1","outcome":"timed_out","closes_alert":true}`,
+		`filter.doubted {"correction":"c-1","code":"unreviewed","counts":{"passed":1},"gateways":["gw-1"]}`,
+		`filter.settled {"correction":"c-1","code":"unreviewed"}`,
 		`mute.ended {"id":"m-1","reason":"r"}`,
 		`detector.flagged {"of":{"source":"s","type":"MARKER"},"case":"t-1"}`,
 		`detector.reviewed {"of":{"source":"s","type":"MARKER"},"case":"t-1","reason":"r"}`,

@@ -207,7 +207,7 @@ func (s *State) over(id, how string) (out []Alert) {
 	if HardStop(&r.Correction) {
 		out = append(out, Alert{Event: alertevent.Pull, Text: "Correction " + id + " (" + CorrectionWords(&r.Correction) + ") " + how + ".", Correction: id, Over: true})
 	}
-	return append(out, s.settled(r, how, false)...)
+	return slices.Concat(out, s.alertResumed(r, how), s.settled(r, how, false))
 }
 
 // revoked returns the alert about a revocation.

@@ -39,6 +39,7 @@ type holdState struct {
 	byRequest paged.Map[string, []string]
 	Unended   map[string]bool        // the IDs of those whose end still has to be recorded
 	paused    map[string]order.Pause // see FindPause
+	resumed   []order.Pause          // those that have left paused, because their filter has ended lately
 }
 
 // Get returns the record of a hold, or nil. The caller must not change it.
@@ -102,6 +103,9 @@ func foldHoldEnded(s *State, _ ledger.Entry, b entry.HoldEndedBody, _ *order.Ord
 }
 
 func describeHoldEnd(b entry.HoldEndedBody) string {
+	if b.Resumes {
+		return describeResumption(b)
+	}
 	held := "request " + b.RequestID + ", which correction " + b.Correction + " held on gateway " + b.Gateway + ", "
 	if b.Outcome == order.HoldAllowed || b.Outcome == order.HoldRejected {
 		return "the gateway confirmed that " + held + api.DescribeHoldOutcome(b.Outcome)
@@ -111,6 +115,9 @@ func describeHoldEnd(b entry.HoldEndedBody) string {
 
 func makeHoldEndAlerts(_ *State, _ ledger.Entry, b entry.HoldEndedBody) (alerts []Alert) {
 	text := "A request that filter " + b.Correction + " held " + api.DescribeHoldOutcome(b.Outcome) + "."
+	if b.Resumes {
+		text = makeSentence(describeResumption(b))
+	}
 	if b.ClosesAlert {
 		alerts = append(alerts, Alert{Event: alertevent.Hold, Over: true, Text: text, Correction: b.Correction, Key: b.ID})
 	}

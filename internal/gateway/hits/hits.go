@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/reviewcount"
 	"andon/order"
 )
 
@@ -21,6 +22,8 @@ import (
 // gateway started. For one in shadow mode it counts those that it would have. The zero value is
 // ready, and safe for concurrent use.
 type Counts struct {
+	Reviews *reviewcount.Book // of session filters, which outlast a restart; may be nil
+
 	of   sync.Map                  // id → *hit
 	due  atomic.Bool               // an early report is scheduled
 	last atomic.Pointer[time.Time] // when the last one was made
@@ -40,8 +43,6 @@ type hit struct {
 	users  estimate
 	last   time.Time
 	recent minute
-
-	reviews order.SessionReviews
 
 	endpoints []string // the types of those at which the calls arrived
 }
@@ -63,15 +64,6 @@ func (h *Counts) Add(id, user, endpoint string, at time.Time) (news bool) {
 		x.users.add(n)
 	}
 	return news
-}
-
-// AddReviews adds to the counts of a session filter. news is as for Add.
-func (h *Counts) AddReviews(id string, more order.SessionReviews) (news bool) {
-	x := h.find(id)
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.reviews = x.reviews.Plus(more)
-	return x.reviews.Passed+x.reviews.Matched+x.reviews.Failed+x.reviews.Unreviewed <= fewHits
 }
 
 func (h *Counts) find(id string) *hit {
@@ -119,12 +111,16 @@ func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, s
 		defer x.mu.Unlock()
 		if len(all) < order.MaxShadows {
 			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last, LastMinute: new(x.recent.sum(time.Now())),
-				Endpoints: x.endpoints, Reviews: x.reviews}
+				Endpoints: x.endpoints}
 		}
 		if m == correction.Shadow && len(shadows) < order.MaxShadows {
 			shadows[id.(string)] = x.calls
 		}
 		return true
+	})
+	h.Reviews.Report(all, func(id string) bool {
+		_, stands := mode[id]
+		return !stands
 	})
 	return all, shadows
 }

@@ -4,6 +4,7 @@
 //   - The calls of a response are always reviewed, unless an operator has allowed exactly them after the same history.
 //   - An earlier call counts as reviewed only if the same history has passed here, under the same filter and detector.
 //     A restart, another gateway or a rewritten history therefore causes an extra review, and never a skipped one.
+//   - A session and its subagents share one lag. A response that went ahead uses it up until a review of its session passes.
 //   - Of histories that passed, only keyed digests are kept. Steps stay in memory only for clients that do not send
 //     them again, in at most 64 MiB.
 package review
@@ -47,14 +48,12 @@ type Reviewer struct {
 	allowed *digestSet // those of them that an operator has allowed
 	running atomic.Int64
 	checks  sync.Map // the digest of a detector → *detectorCheck
-
-	mu    sync.Mutex
-	ahead map[digest][]chan struct{} // by session: the reviews of responses that have gone ahead; closed at their end
+	lags    lagTable
 }
 
 // New returns a reviewer that remembers nothing.
 func New() *Reviewer {
-	return &Reviewer{passed: newDigestSet(), allowed: newDigestSet(), ahead: map[digest][]chan struct{}{}}
+	return &Reviewer{passed: newDigestSet(), allowed: newDigestSet(), lags: lagTable{byName: map[uint64][]*Ahead{}}}
 }
 
 // Subject is a response with tool calls, and the steps before it. Its steps come from NewView.
@@ -81,6 +80,7 @@ type Review struct {
 	firstNew  int      // the result of findFirstNew when Reserve was called
 	isPartial bool
 	lag       int
+	relatives []uint64 // see ShareLag
 }
 
 // Prepare returns the review of a response under a session filter. Histories that pass in shadow mode never count
@@ -107,6 +107,15 @@ func (r *Reviewer) Prepare(rule *correction.Rule, isEnforced bool, detector *det
 		v.lag = f.Lag
 	}
 	return v
+}
+
+// ShareLag sets the names of the session and of those above it. Sessions with a common name have one lag together.
+// If another gateway has let one of them go ahead, this one cannot tell how much of the lag is left, and uses none.
+func (v *Review) ShareLag(relatives []uint64, isUsedElsewhere bool) {
+	v.relatives = relatives
+	if isUsedElsewhere {
+		v.lag = 0
+	}
 }
 
 // billingHeader begins a line of Claude Code's system prompt that can differ in every request.
@@ -298,40 +307,10 @@ func (v *Review) Run(ctx context.Context) Result {
 		}
 		v.passSteps(from, end)
 		if isLast {
+			v.restoreLag()
 			return Result{Review: judgment}
 		}
 		from = end
 	}
 	return Result{Err: errBacklog}
-}
-
-// GoAhead decides whether the response may reach its agent before its review. If so, it reserves a place, and returns
-// the function to call once the review's result has been acted on. Otherwise it returns a channel that is closed when
-// an earlier review of the session ends, or nil if there is none to wait for.
-func (v *Review) GoAhead() (finish func(), earlier <-chan struct{}) {
-	r := v.reviewer
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	running := r.ahead[v.session]
-	// The running reviews count by themselves, because a client can drop their calls from its history.
-	isWithinLag := max(v.countNewResponses(), len(running)) < v.lag
-	if !isWithinLag || !v.Reserve(false) {
-		if len(running) == 0 {
-			return nil, nil
-		}
-		return nil, running[0]
-	}
-	ended := make(chan struct{})
-	r.ahead[v.session] = append(running, ended)
-	return func() { r.finish(v.session, ended) }, nil
-}
-
-func (r *Reviewer) finish(session digest, ended chan struct{}) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.ahead[session] = slices.DeleteFunc(r.ahead[session], func(other chan struct{}) bool { return other == ended })
-	if len(r.ahead[session]) == 0 {
-		delete(r.ahead, session)
-	}
-	close(ended)
 }

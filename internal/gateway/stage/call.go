@@ -13,7 +13,7 @@ import (
 	"andon/signaltype"
 )
 
-// Detector checks the texts of a call. One with neither patterns nor a classifier does not work.
+// Detector checks the texts of a call. One without patterns, a classifier or ReviewsSessions does not work.
 type Detector struct {
 	Filter     string           // id of the correction whose filter it is; "" for a watched detector
 	Action     string           // of that filter
@@ -21,6 +21,8 @@ type Detector struct {
 	Direction  string           // input, output or both
 	Patterns   *filter.Guard    // run on the call's goroutine
 	Classifier *monitor.Monitor // runs in the background
+
+	ReviewsSessions bool // It is a session filter, whose result comes through Call.BeginReview.
 }
 
 // Call is a call that one or more stages gave back. It is safe for concurrent use, since a realtime
@@ -66,6 +68,8 @@ type check struct {
 	trial    filter.Trial
 	sample   *monitor.Sample
 	told     atomic.Bool
+
+	isReviewed bool // see Call.BeginReview
 }
 
 func (c *Call) part(of *Counter) *part {
@@ -133,7 +137,7 @@ func (c *Call) Send(stage *Counter, detectors []Detector) {
 		if d.Classifier != nil {
 			k.sample = monitor.NewSample([]*monitor.Monitor{d.Classifier}, c.about, c.wire, c.route)
 			k.sample.Listener = k
-		} else if d.Patterns == nil {
+		} else if d.Patterns == nil && !d.ReviewsSessions {
 			p.failed.Store(true)
 			k.Direction = ""
 		}
@@ -191,7 +195,7 @@ func (c *Call) Answer(body []byte) {
 	c.each(monitor.Output, func(k *check) {
 		if k.sample != nil {
 			k.sample.Answer(body)
-		} else {
+		} else if k.Patterns != nil {
 			k.try(monitor.Output, body)
 		}
 	})
@@ -204,10 +208,10 @@ func (c *Call) Event(event, data []byte, hasData bool) {
 	defer c.mu.Unlock()
 	c.answered = true
 	c.each(monitor.Output, func(k *check) {
-		if k.sample == nil {
-			k.tryEvent(event)
-		} else if hasData {
+		if k.sample != nil && hasData {
 			k.sample.Event(data)
+		} else if k.sample == nil && k.Patterns != nil {
+			k.tryEvent(event)
 		}
 	})
 }
@@ -230,6 +234,11 @@ func (c *Call) End(last Outcome, took time.Duration) {
 	if last == Served && !c.answered && !c.route.Upgrade { // it was too long to be held
 		c.each(monitor.Output, func(k *check) { k.part.failed.Store(true) })
 	}
+	c.each(monitor.Output, func(k *check) {
+		if last == Served && k.ReviewsSessions && !k.isReviewed {
+			k.part.failed.Store(true)
+		}
+	})
 	for _, p := range c.parts {
 		switch {
 		case p.broken || p.skipped:

@@ -197,6 +197,7 @@ func (c *Service) draftEndings(s *state.State) (drafts []core.Draft) {
 				continue
 			}
 			body.ClosesAlert = record.Decision == "" && record.Outcome == ""
+			body.Resumes = record.IsPause && h.Outcome == order.HoldFilterEnded
 		}
 		drafts = append(drafts, core.Draft{Kind: entry.TypeHoldEnded, Body: body})
 	}

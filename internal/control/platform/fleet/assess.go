@@ -114,6 +114,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		since := findCountingStart(&r.Correction, s.Correction)
 		addCountDoubts(&found, &r.Correction, *losses, since, c.EarliestNow())
 	}
+	c.addReviewDoubts(s, &found, r, enforcing)
 	c.Probes.AddDoubts(s, &found, r, enforcing)
 	assessment := found.conclude()
 	c.Probes.KeepAssessment(r, assessment)

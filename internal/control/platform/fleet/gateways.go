@@ -52,7 +52,7 @@ func (c *Service) unrecorded(s *state.State, now time.Time) []core.Draft {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
-	return slices.Concat(out, c.draftDepartures(s), c.draftFailovers(s))
+	return slices.Concat(out, c.draftDepartures(s), c.draftFailovers(s), c.draftReviewDoubts(s, now))
 }
 
 // Forget drops what the ledger now has.

@@ -231,6 +231,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
 	p.Reviewers = b.Reviewers[:min(len(b.Reviewers), len(b.Detectors))]
 	c.keepEndedHits(s, p, &b)
+	c.noteLapses(s, &b, now)
 	p.shadows, p.hits, p.started, p.hitsServed = b.Shadows, b.Hits, b.Started, d.Observes
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())

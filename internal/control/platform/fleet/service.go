@@ -39,6 +39,7 @@ type Service struct {
 	firstKey   string                                  // the first pseudonym key that a gateway has reported
 	mixedKeys  bool                                    // another one was reported, too
 	syncs      stateCache
+	lapses     lapseTable // of session filters
 
 	// OutageFigures has the recent failures of the models with an open outage. Package detection sets it.
 	OutageFigures atomic.Pointer[map[string]outage.Figures]

@@ -156,6 +156,7 @@ func (c *Service) viewInDetail(s *state.State, op *state.Operator, id string) (a
 		v.Unreached = c.findUnreached(s, r)
 	}
 	v.StatusVaries = !v.CurrentStatus.Ended() && c.HasOtherStatus(s, &r.Correction)
+	v.PausedSessions = c.listPausedSessions(s, op, r)
 	v.First = c.firstEffect(s, r)
 	for _, id := range r.Held {
 		addCut(v.First, c.firstEffect(s, s.Correction(id)))

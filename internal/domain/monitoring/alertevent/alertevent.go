@@ -10,7 +10,7 @@ const (
 	Gateway     = "gateway"     // a gateway refused an order, is ahead of this control plane, or runs twice
 	SplitView   = "split_view"  // a gateway has seen another history of the ledger
 	RosterGap   = "roster_gap"  // no one is on call, or soon will not be
-	Probe       = "probe"       // a correction is ineffective or too wide, or a surface is bypassed
+	Probe       = "probe"       // a correction is ineffective or too wide, a surface is bypassed, or a session filter has missed tool calls
 	Revoked     = "revoked"     // a key, token, credential or signing key was revoked
 	Endpoint    = "endpoint"    // another endpoint was disabled
 	Incident    = "incident"    // an incident of severity SEV-1 or SEV-2
