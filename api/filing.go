@@ -50,7 +50,7 @@ type Filing struct {
 	Trouble string        `json:"trouble,omitempty"` // why the fields cannot be read
 
 	Public   bool     `json:"public,omitzero"`    // the recipient publishes the filing
-	Warnings []string `json:"warnings,omitempty"` // what the disclosure check has found in a public draft
+	Warnings []string `json:"warnings,omitempty"` // until it is sent: the incident's corrections that are not verified, and what the disclosure check has found in a public filing
 }
 
 // DescribeReceipt returns the ID of the receipt's attachment, and says so if the file is gone.

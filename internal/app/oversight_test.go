@@ -11,7 +11,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/domain/execution/actuator"
-	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/preparation/drill"
 	"andon/plan"
 )
@@ -64,12 +63,12 @@ func TestReadinessReport(t *testing.T) {
 	in.probedState("c-1")
 	in.eventually("the measurements", func() bool {
 		log := in.fetch("/ledger/export")
-		return strings.Contains(log, "effect.measured") && strings.Contains(log, verdict.Type)
+		return strings.Contains(log, "effect.measured") && strings.Contains(log, "effect.verified")
 	})
 
 	var report api.ReadinessReport
 	in.command(in.a.OperatorToken, "GET", "/plan/report?format=json", "", &report)
-	for title, kind := range map[string]string{"Response times": "effect.measured", "Drills and conformance checks": drill.TypeFinished, "Probes": verdict.Type, "Actuators": actuator.TypeCommanded} {
+	for title, kind := range map[string]string{"Response times": "effect.measured", "Drills and conformance checks": drill.TypeFinished, "Verdicts": "effect.verified", "Actuators": actuator.TypeCommanded} {
 		cited := ""
 		for _, row := range report.Sections[slices.IndexFunc(report.Sections, func(s api.ReadinessSection) bool { return s.Title == title })].Rows {
 			if len(row.Entries) == 0 {

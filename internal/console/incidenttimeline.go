@@ -53,7 +53,7 @@ var eventStyles = map[string]eventStyle{
 	"run": {Icon: "book"}, "run.step_failed": failureStyle, "run.alarmed": failureStyle, "drill.injected": {Icon: "target"},
 
 	"notice.released": {Icon: "mail"}, "notice.withdrawn": {Icon: "mail"}, "notice.bounced": failureStyle, "evidence.missed": failureStyle,
-	"evidence.failed": failureStyle,
+	"evidence.failed": failureStyle, "bypass.found": failureStyle,
 
 	"actuator": {Icon: "power", Tone: "info"}, "actuator.saved": auditStyle, "actuator.drifted": failureStyle, "actuator.overdue": failureStyle,
 
@@ -154,9 +154,7 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 	family, _, _ := strings.Cut(entry.Type, ".")
 	e := &timelineEvent{TimelineEntry: entry, eventStyle: cmp.Or(eventStyles[entry.Type], eventStyles[family], auditStyle)}
 	// An entry does not carry its verdict as data, so all verdicts are key events once a correction fails its probes.
-	failing := func(c api.IncidentCorrection) bool {
-		return !slices.Contains([]string{"", "effective", "unknown"}, c.Verified)
-	}
+	failing := func(c api.IncidentCorrection) bool { return c.Assessment.HasFailed() }
 	if family == "probe" && slices.ContainsFunc(d.Corrections, failing) {
 		e.eventStyle = eventStyle{Icon: "target"}
 	}

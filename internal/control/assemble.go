@@ -105,7 +105,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework, c.fleet)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
-	c.filings = filings.New(k, c.evidence, c.reviews, c.traffic)
+	c.filings = filings.New(k, c.fleet, c.evidence, c.reviews, c.traffic)
 	c.approvals.AddDocument = c.filings.AddDocument
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
 	c.peers = peers.New(k, c.correct, c.casework.Inbox)

@@ -126,7 +126,7 @@ func TestDisclosureCheck_IsTheSameForEverythingPublic(t *testing.T) {
 	var held api.Notice
 	w.good(w.token, "POST", "/notices", `{"to":["public"],"incident":"i-1","text":"We are looking into customer-9.","hold":true}`, &held)
 	for _, warnings := range [][]string{held.Warnings, w.expectFiling("f-1", "draft").Warnings} {
-		if len(warnings) != 1 || !strings.Contains(warnings[0], "contradicts the disclosure decision for i-1, which is: withheld") {
+		if len(warnings) == 0 || !strings.Contains(warnings[0], "contradicts the disclosure decision for i-1, which is: withheld") {
 			t.Errorf("%q", warnings)
 		}
 	}

@@ -3,6 +3,7 @@ package filings
 
 import (
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -159,10 +160,14 @@ func (c *command) finalizeCmd() *cobra.Command {
 		Long:    "Request approval of a filing, which freezes its document so that you can submit it.\n\nOnce approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.\nA filing for a public database must also pass the disclosure check.",
 		Example: "  andon filings finalize f-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			var printed []string
 			if c.Output != "json" {
-				c.warnOfGaps(cmd.Context(), args[0])
+				printed = c.warnOfGaps(cmd.Context(), args[0])
 			}
-			return term.Run(c.Command, cmd, ops.Call(ops.FinalizeFiling, args[0]), c.printState)
+			return term.Run(c.Command, cmd, ops.Call(ops.FinalizeFiling, args[0]), func(v *api.Filing) error {
+				v.Warnings = slices.DeleteFunc(v.Warnings, func(w string) bool { return slices.Contains(printed, w) })
+				return c.printState(v)
+			})
 		},
 	}
 }

@@ -137,22 +137,27 @@ func listEmptyFields(v *api.Filing) (names []string) {
 	return names
 }
 
-// warnOfGaps says on standard error what a draft lacks. It asks nothing, so scripts keep working.
-func (c *command) warnOfGaps(ctx context.Context, id string) {
+// warnOfGaps says on standard error what a draft lacks, and returns those of the filing's own warnings that it has
+// printed. It asks nothing, so scripts keep working.
+func (c *command) warnOfGaps(ctx context.Context, id string) (printed []string) {
 	v, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetFiling, id))
 	if err != nil || v.State != api.FilingDraft {
-		return // Finalizing reports the error.
+		return nil // Finalizing reports the error.
 	}
 	if empty := listEmptyFields(&v); len(empty) > 0 {
 		c.Eprintf("%s These fields of %s are empty, and read \"Not yet known\": %s. Until you submit the filing, you can write them and finalize it again.\n",
 			term.Warning, v.ID, strings.Join(empty, ", "))
 	}
-	if v.Public { // A request for approval ends the command before it prints the filing.
-		c.Eprintf("%s %s\n", term.Warning, words.Join(" ", "The recipient publishes this filing.", strings.Join(v.Warnings, " ")))
+	if v.Public {
+		c.Eprintf("%s The recipient publishes this filing.\n", term.Warning)
+	}
+	for _, warning := range v.Warnings { // A request for approval ends the command before it prints the filing.
+		c.Eprintf("%s %s\n", term.Warning, warning)
 	}
 	if v.Applicability == filing.Undecided {
 		c.Eprintf("%s Nobody has recorded whether %s applies.\n", term.Warning, filing.NameLaw(v.Regime))
 	}
+	return v.Warnings
 }
 
 func (c *command) printRegimes(list *api.RegimeList) error {

@@ -25,8 +25,10 @@ func findAssessment(v *api.Correction) *api.Assessment {
 func describeVerdict(v *api.Correction) string {
 	a := findAssessment(v)
 	switch {
-	case a == nil, v.CurrentStatus.Ended() && a.Verdict == api.VerdictPending:
+	case a == nil && !v.CurrentStatus.Ended():
 		return "-"
+	case a == nil, v.CurrentStatus.Ended() && a.Verdict == api.VerdictPending:
+		return "unknown"
 	case v.CurrentStatus.Ended():
 		return "was " + string(a.Verdict)
 	}

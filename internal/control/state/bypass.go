@@ -7,13 +7,14 @@ import (
 	"andon/internal/domain/monitoring/bypass/finding"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
+	"andon/order"
 )
 
 func bypassBook(s *State) *finding.Book { return &s.Bypasses }
 
 // The alert about a bypass is that of its case.
 var bypassEvents = []declared{
-	&Event[finding.Bypass]{Type: finding.TypeFound, Fold: into(bypassBook, (*finding.Book).FoldBypass), Text: finding.Bypass.Describe,
+	&Event[finding.Bypass]{Type: finding.TypeFound, Fold: foldBypass, Text: finding.Bypass.Describe,
 		About: func(b finding.Bypass) Subject { return Subject{Corrections: b.Corrections} }},
 	&Event[finding.Coverage]{Type: finding.TypeCoverage, Fold: into(bypassBook, (*finding.Book).FoldCoverage), Text: finding.Coverage.Describe},
 	&Event[finding.Health]{Type: finding.TypeFailing, Fold: into(bypassBook, (*finding.Book).FoldFailing), Text: finding.Health.DescribeFailure,
@@ -24,6 +25,20 @@ var bypassEvents = []declared{
 		Alert: func(_ *State, _ ledger.Entry, h finding.Health) []Alert {
 			return []Alert{{Event: alertevent.Alarm, Key: "source:" + h.Source, Text: makeSentence(h.DescribeRecovery()), Over: true}}
 		}},
+}
+
+// foldBypass also adds the bypass to the history of each stop's verdict.
+func foldBypass(s *State, e ledger.Entry, b finding.Bypass, _ *order.Order) (func(), error) {
+	apply, err := s.Bypasses.FoldBypass(e, b)
+	if err != nil {
+		return nil, err
+	}
+	return func() {
+		apply()
+		for _, id := range b.Corrections {
+			s.Assessments.AddBypass(e, id)
+		}
+	}, nil
 }
 
 // FindClosing returns when the case of a bypass was closed, or the zero time while it is open. A case that has become

@@ -51,6 +51,15 @@ func (s *State) AppliedTo(r *Record) correction.Scope {
 	return cmp.Or(s.Past.First(r.ID), &r.Correction).Scope
 }
 
+// WithoutStages returns a correction as documents describe it: with the scope to which it was applied, and without the
+// stages in which a restoration has lifted it.
+func (s *State) WithoutStages(r *Record) *correction.Correction {
+	c := r.Correction
+	c.Returned = nil
+	c.Scope = s.AppliedTo(r)
+	return &c
+}
+
 // DefaultReview is when a correction without expiry and review has to be reviewed, so that
 // nothing becomes permanent by default.
 const DefaultReview = 24 * time.Hour

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/timex"
 	"andon/ledger"
@@ -30,6 +31,9 @@ func foldVerified(s *State, e ledger.Entry, b measure.Verification, _ *order.Ord
 		b.Took = max(0, e.At.Sub(timex.Later(r.Created(), r.StartsAt)))
 		b.Entry = e.Seq
 		s.Measures.AddVerification(b)
+		if b.HasHistory {
+			s.Assessments.Set(e, r.ID, assessment.Finding{Verdict: api.VerdictVerified})
+		}
 		s.summarize(r)
 	}, nil
 }

@@ -28,6 +28,7 @@ import (
 	"andon/internal/control/state/past"
 	"andon/internal/control/state/signing"
 	"andon/internal/domain/execution/actuator"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/execution/legalorder"
@@ -242,7 +243,7 @@ type parts struct {
 	Bundles   advisory.Book
 	Measures  measure.Book
 	Notices   notice.Book
-	Verdicts  verdict.Book
+	Verdicts  verdict.Book // the results of probes; only the assessment may read them
 	Retention retentionState
 	Restored  restoredState
 	ModeBoots map[string]string // by gateway: the Boot of its last recorded change of mode
@@ -251,6 +252,7 @@ type parts struct {
 	RecordingHistories map[string]RecordingHistory // by gateway, of all that have ever recorded transcripts
 
 	AfterActions afteraction.Book
+	Assessments  assessment.Book
 
 	Fleet             fleetHistory
 	Failovers         failoverState

@@ -1,13 +1,15 @@
 package state
 
 import (
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/ledger"
+	"andon/order"
 )
 
 var verdictEvents = []declared{
-	&Event[verdict.Change]{Type: verdict.Type, Fold: into(func(s *State) *verdict.Book { return &s.Verdicts }, (*verdict.Book).Fold), Text: verdict.Change.Text,
+	&Event[verdict.Change]{Type: verdict.Type, Fold: foldProbeResult, Text: verdict.Change.Text,
 		About: func(b verdict.Change) Subject { return Subject{Corrections: b.Corrections()} },
 		Alert: func(_ *State, _ ledger.Entry, b verdict.Change) []Alert {
 			if failed := verdict.Failed(b.State); failed || verdict.Failed(b.Was) {
@@ -15,4 +17,23 @@ var verdictEvents = []declared{
 			}
 			return nil
 		}},
+	&Event[assessment.Changed]{Type: assessment.TypeChanged, Text: assessment.Changed.Text,
+		Fold:  into(func(s *State) *assessment.Book { return &s.Assessments }, (*assessment.Book).Fold),
+		About: func(b assessment.Changed) Subject { return Subject{Corrections: b.Corrections} }},
+}
+
+// foldProbeResult also adds a failure, and its end, to the history of the correction's verdict.
+func foldProbeResult(s *State, e ledger.Entry, b verdict.Change, _ *order.Order) (func(), error) {
+	apply, err := s.Verdicts.Fold(e, b)
+	if err != nil || b.Correction == "" {
+		return apply, err
+	}
+	return func() {
+		apply()
+		if verdict.Failed(b.State) {
+			s.Assessments.AddProbeFailure(e, b.Correction, b.State == verdict.TooWide)
+		} else if b.State == verdict.Effective {
+			s.Assessments.EndProbeFailure(e, b.Correction)
+		}
+	}, nil
 }

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
@@ -165,7 +166,7 @@ func SeesDecision(s *state.State, op *state.Operator, d *incident.Decision) bool
 func probeWords(s *state.State, ids ...string) string {
 	var worst, of string
 	for _, id := range ids {
-		if found := fleet.RecordedVerdict(s, id).State; verdict.Worse(found, worst) {
+		if found := fleet.FindProbeFailure(s, id).State; verdict.Worse(found, worst) {
 			worst, of = found, id+" "
 		}
 	}
@@ -195,18 +196,14 @@ func Curtailed(text, end string) string {
 	return text + end
 }
 
-// unmetWarnings warns if corrections were loosened although an eval or a criterion is unmet, or although probes
-// found that the first of them did not work. The caller must not hold mu.
+// unmetWarnings warns if corrections were loosened although an eval or a criterion is unmet, or although the
+// first of them had failed. The caller must not hold mu.
 func (c *Service) unmetWarnings(op *state.Operator, id string, also ...string) []api.Warning {
 	return core.Read(c.Core, func(s *state.State) []api.Warning {
 		lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return s.Correction(other) == nil })
 		out := warnOfUnmet(s, op, append(lifted, id))
-		if v := c.fleet.Probes.Verified(s, s.Correction(id), "", 0); v != nil && verdict.Failed(v.State) {
-			found := fmt.Sprintf("Test requests (probes) found it %s: %s", verdict.Words(v.State), v.Why)
-			if v.Source != "" {
-				found = words.Capital(v.Why) + "."
-			}
-			out = append(out, api.Warning{Code: "probes", Detail: "Correction " + id + " did not work as intended before it was lifted. " + found})
+		if last := assessment.Reduce(c.fleet.Assess(s, s.Correction(id))); last.HasFailed() {
+			out = append(out, api.Warning{Code: "probes", Detail: "Correction " + id + " had failed before it was lifted, because " + last.Explain() + "."})
 		}
 		return out
 	})

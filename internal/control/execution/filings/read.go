@@ -204,7 +204,7 @@ func (c *Service) AddDocument(v *api.PendingAct) {
 		v.Changes = append(v.Changes, api.ActChange{What: api.ChangeNone, Then: api.AsProblem(err).Detail})
 	} else {
 		v.Document = content.Redacted.Markdown
-		for _, warning := range c.checkPublic(asked.ID, content).List("The filing") {
+		for _, warning := range c.listWarnings(asked.ID, content) {
 			v.Warnings = append(v.Warnings, api.Warning{Code: "filing", Detail: warning})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/recovery/afteractions"
@@ -18,6 +19,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	fleet       *fleet.Service
 	evidence    *evidence.Service
 	postmortems *afteractions.Service
 	traffic     *traffic.Service
@@ -30,8 +32,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, evidence *evidence.Service, postmortems *afteractions.Service, traffic *traffic.Service) *Service {
-	return &Service{Core: c, evidence: evidence, postmortems: postmortems, traffic: traffic}
+func New(c *core.Core, fleet *fleet.Service, evidence *evidence.Service, postmortems *afteractions.Service, traffic *traffic.Service) *Service {
+	return &Service{Core: c, fleet: fleet, evidence: evidence, postmortems: postmortems, traffic: traffic}
 }
 
 // Module returns the package's routes, actions and job.

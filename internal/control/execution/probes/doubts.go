@@ -121,13 +121,16 @@ func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *stat
 func (c *Service) KeepAssessment(r *state.Record, a *api.Assessment) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.runsInBackground() { // Otherwise nothing would ever forget the correction.
+		c.standingOf(r)
+	}
 	if k := c.known[r.ID]; k != nil {
 		k.assessment = a
 	}
 }
 
-// LastAssessment implements fleet.Probes. After a restart, only what the ledger has is known.
-func (c *Service) LastAssessment(s *state.State, r *state.Record) *api.Assessment {
+// LastAssessment implements fleet.Probes.
+func (c *Service) LastAssessment(r *state.Record) *api.Assessment {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if k := c.known[r.ID]; k != nil && k.assessment != nil {
@@ -135,13 +138,6 @@ func (c *Service) LastAssessment(s *state.State, r *state.Record) *api.Assessmen
 	}
 	if last := c.ended[r.ID]; last != nil && last.assessment != nil {
 		return last.assessment
-	}
-	switch recorded := s.Verdicts.Of(r.ID); {
-	case verdict.Failed(recorded.State), recorded.State == verdict.Unknown && verdict.Failed(recorded.Was):
-		doubt := api.Doubt{Code: api.DoubtProbeFailed, Text: "Test requests (probes) found that the correction did not work as intended."}
-		return &api.Assessment{Verdict: api.VerdictFailed, Doubts: []api.Doubt{doubt}}
-	case recorded.State == verdict.Effective && recorded.Was == "":
-		return &api.Assessment{Verdict: api.VerdictVerified, Doubts: []api.Doubt{}}
 	}
 	return nil
 }

@@ -54,9 +54,12 @@ type schedule struct {
 	seed        maphash.Seed
 }
 
+// runsInBackground reports whether corrections are probed automatically.
+func (c *Service) runsInBackground() bool { return c.Cfg.Bus != nil && c.Cfg.Probes.Every != 0 }
+
 // run sends probes in the background until the control plane stops.
 func (c *Service) run(ctx context.Context) {
-	if c.Cfg.Bus == nil || c.Cfg.Probes.Every == 0 {
+	if !c.runsInBackground() {
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx) // so that rounds also end after a panic

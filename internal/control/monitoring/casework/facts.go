@@ -43,7 +43,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 				f.Containment = cmp.Or(f.Containment, fleet.ContainmentOf(s, r.ID))
 			}
 			f.Corrections = append(f.Corrections, h)
-			if found := fleet.RecordedVerdict(s, r.ID); h.Stands && verdict.Failed(found.State) {
+			if found := fleet.FindProbeFailure(s, r.ID); h.Stands && verdict.Failed(found.State) {
 				if found.At.Before(h.Since) { // the surface was bypassed before
 					found.At = h.Since
 				}
@@ -98,10 +98,10 @@ func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool, 
 	}
 }
 
-// missesCallers says why a correction may restrict nobody; "" if it may match a caller. Probes record such a
-// correction as effective only after it has matched a request.
+// missesCallers says why a correction may restrict nobody; "" if it may match a caller. Such a correction is
+// verified only after it has matched a request.
 func missesCallers(s *state.State, r *state.Record) string {
-	if s.Verdicts.Of(r.ID).State == verdict.Effective {
+	if s.Assessments.Of(r.ID).FindFirstVerified() != nil {
 		return ""
 	}
 	return cmp.Or(fleet.MatchesNoKey(s, &r.Scope), preview.MatchesNobody(s, &r.Correction, nil))

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/ops"
 	"andon/ledger"
@@ -30,7 +31,7 @@ type logQuery struct {
 
 // routine are types of entries that gateways cause all the time. They are only shown if
 // requested.
-var routine = []string{entry.TypeMeasured, measure.TypeVerified, entry.TypeJoined, entry.TypeDescribed}
+var routine = []string{entry.TypeMeasured, measure.TypeVerified, assessment.TypeChanged, entry.TypeJoined, entry.TypeDescribed}
 
 func (c *Service) logRoutes() []core.Route {
 	return []core.Route{

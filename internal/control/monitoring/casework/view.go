@@ -159,12 +159,8 @@ func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader
 		x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
 		if rec := s.Correction(l.ID); rec != nil {
 			x.Kind, x.Says, x.State = string(rec.Kind), s.Title(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
-			x.Status, x.Verified = rec.Status(early), s.Verdicts.Of(l.ID).State
-			if x.Status.Active() {
-				found := c.fleet.Probes.Verified(s, rec, "", 0) // the ledger has no entry when it becomes unknown
-				x.Verified, x.Warning = found.State, found.Warning
-			}
-			x.Assessment = c.fleet.Assess(s, rec)
+			x.Status = rec.Status(early)
+			c.fleet.AddAssessment(s, &x, rec)
 		}
 		v.Corrections = append(v.Corrections, x)
 	}

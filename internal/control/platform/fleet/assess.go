@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -71,7 +72,7 @@ func (f *Findings) conclude() *api.Assessment {
 		}
 	}
 	switch {
-	case f.Has(api.DoubtProbeFailed), f.Has(api.DoubtSourceBypassed):
+	case slices.ContainsFunc(a.Doubts, func(d api.Doubt) bool { return assessment.IsFailure(d.Code) }):
 		a.Verdict = api.VerdictFailed
 	case len(a.Doubts) > 0:
 		a.Verdict = api.VerdictDoubtful
@@ -99,7 +100,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		return found.conclude()
 	}
 	if status.Ended() {
-		return c.Probes.LastAssessment(s, r)
+		return c.assessEnded(s, r, probed)
 	}
 	if probed != nil {
 		c.addProbeDoubts(&found, r, probed)
@@ -116,9 +117,9 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	}
 	c.addReviewDoubts(s, &found, r, enforcing)
 	c.Probes.AddDoubts(s, &found, r, enforcing)
-	assessment := found.conclude()
-	c.Probes.KeepAssessment(r, assessment)
-	return assessment
+	result := found.conclude()
+	c.Probes.KeepAssessment(r, result)
+	return result
 }
 
 // addProbeDoubts adds what probes have found to be wrong, and the reasons why their success proves nothing.
@@ -275,8 +276,8 @@ func (c *Service) CountVerdicts() map[api.Verdict]int {
 			if !r.Status(c.EarliestNow()).Active() {
 				continue
 			}
-			if assessment := c.Assess(s, r); assessment != nil {
-				counts[assessment.Verdict]++
+			if result := c.Assess(s, r); result != nil {
+				counts[result.Verdict]++
 			}
 		}
 	})

@@ -19,10 +19,10 @@ type Probes interface {
 	// AddDoubts adds the reasons why probes and real requests have not shown a correction's effect on the gateways
 	// that enforce it. The caller holds mu.
 	AddDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*Point)
-	// KeepAssessment remembers an assessment, and LastAssessment returns it after the correction has ended. The
-	// caller holds mu.
+	// KeepAssessment remembers an assessment, and LastAssessment returns it after the correction has ended, or nil
+	// if it is no longer in memory. The caller holds mu.
 	KeepAssessment(r *state.Record, a *api.Assessment)
-	LastAssessment(s *state.State, r *state.Record) *api.Assessment
+	LastAssessment(r *state.Record) *api.Assessment
 	// Before probes corrections that are about to be loosened. The caller holds no lock.
 	Before(ctx context.Context, ids ...string)
 	// Fit says whether the verdicts about corrections fit their stages as they are now: yes, no or unknown, and
@@ -38,11 +38,14 @@ const listedPoints = 30
 // Ordered returns the gateways by name. The caller holds mu, and does not change the result.
 func (c *Service) Ordered() []*Point { return c.ordered }
 
-// RecordedVerdict returns what the ledger says about a correction in force: its own last verdict, or that of a
-// surface on which it has to hold, if that has failed and is worse. The ledger has one entry for a bypassed
-// surface, and none for each correction on it.
-func RecordedVerdict(s *state.State, id string) verdict.Recorded {
+// FindProbeFailure returns the worst failure of probes that the ledger has for an active correction: its own, or that
+// of a surface on which it has to hold. The ledger has one entry for a bypassed surface, and none for each correction
+// on it. Without a failure, the result is empty, so it can never be taken for a success.
+func FindProbeFailure(s *state.State, id string) verdict.Recorded {
 	found, r, p := s.Verdicts.Of(id), s.Correction(id), s.Plan.Current
+	if !verdict.Failed(found.State) {
+		found = verdict.Recorded{}
+	}
 	if r == nil || p == nil {
 		return found
 	}

@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -117,57 +118,53 @@ func (r *report) addHaltBySurface(from *state.State) {
 	r.add(s)
 }
 
-// probeResult is the last result of the probes of a correction.
-type probeResult struct {
-	id      string
-	applied time.Time
-	last    verdict.Recorded
+// verdictRow is the verdict of one correction or surface in the report.
+type verdictRow struct {
+	subject string
+	result  string
+	entry   uint64
 }
 
-func readProbeResult(from *state.State, c *state.Record) probeResult {
-	last := from.Verdicts.Of(c.ID)
-	if last.State == "" {
-		last.Entry = c.History[0].Entry
-		if verified := from.Measures.Verification(c.ID); verified != nil {
-			last.State = verdict.Effective
-			last.Entry = verified.Entry
-		}
+// newVerdictRow returns a correction's row, with the entry that best supports it.
+func newVerdictRow(c *state.Record, assessed assessment.History) verdictRow {
+	row := verdictRow{subject: c.ID, result: words.Capital(string(assessed.Verdict)), entry: c.History[0].Entry}
+	if assessed.Verdict == assessment.Unknown || assessed.HasEnded && assessed.Verdict == api.VerdictPending {
+		row.result = "Unknown"
 	}
-	return probeResult{id: c.ID, applied: c.Created(), last: last}
+	if last := assessed.Recorded.Last(); last.Entry != 0 && last.Verdict == assessed.Verdict {
+		row.entry = last.Entry
+	}
+	if failures := assessed.Recorded.ListFailures(); len(failures) > 0 && !assessed.HasFailed() {
+		row.result += ", but failed earlier"
+		row.entry = failures[0].Entry
+	}
+	return row
 }
 
-func (r *report) addProbes() {
-	s := r.newMeasuredSection("Probes", "Probes are test requests that verify a correction or a surface from the outside. "+
-		"These are the last recorded results for surfaces, and for corrections that are active or were applied in the period.", "Result", "Count", "Subjects")
-	subjects, entries := map[string][]string{}, map[string][]uint64{}
-	add := func(subject string, last verdict.Recorded) {
-		result := words.Capital(verdict.Words(last.State))
-		if last.State == "" {
-			result = "No result"
-		} else if last.State == verdict.Unknown && verdict.Failed(last.Was) {
-			result = words.Capital(verdict.Words(last.Was)) + " until it ended"
-		}
-		subjects[result], entries[result] = append(subjects[result], subject), append(entries[result], last.Entry)
-	}
-	probed := r.probed
-	for len(probed) > 0 && probed[0].applied.Before(r.Since) {
-		add(probed[0].id, probed[0].last)
-		probed = probed[1:]
-	}
+func (r *report) addVerdicts() {
+	s := r.newMeasuredSection("Verdicts", "A verdict says whether a correction is known to work. These are the verdicts of the corrections that are active, "+
+		"and the last verdicts of those that were applied in the period and have ended. Surfaces are listed if they have ever bypassed the gateways.",
+		"Result", "Count", "Subjects")
+	rows := r.verdicts
 	r.View(func(from *state.State) {
 		for _, surface := range r.plan.Surfaces {
-			if last := from.Verdicts.Of(verdict.Change{Surface: surface.Name}.Subject()); last.State != "" {
-				add(last.Subject(), last)
+			entry, isBypassed := fleet.FindSurfaceBypass(from, surface.Name)
+			if isBypassed {
+				rows = append(rows, verdictRow{surface.Name, "Bypassed surface", entry})
+			} else if entry != 0 {
+				rows = append(rows, verdictRow{surface.Name, "Surface that was bypassed earlier", entry})
 			}
 		}
 	})
-	for _, c := range probed {
-		add(c.id, c.last)
+	subjects, entries := map[string][]string{}, map[string][]uint64{}
+	for _, row := range rows {
+		subjects[row.result] = append(subjects[row.result], row.subject)
+		entries[row.result] = append(entries[row.result], row.entry)
 	}
 	for _, result := range slices.Sorted(maps.Keys(subjects)) {
 		s.addCited(entries[result], result, strconv.Itoa(len(subjects[result])), words.Few(subjects[result], 20))
 	}
-	r.add(s, "This report has no probe results for the period.")
+	r.add(s, "No correction was active in this period.")
 }
 
 func (r *report) addActuators(from *state.State) {

@@ -7,8 +7,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
-	"andon/internal/domain/recovery/afteraction/draft"
-	"andon/internal/lib/words"
 )
 
 // boundStop returns a period outside which a stop was never in force. It is zero for other corrections.
@@ -50,7 +48,7 @@ func (r *report) checkObservedStop(from *state.State, position int, bounds effec
 			if !overlaps || isEarlier || both.From.After(r.At) {
 				continue
 			}
-			name := words.Capital(draft.NameCorrection(&c.Correction))
+			name := nameCorrection(from, c)
 			text := " was not enforced on every gateway on " + formatDay(both.From) + ", because a gateway only observed requests."
 			r.addProblem(name+text, c.ID, c.History[0].Entry)
 			return

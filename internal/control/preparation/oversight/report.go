@@ -27,7 +27,8 @@ type report struct {
 	check   plan.Report
 
 	problems          []problem
-	probed            []probeResult  // of the corrections that are active or were applied in the period
+	verdicts          []verdictRow   // of the corrections that are active or were applied in the period
+	bypassedStops     []string       // the IDs of the stops among the problems that were bypassed
 	bypassCases       []string       // the cases about the bypassed stops among the problems
 	timelyFilings     []api.Filing   // the filings that are not among the problems
 	current, previous period         // the report's period, and the equally long one before it
@@ -90,7 +91,7 @@ func (r *report) addAuditSections(actions api.CorrectiveActionList) {
 	r.addResponseTimes()
 	r.View(r.addDrills)
 	r.View(r.addHaltBySurface)
-	r.addProbes()
+	r.addVerdicts()
 	r.View(r.addSourceConfirmations)
 	r.View(r.addActuators)
 	if r.Public {

@@ -1,17 +1,16 @@
 package oversight
 
 import (
-	"math"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
-	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/monitoring/bypass/finding"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -28,20 +27,22 @@ func (r *report) isReported(from *state.State, c *state.Record) bool {
 	return c.Restricts(false) && !slices.ContainsFunc(from.RestrictedIncidents(c.ID), isHidden)
 }
 
-// listSourceRows returns what usage sources say about a stop. The caller holds mu.
-func (r *report) listSourceRows(s *state.State, c *state.Record) []api.VerifiedPoint {
-	if c.Kind != correction.Stop {
-		return nil
+// nameCorrection returns the subject of a sentence about a correction, as it was applied.
+func nameCorrection(from *state.State, c *state.Record) string {
+	return words.Capital(draft.NameCorrection(from.WithoutStages(c)))
+}
+
+// assess returns a correction's verdict. That of an ended correction comes from the ledger alone, because a state.Memo
+// keeps it.
+func (r *report) assess(from *state.State, c *state.Record) assessment.History {
+	if c.EndRecorded() {
+		return assessment.ReadEnded(from.Assessments.Of(c.ID))
 	}
-	verified := r.fleet.Probes.Verified(s, c, "", math.MaxInt)
-	if verified == nil {
-		return nil
-	}
-	return slicesx.Filter(verified.Points, func(p api.VerifiedPoint) bool { return p.Via == api.ViaSource })
+	return r.fleet.AssessHistory(from, c)
 }
 
 // findFailedCorrections adds the corrections that are active or were applied in the period and did not hold, and the
-// active stops that are not confirmed. It also keeps their probe results, so that each is read only once. It releases
+// active stops that are not confirmed. It also keeps their verdicts, so that each is read only once. It releases
 // the lock between corrections, so that no command waits.
 func (r *report) findFailedCorrections() {
 	var positions []int
@@ -69,8 +70,8 @@ func (r *report) findFailedCorrections() {
 // correctionRow is what a report needs to know about every correction.
 type correctionRow struct {
 	isReported bool
-	isSettled  bool // it has ended without a problem, so reports need not load it again
-	probed     probeResult
+	isSettled  bool          // it has ended without a problem, so reports need not load it again
+	verdict    verdictRow    // if it is settled
 	stopBounds effect.Period // see boundStop
 }
 
@@ -79,61 +80,66 @@ func (r *report) checkCorrection(from *state.State, position int) {
 		if !r.isReported(from, c) {
 			return correctionRow{}
 		}
-		isSettled := c.EndRecorded() && len(r.listProblemsOf(from, c)) == 0
-		return correctionRow{isReported: true, isSettled: isSettled, probed: readProbeResult(from, c), stopBounds: boundStop(c)}
+		row := correctionRow{isReported: true, stopBounds: boundStop(c)}
+		if c.EndRecorded() {
+			assessed := r.assess(from, c)
+			row.isSettled = len(r.listProblemsOf(from, c, assessed)) == 0
+			row.verdict = newVerdictRow(c, assessed)
+		}
+		return row
 	})
 	if !row.isReported {
 		return
 	}
-	r.probed = append(r.probed, row.probed)
 	r.checkObservedStop(from, position, row.stopBounds)
 	if row.isSettled {
+		r.verdicts = append(r.verdicts, row.verdict)
 		return
 	}
 	c := from.CorrectionAt(position)
-	for _, p := range r.listProblemsOf(from, c) {
+	assessed := r.assess(from, c)
+	r.verdicts = append(r.verdicts, newVerdictRow(c, assessed))
+	for _, p := range r.listProblemsOf(from, c, assessed) {
 		r.addProblem(p.text, p.record, p.entries...)
 	}
 	for _, found := range from.Bypasses.OfStop(c.ID) {
 		r.bypassCases = append(r.bypassCases, found.Case)
+		r.bypassedStops = slicesx.AppendUnique(r.bypassedStops, c.ID)
 	}
 }
 
 // listProblemsOf returns the problems of a correction. A state.Memo keeps whether an ended correction has any, so that
 // must not depend on the time or on the report's period.
-func (r *report) listProblemsOf(from *state.State, c *state.Record) (problems []problem) {
+func (r *report) listProblemsOf(from *state.State, c *state.Record, assessed assessment.History) (problems []problem) {
 	add := func(text string, entries ...uint64) {
-		name := words.Capital(draft.NameCorrection(&c.Correction))
-		problems = append(problems, problem{name + " " + text, c.ID, entries})
+		problems = append(problems, problem{nameCorrection(from, c) + " " + text, c.ID, entries})
 	}
 	if lift := c.LastLift; lift != nil && len(lift.Unmet) > 0 {
 		add("was lifted on "+formatDay(lift.At)+" although "+draft.CountUnmet(lift.Unmet)+".", lift.Entry)
 	}
-	for _, text := range r.describeFailures(from, c) {
-		add(text, c.History[0].Entry, from.Verdicts.Of(c.ID).Entry)
-	}
-	return problems
-}
-
-// describeFailures says in which ways a correction has not held. Each text continues the correction's name.
-func (r *report) describeFailures(from *state.State, c *state.Record) (texts []string) {
+	applied := c.History[0].Entry
 	isActive := c.Status(r.EarliestNow()).Active()
-	if isActive && len(from.ListBypasses(c, r.EarliestNow())) > 0 {
-		return []string{"was bypassed, and the case about that is still open: " + bypassText}
-	}
 	if bypasses := from.Bypasses.OfStop(c.ID); len(bypasses) > 0 {
-		texts = append(texts, "was bypassed on "+formatDay(bypasses[0].At)+": "+bypassText+" "+describeBypassEnd(from, bypasses))
+		entries := append([]uint64{applied}, slicesx.Map(bypasses, func(b finding.Record) uint64 { return b.Entry })...)
+		if isActive && len(from.ListBypasses(c, r.EarliestNow())) > 0 {
+			add("was bypassed, and the case about that is still open: "+bypassText, entries...)
+			return problems
+		}
+		add("was bypassed on "+formatDay(bypasses[0].At)+": "+bypassText+" "+describeBypassEnd(from, bypasses), entries...)
 	}
 	if isActive {
-		if text := r.describeWeakness(from, c); text != "" {
-			return append(texts, text)
+		if text := r.describeWeakness(from, c, assessed); text != "" {
+			add(text, applied, newVerdictRow(c, assessed).entry)
+			return problems
 		}
 	}
-	recorded := from.Verdicts.Of(c.ID)
-	if failure := slicesx.Find([]string{recorded.State, recorded.Was}, verdict.Failed); failure != "" {
-		texts = append(texts, "was "+verdict.Words(failure)+" for some time after it was applied on "+formatDay(c.Created())+".")
+	for _, failure := range assessed.Recorded.ListFailures() {
+		if other := failure.Without(api.DoubtSourceBypassed); other.HasFailed() { // A bypass is reported above.
+			add("failed on "+formatDay(failure.From)+", because "+other.Explain()+".", applied, failure.Entry)
+			break
+		}
 	}
-	return texts
+	return problems
 }
 
 // describeBypassEnd says whether the cases about some bypasses are closed.
@@ -151,40 +157,49 @@ func describeBypassEnd(from *state.State, bypasses []finding.Record) string {
 
 // describeWeakness says why an active correction fails, or why an active stop is not confirmed. It returns "" if
 // neither is the case. The caller holds mu.
-func (r *report) describeWeakness(s *state.State, c *state.Record) string {
-	assessment := r.fleet.Assess(s, c)
-	isUnknown := func(p api.VerifiedPoint) bool { return p.State == verdict.Unknown }
+func (r *report) describeWeakness(s *state.State, c *state.Record, assessed assessment.History) string {
+	isUnconfirmed := func(result fleet.SourceResult) bool { return result.ConfirmedUntil.IsZero() }
 	switch {
-	case assessment.HasFailed():
-		return "has failed, because " + words.And(assessment.Summarize()) + "."
+	case assessed.HasFailed():
+		return assessed.Describe() + "."
 	case c.Kind != correction.Stop:
 		return ""
-	case len(assessment.ListDoubts()) > 0:
-		return "is not verified, because " + words.And(assessment.Summarize()) + "."
-	case slices.ContainsFunc(r.listSourceRows(s, c), isUnknown):
+	case len(assessed.Doubts) > 0:
+		return assessed.Describe() + "."
+	case slices.ContainsFunc(r.fleet.ListSourceResults(s, c), isUnconfirmed):
 		return "is not confirmed by the model's server or provider, so requests that avoid the gateways may still be served."
 	}
 	return ""
 }
 
-// addSourceConfirmations lists what model servers and providers say about the active stops.
+// addSourceConfirmations lists what model servers and providers say about the active stops, and the bypasses of the
+// stops that have ended.
 func (r *report) addSourceConfirmations(from *state.State) {
 	if r.Public {
 		return
 	}
 	s := newSection("Confirmation of stops", "Model servers and providers count their own output, so they can confirm a stop independently of the gateways. "+
-		"These are their results for the active stops.", "Stop", "Usage source", "Result")
+		"These are their results for the active stops, and for ended stops that were bypassed.", "Stop", "Usage source", "Result")
 	for _, c := range from.Unended {
 		if c.Kind != correction.Stop || !r.isReported(from, c) || !c.Status(r.EarliestNow()).Active() {
 			continue
 		}
-		name := words.Capital(draft.NameCorrection(&c.Correction)) + " (" + c.ID + ")"
-		rows := r.listSourceRows(from, c)
-		if len(rows) == 0 {
+		name := nameCorrection(from, c) + " (" + c.ID + ")"
+		results := r.fleet.ListSourceResults(from, c)
+		if len(results) == 0 {
 			s.addRow(name, "None", "Only the gateways were checked")
 		}
-		for _, row := range rows {
-			s.addRow(name, strings.TrimPrefix(row.Name, "source:"), describeSourceRow(row))
+		for _, result := range results {
+			s.addRow(name, result.Source, describeSourceResult(result))
+		}
+	}
+	for _, id := range r.bypassedStops {
+		c := from.Correction(id)
+		if !c.Status(r.EarliestNow()).Ended() {
+			continue
+		}
+		for _, found := range from.Bypasses.OfStop(id) {
+			s.addCited([]uint64{found.Entry}, nameCorrection(from, c)+" ("+id+", ended)", found.Source, "Bypassed: "+found.Describe())
 		}
 	}
 	if len(s.Rows) > 0 {
@@ -192,12 +207,12 @@ func (r *report) addSourceConfirmations(from *state.State) {
 	}
 }
 
-func describeSourceRow(row api.VerifiedPoint) string {
-	switch row.State {
-	case verdict.Effective:
-		return "Confirmed until " + formatTime(row.Until)
-	case verdict.Bypassed:
-		return "Bypassed: " + row.Why
+func describeSourceResult(result fleet.SourceResult) string {
+	switch {
+	case result.IsBypassed:
+		return "Bypassed: " + result.Why
+	case result.ConfirmedUntil.IsZero():
+		return "Not confirmed: " + result.Why
 	}
-	return "Not confirmed: " + row.Why
+	return "Confirmed until " + formatTime(result.ConfirmedUntil)
 }

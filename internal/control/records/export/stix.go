@@ -12,7 +12,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/redact"
 	"andon/internal/lib/stix"
@@ -197,23 +196,28 @@ func (b *bundler) addTask(s *state.State, r *state.Record) {
 	if r == nil || s.HiddenFrom(b.Reader, r.ID) {
 		return
 	}
-	status, probed := r.Status(b.now), s.Verdicts.Of(r.ID)
+	status := r.Status(b.now)
+	last := s.Assessments.Of(r.ID).Last()
 	start, end, outcome := timex.Later(r.Created(), r.StartsAt), time.Time{}, "ongoing"
 	switch {
 	case status.Scheduled():
 		start, outcome = time.Time{}, "pending"
 	case status.Ended() && status.EndsAt.Before(start):
 		start, outcome = time.Time{}, "cancelled"
-	case status.Ended(): // Only a probe shows whether it worked.
+	case status.Ended():
 		end, outcome = status.EndsAt, "unknown"
-		if probed.State == verdict.Effective {
+		if last.IsVerified() {
 			outcome = "successful"
-		} else if probed.State == verdict.Ineffective || probed.State == verdict.Unknown && probed.Was == verdict.Ineffective {
+		} else if last.HasFailed() && !last.IsTooWide {
 			outcome = "failed"
 		}
 	}
-	o := b.add("task", r.ID, r.Created(), timex.Later(r.Changed, timex.Later(start, end)))
-	o.Name, o.Description, _ = describeCorrection(r.Correction, b.rules)
+	modified := timex.Later(r.Changed, timex.Later(start, end))
+	if !end.IsZero() { // The last verdict can be recorded after the end.
+		modified = timex.Later(modified, last.At)
+	}
+	o := b.add("task", r.ID, r.Created(), modified)
+	o.Name, o.Description, _ = describeCorrection(*s.WithoutStages(r), b.rules)
 	o.Start, o.End, o.Outcome, o.TaskTypes = stix.FormatTime(start), stix.FormatTime(end), outcome, []string{"containment"}
 	if onlyCounts(r) {
 		o.TaskTypes = []string{"investigation"}

@@ -10,7 +10,6 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/domain/execution/actuator"
-	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -22,16 +21,12 @@ import (
 func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 	kind, _, _ := strings.Cut(x.Type, ".")
 	x.RevokesKey = x.Type == entry.TypeRevoked
-	if !slices.Contains([]string{verdict.Type, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone,
+	if !slices.Contains([]string{entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone,
 		entry.TypeGiven, entry.TypeCarried, actuator.TypeCommanded}, x.Type) && kind != "restoration" {
 		return nil
 	}
 	return c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
 		switch e.Type {
-		case verdict.Type:
-			b, err := api.Read[verdict.Change](e.Body)
-			x.Verdict, x.Corrections = b.State, b.Corrections()
-			return err
 		case entry.TypeCreated:
 			b, err := api.Read[entry.CreatedBody](e.Body)
 			x.Applied = &b.Correction

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
@@ -106,7 +107,7 @@ type gatherer struct {
 
 	graded   []incident.Graded // of the parts
 	verdicts map[uint64]string // the texts of verdicts on hard stops and break-glass, by their entries
-	assess   func(*state.State, *state.Record) *api.Assessment
+	assess   func(*state.State, *state.Record) assessment.History
 }
 
 func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
@@ -117,7 +118,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		if err != nil {
 			return nil, err
 		}
-		g := &gatherer{subject: x, s: s, assess: c.fleet.Assess, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
+		g := &gatherer{subject: x, s: s, assess: c.fleet.AssessHistory, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
 			Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
 				Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
 		for id, op := range s.Operators {
@@ -245,11 +246,10 @@ func (g *gatherer) addCorrections() {
 	}
 	for _, x := range g.Measured.Restrictions {
 		r := g.s.Correction(x.ID)
-		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
-		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
+		c := draft.Correction{Correction: *g.s.WithoutStages(r), By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID]}
 		c.ListSize = g.s.MeasureList(&r.Correction)
 		c.Context = g.s.FindContext(&c.Correction)
-		c.Doubts = g.assess(g.s, r).Summarize()
+		c.Assessed = g.assess(g.s, r)
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "Trigger " + name
 		}
@@ -273,6 +273,7 @@ func (g *gatherer) dependants(of *state.Record) (out []draft.Dependant) {
 	for _, id := range of.Held {
 		if r := g.s.Correction(id); r != nil {
 			d := draft.Dependant{Correction: r.Correction, Times: measures.RestrictionFacts(g.s, r, g.Now), Entry: r.History[0].Entry}
+			d.Assessed = g.assess(g.s, r)
 			d.Returned = nil // as it was applied, without stages
 			out = append(out, d)
 		}

@@ -4,6 +4,8 @@
 // Only the exposure of an incident needs the gateways: they are asked once its first restriction
 // has taken effect, and their answer becomes an entry. Readers get figures only of the cases and
 // incidents that they may see.
+//
+// The package also records the changes of each correction's verdict, from which the time to verify follows.
 package measures
 
 import (
@@ -39,7 +41,7 @@ func (c *Service) Module() core.Module {
 		Routes: []core.Route{
 			core.Handle(ops.GetResponseMetrics, c.getResponseMetrics),
 		},
-		Jobs: []core.Job{{Name: "measuring exposure", Run: c.measureExposures}, {Name: "measuring the time to verify", Run: c.measureVerifications}},
+		Jobs: []core.Job{{Name: "measuring exposure", Run: c.measureExposures}, {Name: "recording verdicts", Run: c.recordVerdicts}},
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
@@ -121,12 +120,12 @@ func (w writer) listCorrections() (steps []step) {
 	for i := range w.Facts.Corrections {
 		c := &w.Facts.Corrections[i]
 		times := w.Facts.Measured.Restrictions[i]
-		if times.From.After(w.Facts.Now) || !times.Until.IsZero() && times.Until.Before(times.From) {
-			continue // It has never been active.
+		if !times.HasBeenActive(w.Facts.Now) {
+			continue
 		}
-		s := newStep(timex.Later(times.Ordered, times.From), describeMeasure(&c.Correction)+describeVerdict(c))
+		s := newStep(timex.Later(times.Ordered, times.From), describeMeasure(&c.Correction)+describeVerdict(c.Assessed))
 		if times.Until.IsZero() {
-			s.outcome = "This measure is still in place."
+			s.outcome = describeStanding(c.Assessed)
 		} else {
 			s.text += " This measure ended at " + FormatTime(times.Until) + "."
 		}
@@ -181,16 +180,6 @@ func describeCallers(s *correction.Scope) string {
 		return ""
 	}
 	return " for " + text
-}
-
-func describeVerdict(c *draft.Correction) string {
-	switch {
-	case c.Verdict == verdict.TooWide:
-		return " Our checks found that it restricted more requests than intended."
-	case verdict.Failed(c.Verdict):
-		return " Our checks found that it was not fully effective."
-	}
-	return ""
 }
 
 // listRevocations counts the API keys that were revoked, with one step for each minute.

@@ -1,6 +1,7 @@
 package legalorder
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -101,6 +103,25 @@ func MeasureOf(v *api.Correction, periods []effect.Period) (Measure, error) {
 	var err error
 	m.Verified, err = json.Marshal(verdicts)
 	return m, err
+}
+
+// AddFailures adds the periods in which a correction had failed to its past gaps, unless its doubts already show the
+// failure. Restricting too many requests is no failure to comply.
+func (m *Measure) AddFailures(h assessment.History) {
+	failures := h.Recorded.ListFailures()
+	if m.stands() {
+		failures = h.ListEarlier(api.VerdictFailed)
+	}
+	for _, l := range failures {
+		if l.IsTooWide {
+			continue
+		}
+		period := effect.Period{From: l.From, Until: l.Until}
+		if h.HasEnded && m.Until.After(l.From) {
+			period.Until = cmp.Or(l.Until, m.Until)
+		}
+		m.PastGaps = append(m.PastGaps, effect.PastGap{Period: period, Text: l.Explain()})
+	}
 }
 
 // Verdicts are the parts of Measure.Verified that a report shows.

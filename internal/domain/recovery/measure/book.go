@@ -31,6 +31,7 @@ const TypeVerified = "effect.verified"
 // Verification is the first time that a correction had the verdict verified.
 type Verification struct {
 	Correction string `json:"correction"`
+	HasHistory bool   `json:"has_history,omitzero"` // its writer also records each later change of the verdict
 
 	Took  time.Duration `json:"-"` // from the correction's command, or from its scheduled start, until the entry
 	Entry uint64        `json:"-"` // the ledger entry with this body

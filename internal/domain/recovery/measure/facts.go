@@ -63,13 +63,18 @@ type Restriction struct {
 	Gaps time.Duration // between From and Until: from its end until a restore brought it back
 }
 
+// HasBeenActive reports whether a restriction has begun. A scheduled one may not have, or may have been lifted before.
+func (r *Restriction) HasBeenActive(now time.Time) bool {
+	return !r.From.After(now) && (r.Until.IsZero() || !r.Until.Before(r.From))
+}
+
 // Restricted returns the start of the first restriction that has been in force, and the end of the last
 // one; zero if there is none, or if one has not ended.
 func (in *Incident) Restricted(now time.Time) (from, until time.Time) {
 	stands := false
 	for _, r := range in.Restrictions {
-		if r.From.After(now) || !r.Until.IsZero() && r.Until.Before(r.From) {
-			continue // scheduled, and never in force so far
+		if !r.HasBeenActive(now) {
+			continue
 		}
 		if from.IsZero() || r.From.Before(from) {
 			from = r.From

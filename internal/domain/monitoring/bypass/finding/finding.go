@@ -131,7 +131,8 @@ func (h Health) DescribeRecovery() string {
 // Record is a bypass in the ledger.
 type Record struct {
 	Bypass
-	At time.Time
+	At    time.Time
+	Entry uint64
 }
 
 // Book holds what the ledger says about usage sources. The zero value is empty.
@@ -149,7 +150,7 @@ func (k *Book) FoldBypass(e ledger.Entry, b Bypass) (func(), error) {
 		return nil, errors.New("a bypass must name its usage source and its rule")
 	}
 	return func() {
-		record := Record{Bypass: b, At: e.At.UTC()}
+		record := Record{Bypass: b, At: e.At.UTC(), Entry: e.Seq}
 		k.forgetOld(e.At)
 		if k.Latest == nil {
 			k.Latest = map[string]Record{}

@@ -157,7 +157,7 @@ func TestAPatchHasOnlyWhatWasMissing(t *testing.T) {
 		"a trigger": {func(f *Facts) { f.Threats = []string{"somebody-misuses-an-account"} }, "[signals triggers]"},
 		"a rung":    {func(f *Facts) { f.Threats, f.Triggers = []string{"provider-withdraws"}, []string{"t"} }, "[playbooks]"},
 		"a failed rung": {func(f *Facts) {
-			f.Threats, f.Triggers, f.Corrections[0].Verdict = []string{"provider-withdraws"}, []string{"t"}, "ineffective"
+			f.Threats, f.Triggers, f.Corrections[0].Assessed.Verdict = []string{"provider-withdraws"}, []string{"t"}, api.VerdictFailed
 		}, "[]"},
 		"no signal, no correction": {func(f *Facts) { f.Signals, f.Corrections, f.Measured = nil, nil, measure.Incident{} }, "[threats playbooks]"},
 		"a hostile source":         {func(f *Facts) { f.Signals[0].Source = "x\"}\nauthority: []" }, "[signals threats triggers playbooks]"},

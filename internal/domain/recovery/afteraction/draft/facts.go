@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
@@ -64,8 +65,7 @@ type Facts struct {
 type Entry struct {
 	api.TimelineEntry
 	By          string                 // By is the operator who wrote the entry, or "" for Andon.
-	Verdict     string                 // Verdict is set if the entry is the result of probes.
-	Corrections []string               // Corrections lists what a verdict or an effect is about.
+	Corrections []string               // Corrections lists what an effect is about.
 	Cut         int                    // Cut counts the running requests that an effect ended.
 	Gaps        []string               // Gaps says which parts of an effect gateways could not enforce.
 	Applied     *correction.Correction // Applied is the correction that the entry created.
@@ -97,8 +97,8 @@ type Correction struct {
 	Entries  []uint64 // Entries lists the entries that created and changed the correction.
 	Playbook bool     // Playbook means that a playbook applied it.
 	Instead  []string // Instead lists the fallbacks of the models that it restricts.
-	Verdict  string   // Verdict is the last result of probes, or "".
-	Doubts   []string // Doubts lists the kinds of doubt in its last assessment.
+
+	Assessed assessment.History // Assessed says whether the correction has worked.
 
 	UnmetAtLift []recovery.Unmet // UnmetAtLift lists the criteria and evals that were unmet when it was lifted.
 
@@ -116,6 +116,8 @@ type Dependant struct {
 	correction.Correction
 	Times *measure.Restriction
 	Entry uint64 // Entry is the entry that created the stop.
+
+	Assessed assessment.History
 }
 
 // Wait is a period in which the response waited for a person.

@@ -235,19 +235,6 @@ func (f *Facts) describeFirstCorrection() string {
 	}
 }
 
-func (f *Facts) describeDoubtful() string {
-	doubtful := slicesx.Filter(f.Corrections, func(c Correction) bool { return len(c.Doubts) > 0 })
-	if len(doubtful) == 0 {
-		return ""
-	}
-	first := &doubtful[0]
-	text := words.Capital(NameCorrection(&first.Correction)) + " is not verified, because " + words.And(first.Doubts) + "."
-	if more := len(doubtful) - 1; more > 0 {
-		text += " Andon also has doubts about " + words.Plural(int64(more), "other correction") + "."
-	}
-	return text
-}
-
 func (f *Facts) describeRestrictedPeriod() string {
 	from, until := f.Measured.Restricted(f.Now)
 	switch {

@@ -12,7 +12,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/slicesx"
@@ -234,7 +233,7 @@ func (p *patcher) writeThreat(signal, source, owner string, triggered bool) {
 func (p *patcher) chooseCorrection(newThreat bool) *Correction {
 	for i := range slices.Backward(p.Corrections) {
 		c := &p.Corrections[i]
-		failed := verdict.Failed(c.Verdict) || slices.Contains(p.Unjustified, c.ID) ||
+		failed := c.Assessed.HasFailed() || slices.Contains(p.Unjustified, c.ID) ||
 			slices.ContainsFunc(p.Row.Reasons, func(r api.AfterActionReason) bool {
 				return r.Subject == c.ID && (r.Kind == afteraction.Ineffective || r.Kind == afteraction.TooWide)
 			})

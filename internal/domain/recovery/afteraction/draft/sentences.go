@@ -9,7 +9,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
@@ -188,6 +187,7 @@ func (f *Facts) writeSummary() (out []api.Sentence) {
 		}
 	}
 	add(f.findFirstEntry("incident.closed"))
+	out = append(out, f.describeFailures()...)
 	out = append(out, f.Unmet...)
 	if len(out) == 0 && len(f.Timeline) > 0 {
 		add(&f.Timeline[0])
@@ -224,15 +224,15 @@ func (f *Facts) describeCorrections() (out []api.Sentence) {
 		c := &f.Corrections[i]
 		r := f.Measured.Restrictions[i]
 		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.describeCorrection(&c.Correction, c.word, c.Instead))
-		if c.Verdict != "" && c.Verdict != verdict.Unknown {
-			text += " Probes found the correction " + verdict.Words(c.Verdict) + "."
+		if r.HasBeenActive(f.Now) {
+			text += " " + describeVerdict(c.Assessed)
 		}
 		text += " " + f.describeDuration(r)
 		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
 		for j := range c.Dependants {
 			d := &c.Dependants[j]
-			text += fmt.Sprintf(" Correction %s was applied at the same time for a dependent system: %s %s",
-				d.ID, f.describeCorrection(&d.Correction, c.wordDependant, nil), f.describeDuration(d.Times))
+			text += fmt.Sprintf(" Correction %s was applied at the same time for a dependent system: %s %s %s",
+				d.ID, f.describeCorrection(&d.Correction, c.wordDependant, nil), describeVerdict(d.Assessed), f.describeDuration(d.Times))
 			entries = append(entries, d.Entry)
 		}
 		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
@@ -260,7 +260,7 @@ func (f *Facts) describeCorrection(last *correction.Correction, title func(*corr
 		c = f.Timeline[i].Applied
 	}
 	describe := func(c *correction.Correction) string { return title(c) + "." }
-	text := describe(c) + describeCallerImpact(c, planned) + f.describeGaps(c.ID) + f.describeDoubts(c.ID)
+	text := describe(c) + describeCallerImpact(c, planned) + f.describeGaps(c.ID)
 	if cut := f.countEndedRequests(c.ID); cut > 0 {
 		text += " The correction ended " + words.Plural(int64(cut), "running request") + "."
 	}
