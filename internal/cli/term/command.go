@@ -89,6 +89,9 @@ func (c *Command) SetUpRoot(root *cobra.Command) {
 	root.SilenceUsage, root.SilenceErrors = true, true
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
+		if cmd.Name() == cobra.ShellCompRequestCmd {
+			return nil // Its last argument is the word to complete, which can be empty.
+		}
 		if c.Output != "text" && c.Output != "json" {
 			return Usagef("Use -o text or -o json.", "There is no output format %q.", c.Output)
 		}
