@@ -39,7 +39,7 @@ var releasedBreaks = map[string][]string{
 func TestPublicPackages_AreCompatibleWithEveryRelease(t *testing.T) {
 	t.Parallel()
 	for i, release := range releases.All {
-		t.Run(release.Commit, func(t *testing.T) {
+		t.Run(release.Name, func(t *testing.T) {
 			released := loadRelease(t, release.Commit)
 			if len(released) == 0 {
 				t.Fatal("the release has no public packages")
@@ -51,7 +51,8 @@ func TestPublicPackages_AreCompatibleWithEveryRelease(t *testing.T) {
 			breaks := findBreaks(released, loadCurrent(t))
 			for _, change := range breaks {
 				if !slices.Contains(excused, change) {
-					t.Errorf("%s\nThis breaks programs for release %s. Keep the old declaration, and add a new one beside it.", change, release.Name)
+					t.Errorf("%s\nThis breaks programs for release %s. Keep the old declaration, and add a new one beside it. "+
+						"To keep a struct comparable, put a new slice or map behind a pointer.", change, release.Name)
 				}
 			}
 			if i+1 == len(releases.All) {
