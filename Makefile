@@ -39,9 +39,7 @@ BROWSER := chromium=chromium
 DB      := initdb=postgresql
 POOLER  := pgbouncer=pgbouncer
 
-# The tests in files with the build tag slow. make test does not compile them, and has a smaller check of
-# most subjects: the pages' HTML, the names of the manual's commands, the messages for older gateways, and
-# whole installations within one process.
+# make test-slow runs only the tests in files with the build tag slow, because make test has run the others.
 SLOW_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal packaging test)
 SLOW_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(SLOW_FILES) | paste -sd '|' -)
 
@@ -62,7 +60,7 @@ test-race: ## the short tests of the control plane and the gateway with the race
 	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" \
 		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
 
-test-real: ## installs model servers, proxies and monitoring systems, and runs Andon among them; not in CI; ONLY=HAProxy selects tests
+test-real: ## installs model servers, proxies and monitoring systems, and runs Andon among them; ONLY=HAProxy selects tests
 	@GO="$(GO)" PACKAGES=./test/realtest BUILD_FLAGS="-tags real" sh .ci/test.sh -count=1 -timeout 90m $(if $(ONLY),-run "$(ONLY)")
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
@@ -79,7 +77,7 @@ test-agents: build ## coding agents from npm through a gateway, and what their u
 	@sh .ci/want.sh $(NODE)
 	@$(GO) run ./test/sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
 
-test-mutants: ## changes conditions in the safety code, and lists the changes that no test catches; not in CI; options: COUNT=200 SEED=1 ONLY=holds,order/follower.go:96 PACKAGES=order RUN=TestName BUDGET=1m OUT=DIR
+test-mutants: ## changes conditions in the safety code, and lists the changes that no test catches; options: COUNT=200 SEED=1 ONLY=holds,order/follower.go:96 PACKAGES=order RUN=TestName BUDGET=1m OUT=DIR
 	@$(GO) run ./test/mutants $(if $(COUNT),-count "$(COUNT)") $(if $(SEED),-seed "$(SEED)") $(if $(ONLY),-only "$(ONLY)") \
 		$(if $(PACKAGES),-packages "$(PACKAGES)") $(if $(RUN),-run '$(value RUN)') $(if $(BUDGET),-budget "$(BUDGET)") $(if $(OUT),-out "$(OUT)")
 
@@ -89,16 +87,16 @@ golden: ## rewrite the golden files, which hold the wording that tests expect; r
 	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(GOLDEN_PACKAGES)" sh .ci/test.sh -short -timeout 20m -update
 
 docs: ## rewrite the generated pages in docs/reference
-	@$(GO) test -vet=off -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./internal/ops ./plan -update
+	@$(GO) test -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./internal/ops ./plan -update
 
 screenshots: ## follow the tutorial in a browser, and retake the pictures in docs/images; PAGES=1 instead saves every page of the console in shots/
 	@sh .ci/want.sh $(BROWSER)
 ifdef PAGES
 	@rm -rf shots && mkdir shots
-	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -tags slow -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./internal/app
+	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -tags slow -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./internal/app
 	@ls shots | wc -l | sed 's/$$/ pictures in shots/'
 else
-	@$(GO) test -vet=off -tags slow -count=1 -timeout 20m -run '^TestTutorial_WorksAsWritten$$' ./internal/app -update
+	@$(GO) test -tags slow -count=1 -timeout 20m -run '^TestTutorial_WorksAsWritten$$' ./internal/app -update
 endif
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
@@ -107,7 +105,7 @@ lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes 
 check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, test-race, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh
 
-bench: ## the benchmarks of docs/reference/benchmarks.md, next to nginx, HAProxy and Envoy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
+bench: ## the benchmarks of docs/reference/benchmarks.md, next to nginx, HAProxy and Envoy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) PEERS=exposed (even if Portkey must listen on all interfaces) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
 	@$(GO) run ./test/bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
 

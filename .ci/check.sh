@@ -1,6 +1,5 @@
 #!/bin/sh
-# What CI runs: formatting, vet, staticcheck, every test, and a tree that is as it was. The
-# providers' SDK suites (make test-suites) take minutes to compile, and run apart.
+# What CI runs: formatting, vet, staticcheck, the test targets below, and a check that they leave the tree as it was.
 set -u
 GO=${GO:-go}
 before=$(git status --porcelain 2>/dev/null)
