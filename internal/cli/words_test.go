@@ -134,6 +134,20 @@ func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
 	}
 }
 
+func TestEmergencyOrdersAreNotCalledEnforcedWhereTheyAreObserved(t *testing.T) {
+	t.Parallel()
+	const points = `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"],"mode":"observe"},` +
+		`{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"],"endpoints":[{"type":"ext_proc","capabilities":[]}]},` +
+		`{"name":"gw-3","state":"synced","revision":7,"emergencies":["e-1"],"mode":"enforce"}]}`
+	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points)
+	for _, verb := range []string{"status", "points"} {
+		out := f.run(t, verb).out
+		if !strings.Contains(out, "e-1 is only observed by gw-1, gw-2,") || !strings.Contains(out, "e-1 is enforced by gw-3,") {
+			t.Errorf("andon %s printed:\n%s", verb, out)
+		}
+	}
+}
+
 // While the control plane is only slow, the message neither says that it is down nor guesses a cause.
 func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
 	t.Parallel()

@@ -31,7 +31,8 @@ plane is back and has recorded it in the audit log. A lifted order cannot be use
 The exit code is 4 if a gateway cannot fully enforce the order, for example in observe mode.
 
 If you cannot reach a gateway's admin address, copy the file to gateway/NAME/drop/stop.json in its
-data folder. Within two seconds, the gateway renames it to stop.json.obeyed or stop.json.refused.`,
+data folder. Within two seconds, the gateway renames it to stop.json.obeyed or stop.json.refused.
+A gateway that only observes requests renames it to stop.json.observed.`,
 		Example: "  andon emergency send order.json --to http://10.0.0.5:8081,http://10.0.0.6:8081",
 		Args:    term.Exactly(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.sendOrderFile(cmd.Context(), args[0], to) },

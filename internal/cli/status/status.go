@@ -14,10 +14,12 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
+	"andon/order"
 )
 
 // overview is desired against observed, and what is in force.
@@ -206,15 +208,29 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 // warnOfUnrecordedOrders names the emergency orders that gateways obey and the control plane
 // has not taken over: nothing else here shows them, and nobody can lift them.
 func (c *command) warnOfUnrecordedOrders(w io.Writer, ps []api.Point) {
-	held := map[string][]string{}
+	type holders struct{ enforcing, observing []string }
+	held := map[string]holders{}
 	for _, p := range ps {
+		gateway := effect.Gateway{Observes: p.Mode == order.ModeObserve, Endpoints: p.Endpoints}
 		for _, id := range p.Emergencies {
-			held[id] = append(held[id], p.Name)
+			h := held[id]
+			if gateway.CanRefuse() {
+				h.enforcing = append(h.enforcing, p.Name)
+			} else {
+				h.observing = append(h.observing, p.Name)
+			}
+			held[id] = h
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(held)) {
-		c.Fprintf(w, "\n%s Emergency order %s is enforced by %s, but you cannot lift it until the control plane has recorded it.\n",
-			term.Warning, id, strings.Join(held[id], ", "))
+		if names := held[id].observing; len(names) > 0 {
+			c.Fprintf(w, "\n%s Emergency order %s is only observed by %s, where requests are still served. The control plane has not recorded it.\n",
+				term.Warning, id, strings.Join(names, ", "))
+		}
+		if names := held[id].enforcing; len(names) > 0 {
+			c.Fprintf(w, "\n%s Emergency order %s is enforced by %s, but you cannot lift it until the control plane has recorded it.\n",
+				term.Warning, id, strings.Join(names, ", "))
+		}
 		c.Fprintf(w, "hint: If this persists, add the public key that signed the emergency order to the control plane's gateway.emergency_trust setting, and restart the control plane.\n")
 	}
 }

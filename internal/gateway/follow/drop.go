@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"andon/internal/domain/effect"
 	"andon/internal/lib/textfile"
 	"andon/order"
 )
@@ -22,7 +23,8 @@ const (
 
 // watchDrop puts emergency orders in force that are placed as files in the drop folder, for
 // when the machine can only be reached by its file system. It renames each file: with the
-// suffix .obeyed if the order is in force, or .refused.
+// suffix .obeyed if the order is in force, .observed if the gateway has it but refuses no
+// requests, or .refused.
 func (a *Agent) watchDrop(ctx context.Context, every time.Duration) {
 	dir := filepath.Join(a.cfg.Data, dropDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -70,7 +72,17 @@ func (a *Agent) obeyDropped(ctx context.Context, dir string) {
 		if err != nil {
 			suffix = ".refused"
 			a.log.Error("refused an emergency order from a file", "file", filepath.Base(f), "error", err)
+		} else if !a.canRefuse() {
+			suffix = ".observed"
+			a.log.Warn("an emergency order from a file is not enforced, because this gateway only observes requests", "file", filepath.Base(f))
 		}
 		os.Rename(f, f+suffix)
 	}
+}
+
+// canRefuse reports whether the gateway refuses requests at any of its endpoints.
+func (a *Agent) canRefuse() bool {
+	mode, endpoints := a.gateway.Endpoints()
+	gateway := effect.Gateway{Observes: mode == order.ModeObserve, Endpoints: endpoints}
+	return gateway.CanRefuse()
 }

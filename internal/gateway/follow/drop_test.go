@@ -57,6 +57,19 @@ func TestDrop_RenamesFilesByTheirOutcome(t *testing.T) {
 			"valid.json.obeyed", "with-bom.json.obeyed",
 		})
 	})
+	withSyncedRig(t, "in observe mode", func(t *testing.T, r *rig) {
+		r.gateway.mode = order.ModeObserve
+		r.writeFile("drop/valid.json", must(order.Sign(newEmergency(), emergencyKey)))
+		r.writeFile("drop/forged.json", must(order.Sign(newEmergency(), strangerKey)))
+		r.a.obeyDropped(t.Context(), filepath.Join(r.dir, dropDir))
+		expectEqual(t, "files", r.listFiles(dropDir), []string{"forged.json.refused", "valid.json.observed"})
+	})
+	withSyncedRig(t, "behind an Envoy that ignores the gateway", func(t *testing.T, r *rig) {
+		r.gateway.endpoints = []order.Endpoint{{Type: order.EndpointExtProc, Capabilities: []order.Capability{}}}
+		r.writeFile("drop/valid.json", must(order.Sign(newEmergency(), emergencyKey)))
+		r.a.obeyDropped(t.Context(), filepath.Join(r.dir, dropDir))
+		expectEqual(t, "files", r.listFiles(dropDir), []string{"valid.json.observed"})
+	})
 	withSyncedRig(t, "but not while the gateway stops", func(t *testing.T, r *rig) {
 		r.writeFile("drop/valid.json", must(order.Sign(newEmergency(), emergencyKey)))
 		r.stop()
