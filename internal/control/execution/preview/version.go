@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,6 +38,7 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 				continue
 			}
 			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request. %s", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.DescribeVersions(live, m)))
+			p.Detail = cmp.Or(describeAwaitedGateways(live, "version "+strconv.Quote(api.Short(cor.Params.Pin))+" of "+m), p.Detail)
 			p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
 			return p
 		}

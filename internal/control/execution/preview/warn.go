@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -350,12 +351,26 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 			return nil // no error if no gateway is live
 		}
 		p := api.NewProblem("invalid_field", "No gateway has a detector named "+strconv.Quote(api.Short(name))+". Check the name, or add the detector to gateway.detectors.")
+		p.Detail = cmp.Or(describeAwaitedGateways(c.fleet.Live(), "the detector "+strconv.Quote(api.Short(name))), p.Detail)
 		p.Field, p.Allowed = field, known
 		if f := cor.Params.Filter; f != nil && !f.ReviewsSessions() {
 			p.Allowed = slicesx.AppendUnique(known, correction.DetectorPatterns, sensitive.Secrets, sensitive.PersonalData)
 		}
 		return p.WithNear(name)
 	})
+}
+
+// describeAwaitedGateways says why Andon cannot tell whether a gateway has something, because some have not reported
+// since the control plane started. It returns "" if all have.
+func describeAwaitedGateways(live []*fleet.Point, wanted string) string {
+	awaited := gatewaysWithout(live, func(p *fleet.Point) bool { return !p.Seen.IsZero() })
+	switch {
+	case awaited == "":
+		return ""
+	case slices.ContainsFunc(live, func(p *fleet.Point) bool { return !p.Seen.IsZero() }):
+		return "No connected gateway has " + wanted + ", but Andon is still waiting for " + awaited + " to reconnect. Check the name, or try again in a few seconds."
+	}
+	return "No gateway is connected yet, so Andon cannot check " + wanted + ". Try again in a few seconds."
 }
 
 // checkPatterns returns an error for a filter that gateways could not compile, such as an
