@@ -95,6 +95,8 @@ type Knows struct {
 	Previews  bool   `json:"previews,omitempty"`  // it answers PreviewsAsk
 	Failover  bool   `json:"failover,omitempty"`  // it has models that can fail over, and reads Lease.Retries
 
+	CheckModels bool `json:"check_models,omitempty"` // it knew the model of every recent check at its hooks, or got none; older gateways do not say
+
 	Pseudonyms  string `json:"pseudonyms,omitempty"`  // id of the key with which it makes pseudonyms
 	Transcripts string `json:"transcripts,omitempty"` // TranscriptsOn or TranscriptsOff; older gateways cannot record them
 

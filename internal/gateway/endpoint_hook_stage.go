@@ -110,6 +110,9 @@ func (s *hookStage) prepare(c *call) *wire.Problem {
 	if session != "" && !lineage.Valid(session) { // No stop could name that session.
 		return malformedCheck("the ID of its session has control characters, or more than " + strconv.Itoa(order.MaxSessionID) + " bytes.")
 	}
+	if c.req.ModelUnknown && check.probe == nil {
+		x.g.agent.NoteCheckWithoutModel()
+	}
 	x.sessions.recorded = session
 	x.sessions.noteSessions(c, c.asked)
 	if len(check.Calls) > 0 {

@@ -32,6 +32,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		Related:    true,
 		Previews:   true,
 
+		CheckModels: !g.agent.ChecksLackModel(),
 		Transcripts: order.TranscriptsOff,
 	}
 	if g.transcripts != nil {

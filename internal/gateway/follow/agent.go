@@ -50,6 +50,7 @@ type Agent struct {
 	cuts     map[uint64]int // for order.Beat.Cuts; replaced, never changed
 
 	envoyObserves peerFault
+	modelMissing  peerFault
 	hookMissing   peerFault
 	modes         modeHistory
 	failedOver    atomic.Bool   // the last heartbeat has reported a failover

@@ -11,7 +11,7 @@ import (
 	"andon/internal/lib/durable"
 )
 
-// A peerFault remembers that Envoy or LiteLLM is set up in a way that lets forbidden requests through. Only their
+// A peerFault remembers that Envoy, LiteLLM or an agent is set up in a way that lets forbidden requests through. Only their
 // requests show that. Silence changes nothing, because an idle program keeps its settings.
 type peerFault struct {
 	// file exists in the data folder while the fault does. Without it, a restarted gateway would report corrections
@@ -65,11 +65,15 @@ func (f *peerFault) store() (err error) {
 func (a *Agent) restorePeerFaults() {
 	a.envoyObserves.restore(filepath.Join(a.cfg.Data, "envoy-observes"), time.Minute)
 	a.hookMissing.restore(filepath.Join(a.cfg.Data, "litellm-without-hook"), 10*time.Minute)
+	a.modelMissing.restore(filepath.Join(a.cfg.Data, "checks-without-model"), 24*time.Hour)
+	if a.modelMissing.exists() { // Only time ends this fault, so its quiet time begins again.
+		a.modelMissing.note(true, a.Clock.Mono())
+	}
 }
 
 func (a *Agent) storePeerFaults() {
-	if err := errors.Join(a.envoyObserves.store(), a.hookMissing.store()); err != nil {
-		a.log.Error("cannot store how Envoy or LiteLLM is set up, so the gateway may report it wrongly after a restart", "error", err)
+	if err := errors.Join(a.envoyObserves.store(), a.hookMissing.store(), a.modelMissing.store()); err != nil {
+		a.log.Error("cannot store how Envoy, LiteLLM or agents are set up, so the gateway may report it wrongly after a restart", "error", err)
 	}
 }
 
@@ -95,3 +99,12 @@ func (a *Agent) NoteLiteLLMHook(hasHook bool) { a.notePeerFault(&a.hookMissing, 
 
 // LiteLLMLacksHook reports whether a LiteLLM asks the gateway without Andon's hook.
 func (a *Agent) LiteLLMLacksHook() bool { return a.hookMissing.exists() }
+
+// NoteCheckWithoutModel records that an agent has sent a check whose model the gateway does not know.
+func (a *Agent) NoteCheckWithoutModel() { a.notePeerFault(&a.modelMissing, true) }
+
+// ChecksLackModel reports whether such a check has arrived within a day. Agents come and go, so silence ends this fault.
+func (a *Agent) ChecksLackModel() bool {
+	a.notePeerFault(&a.modelMissing, false)
+	return a.modelMissing.exists()
+}

@@ -55,3 +55,18 @@ func TestPeerFault_IsReportedAtOnceAndSurvivesARestart(t *testing.T) {
 		expectEqual(t, "after a second attempt to store it", r.a.EnvoyObserves(), true)
 	})
 }
+
+func TestPeerFault_ChecksWithoutAModelCountForADay(t *testing.T) {
+	t.Parallel()
+	withRig(t, func(t *testing.T, r *rig) {
+		expectEqual(t, "before any check", r.a.ChecksLackModel(), false)
+		r.a.NoteCheckWithoutModel()
+		synctest.Wait()
+		expectEqual(t, "the first check", r.takeRequests(), "heartbeat")
+		r.restart()
+		time.Sleep(23 * time.Hour)
+		expectEqual(t, "after a restart and 23 hours", r.a.ChecksLackModel(), true)
+		time.Sleep(2 * time.Hour)
+		expectEqual(t, "after 25 hours", r.a.ChecksLackModel(), false)
+	})
+}
