@@ -32,9 +32,21 @@ func installServing(t *testing.T) (in *installation, key string) {
 
 // chat sends a request as a user that offers the tool send_email, and returns its status.
 func chat(g *gateway.Gateway, key, user string) int {
-	body := `{"model":"sim-large","user":"` + user + `","messages":[{"role":"user","content":"hello"}],` +
-		`"tools":[{"type":"function","function":{"name":"send_email"}}]}`
-	request := mustGet(http.NewRequest("POST", "http://"+g.Addr()+"/v1/chat/completions", strings.NewReader(body)))
+	return offerTools(g, key, user, "send_email")
+}
+
+// offerTools is chat with other tools.
+func offerTools(g *gateway.Gateway, key, user string, names ...string) int {
+	var tools []string
+	for _, name := range names {
+		tools = append(tools, `{"type":"function","function":{"name":"`+name+`"}}`)
+	}
+	body := `{"model":"sim-large","user":"` + user + `","messages":[{"role":"user","content":"hello"}],"tools":[` + strings.Join(tools, ",") + `]}`
+	return post(g, key, "/v1/chat/completions", body)
+}
+
+func post(g *gateway.Gateway, key, path, body string) int {
+	request := mustGet(http.NewRequest("POST", "http://"+g.Addr()+path, strings.NewReader(body)))
 	request.Header.Set("Authorization", "Bearer "+key)
 	request.Header.Set("Content-Type", "application/json")
 	request.Close = true
@@ -144,6 +156,59 @@ func TestAssessment_NamesThatMatchNobody(t *testing.T) {
 	in.awaitVerdict(mistyped, api.VerdictVerified)
 
 	in.expectDoubts(in.apply("access", `{"mode":"allow_only"}`, `{"orgs":["acmee"]}`), api.DoubtNeverMatched)
+}
+
+func TestAssessment_MistypedToolBesideACorrectOne(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	g := in.gateways("gw-1")[0]
+	offerTools(g, key, "u-1", "Bash", "Write", "Edit", "TodoRead")
+	in.awaitRecorded(1)
+	hold := func(tools string) string {
+		filter := `{"direction":"output","detector":"patterns","exact":true,"by_name":true,"in":["tool-calls"],"action":"hold","patterns":[` + tools + `]}`
+		return in.apply("capability", `{"filter":`+filter+`}`, `{"all":true}`)
+	}
+	in.expectDoubts(hold(`"Bash","Write","write","Edit","MultiEdit","Read","exec_command"`)) // These are other tools.
+	held := hold(`"Bash","Wirte"`)
+	in.expectDoubts(held, api.DoubtNeverMatched)
+
+	blocked := in.apply("access", `{"mode":"block"}`, `{"orgs":["acme"],"tools":["Bash","Wirte"]}`)
+	if status := offerTools(g, key, "u-1", "Bash"); status != http.StatusForbidden {
+		t.Fatalf("a request with the correct name got status %d", status)
+	}
+	in.await("the hit", func() bool {
+		hits := ask[api.Correction](in, "GET", "/corrections/"+blocked, nil).Hits
+		return hits != nil && hits.Calls > 0
+	})
+	disabled := in.apply("capability", `{"disable":["tool:Edit","tool:Wirte"]}`, `{"all":true}`)
+	for _, id := range []string{blocked, disabled} {
+		if a := in.assess(id); !a.HasDoubt(api.DoubtNeverMatched) || !strings.Contains(a.Doubts[0].Text, "Write") {
+			t.Errorf("%s has the assessment %+v", id, a)
+		}
+	}
+
+	offerTools(g, key, "u-1", "Wirte")
+	in.await("the end of the doubt", func() bool { return !in.assess(held).HasDoubt(api.DoubtNeverMatched) })
+}
+
+func TestAssessment_HooksRaiseADoubtOnlyAfterACheckWithoutAModel(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	in.configure = func(c *gateway.Config) { c.Hooks.Agents = true }
+	g := in.gateways("gw-1")[0]
+	id := in.apply("stop", `{"level":"L3"}`, `{"models":["sim-large"]}`)
+	in.expectDoubts(id)
+
+	post(g, key, "/andon/hooks/codex", `{"hook_event_name":"UserPromptSubmit","session_id":"s-1","prompt":"hello","model":"sim-large"}`)
+	in.await("the hit", func() bool {
+		hits := ask[api.Correction](in, "GET", "/corrections/"+id, nil).Hits
+		return hits != nil && hits.Calls > 0
+	})
+	in.expectDoubts(id)
+
+	post(g, key, "/andon/hooks/gemini-cli", `{"hook_event_name":"BeforeAgent","session_id":"s-2","prompt":"hello"}`)
+	in.awaitVerdict(id, api.VerdictDoubtful)
+	in.expectDoubts(id, api.DoubtUnknownModel)
 }
 
 func TestAssessment_FallbackBypassesARestriction(t *testing.T) {

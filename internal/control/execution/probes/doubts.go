@@ -41,6 +41,7 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 	defer c.mu.Unlock()
 	if len(enforcing) > 0 {
 		c.addScopeDoubt(s, found, r)
+		c.addToolDoubts(found, r)
 	}
 	var results map[string]result
 	if k := c.known[r.ID]; k != nil && k.revision == r.Revision {

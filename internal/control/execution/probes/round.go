@@ -137,6 +137,7 @@ func (c *Service) round(ctx context.Context, j *job) {
 	var plans []planned // one for each kind of gateway
 	var all guard.Group
 	all.Go(func() { c.checkTraffic(ctx, j) })
+	all.Go(func() { c.checkToolNames(ctx, &j.correction) })
 	places := make(chan struct{}, gatewaysAtOnce)
 	for i := range j.gateways {
 		t := &j.gateways[i]

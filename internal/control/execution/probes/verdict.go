@@ -31,6 +31,7 @@ type standing struct {
 	assessment    *api.Assessment // the last one while the correction was active
 	unseen        string          // why recorded requests suggest that a name in the correction is wrong
 	isUnseenFinal bool            // every gateway has answered the question about that
+	tools         toolNames
 
 	// For the background rounds.
 	running   bool
