@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/ops"
 )
 
@@ -76,7 +77,7 @@ func isPlainStop(body []byte) bool {
 			Pin string `json:"pin"`
 		} `json:"params"`
 	}
-	if json.Unmarshal(body, &asked) != nil {
+	if jsonlimit.Document.Check(body) != nil || json.Unmarshal(body, &asked) != nil {
 		return false
 	}
 	rest := asked.Scope

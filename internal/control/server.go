@@ -139,7 +139,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 		c.fail(w, r, p)
 		return
 	}
-	cl := &core.Call{W: w, R: r, KeyOf: c.audit.KeyOf, Pseudonymizer: c.fleet.Pseudonymizer()}
+	cl := &core.Call{W: w, R: r, IsBatch: rt.Batch, KeyOf: c.audit.KeyOf, Pseudonymizer: c.fleet.Pseudonymizer()}
 	if !rt.Open {
 		err := c.trust.Certified(r)
 		if err == nil {

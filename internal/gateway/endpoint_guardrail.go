@@ -20,6 +20,7 @@ import (
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 	"andon/order"
@@ -107,6 +108,10 @@ func (g *Gateway) readCheck(w http.ResponseWriter, r *http.Request) (*guardrail.
 		return nil, tooLarge("exceeds " + strconv.FormatInt(limit.Limit, 10) + " bytes. Raise gateway.max_body, because a check has each text twice.")
 	} else if err != nil {
 		return nil, brokenBody()
+	}
+	err = jsonlimit.Document.Check(body)
+	if err != nil {
+		return nil, tooManyValues(err)
 	}
 	check, err := guardrail.Read(body)
 	if err != nil {

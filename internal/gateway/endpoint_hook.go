@@ -10,6 +10,7 @@ import (
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/refusal"
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/wire"
 	"andon/internal/wire/hook"
 	"andon/internal/wire/openai"
@@ -82,6 +83,7 @@ func (g *Gateway) serveAgentHook(w http.ResponseWriter, r *http.Request, name ho
 	} else if verdict := g.decideHook(w, r, check); verdict.refusal != nil {
 		answer = name.Refuse(check.Event, verdict.message, verdict.endsRun)
 	}
+	w.Header().Set("Andon-Hook", string(name)) // The command of `andon config hooks` accepts no answer without an Andon header.
 	w.Write(answer.Encode())
 }
 
@@ -123,7 +125,7 @@ func (g *Gateway) readAgentCheck(w http.ResponseWriter, r *http.Request, name ho
 	}
 	check, err := name.Read(body)
 	if err != nil {
-		return check, malformedCheck(err.Error() + ". Use the settings that `andon config hooks " + string(name) + "` prints.")
+		return check, explainUnreadCheck(err, " Use the settings that `andon config hooks "+string(name)+"` prints.")
 	}
 	return check, nil
 }
@@ -141,6 +143,16 @@ func (g *Gateway) readHookBody(w http.ResponseWriter, r *http.Request) ([]byte, 
 		return nil, brokenBody()
 	}
 	return body, nil
+}
+
+// explainUnreadCheck words an error of a hook's reader. advice is added if the check is malformed.
+func explainUnreadCheck(err error, advice string) *wire.Problem {
+	if _, ok := errors.AsType[*jsonlimit.Error](err); !ok {
+		return malformedCheck(err.Error() + "." + advice)
+	}
+	p := tooLarge("")
+	p.Detail = "Andon refused this check, because it has " + err.Error() + ". Send less at a time."
+	return p
 }
 
 func malformedCheck(cause string) *wire.Problem {

@@ -75,7 +75,7 @@ func (g *Gateway) decideFrame(w http.ResponseWriter, r *http.Request, body []byt
 	caller := &identity.Caller{Org: g.cfg.Hooks.Anthropic.Org, User: first(frame.Users), IsSigned: true}
 	check := &hookCheck{Check: frame.Check, name: hook.Anthropic, caller: caller, users: frame.Users, probe: probe}
 	if err != nil {
-		check.unreadable = malformedCheck(err.Error() + ".")
+		check.unreadable = explainUnreadCheck(err, "")
 	}
 	verdict := g.decideHook(w, r, check)
 	if verdict.refusal == nil {

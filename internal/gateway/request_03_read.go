@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/sysprompt"
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
 )
@@ -127,6 +128,11 @@ func tooLarge(why string) *wire.Problem {
 	return &wire.Problem{Status: http.StatusRequestEntityTooLarge, Code: "body_too_large", Title: "Body too large", Detail: "The request body " + why}
 }
 
+// tooManyValues returns the problem for an error of package jsonlimit.
+func tooManyValues(err error) *wire.Problem {
+	return tooLarge("has " + err.Error() + ". Send a smaller request.")
+}
+
 func brokenBody() *wire.Problem {
 	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Incomplete request body", Detail: "The request body ended before its declared length. Send the request again."}
 }
@@ -146,6 +152,11 @@ func (x *exchange) understand() *wire.Problem {
 	case wire.IsForm(kind) && !x.rt.Frames:
 		err = wire.ReadForm(x.rt, kind, x.body, &x.env)
 	default:
+		err = jsonlimit.ModelRequest.Check(x.body)
+		if err != nil {
+			x.env.Reset()
+			return tooManyValues(err)
+		}
 		err = x.wr.Read(x.rt, x.body, &x.env)
 	}
 	if err != nil {

@@ -66,6 +66,7 @@ type Spec struct {
 	AcceptsWait bool         // with the parameter wait, the response comes when the gateways enforce the change
 	OwnQuery    bool         // the handler checks the query itself, to respond with its own error code
 	MaxBody     int64        // in bytes; the default is DefaultMaxBody
+	Batch       bool         // the body lists documents, and the handler limits the JSON values of each
 	Upload      *openapi.Raw // the request's body, if its type is Raw
 
 	Status           int        // of the usual response; the default is 200, or 204 if it has no body

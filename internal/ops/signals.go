@@ -49,6 +49,7 @@ var SendSignal = declare[NewSignals, api.SignalTaken](Spec{
 		"{accepted, repeated, refused: [{index, field, detail}]}. Valid signals are accepted even if others are " +
 		"refused.",
 	Permission: maySendSignals,
+	Batch:      true,
 	Returns:    "The signal already existed; its count was increased",
 	Responses: []Response{
 		{Status: http.StatusCreated, Body: api.SignalTaken{}},
@@ -99,6 +100,7 @@ var SendAlertmanager = declare[JSON, api.SignalsTaken](Spec{
 		"Alertmanager, add this URL to webhook_configs and set http_config.authorization.credentials to your " +
 		"token. You can also send the token as the Basic authentication password.",
 	Permission:   maySendSignals,
+	Batch:        true,
 	AcceptsBasic: true,
 })
 
@@ -110,6 +112,7 @@ var SendPrometheus = declare[[]any, api.SignalsTaken](Spec{
 		"signal ends at its alert's endsAt, unless the alert is sent again. You can also send the token as the " +
 		"Basic authentication password.",
 	Permission:   maySendSignals,
+	Batch:        true,
 	AcceptsBasic: true,
 })
 
@@ -118,6 +121,7 @@ var SendPrometheusV1 = declare[[]any, api.SignalsTaken](Spec{
 	ID:           "sendPrometheusV1",
 	Summary:      "Receive Prometheus alerts at the path that older clients use",
 	Permission:   maySendSignals,
+	Batch:        true,
 	AcceptsBasic: true,
 })
 

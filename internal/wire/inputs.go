@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"unicode/utf8"
+
+	"andon/internal/lib/jsonlimit"
 )
 
 // inputText identifies the running text of a message.
@@ -20,7 +22,7 @@ type CommonInputs struct{}
 // name is a separate text.
 //
 // Base64 data of a text type is decoded. Prompts given as token numbers cannot be checked, and
-// make the body unreadable.
+// make the body unreadable. So do too many values, which a realtime event or a line of a batch can have.
 func (CommonInputs) AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]byte) []Piece {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return dst
@@ -29,7 +31,7 @@ func (CommonInputs) AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]
 	r.generates, r.selfHosted, r.seen = rt.Op == OpGenerate, rt.Servers != 0, rt.Seen
 	s := r.S
 	s.Loose() // where an API refuses this, Read has already returned an error
-	if s.Kind() != '{' {
+	if s.Kind() != '{' || jsonlimit.ModelRequest.Check(body) != nil {
 		r.Unreadable()
 		return r.Done(scratch)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/lib/jsonlimit"
 	"andon/order"
 )
 
@@ -27,12 +28,15 @@ type Call struct {
 	// Pseudonymizer replaces the user IDs in the request's body. It is nil if they are stored as they are.
 	Pseudonymizer *Pseudonymizer
 
+	IsBatch bool // see ops.Spec.Batch
+
 	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
 	pasted []string                   // keys whose secrets the request contained
 	action string                     // of the route that serves the request; see Irreversible
 }
 
 // Body returns the request's body. Secrets of keys in it are replaced by the keys' ids.
+// It refuses a body with too many values, so the caller can decode the result.
 func (cl *Call) Body() ([]byte, error) {
 	data, err := io.ReadAll(cl.R.Body)
 	if err != nil {
@@ -44,10 +48,27 @@ func (cl *Call) Body() ([]byte, error) {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return nil, api.NewProblem("invalid_json", "The request body is empty. Send a JSON object.")
 	}
+	limit := jsonlimit.Document
+	if cl.IsBatch {
+		limit = jsonlimit.Batch
+	}
+	err = limit.Check(data)
+	if err != nil {
+		return nil, api.NewProblem("body_too_large", "The request body has "+err.Error()+". Split it into smaller requests.")
+	}
 	if bytes.Contains(data, []byte(order.KeyPrefix)) {
 		data = []byte(cl.plain(string(data)))
 	}
 	return data, nil
+}
+
+// CheckBatchItem returns an error if one document of a batch has too many values to be decoded.
+func CheckBatchItem(document []byte) error {
+	err := jsonlimit.Document.Check(document)
+	if err != nil {
+		return api.NewProblem("body_too_large", "This item has "+err.Error()+". Send a smaller one.")
+	}
+	return nil
 }
 
 // Decode reads a JSON body strictly: unknown fields are an error that names them. It pseudonymizes user IDs.

@@ -103,6 +103,9 @@ func (l *lister) listScriptTools(calls []toolcall.Call) (tools []order.CalledToo
 		return nil
 	}
 	for i := range calls {
+		if len(calls[i].Arguments) > toolcall.MaxBytes { // The script is listed as unchecked.
+			continue
+		}
 		for _, ref := range calls[i].ListReferences() {
 			name := shortenName(ref.Name)
 			isListed := slices.ContainsFunc(tools, func(t order.CalledTool) bool { return t.Name == name })

@@ -82,6 +82,7 @@ func isOfCall(p wire.Piece) bool {
 func (s *Stream) checkCalls() {
 	calls := s.calls.Take()
 	if s.calls.TooLarge {
+		calls = nil // They are refused anyway, and matching takes many times their size in memory.
 		s.forbid(s.g.hit(s.g.findBufferingRule(), TooMuch, wire.PieceToolArguments), s.callsFrom)
 	}
 	for i := range calls {

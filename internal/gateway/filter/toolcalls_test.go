@@ -1,6 +1,7 @@
 package filter_test
 
 import (
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -107,6 +108,22 @@ func TestToolCalls_WholeOrNothing(t *testing.T) {
 		passed, hit := streamEvents(g, c.path, c.events...)
 		if c.cause == "" && passed != len(c.events) || c.cause != "" && (passed > 0 || hit == nil || hit.Cause != c.cause || hit.Decidable() != hit.Matched()) {
 			t.Errorf("%s: %d events passed, with the hit %+v", name, passed, hit)
+		}
+	}
+}
+
+// The test is not parallel, because it measures the allocations of the whole process.
+func TestToolCalls_TooLargeArgumentsAreNotMatched(t *testing.T) {
+	g := newReadyGuard(t)
+	for _, element := range []string{"0", "{}"} {
+		chunk := makeChunk("0", `{"command":[`+strings.Repeat(element+",", toolcall.MaxBytes/2)+`0]}`)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, hit := streamEvents(g, "/v1/chat/completions", chunk)
+		runtime.ReadMemStats(&after)
+		allocated := after.TotalAlloc - before.TotalAlloc
+		if hit == nil || hit.Cause != filter.TooMuch || allocated > uint64(25*len(chunk)) {
+			t.Errorf("a list of %s in %d bytes allocated %d bytes, with the hit %+v", element, len(chunk), allocated, hit)
 		}
 	}
 }

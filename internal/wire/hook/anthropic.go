@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/wire/toolcall"
 )
 
@@ -43,21 +44,25 @@ type frameBlock struct {
 }
 
 // ReadFrame parses a frame. A frame of an unknown type has the event Other. Errors never quote the frame.
+// The error for a frame with too many values is a [*jsonlimit.Error].
 func ReadFrame(body []byte) (Frame, error) {
+	if err := jsonlimit.Document.Check(body); err != nil {
+		var sent struct {
+			Type string `json:"type"`
+		}
+		skim(body, &sent)
+		return Frame{Check: Check{Event: findFrameEvent(sent.Type)}}, err
+	}
 	var sent sentFrame
 	var frame Frame
 	if json.Unmarshal(body, &sent, allowSurrogates) != nil {
 		return frame, errors.New("it is not a valid JSON object with a string in type")
 	}
-	switch sent.Type {
-	case "":
+	frame.Event = findFrameEvent(sent.Type)
+	switch frame.Event {
+	case Unreadable:
 		return frame, errors.New("type is missing")
-	case "prompt":
-		frame.Event = Prompt
-	case "tool_call":
-		frame.Event = ToolCall
-	default:
-		frame.Event = Other
+	case Other:
 		return frame, nil
 	}
 	err := sent.readNames(&frame)
@@ -74,6 +79,18 @@ func ReadFrame(body []byte) (Frame, error) {
 		frame.Calls, err = readPendingCalls(messages)
 	}
 	return frame, err
+}
+
+func findFrameEvent(frameType string) Event {
+	switch frameType {
+	case "":
+		return Unreadable
+	case "prompt":
+		return Prompt
+	case "tool_call":
+		return ToolCall
+	}
+	return Other
 }
 
 func (sent *sentFrame) readNames(frame *Frame) (err error) {

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/wire/toolcall"
 )
 
@@ -43,7 +44,15 @@ type agentCheck struct {
 }
 
 // Read parses an agent's check. The result has the event also if there is an error. Errors never quote the check.
+// The error for a check with too many values is a [*jsonlimit.Error].
 func (n Name) Read(body []byte) (Check, error) {
+	if err := jsonlimit.Document.Check(body); err != nil {
+		var sent struct {
+			Event string `json:"hook_event_name"`
+		}
+		skim(body, &sent)
+		return Check{Event: n.findEvent(sent.Event)}, err
+	}
 	var sent agentCheck
 	if json.Unmarshal(body, &sent, allowSurrogates) != nil {
 		return Check{}, errors.New("it is not a valid JSON object with a string in hook_event_name")
@@ -68,6 +77,12 @@ func (n Name) Read(body []byte) (Check, error) {
 		err = sent.readToolCall(&check)
 	}
 	return check, err
+}
+
+// skim reads a few fields of a check that is too large to decode, because its event still decides the answer. Looking
+// for duplicate names would keep all names in memory. The fields of a malformed check may stay empty.
+func skim(body []byte, fields any) {
+	_ = json.Unmarshal(body, fields, allowSurrogates, jsontext.AllowDuplicateNames(true))
 }
 
 func (sent *agentCheck) readNames(check *Check) (err error) {

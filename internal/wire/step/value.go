@@ -7,7 +7,13 @@ import (
 	"andon/internal/wire/scan"
 )
 
-const maxDepth = 24 // Deeper values stay unparsed.
+const (
+	maxDepth = 24 // Deeper values stay unparsed.
+
+	// maxNumbers is how many numbers in lists become values of their own. No limit on requests counts them, because
+	// token IDs are numbers.
+	maxNumbers = 100_000
+)
 
 // value is a parsed JSON value. A nil *value stands for a missing one, and all methods that read accept it.
 type value struct {
@@ -22,14 +28,21 @@ func parseJSON(data []byte) (*value, error) {
 	s := scan.New(data)
 	defer s.Free()
 	s.Loose()
-	v := parseValue(s, "", 0)
+	p := parser{scanner: s}
+	v := p.parseValue("", 0)
 	if err := s.End(); err != nil {
 		return nil, wire.BadBody(err)
 	}
 	return v, nil
 }
 
-func parseValue(s *scan.Scanner, name string, depth int) *value {
+type parser struct {
+	scanner *scan.Scanner
+	numbers int // in lists, so far
+}
+
+func (p *parser) parseValue(name string, depth int) *value {
+	s := p.scanner
 	kind := s.Kind()
 	start := s.Offset()
 	v := &value{name: name}
@@ -38,14 +51,38 @@ func parseValue(s *scan.Scanner, name string, depth int) *value {
 	case !v.isParsed:
 		s.Skip()
 	case kind == '{':
-		s.Members(func(name []byte) { v.children = append(v.children, parseValue(s, string(name), depth+1)) })
+		s.Members(func(name []byte) { v.children = append(v.children, p.parseValue(string(name), depth+1)) })
 	default:
-		s.Elements(func() { v.children = append(v.children, parseValue(s, "", depth+1)) })
+		v.children = p.parseElements(depth + 1)
 	}
 	if s.Err() == nil {
 		v.raw = s.Bytes(scan.Span{Start: start, End: s.Offset()})
 	}
 	return v
+}
+
+// parseElements parses a list. Beyond maxNumbers, numbers that follow each other share one value, whose raw text has
+// the commas between them.
+func (p *parser) parseElements(depth int) (elements []*value) {
+	s := p.scanner
+	runStart := -1 // of the last element, if it is a number
+	s.Elements(func() {
+		isNumber := s.Kind() == 0
+		if isNumber {
+			p.numbers++
+		}
+		if isNumber && runStart >= 0 && p.numbers > maxNumbers {
+			end := max(s.Skip().End, runStart) // The end is 0 after an error.
+			elements[len(elements)-1].raw = s.Bytes(scan.Span{Start: runStart, End: end})
+			return
+		}
+		runStart = -1
+		if isNumber {
+			runStart = s.Offset()
+		}
+		elements = append(elements, p.parseValue("", depth))
+	})
+	return elements
 }
 
 // isFreeForm reports whether a member holds the arguments or the schema of a tool, or its result as JSON. Names in

@@ -62,7 +62,10 @@ func (c *Inbox) acceptSignals(cl *core.Call, signals []ops.JSON) (api.SignalsTak
 	defer done()
 	all := make([]Incoming, len(signals))
 	for i, raw := range signals {
-		all[i].SignalSpec, all[i].Err = core.Parse[incident.SignalSpec](raw)
+		all[i].Err = core.CheckBatchItem(raw)
+		if all[i].Err == nil {
+			all[i].SignalSpec, all[i].Err = core.Parse[incident.SignalSpec](raw)
+		}
 		if all[i].Err == nil {
 			all[i].Err = c.fleet.CheckKeys("subject.keys", all[i].Subject.Keys)
 		}

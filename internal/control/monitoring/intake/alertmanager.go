@@ -78,6 +78,10 @@ func (c *Service) receiveAlerts(cl *core.Call, source, group string, raw []jsont
 	all := make([]casework.Incoming, len(raw))
 	now := c.Cfg.Now()
 	for i, one := range raw {
+		all[i].Err = core.CheckBatchItem(one)
+		if all[i].Err != nil {
+			continue
+		}
 		var a alert
 		switch err := json.Unmarshal(one, &a, tolerant); {
 		case err != nil:

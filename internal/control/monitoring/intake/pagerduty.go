@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 )
@@ -145,7 +146,8 @@ func (c *Service) eventSignal(e *event, dedup string) incident.SignalSpec {
 // there. Older ones and Grafana write the line "Labels:" for each alert, followed by lines like " - name = value".
 func parseFiring(text string) (alerts []map[string]string) {
 	var list []alert
-	if json.Unmarshal([]byte(text), &list, tolerant) == nil {
+	data := []byte(text)
+	if jsonlimit.Batch.Check(data) == nil && json.Unmarshal(data, &list, tolerant) == nil {
 		return slicesx.Map(list[:min(len(list), maxFiring)], func(a alert) map[string]string { return a.Labels })
 	}
 	var labels map[string]string // nil outside a list of labels

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
+	"andon/internal/lib/jsonlimit"
 	"andon/internal/lib/stix"
 	"andon/internal/lib/words"
 )
@@ -81,6 +82,9 @@ func parsePayload(payload []byte, now time.Time) (*Advisory, error) {
 	var bundle struct {
 		Type    string   `json:"type"`
 		Objects []object `json:"objects"`
+	}
+	if err := jsonlimit.Document.Check(payload); err != nil {
+		return nil, refusePayload("its payload has " + err.Error())
 	}
 	if json.Unmarshal(payload, &bundle) != nil || bundle.Type != "bundle" {
 		return nil, refusePayload("its payload is not a STIX bundle")

@@ -1,0 +1,77 @@
+package gateway
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"andon/internal/gateway/guardrail"
+	"andon/internal/wire/hook"
+)
+
+// exceededLimits has, for the element of a long list, the limit that a check with that list exceeds.
+var exceededLimits = map[string]string{"0": "more than 500,000 JSON values", "{}": "more than 100,000 JSON objects"}
+
+func newLongList(element string, length int) string {
+	return "[" + strings.Repeat(element+",", length-1) + element + "]"
+}
+
+func rowsCheck(event, rows string) string {
+	return fmt.Sprintf(`{"hook_event_name":%q,"session_id":"s","tool_name":"insert","tool_input":{"rows":%s}}`, event, rows)
+}
+
+func TestAgentHooks_RefuseTooManyValues(t *testing.T) {
+	t.Parallel()
+	s := startHooked(t, nil)
+	for element, limit := range exceededLimits {
+		rows := newLongList(element, 500_000)
+		for _, agent := range hook.Agents {
+			got := s.ask(agent, rowsCheck(agent.EventName(hook.ToolCall), rows))
+			why := got.Reason + got.Tool.Reason
+			if got != agent.Refuse(hook.ToolCall, why, false) || !strings.Contains(why, limit) {
+				t.Errorf("%s: got %s, want a refusal with %q", agent, got.Encode(), limit)
+			}
+		}
+		s.expect("", hook.Codex, rowsCheck("PreToolUse", newLongList(element, 99_000)))
+		stop := send(t, s.g, hook.Codex.Path(), rowsCheck("Stop", rows)) // A refusal would make the agent go on.
+		if stop.body != "{}" || stop.header.Get("Andon-Hook") != "codex" {
+			t.Errorf("another event got %s with the headers %v", stop.body, stop.header)
+		}
+	}
+}
+
+func TestAnthropicHook_DeniesTooManyValues(t *testing.T) {
+	t.Parallel()
+	s := startFrameGateway(t, nil)
+	for element, limit := range exceededLimits {
+		call := `{"type":"tool_use","tool_name":"insert","input":{"rows":` + newLongList(element, 500_000) + `}}`
+		s.expect(limit, newFrame("tool_call", call))
+		s.expect(limit, newFrame("prompt", call))
+	}
+}
+
+func TestGuardrail_RefusesTooManyValues(t *testing.T) {
+	t.Parallel()
+	s := startGuardrail(t, nil)
+	for element, limit := range exceededLimits {
+		check := checkOf("request", "1", "sim-large", "hello", `,"tools":`+newLongList(element, 500_000))
+		got := send(t, s.g, guardrail.Path, check, "X-Api-Key", "guardrail-key")
+		if got.status != http.StatusRequestEntityTooLarge || !strings.Contains(got.body, limit) {
+			t.Errorf("got %d %s, want %q", got.status, got.body, limit)
+		}
+	}
+}
+
+func TestProxy_RefusesTooManyValuesExceptTokenIDs(t *testing.T) {
+	t.Parallel()
+	s := startHooked(t, nil)
+	got := send(t, s.g, "/v1/chat/completions", `{"model":"sim-large","messages":`+newLongList("{}", 1_000_000)+`}`)
+	if got.status != http.StatusRequestEntityTooLarge || !strings.Contains(got.body, "more than 1,000,000 JSON values") {
+		t.Errorf("a list of objects got %d %s", got.status, got.body)
+	}
+	got = send(t, s.g, "/v1/chat/completions", chat("sim-large", "hello", `,"token_ids":`+newLongList("0", 1_100_000)))
+	if got.status != http.StatusOK {
+		t.Errorf("a list of numbers got %d %s", got.status, got.body)
+	}
+}
