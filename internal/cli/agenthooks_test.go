@@ -79,7 +79,17 @@ func TestConfigHooks_CommandRefusesUnlessTheGatewayAnswers(t *testing.T) {
 	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.Header.Get("Authorization") {
 		case "Bearer good":
+			w.Header().Set("Andon-Request-Id", "r-1")
 			io.Copy(w, r.Body)
+		case "Bearer login-page":
+			io.WriteString(w, "<html>\nSign in\n</html>")
+		case "Bearer other-service":
+			io.WriteString(w, "{}")
+		case "Bearer empty":
+		case "Bearer cut":
+			w.Header().Set("Andon-Request-Id", "r-1")
+			w.Header().Set("Content-Length", "100")
+			io.WriteString(w, `{"hookSpecificOutput":{}`)
 		case "Bearer redirected":
 			http.Redirect(w, r, "/login", http.StatusFound)
 		default:
@@ -95,16 +105,19 @@ func TestConfigHooks_CommandRefusesUnlessTheGatewayAnswers(t *testing.T) {
 	}
 
 	const check = `{"hook_event_name":"BeforeTool"}`
-	for variable, allowed := range map[string]bool{"ANDON_KEY=good": true, "ANDON_KEY=redirected": false, "OTHER=good": false} {
+	for _, variable := range []string{
+		"ANDON_KEY=good", "ANDON_KEY=redirected", "OTHER=good", "ANDON_KEY=login-page", "ANDON_KEY=other-service", "ANDON_KEY=empty", "ANDON_KEY=cut",
+	} {
+		allowed := variable == "ANDON_KEY=good"
 		shell := exec.Command("sh", "-c", command)
 		shell.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, variable}
 		shell.Stdin = strings.NewReader(check)
 		out, err := shell.Output()
 		exit, hasFailed := errors.AsType[*exec.ExitError](err)
 		switch {
-		case allowed && (err != nil || string(out) != check):
+		case allowed && (err != nil || strings.TrimSpace(string(out)) != check):
 			t.Errorf("with %s, the hook printed %q (%v)", variable, out, err)
-		case !allowed && (!hasFailed || exit.ExitCode() != 2 || len(exit.Stderr) == 0):
+		case !allowed && (!hasFailed || exit.ExitCode() != 2 || len(exit.Stderr) == 0 || len(out) > 0):
 			t.Errorf("with %s, the hook did not exit with 2 and a reason: %v", variable, err)
 		}
 	}

@@ -144,11 +144,18 @@ func formatCodex(url string) string {
 // has no $, because Gemini CLI would put the variable's value into the arguments. It runs in sh, because an agent may
 // use the user's shell, which could fail on this syntax and let the tool run. For the same reason, curl ignores
 // ~/.curlrc (-q), and treats a redirect as a failure.
+//
+// A login page can answer with status 200 too, so the command prints only a JSON object that follows one of Andon's
+// headers. The pipe hides the exit code of curl, so a space after the object marks a complete transfer. Codex refuses
+// a call only if the command also prints a reason.
 func formatCommand(url string) string {
 	header := fmt.Sprintf(`printenv %s | sed "s/^/Authorization: Bearer /"`, KeyVariable)
-	curl := fmt.Sprintf(`curl -q -sSf --max-time %d --connect-timeout 10 -L --max-redirs 0`, answerSeconds)
+	curl := fmt.Sprintf(`curl -q -sSfi --max-time %d --connect-timeout 10 -L --max-redirs 0`, answerSeconds)
 	request := fmt.Sprintf(`-H @/dev/fd/3 -H "Content-Type: application/json" --data-binary @- "%s"`, url)
-	return fmt.Sprintf(`sh -c 'exec 4<&0; %s | %s %s 3<&0 <&4' || exit 2`, header, curl, request)
+	send := fmt.Sprintf(`%s | %s %s 3<&0 <&4 && echo " "`, header, curl, request)
+	const printAnswer = `sed -n "/^[Aa]ndon-/,/^[{]/p" | grep -ax "[{].*[}] "`
+	const fail = `echo "The hook got no answer from Andon, so it refuses this step." >&2; exit 1`
+	return fmt.Sprintf(`sh -c 'exec 4<&0; { %s; } | %s || { %s; }' || exit 2`, send, printAnswer, fail)
 }
 
 func formatJSON(s settings) string {
