@@ -129,7 +129,7 @@ func (v *visit) listAgents() error {
 	}
 	d.AgentList = list
 	d.Rows = slicesx.Map(list.Agents, newAgentRow)
-	holds, _ := fetch(v, ops.Call(ops.ListHolds)) // The page must work without it.
+	holds, _ := v.fetchHolds() // The page must work without it.
 	for i := range d.Rows {
 		d.Rows[i].Paused = slices.ContainsFunc(holds.Holds, func(h order.Hold) bool { return api.PausesAny(&h, list.Agents[i:i+1]) })
 	}

@@ -88,3 +88,24 @@ func TestHolds_ARejectedSessionOffersAnIncidentForItsStop(t *testing.T) {
 		}
 	}
 }
+
+func TestHolds_OnlyPagesThatShowStepsAskForThem(t *testing.T) {
+	paused := order.Hold{ID: "h-1", Paused: true, Org: "acme", Session: "run-17"}
+	withSteps := paused
+	withSteps.Steps = []order.HoldStep{{Kind: "user", Text: "delete the bucket", New: true}}
+	agent := api.Agent{ID: "run-17", Org: "acme"}
+	a := answers{ // Any other request for the holds fails.
+		"/overview":         api.Overview{},
+		"/agents":           api.AgentList{Agents: []api.Agent{agent}},
+		"/agents/run-17":    api.AgentTree{Sessions: []api.Agent{agent}},
+		"/holds?steps=none": api.HoldList{Holds: []order.Hold{paused}},
+		"/holds?steps=h-1":  api.HoldList{Holds: []order.Hold{withSteps}},
+	}
+	says(t, a.page(t, "/holds?hold=h-1"), "delete the bucket")
+	says(t, a.page(t, "/agents/run-17"), "delete the bucket")
+	delete(a, "/holds?steps=h-1")
+	says(t, a.page(t, "/agents"), "Paused")
+	if page := a.page(t, "/agents/run-17"); !strings.Contains(page, "Review the steps") || strings.Contains(page, "Reject") {
+		t.Errorf("without the steps, the page says: %s", page)
+	}
+}

@@ -96,9 +96,11 @@ func (v *visit) listApprovals() error {
 	d.Unconfirmed = slices.DeleteFunc(due.Corrections, func(c api.Correction) bool {
 		return c.Ratification == nil || c.Ratification.State == "ratified" || c.With != ""
 	})
-	if held, err := fetch(v, ops.Call(ops.ListHolds)); err == nil { // Approving must work without this list.
+	if held, err := v.fetchHolds(); err == nil { // Approving must work without this list.
 		d.HeldTotal = len(held.Holds)
-		d.Held = v.newHeldRows(held.Holds[:min(d.HeldTotal, heldOnApprovals)], incidentForm{})
+		shown := held.Holds[:min(d.HeldTotal, heldOnApprovals)]
+		_ = v.addSteps(shown) // The hold's own page reports an error.
+		d.Held = v.newHeldRows(shown, incidentForm{})
 	}
 	return v.show("approvals", "approvals", "Approvals", d)
 }

@@ -176,7 +176,7 @@ func (v *visit) countQueues(p *page) {
 	if list, err := fetch(v, ops.Call(ops.ListApprovals).With("state", "open")); err == nil {
 		p.pendingApprovals = len(list.Approvals)
 	}
-	if list, err := fetch(v, ops.Call(ops.ListHolds)); err == nil {
+	if list, err := v.fetchHolds(); err == nil {
 		p.pendingApprovals += len(list.Holds)
 	}
 }

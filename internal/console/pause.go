@@ -3,6 +3,7 @@ package console
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -10,6 +11,35 @@ import (
 	"andon/internal/ops"
 	"andon/order"
 )
+
+// fetchHolds returns the open holds without the steps of paused sessions, because reading those is audited.
+func (v *visit) fetchHolds() (api.HoldList, error) {
+	return fetch(v, ops.Call(ops.ListHolds).With("steps", ops.NoSteps))
+}
+
+// addSteps adds the steps and the detector's reason to the paused sessions among the holds that a page shows.
+func (v *visit) addSteps(holds []order.Hold) error {
+	var ids []string
+	for _, h := range holds {
+		if h.Paused && !h.Hidden {
+			ids = append(ids, h.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	list, err := fetch(v, ops.Call(ops.ListHolds).With("steps", strings.Join(ids, ",")))
+	if err != nil {
+		return err
+	}
+	for _, withSteps := range list.Holds {
+		i := slices.IndexFunc(holds, func(h order.Hold) bool { return h.ID == withSteps.ID })
+		if i >= 0 {
+			holds[i] = withSteps
+		}
+	}
+	return nil
+}
 
 // listHoldSteps returns the steps of a paused session that the detector was asked about, or the others.
 func listHoldSteps(h order.Hold, areNew bool) (steps []stepView) {
@@ -63,10 +93,12 @@ func (v *visit) findUnlinkedStop(c *api.Correction) *unlinkedStop {
 
 // findPauses returns the holds that pause the sessions of a page. A single one is shown with its steps.
 func (v *visit) findPauses(sessions []api.Agent) []heldRow {
-	list, _ := fetch(v, ops.Call(ops.ListHolds)) // The page must work without it.
-	rows := v.newHeldRows(slices.DeleteFunc(list.Holds, func(h order.Hold) bool { return !api.PausesAny(&h, sessions) }), incidentForm{})
+	list, _ := v.fetchHolds() // The page must work without it.
+	holds := slices.DeleteFunc(list.Holds, func(h order.Hold) bool { return !api.PausesAny(&h, sessions) })
+	err := v.addSteps(holds[:min(len(holds), holdsShown)]) // The hold's own page reports an error.
+	rows := v.newHeldRows(holds, incidentForm{})
 	for i := range rows {
-		rows[i].IsAlone = len(rows) == 1
+		rows[i].IsAlone = len(rows) == 1 && err == nil
 	}
 	return rows
 }

@@ -120,7 +120,7 @@ func (e *stillHeldError) Error() string { return "the request is still held as "
 
 // findOpenHold returns the ID of the hold in which a request is waiting, or "".
 func findOpenHold(v *visit, request string) string {
-	list, _ := fetch(v, ops.Call(ops.ListHolds)) // Without it, the request is not found.
+	list, _ := v.fetchHolds() // Without it, the request is not found.
 	for _, h := range list.Holds {
 		if h.RequestID == request {
 			return h.ID

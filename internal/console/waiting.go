@@ -85,7 +85,7 @@ func (v *visit) newHeldRows(holds []order.Hold, form incidentForm) (rows []heldR
 func (v *visit) holds() error { return showHolds(v, incidentForm{}) }
 
 func showHolds(v *visit, form incidentForm) error {
-	list, err := fetch(v, ops.Call(ops.ListHolds))
+	list, err := v.fetchHolds()
 	if err != nil {
 		return err
 	}
@@ -104,11 +104,16 @@ func showHolds(v *visit, form incidentForm) error {
 		d.offerIncident(v)
 	case i >= 0:
 		d.Holds = d.Holds[i : i+1]
-		d.Rows = v.newHeldRows(d.Holds, form)
-		d.Rows[0].IsAlone = true
 	default:
 		d.Holds = d.Holds[:min(d.Total, holdsShown)]
-		d.Rows = v.newHeldRows(d.Holds, form)
+	}
+	err = v.addSteps(d.Holds)
+	if err != nil {
+		return err
+	}
+	d.Rows = v.newHeldRows(d.Holds, form)
+	if len(d.Rows) == 1 && i >= 0 {
+		d.Rows[0].IsAlone = true
 	}
 	if d.Total > 0 {
 		d.Ask = v.askUnlessAllowed(ops.RejectHold.Spec)
@@ -154,7 +159,7 @@ func postHold(v *visit) error {
 // rejectAndStop rejects a held request, and stops its agent session. If the stop needs more than a reason, it
 // continues with the form for a new correction.
 func rejectAndStop(v *visit, id string) error {
-	list, err := fetch(v, ops.Call(ops.ListHolds))
+	list, err := v.fetchHolds()
 	if err != nil {
 		return err
 	}
@@ -194,7 +199,7 @@ func findHoldStatus(v *visit, id string) *api.HoldStatus {
 
 // listHeldBy returns the requests that a filter is holding. It returns none if the reader may not list them.
 func listHeldBy(v *visit, filter string) []order.Hold {
-	list, _ := fetch(v, ops.Call(ops.ListHolds))
+	list, _ := fetch(v, ops.Call(ops.ListHolds).With("steps", filter))
 	return slices.DeleteFunc(list.Holds, func(h order.Hold) bool { return h.Correction != filter })
 }
 

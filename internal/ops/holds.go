@@ -9,6 +9,9 @@ var (
 	mayDecideHolds = allow("hold.decide", Actors)
 )
 
+// NoSteps is the value of ListHolds' parameter steps that reads no session, and so leaves no entry in the audit log.
+const NoSteps = "none"
+
 var holdID = inPath("id", "The ID of the held request")
 
 var ListHolds = declare[None, api.HoldList](Spec{
@@ -17,9 +20,13 @@ var ListHolds = declare[None, api.HoldList](Spec{
 	Summary: "List requests that a content filter is holding for an operator's decision",
 	Details: "A held request waits at its gateway for the filter's hold_for, by default two minutes, and is then " +
 		"refused. It is also refused when the filter ends. Its content is not stored. The hold of an agent session that a session filter has paused " +
-		"stays in the list for 24 hours longer. Only operators who may decide it get its score, reason and steps.",
+		"stays in the list for 24 hours longer. Only operators who may decide it get its score, reason and steps, and the audit log records " +
+		"that they have read them.",
 	Permission: mayReadHolds,
-	Returns:    "The requests, longest waiting first",
+	Params: []Param{
+		text("steps", "The paused sessions whose steps and reason to include: the IDs of their holds or filters, separated by commas, or none. By default, all are included", 8<<10),
+	},
+	Returns: "The requests, longest waiting first",
 })
 
 var GetHold = declare[None, api.HoldStatus](Spec{

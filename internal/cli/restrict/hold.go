@@ -22,6 +22,7 @@ A held request is refused unless an operator allows it within the filter's --hol
 It is also refused when the filter expires, is lifted or no longer applies to it.
 
 A session filter pauses a whole agent session, and the list shows its steps and the detector's reason.
+The audit log records that you have read them.
 You can still allow the session for 24 hours after --hold-for. Rejecting it also stops it.`,
 		Example: "  andon approvals held",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listHolds(cmd.Context()) },

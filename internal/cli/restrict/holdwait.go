@@ -48,7 +48,7 @@ type heldAtLift struct {
 // findHeld lists the requests that these corrections are holding. Without --release-held, a failure does not stand in
 // the way of the lift, which refuses them anyway.
 func (c *command) findHeld(ctx context.Context, ids []string, release bool) (heldAtLift, error) {
-	list, err := term.Fetch(ctx, c.Command, ops.Call(ops.ListHolds))
+	list, err := c.FetchHolds(ctx, ids...)
 	if err != nil && release {
 		return heldAtLift{}, err
 	}

@@ -6,13 +6,12 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
-	"andon/internal/ops"
 	"andon/order"
 )
 
 // fetchHolds returns the open holds, or none if they cannot be read. Sessions are shown without them, too.
 func (c *command) fetchHolds(ctx context.Context) []order.Hold {
-	list, _ := term.Fetch(ctx, c.Command, ops.Call(ops.ListHolds))
+	list, _ := c.FetchHolds(ctx)
 	return list.Holds
 }
 

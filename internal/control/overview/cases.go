@@ -42,7 +42,7 @@ func describeHeld(h *order.Hold) string {
 // holds are requests that a filter holds. Only a ledger with two histories comes before
 // them, since a caller is waiting and is refused within minutes if no operator decides.
 func (m *maker) holds() (out []api.WaitingItem, err error) {
-	got, err := read(m, ops.Call(ops.ListHolds))
+	got, err := read(m, ops.Call(ops.ListHolds).With("steps", ops.NoSteps))
 	for _, h := range got.Holds {
 		what := describeHeld(&h)
 		t := api.WaitingItem{

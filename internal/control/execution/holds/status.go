@@ -88,8 +88,13 @@ func compareStatuses(a, b api.HoldStatus) int {
 func (c *Service) listHolds(cl *core.Call) (api.HoldList, error) {
 	list := api.HoldList{Holds: []order.Hold{}}
 	mayDecide := cl.Op.MayCall(ops.ReleaseHold.Spec) == nil
+	wantsSteps := parseWantedSteps(cl.Query().Get("steps"))
 	c.View(func(s *state.State) {
 		for _, h := range c.listWaiting(s) {
+			if !wantsSteps(&h.Hold) {
+				h.Reason = ""
+				h.Steps = nil
+			}
 			if !mayDecide || s.HiddenFrom(cl.Op, h.Correction) {
 				h.Hidden = h.Paused
 				h.Score = nil
@@ -113,6 +118,10 @@ func (c *Service) listHolds(cl *core.Call) (api.HoldList, error) {
 		}
 	})
 	slices.SortFunc(list.Unconfirmed, compareStatuses)
+	err := c.auditReads(cl, list.Holds)
+	if err != nil {
+		return api.HoldList{}, err
+	}
 	return list, nil
 }
 

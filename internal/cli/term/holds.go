@@ -1,0 +1,29 @@
+package term
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"andon/api"
+	"andon/internal/ops"
+)
+
+// maxStepFilters is how many filters fit into the address of a request.
+const maxStepFilters = 500
+
+// FetchHolds returns the open holds. Reading a paused session's steps is audited, so it asks only for those of the
+// sessions that these filters have paused.
+func (c *Command) FetchHolds(ctx context.Context, filters ...string) (api.HoldList, error) {
+	withAllSteps := ops.Call(ops.ListHolds)
+	if len(filters) > maxStepFilters {
+		return Fetch(ctx, c, withAllSteps)
+	}
+	list, err := Fetch(ctx, c, withAllSteps.With("steps", cmp.Or(strings.Join(filters, ","), ops.NoSteps)))
+	problem, isProblem := errors.AsType[*Problem](err)
+	if isProblem && problem.Code == "invalid_query" { // An earlier control plane always sends the steps.
+		return Fetch(ctx, c, withAllSteps)
+	}
+	return list, err
+}
