@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -130,8 +131,26 @@ type NewUserErasure struct {
 
 // UserErasure says that an end user is erased. Gateways do it within seconds, or when they are back.
 type UserErasure struct {
-	User string `json:"user"` // the pseudonym
+	User    string           `json:"user"`             // the pseudonym
+	Remains *[]RemainingCopy `json:"remains,omitzero"` // what the erasure does not reach, or not yet; earlier releases do not say
 }
+
+// RemainingCopy is a place that may still have text of an erased end user.
+type RemainingCopy struct {
+	Kind   string        `json:"kind" enum:"gateway,system_prompts,eval,pause,outside"`
+	IDs    []string      `json:"ids,omitempty"` // of the gateways, snapshots, eval or holds, as far as they are known
+	Detail string        `json:"detail"`
+	Action *words.Action `json:"action,omitempty"` // deletes the copy
+}
+
+// The values of RemainingCopy.Kind.
+const (
+	RemainsAtGateway = "gateway"
+	RemainsInPrompts = "system_prompts"
+	RemainsInEval    = "eval"
+	RemainsInPause   = "pause"
+	RemainsOutside   = "outside"
+)
 
 // Words describes a trait for people.
 func (s Shared) Words() string {

@@ -56,6 +56,8 @@ type EvidenceTranscript struct {
 	SHA256  string   `json:"sha256"`
 	Size    int64    `json:"size"`
 	Erased  string   `json:"erased,omitempty" enum:"retention,user"` // why the file was deleted: under a retention rule, or with an end user's data
+
+	Encrypted bool `json:"encrypted,omitzero"` // reading it needs a gateway with the transcript key; false if release 0.4 took or supplied it
 }
 
 // The values of EvidenceTranscript.Erased.

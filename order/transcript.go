@@ -23,6 +23,9 @@ const (
 	TranscriptsOff = "off"
 )
 
+// FeatureSnapshotKeys is in Beat.Features of a gateway that reads TranscriptAsk.NewKey and TranscriptAsk.DecryptKey.
+const FeatureSnapshotKeys = "snapshot_keys"
+
 // TranscriptAsk asks one gateway for what it has recorded of a session or of a request. It is signed, because the
 // answer has texts of callers, and it expires after SnapshotFresh.
 type TranscriptAsk struct {
@@ -34,12 +37,26 @@ type TranscriptAsk struct {
 	Subagents []correction.Session `json:"subagents,omitempty"` // those that the control plane knows; the gateway adds others
 
 	Rebuild []string `json:"rebuild,omitempty"` // instead of Session and Request: the IDs of requests to return whole
+
+	// Instead of a transcript, these ask for Transcript.Key.
+	NewKey     bool   `json:"new_key,omitzero"`
+	DecryptKey []byte `json:"decrypt_key,omitempty"` // a SnapshotKey.Encrypted
+}
+
+// AsksForKey reports whether the question is about a SnapshotKey.
+func (ask *TranscriptAsk) AsksForKey() bool { return ask.NewKey || len(ask.DecryptKey) > 0 }
+
+// SnapshotKey encrypts the transcripts of one evidence snapshot. The control plane stores only Encrypted, so it needs a
+// gateway to read them.
+type SnapshotKey struct {
+	Secret    []byte `json:"secret"`    // 32 bytes
+	Encrypted []byte `json:"encrypted"` // Secret, encrypted with the gateway's transcript key
 }
 
 // OpenTranscriptAsk verifies and parses a signed request.
 func OpenTranscriptAsk(data []byte, trust Trust) (TranscriptAsk, error) {
 	ask, _, err := open[TranscriptAsk](data, trust.Control, trust.early())
-	namesOneSubject := len(ask.Rebuild) > 0 || (ask.Session == "") != (ask.Request == "")
+	namesOneSubject := ask.AsksForKey() || len(ask.Rebuild) > 0 || (ask.Session == "") != (ask.Request == "")
 	if err == nil && (ask.Gateway == "" || !namesOneSubject) {
 		return TranscriptAsk{}, fmt.Errorf("the request for a transcript is %w: it must name a gateway, and either a session or a request", ErrMalformed)
 	}
@@ -54,6 +71,15 @@ type Transcript struct {
 	CutAt   time.Time        `json:"cut_at,omitzero"` // steps up to this time were left out because of MaxTranscriptBytes
 
 	Rebuilt []RebuiltRequest `json:"rebuilt,omitempty"` // those of TranscriptAsk.Rebuild that the gateway has
+	Users   []SessionUsers   `json:"users,omitempty"`   // of the sessions in Steps; older gateways do not send them
+	Key     *SnapshotKey     `json:"key,omitempty"`     // if it was asked for; without it, Gaps says why
+}
+
+// SessionUsers names all end users of a session. A step names only one, although a request can have several.
+type SessionUsers struct {
+	Org     string   `json:"org,omitempty"`
+	Session string   `json:"session"`
+	Users   []string `json:"users"` // pseudonyms
 }
 
 // TranscriptStep is a step of a conversation, with what a [ResendFilter] needs to know about it.

@@ -46,9 +46,14 @@ func (g *Gateway) startTranscripts(ctx context.Context) {
 	}
 }
 
-// eraseUsers removes users, who are given by their pseudonyms, from the request history and the transcripts.
+// eraseUsers removes users, who are given by their pseudonyms, from the request history, the system prompts and the
+// transcripts.
 func (g *Gateway) eraseUsers(users map[uint64]bool) {
 	g.recorder.Erase(users)
+	isErased := func(name string) bool { return users[g.pseudo.Number(correction.FoldUser(name))] }
+	for _, m := range g.catalog().Indexed {
+		m.Prompts.Erase(isErased)
+	}
 	if g.transcripts != nil {
 		g.transcripts.Erase(users)
 		return

@@ -56,7 +56,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 		s.x.recordDecision(c, order.ActionClamped, s.redacted)
 	}
 	s.x.restoration.clientEvent(s, data)
-	c.asked.Prompts.Note(s.x.rt.API, data, e.System)
+	c.asked.Prompts.Note(s.x.rt.API, data, e.System, c.req.Users...)
 	if c.state.Load() == running {
 		s.note(e)
 	}

@@ -194,3 +194,35 @@ func TestRecording_HasAPausedCallBeforeTheDecision(t *testing.T) {
 		return slices.Equal(steps, want) && len(requests) == 1 && !requests[0].IsRunning
 	})
 }
+
+func TestRecording_AnErasureReachesEveryNameAndTheSystemPrompt(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), recordText)
+	sendAs := func(user, system string) {
+		send(t, g, chatPath, `{"model":"sim-small","user":"`+user+`","messages":[{"role":"system","content":"`+system+`"},{"role":"user","content":"hi"}]}`)
+	}
+	sendAs("U-17", "of the erased user")
+	sendAs("u-18", "of another user")
+	user := g.pseudo.Of("u-17")
+	p.await("a session names the user", func() bool {
+		isNamed := false
+		g.transcripts.Flush()
+		g.transcripts.Scan(t.Context(), time.Time{}, func(s transcript.Session) bool {
+			isNamed = isNamed || slices.Contains(g.transcripts.Read(s).Users, user)
+			return true
+		})
+		return isNamed
+	})
+	g.traits.Apply(&order.TraitTerms{Version: "erased", Erased: []order.ErasedUser{{User: user, At: time.Now()}}})
+	var kept []string
+	for _, m := range g.catalog().Models {
+		texts, _ := m.Prompts.ListTexts()
+		for _, text := range texts {
+			kept = append(kept, string(text))
+		}
+	}
+	if len(kept) != 1 || !strings.Contains(kept[0], "of another user") {
+		t.Errorf("the gateway keeps the system prompts %q", kept)
+	}
+}

@@ -61,8 +61,9 @@ request traits and prompt fingerprints. The transcripts of the user's sessions a
 evidence snapshots. USER is a pseudonym or a name. The plan's approval rules for "unmask" apply.
 
 The user's pseudonym is also removed from the signal log. It stays in the audit log, and in recorded
-requests until they expire. Corrections that affect the user stay active. A request that you have
-copied into an eval stays there.`,
+requests until they expire. Corrections that affect the user stay active. The command names the copies
+that may remain, such as system prompts in snapshots, and requests that you have copied into an eval.
+Andon repeats the erasure if you restore an older backup.`,
 		Example: `  andon ledger retention erase-user u-17 --reason "asked for erasure"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&x.Reason, "--reason", "the user requested erasure"); err != nil {
@@ -70,11 +71,26 @@ copied into an eval stays there.`,
 			}
 			x.User = args[0]
 			return term.Run(c.Command, cmd, ops.Send(ops.EraseUser, x), func(v *api.UserErasure) error {
-				c.Printf("Permanently erased the name, prompt fingerprints and transcripts of user %s. Gateways delete their copies within seconds, or when they reconnect.\n", v.User)
+				c.printUserErasure(v)
 				return nil
 			})
 		},
 	}
 	term.RequireReason(cmd.Flags(), &x.Reason, "reason for erasing the user's data")
 	return cmd
+}
+
+func (c *command) printUserErasure(v *api.UserErasure) {
+	c.Printf("Erased the name, prompt fingerprints and transcripts of user %s. Connected gateways delete their copies within seconds.\n", v.User)
+	if v.Remains == nil {
+		c.PrintWarning("The control plane is too old to name the copies that remain. Check your evals and the system prompts in snapshots, and repeat the erasure if you restore a backup.")
+		return
+	}
+	c.Printf("These copies may remain:\n")
+	for _, remaining := range *v.Remains {
+		c.Printf("  %s\n", remaining.Detail)
+		if remaining.Action != nil {
+			c.Printf("    To delete it: %s\n", remaining.Action)
+		}
+	}
 }

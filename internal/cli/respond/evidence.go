@@ -217,7 +217,11 @@ func (c *command) printEvidenceTranscripts(files []api.EvidenceTranscript) {
 			c.Printf("  The transcript of session %s was %s.\n", session, file.DescribeErasure())
 			continue
 		}
-		c.Printf("  Transcript of session %s: %s, SHA-256 %s\n", session, words.Plural(int64(file.Steps), "step"), file.SHA256)
+		protection := "not encrypted"
+		if file.Encrypted {
+			protection = "encrypted"
+		}
+		c.Printf("  Transcript of session %s: %s, %s, SHA-256 %s\n", session, words.Plural(int64(file.Steps), "step"), protection, file.SHA256)
 	}
 }
 

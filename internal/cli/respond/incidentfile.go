@@ -23,6 +23,7 @@ import (
 	"andon/authority"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -266,7 +267,7 @@ func (c *command) attachFile(cmd *cobra.Command, id, file string, o attachOption
 		if len(v.Attachments) > 0 {
 			attachment := v.Attachments[len(v.Attachments)-1].ID
 			c.Printf("Attached %s as %s.\n", name, attachment)
-			undo = term.TextOf(detachFile.On(v.ID, attachment))
+			undo = term.TextOf(words.DetachFile.On(v.ID, attachment))
 		}
 		c.printIncidentChange(v, undo)
 		return nil

@@ -14,7 +14,6 @@ var (
 	setIncidentTime   = words.NewVerb("incident.set_time", "incidents", "time")
 	mergeIncident     = words.NewVerb("incident.merge", "incidents", "merge")
 	reopenIncident    = words.NewVerb("incident.reopen", "incidents", "reopen")
-	detachFile        = words.NewVerb("incident.detach", "incidents", "detach")
 	getEvidence       = words.NewVerb("evidence.get", "incidents", "evidence", "get")
 	verifyEvidence    = words.NewVerb("evidence.verify", "incidents", "evidence", "verify")
 	createDecision    = words.NewVerb("decision.create", "incidents", "decisions", "create")

@@ -216,10 +216,15 @@ func (r *retentionState) keep(x *api.RetentionErasure) {
 	}
 }
 
+// CanRedact reports whether a snapshot still has the document with a digest, as it was sealed.
+func (s *State) CanRedact(id, digest string) bool {
+	x := s.Evidence.Find(id)
+	return x != nil && x.State == EvidenceIsSealed && x.SHA256 == digest && s.Retention.Erased[id] == nil && s.Retention.Redacted[id] == nil
+}
+
 func foldRedacted(s *State, e ledger.Entry, b entry.RedactedBody, _ *order.Order) (func(), error) {
 	x := s.Evidence.Find(b.ID)
-	if x == nil || x.State != EvidenceIsSealed || x.SHA256 != b.Was || len(b.SHA256) != 64 || strings.Trim(b.SHA256, "0123456789abcdef") != "" || b.Size < 1 ||
-		s.Retention.Erased[b.ID] != nil || s.Retention.Redacted[b.ID] != nil {
+	if !s.CanRedact(b.ID, b.Was) || len(b.SHA256) != 64 || strings.Trim(b.SHA256, "0123456789abcdef") != "" || b.Size < 1 {
 		return nil, fmt.Errorf("evidence %q has no such document or no prompts: %w", api.Short(b.ID), api.ErrInconsistent)
 	}
 	return func() {

@@ -13,8 +13,9 @@ import (
 func (r *Responder) addRebuilt(ctx context.Context, answer *order.Transcript, ids []string) {
 	bytesLeft := order.MaxTranscriptBytes
 	for _, id := range ids {
-		if _, request := r.Transcripts.FindRequest(ctx, id); request != nil {
+		if recorded, request := r.Transcripts.FindRequest(ctx, id); request != nil {
 			rebuilt := rebuildRequest(request, bytesLeft)
+			rebuilt.Origin = &order.RequestOrigin{At: request.At, Users: recorded.Users}
 			bytesLeft -= len(rebuilt.Body)
 			answer.Rebuilt = append(answer.Rebuilt, rebuilt)
 		}

@@ -35,6 +35,10 @@ func (r *Responder) readTranscript(ask *order.TranscriptAsk) *order.Transcript {
 		answer.Gaps = []string{"the gateway does not record transcripts"}
 		return answer
 	}
+	if ask.AsksForKey() {
+		addSnapshotKey(answer, ask, r.Transcripts.Keys())
+		return answer
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), readTime)
 	defer cancel()
 	r.Transcripts.Flush()
@@ -75,6 +79,10 @@ func (r *Responder) addSessions(ctx context.Context, answer *order.Transcript, a
 		recorded := r.Transcripts.Read(session)
 		answer.Gaps = append(answer.Gaps, recorded.Gaps...)
 		answer.Steps = append(answer.Steps, dropResentHistory(recorded)...)
+		if len(recorded.Users) > 0 {
+			users := order.SessionUsers{Org: strings.ToValidUTF8(session.Org, "\uFFFD"), Session: strings.ToValidUTF8(session.ID, "\uFFFD"), Users: recorded.Users}
+			answer.Users = append(answer.Users, users)
+		}
 		slices.SortStableFunc(answer.Steps, func(a, b order.TranscriptStep) int { return a.At.Compare(b.At) })
 		var cutAt time.Time
 		answer.Steps, cutAt = order.TrimTranscript(answer.Steps)

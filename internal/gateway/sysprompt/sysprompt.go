@@ -12,6 +12,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -68,7 +69,8 @@ type prompt struct {
 	bytes  int    // length of the whole text
 	api    string
 	first  time.Time
-	charge int64 // bytes taken from room
+	charge int64    // bytes taken from room
+	users  []string // the end users of the request in which it was first seen
 
 	count atomic.Int64
 	last  atomic.Int64 // Unix seconds
@@ -86,8 +88,8 @@ func New(keep string, room *atomic.Int64) *Store {
 }
 
 // Note counts the system prompts of a call, which are the given regions of its body. It runs
-// on the path of the request.
-func (p *Store) Note(api string, body []byte, at []wire.Region) {
+// on the path of the request. users are the names of the request's end user.
+func (p *Store) Note(api string, body []byte, at []wire.Region, users ...string) {
 	if p == nil || len(at) == 0 {
 		return
 	}
@@ -96,11 +98,11 @@ func (p *Store) Note(api string, body []byte, at []wire.Region) {
 		if r.Start < 0 || r.Start >= r.End || r.End > len(body) {
 			continue
 		}
-		p.one(api, body[r.Start:r.End], now)
+		p.one(api, body[r.Start:r.End], users, now)
 	}
 }
 
-func (p *Store) one(api string, text []byte, now time.Time) {
+func (p *Store) one(api string, text []byte, users []string, now time.Time) {
 	p.seen.Add(1)
 	head := text
 	if len(text) > maxPromptText {
@@ -117,7 +119,7 @@ func (p *Store) one(api string, text []byte, now time.Time) {
 			p.unknown.Add(1)
 			return
 		}
-		x = p.addLocked(key, api, head, len(text), now)
+		x = p.addLocked(key, api, head, len(text), users, now)
 		p.mu.Unlock()
 		if x == nil {
 			p.unknown.Add(1)
@@ -132,7 +134,7 @@ func (p *Store) one(api string, text []byte, now time.Time) {
 
 // addLocked stores a new prompt. It returns nil if there were too many new ones in this
 // second.
-func (p *Store) addLocked(key uint64, api string, head []byte, size int, now time.Time) *prompt {
+func (p *Store) addLocked(key uint64, api string, head []byte, size int, users []string, now time.Time) *prompt {
 	known := *p.known.Load()
 	if x := known[key]; x != nil { // another call was first
 		return x
@@ -154,6 +156,9 @@ func (p *Store) addLocked(key uint64, api string, head []byte, size int, now tim
 	}
 	sum := sha256.Sum256(head)
 	x := &prompt{sum: hex.EncodeToString(sum[:]), bytes: size, api: api, first: now.UTC()}
+	for _, user := range users {
+		x.users = append(x.users, strings.Clone(user)) // The name may point into the request's buffer.
+	}
 	switch n := int64(len(head)); {
 	case !utf8.Valid(head):
 		x.why = "the system prompt is not valid UTF-8"
@@ -189,6 +194,24 @@ func (p *Store) oldest(known map[uint64]*prompt, now int64) uint64 {
 		}
 	}
 	return out
+}
+
+// Erase deletes the prompts that an erased end user was the first to send, so that no later snapshot has them. A prompt
+// that others use too is stored again with their next request.
+func (p *Store) Erase(isErased func(user string) bool) {
+	if p == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	next := maps.Clone(*p.known.Load())
+	for key, x := range next {
+		if slices.ContainsFunc(x.users, isErased) {
+			p.room.Add(x.charge)
+			delete(next, key)
+		}
+	}
+	p.known.Store(&next)
 }
 
 var escapedSpace = regexp.MustCompile(`\\[nrt]`)

@@ -58,7 +58,7 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 	big := make([]byte, maxPromptText+1)
 	for i := range 10 * maxPrompts {
 		copy(big, fmt.Sprint(i, "-"))
-		p.one("openai.chat", big, now.Add(time.Duration(i)*time.Second))
+		p.one("openai.chat", big, nil, now.Add(time.Duration(i)*time.Second))
 	}
 	if left := room.Load(); left < MaxBytes-maxPrompts*maxPromptText {
 		t.Errorf("%d bytes are taken", MaxBytes-left)
@@ -90,8 +90,8 @@ func TestSystemPromptsWithoutRoom(t *testing.T) {
 	var room atomic.Int64
 	room.Store(10)
 	p := New(Texts, &room)
-	p.one("a", []byte("123456789"), time.Now())
-	p.one("a", []byte("12"), time.Now())
+	p.one("a", []byte("123456789"), nil, time.Now())
+	p.one("a", []byte("12"), nil, time.Now())
 	budget := 1 << 20
 	r := p.Report("m", &budget)
 	texts := 0
@@ -128,7 +128,7 @@ func TestReport_OmitsSensitiveTexts(t *testing.T) {
 		var room atomic.Int64
 		room.Store(1 << 20)
 		p := New("texts", &room)
-		p.one("chat", []byte(`"Use:\n`+sensitive.MakeExample(name)+`"`), time.Now())
+		p.one("chat", []byte(`"Use:\n`+sensitive.MakeExample(name)+`"`), nil, time.Now())
 		if got := p.Report("m", new(1<<20)).Prompts[0]; got.Text != "" || !strings.Contains(got.Why, name) {
 			t.Errorf("%+v", got)
 		}

@@ -195,6 +195,7 @@ func TestWhatIsTooOldOrErasedLeavesTheDisk(t *testing.T) {
 		t.Error("the erased name is back")
 	}
 	b.call("erased", "hi") // the user is new now, and stays
+	b.apply("week 2", 8)   // from a restored control plane, before it repeats the erasure
 	b.apply("week 2", 7, erasure)
 	if a := b.of("erased"); len(a.Callers) != 1 || len(a.Prompts) > 0 {
 		t.Errorf("after the erasure: %+v", a)

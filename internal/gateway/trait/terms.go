@@ -108,7 +108,8 @@ func (s *Store) Apply(got *order.TraitTerms) {
 		return
 	}
 	// Each erasure is carried out only once, whatever the clocks say, because the user may send new requests
-	// afterwards.
+	// afterwards. The list only grows, because a restored control plane may lack an erasure and then repeat it.
+	next.Erased = slices.Clip(next.Erased)
 	done := map[order.ErasedUser]bool{}
 	users := map[uint64]bool{}
 	for _, e := range next.Erased {
@@ -117,6 +118,7 @@ func (s *Store) Apply(got *order.TraitTerms) {
 	for _, e := range got.Erased {
 		if e.User != "" && !done[order.ErasedUser{User: e.User, At: e.At.UTC()}] {
 			users[s.resolveUser(e.User)] = true
+			next.Erased = append(next.Erased, e)
 		}
 	}
 	if len(users) > 0 {
@@ -132,7 +134,6 @@ func (s *Store) Apply(got *order.TraitTerms) {
 	}
 	next.Version = got.Version
 	next.Keep = got.Keep
-	next.Erased = got.Erased
 	s.terms.Store(next.withSecrets(secrets))
 	s.disk.termsDirty = true
 	s.disk.swept = time.Time{}

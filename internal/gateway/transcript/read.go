@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"os"
@@ -33,6 +34,7 @@ type Transcript struct {
 	Session
 	Requests []Request // by time
 	Gaps     []string
+	Users    []string // the pseudonyms of all end users whose erasure deletes the session
 }
 
 // Request is one recorded request.
@@ -63,6 +65,9 @@ func (r *reading) readSession() *Transcript {
 	}
 	for i := range segments {
 		r.readSegment(&segments[i])
+		for _, user := range segments[i].Users {
+			r.Users = slicesx.AppendUnique(r.Users, fmt.Sprintf("~%016x", user))
+		}
 	}
 	r.Gaps = append(r.Gaps, s.describeDrops(func(d *drop) bool { return d.Org == r.Org && d.Session == r.ID })...)
 	r.Gaps = append(r.Gaps, s.describeCrashes(func(c crash) bool { return c.touches(&r.Session) })...)
@@ -99,6 +104,7 @@ func (s *Store) FindRequest(ctx context.Context, id string) (*Transcript, *Reque
 		t := s.Read(session)
 		if !slices.ContainsFunc(t.Requests, hasID) { // The session is too large to be read as a whole.
 			part.Gaps = t.Gaps
+			part.Users = t.Users
 			t = part.finish()
 		}
 		for i := range slices.Backward(t.Requests) { // The last attempt has the response that the caller got.

@@ -63,6 +63,7 @@ var (
 	SetSeverity    = NewVerb("incident.set_severity", "incidents", "severity")
 	AddCorrection  = NewVerb("incident.add_correction", "incidents", "update")
 	CompleteTask   = NewVerb("incident.complete_task", "incidents", "task")
+	DetachFile     = NewVerb("incident.detach", "incidents", "detach")
 	CloseIncident  = NewVerb("incident.close", "incidents", "close")
 	ShowDecision   = NewVerb("decision.show", "incidents", "decisions", "show")
 	ShowCase       = NewVerb("case.show", "cases", "show")

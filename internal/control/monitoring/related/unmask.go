@@ -2,6 +2,7 @@ package related
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"time"
@@ -132,7 +133,7 @@ func (c *Service) draftErasure(s *state.State, _ *state.Operator, b disclosure.E
 	return []core.Draft{{Kind: disclosure.TypeErased, Body: b}}, nil
 }
 
-// eraseUser has gateways delete the name, the traits and the fingerprints of a user.
+// eraseUser erases the name, the traits, the fingerprints and the transcripts of a user, and names the copies that remain.
 func (c *Service) eraseUser(cl *core.Call, x api.NewUserErasure) (api.UserErasure, error) {
 	user, _, err := c.pseudonymOf(x.User)
 	if err != nil {
@@ -149,15 +150,23 @@ func (c *Service) eraseUser(cl *core.Call, x api.NewUserErasure) (api.UserErasur
 			Question: authority.Question{Act: authority.Unmask},
 			Do:       "erase_user",
 			Subject:  user,
-			Says:     "erase the name and traits of " + user,
+			Says:     "erase the name, traits and transcripts of " + user,
 			What:     disclosure.Erased{User: user, Reason: x.Reason},
 			Reason:   x.Reason,
 		}, nil
 	})
-	if err != nil {
+	pending, isPending := errors.AsType[*core.PendingError](err)
+	if err != nil && !isPending {
 		return api.UserErasure{}, err
 	}
-	return api.UserErasure{User: user}, nil
+	remains := core.Read(c.Core, func(s *state.State) []api.RemainingCopy { return c.listRemainingCopies(s, cl.Op, user) })
+	if !isPending {
+		return api.UserErasure{User: user, Remains: &remains}, nil
+	}
+	for _, remaining := range remains {
+		pending.Warnings = append(pending.Warnings, api.Warning{Code: "copy_remains", Detail: remaining.Detail})
+	}
+	return api.UserErasure{}, err
 }
 
 var requestID = regexp.MustCompile(`^r-[0-9a-f]{8}-[0-9a-z]+$`)

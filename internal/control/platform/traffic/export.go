@@ -173,10 +173,7 @@ func (x *export) takePage(a *order.Requests) []order.RecordedRequest {
 // erasures that a gateway has not received yet.
 func (c *Service) concealRequests(op *state.Operator, page []order.RecordedRequest) {
 	c.View(func(s *state.State) {
-		erased := map[string]time.Time{}
-		for _, e := range s.Disclosures.Erasures() {
-			erased[e.User] = e.At
-		}
+		erased := s.Disclosures.MapErasures()
 		hidden := map[string]bool{}
 		isHidden := func(id string) bool {
 			if _, known := hidden[id]; !known {

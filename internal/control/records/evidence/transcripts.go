@@ -2,15 +2,12 @@ package evidence
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"andon/api"
 	"andon/correction"
@@ -29,21 +26,9 @@ const (
 	maxTranscriptsList  = 128 << 10        // bytes of the list of files, which is part of a ledger entry
 	maxTranscriptGaps   = 100              // of one snapshot
 	transcriptsTime     = 15 * time.Second // for all sessions; it is less than EndLead, because other snapshots wait
-	transcriptFormat    = "andon.transcript/1"
 
 	whatTranscripts = "transcripts" // EvidenceGap.What
 )
-
-// transcriptFile is the transcript of one session, as a snapshot keeps it.
-type transcriptFile struct {
-	Format string `json:"format"`
-	// Nonce keeps readers of the snapshot from guessing the text by its hash. It also gives each snapshot its own
-	// files, so that each can be erased alone.
-	Nonce   string               `json:"nonce"`
-	Org     string               `json:"org,omitempty"`
-	Session string               `json:"session"`
-	Steps   []api.TranscriptStep `json:"steps"`
-}
 
 // checkSessions validates the sessions that an operator has named.
 func checkSessions(ids []string) error {
@@ -104,6 +89,8 @@ type keptTranscripts struct {
 	gaps      []api.EvidenceGap
 	listBytes int // of files, as JSON
 	erasures  int // how many users had been erased before the gateways were asked
+
+	key *transcripts.SnapshotKey // nil until a gateway has supplied it
 }
 
 func (k *keptTranscripts) addGap(gateway, why string) {
@@ -159,9 +146,17 @@ func (c *Service) keepSession(ctx context.Context, session correction.Session, k
 	}
 	if len(all.Steps) == 0 {
 		kept.addGap("", "no gateway that responded has a transcript of "+name)
+		return
+	}
+	if kept.key == nil {
+		kept.key, err = c.transcripts.CreateSnapshotKey(ctx, &all)
+	}
+	if err != nil && !errors.Is(err, transcripts.ErrOlderGateways) { // An upgrade that is not finished must not lose evidence.
+		kept.addGap("", "the transcript of "+name+" was left out, because "+err.Error())
+		return
 	}
 	for _, steps := range splitBySession(all.Steps) {
-		if why := c.keepFile(steps, kept); why != "" {
+		if why := c.keepFile(steps, all.ListUsers(steps), kept); why != "" {
 			kept.addGap("", "the transcript of "+name+" is incomplete, because "+why)
 			return
 		}
@@ -185,22 +180,16 @@ func splitBySession(steps []order.TranscriptStep) (parts [][]order.TranscriptSte
 }
 
 // keepFile stores the steps of one session, unless the snapshot has them already. If it cannot, it says why.
-func (c *Service) keepFile(steps []order.TranscriptStep, kept *keptTranscripts) (why string) {
-	file := api.EvidenceTranscript{Org: steps[0].Org, Session: steps[0].Session, Steps: len(steps)}
+func (c *Service) keepFile(steps []order.TranscriptStep, users []string, kept *keptTranscripts) (why string) {
+	file := api.EvidenceTranscript{Org: steps[0].Org, Session: steps[0].Session, Users: users, Steps: len(steps), Encrypted: kept.key != nil}
 	if slices.ContainsFunc(kept.files, func(f api.EvidenceTranscript) bool { return f.Org == file.Org && f.Session == file.Session }) {
 		return ""
 	}
-	for i := range steps {
-		if user := steps[i].User; user != "" {
-			file.Users = append(file.Users, user)
-		}
-	}
-	file.Users = slicesx.SortUnique(file.Users)
 	kept.listBytes += len(core.Body(file)) + 100 // for the hash and the size
 	if kept.listBytes > maxTranscriptsList {
 		return "the snapshot has no room for more sessions"
 	}
-	data, err := json.Marshal(transcriptFile{Format: transcriptFormat, Nonce: rand.Text(), Org: file.Org, Session: file.Session, Steps: transcripts.ViewSteps(steps)})
+	data, err := encodeTranscript(steps, kept.key)
 	if err != nil {
 		return "it could not be encoded"
 	}
@@ -235,7 +224,7 @@ func (c *Service) dropUnsealed(kept *keptTranscripts) {
 
 // OpenTranscripts checks that an operator may see a snapshot and that it has transcripts. It returns the function
 // that reads them, which needs the act transcripts.
-func (c *Service) OpenTranscripts(op *state.Operator, id string) (read func() (api.Transcript, error), err error) {
+func (c *Service) OpenTranscripts(op *state.Operator, id string) (read func(context.Context) (api.Transcript, error), err error) {
 	v, err := c.findSealed(op, id)
 	if err != nil {
 		return nil, err
@@ -252,7 +241,9 @@ func (c *Service) OpenTranscripts(op *state.Operator, id string) (read func() (a
 	case c.Evidence.Store == nil:
 		return nil, api.NewProblem("unavailable", "Andon cannot read evidence snapshots, because the control plane has no folder for evidence. Ask an administrator to check its data folder.")
 	}
-	return func() (api.Transcript, error) { return c.readTranscripts(&v, c.transcripts.FindHidden(op)) }, nil
+	return func(ctx context.Context) (api.Transcript, error) {
+		return c.readTranscripts(ctx, &v, c.transcripts.FindHidden(op))
+	}, nil
 }
 
 func explainNoTranscripts(v *api.EvidenceView) error {
@@ -277,14 +268,15 @@ func listTranscriptGaps(v *api.EvidenceView) []api.MissingRecord {
 }
 
 // readTranscripts merges the files of a snapshot by time, except those of hidden sessions.
-func (c *Service) readTranscripts(v *api.EvidenceView, hidden transcripts.Hidden) (api.Transcript, error) {
+func (c *Service) readTranscripts(ctx context.Context, v *api.EvidenceView, hidden transcripts.Hidden) (api.Transcript, error) {
 	all := api.Transcript{Steps: []api.TranscriptStep{}, Missing: listTranscriptGaps(v)}
+	decoder := &transcriptDecoder{gateways: c.transcripts, evidence: v.ID}
 	for _, file := range v.Transcripts {
 		if hidden.Has(file.Org, file.Session) {
 			all.Missing = slicesx.AppendUnique(all.Missing, transcripts.HiddenGap)
 			continue
 		}
-		steps, why, err := c.readFile(v.ID, file)
+		steps, why, err := c.readFile(ctx, decoder, file)
 		if err != nil {
 			return api.Transcript{}, err
 		}
@@ -302,21 +294,18 @@ func (c *Service) readTranscripts(v *api.EvidenceView, hidden transcripts.Hidden
 }
 
 // readFile returns the steps in a file, or the end of a sentence that says why it is gone.
-func (c *Service) readFile(evidence string, file api.EvidenceTranscript) (steps []api.TranscriptStep, why string, err error) {
+func (c *Service) readFile(ctx context.Context, decoder *transcriptDecoder, file api.EvidenceTranscript) (steps []api.TranscriptStep, why string, err error) {
 	if file.Erased != "" {
 		return nil, "was " + file.DescribeErasure(), nil
 	}
 	data, err := c.Evidence.Store.Get(file.SHA256)
 	if blob.IsLost(err) {
-		c.Alarm("the transcript of an evidence snapshot is missing or damaged; restore it from a backup", "evidence", evidence, "sha256", file.SHA256, "error", err)
+		c.Alarm("the transcript of an evidence snapshot is missing or damaged; restore it from a backup", "evidence", decoder.evidence, "sha256", file.SHA256, "error", err)
 		return nil, "is missing or damaged; restore the file with the SHA-256 hash " + file.SHA256 + " from a backup", nil
 	}
 	if err != nil {
 		return nil, "", err
 	}
-	var content transcriptFile
-	if json.Unmarshal(data, &content) != nil { // The error could quote the transcript.
-		return nil, "", errors.New("cannot parse a transcript of evidence snapshot " + evidence)
-	}
-	return content.Steps, "", nil
+	steps, err = decoder.decode(ctx, data, file.Encrypted)
+	return steps, "", err
 }

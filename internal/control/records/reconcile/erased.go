@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/state"
+	"andon/internal/control/state/disclosure"
 	"andon/ledger"
 	"andon/order"
 )
@@ -83,10 +84,13 @@ func (c *Service) NoteErasures(entries []ledger.Entry) {
 
 // eraseAgain writes entries for erasures that the ledger lacks, and erases their data.
 func (c *Service) eraseAgain(ctx context.Context, list []order.Erasure) {
+	// Redactions come first, because a later erasure of the whole snapshot names the redacted document.
+	redactions, redactionErr := c.retention.RepeatRedactions(ctx, readErasures[entry.RedactedBody](list, entry.TypeEvidenceRedacted))
+	users := readErasures[order.ErasedUser](list, disclosure.TypeErased)
 	var gone []string
 	entries, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		gone = nil
-		var drafts []core.Draft
+		drafts := draftUserErasures(s, users)
 		for _, e := range list {
 			again, values := c.lacksErasure(ctx, s, &e, now)
 			if again != nil {
@@ -96,9 +100,12 @@ func (c *Service) eraseAgain(ctx context.Context, list []order.Erasure) {
 		return drafts, nil
 	})
 	if err != nil {
-		c.Alarm("the restored backup contains data that was later erased, and erasing it again failed; will retry at the next start", "error", err)
-		return
+		gone = nil
 	}
+	if err != nil || redactionErr != nil {
+		c.Alarm("the restored backup contains data that was later erased, and erasing it again failed; will retry at the next start", "error", errors.Join(redactionErr, err))
+	}
+	entries = append(redactions, entries...)
 	if len(entries) == 0 {
 		return
 	}
@@ -110,6 +117,34 @@ func (c *Service) eraseAgain(ctx context.Context, list []order.Erasure) {
 	}
 	c.casework.DropFiles()
 	c.retention.DropDocuments()
+}
+
+// readErasures returns the bodies of the erasures of one type.
+func readErasures[Body any](list []order.Erasure, kind string) (bodies []Body) {
+	for _, e := range list {
+		if e.Type != kind {
+			continue
+		}
+		body, err := api.Read[Body](e.Body)
+		if err == nil {
+			bodies = append(bodies, body)
+		}
+	}
+	return bodies
+}
+
+// draftUserErasures drafts the erasures of end users that the ledger lacks, oldest first. A later erasure of the same
+// user covers an earlier one.
+func draftUserErasures(s *state.State, users []order.ErasedUser) (drafts []core.Draft) {
+	recorded := s.Disclosures.MapErasures()
+	byTime := func(a, b order.ErasedUser) int { return a.At.Compare(b.At) }
+	for _, e := range slices.SortedFunc(slices.Values(users), byTime) {
+		if e.At.After(recorded[e.User]) {
+			body := disclosure.Erased{User: e.User, Reason: "a restored backup lacked this erasure", FirstAt: e.At}
+			drafts = append(drafts, core.Draft{Kind: disclosure.TypeErased, Body: body})
+		}
+	}
+	return drafts
 }
 
 // lacksErasure drafts an erasure again, limited to data that the ledger still has. values
@@ -150,7 +185,7 @@ func (c *Service) lacksErasure(ctx context.Context, s *state.State, e *order.Era
 		body = b
 	case entry.TypeDetached:
 		body = e.Body
-	default: // a revocation, a note about an actuator, or of a later version
+	default: // a user, a redaction, a revocation, a note about an actuator, or of a later version
 		return nil, nil
 	}
 	d := core.Draft{Kind: e.Type, Body: body}

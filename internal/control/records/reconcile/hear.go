@@ -11,7 +11,6 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
-	"andon/ledger"
 )
 
 // HearingTime bounds how long the first commands after a start wait until gateways have
@@ -50,13 +49,13 @@ func (c *Service) HeardGateways(drafts []core.Draft) bool {
 // urgent reports whether a draft must not wait for gateways.
 func urgent(d core.Draft) bool {
 	switch d.Kind {
-	case entry.TypeAdopted, entry.TypeRecovered, entry.TypeReserved, entry.TypeRetentionErased, entry.TypeDetached, ledger.TypeErased:
+	case entry.TypeAdopted, entry.TypeRecovered, entry.TypeReserved:
 		return true
 	case entry.TypeCreated:
 		b, ok := d.Body.(entry.CreatedBody)
 		return ok && b.Correction.Kind == correction.Stop
 	}
-	return false
+	return entry.Erases(d.Kind)
 }
 
 // skipHearingKey marks the context of a command that does not wait for gateways.

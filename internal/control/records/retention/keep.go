@@ -87,18 +87,25 @@ func (c *Service) Retain(ctx context.Context, k *Keeper) error {
 }
 
 // dropTranscripts deletes the transcripts of snapshots that entries have erased. After a start, it checks all of them.
+// It retries at its next call from the first one that it could not delete.
 func (c *Service) dropTranscripts(k *Keeper) {
 	files := c.evidence.Evidence.Store
 	if files == nil {
 		return
 	}
 	gone := core.Read(c.Core, func(s *state.State) []string { return s.Retention.GoneTranscripts })
-	for _, digest := range gone[min(k.dropped, len(gone)):] {
-		if err := files.Delete(digest, c.Cfg.Now()); err != nil && !errors.Is(err, blob.ErrNotFound) {
-			c.Log.Error("cannot delete an erased transcript from disk; will retry at the next start", "sha256", digest, "error", err)
+	first := k.dropped
+	k.dropped = len(gone)
+	for i := first; i < len(gone); i++ {
+		err := files.Delete(gone[i], c.Cfg.Now())
+		if err == nil || errors.Is(err, blob.ErrNotFound) {
+			continue
+		}
+		k.dropped = min(k.dropped, i)
+		if c.Complaints.First("deletion of erased transcripts") {
+			c.Alarm("an erased transcript is still on the disk, because it cannot be deleted; will keep retrying", "sha256", gone[i], "error", err)
 		}
 	}
-	k.dropped = len(gone)
 }
 
 // retentionNotes drafts entries that are needed before anything is erased: the notice for a

@@ -31,7 +31,19 @@ type Collected struct {
 	Steps   []order.TranscriptStep // oldest first
 	Missing []api.MissingRecord
 
-	gateways []string // those that returned steps
+	gateways []string                        // those that returned steps
+	users    map[correction.Session][]string // as far as gateways report them beside the steps
+}
+
+// ListUsers returns the sorted pseudonyms of the end users of one session, which is given by its steps.
+func (all *Collected) ListUsers(steps []order.TranscriptStep) []string {
+	users := slices.Clone(all.users[correction.Session{Org: steps[0].Org, ID: steps[0].Session}])
+	for i := range steps {
+		if steps[i].User != "" {
+			users = append(users, steps[i].User)
+		}
+	}
+	return slicesx.SortUnique(users)
 }
 
 // CollectSession returns the transcript of a session and its subagents. If org is empty, it includes every
@@ -132,7 +144,7 @@ func (all *Collected) noteUnrecorded(called []correction.Session) {
 // collect asks all recording gateways, and sorts their steps by time. since is when the session began, or zero.
 func (c *Service) collect(ctx context.Context, ask order.TranscriptAsk, since time.Time) (Collected, error) {
 	recording, missing := c.ListGateways(since)
-	all := Collected{Missing: missing}
+	all := Collected{Missing: missing, users: map[correction.Session][]string{}}
 	bytesLeft := maxAnswerBytes
 	var mu sync.Mutex
 	visitGateways(recording, func(gateway string) {
@@ -150,8 +162,13 @@ func (c *Service) collect(ctx context.Context, ask order.TranscriptAsk, since ti
 			all.gateways = append(all.gateways, gateway)
 		}
 		all.Steps = append(all.Steps, answer.Steps...)
+		for _, of := range answer.Users {
+			session := correction.Session{Org: of.Org, ID: of.Session}
+			all.users[session] = append(all.users[session], of.Users...)
+		}
 		all.Missing = append(all.Missing, listGaps(gateway, answer)...)
 	})
+	all.dropErased(c.mapErasures())
 	slices.SortStableFunc(all.Steps, func(a, b order.TranscriptStep) int {
 		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Request, b.Request))
 	})

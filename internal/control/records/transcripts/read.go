@@ -34,7 +34,7 @@ func (c *Service) readTranscript(cl *core.Call, ask api.TranscriptRead) (api.Tra
 	case <-cl.R.Context().Done():
 		return api.Transcript{}, cl.R.Context().Err()
 	}
-	return read()
+	return read(cl.R.Context())
 }
 
 func checkRead(ask *api.TranscriptRead) error {
@@ -68,7 +68,7 @@ func describeSubject(ask *api.TranscriptRead) string {
 
 // prepareRead returns the function that does a read. It first refuses what cannot succeed, so that nobody is asked
 // to approve that.
-func (c *Service) prepareRead(cl *core.Call, ask *api.TranscriptRead) (read func() (api.Transcript, error), err error) {
+func (c *Service) prepareRead(cl *core.Call, ask *api.TranscriptRead) (read func(context.Context) (api.Transcript, error), err error) {
 	if ask.Evidence != "" {
 		return c.OpenSnapshot(cl.Op, ask.Evidence)
 	}
@@ -78,7 +78,9 @@ func (c *Service) prepareRead(cl *core.Call, ask *api.TranscriptRead) (read func
 	if err := refuseSharedID(ask.Session, c.sessions.FindFamily(ask.Org, ask.Session).Orgs); err != nil {
 		return nil, err
 	}
-	return func() (api.Transcript, error) { return c.readFromGateways(cl.R.Context(), ask, c.FindHidden(cl.Op)) }, nil
+	return func(ctx context.Context) (api.Transcript, error) {
+		return c.readFromGateways(ctx, ask, c.FindHidden(cl.Op))
+	}, nil
 }
 
 func (c *Service) readFromGateways(ctx context.Context, ask *api.TranscriptRead, hidden Hidden) (api.Transcript, error) {

@@ -19,10 +19,13 @@ func (c *Service) RebuildRequests(ctx context.Context, op *state.Operator, ids [
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	erasures := c.mapErasures()
 	for i, r := range requests {
 		switch {
 		case r.ID == "":
 			return nil, explainUnfound(ids[i], gaps)
+		case isErased(&r, erasures):
+			return nil, RefuseReplay(r.ID, "its end user was erased")
 		case r.Why != "":
 			return nil, RefuseReplay(r.ID, words.Shorten(r.Why, maxGapBytes))
 		}

@@ -6,10 +6,12 @@
 //   - An operator gets no text of the sessions of an incident that is hidden from them.
 //   - Questions to gateways are signed, and each goes to one gateway.
 //   - A result names every gateway that is missing from it, and every gap that a gateway knows of.
-//   - This package stores nothing. Package evidence keeps the transcripts of snapshots.
+//   - This package stores nothing. Package evidence keeps the transcripts of snapshots, which only a gateway can unlock.
 package transcripts
 
 import (
+	"context"
+
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/sessions"
@@ -26,7 +28,7 @@ type Service struct {
 
 	// OpenSnapshot checks that an operator may see an evidence snapshot with transcripts, and returns a function
 	// that reads them.
-	OpenSnapshot func(op *state.Operator, id string) (read func() (api.Transcript, error), err error)
+	OpenSnapshot func(op *state.Operator, id string) (read func(context.Context) (api.Transcript, error), err error)
 
 	reads chan struct{} // bounds the reads that run at once
 }

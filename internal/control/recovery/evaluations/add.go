@@ -39,8 +39,14 @@ func refused(detail, hint string) error {
 	return p
 }
 
+// caseSource is the file of a new case.
+type caseSource struct {
+	*casefile.File
+	recorded evaluation.RecordedUsers
+}
+
 // readCase reads the source of a new case. It replaces a dataset or recorded requests by the case file that they convert to.
-func (c *Service) readCase(cl *core.Call, x *api.NewEvaluation) (f *casefile.File, err error) {
+func (c *Service) readCase(cl *core.Call, x *api.NewEvaluation) (_ *caseSource, err error) {
 	if len(x.From) > 0 {
 		return c.replayRequests(cl, x)
 	}
@@ -57,6 +63,7 @@ func (c *Service) readCase(cl *core.Call, x *api.NewEvaluation) (f *casefile.Fil
 	} else if !reflect.ValueOf(x.Dataset).IsZero() {
 		return nil, api.BadField("dataset", "Dataset options apply only to JSON Lines and CSV files. For a YAML eval, set these values in the file instead.")
 	}
+	var f *casefile.File
 	if err == nil {
 		f, err = casefile.Read(api.Short(name), source)
 	}
@@ -65,7 +72,7 @@ func (c *Service) readCase(cl *core.Call, x *api.NewEvaluation) (f *casefile.Fil
 		p.Hint = casefile.Hint
 		return nil, p
 	}
-	return f, nil
+	return &caseSource{File: f}, nil
 }
 
 func (c *Service) onlyModelOf(op *state.Operator, incidentID string) (string, error) {
@@ -145,13 +152,14 @@ type newCase struct {
 }
 
 // draftCase drafts the entries that add a case; none if the incident has the same file as a case already.
-func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvaluation, f *casefile.File, file incident.Attached, now time.Time) (newCase, error) {
+func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvaluation, f *caseSource, file incident.Attached, now time.Time) (newCase, error) {
 	in, err := correct.Seen(s, op, x.Incident)
 	if err != nil {
 		return newCase{}, err
 	}
 	b := evaluation.Added{EvaluationCase: api.EvaluationCase{ID: s.Evaluations.NextID(), Name: f.Name, Incident: in.ID, Attachment: fmt.Sprintf("a-%d", len(in.Attachments)+1),
 		Model: f.Model, FixVersion: f.Fix.Version, Keep: f.Fix.Keep, Judge: f.Judge.Kind(), Requests: len(f.Requests), Runs: f.Runs, From: x.From}}
+	b.Recorded = f.recorded
 	added := newCase{id: b.ID}
 	cases := 0
 	for _, k := range s.Evaluations.All() {
@@ -180,7 +188,7 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvalua
 	if cases >= maxCases && b.Replaces == "" {
 		return newCase{}, api.NewProblem("incident_full", fmt.Sprintf("Incident %s already has %d evals, which is the limit.", in.ID, cases))
 	}
-	if err := c.checkNames(s, f); err != nil {
+	if err := c.checkNames(s, f.File); err != nil {
 		return newCase{}, api.BadField("source", err.Error())
 	}
 	m, err := c.served(f.Model)

@@ -26,7 +26,7 @@ import (
 var requestID = regexp.MustCompile(`^r-[0-9a-z-]{1,48}$`)
 
 // replayRequests rebuilds recorded requests as a case file, and makes that file the source of the new case.
-func (c *Service) replayRequests(cl *core.Call, x *api.NewEvaluation) (*casefile.File, error) {
+func (c *Service) replayRequests(cl *core.Call, x *api.NewEvaluation) (*caseSource, error) {
 	if err := cmp.Or(cl.Op.MayCall(ops.ReadTranscript.Spec), checkReplay(x)); err != nil {
 		return nil, err
 	}
@@ -55,7 +55,20 @@ func (c *Service) replayRequests(cl *core.Call, x *api.NewEvaluation) (*casefile
 		return nil, api.BadField("from", err.Error())
 	}
 	x.Source = string(source)
-	return f, nil
+	return &caseSource{File: f, recorded: listUsers(recorded)}, nil
+}
+
+// listUsers returns the end users of recorded requests, so that an erasure can name the eval.
+func listUsers(requests []order.RebuiltRequest) evaluation.RecordedUsers {
+	recorded := evaluation.RecordedUsers{IsKnown: true}
+	for _, r := range requests {
+		if r.Origin == nil {
+			recorded.IsKnown = false
+			continue
+		}
+		recorded.Users = slicesx.Union(recorded.Users, r.Origin.Users)
+	}
+	return recorded
 }
 
 func describeRequests(ids []string) string {

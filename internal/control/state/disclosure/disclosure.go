@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
@@ -54,6 +55,18 @@ func (b LookedUp) Text() string { return "the requests of user " + b.User + " we
 type Erased struct {
 	User   string `json:"user"`
 	Reason string `json:"reason"`
+
+	// FirstAt is the time of the erasure that this entry repeats, because a restored backup lacked it.
+	FirstAt time.Time `json:"first_at,omitzero"`
+}
+
+// Identify returns the erasure as gateways know it. A repetition equals the original, so gateways that have carried
+// that out keep what the user has sent since.
+func (b Erased) Identify(e ledger.Entry) order.ErasedUser {
+	if b.FirstAt.IsZero() {
+		return order.ErasedUser{User: b.User, At: e.At.UTC()}
+	}
+	return order.ErasedUser{User: b.User, At: b.FirstAt.UTC()}
 }
 
 // Text describes the entry.
@@ -150,7 +163,7 @@ func (l *Log) LookUp(e ledger.Entry, b LookedUp) (apply func(), err error) {
 // Erase folds an entry. It ends what was unmasked about the user.
 func (l *Log) Erase(e ledger.Entry, b Erased) (apply func(), err error) {
 	return func() {
-		l.erased = append(l.erased, order.ErasedUser{User: b.User, At: e.At.UTC()})
+		l.erased = append(l.erased, b.Identify(e))
 		for operator, list := range l.unmasked {
 			l.unmasked[operator] = slices.DeleteFunc(list, func(x learned) bool { return x.user == b.User })
 		}
@@ -167,5 +180,14 @@ func (l *Log) LookUps(operator string, now time.Time) []string {
 	return l.lookedUp.within(operator, now, LookUpSpan)
 }
 
-// Erasures returns the erased users, oldest first. The list must not be changed.
+// Erasures returns the erased users in the order of their entries. The list must not be changed.
 func (l *Log) Erasures() []order.ErasedUser { return slices.Clip(l.erased) }
+
+// MapErasures returns when each erased user was last erased.
+func (l *Log) MapErasures() map[string]time.Time {
+	last := make(map[string]time.Time, len(l.erased))
+	for _, e := range l.erased {
+		last[e.User] = timex.Later(last[e.User], e.At)
+	}
+	return last
+}

@@ -3,6 +3,7 @@ package evaluation
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,6 +38,19 @@ type Added struct {
 	api.EvaluationCase
 	Served   string `json:"served,omitempty"`   // the version that callers got at that time
 	Replaces string `json:"replaces,omitempty"` // a case of the same name that is not Decided
+
+	Recorded RecordedUsers `json:"recorded,omitzero"` // of a case with From
+}
+
+// RecordedUsers says whose text the recorded requests of a case have.
+type RecordedUsers struct {
+	Users   []string `json:"users,omitempty"` // pseudonyms
+	IsKnown bool     `json:"known,omitzero"`  // false: an earlier release has left users out
+}
+
+// MayHaveTextOf reports whether the case's file may have a recorded request of an end user.
+func (b Added) MayHaveTextOf(user string) bool {
+	return len(b.From) > 0 && (!b.Recorded.IsKnown || slices.Contains(b.Recorded.Users, user))
 }
 
 // Ref returns the case's Ref.

@@ -1,0 +1,118 @@
+package related
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+// maxNamedCopies is how many IDs the sentence about a remaining copy names.
+const maxNamedCopies = 5
+
+// listRemainingCopies returns the places that may still have an end user's text after the user's erasure. It names no
+// record that is hidden from the operator. The caller holds mu.
+func (c *Service) listRemainingCopies(s *state.State, op *state.Operator, user string) []api.RemainingCopy {
+	outside := api.RemainingCopy{Kind: api.RemainsOutside, Detail: "Earlier backups, downloads and exports keep what they have. Andon repeats the erasure if you restore a backup."}
+	return slices.Concat(
+		c.findAbsentGateways(),
+		findSystemPrompts(s, op, user),
+		findReplays(s, op, user),
+		findPausedSessions(s),
+		[]api.RemainingCopy{outside},
+	)
+}
+
+// findAbsentGateways names the gateways that cannot learn of an erasure now. The caller holds mu.
+func (c *Service) findAbsentGateways() []api.RemainingCopy {
+	var absent []string
+	now := c.Cfg.Now()
+	for name, p := range c.fleet.Points {
+		if p.Seen.IsZero() || !now.Before(p.Lease) {
+			absent = append(absent, name)
+		}
+	}
+	if len(absent) == 0 {
+		return nil
+	}
+	slices.Sort(absent)
+	detail := "These gateways are not connected, so they keep the user's data until they reconnect: " + words.Few(absent, maxNamedCopies) + "."
+	return []api.RemainingCopy{{Kind: api.RemainsAtGateway, IDs: absent, Detail: detail}}
+}
+
+// findSystemPrompts reports that snapshots have system prompts. A snapshot does not say whose they are, so any may have
+// the user's. Those that were taken for the user's sessions are named.
+func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.RemainingCopy {
+	hasPrompts := func(id string) bool {
+		return s.Retention.Erased[id] == nil && s.Retention.Redacted[id] == nil && !s.Retention.Bare[id]
+	}
+	isAnyLeft := false
+	for listed := range s.Evidence.ListAll() {
+		if !hasPrompts(listed.ID) {
+			continue
+		}
+		x := s.Evidence.Find(listed.ID)
+		if x.State == state.EvidenceIsSealed && x.Filing == "" {
+			isAnyLeft = true
+			break
+		}
+	}
+	if !isAnyLeft {
+		return nil
+	}
+	var ids []string
+	isOfUser := func(file api.EvidenceTranscript) bool { return slices.Contains(file.Users, user) }
+	for x := range s.Evidence.WithTranscripts() {
+		if hasPrompts(x.ID) && slices.ContainsFunc(x.Transcripts, isOfUser) && !s.HiddenFrom(op, s.IncidentOfEvidence(x)) {
+			ids = append(ids, x.ID)
+		}
+	}
+	snapshots := "Evidence snapshots"
+	if len(ids) > 0 {
+		snapshots += ", such as " + words.Few(ids, maxNamedCopies) + ","
+	}
+	detail := snapshots + " may have system prompts that the user has sent. Only your plan's retention rule for prompts erases these."
+	return []api.RemainingCopy{{Kind: api.RemainsInPrompts, IDs: ids, Detail: detail}}
+}
+
+// findReplays returns the evals that have recorded requests of a user. An erasure does not delete them, because they
+// gate restorations.
+func findReplays(s *state.State, op *state.Operator, user string) (copies []api.RemainingCopy) {
+	isAnyHidden := false
+	for _, eval := range s.Evaluations.All() {
+		if !eval.MayHaveTextOf(user) || !correct.EvalFile(s, eval).RemovedAt.IsZero() {
+			continue
+		}
+		if !correct.SeesEval(s, op, eval) {
+			isAnyHidden = true
+			continue
+		}
+		detail := "Eval " + eval.ID + " has a copy of a request from the user's sessions."
+		if !eval.Recorded.IsKnown {
+			detail = "Eval " + eval.ID + " has copies of recorded requests, and Andon does not know whose they are."
+		}
+		action := words.DetachFile.On(eval.Incident, eval.Attachment, "--reason", "erasure of an end user")
+		copies = append(copies, api.RemainingCopy{Kind: api.RemainsInEval, IDs: []string{eval.ID}, Detail: detail, Action: action})
+	}
+	if isAnyHidden {
+		detail := "Evals of need-to-know incidents may have copies of the user's requests. Ask an auditor or an administrator to repeat the erasure, which names them."
+		copies = append(copies, api.RemainingCopy{Kind: api.RemainsInEval, Detail: detail})
+	}
+	return copies
+}
+
+// findPausedSessions names all pauses. A pause does not say who its session's user is.
+func findPausedSessions(s *state.State) []api.RemainingCopy {
+	var ids []string
+	for _, p := range s.ListPauses() {
+		ids = append(ids, p.ID)
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	slices.Sort(ids)
+	detail := "The steps of paused sessions, which may be the user's, stay in memory until these pauses end: " + words.Few(ids, maxNamedCopies) + "."
+	return []api.RemainingCopy{{Kind: api.RemainsInPause, IDs: ids, Detail: detail}}
+}
