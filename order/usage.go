@@ -34,7 +34,7 @@ type Usage struct {
 // UsageBucket is one bucket of Usage.
 type UsageBucket struct {
 	Hash   [16]byte
-	N      int64
+	N      int64    // negative: the part of the previous bucket's N that is only reserved
 	Window int64    // ns; 0: concurrent requests
 	Values []uint64 // hashes
 	Seen   bool

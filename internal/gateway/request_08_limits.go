@@ -184,7 +184,7 @@ func (l *limitStage) refuseLargePrompt(rl *ruleset.Ruleset, r *correction.Rule) 
 func held(rule *correction.Rule, no limit.Denial) string {
 	p := &rule.Correction.Params
 	switch {
-	case no.Share:
+	case no.Share, no.Held && p.Window > 0 && !tokens(p.Metric): // Only tokens and spend are reserved by running requests.
 		return "The rest of the " + refusal.Limit(p) + " is currently reserved for requests at other gateways."
 	case no.Held && p.Window > 0:
 		return "The rest of the " + refusal.Limit(p) + " is reserved for requests that are still running. Send this request again when one of them has finished."

@@ -20,6 +20,7 @@ const (
 	previousLimitsName = "usage.prev.bin"
 	peersName          = "usage.peers"       // a gateway's name on each line
 	othersName         = "usage.others.json" // the control plane's last reply, for a restart while it is down
+	heardName          = "usage.heard.bin"   // the counts that other gateways have announced
 	sessionsName       = "sessions.bin"
 )
 
@@ -62,10 +63,10 @@ func (f *limitFiles) restore() (storedAt int64, isComplete bool) {
 	return storedAt, isComplete
 }
 
-// write stores the counts if they have changed.
+// write stores the counts if they have changed. After a failure, the next call tries again.
 func (f *limitFiles) write() {
 	cfg := f.cfg
-	if !cfg.Limits.Changed() {
+	if !cfg.Limits.Changed() && !f.hasFailed {
 		return
 	}
 	began := time.Now()
@@ -104,6 +105,59 @@ func removeLimitFiles(cfg *Config) bool {
 		}
 	}
 	return true
+}
+
+// heardFile stores what other gateways have counted under rate limits, for a restart while they cannot be reached.
+type heardFile struct {
+	cfg       *Config
+	pause     time.Duration // that the last write requires before the next
+	hasFailed bool          // in the last write
+}
+
+// restore reads the file, and returns the wall time at which it was stored, or 0.
+func (f *heardFile) restore() (storedAt int64) {
+	cfg := f.cfg
+	data, err := os.ReadFile(cfg.path(heardName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0
+	}
+	if err == nil {
+		storedAt, err = cfg.Limits.Recall(data, cfg.Limits.Now(cfg.Clock.Mono()))
+	}
+	if err != nil {
+		cfg.Log.Error("cannot read what other gateways have counted, so limits may admit too much until those gateways or the control plane respond",
+			"file", heardName, "error", err)
+	}
+	return storedAt
+}
+
+// write stores the counts if they have changed. After a failure, the next call tries again.
+func (f *heardFile) write() {
+	cfg := f.cfg
+	if !cfg.Limits.HeardChanged() && !f.hasFailed {
+		return
+	}
+	began := time.Now()
+	now, mono := cfg.Clock.Span()
+	err := f.replace(cfg.Limits.KeepHeard(cfg.Limits.Now(mono), now.Late))
+	if err != nil && !f.hasFailed {
+		cfg.Log.Error("cannot store what other gateways have counted, so limits may admit too much after a restart without the control plane", "error", err)
+	}
+	f.hasFailed = err != nil
+	f.pause = pauseFactor * time.Since(began)
+}
+
+// replace writes the file, or deletes it if there is no data.
+func (f *heardFile) replace(data []byte) error {
+	path := f.cfg.path(heardName)
+	if data != nil {
+		return durable.WriteFile(path, data, 0o600)
+	}
+	err := os.Remove(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // sessionFile stores the counts of session clamps, so that a restart gives no session a new allowance.

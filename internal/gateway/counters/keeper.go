@@ -9,6 +9,7 @@
 //     stays within the limit by its own exact count. Package limit describes what a network partition costs.
 //   - Counts in windows of a minute and longer, and those of sessions, are written once a second while they change, and
 //     when the gateway stops. A crash loses at most that second, which the other gateways send after the restart.
+//   - So are the counts that other gateways have announced. A gateway that restarts and reaches nobody still has them.
 //   - If the stored counts cannot be read, the gateway logs an error and starts with what the others report. It refuses
 //     no request for that.
 //   - After a restart, requests under a limit wait until the gateways from before have sent their counts.
@@ -62,6 +63,7 @@ const (
 type Keeper struct {
 	cfg      Config
 	limits   limitFiles
+	heard    heardFile
 	sessions sessionFile
 	peers    peerFile
 	fleet    sharer
@@ -73,6 +75,7 @@ func Open(cfg Config) *Keeper {
 	k := &Keeper{cfg: cfg}
 	k.limits = limitFiles{cfg: &k.cfg}
 	k.sessions = sessionFile{cfg: &k.cfg, seed: cfg.SessionSeed}
+	k.heard.cfg = &k.cfg
 	k.peers.cfg = &k.cfg
 	k.sessions.restore()
 	storedAt, isComplete := k.limits.restore()
@@ -98,6 +101,7 @@ func (k *Keeper) SessionSeed() uint64 { return k.sessions.seed }
 func (k *Keeper) Listen() error {
 	k.fleet.join(k.peers.read())
 	k.saver.adoptStoredCopy()
+	k.fleet.recalledAt = k.heard.restore()
 	return k.fleet.subscribe()
 }
 
@@ -124,6 +128,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			k.limits.write()
+			k.heard.write()
 			k.peers.write()
 			k.sessions.write()
 			k.saver.finish()
@@ -133,8 +138,9 @@ func (k *Keeper) Run(ctx context.Context) {
 		now := time.Now()
 		if now.After(nextStore) {
 			k.limits.write()
+			k.heard.write()
 			k.peers.write()
-			nextStore = now.Add(max(storeInterval, k.limits.pause))
+			nextStore = now.Add(max(storeInterval, k.limits.pause, k.heard.pause))
 		}
 		if now.After(k.sessions.nextWrite) {
 			k.sessions.write()

@@ -31,6 +31,7 @@ type sharer struct {
 	hasUpdates chan struct{}
 	peerCount  atomic.Int64
 	restoredAt int64 // the wall time at which the restored counts were stored; 0 if there are none, or after expireDowntime
+	recalledAt int64 // the same for the restored counts of other gateways
 	senders    senders
 	catchUp    catchUp
 }
@@ -176,10 +177,15 @@ func (s *sharer) spreadUpdates() {
 // expireDowntime expires the counts that left their windows while the gateway was down, as soon as the control plane's
 // clock tells how long that was.
 func (s *sharer) expireDowntime(mono int64) {
-	if s.restoredAt == 0 {
+	now, ok := s.cfg.Clock.Control(mono)
+	if !ok {
 		return
 	}
-	if now, ok := s.cfg.Clock.Control(mono); ok {
+	if s.recalledAt != 0 {
+		s.cfg.Limits.AgeRecalled(time.Duration(now - mono - s.recalledAt))
+		s.recalledAt = 0
+	}
+	if s.restoredAt != 0 {
 		s.cfg.Limits.Passed(mono, time.Duration(now-mono-s.restoredAt))
 		s.restoredAt = 0
 		s.saver.knowsAge.Store(true)
@@ -208,30 +214,6 @@ func (s *sharer) publishMessage(m limit.Message) {
 	if data, err := m.Encode(); err == nil {
 		s.cfg.Bus.Publish(subject, data)
 	}
-}
-
-func convertToUsage(w *limit.Word) *order.Usage {
-	usage := &order.Usage{
-		Gateway: w.Gateway, Boot: w.Boot, To: w.To, Ask: w.Ask, All: w.All,
-		Round: w.Round, Prev: w.Prev, Part: w.Part, Parts: w.Parts,
-		Buckets: make([]order.UsageBucket, len(w.Counts)),
-	}
-	for i, c := range w.Counts {
-		usage.Buckets[i] = order.UsageBucket{Hash: c.Hash, N: c.N, Window: int64(c.Window), Values: c.Values, Seen: c.Seen}
-	}
-	return usage
-}
-
-func convertToWord(u *order.Usage) limit.Word {
-	word := limit.Word{
-		Gateway: u.Gateway, Boot: u.Boot, To: u.To, Ask: u.Ask, All: u.All,
-		Round: u.Round, Prev: u.Prev, Part: u.Part, Parts: u.Parts,
-		Counts: make([]limit.Count, len(u.Buckets)),
-	}
-	for i, b := range u.Buckets {
-		word.Counts[i] = limit.Count{Hash: b.Hash, N: b.N, Window: time.Duration(b.Window), Values: b.Values, Seen: b.Seen}
-	}
-	return word
 }
 
 // maxVerifiedSenders limits how many names are stored, because gateways that share a token can use any name.

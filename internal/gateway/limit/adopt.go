@@ -30,6 +30,18 @@ func (s *savedCounts) replaces(h Hash, name string) bool {
 	return saved || s.complete[name]
 }
 
+// keepReserved carries the reserved part of a gateway's claim over to the saved claim that replaces it. The control
+// plane does not know that part, and a gateway that was only silent for a moment may still give it back.
+func (s *savedCounts) keepReserved(h Hash, name string, replaced claim) {
+	c, isSaved := s.buckets[h].claims[name]
+	if !isSaved || s.complete[name] || replaced.reserved == 0 {
+		return
+	}
+	c.reserved = min(replaced.reserved, c.n)
+	c.reported = replaced.reported
+	s.buckets[h].claims[name] = c
+}
+
 // readSaved converts a reply to times that count from now.
 func readSaved(reply *counts.Reply, skip map[string]bool, now int64) *savedCounts {
 	s := &savedCounts{buckets: map[Hash]savedBucket{}, complete: map[string]bool{}}
@@ -89,11 +101,18 @@ func (n *Node) Adopt(reply *counts.Reply, now int64) {
 		// A gateway that has just come back may still be loading its own counts, so its saved claims stay until the next time.
 		isObsolete := func(c claim) bool { return c.of.boot == savedBoot && live[c.of.name] && n.wasLive[c.of.name] }
 		n.l.eachBucket(func(b *bucket) {
+			b.trimRecalledLocked()
+			for _, c := range b.others {
+				if c.of != nil && n.fleet.mayReturn(c.of.name) {
+					saved.keepReserved(b.hash, c.of.name, c)
+				}
+			}
 			b.others = slices.DeleteFunc(b.others, func(c claim) bool {
 				return c.of != nil && (isObsolete(c) || c.window >= counts.MinWindow && saved.replaces(b.hash, c.of.name))
 			})
 			b.adoptLocked(saved.buckets[b.hash], at)
 		})
+		n.l.heardChanged.Store(true)
 	case n.aggregator != nil:
 		n.pool.adopt(readSaved(reply, live, now), now)
 		n.aggregator.sendCopies(cut(&n.pool.changes, len(n.pool.changes)))
@@ -159,8 +178,11 @@ func (p *pool) adopt(saved *savedCounts, now int64) {
 		p.find(h).window = bucket.window
 	}
 	for h, t := range p.totals {
-		for of := range t.claims {
+		for of, c := range t.claims {
 			if t.window >= counts.MinWindow && saved.replaces(h, of.Name) {
+				if now-c.reported <= int64(lost) {
+					saved.keepReserved(h, of.Name, c)
+				}
 				p.dropClaim(t, h, of)
 			}
 		}

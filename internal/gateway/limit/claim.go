@@ -15,8 +15,10 @@ type claim struct {
 	n        int64
 	window   time.Duration
 	until    int64
-	reserved int64         // the part of n that running calls have reserved and might not use
+	reserved int64         // the part of n that might not be used: see Count.Reserved
 	parts    []counts.Part // if the control plane has saved it: when each part of n expires, earliest first
+	reported int64         // at the aggregator: when its gateway last reported it
+	recalled bool          // an earlier process of this gateway has heard it: see Limiter.Recall
 }
 
 // touchLocked puts the bucket on the list of those that the next round may have to announce.
@@ -101,14 +103,20 @@ func (f *Fleet) hear(p *peer, c *Count, now int64) {
 		until = now + int64(c.Window) + int64(c.Window)/(steps-1) + 1
 	}
 	i := slices.IndexFunc(b.others, func(o claim) bool { return o.of != nil && o.of.name == p.name })
+	reserved := c.Reserved
+	if i >= 0 && !readsReserved(p.boot) { // It tells that in a later message.
+		reserved = b.others[i].reserved
+	}
+	heard := claim{of: p, n: c.N, window: c.Window, until: until, reserved: min(max(reserved, 0), c.N)}
 	switch {
 	case i < 0 && c.N > 0:
-		b.others = append(b.others, claim{of: p, n: c.N, window: c.Window, until: until})
+		b.others = append(b.others, heard)
 	case i >= 0 && c.N == 0:
 		b.others = slices.Delete(b.others, i, i+1)
 	case i >= 0:
-		b.others[i] = claim{of: p, n: c.N, window: c.Window, until: until, reserved: min(b.others[i].reserved, c.N)}
+		b.others[i] = heard
 	}
+	f.l.noteHeard(c.Window)
 	b.advanceLocked(now)
 	for _, v := range c.Values {
 		b.heardLocked(v, !c.Seen, p.name < f.name, now, until)

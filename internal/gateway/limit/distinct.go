@@ -13,6 +13,7 @@ type set struct {
 	tell  []uint64         // values seen since the last round, to be announced
 
 	departed map[uint64]int64 // counted in the claim of gateways that are gone; when each expires
+	recalled map[uint64]bool  // those of known that only an earlier process has heard of: see Limiter.AgeRecalled
 }
 
 type mark struct {
@@ -130,6 +131,7 @@ func (b *bucket) heardLocked(v uint64, counts, yields bool, now, until int64) {
 	}
 	if len(b.set.known) < mostKnown {
 		b.set.known[v] = until
+		delete(b.set.recalled, v)
 	}
 }
 

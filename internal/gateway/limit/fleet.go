@@ -27,6 +27,10 @@ type Count struct {
 	Window time.Duration // 0: concurrent calls
 	Values []uint64      // distinct values that it has seen since its last message
 	Seen   bool          // it has seen Values, but does not count them itself
+
+	// Reserved is the part of N that might not be used. It travels with N, so that no gateway ever takes a
+	// reservation for something that is used up.
+	Reserved int64
 }
 
 // usersApart is a suffix of Boot. It marks gateways that count users separately for each
@@ -114,7 +118,6 @@ type Fleet struct {
 	said       []Word    // the messages of this round, once it is closed
 	before     []Word    // the messages of the round before
 	resting    []*bucket // buckets with a rest after the last round
-	looked     []*bucket // buckets of this round whose reserved part may have to be announced
 	told       []*bucket // buckets of which others hold a claim
 	next       int       // index in told of the next one to check
 	retell     bool      // another gateway knows nothing, and needs everything
@@ -128,7 +131,7 @@ type Fleet struct {
 // one other gateway.
 func NewFleet(l *Limiter, name, boot string, now int64) *Fleet {
 	const began = int64(time.Second)
-	f := &Fleet{l: l, name: name, boot: boot + aggregates + usersApart, peers: map[string]*peer{}, expected: map[string]bool{},
+	f := &Fleet{l: l, name: name, boot: boot + tellsReserved + aggregates + usersApart, peers: map[string]*peer{}, expected: map[string]bool{},
 		last: now, lived: began, started: began, woken: began, since: began}
 	l.alive.Store(now)
 	f.open()
@@ -295,9 +298,6 @@ func (f *Fleet) close(now int64) []Word {
 		}
 		n := max(0, b.sum+b.rest)
 		counts = f.tellLocked(b, counts, n, false)
-		if b.reserved > 0 || b.toldReserved > 0 {
-			f.looked = append(f.looked, b)
-		}
 	}
 	for b := f.l.dirty.Swap(nil); b != nil; {
 		next := b.next
@@ -335,12 +335,13 @@ func (f *Fleet) close(now int64) []Word {
 	}
 	f.before, f.said = f.said, f.words(counts, "", all)
 	f.spoken = f.round
-	return append(slices.Clip(f.said), f.reservedWords(all)...)
+	return append(slices.Clip(f.said), f.tellOlderGateways(counts)...)
 }
 
 // tellLocked appends what has to be announced about a bucket.
 func (f *Fleet) tellLocked(b *bucket, counts []Count, n int64, all bool) []Count {
-	c := Count{Hash: b.hash, N: n, Window: b.spec.Window}
+	total := Count{Hash: b.hash, N: n, Window: b.spec.Window, Reserved: min(b.findUnusedLocked(), n)}
+	c := total
 	said := false
 	values := func(vs []uint64, seen bool) {
 		for part := range slices.Chunk(vs, wordValues) {
@@ -367,9 +368,10 @@ func (f *Fleet) tellLocked(b *bucket, counts []Count, n int64, all bool) []Count
 		values(own, false)
 		values(seen, true)
 	}
-	if !said && (n != b.told || all && n > 0) {
-		counts = append(counts, Count{Hash: b.hash, N: n, Window: b.spec.Window})
+	if !said && (n != b.told || total.Reserved != b.toldReserved || all && n > 0) {
+		counts = append(counts, total)
 	}
+	b.toldReserved = total.Reserved
 	if b.told = n; n > 0 && !b.listed {
 		b.listed = true
 		f.told = append(f.told, b)

@@ -396,7 +396,7 @@ func TestFleet_AnnouncesDistinctValues(t *testing.T) {
 		if all {
 			own = []uint64{1, 2}
 		}
-		checkEqual(t, "counts", counts, []Count{{testHash, 2, testWindow, own, false}, {testHash, 2, testWindow, []uint64{3}, true}})
+		checkEqual(t, "counts", counts, []Count{{testHash, 2, testWindow, own, false, 0}, {testHash, 2, testWindow, []uint64{3}, true, 0}})
 	}
 }
 

@@ -123,6 +123,8 @@ type Limiter struct {
 	unsaved  atomic.Bool               // since the last call of TakeUnsaved
 	mixed    atomic.Bool               // see Mixed
 	lacking  atomic.Bool               // counts of other gateways are missing: see Fleet.Expect
+
+	heardChanged atomic.Bool // since the last call of HeardChanged
 }
 
 // New returns an empty limiter.

@@ -197,6 +197,7 @@ func (m *member) takeGrant(grant Message, now int64) {
 		if b, ok := m.l.hashed.Load(e.Hash); ok {
 			b.mu.Lock()
 			b.takeGrantLocked(e, m.l.Now(now))
+			m.l.noteHeard(b.spec.Window)
 			m.watchLocked(b)
 			b.mu.Unlock()
 		}

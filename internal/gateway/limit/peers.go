@@ -41,6 +41,12 @@ func (f *Fleet) Peers() (n int) {
 	return n
 }
 
+// mayReturn reports whether a gateway has been heard, and does not count as lost yet.
+func (f *Fleet) mayReturn(name string) bool {
+	p := f.peers[name]
+	return p != nil && p.heard != 0
+}
+
 // Known returns the sorted names of the gateways that take part or are expected: what to pass to
 // [Fleet.Expect] after a restart.
 func (f *Fleet) Known() []string {

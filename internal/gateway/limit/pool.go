@@ -96,7 +96,7 @@ func (p *pool) grant(to Process, e entry, now int64) entry {
 	granted += extra
 	answer := entry{Hash: e.Hash, N: others, Reserved: min(max(0, t.reserved-old.reserved), others), Need: granted}
 	if n := e.N + granted; n > 0 || had {
-		p.setClaim(t, to, claim{n: n, reserved: e.Reserved + extra, until: now + lasts})
+		p.setClaim(t, to, claim{n: n, reserved: e.Reserved + granted, until: now + lasts, reported: now})
 		p.changes = append(p.changes, entry{Hash: e.Hash, Of: to, N: n, Window: lasts})
 	}
 	return answer

@@ -97,14 +97,15 @@ func (b *bucket) reportLocked(now int64) (e entry, ok bool) {
 		b.rest = 0
 	}
 	bound := func(n int64) int64 { return min(max(0, n), maxAmount) }
-	e = entry{Hash: b.hash, N: bound(b.sum + b.rest), Reserved: bound(min(b.reserved, b.sum) + b.rest), Window: int64(b.spec.Window),
+	e = entry{Hash: b.hash, N: bound(b.sum + b.rest), Reserved: bound(b.findUnusedLocked()), Window: int64(b.spec.Window),
 		Limit: bound(b.spec.Limit), Need: bound(b.need - b.rest), Restored: b.inherited > 0, Asked: b.asked}
 	if b.set != nil {
 		e.Values = cut(&b.set.tell, wordValues)
 	} else if b.need > 0 || now-b.reported < 2*int64(Pace) && b.used > b.lastAmount {
 		e.Extra = bound(2*b.used - b.rest)
 	}
-	renew := b.unknown && e.N+e.Limit > 0 || e.N > 0 && e.Window == 0 && now-b.reported > lifetime(0)/3
+	isRunning := e.N > 0 && e.Window == 0 || e.Reserved > 0 // The aggregator believes this only for a while.
+	renew := b.unknown && e.N+e.Limit > 0 || isRunning && now-b.reported > lifetime(0)/3
 	if !renew && e.N == b.told && e.Reserved == b.toldReserved && b.need+e.Extra == 0 && len(e.Values)+len(e.Asked) == 0 && !b.uncoveredLocked() {
 		return e, false
 	}
@@ -126,6 +127,7 @@ func (b *bucket) takeGrantLocked(e entry, now int64) {
 	if b.current = now + int64(Pace); e.Need > 0 {
 		b.need, b.demand = 0, 0 // requests that still lack quota ask again
 		b.rest, b.told, b.expires = b.rest+e.Need, b.told+e.Need, b.reported+quotaLasts
+		b.toldReserved += e.Need
 	}
 	if len(e.Values)+len(e.Asked) > 0 && (b.answers == nil || now >= b.expires) {
 		b.answers, b.expires = map[uint64]bool{}, b.reported+quotaLasts

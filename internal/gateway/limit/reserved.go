@@ -3,40 +3,45 @@ package limit
 import (
 	"math"
 	"slices"
+	"strings"
 )
 
-// Everybody is the value of Word.To for messages that tell which part of a gateway's claims is
-// only reserved. Older gateways take it for another gateway's name, and ignore such messages.
-// They only affect how soon a refused call is told to try again: so lost ones are not
-// requested again.
+// Everybody is the value of Word.To for the messages in which release 0.4 and earlier ones tell which part of their
+// claims is only reserved. Such a message follows its claims, and is not repeated if it gets lost.
 const Everybody = "*"
 
-// reservedWords returns these messages, for buckets that are more than half full.
-func (f *Fleet) reservedWords(all bool) []Word {
-	var counts []Count
-	for _, b := range f.looked {
-		b.mu.Lock()
-		n := min(b.reserved, b.sum)
-		if near := b.sum+b.othersLocked(f.l.Now(f.last)) > b.spec.Limit/2; !near {
-			n = 0
-		}
-		if n != b.toldReserved || all && n > 0 {
-			b.toldReserved = n
-			counts = append(counts, Count{Hash: b.hash, N: n, Window: b.spec.Window})
-		}
-		b.mu.Unlock()
-	}
-	f.looked = f.looked[:0]
-	if len(counts) == 0 {
-		return nil
-	}
-	return f.words(counts, Everybody, false)
+// tellsReserved comes before aggregates in Boot. It marks gateways that send and read [Count.Reserved].
+const tellsReserved = "+r"
+
+func readsReserved(boot string) bool {
+	return strings.HasSuffix(boot, tellsReserved+aggregates+usersApart)
 }
 
-// hearReserved stores which part of another gateway's claims is only reserved.
+// findUnusedLocked returns the part of this gateway's claim that might not be used: the reservations of running
+// requests, and the quota that no request has taken.
+func (b *bucket) findUnusedLocked() int64 { return max(0, min(b.reserved, b.sum)+b.rest) }
+
+// tellOlderGateways returns the reserved parts of a round's claims, if a gateway takes part that cannot read them
+// in the claims.
+func (f *Fleet) tellOlderGateways(claims []Count) []Word {
+	isNeeded := false
+	for _, p := range f.peers {
+		isNeeded = isNeeded || p.live && !readsReserved(p.boot)
+	}
+	if !isNeeded || len(claims) == 0 {
+		return nil
+	}
+	reserved := make([]Count, len(claims))
+	for i, c := range claims {
+		reserved[i] = Count{Hash: c.Hash, N: c.Reserved, Window: c.Window}
+	}
+	return f.words(reserved, Everybody, false)
+}
+
+// hearReserved stores which part of an older gateway's claims is only reserved.
 func (f *Fleet) hearReserved(gateway string, counts []Count) {
 	p := f.peers[gateway]
-	if p == nil {
+	if p == nil || readsReserved(p.boot) {
 		return
 	}
 	for _, c := range counts {
@@ -47,6 +52,7 @@ func (f *Fleet) hearReserved(gateway string, counts []Count) {
 		b.mu.Lock()
 		if i := slices.IndexFunc(b.others, func(o claim) bool { return o.of == p }); i >= 0 {
 			b.others[i].reserved = min(c.N, b.others[i].n)
+			f.l.noteHeard(b.others[i].window)
 		}
 		b.mu.Unlock()
 	}

@@ -1,6 +1,7 @@
 package limit
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -38,4 +39,79 @@ func TestReservedAndUsedAreToldApart(t *testing.T) {
 		w.pass(2*time.Second, nil)
 		refused("used", false)
 	}
+}
+
+// Each request reserves all that is left and uses almost none of it, and the next one goes to another gateway at once.
+func TestReserved_AnAlmostUnusedLimitIsNeverCalledUsedUp(t *testing.T) {
+	forBothFleets(t, func(w *bookedNetwork) {
+		spec, ask := Spec{250_000, 24 * time.Hour}, Ask{N: 300_000, AtMost: true, Least: 200}
+		served := 0
+		for deadline := w.now + int64(time.Minute); served < 30 && w.now < deadline; {
+			l := w.hosts[1+served%2].l
+			g, no, ok := l.Take(testKey, spec, w.now, ask)
+			if !ok && !no.Share && !no.Held {
+				w.t.Fatalf("after %d requests: %+v", served, no)
+			}
+			w.pass(networkStep*time.Duration(1+w.rng.IntN(4)), nil)
+			if ok {
+				g.Settle(w.now, 300)
+				served++
+			}
+		}
+		if served < 30 {
+			w.t.Errorf("only %d requests were served", served)
+		}
+	})
+}
+
+func TestReserved_QuotaThatNoRequestHasTakenIsNotUsedUp(t *testing.T) {
+	t.Parallel()
+	sender, b := newFleet(50, "gw-1")
+	b.round, b.rest, b.used = sender.serial, 50, 50
+	sender.l.touchLocked(b)
+	words := sender.close(testStart)
+	checkEqual(t, "messages", len(words), 1)
+
+	f, _ := newFleet(0, "gw-1")
+	f.hear(f.peers["gw-1"], &words[0].Counts[0], testStart)
+	_, no := f.l.Look(testKey, testSpec, testStart, 50)
+	checkEqual(t, "a request for that quota is told to retry soon", no.Held, true)
+	_, no = f.l.Look(testKey, testSpec, testStart, 51)
+	checkEqual(t, "a request for more is told to retry soon", no.Held, false)
+}
+
+// The control plane's copy of a gateway's counts does not tell reservations from use.
+func TestReserved_ASilentGatewayKeepsItsReservationUntilItIsLost(t *testing.T) {
+	forBothFleets(t, func(w *bookedNetwork) {
+		spec := Spec{1000, time.Hour}
+		holder, asker := w.hosts[len(w.hosts)-1], w.hosts[0]
+		w.request(holder.l, "", spec, Ask{N: 1000, AtMost: true})
+		isHeld := func() bool {
+			w.saveAll()
+			w.settle()
+			w.burst(asker.l, 1, spec)
+			_, no := asker.l.Look(testKey, spec, w.now, 1)
+			return no.Held
+		}
+		w.pass(2*lost, nil)
+		if !isHeld() {
+			w.t.Error("the reservation of a long request counts as used")
+		}
+		holder.down = true
+		if !isHeld() {
+			w.t.Error("the reservation of a gateway that has just fallen silent counts as used")
+		}
+		w.pass(lost, nil)
+		if isHeld() {
+			w.t.Error("callers still wait for the reservation of a lost gateway")
+		}
+	})
+}
+
+func TestWords_LeaveRoomForReservedParts(t *testing.T) {
+	t.Parallel()
+	f, _ := newFleet(0)
+	words := f.words(slices.Repeat([]Count{{N: 2, Reserved: 1}}, wordCounts/2+1), "", false)
+	checkEqual(t, "counts in the first message", len(words[0].Counts), wordCounts/2)
+	checkEqual(t, "messages", len(words), 2)
 }

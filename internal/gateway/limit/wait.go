@@ -7,7 +7,7 @@ type Denial struct {
 	Wait  time.Duration // until the call would fit, without further calls
 	Share bool          // enough is left, but other gateways may take it first: try again after Wait
 	Most  time.Duration // the window, since counts can expire up to 1/63 of it late; 0: none
-	Held  bool          // the call would fit without reservations of running calls, which they might not use
+	Held  bool          // the call would fit without what running calls and other gateways have reserved, and might not use
 	Due   bool          // an earlier call was told that it would fit by now; Wait is the rest of a step
 }
 
@@ -51,7 +51,7 @@ func (b *bucket) waitLocked(now, n int64) Denial {
 	return Denial{Wait: wait, Most: b.spec.Window, Due: due}
 }
 
-// reservedLocked returns what running calls have reserved, here and on other gateways.
+// reservedLocked returns what running calls have reserved here, and what other gateways might not use of their claims.
 func (b *bucket) reservedLocked() int64 {
 	n := min(b.reserved, b.sum)
 	for i := range b.others {

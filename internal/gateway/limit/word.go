@@ -12,7 +12,7 @@ const (
 	maxBuckets = 1 << 20 // that only other gateways have counted
 	maxParts   = 1 << 14
 	maxJump    = 1 << 32 // rounds that a gateway may be ahead
-	wordCounts = 500     // counts in one Word
+	wordCounts = 500     // counts in one Word; one with a reserved part is two on the bus
 	wordValues = 4000    // values in one Word
 )
 
@@ -32,8 +32,15 @@ type Word struct {
 // words splits counts into as many messages as needed.
 func (f *Fleet) words(counts []Count, to string, all bool) (ws []Word) {
 	for {
-		n, values := 0, 0
-		for n < len(counts) && n < wordCounts && values < wordValues {
+		n, size, values := 0, 0, 0
+		for n < len(counts) && values < wordValues {
+			size++
+			if counts[n].Reserved > 0 {
+				size++
+			}
+			if size > wordCounts {
+				break
+			}
 			values += len(counts[n].Values)
 			n++
 		}
