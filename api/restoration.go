@@ -53,6 +53,10 @@ type Restoration struct {
 	// too few after its soak time.
 	AwaitsTraffic string `json:"awaits_traffic,omitempty"`
 
+	// AwaitsGateways names the gateways that have not confirmed that they opened the stage under test. Its soak time
+	// does not run until they do.
+	AwaitsGateways []string `json:"awaits_gateways,omitempty"`
+
 	Unmet    []Unmet           `json:"unmet,omitempty"`    // evals and criteria that hold it, or are overridden; only until it has ended
 	Traffic  []AffectedTraffic `json:"traffic,omitempty"`  // only in a preview: what each of its corrections applies to
 	Announce []string          `json:"announce,omitempty"` // what its notices say has changed

@@ -21,6 +21,10 @@ type Stage struct {
 	// plane for too long. It obeys them again with the next revision.
 	Closed bool `json:"closed,omitzero"`
 
+	// Waiting says that the gateway has an unproven stage, but ignores its clauses until the control plane confirms
+	// its policy. Older gateways do not send it.
+	Waiting *bool `json:"waiting,omitzero"`
+
 	// Final says that the process is stopping, and that its counts cannot change any more.
 	Final bool `json:"final,omitzero"`
 
@@ -31,6 +35,9 @@ type Stage struct {
 	// how old a delayed report can be, by the control plane's own clock. Older gateways do not send it.
 	After *time.Time `json:"after,omitempty"`
 }
+
+// IsWaiting reports whether Waiting is true.
+func (s Stage) IsWaiting() bool { return s.Waiting != nil && *s.Waiting }
 
 // MaxEarlierProcesses limits Stage.Earlier.
 const MaxEarlierProcesses = 8

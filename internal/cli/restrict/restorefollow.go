@@ -103,6 +103,8 @@ func describeProgress(v *api.Restoration) string {
 	switch {
 	case v.State == recovery.Paused:
 		return fmt.Sprintf("Restoration %s is paused until more data arrives: %s.", v.ID, v.Why)
+	case len(v.AwaitsGateways) > 0:
+		return fmt.Sprintf("Stage %d of %d is waiting for %s to open it. Its soak time does not run until then.", v.Step, len(v.Steps), words.Few(v.AwaitsGateways, 3))
 	case v.Step > v.Proven:
 		x := &v.Steps[v.Step-1]
 		return fmt.Sprintf("Stage %d of %d is open for %s. It can pass after %s and %s.", v.Step, len(v.Steps), x.Whom, x.Soak, words.Plural(x.Needs(), "request"))

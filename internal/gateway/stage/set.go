@@ -4,7 +4,7 @@
 // Guarantees:
 //   - An unproven clause is obeyed only while the control plane has confirmed the gateway's order
 //     within the clause's Unwatched. After a start it is not obeyed before the first confirmation.
-//     No change of the machine's clock extends that time.
+//     No change of the machine's clock extends that time. Until it is obeyed, its stage is reported as waiting.
 //   - Once that time has passed, or the control plane says that it cannot act on a breach, the stage
 //     is closed until the control plane confirms a newer revision, also after a restart.
 //   - Errors and finds are saved before they are reported, and the next process reports them again. Counts
@@ -57,6 +57,7 @@ type Set struct {
 type state struct {
 	patience time.Duration // 0: it is proven
 	open     bool
+	obeyed   bool   // open, as of the order in force; it lags until that order has been enforced again
 	since    Time   // the last confirmation, or when its order arrived
 	closed   uint64 // the revision under which it was closed; 0: it is not closed
 }
@@ -151,6 +152,9 @@ func (s *Set) Enforce(o *order.State, now Time, leased bool, put func(*order.Sta
 	defer func() { s.count(s.stages) }()
 	if err := put(&obeyed); err != nil {
 		return err
+	}
+	for _, st := range stages {
+		st.obeyed = st.open
 	}
 	s.index, s.revision, s.stages = next, o.Revision, stages
 	return nil
@@ -276,7 +280,8 @@ func (s *Set) Report() map[string]order.Stage {
 	all := map[string]order.Stage{}
 	for _, name := range names[:min(len(names), order.MaxStages)] {
 		st := s.stages[name]
-		all[name] = order.Stage{StageCounts: counts[name], Closed: st.patience > 0 && st.closed != 0,
+		isWaiting := st.patience > 0 && st.closed == 0 && !st.obeyed
+		all[name] = order.Stage{StageCounts: counts[name], Closed: st.patience > 0 && st.closed != 0, Waiting: &isWaiting,
 			Final: s.saved.stopped[name], Earlier: s.saved.earlierFor(name), After: s.answered}
 	}
 	return all

@@ -118,8 +118,24 @@ func TestWhenAStageIsOpen(t *testing.T) {
 				step(r)
 			} else if r.open() != (word == "+") {
 				t.Errorf("%s: wrong after %v", name, strings.Fields(story)[:i])
+			} else if report := r.set.Report()["new"]; r.open() == (report.Closed || report.IsWaiting()) {
+				t.Errorf("%s: after %v, the report is closed: %t, waiting: %t", name, strings.Fields(story)[:i], report.Closed, report.IsWaiting())
 			}
 		}
+	}
+}
+
+func TestReport_AStageWaitsUntilItsClausesAreEnforced(t *testing.T) {
+	r := newRig(t)
+	r.receive(false)
+	r.set.Confirmed(r.order.Revision, r.now)
+	r.set.Enforce(r.order, r.now, true, func(*order.State) error { return errors.New("cannot compile") })
+	if got := r.set.Report(); !got["new"].IsWaiting() || got["proven"].IsWaiting() {
+		t.Errorf("after a failure, only the unproven stage must be waiting: %+v", got)
+	}
+	r.settle(true)
+	if got := r.set.Report()["new"]; got.Waiting == nil || *got.Waiting {
+		t.Errorf("an open stage must say that it is not waiting: %+v", got)
 	}
 }
 

@@ -90,6 +90,7 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 	var force []correction.Correction
 	var masked bool
 	var hooks []effect.Channel
+	var withheld withheldStages
 	c.View(func(s *state.State) {
 		w.pseudonyms = c.fleet.Pseudonyms()
 		err = w.complete(s, now)
@@ -101,6 +102,7 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 				force = append(force, r.Correction)
 			}
 		}
+		withheld = c.findWithheldStages(s, force)
 		for name, l := range s.Lists {
 			w.Lists[name] = l.Dimension
 		}
@@ -123,27 +125,38 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 	}
 	v := api.Explanation{
 		Caller:      w.ExplainedCaller,
-		Models:      []api.ExplainedModel{},
 		Corrections: []api.Correction{},
 		Notes:       w.notes,
 		Caveats:     w.caveats,
 	}
-	explainer, err := effect.Explain(&w.Caller, force, names.Catalog, c.lists.ForCaller(force, &caller), correction.At(now))
+	explainUnder := func(active []correction.Correction) ([]api.ExplainedModel, []api.Depending, error) {
+		explainer, err := effect.Explain(&w.Caller, active, names.Catalog, c.lists.ForCaller(active, &caller), correction.At(now))
+		if err != nil {
+			return nil, nil, fmt.Errorf("cannot determine which corrections apply to the caller: %w", err)
+		}
+		explainer.Failovers = failovers
+		entries := []api.ExplainedModel{}
+		for i := range models {
+			entries = append(entries, explainVersions(explainer, &models[i], caller)...)
+		}
+		if len(q.Values["model"]) == 0 {
+			entries = append(entries, explainUnknownModel(explainer, hooks, caller)...)
+		}
+		return entries, explainer.Depending(entries), nil
+	}
+	v.Models, v.Depends, err = explainUnder(force)
+	if err == nil && len(withheld.names) > 0 { // Andon predicts no access that a gateway still refuses.
+		planned := v.Models
+		v.Models, v.Depends, err = explainUnder(withheld.removeFrom(force))
+		v.Notes = append(v.Notes, withheld.listNotes(force, planned, v.Models)...)
+	}
 	if err != nil {
-		return api.Explanation{}, fmt.Errorf("cannot determine which corrections apply to the caller: %w", err)
-	}
-	explainer.Failovers = failovers
-	for i := range models {
-		v.Models = append(v.Models, explainVersions(explainer, &models[i], caller)...)
-	}
-	if len(q.Values["model"]) == 0 {
-		v.Models = append(v.Models, explainUnknownModel(explainer, hooks, caller)...)
+		return api.Explanation{}, err
 	}
 	for i := 0; w.ended && i < len(v.Models); i++ {
 		v.Models[i].Outcome = "refused"
 		v.Models[i].By = ""
 	}
-	v.Depends = explainer.Depending(v.Models)
 	named := map[string]bool{}
 	for _, m := range v.Models {
 		for _, id := range slices.Concat(m.Refuse, m.Change, m.Depends) {

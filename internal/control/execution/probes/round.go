@@ -64,8 +64,8 @@ func (c *Service) waitsFor(s *state.State, p *fleet.Point, r *state.Record) stri
 	if p.Revision < r.Revision || p.Diverged {
 		return "the gateway has not confirmed that it received the correction"
 	}
-	if p.HasClosed(&r.Correction) {
-		return "the gateway closed the restoration stage after losing contact with the control plane"
+	if _, why := p.ListWithheldStages(r); why != "" && p.KnowsStages() { // Probes expect no stages of an older gateway.
+		return "the gateway " + why
 	}
 	return c.fleet.Awaits(s, p, &r.Correction)
 }

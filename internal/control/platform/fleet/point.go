@@ -351,7 +351,7 @@ func (c *Service) pointView(s *state.State, p *Point, now time.Time) api.Point {
 	if v.Vouched, v.SplitView = c.audit.WitnessOf(p.Gateway); v.Error == "" {
 		v.Error = v.SplitView // must be visible in every list of gateways
 	}
-	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p))
+	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p), stageNotice(s, p))
 	c.describeAbilities(s, p, &v)
 	v.StandIns = standIns(s, p)
 	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !s.Adopted[id] })

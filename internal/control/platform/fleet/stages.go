@@ -21,8 +21,16 @@ const baselineTime = 2 * time.Second
 
 // noteStages applies the stages of a heartbeat. The caller holds mu.
 func (p *Point) noteStages(b *order.Beat) {
-	if p.Stages = b.Stages; len(b.Stages) > order.MaxStages {
-		p.Stages = nil
+	p.Stages = nil
+	if len(b.Stages) == 0 || len(b.Stages) > order.MaxStages {
+		return
+	}
+	p.Stages = make(map[string]order.Stage, len(b.Stages))
+	for name, report := range b.Stages {
+		if report.Waiting == nil { // An older gateway does not say, but only a lease makes it open a stage.
+			report.Waiting = new(b.Stale && !report.Closed)
+		}
+		p.Stages[name] = report
 	}
 }
 
@@ -37,11 +45,47 @@ func (p *Point) reported(stages *[]string) []string {
 	})
 }
 
-// HasClosed reports whether the gateway has closed a stage of a correction by itself. The caller holds mu.
-func (p *Point) HasClosed(c *correction.Correction) bool {
-	return slices.ContainsFunc(c.Returned, func(cl correction.Clause) bool {
-		return !cl.Proven && p.Stages[cl.Stage].Closed
-	})
+// ListWithheldStages returns the stages of a correction whose callers the gateway may still restrict. why completes a
+// sentence that begins with the gateway, and is "" if there are none. The caller holds mu.
+func (p *Point) ListWithheldStages(r *state.Record) (names []string, why string) {
+	for i := range r.Returned {
+		if reason := p.explainWithheld(&r.Returned[i], r.Revision); reason != "" {
+			names = append(names, r.Returned[i].Stage)
+			why = reason
+		}
+	}
+	return names, why
+}
+
+// explainWithheld says why the gateway may not obey a clause of a correction with this revision, or returns "".
+func (p *Point) explainWithheld(cl *correction.Clause, revision uint64) string {
+	report, hasReported := p.Stages[cl.Stage]
+	hasPolicy := p.Revision >= revision
+	switch {
+	case !p.KnowsStages():
+		return "is too old to restore access in stages"
+	case cl.Proven && (hasPolicy || p.Seen.IsZero()): // A stage that has passed needs no control plane.
+		return ""
+	case report.Closed:
+		return "closed the restoration stage after losing contact with the control plane"
+	case report.IsWaiting(), !hasReported && (!hasPolicy || p.selfStale):
+		return "has not confirmed that it opened the restoration stage"
+	}
+	return ""
+}
+
+// stageNotice says that a restoration waits for the gateway to open its stage, or returns "". The caller holds mu.
+func stageNotice(s *state.State, p *Point) string {
+	if len(p.Stages) == 0 {
+		return ""
+	}
+	for _, r := range s.Restorations.Live() {
+		if r.Open && p.Stages[r.Count.Name].IsWaiting() {
+			return "the gateway has not confirmed that it opened the current stage of restoration " + r.ID +
+				". It opens the stage when it gets a lease, so check that the control plane's replies reach it"
+		}
+	}
+	return ""
 }
 
 // KnowsStages reports whether the gateway obeys correction.Clause. The caller holds mu.

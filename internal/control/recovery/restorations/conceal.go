@@ -24,6 +24,8 @@ func shownTo(s *state.State, op *state.Operator, r *recovery.Record, v *api.Rest
 		Corrections: v.Corrections, Models: v.Models, Unwatched: v.Unwatched, Source: state.HiddenText, Digest: v.Digest,
 		Counts: v.Counts, Breaches: v.Breaches, OnBreach: v.OnBreach, Approval: v.Approval, Command: v.Command,
 		Revision: v.Revision, Effect: v.Effect, RequestedBy: v.RequestedBy, RequestedAt: v.RequestedAt,
+		AwaitsGateways: v.AwaitsGateways,
+
 		Unmet: v.Unmet, Traffic: v.Traffic, Announce: v.Announce, // These are written for their reader.
 	}
 	if v.ID == "" { // It is a preview.

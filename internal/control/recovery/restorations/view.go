@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -241,6 +242,10 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		v.Gates = found.Gates
 	}
 	v.Unmet = c.viewUnmet(s, op, r)
+	v.AwaitsGateways = found.Unopened
+	if len(found.Unopened) > 0 {
+		v.Says += "; stage " + strconv.Itoa(r.Step()) + " is waiting for " + watch.NameGateways(found.Unopened)
+	}
 	v.AwaitsTraffic = describeMissingTraffic(r, found)
 	if v.Next = next(s, r, found, in); v.Next.Command != "" {
 		v.Needs = append(v.Needs, v.Next.Says)
@@ -258,9 +263,9 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 }
 
 // describeMissingTraffic says from whom the open stage needs requests. It returns "" if the stage has enough, or has
-// some and is still within its soak time.
+// some and is still within its soak time. It also does while a gateway has not opened the stage.
 func describeMissingTraffic(r *recovery.Record, found *watch.Finding) string {
-	if !r.Open {
+	if !r.Open || len(found.Unopened) > 0 {
 		return ""
 	}
 	x := r.Stage()
@@ -293,6 +298,9 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 	case len(in.Unmet) > 0:
 		n.Says = "the restoration is blocked until its evals pass and its criteria for lifting are met, or an operator overrides them"
 		n.Command = suggestUnblocking(r, in.Unmet)
+	case len(found.Unopened) > 0:
+		n.Says = fmt.Sprintf("the soak time of stage %d runs once the stage is open on %s, which needs a lease from the control plane",
+			r.Step(), watch.NameGateways(found.Unopened))
 	case r.Cause == recovery.Inconclusive:
 		n.Says, n.Command = then+" when the missing data arrives, or when an operator advances the restoration", "andon restorations advance "+r.ID
 	case r.State == recovery.Paused && r.Cause == recovery.NoData:

@@ -82,6 +82,8 @@ func (w *Watch) takeReports(r *recovery.Record, in *Input, f *Finding) {
 			missing = append(missing, g.Name+" has not reported since it stopped")
 		case report.Closed:
 			f.closed = g.Name
+		case r.Open && report.IsWaiting():
+			f.Unopened = append(f.Unopened, g.Name)
 		default:
 			f.reported = timex.Earlier(f.reported, madeAfter(&g, &report, in.Now))
 		}

@@ -66,6 +66,9 @@ type Finding struct {
 	Breach []stage.Reading // one that is true is a breach of the widest open stage
 	Waits  []string        // what the next stage waits for, if none is open
 
+	// Unopened names the gateways that have not opened the stage under test. The soak time stands still meanwhile.
+	Unopened []string
+
 	recent   order.StageCounts // the part of Counts since the last loss
 	reported time.Time         // the current reports have all counts up to this time
 
@@ -170,13 +173,16 @@ const noGateway = "no connected gateway supports restoring access in stages"
 
 func uncheckedWords(n int64) string { return "a detector did not check " + words.Plural(n, "request") }
 
-// measure adds the time since the last look to the watched time, if both looks had all data.
+// measure adds the time since the last look to the watched time, if both looks had all data and found the stage
+// open on every gateway.
 func (w *Watch) measure(now time.Time, f *Finding) {
 	if f.missing != "" || f.unread != "" {
 		if w.blind.IsZero() || now.Before(w.blind) {
 			w.blind = now
 		}
 		w.looked, f.blind = time.Time{}, now.Sub(w.blind)
+	} else if len(f.Unopened) > 0 {
+		w.looked, w.blind = time.Time{}, time.Time{}
 	} else {
 		if gap := now.Sub(w.looked); !w.looked.IsZero() && gap > 0 && gap <= MaxGap && f.closed == "" {
 			w.soaked += gap
@@ -276,15 +282,29 @@ func (f *Finding) conditions(r *recovery.Record, gateways int) []stage.Reading {
 	if r.Count.Repeated != 0 && soak.Holds != stage.Yes {
 		soak.Why = soak.Is + " since the timer restarted, because a gateway may have lost request counts"
 	}
+	all := []stage.Reading{reports}
+	if len(f.Unopened) > 0 {
+		all = append(all, stage.Reading{Text: "every gateway has opened the stage", Is: string(stage.Unknown), Holds: stage.Unknown,
+			Why: "waiting for " + NameGateways(f.Unopened)})
+	}
+	all = append(all, soak)
 	if *x.Samples == 0 {
-		return []stage.Reading{reports, soak}
+		return all
 	}
 	calls := f.recent.Served + f.recent.Errors
 	samples := stage.Reading{Text: "at least " + words.Plural(*x.Samples, "request"), Is: words.Plural(calls, "request"), Samples: calls, Holds: stage.Yes}
 	if calls < *x.Samples {
 		samples.Holds, samples.Why = stage.Unknown, fmt.Sprintf("%d of %s so far", calls, words.Plural(*x.Samples, "request"))
 	}
-	return []stage.Reading{reports, soak, samples}
+	return append(all, samples)
+}
+
+// NameGateways returns the words for some gateways, such as "gateways gw-1 and gw-2".
+func NameGateways(names []string) string {
+	if len(names) == 1 {
+		return "gateway " + names[0]
+	}
+	return "gateways " + words.Few(names, 3)
 }
 
 // evaluate evaluates a gate. One that this release cannot compile is unknown.

@@ -241,6 +241,10 @@ var badData = map[string]func(*world){
 		soaked(w)
 		w.Gateways[1].Trouble = "has refused an order"
 	},
+	"a gateway has not opened the stage": func(w *world) {
+		soaked(w)
+		w.report(&w.Gateways[1]).Waiting = new(true)
+	},
 	"no gateway is left": func(w *world) {
 		soaked(w)
 		w.Gateways = nil

@@ -1,0 +1,31 @@
+package watch
+
+import (
+	"testing"
+
+	"andon/internal/domain/recovery"
+)
+
+func TestUnopened_TheSoakTimeStartsWhenEveryGatewayHasOpenedTheStage(t *testing.T) {
+	w := begin(t, goodPass, goodBreach)
+	report := w.report(&w.Gateways[1])
+	report.Waiting = new(true)
+	w.seconds(40)
+	w.is(recovery.Running, 1)
+	if w.found.Soaked != 0 {
+		t.Errorf("the stage has soaked for %v", w.found.Soaked)
+	}
+	report.Waiting = new(false)
+	w.seconds(10)
+	w.is(recovery.Running, 1)
+	w.seconds(1)
+	w.is(recovery.Running, 2)
+}
+
+func TestUnopened_ARateAtOtherGatewaysStillBreaches(t *testing.T) {
+	w := begin(t, goodPass, goodBreach)
+	w.report(&w.Gateways[1]).Waiting = new(true)
+	w.report(&w.Gateways[0]).Errors = 200
+	w.seconds(1)
+	w.is(recovery.Tightened, 0, recovery.ByBreach)
+}
