@@ -203,6 +203,7 @@ func (l *limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, 
 		}
 		buckets, spec, ask, in := l.ask(r, &c.req)
 		ask.Last = last && !r.Correction.IsSpendLimit() // Spend never settles for a smaller reservation.
+		ask.Grows = r.Correction.IsSpendLimit() && c.can.Rewrite
 		grants, no, ok := x.g.takeAll(l.grants, buckets, spec, now, ask, r, in)
 		if !ok {
 			l.grants = freeAll(l.grants, now)

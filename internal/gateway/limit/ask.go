@@ -8,6 +8,16 @@ type Ask struct {
 	Value  string // the value to count, if distinct values are counted
 	Each   bool   // distinct values are counted; N is 1
 	Last   bool   // do not wait for the next round; accept a smaller part
+	Grows  bool   // the call raises its reservation later, with Grant.Widen or Grant.Extend
+}
+
+// findEnough returns how much of its gateway's part a call waits for, if it asks for n and the limit has left so much.
+// That part approaches all that is left only over many rounds, so a call that can grow starts with most of it.
+func (a Ask) findEnough(n, left int64) int64 {
+	if a.Grows && n > left {
+		return max(a.Least, left-left/8)
+	}
+	return min(n, left)
 }
 
 // Needs returns how much has to be left to admit a call whose amount is an estimate.

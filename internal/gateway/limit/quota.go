@@ -60,7 +60,7 @@ func (b *bucket) availableLocked(l *Limiter, a Ask, n, left int64, v uint64, now
 		b.openLocked(t, left)
 		avail = min(left, b.rest)
 	}
-	if wait = fits && avail < min(n, left) && !(a.Last && a.AtMost && avail > 0); wait {
+	if wait = fits && avail < a.findEnough(n, left) && !(a.Last && a.AtMost && avail > 0); wait {
 		b.used = max(b.used, min(n, left)) // so that the part grows over the rounds
 	}
 	return avail, wait

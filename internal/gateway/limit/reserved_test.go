@@ -64,6 +64,21 @@ func TestReserved_AnAlmostUnusedLimitIsNeverCalledUsedUp(t *testing.T) {
 	})
 }
 
+func TestGrows_ARequestForAllThatIsLeftWaitsOnlyAFewRounds(t *testing.T) {
+	t.Parallel()
+	w := newNetwork(t, 2)
+	spec, ask := Spec{250_000, 24 * time.Hour}, Ask{N: 300_000, AtMost: true, Least: 200, Grows: true}
+	for began := w.now; w.now-began < int64(100*time.Millisecond); w.pass(networkStep, nil) {
+		if g, _, ok := w.hosts[0].l.Take(testKey, spec, w.now, ask); ok {
+			checkEqual(t, "reserved at first", g.Reserved(), spec.Limit*7/8)
+			g.Widen(w.now, ask.N)
+			checkEqual(t, "reserved in the end", g.Reserved(), spec.Limit)
+			return
+		}
+	}
+	t.Error("the request is still waiting")
+}
+
 func TestReserved_QuotaThatNoRequestHasTakenIsNotUsedUp(t *testing.T) {
 	t.Parallel()
 	sender, b := newFleet(50, "gw-1")
