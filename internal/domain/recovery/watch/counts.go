@@ -69,6 +69,10 @@ func (w *Watch) takeReports(r *recovery.Record, in *Input, f *Finding) {
 		if !ok && !g.Seen.IsZero() && g.running() { // it may get the stage, and crash before it reports on it
 			w.process(recovery.ProcessID{Gateway: g.Name, Boot: g.Boot})
 		}
+		// A late report counts here, because a gateway that gets no lease waits long for the answer to each heartbeat.
+		if r.Open && report.IsWaiting() && current[g.Name] != "" && g.Trouble == "" {
+			f.Unopened = append(f.Unopened, g.Name)
+		}
 		switch age := in.Now.Sub(g.Seen); {
 		case g.Seen.IsZero():
 			missing = append(missing, g.Name+" has not reported yet")
@@ -82,8 +86,6 @@ func (w *Watch) takeReports(r *recovery.Record, in *Input, f *Finding) {
 			missing = append(missing, g.Name+" has not reported since it stopped")
 		case report.Closed:
 			f.closed = g.Name
-		case r.Open && report.IsWaiting():
-			f.Unopened = append(f.Unopened, g.Name)
 		default:
 			f.reported = timex.Earlier(f.reported, madeAfter(&g, &report, in.Now))
 		}
