@@ -97,8 +97,8 @@ func (s *Stream) Resume(before *Calls) {
 	}
 	for i := len(before.list) - 1; i >= 0; i-- { // the last one has the whole name so far
 		if t := &before.list[i]; t.channel.Text != 0 && !has(s.channels, t.channel) {
-			c := s.newChannel(t.kind)
-			c.key, c.open, c.tool = t.channel, true, t.tool
+			c := s.openChannel(t.kind, t.channel)
+			c.tool = t.tool
 			c.name = append(c.name, t.text...)
 		}
 	}

@@ -65,21 +65,23 @@ func (c *channel) clear(judges bool) int64 {
 // channel returns the open channel of a piece, and opens one if necessary. ok is false if
 // there are too many.
 func (s *Stream) channel(p *wire.Piece) (c *channel, ok bool) {
-	n := 0
-	for _, c := range s.channels {
-		if c.open {
-			if c.key == p.Channel {
-				return c, true
-			}
-			n++
+	for _, c := range s.open {
+		if c.key == p.Channel {
+			return c, true
 		}
 	}
-	if n >= maxOpen {
+	if len(s.open) >= maxOpen {
 		return nil, false
 	}
-	c = s.newChannel(p.Kind)
-	c.key, c.open = p.Channel, true
-	return c, true
+	return s.openChannel(p.Kind, p.Channel), true
+}
+
+func (s *Stream) openChannel(kind wire.PieceKind, key wire.Channel) *channel {
+	c := s.newChannel(kind)
+	c.key = key
+	c.open = true
+	s.open = append(s.open, c)
+	return c
 }
 
 func (s *Stream) newChannel(kind wire.PieceKind) *channel {

@@ -34,6 +34,7 @@ type Stream struct {
 	out      []byte
 
 	channels []*channel
+	open     []*channel // those of channels that are open; a request can have very many others
 	free     []*channel
 	spare    *channel         // a text of a request that has ended, whose buffers the next one takes
 	bare     []detect.Scanner // for complete texts
@@ -301,11 +302,16 @@ func (s *Stream) others() {
 
 // ended ends the texts with this key.
 func (s *Stream) ended(key wire.Channel) {
-	for _, c := range s.channels {
-		if c.open && (key.Group == wire.EveryGroup || key.Group == c.key.Group && (key.Text == 0 || key.Text == c.key.Text)) {
+	stillOpen := s.open[:0]
+	for _, c := range s.open {
+		if key.Group == wire.EveryGroup || key.Group == c.key.Group && (key.Text == 0 || key.Text == c.key.Text) {
 			s.finish(c)
+		} else {
+			stillOpen = append(stillOpen, c)
 		}
 	}
+	clear(s.open[len(stillOpen):])
+	s.open = stillOpen
 }
 
 // record records a piece of the current event.
@@ -369,7 +375,7 @@ func (s *Stream) release(event []byte) (out []byte, hit *Hit) {
 	}
 	if s.due != nil {
 		s.hit = s.due
-		s.held, s.events, s.recs, s.channels, s.free = nil, nil, nil, nil, nil
+		s.held, s.events, s.recs, s.channels, s.open, s.free = nil, nil, nil, nil, nil, nil
 		return s.out, s.hit
 	}
 	s.tidy()

@@ -32,6 +32,7 @@ func (s *Stream) Update(g *Guard) (out []byte, hit *Hit) {
 	}
 	clear(s.channels[len(kept):])
 	s.channels = kept
+	s.open = slices.Clone(kept)
 	s.held, s.head, s.events, s.first, s.recs, s.rec = s.held[:0], 0, s.events[:0], 0, s.recs[:0], 0
 	s.free = nil
 	s.set(g)
