@@ -85,7 +85,8 @@ func TestLargeInput_StaysBelowOneGiB(t *testing.T) {
 			c.sendList(input, element, length)
 		}
 	}
-	c.sendList(messages, "{}", 999_000)
+	c.sendList(messages, "{}", 499_000)
+	c.sendList(messages, `{"role":"user","content":"a"}`, 166_000)
 	c.sendList(largeInput{"/v1/embeddings", `{"model":"sim-large","input":%s}`}, "0", 12_000_000)
 	c.checkPeakMemory("after the longest lists within the limits", 1024)
 	c.stop()
@@ -129,7 +130,8 @@ func (c *crashes) sendList(input largeInput, element string, length int) string 
 	default:
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
-	response, err := http.DefaultClient.Do(request)
+	client := http.Client{Timeout: time.Minute} // Work that grows with the square of the length takes longer.
+	response, err := client.Do(request)
 	c.require(err)
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)

@@ -66,8 +66,8 @@ func TestGuardrail_RefusesTooManyValues(t *testing.T) {
 func TestProxy_RefusesTooManyValuesExceptTokenIDs(t *testing.T) {
 	t.Parallel()
 	s := startHooked(t, nil)
-	got := send(t, s.g, "/v1/chat/completions", `{"model":"sim-large","messages":`+newLongList("{}", 1_000_000)+`}`)
-	if got.status != http.StatusRequestEntityTooLarge || !strings.Contains(got.body, "more than 1,000,000 JSON values") {
+	got := send(t, s.g, "/v1/chat/completions", `{"model":"sim-large","messages":`+newLongList("{}", 500_000)+`}`)
+	if got.status != http.StatusRequestEntityTooLarge || !strings.Contains(got.body, "more than 500,000 JSON values") {
 		t.Errorf("a list of objects got %d %s", got.status, got.body)
 	}
 	got = send(t, s.g, "/v1/chat/completions", chat("sim-large", "hello", `,"token_ids":`+newLongList("0", 1_100_000)))

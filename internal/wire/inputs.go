@@ -30,8 +30,9 @@ func (CommonInputs) AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]
 	r := ReadPieces(dst, body, scratch)
 	r.generates, r.selfHosted, r.seen = rt.Op == OpGenerate, rt.Servers != 0, rt.Seen
 	s := r.S
-	s.Loose() // where an API refuses this, Read has already returned an error
-	if s.Kind() != '{' || jsonlimit.ModelRequest.Check(body) != nil {
+	s.Loose()                   // where an API refuses this, Read has already returned an error
+	isCounted := rt.Seen != nil // Only a caller's request has a history, and it was counted when it arrived.
+	if s.Kind() != '{' || !isCounted && jsonlimit.ModelRequest.Check(body) != nil {
 		r.Unreadable()
 		return r.Done(scratch)
 	}

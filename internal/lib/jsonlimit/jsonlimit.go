@@ -32,7 +32,7 @@ var (
 	Batch = Limit{values: 500_000, depth: 2}
 
 	// ModelRequest is for a request to a model, whose token IDs and tensors the gateway does not decode.
-	ModelRequest = Limit{values: 1_000_000, allowsNumberLists: true}
+	ModelRequest = Limit{values: 500_000, allowsNumberLists: true}
 )
 
 // Error says which limit an input exceeds.

@@ -33,7 +33,7 @@ func TestCheck_StatesTheLimitThatIsExceeded(t *testing.T) {
 		"large documents":           {Batch, []byte(`{"signals":` + string(newList(longList, 3)) + "}"), ""},
 		"too many documents":        {Batch, []byte(`{"signals":` + string(newList("{}", 500_000)) + "}"), tooManyValues},
 		"token IDs":                 {ModelRequest, newList("-1", 2_000_000), ""},
-		"members that have numbers": {ModelRequest, newList(`{"a":1}`, 500_000), "more than 1,000,000 JSON values"},
+		"members that have numbers": {ModelRequest, newList(`{"a":1}`, 250_000), tooManyValues},
 	} {
 		got := ""
 		if err := tc.limit.Check(tc.data); err != nil {
