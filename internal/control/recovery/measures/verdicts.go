@@ -184,8 +184,11 @@ func (v *verdictRecorder) draftEntries(s *state.State) (drafts []core.Draft) {
 			drafts = append(drafts, core.Draft{Kind: measure.TypeVerified, Body: measure.Verification{Correction: u.id, HasHistory: true}})
 			continue
 		}
+		// The record of an incident has every entry about its corrections, so an entry must not mix incidents.
+		incident := s.Book().IncidentOf(u.id)
 		body := slicesx.Find(bodies, func(b *assessment.Changed) bool {
-			return len(b.Corrections) < maxPerEntry && u.Equal(assessment.Finding{Verdict: b.Verdict, Doubts: b.Doubts})
+			hasRoom := len(b.Corrections) < maxPerEntry && s.Book().IncidentOf(b.Corrections[0]) == incident
+			return hasRoom && u.Equal(assessment.Finding{Verdict: b.Verdict, Doubts: b.Doubts})
 		})
 		if body == nil {
 			body = &assessment.Changed{Verdict: u.Verdict, Doubts: u.Doubts}
