@@ -134,9 +134,13 @@ func newVerdictRow(c *state.Record, assessed assessment.History) verdictRow {
 	if last := assessed.Recorded.Last(); last.Entry != 0 && last.Verdict == assessed.Verdict {
 		row.entry = last.Entry
 	}
-	if failures := assessed.Recorded.ListFailures(); len(failures) > 0 && !assessed.HasFailed() {
+	failures := assessed.Recorded.ListFailures()
+	if len(failures) == 0 {
+		return row
+	}
+	row.entry = failures[0].Entry
+	if !assessed.HasFailed() {
 		row.result += ", but failed earlier"
-		row.entry = failures[0].Entry
 	}
 	return row
 }
