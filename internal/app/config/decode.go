@@ -38,7 +38,7 @@ func (c *Config) read(file string, data []byte, lookup func(string) (string, boo
 		}
 		hideActuatorValue(&r.Faults[i])
 		r.Faults[i].Cause = causes[r.Faults[i].Path]
-		hideUsageSourceValue(&r.Faults[i])
+		hideListValue(&r.Faults[i])
 		errs = append(errs, &r.Faults[i])
 	}
 	if r.More > 0 {
@@ -46,6 +46,16 @@ func (c *Config) read(file string, data []byte, lookup func(string) (string, boo
 	}
 	return errs, r.Lost
 }
+
+// hideListValue rewords an error about the shape of a list of secrets, because it would quote what was written there.
+func hideListValue(f *yamlfile.Fault) {
+	mayHoldSecrets := usageSourceList.MatchString(f.Path) || secretList.MatchString(f.Path)
+	if mayHoldSecrets && f.Cause == nil && !f.Unknown {
+		f.Detail = "this setting is repeated or is not a list. Write it as [FIRST, SECOND]"
+	}
+}
+
+var secretList = regexp.MustCompile(`^(gateway\.record\.transcripts\.former_keys|gateway\.hooks\.anthropic\.secrets|control\.webhooks\.\w+)$`)
 
 // single parses one value. ${NAME} is only replaced in values: keys and structure cannot come
 // from the environment.

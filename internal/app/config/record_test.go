@@ -50,3 +50,17 @@ func TestPrint_HidesKeyOfTranscripts(t *testing.T) {
 		t.Errorf("%v\n%s", err, b.String())
 	}
 }
+
+func TestLoad_DoesNotQuoteASecretThatShouldBeInAList(t *testing.T) {
+	secret := strings.Repeat("k", 43) + "="
+	for _, text := range []string{
+		"gateway: {record: {transcripts: {former_keys: " + secret + "}}}",
+		"gateway: {hooks: {anthropic: {secrets: " + secret + "}}}",
+		"control: {webhooks: {openai: " + secret + "}}",
+	} {
+		_, err := Load(Options{File: write(t, text)})
+		if err == nil || !strings.Contains(err.Error(), "is not a list") || strings.Contains(err.Error(), secret[:8]) {
+			t.Errorf("%s: got the error %v, want one about a list that does not quote the secret", text, err)
+		}
+	}
+}

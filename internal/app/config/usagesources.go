@@ -9,7 +9,6 @@ import (
 
 	"andon/internal/domain/monitoring/usagesource"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/yamlfile"
 )
 
 // UsageSource is a model server or a provider account whose own count of output tokens Andon compares with that of
@@ -126,10 +125,3 @@ func redactUsageSource(path, value string) string {
 }
 
 var usageSourceList = regexp.MustCompile(`^control\.usage_sources\[\d+\]\.(urls|gateway_keys|ignore_keys)$`)
-
-// hideUsageSourceValue rewords an error about the shape of a list, which would quote a key that was written there.
-func hideUsageSourceValue(f *yamlfile.Fault) {
-	if usageSourceList.MatchString(f.Path) && f.Cause == nil {
-		f.Detail = "this setting is repeated or is not a list. Write it as [FIRST, SECOND]"
-	}
-}
