@@ -81,7 +81,8 @@ Andon repeats the erasure if you restore an older backup.`,
 }
 
 func (c *command) printUserErasure(v *api.UserErasure) {
-	c.Printf("Erased the name, prompt fingerprints and transcripts of user %s. Connected gateways delete their copies within seconds.\n", v.User)
+	c.Printf("Erased any name, prompt fingerprints and transcripts of user %s. Connected gateways delete their copies within seconds.\n", v.User)
+	c.Printf("Andon has not checked that this user had any data, so make sure that you spelled the ID correctly.\n")
 	if v.Remains == nil {
 		c.PrintWarning("The control plane is too old to name the copies that remain. Check your evals and the system prompts in snapshots, and repeat the erasure if you restore a backup.")
 		return
