@@ -42,6 +42,9 @@ var probeResultReaders = []string{
 	"internal/control/overview/probes.go",
 	"internal/domain/recovery/afteraction/book.go",
 
+	// This only tells when probes first succeeded, which is a duration of every release's postmortems.
+	"internal/control/recovery/afteractions/probetime.go",
+
 	// These show each probe beside the assessment.
 	"internal/app/demo/contain.go",
 	"internal/cli/outside/proof.go",

@@ -21,12 +21,14 @@ import (
 func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 	kind, _, _ := strings.Cut(x.Type, ".")
 	x.RevokesKey = x.Type == entry.TypeRevoked
-	if !slices.Contains([]string{entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone,
+	if !slices.Contains([]string{probeEntryType, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone,
 		entry.TypeGiven, entry.TypeCarried, actuator.TypeCommanded}, x.Type) && kind != "restoration" {
 		return nil
 	}
 	return c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
 		switch e.Type {
+		case probeEntryType:
+			return readProbed(e, x)
 		case entry.TypeCreated:
 			b, err := api.Read[entry.CreatedBody](e.Body)
 			x.Applied = &b.Correction

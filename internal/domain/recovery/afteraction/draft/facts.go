@@ -66,6 +66,7 @@ type Entry struct {
 	api.TimelineEntry
 	By          string                 // By is the operator who wrote the entry, or "" for Andon.
 	Corrections []string               // Corrections lists what an effect is about.
+	Probed      []string               // Probed lists the corrections whose probes have succeeded. That is not their verdict.
 	Cut         int                    // Cut counts the running requests that an effect ended.
 	Gaps        []string               // Gaps says which parts of an effect gateways could not enforce.
 	Applied     *correction.Correction // Applied is the correction that the entry created.

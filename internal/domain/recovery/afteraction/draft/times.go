@@ -81,7 +81,7 @@ func (f *Facts) measureDurations() (out []api.Lasted) {
 	began := milestone{note: "no correction was applied"}
 	effect := milestone{note: "some gateways have not confirmed the correction"}
 	restored := milestone{note: "a correction is still active"}
-	probed := milestone{note: "the audit log has no such verdict"}
+	probed := milestone{note: "no probe has succeeded"}
 	notified := milestone{note: "no notice was sent after the correction"}
 	verify := api.Lasted{Name: "verify", Says: "time to verify, from the first correction until its verdict was verified", Status: unknown, Note: applied.note}
 	if len(in.Restrictions) > 0 {
@@ -95,8 +95,9 @@ func (f *Facts) measureDurations() (out []api.Lasted) {
 				effect.note = "a gateway disconnected before it confirmed the correction"
 			}
 		}
-		if first := f.Corrections[0].Assessed.Recorded.FindFirstVerified(); first != nil {
-			probed = milestone{at: first.At}
+		isProbed := func(e Entry) bool { return slices.Contains(e.Probed, r.ID) }
+		if i := slices.IndexFunc(f.Timeline, isProbed); i >= 0 {
+			probed = milestone{at: f.Timeline[i].At}
 		}
 		verify.Note = "the audit log does not show that the correction was verified"
 		if r.Verified != nil {
@@ -159,7 +160,7 @@ func (f *Facts) measureDurations() (out []api.Lasted) {
 		measureBetween("effect", "time to take effect, from the first correction until gateways enforced it",
 			applied, effect),
 		verify,
-		measureBetween("probe", "time from the first correction until probes or real requests verified it", applied, probed),
+		measureBetween("probe", "time from the first correction until its probes first succeeded, which alone does not verify it", applied, probed),
 		addNotes(notify, whom),
 		addNotes(restore, f.describePartialPeriods(began.at)...),
 		whole,
