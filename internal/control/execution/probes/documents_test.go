@@ -89,7 +89,8 @@ func TestDocuments_SayWhenAStopWasNotVerified(t *testing.T) {
 	id := in.stopInIncident()
 	other := in.block("acme", "")
 	in.await("both doubts in the ledger", func() bool {
-		return strings.Contains(string(mustGet(json.Marshal(in.awaitEntries(assessment.TypeChanged, 1)))), other)
+		entries := string(mustGet(json.Marshal(in.awaitEntries(assessment.TypeChanged, 1))))
+		return strings.Contains(entries, `"`+id+`"`) && strings.Contains(entries, `"`+other+`"`)
 	})
 	in.gateways("gw-1")
 	in.awaitEntries("effect.verified", 2)
