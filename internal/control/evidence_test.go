@@ -266,6 +266,11 @@ func TestEvidenceThatWasTamperedWith(t *testing.T) {
 	if v.Stored != "lost" {
 		t.Errorf("a file that is known to be damaged is %s", v.Stored)
 	}
+	w.restart()
+	w.ok(200, "GET", "/evidence/e-1", "", &v)
+	if v.Stored != "lost" {
+		t.Errorf("after a restart, the damaged file is %s", v.Stored)
+	}
 	must(t, os.WriteFile(name, data, 0o600))
 	w.ok(200, "GET", "/evidence/e-1", "", &v)
 	if v.Stored != "intact" {

@@ -5,7 +5,7 @@
 //   - Content that Put stored without an error survives kill -9 and power loss. A crash leaves
 //     no incomplete file under a digest.
 //   - Get returns the bytes that have the digest, or an error: damage is detected on every
-//     read.
+//     read, and IsDamaged remembers it across restarts.
 //   - The same content is stored once. A file is never changed.
 //   - Delete leaves a tombstone, so that "it was removed" differs from "it was never here".
 //     Removed content can be stored again.
@@ -57,6 +57,9 @@ type Store struct {
 	sizes    map[string]int64 // by name
 	put      map[string]bool  // the digests that Put has stored since Open
 	used     int64
+
+	damaged    sync.Map    // by the digest of a damaged file: whether damagedFolder has its note
+	hasDamaged atomic.Bool // loadDamaged has read the notes
 }
 
 const (
@@ -216,6 +219,12 @@ func (s *Store) WasPut(digest string) bool {
 
 // Get returns the content with this digest, after it has verified the digest.
 func (s *Store) Get(digest string) ([]byte, error) {
+	content, err := s.readVerified(digest)
+	s.noteDamage(digest, err)
+	return content, err
+}
+
+func (s *Store) readVerified(digest string) ([]byte, error) {
 	name, err := s.path(digest)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the stored file: %w", err)

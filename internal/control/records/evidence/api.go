@@ -144,10 +144,8 @@ func (c *Service) viewEvidence(x *state.Evidence) api.EvidenceView {
 		v.Stored = "erased"
 	} else if x.State == state.EvidenceIsSealed {
 		v.Stored = "lost"
-		if c.Evidence.Store != nil {
-			if size, err := c.Evidence.Store.Stat(x.SHA256); err == nil && size == x.Size && !c.isStillDamaged(x.SHA256) {
-				v.Stored = "intact"
-			}
+		if c.seemsIntact(x) {
+			v.Stored = "intact"
 		}
 	}
 	return v
@@ -219,16 +217,19 @@ func (c *Service) findSealed(op *state.Operator, id string) (api.EvidenceView, e
 	return v, nil
 }
 
-// isStillDamaged checks a file again if a download has found it damaged. Other files are too large to read for a list.
-func (c *Service) isStillDamaged(sha256 string) bool {
-	if _, wasDamaged := c.damaged.Load(sha256); !wasDamaged {
+// seemsIntact reports whether a snapshot's document has the right size, and no read has found it damaged. Documents are
+// too large to read for a list.
+func (c *Service) seemsIntact(x *state.Evidence) bool {
+	files := c.Evidence.Store
+	if files == nil {
 		return false
 	}
-	if _, err := c.Evidence.Store.Get(sha256); err != nil {
-		return true
+	size, err := files.Stat(x.SHA256)
+	if err != nil || size != x.Size {
+		return false
 	}
-	c.damaged.Delete(sha256)
-	return false
+	isDamaged, err := files.IsDamaged(x.SHA256)
+	return err == nil && !isDamaged
 }
 
 // getEvidenceContent returns the document as a download, byte for byte as it was sealed, or
@@ -246,7 +247,6 @@ func (c *Service) getEvidenceContent(cl *core.Call) error {
 	}
 	data, err := c.Evidence.Store.Get(v.SHA256)
 	if blob.IsLost(err) {
-		c.damaged.Store(v.SHA256, true)
 		c.Alarm("the file of an evidence snapshot is missing or damaged; restore it from a backup", "evidence", v.ID, "sha256", v.SHA256, "error", err)
 		return api.NewProblem("evidence_lost", "The file of evidence snapshot "+v.ID+" is missing or damaged. Restore the file with the SHA-256 hash "+v.SHA256+" from a backup.")
 	}

@@ -3,8 +3,6 @@
 package evidence
 
 import (
-	"sync"
-
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/trust"
@@ -18,7 +16,6 @@ type Service struct {
 	trust       *trust.Service
 	transcripts *transcripts.Service
 	Evidence    evidenceKeeper
-	damaged     sync.Map // the digests of the files that a download has found damaged
 }
 
 // New returns the service.
