@@ -3,10 +3,12 @@ package gateway
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"andon/internal/gateway/guardrail"
+	"andon/internal/gateway/transcript"
 	"andon/internal/wire/hook"
 )
 
@@ -74,4 +76,37 @@ func TestProxy_RefusesTooManyValuesExceptTokenIDs(t *testing.T) {
 	if got.status != http.StatusOK {
 		t.Errorf("a list of numbers got %d %s", got.status, got.body)
 	}
+}
+
+func TestRecording_AnUnreadCheckIsAGap(t *testing.T) {
+	t.Parallel()
+	const gap = "The text of a hook's check was not recorded, because Andon refused the check as too large or malformed."
+	for name, check := range map[string]string{
+		"too many values": rowsCheck("PreToolUse", newLongList("0", 500_000)),
+		"malformed":       `{"hook_event_name":"PreToolUse","session_id":"s"}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startHooked(t, recordText)
+			s.ask(hook.Codex, promptCheck(hook.Codex, "s", "go on"))
+			awaitRecordedSteps(t, s.g, "user: go on")
+			s.ask(hook.Codex, check)
+			awaitRecordedSteps(t, s.g, "user: go on", gap) // A session of its own would be listed in the same way.
+			sessions := s.g.transcripts.Find("", "s", false)
+			if len(sessions) != 1 {
+				t.Fatalf("found the sessions %v", sessions)
+			}
+			searched := s.g.transcripts.Skim(sessions[0], func(transcript.RawStep) {})
+			if !slices.Equal(searched, []string{gap}) {
+				t.Errorf("a search of the session reports the gaps %q", searched)
+			}
+		})
+	}
+	t.Run("too many bytes", func(t *testing.T) {
+		s := startHooked(t, func(c *Config) {
+			recordText(c)
+			c.MaxBody = 1 << 20
+		})
+		s.ask(hook.Codex, promptCheck(hook.Codex, "s", strings.Repeat("a", 1<<20)))
+		awaitRecordedSteps(t, s.g, gap)
+	})
 }

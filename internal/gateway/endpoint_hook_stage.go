@@ -49,6 +49,7 @@ type hookStage struct {
 	filtered *reason // why a filter has refused the tool calls
 	openHold string  // the ID of a hold that outlives the check
 	endsRun  bool
+	wasRead  bool // false: the check was refused as too large or malformed
 
 	skippedReviews []*correction.Rule // the session filters that a precheck leaves to the proxy
 }
@@ -103,17 +104,20 @@ func (s *hookStage) prepare(c *call) *wire.Problem {
 	s.describe(c)
 	c.asked = s.findModel(c)
 	c.req.ModelUnknown = c.asked.Name == ""
+	session := check.name.FindSession(&check.Check)
+	if lineage.Valid(session) { // A check that cannot be read is a gap in this session's transcript.
+		x.sessions.recorded = session
+	}
 	if check.unreadable != nil {
 		return check.unreadable
 	}
-	session := check.name.FindSession(&check.Check)
 	if session != "" && !lineage.Valid(session) { // No stop could name that session.
 		return malformedCheck("the ID of its session has control characters, or more than " + strconv.Itoa(order.MaxSessionID) + " bytes.")
 	}
 	if c.req.ModelUnknown && check.probe == nil {
 		x.g.agent.NoteCheckWithoutModel()
 	}
-	x.sessions.recorded = session
+	s.wasRead = true
 	x.sessions.noteSessions(c, c.asked)
 	if len(check.Calls) > 0 {
 		s.response = check.ChatResponse()

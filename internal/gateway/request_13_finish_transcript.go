@@ -70,6 +70,7 @@ func (x *exchange) newRecording(c *call) *recording {
 	case x.hook != nil:
 		r.facts.Hook = string(x.hook.check.name)
 		r.facts.IsPartial = x.hook.check.name != hook.Anthropic
+		r.facts.IsUnread = !x.hook.wasRead
 	case x.guardrail != nil && x.guardrail.earlier != nil:
 		r.facts.At = x.guardrail.earlier.began
 	}

@@ -81,7 +81,7 @@ func (e *encoder) putRequest(r *storedRequest) {
 	e.putNumber(int64(r.Attempt))
 	e.putNumber(r.At.UnixNano())
 	e.putNumber(int64(r.Outcome))
-	e.putFlags(r.IsRunning, r.IsPartial, r.lacksRequest, r.lacksResponse)
+	e.putFlags(r.IsRunning, r.IsPartial, r.lacksRequest, r.lacksResponse, r.IsUnread)
 	e.putNumber(int64(len(r.sent)))
 	previous := 0
 	for _, number := range r.sent {
@@ -178,7 +178,7 @@ func (d *decoder) takeRequest(r *storedRequest) {
 	r.Attempt = int(d.takeNumber())
 	r.At = time.Unix(0, d.takeNumber()).UTC()
 	r.Outcome = record.Outcome(d.takeNumber())
-	d.takeFlags(&r.IsRunning, &r.IsPartial, &r.lacksRequest, &r.lacksResponse)
+	d.takeFlags(&r.IsRunning, &r.IsPartial, &r.lacksRequest, &r.lacksResponse, &r.IsUnread)
 	r.sent = r.sent[:0]
 	number := 0
 	for range d.takeCount() {

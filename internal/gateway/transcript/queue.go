@@ -31,6 +31,7 @@ type Facts struct {
 
 	IsRunning bool // its response has begun, and no record of its end has followed
 	IsPartial bool // the request does not repeat the earlier turns of its conversation
+	IsUnread  bool // it is a check that was refused before its text was read
 }
 
 // queued is a record that waits for the worker.

@@ -24,6 +24,7 @@ const (
 	gapDeleted       = "An earlier part of the transcript was deleted, because it expired or the disk limit was reached."
 	gapTooLarge      = "The transcript exceeds 256 MiB, so its end was not read."
 	gapUnreadable    = "A part of a request was not recorded, because its format is not supported."
+	gapUnreadCheck   = "The text of a hook's check was not recorded, because Andon refused the check as too large or malformed."
 	gapIncomplete    = "The text of a request is missing, because it was deleted while the response was running."
 	gapLargeResponse = "A response was too large to be recorded completely."
 	gapInterrupted   = "A response was not recorded, because the gateway stopped while it was running."
@@ -252,6 +253,9 @@ func (r *reading) addRequest(g *segment, stored *storedRequest) *Request {
 	request.Facts = stored.Facts
 	if stored.lacksRequest {
 		r.addGap(gapUnreadable)
+	}
+	if stored.IsUnread {
+		r.addGap(gapUnreadCheck)
 	}
 	if stored.lacksResponse {
 		r.addGap(gapLargeResponse)

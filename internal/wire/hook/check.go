@@ -47,11 +47,7 @@ type agentCheck struct {
 // The error for a check with too many values is a [*jsonlimit.Error].
 func (n Name) Read(body []byte) (Check, error) {
 	if err := jsonlimit.Document.Check(body); err != nil {
-		var sent struct {
-			Event string `json:"hook_event_name"`
-		}
-		skim(body, &sent)
-		return Check{Event: n.findEvent(sent.Event)}, err
+		return n.skimCheck(body), err
 	}
 	var sent agentCheck
 	if json.Unmarshal(body, &sent, allowSurrogates) != nil {
@@ -77,6 +73,25 @@ func (n Name) Read(body []byte) (Check, error) {
 		err = sent.readToolCall(&check)
 	}
 	return check, err
+}
+
+// skimCheck returns the event of a check that is too large to decode, and its session if that is valid.
+func (n Name) skimCheck(body []byte) Check {
+	var event struct {
+		Name string `json:"hook_event_name"`
+	}
+	skim(body, &event)
+	check := Check{Event: n.findEvent(event.Name)}
+	var ids struct { // They are read separately, so that an ID of the wrong type cannot hide the event.
+		Session  string `json:"session_id"`
+		Subagent string `json:"agent_id"`
+	}
+	skim(body, &ids)
+	if ids.Session != "" && max(len(ids.Session), len(ids.Subagent)) <= MaxName {
+		check.Session = ids.Session
+		check.Subagent = ids.Subagent
+	}
+	return check
 }
 
 // skim reads a few fields of a check that is too large to decode, because its event still decides the answer. Looking
