@@ -101,6 +101,7 @@ type Knows struct {
 	Transcripts string `json:"transcripts,omitempty"` // TranscriptsOn or TranscriptsOff; older gateways cannot record them
 
 	TranscriptStore string `json:"transcript_store,omitempty"` // see SearchCoverage.Store; older gateways do not send it
+	RecordStore     string `json:"record_store,omitempty"`     // ID of its request records, which a lost disk changes; older gateways do not send it
 }
 
 // Hits counts the calls that a correction has refused, limited or changed, or in shadow mode

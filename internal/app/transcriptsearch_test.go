@@ -141,10 +141,23 @@ func TestSearchTranscripts_AChangedKeyIsAGapUntilItIsListed(t *testing.T) {
 func TestSearches_OfRequestsAndCallersDoNotClaimALostPeriod(t *testing.T) {
 	t.Parallel()
 	r := installRecording(t, func(*settings.Transcripts) {})
+	const loss = "started with an empty or different disk"
+	r.restartAfter(func() {}) // The records of an idle gateway begin anew, although it has lost nothing.
 	r.sendText("sim-large", searchedText)
+	if missing := r.recorded("", 1).Missing; len(missing) > 0 {
+		t.Errorf("after a restart with the same disk, the list of requests lacks %+v", missing)
+	}
 	sent := time.Now()
 	r.restartAfter(func() { os.RemoveAll(r.a.cfg.Layout().Gateway(r.a.cfg.Gateway.Name)) })
-	r.says(r.printed("requests"), "records cover the time since")
+	r.eventually("the loss is known", func() bool { return strings.Contains(r.printed("requests"), loss) })
+	r.restartAfter(func() {})
+	r.eventually("the loss is still known", func() bool { return strings.Contains(r.printed("requests"), loss) })
+	r.says(r.printed("requests"), "records cover the time since", "there may have been requests")
+	var later api.RequestList
+	r.command(r.a.OperatorToken, "GET", "/requests?since="+time.Now().UTC().Format(time.RFC3339Nano), "", &later)
+	if len(later.Missing) > 0 {
+		t.Errorf("a period after the loss lacks %+v", later.Missing)
+	}
 	if requests := r.recorded("", 0); requests.Since.Before(sent) {
 		t.Errorf("the list of requests claims the time since %s", requests.Since)
 	}
@@ -153,5 +166,8 @@ func TestSearches_OfRequestsAndCallersDoNotClaimALostPeriod(t *testing.T) {
 	r.command(r.a.OperatorToken, "POST", "/requests/like", like, &related)
 	if spans := related.Like.Gateways; len(spans) != 1 || spans[0].Since.Before(sent.Truncate(time.Second)) {
 		t.Errorf("the search for related callers claims %+v", spans)
+	}
+	if len(related.Missing) != 1 || !strings.Contains(related.Missing[0].Why, loss) {
+		t.Errorf("the search for related callers lacks %+v, want the lost disk", related.Missing)
 	}
 }

@@ -34,6 +34,7 @@ func (e enforcer) Describe(b *order.Beat) {
 
 		CheckModels: !g.agent.ChecksLackModel(),
 		Transcripts: order.TranscriptsOff,
+		RecordStore: g.recorder.ID(),
 	}
 	if g.transcripts != nil {
 		b.Knows.Transcripts = order.TranscriptsOn

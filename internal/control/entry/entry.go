@@ -147,6 +147,8 @@ type PointBody struct {
 	Models   []string `json:"models,omitempty"`
 	change.Setup
 	Abilities
+
+	RecordStore string `json:"record_store,omitempty"` // ID of its request records; older gateways have none
 }
 
 // RemovedBody names a gateway that an operator removed from the list.

@@ -17,9 +17,13 @@ type Departure struct {
 	Joined, Left time.Time
 }
 
+// LostDisk is the period whose request records a gateway lacks, because it was started with another disk at its end.
+type LostDisk struct{ Since, Until time.Time }
+
 // fleetHistory is what the ledger says about gateways and models that are gone.
 type fleetHistory struct {
 	Departures paged.List[Departure] // oldest first
+	LostDisks  map[string]LostDisk   // by gateway
 	joined     map[string]time.Time  // by listed gateway
 	lastServed map[string]time.Time  // by model: when a gateway last stopped listing it
 }
@@ -35,6 +39,9 @@ func (s *State) describeGateway(b *entry.PointBody, at time.Time) {
 	h := &s.Fleet
 	if before := s.Points[b.Name]; before != nil {
 		h.noteServed(before.Models, at)
+		if before.RecordStore != "" && before.RecordStore != b.RecordStore {
+			h.noteLostDisk(b.Name, at)
+		}
 	} else {
 		if h.joined == nil {
 			h.joined = map[string]time.Time{}
@@ -57,6 +64,13 @@ func (s *State) removeGateway(name string, at time.Time) {
 	delete(h.joined, name)
 	delete(s.Points, name)
 	s.noteAbilities(name, entry.Abilities{}, at)
+}
+
+func (h *fleetHistory) noteLostDisk(gateway string, at time.Time) {
+	if h.LostDisks == nil {
+		h.LostDisks = map[string]LostDisk{}
+	}
+	h.LostDisks[gateway] = LostDisk{Since: h.joined[gateway], Until: at}
 }
 
 func (h *fleetHistory) noteServed(models []string, at time.Time) {

@@ -65,6 +65,7 @@ func (r *Recorder) open() {
 		return
 	}
 	r.files = f
+	r.readIdentity()
 	entries, err := os.ReadDir(f.dir)
 	if err != nil {
 		r.cfg.Log.Warn("cannot read the stored request history", "error", err)

@@ -129,6 +129,8 @@ type Recorder struct {
 
 	checksBegun, checksEnded atomic.Int64
 
+	id string // see ID
+
 	mu       sync.Mutex // held by the worker for each batch, and to create a view
 	segments []*segment // oldest first; the last one is being filled
 	archive  []archived // oldest first

@@ -203,6 +203,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 		p.former, p.Revision = p.boot, 0
 	}
 	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models, Setup: change.ReadSetup(&b), Abilities: readAbilities(&b)}
+	d.RecordStore = p.readRecordStore(&b, now)
 	if !p.same(d) {
 		p.PointBody, p.Known = d, false
 		c.names.Store(nil)
@@ -269,7 +270,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 
 func (p *Point) same(d entry.PointBody) bool {
 	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models) && p.Setup.Equal(d.Setup) &&
-		p.Abilities.Same(d.Abilities)
+		p.Abilities.Same(d.Abilities) && p.RecordStore == d.RecordStore
 }
 
 // ack applies what a gateway reports about a revision.

@@ -54,3 +54,12 @@ func (p *Point) draftRecordingChange(s *state.State, now time.Time) []core.Draft
 	change.Lost = hasOtherStore && history.Store != ""
 	return []core.Draft{{Kind: entry.TypeRecordingChanged, Body: change}}
 }
+
+// readRecordStore returns the ID of the gateway's request records. It keeps the known ID if a heartbeat has none, and
+// while two processes use the gateway's name, whose IDs would alternate.
+func (p *Point) readRecordStore(b *order.Beat, now time.Time) string {
+	if b.Knows == nil || b.Knows.RecordStore == "" || p.isDuplicate(now) {
+		return p.RecordStore
+	}
+	return words.Clip(b.Knows.RecordStore, maxStoreID)
+}

@@ -20,6 +20,7 @@ const (
 	openPeriod = 24 * time.Hour
 
 	whyDeparted = "the gateway left at that time, and took its request records with it"
+	whyLostDisk = "its earlier request records are lost, because it was started with an empty or different disk"
 )
 
 // period is the time that a question is about. A zero time leaves that end open.
@@ -48,13 +49,26 @@ func askAbout[T any](ctx context.Context, c *Service, within time.Duration, subj
 	return addGaps(gaps, c.findDeparted(p, recordsSince)), err
 }
 
-// findDeparted returns a gap for each gateway that was listed during a period and has left. recordsSince says, for the
-// gateways that have answered, when their records start: one that came back with its data folder has lost nothing.
+// findDeparted returns a gap for each gateway that was listed during a period, and has left or has lost its disk.
+// recordsSince says, for the gateways that have answered, when their records start: one that came back with its data
+// folder has lost nothing.
 func (c *Service) findDeparted(p period, recordsSince map[string]time.Time) (gaps []api.MissingRecord) {
 	if p.since.IsZero() {
 		p.since = c.Cfg.Now().Add(-openPeriod)
 	}
-	c.View(func(s *state.State) { gaps = listDeparted(s, p, recordsSince) })
+	c.View(func(s *state.State) { gaps = addGaps(listDeparted(s, p, recordsSince), listLostDisks(s, p)) })
+	return gaps
+}
+
+// listLostDisks returns a gap for each gateway that has lost records of a period with its disk.
+func listLostDisks(s *state.State, p period) (gaps []api.MissingRecord) {
+	for name, lost := range s.Fleet.LostDisks {
+		if lost.Until.Before(p.since) || !p.until.IsZero() && lost.Since.After(p.until) {
+			continue
+		}
+		gaps = append(gaps, api.MissingRecord{Gateway: name, Why: whyLostDisk, Until: lost.Until})
+	}
+	slices.SortFunc(gaps, byGateway)
 	return gaps
 }
 
