@@ -2,6 +2,7 @@ package control
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +16,10 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/blob"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -225,6 +229,47 @@ func TestCopies_AreErasedWithAUserWhomNoStepNames(t *testing.T) {
 
 const replayFirstRequest = `{"from":["r-1"],"dataset":{"fail_if":"true","incident_version":"sim-large-0"},"incident":"i-1","reason":"test the fix"}`
 
+const blockInIncident = `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"incident":"i-1","reason":"abuse"}`
+
+func (w *world) isEvalFileDeleted(id string) bool {
+	file := core.Read(w.c.Core, func(s *state.State) incident.Attachment { return *correct.EvalFile(s, s.Evaluations.Get(id)) })
+	_, err := w.c.casework.Files.Stat(file.SHA256)
+	return !file.RemovedAt.IsZero() && errors.Is(err, blob.ErrNotFound)
+}
+
+func TestCopies_InEvalsAreErasedOnceTheyGateNothing(t *testing.T) {
+	t.Parallel()
+	w, _ := newCopyWorld(t)
+	w.addCopyGate("gw-1", "key 1", func(answer *order.Transcript) {
+		if len(answer.Rebuilt) > 0 && answer.Rebuilt[0].ID == "r-3" {
+			answer.Rebuilt[0].Origin.Users = []string{otherTranscriptUser}
+		}
+	})
+	w.open(`{"title":"another incident"}`)
+	w.ok(201, "POST", "/evaluations", replayFirstRequest, nil)
+	for _, request := range []string{"r-2", "r-3"} {
+		w.ok(201, "POST", "/evaluations", strings.NewReplacer("r-1", request, "i-1", "i-2").Replace(replayFirstRequest), nil)
+	}
+	w.create(blockInIncident)
+
+	remains := *w.eraseEndUser(transcriptUser).Remains
+	named := slicesx.Filter(remains, func(c api.RemainingCopy) bool { return c.Kind == api.RemainsInEval })
+	if len(named) != 1 || named[0].IDs[0] != "ev-1" {
+		t.Errorf("the erasure names %+v, want only ev-1", named)
+	}
+	w.eventually(func() bool { return w.isEvalFileDeleted("ev-2") })
+	if w.isEvalFileDeleted("ev-1") {
+		t.Fatal("the erasure has retired an eval that gates a restoration")
+	}
+
+	w.restart()
+	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"fixed"}`, nil)
+	w.eventually(func() bool { return w.isEvalFileDeleted("ev-1") })
+	if w.isEvalFileDeleted("ev-3") {
+		t.Error("the eval with another user's request was deleted")
+	}
+}
+
 func TestCopies_AnErasureNamesWhatRemains(t *testing.T) {
 	t.Parallel()
 	w, _ := newCopyWorld(t)
@@ -246,6 +291,7 @@ func TestCopies_AnErasureNamesWhatRemains(t *testing.T) {
 
 	w.snapshotRun17()
 	w.ok(201, "POST", "/evaluations", replayFirstRequest, nil)
+	w.create(blockInIncident) // The evals gate its restoration.
 	expect(otherTranscriptUser, "system_prompts")
 	w.ok(201, "POST", "/evaluations", strings.Replace(replayFirstRequest, "r-1", "r-2", 1), nil)
 	expect(otherTranscriptUser, "system_prompts", "eval ev-2")

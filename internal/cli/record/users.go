@@ -62,7 +62,8 @@ evidence snapshots. USER is a pseudonym or a name. The plan's approval rules for
 
 The user's pseudonym is also removed from the signal log. It stays in the audit log, and in recorded
 requests until they expire. Corrections that affect the user stay active. The command names the copies
-that may remain, such as system prompts in snapshots, and requests that you have copied into an eval.
+that may remain, such as system prompts in snapshots, and evals that still gate a restoration. Other
+evals that replay the user's requests lose their files, and can no longer run.
 Andon repeats the erasure if you restore an older backup.`,
 		Example: `  andon ledger retention erase-user u-17 --reason "asked for erasure"`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -77,20 +77,24 @@ func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.Re
 	return []api.RemainingCopy{{Kind: api.RemainsInPrompts, IDs: ids, Detail: detail}}
 }
 
-// findReplays returns the evals that have recorded requests of a user. An erasure does not delete them, because they
-// gate restorations.
+// findReplays returns the evals that may have recorded requests of a user, except those that the erasure deletes at once.
 func findReplays(s *state.State, op *state.Operator, user string) (copies []api.RemainingCopy) {
 	isAnyHidden := false
 	for _, eval := range s.Evaluations.All() {
 		if !eval.MayHaveTextOf(user) || !correct.EvalFile(s, eval).RemovedAt.IsZero() {
 			continue
 		}
+		isOfUser := slices.Contains(eval.Recorded.Users, user)
+		if isOfUser && !correct.MustKeepEvalFile(s, eval) {
+			continue
+		}
 		if !correct.SeesEval(s, op, eval) {
 			isAnyHidden = true
 			continue
 		}
-		detail := "Eval " + eval.ID + " has a copy of a request from the user's sessions."
-		if !eval.Recorded.IsKnown {
+		detail := "Eval " + eval.ID + " has a copy of a request from the user's sessions. " +
+			"Andon deletes it once the corrections of its incident have ended, unless that incident is merged or under a legal hold."
+		if !isOfUser {
 			detail = "Eval " + eval.ID + " has copies of recorded requests, and Andon does not know whose they are."
 		}
 		action := words.DetachFile.On(eval.Incident, eval.Attachment, "--reason", "erasure of an end user")

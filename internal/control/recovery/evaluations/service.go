@@ -11,6 +11,7 @@
 //   - A failed case is replaced only with a reason, and with the approvals that a lift of its corrections needs.
 //   - A case is visible to those who may read its file.
 //   - Recorded requests get into a file, and out of it, only under the act transcripts.
+//   - A file with an erased user's requests is deleted as soon as its case gates no correction.
 package evaluations
 
 import (
@@ -46,7 +47,7 @@ func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, casework *c
 	return &Service{Core: c, fleet: fleet, probes: probes, casework: casework, transcripts: transcripts, wake: make(chan struct{}, 1), active: map[string]*active{}}
 }
 
-// Module returns the package's routes, its actions and its job.
+// Module returns the package's routes, its actions and its jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: slices.Concat(c.addRoutes(), c.viewRoutes(), c.runRoutes()),
@@ -54,6 +55,6 @@ func (c *Service) Module() core.Module {
 			evaluation.Act:        core.TypedAction(c.doRun),
 			evaluation.ReplaceAct: core.TypedAction(c.doAllowReplacement),
 		},
-		Jobs: []core.Job{{Name: "evaluations", Run: c.work}},
+		Jobs: []core.Job{{Name: "evaluations", Run: c.work}, {Name: "evals of erased users", Run: c.followErasures}},
 	}
 }
