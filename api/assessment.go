@@ -32,6 +32,7 @@ const (
 	DoubtUnhookedScripts    DoubtCode = "unhooked_scripts"    // Agents without hooks run scripts, which can compute the name of a disabled tool.
 	DoubtUnreviewed         DoubtCode = "unreviewed"          // In the last hour, a session filter did not review some tool calls.
 	DoubtPartialReview      DoubtCode = "partial_review"      // In the last hour, reviews of a session filter lacked earlier steps.
+	DoubtSourceBlind        DoubtCode = "source_blind"        // A usage source of a stopped model cannot be read, or misses the gateways' own tokens.
 	DoubtProbeFailed        DoubtCode = "probe_failed"        // A probe has shown that the correction does not hold.
 	DoubtSourceBypassed     DoubtCode = "source_bypassed"     // A usage source has counted output of a stopped model that no gateway reported.
 )
@@ -51,6 +52,7 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtUnhookedScripts:    "an agent's script can still call a disabled tool",
 	DoubtUnreviewed:         "it has not reviewed some tool calls",
 	DoubtPartialReview:      "some of its reviews lacked the session's earlier steps",
+	DoubtSourceBlind:        "a usage source that should reveal requests outside the gateways is unreadable or misses tokens",
 	DoubtProbeFailed:        "test requests have shown that it does not work as intended",
 	DoubtSourceBypassed:     "the model's server or provider has generated output for requests that avoided the gateways",
 }
@@ -66,7 +68,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, unhooked_scripts, unreviewed, partial_review, probe_failed or source_bypassed; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, unhooked_scripts, unreviewed, partial_review, source_blind, probe_failed or source_bypassed; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }

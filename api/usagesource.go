@@ -23,9 +23,10 @@ type UsageSource struct {
 	Until    time.Time        `json:"until,omitzero"`                         // when the counts end; missing: no period is older than the source's delay yet
 	Models   []SourceUsage    `json:"models"`                                 // ordered by model and key
 
-	Case         string    `json:"case,omitempty"`         // the newest open case about a bypass, if the state is bypassed
-	FailingSince time.Time `json:"failing_since,omitzero"` // set once Andon has been unable to read the source for ten minutes
-	Error        string    `json:"error,omitempty"`        // why the last attempt to read it failed
+	Case         string    `json:"case,omitempty"`          // the newest open case about a bypass, if the state is bypassed
+	FailingSince time.Time `json:"failing_since,omitzero"`  // set once Andon has been unable to read the source for ten minutes
+	Error        string    `json:"error,omitempty"`         // why the last attempt to read it failed
+	MissedModels []string  `json:"missed_models,omitempty"` // the models of which it misses the gateways' own tokens
 }
 
 // SourceUsage compares the output tokens of one model.

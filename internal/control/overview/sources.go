@@ -8,22 +8,29 @@ import (
 	"andon/internal/ops"
 )
 
-// usageSources returns an item for each usage source that has been failing for a while. A bypass has its case instead.
+// usageSources returns an item for each usage source that has been failing for a while, or that misses the gateways' own
+// tokens. A bypass has its case instead.
 func (m *maker) usageSources() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListUsageSources).With("since", m.now.UTC().Format(time.RFC3339))) // It needs no counts.
 	for _, source := range got.Sources {
-		if source.FailingSince.IsZero() {
+		item := api.WaitingItem{
+			Kind:   "source",
+			ID:     source.Name,
+			Late:   true,
+			Action: words.ShowTraffic.With("--sources"),
+			Route:  ops.ListUsageSources.Spec.RequestLine(),
+		}
+		switch {
+		case !source.FailingSince.IsZero():
+			item.Says = "Usage source " + source.Name + " has been failing for " + words.Span(m.now.Sub(source.FailingSince).Truncate(time.Minute))
+			item.Details = "Andon cannot detect bypasses or confirm stops at upstream " + source.Upstream + ": " + source.Error
+		case len(source.MissedModels) > 0:
+			item.Says = "Usage source " + source.Name + " misses the gateways' own tokens of " + words.Few(source.MissedModels, 3)
+			item.Details = "It could miss a bypass too. Check that it covers every replica or account of upstream " + source.Upstream
+		default:
 			continue
 		}
-		out = append(out, api.WaitingItem{
-			Kind:    "source",
-			ID:      source.Name,
-			Late:    true,
-			Says:    "Usage source " + source.Name + " has been failing for " + words.Span(m.now.Sub(source.FailingSince).Truncate(time.Minute)),
-			Details: "Andon cannot detect bypasses or confirm stops at upstream " + source.Upstream + ": " + source.Error,
-			Action:  words.ShowTraffic.With("--sources"),
-			Route:   ops.ListUsageSources.Spec.RequestLine(),
-		})
+		out = append(out, item)
 	}
 	return out, err
 }

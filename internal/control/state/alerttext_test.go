@@ -54,6 +54,8 @@ func laterEntries() []string {
 		`outage.ended {"model":"a","provider":"b","case":"t-1","recovered":true}`,
 		`usage_source.failing {"usage_source":"own","error":"MARKER"}`,
 		`usage_source.recovered {"usage_source":"own"}`,
+		`usage_source.blind {"usage_source":"own","models":["a"]}`,
+		`usage_source.counting {"usage_source":"own"}`,
 		`point.mode_changed {"name":"gw-1","mode":"observe"}`,
 		`point.recording_changed {"name":"gw-1","transcripts":true}`,
 		`change.recorded {"says":"The detector reviewer has changed","affects_reviews":true}`,

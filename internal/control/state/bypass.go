@@ -25,6 +25,14 @@ var bypassEvents = []declared{
 		Alert: func(_ *State, _ ledger.Entry, h finding.Health) []Alert {
 			return []Alert{{Event: alertevent.Alarm, Key: "source:" + h.Source, Text: makeSentence(h.DescribeRecovery()), Over: true}}
 		}},
+	&Event[finding.Blindness]{Type: finding.TypeBlind, Fold: into(bypassBook, (*finding.Book).FoldBlind), Text: finding.Blindness.DescribeStart,
+		Alert: func(_ *State, _ ledger.Entry, b finding.Blindness) []Alert {
+			return []Alert{{Event: alertevent.Alarm, Key: "source-tokens:" + b.Source, Text: makeSentence(b.DescribeStart()), Alarm: true}}
+		}},
+	&Event[finding.Blindness]{Type: finding.TypeCounting, Fold: into(bypassBook, (*finding.Book).FoldCounting), Text: finding.Blindness.DescribeEnd,
+		Alert: func(_ *State, _ ledger.Entry, b finding.Blindness) []Alert {
+			return []Alert{{Event: alertevent.Alarm, Key: "source-tokens:" + b.Source, Text: makeSentence(b.DescribeEnd()), Over: true}}
+		}},
 }
 
 // foldBypass also adds the bypass to the history of each stop's verdict.

@@ -74,7 +74,7 @@ operator.created operator.token_replaced operator.removed operator.roles_changed
 operator.proved operator.enrolled operator.readmitted operator.renamed passkey.registered passkey.used passkey.deleted
 change.recorded actuator.interrupted actuator.resumed
 failover.began failover.ended failover.retried outage.began outage.ended
-usage_source.failing usage_source.recovered usage_source.coverage
+usage_source.failing usage_source.recovered usage_source.coverage usage_source.blind usage_source.counting
 plan.applied plan.addresses plan.waived plan.waiver_withdrawn
 join_token.created join_token.revoked credential.issued credential.renewed credential.revoked
 ca.announced ca.withdrawn ca.gateway_moved ca.withdrawal_overdue ca.certificate_ending signer.chosen signer.rotated signer.revoked ledger.rekeyed

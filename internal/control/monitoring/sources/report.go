@@ -26,7 +26,7 @@ func (c *Service) judge(ctx context.Context) {
 		now := c.Cfg.Now()
 		var found []finding.Bypass
 		s.use(func(m *bypass.Monitor) { found = m.Judge(now) })
-		err := errors.Join(c.reportHealth(ctx, s, now), c.reportCoverage(ctx, s))
+		err := errors.Join(c.reportHealth(ctx, s, now), c.reportCoverage(ctx, s), c.reportBlindness(ctx, s))
 		due := core.Read(c.Core, func(st *state.State) []finding.Bypass { return selectDue(st, found, now) })
 		for _, b := range due[:min(len(due), maxPerRound)] {
 			err = errors.Join(err, c.reportBypass(ctx, b))
@@ -107,12 +107,40 @@ func (c *Service) readCoverage(s *source) finding.Coverage {
 	return core.Read(c.Core, func(st *state.State) finding.Coverage { return st.Bypasses.Coverage[s.Name] })
 }
 
-// draftRemovals ends the alerts about failing sources that are no longer configured.
+// reportBlindness records that a source has begun to miss the gateways' own tokens, or that this is over.
+func (c *Service) reportBlindness(ctx context.Context, s *source) error {
+	var missed []string
+	var isComplete bool
+	s.use(func(m *bypass.Monitor) { missed, isComplete = m.ListMissed() })
+	isRecorded := core.Read(c.Core, func(st *state.State) bool { return st.Bypasses.Blind[s.Name] })
+	draft := core.Draft{Body: finding.Blindness{Source: s.Name, Models: missed}}
+	switch {
+	case len(missed) > 0 && !isRecorded:
+		draft.Kind = finding.TypeBlind
+	case len(missed) == 0 && isComplete && isRecorded:
+		draft.Kind = finding.TypeCounting
+	default:
+		return nil
+	}
+	_, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) { return []core.Draft{draft}, nil })
+	return err
+}
+
+// draftRemovals ends the alerts about sources that are no longer configured.
 func (c *Service) draftRemovals(st *state.State, _ time.Time) (drafts []core.Draft) {
 	for _, name := range slices.Sorted(maps.Keys(st.Bypasses.Failing)) {
-		if !slices.ContainsFunc(c.sources, func(s *source) bool { return s.Name == name }) {
+		if !c.isConfigured(name) {
 			drafts = append(drafts, core.Draft{Kind: finding.TypeRecovered, Body: finding.Health{Source: name, Removed: true}})
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(st.Bypasses.Blind)) {
+		if !c.isConfigured(name) {
+			drafts = append(drafts, core.Draft{Kind: finding.TypeCounting, Body: finding.Blindness{Source: name, Removed: true}})
+		}
+	}
 	return drafts
+}
+
+func (c *Service) isConfigured(name string) bool {
+	return slices.ContainsFunc(c.sources, func(s *source) bool { return s.Name == name })
 }

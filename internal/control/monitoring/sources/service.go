@@ -2,8 +2,9 @@
 //
 // Guarantees:
 //   - A source is only read, and nothing here restricts a request.
-//   - A bypass, its signal and its case are one transaction of the ledger. So are the start and the end of a failure.
-//     A restart or a failover therefore repeats no signal and no alert, and a bypassed stop stays failed.
+//   - A bypass, its signal and its case are one transaction of the ledger. So are the start and the end of a failure,
+//     and of a time in which a source misses tokens. A restart or a failover therefore repeats no signal and no alert,
+//     and a bypassed stop stays failed.
 //   - Counts and confirmations are kept in memory, so a new leader has to confirm each stop again. Only which
 //     models a source has counted or missed is in the ledger.
 package sources

@@ -115,6 +115,9 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		since := findCountingStart(&r.Correction, s.Correction)
 		addCountDoubts(&found, &r.Correction, *losses, since, c.EarliestNow())
 	}
+	if c.UsageSources != nil {
+		c.UsageSources.AddDoubts(s, &found, r)
+	}
 	c.addReviewDoubts(s, &found, r, enforcing)
 	c.Probes.AddDoubts(s, &found, r, enforcing)
 	result := found.conclude()

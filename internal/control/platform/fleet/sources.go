@@ -24,6 +24,8 @@ type UsageSources interface {
 	FindSources() map[string][]string
 	// ListConfirmations returns a row for each source that counts a model of a stop, unless it is bypassed there.
 	ListConfirmations(s *state.State, r *state.Record) []api.VerifiedPoint
+	// AddDoubts adds a doubt for each source that should watch a stop, but cannot be read or misses tokens.
+	AddDoubts(s *state.State, found *Findings, r *state.Record)
 }
 
 // ListStoppedModels returns the configured models of which a correction now refuses every request. It returns none
@@ -47,6 +49,21 @@ func (c *Service) FindActuator(models []string) string {
 		}
 	}
 	return ""
+}
+
+// IsSwitchedOff reports whether an actuator that lists a model is confirmed to be disabled. The caller holds mu.
+func (c *Service) IsSwitchedOff(s *state.State, model string) bool {
+	for _, actuator := range c.Cfg.Actuators {
+		if slices.Contains(actuator.Models, model) && isConfirmedOff(s, actuator.Name) {
+			return true
+		}
+	}
+	return false
+}
+
+func isConfirmedOff(s *state.State, actuator string) bool {
+	record := s.Actuators.Records[actuator]
+	return record.Desired == api.ActuatorDisabled && record.Pending.IsZero() && !record.Suspended
 }
 
 // NewSourceRow returns a usage source's row in the results of a stop's probes.
@@ -90,7 +107,7 @@ func (c *Service) suggestAfterBypass(s *state.State, b finding.Record) words.Ste
 	}
 	says := "close the route that avoids the gateways, and then " + ending
 	name := c.FindActuator(b.Models)
-	if record := s.Actuators.Records[name]; record.Desired == api.ActuatorDisabled && record.Pending.IsZero() && !record.Suspended {
+	if isConfirmedOff(s, name) {
 		says = "actuator " + name + " has been disabled. If no other route avoids the gateways, " + ending
 	}
 	return words.Step{Says: says, Action: words.ShowCase.On(b.Case)}

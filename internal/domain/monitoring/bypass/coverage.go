@@ -61,6 +61,14 @@ func (m *Monitor) Coverage() finding.Coverage {
 	}
 }
 
+// ListMissed returns the served models of which the source misses the gateways' own tokens. isComplete is false if a
+// gateway that is not reporting may serve more of them.
+func (m *Monitor) ListMissed() (models []string, isComplete bool) {
+	models = slicesx.Filter(m.Models(), m.coverage.isMissed)
+	hasAllReports := len(m.gateways.names) > 0 && !m.gateways.hasGapAt(m.gateways.observed)
+	return models, hasAllReports || len(models) == len(m.coverage.missed)
+}
+
 // RestoreCoverage takes what an earlier leader has found out. Call it before the first call of Judge.
 func (m *Monitor) RestoreCoverage(earlier finding.Coverage) {
 	for _, name := range earlier.Counted {

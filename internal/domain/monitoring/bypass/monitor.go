@@ -191,6 +191,12 @@ func (m *Monitor) Health(now time.Time) (h finding.Health, isFailing, works bool
 	return h, isFailing, works
 }
 
+// IsUnreadable reports whether the source has been failing for two intervals, or since the monitor's start. A single
+// failed poll hides nothing, because the next one covers its time.
+func (m *Monitor) IsUnreadable(now time.Time) bool {
+	return m.failure != "" && (m.polledAt.IsZero() || now.Sub(m.failingSince) >= 2*m.settings.Interval)
+}
+
 // Judge compares the settled periods, and returns the current bypasses.
 func (m *Monitor) Judge(now time.Time) []finding.Bypass {
 	oldest := now.Add(-max(retention, 3*m.settings.Window+m.settings.Delay))

@@ -34,6 +34,7 @@ func (m *Monitor) Describe(since time.Time) api.UsageSource {
 	slices.SortFunc(v.Models, func(a, b api.SourceUsage) int {
 		return cmp.Or(strings.Compare(a.Model, b.Model), strings.Compare(a.ProviderKey, b.ProviderKey))
 	})
+	v.MissedModels, _ = m.ListMissed()
 	v.State = api.SourceMatching
 	if others := m.findOtherKeys(since); len(others) > 0 {
 		v.State = api.SourceBypassed
@@ -64,7 +65,7 @@ func (m *Monitor) findDoubt() string {
 	if trouble := m.findTrouble(); trouble != "" {
 		return trouble
 	}
-	if missed := slicesx.Filter(m.Models(), m.coverage.isMissed); len(missed) > 0 {
+	if missed, _ := m.ListMissed(); len(missed) > 0 {
 		return describeMissed(missed)
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.watches)) {

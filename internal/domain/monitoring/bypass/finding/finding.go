@@ -19,6 +19,8 @@ const (
 	TypeFailing   = "usage_source.failing"   // its body is a Health
 	TypeRecovered = "usage_source.recovered" // its body is a Health
 	TypeCoverage  = "usage_source.coverage"  // its body is a Coverage
+	TypeBlind     = "usage_source.blind"     // its body is a Blindness
+	TypeCounting  = "usage_source.counting"  // its body is a Blindness
 )
 
 // Rule is a way of finding traffic that avoids the gateways.
@@ -128,6 +130,27 @@ func (h Health) DescribeRecovery() string {
 	return "usage source " + h.Source + " is reporting again"
 }
 
+// Blindness is the start or the end of the alert about a source that misses the gateways' own tokens. Unlike
+// Coverage.Missed, it ignores models that are no longer served.
+type Blindness struct {
+	Source  string   `json:"usage_source"`
+	Models  []string `json:"models,omitempty"` // those that it missed at the start
+	Removed bool     `json:"removed,omitzero"` // it has not recovered, but is no longer configured
+}
+
+// DescribeStart returns a clause about the missed tokens.
+func (b Blindness) DescribeStart() string {
+	return "usage source " + b.Source + " misses the gateways' own tokens of " + words.Few(b.Models, 3) + ", so it could also miss traffic that bypasses the gateways"
+}
+
+// DescribeEnd returns a clause about the end of the alert.
+func (b Blindness) DescribeEnd() string {
+	if b.Removed {
+		return "usage source " + b.Source + ", which missed tokens, is no longer configured"
+	}
+	return "usage source " + b.Source + " no longer misses the tokens of any served model"
+}
+
 // Record is a bypass in the ledger.
 type Record struct {
 	Bypass
@@ -139,6 +162,7 @@ type Record struct {
 type Book struct {
 	Failing  map[string]Health   // by source
 	Coverage map[string]Coverage // by source
+	Blind    map[string]bool     // the sources with an open alert about missed tokens
 	Latest   map[string]Record   // by subject; see forgetOld
 
 	ofStops paged.Map[string, []Record] // by correction: the latest bypass at each source
@@ -191,6 +215,21 @@ func (k *Book) FoldCoverage(_ ledger.Entry, c Coverage) (func(), error) {
 		}
 		k.Coverage[c.Source] = c
 	}, nil
+}
+
+// FoldBlind checks an entry of TypeBlind, and returns the function that applies it.
+func (k *Book) FoldBlind(_ ledger.Entry, b Blindness) (func(), error) {
+	return func() {
+		if k.Blind == nil {
+			k.Blind = map[string]bool{}
+		}
+		k.Blind[b.Source] = true
+	}, nil
+}
+
+// FoldCounting checks an entry of TypeCounting, and returns the function that applies it.
+func (k *Book) FoldCounting(_ ledger.Entry, b Blindness) (func(), error) {
+	return func() { delete(k.Blind, b.Source) }, nil
 }
 
 // OfStop returns the latest bypass of a correction at each source. The result must not be changed.
