@@ -8,6 +8,9 @@ import (
 	"andon/internal/lib/words"
 )
 
+// maxBackupAge is the age from which the latest backup causes a warning.
+const maxBackupAge = 7 * 24 * time.Hour
+
 // Setup is what an installation has prepared apart from its plan.
 type Setup struct {
 	Paging        Paging    `json:"paging"`
@@ -42,7 +45,7 @@ func needsSetup(o *Observed) string {
 	case !o.Made():
 		return noServer
 	case o.Setup == nil:
-		return "the control plane runs an older release"
+		return olderServer
 	}
 	return ""
 }
@@ -74,4 +77,29 @@ func (g *gate) checkSetup() {
 	g.ask(ruleNoEmergencyKey, "emergency-key", "", setup.EmergencyKeys == 0,
 		"No emergency key is trusted, so you cannot stop a model while the control plane is down")
 	g.ask(ruleNoBackup, "backup", "", setup.LastBackup.IsZero(), "Andon knows of no backup of this installation")
+	isOld := !setup.LastBackup.IsZero() && g.now.Sub(setup.LastBackup) > maxBackupAge
+	g.ask(ruleOldBackup, "backup", "", isOld, "Andon knows of no backup since %s", setup.LastBackup.UTC().Format(time.DateOnly))
+}
+
+// Watcher is a monitor or a usage source.
+type Watcher struct {
+	Subject string `json:"subject"`           // monitor/NAME or source/NAME
+	Trouble string `json:"trouble,omitempty"` // a sentence about why it would miss a problem; missing: no failure is known
+}
+
+func needsWatchers(o *Observed) string {
+	switch {
+	case !o.Made():
+		return noServer
+	case o.Watchers == nil:
+		return olderServer
+	}
+	return ""
+}
+
+// checkWatchers checks that the monitors and usage sources could notice a problem.
+func (g *gate) checkWatchers() {
+	for _, w := range g.seen.Watchers {
+		g.ask(ruleBlindWatcher, w.Subject, "", w.Trouble != "", "%s", w.Trouble)
+	}
 }

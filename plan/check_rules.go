@@ -45,6 +45,7 @@ const (
 	ruleReviewReopened = "ANDON-PLAN-007"
 	ruleNoEmergencyKey = "ANDON-PLAN-008"
 	ruleNoBackup       = "ANDON-PLAN-009"
+	ruleOldBackup      = "ANDON-PLAN-010"
 
 	ruleDirect          = "ANDON-PLAN-101"
 	ruleUnknownGateway  = "ANDON-PLAN-102"
@@ -83,6 +84,7 @@ const (
 	ruleTriggerWindow   = "ANDON-PLAN-310"
 	ruleTriggerApplies  = "ANDON-PLAN-311"
 	ruleTriggerFills    = "ANDON-PLAN-312"
+	ruleBlindWatcher    = "ANDON-PLAN-313"
 
 	ruleNotEnforceable = "ANDON-PLAN-401"
 	ruleNeverDrilled   = "ANDON-PLAN-402"
@@ -154,6 +156,7 @@ var rules = []Rule{
 	{ruleReviewReopened, Blocking, "No model has changed since the plan was applied", "Review the plan and apply it again, even if it needs no changes.", needsServer},
 	{ruleNoEmergencyKey, Warning, "An emergency key is trusted", "Create a key, add it to gateway.emergency_trust, and restart Andon. For instructions, run: andon emergency keygen --help", needsSetup},
 	{ruleNoBackup, Warning, "The installation has been backed up", "Create a backup on the control plane's machine. For instructions, run: andon backups create --help", needsSetup},
+	{ruleOldBackup, Warning, "The latest backup is at most 7 days old", "Create a backup every day on the control plane's machine. For instructions, run: andon backups create --help", needsSetup},
 
 	{ruleDirect, Blocking, "Every route to a model goes through a gateway or a partner", "Send this traffic through a gateway (route: gateway), or through a partner that applies your corrections (route: partner).", nil},
 	{ruleUnknownGateway, Blocking, "Every gateway in the plan has connected to the control plane", "Start the gateway, or correct its name in the plan's surfaces section.", needsServer},
@@ -192,6 +195,7 @@ var rules = []Rule{
 	{ruleTriggerWindow, Warning, "Each trigger's window is at most a third of the signal retention period", "Shorten the trigger's window, or increase the plan's retention period for requests.", nil},
 	{ruleTriggerApplies, Warning, "Each trigger with \"containment: true\" can apply its corrections automatically", "Set the trigger's per field to match the playbook's variables, give the variables defaults, or remove \"containment: true\".", nil},
 	{ruleTriggerFills, Warning, "Each trigger can supply the variables that its playbook's containment needs", "Set the trigger's per field to match the variable, give the variable a default, or choose another playbook.", nil},
+	{ruleBlindWatcher, Warning, "No monitor or usage source is failing", "Find out why it fails: andon status", needsWatchers},
 
 	{ruleNotEnforceable, Blocking, "Gateways can enforce every correction in the playbooks", "Upgrade or reconfigure the gateway, or use another correction in the playbook.", needsServer},
 	{ruleNeverDrilled, Warning, "Each playbook has been rehearsed", "Create a practice incident with --exercise, and run the playbook to its end there.", needsServer},

@@ -26,6 +26,8 @@ type Observed struct {
 
 	SurfaceUse *SurfaceUse `json:"surface_use,omitempty"` // missing: the control plane runs an older release
 
+	Watchers []Watcher `json:"watchers,omitzero"` // the monitors and usage sources; missing: the control plane runs an older release
+
 	LastKey int `json:"last_key,omitzero"` // the highest number in the ID of an API key, as 7 in k-7
 
 	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind
@@ -191,9 +193,10 @@ func (w *Gateway) point() playbook.Point {
 
 // Reasons why a rule cannot be checked.
 const (
-	noServer  = "the plan was checked offline, without a control plane"
-	noTraffic = "no gateway has reported any traffic"
-	noKeys    = "Andon has no valid API keys, so it does not know your callers' organizations"
+	noServer    = "the plan was checked offline, without a control plane"
+	noTraffic   = "no gateway has reported any traffic"
+	olderServer = "the control plane runs an older release"
+	noKeys      = "Andon has no valid API keys, so it does not know your callers' organizations"
 )
 
 func needsServer(o *Observed) string {

@@ -126,7 +126,8 @@ func goodSeen() Observed {
 	answered := dayOf("2026-11-01").Time
 	o.Verified, o.Received = map[string]time.Time{"desk": answered}, map[string]time.Time{"desk": answered}
 	o.Drills = []Drill{{"jailbreak", answered}}
-	o.Setup = &Setup{Paging: Paging{HasEndpoint: true}, EmergencyKeys: 1, LastBackup: answered}
+	o.Setup = &Setup{Paging: Paging{HasEndpoint: true}, EmergencyKeys: 1, LastBackup: checkedAt.Add(-maxBackupAge)}
+	o.Watchers = []Watcher{{Subject: "monitor/guard"}}
 	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50, Seconds: 30}}
 	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}
 	for _, n := range []string{"ann", "bea", "cem"} {
@@ -196,6 +197,8 @@ var gapCases = []struct {
 
 	{ruleNoEmergencyKey, "emergency-key", "No emergency key is trusted", "", func(w world) { w.o.Setup.EmergencyKeys = 0 }},
 	{ruleNoBackup, "backup", "no backup", "", func(w world) { w.o.Setup.LastBackup = time.Time{} }},
+	{ruleOldBackup, "backup", "no backup since 2026-11-18", "", func(w world) { w.o.Setup.LastBackup = checkedAt.AddDate(0, 0, -8) }},
+	{ruleBlindWatcher, "monitor/guard", "Monitor guard fails", "", func(w world) { w.o.Watchers[0].Trouble = "Monitor guard fails" }},
 	{ruleUntestedPaging, "alert-test", "no record that pager has ever accepted an alert", "", func(w world) { w.o.Setup.Paging.Untested = []string{"pager"} }},
 	{ruleNoPaging, "paging", "cannot page ann, bea, cem", "rosters", func(w world) { w.o.Setup.Paging.HasEndpoint = false }},
 

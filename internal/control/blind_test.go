@@ -45,6 +45,9 @@ func TestOverview_ListsAMonitorWhileItsClassifierFails(t *testing.T) {
 		if isListed != (monitor.Error != "") {
 			t.Errorf("%+v is listed: %t", monitor, isListed)
 		}
+		if seen := w.c.readiness.Observe(t.Context()).Watchers; len(seen) != 1 || (seen[0].Trouble != "") != isListed {
+			t.Errorf("with %+v, the plan check sees %+v", monitor, seen)
+		}
 	}
 }
 

@@ -24,6 +24,7 @@ type sourceWorld struct {
 	*world
 	tokens atomic.Int64
 	served int64 // the tokens that the gateway reports
+	ended  int64 // the requests that it reports, apart from the first
 }
 
 func newSourceWorld(t *testing.T) *sourceWorld {
@@ -45,9 +46,9 @@ func newSourceWorld(t *testing.T) *sourceWorld {
 // await lets the clock run, with an idle gateway, until a condition holds.
 func (w *sourceWorld) await(what string, step time.Duration, holds func() bool) {
 	w.t.Helper()
-	row := order.ModelOutput{Upstream: "own", Model: "sim-large", Names: []string{"big"}, Tokens: w.served, Ended: min(w.served, 1)}
-	totals := &order.OutputTotals{Models: []order.ModelOutput{row}}
 	soon(w.t, what, func() bool {
+		row := order.ModelOutput{Upstream: "own", Model: "sim-large", Names: []string{"big"}, Tokens: w.served, Ended: min(w.served, 1) + w.ended}
+		totals := &order.OutputTotals{Models: []order.ModelOutput{row}}
 		time.Sleep(20 * time.Millisecond)
 		w.clock.advance(step)
 		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "b", Models: []string{"sim-large"}, Output: totals})
@@ -202,6 +203,80 @@ func TestUsageSource_MissedTokensSurviveARestart(t *testing.T) {
 	if row := w.findRow(stop.ID); row.State != "unknown" || sources.Sources[0].State != api.SourceUnknown {
 		t.Errorf("the stop has the row %+v, and the source is shown as %s", row, jsonText(sources))
 	}
+	if !w.isSourceDoubted(stop.ID) || !w.needsAttention("Usage source own misses the gateways' own tokens of sim-large") {
+		t.Errorf("the doubt or the overview's item is missing: %s", jsonText(w.get(stop.ID).Assessment))
+	}
+	if started, ended := w.entriesOf(bypasses.TypeBlind), w.entriesOf(bypasses.TypeCounting); len(started) != 1 || len(ended) != 0 {
+		t.Errorf("the alert was sent %d times, and ended %d times", len(started), len(ended))
+	}
+}
+
+func (w *sourceWorld) isSourceDoubted(id string) bool {
+	return w.get(id).Assessment.HasDoubt(api.DoubtSourceBlind)
+}
+
+func TestUsageSource_MissedTokensWarnUntilTheyAreCounted(t *testing.T) {
+	t.Parallel()
+	w := newSourceWorld(t)
+	expectWarning := func(want bool) {
+		t.Helper()
+		seen := w.c.readiness.Observe(t.Context())
+		isListed := w.needsAttention("Usage source own misses")
+		if isListed != want || (seen.Watchers[0].Trouble != "") != want {
+			t.Errorf("want a warning: %t; the overview has one: %t; the plan check sees %+v", want, isListed, seen.Watchers)
+		}
+	}
+	w.tokens.Store(700)
+	var sources api.UsageSourceList
+	w.await("the source matches", time.Second, func() bool {
+		w.ok(200, "GET", "/traffic/sources", "", &sources)
+		return sources.Sources[0].State == api.SourceMatching && sources.Sources[0].Until.Sub(sources.Sources[0].Since) > 3*time.Second
+	})
+	expectWarning(false)
+
+	w.served = 10_000
+	w.await("the alert is sent", time.Second, func() bool { return len(w.entriesOf(bypasses.TypeBlind)) == 1 })
+	expectWarning(true)
+
+	w.tokens.Add(10_000)
+	w.await("the alert is over", time.Second, func() bool {
+		w.served += 100
+		w.ended++
+		w.tokens.Add(100)
+		return len(w.entriesOf(bypasses.TypeCounting)) == 1
+	})
+	expectWarning(false)
+}
+
+func TestUsageSource_DocumentsDoubtAStopWhileItsSourceIsUnreadable(t *testing.T) {
+	t.Parallel()
+	w := newSourceWorld(t)
+	w.addFlagActuator("sim-large")
+	w.listRegimes("eu-gdpr")
+	w.stopForBreach()
+	w.await("the source has been read", time.Second, func() bool { return strings.Contains(w.findRow("c-1").Why, "never counted") })
+	if w.isSourceDoubted("c-1") {
+		t.Error("a healthy source raises a doubt")
+	}
+	awaitDoubt := func(what string, want bool) {
+		t.Helper()
+		w.await(what, time.Second, func() bool { return w.isSourceDoubted("c-1") == want })
+	}
+
+	w.tokens.Store(-1)
+	awaitDoubt("the stop is doubted", true)
+	w.expectTexts("/corrections/c-1", "Andon cannot read usage source own")
+	for _, path := range []string{"/filings/f-1", "/after-actions/i-1", "/plan/report?format=json", "/plan/report?format=json&board=true"} {
+		w.expectTexts(path, api.DoubtSourceBlind.Summary())
+	}
+	w.tokens.Store(0)
+	awaitDoubt("the doubt is over", false)
+
+	w.tokens.Store(-1)
+	awaitDoubt("the stop is doubted again", true)
+	w.switchActuator("disable")
+	w.awaitActuator("disabled")
+	awaitDoubt("a server that is shut down raises no doubt", false)
 }
 
 func TestUsageSource_FailureIsRecordedOnce(t *testing.T) {
