@@ -40,6 +40,8 @@ type NoticePreview struct {
 	Questions  []string         `json:"questions,omitempty"` // to answer before you release it
 	Digest     string           `json:"digest"`
 
+	AudienceGap string `json:"audience_gap,omitempty"` // why affected customers may be missing from the recipients and from untold
+
 	Addresses       map[string]string `json:"addresses,omitempty"` // by contact: the email addresses of those outside the plan
 	Warnings        []string          `json:"warnings,omitempty"`
 	NeedsMailServer bool              `json:"needs_mail_server,omitzero"` // an email would wait, because no mail server is configured
@@ -91,6 +93,8 @@ type Notice struct {
 	Totals     notice.Totals    `json:"totals"`
 	Untold     *UntoldOrgs      `json:"untold,omitempty"` // unless it was withdrawn: affected orgs that have no contact
 	Deliveries []NoticeDelivery `json:"deliveries"`       // in a list of notices, the first 20
+
+	AudienceGap string `json:"audience_gap,omitempty"` // for a draft, and in the response that sends it: why affected customers may be missing from the recipients and from untold
 
 	NeedsMailServer bool `json:"needs_mail_server,omitzero"` // an email waits, because no mail server is configured
 

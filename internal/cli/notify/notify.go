@@ -264,7 +264,7 @@ func (c *command) approveNotice(cmd *cobra.Command, id string, yes bool) error {
 // confirmDraft shows a draft with its recipients, and reports whether the operator wants to send it.
 func (c *command) confirmDraft(n *api.Notice) bool {
 	c.Eprintf("%s\n%s\n", term.Lines(quoted(n.Subject, n.Text)), audience(n.Recipients, n.Audience, n.Public))
-	c.Eprintf("%s%s%s", describeWarnings(n.Warnings, n.Public), untold(n.Untold), troubles(n.Deliveries))
+	c.Eprintf("%s%s%s%s", describeWarnings(n.Warnings, n.Public), untold(n.Untold), describeAudienceGap(n.AudienceGap), troubles(n.Deliveries))
 	return c.Confirm(question(n.Questions))
 }
 

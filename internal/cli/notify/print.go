@@ -54,6 +54,14 @@ func untold(u *api.UntoldOrgs) term.Text {
 		words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")), suggestContact(u.Names[0]))
 }
 
+// describeAudienceGap returns the warning that affected customers may be missing from a notice.
+func describeAudienceGap(gap string) term.Text {
+	if gap == "" {
+		return term.Text{}
+	}
+	return term.Textf("%s %s\n", term.Warning, gap)
+}
+
 // troubles returns a warning for each delivery with a cause.
 func troubles(all []api.NoticeDelivery) term.Text {
 	var lines []term.Text
@@ -125,7 +133,8 @@ func describePreview(p *api.NoticePreview) term.Text {
 	if p.Needs > 1 {
 		approval = term.Textf("A second operator must approve this notice before it is sent.\n")
 	}
-	return term.Textf("%s\n%s%s%s%s", term.Lines(text), describeWarnings(p.Warnings, p.Public), untold(p.Untold), troubles(p.Trouble), approval)
+	return term.Textf("%s\n%s%s%s%s%s", term.Lines(text), describeWarnings(p.Warnings, p.Public), untold(p.Untold),
+		describeAudienceGap(p.AudienceGap), troubles(p.Trouble), approval)
 }
 
 // printSent returns what prints a notice after it was written or released: with its text, unless a question has shown that.
@@ -152,7 +161,7 @@ func (c *command) printNotice(n *api.Notice) error {
 	if len(n.ReleasedBy) > 0 {
 		c.Printf(", approved by %s", words.And(slicesx.Map(n.ReleasedBy, api.LabelInSentences)))
 	}
-	c.Printf("\n%s", untold(n.Untold))
+	c.Printf("\n%s%s", untold(n.Untold), describeAudienceGap(n.AudienceGap))
 	if len(n.Deliveries) > 0 {
 		rows := [][]string{{"CONTACT", "CHANNEL", "STATE", "SINCE", "PHONE", "NOTE"}}
 		for _, d := range n.Deliveries[:min(len(n.Deliveries), maxRows)] {

@@ -83,6 +83,7 @@ func (c *Service) releaseNotice(cl *core.Call) (api.Notice, error) {
 		})
 	})
 	v.Warnings = warnings
+	v.AudienceGap = c.describeAudienceGap(v.Kind, v.Audience, v.Corrections)
 	return v, err
 }
 

@@ -316,6 +316,9 @@ func (c *Service) sendNotice(cl *core.Call, b api.NewNotice) (api.Notice, error)
 	}
 	v, err := c.showNotice(cl, written[0].ID)
 	v.Warnings = warnings
+	if slices.Contains(b.To, notice.Customers) {
+		v.AudienceGap = c.describeAudienceGap(v.Kind, notice.Customers, v.Corrections)
+	}
 	for _, d := range written[1:] {
 		v.Others = append(v.Others, d.ID)
 	}
@@ -338,6 +341,7 @@ func (c *Service) previewNotice(cl *core.Call, b api.NewNotice) (api.NoticePrevi
 		v.Others = previews[1:]
 		if slices.Contains(b.To, notice.Customers) {
 			v.Untold = c.records.untold(t.dir, thread.IDs(t.Restrictions), slicesx.Map(t.addresses, func(a *addressee) string { return a.Org }))
+			v.AudienceGap = c.describeAudienceGap(v.Kind, notice.Customers, thread.IDs(t.Restrictions))
 		}
 		return nil
 	})

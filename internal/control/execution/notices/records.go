@@ -13,7 +13,10 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -38,6 +41,9 @@ type record struct {
 	orgs    *preview.Orgs // nil: the gateways have not been asked yet
 	next    time.Time
 	pause   time.Duration
+
+	unasked   []string // the gateways that were disconnected when orgs was read
+	hasFailed bool     // the last question failed, so the next one waits for its turn
 }
 
 // inform tells a restriction whom it affects, if that is known.
@@ -82,6 +88,8 @@ func (c *Service) runRecords(ctx context.Context) {
 	}
 	core.Every(ctx, 4*pace, func(ctx context.Context) {
 		var due []*record
+		disconnected := c.fleet.ListDisconnected()
+		hasReturned := func(gateway string) bool { return !slices.Contains(disconnected, gateway) }
 		c.records.mu.Lock()
 		for id, x := range c.records.of {
 			c.View(func(s *state.State) {
@@ -90,7 +98,7 @@ func (c *Service) runRecords(ctx context.Context) {
 						c.records.ended[id] = x.orgs.Shares
 						state.LimitEnded(s, c.records.ended)
 					}
-				} else if time.Now().After(x.next) {
+				} else if time.Now().After(x.next) || !x.hasFailed && slices.ContainsFunc(x.unasked, hasReturned) {
 					due = append(due, x)
 				}
 			})
@@ -110,12 +118,14 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 	all.mu.Unlock()
 	cor = *cor.Keeping(func(*correction.Clause) bool { return false }) // those whom a stage serves were affected, too
 	cor.Mode, cor.StartsAt = "", time.Time{}
+	unasked := c.fleet.ListDisconnected()
 	orgs, err := c.preview.AffectedOrgs(ctx, &cor)
-	if err = cmp.Or(err, ctx.Err()); err != nil {
-		return err
-	}
 	all.mu.Lock()
 	defer all.mu.Unlock()
+	x.hasFailed = cmp.Or(err, ctx.Err()) != nil
+	if x.hasFailed {
+		return cmp.Or(err, ctx.Err())
+	}
 	if old := x.orgs; old != nil {
 		maps.Copy(orgs.Hit, old.Hit) // gateways delete old calls
 
@@ -126,6 +136,7 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 		}
 	}
 	x.orgs = orgs
+	x.unasked = unasked
 	all.version++
 	return nil
 }
@@ -178,6 +189,27 @@ func (all *records) untold(dir *directory, corrections, told []string) *api.Unto
 		v.Share += shares[name]
 	}
 	return v
+}
+
+// describeAudienceGap says why a notice about some corrections may leave out affected customers, or returns "" if no
+// reason is known. The caller holds no lock.
+func (c *Service) describeAudienceGap(kind, audience string, corrections []string) string {
+	if audience != notice.Customers || kind == notice.Last || len(corrections) == 0 { // The last notice goes to those who were told.
+		return ""
+	}
+	gateways := c.fleet.ListDisconnected()
+	c.records.mu.Lock()
+	for _, id := range corrections {
+		if x := c.records.of[id]; x != nil {
+			gateways = slicesx.AppendUnique(gateways, x.unasked...)
+		}
+	}
+	c.records.mu.Unlock()
+	if len(gateways) == 0 {
+		return ""
+	}
+	return "Affected customers may be missing, because Andon cannot see the requests at disconnected gateways (" + words.Few(gateways, 3) + "). " +
+		"Reconnect those gateways, or send their customers a notice by name."
 }
 
 // NoContact returns the orgs without a contact that corrections name, or whose calls
