@@ -66,6 +66,9 @@ type status struct {
 	RiskBoot  string    `json:"risk_boot,omitempty"` // the process that does not save its counts
 	RiskSince time.Time `json:"risk_since,omitzero"` // when that process was first seen
 	Witnessed bool      `json:"witnessed,omitzero"`  // another gateway has saved its counts since it was last seen
+
+	// Inherited is the loss of the previous process, while it is not known whether RiskBoot has read its disk.
+	Inherited Loss `json:"inherited,omitzero"`
 }
 
 // NewBook returns an empty book.

@@ -47,6 +47,9 @@ func (b *Book) noteRequest(h *holder, r *Request, now time.Time) {
 	if h.Risk != "" && !continues && !h.Witnessed {
 		b.addLoss(Loss{Cause: h.Risk, Gateway: r.Gateway, At: h.Seen})
 	}
+	if h.Inherited.Cause != "" && r.Boot != h.Boot && !r.Restored {
+		b.addLoss(h.Inherited)
+	}
 	next := status{Boot: r.Boot, Seen: h.Seen, Running: !r.Final, Final: r.Final, Released: r.Final && r.Released}
 	if next != h.status {
 		h.status, h.changed = next, true
@@ -81,7 +84,12 @@ func (b *Book) Observe(running []Process, now time.Time) {
 			continue
 		}
 		if p.Boot != h.Boot && p.Boot != h.RiskBoot {
-			h.status = status{Boot: h.Boot, Risk: CauseOlder, RiskBoot: p.Boot, RiskSince: p.Seen}
+			// A new process may send a heartbeat before its counts, which must not hide what its predecessor has lost.
+			inherited := h.Inherited
+			if h.Risk != "" && !h.Witnessed {
+				inherited = Loss{Cause: h.Risk, Gateway: p.Name, At: h.Seen}
+			}
+			h.status = status{Boot: h.Boot, Risk: CauseOlder, RiskBoot: p.Boot, RiskSince: p.Seen, Inherited: inherited}
 			h.changed = true
 			delete(b.Merged, p.Name)
 		}

@@ -151,3 +151,18 @@ func TestBook_FindsTheLastDeparture(t *testing.T) {
 	}
 	checkEqual(t, "last departure", b.findLastDeparture(start.Add(time.Second)), start)
 }
+
+func TestBook_AnEarlyHeartbeatDoesNotHideALostDisk(t *testing.T) {
+	t.Parallel()
+	restarted := start.Add(time.Minute)
+	later := restarted.Add(time.Second)
+	for hasDisk, want := range map[bool][]Cause{false: {CauseOutage}, true: nil} {
+		b := NewBook()
+		save(b, "gw-1", start, count(1, 5))
+		b = DecodeBook(b.TakeChanges(true).Encode(), restarted)
+		b.Observe([]Process{{"gw-1", "second", later}}, later)
+		b = DecodeBook(b.TakeChanges(true).Encode(), later)
+		b.Apply(&Request{Gateway: "gw-1", Boot: "second", Restored: hasDisk}, later, nil)
+		checkEqual(t, "causes", listCauses(b), want)
+	}
+}
