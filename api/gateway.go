@@ -64,6 +64,8 @@ type Point struct {
 	Limits    string           `json:"limits,omitempty"`            // a sentence about what it cannot enforce; missing: it can enforce every correction
 	Check     *GatewayCheck    `json:"check,omitempty"`             // missing: no conformance check has passed through it
 
+	LimitsHarmless bool `json:"limits_harmless,omitzero"` // only its hooks have limits, and these affect no active correction
+
 	Transcripts bool `json:"transcripts,omitzero"` // it records transcripts
 
 	Vouched   uint64 `json:"vouched_entries,omitempty"` // number of ledger entries up to which it has cosigned the ledger
@@ -78,4 +80,12 @@ type GatewayCheck struct {
 	Level int       `json:"level"` // from 0 to 3. Level 0 removes the capability refuse, and level 1 removes end_streams
 	URL   string    `json:"url"`   // the address that was tested
 	At    time.Time `json:"at"`
+}
+
+// LimitsWarning returns the gateway's limits if they need an operator's attention, and "" otherwise.
+func (p Point) LimitsWarning() string {
+	if p.LimitsHarmless {
+		return ""
+	}
+	return p.Limits
 }

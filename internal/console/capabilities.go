@@ -13,8 +13,8 @@ import (
 // listLimits returns a sentence about each gateway that cannot enforce every correction.
 func listLimits(all []api.Point) (limits []string) {
 	for i := range all {
-		if all[i].Limits != "" {
-			limits = append(limits, all[i].Limits)
+		if warning := all[i].LimitsWarning(); warning != "" {
+			limits = append(limits, warning)
 		}
 	}
 	return limits

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"strings"
 	"testing"
 
 	"andon/api"
@@ -15,6 +16,16 @@ func TestGateways_SayWhatTheyCannotEnforce(t *testing.T) {
 		Endpoints: []order.Endpoint{{Type: order.EndpointGuardrail}}}}}
 	a := answers{"/overview": api.Overview{}, "/points": list, "/corrections": api.CorrectionList{}}
 	says(t, a.page(t, "/gateways"), "Observing", limits, "LiteLLM guardrail", "1 of 1 gateways cannot fully enforce every correction.")
+}
+
+func TestGateways_DoNotWarnOfHarmlessLimits(t *testing.T) {
+	t.Parallel()
+	list := api.PointList{Points: []api.Point{{Name: "gw-1", State: "synced", Limits: "Its hooks cannot apply limits.", LimitsHarmless: true}}}
+	page := answers{"/overview": api.Overview{}, "/points": list, "/corrections": api.CorrectionList{}}.page(t, "/gateways")
+	says(t, page, "In sync")
+	if strings.Contains(page, "cannot") {
+		t.Error(page)
+	}
 }
 
 func TestUnenforcedStop_IsNotShownAsRefusing(t *testing.T) {

@@ -33,7 +33,7 @@ func silent(all []api.Point) int {
 // sortGateways returns the gateways with problems first, and otherwise by name.
 func sortGateways(all []api.Point) []api.Point {
 	rank := func(p *api.Point) int {
-		return slices.Index([]bool{!follows(p), p.Error != "", p.Limits != "", true}, true)
+		return slices.Index([]bool{!follows(p), p.Error != "", p.LimitsWarning() != "", true}, true)
 	}
 	return slices.SortedFunc(slices.Values(all), func(a, b api.Point) int {
 		return cmp.Or(cmp.Compare(rank(&a), rank(&b)), strings.Compare(a.Name, b.Name))

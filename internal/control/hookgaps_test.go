@@ -69,6 +69,30 @@ func TestHookGaps_ALimitIsNotEnforcedWithoutAProxy(t *testing.T) {
 	}
 }
 
+func TestHookGaps_AGatewayWarnsOnlyWhileACorrectionIsAffected(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	w.gate("gw-1", true).beatAs(order.ModeEnforce, order.NewAgentHooks(false))
+	expectWarning := func(when string, want bool) {
+		t.Helper()
+		var gateways api.PointList
+		w.eventually(func() bool {
+			w.ok(http.StatusOK, "GET", "/points", "", &gateways)
+			return len(gateways.Points) == 1 && gateways.Points[0].Limits != ""
+		})
+		if warning := gateways.Points[0].LimitsWarning(); (warning != "") != want {
+			t.Errorf("%s, the warning is %q", when, warning)
+		}
+	}
+	expectWarning("without corrections", false)
+	w.create(stopBigAtOnce)
+	expectWarning("with a stop", false)
+	id := w.create(limitEveryone).ID
+	expectWarning("with a rate limit", true)
+	w.ok(http.StatusOK, "POST", "/corrections/"+id+"/lift", `{"reason":"r"}`, nil)
+	expectWarning("after the lift", false)
+}
+
 func TestHookGaps_ARedactionNeedsConsent(t *testing.T) {
 	t.Parallel()
 	w := newLongLeaseWorld(t)

@@ -137,7 +137,7 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 	default:
 		c.Fprintf(w, "%d of %d gateways are up to date.\n", synced, synced)
 	}
-	if limited := slicesx.Count(o.Points, func(p api.Point) bool { return p.Limits != "" }); limited > 0 {
+	if limited := slicesx.Count(o.Points, func(p api.Point) bool { return p.LimitsWarning() != "" }); limited > 0 {
 		c.Fprintf(w, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
 	}
 	c.printRecording(w, o.Points)
@@ -162,7 +162,7 @@ func isReconnecting(p api.Point) bool { return p.State == "sent" && p.LastSeen.I
 
 // hasProblem reports whether the table of gateways says something about this one that an operator should see.
 func hasProblem(p api.Point) bool {
-	return p.State != "synced" || p.Error != "" || p.Limits != "" || len(p.StandIns)+len(p.Emergencies) > 0 || term.Older(p)
+	return p.State != "synced" || p.Error != "" || p.LimitsWarning() != "" || len(p.StandIns)+len(p.Emergencies) > 0 || term.Older(p)
 }
 
 // noneInForce says that the control plane has no corrections in force. A gateway may all the
@@ -188,7 +188,7 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 		if note == "" && len(p.StandIns) > 0 {
 			note = "This gateway runs an older release, so it enforces a possibly stricter substitute for " + strings.Join(p.StandIns, ", ") + ". Upgrade the gateway."
 		}
-		note = words.Join(" ", p.Limits, note)
+		note = words.Join(" ", p.LimitsWarning(), note)
 		version := c.Cut(term.Dash(p.Version), 40)
 		if term.Older(p) { // builds from source all have the same version
 			version += " (older)"

@@ -194,6 +194,14 @@ func (g *Gateway) DescribeLimits() string {
 	return g.addHookLimits(gap).Text
 }
 
+// DescribeSetupLimits returns the limits that an operator can remove. It leaves out what hooks never do, such as
+// counting requests, which matters only for the corrections that need it.
+func (g *Gateway) DescribeSetupLimits() string {
+	withoutHooks := *g
+	withoutHooks.Endpoints = slices.DeleteFunc(slices.Clone(g.Endpoints), order.Endpoint.IsHook)
+	return withoutHooks.DescribeLimits()
+}
+
 // Serves reports whether the gateway may get requests or checks for a model in a correction's scope. Hooks are also
 // asked about models that are not configured.
 func (g *Gateway) Serves(c *correction.Correction) bool {

@@ -82,6 +82,11 @@ func (g *Gateway) addHookGaps(gap Gap, c *correction.Correction) Gap {
 	return gap
 }
 
+// HasHookGap reports whether the gateway's hooks leave a part of a correction unenforced.
+func (g *Gateway) HasHookGap(c *correction.Correction) bool {
+	return slices.ContainsFunc(g.ListHooks(c), func(hook Channel) bool { return hook.describeOmission(c) != "" })
+}
+
 // addHookLimits adds the kinds of corrections that the gateway's hooks do not enforce.
 func (g *Gateway) addHookLimits(gap Gap) Gap {
 	hooks := g.ListHooks(&correction.Correction{})

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/domain/controlconfig"
 	"andon/internal/gateway"
 	"andon/internal/gateway/settings"
@@ -206,9 +207,22 @@ func TestAssessment_HooksRaiseADoubtOnlyAfterACheckWithoutAModel(t *testing.T) {
 	})
 	in.expectDoubts(id)
 
+	warnsOfUnknownModel := func() bool {
+		stop := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Reason: "r",
+			Scope: correction.Scope{Models: []string{"sim-small"}}}
+		warnings := ask[api.Preview](in, "POST", "/corrections/preview", stop).Warnings
+		return slices.ContainsFunc(warnings, func(w api.Warning) bool { return w.Code == "unknown_model" })
+	}
+	if warnsOfUnknownModel() {
+		t.Error("a new stop warns of checks without a model, although there were none")
+	}
+
 	post(g, key, "/andon/hooks/gemini-cli", `{"hook_event_name":"BeforeAgent","session_id":"s-2","prompt":"hello"}`)
 	in.awaitVerdict(id, api.VerdictDoubtful)
 	in.expectDoubts(id, api.DoubtUnknownModel)
+	if !warnsOfUnknownModel() {
+		t.Error("a new stop does not warn of the check without a model")
+	}
 }
 
 func TestAssessment_FallbackBypassesARestriction(t *testing.T) {

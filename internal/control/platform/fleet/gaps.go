@@ -163,9 +163,18 @@ func (c *Service) HasOtherStatus(s *state.State, cor *correction.Correction) boo
 func (c *Service) describeAbilities(s *state.State, p *Point, v *api.Point) {
 	g := c.Abilities(s, p)
 	v.Mode, v.Endpoints, v.Limits = p.Mode(), g.WorkingEndpoints(), g.DescribeLimits()
+	v.LimitsHarmless = v.Limits != "" && g.DescribeSetupLimits() == "" && !c.hasActiveHookGap(s, &g)
 	if check := s.Drills.LastCheck(p.Gateway); check != nil {
 		v.Check = &api.GatewayCheck{Level: check.Level, URL: check.URL, At: core.UTC(check.At)}
 	}
+}
+
+// hasActiveHookGap reports whether a gateway's hooks leave a part of an active correction unenforced.
+func (c *Service) hasActiveHookGap(s *state.State, g *effect.Gateway) bool {
+	now := c.EarliestNow()
+	return slices.ContainsFunc(c.Unended(s), func(r *state.Record) bool {
+		return r.Status(now).Active() && g.HasHookGap(&r.Correction)
+	})
 }
 
 // splitByGaps returns a measurement as the ledger gets it. Each gateway counts with the capabilities that it had when

@@ -33,7 +33,7 @@ func listHookChannels(gateways []*Point) (hooks []effect.Channel) {
 // ListHookWarnings says where checks get something else from a correction than requests to a proxy do, although that
 // is no gap. The caller holds mu.
 func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (warnings []api.Warning) {
-	if text := c.describeUnknownModel(s, cor, c.ordered); text != "" {
+	if text := c.describeUnknownModel(s, cor); text != "" {
 		warnings = append(warnings, api.Warning{Code: "unknown_model", Field: "scope.unknown", Detail: text})
 	}
 	if cor.Kind == correction.Stop { // Its preview names the channels that cannot use the fallback.
@@ -49,8 +49,7 @@ func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (
 
 // addHookDoubts adds the reasons why agents that send checks may escape a correction, other than gaps.
 func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record) {
-	gateways := slicesx.Filter(c.ordered, (*Point).mayGetChecksWithoutModel)
-	if text := c.describeUnknownModel(s, &r.Correction, gateways); text != "" {
+	if text := c.describeUnknownModel(s, &r.Correction); text != "" {
 		found.Add(api.DoubtUnknownModel, text, c.findActionForUnknownModel(r.Correction))
 	}
 	if c.leavesToMissingProxy(&r.Correction) {
@@ -78,13 +77,13 @@ func (c *Service) leavesToMissingProxy(cor *correction.Correction) bool {
 }
 
 // describeUnknownModel says that a correction on a model misses the checks that name no model, and what to do. It
-// returns "" if these gateways can get no such checks, or if another correction covers them.
-func (c *Service) describeUnknownModel(s *state.State, cor *correction.Correction, gateways []*Point) string {
+// returns "" if no gateway has had such checks recently, or if another correction covers them.
+func (c *Service) describeUnknownModel(s *state.State, cor *correction.Correction) string {
 	misses := func(p *Point) bool {
 		gateway := effect.Gateway{Observes: p.Observes, Endpoints: p.Endpoints}
-		return gateway.MissesUnknownModel(cor)
+		return p.mayGetChecksWithoutModel() && gateway.MissesUnknownModel(cor)
 	}
-	if cor.Mode == correction.Shadow || !slices.ContainsFunc(gateways, misses) {
+	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, misses) {
 		return ""
 	}
 	const problem = "Some checks at hooks name no model. Gemini CLI never names one, Claude Code does so only from its first tool call on, " +

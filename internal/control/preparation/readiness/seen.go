@@ -16,7 +16,6 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/effect"
 	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/plan"
@@ -69,7 +68,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 				Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
 			g.AnswersHooks = slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook)
 			if can := c.fleet.Abilities(s, p); can.MayHaveGaps() {
-				g.Limits = describeSetupLimits(can)
+				g.Limits = can.DescribeSetupLimits()
 				g.FindGap = func(cor *correction.Correction) string {
 					gap := can.FindGap(cor)
 					if cor.Kind == correction.Stop && !gap.LetsThrough { // A stop contains a threat even without its fallback.
@@ -104,13 +103,6 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 		}
 		return o
 	})
-}
-
-// describeSetupLimits returns the limits of a gateway that an operator can remove. What hooks never do, such as counting
-// requests, is a finding only for the playbooks that need it.
-func describeSetupLimits(gateway effect.Gateway) string {
-	gateway.Endpoints = slices.DeleteFunc(slices.Clone(gateway.Endpoints), order.Endpoint.IsHook)
-	return gateway.DescribeLimits()
 }
 
 // observeSetup returns what the installation has prepared apart from its plan. The caller must not hold a lock.
