@@ -372,6 +372,26 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
+func TestLoad_ReportsAnInvalidPriceOnce(t *testing.T) {
+	const file = `
+gateway:
+  upstreams: [{name: a, wire: openai, base_url: "https://a.example"}]
+  models:
+    - {name: m, upstream: a, price: {output_per_m: 2, %s}}
+`
+	for _, price := range []string{
+		`input_per_m: -1`,
+		`input_per_m: 1, tiers: [{name: fast, input_per_m: -1, output_per_m: 2}]`,
+		`input_per_m: 1, tiers: [{above_tokens: -1, input_per_m: 1, output_per_m: 2}]`,
+		`input_per_m: 1, multipliers: {us: -1}`,
+	} {
+		_, err := Load(Options{File: write(t, fmt.Sprintf(file, price)), Lookup: env()})
+		if err == nil || !strings.Contains(err.Error(), `"-1" is not`) || strings.Contains(err.Error(), "\n") {
+			t.Errorf("%s: %v", price, err)
+		}
+	}
+}
+
 func TestPriceIsTwoAmounts(t *testing.T) {
 	const file = `
 gateway:

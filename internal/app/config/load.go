@@ -113,6 +113,10 @@ func (c *Config) further(known []error) []error {
 	for _, err := range known {
 		if f, ok := err.(*yamlfile.Fault); ok {
 			reported[f.Path] = true
+			// An invalid value is left empty, so the check of its section would report it again, as missing.
+			if i := strings.LastIndexByte(f.Path, '.'); i > 0 && f.Cause != nil {
+				reported[f.Path[:i]] = true
+			}
 		}
 	}
 	k := &checker{c: c, alone: "control"} // the part that requires the least
