@@ -112,7 +112,8 @@ type Delay struct {
 	From      time.Time `json:"from"`
 	Seconds   float64   `json:"seconds"`
 	WaitedFor string    `json:"waited_for"`
-	Entries   []uint64  `json:"entries"` // before and after it
+	While     string    `json:"while,omitempty"` // the corrections that were active, as a clause, if the audit log shows no cause of a delay
+	Entries   []uint64  `json:"entries"`         // before and after it
 }
 
 // AfterActionFindings are the answers of operators. In a request, what is left out stays as it is.

@@ -219,7 +219,11 @@ func durations(v *api.AfterAction) (lines []api.Sentence) {
 
 func delays(all []api.Delay) (lines []api.Sentence) {
 	for _, d := range all {
-		lines = append(lines, api.Sentence{At: d.From, Text: Seconds(d.Seconds) + " spent waiting for " + d.WaitedFor + ".", Entries: d.Entries})
+		text := Seconds(d.Seconds) + " spent waiting for " + d.WaitedFor + "."
+		if d.While != "" {
+			text = Seconds(d.Seconds) + " passed while " + d.While + "."
+		}
+		lines = append(lines, api.Sentence{At: d.From, Text: text, Entries: d.Entries})
 	}
 	return lines
 }

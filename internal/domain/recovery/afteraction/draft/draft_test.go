@@ -209,7 +209,8 @@ func TestAWaitThatGoesOnIsNoCauseOfADelay(t *testing.T) {
 		return &Entry{TimelineEntry: api.TimelineEntry{At: minute(at), Type: kind}}
 	}
 	for _, c := range [][3]string{{"correction.created", "correction.expired", "shows no cause"}, {"incident.note", "restoration.passed", "shows no cause"}, {"restoration.opened", "restoration.passed", "stage"}} {
-		cause, beside, _ := strings.Cut(f.explainDelay(entry(1, c[0]), entry(60, c[1])), "(")
+		waitedFor, _ := f.explainDelay(entry(1, c[0]), entry(60, c[1]))
+		cause, beside, _ := strings.Cut(waitedFor, "(")
 		if !strings.Contains(cause, c[2]) || !strings.Contains(beside, "n-1") {
 			t.Errorf("%v: %s(%s", c, cause, beside)
 		}

@@ -55,6 +55,16 @@ func TestARunningStageIsNamed(t *testing.T) {
 	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "restore" })].Note, "staged restoration", "6 min")
 }
 
+func TestTheTimeUnderACorrectionIsNoWait(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Waits = nil
+	f.Timeline = []Entry{entryAt(120, "incident.opened", "ann", ""), entryAt(134, "correction.created", "ann", ""), entryAt(290, "correction.expired", "", "")}
+	delays := Make(f).Delays
+	same(t, "under the stop", delays[0].While, "correction c-1 was active")
+	same(t, "its cause", delays[0].WaitedFor, "the next recorded event; the audit log shows no cause")
+	same(t, "before the stop", delays[1].While, "")
+}
+
 func TestARestrictionSaysWhatCallersGot(t *testing.T) {
 	for fallback, want := range map[string]string{"none": "no fallback", "sim-small": "fallback model sim-small", "": "default fallback"} {
 		f := late(t, stopLarge)

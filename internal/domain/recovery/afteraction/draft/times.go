@@ -83,7 +83,7 @@ func (f *Facts) measureDurations() (out []api.Lasted) {
 	restored := milestone{note: "a correction is still active"}
 	probed := milestone{note: "no probe has succeeded"}
 	notified := milestone{note: "no notice was sent after the correction"}
-	verify := api.Lasted{Name: "verify", Says: "time to verify, from the first correction until its verdict was verified", Status: unknown, Note: applied.note}
+	verify := api.Lasted{Name: "verify", Says: "time to verify, from the first correction until Andon verified it", Status: unknown, Note: applied.note}
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]
 		applied = milestone{at: r.Ordered}
@@ -256,10 +256,12 @@ func (f *Facts) findDelays() (out []api.Delay) {
 			break
 		}
 		if before != nil && e.When().After(before.When()) {
+			waitedFor, while := f.explainDelay(before, e)
 			out = append(out, api.Delay{
 				From:      before.When(),
 				Seconds:   e.When().Sub(before.When()).Seconds(),
-				WaitedFor: f.explainDelay(before, e),
+				WaitedFor: waitedFor,
+				While:     while,
 				Entries:   []uint64{before.Seq, e.Seq},
 			})
 		}
@@ -327,8 +329,8 @@ func (f *Facts) listStalledRestorations(at *Entry) []string {
 
 // explainDelay says what the response waited for between two entries. Only a wait that the second entry ends counts
 // as a cause. The operator who took the next step is not necessarily the cause, and other open waits may not have
-// delayed anything.
-func (f *Facts) explainDelay(before, after *Entry) string {
+// delayed anything. If there is no cause, while names the corrections that were active, because that time is no wait.
+func (f *Facts) explainDelay(before, after *Entry) (waitedFor, while string) {
 	var ended, open []string
 	stalled := f.listStalledRestorations(before)
 	for _, w := range f.Waits {
@@ -341,11 +343,11 @@ func (f *Facts) explainDelay(before, after *Entry) string {
 			open = append(open, w.For)
 		}
 	}
-	text := "an automatic step; the audit log shows no cause"
+	var text string
 	running := f.describeRunning(before)
 	switch {
 	case len(ended) > 0:
-		return strings.Join(ended, "; and for ")
+		return strings.Join(ended, "; and for "), ""
 	case len(stalled) > 0 && (after.Type == recovery.TypeTightened || after.Type == recovery.TypeAborted):
 		text = "an operator to decide what to do with restoration " + strings.Join(stalled, " and ")
 	case len(stalled) > 0:
@@ -356,11 +358,38 @@ func (f *Facts) explainDelay(before, after *Entry) string {
 		text = running
 	case after.By != "":
 		text = "the next step, which " + after.By + " took; the audit log shows no cause"
+		while = f.describeActive(before, after)
 	case isRestoration(before) && isRestoration(after):
 		text = "an eval or a restoration stage"
+	default:
+		text = "the next recorded event; the audit log shows no cause"
+		while = f.describeActive(before, after)
 	}
 	if len(open) > 0 {
 		text += " (also waiting for " + strings.Join(open, "; ") + ")"
 	}
-	return text
+	if len(open) > 0 && while != "" {
+		while += " (meanwhile waiting for " + strings.Join(open, "; ") + ")"
+	}
+	return text, while
+}
+
+// describeActive says which corrections were active between two consecutive entries, or returns "" if none was. It
+// looks at the middle of the period, because the entry about a start or an end can be a moment late.
+func (f *Facts) describeActive(before, after *Entry) string {
+	middle := before.When().Add(after.When().Sub(before.When()) / 2)
+	var ids []string
+	for _, r := range f.Measured.Restrictions {
+		wasInterrupted := r.Gaps > 0 // It is not known when.
+		if !wasInterrupted && r.From.Before(middle) && (r.Until.IsZero() || r.Until.After(middle)) {
+			ids = append(ids, r.ID)
+		}
+	}
+	switch len(ids) {
+	case 0:
+		return ""
+	case 1:
+		return "correction " + ids[0] + " was active"
+	}
+	return "corrections " + words.Few(ids, maxNamed) + " were active"
 }
