@@ -33,6 +33,11 @@ func DescribeResumption(sessions int) string {
 	return "Without the filter, " + words.Plural(int64(sessions), "paused agent session") + " will continue."
 }
 
+// DescribePastResumption is DescribeResumption for a filter that ended some time ago.
+func DescribePastResumption(sessions int) string {
+	return "This filter has ended, so " + words.Plural(int64(sessions), "agent session") + " that it had paused may be running again."
+}
+
 // DescribePauseDeadline says what happens to a paused session if nobody decides.
 func DescribePauseDeadline(h *order.Hold, now time.Time) string {
 	if now.Before(h.Until) {

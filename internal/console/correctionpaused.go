@@ -20,9 +20,13 @@ func describePausedSessions(c api.Correction) *pausedSessions {
 	if len(c.PausedSessions) == 0 {
 		return nil
 	}
+	says := api.DescribeResumption(len(c.PausedSessions))
+	if c.CurrentStatus.Ended() {
+		says = api.DescribePastResumption(len(c.PausedSessions))
+	}
 	shown := c.PausedSessions[:min(len(c.PausedSessions), pausedRowsShown)]
 	return &pausedSessions{
-		Says: api.DescribeResumption(len(c.PausedSessions)),
+		Says: says,
 		Rows: slicesx.Map(shown, func(p api.PausedSession) agentRow { return newAgentRow(api.Agent{ID: p.ID, Org: p.Org, Key: p.Key}) }),
 		More: len(c.PausedSessions) - len(shown),
 	}

@@ -48,5 +48,5 @@ func TestLiftPage_SaysThatPausedSessionsContinue(t *testing.T) {
 	filter.State = "lifted"
 	filter.CurrentStatus = api.CorrectionStatus{Phase: api.PhaseEnded, Lifted: true}
 	a["/corrections/c-38"] = filter
-	says(t, a.page(t, "/corrections/c-38"), "1 paused agent session will continue", "run-1 of acme Stop session")
+	says(t, a.page(t, "/corrections/c-38"), "1 agent session that it had paused may be running again", "run-1 of acme Stop session")
 }

@@ -43,7 +43,7 @@ func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string
 	p.history()
 	c.PrintUnreached(v.Unreached)
 	if v.CurrentStatus.Ended() {
-		c.PrintPausedSessions(v.PausedSessions)
+		c.PrintResumedSessions(v.PausedSessions)
 	}
 	for _, w := range v.OtherWarnings() {
 		c.PrintWarning("%s", term.Prose(w.Detail))

@@ -20,7 +20,18 @@ func (c *Command) PrintPausedSessions(sessions []api.PausedSession) {
 	for _, session := range sessions {
 		c.offeredStops[session.Stop.Command()] = true
 	}
-	c.Printf("%s\n", api.DescribeResumption(len(sessions)))
+	c.offerStops(api.DescribeResumption(len(sessions)), sessions)
+}
+
+// PrintResumedSessions offers to stop the sessions that a filter had paused when it ended, if there are any.
+func (c *Command) PrintResumedSessions(sessions []api.PausedSession) {
+	if len(sessions) > 0 {
+		c.offerStops(api.DescribePastResumption(len(sessions)), sessions)
+	}
+}
+
+func (c *Command) offerStops(heading string, sessions []api.PausedSession) {
+	c.Printf("%s\n", heading)
 	for _, session := range sessions[:min(len(sessions), maxStopOffers)] {
 		c.Printf("  To stop session %s: %s\n", Tidy(session.ID), session.Stop)
 	}
