@@ -25,9 +25,10 @@ func (d describer) describeFilter(rest string) Wording {
 		verbs = [2]string{"filter", "filtered"}
 	}
 	verb, past := verbs[0], verbs[1]
+	texts, condition := d.describeMatchingTexts()
 	switch {
 	case f.ReviewsSessions() && f.Action == "hold":
-		return conjugateVerb("pause", "paused", d.describeMatchingTexts(), rest)
+		return conjugateVerb("pause", "paused", texts, rest+condition)
 	case f.UsesFingerprint():
 		w := conjugateVerb(verb, past, describeCopies(f, "a prompt"), rest)
 		w.Imperative = verb + " " + describeCopies(f, "this prompt") + rest
@@ -35,7 +36,7 @@ func (d describer) describeFilter(rest string) Wording {
 	case f.Action == redact:
 		return conjugateVerb(verb, past, d.describeMatches(), " in "+f.describeTexts()+rest)
 	}
-	return conjugateVerb(verb, past, d.describeMatchingTexts(), rest)
+	return conjugateVerb(verb, past, texts, rest+condition)
 }
 
 func describeCopies(f *Filter, prompt string) string {
@@ -59,27 +60,28 @@ func (d describer) describeMatches() string {
 	return "matches of detector " + f.Detector
 }
 
-// describeMatchingTexts names the texts that a filter acts on, such as "prompts that match a pattern".
-func (d describer) describeMatchingTexts() string {
+// describeMatchingTexts names the texts that a filter acts on, such as "prompts that match a pattern". A classifier's
+// decision is a separate condition, which follows the verb: "prompts blocked if detector guard flags them".
+func (d describer) describeMatchingTexts() (texts, condition string) {
 	f := d.Params.Filter
-	texts := f.describeTexts()
+	texts = f.describeTexts()
 	switch {
 	case f.HeldTools() != nil:
-		return "calls to " + nameValues("tool", f.HeldTools())
+		return "calls to " + nameValues("tool", f.HeldTools()), ""
 	case f.ByName:
-		return "calls to " + nameValues("tool", f.HeldTools())
+		return "calls to " + nameValues("tool", f.HeldTools()), ""
 	case d.context.ReadyMade && f.ChecksOnlyToolCalls():
-		return "dangerous tool calls"
+		return "dangerous tool calls", ""
 	case d.context.ReadyMade:
-		return texts + " with dangerous commands"
+		return texts + " with dangerous commands", ""
 	case f.countPatterns() > 0:
-		return texts + " that match " + describePatterns(f.countPatterns())
+		return texts + " that match " + describePatterns(f.countPatterns()), ""
 	case f.NamesBuiltin():
-		return texts + " with " + d.describeMatches()
+		return texts + " with " + d.describeMatches(), ""
 	case f.Threshold > 0:
-		return fmt.Sprintf("%s that %s scores at %v or more", texts, f.Detector, f.Threshold)
+		return texts, fmt.Sprintf(" if detector %s scores them at %v or more", f.Detector, f.Threshold)
 	}
-	return texts + " that " + f.Detector + " flags"
+	return texts, " if detector " + f.Detector + " flags them"
 }
 
 // describeTexts names the texts that a filter checks.

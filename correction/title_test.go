@@ -23,6 +23,7 @@ func TestTitle_StatesTheEffect(t *testing.T) {
 		{`"kind":"capability","params":{"clamp":{"output_tokens":200,"temperature":0.5}}` + large, "Output tokens capped at 200 and temperature at 0.5 on sim-large"},
 		{`"kind":"capability","params":{"pin":"v1"}` + large, "Model sim-large pinned to version v1"},
 		{`"kind":"capability","params":{"filter":{"direction":"output","patterns":["x"],"action":"redact"}}` + large, "Matches of a pattern redacted in responses on sim-large"},
+		{`"kind":"capability","params":{"filter":{"direction":"output","in":["session"],"detector":"reviewer","action":"hold"}}` + large, "Sessions paused on sim-large if detector reviewer flags them"},
 		{`"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m","per":"key"},"scope":{"all":true}`, "Rate limit: 10 requests per minute per API key"},
 		{`"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m","per":"key"},"scope":{"keys":["k-7"]}`, "Rate limit: 10 requests per minute for API key k-7"},
 		{`"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m","per":"key"},"scope":{"keys":["k-7","k-8"]}`, "Rate limit: 10 requests per minute per API key for API keys k-7 and k-8"},

@@ -64,7 +64,7 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 	in.command(admin, http.MethodPost, "/incidents", `{"title":"misuse","severity":"SEV-3"}`, nil)
 	in.printed("block", "user=ann,Ann,bob,cem,dan,eve,"+in.pseudonymOf("ann"), "--incident", "i-1", "--for", "2h", "--reason", "a campaign")
 	in.says(in.printed("except", "c-1", "user=eve", "--reason", "r"), "--from-scope")
-	in.says(in.printed("except", "c-1", "user=eve", "--from-scope", "--preview"), "served again: user eve")
+	in.says(in.printed("except", "c-1", "user=eve", "--from-scope", "--preview"), "requests are served again for user eve")
 	in.callAs("eve", 403)
 	var was, next api.Correction
 	in.command(admin, http.MethodGet, "/corrections/c-1", "", &was)
@@ -132,7 +132,7 @@ func TestAUserWhoLeftTheScopeIsStillReachedByLinks(t *testing.T) {
 	in := install(t)
 	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex","user":"ann","attributes":["device=d-1"]}`, nil)
 	in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["ann","bob"]},"reason":"r"}`, nil)
-	in.says(in.printed("except", "c-1", "key=k-1", "--preview"), "served again: key k-1")
+	in.says(in.printed("except", "c-1", "key=k-1", "--preview"), "requests are served again for key k-1")
 	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--preview"), "andon corrections links c-1")
 	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon corrections links c-1")
 }

@@ -29,7 +29,7 @@ func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
 		t.Errorf("under a limit:\n%s", out)
 	}
 	out := in.printed("lift", "c-1", "c-2", "--preview")
-	if strings.Contains(out, "not served yet") || strings.Contains(out, "Still active: c-") || strings.Count(out, "served again: org acme") != 1 || regexp.MustCompile(`[Ss]erved again.* 0\b`).MatchString(out) {
+	if strings.Contains(out, "not served yet") || strings.Contains(out, "Still active: c-") || strings.Count(out, "requests are served again for org acme") != 1 || regexp.MustCompile(`[Ss]erved again.* 0\b`).MatchString(out) {
 		t.Errorf("both together:\n%s", out)
 	}
 }
@@ -46,7 +46,7 @@ func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 	}
 	in.says(without("u-1"), "not served yet, because correction c-1", "campaign of c-1 contains u-1")
 	out := without("u-2")
-	if in.says(out, "served again: user u-2", "does not contain u-2"); strings.Contains(out, "may still be refused") || strings.Contains(out, "Still active") {
+	if in.says(out, "requests are served again for user u-2", "does not contain u-2"); strings.Contains(out, "may still be refused") || strings.Contains(out, "Still active") {
 		t.Error(out)
 	}
 	in.says(in.printed("lift", "c-2", "--preview"), "may still be refused by c-1", "contains u-1")

@@ -75,7 +75,7 @@ func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
 	if out := in.printed("metrics", "--since", "1d"); !strings.Contains(out, "1 of 1 assessed, above the threshold of 20%") {
 		t.Error(out)
 	}
-	if out := in.printed("metrics", "verify"); !strings.Contains(out, "verdict was verified") || !strings.Contains(out, "c-1") {
+	if out := in.printed("metrics", "verify"); !strings.Contains(out, "until Andon verified it") || !strings.Contains(out, "c-1") {
 		t.Error(out)
 	}
 

@@ -75,3 +75,11 @@ func TestHolds_LiftSaysThatPausedSessionsContinue(t *testing.T) {
 		t.Error(r.out)
 	}
 }
+
+func TestHolds_AnEndedFilterSaysThatItsSessionsMayBeRunning(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("GET /corrections/c-3", 200, `{"id":"c-3","state":"lifted","kind":"capability","scope":{"all":true},"reason":"r",`+
+		`"assessment":{"verdict":"failed","doubts":[]},"paused_sessions":[{"id":"run-1","org":"acme"}]}`)
+	r := f.run(t, "corrections", "show", "c-3")
+	r.want(t, 0, "1 agent session that it had paused may be running again", "To stop session run-1", "failed (final)")
+}

@@ -34,7 +34,7 @@ func TestNoPageSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 			"/playbooks/leak?do=stop-gap": {"impact is unknown", why},
 			"/playbooks/leak":             {"impact is unknown", why},
 			"/corrections/c-1/lift":       {"is not known", why, "14 requests"},
-			"/stop?do=stop&model=large":   {"Unknown: " + why},
+			"/stop?do=stop&model=large":   {"This preview does not show " + why},
 			"/decisions/d-1":              {share},
 			"/decisions/d-1?option=1":     {share, why},
 		} {

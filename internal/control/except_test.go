@@ -24,7 +24,7 @@ func TestAnExceptionLeavesTheRestInForce(t *testing.T) {
 	spare := func(scope string) *correction.Correction {
 		t.Helper()
 		a := w.asked(tok["com"], "/corrections/c-1/except", `{"except":`+scope+`,"reason":"their key was replaced"}`)
-		if len(a.Changes) != 1 || a.Changes[0].What != api.ChangeChanges || !strings.Contains(a.Changes[0].Then, "; served again: ") {
+		if len(a.Changes) != 1 || a.Changes[0].What != api.ChangeChanges || !strings.Contains(a.Changes[0].Then, "; requests are served again for ") {
 			t.Errorf("%s", jsonText(a.Changes))
 		}
 		before := w.revision()
@@ -40,7 +40,7 @@ func TestAnExceptionLeavesTheRestInForce(t *testing.T) {
 	}
 	var p api.ChangePreview
 	w.good(tok["com"], "POST", "/corrections/c-1/preview", `{"do":"except","except":{"orgs":["acme"]}}`, &p)
-	if c := p.Command; c.Outcome != core.WouldWait || c.Approvals != 1 || len(p.Changes) != 1 || !strings.HasSuffix(p.Changes[0].Then, "; served again: org acme") {
+	if c := p.Command; c.Outcome != core.WouldWait || c.Approvals != 1 || len(p.Changes) != 1 || !strings.HasSuffix(p.Changes[0].Then, "; requests are served again for org acme") {
 		t.Errorf("%s", jsonText(p))
 	}
 	// Gateways of the first release can read exceptions by one dimension.

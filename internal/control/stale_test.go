@@ -20,7 +20,7 @@ func TestRequestsFollowTheirSubject(t *testing.T) {
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)                                               // c-3
 	restore := w.asked(tok["com"], "/restore", `{"before":"c-1","reason":"fixed"}`)
 	lift := w.asked(tok["com"], "/corrections/c-3/lift", `{"reason":"fixed"}`)
-	if len(restore.Changes) != 3 || len(lift.Changes) != 1 || lift.Changes[0].Subject != "c-3" || !wordstest.Match(lift.Changes[0].Then, "served again: org acme; some...fallback...c-1 to sim-small)") {
+	if len(restore.Changes) != 3 || len(lift.Changes) != 1 || lift.Changes[0].Subject != "c-3" || !wordstest.Match(lift.Changes[0].Then, "requests are served again for org acme; some...fallback...c-1 to sim-small)") {
 		t.Errorf("%s\n%s", jsonText(restore.Changes), jsonText(lift.Changes))
 	}
 	w.clock.advance(11 * time.Minute)
@@ -70,12 +70,12 @@ func TestWhoIsServedAgain(t *testing.T) {
 	w.create(stopLarge) // c-1, L3
 	lift := w.asked(tok["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`)
 	for _, tc := range []struct{ beside, then string }{
-		{"", "served again: model sim-large"},
+		{"", "requests are served again for model sim-large"},
 		{strings.Replace(stopL2, `"reason"`, `"fallback":"none","reason"`, 1), "not served yet, because correction c-2 refuses the same callers"},
-		{`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-3"},
-		{`{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-4"},
-		{`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`, "served again: model sim-large"},
-		{`{"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m"},"scope":{"all":true},"reason":"r"}`, "served again: model sim-large"},
+		{`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, "requests are served again for model sim-large; some...refused by c-3"},
+		{`{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]},"reason":"r"}`, "requests are served again for model sim-large; some...refused by c-4"},
+		{`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`, "requests are served again for model sim-large"},
+		{`{"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m"},"scope":{"all":true},"reason":"r"}`, "requests are served again for model sim-large"},
 		{stopL2, "not yet served by the requested model...fallback...c-7 to sim-small)"},
 	} {
 		id := ""
@@ -127,8 +127,8 @@ func TestARevokedKeyIsNotSaidToBeServedAgain(t *testing.T) {
 		w.ok(200, "DELETE", "/keys/"+id+"?reason=r", "", nil)
 	}
 	for scope, want := range map[string]string{
-		`{"keys":["k-1"]}`: "not served: requests with k-1 get status 401", `{"keys":["k-1","k-2"]}`: "served again: key k-1 or k-2; requests with k-1 get status 401",
-		`{"orgs":["globex"]}`: "served again: org globex; requests with k-3 get status 401", `{"orgs":["acme"]}`: "served again: org acme",
+		`{"keys":["k-1"]}`: "not served: requests with k-1 get status 401", `{"keys":["k-1","k-2"]}`: "requests are served again for key k-1 or k-2; requests with k-1 get status 401",
+		`{"orgs":["globex"]}`: "requests are served again for org globex; requests with k-3 get status 401", `{"orgs":["acme"]}`: "requests are served again for org acme",
 	} {
 		id := w.create(`{"kind":"access","params":{"mode":"block"},"scope":` + scope + `,"reason":"r"}`).ID
 		a := w.asked(tok["com"], "/corrections/"+id+"/lift", `{"reason":"fixed"}`)

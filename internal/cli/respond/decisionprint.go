@@ -362,7 +362,7 @@ func effectLines(e *incident.Effect) []string {
 		lines = append(lines, "Dependent systems: "+strings.Join(e.Reach.Dependants, ", "))
 	}
 	if len(e.Reach.Unknown) > 0 {
-		lines = append(lines, "Unknown ("+e.Reach.Basis+"): "+strings.Join(e.Reach.Unknown, ", "))
+		lines = append(lines, "Not measured: "+strings.Join(e.Reach.Unknown, ", ")+" (based on "+e.Reach.Basis+")")
 	}
 	return lines
 }

@@ -30,7 +30,7 @@ func describeVerdict(v *api.Correction) string {
 	case a == nil, v.CurrentStatus.Ended() && a.Verdict == api.VerdictPending:
 		return "unknown"
 	case v.CurrentStatus.Ended():
-		return "was " + string(a.Verdict)
+		return string(a.Verdict) + " (final)"
 	}
 	return string(a.Verdict)
 }

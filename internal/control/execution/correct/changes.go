@@ -307,7 +307,7 @@ func back(lists listReader, cor *correction.Correction, whom string, after []*co
 		if rest = callers.Remaining(refusing); rest.All == nil {
 			sent := "some or all of these requests are still sent"
 			if then += "; "; whole {
-				then, sent = "not yet served by the requested model: ", "these requests are still sent"
+				then, sent = "not yet served by the requested model, because ", "these requests are still sent"
 			}
 			then += sent + " to a fallback model where possible (by " + entry.Few(diverted) + ")"
 		}
@@ -335,20 +335,23 @@ func back(lists listReader, cor *correction.Correction, whom string, after []*co
 
 // backWords says who is served again when a correction ends, whatever else is in force.
 func backWords(cor *correction.Correction, whom string) string {
+	if rest, isAll := strings.CutPrefix(whom, "everything"); isAll {
+		whom = "all callers" + rest
+	}
 	switch {
 	case cor.Mode == correction.Shadow:
 		return "nothing changes for callers, because the correction was in shadow mode"
 	case cor.Action() == correction.ActionAllowOnly:
 		who, rest := cor.Scope.Only(correction.CallerDims), cor.Scope.Without(correction.CallerDims)
-		text := "served again: all callers except " + who.Allowed()
+		text := "requests are served again for all callers except " + who.Allowed()
 		if !rest.All && !rest.HasOnly(0) {
 			text += ", on " + rest.String()
 		}
 		return text
 	case cor.Action().Refuses():
-		return "served again: " + whom
+		return "requests are served again for " + whom
 	}
-	return "no longer restricted: " + whom
+	return "the restriction ends for " + whom
 }
 
 // reachedInFull describes whom a correction reaches without the stages of its restoration, which end with it.

@@ -113,7 +113,7 @@ type Changed struct {
 
 // Text describes the entry.
 func (c Changed) Text() string {
-	text := "the verdict of " + words.Few(c.Corrections, 5) + " was " + string(c.Verdict)
+	text := "the verdict of " + words.Few(c.Corrections, 5) + " was recorded as " + string(c.Verdict)
 	return words.Join(", because ", text, Finding{Doubts: c.Doubts}.Explain())
 }
 

@@ -157,7 +157,7 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 	sets, regexps := ready.Label(f)
 	rows.addLiterals("Regular expressions", regexps)
 	rows.addText("Built-in patterns", strings.Join(sets, ", "))
-	rows.addText("Response parts", strings.Join(f.In, ", "))
+	rows.addText("Checks only", describeParts(f))
 	rows.addLiterals("Tool arguments", f.Arguments)
 	if f.Exact {
 		rows.addText("Matching", "Exact")
@@ -176,6 +176,19 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 	if f.HoldFor != 0 {
 		rows.addText("Hold time", f.HoldFor.String())
 	}
+}
+
+// describeParts names the parts of a response that a filter checks, or returns "" if it checks all of them.
+func describeParts(f *correction.Filter) string {
+	names := map[string]string{
+		correction.InToolCalls: "tool calls",
+		correction.InSession:   "tool calls, together with the earlier steps of their agent session",
+	}
+	var parts []string
+	for _, part := range f.In {
+		parts = append(parts, cmp.Or(names[part], part))
+	}
+	return words.Capital(strings.Join(parts, ", "))
 }
 
 var levelDescriptions = map[string]string{

@@ -40,3 +40,16 @@ func TestListCorrection_ShowsEveryEffect(t *testing.T) {
 		}
 	}
 }
+
+func TestDescribeParts(t *testing.T) {
+	t.Parallel()
+	for want, parts := range map[string][]string{
+		"":                      nil,
+		"Reasoning, tool calls": {correction.InReasoning, correction.InToolCalls},
+		"Tool calls, together with the earlier steps of their agent session": {correction.InSession},
+	} {
+		if got := describeParts(&correction.Filter{In: parts}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

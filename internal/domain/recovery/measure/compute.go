@@ -71,7 +71,7 @@ func newSet(t Thresholds, now time.Time) *set {
 		triage:  times("triage", "case", t.Triage, byPeople, "time from opening a case until an operator assessed it, closed it or acted on its incident"),
 		decide:  times("decide", "incident", t.Decide, byPeople, "time from detecting an incident until its first correction was applied"),
 		effect:  times("effect", "restriction", t.Effect, byGateways, "time from applying a correction until every connected gateway enforced it"),
-		verify:  times("verify", "restriction", t.Verify, byGateways, "time from applying a correction until its verdict was verified"),
+		verify:  times("verify", "restriction", t.Verify, byGateways, "time from applying a correction until Andon verified it"),
 		restore: times("restore", "incident", t.Restore, byPeople, "time from the start of an incident's first correction until its last one ended"),
 		exposure: &samples{bounds: inRequests, d: api.Distribution{Name: "exposure", Unit: "requests", Per: "incident", Threshold: float64(t.Exposure),
 			Says: "requests that an incident's first correction would have covered, served after the first signal and before the correction took effect"}},
