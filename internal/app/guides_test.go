@@ -263,6 +263,8 @@ type guideWalk struct {
 	ownFlags []string
 	// unhinted has the starts of commands that need no hint. The first command and andon status never do.
 	unhinted []string
+	// unprobed is the start of a command whose correction no probe can test. It must be verified after the next command.
+	unprobed string
 	// values finds what the page writes in capitals, because it differs between runs. The value is the first group of the
 	// pattern in the hints so far.
 	values map[string]*regexp.Regexp
@@ -335,6 +337,9 @@ func (g *guideSite) checkCommand(walk guideWalk, command, want string) (got stri
 	})
 	if !matches() {
 		g.t.Errorf("$ %s\n%s\nThe page shows:\n%s", command, got, want)
+	}
+	if walk.unprobed == "" || !strings.HasPrefix(command, walk.unprobed) {
+		g.shell.expectNoDoubts(command)
 	}
 	return got
 }

@@ -195,6 +195,7 @@ func (s *readerShell) checkBlock(block string) {
 		}) || !matchesPage(want, got) {
 			s.t.Errorf("$ %s\n%s\nThe page shows:\n%s", command, got, want)
 		}
+		s.expectNoDoubts(command)
 	}
 }
 

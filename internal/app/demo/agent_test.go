@@ -21,6 +21,7 @@ func TestDemo_PausesAnAgent(t *testing.T) {
 			err := s.play(p, ctx)
 			if err == nil {
 				runCommands(ctx, t, p, out.String()[from:])
+				expectNoDoubts(ctx, t, p)
 			}
 			return err
 		}})

@@ -14,9 +14,11 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/cli"
 	"andon/internal/cli/term"
+	"andon/internal/ops"
 	"andon/plan"
 )
 
@@ -72,6 +74,7 @@ func TestTheDemo(t *testing.T) {
 				t.Errorf("%s: webhooks: %+v", s.title, n)
 			}
 			runCommands(ctx, t, p, out.String()[from:])
+			expectNoDoubts(ctx, t, p)
 			if s.title == played[len(played)-1].title {
 				if err := checkFilings(ctx, t, p); err != nil {
 					return err
@@ -103,6 +106,22 @@ func TestTheDemo(t *testing.T) {
 		if !strings.HasPrefix(address, "127.0.0.1:") {
 			t.Errorf("%s is not on the loopback interface", address)
 		}
+	}
+}
+
+// expectNoDoubts fails the test unless every active correction becomes verified, because the demo's gateways are healthy.
+func expectNoDoubts(ctx context.Context, t *testing.T, p *player) {
+	t.Helper()
+	_, err := awaitResponse(ctx, p, ops.Call(ops.ListCorrections), "no correction has a doubt", func(list *api.CorrectionList) error {
+		for _, c := range list.Corrections {
+			if c.Assessment != nil && !c.Assessment.IsVerified() {
+				return notYetUnless(false, "%s is %s: %v", c.ID, c.Assessment.Verdict, c.Assessment.Doubts)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
 
