@@ -42,7 +42,8 @@ type watched struct {
 type unwritten struct {
 	assessment.Finding
 	id       string
-	recorded int // the length of the history from which it follows
+	recorded int           // the length of the history from which it follows
+	lasted   time.Duration // for how long a new verdict with doubts has been seen
 }
 
 // verdictRecorder is the state of the job that records verdicts. Its times are monotonic, so that a clock jump neither
@@ -149,7 +150,11 @@ func (v *verdictRecorder) assess(s *state.State, r *state.Record, now time.Time)
 		}
 		return
 	}
-	v.unwritten[r.ID] = unwritten{due, r.ID, len(recorded)}
+	next := unwritten{Finding: due, id: r.ID, recorded: len(recorded)}
+	if len(due.Doubts) > 0 && due.Verdict != recorded.Last().Verdict {
+		next.lasted = seen.Lasted
+	}
+	v.unwritten[r.ID] = next
 	v.isUrgent = v.isUrgent || seen.HasEnded || v.isFirstVerification(s, r, due)
 }
 
@@ -195,6 +200,7 @@ func (v *verdictRecorder) draftEntries(s *state.State) (drafts []core.Draft) {
 			bodies = append(bodies, body)
 		}
 		body.Corrections = append(body.Corrections, u.id)
+		body.LastedSeconds = max(body.LastedSeconds, int64(u.lasted.Seconds()))
 	}
 	for _, body := range bodies {
 		drafts = append(drafts, core.Draft{Kind: assessment.TypeChanged, Body: *body})

@@ -128,3 +128,23 @@ func TestHistory_ListsEarlierPeriods(t *testing.T) {
 		t.Errorf("it was doubtful %s", got)
 	}
 }
+
+func TestBook_ADoubtBeginsBeforeItIsRecorded(t *testing.T) {
+	t.Parallel()
+	for lasted, want := range map[time.Duration]time.Time{
+		SettleTime: start.Add(time.Minute - SettleTime),
+		time.Hour:  start, // The history stays in order.
+	} {
+		var b Book
+		b.Set(ledger.Entry{At: start}, "c-1", verified)
+		changed := Changed{Corrections: []string{"c-1"}, Verdict: disconnected.Verdict, Doubts: disconnected.Doubts, LastedSeconds: int64(lasted.Seconds())}
+		apply, err := b.Fold(ledger.Entry{At: start.Add(time.Minute)}, changed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		apply()
+		if got := b.Of("c-1").ListLapses()[0].From; !got.Equal(want) {
+			t.Errorf("a doubt that had lasted %s began at %s, want %s", lasted, got, want)
+		}
+	}
+}

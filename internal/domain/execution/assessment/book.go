@@ -17,6 +17,7 @@ import (
 	"andon/api"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/ledger"
 )
@@ -109,6 +110,8 @@ type Changed struct {
 	Corrections []string        `json:"corrections"`
 	Verdict     api.Verdict     `json:"verdict"`
 	Doubts      []api.DoubtCode `json:"doubts,omitempty"`
+	// LastedSeconds is how long the doubts had already lasted, because they are recorded only after SettleTime.
+	LastedSeconds int64 `json:"lasted_seconds,omitzero"`
 }
 
 // Text describes the entry.
@@ -159,7 +162,11 @@ func (b *Book) Fold(e ledger.Entry, c Changed) (func(), error) {
 	}
 	return func() {
 		for _, id := range c.Corrections {
-			b.Set(e, id, Finding{c.Verdict, slicesx.Union(c.Doubts)})
+			began := e
+			if c.LastedSeconds > 0 {
+				began.At = timex.Later(e.At.Add(-time.Duration(c.LastedSeconds)*time.Second), b.Of(id).Last().At)
+			}
+			b.Set(began, id, Finding{c.Verdict, slicesx.Union(c.Doubts)})
 		}
 	}, nil
 }
