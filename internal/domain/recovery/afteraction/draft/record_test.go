@@ -295,3 +295,16 @@ func TestAPatchSaysWhyItTakesOneOfSeveralCorrections(t *testing.T) {
 	f.Corrections, f.Measured.Restrictions = append(f.Corrections, later), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
 	has(t, formatFlowYAML(Make(f).Plan), "c-3", "last reusable correction")
 }
+
+func TestDescribeLateProbe_DoesNotContradictTheVerification(t *testing.T) {
+	verified := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
+	for probed, want := range map[time.Time]string{
+		{}:                        "the audit log does not show when a probe first succeeded",
+		verified:                  "",
+		verified.Add(time.Minute): "an upper bound, because the audit log may lack earlier probes",
+	} {
+		if got := describeLateProbe(probed, verified); got != want {
+			t.Errorf("a probe at %s has the note %q, want %q", probed, got, want)
+		}
+	}
+}

@@ -73,6 +73,18 @@ func (f *Facts) findFirstSignal() milestone {
 	return m
 }
 
+// describeLateProbe returns the note on the first recorded probe of a verified correction. The audit log has successful
+// probes only while a correction belongs to an incident, so it may lack those that verified it.
+func describeLateProbe(probed, verified time.Time) string {
+	switch {
+	case probed.IsZero():
+		return "the audit log does not show when a probe first succeeded"
+	case probed.Sub(verified) > time.Second:
+		return "an upper bound, because the audit log may lack earlier probes"
+	}
+	return ""
+}
+
 func (f *Facts) measureDurations() (out []api.Lasted) {
 	in := &f.Measured
 	signal := f.findFirstSignal()
@@ -104,6 +116,7 @@ func (f *Facts) measureDurations() (out []api.Lasted) {
 			verify.Status = known
 			verify.Seconds = new(r.Verified.Took.Seconds())
 			verify.Note = r.Verified.Note
+			probed.note = describeLateProbe(probed.at, r.Ordered.Add(r.Verified.Took))
 		}
 		if from, until := in.Restricted(f.Now); !until.IsZero() {
 			began = milestone{at: from}
