@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -67,4 +68,8 @@ func (c *command) printSource(source *api.UsageSource) {
 		rows = append(rows, []string{c.Cut(m.Model, 40), term.Dash(c.Cut(m.ProviderKey, 40)), words.Number(m.SourceTokens), words.Number(m.GatewayTokens)})
 	}
 	term.Table(c.Stdout, rows)
+	differs := func(m api.SourceUsage) bool { return m.SourceTokens != m.GatewayTokens }
+	if source.State == api.SourceMatching && slices.ContainsFunc(source.Models, differs) {
+		c.Printf("The latest counts match. The totals differ if a request was at the edge of the period, or after an earlier problem.\n")
+	}
 }

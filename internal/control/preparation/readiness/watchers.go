@@ -10,8 +10,8 @@ import (
 	"andon/plan"
 )
 
-// observeWatchers returns the monitors of the live gateways and the usage sources, each with the trouble that the
-// overview lists for it. The result is never nil, which would mean an older control plane. The caller holds mu.
+// observeWatchers returns the monitors of the live gateways and the usage sources, each with its present
+// trouble. The result is never nil, which would mean an older control plane. The caller holds mu.
 func (c *Service) observeWatchers(s *state.State, now time.Time) []plan.Watcher {
 	failingOn := map[string][]string{} // by monitor: the gateways where its classifier fails
 	for _, p := range c.fleet.Live() {
@@ -34,7 +34,7 @@ func (c *Service) observeWatchers(s *state.State, now time.Time) []plan.Watcher 
 	for _, source := range c.fleet.UsageSources.List(s, now) {
 		w := plan.Watcher{Subject: "source/" + source.Name}
 		switch {
-		case !source.FailingSince.IsZero():
+		case source.Error != "" || !source.FailingSince.IsZero():
 			w.Trouble = "Andon cannot read usage source " + source.Name + ", so it cannot detect requests that bypass the gateways."
 		case len(source.MissedModels) > 0:
 			w.Trouble = "Usage source " + source.Name + " misses the gateways' own tokens of " + words.Few(source.MissedModels, 3) + ", so it could miss a bypass too."
