@@ -99,7 +99,10 @@ func (n *Node) Adopt(reply *counts.Reply, now int64) {
 			}
 		}
 		// A gateway that has just come back may still be loading its own counts, so its saved claims stay until the next time.
-		isObsolete := func(c claim) bool { return c.of.boot == savedBoot && live[c.of.name] && n.wasLive[c.of.name] }
+		// One that was only frozen does not repeat its counts, so its saved claims stay until it changes them.
+		isObsolete := func(c claim) bool {
+			return c.of.boot == savedBoot && live[c.of.name] && n.wasLive[c.of.name] && n.fleet.hasHeardAllOf(c.of.name)
+		}
 		n.l.eachBucket(func(b *bucket) {
 			b.trimRecalledLocked()
 			for _, c := range b.others {

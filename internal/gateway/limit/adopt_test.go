@@ -137,6 +137,22 @@ func TestAdopt_AGatewayThatWasCutOffCountsOnce(t *testing.T) {
 	})
 }
 
+// A gateway that was frozen has not noticed any silence, so it does not announce its counts again.
+func TestAdopt_AGatewayThatWasFrozenKeepsItsCounts(t *testing.T) {
+	forBothFleets(t, func(w *bookedNetwork) {
+		frozen := w.hosts[2]
+		w.burst(frozen.l, 30, hourly)
+		w.pass(2*time.Second, nil)
+		w.saveAll()
+		frozen.down = true
+		w.settle()
+		frozen.down = false
+		w.settle()
+		w.settle()
+		w.want("admitted elsewhere", w.burst(w.hosts[1].l, 100, hourly), 70)
+	})
+}
+
 func TestAdopt_CountsExpireWithTheirWindow(t *testing.T) {
 	forBothFleets(t, func(w *bookedNetwork) {
 		spec := Spec{100, 30 * time.Second}

@@ -47,6 +47,7 @@ type peer struct {
 	name, boot string
 	live       bool
 	late       bool // the others do not wait for it until it sends a message of the current round
+	hasToldAll bool // it has sent all its counts since it last started or was silent
 	heard      int64
 	round      uint64 // the last round that was received completely
 	part       uint64 // the round of which parts have arrived
@@ -419,10 +420,12 @@ func (f *Fleet) Take(w Word, now int64) (words []Word) {
 			words = append(words, f.held(p, now)...) // it may have lost its latest counts
 		}
 		p.boot, p.round, p.part, p.parts = w.Boot, 0, 0, nil
+		p.hasToldAll = false
 		f.retell = true
 	}
 	if !p.live {
 		p.live, f.retell = true, true
+		p.hasToldAll = false
 	}
 	p.heard = f.lived
 	if w.Round > p.round {
@@ -457,6 +460,7 @@ func (f *Fleet) takePart(p *peer, w *Word, now int64) {
 		p.round, p.parts = w.Round, nil
 		p.late = p.late && p.round < f.round
 		if w.All {
+			p.hasToldAll = true
 			f.arrived(p.name)
 		}
 	}

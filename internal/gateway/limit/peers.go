@@ -47,6 +47,13 @@ func (f *Fleet) mayReturn(name string) bool {
 	return p != nil && p.heard != 0
 }
 
+// hasHeardAllOf reports whether a gateway has sent all its counts since it last started or was silent. That always holds
+// for this gateway itself.
+func (f *Fleet) hasHeardAllOf(name string) bool {
+	p := f.peers[name]
+	return name == f.name || p != nil && p.hasToldAll
+}
+
 // Known returns the sorted names of the gateways that take part or are expected: what to pass to
 // [Fleet.Expect] after a restart.
 func (f *Fleet) Known() []string {

@@ -161,7 +161,7 @@ func TestAdopt_KeepsTheSavedClaimOfAGatewayThatHasJustReturned(t *testing.T) {
 	n := NewNode(l, testSelf, testStart)
 	n.Adopt(&counts.Reply{Holders: []counts.Holder{saveCount("gw-1", 7), saveCount("gw-2", 0), saveCount("gw-3", 1)}}, testStart)
 	checkEqual(t, "claims", len(b.others), 2)
-	n.fleet.peers["gw-1"] = &peer{live: true, round: 1}
+	n.fleet.peers["gw-1"] = &peer{live: true, round: 1, hasToldAll: true}
 	n.wasLive["gw-3"] = true
 	for _, want := range []int64{8, 1} {
 		n.Adopt(new(counts.Reply), testStart)
